@@ -184,8 +184,9 @@ commands_read_request(const struct command_call *call, struct command_request *r
         return false;
     }
     if (!version_constraint_parse(request->version_constraint, &request->constraint)) {
-        *failure = commands_failed_with(
-            call, SPAN("ValueError"), "Invalid semantic version: ", request->version_constraint);
+        struct reason why;
+        version_constraint_explain(request->version_constraint, &why);
+        *failure = commands_failed_with(call, SPAN("ValueError"), why.text, SPAN(""));
         return false;
     }
     return true;

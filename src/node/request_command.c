@@ -258,6 +258,15 @@ refuse_not_found(struct node *node, struct request *request, struct span functio
 }
 
 static void
+refuse_constraint(struct node *node, const struct command *command)
+{
+    struct reason why;
+    version_constraint_explain(command->asked.version_constraint, &why);
+    request_fail_with(node, command->request,
+        request_describe_error(node, SPAN("ValueError"), span_from_text(why.text)));
+}
+
+static void
 run(struct node *node, struct command *command, const struct route *route)
 {
     struct rpc_command ready;
@@ -299,9 +308,7 @@ request_start_command(struct node *node, struct command *command)
         }
         break;
     case ROUTE_BAD_VERSION:
-        request_fail_with(node, command->request,
-            NODE_JOIN(node, SPAN("ValueError: invalid version constraint: "),
-                command->asked.version_constraint));
+        refuse_constraint(node, command);
         break;
     }
 }

@@ -4,6 +4,7 @@
  */
 #include "core/wire/version.h"
 
+#include "base/reason.h"
 #include "core/limits.h"
 
 /* 999999999 */
@@ -150,35 +151,55 @@ is_minimum(enum version_relation relation)
 }
 
 /*
- * Whether the reference takes a term after those before it: an exact version stands alone, a minimum only rises, a maximum
- * only falls. What it refuses would cost us the connection if we sent it on (cluster-protocol.md 6.1).
+ * Why the reference refuses a term after those before it, or NULL: an exact version stands alone, a minimum only rises, a
+ * maximum only falls. What it refuses would cost us the connection if we sent it on (cluster-protocol.md 6.1).
  */
-static bool
-term_fits(
+static const char *
+term_conflict(
     const struct version_constraint *before, enum version_relation relation, struct version version)
 {
     for (uint32_t i = 0; i < before->count; i++) {
         enum version_relation other = before->terms[i].relation;
-        if (relation == VERSION_EQUAL || other == VERSION_EQUAL) {
-            return false;
+        if (relation == VERSION_EQUAL) {
+            return "Exact version cannot be combined with range";
+        }
+        if (other == VERSION_EQUAL) {
+            return is_minimum(relation) ? "Min version cannot be combined with exact version"
+                                        : "Max version cannot be combined with exact version";
         }
         int order = version_compare(version, before->terms[i].version);
         bool loosens = is_minimum(relation) ? order < 0 : order > 0;
         if (is_minimum(relation) == is_minimum(other) && loosens) {
-            return false;
+            return is_minimum(relation) ? "Min version would be downgraded"
+                                        : "Max version would be upgraded";
         }
     }
-    return true;
+    return NULL;
 }
 
 static bool
-add_term(struct version_constraint *constraint, struct span term)
+refuse(struct reason *why, const char *text, struct span part)
+{
+    if (why != NULL) {
+        reason_set(why, "%s%s", text, reason_escape(part).text);
+    }
+    return false;
+}
+
+static bool
+add_term(struct version_constraint *constraint, struct span term, struct reason *why)
 {
     struct version version;
     enum version_relation relation = take_relation(&term);
-    if (constraint->count == VERSION_CONSTRAINTS_MAX || !version_parse(term, &version) ||
-        !term_fits(constraint, relation, version)) {
-        return false;
+    if (constraint->count == VERSION_CONSTRAINTS_MAX) {
+        return refuse(why, "Version constraint has too many terms", SPAN_NONE);
+    }
+    if (!version_parse(term, &version)) {
+        return refuse(why, "Invalid semantic version: ", strip(term, is_space));
+    }
+    const char *conflict = term_conflict(constraint, relation, version);
+    if (conflict != NULL) {
+        return refuse(why, conflict, SPAN_NONE);
     }
     constraint->terms[constraint->count].relation = relation;
     constraint->terms[constraint->count].version = version;
@@ -186,25 +207,40 @@ add_term(struct version_constraint *constraint, struct span term)
     return true;
 }
 
-bool
-version_constraint_parse(struct span text, struct version_constraint *constraint)
+/* `why` may be NULL. */
+static bool
+parse_constraint(struct span text, struct version_constraint *constraint, struct reason *why)
 {
     uint8_t room[NAME_SIZE_MAX];
     struct version_constraint parsed = { .count = 0 };
     struct span rest = strip(strip(text, is_space), is_parenthesis);
     if (!drop_word(rest, room, &rest)) {
-        return false;
+        return refuse(why, "Version constraint is too long", SPAN_NONE);
     }
     while (rest.size > 0) {
         size_t size = span_find(rest, ',');
         struct span term = strip(span_part(rest, 0, size), is_space);
-        if (term.size > 0 && !add_term(&parsed, term)) {
+        if (term.size > 0 && !add_term(&parsed, term, why)) {
             return false;
         }
         rest = span_after(rest, size < rest.size ? size + 1 : size);
     }
     *constraint = parsed;
     return true;
+}
+
+bool
+version_constraint_parse(struct span text, struct version_constraint *constraint)
+{
+    return parse_constraint(text, constraint, NULL);
+}
+
+void
+version_constraint_explain(struct span text, struct reason *why)
+{
+    struct version_constraint constraint;
+    bool valid = parse_constraint(text, &constraint, why);
+    CHECK(!valid);
 }
 
 static bool

@@ -46,6 +46,10 @@ int version_compare(struct version a, struct version b);
 /* false: not a constraint, or more than VERSION_CONSTRAINTS_MAX terms. An empty text is no constraint. */
 MUST_CHECK bool version_constraint_parse(struct span text, struct version_constraint *constraint);
 
+/* Why version_constraint_parse() refused `text`, in the reference's words. */
+struct reason;
+void version_constraint_explain(struct span text, struct reason *why);
+
 bool version_satisfies(struct version version, const struct version_constraint *constraint);
 
 #endif

@@ -146,7 +146,7 @@ static const struct {
         NOT_FOUND("add", "u1") },
     { "a version constraint that is none",
         "[{\"name\":\"a\",\"fun\":\"add\",\"version_constraint\":\"newest\"}]",
-        FAILED("ValueError: invalid version constraint: newest", "u1") },
+        FAILED("ValueError: Invalid semantic version: newest", "u1") },
     { "another cluster",
         "[{\"name\":\"a\",\"fun\":\"echo\",\"args\":[1],\"target_cluster\":\"c2\"}]",
         NOT_FOUND("echo", "u1") },
