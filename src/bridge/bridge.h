@@ -34,7 +34,7 @@
 #define BRIDGE_JUDGEMENTS_A_STEP 16u
 
 /* What our cluster sees of us in NodeDescriptor.capabilities, besides "rpc". */
-#define BRIDGE_CAPABILITY "mpreg-bridge"
+#define BRIDGE_CAPABILITY MEMBER_CAPABILITY_BRIDGE
 
 struct bridge_link_config {
     struct link_session_config session;

@@ -54,6 +54,8 @@ static const struct yaml_key federation_keys[] = {
     YAML_GROUPS(struct config_federation, bridges, bridge_count, &bridge_shape, "bridges",
         .on_reload = YAML_RESTART),
     YAML_BOOLEAN(struct config_federation, transit, "transit", .on_reload = YAML_RESTART),
+    YAML_NUMBER(struct config_federation, max_hops, "max_hops", .fallback = "5", .min = 1,
+        .max = PATH_COUNT_MAX / 2, .on_reload = YAML_RESTART),
 };
 static const struct yaml_shape federation_shape =
     YAML_SHAPE(struct config_federation, federation_keys, "federation");
@@ -481,6 +483,7 @@ config_node_engine(const struct config_node *config, struct node_config *engine)
         !describe_isolation(config, &engine->member.isolation)) {
         return false;
     }
+    engine->member.hops_max = config->federation.max_hops;
     engine->member.capabilities = (struct text_list){ capabilities, COUNT_OF(capabilities) };
     for (size_t i = 0; i < config->function_count; i++) {
         if (!describe_function(config, i, &functions[i])) {

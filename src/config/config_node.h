@@ -35,6 +35,7 @@ struct config_federation {
     struct config_foreign_bridge *bridges;
     size_t bridge_count;
     bool transit;
+    uint32_t max_hops;
 };
 
 struct config_function {

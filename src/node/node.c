@@ -63,8 +63,14 @@ on_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct sp
     CHECK(now.mono.ns == node->now.mono.ns);
     struct work *work = work_find(node, ticket);
     CHECK(work != NULL);
-    CHECK(work->kind == WORK_COMMAND);
-    request_answered(node, CONTAINER_OF(work, struct command, work), outcome, body);
+    switch (work->kind) {
+    case WORK_COMMAND:
+        request_answered(node, CONTAINER_OF(work, struct command, work), outcome, body);
+        break;
+    case WORK_SERVED:
+        served_answered(node, CONTAINER_OF(work, struct served, work), outcome, body);
+        break;
+    }
 }
 
 static void

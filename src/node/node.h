@@ -14,6 +14,7 @@
 #include "core/io.h"
 #include "core/member/member.h"
 #include "core/wire/function_spec.h"
+#include "node/forward.h"
 #include "node/namespaces.h"
 
 /* The reference's fixed limit for a whole request (cluster-protocol.md 5.1). */
@@ -93,8 +94,9 @@ struct node_stats {
     uint64_t calls_repeated; /* of them and of the local ones: again, since the first node failed */
     uint64_t calls_held;     /* that waited for a connection before they could be sent, or failed */
     uint64_t calls_served;   /* of other nodes */
-    uint64_t functions_local; /* offered now, built-in commands included */
-    uint64_t functions_known; /* in the catalog, ours included */
+    uint64_t forwards[FORWARD_RESULT_COUNT]; /* calls of other nodes that are not served here */
+    uint64_t functions_local;                /* offered now, built-in commands included */
+    uint64_t functions_known;                /* in the catalog, ours included */
     uint64_t nodes_known;
     size_t memory_used;
     size_t memory_peak;

@@ -6,7 +6,7 @@
  *   request*.c  a client's request: its levels, its commands, its memory, its end
  *   route.c     who runs a command
  *   reply.c     what the client is told
- *   served.c    calls of other nodes
+ *   served.c    calls of other nodes; forward.c: those for a third node
  *   clients.c   the connections that ask, and who subscribes to what
  *   services.c  what is offered; worker_said.c: what workers add to it
  *   work.c      what was handed out under a ticket

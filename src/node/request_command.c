@@ -106,6 +106,7 @@ send_call(struct node *node, struct command *command, const struct function_key 
         .version_constraint = ready->version_constraint,
         .resources = ready->resources,
         .target_node = to->node_id,
+        .target_cluster = to->cluster_id,
         .args = ready->args,
         .kwargs = ready->kwargs,
         .deadline = instant_after(command->request->started_at, node->config.request_timeout_ns),
@@ -139,11 +140,12 @@ watch(struct node *node, struct command *command, uint64_t silence_ns)
         &node->doubts, &command->doubt, node_heap_at(instant_after(node->now.mono, left_ns)));
 }
 
-/* Whether what was sent to this endpoint can be sent to another one. */
+/* Whether what was sent to this endpoint can be sent to another one. The silence of a node behind others tells nothing. */
 static bool
 make_repeatable(struct node *node, struct command *command, const struct function_endpoint *to)
 {
     return text_list_has(&to->tags, SPAN(FUNCTION_TAG_IDEMPOTENT)) &&
+           member_connected(node->member, command->node_id) &&
            request_keep_arguments(node, command) &&
            watch(node, command, member_silence_ns(node->member, command->node_id, node->now));
 }

@@ -55,12 +55,16 @@ is_ours(const struct node *node, const struct catalog_entry *entry)
     return span_equal(catalog_endpoint(entry).key.node_id, node->config.member.url);
 }
 
+/* Directly, or by way of a neighbour if it is in another cluster. */
 static bool
 is_connected(void *owner, const struct catalog_entry *entry)
 {
     const struct node *node = owner;
-    return is_ours(node, entry) ||
-           member_connected(node->member, catalog_endpoint(entry).key.node_id);
+    const struct function_key key = catalog_endpoint(entry).key;
+    const struct node_key to = { .cluster_id = key.cluster_id, .node_id = key.node_id };
+    return span_equal(to.node_id, node->config.member.url) ||
+           member_connected(node->member, to.node_id) ||
+           member_way_to(node->member, &to, NULL) == MEMBER_WAY_OPEN;
 }
 
 static bool

@@ -2,6 +2,7 @@
 /* served.c - calls of other nodes. */
 #include "node/served.h"
 
+#include "node/forward.h"
 #include "node/services.h"
 
 static void
@@ -19,6 +20,25 @@ answer_error(struct node *node, struct member_back *back, struct span error, str
     member_answer_error(node->member, back, error, type, node->now, &node->actions);
 }
 
+/* NULL: no memory, and the caller has been told. */
+static struct served *
+remember(struct node *node, const struct member_incoming *incoming, struct member_back *back)
+{
+    struct served *served = mem_take(&node->mem, sizeof(*served));
+    if (served != NULL) {
+        served->back = back;
+        list_push(&node->served, &served->link);
+        if (work_begin(node, &served->work, WORK_SERVED) &&
+            heap_set(
+                &node->served_deadlines, &served->deadline, node_heap_at(incoming->deadline))) {
+            return served;
+        }
+        forget(node, served);
+    }
+    answer_error(node, back, SPAN("out of memory"), SPAN("MemoryError"));
+    return NULL;
+}
+
 static void
 execute(struct node *node, const struct node_function *function,
     const struct member_incoming *incoming, struct member_back *back)
@@ -30,33 +50,27 @@ execute(struct node *node, const struct node_function *function,
         answer_error(node, back, fault, SPAN("TypeError"));
         return;
     }
-    struct served *served = mem_take(&node->mem, sizeof(*served));
-    if (served == NULL) {
-        answer_error(node, back, SPAN("out of memory"), SPAN("MemoryError"));
-        return;
-    }
-    list_init(&served->link);
-    served->back = back;
-    bool begun =
-        work_begin(node, &served->work, WORK_SERVED) &&
-        heap_set(&node->served_deadlines, &served->deadline, node_heap_at(incoming->deadline)) &&
-        work_execute(node, &served->work, function, incoming->request.args,
-            incoming->request.kwargs, incoming->request.headers.traceparent);
-    if (!begun) {
+    struct served *served = remember(node, incoming, back);
+    if (served != NULL && !work_execute(node, &served->work, function, incoming->request.args,
+                              incoming->request.kwargs, incoming->request.headers.traceparent)) {
         forget(node, served);
         answer_error(node, back, SPAN("out of memory"), SPAN("MemoryError"));
-        return;
     }
-    list_push(&node->served, &served->link);
 }
 
-static bool
-meant_for_us(const struct node *node, const struct fabric_request *request)
+static void
+forward(struct node *node, const struct member_incoming *incoming, struct member_back *back)
 {
-    const struct member_config *own = &node->config.member;
-    return (request->target_node.size == 0 || span_equal(request->target_node, own->url)) &&
-           (request->target_cluster.size == 0 ||
-               span_equal(request->target_cluster, own->cluster_id));
+    struct span error;
+    struct served *served = remember(node, incoming, back);
+    if (served == NULL) {
+        return;
+    }
+    served->work.remote = forward_call(node, incoming, served->work.ticket, &error);
+    if (!served->work.remote) {
+        forget(node, served);
+        member_answer(node->member, back, false, error, node->now, &node->actions);
+    }
 }
 
 void
@@ -64,17 +78,18 @@ served_begin(struct node *node, const struct member_incoming *incoming, struct m
 {
     const struct fabric_request *request = &incoming->request;
     const struct service *service = incoming->context;
-    node->stats.calls_served++;
-    if (service == NULL || !meant_for_us(node, request)) {
-        answer_error(node, back, SPAN("fabric_route_not_found"), SPAN("RouteNotFound"));
+    if (service == NULL) {
+        forward(node, incoming, back);
         return;
     }
+    node->stats.calls_served++;
     if (service->function != NULL) {
         execute(node, service->function, incoming, back);
         return;
     }
-    struct command_result result = node_run_command(
-        node, service->command, request->args, request->kwargs, request->headers.source_cluster);
+    struct command_result result = node_run_command(node, service->command, request->args,
+        request->kwargs,
+        member_source_cluster(node->member, incoming->from_url, request->headers.source_cluster));
     if (result.success) {
         member_answer(node->member, back, true, result.value, node->now, &node->actions);
     } else {
@@ -91,6 +106,28 @@ served_end(struct node *node, struct served *served, const struct event *event)
         member_answer(node->member, back, true, event->bytes, node->now, &node->actions);
     } else {
         answer_error(node, back, event->reason, event->error_type);
+    }
+}
+
+void
+served_answered(
+    struct node *node, struct served *served, enum member_outcome outcome, struct span body)
+{
+    struct member_back *back = served->back;
+    served->work.remote = false;
+    forget(node, served);
+    switch (outcome) {
+    case MEMBER_ANSWERED:
+    case MEMBER_FAILED:
+        member_answer(
+            node->member, back, outcome == MEMBER_ANSWERED, body, node->now, &node->actions);
+        break;
+    case MEMBER_TIMED_OUT:
+        member_drop(node->member, back);
+        break;
+    case MEMBER_LOST:
+        answer_error(node, back, SPAN("fabric_forward_failed"), SPAN("ConnectionLost"));
+        break;
     }
 }
 

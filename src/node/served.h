@@ -3,9 +3,9 @@
  * served.h - calls that other nodes make here (cluster-protocol.md 6.1).
  *
  * A function of a worker is executed, a built-in command answered at once. A call that is meant for
- * another node or cluster, or for what we do not offer, gets fabric_route_not_found at once: this
- * node forwards nothing. A call whose time is over is dropped without an answer: the caller has
- * given up, and a late answer would wander through the cluster.
+ * another node or cluster, or for what we do not offer, is forwarded (forward.h). A call whose time
+ * is over is dropped without an answer: the caller has given up, and
+ * a late answer would wander through the cluster.
  */
 #ifndef NODE_SERVED_H
 #define NODE_SERVED_H
@@ -24,6 +24,10 @@ void served_begin(
 
 /* The worker is done: `bytes` is the result, or reason and error_type of the event say why not. */
 void served_end(struct node *node, struct served *served, const struct event *event);
+
+/* The node to which it was forwarded has answered, or will not. */
+void served_answered(
+    struct node *node, struct served *served, enum member_outcome outcome, struct span body);
 
 void served_expire(struct node *node);
 

@@ -46,6 +46,7 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
         .seen = seen,
         .next_ticket = 1,
     };
+    member->config.hops_max = config->hops_max > 0 ? config->hops_max : MEMBER_HOPS_DEFAULT;
     seen_init(seen, hash_key);
     roster_init(&member->roster, mem, hash_key);
     calls_init(&member->calls, mem, hash_key, prng);

@@ -51,6 +51,12 @@
 /* After GOODBYE the same instance stays out this long (cluster-protocol.md 3). */
 #define MEMBER_DEPARTED_NS (UINT64_C(5) * SEC_NS)
 
+/* How often a call or a publication may be forwarded unless the configuration says otherwise, as in the reference. */
+#define MEMBER_HOPS_DEFAULT 5
+
+/* The capability in the descriptor of a bridge. A bridge forwards nothing within its cluster. */
+#define MEMBER_CAPABILITY_BRIDGE "mpreg-bridge"
+
 struct member;
 
 /* Its texts live as long as the member. */
@@ -65,6 +71,7 @@ struct member_config {
     struct text_list capabilities; /* "rpc" and what else we are */
     struct isolation_rules isolation;
     uint32_t function_count_max;
+    uint32_t hops_max;        /* below PATH_COUNT_MAX; 0: MEMBER_HOPS_DEFAULT */
     uint64_t call_timeout_ns; /* for calls whose caller names none: the reference's 30 s */
 };
 
@@ -80,7 +87,8 @@ enum member_outcome {
 struct member_incoming {
     struct fabric_request request;
     struct span from_url; /* the peer it came from */
-    void *context;        /* of the offer that it asks for; NULL: we do not offer it */
+    void *
+        context; /* of the offer that it asks for; NULL: we do not offer it, or it is for another node */
     struct instant deadline;
 };
 
@@ -214,6 +222,13 @@ enum member_way {
  */
 enum member_way member_way_to(
     const struct member *member, const struct node_key *to, const struct fabric_headers *passed_on);
+
+/*
+ * The cluster in which a message from the peer `from_url` began. This is `claimed`, but a peer of another cluster cannot
+ * claim ours, or none. Borrowed until the next step.
+ */
+struct span member_source_cluster(
+    const struct member *member, struct span from_url, struct span claimed);
 
 /*
  * Whether a call that cannot be sent to this node now may be sent soon: it is dialed, or will be at once, and no dial

@@ -91,7 +91,6 @@ headers_of(const struct member *member, const struct member_call *call, struct s
     struct span own_cluster = member->config.cluster_id;
     bool within = call->passed_on == NULL &&
                   (call->target_cluster.size == 0 || span_equal(call->target_cluster, own_cluster));
-    bool less = before->has_hop_budget && before->hop_budget < MEMBER_HOPS_MAX;
     return (struct fabric_headers){
         .correlation_id = id,
         .source_cluster = before->source_cluster.size > 0 ? before->source_cluster : own_cluster,
@@ -101,7 +100,7 @@ headers_of(const struct member *member, const struct member_call *call, struct s
             within ? before->federation_path
                    : add_to_path(trail->clusters, &before->federation_path, own_cluster),
         .has_hop_budget = true,
-        .hop_budget = less ? before->hop_budget : MEMBER_HOPS_MAX,
+        .hop_budget = member_hop_budget(member, call->passed_on),
         .traceparent = call->traceparent,
     };
 }
@@ -344,7 +343,7 @@ encode_response(struct member *member, const struct member_back *back, bool succ
             .routing_path = { .items = &member->config.url, .count = 1 },
             .federation_path = { .items = &member->config.cluster_id, .count = 1 },
             .has_hop_budget = true,
-            .hop_budget = MEMBER_HOPS_MAX,
+            .hop_budget = count > MEMBER_HOPS_DEFAULT ? count : MEMBER_HOPS_DEFAULT,
         },
         .request_id = back->request_id,
         .success = success,
@@ -467,6 +466,15 @@ query_of(const struct member *member, const struct fabric_request *request, bool
     return query;
 }
 
+static bool
+meant_for_us(const struct member *member, const struct fabric_request *request)
+{
+    const struct member_config *own = &member->config;
+    return (request->target_node.size == 0 || span_equal(request->target_node, own->url)) &&
+           (request->target_cluster.size == 0 ||
+               span_equal(request->target_cluster, own->cluster_id));
+}
+
 static void
 take_request(struct member *member, const struct peer *peer, const struct fabric_request *request,
     struct now now, struct actions *actions)
@@ -492,7 +500,7 @@ take_request(struct member *member, const struct peer *peer, const struct fabric
     struct member_incoming incoming = {
         .request = *request,
         .from_url = back->from_url,
-        .context = member_find_offer(member, &query, now),
+        .context = meant_for_us(member, request) ? member_find_offer(member, &query, now) : NULL,
         .deadline = instant_after(now.mono, member->config.call_timeout_ns),
     };
     member->events.called(member->events.owner, &incoming, back, now, actions);

@@ -28,9 +28,6 @@
 /* However short the life of an item, it is not told more often. */
 #define MEMBER_ITEM_REFRESH_MIN_NS SEC_NS
 
-/* How often a call of ours may be passed on, and one of others at most, as in the reference. */
-#define MEMBER_HOPS_MAX 5
-
 /* An echo of what we said may come back with its time rounded; it is no lie for that. */
 #define MEMBER_ECHO_ROUNDING_NS ((int64_t)MS_NS)
 
@@ -216,6 +213,15 @@ struct catalog_hearing member_own_hearing(struct now now);
 /* Where a call for `to` is sent: the node itself, else who is nearer to it. CONN_NONE: nobody is. */
 struct conn_id member_next_hop(
     const struct member *member, const struct node_key *to, const struct fabric_headers *passed_on);
+
+/* The budget with which a message leaves: ours, or less if it came with less. `passed_on` may be NULL. */
+static inline int64_t
+member_hop_budget(const struct member *member, const struct fabric_headers *passed_on)
+{
+    int64_t budget = member->config.hops_max;
+    bool less = passed_on != NULL && passed_on->has_hop_budget && passed_on->hop_budget < budget;
+    return less ? passed_on->hop_budget : budget;
+}
 
 /* member_calls.c */
 

@@ -25,6 +25,14 @@ is_own_cluster(const struct member *member, struct span cluster_id)
     return cluster_id.size == 0 || span_equal(cluster_id, member->config.cluster_id);
 }
 
+static bool
+is_bridge(const struct member *member, struct span url)
+{
+    const struct catalog_node *node = catalog_find_node(member->catalog, url);
+    return node != NULL &&
+           text_list_has(&node->descriptor.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
+}
+
 /* How good a neighbour is as the next hop; 0: not at all. */
 static uint32_t
 rank(const struct member *member, const struct roster_node *neighbour, const struct node_key *to,
@@ -56,7 +64,8 @@ member_next_hop(
         const struct roster_node *neighbour = CONTAINER_OF(link, const struct roster_node, link);
         struct conn_id conn = member_connection(member, neighbour);
         uint32_t its_rank = conn.v == 0 ? 0 : rank(member, neighbour, to, target);
-        if (its_rank > best_rank && !has_been_at(passed_on, peer_text_span(&neighbour->url))) {
+        struct span url = peer_text_span(&neighbour->url);
+        if (its_rank > best_rank && !has_been_at(passed_on, url) && !is_bridge(member, url)) {
             best = conn;
             best_rank = its_rank;
         }
@@ -81,10 +90,7 @@ member_way_to(
     const struct member *member, const struct node_key *to, const struct fabric_headers *passed_on)
 {
     bool foreign = !is_own_cluster(member, to->cluster_id);
-    int64_t budget = MEMBER_HOPS_MAX;
-    if (passed_on != NULL && passed_on->has_hop_budget && passed_on->hop_budget < budget) {
-        budget = passed_on->hop_budget;
-    }
+    int64_t budget = member_hop_budget(member, passed_on);
     if (foreign &&
         (returns_to_our_cluster(member, passed_on) || has_been_in(passed_on, to->cluster_id))) {
         return MEMBER_WAY_CLUSTER_LOOP;
@@ -102,4 +108,14 @@ member_way_to(
     bool exhausted = passed_on != NULL && (has_been_at(passed_on, member->config.url) ||
                                               (int64_t)passed_on->routing_path.count > budget);
     return exhausted ? MEMBER_WAY_EXHAUSTED : MEMBER_WAY_OPEN;
+}
+
+struct span
+member_source_cluster(const struct member *member, struct span from_url, struct span claimed)
+{
+    const struct roster_node *node = roster_find(&member->roster, from_url);
+    const struct peer *peer =
+        node == NULL ? NULL : member_peer(member, member_connection(member, node));
+    return peer != NULL && is_own_cluster(member, claimed) ? peer_text_span(&peer->cluster_id)
+                                                           : claimed;
 }
