@@ -100,6 +100,31 @@ add_calls(struct admin_metrics *metrics, const struct node_stats *stats)
     }
 }
 
+static void
+add_topics(struct admin_metrics *metrics, const struct topics_stats *stats)
+{
+    admin_metrics_family(metrics, "mpreg_node_subscriptions", "gauge", "Subscriptions, by side.");
+    admin_metrics_sample(
+        metrics, ADMIN_LABELS({ "side", SPAN("local") }), stats->subscriptions_local);
+    admin_metrics_sample(
+        metrics, ADMIN_LABELS({ "side", SPAN("remote") }), stats->subscriptions_remote);
+    admin_metrics_family(metrics, "mpreg_node_publications_total", "counter",
+        "Published messages, by what this node did with them.");
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("published") }), stats->published);
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("received") }), stats->received);
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("duplicate") }), stats->duplicates);
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("sent") }), stats->sent);
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("notified") }), stats->notified);
+    admin_metrics_family(metrics, "mpreg_node_publication_drops_total", "counter",
+        "Published messages that a subscriber or a node did not get, by reason.");
+    for (enum topics_drop i = 0; i < TOPICS_DROP_COUNT; i++) {
+        admin_metrics_sample(metrics,
+            ADMIN_LABELS({ "reason", span_from_text(topics_drop_name(i)) }), stats->drops[i]);
+    }
+    admin_metrics_one(metrics, "mpreg_node_backlog_bytes", "gauge",
+        "Published messages kept for later subscribers.", stats->backlog_size);
+}
+
 void
 admin_node_serve_metrics(void *self, const struct admin_call *call)
 {
@@ -115,6 +140,7 @@ admin_node_serve_metrics(void *self, const struct admin_call *call)
     admin_metrics_member(&metrics, &stats.member);
     admin_metrics_clocks(&metrics, node_member(admin->node), call->now);
     add_functions(&metrics, &stats);
+    add_topics(&metrics, &stats.topics);
     admin_metrics_family(
         &metrics, "mpreg_prunes_total", "counter", "Advertisements removed, by reason.");
     admin_metrics_reasons(&metrics, SPAN("cluster"), catalog_prunes(catalog));

@@ -56,6 +56,10 @@
 /* The JSON of one of them. A service's metadata are words, not files. */
 #define ITEM_SIZE_MAX ((size_t)64 * 1024)
 
+/* Published messages that a node keeps for later subscribers. One subscriber gets them at once, without being congested. */
+#define BACKLOG_COUNT_MAX 10000u
+#define BACKLOG_SIZE_MAX  ((size_t)2 * 1024 * 1024)
+
 /* Calls that wait for an answer in one engine. */
 #define CALLS_IN_FLIGHT_MAX 65536u
 

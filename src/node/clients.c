@@ -2,21 +2,10 @@
 /* clients.c - clients and their subscriptions. */
 #include "node/clients.h"
 
-#include "base/pack.h"
 #include "core/wire/pubsub.h"
 #include "node/reply.h"
 
 #define CLOSE_BAD_MESSAGE 1007
-
-struct subscription {
-    struct list link;      /* in node->subscriptions */
-    struct list of_client; /* in client->subscriptions */
-    struct client *client;
-    struct span id; /* this and the patterns point behind the struct */
-    struct text_list patterns;
-    const uint8_t *exact; /* one byte for each pattern */
-    size_t size;
-};
 
 static uint64_t
 hash_conn(const struct node *node, struct conn_id conn)
@@ -58,23 +47,14 @@ clients_forget_if_idle(struct node *node, struct client *client)
     mem_give(&node->mem, client, sizeof(*client));
 }
 
-static void
-remove_subscription(struct node *node, struct subscription *subscription)
-{
-    list_remove(&subscription->link);
-    list_remove(&subscription->of_client);
-    subscription->client->subscription_count--;
-    node->subscription_count--;
-    mem_give(&node->mem, subscription, subscription->size);
-}
-
 void
 clients_remove(struct node *node, struct client *client)
 {
     CHECK(client->request_count == 0);
     LIST_EACH (link, &client->subscriptions) {
-        remove_subscription(node, CONTAINER_OF(link, struct subscription, of_client));
+        topics_unsubscribe(node, CONTAINER_OF(link, struct subscription, of_owner));
     }
+    client->subscription_count = 0;
     clients_forget_if_idle(node, client);
 }
 
@@ -86,7 +66,8 @@ clients_free_all(struct node *node)
     while ((client = map_next(&node->clients, &cursor)) != NULL) {
         CHECK(client->request_count == 0);
         LIST_EACH (link, &client->subscriptions) {
-            remove_subscription(node, CONTAINER_OF(link, struct subscription, of_client));
+            subscriptions_remove(
+                &node->topics.local, CONTAINER_OF(link, struct subscription, of_owner));
         }
         mem_give(&node->mem, client, sizeof(*client));
     }
@@ -110,7 +91,7 @@ static struct subscription *
 find_subscription(const struct client *client, struct span id)
 {
     LIST_EACH (link, &client->subscriptions) {
-        struct subscription *subscription = CONTAINER_OF(link, struct subscription, of_client);
+        struct subscription *subscription = CONTAINER_OF(link, struct subscription, of_owner);
         if (span_equal(subscription->id, id)) {
             return subscription;
         }
@@ -118,59 +99,42 @@ find_subscription(const struct client *client, struct span id)
     return NULL;
 }
 
+/* NULL: *error says why not. */
 static struct subscription *
-subscription_create(struct node *node, const struct pubsub_subscribe *from)
+add_subscription(struct node *node, struct client *client, const struct pubsub_subscribe *request,
+    struct span *error)
 {
-    const struct text_list *patterns = &from->patterns;
-    size_t size = sizeof(struct subscription) + text_list_size(patterns) + patterns->count +
-                  from->subscription_id.size;
-    struct subscription *subscription = mem_take(&node->mem, size);
-    if (subscription == NULL) {
+    struct subscription *old = find_subscription(client, request->subscription_id);
+    bool is_new = old == NULL;
+    if (is_new && (client->subscription_count >= NODE_SUBSCRIPTIONS_PER_CLIENT_MAX ||
+                      node->topics.local.count >= NODE_SUBSCRIPTIONS_MAX)) {
+        *error = SPAN("too many subscriptions");
         return NULL;
     }
-    struct packer packer = pack_into(subscription + 1, size - sizeof(*subscription));
-    struct span *items = pack_spans(&packer, patterns->count);
-    subscription->size = size;
-    subscription->patterns = text_list_pack(&packer, items, patterns);
-    subscription->exact = packer.at;
-    for (uint32_t i = 0; i < patterns->count; i++) {
-        uint8_t exact = from->pattern_exact[i];
-        (void)pack_text(&packer, span_from(&exact, 1));
+    struct subscription *subscription = topics_subscribe(node, client, request, old, error);
+    if (subscription != NULL) {
+        list_push(&client->subscriptions, &subscription->of_owner);
+        client->subscription_count += is_new;
     }
-    subscription->id = pack_text(&packer, from->subscription_id);
-    pack_done(&packer);
     return subscription;
 }
 
-/* Empty: done; else why not. */
-static struct span
+static void
 subscribe(struct node *node, struct conn_id conn, const struct pubsub_subscribe *request)
 {
+    struct span error = SPAN_NONE;
     struct client *client = clients_ensure(node, conn);
     if (client == NULL) {
-        return SPAN("out of memory");
+        acknowledge(node, conn, SPAN("out of memory"), request->u);
+        return;
     }
-    struct subscription *old = find_subscription(client, request->subscription_id);
-    bool full = client->subscription_count >= NODE_SUBSCRIPTIONS_PER_CLIENT_MAX ||
-                node->subscription_count >= NODE_SUBSCRIPTIONS_MAX;
-    if (old == NULL && full) {
-        clients_forget_if_idle(node, client);
-        return SPAN("too many subscriptions");
-    }
-    struct subscription *subscription = subscription_create(node, request);
+    const struct subscription *subscription = add_subscription(node, client, request, &error);
+    acknowledge(node, conn, error, request->u);
     if (subscription == NULL) {
         clients_forget_if_idle(node, client);
-        return SPAN("out of memory");
+        return;
     }
-    subscription->client = client;
-    list_push(&node->subscriptions, &subscription->link);
-    list_push(&client->subscriptions, &subscription->of_client);
-    client->subscription_count++;
-    node->subscription_count++;
-    if (old != NULL) {
-        remove_subscription(node, old);
-    }
-    return SPAN_NONE;
+    topics_replay(node, subscription, &node->topics.backlog, request->backlog_ns);
 }
 
 static struct span
@@ -181,54 +145,20 @@ unsubscribe(struct node *node, struct conn_id conn, struct span id)
     if (subscription == NULL) {
         return SPAN("no such subscription on this connection");
     }
-    remove_subscription(node, subscription);
+    topics_unsubscribe(node, subscription);
+    client->subscription_count--;
     clients_forget_if_idle(node, client);
     return SPAN_NONE;
 }
 
-static bool
-wants(const struct subscription *subscription, struct span topic)
-{
-    for (uint32_t i = 0; i < subscription->patterns.count; i++) {
-        bool exact = subscription->exact[i] != 0;
-        if (pubsub_topic_matches(subscription->patterns.items[i], topic, exact)) {
-            return true;
-        }
-    }
-    return false;
-}
-
+/* The publisher's own notification comes before the acknowledgement (cluster-protocol.md 7). */
 static void
-notify(struct node *node, const struct subscription *subscription,
-    const struct pubsub_publish *publication)
+publish(struct node *node, struct conn_id conn, const struct pubsub_publish *published)
 {
-    struct conn_id conn = subscription->client->conn;
-    if (subscription->client->congested) {
-        LOG_WARN(node->log, "pubsub.not_notified", LOG_SPAN("subscription", subscription->id),
-            LOG_SPAN("topic", publication->topic), LOG_U64("connection", conn.v),
-            LOG_TEXT("reason", "the subscriber does not read"));
-        return;
-    }
-    buf_reset(&node->out);
-    pubsub_notification_encode(
-        &node->out, publication->message, publication->message_id, subscription->id);
-    struct span text = node_composed(node);
-    if (text.data == NULL) {
-        node->actions.lost++;
-        return;
-    }
-    actions_send(&node->actions, conn, text);
-}
-
-static void
-publish(struct node *node, const struct pubsub_publish *publication)
-{
-    LIST_EACH (link, &node->subscriptions) {
-        const struct subscription *subscription = CONTAINER_OF(link, struct subscription, link);
-        if (wants(subscription, publication->topic)) {
-            notify(node, subscription, publication);
-        }
-    }
+    node->stats.topics.published++;
+    topics_deliver(node, published);
+    backlog_add(&node->topics.backlog, published, node->now.mono);
+    acknowledge(node, conn, topics_send(node, published), published->u);
 }
 
 static void
@@ -266,15 +196,13 @@ clients_hear(struct node *node, struct conn_id conn, const struct envelope *enve
     case ENVELOPE_PUBLISH:
         result = pubsub_publish_decode(envelope, &scratch, &publication, &fault);
         if (result == MESSAGE_OK) {
-            /* The publisher's own notification comes before the acknowledgement (cluster-protocol.md 7). */
-            publish(node, &publication);
-            acknowledge(node, conn, SPAN_NONE, publication.u);
+            publish(node, conn, &publication);
         }
         break;
     case ENVELOPE_SUBSCRIBE:
         result = pubsub_subscribe_decode(envelope, &scratch, &subscription, &fault);
         if (result == MESSAGE_OK) {
-            acknowledge(node, conn, subscribe(node, conn, &subscription), subscription.u);
+            subscribe(node, conn, &subscription);
         }
         break;
     case ENVELOPE_UNSUBSCRIBE:

@@ -2,10 +2,8 @@
 /*
  * clients.h - the connections that ask: which requests they have open, and what they subscribed to.
  *
- * A connection is known here only while it has a request open or a subscription. Publications reach
- * the subscribers of this node and nobody else: they are not carried to other nodes of the cluster,
- * nor are subscriptions advertised. A subscriber that does not read gets no notifications until it
- * has drained (EVENT_CONGESTED, EVENT_DRAINED); each one left out is logged.
+ * A connection is known here only while it has a request open or a subscription. A subscriber that does
+ * not read gets no notifications until it has drained (EVENT_CONGESTED, EVENT_DRAINED).
  */
 #ifndef NODE_CLIENTS_H
 #define NODE_CLIENTS_H

@@ -54,20 +54,6 @@ read_details(const struct command_call *call, struct span json, struct item_deta
            message_read(&reader, 0, "item", fields, COUNT_OF(fields)) == MESSAGE_OK;
 }
 
-/* What a pattern says before its first wildcard. */
-static struct span
-fixed_part(struct span pattern)
-{
-    size_t size = 0;
-    while (size < pattern.size && pattern.data[size] != '*' && pattern.data[size] != '#') {
-        size++;
-    }
-    while (size > 0 && pattern.data[size - 1] == '.') {
-        size--;
-    }
-    return span_part(pattern, 0, size);
-}
-
 /* Of a subscription: it matches the topic, is about the namespace, and nothing of it is hidden. */
 static bool
 wants_patterns(const struct items_wanted *wanted, const struct text_list *patterns)
@@ -77,7 +63,7 @@ wants_patterns(const struct items_wanted *wanted, const struct text_list *patter
     bool is_inside = wanted->request.namespace_filter.size == 0;
     for (uint32_t i = 0; i < patterns->count; i++) {
         struct span pattern = patterns->items[i];
-        struct span fixed = fixed_part(pattern);
+        struct span fixed = pubsub_pattern_prefix(pattern);
         matches |= pubsub_topic_matches(pattern, topic, false);
         is_inside |= commands_in_namespace(wanted->request.namespace_filter, pattern);
         if (fixed.size > 0 && !commands_shows(&wanted->filter, fixed)) {

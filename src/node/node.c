@@ -113,6 +113,18 @@ on_catalog_changed(void *owner, const struct catalog_change *change)
     (void)change;
 }
 
+static void
+on_item_changed(void *owner, enum item_change change, const struct item *item)
+{
+    topics_notice(owner, change, item);
+}
+
+static void
+on_published(void *owner, const struct fabric_publication *publication, struct span from_url)
+{
+    topics_receive(owner, publication, from_url);
+}
+
 /* Birth. */
 
 static bool
@@ -144,6 +156,8 @@ create_member(struct node *node)
         .reached = on_reached,
         .dial_failed = on_dial_failed,
         .catalog = { .owner = node, .changed = on_catalog_changed },
+        .items = { .owner = node, .changed = on_item_changed },
+        .published = on_published,
     };
     return member_create(
         &node->config.member, &node->mem, node->hash_key, &events, node->log, &node->prng);
@@ -178,8 +192,8 @@ node_create(
     heap_init(&node->doubts, &node->mem);
     heap_init(&node->served_deadlines, &node->mem);
     worker_said_init(node);
+    topics_init(node);
     list_init(&node->held);
-    list_init(&node->subscriptions);
     list_init(&node->requests);
     list_init(&node->ended);
     list_init(&node->served);
@@ -202,6 +216,7 @@ node_free(struct node *node)
     clients_free_all(node);
     CHECK(node->work.count == 0);
     member_free(node->member);
+    topics_destroy(node);
     map_destroy(&node->work);
     namespaces_destroy(&node->namespaces);
     heap_destroy(&node->request_deadlines);
@@ -428,6 +443,7 @@ node_step(struct node *node, const struct event *event, struct now now)
         request_expire(node);
         request_doubt(node);
         served_expire(node);
+        backlog_expire(&node->topics.backlog, now.mono);
     }
     live_on(node);
     if (node->actions.lost > 0) {
@@ -479,6 +495,9 @@ node_stats(const struct node *node)
     stats.functions_local = count_offers(node);
     stats.functions_known = catalog_count(catalog);
     stats.nodes_known = catalog_node_count(catalog);
+    stats.topics.subscriptions_local = node->topics.local.count;
+    stats.topics.subscriptions_remote = node->topics.remote.count;
+    stats.topics.backlog_size = node->topics.backlog.size;
     stats.memory_used = node->mem.used;
     stats.memory_peak = node->mem.peak;
     return stats;

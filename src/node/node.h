@@ -16,6 +16,7 @@
 #include "core/wire/function_spec.h"
 #include "node/forward.h"
 #include "node/namespaces.h"
+#include "node/topics.h"
 
 /* The reference's fixed limit for a whole request (cluster-protocol.md 5.1). */
 #define NODE_REQUEST_TIMEOUT_NS (UINT64_C(30) * SEC_NS)
@@ -83,6 +84,7 @@ struct instant node_deadline(const struct node *node, struct now now);
 /* What operators see. Borrowed until the next step. */
 struct node_stats {
     struct member_stats member;
+    struct topics_stats topics;
     uint64_t requests;        /* of clients */
     uint64_t requests_failed; /* answered with an error */
     uint64_t requests_open;   /* now */

@@ -7,7 +7,8 @@
  *   route.c     who runs a command
  *   reply.c     what the client is told
  *   served.c    calls of other nodes; forward.c: those for a third node
- *   clients.c   the connections that ask, and who subscribes to what
+ *   clients.c   the connections that ask
+ *   topics*.c   publish and subscribe
  *   services.c  what is offered; worker_said.c: what workers add to it
  *   work.c      what was handed out under a ticket
  *   plan*.c, commands*.c, order.c   know nothing of the engine
@@ -26,7 +27,7 @@
 #define NODE_REQUESTS_PER_CLIENT_MAX 1024u
 #define NODE_REQUESTS_MAX            65536u
 
-/* Subscriptions of clients: publishing looks at all of them. */
+/* Subscriptions of clients: each is an item in the catalog of every node. */
 #define NODE_SUBSCRIPTIONS_PER_CLIENT_MAX 256u
 #define NODE_SUBSCRIPTIONS_MAX            16384u
 
@@ -82,9 +83,8 @@ struct node {
     struct map told_specs; /* that workers described, by worker and name */
     struct list told_spec_list;
 
-    struct map clients;        /* connections with something open, by conn */
-    struct list subscriptions; /* of all clients */
-    uint32_t subscription_count;
+    struct map clients; /* connections with something open, by conn */
+    struct topics topics;
 
     struct map work; /* by ticket */
     uint64_t next_ticket;

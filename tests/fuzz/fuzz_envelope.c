@@ -275,6 +275,21 @@ check_response(struct wire *wire, struct wire *again, const struct fabric_respon
 }
 
 static void
+check_publication(struct wire *wire, struct wire *again, const struct fabric_publication *a)
+{
+    struct decoded other = { .fabric = { .kind = FABRIC_OTHER } };
+    if (!a->published.portable) {
+        return;
+    }
+    fabric_publication_encode(&wire->out, a);
+    decode_again(again, buf_span(&wire->out), &other);
+    CHECK(other.fabric.kind == FABRIC_PUBLICATION);
+    check_headers(&a->headers, &other.fabric.publication.headers);
+    CHECK(span_equal(a->published.topic, other.fabric.topic));
+    CHECK(span_equal(a->published.message, other.fabric.publication.published.message));
+}
+
+static void
 check_fabric(struct wire *wire, struct wire *again, const struct fabric *fabric)
 {
     CHECK(fabric->message_id.size > 0);
@@ -285,6 +300,9 @@ check_fabric(struct wire *wire, struct wire *again, const struct fabric *fabric)
         break;
     case FABRIC_RESPONSE:
         check_response(wire, again, &fabric->response);
+        break;
+    case FABRIC_PUBLICATION:
+        check_publication(wire, again, &fabric->publication);
         break;
     case FABRIC_OTHER:
         break;

@@ -222,6 +222,10 @@ compare_fabric(size_t index, const json_t *message)
         wire_join_response(&wire.out, &wire.mem, &decoded.fabric.response, wire_fabric_time(&wire));
         compare(index, "rpc-response", want);
         break;
+    case FABRIC_PUBLICATION:
+        fabric_publication_encode(&wire.out, &decoded.fabric.publication);
+        compare(index, "publication", want);
+        break;
     case FABRIC_OTHER:
         json_decref(want);
         break;

@@ -237,14 +237,14 @@ change_item(struct items *items, struct item *item, const struct catalog_item *f
     if (!write_text(items, &changed, from)) {
         return ITEMS_FULL;
     }
-    tell(items, ITEM_GOES, item);
+    enum item_change change = item_is_refresh(&item->is, from) ? ITEM_REFRESHED : ITEM_CHANGES;
     mem_give(items->config.mem, item->text, item->text_size);
     item->is = changed.is;
     item->text = changed.text;
     item->text_size = changed.text_size;
     bool moved = heap_set(&items->expiries, &item->expiry, end);
     CHECK(moved);
-    tell(items, ITEM_COMES, item);
+    tell(items, change, item);
     return ITEMS_OK;
 }
 

@@ -47,10 +47,12 @@ const char *items_result_name(enum items_result result);
 
 enum item_change {
     ITEM_COMES = 0, /* it is there since now */
+    ITEM_CHANGES,   /* the same key with other content */
+    ITEM_REFRESHED, /* it only lives longer */
     ITEM_GOES,      /* it is there for the last time, with what it was */
 };
 
-/* An item that changes goes and comes again. The listener must not change the table from there. */
+/* An item keeps its address until it goes. The listener must not change the table from there. */
 struct items_listener {
     void *owner;
     void (*changed)(void *owner, enum item_change change, const struct item *item);

@@ -25,6 +25,7 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
         .hash_key = hash_key,
         .count_max = ITEMS_MAX,
         .node_count_max = NODE_ITEMS_MAX,
+        .listener = events->items,
     };
     struct catalog *created = catalog_create(&catalog);
     struct items *items = items_create(&item_config);

@@ -117,6 +117,10 @@ struct member_events {
     void (*dial_failed)(void *owner);
     /* Hears of changes of the catalog, own offers included; may be left empty. */
     struct catalog_listener catalog;
+    struct items_listener items;
+    /* A peer sent a publication; it dies with the step. May be left empty. */
+    void (*published)(
+        void *owner, const struct fabric_publication *publication, struct span from_url);
 };
 
 /* What this process offers. Texts are copied. `context` comes back with each call for it. */
@@ -202,6 +206,20 @@ enum member_call_result {
 
 MUST_CHECK enum member_call_result member_call(
     struct member *member, const struct member_call *call, struct now now, struct actions *actions);
+
+/* The connection by which a message gets to `to`: the node's own, else a neighbour's. CONN_NONE: there is none. */
+struct conn_id member_next_hop(
+    const struct member *member, const struct node_key *to, const struct fabric_headers *passed_on);
+
+/* Send a whole message that has no answer to a peer. `message` is borrowed until the next step. */
+MUST_CHECK enum member_call_result member_post(
+    struct member *member, struct conn_id conn, struct span message, struct actions *actions);
+
+/* The budget with which a message leaves: ours, or less if it came with less. `passed_on` may be NULL. */
+int64_t member_hop_budget(const struct member *member, const struct fabric_headers *passed_on);
+
+/* A text that nobody has used before: 32 hex digits. */
+struct span member_unique(struct member *member, struct arena *arena);
 
 /* Whether a call to this node could be sent now. */
 bool member_connected(const struct member *member, struct span node_id);

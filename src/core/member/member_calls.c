@@ -68,19 +68,6 @@ struct trail {
     struct span clusters[PATH_COUNT_MAX + 1];
 };
 
-static struct text_list
-add_to_path(struct span *items, const struct text_list *path, struct span own)
-{
-    uint32_t count = path->count < PATH_COUNT_MAX ? path->count : PATH_COUNT_MAX;
-    for (uint32_t i = 0; i < count; i++) {
-        items[i] = path->items[i];
-    }
-    if (count == 0 || !span_equal(items[count - 1], own)) {
-        items[count++] = own;
-    }
-    return (struct text_list){ .items = items, .count = count };
-}
-
 /* Clusters are named only once a call leaves ours, or has come from another one. */
 static struct fabric_headers
 headers_of(const struct member *member, const struct member_call *call, struct span id,
@@ -95,10 +82,10 @@ headers_of(const struct member *member, const struct member_call *call, struct s
         .correlation_id = id,
         .source_cluster = before->source_cluster.size > 0 ? before->source_cluster : own_cluster,
         .target_cluster = call->target_cluster.size > 0 ? call->target_cluster : own_cluster,
-        .routing_path = add_to_path(trail->nodes, &before->routing_path, member->config.url),
+        .routing_path = fabric_path_extend(trail->nodes, &before->routing_path, member->config.url),
         .federation_path =
             within ? before->federation_path
-                   : add_to_path(trail->clusters, &before->federation_path, own_cluster),
+                   : fabric_path_extend(trail->clusters, &before->federation_path, own_cluster),
         .has_hop_budget = true,
         .hop_budget = member_hop_budget(member, call->passed_on),
         .traceparent = call->traceparent,
@@ -517,6 +504,12 @@ member_fabric(struct member *member, struct peer *peer, const struct fabric *fab
     case FABRIC_RESPONSE:
         take_response(member, peer, &fabric->response, now, actions);
         break;
+    case FABRIC_PUBLICATION:
+        if (member->events.published != NULL) {
+            member->events.published(
+                member->events.owner, &fabric->publication, peer_text_span(&peer->url));
+        }
+        break;
     case FABRIC_OTHER:
         break;
     }
@@ -526,6 +519,12 @@ void
 member_refuse_call(struct member *member, struct peer *peer, const struct fabric *fabric,
     struct now now, struct actions *actions)
 {
+    if (fabric->kind == FABRIC_PUBLICATION) {
+        LOG_WARN(member->log, "pubsub.refused", LOG_SPAN("peer", peer_text_span(&peer->url)),
+            LOG_SPAN("topic", fabric->topic),
+            LOG_SPAN("cluster", fabric->publication.headers.source_cluster));
+        return;
+    }
     LOG_WARN(member->log, "call.refused", LOG_SPAN("peer", peer_text_span(&peer->url)),
         LOG_SPAN("function", fabric->request.command),
         LOG_SPAN("cluster", fabric->request.headers.source_cluster),

@@ -21,17 +21,28 @@ struct received {
     struct peer_claim claim;
 };
 
-/* The node that sent it on to us. */
-static struct span
-fabric_last_hop(const struct fabric *fabric)
+/* The node that sent it on to us, and the cluster where it began. An answer may come from any cluster. */
+static void
+read_fabric_claim(const struct fabric *fabric, struct peer_claim *claim)
 {
-    if (fabric->kind == FABRIC_OTHER) {
-        return SPAN_NONE;
+    const struct fabric_headers *headers = &fabric->request.headers;
+    claim->fabric = fabric->kind;
+    switch (fabric->kind) {
+    case FABRIC_REQUEST:
+        claim->cluster_id = headers->source_cluster;
+        break;
+    case FABRIC_RESPONSE:
+        headers = &fabric->response.headers;
+        break;
+    case FABRIC_PUBLICATION:
+        headers = &fabric->publication.headers;
+        claim->cluster_id = headers->source_cluster;
+        break;
+    case FABRIC_OTHER:
+        return;
     }
-    const struct text_list *path = fabric->kind == FABRIC_RESPONSE
-                                       ? &fabric->response.headers.routing_path
-                                       : &fabric->request.headers.routing_path;
-    return path->count == 0 ? SPAN_NONE : path->items[path->count - 1];
+    const struct text_list *path = &headers->routing_path;
+    claim->url = path->count == 0 ? SPAN_NONE : path->items[path->count - 1];
 }
 
 /* Decode what says who the sender is. The rest is decoded once the message is admitted. */
@@ -61,11 +72,7 @@ read_claim(struct received *received, struct message_scratch *scratch, struct me
         break;
     case ENVELOPE_FABRIC:
         result = fabric_decode(envelope, scratch, &received->fabric, fault);
-        claim->url = fabric_last_hop(&received->fabric);
-        claim->fabric = received->fabric.kind;
-        claim->cluster_id = received->fabric.kind == FABRIC_REQUEST
-                                ? received->fabric.request.headers.source_cluster
-                                : SPAN_NONE;
+        read_fabric_claim(&received->fabric, claim);
         break;
     case ENVELOPE_RPC:
     case ENVELOPE_PUBLISH:

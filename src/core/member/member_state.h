@@ -103,9 +103,6 @@ struct span member_composed(struct member *member, struct actions *actions);
 /* Send the content of member->out, unless it or a copy of it did not fit into memory. */
 void member_send(struct member *member, struct conn_id conn, struct actions *actions);
 
-/* A text that nobody has used before: "<url>:<hex>" style ids are made of it. */
-struct span member_unique(struct member *member, struct arena *arena);
-
 /* Strictly later than what it gave before. */
 struct wall member_advertising_time(struct member *member, struct wall now);
 
@@ -207,21 +204,6 @@ struct catalog_hearing member_hearing(
     const struct member *member, const struct peer *peer, struct span node_id, struct now now);
 /* What we say ourselves. */
 struct catalog_hearing member_own_hearing(struct now now);
-
-/* member_way.c */
-
-/* Where a call for `to` is sent: the node itself, else who is nearer to it. CONN_NONE: nobody is. */
-struct conn_id member_next_hop(
-    const struct member *member, const struct node_key *to, const struct fabric_headers *passed_on);
-
-/* The budget with which a message leaves: ours, or less if it came with less. `passed_on` may be NULL. */
-static inline int64_t
-member_hop_budget(const struct member *member, const struct fabric_headers *passed_on)
-{
-    int64_t budget = member->config.hops_max;
-    bool less = passed_on != NULL && passed_on->has_hop_budget && passed_on->hop_budget < budget;
-    return less ? passed_on->hop_budget : budget;
-}
 
 /* member_calls.c */
 

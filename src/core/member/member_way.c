@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * member_way.c - the way of a call to a node that is not connected to us (cluster-protocol.md 6.1, 6.4).
+ * member_way.c - the way of a call or a publication to a node that may not be connected (cluster-protocol.md 6.1, 6.4).
  *
  * Who told of the node is nearer to it than we are: gossip came from there. While that one is away, any neighbour of its
  * cluster will do, else any of another one, as in the reference.
@@ -85,6 +85,14 @@ returns_to_our_cluster(const struct member *member, const struct fabric_headers 
     return text_list_has(&before, member->config.cluster_id);
 }
 
+int64_t
+member_hop_budget(const struct member *member, const struct fabric_headers *passed_on)
+{
+    int64_t budget = member->config.hops_max;
+    bool less = passed_on != NULL && passed_on->has_hop_budget && passed_on->hop_budget < budget;
+    return less ? passed_on->hop_budget : budget;
+}
+
 enum member_way
 member_way_to(
     const struct member *member, const struct node_key *to, const struct fabric_headers *passed_on)
@@ -118,4 +126,23 @@ member_source_cluster(const struct member *member, struct span from_url, struct 
         node == NULL ? NULL : member_peer(member, member_connection(member, node));
     return peer != NULL && is_own_cluster(member, claimed) ? peer_text_span(&peer->cluster_id)
                                                            : claimed;
+}
+
+enum member_call_result
+member_post(
+    struct member *member, struct conn_id conn, struct span message, struct actions *actions)
+{
+    const struct peer *peer = member_peer(member, conn);
+    if (peer == NULL || peer->state != PEER_UP) {
+        return MEMBER_CALL_NOT_CONNECTED;
+    }
+    if (peer->congested) {
+        return MEMBER_CALL_CONGESTED;
+    }
+    if (message.size > member_size_limit(member, conn)) {
+        return MEMBER_CALL_TOO_LARGE;
+    }
+    uint64_t lost = actions->lost;
+    actions_send(actions, conn, message);
+    return actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
 }

@@ -269,6 +269,10 @@ judge_borrowed_fabric(struct peer *peer, const struct peer_claim *claim,
     case FABRIC_RESPONSE:
         own = is_own(peer, claim);
         break;
+    case FABRIC_PUBLICATION:
+        return is_own(peer, claim) && circumstances->url_is_up
+                   ? judge_call(claim, circumstances, reason)
+                   : PEER_NOTHING;
     case FABRIC_OTHER:
         return PEER_NOTHING;
     }

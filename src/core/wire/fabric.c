@@ -143,6 +143,8 @@ fabric_decode(const struct envelope *envelope, struct message_scratch *scratch,
     }
     if (result == MESSAGE_OK && span_is(message_type, "rpc")) {
         result = read_kind(&reader, payload, &fabric->kind);
+    } else if (span_is(message_type, "pubsub") && payload != 0) {
+        fabric->kind = FABRIC_PUBLICATION;
     }
     if (result != MESSAGE_OK) {
         return result;
@@ -154,6 +156,9 @@ fabric_decode(const struct envelope *envelope, struct message_scratch *scratch,
     case FABRIC_RESPONSE:
         fabric->response.headers = headers;
         return read_response(&reader, payload, &fabric->response);
+    case FABRIC_PUBLICATION:
+        fabric->publication = (struct fabric_publication){ .headers = headers };
+        return pubsub_message_read(&reader, payload, &fabric->publication.published);
     case FABRIC_OTHER:
         return MESSAGE_OK;
     }

@@ -7,16 +7,19 @@
 #ifndef CORE_WIRE_FABRIC_H
 #define CORE_WIRE_FABRIC_H
 
+#include "core/limits.h"
 #include "core/wire/envelope.h"
+#include "core/wire/pubsub.h"
 #include "core/wire/traceparent.h"
 
 enum fabric_kind {
     FABRIC_REQUEST = 0,
     FABRIC_RESPONSE,
-    FABRIC_OTHER, /* pubsub, queue, cache ...: well formed, nothing for us */
+    FABRIC_PUBLICATION,
+    FABRIC_OTHER, /* queue, cache ...: well formed, nothing for us */
 };
 
-/* What request and response share. */
+/* What all kinds share. */
 struct fabric_headers {
     struct span correlation_id;
     struct span source_cluster;       /* may be empty */
@@ -27,6 +30,20 @@ struct fabric_headers {
     int64_t hop_budget;
     struct span traceparent; /* of metadata (traceparent.h); or empty */
 };
+
+/* `path`, and `own` unless it is the last already. `items` has room for PATH_COUNT_MAX + 1. */
+static inline struct text_list
+fabric_path_extend(struct span *items, const struct text_list *path, struct span own)
+{
+    uint32_t count = path->count < PATH_COUNT_MAX ? path->count : PATH_COUNT_MAX;
+    for (uint32_t i = 0; i < count; i++) {
+        items[i] = path->items[i];
+    }
+    if (count == 0 || !span_equal(items[count - 1], own)) {
+        items[count++] = own;
+    }
+    return (struct text_list){ .items = items, .count = count };
+}
 
 struct fabric_request {
     struct fabric_headers headers;
@@ -54,12 +71,21 @@ struct fabric_response {
     struct text_list routing_path; /* of the payload: the request's path and the responder */
 };
 
+/* A published message on its way to the subscribers of another node (cluster-protocol.md 7). */
+struct fabric_publication {
+    struct fabric_headers headers;
+    struct pubsub_publish published;
+};
+
 struct fabric {
     enum fabric_kind kind;
     struct span message_id;
     struct span topic;
-    struct fabric_request request;   /* FABRIC_REQUEST */
-    struct fabric_response response; /* FABRIC_RESPONSE */
+    struct fabric_request request; /* FABRIC_REQUEST */
+    union {
+        struct fabric_response response;       /* FABRIC_RESPONSE */
+        struct fabric_publication publication; /* FABRIC_PUBLICATION */
+    };
 };
 
 /* What the reference drops with a warning is a fault here; the connection stays open (cluster-protocol.md 6). */
@@ -92,6 +118,9 @@ struct fabric_response_split {
 };
 void fabric_response_encode(struct buf *out, const struct fabric_response *response,
     struct wall now, struct fabric_response_split *split);
+
+/* The whole message; its id is headers.correlation_id. */
+void fabric_publication_encode(struct buf *out, const struct fabric_publication *publication);
 
 /* {"error":text,"command":command,"error_type":type}: the error object of a response. */
 void fabric_error_encode(

@@ -52,6 +52,55 @@ item_key_hash(const struct hash_key *secret, const struct item_key *key)
 }
 
 static bool
+is_of_number(uint8_t byte)
+{
+    return (byte >= '0' && byte <= '9') || byte == '.' || byte == ' ';
+}
+
+static struct span
+after_number(struct span text, size_t at)
+{
+    while (at < text.size && is_of_number(text.data[at])) {
+        at++;
+    }
+    return span_after(text, at);
+}
+
+/* An advertiser writes an item the same way each time, so the texts can be compared without parsing them. */
+bool
+item_is_refresh(const struct catalog_item *before, const struct catalog_item *after)
+{
+    const struct span key = SPAN("\"advertised_at\":");
+    struct span a = before->json;
+    struct span b = after->json;
+    size_t at = 0;
+    while (at < a.size && at < b.size && a.data[at] == b.data[at]) {
+        at++;
+    }
+    if (at == a.size) {
+        return at == b.size;
+    }
+    while (at > 0 && is_of_number(a.data[at - 1])) {
+        at--;
+    }
+    return at >= key.size && span_equal(span_part(a, at - key.size, key.size), key) &&
+           span_equal(after_number(a, at), after_number(b, at));
+}
+
+bool
+item_read_patterns(
+    const struct catalog_item *item, struct message_scratch *scratch, struct text_list *patterns)
+{
+    struct json_doc doc;
+    struct message_fault fault;
+    const struct message_reader reader = { &doc, scratch->arena, &fault };
+    const struct field fields[] = { { FIELD_TEXTS("patterns", patterns, CLUSTER_LIST_COUNT_MAX) } };
+    *patterns = (struct text_list){ .count = 0 };
+    return json_scan(item->json, NULL, 0, scratch->tape, &doc, NULL) == JSON_OK &&
+           message_read(&reader, 0, "topics", fields, COUNT_OF(fields)) == MESSAGE_OK;
+}
+
+static bool
 is_one_of(struct span text, const char *const *names, size_t count)
 {
     for (size_t i = 0; i < count; i++) {

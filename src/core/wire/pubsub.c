@@ -6,41 +6,56 @@
 
 #include "core/wire/message_fields.h"
 
+/* The reference's default of backlog_seconds. */
+#define BACKLOG_DEFAULT_SECONDS 300
+
+enum message_result
+pubsub_message_read(
+    const struct message_reader *reader, uint32_t message, struct pubsub_publish *publish)
+{
+    struct span payload;
+    uint32_t headers = 0;
+    struct text_list routing_path;
+    int64_t current_hop;
+    /* Subscribers get the message as it is and close on one that is ill-formed: all of it is checked. */
+    const struct field fields[] = {
+        { FIELD_TEXT("topic", &publish->topic), FIELD_REQUIRED },
+        { FIELD_RAW("payload", &payload), FIELD_REQUIRED },
+        { FIELD_TIME("timestamp", &publish->timestamp), FIELD_REQUIRED },
+        { FIELD_TEXT("message_id", &publish->message_id), FIELD_REQUIRED },
+        { FIELD_TEXT("publisher", &publish->publisher), FIELD_REQUIRED },
+        { FIELD_TOKEN("headers", &headers) },
+        { FIELD_TEXTS("routing_path", &routing_path, PATH_COUNT_MAX) },
+        { FIELD_INTEGER("current_hop", &current_hop) },
+    };
+    enum message_result result = message_read(reader, message, "message", fields, COUNT_OF(fields));
+    if (result != MESSAGE_OK) {
+        return result;
+    }
+    enum json_kind kind = headers == 0 ? JSON_KIND_OBJECT : json_kind_of(reader->doc, headers);
+    if (kind != JSON_KIND_OBJECT && kind != JSON_KIND_NULL) {
+        return message_refuse(reader, MESSAGE_NOT_OBJECT, "headers");
+    }
+    publish->message = json_raw(reader->doc, message);
+    publish->portable =
+        publish->topic.size > 0 && publish->message_id.size > 0 && kind == JSON_KIND_OBJECT;
+    return MESSAGE_OK;
+}
+
 enum message_result
 pubsub_publish_decode(const struct envelope *envelope, struct message_scratch *scratch,
     struct pubsub_publish *publish, struct message_fault *fault)
 {
     uint32_t message = 0;
-    struct span payload;
-    struct wall timestamp;
-    uint32_t headers;
-    struct text_list routing_path;
-    int64_t current_hop;
     struct message_reader reader = { &envelope->doc, scratch->arena, fault };
     const struct field fields[] = {
         { FIELD_TEXT("u", &publish->u), FIELD_REQUIRED },
         { FIELD_OBJECT("message", &message), FIELD_REQUIRED },
     };
-    /* Subscribers get the message as it is and close on one that is ill-formed: all of it is checked. */
-    const struct field message_fields[] = {
-        { FIELD_TEXT("topic", &publish->topic), FIELD_REQUIRED },
-        { FIELD_RAW("payload", &payload), FIELD_REQUIRED },
-        { FIELD_TIME("timestamp", &timestamp), FIELD_REQUIRED },
-        { FIELD_TEXT("message_id", &publish->message_id), FIELD_REQUIRED },
-        { FIELD_TEXT("publisher", &publish->publisher), FIELD_REQUIRED },
-        { FIELD_OBJECT("headers", &headers) },
-        { FIELD_TEXTS("routing_path", &routing_path, PATH_COUNT_MAX) },
-        { FIELD_INTEGER("current_hop", &current_hop) },
-    };
     CHECK(envelope->kind == ENVELOPE_PUBLISH);
     *publish = (struct pubsub_publish){ .u = SPAN_NONE };
     enum message_result result = message_read(&reader, 0, "", fields, COUNT_OF(fields));
-    if (result == MESSAGE_OK) {
-        publish->message = json_raw(&envelope->doc, message);
-        result =
-            message_read(&reader, message, "message", message_fields, COUNT_OF(message_fields));
-    }
-    return result;
+    return result != MESSAGE_OK ? result : pubsub_message_read(&reader, message, publish);
 }
 
 static enum message_result
@@ -78,8 +93,8 @@ pubsub_subscribe_decode(const struct envelope *envelope, struct message_scratch 
     uint32_t patterns = 0;
     struct span subscriber;
     struct wall created_at;
-    bool get_backlog;
-    int64_t backlog_seconds;
+    bool get_backlog = true;
+    int64_t backlog_seconds = BACKLOG_DEFAULT_SECONDS;
     struct message_reader reader = { &envelope->doc, scratch->arena, fault };
     const struct field fields[] = {
         { FIELD_TEXT("u", &subscribe->u), FIELD_REQUIRED },
@@ -99,6 +114,10 @@ pubsub_subscribe_decode(const struct envelope *envelope, struct message_scratch 
     if (result == MESSAGE_OK) {
         result = message_read(&reader, subscription, "subscription", subscription_fields,
             COUNT_OF(subscription_fields));
+    }
+    if (get_backlog && backlog_seconds > 0) {
+        subscribe->backlog_ns =
+            backlog_seconds > UINT32_MAX ? UINT64_MAX : (uint64_t)backlog_seconds * SEC_NS;
     }
     return result != MESSAGE_OK ? result : read_patterns(&reader, patterns, subscribe);
 }
@@ -175,6 +194,20 @@ match_segments(struct segments pattern, struct segments topic)
     return true;
 }
 
+struct span
+pubsub_pattern_prefix(struct span pattern)
+{
+    struct segments segments = segments_of(pattern);
+    while (segments.more) {
+        size_t at = pattern.size - segments.rest.size;
+        struct span segment = take_segment(&segments);
+        if (span_is(segment, "*") || span_is(segment, "#")) {
+            return span_part(pattern, 0, at == 0 ? 0 : at - 1);
+        }
+    }
+    return pattern;
+}
+
 bool
 pubsub_topic_matches(struct span pattern, struct span topic, bool exact)
 {
@@ -204,14 +237,18 @@ void
 pubsub_notification_encode(
     struct buf *out, struct span message, struct span message_id, struct span subscription_id)
 {
+    buf_add_text(out, PUBSUB_NOTIFICATION_HEAD);
+    buf_add(out, message);
+    pubsub_notification_encode_tail(out, message_id, subscription_id);
+}
+
+void
+pubsub_notification_encode_tail(
+    struct buf *out, struct span message_id, struct span subscription_id)
+{
     const struct span own_u[] = { SPAN("notification_"), message_id, SPAN("_"), subscription_id };
     struct json_writer writer = json_write_into(out);
-    json_begin_object(&writer);
-    json_write_key(&writer, "role");
-    json_write_text(&writer, "pubsub-notification");
-    json_write_key(&writer, "message");
-    json_write_raw(&writer, message);
-    json_write_key(&writer, "subscription_id");
+    json_write_part(&writer, SPAN(",\"subscription_id\":"), false);
     json_write_string(&writer, subscription_id);
     json_write_key(&writer, "u");
     message_write_joined(&writer, own_u, COUNT_OF(own_u));

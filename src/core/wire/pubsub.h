@@ -13,6 +13,9 @@ struct pubsub_publish {
     struct span message_id;
     struct span publisher;
     struct span message; /* the whole message object, raw: what subscribers are sent */
+    struct wall timestamp;
+    bool
+        portable; /* false: a real server closes the connection on it (no topic, no id, or null headers) */
 };
 
 struct pubsub_subscribe {
@@ -21,6 +24,7 @@ struct pubsub_subscribe {
     struct text_list
         patterns; /* `*` one segment, `#` zero or more; exact ones have no wildcard meaning */
     const bool *pattern_exact; /* patterns.count of them */
+    uint64_t backlog_ns; /* how old the messages may be that it wants first; 0: it wants none */
 };
 
 struct pubsub_unsubscribe {
@@ -37,6 +41,14 @@ MUST_CHECK enum message_result pubsub_unsubscribe_decode(const struct envelope *
     struct message_scratch *scratch, struct pubsub_unsubscribe *unsubscribe,
     struct message_fault *fault);
 
+/* A message object, whoever sent it: all of *publish but `u`. */
+struct message_reader;
+MUST_CHECK enum message_result pubsub_message_read(
+    const struct message_reader *reader, uint32_t message, struct pubsub_publish *publish);
+
+/* The segments of a pattern before its first wildcard: "a.b" of "a.b.*.c". */
+struct span pubsub_pattern_prefix(struct span pattern);
+
 /* Whether `topic` matches `pattern` by segments. */
 bool pubsub_topic_matches(struct span pattern, struct span topic, bool exact);
 
@@ -46,5 +58,10 @@ void pubsub_ack_encode(struct buf *out, bool success, struct span error, struct 
 /* role pubsub-notification; `message` is raw JSON. */
 void pubsub_notification_encode(
     struct buf *out, struct span message, struct span message_id, struct span subscription_id);
+
+/* The same without a copy of the message: the head, the message, and this tail. */
+#define PUBSUB_NOTIFICATION_HEAD "{\"role\":\"pubsub-notification\",\"message\":"
+void pubsub_notification_encode_tail(
+    struct buf *out, struct span message_id, struct span subscription_id);
 
 #endif

@@ -214,7 +214,7 @@ END_TEST
 
 static const char *const others[] = {
     FABRIC(NAMES ",\"headers\":{\"correlation_id\":\"q\"}"),
-    FABRIC(NAMES ",\"headers\":{\"correlation_id\":\"q\"},\"message_type\":\"pubsub\","
+    FABRIC(NAMES ",\"headers\":{\"correlation_id\":\"q\"},\"message_type\":\"cache\","
                  "\"payload\":{\"topic\":\"x\"}"),
     FABRIC(NAMES ",\"headers\":{\"correlation_id\":\"q\"},\"message_type\":\"queue\","
                  "\"payload\":{\"kind\":\"rpc-request\"}"),
