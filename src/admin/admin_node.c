@@ -125,6 +125,21 @@ add_topics(struct admin_metrics *metrics, const struct topics_stats *stats)
         "Published messages kept for later subscribers.", stats->backlog_size);
 }
 
+static void
+add_discovery(struct admin_metrics *metrics, const struct discovery_stats *stats)
+{
+    admin_metrics_one(metrics, "mpreg_node_watch_drops_total", "counter",
+        "Changes of the catalog that were not published to watchers.", stats->changes_dropped);
+    admin_metrics_one(metrics, "mpreg_node_summary_exports_total", "counter",
+        "Rounds of the summary export.", stats->exports);
+    admin_metrics_one(metrics, "mpreg_node_summaries_exported_total", "counter",
+        "Summaries in those rounds.", stats->summaries_exported);
+    admin_metrics_one(metrics, "mpreg_node_summaries_refused_total", "counter",
+        "Summaries that the resolver did not keep.", stats->summaries_refused);
+    admin_metrics_one(metrics, "mpreg_node_summaries_cached", "gauge",
+        "Summaries that the resolver has.", stats->summaries_cached);
+}
+
 void
 admin_node_serve_metrics(void *self, const struct admin_call *call)
 {
@@ -141,6 +156,7 @@ admin_node_serve_metrics(void *self, const struct admin_call *call)
     admin_metrics_clocks(&metrics, node_member(admin->node), call->now);
     add_functions(&metrics, &stats);
     add_topics(&metrics, &stats.topics);
+    add_discovery(&metrics, &stats.discovery);
     admin_metrics_family(
         &metrics, "mpreg_prunes_total", "counter", "Advertisements removed, by reason.");
     admin_metrics_reasons(&metrics, SPAN("cluster"), catalog_prunes(catalog));

@@ -18,18 +18,6 @@ check_version(const char *text)
     return version_parse(span_from_text(text), &version) ? NULL : "is not a version; write 1.2.3";
 }
 
-static const char *
-check_scope(const char *text)
-{
-    static const char *const scopes[] = { "local", "zone", "region", "global" };
-    for (size_t i = 0; i < COUNT_OF(scopes); i++) {
-        if (strcmp(text, scopes[i]) == 0) {
-            return NULL;
-        }
-    }
-    return "is no scope; write local, zone, region or global";
-}
-
 static const struct yaml_choice modes[] = {
     { "strict", ISOLATION_STRICT },
     { "bridging", ISOLATION_BRIDGING },
@@ -75,7 +63,8 @@ static const struct yaml_key function_keys[] = {
         .on_reload = YAML_LIVE),
     YAML_TEXTS(struct config_function, tags, tag_count, "tags", .or_one = true,
         .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label, .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_function, scope, "scope", .check = check_scope, .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_function, scope, "scope", .check = config_check_scope,
+        .on_reload = YAML_LIVE),
     YAML_GROUP(struct config_function, spec, &config_spec_shape, "spec", .on_reload = YAML_LIVE),
 };
 static const struct yaml_shape function_shape =
@@ -93,6 +82,7 @@ static const struct yaml_shape worker_shape =
 static const struct yaml_key file_keys[] = {
     YAML_GROUP(struct config_node, node, &config_node_cluster_shape, "node", .required = true),
     YAML_GROUP(struct config_node, federation, &federation_shape, "federation"),
+    YAML_GROUP(struct config_node, discovery, &config_discovery_shape, "discovery"),
     YAML_GROUPS(struct config_node, functions, function_count, &function_shape, "functions",
         .max = CONFIG_NODE_FUNCTIONS_MAX, .on_reload = YAML_LIVE),
     YAML_GROUPS(struct config_node, programs, program_count, &worker_shape, "workers",
@@ -104,7 +94,14 @@ static const struct yaml_key file_keys[] = {
         .min = CONFIG_MEMORY_MIN, .on_reload = YAML_LIVE),
     YAML_BOOLEAN(struct config_node, watch_files, "watch_files", .on_reload = YAML_LIVE),
 };
-const struct yaml_shape config_node_shape = YAML_SHAPE(struct config_node, file_keys, "this file");
+static const struct yaml_stray file_strays[] = {
+    { "queues", "a node hosts no queues; run them on a reference server in the cluster" },
+    { "cache", "a node hosts no cache; run it on a reference server in the cluster" },
+    { "persistence", "a node keeps nothing on disk; it learns the catalog from its peers" },
+    { NULL, NULL },
+};
+const struct yaml_shape config_node_shape =
+    YAML_SHAPE(struct config_node, file_keys, "this file", .strays = file_strays);
 
 /* ---- Cross checks ---- */
 
@@ -364,6 +361,7 @@ load(struct yaml_doc *doc, const char *folder, size_t error_count, struct yaml_e
     config->doc = doc;
     config_cluster_check(&config->node, folder, errors);
     check_federation(config, errors);
+    config_discovery_check(&config->discovery, errors);
     check_functions(config, folder, errors);
     for (size_t i = 0; i < config->program_count; i++) {
         struct config_worker *worker = &config->programs[i];
@@ -480,6 +478,7 @@ config_node_engine(const struct config_node *config, struct node_config *engine)
         .memory_max = config->memory_max,
     };
     if (functions == NULL || !config_cluster_member(&config->node, config->doc, &engine->member) ||
+        !config_discovery_engine(&config->discovery, config->doc, &engine->discovery) ||
         !describe_isolation(config, &engine->member.isolation)) {
         return false;
     }

@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "config/config_common.h"
+#include "config/config_discovery.h"
 #include "config/config_spec.h"
 #include "config/yaml/yaml.h"
 #include "config/yaml/yaml_errors.h"
@@ -67,6 +68,7 @@ struct config_node {
     const struct yaml_node *yaml;
     struct config_cluster node;
     struct config_federation federation;
+    struct config_discovery discovery;
     struct config_function *functions;
     size_t function_count;
     struct config_worker *programs;

@@ -60,6 +60,13 @@
 #define BACKLOG_COUNT_MAX 10000u
 #define BACKLOG_SIZE_MAX  ((size_t)2 * 1024 * 1024)
 
+/* Changes of the catalog that wait for the next step to be published to watchers: more than one message can bring. */
+#define WATCH_SIZE_MAX (2 * MESSAGE_SIZE_MAX)
+
+/* Summaries of other nodes that a resolver keeps, and the JSON of one: a few names and numbers. */
+#define SUMMARIES_MAX    262144u
+#define SUMMARY_SIZE_MAX (8 * NAME_SIZE_MAX)
+
 /* Calls that wait for an answer in one engine. */
 #define CALLS_IN_FLIGHT_MAX 65536u
 

@@ -135,6 +135,7 @@ subscribe(struct node *node, struct conn_id conn, const struct pubsub_subscribe 
         return;
     }
     topics_replay(node, subscription, &node->topics.backlog, request->backlog_ns);
+    topics_replay(node, subscription, &node->discovery.summary_export.backlog, request->backlog_ns);
 }
 
 static struct span

@@ -127,13 +127,13 @@ watch(const struct command_call *call, const char *command, struct span topic, b
 static struct command_result
 run_catalog_watch(const struct command_call *call)
 {
-    return watch(call, "catalog_watch", SPAN("mpreg.discovery.delta"), false);
+    return watch(call, "catalog_watch", SPAN(WATCH_TOPIC), false);
 }
 
 static struct command_result
 run_summary_watch(const struct command_call *call)
 {
-    return watch(call, "summary_watch", SPAN("mpreg.discovery.summary"), true);
+    return watch(call, "summary_watch", SPAN(SUMMARY_TOPIC), true);
 }
 
 /* {<before>,"generated_at":now,<behind>}: the shape of something that is not there. */

@@ -2,8 +2,8 @@
 /*
  * commands.h - the commands that every node answers itself (cluster-protocol.md 5.3).
  *
- * All names of the reference are served. What this node does not have - a resolver's cache, the export of
- * summaries - is answered with the shapes of a server where it is switched off. Listings are cut into
+ * All names of the reference are served. The node has no resolver's cache: its two commands
+ * answer as those of a server where it is switched off. Listings are cut into
  * pages: at most COMMANDS_PAGE_MAX items, COMMANDS_PAGE_DEFAULT unless `limit` says otherwise, and a
  * page_token for the rest.
  */
@@ -13,7 +13,7 @@
 #include "base/arena.h"
 #include "core/member/member.h"
 #include "core/wire/rpc.h"
-#include "node/namespaces.h"
+#include "node/discovery.h"
 
 /* The reference's limits (its paginate_items). */
 #define COMMANDS_PAGE_DEFAULT 200u
@@ -25,6 +25,7 @@
 struct command_call {
     struct member *member;
     struct namespaces *namespaces;
+    const struct discovery *discovery;
     struct mem *mem;
     struct arena *arena;    /* where the result lives */
     struct json_tape *tape; /* scratch */

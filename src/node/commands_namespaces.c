@@ -33,6 +33,14 @@ commands_namespace_status(const struct command_call *call)
         json_write_key(&writer, "rule");
         namespace_rule_write(&writer, decision.rule);
     }
+    const struct summary_export *export = &call->discovery->summary_export;
+    uint64_t exported = summary_export_count(export, request.namespace_filter);
+    if (request.namespace_filter.size > 0 && exported > 0) {
+        json_write_key(&writer, "summaries_exported");
+        json_write_u64(&writer, exported);
+        json_write_key(&writer, "last_export_at");
+        json_write_seconds(&writer, export->last_at.ns);
+    }
     json_end_object(&writer);
     return commands_written(call);
 }

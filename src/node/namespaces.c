@@ -174,6 +174,46 @@ namespaces_decide_source(
     return decision;
 }
 
+/* Of the windows that are open, the one that opened last; or NULL. */
+static const struct namespace_window *
+open_window(const struct namespace_rule *rule, struct wall now)
+{
+    const struct namespace_window *open = NULL;
+    for (uint32_t i = 0; i < rule->window_count; i++) {
+        const struct namespace_window *window = &rule->windows[i];
+        if (window->starts_at.ns <= now.ns && (!window->has_end || now.ns <= window->ends_at.ns) &&
+            (open == NULL || window->starts_at.ns > open->starts_at.ns)) {
+            open = window;
+        }
+    }
+    return open;
+}
+
+static bool
+allows_scope(const struct text_list *scopes, struct span scope)
+{
+    return scopes->count == 0 || text_list_has(scopes, scope);
+}
+
+bool
+namespaces_may_export(const struct namespaces *namespaces, struct span name, struct span cluster_id,
+    struct span scope, struct wall now)
+{
+    const struct namespace_decision source = namespaces_decide_source(namespaces, name, cluster_id);
+    const struct namespace_rule *rule = source.rule;
+    if (rule == NULL || !source.allowed) {
+        return source.allowed;
+    }
+    const struct namespace_window *window = open_window(rule, now);
+    if (rule->window_count > 0 &&
+        (window == NULL || !allows_scope(&window->export_scopes, scope))) {
+        return false;
+    }
+    bool by_window = window != NULL && window->has_allow_summaries;
+    return (by_window ? window->allow_summaries : rule->allow_summaries) &&
+           allows_scope(&rule->export_scopes, scope);
+}
+
 /* Reading rules. */
 
 static enum message_result
@@ -419,7 +459,9 @@ namespaces_change(struct namespaces *namespaces, const struct namespace_change *
         policy->enabled = before != NULL && before->enabled;
         policy->default_allow = before == NULL || before->default_allow;
     }
-    note_change(namespaces, change, applies, now, verdict);
+    if (!change->configured) {
+        note_change(namespaces, change, applies, now, verdict);
+    }
     if (!applies || !verdict->valid) {
         free_policy(namespaces, policy == before ? NULL : policy);
         return MESSAGE_OK;

@@ -108,6 +108,10 @@ struct namespace_decision namespaces_decide(
 struct namespace_decision namespaces_decide_source(
     const struct namespaces *namespaces, struct span name, struct span cluster_id);
 
+/* May this cluster export summaries of the namespace with this scope now? */
+bool namespaces_may_export(const struct namespaces *namespaces, struct span name,
+    struct span cluster_id, struct span scope, struct wall now);
+
 bool namespaces_are_enabled(const struct namespaces *namespaces);
 
 /* What is to change; what is absent stays as it is. */
@@ -118,6 +122,7 @@ struct namespace_change {
     bool default_allow;
     bool has_default_allow;
     struct span actor; /* who says so, for the journal; or empty */
+    bool configured;   /* the policy at the start, which the journal leaves out */
 };
 
 struct namespace_verdict {

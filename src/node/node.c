@@ -105,18 +105,11 @@ on_dial_failed(void *owner)
     node->look_again = true;
 }
 
-/* Nothing of the node hangs on the catalog: every call looks it up anew. */
-static void
-on_catalog_changed(void *owner, const struct catalog_change *change)
-{
-    (void)owner;
-    (void)change;
-}
-
 static void
 on_item_changed(void *owner, enum item_change change, const struct item *item)
 {
     topics_notice(owner, change, item);
+    watch_note_item(owner, change, item);
 }
 
 static void
@@ -155,9 +148,13 @@ create_member(struct node *node)
         .client_gone = on_client_gone,
         .reached = on_reached,
         .dial_failed = on_dial_failed,
-        .catalog = { .owner = node, .changed = on_catalog_changed },
+        .catalog = { .owner = node,
+            .changed = watch_note_function,
+            .node_changed = watch_note_node },
         .items = { .owner = node, .changed = on_item_changed },
         .published = on_published,
+        .admits_function = discovery_admits_function,
+        .admits_item = discovery_admits_item,
     };
     return member_create(
         &node->config.member, &node->mem, node->hash_key, &events, node->log, &node->prng);
@@ -193,11 +190,12 @@ node_create(
     heap_init(&node->served_deadlines, &node->mem);
     worker_said_init(node);
     topics_init(node);
+    discovery_init(node);
     list_init(&node->held);
     list_init(&node->requests);
     list_init(&node->ended);
     list_init(&node->served);
-    node->member = services_create(node) ? create_member(node) : NULL;
+    node->member = services_create(node) && discovery_configure(node) ? create_member(node) : NULL;
     if (node->member == NULL) {
         node_free(node);
         return NULL;
@@ -217,6 +215,7 @@ node_free(struct node *node)
     CHECK(node->work.count == 0);
     member_free(node->member);
     topics_destroy(node);
+    discovery_destroy(node);
     map_destroy(&node->work);
     namespaces_destroy(&node->namespaces);
     heap_destroy(&node->request_deadlines);
@@ -281,6 +280,7 @@ node_run_command(struct node *node, const struct command_entry *command, struct 
     struct command_call call = {
         .member = node->member,
         .namespaces = &node->namespaces,
+        .discovery = &node->discovery,
         .mem = &node->mem,
         .arena = &node->arena,
         .tape = &node->tape,
@@ -399,6 +399,7 @@ handle(struct node *node, const struct event *event)
     switch (event->kind) {
     case EVENT_START:
         services_offer_all(node);
+        summary_cache_start(node);
         member_step(node->member, event, node->now, &node->actions);
         break;
     case EVENT_CONGESTED:
@@ -444,6 +445,7 @@ node_step(struct node *node, const struct event *event, struct now now)
         request_doubt(node);
         served_expire(node);
         backlog_expire(&node->topics.backlog, now.mono);
+        discovery_step(node);
     }
     live_on(node);
     if (node->actions.lost > 0) {
@@ -468,6 +470,7 @@ node_deadline(const struct node *node, struct now now)
     at = instant_earlier(at, first_of(&node->doubts));
     at = instant_earlier(at, first_of(&node->served_deadlines));
     at = instant_earlier(at, request_held_until(node));
+    at = instant_earlier(at, node->discovery.due);
     return instant_earlier(at, node->life_until);
 }
 
@@ -498,6 +501,7 @@ node_stats(const struct node *node)
     stats.topics.subscriptions_local = node->topics.local.count;
     stats.topics.subscriptions_remote = node->topics.remote.count;
     stats.topics.backlog_size = node->topics.backlog.size;
+    stats.discovery.summaries_cached = node->discovery.summary_cache.by_key.count;
     stats.memory_used = node->mem.used;
     stats.memory_peak = node->mem.peak;
     return stats;

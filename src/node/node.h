@@ -14,6 +14,7 @@
 #include "core/io.h"
 #include "core/member/member.h"
 #include "core/wire/function_spec.h"
+#include "node/discovery.h"
 #include "node/forward.h"
 #include "node/namespaces.h"
 #include "node/topics.h"
@@ -46,6 +47,7 @@ struct node_function {
 /* All texts live as long as the node. */
 struct node_config {
     struct member_config member;
+    struct discovery_config discovery;
     const struct node_function *functions;
     uint32_t function_count;
     uint64_t request_timeout_ns; /* NODE_REQUEST_TIMEOUT_NS but in tests */
@@ -85,6 +87,7 @@ struct instant node_deadline(const struct node *node, struct now now);
 struct node_stats {
     struct member_stats member;
     struct topics_stats topics;
+    struct discovery_stats discovery;
     uint64_t requests;        /* of clients */
     uint64_t requests_failed; /* answered with an error */
     uint64_t requests_open;   /* now */

@@ -9,6 +9,7 @@
  *   served.c    calls of other nodes; forward.c: those for a third node
  *   clients.c   the connections that ask
  *   topics*.c   publish and subscribe
+ *   discovery.c what the node publishes of its catalog: watch.c, summary*.c
  *   services.c  what is offered; worker_said.c: what workers add to it
  *   work.c      what was handed out under a ticket
  *   plan*.c, commands*.c, order.c   know nothing of the engine
@@ -85,6 +86,7 @@ struct node {
 
     struct map clients; /* connections with something open, by conn */
     struct topics topics;
+    struct discovery discovery;
 
     struct map work; /* by ticket */
     uint64_t next_ticket;

@@ -59,8 +59,8 @@ choose_id(struct node *node, struct span id)
     return usable ? id : member_unique(node->member, &node->arena);
 }
 
-static enum items_result
-advertise(struct node *node, struct span id, const struct text_list *patterns)
+enum items_result
+topics_advertise(struct node *node, struct span id, const struct text_list *patterns)
 {
     buf_reset(&node->out);
     struct json_writer writer = json_write_into(&node->out);
@@ -86,7 +86,7 @@ topics_subscribe(struct node *node, struct client *client, const struct pubsub_s
         *error = SPAN("out of memory");
         return NULL;
     }
-    enum items_result result = advertise(node, id, &wanted->patterns);
+    enum items_result result = topics_advertise(node, id, &wanted->patterns);
     if (result != ITEMS_OK) {
         *error = result == ITEMS_TOO_LARGE
                      ? SPAN("the patterns are too large; use several subscriptions")

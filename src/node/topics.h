@@ -56,6 +56,10 @@ struct client;
 void topics_init(struct node *node);
 void topics_destroy(struct node *node);
 
+/* Ask the other nodes for the messages on these topics. */
+MUST_CHECK enum items_result topics_advertise(
+    struct node *node, struct span id, const struct text_list *patterns);
+
 /*
  * Add and advertise a subscription. It takes the place of `old`, which may be NULL. NULL: *error says why not, and `old`
  * stays.

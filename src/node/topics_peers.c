@@ -280,6 +280,7 @@ topics_receive(
         node->stats.topics.received++;
         topics_deliver(node, &publication->published);
         backlog_add(&node->topics.backlog, &publication->published, node->now.mono);
+        summary_cache_take(node, &publication->published, headers.source_cluster);
     } else {
         node->stats.topics.duplicates++;
     }

@@ -635,6 +635,15 @@ same_descriptor(const struct node_descriptor *a, const struct node_descriptor *b
            text_list_same(&a->capabilities, &b->capabilities);
 }
 
+static void
+tell_node(const struct catalog *catalog, const struct catalog_node *node, bool goes)
+{
+    const struct catalog_listener *listener = &catalog->config.listener;
+    if (listener->node_changed != NULL && node->described) {
+        listener->node_changed(listener->owner, &node->descriptor, goes);
+    }
+}
+
 static bool
 describe(struct catalog *catalog, struct catalog_node *node, const struct node_descriptor *from)
 {
@@ -650,6 +659,7 @@ describe(struct catalog *catalog, struct catalog_node *node, const struct node_d
     pack_descriptor(node, from);
     catalog->described_count += !node->described;
     node->described = true;
+    tell_node(catalog, node, false);
     return true;
 }
 
@@ -657,6 +667,7 @@ static void
 undescribe(struct catalog *catalog, struct catalog_node *node)
 {
     struct span node_id = node->descriptor.key.node_id;
+    tell_node(catalog, node, true);
     mem_give(catalog->config.mem, node->text, node->text_size);
     node->text = NULL;
     node->text_size = 0;

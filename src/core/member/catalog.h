@@ -87,6 +87,8 @@ struct catalog_change {
 struct catalog_listener {
     void *owner;
     void (*changed)(void *owner, const struct catalog_change *change);
+    /* A descriptor came or changed, or is about to go. May be NULL. */
+    void (*node_changed)(void *owner, const struct node_descriptor *node, bool goes);
 };
 
 enum catalog_result {

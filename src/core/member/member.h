@@ -118,6 +118,9 @@ struct member_events {
     /* Hears of changes of the catalog, own offers included; may be left empty. */
     struct catalog_listener catalog;
     struct items_listener items;
+    /* Whether an advertisement that isolation allows may enter the catalog. May be left empty. */
+    bool (*admits_function)(void *owner, const struct function_key *key);
+    bool (*admits_item)(void *owner, const struct catalog_item *item);
     /* A peer sent a publication; it dies with the step. May be left empty. */
     void (*published)(
         void *owner, const struct fabric_publication *publication, struct span from_url);

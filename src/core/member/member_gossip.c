@@ -245,6 +245,11 @@ apply_functions(
             reject(member, PRUNE_INVALID, peer, key);
             continue;
         }
+        if (member->events.admits_function != NULL &&
+            !member->events.admits_function(member->events.owner, key)) {
+            reject(member, PRUNE_POLICY_REJECTED, peer, key);
+            continue;
+        }
         if (member_said_goodbye(member, key->node_id, now) || is_outlived(member, peer, endpoint)) {
             continue;
         }

@@ -400,6 +400,11 @@ apply_item(
         reject(member, PRUNE_INVALID, peer, item);
         return false;
     }
+    if (member->events.admits_item != NULL &&
+        !member->events.admits_item(member->events.owner, item)) {
+        reject(member, PRUNE_POLICY_REJECTED, peer, item);
+        return false;
+    }
     const struct catalog_hearing hearing = member_hearing(member, peer, node.node_id, now);
     if (member_said_goodbye(member, node.node_id, now) ||
         is_outlived(member, peer, item, &hearing)) {

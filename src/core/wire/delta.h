@@ -46,6 +46,8 @@ void delta_encode(struct buf *out, const struct delta *delta);
 struct json_writer;
 void function_endpoint_encode(struct json_writer *writer, const struct function_endpoint *endpoint);
 void node_descriptor_encode(struct json_writer *writer, const struct node_descriptor *node);
+void function_key_encode(struct json_writer *writer, const struct function_key *key);
+void node_key_encode(struct json_writer *writer, const struct node_key *key);
 void function_identity_encode(struct json_writer *writer, const struct function_identity *identity);
 
 #endif

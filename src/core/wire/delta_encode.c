@@ -72,8 +72,8 @@ node_descriptor_encode(struct json_writer *writer, const struct node_descriptor 
     json_end_object(writer);
 }
 
-static void
-encode_function_key(struct json_writer *writer, const struct function_key *key)
+void
+function_key_encode(struct json_writer *writer, const struct function_key *key)
 {
     json_begin_object(writer);
     message_write_text(writer, "cluster_id", key->cluster_id);
@@ -84,8 +84,8 @@ encode_function_key(struct json_writer *writer, const struct function_key *key)
     json_end_object(writer);
 }
 
-static void
-encode_node_key(struct json_writer *writer, const struct node_key *key)
+void
+node_key_encode(struct json_writer *writer, const struct node_key *key)
 {
     json_begin_object(writer);
     message_write_text(writer, "cluster_id", key->cluster_id);
@@ -105,7 +105,7 @@ encode_functions(struct json_writer *writer, const struct delta *delta)
     json_write_key(writer, "function_removals");
     json_begin_array(writer);
     for (uint32_t i = 0; i < delta->function_removal_count; i++) {
-        encode_function_key(writer, &delta->function_removals[i]);
+        function_key_encode(writer, &delta->function_removals[i]);
     }
     json_end_array(writer);
 }
@@ -122,7 +122,7 @@ encode_nodes(struct json_writer *writer, const struct delta *delta)
     json_write_key(writer, "node_removals");
     json_begin_array(writer);
     for (uint32_t i = 0; i < delta->node_removal_count; i++) {
-        encode_node_key(writer, &delta->node_removals[i]);
+        node_key_encode(writer, &delta->node_removals[i]);
     }
     json_end_array(writer);
 }

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * summary_export.h - summaries of the catalog, published at intervals (summary_watch).
+ *
+ * They are ordinary publications: they reach subscribers on other nodes, and in other clusters where the federation mode allows.
+ */
+#ifndef NODE_SUMMARY_EXPORT_H
+#define NODE_SUMMARY_EXPORT_H
+
+#include "node/backlog.h"
+#include "node/summary.h"
+
+struct summary_export_config {
+    bool enabled;
+    bool unscoped; /* also on the topics without a scope */
+    uint64_t interval_ns;
+    uint64_t
+        hold_down_ns; /* after a change, the summaries of a namespace stay the same for so long */
+    uint64_t backlog_ns; /* 0: later subscribers get nothing */
+    uint32_t backlog_count;
+    struct span scope;
+    struct text_list namespaces; /* none: all */
+};
+
+struct summary_export {
+    const struct summary_export_config *config;
+    struct instant next_at;
+    struct wall last_at;
+    struct list namespaces; /* of the last round, by name */
+    struct backlog backlog;
+};
+
+struct node;
+
+void summary_export_init(struct node *node);
+void summary_export_destroy(struct node *node);
+
+/* Publish a round if it is due. Returns when the next one is. */
+struct instant summary_export_step(struct node *node);
+
+/* How many summaries were exported of the namespaces at or below `name` that are exported now. */
+uint64_t summary_export_count(const struct summary_export *export, struct span name);
+
+#endif
