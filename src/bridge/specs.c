@@ -171,57 +171,6 @@ specs_deadline(const struct bridge *bridge)
 
 /* ---- What they answer ---- */
 
-/* One of the items: the spec of what the node offers under this identity. Whether it was news. */
-static bool
-take_item(struct bridge *bridge, const struct specs_ask *ask, const struct message_reader *reader,
-    uint32_t item)
-{
-    struct span spec = SPAN_NONE;
-    struct span digest = SPAN_NONE;
-    uint32_t identity = 0;
-    struct span name = SPAN_NONE;
-    const struct field fields[] = {
-        { FIELD_OBJECT("identity", &identity), FIELD_REQUIRED },
-        { FIELD_TEXT("spec_digest", &digest), FIELD_REQUIRED },
-        { FIELD_RAW_OBJECT("spec", &spec), FIELD_REQUIRED },
-    };
-    const struct field identity_fields[] = { { FIELD_TEXT("name", &name), FIELD_REQUIRED } };
-    if (message_read(reader, item, "items", fields, COUNT_OF(fields)) != MESSAGE_OK ||
-        message_read(reader, identity, "identity", identity_fields, 1) != MESSAGE_OK) {
-        return false;
-    }
-    struct catalog *catalog = member_catalog(bridge->member);
-    const struct catalog_entry *entry = NULL;
-    while ((entry = catalog_next_named(catalog, name, entry)) != NULL) {
-        const struct function_endpoint endpoint = catalog_endpoint(entry);
-        if (span_equal(endpoint.key.node_id, ask->node_id) && lacks_spec(bridge, &endpoint) &&
-            span_equal(endpoint.spec_digest, digest)) {
-            return catalog_learn_spec(catalog, &endpoint.key, spec) == CATALOG_OK;
-        }
-    }
-    return false;
-}
-
-static bool
-take_answer(struct bridge *bridge, const struct specs_ask *ask, struct span body)
-{
-    static const struct span opaque[] = { { (const uint8_t *)"spec", 4 } };
-    struct json_doc doc;
-    struct message_fault fault;
-    const struct message_reader reader = { .doc = &doc, .arena = &bridge->arena, .fault = &fault };
-    uint32_t items = 0;
-    bool news = false;
-    const struct field fields[] = { { FIELD_ARRAY("items", &items, DELTA_COUNT_MAX) } };
-    if (json_scan(body, opaque, COUNT_OF(opaque), &bridge->tape, &doc, NULL) != JSON_OK ||
-        message_read(&reader, 0, "result", fields, COUNT_OF(fields)) != MESSAGE_OK || items == 0) {
-        return false;
-    }
-    JSON_EACH_ITEM (&doc, items, item) {
-        news = take_item(bridge, ask, &reader, item) || news;
-    }
-    return news;
-}
-
 bool
 specs_answered(
     struct bridge *bridge, uint64_t ticket, enum member_outcome outcome, struct span body)
@@ -230,7 +179,9 @@ specs_answered(
     for (size_t i = 0; i < COUNT_OF(specs->asks); i++) {
         struct specs_ask *ask = &specs->asks[i];
         if (ask->ticket == ticket) {
-            if (outcome == MEMBER_ANSWERED && take_answer(bridge, ask, body)) {
+            struct message_scratch scratch = { .tape = &bridge->tape, .arena = &bridge->arena };
+            if (outcome == MEMBER_ANSWERED &&
+                catalog_learn_specs(member_catalog(bridge->member), ask->node_id, body, &scratch)) {
                 /* It may have more. */
                 specs->wanted = true;
                 specs->next_at = bridge->now.mono;

@@ -243,6 +243,12 @@ commands_fits(const struct command_entry *entry, const struct rpc_command *comma
            version_satisfies(identity.version, constraint);
 }
 
+bool
+commands_fetches(const struct command_entry *entry)
+{
+    return entry->run == commands_rpc_describe;
+}
+
 struct command_result
 commands_run(const struct command_entry *entry, const struct command_call *call)
 {

@@ -21,6 +21,15 @@
 
 #define COMMANDS_VERSION_TEXT "1.0.0"
 
+/* rpc_describe runs twice when specs have to be fetched (describe.h). The first run fills in all but `errors`. */
+struct command_fetch {
+    const void **entries; /* struct catalog_entry without a spec; in the arena */
+    size_t count;
+    int64_t node_max;
+    uint64_t timeout_ns;
+    struct span errors; /* for the second run: a JSON array */
+};
+
 /* One call. Everything is borrowed. */
 struct command_call {
     struct member *member;
@@ -32,9 +41,10 @@ struct command_call {
     struct buf *out;        /* scratch */
     struct hash_key hash_key;
     struct now now;
-    struct span args;       /* a JSON array */
-    struct span kwargs;     /* a JSON object */
-    struct span asked_from; /* the cluster of whoever asks; empty: the own one */
+    struct span args;            /* a JSON array */
+    struct span kwargs;          /* a JSON object */
+    struct span asked_from;      /* the cluster of whoever asks; empty: the own one */
+    struct command_fetch *fetch; /* NULL: the caller cannot wait for other nodes */
 };
 
 struct command_result {
@@ -60,6 +70,9 @@ struct function_identity commands_identity(const struct command_entry *entry);
 /* Whether what a caller demands besides the name holds for our command. */
 bool commands_fits(const struct command_entry *entry, const struct rpc_command *command,
     const struct version_constraint *constraint);
+
+/* Whether it looks at command_call.fetch. */
+bool commands_fetches(const struct command_entry *entry);
 
 struct command_result commands_run(
     const struct command_entry *entry, const struct command_call *call);

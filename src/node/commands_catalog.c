@@ -3,9 +3,9 @@
  * commands_catalog.c - what the catalog lists, as clients ask for it: catalog_query, rpc_list,
  * rpc_describe.
  */
-#include "node/commands_catalog.h"
-
+#include "core/json/json_write.h"
 #include "core/wire/delta.h"
+#include "core/wire/message_fields.h"
 #include "node/commands_request.h"
 
 /* catalog_query for functions and nodes; the other types are commands_catalog_items(). */
@@ -91,15 +91,15 @@ enum detail {
     DETAIL_FULL, /* with the spec, where its node gossips it */
 };
 
-bool
-commands_lacks_spec(const struct function_endpoint *endpoint)
+/* Its node has a spec, and has told the cluster the digest alone. */
+static bool
+lacks_spec(const struct function_endpoint *endpoint)
 {
     return endpoint->rpc_spec.size == 0 && endpoint->spec_digest.size > 0;
 }
 
-void
-commands_write_function(
-    struct json_writer *writer, const struct function_endpoint *endpoint, bool with_spec)
+static void
+write_function(struct json_writer *writer, const struct function_endpoint *endpoint, bool with_spec)
 {
     struct span namespace = commands_namespace_of(endpoint->key.identity.name);
     json_begin_object(writer);
@@ -134,6 +134,12 @@ commands_write_function(
     json_end_object(writer);
 }
 
+static bool
+has_fetched(const struct command_call *call)
+{
+    return call->fetch != NULL && call->fetch->errors.size > 0;
+}
+
 static struct command_result
 list_functions(const struct command_call *call, const struct command_request *request,
     const struct command_filter *filter, enum detail detail)
@@ -151,13 +157,12 @@ list_functions(const struct command_call *call, const struct command_request *re
     json_begin_array(&writer);
     for (size_t i = window.offset; i < page.count; i++) {
         const struct function_endpoint endpoint = catalog_endpoint(page.items[i]);
-        commands_write_function(&writer, &endpoint, detail == DETAIL_FULL);
+        write_function(&writer, &endpoint, detail == DETAIL_FULL);
     }
     json_end_array(&writer);
     if (detail != DETAIL_LIST) {
         json_write_key(&writer, "errors");
-        json_begin_array(&writer);
-        json_end_array(&writer);
+        json_write_raw(&writer, has_fetched(call) ? call->fetch->errors : SPAN("[]"));
     }
     commands_write_page_token(&writer, &window, &page);
     json_end_object(&writer);
@@ -210,6 +215,39 @@ commands_rpc_describe_local(const struct command_call *call)
     return describe_local(call, &request, &filter);
 }
 
+static enum message_result
+read_fetch(const struct message_reader *reader, uint32_t object, void *into)
+{
+    struct command_fetch *fetch = into;
+    const struct field fields[] = {
+        { FIELD_INTEGER("max_nodes", &fetch->node_max) },
+        { FIELD_TTL("timeout_seconds", &fetch->timeout_ns) },
+    };
+    return message_read(reader, object, "request", fields, COUNT_OF(fields));
+}
+
+/* Name the functions of the page whose specs have to be fetched. false: *failure says why not. */
+static bool
+find_lacking(const struct command_filter *filter, struct command_result *failure)
+{
+    struct command_fetch *fetch = filter->call->fetch;
+    const struct command_window window = commands_window(filter->request);
+    struct order_page page;
+    *failure = commands_no_memory();
+    if (!commands_read(filter->call, read_fetch, fetch, failure) ||
+        !commands_page_functions(filter, &window, &page)) {
+        return false;
+    }
+    fetch->entries = page.items;
+    for (size_t i = window.offset; i < page.count; i++) {
+        const struct function_endpoint endpoint = catalog_endpoint(page.items[i]);
+        if (lacks_spec(&endpoint)) {
+            fetch->entries[fetch->count++] = page.items[i];
+        }
+    }
+    return true;
+}
+
 /* What this node knows by gossip, in every mode but local; describe.h asks other nodes where that is not all. */
 struct command_result
 commands_rpc_describe(const struct command_call *call)
@@ -219,7 +257,7 @@ commands_rpc_describe(const struct command_call *call)
     struct command_result failure;
     if (!commands_read_request(call, &request, &failure) ||
         !commands_make_filter(call, &request, &filter, &failure) ||
-        !commands_may_ask(&filter, "rpc_describe", &failure)) {
+        (!has_fetched(call) && !commands_may_ask(&filter, "rpc_describe", &failure))) {
         return failure;
     }
     if (span_is(request.mode, "local") || span_is(request.mode, "node")) {
@@ -230,6 +268,11 @@ commands_rpc_describe(const struct command_call *call)
     if (!known) {
         return commands_failed_with(
             call, SPAN("ValueError"), "Unsupported rpc_describe mode: ", request.mode);
+    }
+    bool fetches = call->fetch != NULL && !has_fetched(call) && !span_is(request.mode, "catalog") &&
+                   detail_of(&request) == DETAIL_FULL;
+    if (fetches && !find_lacking(&filter, &failure)) {
+        return failure;
     }
     return list_functions(call, &request, &filter, detail_of(&request));
 }

@@ -11,6 +11,7 @@
 
 #include "core/limits.h"
 #include "node/clients.h"
+#include "node/describe.h"
 #include "node/node_state.h"
 #include "node/reply.h"
 #include "node/request.h"
@@ -69,6 +70,9 @@ on_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct sp
         break;
     case WORK_SERVED:
         served_answered(node, CONTAINER_OF(work, struct served, work), outcome, body);
+        break;
+    case WORK_SPECS:
+        describe_answered(node, work, outcome, body);
         break;
     }
 }
@@ -195,6 +199,7 @@ node_create(
     list_init(&node->requests);
     list_init(&node->ended);
     list_init(&node->served);
+    list_init(&node->fetches);
     node->member = services_create(node) && discovery_configure(node) ? create_member(node) : NULL;
     if (node->member == NULL) {
         node_free(node);
@@ -211,6 +216,7 @@ node_free(struct node *node)
     }
     request_free_all(node);
     served_free_all(node);
+    describe_free_all(node);
     clients_free_all(node);
     CHECK(node->work.count == 0);
     member_free(node->member);
@@ -273,11 +279,10 @@ node_scratch(struct node *node)
     return (struct message_scratch){ .tape = &node->tape, .arena = &node->arena };
 }
 
-struct command_result
-node_run_command(struct node *node, const struct command_entry *command, struct span args,
-    struct span kwargs, struct span asked_from)
+struct command_call
+node_command_call(struct node *node, struct span args, struct span kwargs)
 {
-    struct command_call call = {
+    return (struct command_call){
         .member = node->member,
         .namespaces = &node->namespaces,
         .discovery = &node->discovery,
@@ -289,8 +294,15 @@ node_run_command(struct node *node, const struct command_entry *command, struct 
         .now = node->now,
         .args = args,
         .kwargs = kwargs,
-        .asked_from = asked_from,
     };
+}
+
+struct command_result
+node_run_command(struct node *node, const struct command_entry *command, struct span args,
+    struct span kwargs, struct span asked_from)
+{
+    struct command_call call = node_command_call(node, args, kwargs);
+    call.asked_from = asked_from;
     return commands_run(command, &call);
 }
 
@@ -327,6 +339,9 @@ take_result(struct node *node, const struct event *event)
         break;
     case WORK_SERVED:
         served_end(node, CONTAINER_OF(work, struct served, work), event);
+        break;
+    case WORK_SPECS:
+        /* Always remote. */
         break;
     }
 }

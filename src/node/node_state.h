@@ -5,6 +5,7 @@
  *   node.c      birth, events, stopping
  *   request*.c  a client's request: its levels, its commands, its memory, its end
  *   route.c     who runs a command
+ *   describe.c  specs that are fetched from other nodes
  *   reply.c     what the client is told
  *   served.c    calls of other nodes; forward.c: those for a third node
  *   clients.c   the connections that ask
@@ -45,6 +46,7 @@ enum node_life {
 enum work_kind {
     WORK_COMMAND = 0, /* of a client's request */
     WORK_SERVED,      /* of another node's call */
+    WORK_SPECS,       /* a question of describe.h */
 };
 
 /* Something handed out - to a worker, or to another node - whose end comes by its ticket. */
@@ -98,6 +100,7 @@ struct node {
     struct list requests; /* open */
     struct list ended;    /* requests whose memory the actions of this step may point to */
     struct list served;   /* open */
+    struct list fetches;  /* of describe.h */
 
     bool reconfigured; /* the next step is due at once */
     enum node_life life;
@@ -122,6 +125,9 @@ node_heap_at(struct instant deadline)
 {
     return deadline.ns > INT64_MAX ? INT64_MAX : (int64_t)deadline.ns;
 }
+
+/* What a built-in command needs to run in this step. */
+struct command_call node_command_call(struct node *node, struct span args, struct span kwargs);
 
 /* Run a built-in command now, asked from this cluster; empty: from ours. */
 struct command_result node_run_command(struct node *node, const struct command_entry *command,

@@ -207,7 +207,7 @@ answer_at_once(struct node *node, struct conn_id conn, const struct rpc_request 
         return false;
     }
     struct route route = route_find(node, command, SPAN_NONE);
-    if (route.kind != ROUTE_COMMAND) {
+    if (route.kind != ROUTE_COMMAND || commands_fetches(route.command)) {
         return false;
     }
     struct command_result result =

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* request_command.c - one command of a request: its arguments made ready, run here or sent to who serves it, its end. */
+#include "node/describe.h"
 #include "node/request_parts.h"
 #include "node/route.h"
 #include "node/services.h"
@@ -35,9 +36,15 @@ static void
 run_built_in(struct node *node, struct command *command, const struct command_entry *entry,
     const struct rpc_command *ready)
 {
-    struct command_result result =
-        node_run_command(node, entry, ready->args, ready->kwargs, SPAN_NONE);
+    struct command_result result;
     node->stats.calls_local++;
+    if (!commands_fetches(entry)) {
+        result = node_run_command(node, entry, ready->args, ready->kwargs, SPAN_NONE);
+    } else if (describe_begin(node, command, entry, ready, &result)) {
+        command->state = COMMAND_RUNNING;
+        command->request->running_count++;
+        return;
+    }
     if (result.success) {
         request_finish_command(node, command, result.value);
     } else {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* request_parts.h - what the parts of a request share: its ends, its commands, its memory. Private to request*.c. */
+/* request_parts.h - what the parts of a request share: its ends, its commands, its memory. Private to request*.c and describe.c. */
 #ifndef NODE_REQUEST_PARTS_H
 #define NODE_REQUEST_PARTS_H
 

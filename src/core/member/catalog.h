@@ -126,6 +126,11 @@ MUST_CHECK enum catalog_result catalog_put_node(struct catalog *catalog,
 MUST_CHECK enum catalog_result catalog_learn_spec(
     struct catalog *catalog, const struct function_key *key, struct span rpc_spec);
 
+/* The same for each item of a node's answer to rpc_describe_local. Whether any was news. */
+struct message_scratch;
+bool catalog_learn_specs(struct catalog *catalog, struct span node_id, struct span answer,
+    struct message_scratch *scratch);
+
 /* CATALOG_OK or CATALOG_UNKNOWN. */
 enum catalog_result catalog_remove(
     struct catalog *catalog, const struct function_key *key, enum prune_reason reason);

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_node_describe.c - rpc_describe fetches the specs of which the catalog has only the digest. */
+#include <check.h>
+
+#include "node/describe.h"
+#include "tests/support/check_failed.h"
+#include "tests/support/node_peers.h"
+
+enum { CLIENT = 1, SERVER, ABSENT };
+
+#define FUNCTION "'identity':{'name':'f','function_id':'f','version':'1.0.0'},'spec_digest':'d1',"
+
+static struct rig rig;
+static struct rig_json question;
+
+static void
+set_up(void)
+{
+    const struct node_config config = rig_config(NULL, 0);
+    rig_start(&rig, &config);
+    rig_event(&rig, EVENT_ACCEPTED, CLIENT);
+    rig_join(&rig, SERVER, "c1");
+    rig_tell(&rig, SERVER, SERVER, "c1", "functions", FUNCTION);
+    rig_command(&rig, CLIENT, "rpc_describe", "{'function_name':'f'}");
+    ASSERT_SENT(SERVER, "'spec_digests':['d1']");
+    question = rig_json("%s", rig_sent(&rig, SERVER));
+}
+
+static void
+tear_down(void)
+{
+    rig_stop(&rig);
+}
+
+static void
+answer(void)
+{
+    rig_respond(&rig, SERVER, "ws://n2:1", question.text,
+        rig_json("'success':true,'result':{'items':[{" FUNCTION "'spec':{'doc':1}}]}").text);
+}
+
+START_TEST(a_spec_is_fetched_once)
+{
+    answer();
+    ASSERT_SENT(CLIENT, "'spec':{'doc':1},'spec_digest':'d1'}],'errors':[]");
+    rig_command(&rig, CLIENT, "rpc_describe", "{'function_name':'f'}");
+    ASSERT_SENT(CLIENT, "'spec':{'doc':1}");
+    ck_assert_uint_eq(rig.count, 1);
+}
+END_TEST
+
+START_TEST(a_node_that_does_not_answer_is_named)
+{
+    rig_wait(&rig, DESCRIBE_TIMEOUT_NS);
+    ASSERT_SENT(CLIENT, "'errors':[{'node_id':'ws://n2:1','cluster_id':'c1','error':'timeout'}]");
+    rig_tell(&rig, SERVER, ABSENT, "c1", "functions", FUNCTION);
+    rig_command(&rig, CLIENT, "rpc_describe", "{'node_id':'ws://n3:1'}");
+    ASSERT_SENT(CLIENT, "'error':'unreachable'");
+}
+END_TEST
+
+START_TEST(a_client_may_leave_meanwhile)
+{
+    rig_event(&rig, EVENT_CLOSED, CLIENT);
+    answer();
+    ck_assert_uint_eq(rig.count, 0);
+}
+END_TEST
+
+static const char *const modest[] = { "{'mode':'catalog'}", "{'detail_level':'summary'}",
+    "{'max_nodes':0}" };
+
+START_TEST(nobody_is_asked_unless_the_request_wants_it)
+{
+    rig_command(&rig, CLIENT, "rpc_describe", modest[_i]);
+    ASSERT_SENT(CLIENT, "'spec_digest':'d1'");
+    ck_assert_uint_eq(rig.count, 1);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("node_describe");
+    TCase *all = tcase_create("all");
+    tcase_set_timeout(all, 60);
+    tcase_add_checked_fixture(all, set_up, tear_down);
+    tcase_add_test(all, a_spec_is_fetched_once);
+    tcase_add_test(all, a_node_that_does_not_answer_is_named);
+    tcase_add_test(all, a_client_may_leave_meanwhile);
+    tcase_add_loop_test(all, nobody_is_asked_unless_the_request_wants_it, 0, COUNT_OF(modest));
+    suite_add_tcase(suite, all);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
