@@ -220,8 +220,8 @@ hear_own_descriptor(struct member *member, const struct node_descriptor *descrip
 }
 
 static bool
-apply_functions(
-    struct member *member, const struct peer *peer, const struct delta *delta, struct now now)
+apply_functions(struct member *member, const struct peer *peer, const struct delta *delta,
+    struct now now, struct member_news *news)
 {
     bool changed = false;
     for (uint32_t i = 0; i < delta->function_count; i++) {
@@ -255,7 +255,11 @@ apply_functions(
         }
         const struct catalog_hearing hearing = member_hearing(member, peer, key->node_id, now);
         enum catalog_result result = catalog_put(member->catalog, endpoint, &hearing);
-        changed |= result == CATALOG_OK || result == CATALOG_REFRESHED;
+        bool taken = result == CATALOG_OK || result == CATALOG_REFRESHED;
+        changed |= taken;
+        if (taken && news != NULL) {
+            news->functions[news->function_count++] = *endpoint;
+        }
         count_rejected(member, result, peer, key);
     }
     return changed;
@@ -283,8 +287,8 @@ learn_node(struct member *member, const struct peer *peer, const struct node_des
 }
 
 static bool
-apply_nodes(
-    struct member *member, const struct peer *peer, const struct delta *delta, struct now now)
+apply_nodes(struct member *member, const struct peer *peer, const struct delta *delta,
+    struct now now, struct member_news *news)
 {
     bool changed = false;
     for (uint32_t i = 0; i < delta->node_count; i++) {
@@ -303,6 +307,9 @@ apply_nodes(
         if (result == CATALOG_OK || result == CATALOG_REFRESHED) {
             changed = true;
             learn_node(member, peer, descriptor, now);
+            if (news != NULL) {
+                news->nodes[news->node_count++] = *descriptor;
+            }
         }
         member->stats.rejects[PRUNE_LIMIT_EXCEEDED] += result == CATALOG_FULL;
         member->stats.rejects[PRUNE_TTL_EXPIRED] += result == CATALOG_EXPIRED;
@@ -347,6 +354,31 @@ note_left_out(struct member *member, const struct peer *peer, uint32_t count, co
         LOG_U64("left_out", count), LOG_TEXT("key", key));
 }
 
+/* Whether the message is worth passing on as it is. */
+static bool
+apply_delta(struct member *member, const struct peer *peer, const struct gossip *gossip,
+    const struct delta *delta, struct now now, struct actions *actions)
+{
+    struct member_news room;
+    bool strict = member->config.isolation.mode == ISOLATION_STRICT;
+    struct member_news *news =
+        !strict && member_news_begin(&room, delta, actions->arena) ? &room : NULL;
+    uint64_t refused = member->stats.isolation[ISOLATION_FOREIGN_ENTRY];
+    bool changed = apply_removals(member, peer, delta, now);
+    changed |= member_apply_item_removals(member, peer, delta);
+    changed |= apply_node_removals(member, peer, delta, now);
+    changed |= apply_nodes(member, peer, delta, now, news);
+    changed |= apply_functions(member, peer, delta, now, news);
+    changed |= member_apply_items(member, peer, delta, now, news);
+    /* Others would believe from us what we did not believe from a foreign peer. */
+    bool tainted = member->stats.isolation[ISOLATION_FOREIGN_ENTRY] != refused &&
+                   !member_speaks_for(member, peer, member->config.cluster_id);
+    if (changed && news != NULL && (tainted || gossip->max_hops == 0)) {
+        member_news_tell(member, peer, news, now, actions);
+    }
+    return changed && !tainted;
+}
+
 static bool
 apply_update(struct member *member, struct peer *peer, const struct envelope *envelope,
     const struct gossip *gossip, struct now now, struct actions *actions)
@@ -374,13 +406,7 @@ apply_update(struct member *member, struct peer *peer, const struct envelope *en
     if (delta.left_out_count > 0) {
         note_left_out(member, peer, delta.left_out_count, delta.left_out_key);
     }
-    bool changed = apply_removals(member, peer, &delta, now);
-    changed |= member_apply_item_removals(member, peer, &delta);
-    changed |= apply_node_removals(member, peer, &delta, now);
-    changed |= apply_nodes(member, peer, &delta, now);
-    changed |= apply_functions(member, peer, &delta, now);
-    changed |= member_apply_items(member, peer, &delta, now);
-    return changed;
+    return apply_delta(member, peer, gossip, &delta, now, actions);
 }
 
 void

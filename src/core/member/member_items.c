@@ -429,16 +429,19 @@ apply_item(
 }
 
 bool
-member_apply_items(
-    struct member *member, const struct peer *peer, const struct delta *delta, struct now now)
+member_apply_items(struct member *member, const struct peer *peer, const struct delta *delta,
+    struct now now, struct member_news *news)
 {
     bool changed = false;
     for (uint32_t i = 0; i < delta->item_count; i++) {
         const struct catalog_item *item = &delta->items[i];
         if (span_equal(item->key.node_id, member->config.url)) {
             hear_own_item(member, item, now);
-        } else {
-            changed |= apply_item(member, peer, item, now);
+        } else if (apply_item(member, peer, item, now)) {
+            changed = true;
+            if (news != NULL) {
+                news->items[news->item_count++] = *item;
+            }
         }
     }
     return changed;

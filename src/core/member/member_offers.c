@@ -594,6 +594,7 @@ void
 member_begin_snapshot(
     struct member *member, struct peer *peer, struct now now, struct actions *actions)
 {
+    member_news_introduce(member, peer);
     snapshot_nodes(member, peer->conn, now, actions);
     begin_pieces(member, peer);
     snapshot_piece(member, peer, now, actions);

@@ -8,6 +8,7 @@
  *   member_offers.c  what we offer: keeping it fresh, telling it
  *   member_items.c   topics, queues, services and caches, ours and others'
  *   member_gossip.c  what others tell: believing it, passing it on
+ *   member_news.c    what peers of other clusters would hear too late
  *   member_calls.c   calls out and in
  *   member_way.c     the way of a call to a node that is not connected
  *   member_clock.c   wall clocks, ours and theirs
@@ -160,6 +161,27 @@ void member_free_offers(struct member *member);
 void member_tell(struct member *member, struct conn_id conn, const struct delta *whole,
     struct now now, struct actions *actions);
 
+/* member_news.c */
+
+/* The entries of one delta that were accepted and new. Their texts borrow from it. */
+struct member_news {
+    struct node_descriptor *nodes;
+    struct function_endpoint *functions;
+    struct catalog_item *items;
+    uint32_t node_count;
+    uint32_t function_count;
+    uint32_t item_count;
+};
+
+/* Room for all entries of `delta`. false: no memory. */
+MUST_CHECK bool member_news_begin(
+    struct member_news *news, const struct delta *delta, struct arena *arena);
+/* To all peers that are not in the cluster of `from`. */
+void member_news_tell(struct member *member, const struct peer *from,
+    const struct member_news *news, struct now now, struct actions *actions);
+/* Real servers tell no news. On meeting another cluster we advertise everything again, as gossip that they pass on. */
+void member_news_introduce(struct member *member, const struct peer *met);
+
 /* member_items.c */
 void member_refresh_items(struct member *member, struct now now);
 bool member_items_untold(const struct member *member);
@@ -171,8 +193,9 @@ void member_free_items(struct member *member);
 /* true: something changed. */
 bool member_apply_item_removals(
     struct member *member, const struct peer *peer, const struct delta *delta);
-bool member_apply_items(
-    struct member *member, const struct peer *peer, const struct delta *delta, struct now now);
+/* `news` may be NULL. */
+bool member_apply_items(struct member *member, const struct peer *peer, const struct delta *delta,
+    struct now now, struct member_news *news);
 
 /* member_gossip.c */
 void member_gossip(struct member *member, struct peer *peer, const struct envelope *envelope,

@@ -138,6 +138,22 @@ START_TEST(a_forwarded_call_without_an_answer_is_forgotten)
 }
 END_TEST
 
+static const char *const reaches[] = { "'ttl':0,'max_hops':0", "'ttl':10,'max_hops':5" };
+
+START_TEST(others_hear_at_once_what_was_accepted_and_nothing_else)
+{
+    RIG_SEND(&rig, FOREIGN,
+        "{'role':'fabric-gossip','payload':{'message_id':'x',%s,'message_type':'catalog_update',"
+        "'sender_id':'ws://n4:1','payload':{'services':[{'name':'honest','node_id':'ws://"
+        "n4:1','cluster_id':'c2'},"
+        "{'name':'forged','node_id':'ws://n6:1','cluster_id':'c1'}]}}}",
+        reaches[_i]);
+    ASSERT_SENT(NEAR, "honest");
+    ASSERT_NOT_SENT(NEAR, "forged");
+    ASSERT_NOT_SENT(FOREIGN, "honest");
+}
+END_TEST
+
 int
 main(void)
 {
@@ -154,6 +170,8 @@ main(void)
     tcase_add_test(all, a_bridge_is_never_the_way_to_another_node);
     tcase_add_test(all, the_caller_hears_when_the_next_node_is_lost);
     tcase_add_test(all, a_forwarded_call_without_an_answer_is_forgotten);
+    tcase_add_loop_test(
+        all, others_hear_at_once_what_was_accepted_and_nothing_else, 0, COUNT_OF(reaches));
     suite_add_tcase(suite, all);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
