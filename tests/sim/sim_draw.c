@@ -376,8 +376,8 @@ draw_federation(struct sim_world *world, uint32_t index)
     }
 }
 
-void
-sim_world_init(struct sim_world *world, uint64_t seed, bool trace)
+static void
+begin(struct sim_world *world, uint64_t seed, bool trace)
 {
     *world = (struct sim_world){
         .seed = seed,
@@ -392,6 +392,28 @@ sim_world_init(struct sim_world *world, uint64_t seed, bool trace)
     list_init(&world->streams);
     list_init(&world->dials);
     list_init(&world->works);
+}
+
+void
+sim_world_init_nodes(struct sim_world *world, uint64_t seed, bool trace)
+{
+    begin(world, seed, trace);
+    world->federation_count = 3 + (uint32_t)prng_below(&world->prng, 2);
+    for (uint32_t i = 0; i < world->federation_count; i++) {
+        struct sim_federation *federation = &world->federations[i];
+        snprintf(federation->name, sizeof(federation->name), "%s", sim_federation_names[i]);
+        uint32_t nodes = 1 + (uint32_t)prng_below(&world->prng, 2);
+        for (uint32_t node = 1; node <= nodes; node++) {
+            draw_node(world, i, node);
+        }
+    }
+    draw_faults(world);
+}
+
+void
+sim_world_init(struct sim_world *world, uint64_t seed, bool trace)
+{
+    begin(world, seed, trace);
     draw_shape(world);
     draw_stability(world);
     for (uint32_t i = 0; i < world->federation_count; i++) {

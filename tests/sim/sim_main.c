@@ -8,7 +8,8 @@
  *   mpreg-sim --seeds FILE            the worlds of a file: one seed a line, `#` comments
  *
  * Two phases a world: safety (clients call, things break) and liveness (all is healed; links, tables and
- * calls must come right within a bound). Exit 0 when every world passed.
+ * calls must come right within a bound). Every fourth seed has a second, small world without bridges (sim_fabric.h).
+ * Exit 0 when every world passed.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +19,7 @@
 #include "tests/sim/sim_check.h"
 #include "tests/sim/sim_clients.h"
 #include "tests/sim/sim_damping.h"
+#include "tests/sim/sim_fabric.h"
 #include "tests/sim/sim_probes.h"
 #include "tests/sim/sim_reload.h"
 #include "tests/sim/sim_renewal.h"
@@ -121,7 +123,10 @@ run_seed(uint64_t seed, bool trace, bool print)
         .limited = sim_clients_limited(clients),
         .passed_on = sim_clients_passed(clients),
     };
-    if (world->failed) {
+    if (outcome.passed && seed % 4 == 1) {
+        outcome.passed = sim_fabric_run(seed, trace, &outcome.hash);
+    }
+    if (!outcome.passed) {
         fprintf(stderr, "seed %llu FAILED; --trace tells more\n", (unsigned long long)seed);
     }
     memcpy(outcome.reloads, world->reloads, sizeof(outcome.reloads));

@@ -305,6 +305,8 @@ void sim_world_forward_clocks(struct sim_world *world);
 
 /* Draw a world from the seed: federations, nodes, functions, links, policies, fault rates. */
 void sim_world_init(struct sim_world *world, uint64_t seed, bool trace);
+/* The same without bridges: three or four clusters of one or two nodes. */
+void sim_world_init_nodes(struct sim_world *world, uint64_t seed, bool trace);
 /* Frees every engine; each CHECKs that its memory came back. */
 void sim_world_destroy(struct sim_world *world);
 
