@@ -1,107 +1,90 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * bench_bridge.c - both ends of a measurement through a pair of bridges (script/bench).
+ * bench_bridge.c - both ends of a measurement through bridges (script/bench).
  *
- *   bench_bridge serve OWN_PORT BRIDGE_PORT CLUSTER
- *       A node of CLUSTER that offers bench.echo (tag public) and answers with its argument.
- *   bench_bridge load BRIDGE_PORT CLUSTER FUNCTION CONNECTIONS DEPTH SECONDS
- *       CONNECTIONS nodes of CLUSTER, each with DEPTH calls of FUNCTION under way. Waits until the bridge
- *       advertises it; ends when every call is answered. Exit 1 when one was lost or failed.
+ *   bench_bridge serve OWN_PORT BRIDGE_PORT CLUSTER FUNCTION [RESULT_SIZE]
+ *       A node of CLUSTER that offers FUNCTION (tag public). It answers with its argument, or with so many bytes.
+ *   bench_bridge load FIRST_PORT BRIDGE_PORT CLUSTER FUNCTION,... CONNECTIONS DEPTH SECONDS [EVERY_MS]
+ *       CONNECTIONS nodes of CLUSTER, named by ports from FIRST_PORT on, each with DEPTH open calls of one of the functions.
+ *       Waits until the bridge advertises them; ends when every call is answered. Exit 1 when one was lost or failed.
  *
- * The messages are those of cluster-protocol.md 6, 931 bytes a call. Both read them by searching for their own
+ * The messages are those of cluster-protocol.md 6, 931 bytes a call. Both ends fill in templates and search for their own
  * texts: the measurement is of the bridges.
  */
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
+#include <openssl/evp.h>
+#include <openssl/sha.h>
 
-#include "host/ws/ws.h"
-#include "tests/support/check_failed.h"
+#include "host/ws/ws_frame.h"
+#include "tests/bench/load.h"
 
-#define CALL_SIZE         931
-#define CONNECTIONS_MAX   1024
-#define LATENCY_BUCKETS   65536
-#define LATENCY_BUCKET_US 5
-#define VISIBLE_WITHIN_S  30
-#define SETTLE_WITHIN_S   35
+#define FUNCTIONS_MAX 64u
+#define ID_PLACES     3u
+#define RENEW_NS      (5 * SEC_NS)
 
-struct bench_conn {
-    struct ws_conn *ws;
-    uint32_t index;
+struct node {
+    bool upgraded;
     bool up;
-    uint64_t *sent_at; /* by slot of the call */
+    struct buf call;         /* a whole frame, masked */
+    size_t id_at[ID_PLACES]; /* of the slot's digits in it */
 };
 
-struct bench {
-    uv_loop_t loop;
-    struct mem mem;
-    struct ws_host *host;
-    struct ws_dialer *dialer;
-    uv_timer_t timer;
-    const char *cluster;
-    const char *function;
-    int bridge_port;
-    int own_port;
-    bool serves;
-    uint32_t connections;
-    uint32_t depth;
-    double seconds;
-    struct bench_conn conns[CONNECTIONS_MAX];
-    uint32_t up;
-    bool visible;
-    bool running;
-    bool draining;
-    double started_at;
-    double stopped_at;
-    double began_waiting;
-    uint64_t answered;
-    uint64_t failed;
-    uint64_t under_way;
-    uint64_t latency[LATENCY_BUCKETS];
-    char filler[CALL_SIZE];
-};
-
-static double
-seconds_now(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
-}
-
-static double
-unix_now(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
-}
+static const uint8_t mask[4] = { 0x37, 0xfa, 0x21, 0x3d };
+static struct node nodes[ENDS_MAX];
+static bool serves;
+static int own_port;
+static const char *cluster;
+static const char *functions[FUNCTIONS_MAX];
+static uint32_t function_count;
+static uint64_t unseen; /* a bit for each function that the bridge has not advertised yet */
+static uint32_t up_count;
+static struct span big_result;
+static char own_url[32];
 
 static void
-die(const char *text)
+put_frame(struct buf *out, bool masked, uint8_t opcode, const struct span *parts, size_t count)
 {
-    fprintf(stderr, "bench_bridge: %s\n", text);
-    exit(EXIT_FAILURE);
-}
-
-static void
-send_text(struct ws_conn *ws, const char *text, size_t size)
-{
-    struct span part = span_from(text, size);
-    ws_send(ws, &part, 1);
-}
-
-/* The value of a string member, as `"key":"value"`; the messages are compact. */
-static struct span
-find_text(struct span message, const char *key)
-{
-    const char *at = memmem(message.data, message.size, key, strlen(key));
-    if (at == NULL) {
-        return SPAN_NONE;
+    size_t size = 0;
+    for (size_t i = 0; i < count; i++) {
+        size += parts[i].size;
     }
-    at += strlen(key);
-    struct span rest = span_after(message, (size_t)((const uint8_t *)at - message.data));
+    size_t whole = ws_frame_head_size(size, masked) + size;
+    uint8_t *place = buf_reserve(out, whole);
+    CHECK(place != NULL);
+    uint8_t *payload = ws_frame_write_head(place, opcode, size, masked ? mask : NULL);
+    place = payload;
+    for (size_t i = 0; i < count; i++) {
+        place = mempcpy(place, parts[i].data, parts[i].size);
+    }
+    if (masked) {
+        (void)ws_frame_mask(payload, payload, size, mask, 0);
+    }
+    buf_commit(out, whole);
+}
+
+static void
+send_text(struct end *end, const char *text)
+{
+    struct span part = span_from_text(text);
+    put_frame(&end->out, !end->accepted, WS_FRAME_BINARY, &part, 1);
+}
+
+/* What follows `key`. Messages look alike, so it is looked for first at *hint, where it was the last time. */
+static inline struct span
+find(struct span message, struct span key, size_t *hint)
+{
+    if (*hint > message.size || !span_starts_with(span_after(message, *hint), key)) {
+        const uint8_t *at = memmem(message.data, message.size, key.data, key.size);
+        if (at == NULL) {
+            return SPAN_NONE;
+        }
+        *hint = (size_t)(at - message.data);
+    }
+    return span_after(message, *hint + key.size);
+}
+
+static struct span
+to_quote(struct span rest)
+{
     return span_part(rest, 0, span_find(rest, '"'));
 }
 
@@ -112,352 +95,291 @@ contains(struct span message, const char *text)
 }
 
 static int
-node_port(const struct bench *bench, const struct bench_conn *conn)
+port_of(const struct end *end)
 {
-    return bench->serves ? bench->own_port : 40000 + (int)conn->index;
+    return own_port + (serves ? 0 : (int)end->index);
 }
 
 static void
-send_status(struct bench *bench, struct bench_conn *conn, struct ws_conn *ws)
+send_status(struct end *end)
 {
     char text[1024];
-    int size = snprintf(text, sizeof(text),
+    snprintf(text, sizeof(text),
         "{\"role\":\"server\",\"server\":{\"what\":\"STATUS\","
         "\"server_url\":\"ws://127.0.0.1:%d\",\"cluster_id\":\"%s\",\"instance_id\":\"bench-%d\","
         "\"timestamp\":%.6f,\"status\":\"ok\",\"active_clients\":1,\"peer_count\":1,\"funs\":[],"
         "\"locs\":[],\"function_catalog\":[],\"advertised_urls\":[],\"metrics\":{}},"
-        "\"u\":\"bench-%d\"}",
-        node_port(bench, conn), bench->cluster, node_port(bench, conn), unix_now(),
-        node_port(bench, conn));
-    send_text(ws, text, (size_t)size);
+        "\"u\":\"bench\"}",
+        port_of(end), cluster, getpid(), (double)ends_clock(CLOCK_REALTIME) / 1e9);
+    send_text(end, text);
 }
 
 /* Serving. */
 
 static void
-send_offer(struct bench *bench, struct ws_conn *ws)
+send_offer(struct end *end)
 {
     char text[2048];
-    int port = bench->own_port;
-    double now = unix_now();
-    int size = snprintf(text, sizeof(text),
+    double now = (double)ends_clock(CLOCK_REALTIME) / 1e9;
+    snprintf(text, sizeof(text),
         "{\"role\":\"fabric-gossip\",\"payload\":{\"message_id\":\"bench:%.6f\","
-        "\"message_type\":\"catalog_update\",\"sender_id\":\"ws://127.0.0.1:%d\",\"payload\":{"
-        "\"functions\":[{\"identity\":{\"name\":\"bench.echo\",\"function_id\":\"bench.echo\","
-        "\"version\":\"1.0.0\"},\"resources\":[],\"node_id\":\"ws://127.0.0.1:%d\","
+        "\"message_type\":\"catalog_update\",\"sender_id\":\"%s\",\"payload\":{"
+        "\"functions\":[{\"identity\":{\"name\":\"%s\",\"function_id\":\"%s\","
+        "\"version\":\"1.0.0\"},\"resources\":[],\"node_id\":\"%s\","
         "\"cluster_id\":\"%s\",\"tags\":[\"public\"],\"advertised_at\":%.6f,"
         "\"ttl_seconds\":120.0}]},\"ttl\":0,\"max_hops\":0}}",
-        now, port, port, bench->cluster, now);
-    send_text(ws, text, (size_t)size);
+        now, own_url, functions[0], functions[0], own_url, cluster, now);
+    send_text(end, text);
 }
 
+/* As a server of the reference does: over the connection that it has dialed. */
 static void
-answer_call(struct bench *bench, struct ws_conn *ws, struct span message)
+answer(struct span message, struct span id)
 {
-    char head[1024];
-    char tail[512];
-    struct span id = find_text(message, "\"request_id\":\"");
-    struct span caller = find_text(message, "\"reply_to\":\"");
-    struct span argument = find_text(message, "\"args\":[\"");
-    int head_size = snprintf(head, sizeof(head),
-        "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"%.*s\","
-        "\"topic\":\"mpreg.rpc.response\",\"message_type\":\"rpc\","
-        "\"delivery\":\"at_least_once\",\"payload\":{\"kind\":\"rpc-response\","
-        "\"request_id\":\"%.*s\",\"success\":true,\"result\":\"",
-        SPAN_ARGS(id), SPAN_ARGS(id));
-    int tail_size = snprintf(tail, sizeof(tail),
-        "\",\"error\":null,\"responder\":\"ws://127.0.0.1:%d\",\"reply_to\":\"%.*s\","
-        "\"reply_cluster\":\"%s\",\"routing_path\":[\"%.*s\"]},\"headers\":{"
-        "\"correlation_id\":\"%.*s\",\"routing_path\":[\"ws://127.0.0.1:%d\"]}}}",
-        bench->own_port, SPAN_ARGS(caller), bench->cluster, SPAN_ARGS(caller), SPAN_ARGS(id),
-        bench->own_port);
+    static size_t hints[2];
+    struct span caller = to_quote(find(message, SPAN("\"reply_to\":\""), &hints[0]));
+    struct span argument = to_quote(find(message, SPAN("\"args\":[\""), &hints[1]));
+    struct span url = span_from_text(own_url);
     const struct span parts[] = {
-        span_from(head, (size_t)head_size),
-        argument,
-        span_from(tail, (size_t)tail_size),
+        SPAN("{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\""),
+        id,
+        SPAN("\",\"topic\":\"mpreg.rpc.response\",\"message_type\":\"rpc\","
+             "\"delivery\":\"at_least_once\",\"payload\":{\"kind\":\"rpc-response\","
+             "\"request_id\":\""),
+        id,
+        SPAN("\",\"success\":true,\"result\":\""),
+        big_result.size > 0 ? big_result : argument,
+        SPAN("\",\"error\":null,\"responder\":\""),
+        url,
+        SPAN("\",\"reply_to\":\""),
+        caller,
+        SPAN("\",\"reply_cluster\":\""),
+        span_from_text(cluster),
+        SPAN("\",\"routing_path\":[\""),
+        caller,
+        SPAN("\"]},\"headers\":{\"correlation_id\":\""),
+        id,
+        SPAN("\",\"routing_path\":[\""),
+        url,
+        SPAN("\"]}}}"),
     };
-    ws_send(ws, parts, COUNT_OF(parts));
-    bench->answered++;
+    put_frame(&ends.list[0].out, true, WS_FRAME_BINARY, parts, COUNT_OF(parts));
 }
 
 /* Loading. */
 
 static void
-send_call(struct bench *bench, struct bench_conn *conn, uint32_t slot)
+prepare_call(const struct end *end)
 {
-    char text[CALL_SIZE + 1];
-    int port = node_port(bench, conn);
+    char text[LOAD_CALL_SIZE + 1];
+    char tail[256];
+    struct node *node = &nodes[end->index];
+    int port = port_of(end);
     int size = snprintf(text, sizeof(text),
-        "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"%06u-%06u\","
+        "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"@@@@@@-%06d\","
         "\"topic\":\"mpreg.rpc.execute\",\"message_type\":\"rpc\","
         "\"delivery\":\"at_least_once\",\"payload\":{\"kind\":\"rpc-request\","
-        "\"request_id\":\"%06u-%06u\",\"command\":\"%s\",\"kwargs\":{},\"resources\":[],"
+        "\"request_id\":\"@@@@@@-%06d\",\"command\":\"%s\",\"kwargs\":{},\"resources\":[],"
         "\"target_cluster\":\"%s\",\"reply_to\":\"ws://127.0.0.1:%d\",\"args\":[\"",
-        conn->index, slot, conn->index, slot, bench->function, bench->cluster, port);
-    char tail[256];
+        port, port, functions[end->index % function_count], cluster, port);
     int tail_size = snprintf(tail, sizeof(tail),
-        "\"]},\"headers\":{\"correlation_id\":\"%06u-%06u\",\"source_cluster\":\"%s\","
+        "\"]},\"headers\":{\"correlation_id\":\"@@@@@@-%06d\",\"source_cluster\":\"%s\","
         "\"routing_path\":[\"ws://127.0.0.1:%d\"],\"hop_budget\":5}}}",
-        conn->index, slot, bench->cluster, port);
-    if (size + tail_size > CALL_SIZE) {
+        port, cluster, port);
+    if (size + tail_size > (int)LOAD_CALL_SIZE) {
         die("names are too long for a call of 931 bytes");
     }
-    const struct span parts[] = {
-        span_from(text, (size_t)size),
-        span_from(bench->filler, (size_t)(CALL_SIZE - size - tail_size)),
-        span_from(tail, (size_t)tail_size),
-    };
-    conn->sent_at[slot] = uv_hrtime();
-    bench->under_way++;
-    ws_send(conn->ws, parts, COUNT_OF(parts));
+    memset(&text[size], 'x', LOAD_CALL_SIZE - (size_t)size);
+    memcpy(&text[LOAD_CALL_SIZE - (size_t)tail_size], tail, (size_t)tail_size + 1);
+    char *id = text;
+    for (size_t i = 0; i < ID_PLACES; i++, id += LOAD_DIGITS) {
+        id = memset(strchr(id, '@'), 0, LOAD_DIGITS); /* so that the frame has the mask there */
+        node->id_at[i] = ws_frame_head_size(LOAD_CALL_SIZE, true) + (size_t)(id - text);
+    }
+    const struct span part = span_from(text, LOAD_CALL_SIZE);
+    buf_init(&node->call, &ends.mem, SIZE_MAX);
+    put_frame(&node->call, true, WS_FRAME_BINARY, &part, 1);
 }
 
 static void
-note_latency(struct bench *bench, uint64_t took_ns)
+call(struct end *end, uint32_t slot)
 {
-    uint64_t bucket = took_ns / 1000 / LATENCY_BUCKET_US;
-    bench->latency[bucket < LATENCY_BUCKETS ? bucket : LATENCY_BUCKETS - 1]++;
-}
-
-static void
-take_answer(struct bench *bench, struct span message)
-{
-    struct span id = find_text(message, "\"request_id\":\"");
-    unsigned index;
-    unsigned slot;
-    char text[32];
-    snprintf(text, sizeof(text), "%.*s", SPAN_ARGS(id));
-    if (sscanf(text, "%u-%u", &index, &slot) != 2 || index >= bench->connections ||
-        slot >= bench->depth || bench->conns[index].sent_at[slot] == 0) {
-        die("an answer to no call came");
-    }
-    struct bench_conn *conn = &bench->conns[index];
-    note_latency(bench, uv_hrtime() - conn->sent_at[slot]);
-    conn->sent_at[slot] = 0;
-    bench->under_way--;
-    bench->answered++;
-    if (!contains(message, "\"success\":true")) {
-        if (bench->failed++ == 0) {
-            fprintf(stderr, "first failure: %.*s\n", SPAN_ARGS(message));
-        }
-    }
-    if (!bench->draining) {
-        send_call(bench, conn, slot);
-    }
-}
-
-static void
-begin(struct bench *bench)
-{
-    bench->running = true;
-    bench->started_at = seconds_now();
-    for (uint32_t i = 0; i < bench->connections; i++) {
-        for (uint32_t slot = 0; slot < bench->depth; slot++) {
-            send_call(bench, &bench->conns[i], slot);
+    const struct node *node = &nodes[end->index];
+    uint8_t digits[LOAD_DIGITS];
+    load_write_slot(digits, slot);
+    buf_add(&end->out, buf_span(&node->call));
+    uint8_t *frame = &end->out.data[end->out.size - node->call.size];
+    for (size_t place = 0; place < ID_PLACES; place++) {
+        for (size_t i = 0; i < LOAD_DIGITS; i++) {
+            frame[node->id_at[place] + i] ^= digits[i];
         }
     }
 }
 
-static uint64_t
-percentile(const struct bench *bench, uint64_t percent)
-{
-    uint64_t wanted = bench->answered * percent / 100;
-    uint64_t seen = 0;
-    for (uint64_t bucket = 0; bucket < LATENCY_BUCKETS; bucket++) {
-        seen += bench->latency[bucket];
-        if (seen >= wanted) {
-            return (bucket + 1) * LATENCY_BUCKET_US;
-        }
-    }
-    return LATENCY_BUCKETS * LATENCY_BUCKET_US;
-}
-
 static void
-finish(struct bench *bench)
+take_answer(struct end *end, struct span message, struct span id)
 {
-    double took = bench->stopped_at - bench->started_at;
-    printf("%ux%u calls %llu lost %llu failed %llu seconds %.1f rate %.0f/s p50_us %llu p99_us "
-           "%llu\n",
-        bench->connections, bench->depth, (unsigned long long)bench->answered,
-        (unsigned long long)bench->under_way, (unsigned long long)bench->failed, took,
-        (double)bench->answered / took, (unsigned long long)percentile(bench, 50),
-        (unsigned long long)percentile(bench, 99));
-    exit(bench->under_way == 0 && bench->failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE);
+    static size_t hint;
+    bool ok = find(message, SPAN("\"success\":true"), &hint).size > 0;
+    if (!ok && load.failed == 0) {
+        fprintf(stderr, "first failure: %.*s\n", SPAN_ARGS(message));
+    }
+    load_answered(end, id.data, ok);
 }
 
 /* Both. */
 
 static void
-on_opened(void *owner, struct ws_conn *ws)
+take_status(struct end *end)
 {
-    struct bench *bench = owner;
-    struct bench_conn *conn = ws_conn_is_dialed(ws) ? ws_conn_user(ws) : &bench->conns[0];
-    if (ws_conn_is_dialed(ws)) {
-        conn->ws = ws;
-    }
-    ws_conn_set_user(ws, conn);
-    if (ws_conn_is_dialed(ws)) {
-        send_status(bench, conn, ws);
-    }
-}
-
-static void
-on_refused(void *owner, void *user, const char *reason)
-{
-    (void)owner;
-    (void)user;
-    die(reason);
-}
-
-static void
-take_handshake(struct bench *bench, struct bench_conn *conn, struct ws_conn *ws)
-{
-    if (!ws_conn_is_dialed(ws)) {
-        send_status(bench, conn, ws); /* the bridge dialed us */
-    } else if (!conn->up) {
-        conn->up = true;
-        bench->up++;
-        if (bench->serves) {
-            send_offer(bench, ws);
+    if (end->accepted) {
+        send_status(end);
+    } else if (!nodes[end->index].up) {
+        nodes[end->index].up = true;
+        up_count++;
+        if (serves) {
+            send_offer(end);
         }
     }
 }
 
 static void
-on_message(void *owner, struct ws_conn *ws, struct span message)
+take_message(struct end *end, struct span message)
 {
-    struct bench *bench = owner;
-    struct bench_conn *conn = ws_conn_user(ws);
-    if (contains(message, "\"rpc-request\"")) {
-        answer_call(bench, bench->conns[0].ws, message);
-    } else if (contains(message, "\"rpc-response\"")) {
-        take_answer(bench, message);
-    } else if (contains(message, "\"what\":\"STATUS\"")) {
-        take_handshake(bench, conn, ws);
-    } else if (!bench->serves && contains(message, bench->function)) {
-        bench->visible = true;
-    }
-    if (!bench->serves && !bench->running && bench->visible && bench->up == bench->connections) {
-        begin(bench);
-    }
-}
-
-static void
-on_closed(void *owner, struct ws_conn *ws, uint16_t code, const char *reason)
-{
-    struct bench *bench = owner;
-    if (ws_conn_is_dialed(ws)) {
-        fprintf(stderr, "closed with %u: %s\n", code, reason);
-        if (bench->serves) {
-            exit(EXIT_SUCCESS);
+    static size_t hint;
+    if (span_starts_with(message, SPAN("{\"role\":\"fabric-message\""))) {
+        struct span id = find(message, SPAN("\"request_id\":\""), &hint);
+        if (serves) {
+            answer(message, to_quote(id));
+        } else {
+            take_answer(end, message, id);
         }
-        die("a connection to the bridge broke");
-    }
-}
-
-static void
-on_timer(uv_timer_t *timer)
-{
-    struct bench *bench = timer->data;
-    double now = seconds_now();
-    if (bench->serves) {
-        send_offer(bench, bench->conns[0].ws);
-        send_status(bench, &bench->conns[0], bench->conns[0].ws);
-    } else if (!bench->running && now - bench->began_waiting > VISIBLE_WITHIN_S) {
-        die("the function did not become visible");
-    } else if (bench->running && !bench->draining && now - bench->started_at >= bench->seconds) {
-        bench->draining = true;
-        bench->stopped_at = now;
-    } else if (bench->draining &&
-               (bench->under_way == 0 || now - bench->stopped_at > SETTLE_WITHIN_S)) {
-        finish(bench);
-    }
-}
-
-static void
-open_everything(struct bench *bench)
-{
-    struct reason reason;
-    struct ws_events events = {
-        .owner = bench,
-        .on_opened = on_opened,
-        .on_refused = on_refused,
-        .on_message = on_message,
-        .on_closed = on_closed,
-    };
-    struct ws_host_config host = { .loop = &bench->loop, .mem = &bench->mem };
-    struct ws_dialer_config dialer = { .events = events };
-    struct ws_listen_config listen = {
-        .address = "127.0.0.1",
-        .port = (uint16_t)bench->own_port,
-        .events = events,
-    };
-    bench->host = ws_host_create(&host, &reason);
-    bool open = bench->host != NULL &&
-                (bench->dialer = ws_dialer_open(bench->host, &dialer, &reason)) != NULL &&
-                (!bench->serves || ws_listen(bench->host, &listen, &reason) != NULL);
-    if (!open) {
-        die(reason.text);
-    }
-    for (uint32_t i = 0; i < bench->connections; i++) {
-        struct bench_conn *conn = &bench->conns[i];
-        struct ws_dial_config dial = {
-            .host = "127.0.0.1",
-            .port = (uint16_t)bench->bridge_port,
-            .user = conn,
-        };
-        conn->index = i;
-        conn->sent_at = calloc(bench->depth, sizeof(*conn->sent_at));
-        if (conn->sent_at == NULL || ws_dial(bench->dialer, &dial) == NULL) {
-            die("no memory");
+    } else if (span_starts_with(message, SPAN("{\"role\":\"server\""))) {
+        take_status(end);
+    } else {
+        for (uint32_t i = 0; i < function_count && unseen != 0; i++) {
+            unseen &= ~((uint64_t)contains(message, functions[i]) << i);
         }
     }
 }
 
 static void
-read_arguments(struct bench *bench, int argc, char **argv)
+accept_upgrade(struct end *end, struct span head)
 {
-    bool serve = argc == 5 && strcmp(argv[1], "serve") == 0;
-    bool load = argc == 8 && strcmp(argv[1], "load") == 0;
-    if (serve) {
-        bench->serves = true;
-        bench->own_port = atoi(argv[2]);
-        bench->bridge_port = atoi(argv[3]);
-        bench->cluster = argv[4];
-        bench->function = "";
-        bench->connections = 1;
-        bench->depth = 1;
-    } else if (load) {
-        bench->bridge_port = atoi(argv[2]);
-        bench->cluster = argv[3];
-        bench->function = argv[4];
-        bench->connections = (uint32_t)atoi(argv[5]);
-        bench->depth = (uint32_t)atoi(argv[6]);
-        bench->seconds = atof(argv[7]);
+    size_t hint = 0;
+    char text[256];
+    uint8_t digest[SHA_DIGEST_LENGTH];
+    uint8_t accept[32];
+    struct span key = find(head, SPAN("Sec-WebSocket-Key: "), &hint);
+    CHECK(key.size > 24);
+    snprintf(text, sizeof(text), "%.24s258EAFA5-E914-47DA-95CA-C5AB0DC85B11", key.data);
+    EVP_EncodeBlock(accept, SHA1((uint8_t *)text, strlen(text), digest), sizeof(digest));
+    snprintf(text, sizeof(text),
+        "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+        "Sec-WebSocket-Accept: %s\r\n\r\n",
+        accept);
+    buf_add_text(&end->out, text);
+}
+
+static size_t
+take_upgrade(struct end *end, struct span bytes)
+{
+    size_t at = 0;
+    if (find(bytes, SPAN("\r\n\r\n"), &at).data == NULL) {
+        return 0;
     }
-    if (bench->connections == 0 || bench->connections > CONNECTIONS_MAX || bench->depth == 0) {
-        fprintf(stderr,
-            "usage: bench_bridge serve OWN_PORT BRIDGE_PORT CLUSTER\n"
-            "       bench_bridge load BRIDGE_PORT CLUSTER FUNCTION CONNECTIONS DEPTH SECONDS\n");
-        exit(64);
+    nodes[end->index].upgraded = true;
+    if (end->accepted) {
+        accept_upgrade(end, bytes);
+    } else {
+        send_status(end);
+    }
+    return at + 4;
+}
+
+static size_t
+take(struct end *end, uint8_t *data, size_t size)
+{
+    struct ws_frame frame;
+    if (!nodes[end->index].upgraded) {
+        return take_upgrade(end, span_from(data, size));
+    }
+    if (ws_frame_read(span_from(data, size), &frame) != WS_FRAME_OK ||
+        size - frame.head_size < frame.size) {
+        return 0;
+    }
+    struct span payload = span_from(&data[frame.head_size], frame.size);
+    if (frame.is_masked) {
+        (void)ws_frame_mask(&data[frame.head_size], payload.data, payload.size, frame.key, 0);
+    }
+    if (frame.opcode == WS_FRAME_CLOSE) {
+        die("the bridge has closed a connection");
+    } else if (frame.opcode == WS_FRAME_PING) {
+        put_frame(&end->out, !end->accepted, WS_FRAME_PONG, &payload, 1);
+    } else {
+        take_message(end, payload);
+    }
+    return frame.head_size + payload.size;
+}
+
+static struct end *
+join(int port)
+{
+    struct end *end = ends_connect(port, NULL);
+    buf_add_text(&end->out,
+        "GET / HTTP/1.1\r\nHost: 127.0.0.1\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+        "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Version: 13\r\n\r\n");
+    end_flush(end);
+    return end;
+}
+
+_Noreturn static void
+serve(int bridge_port, size_t result_size)
+{
+    uint8_t *result = mem_take(&ends.mem, result_size + 1);
+    CHECK(result != NULL);
+    big_result = span_from(memset(result, 'y', result_size), result_size);
+    snprintf(own_url, sizeof(own_url), "ws://127.0.0.1:%d", own_port);
+    ends_listen(own_port);
+    struct end *end = join(bridge_port);
+    for (uint64_t renewed_ns = ends.now_ns;; ends_turn(1000)) {
+        if (ends.now_ns - renewed_ns > RENEW_NS) {
+            renewed_ns = ends.now_ns;
+            send_offer(end);
+            send_status(end);
+            end_flush(end);
+        }
     }
 }
 
 int
 main(int argc, char **argv)
 {
-    static struct bench bench;
-    read_arguments(&bench, argc, argv);
-    memset(bench.filler, 'x', sizeof(bench.filler));
-    mem_init(&bench.mem, (size_t)2 * 1024 * 1024 * 1024);
-    if (uv_loop_init(&bench.loop) != 0) {
-        die("no loop");
+    serves = argc >= 6 && strcmp(argv[1], "serve") == 0;
+    if (!serves && (argc < 9 || strcmp(argv[1], "load") != 0)) {
+        die("usage: see the head of tests/bench/bench_bridge.c");
     }
-    bench.began_waiting = seconds_now();
-    open_everything(&bench);
-    uv_timer_init(&bench.loop, &bench.timer);
-    bench.timer.data = &bench;
-    uv_timer_start(&bench.timer, on_timer, bench.serves ? 5000 : 50, bench.serves ? 5000 : 50);
-    uv_run(&bench.loop, UV_RUN_DEFAULT);
-    return EXIT_SUCCESS;
+    own_port = atoi(argv[2]);
+    cluster = argv[4];
+    while (argv[5] != NULL && function_count < FUNCTIONS_MAX) {
+        unseen |= (uint64_t)!serves << function_count;
+        functions[function_count++] = strsep(&argv[5], ",");
+    }
+    ends_open(take);
+    if (serves) {
+        serve(atoi(argv[3]), argc > 6 ? (size_t)atoi(argv[6]) : 0);
+    }
+    for (int i = 0; i < atoi(argv[6]); i++) {
+        prepare_call(join(atoi(argv[3])));
+    }
+    uint64_t end_ns = ends.now_ns + LOAD_WAIT_NS;
+    for (; unseen != 0 || up_count < ends.count; ends_turn(100)) {
+        if (ends.now_ns > end_ns) {
+            die("the bridge does not advertise the function");
+        }
+    }
+    load.depth = (uint32_t)atoi(argv[7]);
+    load.every_ns = argc > 9 ? (uint64_t)atoi(argv[9]) * MS_NS : 0;
+    load.call = call;
+    return load_run(atof(argv[8]));
 }
