@@ -36,7 +36,7 @@ ws_io_begin_tls(struct ws_conn *conn)
     }
     SSL_set_verify(ssl, SSL_VERIFY_PEER, NULL);
     SSL_set_connect_state(ssl);
-    const char *name = conn->dial->host_name;
+    char *name = conn->dial->host_name;
     bool named = names_is_number(name) || SSL_set_tlsext_host_name(ssl, name) == 1;
     return named && SSL_set_alpn_protos(ssl, http_1_1, sizeof(http_1_1) - 1) == 0;
 }
