@@ -30,6 +30,7 @@ endif()
 
 if(MPREG_SANITIZE)
     add_compile_options(-fsanitize=${MPREG_SANITIZE} -fno-sanitize-recover=all)
+    add_compile_definitions(MPREG_SANITIZED)
     add_link_options(-fsanitize=${MPREG_SANITIZE})
     # A program for each test file: lld links them in half the time.
     find_program(LLD_PROGRAM ld.lld)

@@ -58,7 +58,7 @@ arena_reset(struct arena *arena)
 }
 
 /* A new newest block with at least `size` free bytes. */
-static bool
+__attribute__((noinline)) static bool
 add_block(struct arena *arena, size_t size)
 {
     size_t need = sizeof(struct arena_block) + size;
@@ -73,9 +73,8 @@ add_block(struct arena *arena, size_t size)
     return true;
 }
 
-/* Aligned bytes with any content. */
-static uint8_t *
-take(struct arena *arena, size_t size)
+void *
+arena_take_raw(struct arena *arena, size_t size)
 {
     /* An address of its own also for nothing. */
     size_t whole = size > 0 ? size : 1;
@@ -100,7 +99,7 @@ take(struct arena *arena, size_t size)
 void *
 arena_take(struct arena *arena, size_t size)
 {
-    uint8_t *taken = take(arena, size);
+    uint8_t *taken = arena_take_raw(arena, size);
     return taken == NULL ? NULL : memset(taken, 0, size);
 }
 
@@ -129,7 +128,7 @@ arena_reserve(struct arena *arena, size_t size)
 struct span
 arena_copy(struct arena *arena, struct span text)
 {
-    uint8_t *copy = take(arena, text.size);
+    uint8_t *copy = arena_take_raw(arena, text.size);
     if (copy == NULL) {
         return SPAN_NONE;
     }

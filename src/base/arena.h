@@ -34,6 +34,9 @@ void arena_reset(struct arena *arena);
 /* Zeroed bytes, aligned for any type, until reset. NULL: no memory. size 0 gives a valid pointer. */
 MUST_CHECK void *arena_take(struct arena *arena, size_t size);
 
+/* The same, but not zeroed. */
+MUST_CHECK void *arena_take_raw(struct arena *arena, size_t size);
+
 /* Bytes taken so far, with what aligns them: the same pieces fit into as many. */
 size_t arena_used(const struct arena *arena);
 

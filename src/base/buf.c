@@ -50,8 +50,8 @@ grow(struct buf *buf, size_t need)
     return true;
 }
 
-uint8_t *
-buf_reserve(struct buf *buf, size_t size)
+__attribute__((noinline)) static uint8_t *
+make_room(struct buf *buf, size_t size)
 {
     CHECK(buf->size <= buf->size_max);
     if (buf->overflowed) {
@@ -67,6 +67,12 @@ buf_reserve(struct buf *buf, size_t size)
         return NULL;
     }
     return &buf->data[buf->size];
+}
+
+uint8_t *
+buf_reserve(struct buf *buf, size_t size)
+{
+    return buf_has_room(buf, size) ? &buf->data[buf->size] : make_room(buf, size);
 }
 
 void
@@ -97,15 +103,16 @@ buf_add_text(struct buf *buf, const char *text)
     buf_add(buf, span_from_text(text));
 }
 
-static void
+static ALWAYS_INLINE void
 store_big_endian(uint8_t *place, uint64_t value, size_t size)
 {
+#pragma GCC unroll 8
     for (size_t i = 0; i < size; i++) {
         place[i] = (uint8_t)(value >> (8 * (size - 1 - i)));
     }
 }
 
-static void
+static ALWAYS_INLINE void
 add_big_endian(struct buf *buf, uint64_t value, size_t size)
 {
     uint8_t *place = buf_reserve(buf, size);
@@ -143,6 +150,10 @@ buf_add_u64(struct buf *buf, uint64_t value)
 void
 buf_add_decimal(struct buf *buf, uint64_t value)
 {
+    if (value < 10) {
+        buf_add_u8(buf, (uint8_t)('0' + value));
+        return;
+    }
     uint8_t digits[DECIMAL_DIGITS_MAX];
     size_t at = sizeof(digits);
     do {

@@ -51,6 +51,26 @@ void buf_put_u32(struct buf *buf, size_t at, uint32_t value);
 /* Drop the first `count` bytes. count <= size. */
 void buf_drop(struct buf *buf, size_t count);
 
+/* Whether more than `size` bytes can be written at &data[size] as it is. */
+static inline bool
+buf_has_room(const struct buf *buf, size_t size)
+{
+    return size < buf->room - buf->size && buf->room <= buf->size_max && !buf->overflowed;
+}
+
+/* buf_add() for hot paths: a constant is copied without a call. */
+static ALWAYS_INLINE void
+buf_add_inline(struct buf *buf, struct span bytes)
+{
+    if (bytes.size > 0 && buf_has_room(buf, bytes.size)) {
+        uint8_t *place = &buf->data[buf->size];
+        buf->size += bytes.size;
+        memcpy(place, bytes.data, bytes.size);
+    } else {
+        buf_add(buf, bytes);
+    }
+}
+
 static inline struct span
 buf_span(const struct buf *buf)
 {

@@ -9,6 +9,7 @@
 #define BASE_CHECK_H
 
 #define MUST_CHECK     __attribute__((warn_unused_result))
+#define ALWAYS_INLINE  inline __attribute__((always_inline))
 #define PRINTF(at_)    __attribute__((format(printf, at_, at_ + 1)))
 #define COUNT_OF(list) (sizeof(list) / sizeof((list)[0]))
 

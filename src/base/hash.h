@@ -19,7 +19,7 @@ struct hash_key {
 
 uint64_t hash_bytes(const struct hash_key *key, struct span bytes);
 
-/* Of a number that this process counted up itself, as a ticket: cheaper, and no secret for whoever chooses numbers. */
+/* Cheaper, and no secret for whoever chooses numbers: for caches, where a collision costs only a miss. */
 static inline uint64_t
 hash_number(const struct hash_key *key, uint64_t number)
 {

@@ -6,9 +6,6 @@
 
 #include <stdbool.h>
 #include <stdlib.h>
-#include <string.h>
-
-#define SMALL_MAX ((size_t)1024)
 
 void
 mem_init(struct mem *mem, size_t cap)
@@ -36,25 +33,29 @@ account(struct mem *mem, size_t old_size, size_t size)
     }
 }
 
-/*
- * glibc keeps small blocks that were freed at hand, but only malloc() takes them from there, not calloc(). Large blocks come
- * zeroed from the system, which only calloc() knows.
- */
-static void *
-take_zeroed(size_t size)
+bool
+mem_charge(struct mem *mem, size_t size)
 {
-    if (size > SMALL_MAX) {
-        return calloc(1, size);
+    if (!cap_allows(mem, 0, size)) {
+        mem->denied++;
+        return false;
     }
-    void *taken = malloc(size);
-    return taken == NULL ? NULL : memset(taken, 0, size);
+    account(mem, 0, size);
+    return true;
+}
+
+void
+mem_refund(struct mem *mem, size_t size)
+{
+    CHECK(size <= mem->used);
+    mem->used -= size;
 }
 
 void *
 mem_take(struct mem *mem, size_t size)
 {
     CHECK(size > 0);
-    void *taken = cap_allows(mem, 0, size) ? take_zeroed(size) : NULL;
+    void *taken = cap_allows(mem, 0, size) ? calloc(1, size) : NULL;
     if (taken == NULL) {
         mem->denied++;
         return NULL;
@@ -92,7 +93,6 @@ void
 mem_give(struct mem *mem, void *old, size_t size)
 {
     CHECK((old == NULL) == (size == 0));
-    CHECK(size <= mem->used);
-    mem->used -= size;
+    mem_refund(mem, size);
     free(old);
 }

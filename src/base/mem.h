@@ -9,6 +9,7 @@
 #ifndef BASE_MEM_H
 #define BASE_MEM_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -38,5 +39,9 @@ size_t mem_size_for(const struct mem *mem, size_t old_size, size_t need, size_t 
 
 /* Give back what mem_take or mem_resize returned for `size`. NULL with size 0 is allowed. */
 void mem_give(struct mem *mem, void *old, size_t size);
+
+/* Count bytes that were allocated elsewhere (pool.h), and count them no more. false: over the cap. */
+MUST_CHECK bool mem_charge(struct mem *mem, size_t size);
+void mem_refund(struct mem *mem, size_t size);
 
 #endif

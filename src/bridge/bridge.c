@@ -5,7 +5,8 @@
  * A step: the event's room acts, calls that were held for a connection go on, and what a new policy leaves to judge is
  * done for a while; then the cluster is shown what the RIB has chosen (cluster_port_settle), then the links are told what
  * changed (link_port_flush), then the cluster (member_flush). So whatever came in goes out in the same step; but what
- * a link brought to the cluster with the next tick, which is due at once.
+ * a link brought to the cluster with the next tick, which is due at once. A step that only passes a call on
+ * ends with that.
  */
 #include "bridge/bridge.h"
 
@@ -135,7 +136,7 @@ bridge_create(
     json_tape_init(&bridge->tape, &bridge->mem);
     buf_init(&bridge->out, &bridge->mem, BRIDGE_COMPOSE_MAX);
     heap_init(&bridge->looking.due, &bridge->mem);
-    forward_init(&bridge->forward, &bridge->mem, hash_key);
+    forward_init(&bridge->forward, &bridge->mem);
     traces_init(&bridge->traces, &bridge->mem);
     repeats_init(&bridge->repeats, &bridge->mem, hash_key);
     bridge_events_init(bridge);
@@ -393,6 +394,9 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     repeats_expire(&bridge->repeats, now.mono);
     forward_free_spent(&bridge->forward);
     dispatch(bridge, event, now);
+    if (looking_is_done(bridge, event)) {
+        return &bridge->actions;
+    }
     calls_held_step(bridge, now);
     if (looking_is_at_all(bridge, event)) {
         bridge->looking.at_all = true;

@@ -67,6 +67,7 @@ take_reply(struct bridge *bridge, uint32_t link, const struct link_reply *reply,
     struct near_call *call = forward_find_near(&bridge->forward, reply->call_id);
     /* A call that has ended already, or a number that this link never got. */
     if (call != NULL && call->link == link) {
+        bridge->looking.is_call = call->probe == 0;
         calls_out_answer(bridge, call, reply, now);
     }
 }
@@ -163,13 +164,18 @@ is_deaf_to(const struct bridge *bridge, uint32_t link, enum link_delivery_kind k
     return of_table && (bridge->stopping || bridge->ports[link].wish != LINK_WISH_ON);
 }
 
+static bool
+concerns_one_link(enum link_delivery_kind kind)
+{
+    return kind == LINK_DELIVERS_NOTHING || kind == LINK_DELIVERS_CALL ||
+           kind == LINK_DELIVERS_REPLY || kind == LINK_DELIVERS_TABLE;
+}
+
 static void
 act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *delivery, struct now now)
 {
     const struct link_frame *frame = &delivery->frame;
-    bridge->looking.is_news = bridge->looking.is_news || (delivery->kind != LINK_DELIVERS_NOTHING &&
-                                                             delivery->kind != LINK_DELIVERS_CALL &&
-                                                             delivery->kind != LINK_DELIVERS_REPLY);
+    bridge->looking.is_news = bridge->looking.is_news || !concerns_one_link(delivery->kind);
     if (is_deaf_to(bridge, link, delivery->kind)) {
         return;
     }
@@ -201,6 +207,7 @@ act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *deliver
         link_report_hear(bridge, link, &frame->report, now);
         break;
     case LINK_DELIVERS_CALL:
+        bridge->looking.is_call = true;
         calls_in_serve(bridge, link, &frame->call, now);
         break;
     case LINK_DELIVERS_REPLY:
@@ -340,6 +347,9 @@ link_port_step(struct bridge *bridge, uint32_t link, const struct event *event, 
     /* Also a connection that never greeted, of which no DOWN is delivered. */
     port->congested = port->congested && conn_equal(before, port->session.conn);
     act_on(bridge, link, &delivery, now);
+    if (bridge->looking.is_call && event->kind == EVENT_MESSAGE) {
+        return; /* timers have their ticks */
+    }
     link_hear_tick(bridge, link, now);
     link_announce_tick(bridge, link);
     link_damping_tick(bridge, link, now);

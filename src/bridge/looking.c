@@ -24,10 +24,28 @@ looking_is_at_all(const struct bridge *bridge, const struct event *event)
 {
     const struct looking *looking = &bridge->looking;
     bool narrow = looking->is_call || event->kind == EVENT_TICK ||
-                  (event->kind == EVENT_MESSAGE && event->port == PORT_LINK);
+                  (event->port == PORT_LINK &&
+                      (event->kind == EVENT_MESSAGE || event->kind == EVENT_DRAINED));
     return looking->at_all || looking->is_news || looking->unordered || !narrow ||
            looking->rib_changes != rib_changes(bridge->rib) || rib_has_work(bridge->rib) ||
            bridge->stopping || bridge->reconfigured;
+}
+
+bool
+looking_is_done(const struct bridge *bridge, const struct event *event)
+{
+    const struct looking *looking = &bridge->looking;
+    if (!looking->is_call || event->kind != EVENT_MESSAGE || looking->at_all || bridge->stopping ||
+        bridge->look_again || looking->rib_changes != rib_changes(bridge->rib)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < looking->touched_count; i++) {
+        const struct link_port *port = &bridge->ports[looking->touched[i]];
+        if (port->session.state != LINK_UP || port->wish != LINK_WISH_ON) {
+            return false;
+        }
+    }
+    return true;
 }
 
 void

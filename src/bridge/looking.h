@@ -16,6 +16,9 @@ void looking_touch_due(struct bridge *bridge, const struct event *event, struct 
 /* Whether the step concerns all links, as far as is known by now. */
 bool looking_is_at_all(const struct bridge *bridge, const struct event *event);
 
+/* The step has passed a call or an answer over links that are up. Nothing else has changed, and nothing is due sooner. */
+bool looking_is_done(const struct bridge *bridge, const struct event *event);
+
 /* `look` at those that it concerns. */
 void looking_look(struct bridge *bridge, const struct event *event,
     void (*look)(struct bridge *bridge, uint32_t link, struct now now), struct now now);

@@ -17,7 +17,7 @@ static bool
 grow(struct actions *actions)
 {
     uint32_t room = actions->room == 0 ? ACTIONS_ROOM_FIRST : actions->room * 2;
-    struct action *list = arena_take(actions->arena, (size_t)room * sizeof(*list));
+    struct action *list = arena_take_raw(actions->arena, (size_t)room * sizeof(*list));
     if (list == NULL) {
         return false;
     }
@@ -46,7 +46,7 @@ actions_send_parts(
     struct actions *actions, struct conn_id conn, const struct span *parts, uint32_t part_count)
 {
     CHECK(part_count > 0);
-    struct span *copy = arena_take(actions->arena, part_count * sizeof(*copy));
+    struct span *copy = arena_take_raw(actions->arena, part_count * sizeof(*copy));
     struct action *action = copy == NULL ? NULL : actions_add(actions, ACTION_SEND);
     if (action == NULL) {
         actions->lost += copy == NULL;

@@ -4,61 +4,53 @@
 
 #include "core/limits.h"
 
-static bool
-near_same(const void *item, const void *key)
+/* Longer names of functions are rare. */
+#define COMMAND_SIZE_USUAL ((size_t)64)
+
+static struct near_call *
+near_of(const struct ticket *ticket)
 {
-    return ((const struct near_call *)item)->call_id == *(const uint64_t *)key;
+    return ticket == NULL ? NULL : CONTAINER_OF(ticket, struct near_call, in_table);
 }
 
-static bool
-far_same(const void *item, const void *key)
+static struct far_call *
+far_of(const struct ticket *ticket)
 {
-    return ((const struct far_call *)item)->ticket == *(const uint64_t *)key;
+    return ticket == NULL ? NULL : CONTAINER_OF(ticket, struct far_call, in_table);
 }
 
 void
-forward_init(struct forward *forward, struct mem *mem, struct hash_key hash_key)
+forward_init(struct forward *forward, struct mem *mem)
 {
-    *forward = (struct forward){
-        .mem = mem,
-        .hash_key = hash_key,
-        .next_call_id = 1,
-        .next_ticket = 1,
-    };
-    map_init(&forward->near, mem, near_same);
-    map_init(&forward->far, mem, far_same);
+    *forward = (struct forward){ .mem = mem, .next_call_id = 1, .next_ticket = 1 };
+    pool_init(&forward->near_pool, mem, sizeof(struct near_call) + COMMAND_SIZE_USUAL);
+    pool_init(&forward->far_pool, mem, sizeof(struct far_call));
+    tickets_init(&forward->near, mem);
+    tickets_init(&forward->far, mem);
     heap_init(&forward->deadlines, mem);
     heap_init(&forward->held_until, mem);
     list_init(&forward->held);
     list_init(&forward->spent);
 }
 
-static void
-free_near(struct forward *forward, struct near_call *call)
-{
-    mem_give(forward->mem, call->again, call->again == NULL ? 0 : call->again->size);
-    mem_give(forward->mem, call, call->size);
-}
-
 void
 forward_destroy(struct forward *forward)
 {
-    size_t cursor = 0;
-    for (struct near_call *call; (call = map_next(&forward->near, &cursor)) != NULL;) {
-        call_limit_release(call->limit);
-        free_near(forward, call);
+    for (struct ticket *next = tickets_next(&forward->near, NULL); next != NULL;) {
+        struct near_call *call = near_of(next);
+        next = tickets_next(&forward->near, next);
+        forward_end_near(forward, call);
     }
-    cursor = 0;
-    for (struct far_call *call; (call = map_next(&forward->far, &cursor)) != NULL;) {
-        call_limit_release(call->limit);
-        forward_let_go_far(forward, call);
-        mem_give(forward->mem, call, sizeof(*call));
+    for (struct ticket *next = tickets_next(&forward->far, NULL); next != NULL;) {
+        struct far_call *call = far_of(next);
+        next = tickets_next(&forward->far, next);
+        forward_end_far(forward, call);
     }
     forward_free_spent(forward);
     heap_destroy(&forward->deadlines);
     heap_destroy(&forward->held_until);
-    map_destroy(&forward->near);
-    map_destroy(&forward->far);
+    pool_destroy(&forward->near_pool);
+    pool_destroy(&forward->far_pool);
 }
 
 size_t
@@ -73,29 +65,26 @@ forward_add_near(struct forward *forward, uint32_t link, struct member_back *bac
 {
     size_t size = sizeof(struct near_call) + command.size;
     bool room = forward_count(forward) < CALLS_IN_FLIGHT_MAX;
-    struct near_call *call = room ? mem_take(forward->mem, size) : NULL;
+    struct near_call *call = room ? pool_take(&forward->near_pool, size) : NULL;
     if (call == NULL) {
         return NULL;
     }
     struct packer packer = pack_into(call + 1, command.size);
-    call->command = pack_text(&packer, command);
-    call->size = size;
-    call->call_id = forward->next_call_id;
-    call->link = link;
-    call->back = back;
-    call->started_at = now;
+    *call = (struct near_call){
+        .call_id = forward->next_call_id,
+        .link = link,
+        .back = back,
+        .started_at = now,
+        .command = pack_text(&packer, command),
+        .size = size,
+    };
     list_init(&call->gathered);
     int64_t at = deadline.ns > INT64_MAX ? INT64_MAX : (int64_t)deadline.ns;
     if (!heap_set(&forward->deadlines, &call->deadline, at)) {
-        mem_give(forward->mem, call, size);
+        pool_give(&forward->near_pool, call, size);
         return NULL;
     }
-    if (!map_insert(&forward->near, hash_number(&forward->hash_key, call->call_id), call)) {
-        heap_remove(&forward->deadlines, &call->deadline);
-        mem_give(forward->mem, call, size);
-        return NULL;
-    }
-    forward->next_call_id++;
+    tickets_add(&forward->near, &call->in_table, forward->next_call_id++);
     return call;
 }
 
@@ -136,7 +125,7 @@ forward_keep_near(struct forward *forward, struct near_call *call, const struct 
 struct near_call *
 forward_find_near(const struct forward *forward, uint64_t call_id)
 {
-    return map_find(&forward->near, hash_number(&forward->hash_key, call_id), &call_id);
+    return near_of(tickets_find(&forward->near, call_id));
 }
 
 struct instant
@@ -165,36 +154,37 @@ forward_end_near(struct forward *forward, struct near_call *call)
 {
     list_remove(&call->gathered);
     heap_remove(&forward->deadlines, &call->deadline);
-    map_remove(&forward->near, hash_number(&forward->hash_key, call->call_id), &call->call_id);
+    tickets_remove(&forward->near, &call->in_table);
     call_limit_release(call->limit);
-    free_near(forward, call);
+    if (call->again != NULL) {
+        mem_give(forward->mem, call->again, call->again->size);
+    }
+    pool_give(&forward->near_pool, call, call->size);
 }
 
 struct far_call *
 forward_add_far(struct forward *forward, uint32_t link, uint64_t call_id, struct instant now)
 {
     bool room = forward_count(forward) < CALLS_IN_FLIGHT_MAX;
-    struct far_call *call = room ? mem_take(forward->mem, sizeof(*call)) : NULL;
+    struct far_call *call = room ? pool_take(&forward->far_pool, sizeof(*call)) : NULL;
     if (call == NULL) {
         return NULL;
     }
-    call->ticket = forward->next_ticket;
-    call->call_id = call_id;
-    call->link = link;
-    call->started_at = now;
+    *call = (struct far_call){
+        .ticket = forward->next_ticket,
+        .call_id = call_id,
+        .link = link,
+        .started_at = now,
+    };
     list_init(&call->gathered);
-    if (!map_insert(&forward->far, hash_number(&forward->hash_key, call->ticket), call)) {
-        mem_give(forward->mem, call, sizeof(*call));
-        return NULL;
-    }
-    forward->next_ticket++;
+    tickets_add(&forward->far, &call->in_table, forward->next_ticket++);
     return call;
 }
 
 struct far_call *
 forward_find_far(const struct forward *forward, uint64_t ticket)
 {
-    return map_find(&forward->far, hash_number(&forward->hash_key, ticket), &ticket);
+    return far_of(tickets_find(&forward->far, ticket));
 }
 
 void
@@ -202,9 +192,9 @@ forward_end_far(struct forward *forward, struct far_call *call)
 {
     forward_let_go_far(forward, call);
     list_remove(&call->gathered);
-    map_remove(&forward->far, hash_number(&forward->hash_key, call->ticket), &call->ticket);
+    tickets_remove(&forward->far, &call->in_table);
     call_limit_release(call->limit);
-    mem_give(forward->mem, call, sizeof(*call));
+    pool_give(&forward->far_pool, call, sizeof(*call));
 }
 
 bool
@@ -276,16 +266,14 @@ forward_free_spent(struct forward *forward)
 void
 forward_gather(struct forward *forward, uint32_t link, struct list *near, struct list *far)
 {
-    size_t cursor = 0;
-    for (struct near_call *call; (call = map_next(&forward->near, &cursor)) != NULL;) {
-        if (call->link == link) {
-            list_push(near, &call->gathered);
+    for (struct ticket *at = NULL; (at = tickets_next(&forward->near, at)) != NULL;) {
+        if (near_of(at)->link == link) {
+            list_push(near, &near_of(at)->gathered);
         }
     }
-    cursor = 0;
-    for (struct far_call *call; (call = map_next(&forward->far, &cursor)) != NULL;) {
-        if (call->link == link) {
-            list_push(far, &call->gathered);
+    for (struct ticket *at = NULL; (at = tickets_next(&forward->far, at)) != NULL;) {
+        if (far_of(at)->link == link) {
+            list_push(far, &far_of(at)->gathered);
         }
     }
 }

@@ -17,12 +17,11 @@
 #ifndef BRIDGE_CALLS_FORWARD_H
 #define BRIDGE_CALLS_FORWARD_H
 
-#include "base/hash.h"
 #include "base/heap.h"
 #include "base/instant.h"
 #include "base/list.h"
-#include "base/map.h"
-#include "base/mem.h"
+#include "base/pool.h"
+#include "base/tickets.h"
 #include "bridge/calls/call_limits.h"
 #include "bridge/calls/repeats.h"
 #include "bridge/link/link_codec.h"
@@ -40,6 +39,7 @@ struct near_again {
 };
 
 struct near_call {
+    struct ticket in_table;
     uint64_t call_id;
     uint32_t link;
     struct member_back *back;       /* a node of our cluster waits; or NULL: */
@@ -69,6 +69,7 @@ struct far_held {
 };
 
 struct far_call {
+    struct ticket in_table;
     uint64_t ticket;   /* of member_call */
     uint64_t call_id;  /* the far bridge's */
     uint64_t route_id; /* likewise; set by the caller */
@@ -89,9 +90,10 @@ struct far_call {
 
 struct forward {
     struct mem *mem;
-    struct hash_key hash_key;
-    struct map near;
-    struct map far;
+    struct pool near_pool;
+    struct pool far_pool;
+    struct tickets near;
+    struct tickets far;
     struct heap deadlines;  /* of near calls */
     struct list held;       /* of struct far_held, the oldest first */
     struct heap held_until; /* the same, the first that is due first */
@@ -100,7 +102,7 @@ struct forward {
     uint64_t next_ticket;
 };
 
-void forward_init(struct forward *forward, struct mem *mem, struct hash_key hash_key);
+void forward_init(struct forward *forward, struct mem *mem);
 /* The `back` of each near call was answered or dropped before. */
 void forward_destroy(struct forward *forward);
 

@@ -119,9 +119,9 @@ chunk_for(struct link_outbox *outbox, size_t size)
         }
     }
     size_t room = size > CHUNK_SIZE ? size : CHUNK_SIZE;
-    struct chunk *chunk = mem_take(outbox->mem, sizeof(*chunk) + room);
+    struct chunk *chunk = mem_resize(outbox->mem, NULL, 0, sizeof(*chunk) + room); /* not zeroed */
     if (chunk != NULL) {
-        chunk->room = room;
+        *chunk = (struct chunk){ .room = room };
         list_push(&outbox->chunks, &chunk->in_chunks);
     }
     return chunk;

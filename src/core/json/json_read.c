@@ -91,7 +91,7 @@ json_number_is_too_large(struct span raw)
 {
     /* The next one after the largest double, which has as many digits before its point. */
     static const char limit[] = "17976931348623158";
-    const int64_t limit_point = 309;
+    const int64_t limit_point = JSON_DOUBLE_DIGITS;
     struct decimal decimal = split_decimal(raw);
     int64_t point = decimal.point;
     size_t compared = 0;

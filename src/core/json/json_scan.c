@@ -8,12 +8,10 @@
  */
 #include "core/json/json_scan.h"
 
-#ifdef __SSE2__
-#include <emmintrin.h>
-#endif
-
 #include "base/utf8.h"
 #include "core/json/json_escape.h"
+#include "core/json/json_plain.h"
+#include "core/json/json_skip.h"
 
 #define FAILED SIZE_MAX
 
@@ -134,38 +132,6 @@ skip_space(struct span text, size_t at)
 }
 
 static inline bool
-is_plain(uint8_t byte)
-{
-    return byte >= 0x20 && byte < 0x80 && byte != '"' && byte != '\\';
-}
-
-/* To the first byte of a string that needs a look: quote, backslash, control or not ASCII; or the end. */
-static inline size_t
-skip_plain(struct span text, size_t at)
-{
-#ifdef __SSE2__
-    const __m128i quote = _mm_set1_epi8('"');
-    const __m128i backslash = _mm_set1_epi8('\\');
-    const __m128i space = _mm_set1_epi8(0x20);
-    while (text.size - at >= sizeof(__m128i)) {
-        __m128i bytes = _mm_loadu_si128((const __m128i *)(const void *)&text.data[at]);
-        /* The comparison is signed: below a space are the control bytes and all from 0x80 on. */
-        __m128i special = _mm_or_si128(_mm_cmplt_epi8(bytes, space),
-            _mm_or_si128(_mm_cmpeq_epi8(bytes, quote), _mm_cmpeq_epi8(bytes, backslash)));
-        unsigned mask = (unsigned)_mm_movemask_epi8(special);
-        if (mask != 0) {
-            return at + (unsigned)__builtin_ctz(mask);
-        }
-        at += sizeof(__m128i);
-    }
-#endif
-    while (at < text.size && is_plain(text.data[at])) {
-        at++;
-    }
-    return at;
-}
-
-static inline bool
 is_digit(uint8_t byte)
 {
     return byte >= '0' && byte <= '9';
@@ -178,7 +144,7 @@ scan_string(struct scan *scan, size_t at, bool *escaped)
     struct span text = scan->text;
     at++;
     for (;;) {
-        at = skip_plain(text, at);
+        at = (size_t)(json_plain_end(&text.data[at], &text.data[text.size]) - text.data);
         if (at == text.size) {
             return fail(scan, JSON_SYNTAX, at);
         }
@@ -228,7 +194,7 @@ next_is(struct span text, size_t at, uint8_t byte)
 static bool
 may_be_too_large(size_t size, bool has_exponent)
 {
-    return has_exponent || size >= 309;
+    return has_exponent || size >= JSON_DOUBLE_DIGITS;
 }
 
 static size_t
@@ -507,9 +473,34 @@ json_salvage(struct span text, const struct span *opaque, size_t opaque_count,
     return run(&scan, doc, NULL);
 }
 
+static enum json_kind
+kind_by_first(uint8_t byte)
+{
+    switch (byte) {
+    case '"':
+        return JSON_KIND_STRING;
+    case '{':
+        return JSON_KIND_OBJECT;
+    case '[':
+        return JSON_KIND_ARRAY;
+    case 't':
+        return JSON_KIND_TRUE;
+    case 'f':
+        return JSON_KIND_FALSE;
+    case 'n':
+        return JSON_KIND_NULL;
+    default:
+        return JSON_KIND_NUMBER;
+    }
+}
+
 enum json_result
 json_check(struct span text, struct json_tape *tape, enum json_kind *kind)
 {
+    if (text.size > 0 && json_skip(text.data, &text.data[text.size]) == &text.data[text.size]) {
+        *kind = kind_by_first(text.data[0]);
+        return JSON_OK;
+    }
     struct json_doc doc = { .count = 0 };
     struct scan scan = { .text = text, .tape = tape, .opaque_next = true };
     enum json_result result = run(&scan, &doc, NULL);

@@ -106,7 +106,7 @@ MUST_CHECK enum json_result json_salvage(struct span text, const struct span *op
 
 /*
  * Only validate: is `text` one JSON value, and of which kind? For what is forwarded without being read. Needs
- * one token of `tape`, however large the value; *kind is set when JSON_OK.
+ * at most one token of `tape`, however large the value; *kind is set when JSON_OK.
  */
 MUST_CHECK enum json_result json_check(
     struct span text, struct json_tape *tape, enum json_kind *kind);
@@ -158,6 +158,9 @@ MUST_CHECK bool json_read_integer(const struct json_doc *doc, uint32_t index, in
  * below the nanosecond cut off. false: does not fit into 64 bits.
  */
 MUST_CHECK bool json_read_nanoseconds(const struct json_doc *doc, uint32_t index, int64_t *ns);
+
+/* Digits of the largest double before its point. */
+#define JSON_DOUBLE_DIGITS 309
 
 /* Whether a valid number is too large for a double: from 1.7976931348623158e308 on. */
 bool json_number_is_too_large(struct span raw);

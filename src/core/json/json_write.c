@@ -8,8 +8,10 @@
 
 #include "base/check.h"
 #include "base/utf8.h"
+#include "core/json/json_plain.h"
 
 #define SECOND_NS       UINT64_C(1000000000)
+#define WHOLE_DIGITS    10 /* of the seconds in 63 bits of nanoseconds */
 #define FRACTION_DIGITS 9
 
 struct json_writer
@@ -66,50 +68,14 @@ json_end_array(struct json_writer *writer)
     close_bracket(writer, ']');
 }
 
-static bool
-is_plain(uint8_t byte)
-{
-    return byte >= 0x20 && byte < 0x80 && byte != '"' && byte != '\\';
-}
-
-#define EACH_BYTE(byte_) (UINT64_C(0x0101010101010101) * (byte_))
-
-/* Whether some byte of eight is 0 (Mycroft). */
-static bool
-has_zero(uint64_t bytes)
-{
-    return ((bytes - EACH_BYTE(1)) & ~bytes & EACH_BYTE(0x80)) != 0;
-}
-
-/* Whether all eight bytes are is_plain(). */
-static bool
-are_plain(const uint8_t *at)
-{
-    uint64_t bytes;
-    memcpy(&bytes, at, sizeof(bytes));
-    bool is_ascii = (bytes & EACH_BYTE(0x80)) == 0;
-    bool has_control = ((bytes - EACH_BYTE(0x20)) & EACH_BYTE(0x80)) != 0;
-    return is_ascii && !has_control && !has_zero(bytes ^ EACH_BYTE('"')) &&
-           !has_zero(bytes ^ EACH_BYTE('\\'));
-}
-
 /* Bytes from `at` on that may stand in a string as they are. */
 static size_t
 plain_size(struct span text, size_t at)
 {
     size_t end = at;
-    while (end + sizeof(uint64_t) <= text.size && are_plain(&text.data[end])) {
-        end += sizeof(uint64_t);
-    }
-    while (end < text.size) {
-        size_t size = is_plain(text.data[end]) ? 1 : 0;
-        if (text.data[end] >= 0x80) {
-            size = utf8_sequence_size(text, end);
-        }
-        if (size == 0) {
-            break;
-        }
-        end += size;
+    for (size_t size = 1; size > 0; end += size) {
+        end = (size_t)(json_plain_end(&text.data[end], &text.data[text.size]) - text.data);
+        size = end < text.size && text.data[end] >= 0x80 ? utf8_sequence_size(text, end) : 0;
     }
     return end - at;
 }
@@ -134,39 +100,48 @@ add_escape(struct buf *buf, uint8_t byte)
     }
 }
 
-/* With a comma before it when one is due, in quotes, `after` behind it: one reservation for all. */
-static void
-add_plain(struct json_writer *writer, struct span text, struct span after)
+/* A text of `size` to twice as many bytes: its first and its last bytes overlap. */
+static ALWAYS_INLINE bool
+copy_ends(uint8_t *to, struct span text, size_t size)
 {
-    size_t comma = writer->comma ? 1 : 0;
-    size_t size = comma + text.size + 2 + after.size;
-    uint8_t *at = buf_reserve(writer->buf, size);
-    if (at == NULL) {
-        return;
-    }
-    at[0] = ',';
-    at[comma] = '"';
-    if (text.size > 0) {
-        memcpy(at + comma + 1, text.data, text.size);
-    }
-    at[comma + 1 + text.size] = '"';
-    if (after.size > 0) {
-        memcpy(at + comma + 2 + text.size, after.data, after.size);
-    }
-    buf_commit(writer->buf, size);
-    writer->comma = false;
+    typedef uint64_t words __attribute__((vector_size(JSON_BLOCK_SIZE)));
+    uint64_t first = UINT64_C(0x2020202020202020);
+    uint64_t last = first;
+    memcpy(&first, text.data, size);
+    memcpy(&last, &text.data[text.size - size], size);
+    memcpy(to, &first, size);
+    memcpy(&to[text.size - size], &last, size);
+    const words both = { first, last };
+    return json_block_run(json_block_plain((const uint8_t *)&both)) == JSON_BLOCK_SIZE;
 }
 
-static void
-add_string(struct json_writer *writer, struct span text, struct span after)
+/* Copy `text` to `to`. false: it is not all plain. */
+static ALWAYS_INLINE bool
+copy_plain(uint8_t *to, struct span text)
 {
-    struct buf *buf = writer->buf;
-    if (plain_size(text, 0) == text.size) {
-        add_plain(writer, text, after);
+    if (text.size > JSON_BLOCK_SIZE) {
+        size_t last = text.size - JSON_BLOCK_SIZE;
+        json_block plain = json_block_plain(&text.data[last]);
+        memcpy(&to[last], &text.data[last], JSON_BLOCK_SIZE);
+        for (size_t at = 0; at < last; at += JSON_BLOCK_SIZE) {
+            plain &= json_block_plain(&text.data[at]);
+            memcpy(&to[at], &text.data[at], JSON_BLOCK_SIZE);
+        }
+        return json_block_run(plain) == JSON_BLOCK_SIZE;
+    }
+    if (text.size >= 4) {
+        return text.size >= 8 ? copy_ends(to, text, 8) : copy_ends(to, text, 4);
+    }
+    return text.size >= 2 ? copy_ends(to, text, 2) : text.size == 0 || copy_ends(to, text, 1);
+}
+
+void
+json_add_escaped(struct buf *buf, struct span text)
+{
+    if (buf_has_room(buf, text.size) && copy_plain(&buf->data[buf->size], text)) {
+        buf->size += text.size;
         return;
     }
-    separate(writer);
-    buf_add_u8(buf, '"');
     for (size_t at = 0; at < text.size;) {
         size_t plain = plain_size(text, at);
         buf_add(buf, span_part(text, at, plain));
@@ -176,26 +151,47 @@ add_string(struct json_writer *writer, struct span text, struct span after)
             at++;
         }
     }
+}
+
+__attribute__((noinline)) static void
+add_any_string(struct buf *buf, struct span text)
+{
     buf_add_u8(buf, '"');
-    buf_add(buf, after);
+    json_add_escaped(buf, text);
+    buf_add_u8(buf, '"');
+}
+
+void
+json_add_string(struct buf *buf, struct span text)
+{
+    uint8_t *at = buf_has_room(buf, text.size + 2) ? &buf->data[buf->size] : NULL;
+    if (at == NULL || !copy_plain(at + 1, text)) {
+        add_any_string(buf, text);
+        return;
+    }
+    at[0] = at[text.size + 1] = '"';
+    buf->size += text.size + 2;
 }
 
 void
 json_write_key_span(struct json_writer *writer, struct span key)
 {
-    add_string(writer, key, SPAN(":"));
+    separate(writer);
+    json_add_string(writer->buf, key);
+    buf_add_inline(writer->buf, SPAN(":"));
 }
 
 void
 json_write_key(struct json_writer *writer, const char *key)
 {
-    add_plain(writer, span_from_text(key), SPAN(":"));
+    json_write_key_span(writer, span_from_text(key));
 }
 
 void
 json_write_string(struct json_writer *writer, struct span text)
 {
-    add_string(writer, text, SPAN_NONE);
+    separate(writer);
+    json_add_string(writer->buf, text);
     writer->comma = true;
 }
 
@@ -212,13 +208,6 @@ json_write_raw(struct json_writer *writer, struct span json)
     separate(writer);
     buf_add(writer->buf, json);
     writer->comma = true;
-}
-
-void
-json_write_part(struct json_writer *writer, struct span part, bool comma)
-{
-    buf_add(writer->buf, part);
-    writer->comma = comma;
 }
 
 void
@@ -260,23 +249,37 @@ json_write_null(struct json_writer *writer)
     json_write_raw(writer, SPAN("null"));
 }
 
+/* Writes the last `count` digits of `value` before `end`, an even number of them. */
+static ALWAYS_INLINE void
+put_digits(uint8_t *end, uint64_t value, size_t count)
+{
+    static const char pairs[] = "00010203040506070809101112131415161718192021222324"
+                                "25262728293031323334353637383940414243444546474849"
+                                "50515253545556575859606162636465666768697071727374"
+                                "75767778798081828384858687888990919293949596979899";
+#pragma GCC unroll 5
+    for (size_t i = 2; i <= count; i += 2, value /= 100) {
+        memcpy(end - i, &pairs[value % 100 * 2], 2);
+    }
+}
+
 void
 json_write_seconds(struct json_writer *writer, int64_t ns)
 {
     separate(writer);
     uint64_t total_ns = add_sign(writer->buf, ns);
-    uint64_t rest_ns = total_ns % SECOND_NS;
-    uint8_t digits[FRACTION_DIGITS];
-    size_t count = 1;
-    for (size_t i = FRACTION_DIGITS; i > 0; i--) {
-        digits[i - 1] = (uint8_t)('0' + rest_ns % 10);
-        rest_ns /= 10;
-        if (count == 1 && digits[i - 1] != '0') {
-            count = i;
-        }
+    uint8_t text[WHOLE_DIGITS + 1 + FRACTION_DIGITS];
+    put_digits(&text[WHOLE_DIGITS], total_ns / SECOND_NS, WHOLE_DIGITS);
+    put_digits(&text[sizeof(text)], total_ns % SECOND_NS, 1 + FRACTION_DIGITS);
+    text[WHOLE_DIGITS] = '.';
+    size_t start = 0;
+    size_t end = sizeof(text);
+    while (start < WHOLE_DIGITS - 1 && text[start] == '0') {
+        start++;
     }
-    buf_add_decimal(writer->buf, total_ns / SECOND_NS);
-    buf_add_u8(writer->buf, '.');
-    buf_add(writer->buf, span_from(digits, count));
+    while (end > WHOLE_DIGITS + 2 && text[end - 1] == '0') {
+        end--;
+    }
+    buf_add(writer->buf, span_from(&text[start], end - start));
     writer->comma = true;
 }

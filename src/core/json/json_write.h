@@ -27,20 +27,30 @@ void json_end_object(struct json_writer *writer);
 void json_begin_array(struct json_writer *writer);
 void json_end_array(struct json_writer *writer);
 
-/* Inside an object: exactly one value follows. json_write_key takes keys of ours: nothing to escape. */
+/* Inside an object: exactly one value follows. */
 void json_write_key(struct json_writer *writer, const char *key);
 void json_write_key_span(struct json_writer *writer, struct span key);
 
 void json_write_string(struct json_writer *writer, struct span text);
 void json_write_text(struct json_writer *writer, const char *text);
 void json_write_raw(struct json_writer *writer, struct span json);
-/* Text of ours with its brackets and commas, such as `,"kind":`; `comma`: whether one is due before what comes next. */
-void json_write_part(struct json_writer *writer, struct span part, bool comma);
 void json_write_u64(struct json_writer *writer, uint64_t value);
 void json_write_i64(struct json_writer *writer, int64_t value);
 void json_write_bool(struct json_writer *writer, bool value);
 void json_write_null(struct json_writer *writer);
 /* Nanoseconds as decimal seconds without trailing zeros, at least one fractional digit: 120.0, 1.25. */
 void json_write_seconds(struct json_writer *writer, int64_t ns);
+
+/* Text of ours with its brackets and commas, such as `,"kind":`; `comma`: whether one is due before what comes next. */
+static ALWAYS_INLINE void
+json_write_part(struct json_writer *writer, struct span part, bool comma)
+{
+    buf_add_inline(writer->buf, part);
+    writer->comma = comma;
+}
+
+/* Between such parts: a string, and a piece of a string without its quotes. */
+void json_add_string(struct buf *buf, struct span text);
+void json_add_escaped(struct buf *buf, struct span text);
 
 #endif

@@ -6,50 +6,42 @@
 
 #define HEX_DIGITS 16u
 
-static bool
-ticket_same(const void *item, const void *key)
+static void
+write_hex(uint64_t value, uint8_t *out)
 {
-    return ((const struct waiting_call *)item)->ticket == *(const uint64_t *)key;
-}
-
-static uint64_t
-hash_ticket(const struct calls *calls, uint64_t ticket)
-{
-    return hash_bytes(&calls->hash_key, span_from(&ticket, sizeof(ticket)));
+    memset(out, '0', HEX_DIGITS);
+    for (size_t i = HEX_DIGITS; value != 0; value >>= 4) {
+        out[--i] = (uint8_t) "0123456789abcdef"[value & 15];
+    }
 }
 
 void
-calls_init(struct calls *calls, struct mem *mem, struct hash_key hash_key, struct prng *prng)
+calls_init(struct calls *calls, struct mem *mem, struct prng *prng)
 {
-    *calls = (struct calls){ .mem = mem, .hash_key = hash_key };
-    calls->prefix = prng_next(prng);
-    map_init(&calls->by_ticket, mem, ticket_same);
+    write_hex(prng_next(prng), calls->prefix);
+    calls->prefix[HEX_DIGITS] = '-';
+    pool_init(&calls->pool, mem, sizeof(struct waiting_call));
+    tickets_init(&calls->by_ticket, mem);
     heap_init(&calls->deadlines, mem);
+}
+
+static struct waiting_call *
+call_of(const struct ticket *ticket)
+{
+    return ticket == NULL ? NULL : CONTAINER_OF(ticket, struct waiting_call, ticket);
 }
 
 void
 calls_destroy(struct calls *calls)
 {
-    size_t cursor = 0;
-    for (void *call; (call = map_next(&calls->by_ticket, &cursor)) != NULL;) {
-        mem_give(calls->mem, call, sizeof(struct waiting_call));
+    struct ticket *next = tickets_next(&calls->by_ticket, NULL);
+    while (next != NULL) {
+        struct waiting_call *call = call_of(next);
+        next = tickets_next(&calls->by_ticket, next);
+        calls_end(calls, call);
     }
     heap_destroy(&calls->deadlines);
-    map_destroy(&calls->by_ticket);
-}
-
-static bool
-index_call(struct calls *calls, struct waiting_call *call, struct instant deadline)
-{
-    int64_t at = deadline.ns > INT64_MAX ? INT64_MAX : (int64_t)deadline.ns;
-    if (!heap_set(&calls->deadlines, &call->deadline, at)) {
-        return false;
-    }
-    if (map_insert(&calls->by_ticket, hash_ticket(calls, call->ticket), call)) {
-        return true;
-    }
-    heap_remove(&calls->deadlines, &call->deadline);
-    return false;
+    pool_destroy(&calls->pool);
 }
 
 struct waiting_call *
@@ -60,33 +52,27 @@ calls_add(struct calls *calls, uint64_t ticket, struct conn_id conn, struct inst
     if (calls->by_ticket.count >= CALLS_IN_FLIGHT_MAX) {
         return NULL;
     }
-    struct waiting_call *call = mem_take(calls->mem, sizeof(*call));
+    struct waiting_call *call = pool_take(&calls->pool, sizeof(*call));
     if (call == NULL) {
         return NULL;
     }
-    call->ticket = ticket;
-    call->conn = conn;
+    *call = (struct waiting_call){ .conn = conn };
     list_init(&call->gathered);
-    if (!index_call(calls, call, deadline)) {
-        mem_give(calls->mem, call, sizeof(*call));
+    int64_t at = deadline.ns > INT64_MAX ? INT64_MAX : (int64_t)deadline.ns;
+    if (!heap_set(&calls->deadlines, &call->deadline, at)) {
+        pool_give(&calls->pool, call, sizeof(*call));
         return NULL;
     }
+    tickets_add(&calls->by_ticket, &call->ticket, ticket);
     return call;
-}
-
-static void
-write_hex(uint64_t value, uint8_t *out)
-{
-    for (size_t i = 0; i < HEX_DIGITS; i++) {
-        out[i] = (uint8_t) "0123456789abcdef"[value >> (60 - 4 * i) & 15];
-    }
 }
 
 static bool
 read_hex(struct span text, uint64_t *value)
 {
     uint64_t read = 0;
-    for (size_t i = 0; i < text.size; i++) {
+    const struct span zeros = SPAN("00000000");
+    for (size_t i = span_starts_with(text, zeros) ? zeros.size : 0; i < text.size; i++) {
         uint8_t c = text.data[i];
         bool digit = c >= '0' && c <= '9';
         if (!digit && (c < 'a' || c > 'f')) {
@@ -102,18 +88,15 @@ void
 calls_write_id(
     const struct calls *calls, const struct waiting_call *call, uint8_t id[CALLS_ID_SIZE])
 {
-    write_hex(calls->prefix, id);
-    id[HEX_DIGITS] = '-';
-    write_hex(call->ticket, id + HEX_DIGITS + 1);
+    memcpy(id, calls->prefix, sizeof(calls->prefix));
+    write_hex(call->ticket.number, id + HEX_DIGITS + 1);
 }
 
 struct waiting_call *
 calls_find(const struct calls *calls, struct span id)
 {
-    uint64_t prefix;
     uint64_t ticket;
-    if (id.size != CALLS_ID_SIZE || id.data[HEX_DIGITS] != '-' ||
-        !read_hex(span_part(id, 0, HEX_DIGITS), &prefix) || prefix != calls->prefix ||
+    if (id.size != CALLS_ID_SIZE || memcmp(id.data, calls->prefix, sizeof(calls->prefix)) != 0 ||
         !read_hex(span_after(id, HEX_DIGITS + 1), &ticket)) {
         return NULL;
     }
@@ -123,7 +106,7 @@ calls_find(const struct calls *calls, struct span id)
 struct waiting_call *
 calls_find_ticket(const struct calls *calls, uint64_t ticket)
 {
-    return map_find(&calls->by_ticket, hash_ticket(calls, ticket), &ticket);
+    return call_of(tickets_find(&calls->by_ticket, ticket));
 }
 
 struct waiting_call *
@@ -137,8 +120,8 @@ calls_due(const struct calls *calls, struct instant now)
 void
 calls_gather(struct calls *calls, struct conn_id conn, struct list *gathered)
 {
-    size_t cursor = 0;
-    for (struct waiting_call *call; (call = map_next(&calls->by_ticket, &cursor)) != NULL;) {
+    for (struct ticket *at = NULL; (at = tickets_next(&calls->by_ticket, at)) != NULL;) {
+        struct waiting_call *call = call_of(at);
         if (conn_equal(call->conn, conn)) {
             list_push(gathered, &call->gathered);
         }
@@ -150,8 +133,8 @@ calls_end(struct calls *calls, struct waiting_call *call)
 {
     list_remove(&call->gathered);
     heap_remove(&calls->deadlines, &call->deadline);
-    map_remove(&calls->by_ticket, hash_ticket(calls, call->ticket), &call->ticket);
-    mem_give(calls->mem, call, sizeof(*call));
+    tickets_remove(&calls->by_ticket, &call->ticket);
+    pool_give(&calls->pool, call, sizeof(*call));
 }
 
 struct instant

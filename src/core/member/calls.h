@@ -11,33 +11,32 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/hash.h"
 #include "base/heap.h"
 #include "base/instant.h"
 #include "base/list.h"
-#include "base/map.h"
+#include "base/pool.h"
 #include "base/prng.h"
+#include "base/tickets.h"
 #include "core/io.h"
 
 #define CALLS_ID_SIZE 33u /* 16 hex digits, a dash, 16 hex digits */
 
 struct waiting_call {
-    uint64_t ticket;     /* the engine's */
-    struct conn_id conn; /* where it was sent; its loss ends the call */
-    bool again;          /* it was sent elsewhere before, under the same id */
+    struct ticket ticket; /* the engine's */
+    struct conn_id conn;  /* where it was sent; its loss ends the call */
+    bool again;           /* it was sent elsewhere before, under the same id */
     struct heap_node deadline;
     struct list gathered; /* see calls_gather */
 };
 
 struct calls {
-    struct mem *mem;
-    struct hash_key hash_key;
-    uint64_t prefix;
-    struct map by_ticket;
+    struct pool pool;
+    uint8_t prefix[CALLS_ID_SIZE / 2 + 1]; /* of ids, with the dash */
+    struct tickets by_ticket;
     struct heap deadlines;
 };
 
-void calls_init(struct calls *calls, struct mem *mem, struct hash_key hash_key, struct prng *prng);
+void calls_init(struct calls *calls, struct mem *mem, struct prng *prng);
 void calls_destroy(struct calls *calls);
 
 /* NULL: CALLS_IN_FLIGHT_MAX or no memory. No call with this ticket waits. */

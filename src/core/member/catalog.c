@@ -854,6 +854,13 @@ catalog_next_node(const struct catalog *catalog, size_t *cursor)
     return node;
 }
 
+const struct list *
+catalog_named(const struct catalog *catalog, struct span name)
+{
+    const struct catalog_name *known = find_name(catalog, name);
+    return known == NULL ? NULL : &known->entries;
+}
+
 const struct catalog_entry *
 catalog_next_named(
     const struct catalog *catalog, struct span name, const struct catalog_entry *entry)

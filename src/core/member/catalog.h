@@ -195,6 +195,9 @@ const struct catalog_entry *catalog_next_of_node(
 const struct catalog_entry *catalog_next_named(
     const struct catalog *catalog, struct span name, const struct catalog_entry *entry);
 
+/* All that have this name, linked by `in_name`; NULL: none. */
+const struct list *catalog_named(const struct catalog *catalog, struct span name);
+
 uint32_t catalog_count(const struct catalog *catalog);
 uint32_t catalog_node_count(const struct catalog *catalog);
 

@@ -59,10 +59,19 @@ static void
 select_named(struct selection *selection, struct span name)
 {
     const struct catalog_query *query = selection->query;
-    const struct catalog_entry *entry = NULL;
-    while ((entry = catalog_next_named(selection->catalog, name, entry)) != NULL) {
+    const struct list *entries = catalog_named(selection->catalog, name);
+    if (entries == NULL) {
+        return;
+    }
+    bool is_only = entries->next == entries->prev && query->functions.count == 0;
+    LIST_EACH (at, entries) {
+        const struct catalog_entry *entry = CONTAINER_OF(at, struct catalog_entry, in_name);
         if (!entry_fits(entry, query, selection->now)) {
             continue;
+        }
+        if (is_only) {
+            selection->best.entry = entry;
+            return;
         }
         const struct function_key key = catalog_endpoint(entry).key;
         struct candidate candidate = {

@@ -7,6 +7,9 @@
 /* What we compose: a batch of gossip, a STATUS, the envelope of an answer. */
 #define MEMBER_COMPOSE_MAX (DIALED_MESSAGE_SIZE_MAX * 2)
 
+/* An id, a function, a cluster and three URLs. */
+#define BACK_TEXTS_USUAL ((size_t)256)
+
 struct member *
 member_create(const struct member_config *config, struct mem *mem, struct hash_key hash_key,
     const struct member_events *events, struct log *log, struct prng *prng)
@@ -48,7 +51,8 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
     };
     seen_init(seen, hash_key);
     roster_init(&member->roster, mem, hash_key);
-    calls_init(&member->calls, mem, hash_key, prng);
+    calls_init(&member->calls, mem, prng);
+    pool_init(&member->backs, mem, sizeof(struct member_back) + BACK_TEXTS_USUAL);
     json_tape_init(&member->tape, mem);
     buf_init(&member->out, mem, MEMBER_COMPOSE_MAX);
     heap_init(&member->refreshes, mem);
@@ -79,6 +83,7 @@ member_free(struct member *member)
     member_free_offers(member);
     member_free_items(member);
     member_free_owed(member);
+    pool_destroy(&member->backs);
     heap_destroy(&member->refreshes);
     heap_destroy(&member->item_refreshes);
     calls_destroy(&member->calls);
@@ -175,6 +180,7 @@ member_change_seeds(struct member *member, const struct text_list *seeds, struct
             roster_forget_if_idle(&member->roster, node, now.mono);
         }
     }
+    member->dial_at_known = false;
     member->config.seeds = *seeds;
     if (member->started) {
         mark_seeds(member);
@@ -200,9 +206,31 @@ statuses_due(struct member *member, struct now now, struct actions *actions)
     member_sync_roster(member, now);
 }
 
+static struct instant
+first_dial(const struct member *member)
+{
+    struct instant at = INSTANT_NEVER;
+    LIST_EACH (link, &member->roster.nodes) {
+        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+        at = instant_earlier(at, roster_dial_deadline(&member->roster, node));
+    }
+    return at;
+}
+
+/* Calls do not change the roster, so only the first of a row walks over it. */
+static void
+note_first_dial(struct member *member, bool was_call)
+{
+    if (was_call && !member->dial_at_known) {
+        member->dial_at = first_dial(member);
+    }
+    member->dial_at_known = was_call;
+}
+
 static void
 tick(struct member *member, struct now now, struct actions *actions)
 {
+    member->dial_at_known = false;
     /* Also when nobody is told any more: what is offered stays until it is withdrawn. */
     member_refresh_due(member, now);
     member_refresh_items(member, now);
@@ -242,7 +270,7 @@ member_step(
         member_dial_refused(member, event, now);
         break;
     case EVENT_MESSAGE:
-        member_receive(member, event, now, actions);
+        note_first_dial(member, member_receive(member, event, now, actions));
         break;
     case EVENT_CLOSED:
         member_closed(member, event, now, actions);
@@ -292,11 +320,7 @@ member_deadline(const struct member *member, struct now now)
         member_items_untold(member) || member_owes_snapshot(member)) {
         at = now.mono;
     }
-    LIST_EACH (link, &member->roster.nodes) {
-        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
-        at = instant_earlier(at, roster_dial_deadline(&member->roster, node));
-    }
-    return at;
+    return instant_earlier(at, member->dial_at_known ? member->dial_at : first_dial(member));
 }
 
 struct catalog *

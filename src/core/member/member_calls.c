@@ -195,7 +195,7 @@ static void
 end_call(struct member *member, struct waiting_call *call, enum member_outcome outcome,
     struct span body, struct now now, struct actions *actions)
 {
-    uint64_t ticket = call->ticket;
+    uint64_t ticket = call->ticket.number;
     calls_end(&member->calls, call);
     member->events.answered(member->events.owner, ticket, outcome, body, now, actions);
 }
@@ -275,7 +275,7 @@ back_create(struct member *member, const struct peer *peer, const struct fabric_
         return NULL;
     }
     size_t size = back_size(request, peer);
-    struct member_back *back = mem_take(member->mem, size);
+    struct member_back *back = pool_take(&member->backs, size);
     if (back == NULL) {
         return NULL;
     }
@@ -302,7 +302,7 @@ member_drop(struct member *member, struct member_back *back)
 {
     list_remove(&back->link);
     member->owed_count--;
-    mem_give(member->mem, back, back->size);
+    pool_give(&member->backs, back, back->size);
 }
 
 void

@@ -8,6 +8,7 @@
  */
 #include "core/json/json_write.h"
 #include "core/member/member_state.h"
+#include "core/wire/quick.h"
 
 #define WS_CLOSE_BAD_MESSAGE 1007
 
@@ -32,6 +33,18 @@ fabric_last_hop(const struct fabric *fabric)
                                        ? &fabric->response.headers.routing_path
                                        : &fabric->request.headers.routing_path;
     return path->count == 0 ? SPAN_NONE : path->items[path->count - 1];
+}
+
+static struct peer_claim
+claim_of_fabric(const struct fabric *fabric)
+{
+    bool asks = fabric->kind == FABRIC_REQUEST;
+    return (struct peer_claim){
+        .kind = ENVELOPE_FABRIC,
+        .url = fabric_last_hop(fabric),
+        .fabric = fabric->kind,
+        .cluster_id = asks ? fabric->request.headers.source_cluster : SPAN_NONE,
+    };
 }
 
 /* Decode what says who the sender is. The rest is decoded once the message is admitted. */
@@ -61,11 +74,7 @@ read_claim(struct received *received, struct message_scratch *scratch, struct me
         break;
     case ENVELOPE_FABRIC:
         result = fabric_decode(envelope, scratch, &received->fabric, fault);
-        claim->url = fabric_last_hop(&received->fabric);
-        claim->fabric = received->fabric.kind;
-        claim->cluster_id = received->fabric.kind == FABRIC_REQUEST
-                                ? received->fabric.request.headers.source_cluster
-                                : SPAN_NONE;
+        *claim = claim_of_fabric(&received->fabric);
         break;
     case ENVELOPE_RPC:
     case ENVELOPE_PUBLISH:
@@ -292,18 +301,61 @@ refuse_message(struct member *member, struct peer *peer, const struct received *
     }
 }
 
-void
+static bool
+is_admitted(struct member *member, struct peer *peer, const struct peer_claim *claim,
+    enum peer_verdict wanted, struct now now)
+{
+    enum isolation_reason reason;
+    const struct peer_circumstances circumstances = circumstances_of(member, claim, now);
+    if (peer_judge(peer, claim, &circumstances, &reason) != wanted) {
+        return false;
+    }
+    count_message(member, claim->kind);
+    return true;
+}
+
+/* An ordinary call or answer of a known node or client (quick.h). false: it is none, and nothing was done. */
+static bool
+receive_call(struct member *member, struct peer *peer, struct span message, struct now now,
+    struct actions *actions)
+{
+    static const struct peer_claim asks = { .kind = ENVELOPE_RPC };
+    struct fabric fabric;
+    struct rpc_request request;
+    if (peer->state == PEER_CLIENT && quick_rpc(message, actions->arena, &request) &&
+        is_admitted(member, peer, &asks, PEER_ASKS, now)) {
+        member->events.asked(member->events.owner, peer->conn, &request, now, actions);
+        return true;
+    }
+    bool calls = peer->state == PEER_UP || peer->state == PEER_BORROWED;
+    if (!calls || !quick_fabric(message, actions->arena, &fabric)) {
+        return false;
+    }
+    const struct peer_claim claim = claim_of_fabric(&fabric);
+    enum peer_state before = peer->state;
+    if (!is_admitted(member, peer, &claim, PEER_CALLS, now)) {
+        peer->state = before; /* it is judged again, and refused there */
+        return false;
+    }
+    member_fabric(member, peer, &fabric, now, actions);
+    return true;
+}
+
+bool
 member_receive(
     struct member *member, const struct event *event, struct now now, struct actions *actions)
 {
     struct peer *peer = member_peer(member, event->conn);
     if (peer == NULL || peer->state == PEER_CLOSING) {
-        return;
+        return false;
+    }
+    peer->heard_at = now.mono;
+    if (receive_call(member, peer, event->bytes, now, actions)) {
+        return true;
     }
     struct message_scratch scratch = { .tape = &member->tape, .arena = actions->arena };
     struct received received = { .envelope = { .kind = ENVELOPE_OTHER_ROLE } };
     struct message_fault *fault = &received.fault;
-    peer->heard_at = now.mono;
     enum message_result result = envelope_scan(event->bytes, &scratch, &received.envelope, fault);
     bool known =
         result == MESSAGE_OK || (result == MESSAGE_NOT_JSON &&
@@ -320,4 +372,5 @@ member_receive(
     } else {
         refuse_message(member, peer, &received, now, actions);
     }
+    return false;
 }

@@ -66,6 +66,7 @@ struct member {
     struct catalog *catalog;
     struct items *items;
     struct roster roster;
+    struct pool backs; /* of struct member_back */
     struct calls calls;
     struct seen *seen;
     struct json_tape tape;
@@ -89,7 +90,9 @@ struct member {
     bool describe; /* our descriptor is due */
 
     struct instant started_at;
-    struct now before; /* of the last step */
+    struct now before;      /* of the last step */
+    struct instant dial_at; /* of the node that is dialed next, if `dial_at_known` */
+    bool dial_at_known;
     struct instant status_at;
     struct instant describe_at;
     int64_t sequence_number;
@@ -118,8 +121,8 @@ struct wall member_advertising_time(struct member *member, struct wall now);
  */
 void member_outbid(struct member *member, struct wall forged_at, struct wall now);
 
-/* member_receive.c */
-void member_receive(
+/* member_receive.c. true: it was an ordinary call or answer. */
+bool member_receive(
     struct member *member, const struct event *event, struct now now, struct actions *actions);
 
 /* member_peers.c */

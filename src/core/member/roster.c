@@ -28,9 +28,24 @@ roster_init(struct roster *roster, struct mem *mem, struct hash_key hash_key)
     list_init(&roster->nodes);
 }
 
+/* The URLs of a cluster differ near their beginning (names) or their end (addresses, ports). */
+static size_t
+hint_of(const struct roster *roster, struct span url)
+{
+    uint64_t words[2] = { 0, 0 };
+    if (url.size >= sizeof(words)) {
+        memcpy(&words[0], &url.data[sizeof(uint64_t)], sizeof(uint64_t));
+        memcpy(&words[1], &url.data[url.size - sizeof(uint64_t)], sizeof(uint64_t));
+    }
+    return (
+        size_t)(hash_number(&roster->hash_key, words[0] * 3 + words[1]) % COUNT_OF(roster->hints));
+}
+
 static void
 node_free(struct roster *roster, struct roster_node *node)
 {
+    struct roster_node **hint = &roster->hints[hint_of(roster, peer_text_span(&node->url))];
+    *hint = *hint == node ? NULL : *hint;
     list_remove(&node->link);
     mem_give(roster->mem, node, sizeof(*node));
 }
@@ -47,6 +62,10 @@ roster_destroy(struct roster *roster)
 struct roster_node *
 roster_find(const struct roster *roster, struct span url)
 {
+    struct roster_node *hinted = roster->hints[hint_of(roster, url)];
+    if (hinted != NULL && node_same(hinted, &url)) {
+        return hinted;
+    }
     return map_find(&roster->by_url, hash_bytes(&roster->hash_key, url), &url);
 }
 
@@ -71,6 +90,7 @@ roster_ensure(struct roster *roster, struct span url)
         return NULL;
     }
     list_push(&roster->nodes, &node->link);
+    roster->hints[hint_of(roster, url)] = node;
     roster->count++;
     return node;
 }

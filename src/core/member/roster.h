@@ -74,12 +74,16 @@ struct roster_node {
     struct roster_clock clock;
 };
 
+#define ROSTER_HINT_BITS 9u
+
 struct roster {
     struct mem *mem;
     struct hash_key hash_key;
     struct map by_url;
     struct list nodes;
     uint32_t count;
+    /* By a cheap hash of their URL, since each call looks nodes up. Those that find no place are only in `by_url`. */
+    struct roster_node *hints[1u << ROSTER_HINT_BITS];
 };
 
 void roster_init(struct roster *roster, struct mem *mem, struct hash_key hash_key);

@@ -212,42 +212,51 @@ fabric_salvage(
 }
 
 /* What is the same in each message is written in one piece: `key` is `,"name":`. */
-static void
+static ALWAYS_INLINE void
 add_text(struct json_writer *writer, struct span key, struct span text)
 {
-    json_write_part(writer, key, false);
-    json_write_string(writer, text);
+    buf_add_inline(writer->buf, key);
+    json_add_string(writer->buf, text);
 }
 
-static void
+static ALWAYS_INLINE void
 add_optional(struct json_writer *writer, struct span key, struct span text)
 {
-    json_write_part(writer, key, false);
+    buf_add_inline(writer->buf, key);
     if (text.size == 0) {
-        json_write_null(writer);
+        buf_add_inline(writer->buf, SPAN("null"));
     } else {
-        json_write_string(writer, text);
+        json_add_string(writer->buf, text);
     }
 }
 
-static void
+static ALWAYS_INLINE void
 add_list(struct json_writer *writer, struct span key, const struct text_list *list)
 {
-    json_write_part(writer, key, false);
-    text_list_encode(writer, list);
+    buf_add_inline(writer->buf, key);
+    if (list->count == 0) {
+        buf_add_inline(writer->buf, SPAN("[]"));
+        return;
+    }
+    add_text(writer, SPAN("["), list->items[0]);
+    for (uint32_t i = 1; i < list->count; i++) {
+        add_text(writer, SPAN(","), list->items[i]);
+    }
+    buf_add_inline(writer->buf, SPAN("]"));
 }
 
 /* What is before the payload's own members, and its opening brace. */
-static struct json_writer
+static ALWAYS_INLINE struct json_writer
 begin_message(struct buf *out, struct span message_id, const struct span topic[2])
 {
     struct json_writer writer = json_write_into(out);
     add_text(
         &writer, SPAN("{\"role\":\"fabric-message\",\"payload\":{\"message_id\":"), message_id);
-    json_write_part(&writer, SPAN(",\"topic\":"), false);
-    message_write_joined(&writer, topic, 2);
+    buf_add_inline(out, SPAN(",\"topic\":\""));
+    buf_add_inline(out, topic[0]);
+    json_add_escaped(out, topic[1]);
     json_write_part(&writer,
-        SPAN(",\"message_type\":\"rpc\",\"delivery\":\"at_least_once\",\"payload\":{"), false);
+        SPAN("\",\"message_type\":\"rpc\",\"delivery\":\"at_least_once\",\"payload\":{"), false);
     return writer;
 }
 
@@ -340,7 +349,7 @@ fabric_response_encode(struct buf *out, const struct fabric_response *response, 
     start = out->size;
     /* Behind the result. */
     if (response->success) {
-        encode_error(&writer, SPAN_NONE);
+        buf_add_inline(out, SPAN(",\"error\":null"));
     }
     add_text(&writer, SPAN(",\"responder\":"), response->responder);
     add_text(&writer, SPAN(",\"reply_to\":"), response->reply_to);

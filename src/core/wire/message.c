@@ -335,20 +335,11 @@ message_read(const struct message_reader *reader, uint32_t object, const char *n
 void
 message_write_joined(struct json_writer *writer, const struct span *parts, size_t part_count)
 {
-    struct buf *buf = writer->buf;
-    CHECK(part_count > 0);
-    json_write_string(writer, parts[0]);
-    for (size_t i = 1; i < part_count; i++) {
-        size_t end = buf->size;
-        writer->comma = false;
-        json_write_string(writer, parts[i]);
-        if (buf->overflowed) {
-            return;
-        }
-        /* Each part was escaped as a string of its own; the two quotes between them go. */
-        memmove(&buf->data[end - 1], &buf->data[end + 1], buf->size - end - 1);
-        buf->size -= 2;
+    json_write_raw(writer, SPAN("\""));
+    for (size_t i = 0; i < part_count; i++) {
+        json_add_escaped(writer->buf, parts[i]);
     }
+    json_write_part(writer, SPAN("\""), true);
 }
 
 void

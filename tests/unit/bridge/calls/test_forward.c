@@ -19,7 +19,7 @@ static void
 set_up(void)
 {
     mem_init(&mem, (size_t)64 * 1024 * 1024);
-    forward_init(&forward, &mem, (struct hash_key){ 1, 2 });
+    forward_init(&forward, &mem);
 }
 
 static void

@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * quick.c - see quick.h. Members are listed in the order in which the reference writes them. A read_ function returns the
+ * position behind its value, or NULL.
+ */
+#include "core/wire/quick.h"
+
+#include "core/wire/quick_object.h"
+#include "core/wire/version.h"
+
+/* Longer lists are rare, and below every cap. */
+#define QUICK_LIST_MAX 6u
+
+static const uint8_t *
+read_list(const uint8_t *at, const uint8_t *end, struct arena *arena, struct text_list *list)
+{
+    struct quick_object array = quick_open(at, end, '[');
+    struct span *items = arena_take_raw(arena, QUICK_LIST_MAX * sizeof(*items));
+    if (items == NULL || !quick_take(&array, SPAN("["))) {
+        return NULL;
+    }
+    uint32_t count = 0;
+    do {
+        items[count++] = quick_string(&array);
+    } while (count < QUICK_LIST_MAX && quick_take(&array, SPAN(",")));
+    *list = (struct text_list){ .items = items, .count = count };
+    return quick_take(&array, SPAN("]")) ? array.at : NULL;
+}
+
+static ALWAYS_INLINE void
+quick_list(
+    struct quick_object *object, struct span key, struct arena *arena, struct text_list *list)
+{
+    if (quick_value(object, key) && !quick_take(object, SPAN("[]"))) {
+        quick_move(object, read_list(object->at, object->end, arena, list));
+    }
+}
+
+/* Between servers. */
+
+static const uint8_t *
+read_metadata(const uint8_t *at, const uint8_t *end, struct fabric_headers *headers)
+{
+    struct quick_object object = quick_open(at, end, '{');
+    while (quick_pass(&object)) {
+        quick_text(&object, QUICK_KEY("traceparent"), &headers->traceparent);
+    }
+    headers->traceparent = traceparent_read(headers->traceparent).text;
+    return quick_close(&object);
+}
+
+static const uint8_t *
+read_headers(
+    const uint8_t *at, const uint8_t *end, struct arena *arena, struct fabric_headers *headers)
+{
+    struct quick_object object = quick_open(at, end, '{');
+    struct span priority;
+    while (quick_pass(&object)) {
+        quick_text(&object, QUICK_KEY("correlation_id"), &headers->correlation_id);
+        quick_text(&object, QUICK_KEY("source_cluster"), &headers->source_cluster);
+        quick_text(&object, QUICK_KEY("target_cluster"), &headers->target_cluster);
+        quick_list(&object, QUICK_KEY("routing_path"), arena, &headers->routing_path);
+        quick_list(&object, QUICK_KEY("federation_path"), arena, &headers->federation_path);
+        headers->has_hop_budget |=
+            quick_digit(&object, QUICK_KEY("hop_budget"), &headers->hop_budget);
+        quick_text(&object, QUICK_KEY("priority"), &priority);
+        if (quick_value(&object, QUICK_KEY("metadata")) && !quick_take(&object, SPAN("{}"))) {
+            quick_move(&object, read_metadata(object.at, end, headers));
+        }
+    }
+    return headers->correlation_id.size > 0 ? quick_close(&object) : NULL;
+}
+
+static const uint8_t *
+read_request(
+    const uint8_t *at, const uint8_t *end, struct arena *arena, struct fabric_request *request)
+{
+    struct quick_object object = quick_open(at, end, ',');
+    struct version_constraint constraint;
+    *request = (struct fabric_request){ .args = SPAN("[]"), .kwargs = SPAN("{}") };
+    while (quick_pass(&object)) {
+        quick_text(&object, QUICK_KEY("request_id"), &request->request_id);
+        quick_text(&object, QUICK_KEY("command"), &request->command);
+        quick_raw(&object, QUICK_KEY("args"), '[', &request->args);
+        quick_raw(&object, QUICK_KEY("kwargs"), '{', &request->kwargs);
+        quick_list(&object, QUICK_KEY("resources"), arena, &request->resources);
+        quick_text(&object, QUICK_KEY("function_id"), &request->function_id);
+        quick_text(&object, QUICK_KEY("version_constraint"), &request->version_constraint);
+        quick_text(&object, QUICK_KEY("target_cluster"), &request->target_cluster);
+        quick_text(&object, QUICK_KEY("target_node"), &request->target_node);
+        quick_text(&object, QUICK_KEY("reply_to"), &request->reply_to);
+        quick_ignore(&object, QUICK_KEY("federation_path"));
+        quick_ignore(&object, QUICK_KEY("federation_remaining_hops"));
+    }
+    bool valid = request->request_id.size > 0 && request->command.size > 0 &&
+                 (request->version_constraint.size == 0 ||
+                     version_constraint_parse(request->version_constraint, &constraint));
+    return valid ? quick_close(&object) : NULL;
+}
+
+static const uint8_t *
+read_response(
+    const uint8_t *at, const uint8_t *end, struct arena *arena, struct fabric_response *response)
+{
+    struct quick_object object = quick_open(at, end, ',');
+    *response = (struct fabric_response){ .result = SPAN("null") };
+    while (quick_pass(&object)) {
+        quick_text(&object, QUICK_KEY("request_id"), &response->request_id);
+        quick_flag(&object, QUICK_KEY("success"), &response->success);
+        quick_raw(&object, QUICK_KEY("result"), 0, &response->result);
+        quick_raw(&object, QUICK_KEY("error"), '{', &response->error);
+        quick_text(&object, QUICK_KEY("responder"), &response->responder);
+        quick_text(&object, QUICK_KEY("reply_to"), &response->reply_to);
+        quick_text(&object, QUICK_KEY("reply_cluster"), &response->reply_cluster);
+        quick_list(&object, QUICK_KEY("routing_path"), arena, &response->routing_path);
+    }
+    return response->request_id.size > 0 ? quick_close(&object) : NULL;
+}
+
+/* The payload, which names its kind first, and the headers directly behind it. */
+static const uint8_t *
+read_call(const uint8_t *at, const uint8_t *end, struct arena *arena, struct fabric *fabric)
+{
+    struct quick_object object = quick_open(at, end, ',');
+    struct fabric_headers *headers;
+    if (quick_take(&object, SPAN("{\"kind\":\"rpc-request\""))) {
+        fabric->kind = FABRIC_REQUEST;
+        headers = &fabric->request.headers;
+        quick_move(&object, read_request(object.at, end, arena, &fabric->request));
+    } else if (quick_take(&object, SPAN("{\"kind\":\"rpc-response\""))) {
+        fabric->kind = FABRIC_RESPONSE;
+        headers = &fabric->response.headers;
+        quick_move(&object, read_response(object.at, end, arena, &fabric->response));
+    } else {
+        return NULL;
+    }
+    return quick_take(&object, SPAN(",\"headers\":")) ? read_headers(object.at, end, arena, headers)
+                                                      : NULL;
+}
+
+bool
+quick_fabric(struct span message, struct arena *arena, struct fabric *fabric)
+{
+    const struct span head = SPAN("{\"role\":\"fabric-message\",\"payload\":");
+    if (!span_starts_with(message, head)) {
+        return false;
+    }
+    const uint8_t *end = message.data + message.size;
+    struct quick_object object = quick_open(message.data + head.size, end, '{');
+    struct span delivery;
+    bool is_rpc = false;
+    fabric->kind = FABRIC_OTHER;
+    fabric->message_id = fabric->topic = SPAN_NONE;
+    while (quick_pass(&object)) {
+        quick_text(&object, QUICK_KEY("message_id"), &fabric->message_id);
+        quick_text(&object, QUICK_KEY("topic"), &fabric->topic);
+        is_rpc |= quick_member(&object, SPAN("\"message_type\":\"rpc\""));
+        quick_text(&object, QUICK_KEY("delivery"), &delivery);
+        if (quick_member(&object, QUICK_KEY("payload"))) {
+            quick_move(&object, read_call(object.at, end, arena, fabric));
+        }
+        quick_ignore(&object, QUICK_KEY("timestamp"));
+    }
+    return is_rpc && fabric->kind != FABRIC_OTHER && fabric->message_id.size > 0 &&
+           fabric->topic.size > 0 && quick_take(&object, SPAN("}}")) && object.at == end;
+}
+
+/* Of clients. */
+
+/* An array of one command. */
+static const uint8_t *
+read_commands(
+    const uint8_t *at, const uint8_t *end, struct arena *arena, struct rpc_request *request)
+{
+    struct quick_object object = quick_open(at, end, '{');
+    struct rpc_command *command = arena_take_raw(arena, sizeof(*command));
+    if (command == NULL || !quick_take(&object, SPAN("["))) {
+        return NULL;
+    }
+    *command = (struct rpc_command){ .args = SPAN("[]"), .kwargs = SPAN("{}") };
+    while (quick_pass(&object)) {
+        quick_text(&object, QUICK_KEY("name"), &command->name);
+        quick_text(&object, QUICK_KEY("fun"), &command->function);
+        quick_raw(&object, QUICK_KEY("args"), '[', &command->args);
+        quick_raw(&object, QUICK_KEY("kwargs"), '{', &command->kwargs);
+        quick_list(&object, QUICK_KEY("locs"), arena, &command->resources);
+        quick_text(&object, QUICK_KEY("function_id"), &command->function_id);
+        quick_text(&object, QUICK_KEY("version_constraint"), &command->version_constraint);
+        quick_text(&object, QUICK_KEY("target_cluster"), &command->target_cluster);
+        (void)quick_member(&object, SPAN("\"routing_topic\":null"));
+    }
+    request->commands = command;
+    request->command_count = 1;
+    bool valid = command->name.size > 0 && command->function.size > 0;
+    return valid && quick_take(&object, SPAN("}]")) ? object.at : NULL;
+}
+
+bool
+quick_rpc(struct span message, struct arena *arena, struct rpc_request *request)
+{
+    const struct span head = SPAN("{\"role\":\"rpc\"");
+    if (!span_starts_with(message, head)) {
+        return false;
+    }
+    const uint8_t *end = message.data + message.size;
+    struct quick_object object = quick_open(message.data + head.size, end, ',');
+    *request = (struct rpc_request){ .command_count = 0 };
+    while (quick_pass(&object)) {
+        if (quick_member(&object, QUICK_KEY("cmds"))) {
+            quick_move(&object, read_commands(object.at, end, arena, request));
+        }
+        quick_text(&object, QUICK_KEY("u"), &request->u);
+        quick_text(&object, QUICK_KEY("traceparent"), &request->traceparent);
+        quick_flag(&object, QUICK_KEY("return_intermediate_results"),
+            &request->return_intermediate_results);
+        (void)quick_member(&object, SPAN("\"intermediate_result_callback_topic\":null"));
+        quick_flag(
+            &object, QUICK_KEY("include_execution_summary"), &request->include_execution_summary);
+        (void)quick_member(&object, SPAN("\"debug_mode\":false"));
+    }
+    request->traceparent = traceparent_read(request->traceparent).text;
+    return request->command_count > 0 && request->u.size > 0 && quick_close(&object) == end;
+}
