@@ -18,6 +18,11 @@ add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conver
 # list_remove(): a loop that empties a list never ended (docs/adr/0015-no-strict-aliasing.md).
 add_compile_options(-fno-strict-aliasing)
 
+# gcc clears and copies structs with `rep stos` and `rep movs`, whose start costs more than memset() of so few bytes.
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+    add_compile_options(-mstringop-strategy=libcall)
+endif()
+
 # What __FILE__ says starts at the root, so that a failed CHECK reads alike wherever it was built.
 add_compile_options("-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=")
 

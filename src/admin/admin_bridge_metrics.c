@@ -287,6 +287,29 @@ add_calls(struct view *view)
     }
 }
 
+static void
+add_breakers(struct view *view, const struct bridge *bridge)
+{
+    admin_metrics_family(&view->metrics, "mpreg_breakers_open", "gauge",
+        "Circuit breakers that are open: providers of a function that calls avoid.");
+    for (uint32_t i = 0; i < view->link_count; i++) {
+        admin_metrics_sample(&view->metrics, ADMIN_LABELS({ "port", view->links[i].name }),
+            bridge_open_breakers(bridge, view->links[i].index));
+    }
+    admin_metrics_family(&view->metrics, "mpreg_breakers_opened_total", "counter",
+        "Circuit breakers that were closed and have opened.");
+    for (uint32_t i = 0; i < view->link_count; i++) {
+        admin_metrics_sample(&view->metrics, ADMIN_LABELS({ "port", view->links[i].name }),
+            view->links[i].breakers_opened);
+    }
+    admin_metrics_family(&view->metrics, "mpreg_calls_retried_total", "counter",
+        "Calls that left this link for another one.");
+    for (uint32_t i = 0; i < view->link_count; i++) {
+        admin_metrics_sample(
+            &view->metrics, ADMIN_LABELS({ "port", view->links[i].name }), view->links[i].retried);
+    }
+}
+
 /* ---- Policies ---- */
 
 /* Rules that never decided are left out: of thousands, most are quiet. /v1/policy/stats has them all. */
@@ -395,6 +418,7 @@ admin_bridge_serve_metrics(void *self, const struct admin_call *call)
     add_pauses(&view);
     add_reasons(&view, admin->bridge, &stats);
     add_calls(&view);
+    add_breakers(&view, admin->bridge);
     if (admin->policies != NULL) {
         add_policies(&view, admin);
     }

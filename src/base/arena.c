@@ -63,11 +63,12 @@ add_block(struct arena *arena, size_t size)
 {
     size_t need = sizeof(struct arena_block) + size;
     size_t whole = need > ARENA_BLOCK_SIZE ? need : ARENA_BLOCK_SIZE;
-    struct arena_block *block = mem_take(arena->mem, whole);
+    struct arena_block *block = mem_resize(arena->mem, NULL, 0, whole);
     if (block == NULL) {
         return false;
     }
     block->size = whole - sizeof(*block);
+    block->used = 0;
     block->older = arena->block;
     arena->block = block;
     return true;
@@ -101,6 +102,18 @@ arena_take(struct arena *arena, size_t size)
 {
     uint8_t *taken = arena_take_raw(arena, size);
     return taken == NULL ? NULL : memset(taken, 0, size);
+}
+
+void
+arena_adopt(struct arena *arena, struct arena *from)
+{
+    CHECK(arena->mem == from->mem);
+    while (from->block != NULL) {
+        struct arena_block *block = from->block;
+        from->block = block->older;
+        block->older = arena->block;
+        arena->block = block;
+    }
 }
 
 size_t

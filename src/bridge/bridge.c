@@ -129,7 +129,8 @@ bridge_create(
     }
     bridge->mem = mem;
     bridge->log = log;
-    bridge->hash_key = hash_key;
+    bridge->hash_key = bridge->breakers.hash_key = hash_key;
+    bridge->breakers.config = config->breaker;
     bridge->prng = (struct prng){ .state = seed };
     bridge->stop_by = INSTANT_NEVER;
     arena_init(&bridge->arena, &bridge->mem);

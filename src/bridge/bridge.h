@@ -15,6 +15,7 @@
 #define BRIDGE_BRIDGE_H
 
 #include "bridge/bridge_events.h"
+#include "bridge/calls/breakers.h"
 #include "bridge/calls/busy.h"
 #include "bridge/calls/call_limits.h"
 #include "bridge/calls/traces.h"
@@ -58,7 +59,8 @@ struct bridge_config {
     struct damping_config function_damping; /* of functions that come and go over links */
     uint64_t advertisement_interval_ns;     /* a link is not told of a function again sooner */
     uint64_t hold_down_ns; /* what a link took back is not offered again for so long */
-    size_t memory_max;     /* bytes that the engine may use */
+    struct breakers_config breaker;
+    size_t memory_max; /* bytes that the engine may use */
     uint32_t
         judgements_a_step; /* of what a new policy leaves to judge; 0: BRIDGE_JUDGEMENTS_A_STEP */
 };
@@ -128,6 +130,7 @@ struct bridge_link_stats {
     uint64_t announced;      /* advertisements sent */
     uint64_t withdrawn;
     uint64_t retried;         /* calls that went over another link instead */
+    uint64_t breakers_opened; /* of functions that are called over it, in either direction */
     uint64_t calls_held;      /* calls of the far side that waited for a connection to a node */
     uint64_t heard_announced; /* advertisements received */
     uint64_t heard_withdrawn;
@@ -173,6 +176,8 @@ uint32_t bridge_link_count(const struct bridge *bridge);
 /* false: it was removed, and the index waits for another link. */
 bool bridge_link_is_there(const struct bridge *bridge, uint32_t link);
 struct bridge_link_stats bridge_link_stats(const struct bridge *bridge, uint32_t link);
+/* Circuit breakers of the link that are open now. */
+uint32_t bridge_open_breakers(const struct bridge *bridge, uint32_t link);
 enum bridge_link_view bridge_link_view(const struct bridge_link_stats *stats);
 const char *bridge_link_view_name(enum bridge_link_view view);
 

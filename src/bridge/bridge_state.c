@@ -18,6 +18,7 @@ bridge_port_destroy(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
     heap_remove(&bridge->looking.due, &port->due);
+    breakers_forget_link(&bridge->breakers, link);
     link_session_destroy(&port->session);
     call_limits_destroy(&port->limits);
     arena_destroy(&port->reporting.heard_arena);

@@ -15,7 +15,7 @@
  *   calls_held.c     far calls that wait for a node to connect    calls_again.c   calls that take another link
  *   transit_calls.c  calls from one link to another               probe_calls.c    the bridge's own calls
  *   far_calls.c      a far call at a node, and its reply          near_calls.c    a call over a link, and its end
- *   link_calls.c     frames of calls
+ *   link_calls.c     frames of calls                              providers.c     links and nodes whose calls fail
  *   specs.c          what functions of servers take, asked for
  *   bridge_events.c  the last events            bridge_state.c  composing and counting
  */
@@ -24,6 +24,7 @@
 
 #include "bridge/bridge.h"
 #include "bridge/calls/forward.h"
+#include "bridge/calls/retry_budget.h"
 
 /* What the operator wants of a link. */
 enum link_wish {
@@ -148,6 +149,7 @@ struct bridge {
     struct link_port *ports;
     struct forward forward;
     struct repeats repeats;
+    struct retry_budget retry_budget;
     struct busy busy;
     struct traces traces;
     uint64_t turn; /* of calls over links that are as good as each other */
@@ -169,6 +171,7 @@ struct bridge {
     bool left;
     bool finished;
     struct instant stop_by;
+    struct breakers breakers;
 };
 
 /* A link's port as it begins, with nothing but its configuration; and its end. */

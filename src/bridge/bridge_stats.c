@@ -167,3 +167,9 @@ bridge_ready(const struct bridge *bridge)
     }
     return ready;
 }
+
+uint32_t
+bridge_open_breakers(const struct bridge *bridge, uint32_t link)
+{
+    return breakers_count_open(&bridge->breakers, link, bridge->now.mono);
+}

@@ -16,36 +16,63 @@
 #include "bridge/link_calls.h"
 #include "bridge/near_calls.h"
 
+/* What a call asks of its link. */
+struct demand {
+    const struct bridge *bridge;
+    /* What several federations call the same need not be the same: one of them may run twice, another not. */
+    bool idempotent;
+    bool repeatable;
+    bool healthy; /* it is not stale, and its circuit breaker is not open */
+};
+
+static bool
+is_avoided(const struct bridge *bridge, const struct rib_import *import)
+{
+    const struct breaker_key provider = { .route_id = import->route_id, .link = import->link };
+    return breakers_is_open(&bridge->breakers, provider, bridge->now.mono);
+}
+
 static bool
 is_usable(void *owner, const struct rib_import *import)
 {
-    return link_calls_usable(owner, import->link);
+    const struct demand *demand = owner;
+    const struct bridge *bridge = demand->bridge;
+    return link_calls_usable(bridge, import->link) &&
+           (!demand->idempotent || near_calls_idempotent(import)) &&
+           (!demand->repeatable || near_calls_retries(import) > 0) &&
+           (!demand->healthy ||
+               (!rib_import_is_stale(bridge->rib, import) && !is_avoided(bridge, import)));
 }
 
-/* What several federations call the same need not be the same: one of them may run twice, another not. */
-static bool
-is_usable_idempotent(void *owner, const struct rib_import *import)
+/* The best route; if its breaker is open, the best healthy one in its place, when there is one. */
+static const struct rib_import *
+choose(struct bridge *bridge, const struct rib_offer *offer, struct rib_route_query query,
+    struct demand demand)
 {
-    return is_usable(owner, import) && near_calls_idempotent(import);
-}
-
-static bool
-is_usable_again(void *owner, const struct rib_import *import)
-{
-    return is_usable(owner, import) && near_calls_retries(import) > 0;
+    demand.bridge = bridge;
+    query.turn = bridge->turn++;
+    query.owner = &demand;
+    query.usable = is_usable;
+    const struct rib_import *best = rib_route(bridge->rib, offer, &query);
+    if (best == NULL || !is_avoided(bridge, best)) {
+        return best;
+    }
+    demand.healthy = true;
+    const struct rib_import *other = rib_route(bridge->rib, offer, &query);
+    return other != NULL ? other : best;
 }
 
 const struct rib_import *
 calls_again_route(struct bridge *bridge, const struct rib_offer *offer)
 {
+    static const struct rib_route_query any;
+    if (!rib_has_choice(offer) && offer->made != NULL) {
+        return offer->made;
+    }
     /* Whoever was told that it is idempotent may have called it before, over another bridge. */
     bool told = offer->made != NULL && near_calls_idempotent(offer->made);
-    const struct rib_route_query query = {
-        .turn = bridge->turn++,
-        .owner = bridge,
-        .usable = told ? is_usable_idempotent : is_usable,
-    };
-    const struct rib_import *import = rib_route(bridge->rib, offer, &query);
+    const struct rib_import *import =
+        choose(bridge, offer, any, (struct demand){ .idempotent = told });
     /* The one that cannot carry it says why. */
     return import != NULL ? import : offer->made;
 }
@@ -78,16 +105,15 @@ next_route(struct bridge *bridge, const struct near_call *call, bool executed)
     const struct rib_route_query query = {
         .tried = call->tried,
         .tried_count = call->tried_count,
-        .turn = bridge->turn++,
         .federation = again->federation,
-        .owner = bridge,
-        .usable = executed ? is_usable_again : is_usable,
     };
-    return offer == NULL ? NULL : rib_route(bridge->rib, offer, &query);
+    return offer == NULL ? NULL
+                         : choose(bridge, offer, query, (struct demand){ .repeatable = executed });
 }
 
 bool
-calls_again_go(struct bridge *bridge, struct near_call *call, bool executed, struct now now)
+calls_again_go(struct bridge *bridge, struct near_call *call, bool executed, struct now now,
+    struct call_error *error)
 {
     struct near_again *again = call->again;
     if (again == NULL || bridge->stopping || (executed && again->retries_left == 0) ||
@@ -95,6 +121,11 @@ calls_again_go(struct bridge *bridge, struct near_call *call, bool executed, str
         return false;
     }
     const struct rib_import *import = next_route(bridge, call, executed);
+    if (import != NULL && executed && !retry_budget_allows(&bridge->retry_budget)) {
+        *error = near_calls_error(bridge, CALL_BREAKER_OPEN,
+            "a link went down and the retry budget is spent; the call may have been executed");
+        return false;
+    }
     struct call_limit *limit;
     size_t args_size = again->message.args.size + again->message.kwargs.size;
     if (import == NULL ||
@@ -109,8 +140,12 @@ calls_again_go(struct bridge *bridge, struct near_call *call, bool executed, str
     call->limit = limit;
     call->rule_timeout_ns = 0; /* its time is what it was; another rule has no say in that */
     call->link = import->link;
+    call->route_id = import->route_id;
     call->tried[call->tried_count++] = import->link;
     again->retries_left -= executed;
+    if (executed) {
+        retry_budget_note_repeat(&bridge->retry_budget);
+    }
     list_remove(&call->gathered);
     near_calls_send_message(bridge, call, import, &again->message, now);
     return true;
@@ -130,7 +165,8 @@ calls_again_leave(struct bridge *bridge, uint32_t link, struct now now)
     while (!list_empty(&near)) {
         struct near_call *call = CONTAINER_OF(near.next, struct near_call, gathered);
         list_remove(&call->gathered);
-        (void)calls_again_go(bridge, call, true, now); /* or it waits for the session to go on */
+        struct call_error unused; /* if it cannot go, it waits for the session to go on */
+        (void)calls_again_go(bridge, call, true, now, &unused);
     }
 }
 

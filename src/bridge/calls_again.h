@@ -11,8 +11,12 @@
 const struct rib_import *calls_again_route(struct bridge *bridge, const struct rib_offer *offer);
 /* The same for the same call of the same node, whichever bridge of our federation it comes to. No memory: empty. */
 struct span calls_again_id(struct bridge *bridge, const struct fabric_request *request);
-/* It went nowhere, or nobody answers (`executed`: perhaps it was executed). true: it goes over another link. */
-bool calls_again_go(struct bridge *bridge, struct near_call *call, bool executed, struct now now);
+/*
+ * It went nowhere, or nobody answers (`executed`: perhaps it was executed). true: it goes over another link. *error is replaced
+ * when only the retry budget forbids that.
+ */
+bool calls_again_go(struct bridge *bridge, struct near_call *call, bool executed, struct now now,
+    struct call_error *error);
 /* The link is interrupted: what may go again does. */
 void calls_again_leave(struct bridge *bridge, uint32_t link, struct now now);
 /* true: the call has come before, and gets the answer of then, or of that one when it is there. */

@@ -6,6 +6,7 @@
 #include "bridge/link_calls.h"
 #include "bridge/near_calls.h"
 #include "bridge/probe_calls.h"
+#include "bridge/providers.h"
 #include "bridge/transit_calls.h"
 #include "core/json/json_write.h"
 #include "core/limits.h"
@@ -140,6 +141,7 @@ calls_out_expire(struct bridge *bridge, struct near_call *call, struct now now)
             ? bridge_timeout_error(bridge, call->limit, call->rule_timeout_ns, now)
             : near_calls_error(
                   bridge, CALL_DEADLINE_EXCEEDED, "no answer came over the link in time");
+    providers_note_error(bridge, provider_of_near(call), CALL_DEADLINE_EXCEEDED);
     calls_out_fail(bridge, call, &error, now);
 }
 
@@ -152,66 +154,62 @@ body_is(struct bridge *bridge, struct span body, bool object)
            (!object || kind == JSON_KIND_OBJECT);
 }
 
-static bool
-refused_by(const struct link_reply *reply, enum call_code code)
+/* The call did not reach a function, or the far bridge has lost it. */
+static void
+take_error(
+    struct bridge *bridge, struct near_call *call, const struct link_reply *reply, struct now now)
 {
-    return reply->code == (uint16_t)code;
+    struct call_error error = {
+        .code = call_code_from_wire(reply->code),
+        .side = CALL_FAR,
+        .text = span_part(
+            reply->body, 0, reply->body.size < FAR_TEXT_MAX ? reply->body.size : FAR_TEXT_MAX),
+        .hop = bridge->ports[call->link].session.far.bridge,
+        .rule = reply->rule,
+    };
+    if (error.rule.size == 0 || error.code == CALL_DEADLINE_EXCEEDED) {
+        providers_note_error(bridge, provider_of_near(call), error.code);
+    }
+    bool executed = error.code == CALL_LINK_DOWN;
+    bool may_go_again = executed || error.code == CALL_DRAINING || error.code == CALL_NOT_FOUND;
+    if (!may_go_again || !calls_again_go(bridge, call, executed, now, &error)) {
+        calls_out_fail(bridge, call, &error, now);
+    }
 }
 
 void
 calls_out_answer(
     struct bridge *bridge, struct near_call *call, const struct link_reply *reply, struct now now)
 {
-    bool answered = reply->status != LINK_REPLY_ERROR;
+    if (reply->status == LINK_REPLY_ERROR) {
+        take_error(bridge, call, reply, now);
+        return;
+    }
+    bool ok = reply->status == LINK_REPLY_OK;
     struct call_error error;
-    if (answered && call_limit_check_result(call->limit, reply->body.size) != CALL_LIMIT_OK) {
+    providers_note_answer(bridge, provider_of_near(call), ok, reply->body);
+    if (call_limit_check_result(call->limit, reply->body.size) != CALL_LIMIT_OK) {
         error = bridge_limit_error(bridge, call->limit, CALL_LIMIT_RESULT, reply->body.size, now);
         calls_out_fail(bridge, call, &error, now);
         return;
     }
-    if (answered && call->far_ticket != 0) {
+    if (call->far_ticket != 0) {
         /* Nothing of ours is made of it: whoever embeds it looks at it. */
-        bool ok = reply->status == LINK_REPLY_OK;
         transit_calls_answer(bridge, call, reply, now);
         near_calls_end(bridge, call, ok ? CALL_RESULT_OK : CALL_RESULT_FAILED, now);
         return;
     }
-    if (answered && !body_is(bridge, reply->body, reply->status == LINK_REPLY_FAILED)) {
+    if (!body_is(bridge, reply->body, !ok)) {
         error = near_calls_error(
             bridge, CALL_REMOTE_FAILED, "the far bridge sent a result that is not JSON");
         calls_out_fail(bridge, call, &error, now);
         return;
     }
-    switch (reply->status) {
-    case LINK_REPLY_OK:
-    case LINK_REPLY_FAILED: {
-        bool ok = reply->status == LINK_REPLY_OK;
-        if (call->probe != 0) {
-            probe_calls_answered(bridge, call, ok, now);
-        } else {
-            member_answer(bridge->member, call->back, ok, reply->body, now, &bridge->actions);
-            near_calls_trace(bridge, call, ok ? CALL_RESULT_OK : CALL_RESULT_FAILED, reply->hops);
-        }
-        near_calls_end(bridge, call, ok ? CALL_RESULT_OK : CALL_RESULT_FAILED, now);
-        break;
+    if (call->probe != 0) {
+        probe_calls_answered(bridge, call, ok, now);
+    } else {
+        member_answer(bridge->member, call->back, ok, reply->body, now, &bridge->actions);
+        near_calls_trace(bridge, call, ok ? CALL_RESULT_OK : CALL_RESULT_FAILED, reply->hops);
     }
-    case LINK_REPLY_ERROR:
-        if (refused_by(reply, CALL_DRAINING) || refused_by(reply, CALL_NOT_FOUND) ||
-            refused_by(reply, CALL_LINK_DOWN)) {
-            bool executed = refused_by(reply, CALL_LINK_DOWN);
-            if (calls_again_go(bridge, call, executed, now)) {
-                break;
-            }
-        }
-        error = (struct call_error){
-            .code = call_code_from_wire(reply->code),
-            .side = CALL_FAR,
-            .text = span_part(
-                reply->body, 0, reply->body.size < FAR_TEXT_MAX ? reply->body.size : FAR_TEXT_MAX),
-            .hop = bridge->ports[call->link].session.far.bridge,
-            .rule = reply->rule,
-        };
-        calls_out_fail(bridge, call, &error, now);
-        break;
-    }
+    near_calls_end(bridge, call, ok ? CALL_RESULT_OK : CALL_RESULT_FAILED, now);
 }

@@ -4,14 +4,16 @@
 
 #include "bridge/link/link_hop.h"
 #include "bridge/link_calls.h"
+#include "bridge/providers.h"
 
 /* Of all hops together, which have to fit into the head of a REPLY. */
 #define FAR_HOPS_MAX ((size_t)48 * 1024)
 
 /* Whether a call can be sent to a node, the best first. */
 enum reach {
-    REACH_CONNECTED = 0, /* now */
-    REACH_EXPECTED,      /* soon: member_connecting() */
+    REACH_HEALTHY = 0, /* now, and its circuit breaker is not open */
+    REACH_CONNECTED,   /* now */
+    REACH_EXPECTED,    /* soon: member_connecting() */
     REACH_ANY,
 };
 
@@ -23,11 +25,22 @@ struct admission {
     struct now now;
 };
 
-static bool
-is_within(const struct admission *admission, struct span node_id)
+static struct breaker_key
+provider_of(const struct rib_export *exported, const struct catalog_entry *entry)
 {
+    return (struct breaker_key){ exported->route_id, exported->link, entry->node->number };
+}
+
+static bool
+is_within(const struct admission *admission, const struct catalog_entry *entry)
+{
+    struct span node_id = entry->node->descriptor.key.node_id;
     const struct member *member = admission->bridge->member;
     switch (admission->reach) {
+    case REACH_HEALTHY:
+        return member_connected(member, node_id) &&
+               !breakers_is_open(&admission->bridge->breakers,
+                   provider_of(admission->exported, entry), admission->now.mono);
     case REACH_CONNECTED:
         return member_connected(member, node_id);
     case REACH_EXPECTED:
@@ -43,13 +56,13 @@ is_exported(void *owner, const struct catalog_entry *entry)
 {
     const struct admission *admission = owner;
     const struct bridge *bridge = admission->bridge;
-    const struct function_endpoint endpoint = catalog_endpoint(entry);
-    return rib_export_includes(bridge->rib, admission->exported, &endpoint) &&
-           (!admission->repeats || text_list_has(&endpoint.tags, SPAN(FUNCTION_TAG_IDEMPOTENT))) &&
-           is_within(admission, endpoint.key.node_id);
+    return rib_export_leads_to(bridge->rib, admission->exported, entry) &&
+           (!admission->repeats ||
+               text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT))) &&
+           is_within(admission, entry);
 }
 
-/* The best of those that are connected, else of those that will be, else of all: *reach is which. */
+/* The best node within the first reach that has one: *reach is which. */
 static const struct catalog_entry *
 choose_node(struct bridge *bridge, const struct rib_export *exported, bool may_repeat,
     struct now now, enum reach *reach)
@@ -88,11 +101,11 @@ choose_node(struct bridge *bridge, const struct rib_export *exported, bool may_r
 static void
 write_constraint(struct buf *out, struct version version)
 {
-    buf_add_text(out, "==");
+    buf_add_inline(out, SPAN("=="));
     buf_add_decimal(out, version.major);
-    buf_add_text(out, ".");
+    buf_add_inline(out, SPAN("."));
     buf_add_decimal(out, version.minor);
-    buf_add_text(out, ".");
+    buf_add_inline(out, SPAN("."));
     buf_add_decimal(out, version.patch);
 }
 
@@ -155,6 +168,8 @@ far_calls_send(struct bridge *bridge, const struct rib_export *exported, struct 
         return FAR_REFUSED;
     }
     if (send_to_node(bridge, entry, waiting, call, now, error)) {
+        waiting->provider = provider_of(exported, entry);
+        breakers_note_call(&bridge->breakers, waiting->provider, now.mono);
         return FAR_SENT;
     }
     return reach == REACH_EXPECTED ? FAR_EXPECTED : FAR_REFUSED;
@@ -307,12 +322,15 @@ far_calls_answered(void *owner, uint64_t ticket, enum member_outcome outcome, st
     switch (outcome) {
     case MEMBER_ANSWERED:
     case MEMBER_FAILED:
+        providers_note_answer(bridge, call->provider, outcome == MEMBER_ANSWERED, body);
         far_calls_reply_result(bridge, call, outcome == MEMBER_ANSWERED, body, SPAN_NONE, now);
         break;
     case MEMBER_TIMED_OUT:
+        providers_note_error(bridge, call->provider, CALL_DEADLINE_EXCEEDED);
         far_calls_tell_timeout(bridge, call, now);
         break;
     case MEMBER_LOST:
+        providers_note_error(bridge, call->provider, CALL_REMOTE_FAILED);
         tell_error(
             bridge, call, CALL_REMOTE_FAILED, "the far node's connection broke before it answered");
         break;

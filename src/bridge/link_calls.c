@@ -38,17 +38,6 @@ link_calls_accepts(struct bridge *bridge, uint32_t link, size_t args_size, struc
     return true;
 }
 
-/* The first part is what was composed; if that failed nothing is sent, and nothing counted. */
-static void
-send_parts(struct bridge *bridge, uint32_t link, const struct span *parts, uint32_t count)
-{
-    struct link_session *session = &bridge->ports[link].session;
-    bridge_touch(bridge, link);
-    if (parts[0].size > 0) {
-        link_session_send_numbered(session, parts, count, bridge->now, &bridge->actions);
-    }
-}
-
 bool
 link_calls_usable(const struct bridge *bridge, uint32_t link)
 {
@@ -62,7 +51,12 @@ link_calls_send(struct bridge *bridge, uint32_t link, const struct link_call *ca
     buf_reset(&bridge->out);
     link_encode_call_head(&bridge->out, call);
     const struct span parts[] = { bridge_composed(bridge), call->args, call->kwargs };
-    send_parts(bridge, link, parts, COUNT_OF(parts));
+    bridge_touch(bridge, link);
+    /* Without memory for its head a frame is not sent, and gets no number. */
+    if (parts[0].size > 0) {
+        link_session_send_numbered(
+            &bridge->ports[link].session, parts, COUNT_OF(parts), bridge->now, &bridge->actions);
+    }
 }
 
 void
@@ -70,8 +64,12 @@ link_calls_reply(struct bridge *bridge, uint32_t link, const struct link_reply *
 {
     buf_reset(&bridge->out);
     link_encode_reply_head(&bridge->out, reply);
-    const struct span parts[] = { bridge_composed(bridge), reply->body };
-    send_parts(bridge, link, parts, COUNT_OF(parts));
+    struct span head = bridge_composed(bridge);
+    bridge_touch(bridge, link);
+    if (head.size > 0) {
+        link_session_send_reply(
+            &bridge->ports[link].session, head, reply->body, bridge->now, &bridge->actions);
+    }
 }
 
 void

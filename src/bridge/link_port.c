@@ -101,7 +101,7 @@ link_port_end_calls(struct bridge *bridge, uint32_t link, struct now now)
     list_init(&near);
     list_init(&far);
     forward_gather(&bridge->forward, link, &near, &far);
-    struct call_error error = {
+    const struct call_error link_down = {
         .code = CALL_LINK_DOWN,
         .side = CALL_NEAR,
         .text = SPAN("the link went down before the answer came; the call may have been executed"),
@@ -109,7 +109,8 @@ link_port_end_calls(struct bridge *bridge, uint32_t link, struct now now)
     };
     while (!list_empty(&near)) {
         struct near_call *call = CONTAINER_OF(near.next, struct near_call, gathered);
-        if (!calls_again_go(bridge, call, true, now)) {
+        struct call_error error = link_down;
+        if (!calls_again_go(bridge, call, true, now, &error)) {
             calls_out_fail(bridge, call, &error, now);
         }
     }

@@ -4,6 +4,7 @@
 
 #include "bridge/link/link_hop.h"
 #include "bridge/link_calls.h"
+#include "bridge/providers.h"
 
 /* Of what may be called twice. */
 #define RETRIES_IDEMPOTENT 1u
@@ -109,6 +110,7 @@ near_calls_send_message(struct bridge *bridge, const struct near_call *call,
     out.call_id = call->call_id;
     out.route_id = import->route_id;
     out.timeout_ms = remaining_ms(forward_near_deadline(call), now.mono);
+    breakers_note_call(&bridge->breakers, provider_of_near(call), now.mono);
     link_calls_send(bridge, import->link, &out);
 }
 
@@ -133,6 +135,7 @@ near_calls_send(struct bridge *bridge, const struct near_request *request, struc
     }
     near_calls_send_message(bridge, call, request->import, &request->message, now);
     if (call->probe == 0) {
+        retry_budget_note_call(&bridge->retry_budget);
         busy_note(&bridge->busy, POLICY_IMPORT, call->link, request->import->route_id, now.mono);
     }
     return true;

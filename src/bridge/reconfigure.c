@@ -142,6 +142,7 @@ change_settings(struct bridge *bridge, const struct bridge_config *config)
     own->function_damping = config->function_damping;
     own->hold_down_ns = config->hold_down_ns;
     own->advertisement_interval_ns = config->advertisement_interval_ns;
+    own->breaker = bridge->breakers.config = config->breaker;
     own->stale_time_ns = config->stale_time_ns;
     rib_reconfigure(bridge->rib, &config->function_damping, config->hold_down_ns,
         config->advertisement_interval_ns);

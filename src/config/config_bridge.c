@@ -82,6 +82,15 @@ static const struct yaml_key retry_keys[] = {
 };
 static const struct yaml_shape retry_shape = YAML_SHAPE(struct config_retry, retry_keys, "retry");
 
+static const struct yaml_key breaker_keys[] = {
+    YAML_NUMBER(struct config_breaker, failures, "failures", .fallback = "5", .min = 0,
+        .max = 1000000, .on_reload = YAML_LIVE),
+    YAML_DURATION(struct config_breaker, open_ns, "open_time", .fallback = "10s",
+        .min = 100 * MS_NS, .max = 3600 * SEC_NS, .on_reload = YAML_LIVE),
+};
+static const struct yaml_shape breaker_shape =
+    YAML_SHAPE(struct config_breaker, breaker_keys, "breaker");
+
 static const struct yaml_key link_keys[] = {
     YAML_TEXT(struct config_link, name, "name", .names_item = true, .required = true,
         .check = config_check_name, .on_reload = YAML_LIVE),
@@ -120,6 +129,7 @@ static const struct yaml_key file_keys[] = {
         .max = 3600 * SEC_NS, .on_reload = YAML_LIVE),
     YAML_GROUP(struct config_bridge, retry, &retry_shape, "retry"),
     YAML_GROUP(struct config_bridge, damping, &config_dampings_shape, "damping"),
+    YAML_GROUP(struct config_bridge, breaker, &breaker_shape, "breaker"),
     YAML_DURATION(struct config_bridge, hold_down_ns, "hold_down", .fallback = "0s", .min = 0,
         .max = 3600 * SEC_NS, .on_reload = YAML_LIVE),
     YAML_DURATION(struct config_bridge, advertisement_interval_ns, "advertisement_interval",
@@ -574,6 +584,7 @@ describe_link(const struct config_bridge *config, size_t index, uint64_t boot,
                 .stable_ns = config->retry.stable_ns },
             .resume_window_ns = config->resume_window_ns,
             .resume_buffer_size = (size_t)config->resume_buffer_size,
+            .fragment_size = LINK_FRAGMENT_SIZE,
             .boot = boot },
     };
     return link->probes != NULL && describe_addresses(config, from, &link->session);
@@ -622,6 +633,8 @@ config_bridge_engine(
         .stale_time_ns = config->stale_time_ns,
         .link_damping = config_damping_describe(&config->damping.links),
         .function_damping = config_damping_describe(&config->damping.functions),
+        .breaker = { .failures = (uint32_t)config->breaker.failures,
+            .open_ns = config->breaker.open_ns },
         .hold_down_ns = config->hold_down_ns,
         .advertisement_interval_ns = config->advertisement_interval_ns,
     };

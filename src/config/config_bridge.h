@@ -45,6 +45,12 @@ struct config_link_handshakes {
     uint64_t burst;
 };
 
+struct config_breaker {
+    const struct yaml_node *yaml;
+    uint64_t failures;
+    uint64_t open_ns;
+};
+
 /* The pauses between dials (bridge/link/link_retry.h). */
 struct config_retry {
     const struct yaml_node *yaml;
@@ -83,6 +89,7 @@ struct config_bridge {
     uint64_t dial_timeout_ns;
     struct config_retry retry;
     struct config_dampings damping;
+    struct config_breaker breaker;
     uint64_t hold_down_ns;
     uint64_t advertisement_interval_ns;
     const char *const *policies; /* files */

@@ -101,6 +101,7 @@ struct action {
     struct conn_id conn;
     const struct span *parts; /* ACTION_SEND: the message is their concatenation */
     uint32_t part_count;
+    bool tell_drained; /* ACTION_SEND on a link: EVENT_DRAINED follows when it has left */
     uint16_t code;
     uint32_t worker; /* ACTION_EXECUTE: index of the worker in the configuration */
     uint64_t ticket;

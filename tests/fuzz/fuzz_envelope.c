@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "tests/support/check_failed.h"
-#include "tests/support/wire_codec.h"
+#include "tests/support/quick_same.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -429,6 +429,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct span message = span_from(data, size);
     wire_init(&wire);
     wire_init(&again);
+    CHECK(quick_compare(&wire, message) != QUICK_DIFFERS);
     enum message_result result = read_message(&wire, message, &decoded);
     if (result == MESSAGE_OK) {
         check_decoded(&wire, &again, &decoded);

@@ -326,6 +326,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (result == JSON_OK) {
         check_tokens(&doc);
     }
+    enum json_kind kind;
+    CHECK(json_check(text, &bench.other, &kind) == result);
+    CHECK(result != JSON_OK || kind == json_kind_of(&doc, 0));
     check_opaque(&bench, text, &doc, &error);
     check_salvage(&bench, text, result);
     check_cap(text, result);

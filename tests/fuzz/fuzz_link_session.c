@@ -391,6 +391,12 @@ draw_sequence(struct world *world)
     return pick < 200 ? world->session.stats.sequence_received + 1 : pick - 199u;
 }
 
+/* Of a REPLY. */
+static const struct span halves[] = { { (const uint8_t *)"\0\0\0\x15\7\0\0\0\0\0\0\0\0\0\0\1", 16 },
+    { (const uint8_t *)"\0\0\0\0\0\0\0\0\0\0\0\1"
+                       "7",
+        13 } };
+
 static struct link_frame
 draw_frame(struct world *world)
 {
@@ -408,7 +414,7 @@ draw_frame(struct world *world)
         },
     };
     uint8_t pick = next_byte(world);
-    struct link_frame frame = { .type = (enum link_frame_type)(pick % (LINK_FRAME_REPORT + 1)) };
+    struct link_frame frame = { .type = (enum link_frame_type)(pick % (LINK_FRAME_FRAGMENT + 1)) };
     switch (frame.type) {
     case LINK_FRAME_HELLO:
         return draw_hello(world);
@@ -441,6 +447,9 @@ draw_frame(struct world *world)
         break;
     case LINK_FRAME_REFRESH:
         frame.refresh = 1u + next_byte(world);
+        break;
+    case LINK_FRAME_FRAGMENT:
+        frame.fragment = halves[next_byte(world) % 2];
         break;
     case LINK_FRAME_REPORT:
         frame.report = (struct link_report){ .accepted = pick };
@@ -665,6 +674,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .retry = { .base_ns = SEC_NS / 2, .cap_ns = 60 * SEC_NS, .stable_ns = 30 * SEC_NS },
         .resume_window_ns = pick % 3 * 10 * SEC_NS,
         .resume_buffer_size = 512,
+        .fragment_size = pick % 5 == 0 ? 0 : LINK_FRAGMENT_SIZE,
     };
     link_session_init(&world.session, &config, &world.mem, &log, &world.prng);
     for (uint32_t i = 0; i < STEPS_MAX && world.input.size > 0; i++) {

@@ -180,6 +180,8 @@ static const struct golden {
                 .routes = report_routes,
                 .route_count = 1,
             } } },
+    { "fragment", "FRAGMENT: the beginning of a REPLY to call 77, of 1 MiB",
+        { .type = LINK_FRAME_FRAGMENT, .fragment = TEXT("\0\x10\0\0\7\0\0\0\0\0\0\0\0\0\0\x4d") } },
     { "refresh", "REFRESH 4", { .type = LINK_FRAME_REFRESH, .refresh = 4 } },
     { "ack", "ACK of everything up to 2", { .type = LINK_FRAME_ACK, .sequence = 2 } },
     { "call", "CALL 77 of route 1: 5000 ms left, come from ap over eu, [42], {\"currency\":\"EUR\"}",

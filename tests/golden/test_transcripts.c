@@ -21,7 +21,7 @@
 #include <jansson.h>
 
 #include "tests/support/check_failed.h"
-#include "tests/support/wire_codec.h"
+#include "tests/support/quick_same.h"
 
 #define TRANSCRIPTS_MAX 256
 #define LINES_MAX       8192
@@ -288,6 +288,8 @@ replay_message(size_t index)
 {
     char *text = message_text(transcript.lines[index]);
     wire_reset(&wire);
+    ck_assert_msg(quick_compare(&wire, span_from_text(text)) != QUICK_DIFFERS,
+        "the fast path misreads %s", text);
     enum message_result result = wire_scan(&wire, span_from_text(text));
     if (result == MESSAGE_OK) {
         result = wire_decode(&wire, (struct wall){ 0 }, &decoded);

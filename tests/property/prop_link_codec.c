@@ -230,7 +230,7 @@ static struct link_frame
 draw_frame(struct world *world)
 {
     struct link_frame frame = {
-        .type = (enum link_frame_type)prng_below(&world->prng, LINK_FRAME_REPORT + 1),
+        .type = (enum link_frame_type)prng_below(&world->prng, LINK_FRAME_FRAGMENT + 1),
     };
     switch (frame.type) {
     case LINK_FRAME_READY:
@@ -251,6 +251,9 @@ draw_frame(struct world *world)
         break;
     case LINK_FRAME_REFRESH:
         frame.refresh = 1 + draw_number(world) / 2;
+        break;
+    case LINK_FRAME_FRAGMENT:
+        frame.fragment = span_after(SPAN("any bytes\0\xff"), prng_below(&world->prng, 11));
         break;
     case LINK_FRAME_REPORT:
         draw_report(world, &frame.report);

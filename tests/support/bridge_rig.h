@@ -40,6 +40,7 @@ struct rig_conn {
     enum port_kind port;
     uint32_t bridges[2]; /* by end; the first is never RIG_SCRIPT */
     bool closing;
+    bool tell_drained; /* a bridge has asked for it; tests do it */
     bool closed[2];    /* by end: it was told */
     uint32_t pauses;   /* how often the bridge wanted to hear nothing of it */
     uint64_t pause_ns; /* the last of them; what is said meanwhile comes nevertheless */
@@ -123,6 +124,8 @@ struct rig {
     uint64_t stale_time_ns;
     struct damping_config link_damping; /* off unless a test says so, as is: */
     struct damping_config function_damping;
+    struct breakers_config breaker;
+    size_t fragment_size;
     uint64_t hold_down_ns;
     uint64_t advertisement_interval_ns;
     uint32_t function_count_max; /* of each catalog */
@@ -308,6 +311,7 @@ rig_act(struct rig *rig, uint32_t from, const struct action *action)
     switch (action->kind) {
     case ACTION_SEND:
         if (known && action->part_count > 0) {
+            rig->conns[conn].tell_drained |= action->tell_drained;
             struct span bytes = rig_join(rig, action->parts, action->part_count);
             rig_push_event(
                 rig, conn, 1 - end, (struct event){ .kind = EVENT_MESSAGE, .bytes = bytes });
@@ -473,6 +477,7 @@ rig_add_bridge(
         .stale_time_ns = rig->stale_time_ns,
         .link_damping = rig->link_damping,
         .function_damping = rig->function_damping,
+        .breaker = rig->breaker,
         .hold_down_ns = rig->hold_down_ns,
         .advertisement_interval_ns = rig->advertisement_interval_ns,
         .memory_max = rig->memory_max,
@@ -488,6 +493,7 @@ rig_add_bridge(
         if (rig->far_bridges != NULL) {
             it->links[i].session.bridge = span_from_text(rig->far_bridges[i]);
         }
+        it->links[i].session.fragment_size = rig->fragment_size;
         it->links[i].session.resume_window_ns = rig->resume_window_ns;
         it->links[i].session.resume_buffer_size = (size_t)64 * 1024;
     }

@@ -58,6 +58,13 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
     case LINK_FRAME_REPORT:
         link_encode_report(out, &frame->report);
         break;
+    case LINK_FRAME_FRAGMENT: {
+        uint8_t head[LINK_FRAME_HEADER_SIZE];
+        link_encode_fragment_head(head, frame->fragment.size);
+        buf_add(out, span_from(head, sizeof(head)));
+        buf_add(out, frame->fragment);
+        break;
+    }
     }
 }
 
@@ -169,6 +176,8 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
         return a->refresh == b->refresh;
     case LINK_FRAME_REPORT:
         return link_frames_same_report(&a->report, &b->report);
+    case LINK_FRAME_FRAGMENT:
+        return span_equal(a->fragment, b->fragment);
     case LINK_FRAME_ACK:
         return a->sequence == b->sequence;
     case LINK_FRAME_CALL:

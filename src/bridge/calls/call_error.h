@@ -8,6 +8,7 @@
 
 #include <stdint.h>
 
+#include "bridge/link/link_codec.h"
 #include "core/wire/fabric.h"
 
 enum call_code {
@@ -18,7 +19,7 @@ enum call_code {
     CALL_LINK_DOWN = FABRIC_CODE_LINK_DOWN,
     CALL_DEADLINE_EXCEEDED = 2003,
     CALL_RATE_LIMITED = 2004,
-    CALL_OVERLOADED = 2005,
+    CALL_OVERLOADED = LINK_CODE_OVERLOADED,
     CALL_PAYLOAD_TOO_LARGE = 2006,
     CALL_LOOP = 2007,
     CALL_BREAKER_OPEN = 2008,

@@ -22,6 +22,7 @@
 #include "base/list.h"
 #include "base/pool.h"
 #include "base/tickets.h"
+#include "bridge/calls/breakers.h"
 #include "bridge/calls/call_limits.h"
 #include "bridge/calls/repeats.h"
 #include "bridge/link/link_codec.h"
@@ -83,6 +84,7 @@ struct far_call {
     struct call_limit *limit; /* as above */
     uint64_t rule_timeout_ns;
     struct instant started_at;
+    struct breaker_key provider; /* the node that it was sent to */
     bool traced;
     struct instant sent_at; /* to whom executes it */
     struct list gathered;

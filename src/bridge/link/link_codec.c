@@ -109,6 +109,7 @@ link_frame_is_numbered(enum link_frame_type type)
     case LINK_FRAME_END_OF_SYNC:
     case LINK_FRAME_CALL:
     case LINK_FRAME_REPLY:
+    case LINK_FRAME_FRAGMENT:
         return true;
     case LINK_FRAME_READY:
     case LINK_FRAME_HELLO:
@@ -156,6 +157,8 @@ link_frame_type_name(enum link_frame_type type)
         return "refresh";
     case LINK_FRAME_REPORT:
         return "report";
+    case LINK_FRAME_FRAGMENT:
+        return "fragment";
     }
     return "unknown";
 }

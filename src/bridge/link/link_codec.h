@@ -50,7 +50,11 @@ enum link_frame_type {
     LINK_FRAME_ERROR,
     LINK_FRAME_REFRESH,
     LINK_FRAME_REPORT,
+    LINK_FRAME_FRAGMENT,
 };
+
+/* Of HELLO: the sender takes FRAGMENT. */
+#define LINK_FEATURE_FRAGMENTS UINT64_C(1)
 
 /* Bit n: nobody waits for frames of type n as for a call (host/link/link.h, patient_frames). */
 #define LINK_FRAMES_PATIENT ((1u << LINK_FRAME_ANNOUNCE) | (1u << LINK_FRAME_WITHDRAW))
@@ -70,7 +74,7 @@ enum link_result {
 struct link_hello {
     uint32_t version_min; /* the lowest and highest LINK_VERSION the sender speaks */
     uint32_t version_max;
-    uint64_t features; /* bits, none defined yet; unknown bits are ignored */
+    uint64_t features; /* LINK_FEATURE_; unknown bits are ignored */
     struct span federation;
     struct span bridge;
     uint64_t session;      /* drawn anew for every session; of the one to resume, its own */
@@ -161,6 +165,8 @@ enum link_reply_status {
     LINK_REPLY_ERROR,  /* code, side, rule, body: text: the call did not reach a function */
 };
 
+#define LINK_CODE_OVERLOADED 2005
+
 struct link_reply {
     uint64_t call_id;
     enum link_reply_status status;
@@ -214,6 +220,7 @@ struct link_frame {
         uint64_t refresh; /* REFRESH: its number */
         struct link_report report;
         struct link_error error;
+        struct span fragment; /* not empty */
     };
 };
 
@@ -253,6 +260,8 @@ void link_encode_report(struct buf *out, const struct link_report *report);
 /* The head only: the frame is head, args, kwargs; and head, body. Their sizes are in the head. */
 void link_encode_call_head(struct buf *out, const struct link_call *call);
 void link_encode_reply_head(struct buf *out, const struct link_reply *reply);
+
+void link_encode_fragment_head(uint8_t head[LINK_FRAME_HEADER_SIZE], size_t payload_size);
 
 /*
  * CALL heads are patched when a call is sent again after a while: `frame` is a whole frame of any type. If it is a

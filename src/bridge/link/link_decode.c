@@ -643,7 +643,7 @@ decode_call(struct span payload, struct arena *arena, struct link_call *call)
     call->args = cursor_bytes(&cursor, args_size);
     call->kwargs = cursor_bytes(&cursor, kwargs_size);
     result = judge_end(&cursor);
-    return result == LINK_OK ? decode_call_fields(fields, call) : result;
+    return result == LINK_OK && fields.size > 0 ? decode_call_fields(fields, call) : result;
 }
 
 /* Only LINK_REPLY_ERROR has a code and a rule, and it always has a code. */
@@ -691,7 +691,7 @@ decode_reply(struct span payload, struct link_reply *reply)
     }
     reply->status = (enum link_reply_status)status;
     result = judge_reply(reply);
-    return result == LINK_OK ? decode_reply_fields(fields, reply) : result;
+    return result == LINK_OK && fields.size > 0 ? decode_reply_fields(fields, reply) : result;
 }
 
 static enum link_result
@@ -726,6 +726,9 @@ decode_payload(struct span payload, struct arena *arena, struct link_frame *fram
         return decode_refresh(payload, &frame->refresh);
     case LINK_FRAME_REPORT:
         return decode_report(payload, arena, &frame->report);
+    case LINK_FRAME_FRAGMENT:
+        frame->fragment = payload;
+        return payload.size > 0 ? LINK_OK : LINK_TRUNCATED;
     }
     return LINK_UNKNOWN_TYPE;
 }
@@ -749,7 +752,7 @@ link_decode(struct span bytes, struct arena *arena, struct link_frame *frame)
     if (result != LINK_OK) {
         return result;
     }
-    if (type > LINK_FRAME_REPORT) {
+    if (type > LINK_FRAME_FRAGMENT) {
         return LINK_UNKNOWN_TYPE;
     }
     if (flags != 0 || zero != 0) {

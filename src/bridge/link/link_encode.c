@@ -358,6 +358,17 @@ link_encode_reply_head(struct buf *out, const struct link_reply *reply)
     end_frame(out, start, reply->body.size);
 }
 
+void
+link_encode_fragment_head(uint8_t head[LINK_FRAME_HEADER_SIZE], size_t payload_size)
+{
+    CHECK(payload_size <= LINK_FRAME_SIZE_MAX);
+    memset(head, 0, LINK_FRAME_HEADER_SIZE);
+    for (size_t i = 0; i < sizeof(uint32_t); i++) {
+        head[i] = (uint8_t)(payload_size >> (8 * (sizeof(uint32_t) - 1 - i)));
+    }
+    head[sizeof(uint32_t)] = LINK_FRAME_FRAGMENT;
+}
+
 /* Where the head of a CALL says how many milliseconds are left. */
 #define CALL_TIMEOUT_OFFSET (LINK_FRAME_HEADER_SIZE + 16u)
 

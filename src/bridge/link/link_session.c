@@ -160,9 +160,11 @@ step_greeted(struct link_session *session, const struct link_turn *turn)
     case EVENT_CLOSED:
         receive_closed(session, turn);
         break;
+    case EVENT_DRAINED:
+        link_session_send_fragment(session, turn->now, turn->actions);
+        break;
     case EVENT_START:
     case EVENT_CONGESTED:
-    case EVENT_DRAINED:
     case EVENT_RESULT:
     case EVENT_WORKER_SAID:
     case EVENT_WORKER_ENDED:
@@ -184,6 +186,7 @@ link_session_init(struct link_session *session, const struct link_session_config
     link_retry_init(&session->retry, &config->retry);
     buf_init(&session->scratch, mem, SCRATCH_SIZE_MAX);
     link_outbox_init(&session->outbox, mem, config->resume_buffer_size);
+    link_fragments_init(&session->fragments, mem);
     link_session_forget_suspended(session);
     link_session_forget_connection(session);
     session->move_at = INSTANT_NEVER;
@@ -236,6 +239,7 @@ link_session_destroy(struct link_session *session)
 {
     buf_destroy(&session->scratch);
     link_outbox_destroy(&session->outbox);
+    link_fragments_reset(&session->fragments);
 }
 
 void
@@ -371,6 +375,7 @@ link_session_stop(struct link_session *session, enum link_error_code error, stru
     link_session_note_end(session, error, reason, SPAN_NONE);
     if (link_session_is_greeted(session)) {
         link_session_keep_end(session);
+        link_session_send_last_fragments(session, actions);
     }
     if (session->state != LINK_DOWN) {
         link_session_send_error(session, session->conn, error, session->stats.last_reason, actions);

@@ -33,6 +33,7 @@
 #include "base/log.h"
 #include "base/prng.h"
 #include "bridge/link/link_codec.h"
+#include "bridge/link/link_fragments.h"
 #include "bridge/link/link_health.h"
 #include "bridge/link/link_outbox.h"
 #include "bridge/link/link_retry.h"
@@ -100,7 +101,8 @@ struct link_session_config {
     struct link_retry_config retry;
     uint64_t resume_window_ns; /* 0: a session ends with its connection */
     size_t resume_buffer_size; /* of what is kept meanwhile */
-    uint64_t boot;             /* drawn by the host for this process */
+    size_t fragment_size; /* of replies above twice as much; 0: fragments are not sent nor taken */
+    uint64_t boot;        /* drawn by the host for this process */
 };
 
 enum link_delivery_kind {
@@ -205,6 +207,7 @@ struct link_session {
     bool offers; /* GREETING: our HELLO has offered to go on with the suspended one */
     struct link_suspension suspension;
     struct link_outbox outbox;
+    struct link_fragments fragments;
     uint64_t stale_routes; /* what HELLO says; set by link_port */
     bool has_table;        /* likewise, what PING says: */
     struct link_table table;
@@ -212,7 +215,8 @@ struct link_session {
     char far_bridge[LINK_BRIDGE_NAME_MAX];
     uint32_t
         far_frame_size_max; /* what the far side takes, by its last HELLO; 0: LINK_FRAME_SIZE_MAX */
-    uint64_t unacked;       /* numbered frames received since our last ACK */
+    uint32_t told_frame_size_max; /* likewise, what we take */
+    uint64_t unacked;             /* numbered frames received since our last ACK */
     size_t unacked_size;
     struct buf scratch;
     struct link_session_end greeted_end;
@@ -258,6 +262,10 @@ uint64_t link_session_next_sequence(const struct link_session *session);
  */
 void link_session_send_numbered(struct link_session *session, const struct span *parts,
     uint32_t part_count, struct now now, struct actions *actions);
+
+/* Likewise a REPLY. A large one goes in fragments, one each time that the connection has drained, so later frames may overtake it. */
+void link_session_send_reply(struct link_session *session, struct span head, struct span body,
+    struct now now, struct actions *actions);
 
 /* Ask for everything again. Greeted only; a REFRESH may get lost with its connection. */
 void link_session_send_refresh(

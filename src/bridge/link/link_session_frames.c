@@ -119,6 +119,7 @@ resume_session(
     LOG_INFO(session->log, "link.resumed", LOG_SPAN("link", session->config.name),
         LOG_SPAN("bridge", session->far.bridge), LOG_U64("session", session->number),
         LOG_U64("sent_again", stats->sequence_sent - stats->sequence_acked));
+    link_session_send_fragment(session, turn->now, turn->actions);
 }
 
 static void
@@ -280,6 +281,29 @@ receive_drain(
 }
 
 static void
+receive_fragment(
+    struct link_session *session, const struct link_turn *turn, struct link_frame frame)
+{
+    if (session->config.fragment_size == 0) {
+        refuse_type(session, turn, &frame);
+        return;
+    }
+    size_t size_max =
+        session->told_frame_size_max > 0 ? session->told_frame_size_max : LINK_FRAME_SIZE_MAX;
+    enum link_result result =
+        link_fragments_join(&session->fragments, size_max, turn->actions->arena, &frame);
+    if (result != LINK_OK) {
+        link_session_refuse_frame(session, turn, LINK_ERROR_PROTOCOL, SPAN("invalid fragments"),
+            span_from_text(link_result_name(result)));
+        return;
+    }
+    count_numbered(session, turn);
+    if (frame.type == LINK_FRAME_REPLY) {
+        deliver(turn, LINK_DELIVERS_REPLY, &frame);
+    }
+}
+
+static void
 receive_greeting_frame(
     struct link_session *session, const struct link_turn *turn, const struct link_frame *frame)
 {
@@ -302,6 +326,7 @@ receive_greeting_frame(
     case LINK_FRAME_DRAIN:
     case LINK_FRAME_REFRESH:
     case LINK_FRAME_REPORT:
+    case LINK_FRAME_FRAGMENT:
         refuse_type(session, turn, frame);
         break;
     }
@@ -335,6 +360,9 @@ receive_greeted_frame(
     case LINK_FRAME_REPLY:
         count_numbered(session, turn);
         deliver(turn, LINK_DELIVERS_REPLY, frame);
+        break;
+    case LINK_FRAME_FRAGMENT:
+        receive_fragment(session, turn, *frame);
         break;
     case LINK_FRAME_REFRESH:
         deliver(turn, LINK_DELIVERS_REFRESH, frame);

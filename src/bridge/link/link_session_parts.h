@@ -100,6 +100,10 @@ void link_session_send_hello(struct link_session *session, const struct link_tur
 void link_session_send_ping(struct link_session *session, const struct link_turn *turn);
 void link_session_send_pong(
     struct link_session *session, const struct link_turn *turn, uint64_t number);
+/* The next fragment, if one waits; all of them, since the session ends. */
+void link_session_send_fragment(
+    struct link_session *session, struct now now, struct actions *actions);
+void link_session_send_last_fragments(struct link_session *session, struct actions *actions);
 void link_session_send_ack(struct link_session *session, struct actions *actions);
 void link_session_send_drain(struct link_session *session, struct actions *actions);
 

@@ -38,9 +38,11 @@ link_session_send_hello(struct link_session *session, const struct link_turn *tu
 {
     const struct link_session_config *config = &session->config;
     session->config.keepalive_ns = session->keepalive_next_ns;
+    session->told_frame_size_max = config->frame_size_max;
     const struct link_hello hello = {
         .version_min = LINK_VERSION,
         .version_max = LINK_VERSION,
+        .features = config->fragment_size > 0 ? LINK_FEATURE_FRAGMENTS : 0,
         .federation = config->own_federation,
         .bridge = config->own_bridge,
         .session = session->number,
@@ -131,5 +133,44 @@ link_session_send_numbered(struct link_session *session, const struct span *part
     session->stats.sequence_sent = session->outbox.sent;
     if (greeted) {
         actions_send_parts(actions, session->conn, parts, part_count);
+    }
+}
+
+void
+link_session_send_fragment(struct link_session *session, struct now now, struct actions *actions)
+{
+    struct span frame = link_fragments_next(&session->fragments, actions->arena);
+    uint32_t count = actions->count;
+    if (frame.size > 0) {
+        link_session_send_numbered(session, &frame, 1, now, actions);
+    }
+    if (actions->count > count) {
+        actions->list[count].tell_drained = session->fragments.waiting_size > 0;
+    }
+}
+
+void
+link_session_send_last_fragments(struct link_session *session, struct actions *actions)
+{
+    struct span frame;
+    while ((frame = link_fragments_next(&session->fragments, actions->arena)).size > 0) {
+        actions_send(actions, session->conn, frame);
+    }
+}
+
+void
+link_session_send_reply(struct link_session *session, struct span head, struct span body,
+    struct now now, struct actions *actions)
+{
+    size_t size = session->config.fragment_size;
+    bool was_idle = session->fragments.waiting_size == 0;
+    bool is_split = body.size > 2 * size && size > 0 && link_session_is_greeted(session) &&
+                    (session->far.features & LINK_FEATURE_FRAGMENTS) != 0 &&
+                    link_fragments_split(&session->fragments, head, body, size);
+    if (!is_split) {
+        const struct span parts[] = { head, body };
+        link_session_send_numbered(session, parts, COUNT_OF(parts), now, actions);
+    } else if (was_idle) {
+        link_session_send_fragment(session, now, actions);
     }
 }

@@ -31,6 +31,7 @@ link_session_forget_suspended(struct link_session *session)
 {
     session->suspension = (struct link_suspension){ .until = INSTANT_NEVER };
     link_outbox_reset(&session->outbox);
+    link_fragments_reset(&session->fragments);
 }
 
 /* An end for these reasons says nothing against the session itself. */

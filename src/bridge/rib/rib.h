@@ -37,6 +37,7 @@
 #include "bridge/rib/damping.h"
 #include "bridge/rib/kept.h"
 #include "core/limits.h"
+#include "core/member/catalog.h"
 #include "core/member/prune.h"
 #include "policy/policy.h"
 
@@ -415,7 +416,10 @@ struct rib_route_query {
 };
 /* NULL: none. */
 const struct rib_import *rib_route(
-    const struct rib *rib, const struct rib_offer *offer, const struct rib_route_query *query);
+    struct rib *rib, const struct rib_offer *offer, const struct rib_route_query *query);
+/* rib_export_includes() for a call. The RIB is told when this entry changes or goes. */
+bool rib_export_leads_to(
+    struct rib *rib, const struct rib_export *exported, const struct catalog_entry *entry);
 /* The import by which this link itself brings the name into our cluster; NULL: it does not. */
 const struct rib_import *rib_route_over(const struct rib *rib, struct span name, uint32_t link);
 /* Several imports bring it. */

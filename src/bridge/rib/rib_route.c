@@ -4,6 +4,9 @@
  *
  * The cluster sees one choice (rib_decide.h), which is made when tables change; a call looks at what can carry it
  * now, since a link may have broken since, or be one of several that lead to bridges side by side.
+ *
+ * The first call after a change ranks the candidates, and later ones take turns over the result. While the RIB has work left,
+ * tables change without rib.changes, so each call decides for itself.
  */
 #include "bridge/rib/rib_decide.h"
 #include "bridge/rib/rib_state.h"
@@ -11,13 +14,12 @@
 /* A neighbour may announce one function under any number of routes; more of them than this are not looked at. */
 #define ROUTES_LOOKED_AT_MAX 64u
 
-struct routing {
-    const struct rib *rib;
-    const struct rib_route_query *query;
-    const struct rib_import *found;
-    struct rib_rank best;
-    uint64_t equals; /* as good as the best, and seen so far */
-};
+/* With sanitizers, each decision that is reused is made again and compared. */
+#ifdef MPREG_SANITIZED
+#define CHECKS_CACHES true
+#else
+#define CHECKS_CACHES false
+#endif
 
 static bool
 was_tried(const struct rib_route_query *query, uint32_t link)
@@ -31,37 +33,12 @@ was_tried(const struct rib_route_query *query, uint32_t link)
 }
 
 static bool
-can_carry(const struct routing *routing, const struct rib_import *import)
+suits(const struct rib *rib, const struct rib_route_query *query, const struct rib_import *import)
 {
-    const struct rib_route_query *query = routing->query;
-    struct span federation = routing->rib->config.link_federations[import->link];
+    struct span federation = rib->config.link_federations[import->link];
     return !was_tried(query, import->link) &&
            (query->federation.size == 0 || span_equal(query->federation, federation)) &&
-           rib_may_offer(routing->rib, import) && query->usable(query->owner, import);
-}
-
-/* The first pass finds out how good the best are, and how many; the second takes the one whose turn it is. */
-static void
-consider(struct routing *routing, const struct rib_import *import)
-{
-    struct rib_rank rank = rib_rank_of(routing->rib, import);
-    bool wins = true;
-    uint32_t step = routing->found == NULL ? 1 : rib_decide(&rank, &routing->best, &wins);
-    bool decided = step != 0 && step <= RIB_DECIDE_BETTER;
-    routing->equals = !decided ? routing->equals + 1 : wins ? 1 : routing->equals;
-    if (wins) {
-        routing->found = import;
-        routing->best = rank;
-    }
-}
-
-static bool
-is_equal(const struct routing *routing, const struct rib_import *import)
-{
-    struct rib_rank rank = rib_rank_of(routing->rib, import);
-    bool wins;
-    uint32_t step = rib_decide(&rank, &routing->best, &wins);
-    return step == 0 || step > RIB_DECIDE_BETTER;
+           query->usable(query->owner, import);
 }
 
 static const struct rib_import *
@@ -73,30 +50,94 @@ next_candidate(const struct rib_offer *offer, const struct list **at, uint32_t *
     return ends ? NULL : CONTAINER_OF(*at, struct rib_import, in_offer);
 }
 
-const struct rib_import *
-rib_route(const struct rib *rib, const struct rib_offer *offer, const struct rib_route_query *query)
+/* The candidates that suit `query` (NULL: all do) and are as good as the best of them. Returns how many. */
+static uint32_t
+find_best(const struct rib *rib, const struct rib_offer *offer, const struct rib_route_query *query,
+    const struct rib_import *best[ROUTES_LOOKED_AT_MAX])
 {
-    struct routing routing = { .rib = rib, .query = query };
+    struct rib_rank best_rank;
     const struct rib_import *import;
     const struct list *at = NULL;
     uint32_t looked_at = 0;
+    uint32_t count = 0;
     while ((import = next_candidate(offer, &at, &looked_at)) != NULL) {
-        if (can_carry(&routing, import)) {
-            consider(&routing, import);
+        if (!rib_may_offer(rib, import) || (query != NULL && !suits(rib, query, import))) {
+            continue;
+        }
+        struct rib_rank rank = rib_rank_of(rib, import);
+        bool wins = true;
+        uint32_t step = count == 0 ? 1 : rib_decide(&rank, &best_rank, &wins);
+        if (step == 0 || step > RIB_DECIDE_BETTER) {
+            best[count++] = import;
+        } else if (wins) {
+            best_rank = rank;
+            best[0] = import;
+            count = 1;
         }
     }
-    if (routing.equals < 2) {
-        return routing.found;
+    return count;
+}
+
+static size_t
+place_of(const struct rib *rib, uintptr_t address)
+{
+    return (size_t)(hash_number(&rib->config.hash_key, address) % RIB_WAYS);
+}
+
+static const struct rib_way_out *
+way_out(struct rib *rib, const struct rib_offer *offer)
+{
+    struct rib_way_out *way = &rib->ways_out[place_of(rib, (uintptr_t)offer)];
+    if (way->offer != offer || way->changes != rib->changes) {
+        const struct rib_import *best[ROUTES_LOOKED_AT_MAX];
+        uint32_t count = find_best(rib, offer, NULL, best);
+        way->offer = offer;
+        way->changes = rib->changes;
+        way->count = count <= RIB_WAY_IMPORTS ? count : 0;
+        memcpy(way->best, best, way->count * sizeof(struct rib_import *));
     }
-    uint64_t turn = query->turn % routing.equals;
-    at = NULL;
-    looked_at = 0;
-    while ((import = next_candidate(offer, &at, &looked_at)) != NULL) {
-        if (can_carry(&routing, import) && is_equal(&routing, import) && turn-- == 0) {
-            return import;
-        }
+    return way;
+}
+
+const struct rib_import *
+rib_route(struct rib *rib, const struct rib_offer *offer, const struct rib_route_query *query)
+{
+    const struct rib_import *best[ROUTES_LOOKED_AT_MAX];
+    const struct rib_way_out *way = rib->idle_at == rib->changes ? way_out(rib, offer) : NULL;
+    uint32_t count = 0;
+    for (uint32_t i = 0; way != NULL && i < way->count; i++) {
+        best[count] = way->best[i];
+        count += suits(rib, query, way->best[i]);
     }
-    return routing.found;
+    if (count == 0) {
+        count = find_best(rib, offer, query, best);
+    } else if (CHECKS_CACHES) {
+        const struct rib_import *fresh[ROUTES_LOOKED_AT_MAX];
+        CHECK(find_best(rib, offer, query, fresh) == count);
+        CHECK(memcmp(fresh, best, count * sizeof(struct rib_import *)) == 0);
+    }
+    return count == 0 ? NULL : best[query->turn % count];
+}
+
+bool
+rib_export_leads_to(
+    struct rib *rib, const struct rib_export *exported, const struct catalog_entry *entry)
+{
+    struct rib_way_in *way = &rib->ways_in[place_of(
+        rib, (uintptr_t)exported + (uintptr_t)entry->identity + (uintptr_t)entry->facts)];
+    bool known = way->exported == exported && way->identity == entry->identity &&
+                 way->facts == entry->facts && way->changes == rib->changes;
+    if (known && !CHECKS_CACHES) {
+        return way->included;
+    }
+    const struct function_endpoint endpoint = catalog_endpoint(entry);
+    bool included = rib_export_includes(rib, exported, &endpoint);
+    CHECK(!known || included == way->included);
+    if (rib->idle_at == rib->changes) {
+        *way =
+            (struct rib_way_in){ exported, entry->identity, entry->facts, rib->changes, included };
+    }
+    return included;
 }
 
 const struct rib_import *

@@ -209,6 +209,25 @@ struct rib_link {
     size_t later_size;
 };
 
+/* Decisions for functions that are called, kept until the RIB changes (rib_route.c). */
+#define RIB_WAYS        128u
+#define RIB_WAY_IMPORTS 8u
+
+struct rib_way_out {
+    const struct rib_offer *offer;
+    uint64_t changes;
+    uint32_t count; /* 0: there is none, or more than fit */
+    const struct rib_import *best[RIB_WAY_IMPORTS];
+};
+
+struct rib_way_in {
+    const struct rib_export *exported;
+    const struct identity *identity;
+    const struct facts *facts;
+    uint64_t changes;
+    bool included;
+};
+
 struct rib {
     struct rib_config config;
     struct arena scratch;           /* of one policy evaluation */
@@ -235,6 +254,8 @@ struct rib {
     uint64_t period_of;          /* the same, for: */
     struct policy_period period; /* in which no link has to judge again because of the time */
     struct rib_counts counts;
+    struct rib_way_out ways_out[RIB_WAYS];
+    struct rib_way_in ways_in[RIB_WAYS];
 };
 
 /* rib_name.c */

@@ -126,6 +126,7 @@ let_go(struct rib *rib, uint32_t budget)
     uint32_t done = 0;
     while (done < budget && (flaps = rib_damping_due(rib, &import)) != NULL) {
         if (import != NULL) {
+            rib->changes++;
             rib_rejudge_import(rib, import);
         }
         rib_damping_settle(rib, flaps);

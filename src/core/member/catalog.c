@@ -29,6 +29,7 @@ struct catalog {
     struct heap node_expiries;
     uint32_t described_count;
     uint64_t prunes[PRUNE_REASON_COUNT];
+    uint32_t last_node_number;
 };
 
 static uint64_t
@@ -261,6 +262,7 @@ node_create(struct catalog *catalog, struct span node_id)
     struct packer packer = pack_into(node + 1, node_id.size);
     node->id_size = node_id.size;
     node->descriptor.key.node_id = pack_text(&packer, node_id);
+    node->number = catalog->last_node_number = catalog->last_node_number % UINT32_MAX + 1;
     list_init(&node->functions);
     if (!map_insert(&catalog->nodes, hash_text(catalog, node_id), node)) {
         mem_give(mem, node, sizeof(*node) + node_id.size);

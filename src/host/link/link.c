@@ -361,6 +361,13 @@ link_send(struct link_conn *conn, const struct span *parts, size_t part_count)
 }
 
 void
+link_tell_drained(struct link_conn *conn)
+{
+    conn->tells_drained = true;
+    conn->until_drained = conn->out.size - conn->out_used;
+}
+
+void
 link_close(struct link_conn *conn, const char *reason)
 {
     link_conn_end(conn, reason);

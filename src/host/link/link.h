@@ -213,6 +213,9 @@ MUST_CHECK struct link_conn *link_dial(struct link_host *host, const struct link
  */
 bool link_send(struct link_conn *conn, const struct span *parts, size_t part_count);
 
+/* on_congested(false) comes once the system has taken all that was sent so far, also if there was no congestion. */
+void link_tell_drained(struct link_conn *conn);
+
 /*
  * Send what is queued, then close. From here on no on_frame and no on_congested; the end callback
  * follows with `reason` (copied), also if the peer closes meanwhile. A second call has no effect.

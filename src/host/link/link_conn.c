@@ -287,6 +287,17 @@ make_session(struct link_conn *conn)
     return true;
 }
 
+/* What the system holds but has not sent yet is ahead of every later call. Fragments wait here instead (link_tell_drained). */
+static void
+limit_unsent(const uv_tcp_t *tcp)
+{
+    const int size = (int)LINK_READ_SIZE;
+    uv_os_fd_t descriptor;
+    if (uv_fileno((const uv_handle_t *)tcp, &descriptor) == 0) {
+        (void)setsockopt(descriptor, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &size, sizeof(size));
+    }
+}
+
 void
 link_conn_start(struct link_conn *conn)
 {
@@ -296,7 +307,8 @@ link_conn_start(struct link_conn *conn)
         link_conn_drop(conn, "out of memory for TLS");
         return;
     }
-    /* Both only tune; the connection works without. */
+    /* These only tune; the connection works without. */
+    limit_unsent(tcp);
     (void)uv_tcp_nodelay(tcp, 1);
     (void)uv_tcp_keepalive(tcp, 1, KEEPALIVE_SECONDS);
     int status = link_read_start(conn);

@@ -18,6 +18,7 @@
 #define HOST_LINK_LINK_CONN_H
 
 #include <openssl/bio.h>
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <uv.h>
 
@@ -171,6 +172,8 @@ struct link_conn {
     struct buf in;        /* plaintext: less than one frame and one record between two turns */
     struct buf out;       /* plaintext to send */
     size_t out_used;      /* bytes of `out` that are encrypted */
+    bool tells_drained;   /* link_tell_drained(), after: */
+    size_t until_drained; /* bytes of `out` that are not encrypted yet */
     struct buf wire;      /* ciphertext to send; TLS writes here at any time */
     struct buf flying;    /* ciphertext that uv_write() is reading */
     size_t flying_used;   /* bytes of `flying` that were sent before uv_write() got it */
@@ -213,6 +216,15 @@ void link_conn_unpin(struct link_conn *conn);
 
 /* Bytes that wait to be sent. */
 size_t link_conn_queued(const struct link_conn *conn);
+
+/* SSL_get_error() needs an empty queue. To clear it costs far more than to look. */
+static inline void
+link_clear_tls_errors(void)
+{
+    if (ERR_peek_error() != 0) {
+        ERR_clear_error();
+    }
+}
 
 static inline void
 link_conn_slim(struct buf *buf)

@@ -17,6 +17,8 @@ open_up(struct link_conn *conn)
     (void)uv_timer_stop(&conn->timer);
     conn->state = LINK_CONN_OPEN;
     conn->was_open = true;
+    /* 34 KB for each link, instead of an allocation for each record. */
+    (void)SSL_clear_mode(conn->ssl, SSL_MODE_RELEASE_BUFFERS);
     conn->host->handshakes[LINK_HANDSHAKE_OPENED] += conn->dialed ? 0 : 1;
     struct link_peer peer = link_conn_peer(conn);
     callbacks->on_opened(callbacks->owner, conn, &peer);
@@ -170,12 +172,15 @@ shake_hands(struct link_conn *conn)
 static bool
 decrypt(struct link_conn *conn)
 {
+    if (conn->arriving.size == 0 && SSL_has_pending(conn->ssl) == 0) {
+        return false;
+    }
     uint8_t *place = buf_reserve(&conn->in, LINK_RECORD_SIZE);
     if (place == NULL) {
         link_conn_fail(conn, "out of memory for a frame of the peer");
         return false;
     }
-    ERR_clear_error();
+    link_clear_tls_errors();
     int count = SSL_read(conn->ssl, place, (int)LINK_RECORD_SIZE);
     if (count > 0) {
         tls_keys_count(&conn->keys, (size_t)count);

@@ -16,7 +16,7 @@ encrypt(struct link_conn *conn)
         size_t size = conn->out.size - conn->out_used;
         size = size < LINK_RECORD_SIZE ? size : LINK_RECORD_SIZE;
         size = size < left ? size : left;
-        ERR_clear_error();
+        link_clear_tls_errors();
         conn->stats.key_renewals +=
             tls_keys_renew(&conn->keys, conn->ssl, conn->host->config.key_records_max);
         if (SSL_write(conn->ssl, &conn->out.data[conn->out_used], (int)size) <= 0) {
@@ -26,6 +26,7 @@ encrypt(struct link_conn *conn)
         }
         tls_keys_count(&conn->keys, size);
         conn->out_used += size;
+        conn->until_drained -= size < conn->until_drained ? size : conn->until_drained;
         left -= size;
     }
     if (conn->out_used == conn->out.size) {
@@ -170,21 +171,30 @@ link_conn_queued(const struct link_conn *conn)
 }
 
 static void
-tell_congestion(struct link_conn *conn)
+tell_congestion(struct link_conn *conn, bool drained)
 {
     const struct link_callbacks *callbacks = &conn->host->callbacks;
     size_t queued = link_conn_queued(conn);
     bool rises = !conn->congested && queued > conn->host->config.congested_above;
-    bool falls = conn->congested && queued < conn->host->config.congested_below;
+    bool falls = conn->congested ? queued < conn->host->config.congested_below : drained;
     if (conn->state == LINK_CONN_OPEN && (rises || falls)) {
         conn->congested = rises;
+        conn->tells_drained = false; /* the end of a congestion is told anyway */
         callbacks->on_congested(callbacks->owner, conn, rises);
     }
+}
+
+static bool
+has_drained(const struct link_conn *conn)
+{
+    return conn->tells_drained && conn->until_drained == 0 && !conn->writing;
 }
 
 void
 link_write_turn(struct link_conn *conn)
 {
+    /* Also before: on a busy connection the next write may be under way at once. */
+    bool drained = has_drained(conn);
     transmit(conn);
-    tell_congestion(conn);
+    tell_congestion(conn, drained || has_drained(conn));
 }

@@ -126,8 +126,8 @@ perform_send(struct runtime *runtime, const struct action *action)
     }
     if (conn->port == PORT_CLUSTER) {
         ws_send(conn->ws, action->parts, action->part_count);
-    } else {
-        link_send(conn->link, action->parts, action->part_count);
+    } else if (link_send(conn->link, action->parts, action->part_count) && action->tell_drained) {
+        link_tell_drained(conn->link);
     }
 }
 

@@ -92,15 +92,16 @@ load(const uint8_t *from)
 uint8_t
 ws_frame_mask(uint8_t *to, const uint8_t *from, size_t size, const uint8_t key[4], uint64_t offset)
 {
-    uint8_t turned[8];
-    uint64_t word;
-    for (size_t i = 0; i < sizeof(turned); i++) {
-        turned[i] = key[(i + offset) % 4];
-    }
-    memcpy(&word, turned, sizeof(word));
+    uint8_t twice[8];
+    uint32_t turned;
+    memcpy(twice, key, 4);
+    memcpy(&twice[4], key, 4);
+    memcpy(&turned, &twice[offset % 4], sizeof(turned));
+    uint64_t word = (uint64_t)turned << 32 | turned;
     const lanes keys = { word, word };
     lanes seen = { 0, 0 };
     size_t i = 0;
+#pragma GCC unroll 2
     for (; size - i >= 2 * sizeof(lanes); i += 2 * sizeof(lanes)) {
         lanes first = load(&from[i]) ^ keys;
         lanes second = load(&from[i + sizeof(lanes)]) ^ keys;
@@ -109,11 +110,18 @@ ws_frame_mask(uint8_t *to, const uint8_t *from, size_t size, const uint8_t key[4
         memcpy(&to[i + sizeof(lanes)], &second, sizeof(second));
     }
     uint64_t both = seen[0] | seen[1];
+    for (; size - i >= sizeof(turned); i += sizeof(turned)) {
+        uint32_t piece;
+        memcpy(&piece, &from[i], sizeof(piece));
+        piece ^= turned;
+        both |= piece;
+        memcpy(&to[i], &piece, sizeof(piece));
+    }
     both |= both >> 32;
     both |= both >> 16;
     uint8_t all = (uint8_t)(both | both >> 8);
     for (; i < size; i++) {
-        to[i] = from[i] ^ turned[i % 4];
+        to[i] = from[i] ^ twice[(offset + i) % 4];
         all |= to[i];
     }
     return all;

@@ -120,6 +120,7 @@ static const char whole[] =
     "retry: {base: 100ms, cap: 4s}\n"
     "damping: {links: {half_life: 2m, suppress: 5000, reuse: 500, max_suppress: 30m},\n"
     "          functions: true}\n"
+    "breaker: {failures: 9, open_time: 3s}\n"
     "hold_down: 7s\n"
     "advertisement_interval: 2s\n"
     "policies: far.yaml\n"
@@ -170,6 +171,8 @@ START_TEST(every_key_reaches_the_engine)
     ck_assert_uint_eq(engine.link_damping.reuse, 500);
     ck_assert_uint_eq(engine.function_damping.half_life_ns, 60 * SEC_NS);
     ck_assert_uint_eq(engine.function_damping.suppress, 3000);
+    ck_assert_uint_eq(engine.breaker.failures, 9);
+    ck_assert_uint_eq(engine.breaker.open_ns, 3 * SEC_NS);
     ck_assert_uint_eq(engine.hold_down_ns, 7 * SEC_NS);
     ck_assert_uint_eq(engine.advertisement_interval_ns, 2 * SEC_NS);
     ck_assert_ptr_nonnull(engine.links[0].policy);

@@ -197,6 +197,7 @@ static const char other_bridge[] =
     "30m},\n"
     "          functions: {enabled: true, half_life: 2m, suppress: 5000, reuse: 500,\n"
     "                      max_suppress: 30m}}\n"
+    "breaker: {failures: 0, open_time: 1s}\n"
     "hold_down: 1s\nadvertisement_interval: 1s\npolicies: b.yaml\nwatch_policies: true\n"
     "watch_files: true\n"
     "alerts: {enabled: false, webhook: {url: 'http://b.example/', ca_file: b.pem, wait: 1s},\n"

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_tickets.c - the index of numbers that are counted up. */
+#include <check.h>
+#include <stdlib.h>
+
+#include "base/tickets.h"
+#include "tests/support/check_failed.h"
+
+#define COUNT 1000u
+
+static const struct {
+    size_t memory;
+    uint64_t stride;
+} cases[] = { { SIZE_MAX, 1 }, { 0, 1 }, { SIZE_MAX, 4096 } };
+
+START_TEST(each_is_found_and_walked_once_also_without_memory_or_in_one_slot)
+{
+    static struct ticket list[COUNT];
+    struct mem mem;
+    struct tickets tickets;
+    uint64_t stride = cases[_i].stride;
+    mem_init(&mem, cases[_i].memory);
+    tickets_init(&tickets, &mem);
+    for (uint64_t i = 0; i < COUNT; i++) {
+        tickets_add(&tickets, &list[i], i * stride);
+    }
+    ck_assert_uint_ge(tickets.room, cases[_i].memory > 0 ? COUNT : TICKETS_ROOM_MIN);
+    for (uint64_t i = 0; i < COUNT; i += 2) {
+        tickets_remove(&tickets, &list[i]);
+    }
+    for (uint64_t i = 0; i <= COUNT; i++) {
+        ck_assert_ptr_eq(tickets_find(&tickets, i * stride), i % 2 == 1 ? &list[i] : NULL);
+    }
+    size_t walked = 0;
+    for (struct ticket *next = tickets_next(&tickets, NULL); next != NULL; walked++) {
+        struct ticket *ticket = next;
+        next = tickets_next(&tickets, ticket);
+        tickets_remove(&tickets, ticket);
+    }
+    ck_assert_uint_eq(walked, COUNT / 2);
+    ck_assert_ptr_null(tickets_next(&tickets, NULL));
+    ck_assert_uint_eq(mem.used, 0);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("tickets");
+    TCase *tcase = tcase_create("tickets");
+    tcase_add_loop_test(tcase, each_is_found_and_walked_once_also_without_memory_or_in_one_slot, 0,
+        (int)COUNT_OF(cases));
+    suite_add_tcase(suite, tcase);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_breaker.c - circuit breakers of links and nodes, and the retry budget. */
+#include <check.h>
+#include <stdlib.h>
+
+#include "bridge/bridge_state.h"
+#include "tests/support/bridge_calls.h"
+
+#define FAILURES 3
+#define OPEN_NS  (2 * SEC_NS)
+#define CRASH    "{\"error_type\":\"ConnectionError\"}"
+
+static uint32_t far[2];
+
+/* Both far bridges have f and g. The first is the better one. */
+static void
+open_two_links(uint32_t failures)
+{
+    static const char *const names[] = { "eu-1", "eu-2" };
+    static const struct policy_rule_source retrying[] = {
+        { .id = T("all"), .retries = 1, .action = POLICY_ACCEPT }
+    };
+    const struct rig_link link = { "eu", NULL, rig_policy(&rig, all, 1, retrying, 1) };
+    const struct rig_link links[] = { link, link };
+    rig.far_bridges = names;
+    rig.call_timeout_ns = SEC_NS;
+    rig.breaker = (struct breakers_config){ .failures = failures, .open_ns = OPEN_NS };
+    rig_add_bridge(&rig, "us", links, COUNT_OF(links));
+    rig_start(&rig);
+    node = rig_peer_join(&rig, US, "ws://us-node:1");
+    for (uint32_t i = 0; i < 2; i++) {
+        far[i] = rig_far_join(&rig, US, "eu", names[i]);
+        rig_far_announce(
+            &rig, far[i], 2, "eu", (struct rib_route){ .route_id = 1, .name = "f", .cost = i });
+        rig_far_announce(
+            &rig, far[i], 3, "eu", (struct rib_route){ .route_id = 2, .name = "g", .cost = i });
+    }
+}
+
+/* Which link carries the next call; its frame is in `frame`. */
+static uint32_t
+link_of_call(const char *function)
+{
+    uint32_t before[2];
+    for (uint32_t i = 0; i < 2; i++) {
+        before[i] = rig_far_heard(&rig, far[i], LINK_FRAME_CALL, &frame);
+    }
+    rig_peer_call(&rig, node, function, "[]");
+    uint32_t link = rig_far_heard(&rig, far[0], LINK_FRAME_CALL, &frame) == before[0];
+    ck_assert_uint_eq(rig_far_heard(&rig, far[link], LINK_FRAME_CALL, &frame), before[link] + 1);
+    return link;
+}
+
+static void
+end_calls(uint32_t link, int count, enum link_reply_status status)
+{
+    for (int i = 0; i < count; i++) {
+        ck_assert_uint_eq(link_of_call("f"), link);
+        far_replies(far[link], frame.call.call_id, status, 0, SPAN(CRASH));
+    }
+}
+
+static const struct ending {
+    const char *body; /* NULL: no answer */
+    enum link_reply_status status;
+    uint16_t code;
+    bool opens;
+} endings[] = {
+    { NULL, LINK_REPLY_OK, 0, true },
+    { CRASH, LINK_REPLY_FAILED, 0, true },
+    { "lost", LINK_REPLY_ERROR, CALL_REMOTE_FAILED, true },
+    { "late", LINK_REPLY_ERROR, CALL_DEADLINE_EXCEEDED, true },
+    { "{\"error_type\":\"TypeError\"}", LINK_REPLY_FAILED, 0, false },
+    { "too often", LINK_REPLY_ERROR, CALL_RATE_LIMITED, false },
+};
+
+START_TEST(failures_in_a_row_move_one_function_to_another_link)
+{
+    const struct ending *ending = &endings[_i];
+    open_two_links(FAILURES);
+    for (int i = 0; i < FAILURES; i++) {
+        ck_assert_uint_eq(link_of_call("f"), 0);
+        if (ending->body == NULL) {
+            rig_pass(&rig, SEC_NS);
+        } else {
+            far_replies(far[0], frame.call.call_id, ending->status, ending->code,
+                span_from_text(ending->body));
+        }
+    }
+    ck_assert_uint_eq(link_of_call("f"), ending->opens);
+    ck_assert_uint_eq(link_of_call("g"), 0);
+    ck_assert_uint_eq(link_stats().breakers_opened, ending->opens);
+    ck_assert_uint_eq(bridge_open_breakers(rig.bridges[US].bridge, 0), ending->opens);
+}
+END_TEST
+
+START_TEST(success_ends_the_row)
+{
+    open_two_links(FAILURES);
+    end_calls(0, FAILURES - 1, LINK_REPLY_FAILED);
+    end_calls(0, 1, LINK_REPLY_OK);
+    end_calls(0, FAILURES, LINK_REPLY_FAILED);
+    end_calls(1, 1, LINK_REPLY_OK);
+}
+END_TEST
+
+START_TEST(half_open_breaker_lets_one_call_try)
+{
+    open_two_links(FAILURES);
+    end_calls(0, FAILURES, LINK_REPLY_FAILED);
+    rig_pass(&rig, OPEN_NS);
+    end_calls(0, 1, LINK_REPLY_FAILED);
+    rig_pass(&rig, OPEN_NS - MS_NS);
+    end_calls(1, 1, LINK_REPLY_OK);
+    rig_pass(&rig, MS_NS);
+    ck_assert_uint_eq(link_of_call("f"), 0);
+    uint64_t trial = frame.call.call_id;
+    end_calls(1, 2, LINK_REPLY_OK);
+    far_replies(far[0], trial, LINK_REPLY_OK, 0, SPAN("1"));
+    end_calls(0, 2, LINK_REPLY_OK);
+    ck_assert_uint_eq(link_stats().breakers_opened, 1);
+}
+END_TEST
+
+START_TEST(calls_go_on_when_all_breakers_are_open)
+{
+    open_two_links(FAILURES);
+    end_calls(0, FAILURES, LINK_REPLY_FAILED);
+    end_calls(1, FAILURES, LINK_REPLY_FAILED);
+    end_calls(0, 2, LINK_REPLY_FAILED);
+    /* The other one still gets its trial. */
+    rig_pass(&rig, OPEN_NS / 2);
+    end_calls(0, 1, LINK_REPLY_FAILED);
+    rig_pass(&rig, OPEN_NS / 2);
+    end_calls(1, 2, LINK_REPLY_OK);
+}
+END_TEST
+
+START_TEST(breakers_can_be_switched_off_at_runtime)
+{
+    open_two_links(FAILURES);
+    end_calls(0, FAILURES, LINK_REPLY_FAILED);
+    rig.bridges[US].config.breaker.failures = 0;
+    ck_assert(bridge_reconfigure(rig.bridges[US].bridge, &rig.bridges[US].config));
+    end_calls(0, 2 * FAILURES, LINK_REPLY_FAILED);
+}
+END_TEST
+
+static void
+fail_at(struct rig_peer *peer, uint32_t from, bool answers)
+{
+    uint32_t before = peer->call_count;
+    far_calls(from, &plain_call);
+    const struct fabric_request *call = rig_peer_called(&rig, peer);
+    ck_assert_uint_eq(peer->call_count, before + 1);
+    if (answers) {
+        rig_peer_answer(&rig, peer, call, false, SPAN(CRASH));
+    } else {
+        rig_pass(&rig, SEC_NS);
+    }
+}
+
+START_TEST(failing_node_is_avoided_unless_it_is_the_last)
+{
+    open_two_links(FAILURES);
+    rig_peer_offer(&rig, node, (struct rib_facts){ .name = "ours" });
+    for (int i = 0; i <= FAILURES; i++) {
+        fail_at(node, far[0], _i == 0);
+    }
+    struct rig_peer *other = rig_peer_join(&rig, US, "ws://us-node:2");
+    rig_peer_offer(&rig, other, (struct rib_facts){ .name = "ours" });
+    fail_at(other, far[0], true);
+    /* The calls of one link open no breaker for another. */
+    fail_at(node, far[1], true);
+    rig_pass(&rig, OPEN_NS);
+    fail_at(node, far[0], true);
+    fail_at(other, far[0], true);
+}
+END_TEST
+
+START_TEST(full_table_keeps_the_latest_failures)
+{
+    static struct breakers breakers = { .config = { 1, SEC_NS }, .hash_key = { 1, 2 } };
+    struct instant now = { 0 };
+    for (; now.ns < 10 * COUNT_OF(breakers.table); now.ns++) {
+        CHECK(breakers_note_failure(&breakers, (struct breaker_key){ .route_id = now.ns }, now));
+        CHECK(now.ns == 0 ||
+              breakers_is_open(&breakers, (struct breaker_key){ .route_id = now.ns - 1 }, now));
+    }
+    ck_assert_uint_eq(breakers_count_open(&breakers, 0, now), COUNT_OF(breakers.table));
+    breakers_forget_link(&breakers, 0);
+    ck_assert_uint_eq(breakers.count, 0);
+}
+END_TEST
+
+START_TEST(after_the_reserve_one_call_in_ten_is_repeated)
+{
+    open_two_links(0);
+    for (uint32_t i = 0; i < RETRY_BUDGET_RESERVE; i++) {
+        CHECK(retry_budget_allows(&rig.bridges[US].bridge->retry_budget));
+        retry_budget_note_repeat(&rig.bridges[US].bridge->retry_budget);
+    }
+    for (uint32_t i = 1; i <= 30; i++) {
+        struct span call = rig_peer_call(&rig, node, "f", "[]");
+        far_replies(
+            far[0], far_called(far[0])->call_id, LINK_REPLY_ERROR, CALL_LINK_DOWN, SPAN("down"));
+        ck_assert_uint_eq(link_stats().retried, i / 10);
+        if (i % 10 != 0) {
+            expect_near_error("budget", call, CALL_BREAKER_OPEN, "us-1", "near");
+        }
+    }
+    /* A call that nobody has executed adds no load. */
+    rig_peer_call(&rig, node, "f", "[]");
+    far_replies(far[0], far_called(far[0])->call_id, LINK_REPLY_ERROR, CALL_DRAINING, SPAN("no"));
+    ck_assert_uint_eq(link_stats().retried, 4);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("bridge_breaker");
+    TCase *tcase = tcase_create("bridge_breaker");
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_loop_test(
+        tcase, failures_in_a_row_move_one_function_to_another_link, 0, (int)COUNT_OF(endings));
+    tcase_add_test(tcase, success_ends_the_row);
+    tcase_add_test(tcase, half_open_breaker_lets_one_call_try);
+    tcase_add_test(tcase, calls_go_on_when_all_breakers_are_open);
+    tcase_add_test(tcase, breakers_can_be_switched_off_at_runtime);
+    tcase_add_loop_test(tcase, failing_node_is_avoided_unless_it_is_the_last, 0, 2);
+    tcase_add_test(tcase, full_table_keeps_the_latest_failures);
+    tcase_add_test(tcase, after_the_reserve_one_call_in_ten_is_repeated);
+    suite_add_tcase(suite, tcase);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

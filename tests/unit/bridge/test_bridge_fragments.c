@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_fragments.c - large results cross a link in fragments. The tests say when the connection has drained. */
+#include <check.h>
+#include <stdlib.h>
+
+#include "bridge/bridge_state.h"
+#include "tests/support/bridge_calls.h"
+
+#define FRAGMENT  ((size_t)100)
+#define FRAGMENTS 11 /* of `large` and the head of its REPLY */
+
+static struct rig_peer *server; /* in eu */
+static char large[10 * FRAGMENT + 1];
+
+static void
+open_pair(size_t fragment_size_of_us)
+{
+    const struct rig_link us[] = { { "eu", "eu", rig_policy(&rig, all, 1, all, 1) } };
+    const struct rig_link eu[] = { { "us", NULL, rig_policy(&rig, all, 1, all, 1) } };
+    rig.resume_window_ns = WINDOW_NS;
+    rig.fragment_size = fragment_size_of_us;
+    rig_add_bridge(&rig, "us", us, 1);
+    rig.fragment_size = FRAGMENT;
+    rig_add_bridge(&rig, "eu", eu, 1);
+    rig_start(&rig);
+    node = rig_peer_join(&rig, US, "ws://us-node:1");
+    server = rig_peer_join(&rig, EU, "ws://eu-node:1");
+    rig_peer_offer(&rig, server, (struct rib_facts){ .name = "f" });
+    for (size_t i = 0; i < sizeof(large) - 1; i++) {
+        large[i] = (char)(i == 0 || i == sizeof(large) - 2 ? '"' : 'a' + i % 23);
+    }
+}
+
+static struct span
+call_for(const char *result)
+{
+    struct span call = rig_peer_call(&rig, node, "f", "[]");
+    rig_peer_answer(&rig, server, rig_peer_called(&rig, server), true, span_from_text(result));
+    return call;
+}
+
+static uint32_t
+link_conn(void)
+{
+    return (uint32_t)(rig.bridges[EU].bridge->ports[0].session.conn.v >> 32) - 1;
+}
+
+static void
+drain(int times)
+{
+    for (int i = 0; i < times; i++) {
+        ck_assert(rig.conns[link_conn()].tell_drained);
+        rig.conns[link_conn()].tell_drained = false;
+        rig_push_event(&rig, link_conn(), 1, (struct event){ .kind = EVENT_DRAINED });
+        rig_run(&rig);
+    }
+}
+
+START_TEST(small_results_overtake_large_ones)
+{
+    open_pair(FRAGMENT);
+    struct span first = call_for(large);
+    struct span second = call_for(large);
+    drain(FRAGMENTS - 2);
+    expect_result(call_for("1"), "1");
+    ck_assert_ptr_null(rig_peer_answered(&rig, node, first));
+    drain(1);
+    expect_result(first, large);
+    drain(FRAGMENTS);
+    expect_result(second, large);
+    ck_assert(!rig.conns[link_conn()].tell_drained);
+}
+END_TEST
+
+START_TEST(far_side_without_the_feature_gets_whole_results)
+{
+    open_pair(0);
+    expect_result(call_for(large), large);
+}
+END_TEST
+
+START_TEST(result_goes_on_where_the_connection_broke)
+{
+    open_pair(FRAGMENT);
+    struct span call = call_for(large);
+    drain(3);
+    /* The next fragment is lost with the connection. */
+    rig_push_event(&rig, link_conn(), 1, (struct event){ .kind = EVENT_DRAINED });
+    rig_disconnect(&rig, link_conn(), SPAN("reset"));
+    rig_pass(&rig, WINDOW_NS / 2);
+    ck_assert_uint_eq(link_stats().session->resumes, 1);
+    drain(FRAGMENTS - 6);
+    expect_result(call, large);
+}
+END_TEST
+
+START_TEST(new_session_knows_no_half_of_a_result)
+{
+    open_pair(FRAGMENT);
+    struct span lost = call_for(large);
+    rig.bridges[EU].unreachable = true;
+    rig_disconnect(&rig, link_conn(), SPAN("reset"));
+    rig_pass(&rig, WINDOW_NS + SEC_NS);
+    expect_near_error("lost", lost, CALL_LINK_DOWN, "us-1", "near");
+    rig.bridges[EU].unreachable = false;
+    rig_pass(&rig, 40 * SEC_NS);
+    struct span call = call_for(large);
+    drain(FRAGMENTS - 1);
+    expect_result(call, large);
+}
+END_TEST
+
+START_TEST(bridge_that_stops_sends_the_rest_first)
+{
+    open_pair(FRAGMENT);
+    struct span call = call_for(large);
+    rig_stop(&rig, EU);
+    expect_result(call, large);
+}
+END_TEST
+
+START_TEST(lack_of_memory_costs_at_most_the_call)
+{
+    open_pair(FRAGMENT);
+    expect_result(call_for("1"), "1");
+    struct mem *mem = &rig.bridges[_i].bridge->mem;
+    mem->cap = mem->used + (_i == US ? ARENA_BLOCK_SIZE / 2 : 3 * ARENA_BLOCK_SIZE);
+    struct span call = call_for(large);
+    if (_i == US) {
+        drain(FRAGMENTS - 1);
+        expect_near_error("no memory", call, CALL_OVERLOADED, "eu-1", "far");
+    } else {
+        expect_result(call, large);
+    }
+    expect_result(call_for("2"), "2");
+}
+END_TEST
+
+static const struct {
+    struct span bytes;
+    const char *reason;
+} faults[] = {
+    { T("\0\0\0\x20\7\0\0\0"
+        "1234567"),
+        "truncated" },
+    { T("\0\0\0\x20\6\0\0\0"
+        "12345678"),
+        "bad" },
+    { T("\0\0\0\x20\x0e\0\0\0"
+        "12345678"),
+        "bad" },
+    { T("\1\0\0\1\7\0\0\0"
+        "12345678"),
+        "large" },
+    { T("\0\0\0\x08\7\0\0\0"
+        "123456789"),
+        "trailing" },
+    { T("\0\0\0\x08\7\0\0\0"
+        "12345678"),
+        "truncated" },
+};
+
+START_TEST(fragments_that_are_no_reply_end_the_session)
+{
+    rig.fragment_size = FRAGMENT;
+    uint32_t far = open_with_far_eu();
+    rig_far_send(&rig, far,
+        &(struct link_frame){ .type = LINK_FRAME_FRAGMENT, .fragment = faults[_i].bytes });
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_ERROR, &frame), 1);
+    ck_assert_uint_eq(frame.error.code, LINK_ERROR_PROTOCOL);
+    ck_assert_ptr_nonnull(strstr(link_stats().session->last_reason, faults[_i].reason));
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("bridge_fragments");
+    TCase *tcase = tcase_create("bridge_fragments");
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_test(tcase, small_results_overtake_large_ones);
+    tcase_add_test(tcase, far_side_without_the_feature_gets_whole_results);
+    tcase_add_test(tcase, result_goes_on_where_the_connection_broke);
+    tcase_add_test(tcase, new_session_knows_no_half_of_a_result);
+    tcase_add_test(tcase, bridge_that_stops_sends_the_rest_first);
+    tcase_add_loop_test(tcase, lack_of_memory_costs_at_most_the_call, 0, 2);
+    tcase_add_loop_test(
+        tcase, fragments_that_are_no_reply_end_the_session, 0, (int)COUNT_OF(faults));
+    suite_add_tcase(suite, tcase);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
