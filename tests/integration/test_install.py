@@ -5,14 +5,13 @@ from __future__ import annotations
 import glob
 import os
 import re
-import shutil
 import subprocess
 import unittest
 
 from world import PATIENCE_SECONDS, ROOT, World, programs_folder
 
 # As `systemd-analyze security` counts it, times ten.
-EXPOSURE_MAX = 20
+EXPOSURE_MAX = 19
 
 
 def run(*command: str, **environment: str) -> str:
@@ -67,7 +66,6 @@ class InstallTest(unittest.TestCase):
         self.assertEqual(sources - copied, set())
         self.assertEqual(sources - allowed, set())
 
-    @unittest.skipUnless(shutil.which("systemd-analyze"), "there is no systemd-analyze")
     def test_systemd_takes_the_units(self) -> None:
         self.install(self.world.folder)
         run("systemd-analyze", "verify", "--man=no", *self.units())

@@ -92,6 +92,16 @@ class KubernetesTest(unittest.TestCase):
         self.assertEqual(listed, there)
         self.assertTrue(self.kustomization["generatorOptions"]["disableNameSuffixHash"])  # the names below are whole
 
+    def test_kustomize_builds_every_object(self) -> None:
+        done = subprocess.run(["kubectl", "kustomize", self.folder], env={**os.environ, "KUBECONFIG": os.devnull},
+                              capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        built = {(item["kind"], item["metadata"]["name"]): item for item in yaml.safe_load_all(done.stdout)}
+        for kind, generator in (("ConfigMap", "configMapGenerator"), ("Secret", "secretGenerator")):
+            for name, files in self.generated(generator).items():
+                self.assertCountEqual(built.pop((kind, name))["data"], files)
+        self.assertCountEqual(built.values(), self.objects)
+
     def test_the_bridge_takes_its_files(self) -> None:
         path = self.container["volumeMounts"][0]["mountPath"]
         option, config = self.container["args"]

@@ -3,7 +3,6 @@
 import os
 import pty
 import re
-import shutil
 import subprocess
 import tempfile
 import unittest
@@ -88,7 +87,7 @@ class ManualTest(unittest.TestCase):
 
     def test_shells_can_read_their_files(self):
         for shell, file in (("bash", "{}.bash"), ("zsh", "_{}"), ("fish", "{}.fish")):
-            for name in PROGRAMS if shutil.which(shell) else ():
+            for name in PROGRAMS:
                 done = run(shell, "-n", os.path.join(programs_folder(), "manual", file.format(name)))
                 self.assertEqual((done.returncode, done.stderr), (0, ""))
 
@@ -159,7 +158,7 @@ class CompletionTest(SharedTest):
 
     def test_at_a_terminal(self):
         admin = self.world.us_bridge.admin_url
-        for shell in filter(shutil.which, SHELLS):
+        for shell in SHELLS:
             with self.subTest(shell=shell):
                 self.assertEqual(self.typed(shell, f"mpregctl --admin {admin} link dr\te\t"),
                                  ["--admin", admin, "link", "drain", "eu"])

@@ -11,6 +11,8 @@ from case import SharedTest
 from world import ROOT, await_that
 
 FOLDER = os.path.join(ROOT, "deploy", "prometheus")
+# The second place is where script/bootstrap --with-tests unpacks it.
+PROMTOOL = shutil.which("promtool") or os.path.join(ROOT, "build", "tools", "promtool")
 METRIC = re.compile(r"\b(mpreg_\w+|process_\w+)(?:\{([^}]*)\})?")
 
 
@@ -58,9 +60,14 @@ class PrometheusTest(SharedTest):
                         self.assertLessEqual(labels, known[name])
         self.assertGreater(count, 40)
 
+    def test_prometheus_parses_the_metrics(self):
+        for member in (self.world.us_bridge, self.world.us_node_1):
+            done = subprocess.run([PROMTOOL, "check", "metrics"], input=member.get("/metrics"), capture_output=True, text=True,
+                                  check=False)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
 
 class RulesTest(unittest.TestCase):
-    @unittest.skipUnless(shutil.which("promtool"), "promtool is not installed (Debian: prometheus)")
     def test_rules_pass_their_tests(self):
-        done = subprocess.run(["promtool", "test", "rules", "alerts_test.yaml"], cwd=FOLDER, capture_output=True, text=True, check=False)
+        done = subprocess.run([PROMTOOL, "test", "rules", "alerts_test.yaml"], cwd=FOLDER, capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
