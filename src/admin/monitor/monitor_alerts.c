@@ -5,7 +5,7 @@
 #include "admin/monitor/monitor_page.h"
 #include "core/json/json_scan.h"
 
-#define MESSAGE_SIZE_MAX 256
+#define ALERT_TEXT_SIZE_MAX 256
 
 static void
 put_alert(const struct monitor_alert *alert, struct json_writer *json)
@@ -104,7 +104,7 @@ monitor_acknowledge(struct monitor_page *page)
 {
     const struct monitor_source *source = &page->monitor->source;
     struct span id = read_alert_id(page);
-    char message[MESSAGE_SIZE_MAX];
+    char message[ALERT_TEXT_SIZE_MAX];
     if (id.size == 0) {
         monitor_refuse(page, 400, "the body has no alert_id: send {\"alert_id\": \"…\"}");
         return;

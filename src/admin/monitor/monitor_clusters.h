@@ -4,9 +4,10 @@
 #define ADMIN_MONITOR_MONITOR_CLUSTERS_H
 
 #include "admin/monitor/monitor.h"
+#include "core/limits.h"
 
-/* The own one, those of links, and for a node in mode open those of its peers. */
-#define MONITOR_CLUSTERS_MAX 256u
+/* One for each link, and room for the local one, those that paths reveal, and those of a node's peers in mode open. */
+#define MONITOR_CLUSTERS_MAX (RIB_LINKS_MAX + 256u)
 
 struct monitor_cluster {
     struct span id;

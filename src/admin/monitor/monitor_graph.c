@@ -1,11 +1,33 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* monitor_graph.c - a matrix of at most MONITOR_CLUSTERS_MAX clusters. */
+/* monitor_graph.c - an adjacency matrix of bits, so that a search looks at 64 clusters at a time. */
 #include "admin/monitor/monitor_graph.h"
+
+#define SET_WORDS ((MONITOR_CLUSTERS_MAX + 63u) / 64u)
+
+struct monitor_cluster_set {
+    uint64_t words[SET_WORDS];
+};
+
+static void
+set_add(struct monitor_cluster_set *set, uint32_t index)
+{
+    set->words[index / 64] |= (uint64_t)1 << (index % 64);
+}
+
+static uint32_t
+set_count_common(const struct monitor_cluster_set *a, const struct monitor_cluster_set *b)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < SET_WORDS; i++) {
+        count += (uint32_t)__builtin_popcountll(a->words[i] & b->words[i]);
+    }
+    return count;
+}
 
 struct builder {
     struct monitor_graph *graph;
     struct span *ids;
-    bool *joined; /* MONITOR_CLUSTERS_MAX a row until all are known */
+    struct monitor_cluster_set *neighbours;
 };
 
 /* MONITOR_CLUSTERS_MAX: there are too many. */
@@ -27,8 +49,8 @@ static void
 join(struct builder *builder, uint32_t a, uint32_t b)
 {
     if (a < MONITOR_CLUSTERS_MAX && b < MONITOR_CLUSTERS_MAX && a != b) {
-        builder->joined[a * MONITOR_CLUSTERS_MAX + b] = true;
-        builder->joined[b * MONITOR_CLUSTERS_MAX + a] = true;
+        set_add(&builder->neighbours[a], b);
+        set_add(&builder->neighbours[b], a);
     }
 }
 
@@ -66,12 +88,15 @@ monitor_graph_make(const struct monitor_clusters *clusters, struct text_list *pa
     struct builder builder = {
         .graph = graph,
         .ids = arena_take(arena, MONITOR_CLUSTERS_MAX * sizeof(struct span)),
-        .joined = arena_take(arena, (size_t)MONITOR_CLUSTERS_MAX * MONITOR_CLUSTERS_MAX),
+        .neighbours = arena_take(arena, MONITOR_CLUSTERS_MAX * sizeof(struct monitor_cluster_set)),
     };
     *graph = (struct monitor_graph){
-        .paths = paths, .path_count = path_count, .ids = builder.ids, .joined = builder.joined
+        .paths = paths,
+        .path_count = path_count,
+        .ids = builder.ids,
+        .neighbours = builder.neighbours,
     };
-    if (builder.ids == NULL || builder.joined == NULL) {
+    if (builder.ids == NULL || builder.neighbours == NULL) {
         return false;
     }
     keep_each_once(graph);
@@ -90,7 +115,7 @@ monitor_graph_make(const struct monitor_clusters *clusters, struct text_list *pa
 bool
 monitor_graph_joins(const struct monitor_graph *graph, uint32_t a, uint32_t b)
 {
-    return graph->joined[a * MONITOR_CLUSTERS_MAX + b];
+    return (graph->neighbours[a].words[b / 64] >> (b % 64) & 1) != 0;
 }
 
 void
@@ -102,9 +127,14 @@ monitor_graph_distances(
     for (uint32_t i = 0; i < graph->count; i++) {
         distances[i] = i == from ? 0 : MONITOR_FAR;
     }
-    for (uint32_t at = 0; at < queued; at++) {
-        for (uint32_t i = 0; i < graph->count; i++) {
-            if (distances[i] == MONITOR_FAR && monitor_graph_joins(graph, queue[at], i)) {
+    struct monitor_cluster_set seen = { { 0 } };
+    set_add(&seen, from);
+    for (uint32_t at = 0; at < queued && queued < graph->count; at++) {
+        for (uint32_t word = 0; word < SET_WORDS; word++) {
+            uint64_t found = graph->neighbours[queue[at]].words[word] & ~seen.words[word];
+            seen.words[word] |= found;
+            for (; found != 0; found &= found - 1) {
+                uint32_t i = word * 64 + (uint32_t)__builtin_ctzll(found);
                 distances[i] = distances[queue[at]] + 1;
                 queue[queued++] = i;
             }
@@ -137,15 +167,14 @@ monitor_graph_clustering(const struct monitor_graph *graph)
     int64_t sum = 0;
     for (uint32_t i = 0; i < graph->count; i++) {
         uint64_t neighbours = 0;
-        uint64_t joined = 0; /* pairs of them */
+        uint64_t joined = 0; /* ordered pairs of them */
         for (uint32_t j = 0; j < graph->count; j++) {
-            neighbours += monitor_graph_joins(graph, i, j);
-            for (uint32_t k = 0; k < j && monitor_graph_joins(graph, i, j); k++) {
-                joined += monitor_graph_joins(graph, i, k) && monitor_graph_joins(graph, j, k);
+            if (monitor_graph_joins(graph, i, j)) {
+                neighbours++;
+                joined += set_count_common(&graph->neighbours[i], &graph->neighbours[j]);
             }
         }
-        sum +=
-            monitor_share(joined, neighbours * (neighbours - (neighbours > 0)) / 2, 1).billionths;
+        sum += monitor_share(joined, neighbours * (neighbours - (neighbours > 0)), 1).billionths;
     }
     return (struct monitor_number){ .known = true, .billionths = sum / (int64_t)graph->count };
 }

@@ -7,12 +7,14 @@
 
 #include "admin/monitor/monitor_clusters.h"
 
+struct monitor_cluster_set;
+
 struct monitor_graph {
     struct text_list *paths; /* each way once, the origin first and our neighbour last */
     size_t path_count;
     const struct span *ids; /* the own cluster first, then those of connections, then the others */
     uint32_t count;         /* <= MONITOR_CLUSTERS_MAX */
-    const bool *joined;     /* monitor_graph_joins() */
+    const struct monitor_cluster_set *neighbours; /* of each in `ids` */
 };
 
 /* Into the arena. `paths` may have a way several times. false: no memory. */

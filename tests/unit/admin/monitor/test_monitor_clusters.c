@@ -3,9 +3,11 @@
 #include "admin/monitor/monitor_clusters.h"
 
 #include <check.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "admin/monitor/monitor_graph.h"
+#include "core/limits.h"
 #include "tests/support/check_failed.h"
 
 #define T(text_)                                                                                   \
@@ -131,6 +133,32 @@ START_TEST(neighbours_that_know_each_other_are_a_cluster_of_clusters)
 }
 END_TEST
 
+START_TEST(the_last_link_of_a_full_bridge_counts)
+{
+    static char names[RIB_LINKS_MAX][16];
+    static struct monitor_connection links[RIB_LINKS_MAX];
+    for (uint32_t i = 0; i < RIB_LINKS_MAX; i++) {
+        int size = snprintf(names[i], sizeof(names[i]), "site-%u", i);
+        links[i] = (struct monitor_connection){
+            .cluster_id = { (const uint8_t *)names[i], (size_t)size },
+            .is_up = i + 1 < RIB_LINKS_MAX,
+            .up_ppm = 1000000,
+        };
+    }
+    make(links, RIB_LINKS_MAX);
+    ck_assert_uint_eq(clusters.count, RIB_LINKS_MAX + 1);
+    ck_assert_uint_eq(clusters.by_health[MONITOR_UNAVAILABLE], 1);
+
+    static const struct span transit[] = { T("far"), T("site-1000") };
+    struct text_list paths[] = { { transit, 2 } };
+    struct monitor_graph graph;
+    ck_assert(monitor_graph_make(&clusters, paths, COUNT_OF(paths), &arena, &graph));
+    ck_assert_uint_eq(graph.count, RIB_LINKS_MAX + 2);
+    ck_assert_uint_eq(monitor_graph_diameter(&graph), 3);
+    ck_assert_int_eq(monitor_graph_clustering(&graph).billionths, 0);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -141,6 +169,7 @@ main(void)
     tcase_add_test(tests, what_the_operator_took_away_does_not_count);
     tcase_add_test(tests, paths_show_what_joins_clusters_that_are_far_away);
     tcase_add_test(tests, neighbours_that_know_each_other_are_a_cluster_of_clusters);
+    tcase_add_test(tests, the_last_link_of_a_full_bridge_counts);
     suite_add_tcase(suite, tests);
 
     SRunner *runner = srunner_create(suite);
