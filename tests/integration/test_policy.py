@@ -89,6 +89,13 @@ export:
 
 
 class PolicyCheckTest(PolicyCase):
+    def test_one_policy_may_name_every_link_of_a_full_bridge(self):
+        links = [f"site-{i}" for i in range(1024)]
+        policy = {"policy": "hub", "links": links, "link_federations": dict.fromkeys(links, "sites")}
+        self.ctl(0, "check", self.write(json.dumps(policy)))
+        links.append("one-more")
+        self.assertIn("links has 1025 items", self.ctl(1, "check", self.write(json.dumps(policy))).stdout)
+
     def test_several_exports_onto_one_name_are_an_error_unless_they_are_one_service(self):
         path = self.write(COLLIDING)
         self.assertEqual(self.ctl(1, "check", path).stdout,

@@ -12,13 +12,14 @@
 #include "config/policy/policy_test.h"
 #include "config/yaml/yaml.h"
 #include "config/yaml/yaml_errors.h"
+#include "core/limits.h"
 #include "policy/policy.h"
 
 /* Of the name of a policy and of the id of a rule: they stand in metrics, events and error messages. */
 #define POLICY_YAML_ID_SIZE_MAX 64
 
-/* Links that share one policy: more than a bridge will have neighbours. */
-#define POLICY_YAML_LINKS_MAX 256
+/* Links that share one policy: all that a bridge may have. */
+#define POLICY_YAML_LINKS_MAX RIB_LINKS_MAX
 
 /* Files that one includes; these include none. */
 #define POLICY_YAML_INCLUDES_MAX 16

@@ -382,7 +382,7 @@ static const struct wrong {
         "b.yaml:3:35: tls.key_file: cannot read '/nowhere/b.key': No such file or directory\n"
         "b.yaml:3:60: tls.ca_file: cannot read '%s/lost.pem': No such file or directory\n" },
     { "a policy with errors", HEAD TLS LINK "policies: [bad.yaml]\n",
-        "%s/bad.yaml:2:8: links has 0 items; (allowed: 1 to 256)\n" },
+        "%s/bad.yaml:2:8: links has 0 items; (allowed: 1 to 1024)\n" },
     { "a policy for links that are not there", HEAD TLS BOTH "policies: [lost.yaml, all.yaml]\n",
         "%s/all.yaml:2:9: link 'eu' already has a policy, at %s/lost.yaml:2:9; a link has one "
         "policy; put the rules into one file\n%s/lost.yaml:2:13: b.yaml has no link 'app'; did you "
