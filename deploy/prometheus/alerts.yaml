@@ -28,7 +28,7 @@ groups:
         expr: mpreg_link_divergence_seconds > 60
         labels: {severity: error}
         annotations:
-          summary: Functions of link {{ $labels.link }} of {{ $labels.instance }} differ from what the far side means
+          summary: Functions of link {{ $labels.link }} of {{ $labels.instance }} differ from the far side's table
           action: mpregctl link refresh {{ $labels.link }} asks for all of them again
       - alert: MpregLinkClockDiffers
         expr: abs(mpreg_link_clock_offset_seconds) > 5

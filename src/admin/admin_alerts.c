@@ -96,7 +96,7 @@ judge_table(const struct round *round, const struct bridge_link_stats *link)
     if (link->diverged_ns == 0) {
         return;
     }
-    reason_set(&message, "The functions of link %.*s differ from what the far side means",
+    reason_set(&message, "The functions of link %.*s differ from the far side's table",
         SPAN_ARGS(link->name));
     tell(round, link->name, (int64_t)link->diverged_ns, 0, &message);
 }
@@ -225,7 +225,7 @@ judge_certificates(const struct round *round)
             reason_set(&subject, "%s:%s",
                 runtime_certificate_use_name((enum runtime_certificate_use)use),
                 tls_item_kind_name((enum tls_item_kind)kind));
-            reason_set(&message, "%s ends at %s", end->name, value_write_time(end->at).text);
+            reason_set(&message, "%s expires at %s", end->name, value_write_time(end->at).text);
             tell(round, span_from_text(subject.text), left_ns, (int64_t)round->rule->limit_value,
                 &message);
         }

@@ -85,7 +85,7 @@ place_links(const struct bridge_settings *settings, struct config_bridge *next)
         return "the first link needs a restart, since the bridge was started without certificates";
     }
     if (!config_bridge_align(next, settings->current, used)) {
-        return "links that go and links that come are too many together; remove the old ones "
+        return "the removed and the added links together exceed the limit; remove the old ones "
                "first, then add the new ones";
     }
     return NULL;

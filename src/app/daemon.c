@@ -121,7 +121,7 @@ daemon_init(struct daemon *daemon, const struct daemon_config *config)
     notify_open(&daemon->notify);
     descriptors_raise_limit();
     if (!log_writer_open(&daemon->writer, STDERR_FILENO, config->log->format)) {
-        daemon_complain(config->program, "the system has no thread for the log");
+        daemon_complain(config->program, "cannot start the log thread");
         return false;
     }
     complaints = &daemon->writer;

@@ -37,6 +37,6 @@ const struct command daemon_node_command = {
             "clients.\n" SIGNALS_AND_CODES,
     .files =
         "node.yaml\tthe usual name of FILE: the cluster and the functions. configuration.md has "
-        "every key, exec-workers.md what the programs are asked",
+        "every key, exec-workers.md the worker protocol",
     .options = options,
 };

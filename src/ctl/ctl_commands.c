@@ -29,15 +29,15 @@
 #define WIDE_OPTION                                                                                \
     {                                                                                              \
         CTL_OPTION_WIDE, "wide", NULL, COMMAND_TEXT, NULL,                                         \
-            "show all columns, also when the terminal is narrower"                                 \
+            "show all columns, even if the terminal is narrower"                                   \
     }
 #define WATCH_OPTION                                                                               \
     {                                                                                              \
-        'w', "watch", NULL, COMMAND_TEXT, NULL, "show it again every 2 s, until Ctrl-C"            \
+        'w', "watch", NULL, COMMAND_TEXT, NULL, "refresh every 2 s, until Ctrl-C"                  \
     }
 #define HELP_OPTION                                                                                \
     {                                                                                              \
-        'h', "help", NULL, COMMAND_TEXT, NULL, "print the help; after a verb: of that verb"        \
+        'h', "help", NULL, COMMAND_TEXT, NULL, "print help for the program, or for a verb"         \
     }
 
 const struct command_option ctl_common_options[] = { ADMIN_OPTION, TOKEN_OPTION, OUTPUT_OPTION,
@@ -59,7 +59,7 @@ static const struct command_option program_options[] = { ADMIN_OPTION, TOKEN_OPT
 
 static const struct command link_verbs[] = {
     LINK_VERB("enable", "start the link again",
-        "Starts the link again, also one that import.limits holds." UNTIL_RESTART),
+        "Starts the link again, even if import.limits has stopped it." UNTIL_RESTART),
     LINK_VERB("disable", "take the link out of service",
         "Ends the session and its calls, removes the imported functions, and refuses "
         "connections." UNTIL_RESTART),
@@ -70,7 +70,7 @@ static const struct command link_verbs[] = {
     LINK_VERB("refresh", "request the far bridge's whole table again",
         "Requests the far bridge's whole table again; the link stays up." UNTIL_RESTART),
     LINK_VERB("forget", "remove the imported functions",
-        "Removes the imported functions, also while the link is down. If it is up, they are "
+        "Removes the imported functions, even while the link is down. If it is up, they are "
         "requested again." UNTIL_RESTART),
     { .name = "agree",
         .usage = "NAME",
@@ -85,14 +85,14 @@ static const struct command link_verbs[] = {
 static const struct command_option watch_options[] = { WATCH_OPTION, END };
 
 static const struct command_option top_options[] = {
-    { 'n', "times", "N", COMMAND_TEXT, NULL, "end after N pictures" },
+    { 'n', "times", "N", COMMAND_TEXT, NULL, "exit after N refreshes" },
     END,
 };
 
 static const struct command_option functions_options[] = {
     { 'l', "link", "LINK", COMMAND_LINK, NULL, "only this link" },
     { 's', "side", "SIDE", COMMAND_WORD, "exported|denied|imported|rejected|local|remote",
-        "only exported, denied, imported or rejected; of a node: local or remote" },
+        "only exported, denied, imported or rejected; on a node: local or remote" },
     { 'S', "search", "TEXT", COMMAND_TEXT, NULL, "only names that contain TEXT" },
     { 'n', "limit", "N", COMMAND_TEXT, NULL, "show at most N (10000)" },
     WATCH_OPTION,
@@ -112,19 +112,17 @@ static const struct command_option events_options[] = {
 };
 
 static const struct command_option alerts_options[] = {
-    { 'A', "acknowledge", "ID", COMMAND_TEXT, NULL,
-        "somebody looks after this one; needs the token" },
-    { 'r', "resolved", NULL, COMMAND_TEXT, NULL, "also the last ones that were resolved" },
+    { 'A', "acknowledge", "ID", COMMAND_TEXT, NULL, "acknowledge this alert; needs the token" },
+    { 'r', "resolved", NULL, COMMAND_TEXT, NULL, "include recently resolved alerts" },
     WATCH_OPTION,
     END,
 };
 
 static const struct command_option explain_options[] = {
     { 'e', "export", "LINK", COMMAND_LINK, NULL,
-        "why FUNCTION of the own cluster is exported over this link, or is not" },
+        "explain the export of a local FUNCTION over this link" },
     { 'i', "import", "LINK", COMMAND_LINK, NULL,
-        "why FUNCTION of the far side is imported over this link, or is not; FUNCTION is its name "
-        "there" },
+        "explain the import of FUNCTION over this link; use its name on the far side" },
     END,
 };
 
@@ -147,7 +145,7 @@ static const struct command_option reload_options[] = {
         { CTL_OPTION_CA, "ca", "FILE", COMMAND_FILE, NULL,                                         \
             "with wss://: certificate authorities to trust" },                                     \
         { CTL_OPTION_CERT, "cert", "FILE", COMMAND_FILE, NULL,                                     \
-            "with wss://: own certificate, if the node requires one" },                            \
+            "with wss://: client certificate, if the node requires one" },                         \
     {                                                                                              \
         CTL_OPTION_KEY, "key", "FILE", COMMAND_FILE, NULL, "with wss://: the key of --cert"        \
     }
@@ -156,7 +154,7 @@ static const struct command_option call_options[] = { CALL_OPTIONS, END };
 
 static const struct command_option trace_options[] = {
     { CTL_OPTION_ID, "id", "TRACE", COMMAND_TEXT, NULL,
-        "show this trace, and call nothing: 32 digits, as in traceparent" },
+        "show a recorded trace instead of calling: 32 hex digits, as in traceparent" },
     CALL_OPTIONS,
     END,
 };
@@ -220,11 +218,11 @@ static const struct command cert_verbs[] = {
         .run = ctl_cert_issue },
     { .name = "show",
         .usage = "[FILE]...",
-        .summary = "list certificates and when they end",
+        .summary = "list certificates and their expiry",
         .text =
             "Lists the certificates, authorities and revocation lists that the program uses now; "
             "or, with FILE, those in PEM files.\n"
-            "The exit code is 2 when something has ended or ends within 7 days, or when the "
+            "The exit code is 2 when something has expired or expires within 7 days, or when the "
             "program has refused newer files.",
         .arguments = { { "FILE", COMMAND_FILE, NULL } },
         .run = ctl_cert_show },
@@ -235,25 +233,25 @@ static const struct command cert_verbs[] = {
 
 static const struct command_option init_options[] = {
     { CTL_OPTION_FEDERATION, "federation", "NAME", COMMAND_TEXT, NULL,
-        "the own federation, such as us (it is asked for)" },
+        "the local federation, such as us (prompted for)" },
     { CTL_OPTION_FAR, "far", "NAME", COMMAND_TEXT, NULL,
-        "the far federation, such as eu (it is asked for)" },
+        "the far federation, such as eu (prompted for)" },
     { CTL_OPTION_CONNECT, "connect", "HOST:PORT", COMMAND_TEXT, NULL,
-        "where the far bridge is; without it the far one connects to this one, on port 9443" },
+        "address of the far bridge; without it, the far bridge connects to this one, on port "
+        "9443" },
     { CTL_OPTION_OUT, "out", "DIR", COMMAND_FOLDER, NULL,
-        "the folder to make (the name of the own federation)" },
+        "the folder to create (the name of the local federation)" },
     { CTL_OPTION_AUTHORITY, "authority", "FILE", COMMAND_FILE, NULL,
-        "the certificate of your company's authority: make a request for it, and no own "
-        "authority" },
+        "the certificate of your company's authority: write a signing request instead of creating "
+        "an authority" },
     { CTL_OPTION_BRIDGE, "bridge", "NAME", COMMAND_TEXT, NULL,
-        "name of the bridge (that of the federation and -1)" },
+        "name of the bridge (FEDERATION-1)" },
     { CTL_OPTION_CLUSTER, "cluster", "ID", COMMAND_TEXT, NULL,
-        "cluster_id of the nodes (the name of the own federation)" },
+        "cluster_id of the nodes (the name of the local federation)" },
     { CTL_OPTION_ADDRESS, "address", "IP", COMMAND_TEXT, NULL,
-        "address of this host for the nodes of the cluster, and for the far bridge (127.0.0.1; the "
-        "far bridge: all)" },
+        "address to listen on (127.0.0.1 for the cluster, all addresses for links)" },
     { CTL_OPTION_SEED, "seed", "URL", COMMAND_TEXT, NULL,
-        "a node of the own cluster (port 9101 of this host)" },
+        "a node of the local cluster (port 9101 of this host)" },
     FORCE_OPTION,
     END,
 };
@@ -263,25 +261,23 @@ static const struct command_option init_options[] = {
 static const struct command verbs[] = {
     { .name = "init",
         .usage = "[OPTION]...",
-        .summary = "make the files of a first bridge",
+        .summary = "create the files for a new bridge",
         .text =
-            "Makes a folder with all that a bridge between two federations needs: bridge.yaml, a "
-            "policy that lets nothing pass yet and shows how, a certificate, a token for changes, "
+            "Creates a folder with the files that a bridge needs: bridge.yaml, a reject-all policy "
+            "with commented examples, a certificate, a token for changes, "
             "and the file for the operator of the far federation. Asks for the two federations, "
             "unless options name them. Existing files are kept, unless --force is given.",
         .options = init_options,
         .run = ctl_init },
     { .name = "doctor",
         .usage = "[FILE [FUNCTION [ARGUMENT]...]]",
-        .summary = "what is wrong with a bridge, and what to do",
-        .text =
-            "Looks for what goes wrong between two federations in practice, in order: files, "
-            "ports, "
-            "names, clocks, certificates of both ends, both policies, a call. Run it before the "
-            "start, and beside the running bridge.\n"
-            "FILE\tthe configuration of the bridge (bridge.yaml)\n"
-            "FUNCTION\ta function of the far side, to be called through the own cluster\n"
-            "Exit codes: 0 nothing is wrong, 2 only warnings, 1 something does not work.",
+        .summary = "diagnose a bridge and suggest fixes",
+        .text = "Checks for common problems, in this order: files, ports, host names, clocks, "
+                "certificates of both ends, both policies, a call. It works both before the bridge "
+                "starts and while it runs.\n"
+                "FILE\tthe configuration of the bridge (bridge.yaml)\n"
+                "FUNCTION\ta function of the far side, to be called through the local cluster\n"
+                "Exit codes: 0 nothing is wrong, 2 only warnings, 1 something does not work.",
         .arguments = { { "FILE", COMMAND_FILE, NULL }, { "FUNCTION", COMMAND_FUNCTION, NULL },
             { "ARGUMENT", COMMAND_TEXT, NULL } },
         .run = ctl_doctor },
@@ -296,9 +292,9 @@ static const struct command verbs[] = {
     { .name = "top",
         .usage = "[OPTION]...",
         .summary = "links, calls and busy functions, live",
-        .text = "Shows a program every 2 s, until Ctrl-C: links with their calls a second, the "
-                "functions that are called most over links, and the last events; or the nodes "
-                "that a node knows.",
+        .text = "Refreshes every 2 s, until Ctrl-C. For a bridge it shows links with their call "
+                "rates, the busiest functions and the latest events; for a node, its request and "
+                "call rates.",
         .options = top_options,
         .run = ctl_top },
     { .name = "links",
@@ -306,13 +302,13 @@ static const struct command verbs[] = {
         .summary = "the links of a bridge",
         .text =
             "Shows the links of a bridge, one in each row.\n"
-            "STATE\tsuspended: the connection broke; the session can continue for the time shown\n"
+            "STATE\tsuspended: the connection broke; the session can resume within the time shown\n"
             "UP\tshare of the last 5 minutes, hour and day in which the link was up\n"
             "CLOCK\thow far the far bridge's clock is ahead (+) or behind (-)\n"
             "DAMPED\tfor how long other links are still preferred, because this one broke too "
             "often\n"
-            "STALE\timported functions that the far side does not vouch for at the moment, and "
-            "for how long they stay\n"
+            "STALE\timported functions kept from a lost session, and the time until they are "
+            "removed\n"
             "-o json has more: results of calls, and why functions were pruned or rejected.",
         .options = watch_options,
         .run = ctl_links },
@@ -326,9 +322,9 @@ static const struct command verbs[] = {
     { .name = "functions",
         .usage = "[OPTION]...",
         .summary = "exported, imported and rejected functions",
-        .text = "Lists functions: of a bridge by link and side, of a node those of its cluster.\n"
-                "exported\tfunctions of the own cluster, announced to the link\n"
-                "denied\tfunctions of the own cluster, not exported\n"
+        .text = "Lists a bridge's functions by link and side, or those of a node's cluster.\n"
+                "exported\tfunctions of the local cluster, announced to the link\n"
+                "denied\tfunctions of the local cluster, not exported\n"
                 "imported\tfunctions of the far side, accepted\n"
                 "rejected\tfunctions of the far side, not accepted",
         .options = functions_options,
@@ -338,16 +334,16 @@ static const struct command verbs[] = {
         .summary = "what happened to functions, links and calls",
         .text =
             "Lists functions that were rejected (never let through) or pruned (removed after they "
-            "had been let through), links that came and went, calls that failed, changes of "
-            "policies, and clocks that differ, the newest last. With -w and -o json, each event "
+            "had been let through), link state changes, failed calls, policy changes and clock "
+            "offsets, newest last. With -w and -o json, each event "
             "is one line.",
         .options = events_options,
         .run = ctl_events },
     { .name = "alerts",
         .usage = "[OPTION]...",
-        .summary = "what a bridge finds wrong by its rules",
+        .summary = "list and acknowledge the alerts of a bridge",
         .text = "Lists the alerts of a bridge that have not been resolved.\n"
-                "Exit codes: 0 none fires, 2 one does that nobody has acknowledged, 1 failed.",
+                "Exit codes: 2 an unacknowledged alert is firing, 1 failed, 0 otherwise.",
         .options = alerts_options,
         .run = ctl_alerts },
     { .name = "explain",
@@ -380,7 +376,7 @@ static const struct command verbs[] = {
         .summary = "call a function of a cluster",
         .text =
             "Calls a function as any client of a node does. An ARGUMENT that is valid JSON is sent "
-            "as it is, any other as a text: 5 is a number, five is a text.",
+            "as it is, any other as a string: 5 is a number, five is a string.",
         .options = call_options,
         .arguments = { { "FUNCTION", COMMAND_FUNCTION, NULL }, { "ARGUMENT", COMMAND_TEXT, NULL } },
         .run = ctl_call },
@@ -389,19 +385,19 @@ static const struct command verbs[] = {
         .summary = "call a function, and see where its time went",
         .text =
             "Calls a function as call does, and shows the bridges on the way: the rule that let "
-            "the call pass, and how long it was in the bridge, on the link behind it, and in "
+            "the call pass, and how long it was in the bridge, on the next link, and in "
             "the node. --url is a node of the cluster, --admin the cluster's bridge.",
         .options = trace_options,
         .arguments = { { "FUNCTION", COMMAND_FUNCTION, NULL }, { "ARGUMENT", COMMAND_TEXT, NULL } },
         .run = ctl_trace },
     { .name = "cert",
         .usage = "VERB [OPTION]...",
-        .summary = "make certificates, and see when they end",
-        .text = "A small certificate authority, and a look at certificates.",
+        .summary = "issue and list certificates",
+        .text = "Runs a small certificate authority, and lists certificates.",
         .verbs = cert_verbs },
     { .name = "complete",
         .usage = "links|functions|rules",
-        .summary = "names for the completion of a shell",
+        .summary = "names for shell completion",
         .text = "Prints names that the running bridge knows, or nothing.",
         .arguments = { { "WHAT", COMMAND_WORD, "links|functions|rules" } },
         .run = ctl_complete,
@@ -416,7 +412,7 @@ const struct command ctl_program = {
     .text =
         "Reads and changes a running node or bridge through its admin interface, calls functions "
         "as a client, and works on policy files and certificates.\n"
-        "Exit codes: 0 fine, 1 failed, 2 differences or warnings, 64 the command line is wrong.",
+        "Exit codes: 0 success, 1 failed, 2 differences or warnings, 64 the command line is wrong.",
     .options = program_options,
     .verbs = verbs,
 };

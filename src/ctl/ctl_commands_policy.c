@@ -28,7 +28,7 @@
 #define CONFIRM_OPTION                                                                             \
     {                                                                                              \
         'c', "confirm-within", "TIME", COMMAND_TEXT, NULL,                                         \
-            "roll back after TIME (1s to 24h) unless somebody confirms: mpregctl policy confirm"   \
+            "roll back after TIME (1s to 24h) unless confirmed with mpregctl policy confirm"       \
     }
 
 static const struct command_option test_options[] = {
@@ -42,7 +42,7 @@ static const struct command_option test_options[] = {
 static const struct command_option fmt_options[] = {
     { 'w', "write", NULL, COMMAND_TEXT, NULL, "write the result into FILE instead of printing it" },
     { 'f', "force", NULL, COMMAND_TEXT, NULL,
-        "with --write: also if FILE has comments, which are lost" },
+        "with --write: even if FILE has comments, which are lost" },
     END,
 };
 
@@ -116,7 +116,7 @@ const struct command ctl_policy_verbs[] = {
             "Proves the asserts in policy files for every possible function (docs/policy.md), or "
             "shows a function that breaks them, as arguments for mpregctl policy explain FILE. "
             "With several files it also shows which federation can reach which. With -o json, "
-            "each assert and each way from one federation to another is one line.\n"
+            "each assert and each path from one federation to another is one line.\n"
             "Exit codes: 0 all hold, 1 one does not or cannot be decided, or a file has errors.",
         .arguments = FILES,
         .run = ctl_policy_prove },
@@ -155,17 +155,17 @@ const struct command ctl_policy_verbs[] = {
         .run = ctl_policy_diff },
     { .name = "shadow",
         .usage = "[FILE...|--stop]",
-        .summary = "judge all functions by files too, without effect",
+        .summary = "evaluate candidate files without applying them",
         .text =
-            "With files: judges all functions by these files too, existing and new ones, without "
-            "effect.\n"
+            "With files: evaluates existing and new functions against these files as well as the "
+            "active policies, without applying them.\n"
             "Without: shows the differences so far. Exit codes: 0 none, 2 differences, 1 failed.",
         .options = shadow_options,
         .arguments = FILES,
         .run = ctl_policy_shadow },
     { .name = "apply",
         .usage = "[OPTION]... FILE...",
-        .summary = "put files into use",
+        .summary = "apply policy files to a running bridge",
         .text =
             "Replaces the policies of the links that the files name, and shows the differences.",
         .options = apply_options,
@@ -195,7 +195,7 @@ const struct command ctl_policy_verbs[] = {
         .run = ctl_policy_rollback },
     { .name = "versions",
         .usage = "",
-        .summary = "the versions to return to",
+        .summary = "list the versions available for rollback",
         .text =
             "Shows the last versions of the policies, the newest first. To return to one: mpregctl "
             "policy rollback VERSION",

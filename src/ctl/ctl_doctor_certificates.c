@@ -23,13 +23,13 @@ look_at_item(void *owner, const struct tls_item *item)
             "%s is provisional: no far bridge accepts it", doctor->config->tls.cert_file);
     } else if (item->end.ns == INT64_MAX) {
         doctor_find(
-            doctor, DOCTOR_OK, NULL, "%s %s has no end", tls_item_kind_name(item->kind), name);
+            doctor, DOCTOR_OK, NULL, "%s %s never expires", tls_item_kind_name(item->kind), name);
     } else if (days < DOCTOR_DAYS_LEFT) {
         doctor_find(doctor, DOCTOR_WARNING,
             "write a new one over it: a running bridge takes it by itself (getting-started.md)",
-            "%s %s ends in %" PRId64 " days", tls_item_kind_name(item->kind), name, days);
+            "%s %s expires in %" PRId64 " days", tls_item_kind_name(item->kind), name, days);
     } else {
-        doctor_find(doctor, DOCTOR_OK, NULL, "%s %s ends in %" PRId64 " days",
+        doctor_find(doctor, DOCTOR_OK, NULL, "%s %s expires in %" PRId64 " days",
             tls_item_kind_name(item->kind), name, days);
     }
 }
@@ -44,7 +44,7 @@ report_far(
     bool soon = days < DOCTOR_DAYS_LEFT;
     doctor_find(doctor, soon ? DOCTOR_WARNING : DOCTOR_OK,
         soon ? "tell the operator of the far bridge" : NULL,
-        "link %s: bridge %s and this one accept each other; its certificate ends in %" PRId64
+        "link %s: bridge %s and this one accept each other; its certificate expires in %" PRId64
         " days",
         link->name, bridge, days);
 }

@@ -52,7 +52,7 @@ look_at_certificate_files(struct doctor *doctor)
         doctor_find(doctor, DOCTOR_FAULT,
             "put the file there that the operator of the far federation gives you; mpregctl init "
             "makes it on the far side",
-            "%s is still a placeholder: no far bridge is believed", config->tls.ca_file);
+            "%s is still a placeholder: no far bridge is trusted", config->tls.ca_file);
     } else {
         doctor_find(doctor, DOCTOR_OK, NULL, "certificate, key and authorities can be used");
     }

@@ -19,8 +19,7 @@ look_at_offset(struct doctor *doctor, const char *whose, const char *name, const
 {
     double seconds = json_number_value(offset);
     if (json_is_number(offset) && fabs(seconds) > DOCTOR_CLOCK_SECONDS) {
-        doctor_find(doctor, DOCTOR_WARNING,
-            "let both hosts take the time from the network: timedatectl set-ntp true",
+        doctor_find(doctor, DOCTOR_WARNING, "enable NTP on both hosts: timedatectl set-ntp true",
             "the clock of %s %s is %s %s", whose, name, ctl_duration(fabs(seconds)).text,
             seconds > 0 ? "ahead" : "behind");
     } else if (json_is_number(offset)) {
@@ -39,10 +38,10 @@ doctor_look_at_clocks(struct doctor *doctor)
     int state = adjtimex(&time); /* negative: a sandbox does not let us know */
     if (state == TIME_ERROR) {
         doctor_find(doctor, DOCTOR_SKIPPED,
-            "unless the machine around it does that, as for a container: timedatectl set-ntp true",
-            "this host does not take its time from the network");
+            "enable NTP (for a container, on its host): timedatectl set-ntp true",
+            "the clock of this host is not synchronised");
     } else if (state >= 0) {
-        doctor_find(doctor, DOCTOR_OK, NULL, "this host takes its time from the network");
+        doctor_find(doctor, DOCTOR_OK, NULL, "the clock of this host is synchronised");
     }
     json_array_foreach(
         json_object_get(json_object_get(doctor->status, "cluster"), "nodes"), index, item)
@@ -167,7 +166,7 @@ report_call(struct doctor *doctor, const struct ctl_ask *ask, enum ctl_ask_resul
         return;
     case CTL_ASK_FAILURE:
         doctor_find(doctor, DOCTOR_FAULT,
-            "where it ends: getting-started.md, When a call does not pass",
+            "to find the cause, see getting-started.md, When a call does not pass",
             "%s failed: %.*s (%" PRId64 ")", ask->function, SPAN_ARGS(ask->failure.message),
             ask->failure.code);
         return;
@@ -226,7 +225,7 @@ doctor_look_at_calls(struct doctor *doctor)
         call(doctor);
     } else {
         doctor_find(doctor, DOCTOR_SKIPPED,
-            "name a function of the far side behind the file: mpregctl doctor bridge.yaml FUNCTION",
+            "name a function of the far side after the file: mpregctl doctor bridge.yaml FUNCTION",
             "no function was called");
     }
 }

@@ -176,7 +176,7 @@ look_at_missing_seeds(struct doctor *doctor)
         doctor_find(doctor, DOCTOR_WARNING,
             "cluster.cluster_id must be that of the nodes, and node and bridge must reach each "
             "other",
-            "the seed %s does not become a neighbour: %s", ctl_text(seed, "url"),
+            "the seed %s does not become a peer: %s", ctl_text(seed, "url"),
             ctl_text(seed, "reason"));
     }
 }
@@ -189,7 +189,7 @@ doctor_look_at_ports(struct doctor *doctor)
     find_running(doctor);
     if (doctor->status != NULL) {
         doctor_find(
-            doctor, DOCTOR_OK, NULL, "bridge %s runs, and has its ports", config->bridge.name);
+            doctor, DOCTOR_OK, NULL, "bridge %s is running and listening", config->bridge.name);
     } else {
         bool free = look_at_listener(doctor, "cluster.listen", &config->cluster.listen.address);
         free = look_at_listener(doctor, "link_listen", &config->link_listen) && free;
@@ -212,7 +212,7 @@ look_at_address(struct doctor *doctor, const struct config_link *link, size_t in
     if (found == NULL) {
         doctor_find(doctor, DOCTOR_FAULT,
             "correct `connect`, or add the name to the DNS or to /etc/hosts",
-            "link %s: the name %s leads nowhere: %s", link->name, address->host, fault);
+            "link %s: the name %s does not resolve: %s", link->name, address->host, fault);
         return;
     }
     (void)getnameinfo(

@@ -118,14 +118,14 @@ ask_questions(struct asking *asking, const struct options *line)
     if (init->own == NULL) {
         if (!ask("Your own federation, such as us: ", asking->own)) {
             return options_fault(
-                line, "the own federation is missing: answer, or write --federation NAME");
+                line, "the local federation is missing: answer, or write --federation NAME");
         }
         init->own = asking->own;
     }
     if (init->far == NULL) {
-        if (!ask("The far federation, such as eu; if your bridge is to connect to the far one and "
-                 "not the other way\n"
-                 "round, also where that is, such as eu eu.example:9443: ",
+        if (!ask(
+                "The far federation, such as eu. If your bridge is the one that connects, add the\n"
+                "far bridge's address, such as eu eu.example:9443: ",
                 asking->far)) {
             return options_fault(
                 line, "the far federation is missing: answer, or write --far NAME");

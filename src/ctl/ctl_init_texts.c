@@ -13,13 +13,14 @@ static const char config_text[] =
     "\n"
     "bridge: {name: <bridge>, federation: <own>}\n"
     "\n"
-    "# The own cluster. Its nodes connect to `listen`; `seeds` are some of them.\n"
+    "# The local cluster. Its nodes connect to `listen`; `seeds` are some of them.\n"
     "cluster:\n"
     "  cluster_id: <cluster>\n"
     "  listen: 'ws://<address.>:9100'\n"
     "  seeds: [<seed>]\n"
     "\n"
-    "# Who this bridge is, and whom it believes: <far.>-to-<own.>.pem comes from the operator of "
+    "# Who this bridge is, and the authority it trusts: <far.>-to-<own.>.pem comes from the "
+    "operator of "
     "<far.>.\n"
     "tls: {cert_file: <bridge.>.pem, key_file: <bridge.>.key, ca_file: <far.>-to-<own.>.pem}\n"
     "\n"
@@ -71,7 +72,7 @@ static const char policy_text[] =
     "# From <far.> to the own cluster.\n"
     "import:\n"
     "  rules:\n"
-    "    # Only under names that nobody can take for own ones.\n"
+    "    # Only names that cannot be mistaken for local ones.\n"
     "    #- id: names-of-far\n"
     "    #  match: {function: \"<far.>.**\"}\n"
     "    #  action: accept\n"
@@ -94,7 +95,7 @@ static const char policy_text[] =
 static const char handover_text[] =
     "From the operator of the federation <own.>, to the operator of <far.>.\n"
     "\n"
-    "This is the authority that issues the certificates of our bridges. Your bridge believes ours "
+    "This is the authority that issues the certificates of our bridges. Your bridge trusts ours "
     "when you put this file\n"
     "beside your bridge.yaml, in the place of the one with the same name that this command has "
     "made there:\n"
@@ -109,7 +110,7 @@ static const char handover_text[] =
 
 static const char awaited_text[] = CTL_INIT_PLACEHOLDER
     ". The operator of <far.> gives you the file that belongs here, <far.>-to-<own.>.pem.\n"
-    "Until then this is an authority of your own, and no bridge of <far.> is believed.\n"
+    "Until then this is an authority of your own, and no bridge of <far.> is trusted.\n"
     "\n";
 
 /* ---- Names in templates ---- */

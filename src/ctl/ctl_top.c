@@ -298,7 +298,7 @@ ctl_top(struct ctl *ctl, int argc, char **argv)
         }
     }
     if (ctl->json) {
-        return ctl_fail(ctl, "top is for people; see status, links and events for JSON");
+        return ctl_fail(ctl, "top has no JSON output; see status, links and events for JSON");
     }
     code = ctl_watch(ctl, &view);
     forget(&before);

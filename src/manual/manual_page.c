@@ -138,7 +138,7 @@ manual_write_page(const struct manual *manual, FILE *out)
     (void)fputs(".SH OPTIONS\n", out);
     write_options(program->options, out);
     if (program->verbs != NULL) {
-        (void)fputs(".PP\nOptions may stand before or behind the verb.\n.SH VERBS\n", out);
+        (void)fputs(".PP\nOptions may come before or after the verb.\n.SH VERBS\n", out);
         write_verbs(program->verbs, "", out);
     }
     if (program->files != NULL) {

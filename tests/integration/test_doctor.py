@@ -41,7 +41,7 @@ class DoctorTest(SharedTest):
         self.assertEqual(code, 0)
         groups = list(dict.fromkeys(group for group, _, _ in found))
         self.assertEqual(groups, ["files", "ports", "clocks", "certificates", "policies", "calls"])
-        self.expect(found, "ports", "ok", "bridge us-1 runs")
+        self.expect(found, "ports", "ok", "bridge us-1 is running")
         self.expect(found, "clocks", "ok", "the clock of node .* agrees")
         self.expect(found, "certificates", "ok", "bridge eu-1 and this one accept each other")
         self.expect(found, "policies", "ok", r"the far side accepts (\d+) of \1 functions")
@@ -122,7 +122,7 @@ class DoctorTest(SharedTest):
         self.assertEqual(code, 1)  # us-1 has the ports
         self.expect(found, "ports", "failed", "cannot listen")
         self.expect(found, "ports", "warning", "nobody answers at the seed ws://127.0.0.1:1")
-        self.expect(found, "certificates", "warning", r"certificate CN=us-2 ends in \d days")
+        self.expect(found, "certificates", "warning", r"certificate CN=us-2 expires in \d days")
         self.expect(found, "policies", "warning", "link eu has no policy")
 
     def test_as_a_text(self):

@@ -121,7 +121,7 @@ class InitTest(unittest.TestCase):
 
     def test_answers_that_make_no_sense(self):
         for arguments, answers, why in (
-                ((), "", "the own federation is missing"),
+                ((), "", "the local federation is missing"),
                 (("--federation", "us"), "\n", "the far federation is missing"),
                 ((), "us\nus\n", "both federations are called 'us'"),
                 ((), "u/s\neu\n", "the own federation 'u/s' has characters other than"),

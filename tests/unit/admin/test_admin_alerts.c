@@ -159,7 +159,7 @@ START_TEST(a_certificate_is_told_of_before_it_ends)
     expect_state("(none)", "");
     end->at = wall_after(rig->now.wall, 6 * 24 * 3600 * SEC_NS);
     judge();
-    expect_state("firing", "CN=ca ends at ");
+    expect_state("firing", "CN=ca expires at ");
 }
 END_TEST
 
