@@ -68,10 +68,12 @@ print_table(const json_t *answer)
 {
     static const char *const heads[] = { "IN", "KIND", "SUBJECT", "ISSUER", "SERIAL", "DAYS",
         "ENDS", "NAMES" };
+    static const uint8_t ranks[COUNT_OF(heads)] = { 0, 0, 0, 3, 4, 0, 1, 2 };
     struct ctl_table table;
     size_t index = 0;
     json_t *item = NULL;
     ctl_table_init(&table, heads, COUNT_OF(heads));
+    table.ranks = ranks;
     json_array_foreach(json_object_get(answer, "certificates"), index, item)
     {
         add_row(&table, item);

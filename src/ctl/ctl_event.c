@@ -82,16 +82,29 @@ describe_other(const json_t *event)
     return line;
 }
 
+static struct line
+describe(const json_t *event)
+{
+    const char *kind = ctl_text(event, "kind");
+    return strcmp(kind, "link") == 0                                      ? describe_link(event)
+           : strcmp(kind, "call") == 0                                    ? describe_call(event)
+           : strcmp(kind, "rejected") == 0 || strcmp(kind, "pruned") == 0 ? describe_function(event)
+                                                                          : describe_other(event);
+}
+
+void
+ctl_event_add_row(struct ctl_table *table, const json_t *event)
+{
+    struct line line = describe(event);
+    const char *const row[] = { ctl_text(event, "at"), ctl_text(event, "kind"), line.text };
+    ctl_table_add(table, row);
+}
+
 void
 ctl_event_print(const json_t *event)
 {
-    const char *kind = ctl_text(event, "kind");
-    struct line line = strcmp(kind, "link") == 0   ? describe_link(event)
-                       : strcmp(kind, "call") == 0 ? describe_call(event)
-                       : strcmp(kind, "rejected") == 0 || strcmp(kind, "pruned") == 0
-                           ? describe_function(event)
-                           : describe_other(event);
-    (void)printf("%s %-8s ", ctl_text(event, "at"), kind);
+    struct line line = describe(event);
+    (void)printf("%s %-8s ", ctl_text(event, "at"), ctl_text(event, "kind"));
     ctl_print_text(line.text);
     (void)putchar('\n');
 }

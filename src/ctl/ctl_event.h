@@ -4,7 +4,11 @@
 #define CTL_CTL_EVENT_H
 
 #include "ctl/ctl_json.h"
+#include "ctl/ctl_table.h"
 
 void ctl_event_print(const json_t *event);
+
+/* The same as a row of three columns: time, kind and description. */
+void ctl_event_add_row(struct ctl_table *table, const json_t *event);
 
 #endif

@@ -192,8 +192,10 @@ print_table(const struct items *items, FILE *out)
 {
     static const char *const heads[] = { "LINK", "DIRECTION", "CHANGE", "FUNCTION", "BEFORE",
         "AFTER", "RULE BEFORE", "RULE AFTER" };
+    static const uint8_t ranks[COUNT_OF(heads)] = { 0, 0, 0, 0, 0, 0, 2, 1 };
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));
+    table.ranks = ranks;
     for (size_t i = 0; i < items->count; i++) {
         const struct item *item = &items->list[i];
         const json_t *difference = item->difference;

@@ -67,16 +67,19 @@ ctl_table_add(struct ctl_table *table, const char *const *texts)
 
 /* ---- What fits ---- */
 
-/* The last column is not wrapped any narrower. */
-#define WRAP_WIDTH_MIN 20
+/* Only the last column is wrapped if that leaves it this wide. */
+#define LAST_WIDTH_MIN 20
+
+/* No column is wrapped any narrower. */
+#define WRAP_WIDTH_MIN 10
 
 /* Columns that say nothing go before all others. */
 #define RANK_EMPTY 256u
 
 struct layout {
     bool hidden[CTL_TABLE_COLUMNS_MAX];
-    size_t last;       /* the last column that is not */
-    size_t last_width; /* its texts are wrapped there */
+    size_t last; /* the last column that is not */
+    size_t widths[CTL_TABLE_COLUMNS_MAX];
 };
 
 static bool
@@ -95,7 +98,7 @@ total_width(const struct ctl_table *table, const struct layout *layout)
 {
     size_t width = 0;
     for (size_t i = 0; i < table->column_count; i++) {
-        width += layout->hidden[i] ? 0 : table->widths[i] + (width == 0 ? 0 : GAP);
+        width += layout->hidden[i] ? 0 : layout->widths[i] + (width == 0 ? 0 : GAP);
     }
     return width;
 }
@@ -114,24 +117,42 @@ hide_one(const struct ctl_table *table, struct layout *layout)
             column = i;
         }
     }
-    layout->hidden[column] = highest > 0;
+    layout->hidden[column] |= highest > 0;
     return highest > 0;
+}
+
+/* Narrow the widest columns until the table fits. If it cannot fit, the layout is unchanged. */
+static void
+narrow(const struct ctl_table *table, struct layout *layout, size_t width)
+{
+    struct layout tried = *layout;
+    for (size_t limit = width; limit >= WRAP_WIDTH_MIN; limit--) {
+        for (size_t i = 0; i < table->column_count; i++) {
+            tried.widths[i] = tried.widths[i] < limit ? tried.widths[i] : limit;
+        }
+        if (total_width(table, &tried) <= width) {
+            *layout = tried;
+            return;
+        }
+    }
 }
 
 static struct layout
 make_layout(const struct ctl_table *table, size_t width)
 {
-    struct layout layout = { .last_width = SIZE_MAX };
+    struct layout layout = { .last = table->column_count - 1 };
+    memcpy(layout.widths, table->widths, sizeof(layout.widths));
     while (total_width(table, &layout) > width && hide_one(table, &layout)) {
     }
-    layout.last = table->column_count - 1;
     while (layout.last > 0 && layout.hidden[layout.last]) {
         layout.last--;
     }
     size_t total = total_width(table, &layout);
     size_t before = total - table->widths[layout.last];
-    if (total > width && before + WRAP_WIDTH_MIN <= width) {
-        layout.last_width = width - before;
+    if (total > width && before + LAST_WIDTH_MIN <= width) {
+        layout.widths[layout.last] = width - before;
+    } else if (total > width) {
+        narrow(table, &layout, width);
     }
     return layout;
 }
@@ -157,46 +178,47 @@ line_size(struct span text, size_t width)
     return is_word_cut ? space : at;
 }
 
-static void
-print_last(struct span cell, const struct layout *layout, size_t indent, FILE *out)
+/* Print the next line of a cell and take it from `rest`. Returns its width. */
+static size_t
+print_part(struct span *rest, size_t width, bool clips, FILE *out)
 {
-    for (size_t line = 0; line == 0 || cell.size > 0; line++) {
-        size_t size = line_size(cell, layout->last_width);
-        (void)fprintf(out, "%s%*s%.*s", line == 0 ? "" : "\n", line == 0 ? 0 : (int)indent, "",
-            (int)size, (const char *)cell.data);
-        cell = span_after(cell, size);
-        while (cell.size > 0 && cell.data[0] == ' ') {
-            cell = span_after(cell, 1);
-        }
+    const char *mark = clips && printable_width(*rest) > width ? "..." : "";
+    struct span part = span_part(*rest, 0, line_size(*rest, width - strlen(mark)));
+    (void)fprintf(out, "%.*s%s", SPAN_ARGS(part), mark);
+    *rest = span_after(*rest, clips ? rest->size : part.size);
+    while (rest->size > 0 && rest->data[0] == ' ') {
+        *rest = span_after(*rest, 1);
     }
+    return printable_width(part) + strlen(mark);
 }
 
 static void
 print_row(const struct ctl_table *table, const struct ctl_table_row *row,
     const struct ctl_screen *screen, const struct layout *layout, FILE *out)
 {
-    size_t indent = 0;
-    for (size_t i = 0; i <= layout->last; i++) {
-        struct span cell = row->cells[i];
-        enum ctl_tone tone = i + 1 == table->state_column && row != table->first
-                                 ? ctl_tone_of_state(cell)
-                                 : CTL_TONE_PLAIN;
-        if (layout->hidden[i]) {
-            continue;
+    struct ctl_table_row rest = *row;
+    for (bool has_more = true; has_more;) {
+        size_t padding = 0;
+        has_more = false;
+        for (size_t i = 0; i <= layout->last; i++) {
+            size_t used = 0;
+            if (layout->hidden[i]) {
+                continue;
+            }
+            if (rest.cells[i].size > 0) {
+                enum ctl_tone tone = i + 1 == table->state_column && row != table->first
+                                         ? ctl_tone_of_state(row->cells[i])
+                                         : CTL_TONE_PLAIN;
+                (void)fprintf(out, "%*s%s", (int)padding, "", ctl_tone_begin(screen, tone));
+                used = print_part(&rest.cells[i], layout->widths[i], table->clips, out);
+                (void)fputs(ctl_tone_end(screen, tone), out);
+                padding = 0;
+            }
+            padding += layout->widths[i] + GAP - used;
+            has_more = has_more || rest.cells[i].size > 0;
         }
-        (void)fputs(ctl_tone_begin(screen, tone), out);
-        if (i == layout->last) {
-            print_last(cell, layout, indent, out);
-        } else {
-            (void)fprintf(out, "%.*s", SPAN_ARGS(cell));
-        }
-        (void)fputs(ctl_tone_end(screen, tone), out);
-        if (i < layout->last) {
-            (void)fprintf(out, "%*s", (int)(table->widths[i] + GAP - printable_width(cell)), "");
-            indent += table->widths[i] + GAP;
-        }
+        (void)fputc('\n', out);
     }
-    (void)fputc('\n', out);
 }
 
 /* Also within the width. */

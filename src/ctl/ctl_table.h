@@ -4,7 +4,7 @@
  *
  * Texts may come from anybody: they are made printable (base/printable.h). An empty one is shown as "-".
  *
- * A terminal that is too narrow gets the columns that matter most, and the texts of the last one in several lines; files and
+ * A terminal that is too narrow gets the columns that matter most, and long texts wrapped within their column; files and
  * pipes get everything.
  */
 #ifndef CTL_CTL_TABLE_H
@@ -32,6 +32,7 @@ struct ctl_table {
     const uint8_t *
         ranks; /* one a column: what is left out first has the highest; 0: nothing is. NULL: all 0 */
     size_t state_column; /* plus 1: it is coloured (ctl_tone_of_state()) */
+    bool clips;          /* texts are cut instead of wrapped, so that each row takes one line */
 };
 
 /* `heads` has column_count texts. */

@@ -13,8 +13,8 @@
 #define EVENTS_SHOWN 8
 #define BUSY_SHOWN   10
 
-/* Lines that are not rows of links: heads, the other tables, and empty lines. */
-#define LINES_BESIDE_LINKS (EVENTS_SHOWN + BUSY_SHOWN + 8)
+/* The title, the heads of three tables and the empty lines above them, "... more links", and the cursor. */
+#define LINES_BESIDE_ROWS 9
 
 /* The answers of the picture before, or NULL. */
 struct top {
@@ -124,6 +124,7 @@ print_links(const struct top *before, const struct top *now, double seconds, siz
     const json_t *old = json_object_get(before->links, "links");
     size_t shown = 0;
     ctl_table_init(&table, heads, COUNT_OF(heads));
+    table.clips = true;
     table.state_column = 2;
     for (int wants_up = 0; wants_up < 2; wants_up++) {
         for (size_t i = 0; i < json_array_size(links) && shown < room; i++) {
@@ -142,14 +143,15 @@ print_links(const struct top *before, const struct top *now, double seconds, siz
 }
 
 static void
-print_busy(const struct top *before, const struct top *now, double seconds)
+print_busy(const struct top *before, const struct top *now, double seconds, size_t room)
 {
     static const char *const heads[] = { "FUNCTION", "LINK", "DIRECTION", "CALLS/s", "CALLS" };
     static const char *const keys[] = { "function", "link", "direction" };
     const json_t *list = json_object_get(now->busy, "functions");
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));
-    for (size_t i = 0; i < json_array_size(list) && i < BUSY_SHOWN; i++) {
+    table.clips = true;
+    for (size_t i = 0; i < json_array_size(list) && i < room; i++) {
         const json_t *function = json_array_get(list, i);
         const json_t *old =
             find(json_object_get(before->busy, "functions"), function, keys, COUNT_OF(keys));
@@ -169,22 +171,44 @@ print_busy(const struct top *before, const struct top *now, double seconds)
 }
 
 static int
-print_events(const struct ctl *ctl)
+print_events(const struct ctl *ctl, size_t room)
 {
+    static const char *const heads[] = { "TIME", "KIND", "EVENT" };
+    struct ctl_table table;
     char query[32];
     size_t index = 0;
     const json_t *event = NULL;
-    (void)snprintf(query, sizeof(query), "limit=%d", EVENTS_SHOWN);
+    (void)snprintf(query, sizeof(query), "limit=%zu", room);
     json_t *answer = ctl_get(ctl, "/v1/events", query);
-    if (json_array_size(json_object_get(answer, "events")) > 0) {
-        (void)putchar('\n');
+    if (answer == NULL) {
+        return APP_FAILED;
     }
+    ctl_table_init(&table, heads, COUNT_OF(heads));
+    table.clips = true;
     json_array_foreach(json_object_get(answer, "events"), index, event)
     {
-        ctl_event_print(event);
+        ctl_event_add_row(&table, event);
     }
+    if (table.row_count > 0) {
+        (void)putchar('\n');
+        ctl_table_print(&table, stdout);
+    }
+    ctl_table_destroy(&table);
     json_decref(answer);
-    return answer == NULL ? APP_FAILED : APP_OK;
+    return APP_OK;
+}
+
+/* Functions and events get up to a third of the screen each, and links the rest. */
+static int
+print_bridge(const struct ctl *ctl, const struct top *before, const struct top *now, double seconds)
+{
+    size_t height = ctl_screen_of(stdout).height;
+    size_t rows = height > LINES_BESIDE_ROWS + 3 ? height - LINES_BESIDE_ROWS : 3;
+    size_t busy = rows / 3 < BUSY_SHOWN ? rows / 3 : BUSY_SHOWN;
+    size_t events = rows / 3 < EVENTS_SHOWN ? rows / 3 : EVENTS_SHOWN;
+    print_links(before, now, seconds, rows - busy - events);
+    print_busy(before, now, seconds, busy);
+    return print_events(ctl, events);
 }
 
 static void
@@ -260,13 +284,9 @@ show(struct ctl *ctl, void *owner)
     }
     if (code == APP_OK) {
         double seconds = before->status == NULL ? 0 : seconds_between(before->status, now.status);
-        size_t height = ctl_screen_of(stdout).height;
         print_head(now.status);
         if (is_bridge) {
-            print_links(before, &now, seconds,
-                height > LINES_BESIDE_LINKS + 4 ? height - LINES_BESIDE_LINKS : 4);
-            print_busy(before, &now, seconds);
-            code = print_events(ctl);
+            code = print_bridge(ctl, before, &now, seconds);
         } else {
             print_node(before, &now, seconds);
         }

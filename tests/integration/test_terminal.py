@@ -11,7 +11,7 @@ import subprocess
 import termios
 
 from case import SharedTest
-from world import ThreeFederations, await_that, program
+from world import POLICIES, ThreeFederations, await_that, program
 
 
 class Terminal:
@@ -54,6 +54,24 @@ class TerminalTest(SharedTest):
         self.assertIn("LAST END", whole)
         piped = self.world.ctl_ok("--admin", self.world.us_bridge.admin_url, "links")
         self.assertEqual(whole.split("\n")[0].split(), piped.split("\n")[0].split())
+
+    def test_other_tables_fit_80_columns(self):
+        policy = os.path.join(POLICIES, "us-eu.yaml")
+        for head, *command in (("DAYS", "cert", "show"), ("HITS", "policy", "stats"), ("RESULT", "policy", "test", policy),
+                               ("ASSERT", "policy", "prove", policy)):
+            with self.subTest(command=command):
+                text = Terminal(self.world.us_bridge, *command, NO_COLOR="1").end()
+                self.assertIn(head, text)
+                self.assertLessEqual(max(map(len, text.splitlines())), 80, text)
+
+    def test_top_does_not_scroll(self):
+        for function in ("eu.text.upper", "eu.text.reverse"):
+            self.world.us_node_1.call(function, "a")
+        for height in (12, 24):
+            text = Terminal(self.world.us_bridge, "top", "-n", "1", NO_COLOR="1", size=(height, 80)).end()
+            self.assertLessEqual(max(map(len, text.splitlines())), 80, text)
+            self.assertLess(len(text.splitlines()), height, text)
+            self.assertRegex(text, r"(?ms)^LINK .*^FUNCTION .*^TIME ")
 
     def test_colours_can_be_refused(self):
         self.assertIn("\x1b[32mup", Terminal(self.world.us_bridge, "links").end())

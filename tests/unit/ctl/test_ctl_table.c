@@ -121,6 +121,39 @@ START_TEST(long_texts_of_the_last_column_go_on_below_it)
 END_TEST
 
 static const struct {
+    bool clips;
+    const char *text;
+} narrowed[] = {
+    { false, "FILE        N  WHY\n"
+             "/etc/mpreg  1  no rule\n"
+             "/policies/     matches\n"
+             "us.yaml\n" },
+    { true, "FILE        N  WHY\n"
+            "/etc/mp...  1  no rule...\n" },
+};
+
+START_TEST(any_wide_column_is_wrapped_or_clipped)
+{
+    static const char *const heads[] = { "FILE", "N", "WHY" };
+    static const char *const row[] = { "/etc/mpreg/policies/us.yaml", "1", "no rule matches" };
+    const struct ctl_screen screen = { .is_terminal = true, .width = 25 };
+    char *text = NULL;
+    size_t size = 0;
+    struct ctl_table table;
+    FILE *out = open_memstream(&text, &size);
+    ck_assert_ptr_nonnull(out);
+    ctl_table_init(&table, heads, COUNT_OF(heads));
+    table.clips = narrowed[_i].clips;
+    ctl_table_add(&table, row);
+    ctl_table_print_on(&table, &screen, out);
+    ck_assert_int_eq(fclose(out), 0);
+    ck_assert_str_eq(text, narrowed[_i].text);
+    ctl_table_destroy(&table);
+    free(text);
+}
+END_TEST
+
+static const struct {
     const char *text;
     enum ctl_tone tone;
 } states[] = {
@@ -148,6 +181,7 @@ main(void)
     tcase_add_loop_test(tests, a_narrow_terminal_gets_what_matters, 0, (int)COUNT_OF(pictures));
     tcase_add_test(tests, long_texts_of_the_last_column_go_on_below_it);
     tcase_add_loop_test(tests, states_have_tones, 0, (int)COUNT_OF(states));
+    tcase_add_loop_test(tests, any_wide_column_is_wrapped_or_clipped, 0, (int)COUNT_OF(narrowed));
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
