@@ -64,6 +64,10 @@ class Browser:
         actions = [{"type": kind, "value": key} for key in keys for kind in ("keyDown", "keyUp")]
         self._ask("POST", self.session + "/actions", {"actions": [{"type": "key", "id": "keyboard", "actions": actions}]})
 
+    def choose_file(self, selector, path):
+        element, = self._ask("POST", self.session + "/element", {"using": "css selector", "value": selector}).values()
+        self._ask("POST", f"{self.session}/element/{element}/value", {"text": path})
+
     def text(self, selector="body"):
         return self.run("return document.querySelector(arguments[0])?.innerText ?? ''", selector)
 

@@ -53,6 +53,54 @@ class PageTest(SharedTest):
             "const found = [...document.querySelectorAll('button, a')].find((one) => one.innerText === arguments[0]);"
             "found?.click(); return found !== undefined", text)))
 
+    def sign_in(self):
+        self.click("Sign in")
+        self.browser.run("const form = document.querySelector('header form'); form.elements.token.value = arguments[0];"
+                         "form.requestSubmit()", TOKEN)
+
+    def start_another_bridge(self, name, seeds, links, **options):
+        self.world.make_certificate("us", name)
+        bridge = self.world.bridge(name, "us", free_port(), seeds, links, link_port=free_port(), **options)
+        self.addCleanup(self.world.processes.remove, bridge)
+        self.addCleanup(bridge.end)
+        self.addCleanup(self.browser.open, "about:blank")  # the page would poll a bridge that has ended
+        bridge.start()
+        bridge.await_fact("bridge.ready")
+        return bridge
+
+    def test_a_bridge_without_its_cluster_needs_attention(self):
+        bridge = self.start_another_bridge("lonely-1", [f"ws://127.0.0.1:{free_port()}"], ["{name: ap, federation: ap, accept: true}"])
+        self.world.ctl_ok("--admin", bridge.admin_url, "--token-file", self.world.token_file, "link", "disable", "ap")
+        self.show(member=bridge)
+        self.browser.await_text("Last 24 h")
+        self.assertRegex(self.browser.text("main [role=status]"), r"Needs attention\s+Not ready: .*cluster")
+
+    def test_a_policy_is_compared_applied_and_confirmed(self):
+        policy = ("policy: p\nlinks: ap\nexport:\n  rules:\n"
+                  "    - {id: a, match: {function: math.add}, set: {function: %s}, action: accept}\n")
+        bridge = self.start_another_bridge("us-2", [self.world.us_node_1.url], ["{name: ap, federation: ap, accept: true}"],
+                                           policies=[self.world.write("before.yaml", policy % "us.add")])
+        self.world.us_node_1.await_connected([bridge])
+        await_that("the bridge has the function", lambda: "math.add" in bridge.get("/v1/functions"))
+        self.show("policy", bridge)
+        self.sign_in()
+        self.browser.await_text("Compare other policy files")
+        self.browser.choose_file("[type=file]", self.world.write("after.yaml", policy % "us.sum"))
+        self.browser.await_text("What after.yaml would change")
+        self.click("Apply, and go back after 2 min unless confirmed")
+        self.click("Confirm")
+        await_that("the change is kept", lambda: bridge.get_json("/v1/policy")["author"] == "web page")
+        self.click("Events")
+        self.browser.await_text("math.add\trenamed to us.sum (rule a)")
+
+    def test_a_chart_names_its_only_series(self):
+        self.show()
+        legend = self.browser.run("""
+            return import("/page/chart.js").then(({ chart }) => chart(
+                "Functions removed", { from: "2026-01-01T00:00:00Z", step_seconds: 10, slots: 1 },
+                [{ name: "link down", values: [2], tone: "one" }], String).querySelector(".legend")?.textContent)""")
+        self.assertEqual(legend, "link down")
+
     def test_links_and_what_needs_attention(self):
         self.show()
         self.browser.await_text("All is well: 1 of 1 link up.")
@@ -65,15 +113,9 @@ class PageTest(SharedTest):
         self.browser.await_text("eu is suspended")
 
     def test_with_many_links_those_with_trouble_come_first(self):
-        port = free_port()
         links = ["{name: fine, federation: fine, accept: true}",
                  *(f"{{name: lost-{i}, federation: lost-{i}, accept: true}}" for i in range(8))]
-        self.world.make_certificate("us", "hub-1")
-        hub = self.world.bridge("hub-1", "us", free_port(), [], links, link_port=port)
-        self.addCleanup(self.world.processes.remove, hub)
-        self.addCleanup(hub.end)
-        hub.start()
-        hub.await_fact("bridge.ready")
+        hub = self.start_another_bridge("hub-1", [], links)
         self.world.ctl_ok("--admin", hub.admin_url, "--token-file", self.world.token_file, "link", "disable", "fine")
         self.show(member=hub)
         self.browser.await_text("3 more links, first in the table")
@@ -104,9 +146,7 @@ class PageTest(SharedTest):
         self.show("link/eu")
         self.browser.await_text("Sign in with the admin token")
         self.assertNotIn("Disable", self.browser.text())
-        self.click("Sign in")
-        self.browser.run("const form = document.querySelector('header form'); form.elements.token.value = arguments[0];"
-                         "form.requestSubmit()", TOKEN)
+        self.sign_in()
         self.browser.await_text("Disable")
         self.addCleanup(self.world.await_whole)
         self.browser.run("window.confirm = () => true")

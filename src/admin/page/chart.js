@@ -72,7 +72,7 @@ export function chart(title, range, stack, format) {
   const latest = [...slots].reverse().find((slot) => stack.some((one) => one.values[slot] !== null && one.values[slot] !== undefined));
   const told = latest === undefined ? "nothing known yet"
     : highest === 0 ? `none in the ${spanOf(range)}`
-      : `now ${format(sums[latest] ?? 0)}, most ${format(highest)} at ${clockOf(range, peak)}`;
+      : `now ${format(sums[latest] ?? 0)}, peak ${format(highest)} at ${clockOf(range, peak)}`;
   let below = slots.map(() => 0);
   const areas = stack.map((one) => {
     const before = below;
@@ -84,12 +84,13 @@ export function chart(title, range, stack, format) {
     });
     return svg("path", { d: path.join(""), class: `fill-${one.tone}` });
   });
-  const legend = stack.length > 1 && h("ul", { class: "legend" },
+  const legend = stack.some((one) => one.name !== "") && h("ul", { class: "legend" },
     stack.map((one) => h("li", { class: `mark-${one.tone}` }, one.name)));
   return h("figure", { "data-key": title },
     h("figcaption", {}, h("strong", {}, title), " ", h("span", {}, told)),
     svg("svg", { class: "chart", viewBox: `0 0 ${range.slots} ${HEIGHT}`, preserveAspectRatio: "none", role: "img",
       "aria-label": `${title}, ${spanOf(range)}: ${told}` }, areas),
-    h("div", { class: "axis" }, h("span", {}, clockOf(range, 0)), h("span", {}, `${clockOf(range, range.slots)} UTC`)),
+    h("div", { class: "axis" }, h("span", {}, clockOf(range, 0)), h("span", {}, spanOf(range)),
+      h("span", {}, `${clockOf(range, range.slots)} UTC`)),
     legend);
 }

@@ -51,11 +51,12 @@ export async function history(range, link = "") {
   return found.answer;
 }
 
-export async function load() {
+/** @param {string[]} _names @param {any} status */
+export async function load(_names, status) {
   const [links, past, events, certificates, alerts] = await Promise.all([
     get("/v1/links"), history("day"), get("/v1/events", { limit: 12 }), get("/v1/certificates"), get("/v1/alerts"),
   ]);
-  return { links: links.links, past, events: events.events, certificates, alerts };
+  return { links: links.links, past, events: events.events, certificates, alerts, status };
 }
 
 /** @param {any} certificates */
@@ -91,9 +92,13 @@ function linkWorries(links) {
   return more <= 1 ? list : [...list.slice(0, NAMED_LINKS), h("li", {}, `${more} more links, first in the table`)];
 }
 
+/** Why the bridge is not ready, apart from its links, which have lines of their own. @param {any} status @returns {string[]} */
+const readinessWorries = (status) => status.reasons.filter((/** @type {string} */ reason) => !reason.startsWith("link '"));
+
 /** @param {any} data */
-function worries({ links, certificates, alerts }) {
+function worries({ links, certificates, alerts, status }) {
   const list = [
+    ...readinessWorries(status).map((reason) => h("li", {}, `Not ready: ${reason}`)),
     ...linkWorries(links),
     ...certificateWorries(certificates).map((text) => h("li", {}, h("a", { href: "#/certificates" }, "Certificate"), `: ${text}`)),
     ...alertWorries(alerts).map((text) => h("li", {}, text)),

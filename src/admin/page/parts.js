@@ -26,12 +26,23 @@ export function remarks(link) {
   ].filter((text) => typeof text === "string");
 }
 
-/** @param {any} event an item of /v1/events */
+/**
+ * The cells "What" and "Why".
+ * @param {any} event an item of /v1/events
+ */
 function describe(event) {
-  const by = event.by === null || event.by === undefined ? "" : `, ended by ${event.by === "far" ? "the far bridge" : "this bridge"}`;
-  const name = event.function ? `${event.function} ` : "";
-  const renamed = event.renamed_to ? `, now ${event.renamed_to}` : "";
-  return `${name}${String(event.reason ?? "").replaceAll("_", " ")}${renamed}${by}`;
+  const reason = event.renamed_to ? `renamed to ${event.renamed_to}` : String(event.reason ?? "").replaceAll("_", " ");
+  if (event.function) {
+    return [event.function, [reason, event.rule && [" (rule ", h("code", {}, event.rule), ")"], event.text && `: ${event.text}`]];
+  }
+  if (event.kind === "call" && event.calls) {
+    return [`${some(event.calls, "more call")} failed`, ""];
+  }
+  if (event.kind === "link" && event.reason === "up") {
+    return [event.text ? `up with ${event.text}` : "up", ""];
+  }
+  const by = event.by ? `, ended by ${event.by === "far" ? "the far bridge" : "this bridge"}` : "";
+  return [`${reason}${by}`, event.text];
 }
 
 /** @param {any[]} events @param {string} empty */
@@ -41,8 +52,7 @@ export function eventTable(events, empty) {
       time(event.at),
       event.kind,
       event.link ?? "–",
-      describe(event),
-      [event.rule && h("code", {}, event.rule), event.rule && event.text && " ", event.text],
+      ...describe(event),
     ])), empty);
 }
 
