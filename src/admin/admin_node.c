@@ -92,6 +92,52 @@ add_calls(struct admin_metrics *metrics, const struct node_stats *stats)
         stats->calls_repeated);
     admin_metrics_one(metrics, "mpreg_node_calls_held_total", "counter",
         "Calls that waited for a connection to their node.", stats->calls_held);
+    admin_metrics_family(metrics, "mpreg_node_forwards_total", "counter",
+        "Calls of other nodes that this node does not serve, by result.");
+    for (enum forward_result i = 0; i < FORWARD_RESULT_COUNT; i++) {
+        admin_metrics_sample(metrics,
+            ADMIN_LABELS({ "result", span_from_text(forward_result_name(i)) }), stats->forwards[i]);
+    }
+}
+
+static void
+add_topics(struct admin_metrics *metrics, const struct topics_stats *stats)
+{
+    admin_metrics_family(metrics, "mpreg_node_subscriptions", "gauge", "Subscriptions, by side.");
+    admin_metrics_sample(
+        metrics, ADMIN_LABELS({ "side", SPAN("local") }), stats->subscriptions_local);
+    admin_metrics_sample(
+        metrics, ADMIN_LABELS({ "side", SPAN("remote") }), stats->subscriptions_remote);
+    admin_metrics_family(metrics, "mpreg_node_publications_total", "counter",
+        "Published messages, by what this node did with them.");
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("published") }), stats->published);
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("received") }), stats->received);
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("duplicate") }), stats->duplicates);
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("sent") }), stats->sent);
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("notified") }), stats->notified);
+    admin_metrics_family(metrics, "mpreg_node_publication_drops_total", "counter",
+        "Published messages that a subscriber or a node did not get, by reason.");
+    for (enum topics_drop i = 0; i < TOPICS_DROP_COUNT; i++) {
+        admin_metrics_sample(metrics,
+            ADMIN_LABELS({ "reason", span_from_text(topics_drop_name(i)) }), stats->drops[i]);
+    }
+    admin_metrics_one(metrics, "mpreg_node_backlog_bytes", "gauge",
+        "Published messages kept for later subscribers.", stats->backlog_size);
+}
+
+static void
+add_discovery(struct admin_metrics *metrics, const struct discovery_stats *stats)
+{
+    admin_metrics_one(metrics, "mpreg_node_watch_drops_total", "counter",
+        "Changes of the catalog that were not published to watchers.", stats->changes_dropped);
+    admin_metrics_one(metrics, "mpreg_node_summary_exports_total", "counter",
+        "Rounds of the summary export.", stats->exports);
+    admin_metrics_one(metrics, "mpreg_node_summaries_exported_total", "counter",
+        "Summaries in those rounds.", stats->summaries_exported);
+    admin_metrics_one(metrics, "mpreg_node_summaries_refused_total", "counter",
+        "Summaries that the resolver did not keep.", stats->summaries_refused);
+    admin_metrics_one(metrics, "mpreg_node_summaries_cached", "gauge",
+        "Summaries that the resolver has.", stats->summaries_cached);
 }
 
 void
@@ -109,6 +155,8 @@ admin_node_serve_metrics(void *self, const struct admin_call *call)
     admin_metrics_member(&metrics, &stats.member);
     admin_metrics_clocks(&metrics, node_member(admin->node), call->now);
     add_functions(&metrics, &stats);
+    add_topics(&metrics, &stats.topics);
+    add_discovery(&metrics, &stats.discovery);
     admin_metrics_family(
         &metrics, "mpreg_prunes_total", "counter", "Advertisements removed, by reason.");
     admin_metrics_reasons(&metrics, SPAN("cluster"), catalog_prunes(catalog));

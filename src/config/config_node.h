@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "config/config_common.h"
+#include "config/config_discovery.h"
 #include "config/config_spec.h"
 #include "config/yaml/yaml.h"
 #include "config/yaml/yaml_errors.h"
@@ -35,6 +36,7 @@ struct config_federation {
     struct config_foreign_bridge *bridges;
     size_t bridge_count;
     bool transit;
+    uint32_t max_hops;
 };
 
 struct config_function {
@@ -66,6 +68,7 @@ struct config_node {
     const struct yaml_node *yaml;
     struct config_cluster node;
     struct config_federation federation;
+    struct config_discovery discovery;
     struct config_function *functions;
     size_t function_count;
     struct config_worker *programs;

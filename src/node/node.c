@@ -11,6 +11,7 @@
 
 #include "core/limits.h"
 #include "node/clients.h"
+#include "node/describe.h"
 #include "node/node_state.h"
 #include "node/reply.h"
 #include "node/request.h"
@@ -63,8 +64,17 @@ on_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct sp
     CHECK(now.mono.ns == node->now.mono.ns);
     struct work *work = work_find(node, ticket);
     CHECK(work != NULL);
-    CHECK(work->kind == WORK_COMMAND);
-    request_answered(node, CONTAINER_OF(work, struct command, work), outcome, body);
+    switch (work->kind) {
+    case WORK_COMMAND:
+        request_answered(node, CONTAINER_OF(work, struct command, work), outcome, body);
+        break;
+    case WORK_SERVED:
+        served_answered(node, CONTAINER_OF(work, struct served, work), outcome, body);
+        break;
+    case WORK_SPECS:
+        describe_answered(node, work, outcome, body);
+        break;
+    }
 }
 
 static void
@@ -99,12 +109,17 @@ on_dial_failed(void *owner)
     node->look_again = true;
 }
 
-/* Nothing of the node hangs on the catalog: every call looks it up anew. */
 static void
-on_catalog_changed(void *owner, const struct catalog_change *change)
+on_item_changed(void *owner, enum item_change change, const struct item *item)
 {
-    (void)owner;
-    (void)change;
+    topics_notice(owner, change, item);
+    watch_note_item(owner, change, item);
+}
+
+static void
+on_published(void *owner, const struct fabric_publication *publication, struct span from_url)
+{
+    topics_receive(owner, publication, from_url);
 }
 
 /* Birth. */
@@ -137,7 +152,13 @@ create_member(struct node *node)
         .client_gone = on_client_gone,
         .reached = on_reached,
         .dial_failed = on_dial_failed,
-        .catalog = { .owner = node, .changed = on_catalog_changed },
+        .catalog = { .owner = node,
+            .changed = watch_note_function,
+            .node_changed = watch_note_node },
+        .items = { .owner = node, .changed = on_item_changed },
+        .published = on_published,
+        .admits_function = discovery_admits_function,
+        .admits_item = discovery_admits_item,
     };
     return member_create(
         &node->config.member, &node->mem, node->hash_key, &events, node->log, &node->prng);
@@ -172,12 +193,14 @@ node_create(
     heap_init(&node->doubts, &node->mem);
     heap_init(&node->served_deadlines, &node->mem);
     worker_said_init(node);
+    topics_init(node);
+    discovery_init(node);
     list_init(&node->held);
-    list_init(&node->subscriptions);
     list_init(&node->requests);
     list_init(&node->ended);
     list_init(&node->served);
-    node->member = services_create(node) ? create_member(node) : NULL;
+    list_init(&node->fetches);
+    node->member = services_create(node) && discovery_configure(node) ? create_member(node) : NULL;
     if (node->member == NULL) {
         node_free(node);
         return NULL;
@@ -193,9 +216,12 @@ node_free(struct node *node)
     }
     request_free_all(node);
     served_free_all(node);
+    describe_free_all(node);
     clients_free_all(node);
     CHECK(node->work.count == 0);
     member_free(node->member);
+    topics_destroy(node);
+    discovery_destroy(node);
     map_destroy(&node->work);
     namespaces_destroy(&node->namespaces);
     heap_destroy(&node->request_deadlines);
@@ -253,13 +279,13 @@ node_scratch(struct node *node)
     return (struct message_scratch){ .tape = &node->tape, .arena = &node->arena };
 }
 
-struct command_result
-node_run_command(struct node *node, const struct command_entry *command, struct span args,
-    struct span kwargs, struct span asked_from)
+struct command_call
+node_command_call(struct node *node, struct span args, struct span kwargs)
 {
-    struct command_call call = {
+    return (struct command_call){
         .member = node->member,
         .namespaces = &node->namespaces,
+        .discovery = &node->discovery,
         .mem = &node->mem,
         .arena = &node->arena,
         .tape = &node->tape,
@@ -268,8 +294,15 @@ node_run_command(struct node *node, const struct command_entry *command, struct 
         .now = node->now,
         .args = args,
         .kwargs = kwargs,
-        .asked_from = asked_from,
     };
+}
+
+struct command_result
+node_run_command(struct node *node, const struct command_entry *command, struct span args,
+    struct span kwargs, struct span asked_from)
+{
+    struct command_call call = node_command_call(node, args, kwargs);
+    call.asked_from = asked_from;
     return commands_run(command, &call);
 }
 
@@ -306,6 +339,9 @@ take_result(struct node *node, const struct event *event)
         break;
     case WORK_SERVED:
         served_end(node, CONTAINER_OF(work, struct served, work), event);
+        break;
+    case WORK_SPECS:
+        /* Always remote. */
         break;
     }
 }
@@ -378,6 +414,7 @@ handle(struct node *node, const struct event *event)
     switch (event->kind) {
     case EVENT_START:
         services_offer_all(node);
+        summary_cache_start(node);
         member_step(node->member, event, node->now, &node->actions);
         break;
     case EVENT_CONGESTED:
@@ -422,6 +459,8 @@ node_step(struct node *node, const struct event *event, struct now now)
         request_expire(node);
         request_doubt(node);
         served_expire(node);
+        backlog_expire(&node->topics.backlog, now.mono);
+        discovery_step(node);
     }
     live_on(node);
     if (node->actions.lost > 0) {
@@ -446,6 +485,7 @@ node_deadline(const struct node *node, struct now now)
     at = instant_earlier(at, first_of(&node->doubts));
     at = instant_earlier(at, first_of(&node->served_deadlines));
     at = instant_earlier(at, request_held_until(node));
+    at = instant_earlier(at, node->discovery.due);
     return instant_earlier(at, node->life_until);
 }
 
@@ -473,6 +513,10 @@ node_stats(const struct node *node)
     stats.functions_local = count_offers(node);
     stats.functions_known = catalog_count(catalog);
     stats.nodes_known = catalog_node_count(catalog);
+    stats.topics.subscriptions_local = node->topics.local.count;
+    stats.topics.subscriptions_remote = node->topics.remote.count;
+    stats.topics.backlog_size = node->topics.backlog.size;
+    stats.discovery.summaries_cached = node->discovery.summary_cache.by_key.count;
     stats.memory_used = node->mem.used;
     stats.memory_peak = node->mem.peak;
     return stats;

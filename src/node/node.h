@@ -14,7 +14,10 @@
 #include "core/io.h"
 #include "core/member/member.h"
 #include "core/wire/function_spec.h"
+#include "node/discovery.h"
+#include "node/forward.h"
 #include "node/namespaces.h"
+#include "node/topics.h"
 
 /* The reference's fixed limit for a whole request (cluster-protocol.md 5.1). */
 #define NODE_REQUEST_TIMEOUT_NS (UINT64_C(30) * SEC_NS)
@@ -44,6 +47,7 @@ struct node_function {
 /* All texts live as long as the node. */
 struct node_config {
     struct member_config member;
+    struct discovery_config discovery;
     const struct node_function *functions;
     uint32_t function_count;
     uint64_t request_timeout_ns; /* NODE_REQUEST_TIMEOUT_NS but in tests */
@@ -82,6 +86,8 @@ struct instant node_deadline(const struct node *node, struct now now);
 /* What operators see. Borrowed until the next step. */
 struct node_stats {
     struct member_stats member;
+    struct topics_stats topics;
+    struct discovery_stats discovery;
     uint64_t requests;        /* of clients */
     uint64_t requests_failed; /* answered with an error */
     uint64_t requests_open;   /* now */
@@ -93,8 +99,9 @@ struct node_stats {
     uint64_t calls_repeated; /* of them and of the local ones: again, since the first node failed */
     uint64_t calls_held;     /* that waited for a connection before they could be sent, or failed */
     uint64_t calls_served;   /* of other nodes */
-    uint64_t functions_local; /* offered now, built-in commands included */
-    uint64_t functions_known; /* in the catalog, ours included */
+    uint64_t forwards[FORWARD_RESULT_COUNT]; /* calls of other nodes that are not served here */
+    uint64_t functions_local;                /* offered now, built-in commands included */
+    uint64_t functions_known;                /* in the catalog, ours included */
     uint64_t nodes_known;
     size_t memory_used;
     size_t memory_peak;

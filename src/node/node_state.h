@@ -5,9 +5,12 @@
  *   node.c      birth, events, stopping
  *   request*.c  a client's request: its levels, its commands, its memory, its end
  *   route.c     who runs a command
+ *   describe.c  specs that are fetched from other nodes
  *   reply.c     what the client is told
- *   served.c    calls of other nodes
- *   clients.c   the connections that ask, and who subscribes to what
+ *   served.c    calls of other nodes; forward.c: those for a third node
+ *   clients.c   the connections that ask
+ *   topics*.c   publish and subscribe
+ *   discovery.c what the node publishes of its catalog: watch.c, summary*.c
  *   services.c  what is offered; worker_said.c: what workers add to it
  *   work.c      what was handed out under a ticket
  *   plan*.c, commands*.c, order.c   know nothing of the engine
@@ -26,7 +29,7 @@
 #define NODE_REQUESTS_PER_CLIENT_MAX 1024u
 #define NODE_REQUESTS_MAX            65536u
 
-/* Subscriptions of clients: publishing looks at all of them. */
+/* Subscriptions of clients: each is an item in the catalog of every node. */
 #define NODE_SUBSCRIPTIONS_PER_CLIENT_MAX 256u
 #define NODE_SUBSCRIPTIONS_MAX            16384u
 
@@ -43,6 +46,7 @@ enum node_life {
 enum work_kind {
     WORK_COMMAND = 0, /* of a client's request */
     WORK_SERVED,      /* of another node's call */
+    WORK_SPECS,       /* a question of describe.h */
 };
 
 /* Something handed out - to a worker, or to another node - whose end comes by its ticket. */
@@ -82,9 +86,9 @@ struct node {
     struct map told_specs; /* that workers described, by worker and name */
     struct list told_spec_list;
 
-    struct map clients;        /* connections with something open, by conn */
-    struct list subscriptions; /* of all clients */
-    uint32_t subscription_count;
+    struct map clients; /* connections with something open, by conn */
+    struct topics topics;
+    struct discovery discovery;
 
     struct map work; /* by ticket */
     uint64_t next_ticket;
@@ -96,6 +100,7 @@ struct node {
     struct list requests; /* open */
     struct list ended;    /* requests whose memory the actions of this step may point to */
     struct list served;   /* open */
+    struct list fetches;  /* of describe.h */
 
     bool reconfigured; /* the next step is due at once */
     enum node_life life;
@@ -120,6 +125,9 @@ node_heap_at(struct instant deadline)
 {
     return deadline.ns > INT64_MAX ? INT64_MAX : (int64_t)deadline.ns;
 }
+
+/* What a built-in command needs to run in this step. */
+struct command_call node_command_call(struct node *node, struct span args, struct span kwargs);
 
 /* Run a built-in command now, asked from this cluster; empty: from ours. */
 struct command_result node_run_command(struct node *node, const struct command_entry *command,

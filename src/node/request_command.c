@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* request_command.c - one command of a request: its arguments made ready, run here or sent to who serves it, its end. */
+#include "node/describe.h"
 #include "node/request_parts.h"
 #include "node/route.h"
 #include "node/services.h"
@@ -35,9 +36,15 @@ static void
 run_built_in(struct node *node, struct command *command, const struct command_entry *entry,
     const struct rpc_command *ready)
 {
-    struct command_result result =
-        node_run_command(node, entry, ready->args, ready->kwargs, SPAN_NONE);
+    struct command_result result;
     node->stats.calls_local++;
+    if (!commands_fetches(entry)) {
+        result = node_run_command(node, entry, ready->args, ready->kwargs, SPAN_NONE);
+    } else if (describe_begin(node, command, entry, ready, &result)) {
+        command->state = COMMAND_RUNNING;
+        command->request->running_count++;
+        return;
+    }
     if (result.success) {
         request_finish_command(node, command, result.value);
     } else {
@@ -106,6 +113,7 @@ send_call(struct node *node, struct command *command, const struct function_key 
         .version_constraint = ready->version_constraint,
         .resources = ready->resources,
         .target_node = to->node_id,
+        .target_cluster = to->cluster_id,
         .args = ready->args,
         .kwargs = ready->kwargs,
         .deadline = instant_after(command->request->started_at, node->config.request_timeout_ns),
@@ -139,11 +147,12 @@ watch(struct node *node, struct command *command, uint64_t silence_ns)
         &node->doubts, &command->doubt, node_heap_at(instant_after(node->now.mono, left_ns)));
 }
 
-/* Whether what was sent to this endpoint can be sent to another one. */
+/* Whether what was sent to this endpoint can be sent to another one. The silence of a node behind others tells nothing. */
 static bool
 make_repeatable(struct node *node, struct command *command, const struct function_endpoint *to)
 {
     return text_list_has(&to->tags, SPAN(FUNCTION_TAG_IDEMPOTENT)) &&
+           member_connected(node->member, command->node_id) &&
            request_keep_arguments(node, command) &&
            watch(node, command, member_silence_ns(node->member, command->node_id, node->now));
 }
@@ -258,6 +267,15 @@ refuse_not_found(struct node *node, struct request *request, struct span functio
 }
 
 static void
+refuse_constraint(struct node *node, const struct command *command)
+{
+    struct reason why;
+    version_constraint_explain(command->asked.version_constraint, &why);
+    request_fail_with(node, command->request,
+        request_describe_error(node, SPAN("ValueError"), span_from_text(why.text)));
+}
+
+static void
 run(struct node *node, struct command *command, const struct route *route)
 {
     struct rpc_command ready;
@@ -299,9 +317,7 @@ request_start_command(struct node *node, struct command *command)
         }
         break;
     case ROUTE_BAD_VERSION:
-        request_fail_with(node, command->request,
-            NODE_JOIN(node, SPAN("ValueError: invalid version constraint: "),
-                command->asked.version_constraint));
+        refuse_constraint(node, command);
         break;
     }
 }

@@ -88,6 +88,8 @@ struct catalog_change {
 struct catalog_listener {
     void *owner;
     void (*changed)(void *owner, const struct catalog_change *change);
+    /* A descriptor came or changed, or is about to go. May be NULL. */
+    void (*node_changed)(void *owner, const struct node_descriptor *node, bool goes);
 };
 
 enum catalog_result {
@@ -124,6 +126,11 @@ MUST_CHECK enum catalog_result catalog_put_node(struct catalog *catalog,
  */
 MUST_CHECK enum catalog_result catalog_learn_spec(
     struct catalog *catalog, const struct function_key *key, struct span rpc_spec);
+
+/* The same for each item of a node's answer to rpc_describe_local. Whether any was news. */
+struct message_scratch;
+bool catalog_learn_specs(struct catalog *catalog, struct span node_id, struct span answer,
+    struct message_scratch *scratch);
 
 /* CATALOG_OK or CATALOG_UNKNOWN. */
 enum catalog_result catalog_remove(

@@ -28,6 +28,7 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
         .hash_key = hash_key,
         .count_max = ITEMS_MAX,
         .node_count_max = NODE_ITEMS_MAX,
+        .listener = events->items,
     };
     struct catalog *created = catalog_create(&catalog);
     struct items *items = items_create(&item_config);
@@ -49,6 +50,7 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
         .seen = seen,
         .next_ticket = 1,
     };
+    member->config.hops_max = config->hops_max > 0 ? config->hops_max : MEMBER_HOPS_DEFAULT;
     seen_init(seen, hash_key);
     roster_init(&member->roster, mem, hash_key);
     calls_init(&member->calls, mem, prng);

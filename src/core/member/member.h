@@ -51,6 +51,12 @@
 /* After GOODBYE the same instance stays out this long (cluster-protocol.md 3). */
 #define MEMBER_DEPARTED_NS (UINT64_C(5) * SEC_NS)
 
+/* How often a call or a publication may be forwarded unless the configuration says otherwise, as in the reference. */
+#define MEMBER_HOPS_DEFAULT 5
+
+/* The capability in the descriptor of a bridge. A bridge forwards nothing within its cluster. */
+#define MEMBER_CAPABILITY_BRIDGE "mpreg-bridge"
+
 struct member;
 
 /* Its texts live as long as the member. */
@@ -65,6 +71,7 @@ struct member_config {
     struct text_list capabilities; /* "rpc" and what else we are */
     struct isolation_rules isolation;
     uint32_t function_count_max;
+    uint32_t hops_max;        /* below PATH_COUNT_MAX; 0: MEMBER_HOPS_DEFAULT */
     uint64_t call_timeout_ns; /* for calls whose caller names none: the reference's 30 s */
 };
 
@@ -80,7 +87,8 @@ enum member_outcome {
 struct member_incoming {
     struct fabric_request request;
     struct span from_url; /* the peer it came from */
-    void *context;        /* of the offer that it asks for; NULL: we do not offer it */
+    void *
+        context; /* of the offer that it asks for; NULL: we do not offer it, or it is for another node */
     struct instant deadline;
 };
 
@@ -109,6 +117,13 @@ struct member_events {
     void (*dial_failed)(void *owner);
     /* Hears of changes of the catalog, own offers included; may be left empty. */
     struct catalog_listener catalog;
+    struct items_listener items;
+    /* Whether an advertisement that isolation allows may enter the catalog. May be left empty. */
+    bool (*admits_function)(void *owner, const struct function_key *key);
+    bool (*admits_item)(void *owner, const struct catalog_item *item);
+    /* A peer sent a publication; it dies with the step. May be left empty. */
+    void (*published)(
+        void *owner, const struct fabric_publication *publication, struct span from_url);
 };
 
 /* What this process offers. Texts are copied. `context` comes back with each call for it. */
@@ -195,6 +210,20 @@ enum member_call_result {
 MUST_CHECK enum member_call_result member_call(
     struct member *member, const struct member_call *call, struct now now, struct actions *actions);
 
+/* The connection by which a message gets to `to`: the node's own, else a neighbour's. CONN_NONE: there is none. */
+struct conn_id member_next_hop(
+    const struct member *member, const struct node_key *to, const struct fabric_headers *passed_on);
+
+/* Send a whole message that has no answer to a peer. `message` is borrowed until the next step. */
+MUST_CHECK enum member_call_result member_post(
+    struct member *member, struct conn_id conn, struct span message, struct actions *actions);
+
+/* The budget with which a message leaves: ours, or less if it came with less. `passed_on` may be NULL. */
+int64_t member_hop_budget(const struct member *member, const struct fabric_headers *passed_on);
+
+/* A text that nobody has used before: 32 hex digits. */
+struct span member_unique(struct member *member, struct arena *arena);
+
 /* Whether a call to this node could be sent now. */
 bool member_connected(const struct member *member, struct span node_id);
 
@@ -214,6 +243,13 @@ enum member_way {
  */
 enum member_way member_way_to(
     const struct member *member, const struct node_key *to, const struct fabric_headers *passed_on);
+
+/*
+ * The cluster in which a message from the peer `from_url` began. This is `claimed`, but a peer of another cluster cannot
+ * claim ours, or none. Borrowed until the next step.
+ */
+struct span member_source_cluster(
+    const struct member *member, struct span from_url, struct span claimed);
 
 /*
  * Whether a call that cannot be sent to this node now may be sent soon: it is dialed, or will be at once, and no dial

@@ -68,19 +68,6 @@ struct trail {
     struct span clusters[PATH_COUNT_MAX + 1];
 };
 
-static struct text_list
-add_to_path(struct span *items, const struct text_list *path, struct span own)
-{
-    uint32_t count = path->count < PATH_COUNT_MAX ? path->count : PATH_COUNT_MAX;
-    for (uint32_t i = 0; i < count; i++) {
-        items[i] = path->items[i];
-    }
-    if (count == 0 || !span_equal(items[count - 1], own)) {
-        items[count++] = own;
-    }
-    return (struct text_list){ .items = items, .count = count };
-}
-
 /* Clusters are named only once a call leaves ours, or has come from another one. */
 static struct fabric_headers
 headers_of(const struct member *member, const struct member_call *call, struct span id,
@@ -91,17 +78,16 @@ headers_of(const struct member *member, const struct member_call *call, struct s
     struct span own_cluster = member->config.cluster_id;
     bool within = call->passed_on == NULL &&
                   (call->target_cluster.size == 0 || span_equal(call->target_cluster, own_cluster));
-    bool less = before->has_hop_budget && before->hop_budget < MEMBER_HOPS_MAX;
     return (struct fabric_headers){
         .correlation_id = id,
         .source_cluster = before->source_cluster.size > 0 ? before->source_cluster : own_cluster,
         .target_cluster = call->target_cluster.size > 0 ? call->target_cluster : own_cluster,
-        .routing_path = add_to_path(trail->nodes, &before->routing_path, member->config.url),
+        .routing_path = fabric_path_extend(trail->nodes, &before->routing_path, member->config.url),
         .federation_path =
             within ? before->federation_path
-                   : add_to_path(trail->clusters, &before->federation_path, own_cluster),
+                   : fabric_path_extend(trail->clusters, &before->federation_path, own_cluster),
         .has_hop_budget = true,
-        .hop_budget = less ? before->hop_budget : MEMBER_HOPS_MAX,
+        .hop_budget = member_hop_budget(member, call->passed_on),
         .traceparent = call->traceparent,
     };
 }
@@ -344,7 +330,7 @@ encode_response(struct member *member, const struct member_back *back, bool succ
             .routing_path = { .items = &member->config.url, .count = 1 },
             .federation_path = { .items = &member->config.cluster_id, .count = 1 },
             .has_hop_budget = true,
-            .hop_budget = MEMBER_HOPS_MAX,
+            .hop_budget = count > MEMBER_HOPS_DEFAULT ? count : MEMBER_HOPS_DEFAULT,
         },
         .request_id = back->request_id,
         .success = success,
@@ -467,6 +453,15 @@ query_of(const struct member *member, const struct fabric_request *request, bool
     return query;
 }
 
+static bool
+meant_for_us(const struct member *member, const struct fabric_request *request)
+{
+    const struct member_config *own = &member->config;
+    return (request->target_node.size == 0 || span_equal(request->target_node, own->url)) &&
+           (request->target_cluster.size == 0 ||
+               span_equal(request->target_cluster, own->cluster_id));
+}
+
 static void
 take_request(struct member *member, const struct peer *peer, const struct fabric_request *request,
     struct now now, struct actions *actions)
@@ -492,7 +487,7 @@ take_request(struct member *member, const struct peer *peer, const struct fabric
     struct member_incoming incoming = {
         .request = *request,
         .from_url = back->from_url,
-        .context = member_find_offer(member, &query, now),
+        .context = meant_for_us(member, request) ? member_find_offer(member, &query, now) : NULL,
         .deadline = instant_after(now.mono, member->config.call_timeout_ns),
     };
     member->events.called(member->events.owner, &incoming, back, now, actions);
@@ -509,6 +504,12 @@ member_fabric(struct member *member, struct peer *peer, const struct fabric *fab
     case FABRIC_RESPONSE:
         take_response(member, peer, &fabric->response, now, actions);
         break;
+    case FABRIC_PUBLICATION:
+        if (member->events.published != NULL) {
+            member->events.published(
+                member->events.owner, &fabric->publication, peer_text_span(&peer->url));
+        }
+        break;
     case FABRIC_OTHER:
         break;
     }
@@ -518,6 +519,12 @@ void
 member_refuse_call(struct member *member, struct peer *peer, const struct fabric *fabric,
     struct now now, struct actions *actions)
 {
+    if (fabric->kind == FABRIC_PUBLICATION) {
+        LOG_WARN(member->log, "pubsub.refused", LOG_SPAN("peer", peer_text_span(&peer->url)),
+            LOG_SPAN("topic", fabric->topic),
+            LOG_SPAN("cluster", fabric->publication.headers.source_cluster));
+        return;
+    }
     LOG_WARN(member->log, "call.refused", LOG_SPAN("peer", peer_text_span(&peer->url)),
         LOG_SPAN("function", fabric->request.command),
         LOG_SPAN("cluster", fabric->request.headers.source_cluster),

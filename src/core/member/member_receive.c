@@ -22,29 +22,29 @@ struct received {
     struct peer_claim claim;
 };
 
-/* The node that sent it on to us. */
-static struct span
-fabric_last_hop(const struct fabric *fabric)
-{
-    if (fabric->kind == FABRIC_OTHER) {
-        return SPAN_NONE;
-    }
-    const struct text_list *path = fabric->kind == FABRIC_RESPONSE
-                                       ? &fabric->response.headers.routing_path
-                                       : &fabric->request.headers.routing_path;
-    return path->count == 0 ? SPAN_NONE : path->items[path->count - 1];
-}
-
+/* The node that sent it on to us, and the cluster where it began. An answer may come from any cluster. */
 static struct peer_claim
 claim_of_fabric(const struct fabric *fabric)
 {
-    bool asks = fabric->kind == FABRIC_REQUEST;
-    return (struct peer_claim){
-        .kind = ENVELOPE_FABRIC,
-        .url = fabric_last_hop(fabric),
-        .fabric = fabric->kind,
-        .cluster_id = asks ? fabric->request.headers.source_cluster : SPAN_NONE,
-    };
+    const struct fabric_headers *headers = &fabric->request.headers;
+    struct peer_claim claim = { .kind = ENVELOPE_FABRIC, .fabric = fabric->kind };
+    switch (fabric->kind) {
+    case FABRIC_REQUEST:
+        claim.cluster_id = headers->source_cluster;
+        break;
+    case FABRIC_RESPONSE:
+        headers = &fabric->response.headers;
+        break;
+    case FABRIC_PUBLICATION:
+        headers = &fabric->publication.headers;
+        claim.cluster_id = headers->source_cluster;
+        break;
+    case FABRIC_OTHER:
+        return claim;
+    }
+    const struct text_list *path = &headers->routing_path;
+    claim.url = path->count == 0 ? SPAN_NONE : path->items[path->count - 1];
+    return claim;
 }
 
 /* Decode what says who the sender is. The rest is decoded once the message is admitted. */

@@ -28,9 +28,6 @@
 /* However short the life of an item, it is not told more often. */
 #define MEMBER_ITEM_REFRESH_MIN_NS SEC_NS
 
-/* How often a call of ours may be passed on, and one of others at most, as in the reference. */
-#define MEMBER_HOPS_MAX 5
-
 /* An echo of what we said may come back with its time rounded; it is no lie for that. */
 #define MEMBER_ECHO_ROUNDING_NS ((int64_t)MS_NS)
 
@@ -108,9 +105,6 @@ struct span member_composed(struct member *member, struct actions *actions);
 
 /* Send the content of member->out, unless it or a copy of it did not fit into memory. */
 void member_send(struct member *member, struct conn_id conn, struct actions *actions);
-
-/* A text that nobody has used before: "<url>:<hex>" style ids are made of it. */
-struct span member_unique(struct member *member, struct arena *arena);
 
 /* Strictly later than what it gave before. */
 struct wall member_advertising_time(struct member *member, struct wall now);
@@ -213,12 +207,6 @@ struct catalog_hearing member_hearing(
     const struct member *member, const struct peer *peer, struct span node_id, struct now now);
 /* What we say ourselves. */
 struct catalog_hearing member_own_hearing(struct now now);
-
-/* member_way.c */
-
-/* Where a call for `to` is sent: the node itself, else who is nearer to it. CONN_NONE: nobody is. */
-struct conn_id member_next_hop(
-    const struct member *member, const struct node_key *to, const struct fabric_headers *passed_on);
 
 /* member_calls.c */
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * member_way.c - the way of a call to a node that is not connected to us (cluster-protocol.md 6.1, 6.4).
+ * member_way.c - the way of a call or a publication to a node that may not be connected (cluster-protocol.md 6.1, 6.4).
  *
  * Who told of the node is nearer to it than we are: gossip came from there. While that one is away, any neighbour of its
  * cluster will do, else any of another one, as in the reference.
@@ -23,6 +23,14 @@ static bool
 is_own_cluster(const struct member *member, struct span cluster_id)
 {
     return cluster_id.size == 0 || span_equal(cluster_id, member->config.cluster_id);
+}
+
+static bool
+is_bridge(const struct member *member, struct span url)
+{
+    const struct catalog_node *node = catalog_find_node(member->catalog, url);
+    return node != NULL &&
+           text_list_has(&node->descriptor.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
 }
 
 /* How good a neighbour is as the next hop; 0: not at all. */
@@ -56,7 +64,8 @@ member_next_hop(
         const struct roster_node *neighbour = CONTAINER_OF(link, const struct roster_node, link);
         struct conn_id conn = member_connection(member, neighbour);
         uint32_t its_rank = conn.v == 0 ? 0 : rank(member, neighbour, to, target);
-        if (its_rank > best_rank && !has_been_at(passed_on, peer_text_span(&neighbour->url))) {
+        struct span url = peer_text_span(&neighbour->url);
+        if (its_rank > best_rank && !has_been_at(passed_on, url) && !is_bridge(member, url)) {
             best = conn;
             best_rank = its_rank;
         }
@@ -76,15 +85,20 @@ returns_to_our_cluster(const struct member *member, const struct fabric_headers 
     return text_list_has(&before, member->config.cluster_id);
 }
 
+int64_t
+member_hop_budget(const struct member *member, const struct fabric_headers *passed_on)
+{
+    int64_t budget = member->config.hops_max;
+    bool less = passed_on != NULL && passed_on->has_hop_budget && passed_on->hop_budget < budget;
+    return less ? passed_on->hop_budget : budget;
+}
+
 enum member_way
 member_way_to(
     const struct member *member, const struct node_key *to, const struct fabric_headers *passed_on)
 {
     bool foreign = !is_own_cluster(member, to->cluster_id);
-    int64_t budget = MEMBER_HOPS_MAX;
-    if (passed_on != NULL && passed_on->has_hop_budget && passed_on->hop_budget < budget) {
-        budget = passed_on->hop_budget;
-    }
+    int64_t budget = member_hop_budget(member, passed_on);
     if (foreign &&
         (returns_to_our_cluster(member, passed_on) || has_been_in(passed_on, to->cluster_id))) {
         return MEMBER_WAY_CLUSTER_LOOP;
@@ -102,4 +116,33 @@ member_way_to(
     bool exhausted = passed_on != NULL && (has_been_at(passed_on, member->config.url) ||
                                               (int64_t)passed_on->routing_path.count > budget);
     return exhausted ? MEMBER_WAY_EXHAUSTED : MEMBER_WAY_OPEN;
+}
+
+struct span
+member_source_cluster(const struct member *member, struct span from_url, struct span claimed)
+{
+    const struct roster_node *node = roster_find(&member->roster, from_url);
+    const struct peer *peer =
+        node == NULL ? NULL : member_peer(member, member_connection(member, node));
+    return peer != NULL && is_own_cluster(member, claimed) ? peer_text_span(&peer->cluster_id)
+                                                           : claimed;
+}
+
+enum member_call_result
+member_post(
+    struct member *member, struct conn_id conn, struct span message, struct actions *actions)
+{
+    const struct peer *peer = member_peer(member, conn);
+    if (peer == NULL || peer->state != PEER_UP) {
+        return MEMBER_CALL_NOT_CONNECTED;
+    }
+    if (peer->congested) {
+        return MEMBER_CALL_CONGESTED;
+    }
+    if (message.size > member_size_limit(member, conn)) {
+        return MEMBER_CALL_TOO_LARGE;
+    }
+    uint64_t lost = actions->lost;
+    actions_send(actions, conn, message);
+    return actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
 }
