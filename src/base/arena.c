@@ -58,24 +58,24 @@ arena_reset(struct arena *arena)
 }
 
 /* A new newest block with at least `size` free bytes. */
-static bool
+__attribute__((noinline)) static bool
 add_block(struct arena *arena, size_t size)
 {
     size_t need = sizeof(struct arena_block) + size;
     size_t whole = need > ARENA_BLOCK_SIZE ? need : ARENA_BLOCK_SIZE;
-    struct arena_block *block = mem_take(arena->mem, whole);
+    struct arena_block *block = mem_resize(arena->mem, NULL, 0, whole);
     if (block == NULL) {
         return false;
     }
     block->size = whole - sizeof(*block);
+    block->used = 0;
     block->older = arena->block;
     arena->block = block;
     return true;
 }
 
-/* Aligned bytes with any content. */
-static uint8_t *
-take(struct arena *arena, size_t size)
+void *
+arena_take_raw(struct arena *arena, size_t size)
 {
     /* An address of its own also for nothing. */
     size_t whole = size > 0 ? size : 1;
@@ -100,8 +100,20 @@ take(struct arena *arena, size_t size)
 void *
 arena_take(struct arena *arena, size_t size)
 {
-    uint8_t *taken = take(arena, size);
+    uint8_t *taken = arena_take_raw(arena, size);
     return taken == NULL ? NULL : memset(taken, 0, size);
+}
+
+void
+arena_adopt(struct arena *arena, struct arena *from)
+{
+    CHECK(arena->mem == from->mem);
+    while (from->block != NULL) {
+        struct arena_block *block = from->block;
+        from->block = block->older;
+        block->older = arena->block;
+        arena->block = block;
+    }
 }
 
 size_t
@@ -129,7 +141,7 @@ arena_reserve(struct arena *arena, size_t size)
 struct span
 arena_copy(struct arena *arena, struct span text)
 {
-    uint8_t *copy = take(arena, text.size);
+    uint8_t *copy = arena_take_raw(arena, text.size);
     if (copy == NULL) {
         return SPAN_NONE;
     }

@@ -60,6 +60,7 @@ struct catalog_entry {
 struct catalog_node {
     struct node_descriptor descriptor; /* key.node_id is always set, the rest when `described` */
     bool described;
+    uint32_t number;       /* tells it from the other nodes; never 0 */
     struct wall withdrawn; /* the newest advertised_at of what catalog_remove() took */
     /* Private to catalog.c. */
     struct heap_node expiry; /* of the descriptor, or of the tombstone */
@@ -201,6 +202,9 @@ const struct catalog_entry *catalog_next_of_node(
 /* The functions of one name, alive or not: start with NULL, until NULL. */
 const struct catalog_entry *catalog_next_named(
     const struct catalog *catalog, struct span name, const struct catalog_entry *entry);
+
+/* All that have this name, linked by `in_name`; NULL: none. */
+const struct list *catalog_named(const struct catalog *catalog, struct span name);
 
 uint32_t catalog_count(const struct catalog *catalog);
 uint32_t catalog_node_count(const struct catalog *catalog);

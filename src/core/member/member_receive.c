@@ -8,6 +8,7 @@
  */
 #include "core/json/json_write.h"
 #include "core/member/member_state.h"
+#include "core/wire/quick.h"
 
 #define WS_CLOSE_BAD_MESSAGE 1007
 
@@ -22,27 +23,28 @@ struct received {
 };
 
 /* The node that sent it on to us, and the cluster where it began. An answer may come from any cluster. */
-static void
-read_fabric_claim(const struct fabric *fabric, struct peer_claim *claim)
+static struct peer_claim
+claim_of_fabric(const struct fabric *fabric)
 {
     const struct fabric_headers *headers = &fabric->request.headers;
-    claim->fabric = fabric->kind;
+    struct peer_claim claim = { .kind = ENVELOPE_FABRIC, .fabric = fabric->kind };
     switch (fabric->kind) {
     case FABRIC_REQUEST:
-        claim->cluster_id = headers->source_cluster;
+        claim.cluster_id = headers->source_cluster;
         break;
     case FABRIC_RESPONSE:
         headers = &fabric->response.headers;
         break;
     case FABRIC_PUBLICATION:
         headers = &fabric->publication.headers;
-        claim->cluster_id = headers->source_cluster;
+        claim.cluster_id = headers->source_cluster;
         break;
     case FABRIC_OTHER:
-        return;
+        return claim;
     }
     const struct text_list *path = &headers->routing_path;
-    claim->url = path->count == 0 ? SPAN_NONE : path->items[path->count - 1];
+    claim.url = path->count == 0 ? SPAN_NONE : path->items[path->count - 1];
+    return claim;
 }
 
 /* Decode what says who the sender is. The rest is decoded once the message is admitted. */
@@ -72,7 +74,7 @@ read_claim(struct received *received, struct message_scratch *scratch, struct me
         break;
     case ENVELOPE_FABRIC:
         result = fabric_decode(envelope, scratch, &received->fabric, fault);
-        read_fabric_claim(&received->fabric, claim);
+        *claim = claim_of_fabric(&received->fabric);
         break;
     case ENVELOPE_RPC:
     case ENVELOPE_PUBLISH:
@@ -299,18 +301,61 @@ refuse_message(struct member *member, struct peer *peer, const struct received *
     }
 }
 
-void
+static bool
+is_admitted(struct member *member, struct peer *peer, const struct peer_claim *claim,
+    enum peer_verdict wanted, struct now now)
+{
+    enum isolation_reason reason;
+    const struct peer_circumstances circumstances = circumstances_of(member, claim, now);
+    if (peer_judge(peer, claim, &circumstances, &reason) != wanted) {
+        return false;
+    }
+    count_message(member, claim->kind);
+    return true;
+}
+
+/* An ordinary call or answer of a known node or client (quick.h). false: it is none, and nothing was done. */
+static bool
+receive_call(struct member *member, struct peer *peer, struct span message, struct now now,
+    struct actions *actions)
+{
+    static const struct peer_claim asks = { .kind = ENVELOPE_RPC };
+    struct fabric fabric;
+    struct rpc_request request;
+    if (peer->state == PEER_CLIENT && quick_rpc(message, actions->arena, &request) &&
+        is_admitted(member, peer, &asks, PEER_ASKS, now)) {
+        member->events.asked(member->events.owner, peer->conn, &request, now, actions);
+        return true;
+    }
+    bool calls = peer->state == PEER_UP || peer->state == PEER_BORROWED;
+    if (!calls || !quick_fabric(message, actions->arena, &fabric)) {
+        return false;
+    }
+    const struct peer_claim claim = claim_of_fabric(&fabric);
+    enum peer_state before = peer->state;
+    if (!is_admitted(member, peer, &claim, PEER_CALLS, now)) {
+        peer->state = before; /* it is judged again, and refused there */
+        return false;
+    }
+    member_fabric(member, peer, &fabric, now, actions);
+    return true;
+}
+
+bool
 member_receive(
     struct member *member, const struct event *event, struct now now, struct actions *actions)
 {
     struct peer *peer = member_peer(member, event->conn);
     if (peer == NULL || peer->state == PEER_CLOSING) {
-        return;
+        return false;
+    }
+    peer->heard_at = now.mono;
+    if (receive_call(member, peer, event->bytes, now, actions)) {
+        return true;
     }
     struct message_scratch scratch = { .tape = &member->tape, .arena = actions->arena };
     struct received received = { .envelope = { .kind = ENVELOPE_OTHER_ROLE } };
     struct message_fault *fault = &received.fault;
-    peer->heard_at = now.mono;
     enum message_result result = envelope_scan(event->bytes, &scratch, &received.envelope, fault);
     bool known =
         result == MESSAGE_OK || (result == MESSAGE_NOT_JSON &&
@@ -327,4 +372,5 @@ member_receive(
     } else {
         refuse_message(member, peer, &received, now, actions);
     }
+    return false;
 }
