@@ -87,7 +87,9 @@ headers_of(const struct member *member, const struct member_call *call, struct s
             within ? before->federation_path
                    : fabric_path_extend(trail->clusters, &before->federation_path, own_cluster),
         .has_hop_budget = true,
-        .hop_budget = member_hop_budget(member, call->passed_on),
+        /* Leaving the cluster costs its own caller a hop, as in the reference. */
+        .hop_budget =
+            member_hop_budget(member, call->passed_on) - (!within && call->passed_on == NULL),
         .traceparent = call->traceparent,
     };
 }

@@ -104,6 +104,16 @@ static const char whole[] =
     "  allowed_foreign_cluster_ids: [ap]\n"
     "  bridges: [{cluster_id: eu, allowed_nodes: [ws://eu-1:9]}, {cluster_id: af}]\n"
     "  transit: true\n"
+    "  max_hops: 3\n"
+    "discovery:\n"
+    "  policy:\n"
+    "    enabled: true\n"
+    "    rules: [{namespace: pay, owners: us, cutover_windows: [{starts_at: "
+    "'2027-01-01T00:00:00Z', summaries: deny}]}]\n"
+    "  tenants: {enabled: true, from_request: false, default: shop}\n"
+    "  rate_limit: {requests: 7}\n"
+    "  summary_export: {enabled: true, scope: region, hold_down: 2s}\n"
+    "  summary_resolver: true\n"
     "functions:\n"
     "  - {name: math.add, version: 1.2.0, exec: [python3, f.py], resources: [gpu], tags: "
     "[public]}\n"
@@ -137,6 +147,18 @@ START_TEST(every_key_reaches_the_engine)
     ck_assert(span_is(member->isolation.bridges[0].allowed_nodes.items[0], "ws://eu-1:9"));
     ck_assert_uint_eq(member->isolation.bridges[1].allowed_nodes.count, 0);
     ck_assert(member->isolation.transit);
+    ck_assert_uint_eq(member->hops_max, 3);
+    const struct discovery_config *discovery = &engine.discovery;
+    ck_assert(discovery->policy.enabled && discovery->policy.default_allow);
+    ck_assert(span_is(discovery->policy.rules,
+        "[{\"namespace\":\"pay\",\"owners\":[\"us\"],\"visibility\":[],\"export_scopes\":[],"
+        "\"allow_summaries\":false,\"cutover_windows\":[{\"starts_at\":1798761600.0,\"allow_"
+        "summaries\":false}]}]"));
+    ck_assert(!discovery->tenants.by_request && span_is(discovery->tenants.tenant_id, "shop"));
+    ck_assert_uint_eq(discovery->rate_limit.count, 7);
+    ck_assert_uint_eq(discovery->summary_export.hold_down_ns, 2 * SEC_NS);
+    ck_assert(
+        span_is(discovery->summary_export.scope, "region") && discovery->summary_cache.enabled);
     ck_assert_uint_eq(engine.memory_max, (size_t)128 * 1024 * 1024);
     ck_assert_uint_eq(engine.request_timeout_ns, NODE_REQUEST_TIMEOUT_NS);
     ck_assert_int_eq(config->log.level, LOG_LEVEL_DEBUG);
@@ -403,6 +425,18 @@ static const struct wrong {
         "functions share one catalog; use a bridge between federations\n"
         "n.yaml:2:26: federation.bridges requires mode: bridging; write mode: bridging, or remove "
         "the key\n" },
+    { "a namespace with two rules",
+        NODE "discovery: {policy: {rules: [{namespace: a}, {namespace: a}]}}",
+        "n.yaml:2:21: warning: discovery.policy has rules, but is not enabled; write enabled: "
+        "true\n"
+        "n.yaml:2:46: namespace 'a' has two rules; the first is in line 2\n" },
+    { "a window that ends first",
+        NODE "discovery: {policy: {enabled: true, rules: [{namespace: a, cutover_windows: [{\n"
+             "  ends_at: '2026-01-01T00:00:00Z', starts_at: '2027-01-01T00:00:00Z'}]}]}}",
+        "n.yaml:3:12: ends_at is not after starts_at\n" },
+    { "what only the reference has", NODE "discovery: {resolver: true}",
+        "n.yaml:2:13: unknown key 'resolver' in discovery; a node has no resolver mode: it answers "
+        "queries from its catalog, which needs no cache\n" },
     { "transit in strict mode", NODE "federation: {transit: true}",
         "n.yaml:2:23: federation.transit requires mode: bridging; strict admits no other cluster, "
         "and open admits all of them\n" },

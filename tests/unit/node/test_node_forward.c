@@ -46,6 +46,7 @@ START_TEST(a_call_into_another_cluster_names_that_cluster)
 {
     rig_command(&rig, CLIENT, "foreign", "1");
     ASSERT_SENT(FOREIGN, "'target_cluster':'c2','target_node':'ws://n4:1'");
+    ASSERT_SENT(FOREIGN, "'hop_budget':4");
     rig_command(&rig, CLIENT, "distant", "1");
     ASSERT_SENT(FOREIGN, "'target_cluster':'c3','target_node':'ws://n5:1'");
     rig_respond(
