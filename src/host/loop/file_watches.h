@@ -12,31 +12,44 @@
 
 #include "base/reason.h"
 
-struct file_watches;
-
 /* Private. */
 struct file_watch {
-    uv_fs_poll_t poll;
-    struct file_watches *watches;
+    char *path; /* NULL: free */
+    struct file_stamp {
+        int64_t result; /* of stat() */
+        uint64_t device;
+        uint64_t inode;
+        uint64_t size;
+        uv_timespec_t modified;
+        uv_timespec_t changed;
+    } stamp;
+    bool seen; /* there is a stamp */
     bool wanted;
 };
 
-/* Filled in by its owner, but for `count`, which begins at 0. */
+/* Filled in by its owner up to `on_change`; the rest begins as 0. */
 struct file_watches {
     uv_loop_t *loop;
     struct file_watch *items;
-    uint32_t max;   /* items */
-    uint32_t count; /* handles that the loop knows; some may be idle */
+    uint32_t max; /* items */
     void *owner;
     void (*on_change)(void *owner);
+    uint32_t count; /* items that were ever used */
+    uv_timer_t timer;
+    uv_fs_t look;
+    bool looking; /* a round is under way, and at this item: */
+    uint32_t at;
+    bool changed; /* in this round */
+    bool added;   /* a file, since it began */
 };
 
 /*
  * Watch these files (NULL: none) and no others any more; one that is watched already misses no change.
+ * `at_start`: the loop serves nobody yet, so the first look is taken here, and no change after the return is missed.
  * false: *reason says which is not watched.
  */
 MUST_CHECK bool file_watches_set(struct file_watches *watches, const char *const *paths,
-    size_t path_count, struct reason *reason);
+    size_t path_count, bool at_start, struct reason *reason);
 
 /* The handles close; nothing is told any more. */
 void file_watches_close(struct file_watches *watches);

@@ -407,7 +407,7 @@ runtime_watch_files(struct runtime *runtime, const char *const *paths, size_t pa
         return true;
     }
     runtime->file_change = *change;
-    return file_watches_set(&runtime->watches, paths, path_count, reason);
+    return file_watches_set(&runtime->watches, paths, path_count, !runtime->started, reason);
 }
 
 void

@@ -344,7 +344,8 @@ watch_all(struct runtime_keeper *keeper, struct reason *reason)
         keeper->cluster_files.key_file,
         keeper->cluster_files.ca_file,
     };
-    return file_watches_set(&keeper->watches, files, COUNT_OF(files), reason);
+    return file_watches_set(
+        &keeper->watches, files, COUNT_OF(files), !keeper->runtime->started, reason);
 }
 
 static void
