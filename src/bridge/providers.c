@@ -19,7 +19,8 @@ names_of(const struct bridge *bridge, struct breaker_key key)
         };
     }
     const struct rib_export *exported = rib_find_export(bridge->rib, key.link, key.route_id);
-    struct names names = { .function = exported == NULL ? SPAN_NONE : rib_export_source_name(exported) };
+    struct names names = { .function =
+                               exported == NULL ? SPAN_NONE : rib_export_source_name(exported) };
     const struct catalog *catalog = member_catalog(bridge->member);
     const struct catalog_entry *entry = NULL;
     while ((entry = catalog_next_named(catalog, names.function, entry)) != NULL) {
@@ -36,7 +37,8 @@ note_failure(struct bridge *bridge, struct breaker_key key)
     if (breakers_note_failure(&bridge->breakers, key, bridge->now.mono)) {
         const struct names names = names_of(bridge, key);
         bridge->ports[key.link].stats.breakers_opened++;
-        LOG_WARN(bridge->log, "breaker.opened", LOG_SPAN("link", bridge->links[key.link].session.name),
+        LOG_WARN(bridge->log, "breaker.opened",
+            LOG_SPAN("link", bridge->links[key.link].session.name),
             LOG_SPAN("function", names.function), LOG_SPAN("provider", names.provider),
             LOG_U64("failures", bridge->breakers.config.failures));
     }
@@ -58,11 +60,13 @@ blames_arguments(struct bridge *bridge, struct span error)
     const struct json_want want = { .key = SPAN("error_type"), .index = &type };
     return json_scan(error, NULL, 0, &bridge->tape, &doc, NULL) == JSON_OK &&
            json_pick(&doc, 0, &want, 1, NULL) == JSON_PICK_OK &&
-           (json_text_is(&doc, type, SPAN("TypeError")) || json_text_is(&doc, type, SPAN("ValueError")));
+           (json_text_is(&doc, type, SPAN("TypeError")) ||
+               json_text_is(&doc, type, SPAN("ValueError")));
 }
 
 void
-providers_note_answer(struct bridge *bridge, struct breaker_key provider, bool ok, struct span error)
+providers_note_answer(
+    struct bridge *bridge, struct breaker_key provider, bool ok, struct span error)
 {
     if (ok && breakers_note_success(&bridge->breakers, provider)) {
         log_closed(bridge, provider);

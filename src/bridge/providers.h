@@ -15,7 +15,8 @@ provider_of_near(const struct near_call *call)
 }
 
 /* The function has returned a result, or raised `error`, a JSON object. */
-void providers_note_answer(struct bridge *bridge, struct breaker_key provider, bool ok, struct span error);
+void providers_note_answer(
+    struct bridge *bridge, struct breaker_key provider, bool ok, struct span error);
 
 /* No function has answered. */
 void providers_note_error(struct bridge *bridge, struct breaker_key provider, enum call_code code);

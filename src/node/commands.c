@@ -6,6 +6,7 @@
 #include "node/commands.h"
 
 #include "base/reason.h"
+#include "core/json/json_skip.h"
 #include "core/json/json_write.h"
 #include "node/commands_request.h"
 
@@ -18,6 +19,12 @@ struct command_entry {
 static struct command_result
 run_echo(const struct command_call *call)
 {
+    /* Health checks call it all the time, with one argument by place. */
+    struct span inner = span_part(call->args, 1, call->args.size - 2);
+    const uint8_t *end = inner.data + inner.size;
+    if (span_equal(call->kwargs, SPAN("{}")) && json_skip(inner.data, end) == end) {
+        return (struct command_result){ .success = true, .value = inner };
+    }
     struct json_doc doc;
     if (json_scan(call->args, NULL, 0, call->tape, &doc, NULL) != JSON_OK) {
         return commands_failed(SPAN("ValueError"), SPAN("the argument has too many values"));

@@ -261,6 +261,25 @@ name_cycle(const struct maker *maker, struct plan *plan)
     return PLAN_CYCLE;
 }
 
+/* false: no string of `json` is `name` or a path that begins with it. */
+static bool
+may_name(struct span json, struct span name)
+{
+    if (json.size < name.size + 2) {
+        return false;
+    }
+    for (struct span rest = json; rest.size > name.size + 1;) {
+        size_t quote = span_find(rest, '"');
+        rest = span_after(rest, quote + (quote < rest.size));
+        bool ends =
+            rest.size > name.size && (rest.data[name.size] == '"' || rest.data[name.size] == '.');
+        if (ends && span_starts_with(rest, name)) {
+            return true;
+        }
+    }
+    return span_find(json, '\\') < json.size;
+}
+
 enum plan_result
 plan_make(const struct rpc_command *commands, uint32_t count, struct message_scratch *scratch,
     struct plan *plan)
@@ -268,6 +287,13 @@ plan_make(const struct rpc_command *commands, uint32_t count, struct message_scr
     CHECK(count <= COMMANDS_MAX);
     if (count == 0) {
         return PLAN_EMPTY;
+    }
+    /* Most requests have one command, which could only refer to itself. */
+    if (count == 1 && !may_name(commands->args, commands->name) &&
+        !may_name(commands->kwargs, commands->name)) {
+        static const struct plan_step only;
+        *plan = (struct plan){ .steps = &only, .kept_count = 1, .level_count = 1 };
+        return PLAN_OK;
     }
     struct maker maker = { .commands = commands, .count = count, .scratch = scratch };
     if (!maker_init(&maker) || !rank_names(&maker)) {

@@ -40,27 +40,22 @@ compose_around(struct node *node, struct span u, const struct reply_item *items,
     const struct reply_extras *extras, struct span *parts, uint32_t item_count)
 {
     struct buf *out = &node->out;
-    size_t *cuts = arena_take(&node->arena, (item_count + 1) * sizeof(*cuts));
+    size_t *cuts = arena_take_raw(&node->arena, (item_count + 1) * sizeof(*cuts));
     buf_reset(out);
     struct json_writer writer = json_write_into(out);
-    json_begin_object(&writer);
-    json_write_key(&writer, "r");
-    json_begin_object(&writer);
+    json_write_part(&writer, SPAN("{\"r\":{"), false);
     for (uint32_t i = 0; cuts != NULL && i < item_count; i++) {
         json_write_key_span(&writer, items[i].name);
         cuts[i] = out->size;
         /* The value will stand here. */
         writer.comma = true;
     }
-    json_end_object(&writer);
-    json_write_key(&writer, "error");
-    json_write_null(&writer);
-    json_write_key(&writer, "u");
+    json_write_part(&writer, SPAN("},\"error\":null,\"u\":"), false);
     json_write_string(&writer, u);
-    json_write_key(&writer, "intermediate_results");
+    json_write_part(&writer, SPAN(",\"intermediate_results\":"), false);
     json_write_raw(&writer,
         extras->intermediate_results.size == 0 ? SPAN("[]") : extras->intermediate_results);
-    json_write_key(&writer, "execution_summary");
+    json_write_part(&writer, SPAN(",\"execution_summary\":"), false);
     json_write_raw(
         &writer, extras->execution_summary.size == 0 ? SPAN("null") : extras->execution_summary);
     json_end_object(&writer);
@@ -83,7 +78,7 @@ reply_results(struct node *node, struct conn_id conn, struct span u, const struc
     uint32_t item_count, const struct reply_extras *extras)
 {
     uint32_t part_count = 2 * item_count + 1;
-    struct span *parts = arena_take(&node->arena, part_count * sizeof(*parts));
+    struct span *parts = arena_take_raw(&node->arena, part_count * sizeof(*parts));
     if (parts == NULL) {
         return false;
     }

@@ -23,7 +23,7 @@ def collect(calls, links):
     with tempfile.NamedTemporaryFile("r") as out:
         run("valgrind", "--tool=callgrind", f"--callgrind-out-file={out.name}", "--toggle-collect=calling_*",
             "--toggle-collect=serving_*", ENDS / "bench_call", calls, links)
-        return int(re.search(r"^(?:summary|totals): (\d+)", Path(out.name).read_text(), re.M)[1])
+        return int(re.search(r"^(?:summary|totals): (\d+)", Path(out.name).read_text(), re.MULTILINE)[1])
 
 
 def count(links):
@@ -34,7 +34,7 @@ def count(links):
 def toolchain():
     compiler = next(BUILD.glob("CMakeFiles/*/CMakeCCompiler.cmake")).read_text()
     name, major = (re.search(rf'CMAKE_C_COMPILER_{key} "(\w+)', compiler)[1] for key in ("ID", "VERSION"))
-    whole = re.search(r"^MPREG_IPO:\w+=(ON|TRUE)", (BUILD / "CMakeCache.txt").read_text(), re.M)
+    whole = re.search(r"^MPREG_IPO:\w+=(ON|TRUE)", (BUILD / "CMakeCache.txt").read_text(), re.MULTILINE)
     return f"{platform.machine()}-{name}-{major}-{'lto' if whole else 'plain'}"
 
 

@@ -454,7 +454,8 @@ decode_with_field(struct world *world, uint8_t tag, struct link_frame *decoded)
 static bool
 has_fields(enum link_frame_type type)
 {
-    return type != LINK_FRAME_READY && type != LINK_FRAME_CALL && type != LINK_FRAME_REPLY;
+    return type != LINK_FRAME_READY && type != LINK_FRAME_CALL && type != LINK_FRAME_REPLY &&
+           type != LINK_FRAME_FRAGMENT;
 }
 
 static bool

@@ -8,7 +8,8 @@ static size_t
 first_place(const struct breakers *breakers, struct breaker_key key)
 {
     uint64_t provider = hash_number(&breakers->hash_key, (uint64_t)key.link << 32 | key.node);
-    return (size_t)(hash_number(&breakers->hash_key, key.route_id ^ provider) % BREAKERS_SETS) * BREAKERS_WAYS;
+    return (size_t)(hash_number(&breakers->hash_key, key.route_id ^ provider) % BREAKERS_SETS) *
+           BREAKERS_WAYS;
 }
 
 static size_t

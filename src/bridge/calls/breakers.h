@@ -32,7 +32,7 @@ struct breaker_key {
 
 struct breaker {
     struct breaker_key key;
-    uint32_t failures; /* 0: the place is free */
+    uint32_t failures;    /* 0: the place is free */
     struct instant since; /* the last failure or trial */
 };
 

@@ -134,7 +134,8 @@ link_fragments_join(struct link_fragments *fragments, size_t payload_max, struct
         return result != LINK_OK ? result : LINK_TRAILING_BYTES;
     }
     if (fragments->whole != NULL) {
-        memcpy(&fragments->whole[fragments->whole_size - fragments->missing], bytes.data, bytes.size);
+        memcpy(
+            &fragments->whole[fragments->whole_size - fragments->missing], bytes.data, bytes.size);
     }
     fragments->missing -= bytes.size;
     if (fragments->missing > 0) {
@@ -149,7 +150,8 @@ link_fragments_join(struct link_fragments *fragments, size_t payload_max, struct
         .call_id = fragments->call_id,
         .status = LINK_REPLY_ERROR,
         .code = LINK_CODE_OVERLOADED,
-        .body = SPAN("the call was executed, but the bridge that received its result had no memory for it"),
+        .body = SPAN(
+            "the call was executed, but the bridge that received its result had no memory for it"),
     };
     return LINK_OK;
 }

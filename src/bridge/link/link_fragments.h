@@ -43,7 +43,7 @@ struct span link_fragments_next(struct link_fragments *fragments, struct arena *
  * *frame is a FRAGMENT that has arrived. If it is the last one, *frame becomes the REPLY, which lives in `arena`; without memory
  * for the result that is an error of its call. Not LINK_OK: the fragments are no REPLY of at most `payload_max` bytes.
  */
-MUST_CHECK enum link_result link_fragments_join(struct link_fragments *fragments, size_t payload_max,
-    struct arena *arena, struct link_frame *frame);
+MUST_CHECK enum link_result link_fragments_join(struct link_fragments *fragments,
+    size_t payload_max, struct arena *arena, struct link_frame *frame);
 
 #endif

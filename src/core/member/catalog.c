@@ -874,18 +874,6 @@ catalog_named(const struct catalog *catalog, struct span name)
     return known == NULL ? NULL : &known->entries;
 }
 
-const struct catalog_entry *
-catalog_next_named(
-    const struct catalog *catalog, struct span name, const struct catalog_entry *entry)
-{
-    const struct catalog_name *known = find_name(catalog, name);
-    if (known == NULL) {
-        return NULL;
-    }
-    const struct list *link = entry == NULL ? known->entries.next : entry->in_name.next;
-    return link == &known->entries ? NULL : CONTAINER_OF(link, const struct catalog_entry, in_name);
-}
-
 uint32_t
 catalog_count(const struct catalog *catalog)
 {

@@ -247,7 +247,8 @@ START_TEST(joined_parts_that_do_not_fit_overflow)
         buf_init(&out, &wire.mem, size_max);
         struct json_writer writer = json_write_into(&out);
         message_write_joined(&writer, parts, COUNT_OF(parts));
-        ck_assert(out.overflowed);
+        ck_assert(size_max < 11 ? out.overflowed
+                                : !out.overflowed && span_is(buf_span(&out), "\"abcdefghi\""));
         buf_destroy(&out);
     }
 }
