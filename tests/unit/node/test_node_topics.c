@@ -72,6 +72,15 @@ START_TEST(a_subscription_is_advertised_until_its_client_leaves)
 }
 END_TEST
 
+START_TEST(a_subscription_is_advertised_again_when_the_clock_is_set)
+{
+    rig_subscribe(&rig, CLIENT, "s", "a.*", "");
+    rig.now.wall.ns += (int64_t)(2 * MEMBER_TTL_NS);
+    rig_wait(&rig, 0);
+    ASSERT_SENT(NEAR, "'subscription_id':'s'");
+}
+END_TEST
+
 static const char *const patterns[] = { "#", "*", "a", "a.#", "a.*", "a.b", "*.b", "a.#.c", "a.b.#",
     "a*", ".*", "a..#" };
 
@@ -226,6 +235,7 @@ main(void)
     tcase_add_test(all, a_malformed_publication_costs_no_connection);
     tcase_add_loop_test(all, the_backlog_follows_the_acknowledgement, 0, COUNT_OF(backlogs));
     tcase_add_test(all, the_backlog_is_bounded_in_size_and_age);
+    tcase_add_test(all, a_subscription_is_advertised_again_when_the_clock_is_set);
     suite_add_tcase(suite, all);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
