@@ -68,6 +68,7 @@ forward(struct node *node, const struct member_incoming *incoming, struct member
     }
     served->work.remote = forward_call(node, incoming, served->work.ticket, &error);
     if (!served->work.remote) {
+        node->stats.calls_served++; /* answered here, with an error */
         forget(node, served);
         member_answer(node->member, back, false, error, node->now, &node->actions);
     }

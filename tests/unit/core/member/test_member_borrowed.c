@@ -167,7 +167,7 @@ START_TEST(what_is_no_call_or_cannot_be_read_is_left)
 {
     rig_hear(&rig, borrowed,
         "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"p1\",\"topic\":\"news\","
-        "\"message_type\":\"pubsub\",\"headers\":{\"correlation_id\":\"p1\"},\"payload\":{}}}");
+        "\"message_type\":\"queue\",\"headers\":{\"correlation_id\":\"p1\"},\"payload\":{}}}");
     rig_hear(&rig, borrowed, "{\"role\":\"fabric-message\",\"payload\":{}}");
     rig_hear(&rig, borrowed, "{\"role\":\"rpc\",\"u\":\"u1\",\"cmds\":[]}");
     ck_assert_uint_eq(rig.call_count, 1);
