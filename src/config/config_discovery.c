@@ -123,7 +123,9 @@ static const struct yaml_shape limit_shape =
 static const struct yaml_key export_keys[] = {
     YAML_BOOLEAN(struct config_summary_export, enabled, "enabled", .on_reload = YAML_RESTART),
     YAML_DURATION(struct config_summary_export, interval_ns, "interval", .fallback = "30s",
-        .min = 10 * MS_NS, .max = MEMBER_TTL_NS, .on_reload = YAML_RESTART),
+        .min = 10 * MS_NS, .on_reload = YAML_RESTART),
+    YAML_DURATION(
+        struct config_summary_export, ttl_ns, "ttl", .fallback = "2m", .on_reload = YAML_RESTART),
     YAML_TEXT(struct config_summary_export, scope, "scope", .fallback = "global",
         .check = config_check_scope, .on_reload = YAML_RESTART),
     YAML_BOOLEAN(struct config_summary_export, unscoped, "unscoped", .fallback = "true",
@@ -203,6 +205,11 @@ config_discovery_check(const struct config_discovery *config, struct yaml_errors
         yaml_errors_add(errors, YAML_WARNING, yaml_place(policy->yaml),
             "discovery.policy has rules, but is not enabled");
         yaml_errors_hint(errors, "write enabled: true");
+    }
+    const struct config_summary_export *export = &config->summary_export;
+    if (export->enabled && export->ttl_ns <= export->interval_ns) {
+        yaml_errors_add(errors, YAML_ERROR, yaml_place(export->yaml),
+            "discovery.summary_export: ttl must be longer than interval");
     }
 }
 
@@ -292,6 +299,7 @@ config_discovery_engine(
             .enabled = export->enabled,
             .unscoped = export->unscoped,
             .interval_ns = export->interval_ns,
+            .ttl_ns = export->ttl_ns,
             .hold_down_ns = export->hold_down_ns,
             .backlog_ns = export->backlog_ns,
             .backlog_count = export->backlog_count,

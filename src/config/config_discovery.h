@@ -64,6 +64,7 @@ struct config_summary_export {
     bool enabled;
     bool unscoped;
     uint64_t interval_ns;
+    uint64_t ttl_ns;
     uint64_t hold_down_ns;
     uint64_t backlog_ns;
     uint32_t backlog_count;

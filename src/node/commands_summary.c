@@ -145,7 +145,7 @@ commands_summary_query(const struct command_call *call)
     }
     order_page_end(&page);
     const struct summary_context context = { call->namespaces, filter.own->region, request.scope,
-        call->now.wall };
+        call->now.wall, MEMBER_TTL_NS };
     buf_reset(call->out);
     struct json_writer writer = json_write_into(call->out);
     json_begin_object(&writer);

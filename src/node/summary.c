@@ -74,7 +74,7 @@ summary_write(struct json_writer *writer, const struct summary *summary,
     json_write_key(writer, "latency_band_ms");
     json_write_raw(writer, SPAN("[0,0]"));
     json_write_key(writer, "ttl_seconds");
-    json_write_seconds(writer, (int64_t)MEMBER_TTL_NS);
+    json_write_seconds(writer, (int64_t)context->ttl_ns);
     json_write_key(writer, "generated_at");
     json_write_seconds(writer, context->now.ns);
     message_write_text(writer, "source_cluster", summary->cluster_id);

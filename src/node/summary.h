@@ -35,6 +35,7 @@ struct summary_context {
     struct span region; /* or empty */
     struct span scope;  /* or empty */
     struct wall now;
+    uint64_t ttl_ns;
 };
 
 void summary_write(struct json_writer *writer, const struct summary *summary,

@@ -202,7 +202,7 @@ publish_on(struct node *node, struct span topic, const struct batch *batch)
     struct summary_export *export = &node->discovery.summary_export;
     const struct member_config *own = &node->config.member;
     const struct summary_context context = { &node->namespaces, own->region, export->config->scope,
-        node->now.wall };
+        node->now.wall, export->config->ttl_ns };
     struct span namespaces[BATCH_COUNT_MAX];
     struct text_list named = { .items = namespaces };
     struct pubsub_publish published;

@@ -14,6 +14,7 @@ struct summary_export_config {
     bool enabled;
     bool unscoped; /* also on the topics without a scope */
     uint64_t interval_ns;
+    uint64_t ttl_ns;
     uint64_t
         hold_down_ns; /* after a change, the summaries of a namespace stay the same for so long */
     uint64_t backlog_ns; /* 0: later subscribers get nothing */

@@ -371,9 +371,11 @@ static const struct wrong {
     { "unknown keys", NODE "fuctions: []\nnote: 1\n",
         "n.yaml:2:1: unknown key 'fuctions' in this file; did you mean 'functions'? (allowed: "
         "node, "
-        "federation, functions, workers, admin, monitoring, log, memory_max, watch_files)\n"
+        "federation, discovery, functions, workers, admin, monitoring, log, memory_max, "
+        "watch_files)\n"
         "n.yaml:3:1: unknown key 'note' in this file; did you mean 'node'? (allowed: node, "
-        "federation, functions, workers, admin, monitoring, log, memory_max, watch_files)\n" },
+        "federation, discovery, functions, workers, admin, monitoring, log, memory_max, "
+        "watch_files)\n" },
     { "missing keys", "node: {region: x}",
         "n.yaml:1:7: key 'cluster_id' is missing in node; give it a text\n"
         "n.yaml:1:7: key 'listen' is missing in node; give it a URL such as "
@@ -434,6 +436,9 @@ static const struct wrong {
         NODE "discovery: {policy: {enabled: true, rules: [{namespace: a, cutover_windows: [{\n"
              "  ends_at: '2026-01-01T00:00:00Z', starts_at: '2027-01-01T00:00:00Z'}]}]}}",
         "n.yaml:3:12: ends_at is not after starts_at\n" },
+    { "summaries that expire between two exports",
+        NODE "discovery: {summary_export: {enabled: true, ttl: 1s}}",
+        "n.yaml:2:29: discovery.summary_export: ttl must be longer than interval\n" },
     { "what only the reference has", NODE "discovery: {resolver: true}",
         "n.yaml:2:13: unknown key 'resolver' in discovery; a node has no resolver mode: it answers "
         "queries from its catalog, which needs no cache\n" },

@@ -18,6 +18,7 @@ set_up(void)
     config.discovery.summary_export = (struct summary_export_config){
         .enabled = true,
         .interval_ns = SEC_NS,
+        .ttl_ns = 7 * SEC_NS,
         .hold_down_ns = 5 * SEC_NS,
         .backlog_ns = 10 * SEC_NS,
         .backlog_count = 100,
@@ -128,6 +129,7 @@ START_TEST(summaries_are_exported_kept_and_held_down)
     rig_tell_function(&rig, NEAR, NEAR, "c1", "pay.card");
     rig_wait(&rig, SEC_NS);
     ASSERT_SENT(FOREIGN, "'service_id':'pay.card','regions':['local'],'endpoint_count':1");
+    ASSERT_SENT(FOREIGN, "'ttl_seconds':7.0");
     rig_subscribe(&rig, WATCHER, "w", SUMMARY_TOPIC ".global.pay", "");
     ASSERT_SENT(WATCHER, "pay.card");
     rig_tell_function(&rig, NEAR, NEAR, "c1", "pay.cash");
