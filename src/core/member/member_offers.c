@@ -222,6 +222,19 @@ message_id(struct member *member, struct actions *actions)
     return span_from(text, url.size + 1 + unique.size);
 }
 
+/*
+ * Between clusters an advertisement goes as far as a call does. The first hop is not counted here, and one more is always
+ * needed for the nodes of a cluster to hear of each other.
+ */
+static uint32_t
+gossip_hops(const struct member_config *config)
+{
+    if (config->isolation.mode == ISOLATION_STRICT) {
+        return 0;
+    }
+    return config->hops_max > 1 ? config->hops_max - 1 : 1;
+}
+
 /* false: more than every connection takes. */
 static bool
 compose_delta(struct member *member, struct delta *delta, bool travels, struct now now,
@@ -233,6 +246,7 @@ compose_delta(struct member *member, struct delta *delta, bool travels, struct n
         .sender_id = member->config.url,
         .sequence_number = ++member->sequence_number,
         .travels = travels,
+        .max_hops = gossip_hops(&member->config),
         .now = now.wall,
     };
     delta->update_id = header.message_id;

@@ -193,6 +193,8 @@ gossip_encode_end(struct buf *out, const struct gossip_header *header)
     /* The caller's value stands before this. */
     struct json_writer writer = { .buf = out, .comma = true };
     const struct text_list empty = { .count = 0 };
+    int64_t max_hops = header->max_hops > 0 ? header->max_hops : GOSSIP_HOPS_MAX;
+    int64_t ttl = max_hops > GOSSIP_TTL ? max_hops : GOSSIP_TTL;
     json_write_key(&writer, "vector_clock");
     json_begin_object(&writer);
     if (header->travels) {
@@ -201,9 +203,9 @@ gossip_encode_end(struct buf *out, const struct gossip_header *header)
     }
     json_end_object(&writer);
     encode_integer(&writer, "sequence_number", header->sequence_number);
-    encode_integer(&writer, "ttl", header->travels ? GOSSIP_TTL : 0);
+    encode_integer(&writer, "ttl", header->travels ? ttl : 0);
     encode_integer(&writer, "hop_count", 0);
-    encode_integer(&writer, "max_hops", header->travels ? GOSSIP_HOPS_MAX : 0);
+    encode_integer(&writer, "max_hops", header->travels ? max_hops : 0);
     encode_time(&writer, "created_at", header->now);
     encode_time(&writer, "expires_at", wall_after(header->now, GOSSIP_EXPIRES_NS));
     if (header->travels) {

@@ -58,6 +58,7 @@ struct gossip_header {
     int64_t sequence_number;
     bool
         travels; /* ttl 10, max_hops 5: receivers pass it on. Else ttl 0, max_hops 0, as for snapshots. */
+    uint32_t max_hops; /* if it travels and this is not 0: instead of 5 */
     struct wall now;
 };
 

@@ -55,6 +55,17 @@ START_TEST(a_call_into_another_cluster_names_that_cluster)
 }
 END_TEST
 
+START_TEST(an_advertisement_travels_as_far_as_a_call)
+{
+    struct node_config config = rig.config;
+    config.member.hops_max = 16;
+    rig_stop(&rig);
+    rig_start(&rig, &config);
+    rig_join(&rig, FOREIGN, "c2");
+    ASSERT_SENT(FOREIGN, "'ttl':15,'hop_count':0,'max_hops':15");
+}
+END_TEST
+
 static const char *const outcomes[] = {
     "\"success\":true,\"result\":[2.50]",
     "\"success\":false,\"result\":null,\"error\":{\"error\":\"kaboom\"}",
@@ -173,6 +184,7 @@ main(void)
     tcase_add_test(all, a_forwarded_call_without_an_answer_is_forgotten);
     tcase_add_loop_test(
         all, others_hear_at_once_what_was_accepted_and_nothing_else, 0, COUNT_OF(reaches));
+    tcase_add_test(all, an_advertisement_travels_as_far_as_a_call);
     suite_add_tcase(suite, all);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
