@@ -6,7 +6,7 @@ import sys
 import threading
 
 
-def copy(source, target):
+def copy(source: int, target: int) -> None:
     while True:
         data = os.read(source, 65536)
         if not data:
