@@ -205,14 +205,20 @@ admin_bridge_serve_history(void *self, const struct admin_call *call)
     struct admin_history_answer answer;
     uint32_t only = 0;
     uint32_t count = bridge_link_count(admin->bridge);
+    uint64_t offset = 0;
+    uint64_t limit = RIB_LINKS_MAX;
+    uint64_t seen = 0;
     if (!admin_bridge_query_link(admin, call, &only) ||
+        !admin_query_number(call, "offset", RIB_LINKS_MAX, &offset) ||
+        !admin_query_number(call, "limit", RIB_LINKS_MAX, &limit) ||
         !admin_history_begin(&admin->history, call, &answer)) {
         return;
     }
     json_write_key(&answer.writer, "links");
     json_begin_array(&answer.writer);
-    for (uint32_t i = 0; i < count; i++) {
-        if ((only != count && only != i) || !bridge_link_is_there(admin->bridge, i)) {
+    for (uint32_t i = 0; i < count && seen < offset + limit; i++) {
+        if ((only != count && only != i) || !bridge_link_is_there(admin->bridge, i) ||
+            seen++ < offset) {
             continue;
         }
         json_begin_object(&answer.writer);

@@ -11,6 +11,9 @@ const DAYS_LEFT = 30;
 /** Of the links that need attention, so many are named above the table. */
 const NAMED_LINKS = 5;
 
+/** Calls wait while the bridge writes an answer. */
+const LINKS_A_REQUEST = 32;
+
 /** What links and certificates say by themselves needs no second line. */
 const SHOWN_ANYWAY = ["link_down", "divergence", "certificate"];
 
@@ -44,8 +47,13 @@ export async function history(range, link = "") {
   kept = kept.filter((one) => now - one.at < (one.range === "hour" ? 5000 : 30000));
   let found = kept.find((one) => one.range === range && one.link === link);
   if (found === undefined) {
-    const answer = await get("/v1/history", { range: range === "hour" ? range : null, link });
-    found = { at: now, range, link, answer: widen(answer) };
+    const ask = async (/** @type {number} */ offset) =>
+      widen(await get("/v1/history", { range: range === "hour" ? range : null, link, offset, limit: LINKS_A_REQUEST }));
+    const answer = await ask(0);
+    for (let offset = LINKS_A_REQUEST; answer.links.length === offset; offset += LINKS_A_REQUEST) {
+      answer.links.push(...(await ask(offset)).links);
+    }
+    found = { at: now, range, link, answer };
     kept.push(found);
   }
   return found.answer;

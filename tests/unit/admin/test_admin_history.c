@@ -138,6 +138,13 @@ START_TEST(wrong_questions_are_refused)
     json_t *json = answer(400);
     ck_assert_str_eq(text_at(json, "error"), "range must be hour or day");
     json_decref(json);
+    static const char *const pages[] = { "limit=1", "limit=0", "offset=1000" };
+    for (size_t i = 0; i < COUNT_OF(pages); i++) {
+        ask("/v1/history", pages[i]);
+        json = answer(200);
+        ck_assert_uint_eq(json_array_size(json_object_get(json, "links")), i == 0);
+        json_decref(json);
+    }
     ask("/v1/history", "link=ap");
     json_decref(answer(404));
 }
