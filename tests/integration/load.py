@@ -29,13 +29,14 @@ class Tally:
 class Load:
     """So many clients of a node, each with so many calls under way. Begins at once; stop() waits for the last answer."""
 
-    def __init__(self, node, function, expected=lambda value: value, clients=3, depth=4, kept=list):
+    def __init__(self, node, function, expected=lambda value: value, clients=3, depth=4, kept=list, padding=""):
         """expected(value): what function(value) is to answer. kept: Tally, when nobody wants to see the values."""
         self.name = f"{function}#{next(numbers)}"  # arguments begin with it
         self.node = node
         self.function = function
         self.expected = expected
         self.depth = depth
+        self.padding = padding
         self.stopping = threading.Event()
         self.lock = threading.Lock()
         self.called = kept()
@@ -66,7 +67,7 @@ class Load:
         count = 0
         with self.node.client() as client:
             while not self.stopping.is_set():
-                values = [f"{self.name}-{number}-{count + i}" for i in range(self.depth)]
+                values = [f"{self.name}-{number}-{count + i}{self.padding}" for i in range(self.depth)]
                 count += self.depth
                 begun = [(value, client.begin_call(self.function, value)) for value in values]
                 with self.lock:

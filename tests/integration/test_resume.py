@@ -88,6 +88,19 @@ class ResumeTest(SharedTest):
         self.check_every_call_was_answered_and_ran_once()
         self.check_resumed(CUTS)
 
+    def test_large_results_between_small_ones_survive_cuts(self):
+        """They cross the link in fragments."""
+        large = Load(self.world.us_node, "eu.text.reverse", reverse, clients=1, depth=2, padding="0123456789abcdefg" * 20000)
+        self.loads = [large, Load(self.world.us_node, "eu.text.upper", str.upper, clients=1)]
+        for load in self.loads:
+            self.addCleanup(load.stop)
+        for _ in range(5):
+            self.await_more(3)
+            self.world.proxy.cut()
+        self.await_more(3)
+        self.check_every_call_was_answered_and_ran_once()
+        self.check_resumed(5)
+
     def test_a_stall_longer_than_the_hold_time_loses_no_call(self):
         self.load_both_ways()
         self.world.proxy.stall()

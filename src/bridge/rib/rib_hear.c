@@ -54,7 +54,7 @@ rib_hearing_walks(const struct rib_hearing *hearing)
             return true;
         }
     }
-    return false;
+    return hearing->admits_blocked;
 }
 
 static void

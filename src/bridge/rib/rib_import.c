@@ -344,17 +344,29 @@ replace_import(struct rib *rib, struct rib_import *known, struct rib_import *imp
     }
 }
 
-void
-rib_serve_blocked(struct rib *rib, uint32_t link)
+bool
+rib_admit_blocked(struct rib *rib, uint32_t link)
 {
     struct list *blocked = &rib->links[link].blocked;
-    while (!list_empty(blocked)) {
-        struct rib_import *oldest = CONTAINER_OF(blocked->next, struct rib_import, in_offer);
-        enum policy_limit_kind kind;
-        if (!rib_limit_has_room(rib, link, oldest->in_size, NULL, &kind)) {
-            break;
-        }
-        rib_rejudge_import(rib, oldest);
+    if (list_empty(blocked)) {
+        return false;
+    }
+    struct rib_import *oldest = CONTAINER_OF(blocked->next, struct rib_import, in_offer);
+    enum policy_limit_kind kind;
+    if (!rib_limit_has_room(rib, link, oldest->in_size, NULL, &kind)) {
+        return false;
+    }
+    rib_rejudge_import(rib, oldest);
+    return true;
+}
+
+/* Unless a sweep will do it at its end, in pieces. */
+static void
+serve_blocked(struct rib *rib, uint32_t link)
+{
+    bool more = !rib->links[link].hearing.admits_blocked;
+    while (more) {
+        more = rib_admit_blocked(rib, link);
     }
 }
 
@@ -431,7 +443,7 @@ learn(struct rib *rib, uint32_t link, const struct link_route *route, struct rib
     rib_mark_judged(rib, link, &import->judged, &import->compared);
     if (known != NULL) {
         /* What it is now may take less. It is not among those that this lets in. */
-        rib_serve_blocked(rib, link);
+        serve_blocked(rib, link);
     }
     return import;
 }
@@ -554,7 +566,7 @@ rib_unlearn(struct rib *rib, uint32_t link, uint64_t route_id, enum prune_reason
         return false;
     }
     rib_drop_import(rib, import, reason);
-    rib_serve_blocked(rib, link);
+    serve_blocked(rib, link);
     return true;
 }
 

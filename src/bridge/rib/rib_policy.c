@@ -202,6 +202,9 @@ rib_set_time(struct rib *rib, struct now now)
 struct wall
 rib_deadline(const struct rib *rib)
 {
+    if (rib->period_of == rib->changes) {
+        return rib->period.until;
+    }
     struct wall first = POLICY_VALID_FOR_EVER;
     for (uint32_t i = 0; i < rib->config.link_count; i++) {
         struct wall until = rib->links[i].period.until;

@@ -143,7 +143,8 @@ struct rib_hearing {
     uint64_t stale_ns;             /* RIB_EXPIRES: since stale_since, when it began */
     uint64_t shortest_lifetime_ns; /* RIB_EXPIRES: of what it has left */
     uint32_t epoch;
-    uint64_t confirmed; /* imports of this epoch */
+    uint64_t confirmed;  /* imports of this epoch */
+    bool admits_blocked; /* a walk has made room: blocked imports get it when the walk is over */
     bool down;
     bool syncing; /* what is not of this epoch is stale */
     struct link_table table;
@@ -334,8 +335,8 @@ void rib_report_gone(struct rib *rib, struct rib_import *import);
 
 /* rib_import.c: it goes. */
 void rib_drop_import(struct rib *rib, struct rib_import *import, enum prune_reason reason);
-/* There is room since some went: those that were blocked are judged, the oldest first. */
-void rib_serve_blocked(struct rib *rib, uint32_t link);
+/* Judge the oldest import that limits have blocked. false: there is none, or no room for it. */
+bool rib_admit_blocked(struct rib *rib, uint32_t link);
 /* It has become fresh, doubted or stale, or what it was: that matters to several under one name, and to other links. */
 void rib_choose_again(struct rib *rib, struct rib_import *import);
 /* It is judged again. The import may be freed. */

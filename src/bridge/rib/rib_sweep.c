@@ -68,8 +68,10 @@ rib_hear_work(struct rib *rib, uint32_t link, uint32_t budget)
     if (expires && hearing->walks[RIB_EXPIRES] == NULL) {
         end_expiring(rib, hearing);
     }
-    if (done > 0) {
-        rib_serve_blocked(rib, link);
+    /* Not sooner: most of them are about to be dropped too, and each would be offered to the cluster and withdrawn. */
+    hearing->admits_blocked |= done > 0 && !list_empty(&rib->links[link].blocked);
+    for (; done < budget && hearing->admits_blocked; done++) {
+        hearing->admits_blocked = rib_admit_blocked(rib, link);
     }
     while (done < budget && (import = walk_on(hearing, RIB_CHOOSES)) != NULL) {
         rib_choose_again(rib, import);

@@ -221,12 +221,12 @@ first_dial(const struct member *member)
 
 /* Calls do not change the roster, so only the first of a row walks over it. */
 static void
-note_first_dial(struct member *member, bool was_call)
+note_first_dial(struct member *member)
 {
-    if (was_call && !member->dial_at_known) {
+    if (!member->dial_at_known) {
         member->dial_at = first_dial(member);
+        member->dial_at_known = true;
     }
-    member->dial_at_known = was_call;
 }
 
 static void
@@ -272,7 +272,11 @@ member_step(
         member_dial_refused(member, event, now);
         break;
     case EVENT_MESSAGE:
-        note_first_dial(member, member_receive(member, event, now, actions));
+        if (member_receive(member, event, now, actions)) {
+            note_first_dial(member);
+            return; /* a call does not wait for gossip, which has its tick */
+        }
+        member->dial_at_known = false;
         break;
     case EVENT_CLOSED:
         member_closed(member, event, now, actions);

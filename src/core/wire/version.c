@@ -232,6 +232,10 @@ parse_constraint(struct span text, struct version_constraint *constraint, struct
 bool
 version_constraint_parse(struct span text, struct version_constraint *constraint)
 {
+    if (text.size == 0) {
+        constraint->count = 0; /* as in most calls */
+        return true;
+    }
     return parse_constraint(text, constraint, NULL);
 }
 

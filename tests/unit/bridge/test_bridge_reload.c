@@ -428,6 +428,36 @@ START_TEST(functions_beyond_the_limit_are_blocked_until_there_is_room)
 }
 END_TEST
 
+START_TEST(blocked_functions_of_a_table_that_goes_are_never_offered)
+{
+    reload((struct reload_request){ .apply = true }, limited(2, POLICY_LIMIT_BLOCK));
+    for (uint64_t id = 3; id < 100; id++) {
+        rig_far_announce(
+            &rig, far, id + 1, "eu", (struct rib_route){ .route_id = id, .name = "z" });
+    }
+    rig_disconnect(&rig, far, SPAN("reset"));
+    rig_run(&rig);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).table_bytes, 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).prunes[PRUNE_LINK_DOWN], 2);
+}
+END_TEST
+
+START_TEST(blocked_function_gets_the_room_that_a_sweep_makes)
+{
+    reload((struct reload_request){ .apply = true }, limited(2, POLICY_LIMIT_BLOCK));
+    rig_far_send(&rig, far,
+        &(struct link_frame){
+            .type = LINK_FRAME_PING, .ping = { .number = 1, .has_table = true } });
+    ck_assert_uint_eq(heard(LINK_FRAME_REFRESH), 1);
+    const struct link_end_of_sync end = { .sequence = 5, .refresh = frame.refresh };
+    rig_far_announce(&rig, far, 4, "eu", (struct rib_route){ .route_id = 3, .name = "z" });
+    ck_assert_ptr_null(rig_peer_sees(&rig, us_node, "z"));
+    rig_far_send(
+        &rig, far, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .end_of_sync = end });
+    ck_assert_ptr_nonnull(rig_peer_sees(&rig, us_node, "z"));
+}
+END_TEST
+
 START_TEST(bytes_beyond_the_limit_are_blocked_until_there_is_room)
 {
     const char *long_name = "z.with.a.name.that.is.much.longer.than.those.of.the.others";
@@ -608,6 +638,8 @@ add_tests(TCase *tcase)
     tcase_add_test(tcase, rules_begin_and_end_by_the_clock);
     tcase_add_test(tcase, rules_know_how_often_they_decided_and_rejects_are_kept);
     tcase_add_test(tcase, functions_beyond_the_limit_are_blocked_until_there_is_room);
+    tcase_add_test(tcase, blocked_functions_of_a_table_that_goes_are_never_offered);
+    tcase_add_test(tcase, blocked_function_gets_the_room_that_a_sweep_makes);
     tcase_add_test(tcase, bytes_beyond_the_limit_are_blocked_until_there_is_room);
     tcase_add_test(tcase, one_that_takes_less_lets_others_in);
     tcase_add_test(tcase, limit_of_bytes_may_end_the_session);
