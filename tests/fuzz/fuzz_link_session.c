@@ -261,7 +261,11 @@ static void
 step(struct world *world, const struct event *event)
 {
     begin(world);
+    size_t missing = world->session.fragments.missing;
     link_session_step(&world->session, event, world->now, &world->actions, &world->delivery);
+    /* A fragment before the last has a number, and delivers nothing. */
+    world->delivered +=
+        world->session.fragments.missing != missing && world->session.fragments.missing > 0;
     settle(world);
 }
 

@@ -219,6 +219,7 @@ draw_link_to(struct sim_world *world, struct sim_host *host, const struct sim_ho
             .greeting_timeout_ns = 5 * SEC_NS,
             .retry = { .base_ns = 200 * MS_NS, .cap_ns = 5 * SEC_NS, .stable_ns = 30 * SEC_NS },
             .resume_window_ns = world->resume_window_ns,
+            .fragment_size = world->seed % 4 == 0 ? LINK_FRAGMENT_SIZE_MIN : 0,
             .resume_buffer_size = world->resume_buffer_size,
         },
     };
@@ -239,6 +240,7 @@ draw_links(struct sim_world *world, struct sim_host *host)
     config->stale_time_ns = world->stale_time_ns;
     config->link_damping = world->link_damping;
     config->function_damping = world->function_damping;
+    config->breaker = (struct breakers_config){ (uint32_t)(world->seed % 3), 5 * SEC_NS };
     config->hold_down_ns = world->hold_down_ns;
     config->advertisement_interval_ns = world->advertisement_interval_ns;
     for (uint32_t far = 0; far < world->federation_count; far++) {
