@@ -145,6 +145,27 @@ write_namespaces(void *owner, struct json_writer *json)
     namespaces_write_status(node_namespaces(admin->node), json);
 }
 
+static void
+write_summary_export(void *owner, struct json_writer *json)
+{
+    const struct admin_node *admin = owner;
+    summary_export_write_status(admin->node, json);
+}
+
+static void
+write_summary_cache(void *owner, struct json_writer *json)
+{
+    const struct admin_node *admin = owner;
+    summary_cache_write_status(admin->node, json);
+}
+
+static void
+write_export_lag(void *owner, struct json_writer *json)
+{
+    const struct admin_node *admin = owner;
+    summary_export_write_lag(admin->node, json, read_clock(owner).wall);
+}
+
 void
 admin_node_begin_monitor(struct admin_node *admin)
 {
@@ -157,6 +178,9 @@ admin_node_begin_monitor(struct admin_node *admin)
         .list_alerts = list_alerts,
         .acknowledge = acknowledge,
         .write_namespaces = write_namespaces,
+        .write_summary_export = write_summary_export,
+        .write_summary_cache = write_summary_cache,
+        .write_export_lag = write_export_lag,
     };
     admin->admin.monitor = &admin->monitor.monitor;
 }

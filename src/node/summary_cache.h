@@ -36,4 +36,7 @@ struct instant summary_cache_expire(struct node *node);
 const struct summary *summary_cache_next(
     const struct summary_cache *cache, struct span scope, size_t *cursor);
 
+/* The members of summary_cache on the monitoring page /discovery/cache, without generated_at. */
+void summary_cache_write_status(const struct node *node, struct json_writer *writer);
+
 #endif

@@ -16,6 +16,7 @@ struct exported {
     struct list link;
     struct span namespace;
     struct instant changed_at;
+    uint64_t rounds;
     uint64_t total;            /* summaries in all rounds */
     struct summary *summaries; /* behind the struct, with their texts */
     size_t count;
@@ -179,6 +180,7 @@ update(struct node *node, const struct run *all)
             known != NULL && stays(node, known, &run) ? known : copy_run(node, &run);
         whole = next != NULL;
         if (whole) {
+            next->rounds = (known == NULL ? 0 : known->rounds) + 1;
             next->total = (known == NULL ? 0 : known->total) + next->count;
             list_remove(&next->link);
             list_push(namespaces, &next->link);
@@ -300,4 +302,76 @@ summary_export_count(const struct summary_export *export, struct span name)
         count += commands_in_namespace(name, exported->namespace) ? exported->total : 0;
     }
     return count;
+}
+
+/* Showing. */
+
+static void
+write_count(struct json_writer *writer, const char *key, uint64_t count)
+{
+    json_write_key(writer, key);
+    json_write_u64(writer, count);
+}
+
+static void
+write_seconds(struct json_writer *writer, const char *key, int64_t ns)
+{
+    json_write_key(writer, key);
+    json_write_seconds(writer, ns);
+}
+
+void
+summary_export_write_status(const struct node *node, struct json_writer *writer)
+{
+    const struct summary_export *export = &node->discovery.summary_export;
+    const struct summary_export_config *config = export->config;
+    uint64_t last_count = 0;
+    json_write_key(writer, "enabled");
+    json_write_bool(writer, config->enabled);
+    write_seconds(writer, "interval_seconds", (int64_t)config->interval_ns);
+    message_write_optional(writer, "export_scope", config->scope);
+    write_seconds(writer, "hold_down_seconds", (int64_t)config->hold_down_ns);
+    write_seconds(writer, "store_forward_seconds", (int64_t)config->backlog_ns);
+    write_count(writer, "store_forward_max_messages", config->backlog_count);
+    write_count(writer, "store_forward_queued", export->backlog.count);
+    message_write_list(writer, "configured_namespaces", &config->namespaces);
+    write_count(writer, "exports_total", node->stats.discovery.exports);
+    write_count(writer, "summaries_exported", node->stats.discovery.summaries_exported);
+    json_write_key(writer, "last_export_namespaces");
+    json_begin_array(writer);
+    LIST_EACH (link, &export->namespaces) {
+        json_write_string(writer, CONTAINER_OF(link, const struct exported, link)->namespace);
+    }
+    json_end_array(writer);
+    json_write_key(writer, "per_namespace");
+    json_begin_array(writer);
+    LIST_EACH (link, &export->namespaces) {
+        const struct exported *exported = CONTAINER_OF(link, const struct exported, link);
+        json_begin_object(writer);
+        message_write_text(writer, "namespace", exported->namespace);
+        write_count(writer, "exports_total", exported->rounds);
+        write_count(writer, "summaries_exported", exported->total);
+        write_seconds(writer, "last_export_at", export->last_at.ns);
+        write_count(writer, "last_export_count", exported->count);
+        json_end_object(writer);
+        last_count += exported->count;
+    }
+    json_end_array(writer);
+    write_count(writer, "last_export_count", last_count);
+    if (node->stats.discovery.exports > 0) {
+        write_seconds(writer, "last_export_at", export->last_at.ns);
+    }
+}
+
+void
+summary_export_write_lag(const struct node *node, struct json_writer *writer, struct wall now)
+{
+    const struct summary_export *export = &node->discovery.summary_export;
+    json_write_key(writer, "summary_export_enabled");
+    json_write_bool(writer, export->config->enabled);
+    if (node->stats.discovery.exports > 0) {
+        write_seconds(writer, "last_summary_export_at", export->last_at.ns);
+        write_seconds(
+            writer, "summary_export_lag_seconds", (int64_t)wall_between(export->last_at, now));
+    }
 }

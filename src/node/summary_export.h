@@ -42,4 +42,8 @@ struct instant summary_export_step(struct node *node);
 /* How many summaries were exported of the namespaces at or below `name` that are exported now. */
 uint64_t summary_export_count(const struct summary_export *export, struct span name);
 
+/* The members of the monitoring pages /discovery/summary and /discovery/lag, without generated_at. */
+void summary_export_write_status(const struct node *node, struct json_writer *writer);
+void summary_export_write_lag(const struct node *node, struct json_writer *writer, struct wall now);
+
 #endif

@@ -144,8 +144,11 @@ struct monitor_source {
     /* Those that fire and are not acknowledged; or `past`: all that there were. */
     bool (*list_alerts)(void *owner, bool past, struct arena *arena, struct monitor_alerts *alerts);
     enum monitor_acknowledged (*acknowledge)(void *owner, struct span alert_id);
-    /* The policy of namespaces, as members of an object. NULL: this program has none. */
+    /* Parts of discovery, as members of an object. NULL: this program has none. */
     void (*write_namespaces)(void *owner, struct json_writer *json);
+    void (*write_summary_export)(void *owner, struct json_writer *json);
+    void (*write_summary_cache)(void *owner, struct json_writer *json);
+    void (*write_export_lag)(void *owner, struct json_writer *json);
 };
 
 /* Everything that a program keeps for its pages. */

@@ -25,6 +25,21 @@ begin_off(struct monitor_page *page, const char *key)
     monitor_put_time(&page->json, "generated_at", page->view->now.wall);
 }
 
+/* false: this program has no such part. */
+static bool
+write_own(struct monitor_page *page, const char *key,
+    void (*write)(void *owner, struct json_writer *json))
+{
+    if (write == NULL) {
+        return false;
+    }
+    monitor_begin(&page->json, key);
+    monitor_put_time(&page->json, "generated_at", page->view->now.wall);
+    write(page->monitor->source.owner, &page->json);
+    json_end_object(&page->json);
+    return true;
+}
+
 static void
 put_no_items(struct json_writer *json, const char *key)
 {
@@ -36,6 +51,9 @@ void
 monitor_write_discovery_summary(struct monitor_page *page)
 {
     struct json_writer *json = &page->json;
+    if (write_own(page, "summary_export", page->monitor->source.write_summary_export)) {
+        return;
+    }
     begin_off(page, "summary_export");
     monitor_put_count(json, "exports_total", 0);
     monitor_put_count(json, "summaries_exported", 0);
@@ -59,6 +77,9 @@ monitor_write_discovery_cache(struct monitor_page *page)
     }
     json_end_object(json);
     json_end_object(json);
+    if (write_own(page, "summary_cache", page->monitor->source.write_summary_cache)) {
+        return;
+    }
     begin_off(page, "summary_cache");
     put_no_items(json, "namespaces");
     monitor_begin(json, "entry_counts");
@@ -73,11 +94,7 @@ monitor_write_discovery_policy(struct monitor_page *page)
 {
     const struct monitor_source *source = &page->monitor->source;
     struct json_writer *json = &page->json;
-    if (source->write_namespaces != NULL) {
-        monitor_begin(json, "policy");
-        monitor_put_time(json, "generated_at", page->view->now.wall);
-        source->write_namespaces(source->owner, json);
-        json_end_object(json);
+    if (write_own(page, "policy", source->write_namespaces)) {
         return;
     }
     begin_off(page, "policy");
@@ -98,7 +115,12 @@ monitor_write_discovery_lag(struct monitor_page *page)
     monitor_begin(json, "lag");
     monitor_put_time(json, "generated_at", page->view->now.wall);
     monitor_put_bool(json, "resolver_enabled", false);
-    monitor_put_bool(json, "summary_export_enabled", false);
+    const struct monitor_source *source = &page->monitor->source;
+    if (source->write_export_lag != NULL) {
+        source->write_export_lag(source->owner, json);
+    } else {
+        monitor_put_bool(json, "summary_export_enabled", false);
+    }
     json_end_object(json);
 }
 
