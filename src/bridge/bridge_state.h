@@ -178,6 +178,13 @@ struct bridge {
 void bridge_port_init(struct bridge *bridge, uint32_t link);
 void bridge_port_destroy(struct bridge *bridge, uint32_t link);
 
+/* One of its timers may have run out. */
+static inline bool
+bridge_port_is_due(const struct link_port *port, struct instant now)
+{
+    return (uint64_t)port->due.at <= now.ns;
+}
+
 /* A call went over the link, or its reply. */
 void bridge_touch(struct bridge *bridge, uint32_t link);
 

@@ -348,8 +348,9 @@ link_port_step(struct bridge *bridge, uint32_t link, const struct event *event, 
     /* Also a connection that never greeted, of which no DOWN is delivered. */
     port->congested = port->congested && conn_equal(before, port->session.conn);
     act_on(bridge, link, &delivery, now);
-    if (bridge->looking.is_call && event->kind == EVENT_MESSAGE) {
-        return; /* timers have their ticks */
+    if (bridge->looking.is_call && event->kind == EVENT_MESSAGE &&
+        !bridge_port_is_due(port, now.mono)) {
+        return;
     }
     link_hear_tick(bridge, link, now);
     link_announce_tick(bridge, link);

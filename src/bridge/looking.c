@@ -36,12 +36,14 @@ looking_is_done(const struct bridge *bridge, const struct event *event)
 {
     const struct looking *looking = &bridge->looking;
     if (!looking->is_call || event->kind != EVENT_MESSAGE || looking->at_all || bridge->stopping ||
-        bridge->look_again || looking->rib_changes != rib_changes(bridge->rib)) {
+        bridge->look_again || instant_reached(bridge->reload.due, bridge->now.mono) ||
+        looking->rib_changes != rib_changes(bridge->rib)) {
         return false;
     }
     for (uint32_t i = 0; i < looking->touched_count; i++) {
         const struct link_port *port = &bridge->ports[looking->touched[i]];
-        if (port->session.state != LINK_UP || port->wish != LINK_WISH_ON) {
+        if (port->session.state != LINK_UP || port->wish != LINK_WISH_ON ||
+            bridge_port_is_due(port, bridge->now.mono)) {
             return false;
         }
     }
