@@ -130,7 +130,7 @@ add_discovery(struct admin_metrics *metrics, const struct discovery_stats *stats
 {
     admin_metrics_one(metrics, "mpreg_node_watch_drops_total", "counter",
         "Changes of the catalog that were not published to watchers.", stats->changes_dropped);
-    admin_metrics_one(metrics, "mpreg_node_summary_exports_total", "counter",
+    admin_metrics_one(metrics, "mpreg_node_discovery_exports_total", "counter",
         "Rounds of the summary export.", stats->exports);
     admin_metrics_one(metrics, "mpreg_node_summaries_exported_total", "counter",
         "Summaries in those rounds.", stats->summaries_exported);
