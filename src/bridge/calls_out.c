@@ -187,7 +187,6 @@ calls_out_answer(
     }
     bool ok = reply->status == LINK_REPLY_OK;
     struct call_error error;
-    providers_note_answer(bridge, provider_of_near(call), ok, reply->body);
     if (call_limit_check_result(call->limit, reply->body.size) != CALL_LIMIT_OK) {
         error = bridge_limit_error(bridge, call->limit, CALL_LIMIT_RESULT, reply->body.size, now);
         calls_out_fail(bridge, call, &error, now);
@@ -195,6 +194,7 @@ calls_out_answer(
     }
     if (call->far_ticket != 0) {
         /* Nothing of ours is made of it: whoever embeds it looks at it. */
+        providers_note_answer(bridge, provider_of_near(call), ok, reply->body);
         transit_calls_answer(bridge, call, reply, now);
         near_calls_end(bridge, call, ok ? CALL_RESULT_OK : CALL_RESULT_FAILED, now);
         return;
@@ -202,9 +202,11 @@ calls_out_answer(
     if (!body_is(bridge, reply->body, !ok)) {
         error = near_calls_error(
             bridge, CALL_REMOTE_FAILED, "the far bridge sent a result that is not JSON");
+        providers_note_error(bridge, provider_of_near(call), error.code);
         calls_out_fail(bridge, call, &error, now);
         return;
     }
+    providers_note_answer(bridge, provider_of_near(call), ok, reply->body);
     if (call->probe != 0) {
         probe_calls_answered(bridge, call, ok, now);
     } else {

@@ -68,6 +68,7 @@ static const struct ending {
 } endings[] = {
     { NULL, LINK_REPLY_OK, 0, true },
     { CRASH, LINK_REPLY_FAILED, 0, true },
+    { "no JSON", LINK_REPLY_OK, 0, true },
     { "lost", LINK_REPLY_ERROR, CALL_REMOTE_FAILED, true },
     { "late", LINK_REPLY_ERROR, CALL_DEADLINE_EXCEEDED, true },
     { "{\"error_type\":\"TypeError\"}", LINK_REPLY_FAILED, 0, false },
