@@ -171,6 +171,7 @@ START_TEST(every_key_reaches_the_engine)
     ck_assert_uint_eq(engine.link_damping.reuse, 500);
     ck_assert_uint_eq(engine.function_damping.half_life_ns, 60 * SEC_NS);
     ck_assert_uint_eq(engine.function_damping.suppress, 3000);
+    ck_assert_uint_eq(engine.links[0].session.fragment_size, LINK_FRAGMENT_SIZE);
     ck_assert_uint_eq(engine.breaker.failures, 9);
     ck_assert_uint_eq(engine.breaker.open_ns, 3 * SEC_NS);
     ck_assert_uint_eq(engine.hold_down_ns, 7 * SEC_NS);
