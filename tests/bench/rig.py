@@ -102,7 +102,7 @@ class Rig:
         while not condition():
             if time.monotonic() > end:
                 sys.exit(f"bench: timed out waiting for {what}")
-            time.sleep(0.05)
+            time.sleep(0.05)  # between two looks at the condition
 
     def start(self, core, *command, listens=None):
         with open(self.folder / "log", "ab") as log:
