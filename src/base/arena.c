@@ -11,7 +11,8 @@
 
 struct arena_block {
     struct arena_block *older;
-    size_t size; /* bytes at `data` */
+    struct mem *mem; /* that it is charged to */
+    size_t size;     /* bytes at `data` */
     size_t used;
     alignas(max_align_t) uint8_t data[];
 };
@@ -23,9 +24,9 @@ arena_init(struct arena *arena, struct mem *mem)
 }
 
 static void
-give_block(struct arena *arena, struct arena_block *block)
+give_block(struct arena_block *block)
 {
-    mem_give(arena->mem, block, sizeof(*block) + block->size);
+    mem_give(block->mem, block, sizeof(*block) + block->size);
 }
 
 void
@@ -34,7 +35,7 @@ arena_destroy(struct arena *arena)
     while (arena->block != NULL) {
         struct arena_block *block = arena->block;
         arena->block = block->older;
-        give_block(arena, block);
+        give_block(block);
     }
 }
 
@@ -44,11 +45,11 @@ arena_reset(struct arena *arena)
     struct arena_block *block = arena->block;
     while (block != NULL && block->older != NULL) {
         struct arena_block *older = block->older;
-        give_block(arena, block);
+        give_block(block);
         block = older;
     }
-    if (block != NULL && block->size > ARENA_KEEP_MAX) {
-        give_block(arena, block);
+    if (block != NULL && (block->size > ARENA_KEEP_MAX || block->mem != arena->mem)) {
+        give_block(block);
         block = NULL;
     }
     if (block != NULL) {
@@ -67,6 +68,7 @@ add_block(struct arena *arena, size_t size)
     if (block == NULL) {
         return false;
     }
+    block->mem = arena->mem;
     block->size = whole - sizeof(*block);
     block->used = 0;
     block->older = arena->block;
@@ -107,7 +109,6 @@ arena_take(struct arena *arena, size_t size)
 void
 arena_adopt(struct arena *arena, struct arena *from)
 {
-    CHECK(arena->mem == from->mem);
     while (from->block != NULL) {
         struct arena_block *block = from->block;
         from->block = block->older;

@@ -37,7 +37,7 @@ MUST_CHECK void *arena_take(struct arena *arena, size_t size);
 /* The same, but not zeroed. */
 MUST_CHECK void *arena_take_raw(struct arena *arena, size_t size);
 
-/* All that `from` has handed out lives in `arena` from now on, where it is. Both have the same account. */
+/* All that `from` has handed out lives in `arena` from now on, where it is. Its account pays until `arena` is reset. */
 void arena_adopt(struct arena *arena, struct arena *from);
 
 /* Bytes taken so far, with what aligns them: the same pieces fit into as many. */

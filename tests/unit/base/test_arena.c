@@ -222,6 +222,31 @@ START_TEST(reserve_refuses_what_is_not_there)
 }
 END_TEST
 
+START_TEST(adopted_memory_returns_to_its_own_account)
+{
+    struct mem mem;
+    struct mem other;
+    struct arena arena;
+    struct arena from;
+    mem_init(&mem, ARENA_BLOCK_SIZE);
+    mem_init(&other, ARENA_BLOCK_SIZE);
+    arena_init(&arena, &mem);
+    arena_init(&from, &other);
+    ck_assert(_i == 0 || arena_take(&arena, 1) != NULL);
+    size_t used = mem.used;
+    uint8_t *piece = arena_take(&from, 1);
+    *piece = 7;
+    arena_adopt(&arena, &from);
+    arena_destroy(&from);
+    ck_assert_uint_eq(*piece, 7);
+    ck_assert_uint_eq(other.used, ARENA_BLOCK_SIZE);
+    arena_reset(&arena);
+    ck_assert_uint_eq(other.used, 0);
+    ck_assert_uint_eq(mem.used, used);
+    arena_destroy(&arena);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -238,6 +263,7 @@ main(void)
     tcase_add_test(tcase, absurd_sizes_are_refused);
     tcase_add_test(tcase, reserved_block_holds_the_same_pieces);
     tcase_add_test(tcase, reserve_refuses_what_is_not_there);
+    tcase_add_loop_test(tcase, adopted_memory_returns_to_its_own_account, 0, 2);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);
