@@ -45,7 +45,8 @@ if(MPREG_SANITIZE)
     endif()
 endif()
 if(MPREG_FUZZ)
-    add_compile_options(-fsanitize=fuzzer-no-link)
+    # The measured stack depth varies with the stack's address, and `script/fuzz --same` must repeat itself.
+    add_compile_options(-fsanitize=fuzzer-no-link -fno-sanitize-coverage=stack-depth)
 endif()
 
 if(NOT DEFINED CMAKE_C_COMPILER_LAUNCHER)
