@@ -92,6 +92,8 @@ add_calls(struct admin_metrics *metrics, const struct node_stats *stats)
         stats->calls_repeated);
     admin_metrics_one(metrics, "mpreg_node_calls_held_total", "counter",
         "Calls that waited for a connection to their node.", stats->calls_held);
+    admin_metrics_one(metrics, "mpreg_node_answers_rerouted_total", "counter",
+        "Answers sent or relayed off the path of their call.", stats->member.answers_rerouted);
     admin_metrics_family(metrics, "mpreg_node_forwards_total", "counter",
         "Calls of other nodes that this node does not serve, by result.");
     for (enum forward_result i = 0; i < FORWARD_RESULT_COUNT; i++) {

@@ -88,6 +88,8 @@ send_to(const struct forwarding *forwarding, const struct node_key *to, uint64_t
         .target_node = to->node_id,
         .target_cluster = to->cluster_id,
         .passed_on = &forwarding->headers,
+        .request_id = request->request_id,
+        .reply_to = request->reply_to,
         .args = request->args,
         .kwargs = request->kwargs,
         .deadline = forwarding->incoming->deadline,

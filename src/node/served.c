@@ -151,8 +151,13 @@ served_refuse_all(struct node *node)
     LIST_EACH (link, &node->served) {
         struct served *served = CONTAINER_OF(link, struct served, link);
         struct member_back *back = served->back;
+        bool bypassed = member_can_be_bypassed(node->member, served->work.ticket);
         forget(node, served);
-        answer_error(node, back, SPAN("this node is shutting down"), SPAN("ShuttingDown"));
+        if (bypassed) {
+            member_drop(node->member, back);
+        } else {
+            answer_error(node, back, SPAN("this node is shutting down"), SPAN("ShuttingDown"));
+        }
     }
 }
 

@@ -80,6 +80,12 @@ operate(uint8_t operation, uint32_t conn, const char *text)
         rig_respond(&rig, conn, "ws://n3:1", last_call.text,
             rig_json("'success':true,'result':%s", text).text);
         break;
+    case 'd':
+        RIG_SEND(&rig, conn,
+            "{'role':'fabric-message','payload':{'message_id':'q','topic':'t','message_type':'rpc',"
+            "'payload':{'kind':'rpc-response',%s}}}",
+            text);
+        break;
     case 'q':
         rig_ask(&rig, conn, rig_json("[{'name':'r',%s}]", text).text, "u");
         break;

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import mpreg
@@ -101,6 +102,39 @@ class ChainTest(FabricCase):
         await_that("payroll sees hr", lambda: a.call("rpc_list", namespace="hr", viewer_tenant_id="payroll")["items"])
         await_that("a rejects vault", lambda: a.metric("mpreg_rejects_total", reason="policy_rejected"))
         self.assertFalse({"hr.salary", "vault.open"} & a.functions())
+
+
+class Ring(Federations):
+    """a reaches c through b and through d."""
+
+    def _describe(self) -> None:
+        self.between = [self.node(name, name, free_port(), [], more=bridging("a", "c")) for name in "bd"]
+        seeds, more = [node.url for node in self.between], bridging("b", "d", transit=True)
+        self.a = self.node("a", "a", free_port(), seeds, more=more)
+        self.c = self.node("c", "c", free_port(), seeds, [("gate.pass", "")], more=more)
+
+    def await_whole(self) -> None:
+        for node in (self.a, self.c):
+            node.await_connected(self.between)
+        for node in (self.a, *self.between):
+            node.await_knows("gate.pass")
+
+
+class RingTest(SharedTest):
+    make_world = Ring
+
+    def test_an_answer_returns_by_the_other_path(self) -> None:
+        world = self.world
+        with ThreadPoolExecutor() as pool:
+            call = pool.submit(world.a.call, "gate.pass", world.path("gate"), "around")
+            await_that("c runs the call", lambda: world.executed_calls(world.c))
+            other, forwarder = sorted(world.between, key=lambda node: node.metric("mpreg_node_forwards_total", result="sent"))
+            forwarder.kill()
+            for node in (world.a, world.c):
+                node.await_fact("peer.down", peer=forwarder.url)
+            world.open_gate("gate")
+            self.assertEqual(call.result(), "around")
+        self.assertEqual(other.metric("mpreg_node_answers_rerouted_total"), 1)
 
 
 class Guest(TwoFederations):

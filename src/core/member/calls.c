@@ -15,9 +15,18 @@ write_hex(uint64_t value, uint8_t *out)
     }
 }
 
-void
-calls_init(struct calls *calls, struct mem *mem, struct prng *prng)
+static bool
+has_alias(const void *item, const void *key)
 {
+    const struct waiting_call *call = item;
+    return span_equal(span_from(call->alias, call->alias_size), *(const struct span *)key);
+}
+
+void
+calls_init(struct calls *calls, struct mem *mem, struct hash_key hash_key, struct prng *prng)
+{
+    calls->hash_key = hash_key;
+    map_init(&calls->by_alias, mem, has_alias);
     write_hex(prng_next(prng), calls->prefix);
     calls->prefix[HEX_DIGITS] = '-';
     pool_init(&calls->pool, mem, sizeof(struct waiting_call));
@@ -40,6 +49,7 @@ calls_destroy(struct calls *calls)
         next = tickets_next(&calls->by_ticket, next);
         calls_end(calls, call);
     }
+    map_destroy(&calls->by_alias);
     heap_destroy(&calls->deadlines);
     pool_destroy(&calls->pool);
 }
@@ -92,15 +102,52 @@ calls_write_id(
     write_hex(call->ticket.number, id + HEX_DIGITS + 1);
 }
 
+bool
+calls_id_is_counted(struct span id)
+{
+    return id.size == CALLS_ID_SIZE && id.data[HEX_DIGITS] == '-';
+}
+
+void
+calls_conceal_id(const struct calls *calls, uint8_t id[CALLS_ID_SIZE])
+{
+    write_hex(hash_bytes(&calls->hash_key, span_from(id, CALLS_ID_SIZE)), id);
+    id[HEX_DIGITS] = '.';
+}
+
+bool
+calls_set_alias(struct calls *calls, struct waiting_call *call, struct span id)
+{
+    CHECK(call->alias == NULL && id.size <= UINT32_MAX);
+    if (id.size == 0 || calls_id_is_counted(id) || calls_find(calls, id) != NULL) {
+        return false;
+    }
+    uint8_t *alias = mem_take(calls->pool.mem, id.size);
+    if (alias == NULL) {
+        return false;
+    }
+    if (!map_insert(&calls->by_alias, hash_bytes(&calls->hash_key, id), call)) {
+        mem_give(calls->pool.mem, alias, id.size);
+        return false;
+    }
+    call->alias = memcpy(alias, id.data, id.size);
+    call->alias_size = (uint32_t)id.size;
+    return true;
+}
+
 struct waiting_call *
 calls_find(const struct calls *calls, struct span id)
 {
     uint64_t ticket;
-    if (id.size != CALLS_ID_SIZE || memcmp(id.data, calls->prefix, sizeof(calls->prefix)) != 0 ||
+    if (!calls_id_is_counted(id)) {
+        return map_find(&calls->by_alias, hash_bytes(&calls->hash_key, id), &id);
+    }
+    if (memcmp(id.data, calls->prefix, sizeof(calls->prefix)) != 0 ||
         !read_hex(span_after(id, HEX_DIGITS + 1), &ticket)) {
         return NULL;
     }
-    return calls_find_ticket(calls, ticket);
+    struct waiting_call *call = calls_find_ticket(calls, ticket);
+    return call != NULL && call->alias == NULL ? call : NULL;
 }
 
 struct waiting_call *
@@ -122,7 +169,7 @@ calls_gather(struct calls *calls, struct conn_id conn, struct list *gathered)
 {
     for (struct ticket *at = NULL; (at = tickets_next(&calls->by_ticket, at)) != NULL;) {
         struct waiting_call *call = call_of(at);
-        if (conn_equal(call->conn, conn)) {
+        if (conn_equal(call->conn, conn) && !call->outlives_conn) {
             list_push(gathered, &call->gathered);
         }
     }
@@ -131,6 +178,11 @@ calls_gather(struct calls *calls, struct conn_id conn, struct list *gathered)
 void
 calls_end(struct calls *calls, struct waiting_call *call)
 {
+    if (call->alias != NULL) {
+        const struct span id = span_from(call->alias, call->alias_size);
+        (void)map_remove(&calls->by_alias, hash_bytes(&calls->hash_key, id), &id);
+        mem_give(calls->pool.mem, call->alias, call->alias_size);
+    }
     list_remove(&call->gathered);
     heap_remove(&calls->deadlines, &call->deadline);
     tickets_remove(&calls->by_ticket, &call->ticket);

@@ -53,7 +53,7 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
     member->config.hops_max = config->hops_max > 0 ? config->hops_max : MEMBER_HOPS_DEFAULT;
     seen_init(seen, hash_key);
     roster_init(&member->roster, mem, hash_key);
-    calls_init(&member->calls, mem, prng);
+    calls_init(&member->calls, mem, hash_key, prng);
     pool_init(&member->backs, mem, sizeof(struct member_back) + BACK_TEXTS_USUAL);
     json_tape_init(&member->tape, mem);
     buf_init(&member->out, mem, MEMBER_COMPOSE_MAX);

@@ -192,6 +192,8 @@ struct member_call {
     struct span target_node;                /* who is called: a node of the catalog */
     struct span target_cluster;             /* its cluster; empty: ours */
     const struct fabric_headers *passed_on; /* of a call that is not our own, or NULL */
+    struct span request_id;                 /* of such a call */
+    struct span reply_to;
     struct span args;
     struct span kwargs;
     struct instant deadline;
@@ -259,6 +261,9 @@ bool member_connecting(const struct member *member, struct span node_id, struct 
 
 /* For how long nothing was heard of this node; UINT64_MAX: no connection to it is up. */
 uint64_t member_silence_ns(const struct member *member, struct span node_id, struct now now);
+
+/* Whether a forwarded call has kept its id, so that its answer can reach the caller without us. */
+bool member_can_be_bypassed(const struct member *member, uint64_t ticket);
 
 /* Forget a call: no `answered` follows, a late answer is dropped. Unknown tickets are ignored. */
 void member_cancel(struct member *member, uint64_t ticket);
@@ -333,6 +338,7 @@ struct member_stats {
     uint64_t server_messages;
     uint64_t other_messages;
     uint64_t gossip_passed_on;
+    uint64_t answers_rerouted; /* sent or relayed off the path of their call */
     uint64_t actions_lost;
     uint64_t clock_steps; /* of our own wall clock */
     uint64_t calls_in_flight;

@@ -18,6 +18,36 @@ member_size_limit(const struct member *member, struct conn_id conn)
     return peer != NULL && peer->dialed ? MESSAGE_SIZE_MAX : DIALED_MESSAGE_SIZE_MAX;
 }
 
+/* One that is too large for the connection becomes an error. */
+static void
+transmit_response(struct member *member, struct conn_id conn, struct fabric_response *response,
+    struct now now, struct actions *actions)
+{
+    struct fabric_response_split split;
+    buf_reset(&member->out);
+    fabric_response_encode(&member->out, response, now.wall, &split);
+    size_t result_size = response->success ? response->result.size : 0;
+    if (member->out.overflowed ||
+        member->out.size + result_size > member_size_limit(member, conn)) {
+        response->success = false;
+        response->error =
+            SPAN("{\"error\":\"result is larger than the connection to the caller allows\","
+                 "\"error_type\":\"ResultTooLarge\"}");
+        buf_reset(&member->out);
+        fabric_response_encode(&member->out, response, now.wall, &split);
+    }
+    struct span text = member_composed(member, actions);
+    if (text.size == 0) {
+        return;
+    }
+    const struct span parts[] = {
+        span_part(text, 0, split.head_size),
+        response->success ? response->result : SPAN_NONE,
+        span_after(text, split.head_size),
+    };
+    actions_send_parts(actions, conn, parts, COUNT_OF(parts));
+}
+
 /* Calls out. */
 
 static struct conn_id
@@ -133,6 +163,37 @@ send_request(struct member *member, struct conn_id conn, const struct member_cal
     return actions->lost == lost;
 }
 
+/*
+ * Give a call that passes other nodes an id with which its answer can return by any path. Where that fails, or the call is
+ * repeated and must keep its id, the answer has only the path of the call. `id` is the counted one, to which `request` points.
+ */
+static void
+allow_detour(struct member *member, const struct member_call *call, struct waiting_call *waiting,
+    uint8_t id[CALLS_ID_SIZE], struct fabric_request *request)
+{
+    const struct peer *next = member_peer(member, waiting->conn);
+    bool direct = span_equal(peer_text_span(&next->url), call->target_node);
+    if (call->passed_on != NULL) {
+        if (call->reply_to.size == 0 ||
+            !calls_set_alias(&member->calls, waiting, call->request_id)) {
+            return;
+        }
+        request->request_id = request->headers.correlation_id = call->request_id;
+        request->reply_to = call->reply_to;
+    } else {
+        if (direct || call->again) {
+            return;
+        }
+        calls_conceal_id(&member->calls, id);
+        if (!calls_set_alias(&member->calls, waiting, request->request_id)) {
+            calls_write_id(&member->calls, waiting, id);
+            return;
+        }
+    }
+    waiting->from_any_peer = !direct;
+    waiting->outlives_conn = !direct && member_has_other_way(member, next, call->passed_on);
+}
+
 enum member_call_result
 member_call(
     struct member *member, const struct member_call *call, struct now now, struct actions *actions)
@@ -155,6 +216,9 @@ member_call(
     calls_write_id(&member->calls, waiting, id);
     struct trail trail;
     struct fabric_request request = request_of(member, call, span_from(id, sizeof(id)), &trail);
+    if (member->config.isolation.mode != ISOLATION_STRICT) {
+        allow_detour(member, call, waiting, id, &request);
+    }
     struct fabric_request_split split;
     buf_reset(&member->out);
     fabric_request_encode(&member->out, &request, now.wall, &split);
@@ -168,6 +232,13 @@ member_call(
         return MEMBER_CALL_TOO_MANY;
     }
     return MEMBER_CALL_OK;
+}
+
+bool
+member_can_be_bypassed(const struct member *member, uint64_t ticket)
+{
+    const struct waiting_call *call = calls_find_ticket(&member->calls, ticket);
+    return call != NULL && call->alias != NULL;
 }
 
 void
@@ -196,17 +267,38 @@ log_late_answer(
         LOG_SPAN("request", response->request_id));
 }
 
+/* An answer for which we do not wait: on its way to another node, or late. */
+static void
+relay_response(struct member *member, const struct peer *peer,
+    const struct fabric_response *response, struct now now, struct actions *actions)
+{
+    const struct fabric_headers *before = &response->headers;
+    struct conn_id conn = member_detour(member, response, before);
+    if (conn.v == 0) {
+        log_late_answer(member, peer, response);
+        return;
+    }
+    struct trail trail;
+    struct fabric_response next = *response;
+    next.headers.routing_path =
+        fabric_path_extend(trail.nodes, &before->routing_path, member->config.url);
+    next.headers.federation_path =
+        fabric_path_extend(trail.clusters, &before->federation_path, member->config.cluster_id);
+    member->stats.answers_rerouted++;
+    transmit_response(member, conn, &next, now, actions);
+}
+
 static void
 take_response(struct member *member, const struct peer *peer,
     const struct fabric_response *response, struct now now, struct actions *actions)
 {
     struct waiting_call *call = calls_find(&member->calls, response->request_id);
     if (call == NULL) {
-        log_late_answer(member, peer, response);
+        relay_response(member, peer, response, now, actions);
         return;
     }
-    /* Ids are counted up, so a node that was called can guess those of calls to others. */
-    const struct peer *asked = member_peer(member, call->conn);
+    /* A node that was called can guess the counted ids of calls to others. */
+    const struct peer *asked = call->from_any_peer ? NULL : member_peer(member, call->conn);
     bool from_other =
         asked != NULL && !span_equal(peer_text_span(&asked->url), peer_text_span(&peer->url));
     if (from_other && call->again) {
@@ -315,8 +407,8 @@ way_back(const struct member *member, const struct member_back *back)
 }
 
 static void
-encode_response(struct member *member, const struct member_back *back, bool success,
-    struct span body, struct now now, struct fabric_response_split *split)
+send_response(struct member *member, const struct member_back *back, bool success, struct span body,
+    struct now now, struct actions *actions)
 {
     struct span path[PATH_COUNT_MAX + 1];
     uint32_t count = 0;
@@ -336,47 +428,24 @@ encode_response(struct member *member, const struct member_back *back, bool succ
         },
         .request_id = back->request_id,
         .success = success,
+        .result = body,
         .error = success ? SPAN_NONE : body,
         .responder = member->config.url,
         .reply_to = back->reply_to,
         .reply_cluster = back->reply_cluster,
         .routing_path = { .items = path, .count = count },
     };
-    buf_reset(&member->out);
-    fabric_response_encode(&member->out, &response, now.wall, split);
-}
-
-static void
-send_response(struct member *member, const struct member_back *back, bool success, struct span body,
-    struct now now, struct actions *actions)
-{
     struct conn_id conn = way_back(member, back);
+    if (conn.v == 0 && !span_equal(back->from_url, back->reply_to)) {
+        conn = member_detour(member, &response, NULL);
+        member->stats.answers_rerouted += conn.v != 0;
+    }
     if (conn.v == 0 || back->reply_to.size == 0) {
         LOG_DEBUG(member->log, "call.answer_undeliverable", LOG_SPAN("node", back->from_url),
             LOG_SPAN("function", back->command));
         return;
     }
-    struct fabric_response_split split;
-    encode_response(member, back, success, body, now, &split);
-    size_t result_size = success ? body.size : 0;
-    if (member->out.overflowed ||
-        member->out.size + result_size > member_size_limit(member, conn)) {
-        static const char too_large[] =
-            "{\"error\":\"result is larger than the connection to the caller allows\","
-            "\"error_type\":\"ResultTooLarge\"}";
-        encode_response(member, back, false, span_from_text(too_large), now, &split);
-        success = false;
-    }
-    struct span text = member_composed(member, actions);
-    if (text.size == 0) {
-        return;
-    }
-    const struct span parts[] = {
-        span_part(text, 0, split.head_size),
-        success ? body : SPAN_NONE,
-        span_after(text, split.head_size),
-    };
-    actions_send_parts(actions, conn, parts, COUNT_OF(parts));
+    transmit_response(member, conn, &response, now, actions);
 }
 
 void

@@ -252,4 +252,14 @@ void member_calls_lost(
     struct member *member, struct conn_id conn, struct now now, struct actions *actions);
 void member_free_owed(struct member *member);
 
+/* member_way.c */
+
+/* A neighbour in another cluster besides `next` and the nodes that the call has passed: an answer could come from there. */
+bool member_has_other_way(
+    const struct member *member, const struct peer *next, const struct fabric_headers *passed_on);
+
+/* The next hop of an answer that has left the path of its call, or CONN_NONE. `passed_on` is NULL for one of our own. */
+struct conn_id member_detour(const struct member *member, const struct fabric_response *response,
+    const struct fabric_headers *passed_on);
+
 #endif

@@ -118,6 +118,43 @@ member_way_to(
     return exhausted ? MEMBER_WAY_EXHAUSTED : MEMBER_WAY_OPEN;
 }
 
+bool
+member_has_other_way(
+    const struct member *member, const struct peer *next, const struct fabric_headers *passed_on)
+{
+    LIST_EACH (link, &member->roster.nodes) {
+        const struct roster_node *neighbour = CONTAINER_OF(link, const struct roster_node, link);
+        struct span url = peer_text_span(&neighbour->url);
+        if (member_connection(member, neighbour).v != 0 &&
+            !is_own_cluster(member, peer_text_span(&neighbour->cluster_id)) &&
+            !span_equal(url, peer_text_span(&next->url)) && !has_been_at(passed_on, url)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct conn_id
+member_detour(const struct member *member, const struct fabric_response *response,
+    const struct fabric_headers *passed_on)
+{
+    const struct isolation_rules *rules = &member->config.isolation;
+    const struct node_key to = { .cluster_id = response->reply_cluster,
+        .node_id = response->reply_to };
+    /* The caller trusts an answer with a counted id because it comes from us, and any peer could have guessed that id. */
+    if (rules->mode == ISOLATION_STRICT || calls_id_is_counted(response->request_id) ||
+        to.node_id.size == 0 || span_equal(to.node_id, member->config.url)) {
+        return CONN_NONE;
+    }
+    bool open = isolation_judge_brought(rules, to.cluster_id, to.node_id) == ISOLATION_NONE &&
+                isolation_judge_brought(rules, response->headers.source_cluster,
+                    response->responder) == ISOLATION_NONE &&
+                member_way_to(member, &to, passed_on) == MEMBER_WAY_OPEN;
+    struct conn_id conn = open ? member_next_hop(member, &to, passed_on) : CONN_NONE;
+    const struct peer *next = member_peer(member, conn);
+    return next != NULL && !next->congested ? conn : CONN_NONE;
+}
+
 struct span
 member_source_cluster(const struct member *member, struct span from_url, struct span claimed)
 {

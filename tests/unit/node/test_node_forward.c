@@ -5,7 +5,7 @@
 #include "tests/support/check_failed.h"
 #include "tests/support/node_peers.h"
 
-enum { CLIENT = 1, CALLER, NEAR, FOREIGN, DISTANT, STRANGER };
+enum { CLIENT = 1, CALLER, NEAR, FOREIGN, DISTANT, STRANGER, SIDE };
 
 #define FROM_CALLER "'source_cluster':'c1','routing_path':['ws://n2:1']"
 
@@ -150,6 +150,192 @@ START_TEST(a_forwarded_call_without_an_answer_is_forgotten)
 }
 END_TEST
 
+START_TEST(a_call_too_large_for_the_next_connection_is_refused)
+{
+    const struct rig_json head = rig_json(
+        "{'role':'fabric-message','payload':{'message_id':'q','topic':'t','message_type':'rpc',"
+        "'headers':{'correlation_id':'q'," FROM_CALLER "},'payload':{'kind':'rpc-request',"
+        "'request_id':'q','command':'near','reply_to':'ws://n2:1','args':['");
+    static char text[DIALED_MESSAGE_SIZE_MAX + 2 * sizeof(head.text)];
+    (void)snprintf(text, sizeof(text), "%s%*s\"]}}}", head.text, (int)DIALED_MESSAGE_SIZE_MAX, "");
+    rig_message(&rig, CALLER, text);
+    ASSERT_SENT(CALLER, "'reason':'call_too_large'");
+    ck_assert_uint_eq(node_stats(rig.node).forwards[FORWARD_TOO_LARGE], 1);
+    ck_assert_uint_eq(node_stats(rig.node).member.calls_in_flight, 0);
+}
+END_TEST
+
+START_TEST(one_call_too_many_is_refused)
+{
+    rig_command(&rig, CLIENT, "near", "1");
+    for (uint32_t i = 0; i < CALLS_IN_FLIGHT_MAX; i++) {
+        call(CALLER, "near", FROM_CALLER);
+    }
+    ASSERT_SENT(CALLER, "'reason':'too_many_calls'");
+    ck_assert_uint_eq(node_stats(rig.node).forwards[FORWARD_OVERLOADED], 1);
+}
+END_TEST
+
+/* Answers that return by another path. */
+
+#define COUNTED_ID "0123456789abcdef-0000000000000001"
+
+static void
+answer(uint32_t conn, const char *id, const char *to, const char *headers)
+{
+    RIG_SEND(&rig, conn,
+        "{'role':'fabric-message','payload':{'message_id':'m','topic':'t','message_type':'rpc',"
+        "'payload':{'kind':'rpc-response','request_id':'%s','success':true,'result':7.50,"
+        "'responder':'ws://n5:1',%s},'headers':{'correlation_id':'m',%s}}}",
+        id, to, headers);
+}
+
+#define TO_US     "'reply_to':'" RIG_URL "','reply_cluster':'c1'"
+#define TO_CALLER "'reply_to':'ws://n2:1','reply_cluster':'c1'"
+#define BY_SIDE   "'source_cluster':'c3','routing_path':['ws://n5:1','ws://n7:1']"
+
+static struct rig_json
+id_sent(uint32_t conn)
+{
+    struct rig_json id;
+    rig_read(rig_sent(&rig, conn), "request_id", id.text, sizeof(id.text));
+    return id;
+}
+
+START_TEST(a_call_outlives_the_node_that_forwarded_it)
+{
+    rig_join(&rig, SIDE, "c4");
+    rig_command(&rig, CLIENT, "distant", "1");
+    const struct rig_json id = id_sent(FOREIGN);
+    rig_event(&rig, EVENT_CLOSED, FOREIGN);
+    ASSERT_NOT_SENT(CLIENT, "");
+    answer(SIDE, id.text, TO_US, BY_SIDE);
+    ASSERT_SENT(CLIENT, "{'r':7.50}");
+}
+END_TEST
+
+START_TEST(without_another_path_the_call_fails_at_once)
+{
+    rig_command(&rig, CLIENT, "distant", "1");
+    rig_event(&rig, EVENT_CLOSED, FOREIGN);
+    ASSERT_SENT(CLIENT, "'error':{");
+}
+END_TEST
+
+START_TEST(the_path_of_a_call_is_no_other_path)
+{
+    rig_join(&rig, SIDE, "c4");
+    call(SIDE, "distant", "'source_cluster':'c4','routing_path':['ws://n7:1']");
+    rig_event(&rig, EVENT_CLOSED, FOREIGN);
+    ASSERT_SENT(SIDE, "ConnectionLost");
+}
+END_TEST
+
+static const char *const seen_calls[] = { "foreign", "distant" };
+
+START_TEST(one_id_does_not_reveal_the_next)
+{
+    rig_join(&rig, SIDE, "c4");
+    rig_command(&rig, CLIENT, seen_calls[_i], "1");
+    struct rig_json id = id_sent(FOREIGN);
+    rig_command(&rig, CLIENT, "distant", "1");
+    id.text[strlen(id.text) - 1]++;
+    answer(SIDE, id.text, TO_US, BY_SIDE);
+    ck_assert_uint_eq(rig.count, 0);
+    ck_assert_uint_eq(node_stats(rig.node).member.calls_in_flight, 2);
+}
+END_TEST
+
+START_TEST(only_the_called_neighbour_answers_for_itself)
+{
+    rig_join(&rig, SIDE, "c4");
+    call(CALLER, "foreign", FROM_CALLER);
+    answer(SIDE, "q", TO_CALLER, BY_SIDE);
+    ck_assert_uint_eq(rig.count, 0);
+    ck_assert_uint_eq(node_stats(rig.node).member.isolation[ISOLATION_FORGED_SENDER], 1);
+}
+END_TEST
+
+START_TEST(a_forwarded_call_keeps_its_id_unless_that_is_taken)
+{
+    call(CALLER, "distant", FROM_CALLER);
+    ASSERT_SENT(FOREIGN, "'request_id':'q'");
+    ASSERT_SENT(FOREIGN, "'reply_to':'ws://n2:1'");
+    call(NEAR, "distant", "'routing_path':['ws://n3:1']");
+    ASSERT_SENT(FOREIGN, "'reply_to':'" RIG_URL "'");
+    rig_respond(&rig, FOREIGN, "ws://n5:1", rig_sent(&rig, FOREIGN), outcomes[0]);
+    ASSERT_SENT(NEAR, "'request_id':'q'");
+    ASSERT_NOT_SENT(CALLER, "rpc-response");
+}
+END_TEST
+
+static const char *const origin_ids[] = { "q", COUNTED_ID };
+
+START_TEST(an_answer_goes_around_a_lost_node_unless_its_id_can_be_guessed)
+{
+    rig_join(&rig, SIDE, "c4");
+    RIG_SEND(&rig, FOREIGN,
+        "{'role':'fabric-message','payload':{'message_id':'q','topic':'t','message_type':'rpc',"
+        "'payload':{'kind':'rpc-request','request_id':'%s','command':'near',"
+        "'reply_to':'ws://n5:1'},'headers':{'correlation_id':'q','source_cluster':'c3',"
+        "'routing_path':['ws://n5:1','ws://n4:1']}}}",
+        origin_ids[_i]);
+    ASSERT_NOT_SENT(NEAR, COUNTED_ID);
+    const struct rig_json id = id_sent(NEAR);
+    rig_event(&rig, EVENT_CLOSED, FOREIGN);
+    answer(NEAR, id.text, TO_US, "'routing_path':['ws://n3:1']");
+    ck_assert_uint_eq(rig_count_with(&rig, SIDE, "'result':7.50"), _i == 0);
+    ck_assert_uint_eq(node_stats(rig.node).member.answers_rerouted, _i == 0);
+}
+END_TEST
+
+START_TEST(an_answer_for_another_node_is_relayed)
+{
+    rig_join(&rig, SIDE, "c4");
+    answer(SIDE, "q", TO_CALLER, BY_SIDE);
+    ASSERT_SENT(CALLER, "'result':7.50");
+    ASSERT_SENT(CALLER, "'routing_path':['ws://n5:1','ws://n7:1','" RIG_URL "']");
+}
+END_TEST
+
+static const struct {
+    enum isolation_mode mode;
+    const char *id;
+    const char *to;
+    const char *headers;
+} strays[] = {
+    { ISOLATION_OPEN, COUNTED_ID, TO_CALLER, BY_SIDE },
+    { ISOLATION_OPEN, "q", TO_US, BY_SIDE },
+    { ISOLATION_OPEN, "q", TO_CALLER, BY_SIDE ",'hop_budget':1" },
+    { ISOLATION_OPEN, "q", TO_CALLER, "'routing_path':['" RIG_URL "','ws://n7:1']" },
+    { ISOLATION_BRIDGING, "q", TO_CALLER, BY_SIDE },
+    { ISOLATION_STRICT, "q", TO_CALLER, "'source_cluster':'c1','routing_path':['ws://n7:1']" },
+};
+
+START_TEST(an_answer_that_must_not_go_on_is_dropped)
+{
+    struct node_config config = rig.config;
+    config.member.isolation.mode = strays[_i].mode;
+    rig_stop(&rig);
+    rig_start(&rig, &config);
+    rig_join(&rig, CALLER, "c1");
+    rig_join(&rig, SIDE, "c1");
+    answer(SIDE, strays[_i].id, strays[_i].to, strays[_i].headers);
+    ck_assert_uint_eq(rig.count, 0);
+}
+END_TEST
+
+START_TEST(a_stopping_node_does_not_fail_a_call_that_can_bypass_it)
+{
+    call(CALLER, "distant", FROM_CALLER);
+    call(NEAR, "distant", "'routing_path':['ws://n3:1']");
+    rig_event(&rig, EVENT_STOP, 0);
+    rig_wait(&rig, NODE_DRAIN_NS);
+    ASSERT_NOT_SENT(CALLER, "ShuttingDown");
+    ASSERT_SENT(NEAR, "ShuttingDown");
+}
+END_TEST
+
 static const char *const reaches[] = { "'ttl':0,'max_hops':0", "'ttl':10,'max_hops':5" };
 
 START_TEST(others_hear_at_once_what_was_accepted_and_nothing_else)
@@ -185,6 +371,19 @@ main(void)
     tcase_add_loop_test(
         all, others_hear_at_once_what_was_accepted_and_nothing_else, 0, COUNT_OF(reaches));
     tcase_add_test(all, an_advertisement_travels_as_far_as_a_call);
+    tcase_add_test(all, a_call_too_large_for_the_next_connection_is_refused);
+    tcase_add_test(all, one_call_too_many_is_refused);
+    tcase_add_test(all, a_call_outlives_the_node_that_forwarded_it);
+    tcase_add_test(all, without_another_path_the_call_fails_at_once);
+    tcase_add_test(all, the_path_of_a_call_is_no_other_path);
+    tcase_add_loop_test(all, one_id_does_not_reveal_the_next, 0, COUNT_OF(seen_calls));
+    tcase_add_test(all, only_the_called_neighbour_answers_for_itself);
+    tcase_add_test(all, a_forwarded_call_keeps_its_id_unless_that_is_taken);
+    tcase_add_loop_test(all, an_answer_goes_around_a_lost_node_unless_its_id_can_be_guessed, 0,
+        COUNT_OF(origin_ids));
+    tcase_add_test(all, an_answer_for_another_node_is_relayed);
+    tcase_add_loop_test(all, an_answer_that_must_not_go_on_is_dropped, 0, COUNT_OF(strays));
+    tcase_add_test(all, a_stopping_node_does_not_fail_a_call_that_can_bypass_it);
     suite_add_tcase(suite, all);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -17,7 +17,7 @@ start(void)
 {
     mem_init(&mem, SIZE_MAX);
     prng = (struct prng){ 5 };
-    calls_init(&calls, &mem, &prng);
+    calls_init(&calls, &mem, (struct hash_key){ 1, 2 }, &prng);
 }
 
 static void
@@ -87,7 +87,7 @@ START_TEST(ids_of_others_and_broken_ids_are_nobodys)
         id[i] = kept;
     }
     struct calls others;
-    calls_init(&others, &mem, &prng);
+    calls_init(&others, &mem, (struct hash_key){ 1, 2 }, &prng);
     ck_assert_ptr_null(calls_find(&others, whole));
     calls_destroy(&others);
 }
