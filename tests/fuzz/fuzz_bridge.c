@@ -192,6 +192,10 @@ check_call(const struct catalog *catalog, struct span url, const struct fabric_r
     const struct catalog_entry *entry = NULL;
     struct version_constraint constraint;
     uint32_t meant = 0;
+    /* The bridge's own request for specs. No function of `names` is called so. */
+    if (span_is(call->command, "rpc_describe_local")) {
+        return;
+    }
     CHECK(node != NULL);
     bool parsed = version_constraint_parse(call->version_constraint, &constraint);
     CHECK(parsed);
