@@ -39,6 +39,7 @@ struct change {
     bool removes;
     bool hidden;           /* by policy: it is not published on WATCH_TOPIC itself */
     struct span namespace; /* the texts stand behind the struct */
+    struct span node_id;   /* of a node, a function or a service; else empty */
     struct span json;
     size_t size;
 };
@@ -90,7 +91,7 @@ static void
 end_record(struct node *node, const struct change *change, struct buf *json)
 {
     struct watch *watch = &node->discovery.watch;
-    size_t size = sizeof(*change) + change->namespace.size + json->size;
+    size_t size = sizeof(*change) + change->namespace.size + change->node_id.size + json->size;
     bool fits = !json->overflowed && watch->size + size <= WATCH_SIZE_MAX;
     struct change *kept = fits ? mem_take(&node->mem, size) : NULL;
     if (kept == NULL) {
@@ -99,6 +100,7 @@ end_record(struct node *node, const struct change *change, struct buf *json)
         struct packer packer = pack_into(kept + 1, size - sizeof(*kept));
         *kept = *change;
         kept->namespace = pack_text(&packer, change->namespace);
+        kept->node_id = pack_text(&packer, change->node_id);
         kept->json = pack_text(&packer, buf_span(json));
         kept->size = size;
         list_push(&watch->changes, &kept->link);
@@ -121,6 +123,7 @@ watch_note_function(void *owner, const struct catalog_change *change)
         .removes = change->kind == CATALOG_REMOVED,
         .hidden = is_hidden(node, endpoint.key.identity.name),
         .namespace = summary_namespace(endpoint.key.identity.name),
+        .node_id = endpoint.key.node_id,
     };
     if (!is_wanted(node, &noted)) {
         return;
@@ -141,7 +144,10 @@ watch_note_node(void *owner, const struct node_descriptor *descriptor, bool goes
 {
     struct node *node = owner;
     const struct change noted = {
-        .list = LIST_NODES, .removes = goes, .namespace = descriptor->key.cluster_id
+        .list = LIST_NODES,
+        .removes = goes,
+        .namespace = descriptor->key.cluster_id,
+        .node_id = descriptor->key.node_id,
     };
     if (node->topics.local.count == 0 || !is_wanted(node, &noted)) {
         return;
@@ -161,7 +167,10 @@ watch_note_item(struct node *node, enum item_change change, const struct item *i
 {
     const struct item_key *key = &item->is.key;
     struct change noted = {
-        .list = key->kind, .removes = change == ITEM_GOES, .namespace = item->is.cluster_id
+        .list = key->kind,
+        .removes = change == ITEM_GOES,
+        .namespace = item->is.cluster_id,
+        .node_id = key->kind == ITEM_SERVICE ? key->node_id : SPAN_NONE,
     };
     struct text_list names;
     if (node->topics.local.count == 0 || change == ITEM_REFRESHED) {
@@ -197,9 +206,41 @@ struct batch {
     uint32_t count;
 };
 
+/* Whether this is the first addition of a node that the batch does not describe. */
+static bool
+needs_node(const struct batch *batch, uint32_t index)
+{
+    const struct change *change = batch->changes[index];
+    bool needs = !change->removes && change->node_id.size > 0;
+    for (uint32_t i = 0; needs && i < batch->count; i++) {
+        const struct change *other = batch->changes[i];
+        bool covers = !other->removes && (i < index || other->list == LIST_NODES);
+        needs = !covers || !span_equal(other->node_id, change->node_id);
+    }
+    return needs;
+}
+
+/* A new function or service comes with its node, as in the reference: the watcher of a namespace sees nodes no other way. */
+static uint32_t
+write_providers(const struct node *node, struct json_writer *writer, const struct batch *batch)
+{
+    const struct catalog *catalog = member_catalog(node->member);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < batch->count; i++) {
+        const struct catalog_node *provider =
+            needs_node(batch, i) ? catalog_find_node(catalog, batch->changes[i]->node_id) : NULL;
+        if (provider != NULL && provider->described) {
+            node_descriptor_encode(writer, &provider->descriptor);
+            count++;
+        }
+    }
+    return count;
+}
+
 /* How many it has written. */
 static uint32_t
-write_list(struct json_writer *writer, const struct batch *batch, uint32_t list, bool removes)
+write_list(const struct node *node, struct json_writer *writer, const struct batch *batch,
+    uint32_t list, bool removes)
 {
     uint32_t count = 0;
     json_write_key(writer, lists[list][removes].key);
@@ -210,6 +251,9 @@ write_list(struct json_writer *writer, const struct batch *batch, uint32_t list,
             json_write_raw(writer, change->json);
             count++;
         }
+    }
+    if (list == LIST_NODES && !removes) {
+        count += write_providers(node, writer, batch);
     }
     json_end_array(writer);
     return count;
@@ -233,8 +277,8 @@ publish(struct node *node, struct span topic, const struct batch *batch)
     json_write_key(&writer, "sent_at");
     json_write_seconds(&writer, node->now.wall.ns);
     for (uint32_t list = 0; list < LIST_COUNT; list++) {
-        counts[list][0] = write_list(&writer, batch, list, false);
-        counts[list][1] = write_list(&writer, batch, list, true);
+        counts[list][0] = write_list(node, &writer, batch, list, false);
+        counts[list][1] = write_list(node, &writer, batch, list, true);
     }
     json_end_object(&writer);
     json_write_key(&writer, "counts");

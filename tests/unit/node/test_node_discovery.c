@@ -84,6 +84,18 @@ START_TEST(the_topic_of_a_namespace_has_only_its_changes)
 }
 END_TEST
 
+static const char *const watched[] = { WATCH_TOPIC, WATCH_TOPIC ".pay" };
+
+START_TEST(a_delta_describes_the_node_of_its_functions_once)
+{
+    watch(watched[_i]);
+    rig_tell_function(&rig, NEAR, NEAR, "c1", "pay.card");
+    rig_tell_function(&rig, NEAR, NEAR, "c1", "pay.cash");
+    rig_wait(&rig, 0);
+    ASSERT_SENT(WATCHER, "'functions_added':2,'functions_removed':0,'nodes_added':1");
+}
+END_TEST
+
 START_TEST(a_removal_is_never_overtaken_by_its_addition)
 {
     watch(WATCH_TOPIC);
@@ -199,6 +211,8 @@ main(void)
     tcase_add_test(all, summaries_are_exported_kept_and_held_down);
     tcase_add_loop_test(all, policy_says_what_is_exported, 0, COUNT_OF(exports));
     tcase_add_test(all, a_resolver_keeps_what_a_cluster_says_of_itself_for_its_ttl);
+    tcase_add_loop_test(
+        all, a_delta_describes_the_node_of_its_functions_once, 0, COUNT_OF(watched));
     suite_add_tcase(suite, all);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
