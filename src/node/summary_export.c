@@ -131,8 +131,9 @@ copy_run(struct node *node, const struct run *run)
     return exported;
 }
 
+/* Whether the last summaries are exported again: nothing has changed, or the change is held down. */
 static bool
-stays(const struct node *node, const struct exported *known, const struct run *run)
+stays(struct node *node, const struct exported *known, const struct run *run)
 {
     bool same = known->count == run->count;
     for (size_t i = 0; same && i < run->count; i++) {
@@ -140,8 +141,11 @@ stays(const struct node *node, const struct exported *known, const struct run *r
         same = span_equal(summary->service_id, known->summaries[i].service_id) &&
                summary->endpoint_count == known->summaries[i].endpoint_count;
     }
-    return same || instant_between(known->changed_at, node->now.mono) <
-                       node->discovery.summary_export.config->hold_down_ns;
+    struct summary_export *export = &node->discovery.summary_export;
+    bool held =
+        !same && instant_between(known->changed_at, node->now.mono) < export->config->hold_down_ns;
+    export->hold_downs += held;
+    return same || held;
 }
 
 /* Both lists are sorted: what `before` has ahead of this namespace is exported no more. NULL: it is new. */
@@ -335,6 +339,7 @@ summary_export_write_status(const struct node *node, struct json_writer *writer)
     write_count(writer, "store_forward_max_messages", config->backlog_count);
     write_count(writer, "store_forward_queued", export->backlog.count);
     message_write_list(writer, "configured_namespaces", &config->namespaces);
+    write_count(writer, "hold_downs_total", export->hold_downs);
     write_count(writer, "exports_total", node->stats.discovery.exports);
     write_count(writer, "summaries_exported", node->stats.discovery.summaries_exported);
     json_write_key(writer, "last_export_namespaces");

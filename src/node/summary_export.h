@@ -27,6 +27,7 @@ struct summary_export {
     const struct summary_export_config *config;
     struct instant next_at;
     struct wall last_at;
+    uint64_t hold_downs;    /* changes of a namespace that a round held back */
     struct list namespaces; /* of the last round, by name */
     struct backlog backlog;
 };

@@ -2,14 +2,23 @@
 """Topics, services and forwarded calls between real nodes, and where they end: at a bridge and at a strict node."""
 from __future__ import annotations
 
+import json
 import time
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import mpreg
 import ws
 from case import SharedTest
-from world import Federations, Member, TwoFederations, await_that, free_port
+from world import (
+    PATIENCE_SECONDS,
+    Federations,
+    Member,
+    TwoFederations,
+    await_that,
+    free_port,
+)
 
 SERVICE = {"name": "db", "namespace": "shop", "protocol": "tcp", "port": 5432, "targets": ["127.0.0.1"]}
 
@@ -135,6 +144,37 @@ class RingTest(SharedTest):
             world.open_gate("gate")
             self.assertEqual(call.result(), "around")
         self.assertEqual(other.metric("mpreg_node_answers_rerouted_total"), 1)
+
+
+class Exporter(Federations):
+    def _describe(self) -> None:
+        self.monitor = f"127.0.0.1:{free_port()}"
+        self.exporter = self.node("exporter", "us", free_port(), [], [("math.add", "")], more=f"""
+monitoring: {{listen: "{self.monitor}"}}
+discovery: {{summary_export: {{enabled: true, interval: 100ms, hold_down: 10m, namespaces: math}}}}
+""")
+
+    def await_whole(self) -> None:
+        self.exporter.await_knows("math.add")
+
+
+class ExportTest(SharedTest):
+    make_world = Exporter
+
+    def page(self, name: str, key: str) -> Any:
+        with urllib.request.urlopen(f"http://{self.world.monitor}/discovery/{name}", timeout=PATIENCE_SECONDS) as answer:
+            return json.load(answer)[key]
+
+    def status(self) -> Any:
+        return self.page("summary", "summary_export")
+
+    def test_the_monitor_shows_exports_and_changes_that_are_held_down(self) -> None:
+        await_that("an export", lambda: self.status()["summaries_exported"])
+        self.assertEqual(self.status()["hold_downs_total"], 0)
+        self.assertIn("summary_export_lag_seconds", self.page("lag", "lag"))
+        self.world.node("second", "us", free_port(), [self.world.exporter.url], [("math.square", "")]).start()
+        await_that("a change is held down", lambda: self.status()["hold_downs_total"])
+        self.assertEqual([(item["namespace"], item["last_export_count"]) for item in self.status()["per_namespace"]], [("math", 1)])
 
 
 class Guest(TwoFederations):
