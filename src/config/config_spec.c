@@ -52,6 +52,8 @@ static const struct yaml_key spec_keys[] = {
     YAML_GROUPS(struct config_spec, parameters, parameter_count, &parameter_shape, "parameters",
         .required = true, .max = FUNCTION_PARAMETERS_MAX, .on_reload = YAML_LIVE),
     YAML_GROUP(struct config_spec, returns, &returns_shape, "returns"),
+    YAML_BOOLEAN(
+        struct config_spec, check_types, "check_types", .fallback = "true", .on_reload = YAML_LIVE),
 };
 const struct yaml_shape config_spec_shape = YAML_SHAPE(struct config_spec, spec_keys, "spec");
 
@@ -210,6 +212,7 @@ config_spec_make(const struct config_spec *spec, struct yaml_errors *errors)
         made->doc = span_from_text(spec->doc);
         made->returns = make_type(&making, spec->returns.type);
         made->returns_doc = span_from_text(spec->returns.doc);
+        made->types_unchecked = !spec->check_types;
         make_parameters(&making, spec, made);
     }
     if (!making.whole) {

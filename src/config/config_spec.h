@@ -27,6 +27,7 @@ struct config_spec {
     struct config_parameter *parameters;
     size_t parameter_count;
     struct config_returns returns;
+    bool check_types;
 };
 
 extern const struct yaml_shape config_spec_shape;

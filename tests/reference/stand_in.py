@@ -94,7 +94,7 @@ def address(host: str) -> str:
 
 
 def describe(registration: RpcRegistration) -> Json:
-    """A function as a worker registers it."""
+    """A function as a worker registers it. Annotations in the reference only document, so they are not enforced."""
     spec, identity = registration.spec, registration.spec.identity
     parameters = []
     for parameter in spec.parameters:
@@ -107,7 +107,8 @@ def describe(registration: RpcRegistration) -> Json:
         parameters.append(made)
     return {"name": identity.name, "function_id": identity.function_id, "version": str(identity.version),
             "resources": sorted(spec.resources), "tags": sorted(spec.tags), "scope": spec.scope,
-            "spec": {"doc": spec.doc.summary, "parameters": parameters, "returns": spec.return_spec.type_spec.display}}
+            "spec": {"doc": spec.doc.summary, "parameters": parameters, "returns": spec.return_spec.type_spec.display,
+                     "check_types": False}}
 
 
 def federation(settings: MPREGSettings) -> Json:

@@ -29,7 +29,7 @@ static bool
 check_type(const struct binding *binding, const struct function_parameter *parameter,
     const struct json_doc *doc, uint32_t value)
 {
-    if (function_type_fits(parameter->type, doc, value)) {
+    if (binding->spec->types_unchecked || function_type_fits(parameter->type, doc, value)) {
         return true;
     }
     begin_fault(binding);

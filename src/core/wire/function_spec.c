@@ -141,7 +141,8 @@ function_spec_equal(const struct function_spec *a, const struct function_spec *b
         return a == b;
     }
     bool equal = a->parameter_count == b->parameter_count && span_equal(a->doc, b->doc) &&
-                 span_equal(a->returns, b->returns) && span_equal(a->returns_doc, b->returns_doc);
+                 span_equal(a->returns, b->returns) && span_equal(a->returns_doc, b->returns_doc) &&
+                 a->types_unchecked == b->types_unchecked;
     for (uint32_t i = 0; equal && i < a->parameter_count; i++) {
         equal = parameter_equal(&a->parameters[i], &b->parameters[i]);
     }
@@ -189,6 +190,7 @@ function_spec_copy(struct mem *mem, const struct function_spec *spec, size_t *si
         .parameter_count = spec->parameter_count,
         .returns = pack_text(&packer, spec->returns),
         .returns_doc = pack_text(&packer, spec->returns_doc),
+        .types_unchecked = spec->types_unchecked,
     };
     pack_done(&packer);
     return copy;
@@ -273,13 +275,16 @@ function_spec_read(const struct json_doc *doc, uint32_t object, struct arena *ar
     const struct message_reader reader = { .doc = doc, .arena = arena, .fault = fault };
     uint32_t parameters = 0;
     uint32_t returns = 0;
+    bool check_types = true;
     const struct field fields[] = {
         { FIELD_PROSE("doc", &spec->doc) },
         { FIELD_ARRAY("parameters", &parameters, FUNCTION_PARAMETERS_MAX) },
         { FIELD_TOKEN("returns", &returns) },
+        { FIELD_FLAG("check_types", &check_types) },
     };
     *spec = (struct function_spec){ .parameter_count = 0 };
     enum message_result result = message_read(&reader, object, "spec", fields, COUNT_OF(fields));
+    spec->types_unchecked = !check_types;
     result = result == MESSAGE_OK ? read_parameters(&reader, parameters, spec) : result;
     return result == MESSAGE_OK ? read_returns(&reader, returns, spec) : result;
 }

@@ -41,6 +41,7 @@ struct function_spec {
     uint32_t parameter_count;
     struct span returns; /* tidy, or empty: any */
     struct span returns_doc;
+    bool types_unchecked; /* they only document, as in Python; not on the wire */
 };
 
 /* "positional_or_keyword": as the reference calls it. */

@@ -253,7 +253,7 @@ static const char other_node[] =
     "  - {name: add, function_id: plus, exec: [adder, -v], directory: /tmp, tags: idempotent,\n"
     "     spec: {doc: d, parameters: [{name: a, kind: positional_only, type: int, default: 1, doc: "
     "d},\n"
-    "            {name: b, default: 2}], returns: {type: float, doc: d}}}\n"
+    "            {name: b, default: 2}], returns: {type: float, doc: d}, check_types: false}}\n"
     "workers: [{exec: more}]\n"
     "monitoring: {listen: '127.0.0.1:9190'}\n"
     "admin: {listen: '127.0.0.1:9181', token_file: b.token, allowed_hosts: b.example}\n"

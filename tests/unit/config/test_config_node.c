@@ -271,7 +271,8 @@ static const char typed[] =
     "true}}\n"
     "        - {name: more, kind: var_keyword}\n"
     "      returns: {type: bool, doc: whether it was charged}\n"
-    "  - {name: pay.list, exec: [python3, f.py], spec: {parameters: [], returns: 'list[str]'}}\n"
+    "  - {name: pay.list, exec: [python3, f.py],"
+    " spec: {parameters: [], returns: 'list[str]', check_types: false}}\n"
     "workers:\n"
     "  - {exec: [python3, f.py]}\n"
     "  - {exec: python3, directory: /}\n";
@@ -294,6 +295,7 @@ START_TEST(a_spec_reaches_the_engine)
     ck_assert_int_eq(spec->parameters[4].kind, PARAMETER_OTHERS);
     ck_assert(span_is(spec->returns, "bool"));
     ck_assert(span_is(spec->returns_doc, "whether it was charged"));
+    ck_assert(!spec->types_unchecked && engine.functions[1].spec->types_unchecked);
     ck_assert_uint_eq(engine.functions[1].spec->parameter_count, 0);
     /* A worker that is named by itself too is the same one. */
     ck_assert_uint_eq(config->worker_count, 2);

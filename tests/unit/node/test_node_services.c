@@ -99,6 +99,18 @@ START_TEST(a_call_that_does_not_fit_never_reaches_the_worker)
 }
 END_TEST
 
+START_TEST(unchecked_types_are_shown_but_not_enforced)
+{
+    rig_say(&rig, 1,
+        "{\"describe\":[{\"name\":\"join\",\"spec\":{\"check_types\":false,"
+        "\"parameters\":[{\"name\":\"parts\",\"type\":\"list[str]\"}]}}]}");
+    ck_assert_has(ask("rpc_describe", "[{\"function_name\":\"join\"}]"), "list[str]");
+    ck_assert_has(ask("join", "[]"), "missing 1 required");
+    ck_assert_str_eq(ask("join", "[{}]"), "");
+    ck_assert_ptr_nonnull(rig_find(&rig, ACTION_EXECUTE, 0));
+}
+END_TEST
+
 START_TEST(a_worker_describes_functions_of_the_file)
 {
     rig_say(&rig, 1,
@@ -231,6 +243,7 @@ main(void)
     tcase_add_loop_test(all, what_cannot_be_registered_harms_nothing_else, 0, 10);
     tcase_add_test(all, the_file_takes_the_place_of_a_registered_function);
     tcase_add_test(all, a_node_that_stops_keeps_what_it_had_promised);
+    tcase_add_test(all, unchecked_types_are_shown_but_not_enforced);
     suite_add_tcase(suite, all);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
