@@ -41,6 +41,7 @@ account_of(const struct sim_host *host, uint32_t link)
     return (struct sim_link_account){
         .sessions = stats.session->sessions,
         .announced = stats.announced,
+        .distance = link_health_rtt_band(&stats.session->health),
     };
 }
 
@@ -60,9 +61,24 @@ sim_renewal_begin(struct sim_world *world, struct sim_account *before)
     }
 }
 
+/* Random delays may carry a round trip into another band, so that another route is the best and is passed on. */
+static bool
+distances_stayed(const struct sim_world *world, const struct sim_account *before)
+{
+    for (uint32_t i = 0; i < world->host_count; i++) {
+        const struct sim_host *host = &world->hosts[i];
+        for (uint32_t link = 0; link < host->bridge_config.link_count; link++) {
+            if (account_of(host, link).distance != before->links[i][link].distance) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 static void
 check_link(struct sim_world *world, const struct sim_host *host, uint32_t link,
-    const struct sim_link_account *before)
+    const struct sim_link_account *before, bool steady)
 {
     struct sim_link_account after = account_of(host, link);
     const char *far = world->hosts[host->link_host[link]].name;
@@ -70,8 +86,7 @@ check_link(struct sim_world *world, const struct sim_host *host, uint32_t link,
         sim_world_fail(world, "%s: its session with %s ended for a new certificate: %s", host->name,
             far, bridge_link_stats(host->bridge, link).session->last_reason);
     }
-    /* What a probe finds is told to others. */
-    if (after.announced != before->announced && sim_probes_are_steady(world)) {
+    if (after.announced != before->announced && steady) {
         sim_world_fail(world, "%s announced %llu functions to %s again for a new certificate",
             host->name, (unsigned long long)(after.announced - before->announced), far);
     }
@@ -94,10 +109,12 @@ check_stream(struct sim_world *world, const struct sim_stream *stream)
 void
 sim_renewal_check(struct sim_world *world, const struct sim_account *before)
 {
+    /* What a probe finds is told to others. */
+    bool steady = sim_probes_are_steady(world) && distances_stayed(world, before);
     for (uint32_t i = 0; i < world->host_count; i++) {
         const struct sim_host *host = &world->hosts[i];
         for (uint32_t link = 0; link < host->bridge_config.link_count; link++) {
-            check_link(world, host, link, &before->links[i][link]);
+            check_link(world, host, link, &before->links[i][link], steady);
         }
     }
     LIST_EACH (link, &world->streams) {

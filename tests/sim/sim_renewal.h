@@ -17,6 +17,7 @@ void sim_renewal_act(struct sim_world *world);
 struct sim_link_account {
     uint64_t sessions;
     uint64_t announced;
+    enum link_rtt_band distance;
 };
 
 /* Of each bridge and link. */
