@@ -298,12 +298,17 @@ class Server(REAL):
         with open(os.path.join(self.folder.name, "log"), "w", encoding="utf-8") as log:
             self.process = subprocess.Popen([PROGRAM, "--config", self.write_configuration()], stderr=log, env=environment)
         deadline = time.monotonic() + START_SECONDS
-        while self.process.poll() is None and time.monotonic() < deadline:
-            with contextlib.suppress(OSError), socket.create_connection((address(self.settings.host), self.settings.port)):
-                return
-            time.sleep(0.01)
+        # The log tells, not the port: that may be another server's.
         with open(os.path.join(self.folder.name, "log"), encoding="utf-8") as log:
-            raise RuntimeError(f"mpreg-node does not start: {log.read()}")
+            said = ""
+            while "node.ready" not in said:
+                if self.process.poll() is not None or time.monotonic() > deadline:
+                    self.process.kill()
+                    self.process = None
+                    self.worker.close()
+                    raise RuntimeError(f"mpreg-node does not start: {said}{log.read()}")
+                time.sleep(0.01)
+                said += log.read()
 
     async def server(self) -> None:
         self.worker = Worker(self, self.folder.name + "/worker")
