@@ -317,34 +317,6 @@ apply_nodes(struct member *member, const struct peer *peer, const struct delta *
     return changed;
 }
 
-static bool
-travelled_through(const struct gossip *gossip, struct span url)
-{
-    return text_list_has(&gossip->propagation_path, url) || text_list_has(&gossip->seen_by, url);
-}
-
-static void
-pass_on(struct member *member, const struct peer *from, const struct envelope *envelope,
-    const struct gossip *gossip, struct actions *actions)
-{
-    buf_reset(&member->out);
-    gossip_encode_passed_on(&member->out, envelope, gossip, member->config.url);
-    struct span message = member_composed(member, actions);
-    if (message.size == 0) {
-        return;
-    }
-    LIST_EACH (link, &member->roster.nodes) {
-        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
-        struct conn_id conn = member_connection(member, node);
-        struct span url = peer_text_span(&node->url);
-        bool has_it = span_equal(url, peer_text_span(&from->url)) || travelled_through(gossip, url);
-        if (conn.v != 0 && !has_it && message.size <= member_size_limit(member, conn)) {
-            actions_send(actions, conn, message);
-            member->stats.gossip_passed_on++;
-        }
-    }
-}
-
 /* What breaks a cap of ours: `count` entries, or a whole message. */
 static void
 note_left_out(struct member *member, const struct peer *peer, uint32_t count, const char *key)
@@ -420,7 +392,7 @@ member_gossip(struct member *member, struct peer *peer, const struct envelope *e
     struct wall clock = member_clock_of(member, peer_text_span(&peer->url), now);
     if (worth && gossip_may_travel(gossip, member->config.url, clock) &&
         seen_add(member->seen, gossip->message_id)) {
-        pass_on(member, peer, envelope, gossip, actions);
+        member_pass_on(member, peer, envelope, gossip, actions);
     }
 }
 

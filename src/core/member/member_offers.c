@@ -185,13 +185,27 @@ member_tell_all_again(struct member *member)
     }
 }
 
+/*
+ * NULL: none. Offers that are due soon fill the batch that `count` others have begun: a real server floods each message, however
+ * small. One that was just refreshed is not due soon.
+ */
+static struct offer *
+next_to_refresh(const struct member *member, uint32_t count, struct instant now)
+{
+    struct heap_node *first = heap_first(&member->refreshes);
+    struct instant until =
+        instant_after(now, count % GOSSIP_BATCH_COUNT == 0 ? 0 : MEMBER_REFRESH_NS / 2);
+    return first != NULL && (uint64_t)first->at <= until.ns
+               ? CONTAINER_OF(first, struct offer, refresh)
+               : NULL;
+}
+
 void
 member_refresh_due(struct member *member, struct now now)
 {
     const struct catalog_hearing hearing = member_own_hearing(now);
-    struct heap_node *due;
-    while ((due = heap_first(&member->refreshes)) != NULL && (uint64_t)due->at <= now.mono.ns) {
-        struct offer *offer = CONTAINER_OF(due, struct offer, refresh);
+    struct offer *offer;
+    for (uint32_t count = 0; (offer = next_to_refresh(member, count, now.mono)) != NULL; count++) {
         struct function_key key = key_of(member, offer);
         const struct catalog_entry *entry = catalog_find(member->catalog, &key);
         CHECK(entry != NULL);
@@ -249,6 +263,9 @@ compose_delta(struct member *member, struct delta *delta, bool travels, struct n
         .max_hops = gossip_hops(&member->config),
         .now = now.wall,
     };
+    if (travels) {
+        header.sent_to = member_recipients(member, actions->arena);
+    }
     delta->update_id = header.message_id;
     delta->cluster_id = member->config.cluster_id;
     delta->sent_at = now.wall;

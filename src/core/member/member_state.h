@@ -252,6 +252,15 @@ void member_calls_lost(
     struct member *member, struct conn_id conn, struct now now, struct actions *actions);
 void member_free_owed(struct member *member);
 
+/* member_spread.c */
+
+/* The `sent_to` of a message for all peers; valid until the roster changes. */
+struct text_list member_recipients(const struct member *member, struct arena *arena);
+
+/* Send a copy to each peer that is not known to have the message. */
+void member_pass_on(struct member *member, const struct peer *from, const struct envelope *envelope,
+    const struct gossip *gossip, struct actions *actions);
+
 /* member_way.c */
 
 /* A neighbour in another cluster besides `next` and the nodes that the call has passed: an answer could come from there. */

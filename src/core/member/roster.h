@@ -55,6 +55,7 @@ struct roster_node {
     bool seed;
     bool described;           /* the catalog has its descriptor */
     bool distant;             /* it may be no peer, and is called by way of others */
+    bool has_message;         /* false outside of member_pass_on() */
     struct conn_id told_by;   /* who told of it last: a way to it */
     struct conn_id dialed;    /* our connection to it, UP; or CONN_NONE */
     struct conn_id inbound;   /* its newest connection to us, UP; or CONN_NONE */

@@ -84,6 +84,7 @@ gossip_decode(const struct envelope *envelope, struct message_scratch *scratch,
         { FIELD_TIME("expires_at", &gossip->expires_at), FIELD_SEEN(&gossip->has_expiry) },
         { FIELD_TEXTS("propagation_path", &gossip->propagation_path, PATH_COUNT_MAX) },
         { FIELD_TEXTS("seen_by", &gossip->seen_by, MEMBER_NODES_MAX) },
+        { FIELD_TEXTS("sent_to", &gossip->sent_to, MEMBER_NODES_MAX), FIELD_AS_FITS },
     };
     CHECK(envelope->kind == ENVELOPE_GOSSIP);
     *gossip = (struct gossip){ .ttl = GOSSIP_TTL, .max_hops = GOSSIP_HOPS_MAX };
@@ -155,6 +156,18 @@ encode_path(struct json_writer *writer, const struct text_list *path, struct spa
     json_end_array(writer);
 }
 
+static void
+end_message(
+    struct json_writer *writer, const struct text_list *seen_by, const struct text_list *sent_to)
+{
+    message_write_list(writer, "seen_by", seen_by);
+    if (sent_to->count > 0) {
+        message_write_list(writer, "sent_to", sent_to);
+    }
+    json_end_object(writer);
+    json_end_object(writer);
+}
+
 void
 gossip_encode_passed_on(struct buf *out, const struct envelope *envelope,
     const struct gossip *gossip, struct span own_url)
@@ -175,10 +188,7 @@ gossip_encode_passed_on(struct buf *out, const struct envelope *envelope,
         encode_time(&writer, "expires_at", gossip->expires_at);
     }
     encode_path(&writer, &gossip->propagation_path, own_url);
-    json_write_key(&writer, "seen_by");
-    text_list_encode(&writer, &gossip->seen_by);
-    json_end_object(&writer);
-    json_end_object(&writer);
+    end_message(&writer, &gossip->seen_by, &gossip->sent_to);
 }
 
 void
@@ -214,8 +224,5 @@ gossip_encode_end(struct buf *out, const struct gossip_header *header)
         json_write_key(&writer, "propagation_path");
         text_list_encode(&writer, &empty);
     }
-    json_write_key(&writer, "seen_by");
-    text_list_encode(&writer, &empty);
-    json_end_object(&writer);
-    json_end_object(&writer);
+    end_message(&writer, &empty, &header->sent_to);
 }

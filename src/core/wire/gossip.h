@@ -30,6 +30,7 @@ struct gossip {
     struct wall created_at; /* .ns 0 when absent */
     struct text_list propagation_path;
     struct text_list seen_by;
+    struct text_list sent_to; /* nodes that need no copy from the receiver (docs/adr/0030) */
     struct span vector_clock; /* raw JSON, or empty */
 };
 
@@ -59,6 +60,7 @@ struct gossip_header {
     bool
         travels; /* ttl 10, max_hops 5: receivers pass it on. Else ttl 0, max_hops 0, as for snapshots. */
     uint32_t max_hops; /* if it travels and this is not 0: instead of 5 */
+    struct text_list sent_to;
     struct wall now;
 };
 

@@ -122,6 +122,36 @@ START_TEST(what_is_passed_on_says_who_passed_it_on)
 }
 END_TEST
 
+#define SENT_TO_ALL "\"sent_to\":[\"" A "\",\"" B "\",\"" C "\"]"
+
+static void
+hear_sent_to(const char *name, const char *urls)
+{
+    rig_hear(&rig, a,
+        "{\"role\":\"fabric-gossip\",\"payload\":{\"message_id\":\"%s\",\"message_type\":"
+        "\"catalog_update\",\"sender_id\":\"" A "\",\"sent_to\":[%s],\"payload\":{%s}}}",
+        name, urls, functions(name, X, 0));
+    ck_assert_ptr_nonnull(rig_entry(&rig, name, X));
+}
+
+START_TEST(only_peers_that_the_sender_lacks_get_a_copy)
+{
+    hear_sent_to("x.f", "\"" RIG_URL "\",\"" B "\",\"" C "\"");
+    ck_assert_uint_eq(rig_count(&rig, CONN_NONE, ""), 0);
+    hear_sent_to("x.g", "\"" RIG_URL "\",\"" B "\",\"ws://unknown:1\"");
+    ck_assert_uint_eq(rig_count(&rig, CONN_NONE, ""), 1);
+    ck_assert_uint_eq(rig_count(&rig, c, SENT_TO_ALL), 1);
+}
+END_TEST
+
+START_TEST(own_gossip_names_its_recipients)
+{
+    ck_assert_int_eq(rig_offer(&rig, "own.f", NULL), CATALOG_OK);
+    rig_flush(&rig);
+    ck_assert_uint_eq(rig_count(&rig, CONN_NONE, SENT_TO_ALL), 3);
+}
+END_TEST
+
 START_TEST(what_changes_nothing_does_not_travel)
 {
     const char *same = rig_text(&rig, "%s", functions("x.f", X, 0));
@@ -166,6 +196,7 @@ START_TEST(gossip_too_large_for_a_connection_is_not_passed_on_there)
     /* b dialed us and would close on more than 1 MiB; c, whom we dialed, takes it. */
     ck_assert_uint_eq(rig_count(&rig, b, ""), 0);
     ck_assert_uint_eq(rig_count(&rig, c, "x.f"), 1);
+    ck_assert_uint_eq(rig_count(&rig, c, "sent_to"), 0);
 }
 END_TEST
 
@@ -547,6 +578,8 @@ gossip_suite(void)
     TCase *claims = tcase_create("claims");
     tcase_add_checked_fixture(claims, start, stop);
     tcase_add_test(claims, news_travel_once_and_neither_back_nor_to_who_has_them);
+    tcase_add_test(claims, only_peers_that_the_sender_lacks_get_a_copy);
+    tcase_add_test(claims, own_gossip_names_its_recipients);
     tcase_add_test(claims, what_is_passed_on_says_who_passed_it_on);
     tcase_add_test(claims, what_changes_nothing_does_not_travel);
     tcase_add_test(claims, gossip_that_means_nothing_to_us_travels_once);

@@ -370,6 +370,25 @@ START_TEST(each_refresh_is_strictly_newer_and_in_time)
 }
 END_TEST
 
+START_TEST(a_few_functions_are_refreshed_in_one_message)
+{
+    struct conn_id a = rig_peer_in(&rig, A);
+    for (int i = 0; i < 20; i++) {
+        ck_assert_int_eq(rig_offer(&rig, rig_text(&rig, "own.f%d", i), NULL), CATALOG_OK);
+    }
+    rig_flush(&rig);
+    rig_forget(&rig);
+    for (int i = 0; i < 11; i++) {
+        rig_status(&rig, a, A, RIG_CLUSTER, A);
+        rig_run(&rig, MEMBER_REFRESH_NS / 8);
+    }
+    bool travels;
+    ck_assert_uint_eq(rig_count(&rig, a, "\"name\":\"own.f"), 1);
+    ck_assert(decode(rig_last(&rig, a, "\"name\":\"own.f"), &travels));
+    ck_assert_uint_eq(delta.function_count, 20);
+}
+END_TEST
+
 START_TEST(a_withdrawal_is_told_before_the_offer_that_follows_it)
 {
     struct conn_id a = rig_peer_in(&rig, A);
@@ -663,6 +682,7 @@ offers_suite(void)
     tcase_add_test(claims, newcomer_that_goes_before_it_was_told_everything_leaves_nothing);
     tcase_add_test(claims, what_is_taken_back_meanwhile_is_not_told);
     tcase_add_test(claims, with_nobody_up_nothing_is_sent_and_nothing_spins);
+    tcase_add_test(claims, a_few_functions_are_refreshed_in_one_message);
     tcase_add_test(claims, each_refresh_is_strictly_newer_and_in_time);
     tcase_add_test(claims, a_withdrawal_is_told_before_the_offer_that_follows_it);
     tcase_add_test(claims, an_offer_may_not_take_a_name_or_an_id);
