@@ -4,6 +4,7 @@
 
 #include <check.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -87,12 +88,26 @@ START_TEST(lines_come_whole_and_in_order)
 }
 END_TEST
 
+/* One line that the pipe cannot take. A thread that changed buffers while lines are dropped would leave two gaps. */
+static void
+block_thread(struct desk *desk)
+{
+    static char line[128 * 1024];
+    struct pollfd begun = { .fd = desk->ends[0], .events = POLLIN };
+    (void)fcntl(desk->ends[1], F_SETPIPE_SZ, 1);
+    memset(line, 'x', sizeof(line));
+    line[sizeof(line) - 1] = '\n';
+    log_writer_put(desk->writer, span_from(line, sizeof(line)));
+    ck_assert_int_eq(poll(&begun, 1, -1), 1);
+}
+
 /* Without the thread, the first 64 KiB would already stop the test. */
 START_TEST(nobody_waits_for_the_reader_and_lost_lines_are_counted)
 {
     struct desk desk;
-    unsigned count = 0;
+    unsigned count = 1;
     desk_open(&desk, 1);
+    block_thread(&desk);
     while (log_writer_dropped(desk.writer) < 1000) {
         put(&desk, count++);
     }
