@@ -2,7 +2,7 @@
 /*
  * forward.h - sending another node's call on to the node that serves it (cluster-protocol.md 6.1).
  *
- * The call leaves under a request id of ours, so its answer returns here and needs no route of its own. It keeps its source
+ * The call keeps its request id where its answer may bypass this node (calls.h), and else gets one of ours. It keeps its source
  * cluster: a strict node or a bridge refuses a foreign call, whoever forwards it.
  */
 #ifndef NODE_FORWARD_H
