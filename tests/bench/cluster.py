@@ -40,7 +40,7 @@ def measure(rig, programs, size):
     rig.wait_for("a full mesh", lambda: all(map(is_meshed, nodes)))
     time.sleep(10)  # snapshots of the last connections count as joining
     joined = spent(nodes)
-    time.sleep(REST_SECONDS)
+    time.sleep(REST_SECONDS)  # the interval that is measured
     sent, cpu = ((after - before) / REST_SECONDS for before, after in zip(joined, spent(nodes)))
     for process in nodes.values():
         process.kill()

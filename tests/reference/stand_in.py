@@ -307,7 +307,7 @@ class Server(REAL):
                     self.process = None
                     self.worker.close()
                     raise RuntimeError(f"mpreg-node does not start: {said}{log.read()}")
-                time.sleep(0.01)
+                time.sleep(0.01)  # between two looks at the log
                 said += log.read()
 
     async def server(self) -> None:
