@@ -1,5 +1,5 @@
 # embed.cmake - files of a folder as C: cmake -D FOLDER=… -D OUTPUT=… -P embed.cmake
-# The result defines `page_files` and `page_file_count` of src/admin/page_files.h.
+# The result defines `page_files` and `page_file_count` of src/admin/common/page_files.h.
 file(GLOB files LIST_DIRECTORIES false RELATIVE "${FOLDER}" "${FOLDER}/*")
 set(arrays "")
 set(table "")
@@ -15,7 +15,7 @@ foreach(file IN LISTS files)
     math(EXPR count "${count} + 1")
 endforeach()
 file(WRITE "${OUTPUT}" "/* Made from ${count} files by cmake/embed.cmake. */
-#include \"admin/page_files.h\"
+#include \"admin/common/page_files.h\"
 
 ${arrays}
 const struct page_file page_files[] = {

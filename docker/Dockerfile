@@ -18,6 +18,7 @@ COPY deploy deploy
 COPY docs docs
 COPY policies policies
 COPY src src
+COPY tools/layers.txt tools/layers.txt
 RUN cmake --preset release -DBUILD_TESTING=OFF \
     && cmake --build --preset release -j "$(nproc)" \
     && DESTDIR=/image cmake --install build --prefix /usr/local --strip

@@ -38,6 +38,7 @@ class Rules:
         self.extras: list[tuple[list[str], list[str]]] = []
         self.corners: list[tuple[list[str], list[str]]] = []
         self.directed: set[str] = set()
+        self.subfolders: dict[str, str] = {}
         for number, line in enumerate(path.read_text().splitlines(), 1):
             line = line.split("#")[0].strip()
             if line and not self._read(line):
@@ -48,6 +49,8 @@ class Rules:
         fields = [field.split() for field in rest.split(":")]
         if kind == "room" and len(fields) == 3 and len(fields[0]) == 1:
             self.rooms[fields[0][0]], self.headers[fields[0][0]] = fields[1], fields[2]
+        elif kind == "folders" and len(fields) == 2 and len(fields[0]) == 1:
+            self.subfolders.update({f"{fields[0][0]}/{name}": fields[0][0] for name in fields[1]})
         elif kind == "extra" and len(fields) == 2:
             self.extras.append((fields[0], fields[1]))
         elif kind == "corner" and len(fields) == 2:
@@ -58,14 +61,19 @@ class Rules:
             return False
         return True
 
+    def room_of(self, file: str) -> str:
+        """The room of src/`file`; empty for a name without a folder."""
+        folder = file.rpartition("/")[0]
+        return self.subfolders.get(folder, folder)
+
     def may_include(self, room: str, header: str) -> bool:
         """May a file of `room` include "header"?"""
-        target = header.rpartition("/")[0]
+        target = self.room_of(header)
         return target == room or matches(target, self.rooms[room]) or matches(header, self.rooms[room])
 
     def may_call(self, room: str, target: str) -> bool:
         """May a file of `room` call into the room `target`, be it by one header?"""
-        return any(matches(target, [pattern]) or pattern.rpartition("/")[0] == target for pattern in self.rooms[room])
+        return any(matches(target, [pattern]) or self.room_of(pattern) == target for pattern in self.rooms[room])
 
     def judge_system(self, file: str, room: str, header: str) -> str | None:
         """What is wrong with `#include <header>` in src/`file`; None when nothing is."""
@@ -80,8 +88,8 @@ class Rules:
 
     def judge_own(self, room: str, header: str) -> str | None:
         """What is wrong with `#include "header"` in a file of `room`; None when nothing is."""
-        target, slash, _ = header.rpartition("/")
-        if not slash:
+        target = self.room_of(header)
+        if not target:
             return f'write "{room}/{header}", not "{header}"'
         if header.endswith(".c"):
             return f'"{header}" is not a header'
@@ -92,7 +100,7 @@ class Rules:
 
 def judge_file(rules: Rules, path: pathlib.Path, uses: Graph) -> Iterator[str]:
     file = path.relative_to(ROOT / "src").as_posix()
-    room = file.rpartition("/")[0]
+    room = rules.room_of(file)
     if room not in rules.rooms:
         yield f"src/{file}:1: folder src/{room}/ has no line in tools/layers.txt"
         return
@@ -111,7 +119,7 @@ def judge_file(rules: Rules, path: pathlib.Path, uses: Graph) -> Iterator[str]:
             fault = rules.judge_system(file, room, header)
         else:
             fault = rules.judge_own(room, header)
-            target = header.rpartition("/")[0]
+            target = rules.room_of(header)
             if target != room:
                 uses.setdefault(room, {}).setdefault(target, f"src/{file}:{number}")
         if fault is not None:

@@ -15,7 +15,7 @@
 #ifndef ADMIN_ADMIN_H
 #define ADMIN_ADMIN_H
 
-#include "admin/admin_json.h"
+#include "admin/common/admin_json.h"
 #include "admin/monitor/monitor.h"
 #include "config/config_common.h"
 #include "config/reloader.h"

@@ -6,7 +6,7 @@
 #ifndef APP_BRIDGE_SETTINGS_H
 #define APP_BRIDGE_SETTINGS_H
 
-#include "admin/admin_bridge.h"
+#include "admin/bridge/admin_bridge.h"
 #include "app/daemon.h"
 #include "config/config_bridge.h"
 #include "config/policy_store.h"

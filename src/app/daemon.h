@@ -7,7 +7,7 @@
 
 #include <stdint.h>
 
-#include "admin/admin_monitor.h"
+#include "admin/common/admin_monitor.h"
 #include "app/daemon_commands.h"
 #include "base/hash.h"
 #include "config/beside.h"

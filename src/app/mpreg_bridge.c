@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "admin/admin_bridge.h"
+#include "admin/bridge/admin_bridge.h"
 #include "app/bridge_settings.h"
 #include "app/daemon.h"
 #include "config/config_bridge.h"

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "admin/admin_node.h"
+#include "admin/node/admin_node.h"
 #include "app/daemon.h"
 #include "app/node_settings.h"
 #include "config/config_node.h"

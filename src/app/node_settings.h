@@ -3,7 +3,7 @@
 #ifndef APP_NODE_SETTINGS_H
 #define APP_NODE_SETTINGS_H
 
-#include "admin/admin_node.h"
+#include "admin/node/admin_node.h"
 #include "app/daemon.h"
 #include "config/config_node.h"
 

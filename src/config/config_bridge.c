@@ -643,7 +643,7 @@ config_bridge_engine(
     }
     engine->call_timeout_ns = engine->member.call_timeout_ns;
     engine->member.capabilities = (struct text_list){ capabilities, COUNT_OF(capabilities) };
-    /* Federations meet on the link, never in the cluster (core/member/isolation.h). */
+    /* Federations meet on the link, never in the cluster (core/member/peers/isolation.h). */
     engine->member.isolation = (struct isolation_rules){ .mode = ISOLATION_STRICT,
         .cluster_id = engine->member.cluster_id };
     for (size_t i = 0; i < config->link_count; i++) {

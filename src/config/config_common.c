@@ -17,7 +17,7 @@
 #include "base/hash.h"
 #include "base/map.h"
 #include "core/limits.h"
-#include "core/member/peer.h"
+#include "core/member/peers/peer.h"
 #include "node/node.h"
 
 /* Messages say these numbers. */

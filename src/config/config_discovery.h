@@ -4,7 +4,7 @@
 #define CONFIG_CONFIG_DISCOVERY_H
 
 #include "config/yaml/yaml_read.h"
-#include "node/discovery.h"
+#include "node/discovery/discovery.h"
 
 enum config_window_summaries {
     CONFIG_WINDOW_AS_RULE = 0,

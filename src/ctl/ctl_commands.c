@@ -2,8 +2,8 @@
 /* ctl_commands.c - see ctl_commands.h; the verbs of `mpregctl policy` are in ctl_commands_policy.c. */
 #include "ctl/ctl_commands.h"
 
-#include "ctl/ctl.h"
-#include "ctl/ctl_cert_show.h"
+#include "ctl/common/ctl.h"
+#include "ctl/setup/ctl_cert_show.h"
 
 #define END                                                                                        \
     {                                                                                              \

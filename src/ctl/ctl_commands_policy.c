@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_commands_policy.c - the part of the table (ctl_commands.h) that is `mpregctl policy`. */
 #include "ctl/ctl_commands.h"
-#include "ctl/ctl_policy.h"
+#include "ctl/policy/ctl_policy.h"
 
 #define END                                                                                        \
     {                                                                                              \

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ctl/ctl_http.h"
+#include "ctl/common/ctl_http.h"
 
 #define TIMEOUT_MS 1000L
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* mpregctl.c - the operator's tool: the table of commands (ctl_commands.h), run. */
-#include "ctl/ctl.h"
+#include "ctl/common/ctl.h"
 #include "ctl/ctl_commands.h"
 #include "host/system/descriptors.h"
 

@@ -3,7 +3,7 @@
 #include "node/clients.h"
 
 #include "core/wire/pubsub.h"
-#include "node/reply.h"
+#include "node/request/reply.h"
 
 #define CLOSE_BAD_MESSAGE 1007
 

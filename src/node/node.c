@@ -11,12 +11,12 @@
 
 #include "core/limits.h"
 #include "node/clients.h"
-#include "node/describe.h"
+#include "node/commands/describe.h"
+#include "node/discovery/services.h"
 #include "node/node_state.h"
-#include "node/reply.h"
-#include "node/request.h"
+#include "node/request/reply.h"
+#include "node/request/request.h"
 #include "node/served.h"
-#include "node/services.h"
 #include "node/worker_said.h"
 
 /* Scratch that one large message made larger than this is given back. */

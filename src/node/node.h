@@ -14,10 +14,10 @@
 #include "core/io.h"
 #include "core/member/member.h"
 #include "core/wire/function_spec.h"
-#include "node/discovery.h"
+#include "node/discovery/discovery.h"
+#include "node/discovery/namespaces.h"
 #include "node/forward.h"
-#include "node/namespaces.h"
-#include "node/topics.h"
+#include "node/topics/topics.h"
 
 /* The reference's fixed limit for a whole request (cluster-protocol.md 5.1). */
 #define NODE_REQUEST_TIMEOUT_NS (UINT64_C(30) * SEC_NS)

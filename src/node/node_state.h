@@ -22,7 +22,7 @@
 #include "base/heap.h"
 #include "base/list.h"
 #include "base/map.h"
-#include "node/commands.h"
+#include "node/commands/commands.h"
 #include "node/node.h"
 
 /* Requests under way; what is above is refused with a name. */

@@ -4,7 +4,7 @@
 
 #include "core/limits.h"
 #include "core/wire/message_fields.h"
-#include "node/services.h"
+#include "node/discovery/services.h"
 
 /* ---- What they described ---- */
 

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/commands.h"
+#include "node/commands/commands.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/node_rig.h"
 

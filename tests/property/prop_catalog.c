@@ -4,7 +4,7 @@
  * array with the rules written down naively; and what its listener saw come and go is the catalog.
  */
 #include "base/prng.h"
-#include "core/member/catalog.h"
+#include "core/member/catalog/catalog.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/property.h"
 

@@ -8,7 +8,7 @@
 
 #include "base/prng.h"
 #include "core/limits.h"
-#include "node/plan.h"
+#include "node/request/plan.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/property.h"
 #include "tests/support/wire.h"

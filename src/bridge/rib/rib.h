@@ -37,7 +37,7 @@
 #include "bridge/rib/damping.h"
 #include "bridge/rib/kept.h"
 #include "core/limits.h"
-#include "core/member/catalog.h"
+#include "core/member/catalog/catalog.h"
 #include "core/member/prune.h"
 #include "policy/policy.h"
 

@@ -17,10 +17,10 @@
 #define CORE_MEMBER_MEMBER_STATE_H
 
 #include "core/limits.h"
-#include "core/member/calls.h"
+#include "core/member/calls/calls.h"
+#include "core/member/gossip/seen.h"
 #include "core/member/member.h"
-#include "core/member/roster.h"
-#include "core/member/seen.h"
+#include "core/member/peers/roster.h"
 #include "core/wire/delta.h"
 
 /* How many batches of each kind one step may send; the rest follows with the next tick, at once. */

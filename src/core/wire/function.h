@@ -4,7 +4,7 @@
  * (cluster-protocol.md 4.2).
  *
  * All texts are spans that borrow from whoever decoded or stored the value. Times are Unix times of the *advertiser's*
- * clock; how long an entry lives here is for core/member/catalog.h.
+ * clock; how long an entry lives here is for core/member/catalog/catalog.h.
  */
 #ifndef CORE_WIRE_FUNCTION_H
 #define CORE_WIRE_FUNCTION_H

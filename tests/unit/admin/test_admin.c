@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/admin_metrics.h"
-#include "admin/admin_node.h"
+#include "admin/common/admin_metrics.h"
+#include "admin/node/admin_node.h"
 #include "tests/support/admin_world.h"
 
 /* ---- Pages ---- */

@@ -3,7 +3,7 @@
 #include <check.h>
 #include <stdlib.h>
 
-#include "admin/admin_node.h"
+#include "admin/node/admin_node.h"
 #include "tests/support/admin_world.h"
 
 /* Pass so many slots of ten seconds, and note each of them. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_probe.c - what operators see of probes: before the first, after one, and while one fails. */
-#include "admin/admin_probe.h"
+#include "admin/bridge/admin_probe.h"
 
 #include <check.h>
 #include <stdlib.h>

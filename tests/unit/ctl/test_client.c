@@ -3,7 +3,7 @@
  * test_client.c - one question, one answer, whatever the far side does. The far side is a process of
  * its own, since the client blocks.
  */
-#include "ctl/client.h"
+#include "ctl/call/client.h"
 
 #include <check.h>
 #include <signal.h>

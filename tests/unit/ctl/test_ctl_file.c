@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_ctl_file.c - a file is written whole, and another one is replaced only on request. */
-#include "ctl/ctl_file.h"
+#include "ctl/common/ctl_file.h"
 
 #include <check.h>
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_ctl_policy_differences.c - what a bridge tells, in one order, for people and for programs. */
-#include "ctl/ctl_policy_differences.h"
+#include "ctl/policy/ctl_policy_differences.h"
 
 #include <check.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_ctl_table.c - columns are as wide as their widest text, counted in characters. */
-#include "ctl/ctl_table.h"
+#include "ctl/common/ctl_table.h"
 
 #include <check.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "core/json/json_write.h"
-#include "node/namespaces.h"
+#include "node/discovery/namespaces.h"
 #include "tests/support/check_failed.h"
 
 static struct mem mem;

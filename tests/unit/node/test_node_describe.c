@@ -2,7 +2,7 @@
 /* test_node_describe.c - rpc_describe fetches the specs of which the catalog has only the digest. */
 #include <check.h>
 
-#include "node/describe.h"
+#include "node/commands/describe.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/node_peers.h"
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/prng.h"
-#include "node/order.h"
+#include "node/request/order.h"
 #include "tests/support/check_failed.h"
 
 #define COUNT_MAX 300u

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "core/limits.h"
-#include "node/plan.h"
+#include "node/request/plan.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/wire.h"
 

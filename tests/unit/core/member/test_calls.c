@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "core/limits.h"
-#include "core/member/calls.h"
+#include "core/member/calls/calls.h"
 #include "tests/support/check_failed.h"
 
 static struct mem mem;

@@ -3,7 +3,7 @@
 #include <check.h>
 #include <stdlib.h>
 
-#include "core/member/catalog.h"
+#include "core/member/catalog/catalog.h"
 #include "tests/support/check_failed.h"
 
 #define SECOND ((int64_t)SEC_NS)

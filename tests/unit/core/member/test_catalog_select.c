@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "core/member/catalog.h"
+#include "core/member/catalog/catalog.h"
 #include "tests/support/check_failed.h"
 
 #define SECOND ((int64_t)SEC_NS)

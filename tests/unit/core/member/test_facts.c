@@ -3,7 +3,7 @@
 #include <check.h>
 #include <stdlib.h>
 
-#include "core/member/facts.h"
+#include "core/member/catalog/facts.h"
 #include "tests/support/check_failed.h"
 
 static struct mem mem;

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/member/isolation.h"
+#include "core/member/peers/isolation.h"
 #include "tests/support/check_failed.h"
 
 static const struct span listed_nodes[] = { { (const uint8_t *)"ws://eu:1", 9 } };

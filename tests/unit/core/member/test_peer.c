@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/member/peer.h"
+#include "core/member/peers/peer.h"
 #include "tests/support/check_failed.h"
 
 #define OWN_URL "ws://own:1"

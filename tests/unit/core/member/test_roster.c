@@ -6,7 +6,7 @@
 
 #include "core/limits.h"
 #include "core/member/member.h"
-#include "core/member/roster.h"
+#include "core/member/peers/roster.h"
 #include "tests/support/check_failed.h"
 
 static struct mem mem;

@@ -3,7 +3,7 @@
 #include <check.h>
 #include <stdlib.h>
 
-#include "core/member/seen.h"
+#include "core/member/gossip/seen.h"
 #include "tests/support/check_failed.h"
 
 static struct seen seen;

@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_alerts.c - what counts as wrong: each condition of a rule, for each link or certificate. */
+#include "admin/bridge/admin_alerts.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "admin/bridge/admin_bridge.h"
+
+#define PPM 1000000u
+
+/* Certificates change seldom, and reading them costs something. */
+#define ENDS_READ_NS (UINT64_C(60) * SEC_NS)
+
+/* One rule in one round. */
+struct round {
+    struct admin_bridge *admin;
+    const struct config_alert *rule;
+    struct now now;
+};
+
+/* The alert outlives the configuration that its rule is in. */
+static const char *
+keep_severity(const char *text)
+{
+    static const char *const names[] = { "critical", "error", "warning" };
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        if (strcmp(text, names[i]) == 0) {
+            return names[i];
+        }
+    }
+    return "info";
+}
+
+static void
+tell(const struct round *round, struct span subject, int64_t value, int64_t limit,
+    const struct reason *message)
+{
+    const struct alert_fault fault = {
+        .rule = span_from_text(round->rule->name),
+        .subject = subject,
+        .condition = config_condition_name(round->rule->when),
+        .severity = keep_severity(round->rule->severity),
+        .for_ns = round->rule->for_ns,
+        .value_billionths = value,
+        .limit_billionths = limit,
+        .message = message->text,
+    };
+    alert_book_tell(&round->admin->alerts.book, &fault, round->now);
+}
+
+/* ---- Links ---- */
+
+static const char *
+window_name(const struct round *round)
+{
+    return link_window_name(round->rule->window_value);
+}
+
+static void
+judge_state(const struct round *round, const struct bridge_link_stats *link)
+{
+    struct reason message;
+    if (link->state == LINK_UP) {
+        return;
+    }
+    reason_set(&message, "Link %.*s is %s", SPAN_ARGS(link->name),
+        bridge_link_view_name(bridge_link_view(link)));
+    if (link->session->last_reason[0] != '\0') {
+        reason_add(&message, ": %s", link->session->last_reason);
+    }
+    tell(round, link->name, 0, (int64_t)SEC_NS, &message);
+}
+
+static void
+judge_availability(const struct round *round, const struct bridge_link_stats *link)
+{
+    struct reason message;
+    uint32_t up_ppm = link_health_availability_ppm(
+        &link->session->health, round->rule->window_value, round->now.mono);
+    if (up_ppm >= round->rule->limit_value) {
+        return;
+    }
+    reason_set(&message, "Link %.*s was up for %u.%02u%% of the last %s, less than %s",
+        SPAN_ARGS(link->name), up_ppm / 10000, up_ppm / 100 % 100, window_name(round),
+        round->rule->limit);
+    tell(round, link->name, (int64_t)up_ppm * 1000, (int64_t)round->rule->limit_value * 1000,
+        &message);
+}
+
+static void
+judge_table(const struct round *round, const struct bridge_link_stats *link)
+{
+    struct reason message;
+    if (link->diverged_ns == 0) {
+        return;
+    }
+    reason_set(&message, "The functions of link %.*s differ from the far side's table",
+        SPAN_ARGS(link->name));
+    tell(round, link->name, (int64_t)link->diverged_ns, 0, &message);
+}
+
+static void
+judge_calls(const struct round *round, const struct bridge_link_stats *link)
+{
+    struct reason message;
+    const struct admin_link_past past = admin_bridge_link_past(
+        round->admin, link->index, round->rule->window_value, round->now.mono);
+    uint64_t limit_ppm = round->rule->limit_value;
+    if (past.calls == 0 || past.lost * PPM <= past.calls * limit_ppm) {
+        return;
+    }
+    reason_set(&message,
+        "%" PRIu64 " of %" PRIu64 " calls over link %.*s in the last %s were not delivered, more "
+        "than %s",
+        past.lost, past.calls, SPAN_ARGS(link->name), window_name(round), round->rule->limit);
+    tell(round, link->name, (int64_t)(past.lost * SEC_NS / past.calls), (int64_t)limit_ppm * 1000,
+        &message);
+}
+
+static bool
+names_reason(const struct config_alert *rule, enum prune_reason reason)
+{
+    bool named = rule->reason_count == 0;
+    for (size_t i = 0; i < rule->reason_count; i++) {
+        named = named || strcmp(rule->reasons[i], prune_reason_name(reason)) == 0;
+    }
+    return named;
+}
+
+static void
+judge_prunes(const struct round *round, const struct bridge_link_stats *link)
+{
+    struct reason message;
+    const struct admin_link_past past = admin_bridge_link_past(
+        round->admin, link->index, round->rule->window_value, round->now.mono);
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < PRUNE_REASON_COUNT; i++) {
+        count += names_reason(round->rule, (enum prune_reason)i) ? past.prunes[i] : 0;
+    }
+    if (count <= round->rule->limit_value) {
+        return;
+    }
+    reason_set(&message, "Functions of link %.*s removed in the last %s: %" PRIu64 ", more than %s",
+        SPAN_ARGS(link->name), window_name(round), count, round->rule->limit);
+    if (round->rule->reason_count == 1) {
+        reason_add(&message, " (%s)", round->rule->reasons[0]);
+    }
+    tell(round, link->name, (int64_t)(count * SEC_NS), (int64_t)(round->rule->limit_value * SEC_NS),
+        &message);
+}
+
+static bool
+is_meant(const struct config_alert *rule, struct span link)
+{
+    bool meant = rule->link_count == 0;
+    for (size_t i = 0; i < rule->link_count; i++) {
+        meant = meant || span_is(link, rule->links[i]);
+    }
+    return meant;
+}
+
+/* What the operator has taken away is not missed. */
+static void
+judge_links(const struct round *round,
+    void (*judge)(const struct round *round, const struct bridge_link_stats *link))
+{
+    const struct bridge *bridge = round->admin->bridge;
+    for (uint32_t i = 0; i < bridge_link_count(bridge); i++) {
+        const struct bridge_link_stats link = bridge_link_stats(bridge, i);
+        if (bridge_link_is_there(bridge, i) && !link.disabled && !link.drained &&
+            is_meant(round->rule, link.name)) {
+            judge(round, &link);
+        }
+    }
+}
+
+/* ---- Certificates ---- */
+
+static void
+note_end(void *owner, const struct tls_item *item)
+{
+    struct admin_alerts_end *ends = owner;
+    struct admin_alerts_end *end = &ends[item->kind];
+    if (item->end.ns < end->at.ns) {
+        end->at = item->end;
+        (void)snprintf(end->name, sizeof(end->name), "%s",
+            item->subject[0] == '\0' ? item->issuer : item->subject);
+    }
+}
+
+static void
+read_ends(struct admin_bridge *admin, struct now now)
+{
+    struct admin_alerts *alerts = &admin->alerts;
+    if (!instant_reached(alerts->ends_due, now.mono)) {
+        return;
+    }
+    alerts->ends_due = instant_after(now.mono, ENDS_READ_NS);
+    for (uint32_t use = 0; use < RUNTIME_CERTIFICATE_USE_COUNT; use++) {
+        for (uint32_t kind = 0; kind < COUNT_OF(alerts->ends[use]); kind++) {
+            alerts->ends[use][kind].at.ns = INT64_MAX;
+        }
+        if (admin->admin.runtime != NULL) {
+            runtime_list_certificates(admin->admin.runtime, (enum runtime_certificate_use)use,
+                note_end, alerts->ends[use]);
+        }
+    }
+}
+
+static void
+judge_certificates(const struct round *round)
+{
+    const struct admin_alerts *alerts = &round->admin->alerts;
+    for (uint32_t use = 0; use < RUNTIME_CERTIFICATE_USE_COUNT; use++) {
+        for (uint32_t kind = 0; kind < COUNT_OF(alerts->ends[use]); kind++) {
+            const struct admin_alerts_end *end = &alerts->ends[use][kind];
+            struct reason subject;
+            struct reason message;
+            int64_t left_ns = end->at.ns - round->now.wall.ns;
+            if (end->at.ns == INT64_MAX || left_ns >= (int64_t)round->rule->limit_value) {
+                continue;
+            }
+            reason_set(&subject, "%s:%s",
+                runtime_certificate_use_name((enum runtime_certificate_use)use),
+                tls_item_kind_name((enum tls_item_kind)kind));
+            reason_set(&message, "%s expires at %s", end->name, value_write_time(end->at).text);
+            tell(round, span_from_text(subject.text), left_ns, (int64_t)round->rule->limit_value,
+                &message);
+        }
+    }
+}
+
+/* ---- Rounds ---- */
+
+static void
+judge(const struct round *round)
+{
+    switch (round->rule->when) {
+    case CONDITION_LINK_DOWN:
+        judge_links(round, judge_state);
+        return;
+    case CONDITION_AVAILABILITY:
+        judge_links(round, judge_availability);
+        return;
+    case CONDITION_DIVERGENCE:
+        judge_links(round, judge_table);
+        return;
+    case CONDITION_CERTIFICATE:
+        judge_certificates(round);
+        return;
+    case CONDITION_FAILURES:
+        judge_links(round, judge_calls);
+        return;
+    case CONDITION_PRUNES:
+        judge_links(round, judge_prunes);
+        return;
+    }
+}
+
+void
+admin_alerts_notice(struct admin_bridge *admin, struct now now)
+{
+    struct admin_alerts *alerts = &admin->alerts;
+    if (!instant_reached(alerts->due, now.mono)) {
+        return;
+    }
+    alerts->due = instant_after(now.mono, ADMIN_ALERTS_ROUND_NS);
+    read_ends(admin, now);
+    for (size_t i = 0; alerts->config->enabled && i < alerts->config->rule_count; i++) {
+        judge(&(struct round){ .admin = admin, .rule = &alerts->config->rules[i], .now = now });
+    }
+    alert_book_end_round(&alerts->book, now);
+    alert_sender_notice(&alerts->sender, now);
+}
+
+/* ---- Life ---- */
+
+void
+admin_alerts_follow(struct admin_alerts *alerts, const struct config_alerts *config)
+{
+    const struct alert_target target = {
+        .url = config->webhook.url,
+        .ca_file = config->webhook.ca_file,
+        .wait_ns = config->webhook.wait_ns,
+    };
+    alerts->config = config;
+    alert_sender_change_target(&alerts->sender, &target);
+}
+
+void
+admin_alerts_begin(struct admin_bridge *admin, const struct config_alerts *config,
+    const struct beside *beside, struct log *log)
+{
+    struct admin_alerts *alerts = &admin->alerts;
+    alert_book_init(&alerts->book, log);
+    alerts->sender = (struct alert_sender){ .book = &alerts->book,
+        .log = log,
+        .beside = *beside,
+        .post = http_post,
+        .bridge = admin->name,
+        .federation = admin->federation };
+    admin_alerts_follow(alerts, config);
+}
+
+void
+admin_alerts_stop(struct admin_alerts *alerts)
+{
+    alert_sender_stop(&alerts->sender);
+}
+
+void
+admin_alerts_end(struct admin_alerts *alerts)
+{
+    alert_sender_destroy(&alerts->sender);
+    alert_book_destroy(&alerts->book);
+}

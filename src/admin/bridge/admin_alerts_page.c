@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_alerts_page.c - alerts as they are shown: /v1/alerts, metrics, and the list for the monitoring pages. */
+#include "admin/bridge/admin_alerts.h"
+#include "admin/bridge/admin_bridge.h"
+
+/* ---- /v1/alerts ---- */
+
+static json_t *
+time_or_null(struct wall at)
+{
+    return at.ns == 0 ? json_null() : admin_time(at);
+}
+
+static json_t *
+describe(const struct alert *alert)
+{
+    json_t *json = json_pack("{s:o,s:o,s:o,s:s,s:s,s:s}", "id",
+        admin_text(span_from_text(alert->id)), "rule", admin_text(span_from_text(alert->rule)),
+        "subject", admin_text(span_from_text(alert->subject)), "condition", alert->condition,
+        "severity", alert->severity, "state", alert_state_name(alert->state));
+    (void)json_object_set_new(
+        json, "value", json_real((double)alert->value_billionths / (double)SEC_NS));
+    (void)json_object_set_new(
+        json, "limit", json_real((double)alert->limit_billionths / (double)SEC_NS));
+    (void)json_object_set_new(json, "message", admin_text(span_from_text(alert->message)));
+    (void)json_object_set_new(json, "began_at", time_or_null(alert->began_at));
+    (void)json_object_set_new(json, "fired_at", time_or_null(alert->fired_at));
+    (void)json_object_set_new(json, "resolved_at", time_or_null(alert->resolved_at));
+    (void)json_object_set_new(json, "acknowledged_at", time_or_null(alert->acknowledged_at));
+    return json;
+}
+
+static json_t *
+describe_webhook(const struct alert_sender *sender)
+{
+    return json_pack("{s:b,s:o,s:o,s:o,s:o}", "enabled", sender->target.url != NULL, "sent",
+        admin_u64(sender->sent_count), "failed", admin_u64(sender->failed_count), "sent_at",
+        time_or_null(sender->sent_at), "fault",
+        sender->fault.text[0] == '\0' ? json_null()
+                                      : admin_text(span_from_text(sender->fault.text)));
+}
+
+void
+admin_alerts_serve(void *self, const struct admin_call *call)
+{
+    const struct admin_bridge *admin = self;
+    const struct alert_book *book = &admin->alerts.book;
+    const struct list *const lists[] = { &book->now, &book->past };
+    json_t *json = json_array();
+    for (size_t i = 0; i < COUNT_OF(lists); i++) {
+        struct alert *alert = NULL;
+        while ((alert = alert_next(lists[i], alert)) != NULL) {
+            (void)json_array_append_new(json, describe(alert));
+        }
+    }
+    admin_reply_json(call->response,
+        json_pack("{s:o,s:o}", "alerts", json, "webhook", describe_webhook(&admin->alerts.sender)));
+}
+
+/* ---- Metrics ---- */
+
+void
+admin_alerts_add_metrics(struct admin_metrics *metrics, const struct admin_alerts *alerts)
+{
+    static const char *const severities[] = { "critical", "error", "warning", "info" };
+    admin_metrics_family(metrics, "mpreg_alerts_firing", "gauge",
+        "Alerts of the bridge's own rules that fire, by severity.");
+    for (size_t i = 0; i < COUNT_OF(severities); i++) {
+        struct alert *alert = NULL;
+        uint64_t count = 0;
+        while ((alert = alert_next(&alerts->book.now, alert)) != NULL) {
+            count += alert->state == ALERT_FIRING &&
+                     span_is(span_from_text(alert->severity), severities[i]);
+        }
+        admin_metrics_sample(
+            metrics, ADMIN_LABELS({ "severity", span_from_text(severities[i]) }), count);
+    }
+    admin_metrics_family(metrics, "mpreg_alert_messages_total", "counter",
+        "Messages about alerts to the webhook, by result.");
+    admin_metrics_sample(
+        metrics, ADMIN_LABELS({ "result", SPAN("sent") }), alerts->sender.sent_count);
+    admin_metrics_sample(
+        metrics, ADMIN_LABELS({ "result", SPAN("failed") }), alerts->sender.failed_count);
+}
+
+/* ---- For the monitoring pages ---- */
+
+static size_t
+count_alerts(const struct list *list)
+{
+    struct alert *alert = NULL;
+    size_t count = 0;
+    while ((alert = alert_next(list, alert)) != NULL) {
+        count++;
+    }
+    return count;
+}
+
+static struct monitor_alert
+translate(const struct admin_bridge *admin, const struct alert *alert)
+{
+    return (struct monitor_alert){
+        .id = span_from_text(alert->id),
+        .severity = span_from_text(alert->severity),
+        .metric = span_from_text(alert->condition),
+        .value = { true, alert->value_billionths },
+        .limit = { true, alert->limit_billionths },
+        .cluster_id = admin->federation,
+        .node_id = admin->name,
+        .at = alert->fired_at,
+        .message = span_from_text(alert->message),
+        .is_resolved = alert->state == ALERT_RESOLVED || alert->acknowledged_at.ns != 0,
+    };
+}
+
+bool
+admin_alerts_list(
+    const struct admin_bridge *admin, bool past, struct arena *arena, struct monitor_alerts *list)
+{
+    const struct alert_book *book = &admin->alerts.book;
+    const struct list *const lists[] = { &book->past, &book->now };
+    size_t room = count_alerts(&book->past) + count_alerts(&book->now);
+    *list = (struct monitor_alerts){ .list = arena_take(arena, room * sizeof(*list->list)) };
+    /* Each list has the newest last; they are filled in from the end. */
+    size_t first = room;
+    for (size_t i = 0; list->list != NULL && i < COUNT_OF(lists); i++) {
+        struct alert *alert = NULL;
+        while ((alert = alert_next(lists[i], alert)) != NULL) {
+            const struct monitor_alert one = translate(admin, alert);
+            if (alert->fired_at.ns != 0 && (past || !one.is_resolved)) {
+                list->list[--first] = one;
+            }
+        }
+    }
+    list->count = room - first;
+    list->list = list->list == NULL ? NULL : &list->list[first];
+    return list->list != NULL;
+}

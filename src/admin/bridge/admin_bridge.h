@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * admin_bridge.h - the admin pages of mpreg-bridge: /healthz /readyz /metrics /v1/status /v1/links
+ * /v1/functions and those of admin_policy.h.
+ *
+ * The parts are apart, so that a test can look at one: status and links in admin_bridge.c, what is done to a link in
+ * admin_link_change.c, what both ends have made of each other's functions in admin_link_agreement.c, functions in
+ * admin_functions.c, metrics in admin_bridge_metrics.c, alerts in admin_alerts.c, and what the monitoring pages see in
+ * admin_bridge_monitor.c.
+ */
+#ifndef ADMIN_ADMIN_BRIDGE_H
+#define ADMIN_ADMIN_BRIDGE_H
+
+#include "admin/admin.h"
+#include "admin/bridge/admin_alerts.h"
+#include "admin/common/admin_history.h"
+#include "admin/common/admin_monitor.h"
+#include "bridge/bridge.h"
+#include "host/tls/tls.h"
+
+/* Functions in one answer of /v1/functions, unless `limit` says otherwise. */
+#define ADMIN_FUNCTIONS_DEFAULT 10000u
+#define ADMIN_FUNCTIONS_MAX     1000000u
+
+struct admin_bridge {
+    struct admin admin;
+    struct bridge *bridge;
+    struct span name;
+    struct span federation;
+    const struct tls_context *tls; /* NULL: there are no links */
+    struct policy_store *policies;
+    struct admin_history history;
+    struct admin_monitor monitor;
+    struct admin_alerts alerts;
+};
+
+/* http_config.on_request; the owner is a struct admin_bridge whose `bridge` is set. */
+void admin_bridge_serve(
+    void *owner, const struct http_request *request, struct http_response *response);
+
+/* What a query may name: the link, or bridge_link_count() when it names none. false: answered with 404. */
+MUST_CHECK bool admin_bridge_query_link(
+    const struct admin_bridge *admin, const struct admin_call *call, uint32_t *link);
+
+const char *admin_bridge_direction(enum policy_direction direction);
+
+/* Of an import that policy accepted: whether it serves its name, and which step of the decision says so. */
+void admin_bridge_describe_choice(
+    const struct admin_bridge *admin, const struct rib_import *import, json_t *json);
+
+/* The link and the rest of "/v1/links/NAME/WHAT". false: there is no link of this name: answered with 404. */
+MUST_CHECK bool admin_bridge_path_link(const struct admin_bridge *admin,
+    const struct admin_call *call, uint32_t *link, struct span *what);
+
+/* After each step of the bridge: its numbers for /v1/history, when they are due. */
+void admin_bridge_note_history(struct admin_bridge *admin, struct instant now);
+
+/*
+ * The ways by which functions of other federations come to us, from the origin to our neighbour, each once. Returns how
+ * many; `paths` has room for `path_max`. Their texts live until the next step; `mem` is used meanwhile.
+ */
+size_t admin_bridge_list_paths(
+    const struct admin_bridge *admin, struct mem *mem, struct text_list *paths, size_t path_max);
+
+/* admin_bridge_monitor.c: after the bridge is there. */
+void admin_bridge_begin_monitor(struct admin_bridge *admin);
+/* http_config.on_request of the monitoring port. */
+void admin_bridge_serve_monitor(
+    void *owner, const struct http_request *request, struct http_response *response);
+
+/* What the history of a link says of the last time, but for the present ten seconds. */
+struct admin_link_past {
+    uint64_t calls; /* of both directions */
+    uint64_t lost;  /* of them: they did not reach their function, or its answer did not come */
+    uint64_t prunes[PRUNE_REASON_COUNT];
+};
+struct admin_link_past admin_bridge_link_past(
+    const struct admin_bridge *admin, uint32_t link, enum link_window window, struct instant now);
+
+/* Pages of the other files. `self` is a struct admin_bridge. */
+void admin_bridge_serve_functions(void *self, const struct admin_call *call);
+void admin_bridge_serve_busy(void *self, const struct admin_call *call);
+void admin_bridge_serve_events(void *self, const struct admin_call *call);
+void admin_bridge_serve_history(void *self, const struct admin_call *call);
+void admin_bridge_serve_paths(void *self, const struct admin_call *call);
+void admin_bridge_serve_traces(void *self, const struct admin_call *call);
+void admin_bridge_serve_metrics(void *self, const struct admin_call *call);
+void admin_link_change(void *self, const struct admin_call *call);
+void admin_link_serve(void *self, const struct admin_call *call);
+
+#endif

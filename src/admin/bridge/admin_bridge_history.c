@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_bridge_history.c - what a bridge notes of its cluster and its links, and /v1/history. */
+#include <string.h>
+
+#include "admin/bridge/admin_bridge.h"
+
+/* ---- The cluster ---- */
+
+enum {
+    CLUSTER_FUNCTIONS = 0,
+    CLUSTER_OFFERED,
+    CLUSTER_NODES,
+    CLUSTER_REJECTS,
+    CLUSTER_PRUNES,
+    CLUSTER_COLUMNS = CLUSTER_PRUNES + PRUNE_REASON_COUNT,
+};
+
+static const struct history_column cluster_list[] = {
+    [CLUSTER_FUNCTIONS] = { "functions_known", HISTORY_LAST },
+    [CLUSTER_OFFERED] = { "functions_offered", HISTORY_LAST },
+    [CLUSTER_NODES] = { "nodes", HISTORY_LAST },
+    [CLUSTER_REJECTS] = { "rejects", HISTORY_GROWTH },
+    [CLUSTER_PRUNES] = ADMIN_HISTORY_PRUNES,
+};
+static const struct admin_columns cluster_columns = { cluster_list, COUNT_OF(cluster_list) };
+static_assert(COUNT_OF(cluster_list) == CLUSTER_COLUMNS, "the prunes come last");
+
+static uint64_t
+sum(const uint64_t *counts, uint32_t count)
+{
+    uint64_t total = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        total += counts[i];
+    }
+    return total;
+}
+
+static void
+note_cluster(struct admin_bridge *admin, struct instant now)
+{
+    struct bridge_stats stats = bridge_stats(admin->bridge);
+    const struct catalog *catalog = member_catalog(bridge_member(admin->bridge));
+    uint64_t values[CLUSTER_COLUMNS] = {
+        [CLUSTER_FUNCTIONS] = stats.functions_known,
+        [CLUSTER_OFFERED] = stats.functions_offered,
+        [CLUSTER_NODES] = stats.nodes_known,
+        [CLUSTER_REJECTS] = sum(stats.member.rejects, PRUNE_REASON_COUNT),
+    };
+    memcpy(&values[CLUSTER_PRUNES], catalog_prunes(catalog), PRUNE_REASON_COUNT * sizeof(*values));
+    const struct admin_note note = { .columns = &cluster_columns, .values = values };
+    admin_history_note(&admin->history, &admin->history.cluster, &note, now);
+}
+
+/* ---- Links ---- */
+
+enum {
+    COLUMN_UP = 0,
+    COLUMN_STATE,
+    COLUMN_BREAKS,
+    COLUMN_DAMPED,
+    COLUMN_DOUBTED,
+    COLUMN_ROUND_TRIP,
+    COLUMN_ROUND_TRIPS,
+    COLUMN_TO_OK,
+    COLUMN_TO_FAILED,
+    COLUMN_TO_LOST,
+    COLUMN_FROM_OK,
+    COLUMN_FROM_FAILED,
+    COLUMN_FROM_LOST,
+    COLUMN_EXPORTED,
+    COLUMN_DENIED,
+    COLUMN_IMPORTED,
+    COLUMN_REJECTED,
+    COLUMN_STALE,
+    COLUMN_REJECTS,
+    COLUMN_PRUNES,
+    COLUMN_COUNT = COLUMN_PRUNES + PRUNE_REASON_COUNT,
+};
+
+static const struct history_column link_list[] = {
+    [COLUMN_UP] = { "up", HISTORY_TIME },
+    [COLUMN_STATE] = { "state", HISTORY_LAST },
+    [COLUMN_BREAKS] = { "flaps", HISTORY_GROWTH },
+    [COLUMN_DAMPED] = { "damped", HISTORY_MOST },
+    [COLUMN_DOUBTED] = { "doubted", HISTORY_MOST },
+    [COLUMN_ROUND_TRIP] = { "rtt_seconds", HISTORY_SUM },
+    [COLUMN_ROUND_TRIPS] = { NULL, HISTORY_GROWTH },
+    [COLUMN_TO_OK] = { "to_link_ok", HISTORY_GROWTH },
+    [COLUMN_TO_FAILED] = { "to_link_failed", HISTORY_GROWTH },
+    [COLUMN_TO_LOST] = { "to_link_refused", HISTORY_GROWTH },
+    [COLUMN_FROM_OK] = { "from_link_ok", HISTORY_GROWTH },
+    [COLUMN_FROM_FAILED] = { "from_link_failed", HISTORY_GROWTH },
+    [COLUMN_FROM_LOST] = { "from_link_refused", HISTORY_GROWTH },
+    [COLUMN_EXPORTED] = { "exported", HISTORY_LAST },
+    [COLUMN_DENIED] = { "denied", HISTORY_LAST },
+    [COLUMN_IMPORTED] = { "imported", HISTORY_LAST },
+    [COLUMN_REJECTED] = { "rejected", HISTORY_LAST },
+    [COLUMN_STALE] = { "stale", HISTORY_MOST },
+    [COLUMN_REJECTS] = { "rejects", HISTORY_GROWTH },
+    [COLUMN_PRUNES] = ADMIN_HISTORY_PRUNES,
+};
+static const struct admin_columns link_columns = { link_list, COUNT_OF(link_list) };
+static_assert(COUNT_OF(link_list) == COLUMN_COUNT, "the prunes come last");
+
+/* Calls that did not reach their function, or whose answer did not come. */
+static uint64_t
+refused_calls(const struct bridge_call_stats *calls)
+{
+    return sum(calls->by_result, CALL_RESULT_COUNT) - calls->by_result[CALL_RESULT_OK] -
+           calls->by_result[CALL_RESULT_FAILED];
+}
+
+static void
+note_link(struct admin_bridge *admin, uint32_t index, struct instant now)
+{
+    const struct bridge_link_stats link = bridge_link_stats(admin->bridge, index);
+    const struct link_health *health = &link.session->health;
+    uint64_t values[COLUMN_COUNT] = {
+        [COLUMN_UP] = link_health_up_ns(health, now) / MS_NS,
+        [COLUMN_STATE] = bridge_link_view(&link),
+        [COLUMN_BREAKS] = link.session->flaps,
+        [COLUMN_DAMPED] = link.damped,
+        [COLUMN_DOUBTED] = link.doubted,
+        [COLUMN_ROUND_TRIP] = health->rtt_sum_ns / US_NS,
+        [COLUMN_ROUND_TRIPS] = health->rtt_count,
+        [COLUMN_TO_OK] = link.to_link.by_result[CALL_RESULT_OK],
+        [COLUMN_TO_FAILED] = link.to_link.by_result[CALL_RESULT_FAILED],
+        [COLUMN_TO_LOST] = refused_calls(&link.to_link),
+        [COLUMN_FROM_OK] = link.from_link.by_result[CALL_RESULT_OK],
+        [COLUMN_FROM_FAILED] = link.from_link.by_result[CALL_RESULT_FAILED],
+        [COLUMN_FROM_LOST] = refused_calls(&link.from_link),
+        [COLUMN_EXPORTED] = link.exported,
+        [COLUMN_DENIED] = link.export_denied,
+        [COLUMN_IMPORTED] = link.import_accepted,
+        [COLUMN_REJECTED] = link.import_rejected,
+        [COLUMN_STALE] = link.stale,
+        [COLUMN_REJECTS] = sum(link.rejects, PRUNE_REASON_COUNT),
+    };
+    memcpy(&values[COLUMN_PRUNES], link.prunes, PRUNE_REASON_COUNT * sizeof(*values));
+    const struct admin_note note = {
+        .columns = &link_columns, .name = link.name, .values = values
+    };
+    admin_history_note(&admin->history, &admin->history.links[index], &note, now);
+}
+
+void
+admin_bridge_note_history(struct admin_bridge *admin, struct instant now)
+{
+    if (!admin_history_is_due(&admin->history, now)) {
+        return;
+    }
+    note_cluster(admin, now);
+    for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
+        if (bridge_link_is_there(admin->bridge, i)) {
+            note_link(admin, i, now);
+        } else {
+            admin_history_forget(&admin->history.links[i]);
+        }
+    }
+}
+
+/* ---- The last time of a link ---- */
+
+static void
+add_slot(struct admin_link_past *past, const uint32_t *cells)
+{
+    uint64_t lost = (uint64_t)cells[COLUMN_TO_LOST] + cells[COLUMN_FROM_LOST];
+    past->lost += lost;
+    past->calls += lost + cells[COLUMN_TO_OK] + cells[COLUMN_TO_FAILED] + cells[COLUMN_FROM_OK] +
+                   cells[COLUMN_FROM_FAILED];
+    for (uint32_t i = 0; i < PRUNE_REASON_COUNT; i++) {
+        past->prunes[i] += cells[COLUMN_PRUNES + i];
+    }
+}
+
+struct admin_link_past
+admin_bridge_link_past(
+    const struct admin_bridge *admin, uint32_t link, enum link_window window, struct instant now)
+{
+    static const uint64_t minutes[] = {
+        [LINK_WINDOW_5_MINUTES] = 5, [LINK_WINDOW_1_HOUR] = 60, [LINK_WINDOW_24_HOURS] = 24 * 60
+    };
+    const struct history *history = admin->history.links[link].history;
+    enum history_range range = window == LINK_WINDOW_24_HOURS ? HISTORY_DAY : HISTORY_HOUR;
+    struct admin_link_past past = { .calls = 0 };
+    uint64_t last = now.ns / history_step_ns(range);
+    uint64_t count = minutes[window] * 60 * SEC_NS / history_step_ns(range);
+    for (uint64_t slot = last >= count ? last - count + 1 : 0; history != NULL && slot <= last;
+         slot++) {
+        uint32_t told_ms = 0;
+        const uint32_t *cells = history_at(history, range, slot, &told_ms);
+        if (cells != NULL) {
+            add_slot(&past, cells);
+        }
+    }
+    return past;
+}
+
+/* ---- The page ---- */
+
+void
+admin_bridge_serve_history(void *self, const struct admin_call *call)
+{
+    const struct admin_bridge *admin = self;
+    struct admin_history_answer answer;
+    uint32_t only = 0;
+    uint32_t count = bridge_link_count(admin->bridge);
+    uint64_t offset = 0;
+    uint64_t limit = RIB_LINKS_MAX;
+    uint64_t seen = 0;
+    if (!admin_bridge_query_link(admin, call, &only) ||
+        !admin_query_number(call, "offset", RIB_LINKS_MAX, &offset) ||
+        !admin_query_number(call, "limit", RIB_LINKS_MAX, &limit) ||
+        !admin_history_begin(&admin->history, call, &answer)) {
+        return;
+    }
+    json_write_key(&answer.writer, "links");
+    json_begin_array(&answer.writer);
+    for (uint32_t i = 0; i < count && seen < offset + limit; i++) {
+        if ((only != count && only != i) || !bridge_link_is_there(admin->bridge, i) ||
+            seen++ < offset) {
+            continue;
+        }
+        json_begin_object(&answer.writer);
+        json_write_key(&answer.writer, "link");
+        json_write_string(&answer.writer, bridge_link_stats(admin->bridge, i).name);
+        json_write_key(&answer.writer, "series");
+        admin_history_write(&answer, &admin->history.links[i]);
+        json_end_object(&answer.writer);
+    }
+    json_end_array(&answer.writer);
+    json_end_object(&answer.writer);
+    buf_add_u8(call->response->body, '\n');
+}

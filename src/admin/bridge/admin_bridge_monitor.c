@@ -1,0 +1,311 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * admin_bridge_monitor.c - a bridge as the monitoring pages see it. Their clusters are federations: ours, those that links
+ * lead to, and those behind them.
+ */
+#include <stdlib.h>
+
+#include "admin/bridge/admin_bridge.h"
+
+#define PPM 1000000u
+
+/* Imports that are looked at for one answer, so that it keeps nobody waiting. */
+#define IMPORTS_SEEN_MAX 50000u
+
+/* ---- Links ---- */
+
+static uint64_t
+count_results(const struct bridge_call_stats *calls)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < CALL_RESULT_COUNT; i++) {
+        count += calls->by_result[i];
+    }
+    return count;
+}
+
+/* Calls that did not reach their function, or whose answer did not come. */
+static uint64_t
+count_lost(const struct bridge_call_stats *calls)
+{
+    return count_results(calls) - calls->by_result[CALL_RESULT_OK] -
+           calls->by_result[CALL_RESULT_FAILED];
+}
+
+static void
+add_calls(struct monitor_counts *counts, const struct bridge_call_stats *calls)
+{
+    static_assert(MONITOR_BUCKET_COUNT == BRIDGE_CALL_BUCKET_COUNT, "the same buckets");
+    counts->ended += count_results(calls);
+    counts->failed += count_lost(calls);
+    counts->sum_ns += calls->sum_ns;
+    for (uint32_t i = 0; i <= MONITOR_BUCKET_COUNT; i++) {
+        counts->buckets[i] += calls->buckets[i];
+    }
+}
+
+/* How long ago the far side was heard, by our own clock. */
+static struct wall
+heard_at(const struct bridge_link_stats *link, struct now now)
+{
+    struct instant heard = link->session->heard_at;
+    int64_t ago_ns = (int64_t)instant_between(heard, now.mono);
+    return (struct wall){ .ns = heard.ns == 0 ? 0 : now.wall.ns - ago_ns };
+}
+
+static struct monitor_connection
+describe_link(const struct bridge_link_stats *link, struct now now)
+{
+    const struct link_session_stats *session = link->session;
+    /* That it was not there before its first session says nothing about it. */
+    uint32_t up_ppm = session->flaps == 0 ? PPM
+                                          : link_health_availability_ppm(
+                                                &session->health, LINK_WINDOW_5_MINUTES, now.mono);
+    return (struct monitor_connection){
+        .endpoint = link->name,
+        .node_id = link->far_bridge,
+        .cluster_id = link->federation,
+        .is_up = link->state == LINK_UP,
+        .is_doubted = link->doubted || link->damped || link->diverged_ns > 0,
+        .is_retired = link->disabled || link->drained,
+        .up_ppm = up_ppm,
+        .round_trip_ms = session->rtt_ns == 0 ? (struct monitor_number){ .known = false }
+                                              : monitor_ms(session->rtt_ns),
+        .heard_at = heard_at(link, now),
+        .calls = count_results(&link->to_link) + count_results(&link->from_link),
+        .calls_failed = count_lost(&link->to_link) + count_lost(&link->from_link),
+    };
+}
+
+/* Behind the nodes of our cluster; there is room for them. */
+static void
+add_links(const struct admin_bridge *admin, struct monitor_view *view)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
+        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
+        if (!bridge_link_is_there(admin->bridge, i)) {
+            continue;
+        }
+        view->connections[view->connection_count++] = describe_link(&link, view->now);
+        add_calls(&view->calls, &link.to_link);
+        add_calls(&view->calls, &link.from_link);
+        view->caller_count += link.state == LINK_UP;
+        view->configuration.policies_active += rib_policy(bridge_rib(admin->bridge), i) != NULL;
+        count++;
+    }
+    view->configuration.policies = count;
+    view->configuration.compliance_percent =
+        monitor_share(view->configuration.policies_active, count, 100);
+}
+
+static bool
+fill(void *owner, struct arena *arena, struct monitor_view *view)
+{
+    const struct admin_bridge *admin = owner;
+    if (!admin_monitor_fill(&admin->monitor, &admin->admin, bridge_member(admin->bridge),
+            bridge_link_count(admin->bridge), arena, view)) {
+        return false;
+    }
+    view->cluster_id = admin->federation;
+    view->system = "federation";
+    add_links(admin, view);
+    return true;
+}
+
+/* ---- Paths and routes ---- */
+
+static bool
+list_paths(
+    void *owner, struct arena *arena, struct text_list *paths, size_t path_max, size_t *count)
+{
+    *count = admin_bridge_list_paths(owner, arena->mem, paths, path_max);
+    return true;
+}
+
+/* A route, and what it is found by. */
+struct way {
+    uint32_t link;
+    struct text_list path; /* the origin first */
+    struct monitor_route *route;
+};
+
+static struct way *
+find_way(struct way *ways, size_t count, uint32_t link, const struct text_list *path)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (ways[i].link == link && text_list_equal(&ways[i].path, path)) {
+            return &ways[i];
+        }
+    }
+    return NULL;
+}
+
+/* false: no memory. */
+static bool
+begin_route(const struct admin_bridge *admin, const struct way *way,
+    const struct advertisement *out, struct arena *arena)
+{
+    const struct bridge_link_stats link = bridge_link_stats(admin->bridge, way->link);
+    const struct monitor_connection connection =
+        describe_link(&link, admin->admin.source.now(admin->admin.source.owner));
+    struct span *items = arena_take(arena, way->path.count * sizeof(*items));
+    for (uint32_t i = 0; items != NULL && i < way->path.count; i++) {
+        items[i] = way->path.items[way->path.count - 1 - i];
+    }
+    *way->route = (struct monitor_route){
+        .advertiser = link.name,
+        .path = { .items = items, .count = way->path.count },
+        .latency_ms = connection.round_trip_ms,
+        .reliability = monitor_share(connection.is_up ? connection.up_ppm : 0, PPM, 1),
+        .cost = out->cost,
+        .preference = out->preference,
+    };
+    return items != NULL;
+}
+
+struct search {
+    const struct admin_bridge *admin;
+    struct span destination;
+    struct arena *arena;
+    struct way *ways;
+    struct monitor_routes *routes;
+};
+
+/* false: no memory. */
+static bool
+add_import(const struct search *search, const struct rib_import *import)
+{
+    const struct rib *rib = bridge_rib(search->admin->bridge);
+    struct monitor_routes *routes = search->routes;
+    if (import->state != RIB_IMPORT_CANDIDATE) {
+        return true;
+    }
+    const struct advertisement out = rib_import_out(import);
+    if (out.path.count == 0 || !span_equal(out.path.items[0], search->destination)) {
+        return true;
+    }
+    struct way *way = find_way(search->ways, routes->count, import->link, &out.path);
+    if (way == NULL && routes->count == MONITOR_ROUTES_MAX) {
+        return true;
+    }
+    if (way == NULL) {
+        way = &search->ways[routes->count];
+        *way = (struct way){ import->link, out.path, &routes->list[routes->count] };
+        routes->count++;
+        if (!begin_route(search->admin, way, &out, search->arena)) {
+            return false;
+        }
+    }
+    way->route->functions++;
+    way->route->chosen += import->offer != NULL && import->offer->chosen == import;
+    way->route->is_stale = rib_import_is_stale(rib, import);
+    return true;
+}
+
+/* The one that most functions are called by now comes first, then the shorter and the cheaper one. */
+static int
+compare_routes(const void *a, const void *b)
+{
+    const struct monitor_route *first = a;
+    const struct monitor_route *second = b;
+    const struct {
+        uint64_t of_first; /* the lower one comes first */
+        uint64_t of_second;
+    } steps[] = {
+        { second->chosen, first->chosen },
+        { first->path.count, second->path.count },
+        { first->cost, second->cost },
+        { second->functions, first->functions },
+    };
+    for (size_t i = 0; i < COUNT_OF(steps); i++) {
+        if (steps[i].of_first != steps[i].of_second) {
+            return steps[i].of_first < steps[i].of_second ? -1 : 1;
+        }
+    }
+    return 0;
+}
+
+static bool
+list_routes(
+    void *owner, struct span destination, struct arena *arena, struct monitor_routes *routes)
+{
+    const struct admin_bridge *admin = owner;
+    const struct search search = {
+        .admin = admin,
+        .destination = destination,
+        .arena = arena,
+        .ways = arena_take(arena, MONITOR_ROUTES_MAX * sizeof(struct way)),
+        .routes = routes,
+    };
+    uint32_t seen = 0;
+    bool done = search.ways != NULL;
+    *routes = (struct monitor_routes){ .list = arena_take(
+                                           arena, MONITOR_ROUTES_MAX * sizeof(*routes->list)) };
+    done = done && routes->list != NULL;
+    for (uint32_t i = 0; done && i < bridge_link_count(admin->bridge); i++) {
+        const struct rib_import *import;
+        size_t cursor = 0;
+        while (done && seen < IMPORTS_SEEN_MAX &&
+               (import = rib_each_import(bridge_rib(admin->bridge), i, &cursor)) != NULL) {
+            seen++;
+            done = add_import(&search, import);
+        }
+    }
+    if (done) {
+        qsort(routes->list, routes->count, sizeof(*routes->list), compare_routes);
+    }
+    return done;
+}
+
+/* ---- The rest ---- */
+
+static struct now
+read_clock(void *owner)
+{
+    const struct admin_bridge *admin = owner;
+    return admin->admin.source.now(admin->admin.source.owner);
+}
+
+static bool
+list_alerts(void *owner, bool past, struct arena *arena, struct monitor_alerts *alerts)
+{
+    return admin_alerts_list(owner, past, arena, alerts);
+}
+
+static enum monitor_acknowledged
+acknowledge(void *owner, struct span alert_id)
+{
+    struct admin_bridge *admin = owner;
+    bool fires =
+        alert_book_acknowledge(&admin->alerts.book, alert_id, read_clock(owner).wall) != NULL;
+    return fires ? MONITOR_ACKNOWLEDGED : MONITOR_NO_SUCH_ALERT;
+}
+
+void
+admin_bridge_begin_monitor(struct admin_bridge *admin)
+{
+    admin->monitor.monitor.source = (struct monitor_source){
+        .owner = admin,
+        .clock = read_clock,
+        .fill = fill,
+        .list_paths = list_paths,
+        .list_routes = list_routes,
+        .list_alerts = list_alerts,
+        .acknowledge = acknowledge,
+    };
+    admin->admin.monitor = &admin->monitor.monitor;
+}
+
+void
+admin_bridge_serve_monitor(
+    void *owner, const struct http_request *request, struct http_response *response)
+{
+    struct admin_bridge *admin = owner;
+    if (!monitor_serve_port(&admin->monitor.monitor, request, response)) {
+        const struct admin_call call = {
+            .request = request, .response = response, .now = read_clock(owner)
+        };
+        admin_bridge_serve_metrics(admin, &call);
+    }
+}

@@ -1,0 +1,366 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * admin_functions.c - /v1/functions: what each link exports and imports, and what policy keeps back and
+ * why. ?link=NAME&side=exported|denied|imported|rejected&search=TEXT&limit=N
+ *
+ * With ?after= the answer is one page of many: it ends at the limit, or when FUNCTIONS_SEEN_MAX were looked at, so that a
+ * search among a million keeps no call waiting. `next` says where the following page begins.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "admin/bridge/admin_bridge.h"
+#include "bridge/rib/rib_decide.h"
+
+enum side {
+    SIDE_EXPORTED = 0, /* announced to the link, or about to be */
+    SIDE_DENIED,       /* of our cluster, and kept in */
+    SIDE_IMPORTED,     /* accepted from the link */
+    SIDE_REJECTED,     /* of the far side, and kept out */
+};
+
+#define SIDE_COUNT (SIDE_REJECTED + 1)
+
+static const char *
+side_name(enum side side)
+{
+    switch (side) {
+    case SIDE_EXPORTED:
+        return "exported";
+    case SIDE_DENIED:
+        return "denied";
+    case SIDE_IMPORTED:
+        return "imported";
+    case SIDE_REJECTED:
+        return "rejected";
+    }
+    return "unknown";
+}
+
+/* In this order a link is listed. */
+enum table {
+    TABLE_EXPORTS = 0,
+    TABLE_DENIED,
+    TABLE_IMPORTS, /* the rejected ones too */
+};
+#define TABLE_COUNT (TABLE_IMPORTS + 1)
+
+struct place {
+    uint32_t link;
+    uint32_t table;
+    size_t cursor;
+};
+
+#define FUNCTIONS_SEEN_MAX  50000u
+#define FUNCTIONS_PLACE_MAX UINT32_MAX
+
+/* What was asked for. */
+struct question {
+    const struct admin_bridge *admin;
+    uint32_t link; /* bridge_link_count: all */
+    bool sides[SIDE_COUNT];
+    struct span search;
+    struct now now;
+    uint64_t limit;
+    bool is_paged;
+    struct place place;
+    uint64_t seen;
+    uint64_t total; /* functions that fit, shown or not */
+    json_t *list;
+};
+
+static bool
+goes_on(const struct question *question)
+{
+    return !question->is_paged ||
+           (question->total < question->limit && question->seen < FUNCTIONS_SEEN_MAX);
+}
+
+/* Whether this one is shown, by its names in our cluster and on the link; those beyond the limit are only counted. */
+static bool
+wants(struct question *question, struct span name, struct span other_name)
+{
+    question->seen++;
+    return (question->search.size == 0 || admin_contains(name, question->search) ||
+               admin_contains(other_name, question->search)) &&
+           question->total++ < question->limit;
+}
+
+static json_t *
+describe_identity(const struct question *question, uint32_t link, enum side side,
+    const struct function_identity *identity)
+{
+    struct span name = bridge_link_stats(question->admin->bridge, link).name;
+    return json_pack("{s:o,s:s,s:o,s:o,s:o}", "link", admin_text(name), "side", side_name(side),
+        "name", admin_text(identity->name), "function_id", admin_text(identity->function_id),
+        "version", admin_text(identity->version_text));
+}
+
+static void
+describe_advertisement(json_t *json, const struct advertisement *advertisement)
+{
+    (void)json_object_set_new(json, "resources", admin_texts(&advertisement->resources));
+    (void)json_object_set_new(json, "tags", admin_texts(&advertisement->tags));
+    (void)json_object_set_new(json, "origin", admin_text(advertisement->origin));
+    (void)json_object_set_new(json, "path", admin_texts(&advertisement->path));
+    (void)json_object_set_new(json, "hops_left", admin_u64(advertisement->hops_left));
+    (void)json_object_set_new(json, "cost", admin_u64(advertisement->cost));
+    (void)json_object_set_new(json, "spec_digest",
+        advertisement->spec_digest.size == 0 ? json_null()
+                                             : admin_text(advertisement->spec_digest));
+}
+
+/* Why something was kept back: the reason of the closed list, the rule, its text for people. */
+static void
+describe_refusal(json_t *json, enum prune_reason reason, struct span rule, struct span text)
+{
+    (void)json_object_set_new(json, "reason", json_string(prune_reason_name(reason)));
+    (void)json_object_set_new(json, "rule", rule.size == 0 ? json_null() : admin_text(rule));
+    (void)json_object_set_new(json, "text", text.size == 0 ? json_null() : admin_text(text));
+}
+
+static void
+list_exports(struct question *question, uint32_t link)
+{
+    const struct rib *rib = bridge_rib(question->admin->bridge);
+    const struct rib_export *exported;
+    while (goes_on(question) &&
+           (exported = rib_each_export(rib, link, &question->place.cursor)) != NULL) {
+        const struct advertisement out = rib_export_out(exported);
+        if (!wants(question, out.identity.name, rib_export_source_name(exported))) {
+            continue;
+        }
+        json_t *json = describe_identity(question, link, SIDE_EXPORTED, &out.identity);
+        describe_advertisement(json, &out);
+        (void)json_object_set_new(json, "doubted", json_boolean(out.doubted));
+        (void)json_object_set_new(
+            json, "source_name", admin_text(rib_export_source_name(exported)));
+        (void)json_object_set_new(json, "rule", admin_text(rib_export_rule_id(rib, exported)));
+        (void)json_object_set_new(
+            json, "announced", json_boolean(rib_export_announced(rib, exported)));
+        (void)json_array_append_new(question->list, json);
+    }
+}
+
+static void
+list_denied(struct question *question, uint32_t link)
+{
+    const struct rib *rib = bridge_rib(question->admin->bridge);
+    struct rib_denied denied;
+    while (goes_on(question) && rib_each_denied(rib, link, &question->place.cursor, &denied)) {
+        if (!wants(question, denied.identity.name, SPAN_NONE)) {
+            continue;
+        }
+        json_t *json = describe_identity(question, link, SIDE_DENIED, &denied.identity);
+        (void)json_object_set_new(json, "tags", admin_texts(&denied.tags));
+        describe_refusal(json, denied.reason, denied.rule_id, denied.rule_reason);
+        (void)json_array_append_new(question->list, json);
+    }
+}
+
+/* What became of an accepted import in our cluster. */
+static const char *
+offer_state(const struct rib_import *import)
+{
+    const struct rib_offer *offer = import->offer;
+    if (offer == NULL || offer->chosen != import) {
+        return "standby";
+    }
+    switch (offer->state) {
+    case RIB_OFFER_NONE:
+        return "pending";
+    case RIB_OFFER_MADE:
+        return offer->made == import ? "offered" : "pending";
+    case RIB_OFFER_CONFLICT:
+        return "conflict";
+    case RIB_OFFER_NO_ROOM:
+        return "no_room";
+    }
+    return "pending";
+}
+
+void
+admin_bridge_describe_choice(
+    const struct admin_bridge *admin, const struct rib_import *import, json_t *json)
+{
+    const struct rib *rib = bridge_rib(admin->bridge);
+    const struct rib_import *chosen = import->offer == NULL ? NULL : import->offer->chosen;
+    bool wins = chosen == import;
+    json_t *by = json_null();
+    json_t *link = json_null();
+    if (chosen != NULL) {
+        uint32_t step =
+            wins ? rib_offer_decided_by(rib, import->offer) : rib_import_beaten_by(rib, import);
+        by = wins || step > 0 ? json_string(rib_decision_name(step)) : json_null();
+        link = admin_text(bridge_link_stats(admin->bridge, chosen->link).name);
+    }
+    (void)json_object_set_new(json, "offer", json_string(offer_state(import)));
+    (void)json_object_set_new(json, "stale", json_boolean(rib_import_is_stale(rib, import)));
+    (void)json_object_set_new(json, "doubted", json_boolean(rib_import_is_doubted(rib, import)));
+    (void)json_object_set_new(json, "chosen_link", link);
+    (void)json_object_set_new(json, "decided_by", by);
+    /* Only of the one that is chosen: counted for each of them it would cost the square. */
+    (void)json_object_set_new(json, "candidates",
+        wins ? admin_u64(rib_offer_candidate_count(import->offer)) : json_null());
+}
+
+static json_t *
+damped_for(const struct question *question, const struct rib_import *import)
+{
+    struct instant until = rib_damped_until(bridge_rib(question->admin->bridge), import);
+    return admin_seconds(instant_between(question->now.mono, until));
+}
+
+static void
+list_import(struct question *question, const struct rib_import *import)
+{
+    const struct rib *rib = bridge_rib(question->admin->bridge);
+    bool rejected = import->state == RIB_IMPORT_REJECTED;
+    enum side side = rejected ? SIDE_REJECTED : SIDE_IMPORTED;
+    const struct advertisement shown = rejected ? rib_import_in(import) : rib_import_out(import);
+    question->seen += !question->sides[side];
+    if (!question->sides[side] ||
+        !wants(question, shown.identity.name, identity_name(import->in.identity))) {
+        return;
+    }
+    json_t *json = describe_identity(question, import->link, side, &shown.identity);
+    describe_advertisement(json, &shown);
+    if (rejected) {
+        describe_refusal(
+            json, import->reason, rib_import_rule_id(rib, import), import->rule_reason);
+        (void)json_object_set_new(json, "damped_seconds_left",
+            import->reason == PRUNE_DAMPED ? damped_for(question, import) : json_null());
+    } else {
+        (void)json_object_set_new(
+            json, "source_name", admin_text(identity_name(import->in.identity)));
+        (void)json_object_set_new(json, "rule", admin_text(rib_import_rule_id(rib, import)));
+        admin_bridge_describe_choice(question->admin, import, json);
+    }
+    (void)json_array_append_new(question->list, json);
+}
+
+static void
+list_imports(struct question *question, uint32_t link)
+{
+    const struct rib *rib = bridge_rib(question->admin->bridge);
+    const struct rib_import *import;
+    while (goes_on(question) &&
+           (import = rib_each_import(rib, link, &question->place.cursor)) != NULL) {
+        list_import(question, import);
+    }
+}
+
+static void
+list_table(struct question *question, const struct place *place)
+{
+    const bool *sides = question->sides;
+    if (place->table == TABLE_EXPORTS && sides[SIDE_EXPORTED]) {
+        list_exports(question, place->link);
+    } else if (place->table == TABLE_DENIED && sides[SIDE_DENIED]) {
+        list_denied(question, place->link);
+    } else if (place->table == TABLE_IMPORTS && (sides[SIDE_IMPORTED] || sides[SIDE_REJECTED])) {
+        list_imports(question, place->link);
+    }
+}
+
+/* From question->place on, which is moved to where it ends. */
+static void
+list_functions(struct question *question)
+{
+    struct place *place = &question->place;
+    uint32_t count = bridge_link_count(question->admin->bridge);
+    for (; place->link < count; place->link++, place->table = 0) {
+        bool is_wanted = question->link == count || question->link == place->link;
+        if (!is_wanted || !bridge_link_is_there(question->admin->bridge, place->link)) {
+            continue;
+        }
+        for (; place->table < TABLE_COUNT; place->table++, place->cursor = 0) {
+            list_table(question, place);
+            if (!goes_on(question)) {
+                return;
+            }
+        }
+    }
+}
+
+/* ---- Arguments ---- */
+
+static bool
+read_side(struct question *question, const struct admin_call *call)
+{
+    struct span name;
+    bool found = false;
+    bool all = !admin_query(call, "side", &name);
+    for (uint32_t i = 0; i < SIDE_COUNT; i++) {
+        question->sides[i] = all || span_is(name, side_name((enum side)i));
+        found = found || question->sides[i];
+    }
+    if (!found) {
+        admin_reply_error(
+            call->response, 400, "side must be one of exported, denied, imported, rejected");
+    }
+    return found;
+}
+
+/* ?after=: empty, or what `next` was. */
+static bool
+read_place(struct question *question, const struct admin_call *call)
+{
+    struct span left;
+    uint64_t numbers[3];
+    question->is_paged = admin_query(call, "after", &left);
+    if (!question->is_paged || left.size == 0) {
+        return true;
+    }
+    for (size_t i = 0; i < COUNT_OF(numbers); i++) {
+        char text[24] = "";
+        size_t size = span_find(left, '.');
+        (void)snprintf(text, sizeof(text), "%.*s", SPAN_ARGS(span_part(left, 0, size)));
+        if (value_read_number(text, &numbers[i]) != VALUE_OK || numbers[i] > FUNCTIONS_PLACE_MAX ||
+            (size == left.size) != (i + 1 == COUNT_OF(numbers))) {
+            admin_reply_error(
+                call->response, 400, "after must be empty, or `next` of the page before");
+            return false;
+        }
+        left = span_after(left, size < left.size ? size + 1 : size);
+    }
+    question->place = (struct place){
+        .link = (uint32_t)numbers[0], .table = (uint32_t)numbers[1], .cursor = (size_t)numbers[2]
+    };
+    return true;
+}
+
+static json_t *
+describe_place(const struct question *question)
+{
+    const struct place *place = &question->place;
+    if (place->link >= bridge_link_count(question->admin->bridge)) {
+        return json_null();
+    }
+    return json_sprintf("%" PRIu32 ".%" PRIu32 ".%zu", place->link, place->table, place->cursor);
+}
+
+void
+admin_bridge_serve_functions(void *self, const struct admin_call *call)
+{
+    struct question question = {
+        .admin = self, .now = call->now, .limit = ADMIN_FUNCTIONS_DEFAULT
+    };
+    if (!admin_bridge_query_link(question.admin, call, &question.link) ||
+        !read_side(&question, call) || !read_place(&question, call) ||
+        !admin_query_number(call, "limit", ADMIN_FUNCTIONS_MAX, &question.limit)) {
+        return;
+    }
+    if (question.is_paged && question.limit == 0) {
+        admin_reply_error(call->response, 400, "a page has at least one function: limit=1");
+        return;
+    }
+    (void)admin_query(call, "search", &question.search);
+    question.list = json_array();
+    list_functions(&question);
+    admin_reply_json(call->response,
+        question.is_paged
+            ? json_pack("{s:o,s:o}", "next", describe_place(&question), "functions", question.list)
+            : json_pack(
+                  "{s:o,s:o}", "total", admin_u64(question.total), "functions", question.list));
+}

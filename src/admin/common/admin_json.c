@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_json.c - texts, numbers, times and lists as JSON. */
+#include "admin/common/admin_json.h"
+
+#include "base/printable.h"
+#include "host/loop/log_sink.h"
+
+static json_t *
+escaped_text(struct span text)
+{
+    struct mem mem;
+    struct buf escaped;
+    mem_init(&mem, SIZE_MAX);
+    buf_init(&escaped, &mem, SIZE_MAX / 2);
+    printable_add(&escaped, text, 0);
+    json_t *json = json_stringn((const char *)escaped.data, escaped.size);
+    buf_destroy(&escaped);
+    return json;
+}
+
+json_t *
+admin_text(struct span text)
+{
+    if (text.size == 0) {
+        return json_string("");
+    }
+    json_t *json = json_stringn((const char *)text.data, text.size);
+    return json != NULL ? json : escaped_text(text);
+}
+
+json_t *
+admin_text_or_null(struct span text)
+{
+    return text.size == 0 ? json_null() : admin_text(text);
+}
+
+json_t *
+admin_u64(uint64_t value)
+{
+    return json_integer(value > INT64_MAX ? INT64_MAX : (json_int_t)value);
+}
+
+json_t *
+admin_seconds(uint64_t duration_ns)
+{
+    return json_real((double)duration_ns / (double)SEC_NS);
+}
+
+json_t *
+admin_time(struct wall time)
+{
+    return json_string(log_sink_time(time).text);
+}
+
+json_t *
+admin_texts(const struct text_list *list)
+{
+    json_t *texts = json_array();
+    for (uint32_t i = 0; i < list->count; i++) {
+        (void)json_array_append_new(texts, admin_text(list->items[i]));
+    }
+    return texts;
+}
+
+json_t *
+admin_counts(const uint64_t *counts, uint32_t count, const char *(*name)(uint32_t index))
+{
+    json_t *object = json_object();
+    for (uint32_t i = 0; i < count; i++) {
+        if (counts[i] > 0) {
+            (void)json_object_set_new(object, name(i), admin_u64(counts[i]));
+        }
+    }
+    return object;
+}

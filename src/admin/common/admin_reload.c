@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_reload.c - POST begins and answers 202; GET tells how it goes on, with each key that changed. */
+#include "admin/common/admin_reload.h"
+
+#include "admin/common/policy_json.h"
+
+static json_t *
+text_or_null(const char *text)
+{
+    return text == NULL ? json_null() : admin_text(span_from_text(text));
+}
+
+static json_t *
+describe_changes(const struct config_changes *changes)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < changes->count; i++) {
+        const struct config_change *change = &changes->items[i];
+        (void)json_array_append_new(
+            list, json_pack("{s:o,s:o,s:o,s:b}", "key", text_or_null(change->key), "before",
+                      text_or_null(change->before), "after", text_or_null(change->after),
+                      "needs_restart", change->on_reload == YAML_RESTART));
+    }
+    return list;
+}
+
+void
+admin_reload_serve(void *self, const struct admin_call *call)
+{
+    const struct admin *admin = self;
+    struct reloader *reloader = admin->reloader;
+    enum reloader_state state = reloader_state(reloader);
+    bool loading = state == RELOADER_LOADING;
+    const char *reason = reloader_reason(reloader);
+    admin_reply_json(call->response,
+        json_pack("{s:s,s:s,s:s,s:o,s:o,s:o,s:o,s:o}", "program", admin->program, "state",
+            reloader_state_name(state), "outcome",
+            reloader_outcome_name(reloader_outcome(reloader)), "author",
+            text_or_null(reloader_author(reloader)), "reason",
+            text_or_null(reason[0] == '\0' ? NULL : reason), "changes",
+            loading ? json_null() : describe_changes(reloader_changes(reloader)), "faults",
+            loading ? json_null() : policy_json_errors(reloader_errors(reloader)), "reloads",
+            admin_counts(reloader_counts(reloader), RELOADER_OUTCOMES, reloader_outcome_name)));
+}
+
+/* An empty body is an empty object. NULL: answered. */
+static json_t *
+read_body(const struct admin_call *call)
+{
+    struct span bytes = call->request->body;
+    json_error_t error;
+    json_t *body = bytes.size == 0 ? json_object()
+                                   : json_loadb((const char *)bytes.data, bytes.size, 0, &error);
+    const json_t *force = json_object_get(body, "force");
+    const json_t *author = json_object_get(body, "author");
+    bool good = json_is_object(body) && (force == NULL || json_is_boolean(force)) &&
+                (author == NULL || json_is_string(author));
+    if (!good) {
+        admin_reply_error(call->response, 400,
+            "the body must be a JSON object; author is a text, force is true or false");
+        json_decref(body);
+        return NULL;
+    }
+    return body;
+}
+
+void
+admin_reload_change(void *self, const struct admin_call *call)
+{
+    const struct admin *admin = self;
+    uint64_t dry_run = 0;
+    if (!admin_query_number(call, "dry_run", 1, &dry_run)) {
+        return;
+    }
+    json_t *body = read_body(call);
+    if (body == NULL) {
+        return;
+    }
+    const json_t *author = json_object_get(body, "author");
+    const struct reloader_request request = {
+        .author = author == NULL ? SPAN_NONE
+                                 : span_from(json_string_value(author), json_string_length(author)),
+        .force = json_is_true(json_object_get(body, "force")),
+        .dry_run = dry_run == 1,
+    };
+    if (reloader_begin(admin->reloader, &request)) {
+        call->response->status = 202;
+        admin_reply_json(call->response,
+            json_pack("{s:s}", "state", reloader_state_name(reloader_state(admin->reloader))));
+    } else {
+        admin_reply_error(call->response, 409, "another reload is under way; see /v1/reload");
+    }
+    json_decref(body);
+}
+
+void
+admin_reload_add_metrics(struct admin_metrics *metrics, const struct admin *admin)
+{
+    if (admin->reloader == NULL) {
+        return;
+    }
+    const uint64_t *counts = reloader_counts(admin->reloader);
+    admin_metrics_family(metrics, "mpreg_reloads_total", "counter",
+        "Reloads of the whole configuration, by result.");
+    for (uint32_t i = RELOADER_APPLIED; i < RELOADER_OUTCOMES; i++) {
+        admin_metrics_sample(metrics,
+            ADMIN_LABELS({ "result", span_from_text(reloader_outcome_name(i)) }), counts[i]);
+    }
+    admin_metrics_one(metrics, "mpreg_restart_needed_keys", "gauge",
+        "Keys whose value in the configuration file comes into use with the next restart.",
+        reloader_restart_count(admin->reloader));
+}

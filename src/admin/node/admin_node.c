@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * admin_node.c - what operators see of an ordinary node.
+ */
+#include "admin/node/admin_node.h"
+
+#include "admin/common/admin_metrics.h"
+#include "admin/common/admin_reload.h"
+
+static const uint32_t request_bounds_us[] = NODE_REQUEST_BUCKETS;
+static_assert(COUNT_OF(request_bounds_us) == NODE_REQUEST_BUCKET_COUNT, "one bound a bucket");
+
+static json_t *
+readiness(const struct node *node)
+{
+    json_t *reasons = json_array();
+    if (!node_ready(node)) {
+        (void)json_array_append_new(
+            reasons, json_string("no other node of the cluster is connected"));
+    }
+    return reasons;
+}
+
+static void
+serve_ready(void *self, const struct admin_call *call)
+{
+    const struct admin_node *admin = self;
+    admin_reply_ready(call->response, node_ready(admin->node), readiness(admin->node));
+}
+
+static void
+serve_status(void *self, const struct admin_call *call)
+{
+    struct admin_node *admin = self;
+    struct runtime_stats runtime = admin->admin.source.stats(admin->admin.source.owner);
+    struct node_stats stats = node_stats(admin->node);
+    json_t *status = admin_identity(&admin->admin, call->now);
+    (void)json_object_set_new(status, "ready", json_boolean(node_ready(admin->node)));
+    (void)json_object_set_new(status, "reasons", readiness(admin->node));
+    (void)json_object_set_new(
+        status, "cluster", admin_cluster(node_member(admin->node), &stats.member, call->now));
+    (void)json_object_set_new(status, "functions_local", admin_u64(stats.functions_local));
+    (void)json_object_set_new(status, "requests",
+        json_pack("{s:o,s:o,s:o}", "total", admin_u64(stats.requests), "failed",
+            admin_u64(stats.requests_failed), "open", admin_u64(stats.requests_open)));
+    (void)json_object_set_new(status, "calls",
+        json_pack("{s:o,s:o,s:o,s:o,s:o}", "local", admin_u64(stats.calls_local), "remote",
+            admin_u64(stats.calls_remote), "repeated", admin_u64(stats.calls_repeated), "held",
+            admin_u64(stats.calls_held), "served", admin_u64(stats.calls_served)));
+    (void)json_object_set_new(status, "worker_restarts", admin_u64(runtime.worker_restarts));
+    (void)json_object_set_new(status, "memory", admin_memory(stats.memory_used, stats.memory_peak));
+    admin_reply_json(call->response, status);
+}
+
+static void
+add_functions(struct admin_metrics *metrics, const struct node_stats *stats)
+{
+    admin_metrics_family(metrics, "mpreg_functions", "gauge", "Functions, by port and side.");
+    admin_metrics_sample(metrics,
+        ADMIN_LABELS({ "port", SPAN("cluster") }, { "side", SPAN("known") }),
+        stats->functions_known);
+    admin_metrics_sample(metrics,
+        ADMIN_LABELS({ "port", SPAN("cluster") }, { "side", SPAN("local") }),
+        stats->functions_local);
+    admin_metrics_one(metrics, "mpreg_nodes", "gauge",
+        "Nodes of the cluster that describe themselves, this one included.", stats->nodes_known);
+}
+
+static void
+add_calls(struct admin_metrics *metrics, const struct node_stats *stats)
+{
+    admin_metrics_one(
+        metrics, "mpreg_requests_total", "counter", "Requests of clients.", stats->requests);
+    admin_metrics_one(metrics, "mpreg_requests_failed_total", "counter",
+        "Requests of clients that were answered with an error.", stats->requests_failed);
+    admin_metrics_family(metrics, "mpreg_request_seconds", "histogram",
+        "Duration of requests that called functions.");
+    admin_metrics_histogram(metrics, ADMIN_NO_LABELS,
+        &(struct admin_histogram){ .bounds_us = request_bounds_us,
+            .counts = stats->request_buckets,
+            .bound_count = NODE_REQUEST_BUCKET_COUNT,
+            .sum_ns = stats->request_sum_ns });
+    admin_metrics_one(metrics, "mpreg_requests_open", "gauge",
+        "Requests of clients without an answer yet.", stats->requests_open);
+    admin_metrics_family(metrics, "mpreg_node_calls_total", "counter",
+        "Calls, by kind: run here for clients, sent to other nodes, run here for other nodes.");
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("local") }), stats->calls_local);
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("remote") }), stats->calls_remote);
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("served") }), stats->calls_served);
+    admin_metrics_one(metrics, "mpreg_node_calls_repeated_total", "counter",
+        "Calls of idempotent functions given to another node after a failure.",
+        stats->calls_repeated);
+    admin_metrics_one(metrics, "mpreg_node_calls_held_total", "counter",
+        "Calls that waited for a connection to their node.", stats->calls_held);
+    admin_metrics_one(metrics, "mpreg_node_answers_rerouted_total", "counter",
+        "Answers sent or relayed off the path of their call.", stats->member.answers_rerouted);
+    admin_metrics_family(metrics, "mpreg_node_forwards_total", "counter",
+        "Calls of other nodes that this node does not serve, by result.");
+    for (enum forward_result i = 0; i < FORWARD_RESULT_COUNT; i++) {
+        admin_metrics_sample(metrics,
+            ADMIN_LABELS({ "result", span_from_text(forward_result_name(i)) }), stats->forwards[i]);
+    }
+}
+
+static void
+add_topics(struct admin_metrics *metrics, const struct topics_stats *stats)
+{
+    admin_metrics_family(metrics, "mpreg_node_subscriptions", "gauge", "Subscriptions, by side.");
+    admin_metrics_sample(
+        metrics, ADMIN_LABELS({ "side", SPAN("local") }), stats->subscriptions_local);
+    admin_metrics_sample(
+        metrics, ADMIN_LABELS({ "side", SPAN("remote") }), stats->subscriptions_remote);
+    admin_metrics_family(metrics, "mpreg_node_publications_total", "counter",
+        "Published messages, by what this node did with them.");
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("published") }), stats->published);
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("received") }), stats->received);
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("duplicate") }), stats->duplicates);
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("sent") }), stats->sent);
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("notified") }), stats->notified);
+    admin_metrics_family(metrics, "mpreg_node_publication_drops_total", "counter",
+        "Published messages that a subscriber or a node did not get, by reason.");
+    for (enum topics_drop i = 0; i < TOPICS_DROP_COUNT; i++) {
+        admin_metrics_sample(metrics,
+            ADMIN_LABELS({ "reason", span_from_text(topics_drop_name(i)) }), stats->drops[i]);
+    }
+    admin_metrics_one(metrics, "mpreg_node_backlog_bytes", "gauge",
+        "Published messages kept for later subscribers.", stats->backlog_size);
+}
+
+static void
+add_discovery(struct admin_metrics *metrics, const struct discovery_stats *stats)
+{
+    admin_metrics_one(metrics, "mpreg_node_watch_drops_total", "counter",
+        "Changes of the catalog that were not published to watchers.", stats->changes_dropped);
+    admin_metrics_one(metrics, "mpreg_node_discovery_exports_total", "counter",
+        "Rounds of the summary export.", stats->exports);
+    admin_metrics_one(metrics, "mpreg_node_summaries_exported_total", "counter",
+        "Summaries in those rounds.", stats->summaries_exported);
+    admin_metrics_one(metrics, "mpreg_node_summaries_refused_total", "counter",
+        "Summaries that the resolver did not keep.", stats->summaries_refused);
+    admin_metrics_one(metrics, "mpreg_node_summaries_cached", "gauge",
+        "Summaries that the resolver has.", stats->summaries_cached);
+}
+
+void
+admin_node_serve_metrics(void *self, const struct admin_call *call)
+{
+    const struct admin_node *admin = self;
+    struct node_stats stats = node_stats(admin->node);
+    struct runtime_stats runtime = admin->admin.source.stats(admin->admin.source.owner);
+    const struct catalog *catalog = member_catalog(node_member(admin->node));
+    struct admin_metrics metrics = admin_metrics_begin(call->response);
+    admin_metrics_process(&metrics, &admin->admin);
+    admin_reload_add_metrics(&metrics, &admin->admin);
+    admin_metrics_one(
+        &metrics, "mpreg_ready", "gauge", "1 when /readyz answers 200.", node_ready(admin->node));
+    admin_metrics_member(&metrics, &stats.member);
+    admin_metrics_clocks(&metrics, node_member(admin->node), call->now);
+    add_functions(&metrics, &stats);
+    add_topics(&metrics, &stats.topics);
+    add_discovery(&metrics, &stats.discovery);
+    admin_metrics_family(
+        &metrics, "mpreg_prunes_total", "counter", "Advertisements removed, by reason.");
+    admin_metrics_reasons(&metrics, SPAN("cluster"), catalog_prunes(catalog));
+    admin_metrics_family(
+        &metrics, "mpreg_rejects_total", "counter", "Advertisements never let in, by reason.");
+    admin_metrics_reasons(&metrics, SPAN("cluster"), stats.member.rejects);
+    add_calls(&metrics, &stats);
+    admin_metrics_one(&metrics, "mpreg_worker_restarts_total", "counter",
+        "Restarts of exec workers.", runtime.worker_restarts);
+    admin_metrics_memory(&metrics, stats.memory_used, stats.memory_peak);
+}
+
+static const struct admin_page pages[] = {
+    { .path = "/healthz", .serve = admin_serve_health, .is_open = true },
+    { .path = "/readyz", .serve = serve_ready, .is_open = true },
+    { .path = "/metrics", .serve = admin_node_serve_metrics },
+    { .path = "/v1/status", .serve = serve_status },
+    { .path = "/v1/functions", .serve = admin_node_serve_functions },
+    { .path = "/v1/history", .serve = admin_node_serve_history },
+    { .path = "/v1/certificates", .serve = admin_serve_certificates },
+    ADMIN_RELOAD_PAGE,
+    ADMIN_PAGE_FILES,
+};
+
+void
+admin_node_serve(void *owner, const struct http_request *request, struct http_response *response)
+{
+    const struct admin_node *admin = owner;
+    admin_serve(&admin->admin, pages, COUNT_OF(pages), owner, request, response);
+}

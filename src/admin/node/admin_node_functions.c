@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_node_functions.c - /v1/functions of a node: what its cluster serves, and where. ?side=local|remote&search=TEXT&limit=N */
+#include "admin/node/admin_node.h"
+
+/* As a bridge's page has them. */
+#define FUNCTIONS_DEFAULT 10000u
+#define FUNCTIONS_MAX     1000000u
+
+/* What was asked for. */
+struct question {
+    struct span own; /* our URL */
+    bool has_local;
+    bool has_remote;
+    struct span search;
+    uint64_t limit;
+};
+
+static bool
+read_question(struct question *question, const struct admin_call *call)
+{
+    struct span side;
+    bool all = !admin_query(call, "side", &side);
+    question->has_local = all || span_is(side, "local");
+    question->has_remote = all || span_is(side, "remote");
+    if (!question->has_local && !question->has_remote) {
+        admin_reply_error(call->response, 400, "side must be local or remote");
+        return false;
+    }
+    (void)admin_query(call, "search", &question->search);
+    return admin_query_number(call, "limit", FUNCTIONS_MAX, &question->limit);
+}
+
+static json_t *
+describe(const struct function_endpoint *endpoint, bool is_local)
+{
+    const struct function_key *key = &endpoint->key;
+    return json_pack("{s:s,s:o,s:o,s:o,s:o,s:o,s:o}", "side", is_local ? "local" : "remote", "name",
+        admin_text(key->identity.name), "function_id", admin_text(key->identity.function_id),
+        "version", admin_text(key->identity.version_text), "resources",
+        admin_texts(&key->resources), "tags", admin_texts(&endpoint->tags), "node",
+        admin_text(key->node_id));
+}
+
+void
+admin_node_serve_functions(void *self, const struct admin_call *call)
+{
+    const struct admin_node *admin = self;
+    struct member *member = node_member(admin->node);
+    struct question question = { .own = member_config_of(member)->url, .limit = FUNCTIONS_DEFAULT };
+    const struct catalog_entry *entry;
+    uint64_t total = 0;
+    size_t cursor = 0;
+    if (!read_question(&question, call)) {
+        return;
+    }
+    json_t *list = json_array();
+    while ((entry = catalog_next(member_catalog(member), &cursor)) != NULL) {
+        const struct function_endpoint endpoint = catalog_endpoint(entry);
+        bool is_local = span_equal(endpoint.key.node_id, question.own);
+        if ((is_local ? question.has_local : question.has_remote) &&
+            catalog_entry_alive(entry, call->now.mono) &&
+            admin_contains(endpoint.key.identity.name, question.search) &&
+            total++ < question.limit) {
+            (void)json_array_append_new(list, describe(&endpoint, is_local));
+        }
+    }
+    admin_reply_json(
+        call->response, json_pack("{s:o,s:o}", "total", admin_u64(total), "functions", list));
+}

@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * admin_node_monitor.c - a node as the monitoring pages see it. Of other clusters it knows which functions come from there,
+ * and by which node of its own cluster: a bridge.
+ */
+#include "admin/node/admin_node.h"
+#include "policy/advertisement.h"
+
+/* Functions that are looked at for one answer, so that it keeps nobody waiting. */
+#define FUNCTIONS_SEEN_MAX 50000u
+
+static struct now
+read_clock(void *owner)
+{
+    const struct admin_node *admin = owner;
+    return admin->admin.source.now(admin->admin.source.owner);
+}
+
+static bool
+fill(void *owner, struct arena *arena, struct monitor_view *view)
+{
+    const struct admin_node *admin = owner;
+    const struct node_stats stats = node_stats(admin->node);
+    uint64_t ended = stats.requests - stats.requests_open;
+    static_assert(MONITOR_BUCKET_COUNT == NODE_REQUEST_BUCKET_COUNT, "the same buckets");
+    view->system = "rpc";
+    view->caller_count = stats.member.connections_by_state[PEER_CLIENT];
+    view->calls.ended = ended;
+    view->calls.failed = stats.requests_failed < ended ? stats.requests_failed : ended;
+    view->calls.sum_ns = stats.request_sum_ns;
+    for (uint32_t i = 0; i <= MONITOR_BUCKET_COUNT; i++) {
+        view->calls.buckets[i] = stats.request_buckets[i];
+    }
+    return admin_monitor_fill(
+        &admin->monitor, &admin->admin, node_member(admin->node), 0, arena, view);
+}
+
+/* ---- Other clusters ---- */
+
+/* Where a function comes from; empty: from our own cluster. */
+static struct span
+read_origin(const struct function_endpoint *endpoint)
+{
+    struct span mark = SPAN(ADVERTISEMENT_TAG_ORIGIN);
+    for (uint32_t i = 0; i < endpoint->tags.count; i++) {
+        if (span_starts_with(endpoint->tags.items[i], mark)) {
+            return span_after(endpoint->tags.items[i], mark.size);
+        }
+    }
+    return SPAN_NONE;
+}
+
+/* The first route by this node, which is begun if there is none; NULL: there are too many. */
+static struct monitor_route *
+ensure_route(struct monitor_routes *routes, size_t max, struct span node_id, struct span origin)
+{
+    for (size_t i = 0; i < routes->count; i++) {
+        struct monitor_route *route = &routes->list[i];
+        if (span_equal(route->advertiser, node_id) && span_equal(route->path.items[0], origin)) {
+            return route;
+        }
+    }
+    return routes->count == max ? NULL : &routes->list[routes->count++];
+}
+
+/* From this cluster, or from all when it is empty: one route for each bridge that has functions of it. false: no memory. */
+static bool
+collect_routes(const struct admin_node *admin, struct span destination, struct arena *arena,
+    size_t max, struct monitor_routes *routes)
+{
+    const struct catalog *catalog = member_catalog(node_member(admin->node));
+    const struct catalog_entry *entry;
+    size_t cursor = 0;
+    *routes = (struct monitor_routes){ .list = arena_take(arena, max * sizeof(*routes->list)) };
+    for (uint32_t seen = 0; routes->list != NULL && seen < FUNCTIONS_SEEN_MAX &&
+                            (entry = catalog_next(catalog, &cursor)) != NULL;
+         seen++) {
+        const struct function_endpoint endpoint = catalog_endpoint(entry);
+        struct span origin = read_origin(&endpoint);
+        if (origin.size == 0 || (destination.size > 0 && !span_equal(origin, destination))) {
+            continue;
+        }
+        struct monitor_route *route = ensure_route(routes, max, endpoint.key.node_id, origin);
+        if (route != NULL && route->functions == 0) {
+            struct span *items = arena_take(arena, sizeof(*items));
+            if (items == NULL) {
+                return false;
+            }
+            *items = origin;
+            route->advertiser = endpoint.key.node_id;
+            route->path = (struct text_list){ .items = items, .count = 1 };
+        }
+        if (route != NULL) {
+            route->functions++;
+            route->chosen++;
+        }
+    }
+    return routes->list != NULL;
+}
+
+static bool
+list_paths(
+    void *owner, struct arena *arena, struct text_list *paths, size_t path_max, size_t *count)
+{
+    struct monitor_routes routes;
+    bool done = collect_routes(owner, SPAN_NONE, arena, path_max, &routes);
+    *count = done ? routes.count : 0;
+    for (size_t i = 0; i < *count; i++) {
+        paths[i] = routes.list[i].path;
+    }
+    return done;
+}
+
+static bool
+list_routes(
+    void *owner, struct span destination, struct arena *arena, struct monitor_routes *routes)
+{
+    return collect_routes(owner, destination, arena, MONITOR_ROUTES_MAX, routes);
+}
+
+/* ---- The rest ---- */
+
+static bool
+list_alerts(void *owner, bool past, struct arena *arena, struct monitor_alerts *alerts)
+{
+    (void)owner;
+    (void)past;
+    (void)arena;
+    *alerts = (struct monitor_alerts){ .count = 0 };
+    return true;
+}
+
+static enum monitor_acknowledged
+acknowledge(void *owner, struct span alert_id)
+{
+    (void)owner;
+    (void)alert_id;
+    return MONITOR_NO_ALERTS;
+}
+
+static void
+write_namespaces(void *owner, struct json_writer *json)
+{
+    const struct admin_node *admin = owner;
+    namespaces_write_status(node_namespaces(admin->node), json);
+}
+
+static void
+write_summary_export(void *owner, struct json_writer *json)
+{
+    const struct admin_node *admin = owner;
+    summary_export_write_status(admin->node, json);
+}
+
+static void
+write_summary_cache(void *owner, struct json_writer *json)
+{
+    const struct admin_node *admin = owner;
+    summary_cache_write_status(admin->node, json);
+}
+
+static void
+write_export_lag(void *owner, struct json_writer *json)
+{
+    const struct admin_node *admin = owner;
+    summary_export_write_lag(admin->node, json, read_clock(owner).wall);
+}
+
+void
+admin_node_begin_monitor(struct admin_node *admin)
+{
+    admin->monitor.monitor.source = (struct monitor_source){
+        .owner = admin,
+        .clock = read_clock,
+        .fill = fill,
+        .list_paths = list_paths,
+        .list_routes = list_routes,
+        .list_alerts = list_alerts,
+        .acknowledge = acknowledge,
+        .write_namespaces = write_namespaces,
+        .write_summary_export = write_summary_export,
+        .write_summary_cache = write_summary_cache,
+        .write_export_lag = write_export_lag,
+    };
+    admin->admin.monitor = &admin->monitor.monitor;
+}
+
+void
+admin_node_serve_monitor(
+    void *owner, const struct http_request *request, struct http_response *response)
+{
+    struct admin_node *admin = owner;
+    if (!monitor_serve_port(&admin->monitor.monitor, request, response)) {
+        const struct admin_call call = {
+            .request = request, .response = response, .now = read_clock(owner)
+        };
+        admin_node_serve_metrics(admin, &call);
+    }
+}

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* calls.c - calls that wait for an answer. */
+#include "core/member/calls/calls.h"
+
+#include "core/limits.h"
+
+#define HEX_DIGITS 16u
+
+static void
+write_hex(uint64_t value, uint8_t *out)
+{
+    memset(out, '0', HEX_DIGITS);
+    for (size_t i = HEX_DIGITS; value != 0; value >>= 4) {
+        out[--i] = (uint8_t) "0123456789abcdef"[value & 15];
+    }
+}
+
+static bool
+has_alias(const void *item, const void *key)
+{
+    const struct waiting_call *call = item;
+    return span_equal(span_from(call->alias, call->alias_size), *(const struct span *)key);
+}
+
+void
+calls_init(struct calls *calls, struct mem *mem, struct hash_key hash_key, struct prng *prng)
+{
+    calls->hash_key = hash_key;
+    map_init(&calls->by_alias, mem, has_alias);
+    write_hex(prng_next(prng), calls->prefix);
+    calls->prefix[HEX_DIGITS] = '-';
+    pool_init(&calls->pool, mem, sizeof(struct waiting_call));
+    tickets_init(&calls->by_ticket, mem);
+    heap_init(&calls->deadlines, mem);
+}
+
+static struct waiting_call *
+call_of(const struct ticket *ticket)
+{
+    return ticket == NULL ? NULL : CONTAINER_OF(ticket, struct waiting_call, ticket);
+}
+
+void
+calls_destroy(struct calls *calls)
+{
+    struct ticket *next = tickets_next(&calls->by_ticket, NULL);
+    while (next != NULL) {
+        struct waiting_call *call = call_of(next);
+        next = tickets_next(&calls->by_ticket, next);
+        calls_end(calls, call);
+    }
+    map_destroy(&calls->by_alias);
+    heap_destroy(&calls->deadlines);
+    pool_destroy(&calls->pool);
+}
+
+struct waiting_call *
+calls_add(struct calls *calls, uint64_t ticket, struct conn_id conn, struct instant deadline)
+{
+    CHECK(ticket != 0);
+    CHECK(calls_find_ticket(calls, ticket) == NULL);
+    if (calls->by_ticket.count >= CALLS_IN_FLIGHT_MAX) {
+        return NULL;
+    }
+    struct waiting_call *call = pool_take(&calls->pool, sizeof(*call));
+    if (call == NULL) {
+        return NULL;
+    }
+    *call = (struct waiting_call){ .conn = conn };
+    list_init(&call->gathered);
+    int64_t at = deadline.ns > INT64_MAX ? INT64_MAX : (int64_t)deadline.ns;
+    if (!heap_set(&calls->deadlines, &call->deadline, at)) {
+        pool_give(&calls->pool, call, sizeof(*call));
+        return NULL;
+    }
+    tickets_add(&calls->by_ticket, &call->ticket, ticket);
+    return call;
+}
+
+static bool
+read_hex(struct span text, uint64_t *value)
+{
+    uint64_t read = 0;
+    const struct span zeros = SPAN("00000000");
+    for (size_t i = span_starts_with(text, zeros) ? zeros.size : 0; i < text.size; i++) {
+        uint8_t c = text.data[i];
+        bool digit = c >= '0' && c <= '9';
+        if (!digit && (c < 'a' || c > 'f')) {
+            return false;
+        }
+        read = read << 4 | (uint64_t)(digit ? c - '0' : c - 'a' + 10);
+    }
+    *value = read;
+    return true;
+}
+
+void
+calls_write_id(
+    const struct calls *calls, const struct waiting_call *call, uint8_t id[CALLS_ID_SIZE])
+{
+    memcpy(id, calls->prefix, sizeof(calls->prefix));
+    write_hex(call->ticket.number, id + HEX_DIGITS + 1);
+}
+
+bool
+calls_id_is_counted(struct span id)
+{
+    return id.size == CALLS_ID_SIZE && id.data[HEX_DIGITS] == '-';
+}
+
+void
+calls_conceal_id(const struct calls *calls, uint8_t id[CALLS_ID_SIZE])
+{
+    write_hex(hash_bytes(&calls->hash_key, span_from(id, CALLS_ID_SIZE)), id);
+    id[HEX_DIGITS] = '.';
+}
+
+bool
+calls_set_alias(struct calls *calls, struct waiting_call *call, struct span id)
+{
+    CHECK(call->alias == NULL && id.size <= UINT32_MAX);
+    if (id.size == 0 || calls_id_is_counted(id) || calls_find(calls, id) != NULL) {
+        return false;
+    }
+    uint8_t *alias = mem_take(calls->pool.mem, id.size);
+    if (alias == NULL) {
+        return false;
+    }
+    if (!map_insert(&calls->by_alias, hash_bytes(&calls->hash_key, id), call)) {
+        mem_give(calls->pool.mem, alias, id.size);
+        return false;
+    }
+    call->alias = memcpy(alias, id.data, id.size);
+    call->alias_size = (uint32_t)id.size;
+    return true;
+}
+
+struct waiting_call *
+calls_find(const struct calls *calls, struct span id)
+{
+    uint64_t ticket;
+    if (!calls_id_is_counted(id)) {
+        return map_find(&calls->by_alias, hash_bytes(&calls->hash_key, id), &id);
+    }
+    if (memcmp(id.data, calls->prefix, sizeof(calls->prefix)) != 0 ||
+        !read_hex(span_after(id, HEX_DIGITS + 1), &ticket)) {
+        return NULL;
+    }
+    struct waiting_call *call = calls_find_ticket(calls, ticket);
+    return call != NULL && call->alias == NULL ? call : NULL;
+}
+
+struct waiting_call *
+calls_find_ticket(const struct calls *calls, uint64_t ticket)
+{
+    return call_of(tickets_find(&calls->by_ticket, ticket));
+}
+
+struct waiting_call *
+calls_due(const struct calls *calls, struct instant now)
+{
+    struct heap_node *first = heap_first(&calls->deadlines);
+    bool due = first != NULL && (uint64_t)first->at <= now.ns;
+    return due ? CONTAINER_OF(first, struct waiting_call, deadline) : NULL;
+}
+
+void
+calls_gather(struct calls *calls, struct conn_id conn, struct list *gathered)
+{
+    for (struct ticket *at = NULL; (at = tickets_next(&calls->by_ticket, at)) != NULL;) {
+        struct waiting_call *call = call_of(at);
+        if (conn_equal(call->conn, conn) && !call->outlives_conn) {
+            list_push(gathered, &call->gathered);
+        }
+    }
+}
+
+void
+calls_end(struct calls *calls, struct waiting_call *call)
+{
+    if (call->alias != NULL) {
+        const struct span id = span_from(call->alias, call->alias_size);
+        (void)map_remove(&calls->by_alias, hash_bytes(&calls->hash_key, id), &id);
+        mem_give(calls->pool.mem, call->alias, call->alias_size);
+    }
+    list_remove(&call->gathered);
+    heap_remove(&calls->deadlines, &call->deadline);
+    tickets_remove(&calls->by_ticket, &call->ticket);
+    pool_give(&calls->pool, call, sizeof(*call));
+}
+
+struct instant
+calls_deadline(const struct calls *calls)
+{
+    const struct heap_node *first = heap_first(&calls->deadlines);
+    return first == NULL ? INSTANT_NEVER : (struct instant){ .ns = (uint64_t)first->at };
+}
+
+size_t
+calls_count(const struct calls *calls)
+{
+    return calls->by_ticket.count;
+}

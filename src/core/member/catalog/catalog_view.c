@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* catalog_view.c - what an entry and a node of the catalog show of themselves. */
+#include "core/member/catalog/catalog.h"
+
+struct function_endpoint
+catalog_endpoint(const struct catalog_entry *entry)
+{
+    const struct facts *facts = entry->facts;
+    return (struct function_endpoint){
+        .key = {
+            .cluster_id = facts->cluster_id,
+            .node_id = entry->node->descriptor.key.node_id,
+            .identity = identity_view(entry->identity),
+            .resources = facts->resources,
+        },
+        .scope = facts->scope,
+        .tags = facts->tags,
+        .advertised_at = entry->advertised_at,
+        .ttl_ns = entry->ttl_ns,
+        .rpc_summary = facts->rpc_summary,
+        .rpc_spec = facts->rpc_spec,
+        .spec_digest = facts->spec_digest,
+    };
+}
+
+const struct catalog_entry *
+catalog_next_of_node(const struct catalog_node *node, const struct catalog_entry *entry)
+{
+    const struct list *link = entry == NULL ? node->functions.next : entry->in_node.next;
+    return link == &node->functions ? NULL
+                                    : CONTAINER_OF(link, const struct catalog_entry, in_node);
+}
+
+const struct catalog_entry *
+catalog_next_named(
+    const struct catalog *catalog, struct span name, const struct catalog_entry *entry)
+{
+    const struct list *entries = catalog_named(catalog, name);
+    if (entries == NULL) {
+        return NULL;
+    }
+    const struct list *link = entry == NULL ? entries->next : entry->in_name.next;
+    return link == entries ? NULL : CONTAINER_OF(link, const struct catalog_entry, in_name);
+}
+
+/* Alive to its end and with it (cluster-protocol.md 4.3). */
+static bool
+is_over(const struct heap_node *expiry, struct instant now)
+{
+    return expiry->at != INT64_MAX && (uint64_t)expiry->at < now.ns;
+}
+
+bool
+catalog_entry_alive(const struct catalog_entry *entry, struct instant now)
+{
+    return !is_over(&entry->expiry, now);
+}
+
+bool
+catalog_node_alive(const struct catalog_node *node, struct instant now)
+{
+    return node->described && !is_over(&node->expiry, now);
+}
+
+const char *
+catalog_result_name(enum catalog_result result)
+{
+    switch (result) {
+    case CATALOG_OK:
+        return "ok";
+    case CATALOG_REFRESHED:
+        return "refreshed";
+    case CATALOG_STALE:
+        return "stale";
+    case CATALOG_EXPIRED:
+        return "expired";
+    case CATALOG_ID_CONFLICT:
+        return "id_conflict";
+    case CATALOG_FULL:
+        return "full";
+    case CATALOG_UNKNOWN:
+        return "unknown";
+    }
+    return "unknown";
+}

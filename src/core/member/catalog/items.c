@@ -1,0 +1,405 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * items.c - one index over all items, a list for each kind and for each node, and a heap of deadlines. An item stays where
+ * it is when it changes: only its text is replaced.
+ */
+#include "core/member/catalog/items.h"
+
+#include "base/pack.h"
+
+struct items_node {
+    struct list items;
+    uint32_t count;
+    struct span node_id; /* behind the struct */
+};
+
+struct items {
+    struct items_config config;
+    struct map by_key;
+    struct map nodes;
+    struct list kinds[ITEM_KIND_COUNT];
+    uint32_t counts[ITEM_KIND_COUNT];
+    struct list walks;
+    struct heap expiries;
+};
+
+const char *
+items_result_name(enum items_result result)
+{
+    switch (result) {
+    case ITEMS_OK:
+        return "ok";
+    case ITEMS_STALE:
+        return "stale";
+    case ITEMS_EXPIRED:
+        return "expired";
+    case ITEMS_FULL:
+        return "full";
+    case ITEMS_UNKNOWN:
+        return "unknown";
+    case ITEMS_INVALID:
+        return "invalid";
+    case ITEMS_TOO_LARGE:
+        return "too_large";
+    }
+    return "unknown";
+}
+
+static bool
+item_same(const void *item, const void *key)
+{
+    return item_key_equal(&((const struct item *)item)->is.key, key);
+}
+
+static bool
+node_same(const void *item, const void *key)
+{
+    const struct items_node *node = item;
+    return span_equal(node->node_id, *(const struct span *)key);
+}
+
+static uint64_t
+hash_item(const struct items *items, const struct item_key *key)
+{
+    return item_key_hash(&items->config.hash_key, key);
+}
+
+static struct items_node *
+find_node(const struct items *items, struct span node_id)
+{
+    return map_find(&items->nodes, hash_bytes(&items->config.hash_key, node_id), &node_id);
+}
+
+struct items *
+items_create(const struct items_config *config)
+{
+    struct items *items = mem_take(config->mem, sizeof(*items));
+    if (items == NULL) {
+        return NULL;
+    }
+    items->config = *config;
+    map_init(&items->by_key, config->mem, item_same);
+    map_init(&items->nodes, config->mem, node_same);
+    for (size_t kind = 0; kind < ITEM_KIND_COUNT; kind++) {
+        list_init(&items->kinds[kind]);
+    }
+    list_init(&items->walks);
+    heap_init(&items->expiries, config->mem);
+    return items;
+}
+
+static void
+item_free(struct items *items, struct item *item)
+{
+    mem_give(items->config.mem, item->text, item->text_size);
+    mem_give(items->config.mem, item, sizeof(*item));
+}
+
+static void
+node_free(struct items *items, struct items_node *node)
+{
+    mem_give(items->config.mem, node, sizeof(*node) + node->node_id.size);
+}
+
+void
+items_free(struct items *items)
+{
+    if (items == NULL) {
+        return;
+    }
+    CHECK(list_empty(&items->walks));
+    size_t cursor = 0;
+    for (struct item *item; (item = map_next(&items->by_key, &cursor)) != NULL;) {
+        item_free(items, item);
+    }
+    cursor = 0;
+    for (struct items_node *node; (node = map_next(&items->nodes, &cursor)) != NULL;) {
+        node_free(items, node);
+    }
+    heap_destroy(&items->expiries);
+    map_destroy(&items->by_key);
+    map_destroy(&items->nodes);
+    mem_give(items->config.mem, items, sizeof(*items));
+}
+
+static struct items_node *
+node_create(struct items *items, struct span node_id)
+{
+    struct mem *mem = items->config.mem;
+    struct items_node *node = mem_take(mem, sizeof(*node) + node_id.size);
+    if (node == NULL) {
+        return NULL;
+    }
+    struct packer packer = pack_into(node + 1, node_id.size);
+    node->node_id = pack_text(&packer, node_id);
+    list_init(&node->items);
+    if (!map_insert(&items->nodes, hash_bytes(&items->config.hash_key, node_id), node)) {
+        node_free(items, node);
+        return NULL;
+    }
+    return node;
+}
+
+static void
+node_drop_if_empty(struct items *items, struct items_node *node)
+{
+    if (list_empty(&node->items)) {
+        map_remove(
+            &items->nodes, hash_bytes(&items->config.hash_key, node->node_id), &node->node_id);
+        node_free(items, node);
+    }
+}
+
+static void
+tell(const struct items *items, enum item_change change, const struct item *item)
+{
+    if (items->config.listener.changed != NULL) {
+        items->config.listener.changed(items->config.listener.owner, change, item);
+    }
+}
+
+/* A copy of all texts in one block, which becomes the item's. false: no memory, it is as it was. */
+static bool
+write_text(struct items *items, struct item *item, const struct catalog_item *from)
+{
+    const struct item_key *key = &from->key;
+    /* One more byte: all may be empty, a block may not. */
+    size_t size = 1 + key->name.size + key->namespace.size + key->protocol.size +
+                  from->cluster_id.size + from->json.size;
+    uint8_t *text = mem_take(items->config.mem, size);
+    if (text == NULL) {
+        return false;
+    }
+    mem_give(items->config.mem, item->text, item->text_size);
+    item->text = text;
+    item->text_size = size;
+    struct packer packer = pack_into(text, size - 1);
+    item->is = *from;
+    item->is.key.node_id = item->node->node_id;
+    item->is.key.name = pack_text(&packer, key->name);
+    item->is.key.namespace = pack_text(&packer, key->namespace);
+    item->is.key.protocol = pack_text(&packer, key->protocol);
+    item->is.cluster_id = pack_text(&packer, from->cluster_id);
+    item->is.json = pack_text(&packer, from->json);
+    pack_done(&packer);
+    return true;
+}
+
+/* false: no memory, nothing changed. */
+static bool
+link_item(struct items *items, struct item *item, int64_t end)
+{
+    if (!heap_set(&items->expiries, &item->expiry, end)) {
+        return false;
+    }
+    if (!map_insert(&items->by_key, hash_item(items, &item->is.key), item)) {
+        heap_remove(&items->expiries, &item->expiry);
+        return false;
+    }
+    list_push(&items->kinds[item->is.key.kind], &item->in_kind);
+    list_push(&item->node->items, &item->in_node);
+    item->node->count++;
+    items->counts[item->is.key.kind]++;
+    return true;
+}
+
+static enum items_result
+add_item(struct items *items, const struct catalog_item *from, int64_t end)
+{
+    struct items_node *node = find_node(items, from->key.node_id);
+    if (items->by_key.count >= items->config.count_max ||
+        (node != NULL && node->count >= items->config.node_count_max)) {
+        return ITEMS_FULL;
+    }
+    node = node != NULL ? node : node_create(items, from->key.node_id);
+    if (node == NULL) {
+        return ITEMS_FULL;
+    }
+    struct item *item = mem_take(items->config.mem, sizeof(*item));
+    if (item != NULL) {
+        item->node = node;
+        if (write_text(items, item, from) && link_item(items, item, end)) {
+            tell(items, ITEM_COMES, item);
+            return ITEMS_OK;
+        }
+        item_free(items, item);
+    }
+    node_drop_if_empty(items, node);
+    return ITEMS_FULL;
+}
+
+static enum items_result
+change_item(struct items *items, struct item *item, const struct catalog_item *from, int64_t end)
+{
+    struct item changed = *item;
+    changed.text = NULL;
+    changed.text_size = 0;
+    if (!write_text(items, &changed, from)) {
+        return ITEMS_FULL;
+    }
+    enum item_change change = item_is_refresh(&item->is, from) ? ITEM_REFRESHED : ITEM_CHANGES;
+    mem_give(items->config.mem, item->text, item->text_size);
+    item->is = changed.is;
+    item->text = changed.text;
+    item->text_size = changed.text_size;
+    bool moved = heap_set(&items->expiries, &item->expiry, end);
+    CHECK(moved);
+    tell(items, change, item);
+    return ITEMS_OK;
+}
+
+enum items_result
+items_put(
+    struct items *items, const struct catalog_item *from, const struct catalog_hearing *hearing)
+{
+    int64_t end;
+    if (!hearing_find_end(hearing, from->advertised_at, from->ttl_ns, &end)) {
+        return ITEMS_EXPIRED;
+    }
+    struct item *known = items_find(items, &from->key);
+    if (known == NULL) {
+        return add_item(items, from, end);
+    }
+    if (!hearing_is_newer(
+            from->advertised_at, from->ttl_ns, known->is.advertised_at, known->is.ttl_ns) &&
+        !hearing_voids(hearing, known->is.advertised_at, from->advertised_at)) {
+        return ITEMS_STALE;
+    }
+    return change_item(items, known, from, end);
+}
+
+/* Its node stays, even if it is empty now. */
+static void
+drop_item(struct items *items, struct item *item)
+{
+    tell(items, ITEM_GOES, item);
+    LIST_EACH (link, &items->walks) {
+        struct items_walk *walk = CONTAINER_OF(link, struct items_walk, in_items);
+        walk->at = walk->at == &item->in_kind ? item->in_kind.next : walk->at;
+    }
+    const struct item_key *key = &item->is.key;
+    void *removed = map_remove(&items->by_key, hash_item(items, key), key);
+    CHECK(removed == item);
+    heap_remove(&items->expiries, &item->expiry);
+    list_remove(&item->in_kind);
+    list_remove(&item->in_node);
+    item->node->count--;
+    items->counts[key->kind]--;
+    item_free(items, item);
+}
+
+enum items_result
+items_remove(struct items *items, const struct item_key *key)
+{
+    struct item *item = items_find(items, key);
+    if (item == NULL) {
+        return ITEMS_UNKNOWN;
+    }
+    struct items_node *node = item->node;
+    drop_item(items, item);
+    node_drop_if_empty(items, node);
+    return ITEMS_OK;
+}
+
+bool
+items_remove_node(struct items *items, struct span node_id)
+{
+    struct items_node *node = find_node(items, node_id);
+    if (node == NULL) {
+        return false;
+    }
+    LIST_EACH (link, &node->items) {
+        drop_item(items, CONTAINER_OF(link, struct item, in_node));
+    }
+    node_drop_if_empty(items, node);
+    return true;
+}
+
+void
+items_expire(struct items *items, struct instant now)
+{
+    struct heap_node *due;
+    while ((due = heap_first(&items->expiries)) != NULL && due->at < hearing_heap_time(now)) {
+        struct item *item = CONTAINER_OF(due, struct item, expiry);
+        struct items_node *node = item->node;
+        drop_item(items, item);
+        node_drop_if_empty(items, node);
+    }
+}
+
+struct instant
+items_deadline(const struct items *items)
+{
+    const struct heap_node *first = heap_first(&items->expiries);
+    /* Alive to its end and with it (cluster-protocol.md 4.3): due one nanosecond later. */
+    return first == NULL || first->at == INT64_MAX
+               ? INSTANT_NEVER
+               : (struct instant){ .ns = (uint64_t)first->at + 1 };
+}
+
+struct item *
+items_find(const struct items *items, const struct item_key *key)
+{
+    return map_find(&items->by_key, hash_item(items, key), key);
+}
+
+const struct item *
+items_next(const struct items *items, enum item_kind kind, const struct item *item)
+{
+    const struct list *link = item == NULL ? items->kinds[kind].next : item->in_kind.next;
+    return link == &items->kinds[kind] ? NULL : CONTAINER_OF(link, const struct item, in_kind);
+}
+
+const struct item *
+items_next_of_node(const struct items *items, struct span node_id, const struct item *item)
+{
+    const struct items_node *node = item != NULL ? item->node : find_node(items, node_id);
+    if (node == NULL) {
+        return NULL;
+    }
+    const struct list *link = item == NULL ? node->items.next : item->in_node.next;
+    return link == &node->items ? NULL : CONTAINER_OF(link, const struct item, in_node);
+}
+
+uint32_t
+items_count(const struct items *items, enum item_kind kind)
+{
+    return items->counts[kind];
+}
+
+void
+items_walk_begin(struct items *items, struct items_walk *walk)
+{
+    CHECK(walk->at == NULL);
+    walk->kind = ITEM_TOPIC;
+    walk->at = items->kinds[ITEM_TOPIC].next;
+    list_push(&items->walks, &walk->in_items);
+}
+
+const struct item *
+items_walk_next(struct items *items, struct items_walk *walk)
+{
+    while (walk->at != NULL && walk->at == &items->kinds[walk->kind]) {
+        if (walk->kind + 1 == ITEM_KIND_COUNT) {
+            items_walk_end(walk);
+        } else {
+            walk->kind++;
+            walk->at = items->kinds[walk->kind].next;
+        }
+    }
+    if (walk->at == NULL) {
+        return NULL;
+    }
+    const struct item *item = CONTAINER_OF(walk->at, const struct item, in_kind);
+    walk->at = walk->at->next;
+    return item;
+}
+
+void
+items_walk_end(struct items_walk *walk)
+{
+    if (walk->at != NULL) {
+        walk->at = NULL;
+        list_remove(&walk->in_items);
+    }
+}

@@ -1,0 +1,347 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * client.c - dial, ask, wait, with libwebsockets: the tool meets nodes as a client that is not ours does.
+ */
+#include "ctl/call/client.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include <libwebsockets.h>
+
+#include "base/list.h"
+#include "core/wire/envelope.h"
+#include "ctl/call/client_names.h"
+#include "host/tls/tls_peer.h"
+
+/* What a small program can spare: question, answer, and the copies on their way. */
+#define CLIENT_MEMORY_MAX ((size_t)256 * 1024 * 1024)
+
+#define PIECE_SIZE 65536
+
+/* Close codes that stand for none (RFC 6455, 7.4.1). */
+#define CODE_ABSENT 1005
+#define CODE_LOST   1006
+
+struct client {
+    const struct client_question *question;
+    struct buf *answer;
+    struct reason *reason;
+    enum client_result result;
+    bool done; /* the result stands */
+    bool opened;
+    bool refused; /* by this address; `reason` says why */
+    struct mem mem;
+    struct buf message; /* what has come of it */
+    uint64_t end_ns;
+    struct ssl_ctx_st *tls;
+    struct lws_context *context;
+    struct lws *wsi;
+    lws_sorted_usec_list_t timer;
+};
+
+const char *
+client_result_name(enum client_result result)
+{
+    switch (result) {
+    case CLIENT_OK:
+        return "ok";
+    case CLIENT_NOT_CONNECTED:
+        return "not_connected";
+    case CLIENT_CLOSED:
+        return "closed";
+    case CLIENT_TIMED_OUT:
+        return "timed_out";
+    case CLIENT_FAILED:
+        return "failed";
+    }
+    return "unknown";
+}
+
+/* The first result stands. */
+static void
+finish(struct client *client, enum client_result result)
+{
+    if (!client->done) {
+        client->done = true;
+        client->result = result;
+    }
+}
+
+static uint64_t
+left_ns(const struct client *client)
+{
+    uint64_t now_ns = uv_hrtime();
+    return now_ns < client->end_ns ? client->end_ns - now_ns : 0;
+}
+
+/* ---- What libwebsockets tells ---- */
+
+static int
+send_question(struct client *client)
+{
+    struct span message = client->question->message;
+    uint8_t *frame = mem_take(&client->mem, LWS_PRE + message.size);
+    if (frame == NULL) {
+        reason_set(client->reason, "no memory for a question of %zu bytes", message.size);
+        finish(client, CLIENT_FAILED);
+        return -1;
+    }
+    memcpy(&frame[LWS_PRE], message.data, message.size);
+    int sent = lws_write(client->wsi, &frame[LWS_PRE], message.size, LWS_WRITE_TEXT);
+    mem_give(&client->mem, frame, LWS_PRE + message.size);
+    return sent < 0 ? -1 : 0;
+}
+
+static bool
+is_answer(struct client *client, struct span message)
+{
+    struct json_tape tape;
+    struct arena arena;
+    struct envelope envelope;
+    struct message_fault fault;
+    json_tape_init(&tape, &client->mem);
+    arena_init(&arena, &client->mem);
+    struct message_scratch scratch = { .tape = &tape, .arena = &arena };
+    bool ours = envelope_scan(message, &scratch, &envelope, &fault) == MESSAGE_OK &&
+                envelope.kind == ENVELOPE_RESPONSE && span_equal(envelope.u, client->question->u);
+    arena_destroy(&arena);
+    json_tape_destroy(&tape);
+    return ours;
+}
+
+static int
+on_message(struct client *client, struct span message)
+{
+    if (!is_answer(client, message)) {
+        return 0;
+    }
+    buf_add(client->answer, message);
+    if (client->answer->overflowed) {
+        reason_set(client->reason, "no memory for the answer of %zu bytes", message.size);
+    }
+    finish(client, client->answer->overflowed ? CLIENT_FAILED : CLIENT_OK);
+    lws_close_reason(client->wsi, LWS_CLOSE_STATUS_NORMAL, NULL, 0);
+    return -1;
+}
+
+static int
+on_piece(struct client *client, struct span piece)
+{
+    buf_add(&client->message, piece);
+    if (client->message.overflowed) {
+        reason_set(
+            client->reason, "no memory for a message of more than %zu bytes", client->message.size);
+        finish(client, CLIENT_FAILED);
+        return -1;
+    }
+    if (!lws_is_final_fragment(client->wsi) || lws_remaining_packet_payload(client->wsi) > 0) {
+        return 0;
+    }
+    int verdict = on_message(client, buf_span(&client->message));
+    buf_reset(&client->message);
+    return verdict;
+}
+
+/* `close`: the body of the close frame; or empty. */
+static void
+on_closed(struct client *client, unsigned int code, struct span close)
+{
+    if (client->done) {
+        return;
+    }
+    if (close.size >= 2) {
+        code = (unsigned int)close.data[0] << 8 | close.data[1];
+        close = span_after(close, 2);
+    }
+    struct reason_escaped text = reason_escape(close);
+    reason_set(client->reason, "the node closed the connection (%u%s%s)", code,
+        text.text[0] == '\0' ? "" : ": ", text.text);
+    finish(client, CLIENT_CLOSED);
+}
+
+/* What was found out before says more than what follows from it. */
+static void
+on_refused(struct client *client, struct span why)
+{
+    client->refused = true;
+    if (client->reason->text[0] != '\0') {
+        return;
+    }
+    bool vague = why.size == 0 || span_starts_with(why, SPAN("Unable to connect")) ||
+                 span_starts_with(why, SPAN("closed before established")) ||
+                 span_starts_with(why, SPAN("Closed before conn"));
+    struct reason_escaped text = reason_escape(why);
+    reason_set(client->reason, "%s",
+        vague ? "connection refused, or closed before it was a WebSocket" : text.text);
+}
+
+/* Non-zero closes the connection. */
+static int
+on_event(struct lws *wsi, enum lws_callback_reasons event, void *user, void *input, size_t size)
+{
+    struct client *client = lws_context_user(lws_get_context(wsi));
+    struct span bytes = span_from(input, input == NULL ? 0 : size);
+    (void)user;
+    switch ((int)event) {
+    case LWS_CALLBACK_OPENSSL_PERFORM_SERVER_CERT_VERIFICATION:
+        /* `size` is OpenSSL's verdict; 0 from here would overrule it. */
+        if (size == 0 && client->reason->text[0] == '\0') {
+            reason_set(client->reason, "the server's certificate is not trusted: %s",
+                tls_peer_fault(user));
+        }
+        return size == 0;
+    case LWS_CALLBACK_CLIENT_FILTER_PRE_ESTABLISH:
+        return client->tls == NULL || tls_peer_accept_server(lws_get_ssl(wsi),
+                                          client->question->url->address.host, client->reason)
+                   ? 0
+                   : -1;
+    case LWS_CALLBACK_CLIENT_CONNECTION_ERROR:
+        on_refused(client, bytes);
+        return 0;
+    case LWS_CALLBACK_CLIENT_ESTABLISHED:
+        client->opened = true;
+        client->wsi = wsi;
+        return lws_callback_on_writable(wsi) < 0 ? -1 : 0;
+    case LWS_CALLBACK_CLIENT_WRITEABLE:
+        return send_question(client);
+    case LWS_CALLBACK_CLIENT_RECEIVE:
+        return on_piece(client, bytes);
+    case LWS_CALLBACK_WS_PEER_INITIATED_CLOSE:
+        on_closed(client, CODE_ABSENT, bytes);
+        return 0;
+    case LWS_CALLBACK_CLIENT_CLOSED:
+        on_closed(client, CODE_LOST, SPAN_NONE);
+        return 0;
+    default:
+        return 0;
+    }
+}
+
+static void
+on_timeout(lws_sorted_usec_list_t *timer)
+{
+    struct client *client = CONTAINER_OF(timer, struct client, timer);
+    if (!client->done) {
+        reason_set(client->reason, "no answer in time");
+        finish(client, CLIENT_TIMED_OUT);
+    }
+}
+
+/* ---- The way there and back ---- */
+
+static bool
+open_context(struct client *client)
+{
+    static const struct lws_protocols protocols[] = {
+        { .name = "mpreg", .callback = on_event, .rx_buffer_size = PIECE_SIZE }, { .name = NULL }
+    };
+    const struct client_question *question = client->question;
+    if (question->url->secure) {
+        const struct tls_peer_files files = { .cert_file = question->tls->cert_file,
+            .key_file = question->tls->key_file,
+            .ca_file = question->tls->ca_file };
+        client->tls = tls_peer_context_create(&files, client->reason);
+        if (client->tls == NULL) {
+            return false;
+        }
+    }
+    const struct lws_context_creation_info info = {
+        .port = CONTEXT_PORT_NO_LISTEN,
+        .protocols = protocols,
+        .user = client,
+        .provided_client_ssl_ctx = client->tls,
+        /* Otherwise http_proxy of the environment would be used. */
+        .http_proxy_address = "none:0",
+        .options = LWS_SERVER_OPTION_DISABLE_OS_CA_CERTS |
+                   (client->tls == NULL ? 0 : LWS_SERVER_OPTION_DO_SSL_GLOBAL_INIT),
+    };
+    lws_set_log_level(0, NULL);
+    client->context = lws_create_context(&info);
+    if (client->context == NULL) {
+        reason_set(client->reason, "libwebsockets cannot be started");
+    }
+    return client->context != NULL;
+}
+
+/* Until there is a result, or this address turns out to be none. */
+static void
+converse_with(struct client *client, const char *address)
+{
+    const struct value_url *url = client->question->url;
+    char host_header[sizeof(url->address.host) + 16];
+    bool is_v6 = strchr(url->address.host, ':') != NULL;
+    (void)snprintf(host_header, sizeof(host_header), is_v6 ? "[%s]:%u" : "%s:%u", url->address.host,
+        (unsigned int)url->address.port);
+    /* Names are compared by tls_peer_accept_server(): libwebsockets cuts v6 addresses at the colon. */
+    int tls_flags = LCCSCF_USE_SSL | LCCSCF_SKIP_SERVER_CERT_HOSTNAME_CHECK;
+    const struct lws_client_connect_info info = {
+        .context = client->context,
+        .address = address,
+        .port = url->address.port,
+        .path = "/",
+        .host = host_header,
+        .alpn = "http/1.1",
+        .ssl_connection = LCCSCF_HTTP_NO_FOLLOW_REDIRECT | (client->tls == NULL ? 0 : tls_flags),
+    };
+    client->refused = false;
+    client->reason->text[0] = '\0';
+    if (lws_client_connect_via_info(&info) == NULL) {
+        on_refused(client, SPAN_NONE);
+    }
+    while (!client->done && !client->refused && lws_service(client->context, 0) >= 0) {
+        continue;
+    }
+}
+
+static void
+converse(struct client *client)
+{
+    const struct value_url *url = client->question->url;
+    struct client_addresses addresses;
+    if (!client_find_addresses(
+            url->address.host, left_ns(client) / MS_NS + 1, &addresses, client->reason)) {
+        finish(client, addresses.late ? CLIENT_TIMED_OUT : CLIENT_NOT_CONNECTED);
+    }
+    lws_sul_schedule(
+        client->context, 0, &client->timer, on_timeout, (lws_usec_t)(left_ns(client) / US_NS) + 1);
+    for (size_t i = 0; i < addresses.count && !client->done; i++) {
+        converse_with(client, addresses.texts[i]);
+    }
+    finish(client, CLIENT_NOT_CONNECTED);
+    lws_sul_schedule(client->context, 0, &client->timer, on_timeout, LWS_SET_TIMER_USEC_CANCEL);
+}
+
+/* In the words of dials that nodes make. */
+static void
+name_address(struct client *client)
+{
+    const struct value_url *url = client->question->url;
+    const struct reason why = *client->reason;
+    bool is_v6 = strchr(url->address.host, ':') != NULL;
+    reason_set(client->reason, "%s://%s%s%s:%u: %s", url->secure ? "wss" : "ws", is_v6 ? "[" : "",
+        url->address.host, is_v6 ? "]" : "", (unsigned int)url->address.port, why.text);
+}
+
+enum client_result
+client_ask(const struct client_question *question, struct buf *answer, struct reason *reason)
+{
+    struct client client = { .question = question,
+        .answer = answer,
+        .reason = reason,
+        .result = CLIENT_FAILED,
+        .end_ns = uv_hrtime() + question->timeout_ns };
+    reason_set(reason, "%s", "");
+    mem_init(&client.mem, CLIENT_MEMORY_MAX);
+    buf_init(&client.message, &client.mem, CLIENT_MEMORY_MAX);
+    if (open_context(&client)) {
+        converse(&client);
+        lws_context_destroy(client.context);
+    }
+    if (client.result == CLIENT_NOT_CONNECTED) {
+        name_address(&client);
+    }
+    tls_peer_context_free(client.tls);
+    buf_destroy(&client.message);
+    return client.result;
+}

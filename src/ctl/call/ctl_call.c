@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ctl_call.c - `mpregctl call`: call a function as any client of a node does.
+ *
+ * Values are not interpreted on the way: what is printed is byte for byte what the node sent.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <unistd.h>
+
+#include "base/printable.h"
+#include "config/value/value.h"
+#include "core/json/json_write.h"
+#include "core/limits.h"
+#include "ctl/call/ctl_trace.h"
+#include "ctl/common/ctl.h"
+#include "ctl/common/ctl_ask.h"
+#include "ctl/ctl_commands.h"
+
+struct call {
+    struct ctl *ctl;
+    struct ctl_ask ask;
+    struct buf shown; /* what is being printed */
+};
+
+/* ---- The command line ---- */
+
+static int
+take_kwargs(struct call *call, const struct options *line)
+{
+    enum json_kind kind;
+    struct span text = span_from_text(line->value);
+    if (json_check(text, &call->ask.tape, &kind) != JSON_OK || kind != JSON_KIND_OBJECT) {
+        return options_fault(line,
+            "--kwargs %s is not a JSON object; write --kwargs '{\"name\": 1}'",
+            value_quote(line->value).text);
+    }
+    buf_reset(&call->ask.kwargs);
+    buf_add(&call->ask.kwargs, text);
+    return APP_OK;
+}
+
+static int
+take_resource(struct call *call, const struct options *line)
+{
+    if (call->ask.resource_count == LIST_COUNT_MAX) {
+        return options_fault(line, "more than %u times --loc", LIST_COUNT_MAX);
+    }
+    call->ask.resources[call->ask.resource_count++] = span_from_text(line->value);
+    return APP_OK;
+}
+
+static int
+take_timeout(struct call *call, const struct options *line)
+{
+    enum value_result result = value_read_duration(line->value, &call->ask.timeout_ns);
+    if (result != VALUE_OK) {
+        return ctl_value_fault(line, VALUE_DURATION, result, line->value);
+    }
+    return call->ask.timeout_ns == 0 ? options_fault(line, "--timeout must be at least 1ms")
+                                     : APP_OK;
+}
+
+/* An option of this verb. APP_OK, or the exit code. *common says what a common option did. */
+static int
+take_option(struct call *call, const struct options *line, int code, enum ctl_common *common)
+{
+    switch (code) {
+    case 'u':
+        call->ask.url_text = line->value;
+        return APP_OK;
+    case 'k':
+        return take_kwargs(call, line);
+    case 'l':
+        return take_resource(call, line);
+    case 't':
+        return take_timeout(call, line);
+    case CTL_OPTION_ID:
+        if (strlen(line->value) != TRACE_ID_SIZE) {
+            return options_fault(line, "--id must have 32 hexadecimal digits");
+        }
+        (void)snprintf(call->ask.trace_id, sizeof(call->ask.trace_id), "%s", line->value);
+        return APP_OK;
+    case CTL_OPTION_CA:
+        call->ask.tls.ca_file = line->value;
+        return APP_OK;
+    case CTL_OPTION_CERT:
+        call->ask.tls.cert_file = line->value;
+        return APP_OK;
+    case CTL_OPTION_KEY:
+        call->ask.tls.key_file = line->value;
+        return APP_OK;
+    default:
+        *common = ctl_take_common(call->ctl, line, code);
+        return *common == CTL_COMMON_WRONG ? APP_USAGE : APP_OK;
+    }
+}
+
+/* What holds between options. */
+static int
+check_options(struct call *call, const struct options *line)
+{
+    const char *from_environment = getenv("MPREG_URL");
+    bool named = from_environment != NULL && from_environment[0] != '\0';
+    if ((call->ask.function == NULL) == (call->ask.trace_id[0] == '\0')) {
+        return options_fault(
+            line, call->ask.traced ? "give either FUNCTION or --id" : "FUNCTION is missing");
+    }
+    if (call->ask.url_text == NULL) {
+        call->ask.url_text = named ? from_environment : CTL_URL_DEFAULT;
+    }
+    enum value_result result = value_read_url(call->ask.url_text, &call->ask.url);
+    if (result != VALUE_OK) {
+        return ctl_value_fault(line, VALUE_URL, result, call->ask.url_text);
+    }
+    if (call->ask.url.secure && call->ask.tls.ca_file == NULL) {
+        return options_fault(
+            line, "%s needs --ca FILE, the authorities to trust", call->ask.url_text);
+    }
+    if ((call->ask.tls.cert_file == NULL) != (call->ask.tls.key_file == NULL)) {
+        return options_fault(line, "--cert and --key go together");
+    }
+    return APP_OK;
+}
+
+/* false: end with *exit_code. */
+static bool
+read_options(struct call *call, int argc, char **argv, int *exit_code)
+{
+    struct options line = ctl_read(call->ctl, argc, argv);
+    struct json_writer args = json_write_into(&call->ask.args);
+    enum ctl_common common = CTL_COMMON_TAKEN;
+    int code = 0;
+    *exit_code = APP_OK;
+    line.takes_numbers = true;
+    json_begin_array(&args);
+    while (*exit_code == APP_OK && common == CTL_COMMON_TAKEN &&
+           (code = options_next(&line)) != OPTIONS_END) {
+        if (code != OPTIONS_ARGUMENT) {
+            *exit_code = take_option(call, &line, code, &common);
+        } else if (call->ask.function == NULL) {
+            call->ask.function = line.value;
+        } else {
+            ctl_ask_add_argument(&call->ask, &args, line.value);
+        }
+    }
+    json_end_array(&args);
+    if (common == CTL_COMMON_TAKEN && *exit_code == APP_OK) {
+        *exit_code = check_options(call, &line);
+    }
+    return common == CTL_COMMON_TAKEN && *exit_code == APP_OK;
+}
+
+/* ---- What is printed ---- */
+
+/* Raw JSON; a terminal gets it without characters that would steer it. */
+static void
+print_raw(struct call *call, struct span json)
+{
+    if (!isatty(STDOUT_FILENO)) {
+        (void)fwrite(json.data, 1, json.size, stdout);
+        return;
+    }
+    while (json.size > 0) {
+        size_t end = span_find(json, '\n');
+        buf_reset(&call->shown);
+        printable_add(&call->shown, span_part(json, 0, end), 0);
+        (void)fwrite(call->shown.data, 1, call->shown.size, stdout);
+        json = span_after(json, end);
+        if (json.size > 0) {
+            (void)putchar('\n');
+            json = span_after(json, 1);
+        }
+    }
+}
+
+static int
+print_result(struct call *call, struct span result)
+{
+    bool json = call->ctl->json;
+    (void)fputs(json ? "{\"ok\":true,\"result\":" : "", stdout);
+    print_raw(call, result);
+    (void)fputs(json ? "}\n" : "\n", stdout);
+    return APP_OK;
+}
+
+static void
+print_failure_json(struct call *call, const struct ctl_ask_failure *failure)
+{
+    buf_reset(&call->ask.message);
+    struct json_writer writer = json_write_into(&call->ask.message);
+    json_begin_object(&writer);
+    json_write_key(&writer, "ok");
+    json_write_bool(&writer, false);
+    json_write_key(&writer, "error");
+    json_begin_object(&writer);
+    json_write_key(&writer, "code");
+    json_write_i64(&writer, failure->code);
+    json_write_key(&writer, "error_type");
+    json_write_string(&writer, failure->type);
+    json_write_key(&writer, "message");
+    json_write_string(&writer, failure->message);
+    json_write_key(&writer, "details");
+    json_write_raw(&writer, failure->details.size == 0 ? SPAN("null") : failure->details);
+    json_end_object(&writer);
+    json_end_object(&writer);
+    print_raw(call, buf_span(&call->ask.message));
+    (void)putchar('\n');
+}
+
+/* A part of a line on stderr, from anybody. */
+static void
+complain(struct call *call, const char *before, struct span text, const char *after)
+{
+    buf_reset(&call->shown);
+    printable_add(&call->shown, text, 0);
+    (void)fprintf(stderr, "%s%.*s%s", before, SPAN_ARGS(buf_span(&call->shown)), after);
+}
+
+static int
+print_failure(struct call *call, const struct ctl_ask_failure *failure)
+{
+    if (call->ctl->json) {
+        print_failure_json(call, failure);
+        return APP_FAILED;
+    }
+    (void)fprintf(stderr, "%s: %s failed: ", call->ctl->program, call->ask.function);
+    complain(call, "", failure->message, "");
+    if (failure->code != 0) {
+        (void)fprintf(stderr, " (%" PRId64 ")", failure->code);
+    }
+    if (failure->type.size > 0) {
+        complain(call, " (", failure->type, ")");
+    }
+    (void)fputc('\n', stderr);
+    if (failure->details.size > 0 && !span_is(failure->details, "null")) {
+        complain(call, "  details: ", failure->details, "\n");
+    }
+    return APP_FAILED;
+}
+
+static int
+ask(struct call *call)
+{
+    struct ctl_ask *ask = &call->ask;
+    switch (ctl_ask(ask)) {
+    case CTL_ASK_VALUE:
+        return print_result(call, ask->value);
+    case CTL_ASK_FAILURE:
+        return print_failure(call, &ask->failure);
+    case CTL_ASK_NOT_CONNECTED:
+        return ctl_fail(call->ctl, "cannot reach %s; is the node running? see --url%s",
+            ask->reason.text,
+            ask->url.secure && ask->tls.cert_file == NULL
+                ? "; it may require a certificate: see --cert and --key"
+                : "");
+    case CTL_ASK_TIMED_OUT:
+        return ctl_fail(call->ctl, "%s; see --timeout", ask->reason.text);
+    case CTL_ASK_NO_ANSWER:
+        return ctl_fail(call->ctl, "%s", ask->reason.text);
+    }
+    return APP_FAILED;
+}
+
+static int
+run(struct ctl *ctl, int argc, char **argv, bool traced)
+{
+    struct call call = { .ctl = ctl };
+    int code = APP_OK;
+    ctl_ask_init(&call.ask);
+    call.ask.traced = traced;
+    buf_init(&call.shown, &call.ask.mem, 4 * MESSAGE_SIZE_MAX);
+    if (read_options(&call, argc, argv, &code)) {
+        code = call.ask.function == NULL ? APP_OK : ask(&call);
+        ctl->quiet = code != APP_OK; /* that the call failed has been said */
+        int shown = traced ? ctl_trace_show(ctl, call.ask.trace_id) : APP_OK;
+        code = code == APP_OK ? shown : code;
+    }
+    buf_destroy(&call.shown);
+    ctl_ask_destroy(&call.ask);
+    return code;
+}
+
+int
+ctl_call(struct ctl *ctl, int argc, char **argv)
+{
+    return run(ctl, argc, argv, false);
+}
+
+int
+ctl_trace(struct ctl *ctl, int argc, char **argv)
+{
+    return run(ctl, argc, argv, true);
+}

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_ask.c - the message of a client, and what its answer means. */
+#include "ctl/common/ctl_ask.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "core/wire/rpc.h"
+#include "ctl/call/client.h"
+#include "host/loop/runtime.h"
+
+#define TIMEOUT_DEFAULT_NS (35 * SEC_NS)
+#define MEMORY_MAX         ((size_t)512 * 1024 * 1024)
+
+void
+ctl_ask_init(struct ctl_ask *ask)
+{
+    *ask = (struct ctl_ask){ .timeout_ns = TIMEOUT_DEFAULT_NS };
+    mem_init(&ask->mem, MEMORY_MAX);
+    arena_init(&ask->arena, &ask->mem);
+    json_tape_init(&ask->tape, &ask->mem);
+    buf_init(&ask->args, &ask->mem, MESSAGE_SIZE_MAX);
+    buf_init(&ask->kwargs, &ask->mem, MESSAGE_SIZE_MAX);
+    buf_init(&ask->message, &ask->mem, MESSAGE_SIZE_MAX);
+    buf_init(&ask->answer, &ask->mem, MESSAGE_SIZE_MAX);
+}
+
+void
+ctl_ask_destroy(struct ctl_ask *ask)
+{
+    buf_destroy(&ask->answer);
+    buf_destroy(&ask->message);
+    buf_destroy(&ask->kwargs);
+    buf_destroy(&ask->args);
+    json_tape_destroy(&ask->tape);
+    arena_destroy(&ask->arena);
+}
+
+void
+ctl_ask_add_argument(struct ctl_ask *ask, struct json_writer *args, const char *text)
+{
+    enum json_kind kind;
+    if (json_check(span_from_text(text), &ask->tape, &kind) == JSON_OK) {
+        json_write_raw(args, span_from_text(text));
+    } else {
+        json_write_text(args, text);
+    }
+}
+
+/* ---- The answer ---- */
+
+static struct span
+text_at(const struct json_doc *doc, uint32_t index, struct arena *arena)
+{
+    bool is_text = index != 0 && json_kind_of(doc, index) == JSON_KIND_STRING;
+    return is_text ? json_read_text(doc, index, arena) : SPAN_NONE;
+}
+
+/* A far failure comes as a value: an object with error, command and error_type (cluster-protocol.md 5.1). */
+static bool
+is_failure(struct ctl_ask *ask, struct span value, struct ctl_ask_failure *failure)
+{
+    struct json_doc doc;
+    uint32_t error = 0;
+    uint32_t command = 0;
+    uint32_t type = 0;
+    uint32_t code = 0;
+    uint32_t details = 0;
+    const struct json_want wants[] = {
+        { SPAN("error"), &error },
+        { SPAN("command"), &command },
+        { SPAN("error_type"), &type },
+        { SPAN("code"), &code },
+        { SPAN("details"), &details },
+    };
+    if (json_scan(value, NULL, 0, &ask->tape, &doc, NULL) != JSON_OK ||
+        json_pick(&doc, 0, wants, COUNT_OF(wants), NULL) != JSON_PICK_OK || error == 0 ||
+        command == 0 || type == 0) {
+        return false;
+    }
+    *failure = (struct ctl_ask_failure){
+        .type = text_at(&doc, type, &ask->arena),
+        .message = text_at(&doc, error, &ask->arena),
+        .details = details == 0 ? SPAN_NONE : json_raw(&doc, details),
+    };
+    if (failure->message.size == 0) {
+        failure->message = json_raw(&doc, error);
+    }
+    if (code != 0 && (json_kind_of(&doc, code) != JSON_KIND_NUMBER ||
+                         !json_read_integer(&doc, code, &failure->code))) {
+        failure->code = 0;
+    }
+    return true;
+}
+
+/* The value of our one command in `r`, {FUNCTION: value}. Empty: it is not there. */
+static struct span
+find_value(struct ctl_ask *ask, struct span r)
+{
+    struct json_doc doc;
+    uint32_t value = 0;
+    struct span name = span_from_text(ask->function);
+    const struct json_want wants[] = { { name, &value } };
+    if (json_scan(r, &name, 1, &ask->tape, &doc, NULL) != JSON_OK ||
+        json_pick(&doc, 0, wants, COUNT_OF(wants), NULL) != JSON_PICK_OK || value == 0) {
+        return SPAN_NONE;
+    }
+    return json_raw(&doc, value);
+}
+
+static enum ctl_ask_result
+judge_answer(struct ctl_ask *ask)
+{
+    struct envelope envelope;
+    struct answer answer;
+    struct message_fault fault;
+    struct message_scratch scratch = { .tape = &ask->tape, .arena = &ask->arena };
+    enum message_result result = envelope_scan(buf_span(&ask->answer), &scratch, &envelope, &fault);
+    if (result == MESSAGE_OK) {
+        result = answer_decode(&envelope, &scratch, &answer, &fault);
+    }
+    if (result != MESSAGE_OK) {
+        reason_set(&ask->reason, "%s sent an answer that is not valid: %s %s", ask->url_text,
+            message_result_name(result), fault.key);
+        return CTL_ASK_NO_ANSWER;
+    }
+    if (answer.failed) {
+        ask->failure = (struct ctl_ask_failure){ .code = answer.error_code,
+            .message = answer.error_message,
+            .details = answer.error_details };
+        return CTL_ASK_FAILURE;
+    }
+    ask->value = find_value(ask, answer.r);
+    if (ask->value.size == 0) {
+        reason_set(&ask->reason, "%s sent an answer without a value for '%s'", ask->url_text,
+            ask->function);
+        return CTL_ASK_NO_ANSWER;
+    }
+    return is_failure(ask, ask->value, &ask->failure) ? CTL_ASK_FAILURE : CTL_ASK_VALUE;
+}
+
+/* ---- The call ---- */
+
+static enum ctl_ask_result
+converse(struct ctl_ask *ask)
+{
+    struct reason reason;
+    const struct client_question question = {
+        .url = &ask->url,
+        .tls = &ask->tls,
+        .message = buf_span(&ask->message),
+        .u = span_from_text(ask->u),
+        .timeout_ns = ask->timeout_ns,
+    };
+    switch (client_ask(&question, &ask->answer, &reason)) {
+    case CLIENT_OK:
+        return judge_answer(ask);
+    case CLIENT_NOT_CONNECTED:
+        ask->reason = reason;
+        return CTL_ASK_NOT_CONNECTED;
+    case CLIENT_TIMED_OUT:
+        reason_set(&ask->reason, "%s did not answer within %s", ask->url_text,
+            value_write(VALUE_DURATION, ask->timeout_ns).text);
+        return CTL_ASK_TIMED_OUT;
+    case CLIENT_CLOSED:
+    case CLIENT_FAILED:
+        break;
+    }
+    reason_set(&ask->reason, "%s: %s", ask->url_text, reason.text);
+    return CTL_ASK_NO_ANSWER;
+}
+
+enum ctl_ask_result
+ctl_ask(struct ctl_ask *ask)
+{
+    const struct rpc_command command = {
+        .function = span_from_text(ask->function),
+        .args = buf_span(&ask->args),
+        .kwargs = buf_span(&ask->kwargs),
+        .resources = { .items = ask->resources, .count = ask->resource_count },
+    };
+    (void)snprintf(
+        ask->u, sizeof(ask->u), "%016" PRIx64 "%016" PRIx64, runtime_entropy(), runtime_entropy());
+    char traceparent[64] = "";
+    if (ask->traced) {
+        (void)snprintf(ask->trace_id, sizeof(ask->trace_id), "%016" PRIx64 "%016" PRIx64,
+            runtime_entropy(), runtime_entropy());
+        (void)snprintf(traceparent, sizeof(traceparent), "00-%s-%016" PRIx64 "-01", ask->trace_id,
+            runtime_entropy() | 1);
+    }
+    rpc_encode(&ask->message, &command, span_from_text(ask->u), span_from_text(traceparent));
+    if (ask->args.overflowed || ask->kwargs.overflowed || ask->message.overflowed) {
+        reason_set(&ask->reason, "the call is larger than 20 MiB, which no node accepts");
+        return CTL_ASK_NO_ANSWER;
+    }
+    return converse(ask);
+}

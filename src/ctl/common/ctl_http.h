@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ctl_http.h - asks the admin interface of a program, and tells it what to change; with the token of ctl/common/ctl_token.h.
+ */
+#ifndef CTL_CTL_HTTP_H
+#define CTL_CTL_HTTP_H
+
+#include "base/buf.h"
+#include "ctl/common/ctl.h"
+#include "ctl/common/ctl_json.h"
+
+#define CTL_HTTP_BODY_MAX   ((size_t)256 * 1024 * 1024)
+#define CTL_HTTP_TIMEOUT_MS 30000L
+
+/*
+ * GET a page of the admin interface, whose answer is JSON; `query` is appended as it is, or NULL.
+ *
+ * The answer, for json_decref(); or NULL: reported by ctl_fail().
+ */
+MUST_CHECK json_t *ctl_get(const struct ctl *ctl, const char *path, const char *query);
+
+/* POST a body, which is taken. The answer, as above. */
+MUST_CHECK json_t *ctl_post(const struct ctl *ctl, const char *path, json_t *body);
+
+/* As -o json or -o lines have it; `list` is the member that has the items. Takes the answer. */
+void ctl_print_answer(const struct ctl *ctl, json_t *answer, const char *list);
+
+/* "name=value", percent-encoded, appended to `query`, with "&" before it when it is not empty. */
+void ctl_add_argument(struct buf *query, const char *name, const char *value);
+
+#endif

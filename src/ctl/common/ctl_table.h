@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ctl_table.h - rows of texts in columns that are as wide as they need to be.
+ *
+ * Texts may come from anybody: they are made printable (base/printable.h). An empty one is shown as "-".
+ *
+ * A terminal that is too narrow gets the columns that matter most, and long texts wrapped within their column; files and
+ * pipes get everything.
+ */
+#ifndef CTL_CTL_TABLE_H
+#define CTL_CTL_TABLE_H
+
+#include <stdio.h>
+
+#include "base/arena.h"
+#include "ctl/common/ctl_screen.h"
+
+#define CTL_TABLE_COLUMNS_MAX 16
+#define CTL_TABLE_MEMORY_MAX  ((size_t)2 * 1024 * 1024 * 1024)
+
+struct ctl_table_row;
+
+struct ctl_table {
+    struct mem mem;
+    struct arena arena;
+    size_t column_count;
+    size_t row_count; /* the heads are not counted */
+    size_t widths[CTL_TABLE_COLUMNS_MAX];
+    struct ctl_table_row *first;
+    struct ctl_table_row *last;
+    /* Set by the caller after ctl_table_init(): */
+    const uint8_t *
+        ranks; /* one a column: what is left out first has the highest; 0: nothing is. NULL: all 0 */
+    size_t state_column; /* plus 1: it is coloured (ctl_tone_of_state()) */
+    bool clips;          /* texts are cut instead of wrapped, so that each row takes one line */
+};
+
+/* `heads` has column_count texts. */
+void ctl_table_init(struct ctl_table *table, const char *const *heads, size_t column_count);
+void ctl_table_destroy(struct ctl_table *table);
+
+/* One text a column; they are copied. Rows that memory does not allow are left out. */
+void ctl_table_add(struct ctl_table *table, const char *const *texts);
+
+void ctl_table_print(const struct ctl_table *table, FILE *out);
+void ctl_table_print_on(const struct ctl_table *table, const struct ctl_screen *screen, FILE *out);
+
+#endif

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_watch.c - see ctl_watch.h. */
+#include "ctl/common/ctl_watch.h"
+
+#include <stdio.h>
+
+#include "base/instant.h"
+#include "ctl/common/ctl_screen.h"
+
+/* To the upper left corner, and clear the rest. */
+#define CLEAR "\x1b[H\x1b[J"
+
+/* One write a picture, so that it does not flicker. */
+static char picture[256 * 1024];
+
+int
+ctl_watch(struct ctl *ctl, const struct ctl_view *view)
+{
+    bool is_terminal = ctl_screen_of(stdout).is_terminal;
+    int code = APP_OK;
+    (void)setvbuf(stdout, picture, _IOFBF, sizeof(picture));
+    for (uint64_t i = 0; view->times == 0 || i < view->times; i++) {
+        if (i > 0) {
+            ctl_sleep(CTL_WATCH_INTERVAL_NS);
+        }
+        if (is_terminal) {
+            (void)fputs(CLEAR, stdout);
+        } else if (i > 0 && !ctl->json) {
+            (void)fputc('\n', stdout);
+        }
+        code = view->show(ctl, view->owner);
+        (void)fflush(stdout);
+        if (code == APP_FAILED && !is_terminal) {
+            break;
+        }
+    }
+    return code;
+}
+
+int
+ctl_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), void *owner)
+{
+    const struct ctl_view view = { .owner = owner, .show = show };
+    return ctl->watch ? ctl_watch(ctl, &view) : show(ctl, owner);
+}

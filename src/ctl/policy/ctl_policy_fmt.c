@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ctl_policy_fmt.c - `mpregctl policy fmt`: a policy file in its canonical form.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <sys/stat.h>
+
+#include "base/reason.h"
+#include "config/policy/policy_format.h"
+#include "config/yaml/yaml_format.h"
+#include "ctl/common/ctl_file.h"
+#include "ctl/common/ctl_json.h"
+#include "ctl/policy/ctl_policy.h"
+
+struct formatting {
+    struct ctl *ctl;
+    const char *path;
+    bool write;
+    bool force;
+    struct mem mem;
+    struct buf text;
+    struct buf out;
+    struct yaml_errors errors;
+};
+
+static int
+fail_to(const struct formatting *formatting, const char *verb)
+{
+    return ctl_fail(formatting->ctl, "cannot %s '%s': %s", verb, formatting->path, strerror(errno));
+}
+
+/* It keeps its mode. */
+static bool
+replace_file(const struct formatting *formatting)
+{
+    struct stat status;
+    return stat(formatting->path, &status) == 0 &&
+           ctl_file_write(
+               formatting->path, buf_span(&formatting->out), status.st_mode & 07777, true);
+}
+
+static int
+give(const struct formatting *formatting, struct yaml_comments comments)
+{
+    const struct ctl *ctl = formatting->ctl;
+    if (formatting->write && comments.count > 0 && !formatting->force) {
+        return ctl_fail(ctl,
+            "'%s' has comments on %zu lines, the first in line %u: they would be lost, so nothing "
+            "was written; --force writes it without them",
+            formatting->path, comments.count, comments.line);
+    }
+    if (comments.count > 0) {
+        (void)fprintf(stderr, "%s: comments on %zu lines are lost\n", ctl->program, comments.count);
+    }
+    if (!formatting->write) {
+        struct span out = buf_span(&formatting->out);
+        if (ctl->json) {
+            ctl_print_json(json_pack("{s:o,s:I}", "text", ctl_policy_json(out), "comments_lost",
+                (json_int_t)comments.count));
+            return APP_OK;
+        }
+        return fwrite(out.data, 1, out.size, stdout) == out.size ? APP_OK
+                                                                 : fail_to(formatting, "print");
+    }
+    bool same = span_equal(buf_span(&formatting->text), buf_span(&formatting->out));
+    return same || replace_file(formatting) ? APP_OK : fail_to(formatting, "write");
+}
+
+static int
+format(struct formatting *formatting)
+{
+    struct policy_yaml *loaded = policy_yaml_load_file(
+        formatting->path, &yaml_process_environment, &formatting->mem, &formatting->errors);
+    bool good = loaded != NULL;
+    policy_yaml_free(loaded);
+    if (!good) {
+        return ctl_policy_refuse(formatting->ctl, &formatting->errors);
+    }
+    if (!ctl_file_read(formatting->path, &formatting->text)) {
+        return fail_to(formatting, "read");
+    }
+    struct span text = buf_span(&formatting->text);
+    if (!policy_format(formatting->path, text, &formatting->out, &formatting->errors)) {
+        return ctl_policy_refuse(formatting->ctl, &formatting->errors);
+    }
+    return give(formatting, yaml_find_comments(text));
+}
+
+static int
+read_and_format(struct formatting *formatting, struct options *line)
+{
+    enum ctl_common common = CTL_COMMON_TAKEN;
+    int code = 0;
+    while (common == CTL_COMMON_TAKEN && (code = options_next(line)) != OPTIONS_END) {
+        if (code == OPTIONS_ARGUMENT && formatting->path == NULL) {
+            formatting->path = line->value;
+        } else if (code == OPTIONS_ARGUMENT) {
+            return options_fault(line, "unexpected argument '%s'", line->value);
+        } else if (code == 'w') {
+            formatting->write = true;
+        } else if (code == 'f') {
+            formatting->force = true;
+        } else {
+            common = ctl_take_common(formatting->ctl, line, code);
+        }
+    }
+    if (common == CTL_COMMON_HELP) {
+        return APP_OK;
+    }
+    if (common == CTL_COMMON_WRONG) {
+        return APP_USAGE;
+    }
+    return formatting->path == NULL ? options_fault(line, "FILE is missing") : format(formatting);
+}
+
+int
+ctl_policy_fmt(struct ctl *ctl, int argc, char **argv)
+{
+    static struct formatting formatting;
+    struct options line = ctl_read(ctl, argc, argv);
+    formatting = (struct formatting){ .ctl = ctl };
+    mem_init(&formatting.mem, CTL_POLICY_MEMORY_MAX);
+    buf_init(&formatting.text, &formatting.mem, 2 * YAML_FILE_SIZE_MAX);
+    buf_init(&formatting.out, &formatting.mem, YAML_FILE_SIZE_MAX);
+    yaml_errors_init(&formatting.errors);
+    int code = read_and_format(&formatting, &line);
+    yaml_errors_destroy(&formatting.errors);
+    buf_destroy(&formatting.out);
+    buf_destroy(&formatting.text);
+    return code;
+}

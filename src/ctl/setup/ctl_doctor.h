@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ctl_doctor.h - what the parts of `mpregctl doctor` share: the bridge that is looked at, and the findings so far.
+ *
+ * Each part looks at one kind of trouble, in the order in which they stand in each other's way, and goes on when
+ * something is wrong: what else is wrong is worth knowing too.
+ */
+#ifndef CTL_CTL_DOCTOR_H
+#define CTL_CTL_DOCTOR_H
+
+#include "base/reason.h"
+#include "config/config_bridge.h"
+#include "ctl/common/ctl.h"
+#include "ctl/common/ctl_json.h"
+
+/* Clocks that differ by more are a warning in the log of a bridge, too. */
+#define DOCTOR_CLOCK_SECONDS 5.0
+
+/* From here on somebody should think of a new certificate. */
+#define DOCTOR_DAYS_LEFT 30
+
+enum doctor_state {
+    DOCTOR_OK = 0,
+    DOCTOR_SKIPPED, /* it cannot be known, or not yet; `help` says from when on */
+    DOCTOR_WARNING, /* it works, but not as it should, or not for long */
+    DOCTOR_FAULT,
+};
+
+struct doctor {
+    struct ctl *ctl;
+    const char *path;  /* of bridge.yaml */
+    char *const *call; /* a function and its arguments; NULL: none */
+    size_t call_size;
+    struct config_bridge *config;
+    struct tls_context *tls; /* of the links; NULL: there are none, or their files are wrong */
+    json_t *status;          /* of the running bridge; NULL: it does not run */
+    json_t *links;           /* likewise: an array */
+    bool is_blocked;         /* somebody has its port: perhaps itself, and does not tell us */
+    const char *group;       /* "files"; printed with its first finding */
+    bool group_is_printed;
+    json_t *findings; /* for -o json; else NULL */
+    size_t warnings;
+    size_t faults;
+};
+
+/* Findings from now on belong to this group. */
+void doctor_begin(struct doctor *doctor, const char *group);
+
+/* One finding. `help` says what to do; NULL: nothing. */
+void doctor_find(struct doctor *doctor, enum doctor_state state, const char *help,
+    const char *format, ...) PRINTF(4);
+
+/*
+ * A page of the running bridge, from where the configuration says unless --admin says otherwise; for json_decref(). NULL:
+ * there is no answer, and nobody is told.
+ */
+MUST_CHECK json_t *doctor_ask(const struct doctor *doctor, const char *page);
+
+/* What the running bridge says of a link; NULL: it does not run, or does not know the link. */
+const json_t *doctor_link(const struct doctor *doctor, const char *name);
+
+/* Whether calls can go over it now. */
+bool doctor_link_is_up(const struct doctor *doctor, const char *name);
+
+/* ---- The parts ---- */
+
+/* Reads the configuration. false: there is none to go on with. */
+MUST_CHECK bool doctor_look_at_files(struct doctor *doctor);
+
+/* Finds out whether the bridge runs. */
+void doctor_look_at_ports(struct doctor *doctor);
+void doctor_look_at_names(struct doctor *doctor);
+void doctor_look_at_clocks(struct doctor *doctor);
+void doctor_look_at_certificates(struct doctor *doctor);
+void doctor_look_at_policies(struct doctor *doctor);
+void doctor_look_at_calls(struct doctor *doctor);
+
+#endif

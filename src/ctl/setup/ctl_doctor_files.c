@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_doctor_files.c - the configuration, its policies, and what mpregctl init left for people to do. */
+#include <stdio.h>
+#include <string.h>
+
+#include "config/yaml/yaml_errors.h"
+#include "ctl/common/ctl_file.h"
+#include "ctl/setup/ctl_doctor.h"
+#include "ctl/setup/ctl_init.h"
+#include "host/loop/log_sink.h"
+
+static void
+find_errors(struct doctor *doctor, struct yaml_errors *errors)
+{
+    yaml_errors_sort(errors);
+    for (size_t i = 0; i < errors->count; i++) {
+        const struct yaml_error *error = &errors->list[i];
+        doctor_find(doctor, error->severity == YAML_ERROR ? DOCTOR_FAULT : DOCTOR_WARNING,
+            error->hint[0] == '\0' ? NULL : error->hint, "%s:%u:%u: %s", error->place.file,
+            error->place.line, error->place.column, error->message);
+    }
+}
+
+static bool
+is_placeholder(const char *path)
+{
+    struct mem mem;
+    struct buf text;
+    mem_init(&mem, (size_t)4 * 1024 * 1024);
+    buf_init(&text, &mem, (size_t)2 * 1024 * 1024);
+    bool found =
+        ctl_file_read(path, &text) && span_starts_with(buf_span(&text), SPAN(CTL_INIT_PLACEHOLDER));
+    buf_destroy(&text);
+    return found;
+}
+
+static void
+look_at_certificate_files(struct doctor *doctor)
+{
+    struct reason reason;
+    const struct config_bridge *config = doctor->config;
+    if (config->link_count == 0) {
+        doctor_find(doctor, DOCTOR_WARNING, "name the far bridge under `links` (configuration.md)",
+            "there is no link to another federation");
+        return;
+    }
+    struct tls_settings settings = config_bridge_tls_settings(config);
+    doctor->tls = tls_context_create(&settings, log_sink_now().wall, &reason);
+    if (doctor->tls == NULL) {
+        doctor_find(doctor, DOCTOR_FAULT, NULL, "%s", reason.text);
+    } else if (is_placeholder(config->tls.ca_file)) {
+        doctor_find(doctor, DOCTOR_FAULT,
+            "put the file there that the operator of the far federation gives you; mpregctl init "
+            "makes it on the far side",
+            "%s is still a placeholder: no far bridge is trusted", config->tls.ca_file);
+    } else {
+        doctor_find(doctor, DOCTOR_OK, NULL, "certificate, key and authorities can be used");
+    }
+}
+
+bool
+doctor_look_at_files(struct doctor *doctor)
+{
+    static struct yaml_errors errors;
+    doctor_begin(doctor, "files");
+    yaml_errors_init(&errors);
+    doctor->config = config_bridge_load_file(doctor->path, &yaml_process_environment, &errors);
+    find_errors(doctor, &errors);
+    yaml_errors_destroy(&errors);
+    if (doctor->config == NULL) {
+        return false;
+    }
+    doctor_find(doctor, DOCTOR_OK, NULL, "%s and its policies can be used", doctor->path);
+    look_at_certificate_files(doctor);
+    return true;
+}

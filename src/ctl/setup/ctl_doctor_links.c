@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_doctor_links.c - what passes over each link: clocks that agree, both policies, and a call. */
+#include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <sys/timex.h>
+
+#include "ctl/common/ctl_ask.h"
+#include "ctl/setup/ctl_doctor.h"
+
+#define CALL_TIMEOUT_NS (10 * SEC_NS)
+
+/* ---- Clocks ---- */
+
+static void
+look_at_offset(struct doctor *doctor, const char *whose, const char *name, const json_t *offset)
+{
+    double seconds = json_number_value(offset);
+    if (json_is_number(offset) && fabs(seconds) > DOCTOR_CLOCK_SECONDS) {
+        doctor_find(doctor, DOCTOR_WARNING, "enable NTP on both hosts: timedatectl set-ntp true",
+            "the clock of %s %s is %s %s", whose, name, ctl_duration(fabs(seconds)).text,
+            seconds > 0 ? "ahead" : "behind");
+    } else if (json_is_number(offset)) {
+        doctor_find(
+            doctor, DOCTOR_OK, NULL, "the clock of %s %s agrees with this one", whose, name);
+    }
+}
+
+void
+doctor_look_at_clocks(struct doctor *doctor)
+{
+    size_t index = 0;
+    const json_t *item = NULL;
+    struct timex time = { .modes = 0 };
+    doctor_begin(doctor, "clocks");
+    int state = adjtimex(&time); /* negative: a sandbox does not let us know */
+    if (state == TIME_ERROR) {
+        doctor_find(doctor, DOCTOR_SKIPPED,
+            "enable NTP (for a container, on its host): timedatectl set-ntp true",
+            "the clock of this host is not synchronised");
+    } else if (state >= 0) {
+        doctor_find(doctor, DOCTOR_OK, NULL, "the clock of this host is synchronised");
+    }
+    json_array_foreach(
+        json_object_get(json_object_get(doctor->status, "cluster"), "nodes"), index, item)
+    {
+        look_at_offset(
+            doctor, "node", ctl_text(item, "url"), json_object_get(item, "clock_offset_seconds"));
+    }
+    json_array_foreach(doctor->links, index, item)
+    {
+        look_at_offset(doctor, "the far bridge of link", ctl_text(item, "name"),
+            json_object_get(json_object_get(item, "health"), "clock_offset_seconds"));
+    }
+}
+
+/* ---- Policies ---- */
+
+static bool
+accepts(const struct policy_file *file, enum policy_direction direction)
+{
+    const struct policy_source *source = &file->loaded->source;
+    for (uint32_t i = 0; i < source->rule_count[direction]; i++) {
+        if (source->rules[direction][i].action == POLICY_ACCEPT) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The own policy, as it is in the files. */
+static void
+look_at_file(struct doctor *doctor, size_t index)
+{
+    const char *name = doctor->config->links[index].name;
+    const struct policy_file *file = doctor->config->policy_set.of_link[index];
+    if (file == NULL) {
+        doctor_find(doctor, DOCTOR_WARNING, "name a file under `policies` (policy.md)",
+            "link %s has no policy, so nothing passes", name);
+        return;
+    }
+    bool out = accepts(file, POLICY_EXPORT);
+    bool in = accepts(file, POLICY_IMPORT);
+    doctor_find(doctor, out || in ? DOCTOR_OK : DOCTOR_WARNING,
+        out || in ? NULL
+                  : "write rules that accept something (policy.md); in a policy of mpregctl init, "
+                    "remove the # before them",
+        "link %s: our policy lets functions %s", name,
+        out && in ? "out and in"
+        : out     ? "out, and none in"
+        : in      ? "in, and none out"
+                  : "neither out nor in");
+}
+
+/* "eu accepts 3 of 4 functions": what the other policy makes of what the first one let through. */
+static void
+look_at_side(struct doctor *doctor, const char *name, const json_t *side, const char *who)
+{
+    json_int_t announced = ctl_integer(side, "announced");
+    json_int_t accepted = ctl_integer(side, "accepted");
+    char help[256];
+    (void)snprintf(help, sizeof(help), "the rules that reject them: mpregctl link agree %s", name);
+    doctor_find(doctor, accepted == announced ? DOCTOR_OK : DOCTOR_WARNING,
+        accepted == announced ? NULL : help,
+        "link %s: %s %" JSON_INTEGER_FORMAT " of %" JSON_INTEGER_FORMAT " functions", name, who,
+        accepted, announced);
+}
+
+/* Both policies, as they are in use. */
+static void
+look_at_agreement(struct doctor *doctor, const char *name)
+{
+    char page[256];
+    (void)snprintf(page, sizeof(page), "/v1/links/%s/agreement", name);
+    json_t *answer = doctor_ask(doctor, page);
+    const json_t *out = json_object_get(answer, "export");
+    if (answer != NULL && json_is_null(json_object_get(out, "told_seconds_ago"))) {
+        doctor_find(doctor, DOCTOR_SKIPPED, NULL,
+            "link %s: the far bridge has not said yet what it accepts", name);
+    } else if (answer != NULL) {
+        look_at_side(doctor, name, out, "the far side accepts");
+    }
+    if (answer != NULL) {
+        look_at_side(doctor, name, json_object_get(answer, "import"), "we accept");
+    }
+    json_decref(answer);
+}
+
+void
+doctor_look_at_policies(struct doctor *doctor)
+{
+    doctor_begin(doctor, "policies");
+    for (size_t i = 0; i < doctor->config->link_count; i++) {
+        const char *name = doctor->config->links[i].name;
+        look_at_file(doctor, i);
+        if (doctor_link_is_up(doctor, name)) {
+            look_at_agreement(doctor, name);
+        }
+    }
+}
+
+/* ---- Calls ---- */
+
+static void
+look_at_probes(struct doctor *doctor, const json_t *link)
+{
+    size_t index = 0;
+    const json_t *probe = NULL;
+    json_array_foreach(json_object_get(link, "probes"), index, probe)
+    {
+        bool failing = json_is_true(json_object_get(probe, "failing"));
+        doctor_find(doctor, failing ? DOCTOR_FAULT : DOCTOR_OK,
+            failing ? "mpregctl events --kind call" : NULL, "link %s: the probe %s says: %s",
+            ctl_text(link, "name"), ctl_text(probe, "function"), ctl_text(probe, "result"));
+    }
+}
+
+static void
+report_call(struct doctor *doctor, const struct ctl_ask *ask, enum ctl_ask_result result)
+{
+    switch (result) {
+    case CTL_ASK_VALUE:
+        doctor_find(doctor, DOCTOR_OK, NULL, "%s answers", ask->function);
+        return;
+    case CTL_ASK_FAILURE:
+        doctor_find(doctor, DOCTOR_FAULT,
+            "to find the cause, see getting-started.md, When a call does not pass",
+            "%s failed: %.*s (%" PRId64 ")", ask->function, SPAN_ARGS(ask->failure.message),
+            ask->failure.code);
+        return;
+    case CTL_ASK_NOT_CONNECTED:
+    case CTL_ASK_TIMED_OUT:
+    case CTL_ASK_NO_ANSWER:
+        doctor_find(doctor, DOCTOR_FAULT, "start the node", "%s was not called: %s", ask->function,
+            ask->reason.text);
+        return;
+    }
+}
+
+/* As a client of the first node that the bridge knows. */
+static void
+call(struct doctor *doctor)
+{
+    struct ctl_ask ask;
+    const struct config_cluster *cluster = &doctor->config->cluster;
+    if (cluster->seed_count == 0) {
+        doctor_find(doctor, DOCTOR_SKIPPED, "mpregctl call --url URL",
+            "%s was not called: cluster.seeds names no node to ask", doctor->call[0]);
+        return;
+    }
+    ctl_ask_init(&ask);
+    ask.function = doctor->call[0];
+    ask.url = cluster->seeds[0];
+    ask.url_text = cluster->seeds[0].text;
+    ask.timeout_ns = CALL_TIMEOUT_NS;
+    ask.tls = (struct ws_tls){ .ca_file = cluster->tls.ca_file,
+        .cert_file = cluster->tls.cert_file,
+        .key_file = cluster->tls.key_file };
+    struct json_writer args = json_write_into(&ask.args);
+    json_begin_array(&args);
+    for (size_t i = 1; i < doctor->call_size; i++) {
+        ctl_ask_add_argument(&ask, &args, doctor->call[i]);
+    }
+    json_end_array(&args);
+    report_call(doctor, &ask, ctl_ask(&ask));
+    ctl_ask_destroy(&ask);
+}
+
+void
+doctor_look_at_calls(struct doctor *doctor)
+{
+    size_t index = 0;
+    const json_t *link = NULL;
+    doctor_begin(doctor, "calls");
+    json_array_foreach(doctor->links, index, link)
+    {
+        look_at_probes(doctor, link);
+    }
+    if (doctor->status == NULL) {
+        doctor_find(doctor, DOCTOR_SKIPPED, "start it, then run this again",
+            "nothing can be called before the bridge runs");
+    } else if (doctor->call_size > 0) {
+        call(doctor);
+    } else {
+        doctor_find(doctor, DOCTOR_SKIPPED,
+            "name a function of the far side after the file: mpregctl doctor bridge.yaml FUNCTION",
+            "no function was called");
+    }
+}

@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_doctor_ports.c - does the bridge run? If not, is there room for it? And the addresses that it connects to. */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <netdb.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "ctl/setup/ctl_doctor.h"
+
+#define PATIENCE_MS 3000
+
+/* ---- Sockets ---- */
+
+/* NULL: *fault says why. For freeaddrinfo(). */
+static struct addrinfo *
+find_addresses(const struct value_address *address, int flags, const char **fault)
+{
+    char port[8];
+    struct addrinfo *found = NULL;
+    const struct addrinfo wanted = { .ai_socktype = SOCK_STREAM, .ai_flags = flags };
+    (void)snprintf(port, sizeof(port), "%u", (unsigned)address->port);
+    int result = getaddrinfo(address->host, port, &wanted, &found);
+    *fault = result == 0 ? "" : result == EAI_SYSTEM ? strerror(errno) : gai_strerror(result);
+    return result == 0 ? found : NULL;
+}
+
+/* 0, or errno. */
+static int
+try_to_listen(const struct value_address *address)
+{
+    const char *fault = NULL;
+    const int yes = 1;
+    struct addrinfo *found = find_addresses(address, AI_PASSIVE | AI_NUMERICHOST, &fault);
+    if (found == NULL) {
+        return EADDRNOTAVAIL;
+    }
+    int result = 0;
+    int descriptor = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (descriptor < 0 ||
+        setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof(yes)) != 0 ||
+        bind(descriptor, found->ai_addr, found->ai_addrlen) != 0 || listen(descriptor, 1) != 0) {
+        result = errno;
+    }
+    if (descriptor >= 0) {
+        (void)close(descriptor);
+    }
+    freeaddrinfo(found);
+    return result;
+}
+
+/* 0, or errno. */
+static int
+try_one(const struct addrinfo *one)
+{
+    int result = 0;
+    socklen_t size = sizeof(result);
+    int descriptor = socket(one->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (descriptor < 0) {
+        return errno;
+    }
+    if (connect(descriptor, one->ai_addr, one->ai_addrlen) != 0) {
+        struct pollfd wait = { .fd = descriptor, .events = POLLOUT };
+        result = errno;
+        if (result == EINPROGRESS) {
+            result = poll(&wait, 1, PATIENCE_MS) != 1 ? ETIMEDOUT : 0;
+        }
+        if (result == 0 && getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &result, &size) != 0) {
+            result = errno;
+        }
+    }
+    (void)close(descriptor);
+    return result;
+}
+
+/* NULL: somebody listens there; else why not. */
+static const char *
+try_to_connect(const struct value_address *address)
+{
+    const char *fault = NULL;
+    struct addrinfo *found = find_addresses(address, 0, &fault);
+    int result = ETIMEDOUT;
+    if (found == NULL) {
+        return fault;
+    }
+    for (const struct addrinfo *one = found; one != NULL && result != 0; one = one->ai_next) {
+        result = try_one(one);
+    }
+    freeaddrinfo(found);
+    return result == 0 ? NULL : strerror(result);
+}
+
+/* ---- The own ports ---- */
+
+/* false: it is not free. */
+static bool
+look_at_listener(struct doctor *doctor, const char *key, const struct value_address *address)
+{
+    char help[128];
+    if (address->port == 0) {
+        return true;
+    }
+    int result = try_to_listen(address);
+    (void)snprintf(help, sizeof(help),
+        result == EADDRINUSE      ? "which program has it: ss -ltnp 'sport = :%u'"
+        : result == EADDRNOTAVAIL ? "write an address of this host: ip address (port %u)"
+                                  : "choose another port than %u",
+        (unsigned)address->port);
+    if (result == 0) {
+        doctor_find(doctor, DOCTOR_OK, NULL, "%s: %s port %u is free", key, address->host,
+            (unsigned)address->port);
+    } else {
+        doctor_find(doctor, DOCTOR_FAULT, help, "%s: cannot listen on %s port %u: %s", key,
+            address->host, (unsigned)address->port, strerror(result));
+    }
+    return result == 0;
+}
+
+/* ---- The running bridge ---- */
+
+static bool
+is_ours(const struct doctor *doctor, const json_t *status)
+{
+    return strcmp(ctl_text(status, "bridge"), doctor->config->bridge.name) == 0 &&
+           strcmp(ctl_text(status, "federation"), doctor->config->bridge.federation) == 0;
+}
+
+static void
+find_running(struct doctor *doctor)
+{
+    json_t *status = doctor_ask(doctor, "/v1/status");
+    if (status != NULL && is_ours(doctor, status)) {
+        json_t *links = doctor_ask(doctor, "/v1/links");
+        doctor->status = status;
+        doctor->links = json_incref(json_object_get(links, "links"));
+        json_decref(links);
+        return;
+    }
+    json_decref(status);
+}
+
+/* ---- The own cluster ---- */
+
+static void
+look_at_seeds(struct doctor *doctor)
+{
+    const struct config_cluster *cluster = &doctor->config->cluster;
+    if (cluster->seed_count == 0) {
+        doctor_find(doctor, DOCTOR_WARNING,
+            "name some nodes under `cluster.seeds`, unless all nodes have this bridge as a seed",
+            "the bridge connects to no node of its cluster");
+    }
+    for (size_t i = 0; i < cluster->seed_count; i++) {
+        const char *fault = try_to_connect(&cluster->seeds[i].address);
+        if (fault == NULL) {
+            doctor_find(doctor, DOCTOR_OK, NULL, "the node %s answers", cluster->seeds[i].text);
+        } else {
+            doctor_find(doctor, DOCTOR_WARNING, "start that node, or correct `cluster.seeds`",
+                "nobody answers at the seed %s: %s", cluster->seeds[i].text, fault);
+        }
+    }
+}
+
+/* Other nodes can be reached, and will have nothing to do with us: another cluster, for example. */
+static void
+look_at_missing_seeds(struct doctor *doctor)
+{
+    size_t index = 0;
+    const json_t *seed = NULL;
+    const json_t *cluster = json_object_get(doctor->status, "cluster");
+    json_array_foreach(json_object_get(cluster, "missing_seeds"), index, seed)
+    {
+        doctor_find(doctor, DOCTOR_WARNING,
+            "cluster.cluster_id must be that of the nodes, and node and bridge must reach each "
+            "other",
+            "the seed %s does not become a peer: %s", ctl_text(seed, "url"),
+            ctl_text(seed, "reason"));
+    }
+}
+
+void
+doctor_look_at_ports(struct doctor *doctor)
+{
+    const struct config_bridge *config = doctor->config;
+    doctor_begin(doctor, "ports");
+    find_running(doctor);
+    if (doctor->status != NULL) {
+        doctor_find(
+            doctor, DOCTOR_OK, NULL, "bridge %s is running and listening", config->bridge.name);
+    } else {
+        bool free = look_at_listener(doctor, "cluster.listen", &config->cluster.listen.address);
+        free = look_at_listener(doctor, "link_listen", &config->link_listen) && free;
+        free = look_at_listener(doctor, "admin.listen", &config->admin.listen) && free;
+        doctor->is_blocked = !free;
+    }
+    look_at_seeds(doctor);
+    look_at_missing_seeds(doctor);
+}
+
+/* ---- Names ---- */
+
+static void
+look_at_address(struct doctor *doctor, const struct config_link *link, size_t index)
+{
+    char text[NI_MAXHOST] = "";
+    const char *fault = NULL;
+    const struct value_address *address = &link->connect[index];
+    struct addrinfo *found = find_addresses(address, 0, &fault);
+    if (found == NULL) {
+        doctor_find(doctor, DOCTOR_FAULT,
+            "correct `connect`, or add the name to the DNS or to /etc/hosts",
+            "link %s: the name %s does not resolve: %s", link->name, address->host, fault);
+        return;
+    }
+    (void)getnameinfo(
+        found->ai_addr, found->ai_addrlen, text, sizeof(text), NULL, 0, NI_NUMERICHOST);
+    doctor_find(doctor, DOCTOR_OK, NULL, "link %s: %s is %s", link->name, address->host, text);
+    freeaddrinfo(found);
+}
+
+void
+doctor_look_at_names(struct doctor *doctor)
+{
+    doctor_begin(doctor, "names");
+    for (size_t i = 0; i < doctor->config->link_count; i++) {
+        const struct config_link *link = &doctor->config->links[i];
+        for (size_t j = 0; j < link->connect_count; j++) {
+            if (!config_is_numeric(link->connect[j].host)) {
+                look_at_address(doctor, link, j);
+            }
+        }
+    }
+}

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ctl_init.c - `mpregctl init`: two questions, or their answers as options; ctl_init_make.c does the rest.
+ */
+#include "ctl/setup/ctl_init.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <arpa/inet.h>
+
+#include "config/config_common.h"
+#include "ctl/common/ctl_json.h"
+#include "ctl/ctl_commands.h"
+
+#define ANSWER_SIZE 512
+
+struct asking {
+    struct ctl *ctl;
+    struct ctl_init init;
+    char own[ANSWER_SIZE];
+    char far[ANSWER_SIZE];
+    char bridge[CTL_INIT_NAME_MAX + 16];
+};
+
+/* ---- The command line ---- */
+
+/* The option's place; NULL: it is none of this verb's. */
+static const char **
+place_of(struct ctl_init *init, int code)
+{
+    switch (code) {
+    case CTL_OPTION_FEDERATION:
+        return &init->own;
+    case CTL_OPTION_FAR:
+        return &init->far;
+    case CTL_OPTION_CONNECT:
+        return &init->connect;
+    case CTL_OPTION_BRIDGE:
+        return &init->bridge;
+    case CTL_OPTION_CLUSTER:
+        return &init->cluster;
+    case CTL_OPTION_ADDRESS:
+        return &init->address;
+    case CTL_OPTION_SEED:
+        return &init->seed;
+    case CTL_OPTION_AUTHORITY:
+        return &init->authority;
+    case CTL_OPTION_OUT:
+        return &init->folder;
+    default:
+        return NULL;
+    }
+}
+
+/* false: end with *exit_code. */
+static bool
+read_options(struct asking *asking, struct options *line, int *exit_code)
+{
+    int code = 0;
+    while ((code = options_next(line)) != OPTIONS_END) {
+        const char **place = place_of(&asking->init, code);
+        if (place != NULL) {
+            *place = line->value;
+        } else if (code == CTL_OPTION_FORCE) {
+            asking->init.force = true;
+        } else if (code == OPTIONS_ARGUMENT) {
+            *exit_code = options_fault(line, "unexpected argument '%s'", line->value);
+            return false;
+        } else {
+            enum ctl_common common = ctl_take_common(asking->ctl, line, code);
+            if (common != CTL_COMMON_TAKEN) {
+                *exit_code = common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* ---- Questions ---- */
+
+/* What somebody writes, without white space around it. false: nothing. */
+static bool
+ask(const char *question, char answer[ANSWER_SIZE])
+{
+    (void)fputs(question, stderr);
+    if (fgets(answer, ANSWER_SIZE, stdin) == NULL) {
+        (void)fputc('\n', stderr);
+        return false;
+    }
+    size_t size = strlen(answer);
+    while (size > 0 && isspace((unsigned char)answer[size - 1])) {
+        answer[--size] = '\0';
+    }
+    memmove(answer, &answer[strspn(answer, " \t")], size + 1 - strspn(answer, " \t"));
+    return answer[0] != '\0';
+}
+
+/* "eu eu.example:9443": the name, and where its bridge is. */
+static void
+split_far(struct asking *asking)
+{
+    size_t name = strcspn(asking->far, " \t");
+    asking->init.far = asking->far;
+    if (asking->far[name] != '\0') {
+        asking->far[name] = '\0';
+        asking->init.connect = &asking->far[name + 1 + strspn(&asking->far[name + 1], " \t")];
+    }
+}
+
+/* APP_OK, or the exit code. */
+static int
+ask_questions(struct asking *asking, const struct options *line)
+{
+    struct ctl_init *init = &asking->init;
+    if (init->own == NULL) {
+        if (!ask("Your own federation, such as us: ", asking->own)) {
+            return options_fault(
+                line, "the local federation is missing: answer, or write --federation NAME");
+        }
+        init->own = asking->own;
+    }
+    if (init->far == NULL) {
+        if (!ask(
+                "The far federation, such as eu. If your bridge is the one that connects, add the\n"
+                "far bridge's address, such as eu eu.example:9443: ",
+                asking->far)) {
+            return options_fault(
+                line, "the far federation is missing: answer, or write --far NAME");
+        }
+        split_far(asking);
+    }
+    return APP_OK;
+}
+
+/* ---- Answers ---- */
+
+/* The names become those of links, files and certificates. */
+static int
+check_name(const struct options *line, const char *what, const char *name)
+{
+    const char *fault =
+        strlen(name) > CTL_INIT_NAME_MAX ? "is longer than 48 bytes" : config_check_name(name);
+    if (fault == NULL && !isalnum((unsigned char)name[0])) {
+        fault = "does not begin with a letter or digit";
+    }
+    return fault == NULL ? APP_OK
+                         : options_fault(line, "%s %s %s", what, value_quote(name).text, fault);
+}
+
+static int
+check_addresses(const struct ctl_init *init, const struct options *line)
+{
+    struct value_address connect;
+    struct value_url seed;
+    uint8_t binary[sizeof(struct in6_addr)];
+    if (init->connect != NULL) {
+        enum value_result result = value_read_address(init->connect, &connect);
+        if (result != VALUE_OK) {
+            return ctl_value_fault(line, VALUE_ADDRESS, result, init->connect);
+        }
+    }
+    if (init->seed != NULL) {
+        enum value_result result = value_read_url(init->seed, &seed);
+        if (result != VALUE_OK) {
+            return ctl_value_fault(line, VALUE_URL, result, init->seed);
+        }
+    }
+    if (init->address != NULL && inet_pton(AF_INET, init->address, binary) != 1 &&
+        inet_pton(AF_INET6, init->address, binary) != 1) {
+        return options_fault(
+            line, "--address %s is not an IP address", value_quote(init->address).text);
+    }
+    return APP_OK;
+}
+
+/* Everything that was not said follows from the names. APP_OK, or the exit code. */
+static int
+complete(struct asking *asking, const struct options *line)
+{
+    struct ctl_init *init = &asking->init;
+    int code = check_name(line, "the own federation", init->own);
+    code = code == APP_OK ? check_name(line, "the far federation", init->far) : code;
+    if (code != APP_OK) {
+        return code;
+    }
+    if (strcmp(init->own, init->far) == 0) {
+        return options_fault(
+            line, "both federations are called '%s'; a link leads to another one", init->own);
+    }
+    if (init->bridge == NULL) {
+        (void)snprintf(asking->bridge, sizeof(asking->bridge), "%s-1", init->own);
+        init->bridge = asking->bridge;
+    }
+    init->cluster = init->cluster == NULL ? init->own : init->cluster;
+    init->folder = init->folder == NULL ? init->own : init->folder;
+    const char *fault = config_check_cluster(init->cluster);
+    if (fault != NULL) {
+        return options_fault(line, "--cluster %s %s", value_quote(init->cluster).text, fault);
+    }
+    code = check_name(line, "--bridge", init->bridge);
+    return code == APP_OK ? check_addresses(init, line) : code;
+}
+
+int
+ctl_init(struct ctl *ctl, int argc, char **argv)
+{
+    struct asking asking = { .ctl = ctl };
+    struct options line = ctl_read(ctl, argc, argv);
+    int code = APP_OK;
+    if (!read_options(&asking, &line, &code)) {
+        return code;
+    }
+    code = ask_questions(&asking, &line);
+    code = code == APP_OK ? complete(&asking, &line) : code;
+    return code == APP_OK ? ctl_init_make(ctl, &asking.init) : code;
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ctl_init.h - what `mpregctl init` knows when its questions are answered, and what it makes of that: texts and files.
+ */
+#ifndef CTL_CTL_INIT_H
+#define CTL_CTL_INIT_H
+
+#include "base/buf.h"
+#include "config/value/value.h"
+#include "ctl/common/ctl.h"
+
+#define CTL_INIT_LINK_PORT 9443
+
+/* How the file begins that the far operator's takes the place of, and who signs a certificate that nobody has signed yet. */
+#define CTL_INIT_PLACEHOLDER "PLACEHOLDER"
+#define CTL_INIT_PROVISIONAL "provisional until an authority signs the request"
+
+/* Longer names would be cut in names of files and certificates. */
+#define CTL_INIT_NAME_MAX 48
+
+struct ctl_init {
+    const char *own; /* federations; names as config_check_name() has them */
+    const char *far;
+    const char *bridge;  /* its name */
+    const char *cluster; /* the id */
+    const char
+        *address; /* of this host: an IP address; NULL: loopback, and links are accepted on all */
+    const char *seed;      /* URL of a node; NULL: on this host */
+    const char *connect;   /* HOST:PORT of the far bridge; NULL: it connects to this one */
+    const char *authority; /* file of the company's; NULL: an own one is made */
+    const char *folder;
+    bool force; /* replace files */
+};
+
+enum ctl_init_text {
+    CTL_INIT_CONFIG = 0, /* bridge.yaml */
+    CTL_INIT_POLICY,
+    CTL_INIT_HANDOVER, /* the head of the file for the far operator; a certificate follows */
+    CTL_INIT_AWAITED,  /* the head of the one that is to come from there; likewise */
+};
+
+/* Append a text. */
+void ctl_init_write(const struct ctl_init *init, enum ctl_init_text text, struct buf *out);
+
+/* Make the folder and all its files, and say what they are for. The exit code. */
+int ctl_init_make(struct ctl *ctl, const struct ctl_init *init);
+
+#endif

@@ -1,0 +1,351 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_init_make.c - the folder of a first bridge: all names are looked at before the first file is written. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "ctl/common/ctl_file.h"
+#include "ctl/common/ctl_json.h"
+#include "ctl/setup/ctl_init.h"
+#include "host/loop/log_sink.h"
+#include "host/loop/runtime.h"
+#include "host/tls/tls_issue.h"
+#include "host/tls/tls_request.h"
+
+#define TEXT_SIZE_MAX ((size_t)4 * 1024 * 1024)
+
+#define MODE_SECRET 0600
+#define MODE_PUBLIC 0644
+
+enum file {
+    FILE_CONFIG = 0,
+    FILE_POLICY,
+    FILE_CERT,
+    FILE_KEY,
+    FILE_REQUEST, /* only with an authority that is not ours */
+    FILE_AWAITED,
+    FILE_TOKEN,
+    FILE_CA_CERT, /* only with an own one */
+    FILE_CA_KEY,
+    FILE_HANDOVER,
+};
+#define FILE_COUNT 10
+
+/* The one folder in the folder; the second one is gone when the certificate is made, and never one that was there. */
+#define AUTHORITY_FOLDER   "authority"
+#define PROVISIONAL_FOLDER ".provisional"
+
+struct path {
+    char text[1024];
+};
+
+struct making {
+    struct ctl *ctl;
+    const struct ctl_init *init;
+    struct path files[FILE_COUNT];
+    struct path authority; /* a folder */
+    struct mem mem;
+    struct buf text;
+    struct buf ca; /* what the far bridge is to believe */
+};
+
+/* ---- Names ---- */
+
+static bool
+is_made(const struct ctl_init *init, enum file file)
+{
+    switch (file) {
+    case FILE_REQUEST:
+        return init->authority != NULL;
+    case FILE_CA_CERT:
+    case FILE_CA_KEY:
+        return init->authority == NULL;
+    case FILE_CONFIG:
+    case FILE_POLICY:
+    case FILE_CERT:
+    case FILE_KEY:
+    case FILE_AWAITED:
+    case FILE_TOKEN:
+    case FILE_HANDOVER:
+        return true;
+    }
+    return false;
+}
+
+/* false: too long. */
+static bool
+name_file(struct making *making, enum file file, const char *name, const char *after)
+{
+    struct path *path = &making->files[file];
+    int size =
+        snprintf(path->text, sizeof(path->text), "%s/%s%s", making->init->folder, name, after);
+    return size >= 0 && (size_t)size < sizeof(path->text);
+}
+
+static bool
+name_files(struct making *making)
+{
+    const struct ctl_init *init = making->init;
+    char pair[4][2 * CTL_INIT_NAME_MAX + 16];
+    (void)snprintf(pair[0], sizeof(pair[0]), "%s-%s", init->own, init->far);
+    (void)snprintf(pair[1], sizeof(pair[1]), "%s-to-%s", init->own, init->far);
+    (void)snprintf(pair[2], sizeof(pair[2]), "%s-to-%s", init->far, init->own);
+    const char *authority = init->authority == NULL ? AUTHORITY_FOLDER : PROVISIONAL_FOLDER;
+    int size = snprintf(
+        making->authority.text, sizeof(making->authority.text), "%s/%s", init->folder, authority);
+    return size >= 0 && (size_t)size < sizeof(making->authority.text) &&
+           name_file(making, FILE_CONFIG, "bridge", ".yaml") &&
+           name_file(making, FILE_POLICY, pair[0], ".yaml") &&
+           name_file(making, FILE_HANDOVER, pair[1], ".pem") &&
+           name_file(making, FILE_AWAITED, pair[2], ".pem") &&
+           name_file(making, FILE_CERT, init->bridge, ".pem") &&
+           name_file(making, FILE_KEY, init->bridge, ".key") &&
+           name_file(making, FILE_REQUEST, init->bridge, ".csr") &&
+           name_file(making, FILE_TOKEN, "token", "") &&
+           name_file(making, FILE_CA_CERT, authority, "/ca.pem") &&
+           name_file(making, FILE_CA_KEY, authority, "/ca.key");
+}
+
+/* false: reported. */
+static bool
+look_at_names(const struct making *making)
+{
+    for (int file = 0; file < FILE_COUNT; file++) {
+        struct stat status;
+        if (!making->init->force && is_made(making->init, (enum file)file) &&
+            lstat(making->files[file].text, &status) == 0) {
+            (void)ctl_fail(making->ctl,
+                "'%s' exists already, so nothing was written; choose another folder with --out, or "
+                "replace the files with --force",
+                making->files[file].text);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool
+make_folder(const struct making *making, const char *path, mode_t mode)
+{
+    if (mkdir(path, mode) == 0 || errno == EEXIST) {
+        return true;
+    }
+    (void)ctl_fail(making->ctl, "cannot make the folder '%s': %s", path, strerror(errno));
+    return false;
+}
+
+static bool
+write_file(const struct making *making, enum file file, mode_t mode)
+{
+    const char *path = making->files[file].text;
+    if (making->text.overflowed) {
+        (void)ctl_fail(making->ctl, "no memory for '%s'", path);
+        return false;
+    }
+    if (!ctl_file_write(path, buf_span(&making->text), mode, making->init->force)) {
+        (void)ctl_fail(making->ctl, "cannot write '%s': %s", path, strerror(errno));
+        return false;
+    }
+    return true;
+}
+
+/* ---- Certificates ---- */
+
+static bool
+has(struct span text, const char *part)
+{
+    return memmem(text.data, text.size, part, strlen(part)) != NULL;
+}
+
+/* false: reported. */
+static bool
+read_company_authority(struct making *making)
+{
+    const char *path = making->init->authority;
+    if (!ctl_file_read(path, &making->ca)) {
+        (void)ctl_fail(making->ctl, "cannot read '%s': %s", path, strerror(errno));
+        return false;
+    }
+    struct span text = buf_span(&making->ca);
+    if (!has(text, "-----BEGIN CERTIFICATE-----")) {
+        (void)ctl_fail(making->ctl,
+            "'%s' has no certificate; --authority takes the PEM file of your authority", path);
+        return false;
+    }
+    if (has(text, "PRIVATE KEY-----")) {
+        (void)ctl_fail(making->ctl,
+            "'%s' has a private key, and its text is for the far operator; give a file that has "
+            "only the certificate",
+            path);
+        return false;
+    }
+    return true;
+}
+
+/* The bridge's, by the authority in our folder, for as long as certificates usually are good. */
+static bool
+issue(const struct making *making)
+{
+    char uri[4 * CTL_INIT_NAME_MAX];
+    struct reason reason;
+    const struct ctl_init *init = making->init;
+    const struct wall now = log_sink_now().wall;
+    const struct tls_issue_ca ca = {
+        .name = init->authority == NULL ? init->own : CTL_INIT_PROVISIONAL,
+        .now = now,
+        .files = { .cert_file = making->files[FILE_CA_CERT].text,
+            .key_file = making->files[FILE_CA_KEY].text,
+            .force = init->force },
+    };
+    const struct tls_issue_request request = {
+        .ca_cert_file = ca.files.cert_file,
+        .ca_key_file = ca.files.key_file,
+        .name = init->bridge,
+        .uri = uri,
+        .now = now,
+        .files = { .cert_file = making->files[FILE_CERT].text,
+            .key_file = making->files[FILE_KEY].text,
+            .force = init->force },
+    };
+    (void)snprintf(
+        uri, sizeof(uri), "spiffe://mpreg/federation/%s/bridge/%s", init->own, init->bridge);
+    if (!tls_issue_create_ca(&ca, &reason) || !tls_issue_create_certificate(&request, &reason)) {
+        (void)ctl_fail(making->ctl, "%s", reason.text);
+        return false;
+    }
+    return true;
+}
+
+/* The certificate is good enough for the program to start with; who signed it is forgotten at once. */
+static bool
+make_request(struct making *making)
+{
+    struct reason reason;
+    (void)unlink(making->files[FILE_CA_KEY].text);
+    (void)unlink(making->files[FILE_CA_CERT].text);
+    (void)rmdir(making->authority.text);
+    buf_reset(&making->text);
+    if (!tls_request_make(
+            making->files[FILE_CERT].text, making->files[FILE_KEY].text, &making->text, &reason)) {
+        (void)ctl_fail(making->ctl, "%s", reason.text);
+        return false;
+    }
+    return write_file(making, FILE_REQUEST, MODE_PUBLIC);
+}
+
+static bool
+make_certificates(struct making *making)
+{
+    if (!make_folder(making, making->authority.text, 0700) || !issue(making)) {
+        return false;
+    }
+    if (making->init->authority != NULL) {
+        return make_request(making);
+    }
+    if (!ctl_file_read(making->files[FILE_CA_CERT].text, &making->ca)) {
+        (void)ctl_fail(
+            making->ctl, "cannot read '%s': %s", making->files[FILE_CA_CERT].text, strerror(errno));
+        return false;
+    }
+    return true;
+}
+
+/* ---- Texts ---- */
+
+static bool
+make_text(struct making *making, enum file file, enum ctl_init_text text)
+{
+    buf_reset(&making->text);
+    ctl_init_write(making->init, text, &making->text);
+    if (file == FILE_HANDOVER || file == FILE_AWAITED) {
+        buf_add(&making->text, buf_span(&making->ca));
+    }
+    return write_file(making, file, MODE_PUBLIC);
+}
+
+static bool
+make_token(struct making *making)
+{
+    char token[80];
+    (void)snprintf(token, sizeof(token),
+        "%016" PRIx64 "%016" PRIx64 "%016" PRIx64 "%016" PRIx64 "\n", runtime_entropy(),
+        runtime_entropy(), runtime_entropy(), runtime_entropy());
+    buf_reset(&making->text);
+    buf_add_text(&making->text, token);
+    return write_file(making, FILE_TOKEN, MODE_SECRET);
+}
+
+/* ---- What was made ---- */
+
+static void
+print_json(const struct making *making)
+{
+    json_t *files = json_array();
+    for (int file = 0; file < FILE_COUNT; file++) {
+        if (is_made(making->init, (enum file)file)) {
+            (void)json_array_append_new(files, json_string(making->files[file].text));
+        }
+    }
+    ctl_print_json(json_pack("{s:b,s:s,s:s,s:s,s:o}", "ok", 1, "config",
+        making->files[FILE_CONFIG].text, "hand_over", making->files[FILE_HANDOVER].text, "awaited",
+        making->files[FILE_AWAITED].text, "files", files));
+}
+
+static void
+print_steps(const struct making *making)
+{
+    const struct ctl_init *init = making->init;
+    const struct path *files = making->files;
+    int step = 1;
+    (void)printf("%s is the configuration of bridge %s, %s its policy. What is left to do:\n\n",
+        files[FILE_CONFIG].text, init->bridge, files[FILE_POLICY].text);
+    if (init->authority != NULL) {
+        (void)printf("%d. Let your authority sign %s, and write its certificate to %s.\n", step++,
+            files[FILE_REQUEST].text, files[FILE_CERT].text);
+    }
+    (void)printf("%d. Give %s to the operator of %s, and put the file that you get from there in "
+                 "the place of %s.\n",
+        step, files[FILE_HANDOVER].text, init->far, files[FILE_AWAITED].text);
+    (void)printf("%d. Say in %s what may pass.\n", step + 1, files[FILE_POLICY].text);
+    (void)printf("%d. mpregctl doctor %s\n", step + 2, files[FILE_CONFIG].text);
+}
+
+static int
+make(struct making *making)
+{
+    if (!name_files(making)) {
+        return ctl_fail(making->ctl, "--out is too long");
+    }
+    if ((making->init->authority != NULL && !read_company_authority(making)) ||
+        !look_at_names(making) || !make_folder(making, making->init->folder, 0755) ||
+        !make_certificates(making) || !make_token(making) ||
+        !make_text(making, FILE_HANDOVER, CTL_INIT_HANDOVER) ||
+        !make_text(making, FILE_AWAITED, CTL_INIT_AWAITED) ||
+        !make_text(making, FILE_POLICY, CTL_INIT_POLICY) ||
+        !make_text(making, FILE_CONFIG, CTL_INIT_CONFIG)) {
+        return APP_FAILED;
+    }
+    if (making->ctl->json) {
+        print_json(making);
+    } else {
+        print_steps(making);
+    }
+    return APP_OK;
+}
+
+int
+ctl_init_make(struct ctl *ctl, const struct ctl_init *init)
+{
+    struct making making = { .ctl = ctl, .init = init };
+    mem_init(&making.mem, 4 * TEXT_SIZE_MAX);
+    buf_init(&making.text, &making.mem, TEXT_SIZE_MAX);
+    buf_init(&making.ca, &making.mem, TEXT_SIZE_MAX / 2);
+    int code = make(&making);
+    buf_destroy(&making.ca);
+    buf_destroy(&making.text);
+    return code;
+}

@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_init_texts.c - the files of a first bridge as templates: <own> stands for the name of the own federation, and so on. */
+#include <stdio.h>
+#include <string.h>
+
+#include "config/yaml/yaml_plain.h"
+#include "ctl/setup/ctl_init.h"
+
+static const char config_text[] =
+    "# Bridge <bridge.> of the federation <own.>, with a link to <far.>.\n"
+    "#\n"
+    "#     mpregctl doctor bridge.yaml     what is missing or wrong, and what to do\n"
+    "\n"
+    "bridge: {name: <bridge>, federation: <own>}\n"
+    "\n"
+    "# The local cluster. Its nodes connect to `listen`; `seeds` are some of them.\n"
+    "cluster:\n"
+    "  cluster_id: <cluster>\n"
+    "  listen: 'ws://<address.>:9100'\n"
+    "  seeds: [<seed>]\n"
+    "\n"
+    "# Who this bridge is, and the authority it trusts: <far.>-to-<own.>.pem comes from the "
+    "operator of "
+    "<far.>.\n"
+    "tls: {cert_file: <bridge.>.pem, key_file: <bridge.>.key, ca_file: <far.>-to-<own.>.pem}\n"
+    "\n"
+    "<link>"
+    "\n"
+    "# What may pass over it.\n"
+    "policies: [<own.>-<far.>.yaml]\n"
+    "\n"
+    "# For mpregctl on this host; changes need the token.\n"
+    "admin: {listen: '<admin.>:9180', token_file: token}\n";
+
+static const char dial_text[] = "# This bridge connects to that of <far.>.\n"
+                                "links:\n"
+                                "  - {name: <far>, federation: <far>, connect: [<connect>]}\n";
+
+static const char accept_text[] =
+    "# The bridge of <far.> connects to this port, and must be able to reach it.\n"
+    "link_listen: '<listen.>:9443'\n"
+    "links:\n"
+    "  - {name: <far>, federation: <far>, accept: true}\n";
+
+static const char policy_text[] =
+    "# What may pass between the federations <own.> and <far.>. So far nothing does: remove the # "
+    "before the rules that\n"
+    "# accept something. The far bridge has a policy of its own, which must accept it too. Then:\n"
+    "#\n"
+    "#     mpregctl policy check <own.>-<far.>.yaml     errors and likely mistakes\n"
+    "#     mpregctl policy test <own.>-<far.>.yaml      the tests below\n"
+    "#     mpregctl reload                  the running bridge reads its files again\n"
+    "\n"
+    "policy: <own.>-<far.>\n"
+    "federation: <own>\n"
+    "links: <far>\n"
+    "\n"
+    "# From the own cluster to <far.>. The first rule that matches a function decides.\n"
+    "export:\n"
+    "  rules:\n"
+    "    # Functions whose owners gave them the tag `public`. math.add is called <own.>.math.add "
+    "over there.\n"
+    "    #- id: public\n"
+    "    #  match: {function: \"{name**}\", tags: {any: public, none: internal}}\n"
+    "    #  set: {function: \"<own.>.{name}\"}\n"
+    "    #  action: accept\n"
+    "    - id: rest\n"
+    "      match: {function: \"**\"}\n"
+    "      action: reject\n"
+    "      reason: \"not for export: see the rules of <own.>-<far.>.yaml\"\n"
+    "\n"
+    "# From <far.> to the own cluster.\n"
+    "import:\n"
+    "  rules:\n"
+    "    # Only names that cannot be mistaken for local ones.\n"
+    "    #- id: names-of-far\n"
+    "    #  match: {function: \"<far.>.**\"}\n"
+    "    #  action: accept\n"
+    "    - id: rest\n"
+    "      match: {function: \"**\"}\n"
+    "      action: reject\n"
+    "      reason: \"not for import: see the rules of <own.>-<far.>.yaml\"\n"
+    "\n"
+    "# These hold with and without the rules above.\n"
+    "tests:\n"
+    "  - name: a function without the tag stays\n"
+    "    export: {function: hr.salary}\n"
+    "    expect: {action: reject, rule: rest}\n"
+    "  - name: <far.> cannot bring a name of ours\n"
+    "    import: {function: <own.>.math.add, origin: <far>}\n"
+    "    expect: {action: reject, rule: rest}\n"
+    "assert:\n"
+    "  - {name: nothing internal leaves, never: {export: {tags: internal}}}\n";
+
+static const char handover_text[] =
+    "From the operator of the federation <own.>, to the operator of <far.>.\n"
+    "\n"
+    "This is the authority that issues the certificates of our bridges. Your bridge trusts ours "
+    "when you put this file\n"
+    "beside your bridge.yaml, in the place of the one with the same name that this command has "
+    "made there:\n"
+    "\n"
+    "    mpregctl init --federation <far.> --far <own.><how>\n"
+    "\n"
+    "It has no secret. But whoever exchanges it on its way can pretend to be us: compare what we "
+    "both see by\n"
+    "\n"
+    "    openssl x509 -noout -fingerprint -sha256 -in <own.>-to-<far.>.pem\n"
+    "\n";
+
+static const char awaited_text[] = CTL_INIT_PLACEHOLDER
+    ". The operator of <far.> gives you the file that belongs here, <far.>-to-<own.>.pem.\n"
+    "Until then this is an authority of your own, and no bridge of <far.> is trusted.\n"
+    "\n";
+
+/* ---- Names in templates ---- */
+
+/* A text of YAML: between quotes, when it could be taken for something else. `$` would begin the name of a variable. */
+static void
+add_scalar(const char *text, struct buf *out)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+    if (text[strspn(text, plain)] == '\0' && yaml_is_text_when_plain(span_from_text(text))) {
+        buf_add_text(out, text);
+        return;
+    }
+    buf_add_u8(out, '\'');
+    for (const char *at = text; *at != '\0'; at++) {
+        if (*at == '\'' || *at == '$') {
+            buf_add_u8(out, (uint8_t)*at);
+        }
+        buf_add_u8(out, (uint8_t)*at);
+    }
+    buf_add_u8(out, '\'');
+}
+
+struct address {
+    char text[VALUE_HOST_SIZE_MAX + 32];
+};
+
+/* As a URL has it. */
+static struct address
+bracketed(const char *host, const char *before, const char *after)
+{
+    struct address address;
+    bool is_ipv6 = strchr(host, ':') != NULL;
+    (void)snprintf(address.text, sizeof(address.text), "%s%s%s%s%s", before, is_ipv6 ? "[" : "",
+        host, is_ipv6 ? "]" : "", after);
+    return address;
+}
+
+static bool
+is_loopback(const char *address)
+{
+    return strncmp(address, "127.", 4) == 0 || strcmp(address, "::1") == 0;
+}
+
+/* What a name between < and > stands for; a dot at its end: as it is, for comments and inside of other texts. */
+static bool
+add_named(const struct ctl_init *init, struct span name, struct buf *out)
+{
+    const char *host = init->address == NULL ? "127.0.0.1" : init->address;
+    const struct address address = bracketed(host, "", "");
+    const struct address seed = bracketed(host, "ws://", ":9101");
+    const struct address listen =
+        bracketed(init->address == NULL ? "0.0.0.0" : init->address, "", "");
+    const struct {
+        const char *name;
+        const char *value;
+    } known[] = {
+        { "own", init->own },
+        { "far", init->far },
+        { "bridge", init->bridge },
+        { "cluster", init->cluster },
+        { "connect", init->connect },
+        { "seed", init->seed == NULL ? seed.text : init->seed },
+        { "address", address.text },
+        { "listen", listen.text },
+        { "admin", is_loopback(host) ? address.text : "127.0.0.1" },
+    };
+    bool as_it_is = name.size > 0 && name.data[name.size - 1] == '.';
+    struct span wanted = as_it_is ? span_part(name, 0, name.size - 1) : name;
+    for (size_t i = 0; i < COUNT_OF(known); i++) {
+        if (span_is(wanted, known[i].name)) {
+            if (as_it_is) {
+                buf_add_text(out, known[i].value);
+            } else {
+                add_scalar(known[i].value, out);
+            }
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+add_filled(const struct ctl_init *init, const char *text, struct buf *out)
+{
+    while (text[0] != '\0') {
+        size_t size = strcspn(text, "<");
+        buf_add(out, span_from(text, size));
+        text += size;
+        if (text[0] == '<') {
+            size_t name_size = strcspn(&text[1], ">");
+            struct span name = span_from(&text[1], name_size);
+            if (span_is(name, "link")) {
+                add_filled(init, init->connect == NULL ? accept_text : dial_text, out);
+            } else if (span_is(name, "how")) {
+                buf_add_text(out, init->connect == NULL ? " --connect OUR-HOST:9443" : "");
+            } else {
+                CHECK(add_named(init, name, out));
+            }
+            text += 1 + name_size + 1;
+        }
+    }
+}
+
+void
+ctl_init_write(const struct ctl_init *init, enum ctl_init_text text, struct buf *out)
+{
+    switch (text) {
+    case CTL_INIT_CONFIG:
+        add_filled(init, config_text, out);
+        break;
+    case CTL_INIT_POLICY:
+        add_filled(init, policy_text, out);
+        break;
+    case CTL_INIT_HANDOVER:
+        add_filled(init, handover_text, out);
+        break;
+    case CTL_INIT_AWAITED:
+        add_filled(init, awaited_text, out);
+        break;
+    }
+}

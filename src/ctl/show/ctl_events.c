@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ctl_events.c - `mpregctl events`: what became of functions, links, calls, policies and clocks, one by one.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "config/value/suggest.h"
+#include "config/value/value.h"
+#include "core/member/prune.h"
+#include "ctl/common/ctl_http.h"
+#include "ctl/show/ctl_event.h"
+
+/* What a bridge keeps at most of functions. */
+#define LIMIT_MAX     20000u
+#define LIMIT_DEFAULT 100u
+
+#define WATCH_INTERVAL_NS SEC_NS
+
+#define QUERY_SIZE_MAX ((size_t)8 * 1024)
+
+struct question {
+    const char *kind;     /* NULL: all */
+    const char *reason;   /* NULL: any */
+    const char *link;     /* NULL: any */
+    const char *function; /* NULL: any */
+    uint64_t limit;
+    bool watch;
+};
+
+/* ---- The command line ---- */
+
+static bool
+take_reason(struct question *question, const struct options *line)
+{
+    struct suggest suggest;
+    suggest_init(&suggest, line->value);
+    for (int reason = 0; reason < PRUNE_REASON_COUNT; reason++) {
+        const char *name = prune_reason_name((enum prune_reason)reason);
+        suggest_offer(&suggest, name);
+        if (strcmp(name, line->value) == 0) {
+            question->reason = name;
+            return true;
+        }
+    }
+    (void)options_fault(line, "%s is not a reason%s%s%s (docs/metrics.md lists them)",
+        value_quote(line->value).text, suggest.best == NULL ? "" : "; did you mean '",
+        suggest.best == NULL ? "" : suggest.best, suggest.best == NULL ? "" : "'?");
+    return false;
+}
+
+static bool
+take_kind(struct question *question, const struct options *line)
+{
+    static const char *const kinds[] = { "rejected", "pruned", "link", "call", "reload", "clock" };
+    question->kind = line->value;
+    for (size_t i = 0; i < COUNT_OF(kinds); i++) {
+        if (strcmp(line->value, kinds[i]) == 0) {
+            return true;
+        }
+    }
+    (void)options_fault(line,
+        "--kind must be rejected, pruned, link, call, reload or clock, not %s",
+        value_quote(line->value).text);
+    return false;
+}
+
+static bool
+take_limit(struct question *question, const struct options *line)
+{
+    if (value_read_number(line->value, &question->limit) == VALUE_OK && question->limit > 0 &&
+        question->limit <= LIMIT_MAX) {
+        return true;
+    }
+    (void)options_fault(line, "--limit must be a number from 1 to %u", LIMIT_MAX);
+    return false;
+}
+
+static bool
+take_option(struct ctl *ctl, struct question *question, const struct options *line, int code,
+    enum ctl_common *common)
+{
+    switch (code) {
+    case 'w':
+        question->watch = true;
+        return true;
+    case 'n':
+        return take_limit(question, line);
+    case 'k':
+        return take_kind(question, line);
+    case 'r':
+        return take_reason(question, line);
+    case 'l':
+        question->link = line->value;
+        return true;
+    case 'f':
+        question->function = line->value;
+        return true;
+    case OPTIONS_ARGUMENT:
+        (void)options_fault(line, "unexpected argument '%s'", line->value);
+        return false;
+    default:
+        *common = ctl_take_common(ctl, line, code);
+        return *common == CTL_COMMON_TAKEN;
+    }
+}
+
+/* ---- Asking ---- */
+
+/* The events after number `after`. NULL: reported. */
+static json_t *
+ask(const struct ctl *ctl, const struct question *question, json_int_t after, uint64_t limit)
+{
+    char numbers[64];
+    struct mem mem;
+    struct buf query;
+    json_t *answer = NULL;
+    (void)snprintf(
+        numbers, sizeof(numbers), "after=%" JSON_INTEGER_FORMAT "&limit=%" PRIu64, after, limit);
+    mem_init(&mem, QUERY_SIZE_MAX * 2);
+    buf_init(&query, &mem, QUERY_SIZE_MAX);
+    buf_add_text(&query, numbers);
+    if (question->kind != NULL) {
+        ctl_add_argument(&query, "kind", question->kind);
+    }
+    if (question->reason != NULL) {
+        ctl_add_argument(&query, "reason", question->reason);
+    }
+    if (question->link != NULL) {
+        ctl_add_argument(&query, "link", question->link);
+    }
+    if (question->function != NULL) {
+        ctl_add_argument(&query, "function", question->function);
+    }
+    buf_add_u8(&query, '\0');
+    if (query.overflowed) {
+        (void)ctl_fail(ctl, "the name of the link or function is too long");
+    } else {
+        answer = ctl_get(ctl, "/v1/events", (const char *)query.data);
+    }
+    buf_destroy(&query);
+    return answer;
+}
+
+/* ---- Telling ---- */
+
+static void
+print_events(const struct ctl *ctl, const json_t *answer)
+{
+    size_t index = 0;
+    json_t *event = NULL;
+    json_array_foreach(json_object_get(answer, "events"), index, event)
+    {
+        if (ctl->json) {
+            ctl_print_json(json_incref(event));
+        } else {
+            ctl_event_print(event);
+        }
+    }
+    (void)fflush(stdout);
+}
+
+/* Ends when the bridge does not answer. */
+static int
+watch(const struct ctl *ctl, const struct question *question)
+{
+    json_int_t after = 0;
+    uint64_t limit = question->limit;
+    for (json_t *answer; (answer = ask(ctl, question, after, limit)) != NULL;) {
+        json_int_t last = ctl_integer(answer, "last");
+        print_events(ctl, answer);
+        json_decref(answer);
+        limit = LIMIT_MAX;
+        if (last < after) {
+            after = 0; /* it was restarted, and counts from the start */
+            continue;
+        }
+        after = last;
+        ctl_sleep(WATCH_INTERVAL_NS);
+    }
+    return APP_FAILED;
+}
+
+static int
+show(const struct ctl *ctl, const struct question *question)
+{
+    json_t *answer = ask(ctl, question, 0, question->limit);
+    if (answer == NULL) {
+        return APP_FAILED;
+    }
+    if (ctl->json && !ctl->lines) {
+        ctl_print_json(json_incref(answer));
+    } else {
+        print_events(ctl, answer);
+    }
+    json_decref(answer);
+    return APP_OK;
+}
+
+int
+ctl_events(struct ctl *ctl, int argc, char **argv)
+{
+    struct options line = ctl_read(ctl, argc, argv);
+    struct question question = { .limit = LIMIT_DEFAULT };
+    enum ctl_common common = CTL_COMMON_TAKEN;
+    int code = 0;
+    bool good = true;
+    while (good && (code = options_next(&line)) != OPTIONS_END) {
+        good = take_option(ctl, &question, &line, code, &common);
+    }
+    if (common == CTL_COMMON_HELP) {
+        return APP_OK;
+    }
+    if (!good) {
+        return APP_USAGE;
+    }
+    return question.watch ? watch(ctl, &question) : show(ctl, &question);
+}

@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_top.c - `mpregctl top`: what a program does now. Rates are differences between two pictures. */
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "config/value/value.h"
+#include "ctl/common/ctl_http.h"
+#include "ctl/common/ctl_table.h"
+#include "ctl/common/ctl_watch.h"
+#include "ctl/show/ctl_event.h"
+
+#define EVENTS_SHOWN 8
+#define BUSY_SHOWN   10
+
+/* The title, the heads of three tables and the empty lines above them, "... more links", and the cursor. */
+#define LINES_BESIDE_ROWS 9
+
+/* The answers of the picture before, or NULL. */
+struct top {
+    json_t *status;
+    json_t *links;
+    json_t *busy;
+};
+
+/* "12.3" a second; empty: there is nothing to compare with. */
+struct call_rate {
+    char text[32];
+};
+
+static double
+seconds_between(const json_t *before, const json_t *now)
+{
+    return ctl_real(now, "uptime_seconds") - ctl_real(before, "uptime_seconds");
+}
+
+static struct call_rate
+rate_of(double before, double now, double seconds)
+{
+    struct call_rate rate = { .text = "" };
+    double grown = now < before ? now : now - before; /* it was restarted */
+    if (seconds > 0) {
+        double value = grown / seconds;
+        (void)snprintf(
+            rate.text, sizeof(rate.text), "%.*f", value < 9.95 && value > 0 ? 1 : 0, value);
+    }
+    return rate;
+}
+
+/* The item of a list whose members are those of `like`. */
+static const json_t *
+find(const json_t *list, const json_t *like, const char *const *keys, size_t key_count)
+{
+    size_t index = 0;
+    const json_t *item = NULL;
+    json_array_foreach(list, index, item)
+    {
+        size_t same = 0;
+        while (same < key_count &&
+               strcmp(ctl_text(item, keys[same]), ctl_text(like, keys[same])) == 0) {
+            same++;
+        }
+        if (same == key_count) {
+            return item;
+        }
+    }
+    return NULL;
+}
+
+/* Calls that ended in one direction: all, or only those that did not succeed. */
+static double
+calls_of(const json_t *link, const char *direction, bool only_failed)
+{
+    const char *name = NULL;
+    json_t *count = NULL;
+    double sum = 0;
+    json_t *results =
+        json_object_get(json_object_get(json_object_get(link, "calls"), direction), "results");
+    json_object_foreach(results, name, count)
+    {
+        sum += only_failed && strcmp(name, "ok") == 0 ? 0 : json_number_value(count);
+    }
+    return sum;
+}
+
+static void
+add_link(struct ctl_table *table, const json_t *before, const json_t *link, double seconds)
+{
+    static const char *const keys[] = { "name" };
+    const json_t *old = find(before, link, keys, COUNT_OF(keys));
+    double known = old == NULL ? 0 : seconds;
+    const json_t *functions = json_object_get(link, "functions");
+    const json_t *trip = json_object_get(json_object_get(link, "health"), "rtt_smoothed_seconds");
+    char up[16];
+    char exported[24];
+    char imported[24];
+    struct call_rate to =
+        rate_of(calls_of(old, "to_link", false), calls_of(link, "to_link", false), known);
+    struct call_rate from =
+        rate_of(calls_of(old, "from_link", false), calls_of(link, "from_link", false), known);
+    struct call_rate failed =
+        rate_of(calls_of(old, "to_link", true) + calls_of(old, "from_link", true),
+            calls_of(link, "to_link", true) + calls_of(link, "from_link", true), known);
+    double day = ctl_real(json_object_get(json_object_get(link, "health"), "availability"), "24h");
+    (void)snprintf(up, sizeof(up), "%.4g%%", floor(day * 1e4) / 1e2);
+    (void)snprintf(
+        exported, sizeof(exported), "%" JSON_INTEGER_FORMAT, ctl_integer(functions, "exported"));
+    (void)snprintf(
+        imported, sizeof(imported), "%" JSON_INTEGER_FORMAT, ctl_integer(functions, "imported"));
+    const char *row[] = { ctl_text(link, "name"), ctl_text(link, "state"), up,
+        json_is_number(trip) ? ctl_duration(json_number_value(trip)).text : "", to.text, from.text,
+        failed.text, exported, imported };
+    ctl_table_add(table, row);
+}
+
+/* Links that are not up come first, when there is no room for all. */
+static void
+print_links(const struct top *before, const struct top *now, double seconds, size_t room)
+{
+    static const char *const heads[] = { "LINK", "STATE", "UP 24h", "RTT", "OUT/s", "IN/s",
+        "FAILED/s", "EXPORTED", "IMPORTED" };
+    struct ctl_table table;
+    const json_t *links = json_object_get(now->links, "links");
+    const json_t *old = json_object_get(before->links, "links");
+    size_t shown = 0;
+    ctl_table_init(&table, heads, COUNT_OF(heads));
+    table.clips = true;
+    table.state_column = 2;
+    for (int wants_up = 0; wants_up < 2; wants_up++) {
+        for (size_t i = 0; i < json_array_size(links) && shown < room; i++) {
+            const json_t *link = json_array_get(links, i);
+            if ((strcmp(ctl_text(link, "state"), "up") == 0) == (wants_up == 1)) {
+                add_link(&table, old, link, seconds);
+                shown++;
+            }
+        }
+    }
+    ctl_table_print(&table, stdout);
+    ctl_table_destroy(&table);
+    if (shown < json_array_size(links)) {
+        (void)printf("... and %zu more links\n", json_array_size(links) - shown);
+    }
+}
+
+static void
+print_busy(const struct top *before, const struct top *now, double seconds, size_t room)
+{
+    static const char *const heads[] = { "FUNCTION", "LINK", "DIRECTION", "CALLS/s", "CALLS" };
+    static const char *const keys[] = { "function", "link", "direction" };
+    const json_t *list = json_object_get(now->busy, "functions");
+    struct ctl_table table;
+    ctl_table_init(&table, heads, COUNT_OF(heads));
+    table.clips = true;
+    for (size_t i = 0; i < json_array_size(list) && i < room; i++) {
+        const json_t *function = json_array_get(list, i);
+        const json_t *old =
+            find(json_object_get(before->busy, "functions"), function, keys, COUNT_OF(keys));
+        char calls[24];
+        (void)snprintf(
+            calls, sizeof(calls), "%" JSON_INTEGER_FORMAT, ctl_integer(function, "calls"));
+        const char *row[] = { ctl_text(function, "function"), ctl_text(function, "link"),
+            ctl_text(function, "direction"),
+            rate_of(ctl_real(old, "calls"), ctl_real(function, "calls"), seconds).text, calls };
+        ctl_table_add(&table, row);
+    }
+    if (table.row_count > 0) {
+        (void)putchar('\n');
+        ctl_table_print(&table, stdout);
+    }
+    ctl_table_destroy(&table);
+}
+
+static int
+print_events(const struct ctl *ctl, size_t room)
+{
+    static const char *const heads[] = { "TIME", "KIND", "EVENT" };
+    struct ctl_table table;
+    char query[32];
+    size_t index = 0;
+    const json_t *event = NULL;
+    (void)snprintf(query, sizeof(query), "limit=%zu", room);
+    json_t *answer = ctl_get(ctl, "/v1/events", query);
+    if (answer == NULL) {
+        return APP_FAILED;
+    }
+    ctl_table_init(&table, heads, COUNT_OF(heads));
+    table.clips = true;
+    json_array_foreach(json_object_get(answer, "events"), index, event)
+    {
+        ctl_event_add_row(&table, event);
+    }
+    if (table.row_count > 0) {
+        (void)putchar('\n');
+        ctl_table_print(&table, stdout);
+    }
+    ctl_table_destroy(&table);
+    json_decref(answer);
+    return APP_OK;
+}
+
+/* Functions and events get up to a third of the screen each, and links the rest. */
+static int
+print_bridge(const struct ctl *ctl, const struct top *before, const struct top *now, double seconds)
+{
+    size_t height = ctl_screen_of(stdout).height;
+    size_t rows = height > LINES_BESIDE_ROWS + 3 ? height - LINES_BESIDE_ROWS : 3;
+    size_t busy = rows / 3 < BUSY_SHOWN ? rows / 3 : BUSY_SHOWN;
+    size_t events = rows / 3 < EVENTS_SHOWN ? rows / 3 : EVENTS_SHOWN;
+    print_links(before, now, seconds, rows - busy - events);
+    print_busy(before, now, seconds, busy);
+    return print_events(ctl, events);
+}
+
+static void
+print_head(const json_t *status)
+{
+    struct ctl_screen screen = ctl_screen_of(stdout);
+    bool ready = json_is_true(json_object_get(status, "ready"));
+    enum ctl_tone tone = ready ? CTL_TONE_GOOD : CTL_TONE_BAD;
+    const json_t *memory = json_object_get(status, "memory");
+    const char *name = ctl_text(status, "bridge");
+    ctl_print_text(name[0] == '\0' ? ctl_text(json_object_get(status, "cluster"), "url") : name);
+    (void)printf("  %s%s%s  up for %s  %.1f MiB\n\n", ctl_tone_begin(&screen, tone),
+        ready ? "ready" : "not ready", ctl_tone_end(&screen, tone),
+        ctl_duration(ctl_real(status, "uptime_seconds")).text,
+        ctl_real(memory, "used_bytes") / 1048576.0);
+}
+
+/* ---- A node ---- */
+
+static void
+print_node(const struct top *before, const struct top *now, double seconds)
+{
+    static const struct {
+        const char *head;
+        const char *object;
+        const char *name;
+    } counts[] = {
+        { "REQUESTS/s", "requests", "total" },
+        { "FAILED/s", "requests", "failed" },
+        { "CALLS HERE/s", "calls", "local" },
+        { "SENT/s", "calls", "remote" },
+        { "FOR OTHERS/s", "calls", "served" },
+    };
+    const char *heads[COUNT_OF(counts)];
+    const char *row[COUNT_OF(counts)];
+    struct call_rate rates[COUNT_OF(counts)];
+    struct ctl_table table;
+    for (size_t i = 0; i < COUNT_OF(counts); i++) {
+        rates[i] =
+            rate_of(ctl_real(json_object_get(before->status, counts[i].object), counts[i].name),
+                ctl_real(json_object_get(now->status, counts[i].object), counts[i].name), seconds);
+        heads[i] = counts[i].head;
+        row[i] = rates[i].text;
+    }
+    ctl_table_init(&table, heads, COUNT_OF(counts));
+    ctl_table_add(&table, row);
+    ctl_table_print(&table, stdout);
+    ctl_table_destroy(&table);
+}
+
+/* ---- The picture ---- */
+
+static void
+forget(struct top *top)
+{
+    json_decref(top->status);
+    json_decref(top->links);
+    json_decref(top->busy);
+    *top = (struct top){ .status = NULL };
+}
+
+static int
+show(struct ctl *ctl, void *owner)
+{
+    struct top *before = owner;
+    struct top now = { .status = ctl_get(ctl, "/v1/status", NULL) };
+    bool is_bridge = json_object_get(now.status, "bridge") != NULL;
+    int code = now.status == NULL ? APP_FAILED : APP_OK;
+    if (is_bridge) {
+        now.links = ctl_get(ctl, "/v1/links", NULL);
+        now.busy = ctl_get(ctl, "/v1/busy", NULL);
+        code = now.links == NULL || now.busy == NULL ? APP_FAILED : APP_OK;
+    }
+    if (code == APP_OK) {
+        double seconds = before->status == NULL ? 0 : seconds_between(before->status, now.status);
+        print_head(now.status);
+        if (is_bridge) {
+            code = print_bridge(ctl, before, &now, seconds);
+        } else {
+            print_node(before, &now, seconds);
+        }
+    }
+    forget(before);
+    *before = now;
+    return code;
+}
+
+int
+ctl_top(struct ctl *ctl, int argc, char **argv)
+{
+    struct options line = ctl_read(ctl, argc, argv);
+    struct top before = { .status = NULL };
+    struct ctl_view view = { .owner = &before, .show = show };
+    int code = 0;
+    while ((code = options_next(&line)) != OPTIONS_END) {
+        if (code == 'n') {
+            if (value_read_number(line.value, &view.times) != VALUE_OK || view.times == 0) {
+                return options_fault(&line, "--times must be a number from 1 on");
+            }
+        } else if (code == OPTIONS_ARGUMENT) {
+            return options_fault(&line, "unexpected argument '%s'", line.value);
+        } else {
+            enum ctl_common common = ctl_take_common(ctl, &line, code);
+            if (common != CTL_COMMON_TAKEN) {
+                return common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;
+            }
+        }
+    }
+    if (ctl->json) {
+        return ctl_fail(ctl, "top has no JSON output; see status, links and events for JSON");
+    }
+    code = ctl_watch(ctl, &view);
+    forget(&before);
+    return code;
+}

@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * commands.c - the table of built-in commands, and those that are short: echo, the watches, and the
+ * shapes of what this node does not have.
+ */
+#include "node/commands/commands.h"
+
+#include "base/reason.h"
+#include "core/json/json_skip.h"
+#include "core/json/json_write.h"
+#include "node/commands/commands_request.h"
+
+struct command_entry {
+    const char *name;
+    struct command_result (*run)(const struct command_call *call);
+};
+
+/* Its one argument, given by place or by name. */
+static struct command_result
+run_echo(const struct command_call *call)
+{
+    /* Health checks call it all the time, with one argument by place. */
+    struct span inner = span_part(call->args, 1, call->args.size - 2);
+    const uint8_t *end = inner.data + inner.size;
+    if (span_equal(call->kwargs, SPAN("{}")) && json_skip(inner.data, end) == end) {
+        return (struct command_result){ .success = true, .value = inner };
+    }
+    struct json_doc doc;
+    if (json_scan(call->args, NULL, 0, call->tape, &doc, NULL) != JSON_OK) {
+        return commands_failed(SPAN("ValueError"), SPAN("the argument has too many values"));
+    }
+    uint32_t placed = 0;
+    JSON_EACH_ITEM (&doc, 0, item) {
+        placed++;
+    }
+    struct span value = placed > 0 ? json_raw(&doc, 1) : SPAN_NONE;
+    if (json_scan(call->kwargs, NULL, 0, call->tape, &doc, NULL) != JSON_OK) {
+        return commands_failed(SPAN("ValueError"), SPAN("the argument has too many values"));
+    }
+    JSON_EACH_MEMBER (&doc, 0, key, named) {
+        if (!json_text_is(&doc, key, SPAN("arg"))) {
+            return commands_failed(SPAN("TypeError"),
+                COMMANDS_JOIN(call, SPAN("echo() got an unexpected keyword argument '"),
+                    json_read_text(&doc, key, call->arena), SPAN("'")));
+        }
+        if (value.size > 0) {
+            return commands_failed(
+                SPAN("TypeError"), SPAN("echo() got multiple values for argument 'arg'"));
+        }
+        value = json_raw(&doc, named);
+    }
+    if (placed > 1) {
+        struct reason reason;
+        reason_set(&reason, "echo() takes 1 positional argument but %u were given", placed);
+        return commands_failed_with(call, SPAN("TypeError"), reason.text, SPAN(""));
+    }
+    if (value.size == 0) {
+        return commands_failed(
+            SPAN("TypeError"), SPAN("echo() missing 1 required positional argument: 'arg'"));
+    }
+    return (struct command_result){ .success = true, .value = value };
+}
+
+/* Whether a JSON object, which it is for sure, has no members. */
+static bool
+is_empty_object(const struct command_call *call, struct span json)
+{
+    struct json_doc doc;
+    return json_scan(json, NULL, 0, call->tape, &doc, NULL) == JSON_OK && doc.count == 1;
+}
+
+static struct command_result
+run_echos(const struct command_call *call)
+{
+    if (!is_empty_object(call, call->kwargs)) {
+        return commands_failed(SPAN("TypeError"), SPAN("echos() takes no keyword arguments"));
+    }
+    return (struct command_result){ .success = true, .value = call->args };
+}
+
+/* The topic of a watch: what is published there reaches subscribers of this node. */
+static struct command_result
+watch(const struct command_call *call, const char *command, struct span topic, bool with_scope)
+{
+    struct command_request request;
+    struct command_filter filter;
+    struct command_result failure;
+    if (!commands_read_request(call, &request, &failure) ||
+        !commands_make_filter(call, &request, &filter, &failure) ||
+        !commands_may_ask(&filter, command, &failure)) {
+        return failure;
+    }
+    if (filter.hidden) {
+        return commands_refused(403, SPAN("discovery_access_denied"),
+            COMMANDS_JOIN(call, span_from_text(command), SPAN(" denied for namespace "),
+                request.namespace_filter));
+    }
+    struct span parts[5] = { topic };
+    size_t count = 1;
+    if (with_scope && request.scope.size > 0) {
+        parts[count++] = SPAN(".");
+        parts[count++] = request.scope;
+    }
+    if (request.namespace_filter.size > 0) {
+        parts[count++] = SPAN(".");
+        parts[count++] = request.namespace_filter;
+    }
+    buf_reset(call->out);
+    for (size_t i = 0; i < count; i++) {
+        buf_add(call->out, parts[i]);
+    }
+    struct span whole = arena_copy(call->arena, buf_span(call->out));
+    buf_reset(call->out);
+    struct json_writer writer = json_write_into(call->out);
+    json_begin_object(&writer);
+    json_write_key(&writer, "topic");
+    json_write_string(&writer, whole);
+    commands_write_generated_at(&writer, call);
+    if (request.scope.size > 0) {
+        json_write_key(&writer, "scope");
+        json_write_string(&writer, request.scope);
+    }
+    if (request.namespace_filter.size > 0) {
+        json_write_key(&writer, "namespace");
+        json_write_string(&writer, request.namespace_filter);
+    }
+    json_write_key(&writer, "cluster_id");
+    json_write_string(
+        &writer, request.cluster_id.size > 0 ? request.cluster_id : filter.own->cluster_id);
+    json_end_object(&writer);
+    return commands_written(call);
+}
+
+static struct command_result
+run_catalog_watch(const struct command_call *call)
+{
+    return watch(call, "catalog_watch", SPAN(WATCH_TOPIC), false);
+}
+
+static struct command_result
+run_summary_watch(const struct command_call *call)
+{
+    return watch(call, "summary_watch", SPAN(SUMMARY_TOPIC), true);
+}
+
+/* {<before>,"generated_at":now,<behind>}: the shape of something that is not there. */
+static struct command_result
+write_shape(const struct command_call *call, const char *before, const char *behind)
+{
+    buf_reset(call->out);
+    struct json_writer writer = json_write_into(call->out);
+    buf_add_u8(call->out, '{');
+    buf_add_text(call->out, before);
+    commands_write_generated_at(&writer, call);
+    buf_add_text(call->out, behind);
+    buf_add_u8(call->out, '}');
+    return commands_written(call);
+}
+
+static struct command_result
+run_resolver_cache_stats(const struct command_call *call)
+{
+    return write_shape(call, "\"enabled\":false,",
+        ",\"namespaces\":[],\"entry_counts\":{\"functions\":0,\"topics\":0,\"queues\":0,"
+        "\"services\":0,\"caches\":0,\"cache_profiles\":0,\"nodes\":0}");
+}
+
+static struct command_result
+run_resolver_resync(const struct command_call *call)
+{
+    return write_shape(
+        call, "\"enabled\":false,", ",\"resynced\":false,\"error\":\"resolver_mode_disabled\"");
+}
+
+/* By name: commands_find searches by halves. */
+static const struct command_entry commands[] = {
+    { "catalog_query", commands_catalog_items },
+    { "catalog_watch", run_catalog_watch },
+    { "cluster_map", commands_cluster_map },
+    { "cluster_map_v2", commands_cluster_map_v2 },
+    { "discovery_access_audit", commands_access_audit },
+    { "dns_describe", commands_dns_list },
+    { "dns_list", commands_dns_list },
+    { "dns_register", commands_dns_register },
+    { "dns_unregister", commands_dns_unregister },
+    { "echo", run_echo },
+    { "echos", run_echos },
+    { "list_peers", commands_list_peers },
+    { "namespace_policy_apply", commands_policy_apply },
+    { "namespace_policy_audit", commands_policy_audit },
+    { "namespace_policy_export", commands_policy_export },
+    { "namespace_policy_validate", commands_policy_validate },
+    { "namespace_status", commands_namespace_status },
+    { "resolver_cache_stats", run_resolver_cache_stats },
+    { "resolver_resync", run_resolver_resync },
+    { "rpc_describe", commands_rpc_describe },
+    { "rpc_describe_local", commands_rpc_describe_local },
+    { "rpc_list", commands_rpc_list },
+    { "rpc_report", commands_rpc_report },
+    { "summary_query", commands_summary_query },
+    { "summary_watch", run_summary_watch },
+};
+
+const struct command_entry *
+commands_find(struct span name)
+{
+    size_t low = 0;
+    size_t high = COUNT_OF(commands);
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        int order = span_compare(span_from_text(commands[middle].name), name);
+        if (order == 0) {
+            return &commands[middle];
+        }
+        if (order < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return NULL;
+}
+
+const struct command_entry *
+commands_next(size_t *cursor)
+{
+    return *cursor < COUNT_OF(commands) ? &commands[(*cursor)++] : NULL;
+}
+
+struct function_identity
+commands_identity(const struct command_entry *entry)
+{
+    struct span name = span_from_text(entry->name);
+    return (struct function_identity){
+        .name = name,
+        .function_id = name,
+        .version_text = SPAN(COMMANDS_VERSION_TEXT),
+        .version = { .major = 1 },
+    };
+}
+
+bool
+commands_fits(const struct command_entry *entry, const struct rpc_command *command,
+    const struct version_constraint *constraint)
+{
+    struct function_identity identity = commands_identity(entry);
+    return command->resources.count == 0 &&
+           (command->function_id.size == 0 ||
+               span_equal(command->function_id, identity.function_id)) &&
+           version_satisfies(identity.version, constraint);
+}
+
+bool
+commands_fetches(const struct command_entry *entry)
+{
+    return entry->run == commands_rpc_describe;
+}
+
+struct command_result
+commands_run(const struct command_entry *entry, const struct command_call *call)
+{
+    return entry->run(call);
+}

@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* describe.c - a fetch knows its command by ticket only: it runs to its end even if the request does not. */
+#include "node/commands/describe.h"
+
+#include "core/wire/message_fields.h"
+#include "node/commands/commands_request.h"
+#include "node/request/request_parts.h"
+
+struct fetch {
+    struct list link;   /* in node->fetches */
+    struct arena arena; /* of the questions and all texts */
+    uint64_t ticket;    /* of the command */
+    const struct command_entry *entry;
+    struct span args;
+    struct span kwargs;
+    struct instant deadline;
+    struct list questions;
+    uint32_t open_count;
+};
+
+struct question {
+    struct list link;
+    struct work work;
+    struct fetch *fetch;
+    struct node_key to;
+    const char *error; /* or NULL */
+};
+
+static void
+fetch_free(struct node *node, struct fetch *fetch)
+{
+    LIST_EACH (link, &fetch->questions) {
+        work_end(node, &CONTAINER_OF(link, struct question, link)->work);
+    }
+    list_remove(&fetch->link);
+    arena_destroy(&fetch->arena);
+    mem_give(&node->mem, fetch, sizeof(*fetch));
+}
+
+void
+describe_free_all(struct node *node)
+{
+    LIST_EACH (link, &node->fetches) {
+        fetch_free(node, CONTAINER_OF(link, struct fetch, link));
+    }
+}
+
+static struct command_result
+run_again(struct node *node, const struct fetch *fetch)
+{
+    buf_reset(&node->out);
+    struct json_writer writer = json_write_into(&node->out);
+    json_begin_array(&writer);
+    LIST_EACH (link, &fetch->questions) {
+        const struct question *question = CONTAINER_OF(link, const struct question, link);
+        if (question->error != NULL) {
+            json_begin_object(&writer);
+            message_write_text(&writer, "node_id", question->to.node_id);
+            message_write_text(&writer, "cluster_id", question->to.cluster_id);
+            message_write_text(&writer, "error", span_from_text(question->error));
+            json_end_object(&writer);
+        }
+    }
+    json_end_array(&writer);
+    struct command_fetch fetched = { .errors = node_composed(node) };
+    struct command_call call = node_command_call(node, fetch->args, fetch->kwargs);
+    call.fetch = &fetched;
+    return fetched.errors.size == 0 ? commands_no_memory() : commands_run(fetch->entry, &call);
+}
+
+/* Asking. */
+
+static struct span
+compose_question(struct node *node, const void *const *entries, size_t count)
+{
+    buf_reset(&node->out);
+    struct json_writer writer = json_write_into(&node->out);
+    json_begin_object(&writer);
+    message_write_text(&writer, "mode", SPAN("local"));
+    message_write_text(&writer, "detail_level", SPAN("full"));
+    json_write_key(&writer, "limit");
+    json_write_u64(&writer, COMMANDS_PAGE_MAX);
+    json_write_key(&writer, "spec_digests");
+    json_begin_array(&writer);
+    for (size_t i = 0; i < count; i++) {
+        json_write_string(&writer, catalog_endpoint(entries[i]).spec_digest);
+    }
+    json_end_array(&writer);
+    json_end_object(&writer);
+    return node_composed(node);
+}
+
+/* The entries are of one node. false: no memory. */
+static bool
+ask_node(struct node *node, struct fetch *fetch, const void *const *entries, size_t count)
+{
+    const struct function_key key = catalog_endpoint(entries[0]).key;
+    const struct node_key to = { arena_copy(&fetch->arena, key.cluster_id),
+        arena_copy(&fetch->arena, key.node_id) };
+    struct span kwargs = compose_question(node, entries, count);
+    struct question *question = arena_take(&fetch->arena, sizeof(*question));
+    if (to.cluster_id.data == NULL || to.node_id.data == NULL || kwargs.data == NULL ||
+        question == NULL || !work_begin(node, &question->work, WORK_SPECS)) {
+        return false;
+    }
+    question->fetch = fetch;
+    question->to = to;
+    list_push(&fetch->questions, &question->link);
+    const struct member_call call = {
+        .ticket = question->work.ticket,
+        .function = SPAN("rpc_describe_local"),
+        .target_node = to.node_id,
+        .target_cluster = to.cluster_id,
+        .args = SPAN("[]"),
+        .kwargs = kwargs,
+        .deadline = fetch->deadline,
+    };
+    if (member_call(node->member, &call, node->now, &node->actions) == MEMBER_CALL_OK) {
+        question->work.remote = true;
+        fetch->open_count++;
+    } else {
+        question->error = "unreachable";
+        work_end(node, &question->work);
+    }
+    return true;
+}
+
+static int
+compare_nodes(const void *a, const void *b)
+{
+    return span_compare(catalog_endpoint(a).key.node_id, catalog_endpoint(b).key.node_id);
+}
+
+static bool
+ask_nodes(struct node *node, struct fetch *fetch, const struct command_fetch *wanted)
+{
+    const void **entries = wanted->entries;
+    size_t end = 0;
+    order_sort(entries, wanted->count, compare_nodes);
+    for (int64_t asked = 0; asked < wanted->node_max && end < wanted->count; asked++) {
+        size_t first = end;
+        while (end < wanted->count && compare_nodes(entries[first], entries[end]) == 0) {
+            end++;
+        }
+        if (!ask_node(node, fetch, &entries[first], end - first)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool
+describe_begin(struct node *node, struct command *command, const struct command_entry *entry,
+    const struct rpc_command *ready, struct command_result *result)
+{
+    struct command_fetch wanted = { .node_max = INT64_MAX, .timeout_ns = DESCRIBE_TIMEOUT_NS };
+    struct command_call call = node_command_call(node, ready->args, ready->kwargs);
+    call.fetch = &wanted;
+    *result = commands_run(entry, &call);
+    if (!result->success || wanted.count == 0) {
+        return false;
+    }
+    *result = commands_no_memory();
+    struct fetch *fetch = mem_take(&node->mem, sizeof(*fetch));
+    if (fetch == NULL) {
+        return false;
+    }
+    uint64_t most_ns = node->config.request_timeout_ns;
+    bool sooner = wanted.timeout_ns > 0 && wanted.timeout_ns < most_ns;
+    list_push(&node->fetches, &fetch->link);
+    list_init(&fetch->questions);
+    arena_init(&fetch->arena, &node->mem);
+    fetch->entry = entry;
+    fetch->args = arena_copy(&fetch->arena, ready->args);
+    fetch->kwargs = arena_copy(&fetch->arena, ready->kwargs);
+    fetch->deadline = instant_after(node->now.mono, sooner ? wanted.timeout_ns : most_ns);
+    if (fetch->args.data != NULL && fetch->kwargs.data != NULL &&
+        work_begin(node, &command->work, WORK_COMMAND) && ask_nodes(node, fetch, &wanted)) {
+        fetch->ticket = command->work.ticket;
+        if (fetch->open_count > 0) {
+            return true;
+        }
+        *result = run_again(node, fetch);
+    }
+    fetch_free(node, fetch);
+    return false;
+}
+
+/* Answers. */
+
+static void
+finish(struct node *node, const struct fetch *fetch, struct command *command)
+{
+    const struct command_result result = run_again(node, fetch);
+    if (result.success) {
+        request_answered(node, command, MEMBER_ANSWERED, result.value);
+    } else {
+        const struct reply_failure failure = request_explain(node, &result);
+        request_fail(node, command->request, &failure);
+    }
+}
+
+void
+describe_answered(
+    struct node *node, struct work *work, enum member_outcome outcome, struct span body)
+{
+    struct question *question = CONTAINER_OF(work, struct question, work);
+    struct fetch *fetch = question->fetch;
+    struct message_scratch scratch = node_scratch(node);
+    work->remote = false;
+    work_end(node, work);
+    switch (outcome) {
+    case MEMBER_ANSWERED:
+        (void)catalog_learn_specs(
+            member_catalog(node->member), question->to.node_id, body, &scratch);
+        break;
+    case MEMBER_FAILED:
+        question->error = "rpc_describe_local failed";
+        break;
+    case MEMBER_TIMED_OUT:
+        question->error = "timeout";
+        break;
+    case MEMBER_LOST:
+        question->error = "connection lost";
+        break;
+    }
+    if (--fetch->open_count > 0) {
+        return;
+    }
+    struct work *waiting = work_find(node, fetch->ticket);
+    if (waiting != NULL) {
+        finish(node, fetch, CONTAINER_OF(waiting, struct command, work));
+    }
+    fetch_free(node, fetch);
+}

@@ -1,0 +1,324 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* services.c - what is offered, how another configuration takes its place, and what callers have to give. */
+#include "node/discovery/services.h"
+
+#include "core/limits.h"
+#include "core/wire/delta.h"
+#include "node/worker_said.h"
+
+static uint32_t
+command_count(void)
+{
+    size_t cursor = 0;
+    uint32_t count = 0;
+    while (commands_next(&cursor) != NULL) {
+        count++;
+    }
+    return count;
+}
+
+static void
+free_services(struct node *node, struct service **services, uint32_t count)
+{
+    for (uint32_t i = 0; services != NULL && i < count; i++) {
+        mem_give(&node->mem, services[i], services[i] == NULL ? 0 : sizeof(struct service));
+    }
+    mem_give(&node->mem, services, services == NULL ? 0 : count * sizeof(*services));
+}
+
+bool
+services_create(struct node *node)
+{
+    uint32_t command_total = command_count();
+    node->service_count = command_total + node->config.function_count;
+    node->services = mem_take(&node->mem, node->service_count * sizeof(*node->services));
+    size_t cursor = 0;
+    for (uint32_t i = 0; node->services != NULL && i < node->service_count; i++) {
+        struct service *service = mem_take(&node->mem, sizeof(*service));
+        if (service == NULL) {
+            return false;
+        }
+        node->services[i] = service;
+        if (i < command_total) {
+            service->command = commands_next(&cursor);
+        } else {
+            service->function = &node->config.functions[i - command_total];
+        }
+    }
+    return node->services != NULL;
+}
+
+void
+services_free(struct node *node)
+{
+    worker_said_free(node);
+    free_services(node, node->services, node->service_count);
+}
+
+/* What callers have to give. */
+
+const struct function_spec *
+services_spec_of(const struct node *node, const struct node_function *function)
+{
+    if (function->spec != NULL || node->told_specs.count == 0) {
+        return function->spec;
+    }
+    const struct told_spec *told = worker_said_of(node, function->worker, function->identity.name);
+    return told == NULL ? NULL : told->spec;
+}
+
+bool
+services_accept(struct node *node, const struct node_function *function,
+    const struct function_arguments *arguments, struct span *fault)
+{
+    const struct function_spec *spec = services_spec_of(node, function);
+    struct message_scratch scratch = node_scratch(node);
+    struct reason why;
+    if (spec == NULL ||
+        function_spec_accepts(spec, function->identity.name, arguments, &scratch, &why)) {
+        return true;
+    }
+    *fault = arena_copy(&node->arena, span_from_text(why.text));
+    return false;
+}
+
+/* Offering. */
+
+/* What is said of it in the cluster; `scratch` holds the texts of its spec. */
+static struct member_offer
+offer_of(struct node *node, struct service *service, struct arena *scratch)
+{
+    if (service->command != NULL) {
+        return (struct member_offer){
+            .identity = commands_identity(service->command),
+            .context = service,
+        };
+    }
+    const struct node_function *function = service->function;
+    struct member_offer offer = {
+        .identity = function->identity,
+        .resources = function->resources,
+        .tags = function->tags,
+        .scope = function->scope,
+        .context = service,
+    };
+    const struct function_subject subject = {
+        .identity = &function->identity,
+        .resources = &function->resources,
+        .tags = &function->tags,
+        .scope = function->scope.size == 0 ? SPAN("zone") : function->scope,
+    };
+    struct function_texts texts;
+    const struct function_spec *spec = services_spec_of(node, function);
+    if (spec != NULL && function_spec_encode(spec, &subject, &node->mem, scratch, &texts)) {
+        offer.rpc_summary = texts.summary;
+        offer.rpc_spec = texts.spec;
+        offer.spec_digest = texts.digest;
+    }
+    return offer;
+}
+
+static bool
+is_offered(const struct node *node, const struct member_offer *offer)
+{
+    struct function_key key = {
+        .cluster_id = node->config.member.cluster_id,
+        .node_id = node->config.member.url,
+        .identity = offer->identity,
+        .resources = offer->resources,
+    };
+    return catalog_find(member_catalog(node->member), &key) != NULL;
+}
+
+/* NULL: it is offered now. */
+static const char *
+why_not_offered(struct node *node, const struct service *service, const struct member_offer *offer)
+{
+    if (is_offered(node, offer)) {
+        return "the same function is already offered";
+    }
+    if (service->function != NULL && commands_find(offer->identity.name) != NULL) {
+        return "a built-in command has this name";
+    }
+    enum catalog_result result = member_offer(node->member, offer, node->now);
+    return result == CATALOG_OK ? NULL : catalog_result_name(result);
+}
+
+const char *
+services_offer(struct node *node, struct service *service)
+{
+    struct arena scratch;
+    arena_init(&scratch, &node->mem);
+    const struct member_offer offer = offer_of(node, service, &scratch);
+    const char *reason = why_not_offered(node, service, &offer);
+    arena_destroy(&scratch);
+    return reason;
+}
+
+static void
+offer_or_report(struct node *node, struct service *service)
+{
+    const char *reason = services_offer(node, service);
+    if (reason != NULL) {
+        struct span name = service->command != NULL ? commands_identity(service->command).name
+                                                    : service->function->identity.name;
+        LOG_ERROR(node->log, "function.not_offered", LOG_SPAN("function", name),
+            LOG_TEXT("reason", reason));
+    }
+}
+
+void
+services_offer_all(struct node *node)
+{
+    for (uint32_t i = 0; i < node->service_count; i++) {
+        offer_or_report(node, node->services[i]);
+    }
+}
+
+void
+services_offer_again(struct node *node, struct service *service)
+{
+    struct arena scratch;
+    if (node->life != NODE_SERVING) {
+        return;
+    }
+    arena_init(&scratch, &node->mem);
+    const struct member_offer offer = offer_of(node, service, &scratch);
+    enum catalog_result result = member_offer(node->member, &offer, node->now);
+    arena_destroy(&scratch);
+    if (result != CATALOG_OK && result != CATALOG_REFRESHED) {
+        LOG_ERROR(node->log, "function.not_offered",
+            LOG_SPAN("function", service->function->identity.name),
+            LOG_TEXT("reason", catalog_result_name(result)));
+    }
+}
+
+void
+services_withdraw(struct node *node, const struct service *service)
+{
+    const struct node_function *function = service->function;
+    if (commands_find(function->identity.name) == NULL) {
+        (void)member_withdraw(
+            node->member, &function->identity, &function->resources, PRUNE_WITHDRAWN);
+    }
+}
+
+/* Another configuration. */
+
+/* For the cluster: its key in the catalog. */
+static bool
+is_one_function(const struct node_function *a, const struct node_function *b)
+{
+    return span_equal(a->identity.name, b->identity.name) &&
+           span_equal(a->identity.function_id, b->identity.function_id) &&
+           span_equal(a->identity.version_text, b->identity.version_text) &&
+           text_list_equal(&a->resources, &b->resources);
+}
+
+/* It mostly stands where it stood. NULL: it is new. */
+static struct service *
+find_service(const struct node *node, const struct node_function *function, uint32_t expected)
+{
+    for (uint32_t i = 0; i < node->service_count; i++) {
+        struct service *service = node->services[(expected + i) % node->service_count];
+        if (service->function != NULL && !service->stays &&
+            is_one_function(service->function, function)) {
+            return service;
+        }
+    }
+    return NULL;
+}
+
+/* The services of another configuration: those that stay, and new ones. NULL: no memory. */
+static struct service **
+choose_services(struct node *node, const struct node_config *config, uint32_t count)
+{
+    struct service **services = mem_take(&node->mem, count * sizeof(*services));
+    uint32_t command_total = count - config->function_count;
+    bool whole = services != NULL;
+    for (uint32_t i = 0; whole && i < count; i++) {
+        struct service *known = i < command_total
+                                    ? node->services[i]
+                                    : find_service(node, &config->functions[i - command_total], i);
+        services[i] = known != NULL ? known : mem_take(&node->mem, sizeof(*known));
+        whole = services[i] != NULL;
+        if (known != NULL) {
+            known->stays = true;
+        }
+    }
+    if (whole) {
+        return services;
+    }
+    for (uint32_t i = 0; services != NULL && i < count; i++) {
+        if (services[i] != NULL && services[i]->stays) {
+            services[i]->stays = false;
+            services[i] = NULL;
+        }
+    }
+    free_services(node, services, count);
+    return NULL;
+}
+
+/* First what goes: a name or an id may be wanted by what comes. */
+static void
+withdraw_others(struct node *node)
+{
+    for (uint32_t i = 0; i < node->service_count; i++) {
+        struct service *service = node->services[i];
+        if (service->stays) {
+            service->stays = false;
+            node->services[i] = NULL;
+        } else {
+            services_withdraw(node, service);
+        }
+    }
+}
+
+/* What the cluster hears of it besides its key. */
+static bool
+says_the_same(const struct node *node, const struct node_function *a, const struct node_function *b)
+{
+    return text_list_equal(&a->tags, &b->tags) && span_equal(a->scope, b->scope) &&
+           function_spec_equal(services_spec_of(node, a), services_spec_of(node, b));
+}
+
+static void
+take_function(struct node *node, struct service *service, const struct node_function *function)
+{
+    bool is_new = service->function == NULL;
+    bool same = !is_new && says_the_same(node, service->function, function);
+    service->function = function;
+    if (node->life != NODE_SERVING || same) {
+        return;
+    }
+    if (is_new) {
+        worker_said_make_room(node, function);
+        offer_or_report(node, service);
+    } else {
+        services_offer_again(node, service);
+    }
+}
+
+bool
+node_reconfigure(struct node *node, const struct node_config *config)
+{
+    uint32_t command_total = command_count();
+    uint32_t count = command_total + config->function_count;
+    struct service **services = choose_services(node, config, count);
+    if (services == NULL) {
+        return false;
+    }
+    withdraw_others(node);
+    free_services(node, node->services, node->service_count);
+    node->services = services;
+    node->service_count = count;
+    for (uint32_t i = command_total; i < count; i++) {
+        take_function(node, services[i], &config->functions[i - command_total]);
+    }
+    node->config.functions = config->functions;
+    node->config.function_count = config->function_count;
+    member_change_seeds(node->member, &config->member.seeds, node->now);
+    node->mem.cap = config->memory_max;
+    node->reconfigured = true;
+    return true;
+}

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* summary.c - counting the endpoints of each name, and the reference's ServiceSummary. */
+#include "node/discovery/summary.h"
+
+#include "core/wire/message_fields.h"
+#include "node/commands/commands_request.h"
+
+struct span
+summary_namespace(struct span name)
+{
+    struct span namespace = commands_namespace_of(name);
+    return namespace.size == 0 ? name : namespace;
+}
+
+bool
+summary_is_selected(const struct text_list *namespaces, struct span name)
+{
+    bool selected = namespaces->count == 0;
+    for (uint32_t i = 0; !selected && i < namespaces->count; i++) {
+        selected = commands_in_namespace(namespaces->items[i], summary_namespace(name));
+    }
+    return selected;
+}
+
+int
+summary_compare(const void *a, const void *b)
+{
+    const struct summary *x = a;
+    const struct summary *y = b;
+    int order = span_compare(summary_namespace(x->service_id), summary_namespace(y->service_id));
+    order = order != 0 ? order : span_compare(x->service_id, y->service_id);
+    return order != 0 ? order : span_compare(x->cluster_id, y->cluster_id);
+}
+
+bool
+summary_next(struct member *member, size_t *cursor, struct instant now, struct summary *summary)
+{
+    const struct catalog *catalog = member_catalog(member);
+    const struct catalog_entry *entry;
+    *summary = (struct summary){ .cluster_id = member_config_of(member)->cluster_id };
+    while (summary->endpoint_count == 0 && (entry = catalog_next(catalog, cursor)) != NULL) {
+        summary->service_id = identity_name(entry->identity);
+        /* The first endpoint of a name stands for all. */
+        if (catalog_next_named(catalog, summary->service_id, NULL) != entry) {
+            continue;
+        }
+        for (; entry != NULL; entry = catalog_next_named(catalog, summary->service_id, entry)) {
+            summary->endpoint_count += catalog_entry_alive(entry, now);
+        }
+    }
+    return summary->endpoint_count > 0;
+}
+
+void
+summary_write(struct json_writer *writer, const struct summary *summary,
+    const struct summary_context *context)
+{
+    if (summary->json.size > 0) {
+        json_write_raw(writer, summary->json);
+        return;
+    }
+    const struct namespace_rule *rule =
+        namespaces_decide_source(context->namespaces, summary->service_id, summary->cluster_id)
+            .rule;
+    json_begin_object(writer);
+    message_write_text(writer, "namespace", summary_namespace(summary->service_id));
+    message_write_text(writer, "service_id", summary->service_id);
+    message_write_list(
+        writer, "regions", &(struct text_list){ &context->region, context->region.size > 0 });
+    json_write_key(writer, "endpoint_count");
+    json_write_u64(writer, summary->endpoint_count);
+    /* Constants in the reference too. */
+    message_write_text(writer, "health_band", SPAN("healthy"));
+    json_write_key(writer, "latency_band_ms");
+    json_write_raw(writer, SPAN("[0,0]"));
+    json_write_key(writer, "ttl_seconds");
+    json_write_seconds(writer, (int64_t)context->ttl_ns);
+    json_write_key(writer, "generated_at");
+    json_write_seconds(writer, context->now.ns);
+    message_write_text(writer, "source_cluster", summary->cluster_id);
+    if (context->scope.size > 0) {
+        message_write_text(writer, "scope", context->scope);
+    }
+    if (rule != NULL && rule->policy_version.size > 0) {
+        message_write_text(writer, "policy_version", rule->policy_version);
+    }
+    json_end_object(writer);
+}

@@ -1,0 +1,319 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * plan.c - finding dependencies and making levels of them. Replacing references is in plan_substitute.c.
+ */
+#include "node/request/plan.h"
+
+#include "core/limits.h"
+#include "node/request/order.h"
+#include "node/request/plan_strings.h"
+
+#define BITS_PER_WORD 64u
+#define LEVEL_NONE    UINT32_MAX
+
+struct maker {
+    const struct rpc_command *commands;
+    uint32_t count;
+    struct plan_step *steps;
+    struct plan_value *names; /* by rank; without results */
+    uint32_t *index_of;       /* rank to index of the command */
+    uint64_t *wanted; /* by rank, word_count words each: the ranks of those that depend on it */
+    uint32_t word_count;
+    uint32_t *needs; /* by rank: on how many it depends that have no level yet */
+    uint32_t kept_count;
+    struct message_scratch *scratch;
+};
+
+const char *
+plan_result_name(enum plan_result result)
+{
+    switch (result) {
+    case PLAN_OK:
+        return "ok";
+    case PLAN_EMPTY:
+        return "empty";
+    case PLAN_CYCLE:
+        return "cycle";
+    case PLAN_TOO_LARGE:
+        return "too_large";
+    case PLAN_BAD_VALUE:
+        return "bad_value";
+    case PLAN_NO_MEMORY:
+        return "no_memory";
+    }
+    return "unknown";
+}
+
+/* By name; those of one name in the order they came, so that the last one wins. */
+static int
+compare_commands(const void *a, const void *b)
+{
+    const struct rpc_command *x = a;
+    const struct rpc_command *y = b;
+    int order = span_compare(x->name, y->name);
+    return order != 0 ? order : (x > y) - (x < y);
+}
+
+static bool
+maker_init(struct maker *maker)
+{
+    struct arena *arena = maker->scratch->arena;
+    size_t count = maker->count;
+    maker->word_count = (maker->count + BITS_PER_WORD - 1) / BITS_PER_WORD;
+    maker->steps = arena_take(arena, count * sizeof(*maker->steps));
+    maker->names = arena_take(arena, count * sizeof(*maker->names));
+    maker->index_of = arena_take(arena, count * sizeof(*maker->index_of));
+    maker->wanted = arena_take(arena, count * maker->word_count * sizeof(*maker->wanted));
+    maker->needs = arena_take(arena, count * sizeof(*maker->needs));
+    return maker->steps != NULL && maker->names != NULL && maker->index_of != NULL &&
+           maker->wanted != NULL && maker->needs != NULL;
+}
+
+/* The word that says whether `rank` depends on `needed`; its bit goes to *bit. */
+static uint64_t *
+dependency(const struct maker *maker, uint32_t rank, uint32_t needed, uint64_t *bit)
+{
+    *bit = UINT64_C(1) << rank % BITS_PER_WORD;
+    return &maker->wanted[(size_t)needed * maker->word_count + rank / BITS_PER_WORD];
+}
+
+static void
+add_dependency(const struct maker *maker, uint32_t rank, uint32_t needed)
+{
+    uint64_t bit;
+    uint64_t *word = dependency(maker, rank, needed, &bit);
+    maker->needs[rank] += (*word & bit) == 0;
+    *word |= bit;
+}
+
+static bool
+rank_names(struct maker *maker)
+{
+    const void **sorted = arena_take(maker->scratch->arena, maker->count * sizeof(*sorted));
+    if (sorted == NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < maker->count; i++) {
+        sorted[i] = &maker->commands[i];
+    }
+    order_sort(sorted, maker->count, compare_commands);
+    for (uint32_t i = 0; i < maker->count; i++) {
+        const struct rpc_command *command = sorted[i];
+        const struct rpc_command *next = i + 1 < maker->count ? sorted[i + 1] : NULL;
+        uint32_t index = (uint32_t)(command - maker->commands);
+        if (next != NULL && span_equal(command->name, next->name)) {
+            maker->steps[index].replaced = true;
+            continue;
+        }
+        uint32_t rank = maker->kept_count++;
+        maker->steps[index].rank = rank;
+        maker->names[rank].name = command->name;
+        maker->index_of[rank] = index;
+    }
+    return true;
+}
+
+/* Collects the names that one command's arguments refer to. */
+struct collector {
+    const struct maker *maker;
+    uint32_t rank;
+    bool depends; /* else it is enough to know whether there is a name */
+    bool refers;
+};
+
+static bool
+collect(void *owner, struct span text, uint32_t token)
+{
+    struct collector *collector = owner;
+    const struct maker *maker = collector->maker;
+    (void)token;
+    uint32_t rank = plan_find_name(maker->names, maker->kept_count, text);
+    if (rank == PLAN_NO_NAME) {
+        struct span base = span_part(text, 0, span_find(text, '.'));
+        rank =
+            base.size == text.size ? rank : plan_find_name(maker->names, maker->kept_count, base);
+    }
+    if (rank == PLAN_NO_NAME) {
+        return true;
+    }
+    collector->refers = true;
+    if (collector->depends) {
+        add_dependency(maker, collector->rank, rank);
+    }
+    return true;
+}
+
+static enum plan_result
+read_references(const struct maker *maker, uint32_t index)
+{
+    const struct rpc_command *command = &maker->commands[index];
+    struct plan_step *step = &maker->steps[index];
+    struct collector of_args = { .maker = maker, .rank = step->rank, .depends = true };
+    struct collector of_kwargs = { .maker = maker };
+    bool alone = maker->kept_count == 1;
+    if (!alone || plan_could_name(command->args, command->name)) {
+        enum plan_result result =
+            plan_each_string(command->args, maker->scratch, collect, &of_args);
+        if (result != PLAN_OK) {
+            return result;
+        }
+    }
+    /* One command has nobody to refer to but itself, which has not finished when it starts. */
+    if (!alone) {
+        enum plan_result result =
+            plan_each_string(command->kwargs, maker->scratch, collect, &of_kwargs);
+        if (result != PLAN_OK) {
+            return result;
+        }
+    }
+    step->args_refer = of_args.refers;
+    step->kwargs_refer = of_kwargs.refers;
+    return PLAN_OK;
+}
+
+/* `rank` has its level: those that wait for nobody else get theirs, and come to the end of `ready`. */
+static uint32_t
+release_dependants(struct maker *maker, uint32_t rank, uint32_t *ready, uint32_t ready_count)
+{
+    uint32_t level = maker->steps[maker->index_of[rank]].level;
+    const uint64_t *words = &maker->wanted[(size_t)rank * maker->word_count];
+    for (uint32_t i = 0; i < maker->word_count; i++) {
+        for (uint64_t word = words[i]; word != 0; word &= word - 1) {
+            uint32_t dependant = i * BITS_PER_WORD + (uint32_t)__builtin_ctzll(word);
+            maker->needs[dependant]--;
+            if (maker->needs[dependant] == 0) {
+                /* Levels only grow in the order of `ready`: the last one that it waited for has the highest. */
+                maker->steps[maker->index_of[dependant]].level = level + 1;
+                ready[ready_count] = dependant;
+                ready_count++;
+            }
+        }
+    }
+    return ready_count;
+}
+
+/* PLAN_CYCLE: some have no level. */
+static enum plan_result
+make_levels(struct maker *maker, uint32_t *level_count)
+{
+    uint32_t *ready = arena_take(maker->scratch->arena, maker->kept_count * sizeof(*ready));
+    uint32_t ready_count = 0;
+    if (ready == NULL) {
+        return PLAN_NO_MEMORY;
+    }
+    for (uint32_t rank = 0; rank < maker->kept_count; rank++) {
+        bool is_ready = maker->needs[rank] == 0;
+        maker->steps[maker->index_of[rank]].level = is_ready ? 0 : LEVEL_NONE;
+        if (is_ready) {
+            ready[ready_count] = rank;
+            ready_count++;
+        }
+    }
+    for (uint32_t i = 0; i < ready_count; i++) {
+        ready_count = release_dependants(maker, ready[i], ready, ready_count);
+    }
+    if (ready_count < maker->kept_count) {
+        return PLAN_CYCLE;
+    }
+    *level_count = maker->steps[maker->index_of[ready[ready_count - 1]]].level + 1;
+    return PLAN_OK;
+}
+
+/* A dependency of `rank` that got no level either. */
+static uint32_t
+blocking(const struct maker *maker, uint32_t rank)
+{
+    for (uint32_t other = 0; other < maker->kept_count; other++) {
+        uint64_t bit;
+        bool needed = (*dependency(maker, rank, other, &bit) & bit) != 0;
+        if (needed && maker->steps[maker->index_of[other]].level == LEVEL_NONE) {
+            return other;
+        }
+    }
+    CHECK(false);
+    return 0;
+}
+
+static enum plan_result
+name_cycle(const struct maker *maker, struct plan *plan)
+{
+    uint32_t *cycle = arena_take(maker->scratch->arena, (COMMANDS_MAX + 1) * sizeof(*cycle));
+    if (cycle == NULL) {
+        return PLAN_NO_MEMORY;
+    }
+    uint32_t rank = 0;
+    while (maker->steps[maker->index_of[rank]].level != LEVEL_NONE) {
+        rank++;
+    }
+    /* After as many steps as there are commands the walk goes round the cycle. */
+    for (uint32_t i = 0; i < maker->kept_count; i++) {
+        rank = blocking(maker, rank);
+    }
+    /* From the end, since the walk goes from a command to what it needs. */
+    uint32_t at = COMMANDS_MAX + 1;
+    uint32_t first = rank;
+    cycle[--at] = maker->index_of[rank];
+    do {
+        rank = blocking(maker, rank);
+        cycle[--at] = maker->index_of[rank];
+    } while (rank != first);
+    *plan = (struct plan){ .cycle = &cycle[at], .cycle_count = COMMANDS_MAX + 1 - at };
+    return PLAN_CYCLE;
+}
+
+/* false: no string of `json` is `name` or a path that begins with it. */
+static bool
+may_name(struct span json, struct span name)
+{
+    if (json.size < name.size + 2) {
+        return false;
+    }
+    for (struct span rest = json; rest.size > name.size + 1;) {
+        size_t quote = span_find(rest, '"');
+        rest = span_after(rest, quote + (quote < rest.size));
+        bool ends =
+            rest.size > name.size && (rest.data[name.size] == '"' || rest.data[name.size] == '.');
+        if (ends && span_starts_with(rest, name)) {
+            return true;
+        }
+    }
+    return span_find(json, '\\') < json.size;
+}
+
+enum plan_result
+plan_make(const struct rpc_command *commands, uint32_t count, struct message_scratch *scratch,
+    struct plan *plan)
+{
+    CHECK(count <= COMMANDS_MAX);
+    if (count == 0) {
+        return PLAN_EMPTY;
+    }
+    /* Most requests have one command, which could only refer to itself. */
+    if (count == 1 && !may_name(commands->args, commands->name) &&
+        !may_name(commands->kwargs, commands->name)) {
+        static const struct plan_step only;
+        *plan = (struct plan){ .steps = &only, .kept_count = 1, .level_count = 1 };
+        return PLAN_OK;
+    }
+    struct maker maker = { .commands = commands, .count = count, .scratch = scratch };
+    if (!maker_init(&maker) || !rank_names(&maker)) {
+        return PLAN_NO_MEMORY;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        enum plan_result result = maker.steps[i].replaced ? PLAN_OK : read_references(&maker, i);
+        if (result != PLAN_OK) {
+            return result;
+        }
+    }
+    uint32_t level_count = 0;
+    enum plan_result result = make_levels(&maker, &level_count);
+    if (result != PLAN_OK) {
+        return result == PLAN_CYCLE ? name_cycle(&maker, plan) : result;
+    }
+    *plan = (struct plan){
+        .steps = maker.steps,
+        .kept_count = maker.kept_count,
+        .level_count = level_count,
+    };
+    return PLAN_OK;
+}
