@@ -96,10 +96,10 @@ tell_more_calls(struct bridge *bridge, struct now now)
     events->calls_more = 0;
 }
 
-void
-bridge_events_call(
-    struct bridge *bridge, const struct bridge_failed_call *call, const struct call_error *error)
+static void
+note_failed_call(struct bridge *bridge, const struct call_record *call)
 {
+    const struct call_error *error = call->error;
     struct bridge_events *events = &bridge->events;
     struct now now = bridge->now;
     tell_more_calls(bridge, now);
@@ -124,6 +124,29 @@ bridge_events_call(
         .took_ns = instant_between(call->started_at, now.mono),
     };
     note(bridge, &event, now.wall);
+}
+
+void
+bridge_record_call(struct bridge *bridge, const struct call_record *call)
+{
+    static const uint64_t bounds_us[] = BRIDGE_CALL_BUCKETS;
+    if (call->error != NULL) {
+        note_failed_call(bridge, call);
+    }
+    if (call->link == BRIDGE_EVENT_NO_LINK) {
+        return;
+    }
+    struct bridge_link_stats *link = &bridge->ports[call->link].stats;
+    struct bridge_call_stats *stats =
+        call->direction == POLICY_EXPORT ? &link->from_link : &link->to_link;
+    uint64_t took_ns = instant_between(call->started_at, bridge->now.mono);
+    uint32_t bucket = 0;
+    while (bucket < BRIDGE_CALL_BUCKET_COUNT && took_ns > bounds_us[bucket] * US_NS) {
+        bucket++;
+    }
+    stats->by_result[call->result]++;
+    stats->buckets[bucket]++;
+    stats->sum_ns += took_ns;
 }
 
 /* ---- Links ---- */

@@ -88,15 +88,17 @@ void bridge_note_reload(
 void bridge_events_init(struct bridge *bridge);
 void bridge_events_destroy(struct bridge *bridge);
 
-/* A call that waits since `started_at` ends with this error. `function` as our cluster calls it. */
-struct bridge_failed_call {
-    uint32_t link; /* or BRIDGE_EVENT_NO_LINK */
-    enum policy_direction direction;
-    struct span function;
+/* One call that has ended. */
+struct call_record {
+    uint32_t link;                   /* or BRIDGE_EVENT_NO_LINK */
+    enum policy_direction direction; /* POLICY_EXPORT: the far side called */
+    struct span function;            /* the name in our cluster; needed with `error` */
     struct instant started_at;
+    uint32_t result;                /* call_result_name() */
+    const struct call_error *error; /* becomes an event; or NULL */
 };
-void bridge_events_call(
-    struct bridge *bridge, const struct bridge_failed_call *call, const struct call_error *error);
+/* The only place that counts the end of a call. */
+void bridge_record_call(struct bridge *bridge, const struct call_record *call);
 
 /* Once a step: what links and clocks have come to, and failed calls that are not told one by one. */
 void bridge_events_watch(struct bridge *bridge, uint32_t link, struct now now);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* bridge_state.c - what the files of the engine share: composing, and counting how calls end. */
+/* bridge_state.c - what the files of the engine share: ports, composing, and the errors of limits. */
 #include "bridge/bridge_state.h"
 
 void
@@ -43,21 +43,6 @@ bridge_composed(struct bridge *bridge)
     struct span copy = arena_copy(&bridge->arena, buf_span(&bridge->out));
     bridge->actions.lost += copy.data == NULL;
     return copy;
-}
-
-void
-bridge_count_result(
-    struct bridge_call_stats *stats, uint32_t result, struct instant started_at, struct instant now)
-{
-    static const uint64_t bounds_us[] = BRIDGE_CALL_BUCKETS;
-    uint64_t took_ns = instant_between(started_at, now);
-    uint32_t bucket = 0;
-    while (bucket < BRIDGE_CALL_BUCKET_COUNT && took_ns > bounds_us[bucket] * US_NS) {
-        bucket++;
-    }
-    stats->by_result[result]++;
-    stats->buckets[bucket]++;
-    stats->sum_ns += took_ns;
 }
 
 struct call_error

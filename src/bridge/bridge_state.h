@@ -17,7 +17,7 @@
  *   far_calls.c      a far call at a node, and its reply          near_calls.c    a call over a link, and its end
  *   link_calls.c     frames of calls                              providers.c     links and nodes whose calls fail
  *   specs.c          what functions of servers take, asked for
- *   bridge_events.c  the last events            bridge_state.c  composing and counting
+ *   bridge_events.c  the last events            bridge_state.c  ports and composing
  */
 #ifndef BRIDGE_BRIDGE_STATE_H
 #define BRIDGE_BRIDGE_STATE_H
@@ -190,9 +190,6 @@ void bridge_touch(struct bridge *bridge, uint32_t link);
 
 /* The content of bridge->out, copied to the step's arena; empty when memory ran out. */
 struct span bridge_composed(struct bridge *bridge);
-
-void bridge_count_result(struct bridge_call_stats *stats, uint32_t result,
-    struct instant started_at, struct instant now);
 
 /* What a rule does not allow a call. `amount` as call_limit_explain() has it. The text lives as long as the step. */
 struct call_error bridge_limit_error(struct bridge *bridge, const struct call_limit *limit,

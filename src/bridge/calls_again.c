@@ -219,9 +219,7 @@ calls_again_recognise(struct bridge *bridge, const struct rib_export *exported,
     }
     struct link_reply reply = repeat->reply;
     reply.call_id = call->call_id;
-    bool ok = reply.status == LINK_REPLY_OK;
-    bridge_count_result(&bridge->ports[exported->link].stats.from_link,
-        ok ? CALL_RESULT_OK : CALL_RESULT_FAILED, now.mono, now.mono);
-    link_calls_reply(bridge, exported->link, &reply);
+    const struct far_call repeated = { .link = exported->link, .started_at = now.mono };
+    far_calls_reply(bridge, &repeated, &reply, NULL);
     return true;
 }

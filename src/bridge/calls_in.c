@@ -5,7 +5,6 @@
 #include "bridge/calls_again.h"
 #include "bridge/calls_held.h"
 #include "bridge/far_calls.h"
-#include "bridge/link_calls.h"
 #include "bridge/transit_calls.h"
 
 /* The call ends here, before anybody has worked on it. */
@@ -13,14 +12,13 @@ static void
 refuse(struct bridge *bridge, uint32_t link, const struct link_call *call,
     const struct call_error *error)
 {
-    const struct bridge_failed_call failed = {
+    const struct far_call refused = {
         .link = link,
-        .direction = POLICY_EXPORT,
-        .function = far_calls_function(bridge, link, call->route_id),
+        .call_id = call->call_id,
+        .route_id = call->route_id,
         .started_at = bridge->now.mono,
     };
-    bridge_events_call(bridge, &failed, error);
-    link_calls_reply_error(bridge, link, call->call_id, error);
+    far_calls_tell_error(bridge, &refused, error);
 }
 
 static void

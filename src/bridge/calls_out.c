@@ -93,17 +93,15 @@ calls_out_called(void *owner, const struct member_incoming *incoming, struct mem
             return;
         }
     }
-    const struct bridge_failed_call failed = {
+    const struct call_record failed = {
         .link = import == NULL ? BRIDGE_EVENT_NO_LINK : import->link,
         .direction = POLICY_IMPORT,
         .function = asked->command,
         .started_at = now.mono,
+        .result = call_result_index(error.code),
+        .error = &error,
     };
-    bridge_events_call(bridge, &failed, &error);
-    if (import != NULL) {
-        bridge_count_result(&bridge->ports[import->link].stats.to_link,
-            call_result_index(error.code), now.mono, now.mono);
-    }
+    bridge_record_call(bridge, &failed);
     refuse_call(bridge, back, asked->command, &error, now);
 }
 
@@ -116,17 +114,10 @@ calls_out_fail(
     } else if (call->probe != 0) {
         probe_calls_failed(bridge, call, error, now);
     } else {
-        const struct bridge_failed_call failed = {
-            .link = call->link,
-            .direction = POLICY_IMPORT,
-            .function = call->command,
-            .started_at = call->started_at,
-        };
-        bridge_events_call(bridge, &failed, error);
         refuse_call(bridge, call->back, call->command, error, now);
         near_calls_trace(bridge, call, call_result_index(error->code), SPAN_NONE);
     }
-    near_calls_end(bridge, call, call_result_index(error->code), now);
+    near_calls_end(bridge, call, call_result_index(error->code), error);
 }
 
 void
@@ -196,7 +187,7 @@ calls_out_answer(
         /* Nothing of ours is made of it: whoever embeds it looks at it. */
         providers_note_answer(bridge, provider_of_near(call), ok, reply->body);
         transit_calls_answer(bridge, call, reply, now);
-        near_calls_end(bridge, call, ok ? CALL_RESULT_OK : CALL_RESULT_FAILED, now);
+        near_calls_end(bridge, call, ok ? CALL_RESULT_OK : CALL_RESULT_FAILED, NULL);
         return;
     }
     if (!body_is(bridge, reply->body, !ok)) {
@@ -213,5 +204,5 @@ calls_out_answer(
         member_answer(bridge->member, call->back, ok, reply->body, now, &bridge->actions);
         near_calls_trace(bridge, call, ok ? CALL_RESULT_OK : CALL_RESULT_FAILED, reply->hops);
     }
-    near_calls_end(bridge, call, ok ? CALL_RESULT_OK : CALL_RESULT_FAILED, now);
+    near_calls_end(bridge, call, ok ? CALL_RESULT_OK : CALL_RESULT_FAILED, NULL);
 }

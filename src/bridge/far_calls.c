@@ -184,20 +184,25 @@ far_calls_forget(struct bridge *bridge, struct far_call *call)
     forward_end_far(&bridge->forward, call);
 }
 
-/* Whoever asked may be gone, and then nobody else has asked so far. */
-static void
-tell(struct bridge *bridge, const struct far_call *call, const struct link_reply *reply)
+void
+far_calls_reply(struct bridge *bridge, const struct far_call *call, const struct link_reply *reply,
+    const struct call_error *error)
 {
+    const struct rib_export *exported =
+        error == NULL ? NULL : rib_find_export(bridge->rib, call->link, call->route_id);
+    uint32_t answered = reply->status == LINK_REPLY_OK ? CALL_RESULT_OK : CALL_RESULT_FAILED;
+    const struct call_record record = {
+        .link = call->link,
+        .direction = POLICY_EXPORT,
+        .function = exported == NULL ? SPAN_NONE : rib_export_source_name(exported),
+        .started_at = call->started_at,
+        .result = error == NULL ? answered : call_result_index(error->code),
+        .error = error,
+    };
+    bridge_record_call(bridge, &record);
     if (!call->orphaned) {
         link_calls_reply(bridge, call->link, reply);
     }
-}
-
-struct span
-far_calls_function(const struct bridge *bridge, uint32_t link, uint64_t route_id)
-{
-    const struct rib_export *exported = rib_find_export(bridge->rib, link, route_id);
-    return exported == NULL ? SPAN_NONE : rib_export_source_name(exported);
 }
 
 void
@@ -205,14 +210,14 @@ far_calls_tell_error(
     struct bridge *bridge, const struct far_call *call, const struct call_error *error)
 {
     if (!call->orphaned) {
-        const struct bridge_failed_call failed = {
-            .link = call->link,
-            .direction = POLICY_EXPORT,
-            .function = far_calls_function(bridge, call->link, call->route_id),
-            .started_at = call->started_at,
+        const struct link_reply reply = {
+            .call_id = call->call_id,
+            .status = LINK_REPLY_ERROR,
+            .code = (uint16_t)error->code,
+            .rule = error->rule,
+            .body = error->text,
         };
-        bridge_events_call(bridge, &failed, error);
-        link_calls_reply_error(bridge, call->link, call->call_id, error);
+        far_calls_reply(bridge, call, &reply, error);
     }
 }
 
@@ -260,7 +265,7 @@ void
 far_calls_reply_result(struct bridge *bridge, struct far_call *call, bool ok, struct span body,
     struct span hops, struct now now)
 {
-    struct bridge_call_stats *stats = &bridge->ports[call->link].stats.from_link;
+
     struct link_reply reply = {
         .call_id = call->call_id,
         .status = ok ? LINK_REPLY_OK : LINK_REPLY_FAILED,
@@ -275,9 +280,7 @@ far_calls_reply_result(struct bridge *bridge, struct far_call *call, bool ok, st
         tell_error(
             bridge, call, CALL_PAYLOAD_TOO_LARGE, "the result is larger than the far bridge takes");
     } else {
-        bridge_count_result(
-            stats, ok ? CALL_RESULT_OK : CALL_RESULT_FAILED, call->started_at, now.mono);
-        tell(bridge, call, &reply);
+        far_calls_reply(bridge, call, &reply, NULL);
         reply.hops = SPAN_NONE; /* whoever asks again gets the answer, not its way */
         if (call->repeat != NULL) {
             repeats_answered(&bridge->repeats, call->repeat, &reply, now.mono);

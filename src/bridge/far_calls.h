@@ -20,8 +20,9 @@ enum far_sending far_calls_send(struct bridge *bridge, const struct rib_export *
 void far_calls_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body,
     struct now now, struct actions *actions);
 
-/* What our cluster calls the function that the far side calls by this route; empty: it was withdrawn. */
-struct span far_calls_function(const struct bridge *bridge, uint32_t link, uint64_t route_id);
+/* Record the call and send its reply. `error` is that of a LINK_REPLY_ERROR, else NULL. `call` need not be in the table. */
+void far_calls_reply(struct bridge *bridge, const struct far_call *call,
+    const struct link_reply *reply, const struct call_error *error);
 
 /* What the far side gets, unless who asked is gone. */
 void far_calls_reply_result(struct bridge *bridge, struct far_call *call, bool ok, struct span body,

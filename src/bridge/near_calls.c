@@ -172,16 +172,18 @@ near_calls_trace(
 }
 
 void
-near_calls_end(struct bridge *bridge, struct near_call *call, uint32_t result, struct now now)
+near_calls_end(
+    struct bridge *bridge, struct near_call *call, uint32_t result, const struct call_error *error)
 {
-    struct bridge_call_stats *stats = &bridge->ports[call->link].stats.to_link;
-    stats->in_flight--;
-    bridge_count_result(stats, result, call->started_at, now.mono);
+    const struct call_record record = {
+        .link = call->link,
+        .direction = POLICY_IMPORT,
+        .function = call->command,
+        .started_at = call->started_at,
+        .result = result,
+        .error = call->back == NULL ? NULL : error, /* probes and far calls report their own */
+    };
+    bridge->ports[call->link].stats.to_link.in_flight--;
+    bridge_record_call(bridge, &record);
     forward_end_near(&bridge->forward, call);
-}
-
-void
-near_calls_drop(struct bridge *bridge, struct near_call *call, struct now now)
-{
-    near_calls_end(bridge, call, call_result_index(CALL_LINK_DOWN), now);
 }

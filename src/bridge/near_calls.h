@@ -46,8 +46,7 @@ struct call_error near_calls_error(
     const struct bridge *bridge, enum call_code code, const char *text);
 
 /* Out of the table, and counted. Whoever waits for it was answered. */
-void near_calls_end(struct bridge *bridge, struct near_call *call, uint32_t result, struct now now);
-/* Whoever waits for it has gone. */
-void near_calls_drop(struct bridge *bridge, struct near_call *call, struct now now);
+void near_calls_end(
+    struct bridge *bridge, struct near_call *call, uint32_t result, const struct call_error *error);
 
 #endif

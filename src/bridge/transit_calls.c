@@ -108,7 +108,8 @@ void
 transit_calls_forget(struct bridge *bridge, const struct far_call *call, struct now now)
 {
     struct near_call *near = forward_find_near(&bridge->forward, call->near_call_id);
+    (void)now;
     if (near != NULL) {
-        near_calls_drop(bridge, near, now);
+        near_calls_end(bridge, near, call_result_index(CALL_LINK_DOWN), NULL);
     }
 }
