@@ -135,6 +135,7 @@ struct link_config {
 
 /* Whom to dial. The texts are copied. */
 struct link_target {
+    struct span link; /* the configured link that dials; empty: none */
     const char *host; /* a name or an IP address */
     uint16_t port;
     const char *federation;        /* what the peer's certificate must name; NULL: any */

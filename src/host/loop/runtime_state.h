@@ -86,6 +86,10 @@ struct worker *runtime_start_worker(struct runtime *runtime, const struct runtim
 void runtime_end_retired(struct runtime *runtime);
 void runtime_free_places(struct runtime *runtime);
 
+/* runtime_links.c: apply the settings of its link to a connection that has just opened. */
+void runtime_link_opened(
+    const struct runtime *runtime, struct link_conn *conn, const struct link_peer *peer);
+
 /* runtime_events.c */
 struct ws_events runtime_ws_events(struct runtime *runtime);
 struct link_callbacks runtime_link_callbacks(struct runtime *runtime);
