@@ -151,8 +151,13 @@ begin(struct bridge *bridge, uint32_t link, uint32_t index, struct now now)
     struct call_error error;
     if (!link_calls_accepts(bridge, link, config->args.size, &error) ||
         !near_calls_send(bridge, &request, now, &error)) {
-        bridge_count_result(
-            &port->stats.to_link, call_result_index(error.code), now.mono, now.mono);
+        const struct call_record record = {
+            .link = link,
+            .direction = POLICY_IMPORT,
+            .started_at = now.mono,
+            .result = call_result_index(error.code),
+        };
+        bridge_record_call(bridge, &record);
         end(bridge, link, index, result_of(&error), error.text, now);
     }
 }
