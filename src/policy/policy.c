@@ -214,6 +214,20 @@ compile_renames(struct compiler *compiler, const struct policy_rule_source *sour
 }
 
 static enum policy_result
+compile_added_resources(struct compiler *compiler, const struct policy_rule_source *source,
+    struct policy_rewrites *rewrites)
+{
+    const struct text_list *added = &source->add_resources;
+    struct text_list *copy = &rewrites->add_resources;
+    for (uint32_t i = 0; i < added->count; i++) {
+        if (!is_label(added->items[i])) {
+            return fail(compiler, POLICY_BAD_TEMPLATE, added->items[i]);
+        }
+    }
+    return copy_lists(compiler, &added, &copy, 1);
+}
+
+static enum policy_result
 compile_conditions(
     struct compiler *compiler, const struct policy_rule_source *source, struct policy_rule *rule)
 {
@@ -288,7 +302,7 @@ compile_rewrites(struct compiler *compiler, const struct policy_rule_source *sou
     if (result == POLICY_OK) {
         result = compile_renames(compiler, source, rewrites);
     }
-    return result;
+    return result == POLICY_OK ? compile_added_resources(compiler, source, rewrites) : result;
 }
 
 static bool
@@ -297,7 +311,8 @@ rewrites_nothing(const struct policy_rule_source *source)
     return source->set_function.size == 0 && source->set_function_id.size == 0 &&
            source->set_scope.size == 0 && source->add_tags.count == 0 &&
            source->remove_tags.count == 0 && source->rename_resource_count == 0 &&
-           !source->has_cost && !source->has_preference && source->ttl_ns == 0;
+           source->add_resources.count == 0 && !source->has_cost && !source->has_preference &&
+           source->ttl_ns == 0;
 }
 
 /* The rules that rewrite nothing have one set of rewrites in common. */
@@ -385,6 +400,8 @@ compile_rule(
     rule->transit = source->transit;
     rule->merge = source->merge;
     rule->retries = source->retries;
+    rule->uncompressed = source->uncompressed;
+    rule->weight = source->has_weight ? source->weight : POLICY_WEIGHT_DEFAULT;
     enum policy_result result = check_id(compiler, source->id);
     if (result == POLICY_OK) {
         result = compile_match(compiler, source, rule);
@@ -604,6 +621,20 @@ policy_rule_limits(const struct policy *policy, enum policy_direction direction,
 {
     CHECK(rule < policy->rules[direction].count);
     return policy->rules[direction].items[rule]->limits;
+}
+
+bool
+policy_rule_compresses(const struct policy *policy, enum policy_direction direction, uint32_t rule)
+{
+    CHECK(rule < policy->rules[direction].count);
+    return !policy->rules[direction].items[rule]->uncompressed;
+}
+
+uint32_t
+policy_rule_weight(const struct policy *policy, enum policy_direction direction, uint32_t rule)
+{
+    CHECK(rule < policy->rules[direction].count);
+    return policy->rules[direction].items[rule]->weight;
 }
 
 const struct policy_import_limits *

@@ -102,6 +102,10 @@ enum policy_overlap {
 /* Over each link a call goes once. */
 #define POLICY_RETRIES_MAX 10u
 
+/* An import's share of the calls among equally good links. 0: none while another of them has a weight. */
+#define POLICY_WEIGHT_DEFAULT 100u
+#define POLICY_WEIGHT_MAX     1000u
+
 /* The rules whose `valid` says nothing hold for ever. */
 #define POLICY_VALID_FROM_EVER ((struct wall){ .ns = INT64_MIN })
 #define POLICY_VALID_FOR_EVER  ((struct wall){ .ns = INT64_MAX })
@@ -137,6 +141,7 @@ struct policy_rule_source {
     struct policy_call_limits limits;
     /* Import, accept: how often a call goes over another link although it may have been executed; <= POLICY_RETRIES_MAX. */
     uint32_t retries;
+    bool uncompressed; /* accept: arguments and results cross the link without compression */
     /* Rewrites of an accepted advertisement. */
     struct span set_function;    /* template */
     struct span set_function_id; /* template; may use captures of function_ids too */
@@ -145,10 +150,13 @@ struct policy_rule_source {
     struct text_list remove_tags;
     const struct policy_rename *rename_resources;
     uint32_t rename_resource_count;
+    struct text_list add_resources; /* after the renames */
     bool has_cost;
     uint32_t cost;
     bool has_preference;
     uint32_t preference;
+    bool has_weight;
+    uint32_t weight; /* import; <= POLICY_WEIGHT_MAX */
     uint64_t ttl_ns; /* 0: kept; else the most it may be */
     enum policy_action action;
     struct span reason; /* of a reject, for people */
@@ -208,6 +216,11 @@ struct span policy_rule_id(
 /* NULL: none. Lives as long as the policy. */
 const struct policy_call_limits *policy_rule_limits(
     const struct policy *policy, enum policy_direction direction, uint32_t rule);
+/* false: the rule has `compression: off`. */
+bool policy_rule_compresses(
+    const struct policy *policy, enum policy_direction direction, uint32_t rule);
+uint32_t policy_rule_weight(
+    const struct policy *policy, enum policy_direction direction, uint32_t rule);
 /* Lives as long as the policy. */
 const struct policy_import_limits *policy_import_limits(const struct policy *policy);
 enum policy_overlap policy_overlap(const struct policy *policy);
@@ -238,6 +251,10 @@ struct policy_verdict {
     uint32_t retries;    /* POLICY_ACCEPT: of the rule, as below */
     bool merge; /* POLICY_ACCEPT: others may have the name it makes (policy_rule_source.merge) */
     struct advertisement out; /* POLICY_ACCEPT: rewritten; borrows from the input and the arena */
+    /* POLICY_ACCEPT: the last items of out.resources, which the function has by set.resources.add alone. */
+    struct text_list added_resources;
+    uint32_t weight;   /* POLICY_ACCEPT: of the rule */
+    bool uncompressed; /* POLICY_ACCEPT: of the rule */
 };
 
 enum policy_evaluation {

@@ -102,7 +102,8 @@ struct judge {
     const struct advertisement *in;
     struct arena *arena;
     enum policy_evaluation evaluation;
-    struct span reason; /* empty: nothing speaks against it */
+    uint32_t own_resource_count; /* before set.resources.add */
+    struct span reason;          /* empty: nothing speaks against it */
 };
 
 static bool
@@ -190,7 +191,7 @@ tag_stays(const struct judge *judge, struct span tag)
 }
 
 static void
-gather_tags(const struct judge *judge, struct gathering *gathering)
+gather_tags(struct judge *judge, struct gathering *gathering)
 {
     const struct text_list *tags = &judge->in->tags;
     const struct text_list *added = &judge->rule->rewrites->add_tags;
@@ -216,15 +217,20 @@ renamed_resource(const struct policy_rewrites *rewrites, struct span resource)
 }
 
 static void
-gather_resources(const struct judge *judge, struct gathering *gathering)
+gather_resources(struct judge *judge, struct gathering *gathering)
 {
     const struct text_list *resources = &judge->in->resources;
     for (uint32_t i = 0; i < resources->count; i++) {
         gather(gathering, renamed_resource(judge->rule->rewrites, resources->items[i]));
     }
+    const struct text_list *added = &judge->rule->rewrites->add_resources;
+    judge->own_resource_count = gathering->count;
+    for (uint32_t i = 0; i < added->count; i++) {
+        gather(gathering, added->items[i]);
+    }
 }
 
-typedef void (*gather_list)(const struct judge *judge, struct gathering *gathering);
+typedef void (*gather_list)(struct judge *judge, struct gathering *gathering);
 
 static bool
 rewrite_list(struct judge *judge, gather_list gather_all, struct text_list *list)
@@ -273,7 +279,13 @@ accept(struct judge *judge, struct policy_verdict *verdict)
     verdict->action = POLICY_ACCEPT;
     verdict->merge = judge->rule->merge;
     verdict->retries = judge->rule->retries;
+    verdict->weight = judge->rule->weight;
+    verdict->uncompressed = judge->rule->uncompressed;
     verdict->out = out;
+    verdict->added_resources = (struct text_list){
+        .items = out.resources.items + judge->own_resource_count,
+        .count = out.resources.count - judge->own_resource_count,
+    };
     return POLICY_EVALUATED;
 }
 

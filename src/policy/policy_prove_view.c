@@ -133,6 +133,7 @@ require_tags(struct prover *prover, struct prove_case *proven, const struct prov
 struct sources {
     struct span *items;
     uint32_t count;
+    bool added; /* a rule adds one of them, whatever resources the function began with */
 };
 
 static bool
@@ -148,6 +149,7 @@ is_renamed(const struct policy_rewrites *rewrites, struct span resource)
 static void
 add_sources(const struct policy_rewrites *rewrites, struct span resource, struct sources *sources)
 {
+    sources->added = sources->added || text_list_has(&rewrites->add_resources, resource);
     if (!is_renamed(rewrites, resource)) {
         sources->items[sources->count++] = resource;
     }
@@ -163,7 +165,7 @@ static bool
 go_back(struct prover *prover, const struct prove_change *change, struct sources *sources)
 {
     for (; change != NULL; change = change->earlier) {
-        struct sources before = { .count = 0 };
+        struct sources before = { .added = sources->added };
         uint32_t each_max = change->rewrites->rename_resource_count + 1;
         before.items =
             arena_take(&prover->arena, (size_t)sources->count * each_max * sizeof(*before.items));
@@ -192,6 +194,9 @@ require_sources(struct prover *prover, struct prove_case *proven,
     memcpy(sources.items, texts.items, texts.count * sizeof(*sources.items));
     if (!go_back(prover, changes, &sources)) {
         return PROVE_DOUBTFUL;
+    }
+    if (sources.added) {
+        return kind == PROVE_HAS_NONE ? PROVE_CONTRADICTION : PROVE_MET;
     }
     taken_back.texts = (struct text_list){ .items = sources.items, .count = sources.count };
     if (sources.count == 0) {

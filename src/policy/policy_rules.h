@@ -42,6 +42,7 @@ struct policy_rewrites {
     struct span scope; /* empty: kept */
     struct text_list add_tags;
     struct text_list remove_tags;
+    struct text_list add_resources;
     const struct policy_rename *rename_resources;
     uint32_t rename_resource_count;
     bool has_cost;
@@ -63,7 +64,9 @@ struct policy_rule {
     enum policy_action action;
     bool transit;
     bool merge;
+    bool uncompressed;
     uint32_t retries;
+    uint32_t weight;
 };
 
 /* What a key is a text of. */

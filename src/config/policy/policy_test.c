@@ -120,10 +120,17 @@ compare_value(struct comparison *comparison, const char *key, enum value_kind ki
     }
 }
 
+static struct span
+compression_text(bool uncompressed)
+{
+    return uncompressed ? SPAN("off") : SPAN("auto");
+}
+
 static void
 compare_rewritten(struct comparison *comparison, const struct policy_test_expectation *expect,
-    const struct advertisement *out)
+    const struct policy_verdict *verdict)
 {
+    const struct advertisement *out = &verdict->out;
     compare_text(comparison, "function", expect->function, out->identity.name);
     compare_text(comparison, "function_id", expect->function_id, out->identity.function_id);
     if (expect->has_tags) {
@@ -139,6 +146,13 @@ compare_rewritten(struct comparison *comparison, const struct policy_test_expect
     if (expect->has_preference) {
         compare_value(comparison, "preference", VALUE_NUMBER, expect->preference, out->preference);
     }
+    if (expect->has_weight) {
+        compare_value(comparison, "weight", VALUE_NUMBER, expect->weight, verdict->weight);
+    }
+    if (expect->has_compression) {
+        compare_text(comparison, "compression", compression_text(expect->uncompressed),
+            compression_text(verdict->uncompressed));
+    }
     if (expect->ttl_ns > 0) {
         compare_value(comparison, "ttl", VALUE_DURATION, expect->ttl_ns, out->ttl_ns);
     }
@@ -149,7 +163,8 @@ expects_rewriting(const struct policy_test_expectation *expect)
 {
     return expect->function.size > 0 || expect->function_id.size > 0 || expect->has_tags ||
            expect->has_resources || expect->scope.size > 0 || expect->has_cost ||
-           expect->has_preference || expect->ttl_ns > 0;
+           expect->has_preference || expect->has_weight || expect->has_compression ||
+           expect->ttl_ns > 0;
 }
 
 static struct span
@@ -183,7 +198,7 @@ policy_test_run(const struct policy *policy, const struct policy_test *test, str
     compare_text(&comparison, "rule", expect->rule, verdict.rule_id);
     compare_text(&comparison, "reason", expect->reason, verdict.reason);
     if (accepted && wants_accept) {
-        compare_rewritten(&comparison, expect, &verdict.out);
+        compare_rewritten(&comparison, expect, &verdict);
     }
     return !comparison.out_of_memory;
 }

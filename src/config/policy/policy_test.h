@@ -29,6 +29,10 @@ struct policy_test_expectation {
     uint32_t cost;
     bool has_preference;
     uint32_t preference;
+    bool has_weight;
+    uint32_t weight;
+    bool has_compression;
+    bool uncompressed;
     uint64_t ttl_ns; /* 0: expects nothing */
 };
 
@@ -49,7 +53,7 @@ struct policy_test_mismatch {
     struct span got;
 };
 
-#define POLICY_TEST_EXPECTATIONS_MAX 11
+#define POLICY_TEST_EXPECTATIONS_MAX 13
 
 struct policy_test_outcome {
     enum policy_action action;

@@ -89,6 +89,7 @@ policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy
         .merge = rule->merge,
         .limits = call_limits(&rule->limits),
         .retries = rule->retry.yaml == NULL ? 0 : (uint32_t)rule->retry.max,
+        .uncompressed = rule->compression == POLICY_YAML_COMPRESSION_OFF,
         .set_function = span_from_text(set->function),
         .set_function_id = span_from_text(set->function_id),
         .set_scope = span_from_text(set->scope),
@@ -96,6 +97,8 @@ policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy
         .cost = set->cost,
         .has_preference = yaml_find(set->yaml, "preference") != NULL,
         .preference = set->preference,
+        .has_weight = yaml_find(set->yaml, "weight") != NULL,
+        .weight = set->weight,
         .ttl_ns = set->ttl_ns,
         .action = rule->action == POLICY_YAML_ACCEPT ? POLICY_ACCEPT : POLICY_REJECT,
         .reason = span_from_text(rule->reason),
@@ -111,6 +114,7 @@ policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy
            policy_yaml_describe_texts(loader, &match->path.excludes, &source->path_excludes) &&
            policy_yaml_describe_texts(loader, &set->tags.add, &source->add_tags) &&
            policy_yaml_describe_texts(loader, &set->tags.remove, &source->remove_tags) &&
+           policy_yaml_describe_texts(loader, &set->resources.add, &source->add_resources) &&
            describe_renames(loader, &set->resources, source);
 }
 

@@ -181,6 +181,7 @@ static const struct yaml_shape tags_shape =
 
 static const struct yaml_key resources_keys[] = {
     YAML_PAIRS(struct policy_yaml_resources, renames, rename_count, "rename", .check = check_label),
+    TEXTS(struct policy_yaml_resources, add, "add", .check = check_label, .max = LIST_COUNT_MAX),
 };
 static const struct yaml_shape resources_shape =
     YAML_SHAPE(struct policy_yaml_resources, resources_keys, "set.resources");
@@ -193,6 +194,7 @@ static const struct yaml_key rewrite_keys[] = {
     YAML_TEXT(struct policy_yaml_rewrite, scope, "scope", .check = check_scope),
     YAML_NUMBER(struct policy_yaml_rewrite, cost, "cost"),
     YAML_NUMBER(struct policy_yaml_rewrite, preference, "preference"),
+    YAML_NUMBER(struct policy_yaml_rewrite, weight, "weight", .max = POLICY_WEIGHT_MAX),
     YAML_DURATION(struct policy_yaml_rewrite, ttl_ns, "ttl", .min = SEC_NS),
 };
 static const struct yaml_shape rewrite_shape =
@@ -230,6 +232,12 @@ static const struct yaml_key retry_keys[] = {
 static const struct yaml_shape retry_shape =
     YAML_SHAPE(struct policy_yaml_retry, retry_keys, "retry");
 
+static const struct yaml_choice compressions[] = {
+    { "auto", POLICY_YAML_COMPRESSION_AUTO },
+    { "off", POLICY_YAML_COMPRESSION_OFF },
+    { NULL, 0 },
+};
+
 static const struct yaml_choice actions[] = {
     { "accept", POLICY_YAML_ACCEPT },
     { "reject", POLICY_YAML_REJECT },
@@ -244,6 +252,7 @@ static const struct yaml_key rule_keys[] = {
     YAML_BOOLEAN(struct policy_yaml_rule, merge, "merge"),
     YAML_GROUP(struct policy_yaml_rule, limits, &limits_shape, "limits"),
     YAML_GROUP(struct policy_yaml_rule, retry, &retry_shape, "retry"),
+    YAML_CHOICE(struct policy_yaml_rule, compression, compressions, "compression"),
     YAML_CHOICE(struct policy_yaml_rule, action, actions, "action", .required = true),
     YAML_TEXT(struct policy_yaml_rule, reason, "reason", .check = check_label, .free_text = true),
 };
@@ -369,7 +378,9 @@ static const struct yaml_key expect_keys[] = {
     YAML_TEXT(struct policy_yaml_expect, scope, "scope", .check = check_scope),
     YAML_NUMBER(struct policy_yaml_expect, cost, "cost"),
     YAML_NUMBER(struct policy_yaml_expect, preference, "preference"),
+    YAML_NUMBER(struct policy_yaml_expect, weight, "weight", .max = POLICY_WEIGHT_MAX),
     YAML_DURATION(struct policy_yaml_expect, ttl_ns, "ttl", .min = SEC_NS),
+    YAML_CHOICE(struct policy_yaml_expect, compression, compressions, "compression"),
 };
 static const struct yaml_shape expect_shape =
     YAML_SHAPE(struct policy_yaml_expect, expect_keys, "expect");

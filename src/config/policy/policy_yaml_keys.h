@@ -53,6 +53,7 @@ struct policy_yaml_resources {
     const struct yaml_node *yaml;
     const struct yaml_pair *renames;
     size_t rename_count;
+    struct policy_yaml_texts add;
 };
 
 struct policy_yaml_rewrite {
@@ -64,6 +65,7 @@ struct policy_yaml_rewrite {
     const char *scope;
     uint32_t cost;
     uint32_t preference;
+    uint32_t weight;
     uint64_t ttl_ns;
 };
 
@@ -101,6 +103,11 @@ struct policy_yaml_retry {
     uint64_t max;
 };
 
+enum policy_yaml_compression {
+    POLICY_YAML_COMPRESSION_AUTO = 0,
+    POLICY_YAML_COMPRESSION_OFF,
+};
+
 struct policy_yaml_rule {
     const struct yaml_node *yaml;
     const char *id;
@@ -111,6 +118,7 @@ struct policy_yaml_rule {
     bool merge;
     struct policy_yaml_limits limits;
     struct policy_yaml_retry retry;
+    enum policy_yaml_compression compression;
     enum policy_yaml_action action;
     const char *reason;
 };
@@ -171,7 +179,9 @@ struct policy_yaml_expect {
     const char *scope;
     uint32_t cost;
     uint32_t preference;
+    uint32_t weight;
     uint64_t ttl_ns;
+    enum policy_yaml_compression compression;
 };
 
 struct policy_yaml_test {

@@ -30,6 +30,9 @@ static const struct restriction restrictions[] = {
         "remove 'limits', or write action: accept", NULL, NULL },
     { "retry", "retry is not allowed in a rejecting rule: rejected functions are not called",
         "remove 'retry', or write action: accept", NULL, NULL },
+    { "compression",
+        "compression is not allowed in a rejecting rule: rejected functions are not called",
+        "remove 'compression', or write action: accept", NULL, NULL },
 };
 
 static void
@@ -68,6 +71,17 @@ check_retry(struct policy_yaml_loader *loader, const struct policy_yaml_rule *ru
     if (retry != NULL && direction == POLICY_EXPORT && rule->action == POLICY_YAML_ACCEPT) {
         report(loader, retry, "retry is not allowed on export: the caller's bridge repeats calls",
             "write it into the import rules of the far side, or tag the function 'idempotent'");
+    }
+}
+
+static void
+check_weight(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
+    enum policy_direction direction)
+{
+    const struct yaml_node *weight = yaml_find(rule->set.yaml, "weight");
+    if (weight != NULL && direction == POLICY_EXPORT && rule->action == POLICY_YAML_ACCEPT) {
+        report(loader, weight, "weight is not allowed on export: the caller's bridge splits calls",
+            "write it into the import rules of the far side");
     }
 }
 
@@ -168,6 +182,7 @@ policy_yaml_check_meaning(struct policy_yaml_loader *loader, const struct policy
     check_restrictions(loader, rule, direction);
     check_merge(loader, rule, direction);
     check_retry(loader, rule, direction);
+    check_weight(loader, rule, direction);
     check_valid(loader, rule);
     check_limits(loader, rule);
     check_effect(loader, rule, direction);

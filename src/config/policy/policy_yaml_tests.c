@@ -103,7 +103,7 @@ static void
 check_action(struct policy_yaml_loader *loader, const struct policy_yaml_test *test)
 {
     static const char *const of_accepted[] = { "function", "function_id", "tags", "resources",
-        "scope", "cost", "preference", "ttl" };
+        "scope", "cost", "preference", "weight", "ttl", "compression" };
     const struct policy_yaml_expect *expect = &test->expect;
     const struct yaml_node *reason = yaml_find(expect->yaml, "reason");
     const struct yaml_node *first = NULL;
@@ -194,6 +194,10 @@ describe_expectation(struct policy_yaml_loader *loader, const struct policy_yaml
         .cost = expect->cost,
         .has_preference = yaml_find(expect->yaml, "preference") != NULL,
         .preference = expect->preference,
+        .has_weight = yaml_find(expect->yaml, "weight") != NULL,
+        .weight = expect->weight,
+        .has_compression = yaml_find(expect->yaml, "compression") != NULL,
+        .uncompressed = expect->compression == POLICY_YAML_COMPRESSION_OFF,
         .ttl_ns = expect->ttl_ns,
     };
     return policy_yaml_describe_texts(loader, &expect->tags, &made->tags) &&
