@@ -491,3 +491,24 @@ map_next(const struct map *map, size_t *cursor)
     }
     return item;
 }
+
+/* The cursor holds the hash of the last item, and below it how many items with that hash were returned. */
+void *
+map_scan(const struct map *map, uint64_t *cursor)
+{
+    const struct map_table *const tables[] = { &map->table, &map->leaving };
+    uint32_t hash = (uint32_t)(*cursor >> 32);
+    uint32_t skip = (uint32_t)*cursor;
+    for (size_t i = hash > map->moved_to ? 1 : 0; i < COUNT_OF(tables); i++) {
+        size_t at = home_of(tables[i], hash);
+        void *item;
+        while ((item = next_in(tables[i], &at)) != NULL) {
+            uint32_t found = slot_at(tables[i], at - 1)->hash;
+            if (found > hash || (found == hash && skip-- == 0)) {
+                *cursor = found == hash ? *cursor + 1 : (uint64_t)found << 32 | 1;
+                return item;
+            }
+        }
+    }
+    return NULL;
+}

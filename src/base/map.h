@@ -67,4 +67,10 @@ void *map_replace(struct map *map, uint64_t hash, const void *key, void *item);
 /* Iterate in slot order: start with *cursor = 0, until NULL. Each item once while nothing is inserted or removed. */
 void *map_next(const struct map *map, size_t *cursor);
 
+/*
+ * Iterate in hash order: start with *cursor = 0, until NULL. Slower than map_next(), but the map may change between calls.
+ * An item that stays is returned exactly once, unless items with the same 32-bit hash change while the cursor is among them.
+ */
+void *map_scan(const struct map *map, uint64_t *cursor);
+
 #endif

@@ -282,6 +282,35 @@ START_TEST(shrinking_without_memory_still_removes)
 }
 END_TEST
 
+START_TEST(scan_meets_lasting_items_once_while_the_map_grows_and_shrinks)
+{
+    enum { LASTING = 1000, BATCH = 20 };
+    const uint64_t spread = 2654435761u;
+    uint32_t met[LASTING] = { 0 };
+    uint64_t end = 0;
+    uint64_t cursor = 0;
+    const struct item *item;
+    for (; end < LASTING; end++) {
+        ck_assert(map_insert(&map, end / 3 * spread, &items[end]));
+    }
+    for (uint32_t step = 0; (item = map_scan(&map, &cursor)) != NULL; step++) {
+        if (item->key < LASTING) {
+            met[item->key]++;
+        }
+        for (uint32_t i = 0; i < BATCH && step % 1000 < 500; i++, end++) {
+            ck_assert(map_insert(&map, end * spread, &items[end]));
+        }
+        for (uint32_t i = 0; i < BATCH && step % 1000 >= 500; i++) {
+            end--;
+            ck_assert_ptr_nonnull(map_remove(&map, end * spread, &end));
+        }
+    }
+    for (uint32_t i = 0; i < LASTING; i++) {
+        ck_assert_uint_eq(met[i], 1);
+    }
+}
+END_TEST
+
 int
 main(void)
 {
@@ -301,6 +330,7 @@ main(void)
     tcase_add_test(tcase, first_insert_without_memory_changes_nothing);
     tcase_add_test(tcase, growth_without_memory_changes_nothing);
     tcase_add_test(tcase, shrinking_without_memory_still_removes);
+    tcase_add_test(tcase, scan_meets_lasting_items_once_while_the_map_grows_and_shrinks);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);
