@@ -14,9 +14,6 @@
 
 #define JSON_TYPE "application/json"
 
-/* Enough for a microsecond within four months, and no noise of binary fractions. */
-#define REAL_DIGITS 14
-
 static struct now
 runtime_clock(void *owner)
 {
@@ -37,25 +34,16 @@ admin_runtime_source(struct runtime *runtime)
 
 /* ---- Answers ---- */
 
-static int
-add_to_body(const char *bytes, size_t size, void *body)
-{
-    buf_add(body, span_from(bytes, size));
-    return 0;
-}
-
 void
 admin_reply_json(struct http_response *response, json_t *json)
 {
     response->content_type = JSON_TYPE;
-    if (json == NULL || json_dump_callback(json, add_to_body, response->body,
-                            JSON_COMPACT | JSON_REAL_PRECISION(REAL_DIGITS)) != 0) {
+    if (!admin_dump(response->body, json)) {
         buf_reset(response->body);
         response->status = 500;
         buf_add_text(response->body, "{\"error\":\"no memory for the answer\"}");
     }
     buf_add_u8(response->body, '\n');
-    json_decref(json);
 }
 
 void

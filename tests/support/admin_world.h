@@ -62,6 +62,12 @@ ask_with(serve_page serve, void *owner, const struct http_request *request)
     buf_reset(&desk.body);
     desk.response = (struct http_response){ .status = 200, .body = &desk.body };
     serve(owner, request, &desk.response);
+    struct http_stream *stream = desk.response.stream;
+    if (stream != NULL) {
+        while (stream->next(stream, &desk.body)) {
+        }
+        stream->release(stream);
+    }
 }
 
 static inline void

@@ -5,6 +5,26 @@
 #include "base/printable.h"
 #include "host/loop/log_sink.h"
 
+/* Enough for a microsecond within four months, and no noise of binary fractions. */
+#define REAL_DIGITS 14
+
+static int
+add_to_body(const char *bytes, size_t size, void *body)
+{
+    buf_add(body, span_from(bytes, size));
+    return 0;
+}
+
+bool
+admin_dump(struct buf *out, json_t *json)
+{
+    bool done =
+        json != NULL && json_dump_callback(json, add_to_body, out,
+                            JSON_COMPACT | JSON_ENCODE_ANY | JSON_REAL_PRECISION(REAL_DIGITS)) == 0;
+    json_decref(json);
+    return done;
+}
+
 static json_t *
 escaped_text(struct span text)
 {

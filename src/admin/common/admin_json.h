@@ -7,11 +7,15 @@
 
 #include <jansson.h>
 
+#include "base/buf.h"
 #include "base/instant.h"
 #include "core/wire/function.h"
 
 /* Of a request by whoever has the token: policy files. */
 #define ADMIN_BODY_SIZE_MAX ((size_t)16 * 1024 * 1024)
+
+/* Append `json` as compact text, and take it. false: it is NULL, or there was no memory. */
+MUST_CHECK bool admin_dump(struct buf *out, json_t *json);
 
 /* The text, or what printable.h makes of one that is not UTF-8. */
 json_t *admin_text(struct span text);

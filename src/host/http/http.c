@@ -15,6 +15,7 @@
 
 #include "host/http/http_chunks.h"
 #include "host/ws/http_reply.h"
+#include "host/ws/http_tls.h"
 #include "host/ws/ws_internal.h"
 
 #define CONNECTION_COUNT_MAX_DEFAULT ((size_t)256)
@@ -50,7 +51,7 @@ struct http_conn {
     enum phase phase;
     uv_tcp_t socket;
     uv_timer_t timer;
-    uv_write_t writing;
+    uv_idle_t idle; /* active while `stream` is to produce its next piece */
     uv_shutdown_t ending;
     size_t handle_count; /* not closed yet */
     size_t unsent_size;  /* when the timer looked last */
@@ -61,13 +62,31 @@ struct http_conn {
     size_t request_size; /* head and body; 0: the head is not whole. SIZE_MAX: the body is not */
     bool in_chunks;      /* `chunks` are being read */
     struct http_chunks chunks;
-    struct buf in;   /* the request, and perhaps the beginning of the next */
-    struct buf head; /* of the response */
-    struct buf body; /* of the response */
+    struct buf in;              /* the request, and perhaps the beginning of the next */
+    struct buf body;            /* of the response, or its current piece */
+    struct http_stream *stream; /* the rest of the response, or NULL */
+    bool is_chunked;            /* a streamed response is sent in chunks */
+    struct ssl_st *tls;         /* NULL: plain, or nothing was received yet */
     char peer[WS_PEER_SIZE];
 };
 
+/* Bytes on their way to the socket. */
+struct http_write {
+    uv_write_t request;
+    struct buf bytes;
+    void (*on_done)(struct http_conn *conn); /* or NULL */
+};
+
 /* ---- The end ---- */
+
+static void
+end_stream(struct http_conn *conn)
+{
+    if (conn->stream != NULL) {
+        conn->stream->release(conn->stream);
+        conn->stream = NULL;
+    }
+}
 
 static void
 on_handle_closed(uv_handle_t *handle)
@@ -80,7 +99,8 @@ on_handle_closed(uv_handle_t *handle)
     struct mem *mem = conn->door->host->mem;
     list_remove(&conn->link);
     buf_destroy(&conn->in);
-    buf_destroy(&conn->head);
+    end_stream(conn);
+    http_tls_free(conn->tls);
     buf_destroy(&conn->body);
     ws_door_leave(conn->door);
     mem_give(mem, conn, sizeof(*conn));
@@ -93,6 +113,7 @@ close_conn(struct http_conn *conn)
         conn->phase = CLOSING;
         uv_close((uv_handle_t *)&conn->socket, on_handle_closed);
         uv_close((uv_handle_t *)&conn->timer, on_handle_closed);
+        uv_close((uv_handle_t *)&conn->idle, on_handle_closed);
     }
 }
 
@@ -115,6 +136,60 @@ set_timer(struct http_conn *conn, uint64_t timeout_ms)
     if (!conn->is_last) {
         (void)uv_timer_start(&conn->timer, on_timer, timeout_ms, 0);
     }
+}
+
+/* ---- Writing ---- */
+
+static void
+free_write(struct http_conn *conn, struct http_write *write)
+{
+    buf_destroy(&write->bytes);
+    mem_give(conn->door->host->mem, write, sizeof(*write));
+}
+
+static void
+on_written(uv_write_t *request, int status)
+{
+    struct http_conn *conn = request->handle->data;
+    struct http_write *write = CONTAINER_OF(request, struct http_write, request);
+    void (*on_done)(struct http_conn * conn) = write->on_done;
+    free_write(conn, write);
+    if (status != 0) {
+        close_conn(conn);
+    } else if (conn->phase != CLOSING && on_done != NULL) {
+        on_done(conn);
+    }
+}
+
+/* Send a copy of the parts, after any pending TLS output. false: the connection is closing. */
+static bool
+send_parts(struct http_conn *conn, const struct span *parts, size_t part_count,
+    void (*on_done)(struct http_conn *conn))
+{
+    struct http_write *write = mem_take(conn->door->host->mem, sizeof(*write));
+    bool good = true;
+    if (write == NULL) {
+        close_conn(conn);
+        return false;
+    }
+    write->on_done = on_done;
+    buf_init(&write->bytes, conn->door->host->mem, SIZE_MAX);
+    for (size_t i = 0; i < part_count; i++) {
+        buf_add(&write->bytes, parts[i]);
+    }
+    if (conn->tls != NULL) {
+        good = !write->bytes.overflowed && http_tls_encrypt(conn->tls, buf_span(&write->bytes));
+        buf_reset(&write->bytes);
+        http_tls_take_output(conn->tls, &write->bytes);
+    }
+    const uv_buf_t bytes = { .base = (char *)write->bytes.data, .len = write->bytes.size };
+    if (!good || write->bytes.overflowed ||
+        uv_write(&write->request, (uv_stream_t *)&conn->socket, &bytes, 1, on_written) != 0) {
+        free_write(conn, write);
+        close_conn(conn);
+        return false;
+    }
+    return true;
 }
 
 /* ---- Reading ---- */
@@ -143,6 +218,13 @@ static void
 linger(struct http_conn *conn)
 {
     uv_stream_t *stream = (uv_stream_t *)&conn->socket;
+    if (conn->tls != NULL) {
+        http_tls_shutdown(conn->tls);
+        if (!send_parts(conn, NULL, 0, NULL)) {
+            return;
+        }
+    }
+    (void)uv_read_stop(stream);
     conn->phase = LINGERING;
     buf_destroy(&conn->in);
     set_timer(conn, LINGER_MS);
@@ -154,17 +236,13 @@ linger(struct http_conn *conn)
 
 /* ---- Answering ---- */
 
+static void on_idle(uv_idle_t *idle);
+
 static void
-on_written(uv_write_t *writing, int status)
+on_piece_sent(struct http_conn *conn)
 {
-    struct http_conn *conn = writing->handle->data;
-    buf_destroy(&conn->head);
-    buf_destroy(&conn->body);
-    if (conn->phase == CLOSING) {
-        return;
-    }
-    if (status != 0) {
-        close_conn(conn);
+    if (conn->stream != NULL) {
+        (void)uv_idle_start(&conn->idle, on_idle);
     } else if (conn->closes || conn->server->door.closed) {
         linger(conn);
     } else {
@@ -179,37 +257,77 @@ on_written(uv_write_t *writing, int status)
     }
 }
 
+static void
+produce_piece(struct http_conn *conn)
+{
+    if (conn->stream != NULL &&
+        (!conn->stream->next(conn->stream, &conn->body) || conn->body.overflowed)) {
+        end_stream(conn);
+    }
+}
+
+/* Send conn->body, after the response's header if it is the first piece. */
+static void
+send_piece(struct http_conn *conn, struct span header)
+{
+    char size[24];
+    bool is_chunk = conn->is_chunked && conn->body.size > 0;
+    (void)snprintf(size, sizeof(size), "%zx\r\n", conn->body.size);
+    const struct span parts[] = {
+        header,
+        is_chunk ? span_from_text(size) : SPAN_NONE,
+        buf_span(&conn->body),
+        is_chunk ? SPAN("\r\n") : SPAN_NONE,
+        conn->is_chunked && conn->stream == NULL ? SPAN("0\r\n\r\n") : SPAN_NONE,
+    };
+    conn->unsent_size = SIZE_MAX;
+    set_timer(conn, PATIENCE_MS);
+    (void)send_parts(conn, parts, conn->is_head ? 1 : COUNT_OF(parts), on_piece_sent);
+    buf_destroy(&conn->body);
+}
+
+static void
+on_idle(uv_idle_t *idle)
+{
+    struct http_conn *conn = idle->data;
+    (void)uv_idle_stop(idle);
+    produce_piece(conn);
+    if (conn->body.overflowed) {
+        close_conn(conn);
+    } else {
+        send_piece(conn, SPAN_NONE);
+    }
+}
+
 /* Send head and body of the response, as they stand in the conn. */
 static void
 send_response(struct http_conn *conn, const struct http_response *response)
 {
+    struct buf header;
     const struct http_reply_head head = {
         .status = response->status,
         .content_type = response->content_type,
         .body_size = conn->body.size,
+        .is_streamed = conn->stream != NULL,
         .closes = conn->closes,
     };
-    buf_init(&conn->head, conn->door->host->mem, RESPONSE_HEAD_SIZE_MAX);
-    http_reply_begin(&conn->head, &head);
+    buf_init(&header, conn->door->host->mem, RESPONSE_HEAD_SIZE_MAX);
+    http_reply_begin(&header, &head);
     for (size_t i = 0; i < response->header_count; i++) {
-        http_reply_header(&conn->head, response->headers[i].name, response->headers[i].value);
+        http_reply_header(&header, response->headers[i].name, response->headers[i].value);
     }
-    buf_add_text(&conn->head, "\r\n");
-    const uv_buf_t parts[] = {
-        { .base = (char *)conn->head.data, .len = conn->head.size },
-        { .base = (char *)conn->body.data, .len = conn->body.size },
-    };
-    uv_stream_t *stream = (uv_stream_t *)&conn->socket;
-    unsigned int part_count = conn->is_head || conn->body.size == 0 ? 1 : 2;
-    (void)uv_read_stop(stream);
+    buf_add_text(&header, conn->is_chunked ? "transfer-encoding: chunked\r\n\r\n" : "\r\n");
+    (void)uv_read_stop((uv_stream_t *)&conn->socket);
     conn->phase = ANSWERING;
-    if (conn->head.overflowed ||
-        uv_write(&conn->writing, stream, parts, part_count, on_written) != 0) {
-        close_conn(conn);
-        return;
+    if (conn->is_head) {
+        end_stream(conn);
     }
-    conn->unsent_size = SIZE_MAX;
-    set_timer(conn, PATIENCE_MS);
+    if (header.overflowed) {
+        close_conn(conn);
+    } else {
+        send_piece(conn, buf_span(&header));
+    }
+    buf_destroy(&header);
 }
 
 static const struct http_response plain_response = {
@@ -224,6 +342,7 @@ refuse(struct http_conn *conn, uint16_t status, const char *text)
     struct http_response response = plain_response;
     response.status = status;
     conn->closes = true;
+    conn->is_chunked = false;
     buf_init(&conn->body, conn->door->host->mem, HTTP_RESPONSE_SIZE_MAX);
     buf_add_text(&conn->body, text);
     send_response(conn, &response);
@@ -259,6 +378,7 @@ request_of(const struct http_conn *conn, const struct http_head *head, struct sp
         .content_type = head->content_type,
         .peer = conn->peer,
         .is_loopback = conn->is_loopback,
+        .has_client_cert = conn->tls != NULL && http_tls_has_client_cert(conn->tls),
     };
 }
 
@@ -272,6 +392,8 @@ answer(struct http_conn *conn, const struct http_head *head, struct http_request
     request->body = span_part(buf_span(&conn->in), head->size, conn->request_size - head->size);
     conn->server->on_request(conn->server->owner, request, &response);
     CHECK(response.header_count <= HTTP_HEADER_COUNT_MAX);
+    conn->stream = response.stream;
+    produce_piece(conn);
     if (conn->body.overflowed) {
         buf_destroy(&conn->body);
         buf_add_text(&conn->body, "the response is too large\n");
@@ -279,6 +401,7 @@ answer(struct http_conn *conn, const struct http_head *head, struct http_request
         response.status = HTTP_REPLY_INTERNAL_ERROR;
     }
     conn->closes = head->closes;
+    conn->is_chunked = conn->stream != NULL && !head->is_http_1_0;
     send_response(conn, &response);
 }
 
@@ -321,7 +444,7 @@ static const char too_large[] = "the body is too large\n";
 static bool
 admit(struct http_conn *conn, const struct http_head *head, const struct http_request *request)
 {
-    static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
+    const struct span go_on = SPAN("HTTP/1.1 100 Continue\r\n\r\n");
     const struct http_server *server = conn->server;
     if ((head->content_length > 0 || head->in_chunks) && head->method == HTTP_GET) {
         refuse(conn, HTTP_REPLY_BAD_REQUEST, "GET and HEAD have no body\n");
@@ -339,11 +462,7 @@ admit(struct http_conn *conn, const struct http_head *head, const struct http_re
     }
     conn->request_size = head->in_chunks ? SIZE_MAX : head->size + (size_t)head->content_length;
     if (head->expects_continue && conn->in.size < conn->request_size) {
-        const uv_buf_t part = { .base = (char *)(uintptr_t)go_on, .len = sizeof(go_on) - 1 };
-        if (uv_try_write((uv_stream_t *)&conn->socket, &part, 1) != (int)part.len) {
-            close_conn(conn);
-            return false;
-        }
+        return send_parts(conn, &go_on, 1, NULL);
     }
     return true;
 }
@@ -411,6 +530,26 @@ read_on(struct http_conn *conn)
     }
 }
 
+/* Add received bytes to the request. false: the connection ends. */
+static bool
+receive(struct http_conn *conn, struct span bytes)
+{
+    if (conn->door->tls == NULL) {
+        buf_add(&conn->in, bytes);
+        return true;
+    }
+    if (conn->tls == NULL && !http_tls_is_handshake(bytes)) {
+        refuse(conn, HTTP_REPLY_BAD_REQUEST, HTTP_USE_HTTPS);
+        return false;
+    }
+    conn->tls = conn->tls == NULL ? http_tls_create(conn->door->tls) : conn->tls;
+    if (conn->tls == NULL || !http_tls_decrypt(conn->tls, bytes, &conn->in)) {
+        linger(conn);
+        return false;
+    }
+    return send_parts(conn, NULL, 0, NULL);
+}
+
 static void
 on_bytes(uv_stream_t *stream, ssize_t size, const uv_buf_t *piece)
 {
@@ -425,7 +564,9 @@ on_bytes(uv_stream_t *stream, ssize_t size, const uv_buf_t *piece)
     if (conn->request_size > 0) {
         set_timer(conn, PATIENCE_MS);
     }
-    buf_add(&conn->in, span_from(piece->base, (size_t)size));
+    if (!receive(conn, span_from(piece->base, (size_t)size))) {
+        return;
+    }
     if (conn->in.overflowed) {
         refuse(conn, HTTP_REPLY_UNAVAILABLE, "no memory for the request\n");
         return;
@@ -450,13 +591,14 @@ accept_conn(struct ws_door *door, int descriptor, const char *peer)
     conn->is_loopback = http_host_is_loopback(span_from_text(peer));
     (void)snprintf(conn->peer, sizeof(conn->peer), "%s", peer);
     buf_init(&conn->in, host->mem, SIZE_MAX);
-    buf_init(&conn->head, host->mem, 0);
     buf_init(&conn->body, host->mem, 0);
     list_push(&server->conns, &conn->link);
     CHECK(uv_tcp_init(host->loop, &conn->socket) == 0);
     CHECK(uv_timer_init(host->loop, &conn->timer) == 0);
     CHECK(uv_tcp_open(&conn->socket, descriptor) == 0);
-    conn->handle_count = 2;
+    CHECK(uv_idle_init(host->loop, &conn->idle) == 0);
+    conn->handle_count = 3;
+    conn->idle.data = conn;
     conn->socket.data = conn;
     conn->timer.data = conn;
     set_timer(conn, PATIENCE_MS);
@@ -500,7 +642,8 @@ http_listen(struct ws_host *host, const struct http_config *config, struct reaso
                                          : config->connection_count_max;
     server->socket.on_socket = accept_conn;
     list_push(&host->doors, &server->door.link);
-    if (!ws_socket_open(&server->socket, config->address, config->port, reason)) {
+    if ((config->tls != NULL && !ws_door_read_tls(&server->door, config->tls, true, reason)) ||
+        !ws_socket_open(&server->socket, config->address, config->port, reason)) {
         ws_door_close(&server->door);
         return NULL;
     }
@@ -511,6 +654,12 @@ uint16_t
 http_server_port(const struct http_server *server)
 {
     return server->socket.port;
+}
+
+bool
+http_server_renew(struct http_server *server, struct ssl_ctx_st *fresh, struct reason *reason)
+{
+    return ws_door_renew(&server->door, fresh, reason);
 }
 
 void

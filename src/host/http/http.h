@@ -2,7 +2,8 @@
 /*
  * http.h - a small HTTP/1.1 server for the admin interface, on the loop of a ws_host (RFC 9110, RFC 9112).
  *
- * A handler gets a whole request and fills a response before it returns. HEAD comes to the handler as HTTP_GET; its body
+ * A handler gets a whole request and fills a response before it returns, or leaves a stream that produces the
+ * rest of the body. HEAD comes to the handler as HTTP_GET; its body
  * is measured and left out. A body may come in chunks. Upgrades are ignored: the request is answered as any other.
  * Answered here, after which the connection closes: 400 what is no HTTP, a length that is no number, a body that comes
  * with GET; 413 a body larger than HTTP_BODY_SIZE_MAX; 417 an expectation other than 100-continue; 431 a head larger than
@@ -21,6 +22,9 @@
 #define HTTP_HEADER_COUNT_MAX  8
 #define HTTP_HEADER_ROOM       32
 
+/* The body of the 400 for plain HTTP on a port with TLS. */
+#define HTTP_USE_HTTPS "this port speaks HTTPS: use https://\n"
+
 struct http_server;
 
 /* Everything borrows and dies with the call. Absent headers are empty. */
@@ -33,8 +37,9 @@ struct http_request {
     struct span authorization;
     struct span content_type;
     struct span body;
-    const char *peer; /* "127.0.0.1:40312" */
-    bool is_loopback; /* the peer is on this machine */
+    const char *peer;     /* "127.0.0.1:40312" */
+    bool is_loopback;     /* the peer is on this machine */
+    bool has_client_cert; /* HTTPS, with a verified client certificate */
 };
 
 struct http_header {
@@ -42,11 +47,24 @@ struct http_header {
     const char *value; /* a line break in it, and the header is left out */
 };
 
+/*
+ * Produces a long body in pieces: one in each turn of the loop, and only after the socket has taken the previous one.
+ * A body that ends with its first piece is sent with a Content-Length. Others are chunked, or for HTTP/1.0 end with the
+ * connection. If a later piece overflows, the connection is cut.
+ */
+struct http_stream {
+    /* Append the next piece, which may be empty. false: it was the last. */
+    bool (*next)(struct http_stream *stream, struct buf *body);
+    /* Called exactly once, also when the client leaves early. */
+    void (*release)(struct http_stream *stream);
+};
+
 /* Texts outlive the handler: they are literals, or stand in `room`. */
 struct http_response {
-    uint16_t status;          /* 200 unless the handler says otherwise */
-    const char *content_type; /* "text/plain; charset=utf-8" unless the handler says otherwise */
-    struct buf *body;         /* empty; append to it. Overflowed: the client gets 500 */
+    uint16_t status;            /* 200 unless the handler says otherwise */
+    const char *content_type;   /* "text/plain; charset=utf-8" unless the handler says otherwise */
+    struct buf *body;           /* empty; append to it. Overflowed: the client gets 500 */
+    struct http_stream *stream; /* continues `body`; NULL: that is complete */
     struct http_header headers[HTTP_HEADER_COUNT_MAX];
     size_t header_count;
     char room[HTTP_HEADER_ROOM]; /* for the value of a header that is made for this answer */
@@ -56,6 +74,7 @@ struct http_config {
     const char *address;         /* numeric */
     uint16_t port;               /* 0: the system chooses */
     size_t connection_count_max; /* 0: 256 */
+    const struct ws_tls *tls;    /* NULL: plain HTTP */
     void *owner;
     void (*on_request)(
         void *owner, const struct http_request *request, struct http_response *response);
@@ -68,6 +87,10 @@ MUST_CHECK struct http_server *http_listen(
     struct ws_host *host, const struct http_config *config, struct reason *reason);
 
 uint16_t http_server_port(const struct http_server *server);
+
+/* As ws_listener_renew(). */
+MUST_CHECK bool http_server_renew(
+    struct http_server *server, struct ssl_ctx_st *fresh, struct reason *reason);
 
 /*
  * Accept no more. Answers that are under way go out. The handle dies, as it does in ws_host_stop(), where they have two

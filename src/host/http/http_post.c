@@ -60,6 +60,8 @@ set_options(CURL *curl, const struct http_post *post, const struct curl_slist *h
     (void)curl_easy_setopt(curl, CURLOPT_XFERINFODATA, post);
     if (post->ca_file != NULL) {
         (void)curl_easy_setopt(curl, CURLOPT_CAINFO, post->ca_file);
+        /* libcurl would also trust the directory that it was built with. */
+        (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
     }
 }
 

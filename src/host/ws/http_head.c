@@ -138,7 +138,7 @@ read_version(struct span version, struct http_head *head)
     if (!known) {
         return HTTP_HEAD_MALFORMED;
     }
-    head->closes = version.data[7] == '0';
+    head->is_http_1_0 = version.data[7] == '0';
     return version.data[5] == '1' ? HTTP_HEAD_OK : HTTP_HEAD_BAD_VERSION;
 }
 
@@ -283,7 +283,7 @@ judge_coding(const struct fields *fields, bool is_old, struct http_head *head)
 static enum http_head_result
 judge_fields(const struct fields *fields, struct http_head *head)
 {
-    bool is_old = head->closes;
+    bool is_old = head->is_http_1_0;
     if (fields->host_count > 1 || (fields->host_count == 0 && !is_old)) {
         return HTTP_HEAD_MALFORMED;
     }

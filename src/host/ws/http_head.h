@@ -50,6 +50,7 @@ struct http_upgrade {
 struct http_head {
     enum http_method method;
     bool is_head;          /* the method is HEAD */
+    bool is_http_1_0;      /* the client does not know chunked responses */
     bool closes;           /* the connection ends with the answer */
     bool expects_continue; /* the client waits for "100 Continue" before it sends the body */
     bool has_length;       /* there is a Content-Length */

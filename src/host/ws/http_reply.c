@@ -80,8 +80,10 @@ http_reply_begin(struct buf *out, const struct http_reply_head *head)
     buf_add_decimal(out, head->status);
     buf_add_text(out, " ");
     buf_add_text(out, http_reply_phrase(head->status));
-    buf_add_text(out, "\r\ncontent-length: ");
-    buf_add_decimal(out, head->body_size);
+    if (!head->is_streamed) {
+        buf_add_text(out, "\r\ncontent-length: ");
+        buf_add_decimal(out, head->body_size);
+    }
     buf_add_text(out, "\r\n");
     add_date(out);
     http_reply_header(out, "content-type", head->content_type);

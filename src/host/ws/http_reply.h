@@ -27,7 +27,8 @@ struct http_reply_head {
     uint16_t status;
     const char *content_type;
     size_t body_size;
-    bool closes; /* the connection, after this response */
+    bool is_streamed; /* the size is not known */
+    bool closes;      /* the connection, after this response */
 };
 
 /* The reason phrase; "Unknown" for a status that is not in the list. */

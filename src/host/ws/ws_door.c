@@ -63,6 +63,13 @@ ws_door_read_tls(
     return true;
 }
 
+bool
+ws_door_renew(struct ws_door *door, struct ssl_ctx_st *fresh, struct reason *reason)
+{
+    CHECK(door->tls != NULL);
+    return tls_peer_adopt(door->tls, fresh, reason);
+}
+
 void
 ws_door_enter(struct ws_door *door)
 {

@@ -227,6 +227,8 @@ void ws_door_leave(struct ws_door *door);
 /* For sessions of a listener or a dialer. false: *reason says what is wrong with the files. */
 MUST_CHECK bool ws_door_read_tls(
     struct ws_door *door, const struct ws_tls *tls, bool listens, struct reason *reason);
+MUST_CHECK bool ws_door_renew(
+    struct ws_door *door, struct ssl_ctx_st *fresh, struct reason *reason);
 void ws_door_close(struct ws_door *door);
 void ws_door_handle_closed(struct ws_door *door);
 /* Free the doors that are closed and empty. */

@@ -2,7 +2,6 @@
 /*
  * ws_listen.c - listening sockets, and who is let in.
  */
-#include "host/tls/tls_peer.h"
 #include "host/ws/ws_internal.h"
 
 #include <errno.h>
@@ -298,8 +297,7 @@ ws_listener_port(const struct ws_listener *listener)
 bool
 ws_listener_renew(struct ws_listener *listener, struct ssl_ctx_st *fresh, struct reason *reason)
 {
-    CHECK(listener->door.tls != NULL);
-    return tls_peer_adopt(listener->door.tls, fresh, reason);
+    return ws_door_renew(&listener->door, fresh, reason);
 }
 
 void

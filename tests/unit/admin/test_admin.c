@@ -11,6 +11,7 @@
 
 #include "admin/common/admin_metrics.h"
 #include "admin/node/admin_node.h"
+#include "base/build_info.h"
 #include "tests/support/admin_world.h"
 
 /* ---- Pages ---- */
@@ -401,7 +402,7 @@ END_TEST
 
 /* The metrics page as a text, to be freed. */
 static const char *const bridge_lines[] = {
-    "mpreg_build_info{program=\"mpreg-bridge\",version=\"0.1.0\"} 1",
+    "mpreg_build_info{program=\"mpreg-bridge\",version=\"" BUILD_INFO_VERSION "\"} 1",
     "process_start_time_seconds 1795335555",
     "mpreg_ready 1",
     "mpreg_events_total 5",
