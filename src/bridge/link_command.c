@@ -38,6 +38,13 @@ bridge_link_command(struct bridge *bridge, uint32_t link, enum link_verb verb)
 }
 
 void
+bridge_move_link(struct bridge *bridge, uint32_t link)
+{
+    bridge->looking.at_all = true;
+    link_session_move(&bridge->ports[link].session);
+}
+
+void
 bridge_move_links(struct bridge *bridge)
 {
     bridge->looking.at_all = true;

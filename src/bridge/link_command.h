@@ -13,4 +13,7 @@ struct instant link_command_deadline(const struct bridge *bridge, uint32_t link)
 void link_command_take_away(
     struct bridge *bridge, uint32_t link, struct span reason, struct now now);
 
+/* Move the link's session to a new connection, with a new TLS handshake. */
+void bridge_move_link(struct bridge *bridge, uint32_t link);
+
 #endif

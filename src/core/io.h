@@ -20,6 +20,7 @@
 #include "base/arena.h"
 #include "base/instant.h"
 #include "base/span.h"
+#include "core/execution.h"
 
 /* The low 32 bits are a small slot number that is used again, the high 32 a generation; 0 is no connection. */
 struct conn_id {
@@ -52,7 +53,7 @@ enum event_kind {
     EVENT_ACCEPTED,  /* conn, port, address; on PORT_LINK also identity */
     EVENT_OPENED,    /* conn, port, ticket, address; on PORT_LINK also identity */
     EVENT_REFUSED,   /* port, ticket, reason, retry_after_ns: the dial failed */
-    EVENT_MESSAGE,   /* conn, port, bytes: one whole message */
+    EVENT_MESSAGE,   /* conn, port, bytes: one whole message; or, on PORT_LINK, progress */
     EVENT_CLOSED,    /* conn, port, reason */
     EVENT_CONGESTED, /* conn, port: much is queued; the engine should hold back what can wait */
     EVENT_DRAINED,   /* conn, port: little is queued again */
@@ -67,6 +68,17 @@ struct link_identity {
     struct span federation;
     struct span bridge;
     struct wall certificate_end;
+    bool shared; /* several bridges may have this identity, so `bridge` is only a label */
+};
+
+/* Bytes have arrived on a link, perhaps only part of a frame. The counters are the socket's; 0 where unknown. */
+struct link_progress {
+    char congestion_control[16]; /* NUL-terminated */
+    uint64_t segments_sent;
+    uint64_t retransmissions;
+    uint64_t busy_us; /* time with unacknowledged data, which includes: */
+    uint64_t send_buffer_limited_us;
+    uint64_t receive_window_limited_us;
 };
 
 struct event {
@@ -75,7 +87,8 @@ struct event {
     struct conn_id conn;
     uint64_t ticket;
     struct span bytes;
-    struct span reason; /* for people: why it closed or was refused */
+    const struct link_progress *progress; /* EVENT_MESSAGE without bytes */
+    struct span reason;                   /* for people: why it closed or was refused */
     struct span
         error_type;      /* EVENT_RESULT without success: the kind of failure, such as ValueError */
     uint32_t worker;     /* EVENT_WORKER_…: index of the worker in the configuration */
@@ -107,11 +120,15 @@ struct action {
     uint64_t ticket;
     uint64_t timeout_ns;
     struct span address; /* ACTION_DIAL: ws://host:port, wss://host:port, or host:port for a link */
+    struct span link;    /* ACTION_DIAL on PORT_LINK: the link's name */
     struct span reason;
     struct span function;
-    struct span args;        /* a JSON array */
-    struct span kwargs;      /* a JSON object */
-    struct span traceparent; /* ACTION_EXECUTE: of the call; or empty */
+    struct span args;                  /* a JSON array */
+    struct span kwargs;                /* a JSON object */
+    struct span traceparent;           /* ACTION_EXECUTE: of the call; or empty */
+    const struct execution *execution; /* ACTION_EXECUTE */
+    /* ACTION_SEND on PORT_CLUSTER: from now on the connection accepts messages this large; 0: unchanged */
+    uint32_t receive_max;
 };
 
 /* The actions of one step. Memory comes from the engine's arena and dies with its reset at the next step. */
@@ -121,6 +138,7 @@ struct actions {
     uint32_t count;
     uint32_t room;
     uint64_t lost; /* actions that memory did not allow; the engine counts and logs them */
+    const struct cancellation *cancellations; /* performed after the list */
 };
 
 /* Start an empty list in `arena`, which the caller has reset. */

@@ -15,6 +15,7 @@
 
 #include "base/arena.h"
 #include "base/buf.h"
+#include "base/instant.h"
 #include "policy/advertisement.h"
 
 #define LINK_VERSION           1u
@@ -152,11 +153,13 @@ struct link_call {
     uint64_t route_id;
     uint32_t timeout_ms; /* remaining */
     uint8_t hops_left;
-    struct span id;        /* LINK_CALL_ID_SIZE bytes, of a call that may come again; or empty */
-    struct span trace;     /* traceparent.h; or empty */
-    struct text_list path; /* federations the call has passed, the caller's first */
-    struct span args;      /* JSON array */
-    struct span kwargs;    /* JSON object */
+    bool uncompressed;      /* neither the call nor its reply may be compressed */
+    struct span id;         /* LINK_CALL_ID_SIZE bytes, of a call that may come again; or empty */
+    struct span trace;      /* traceparent.h; or empty */
+    struct span tracestate; /* of W3C Trace Context; or empty */
+    struct text_list path;  /* federations the call has passed, the caller's first */
+    struct span args;       /* JSON array */
+    struct span kwargs;     /* JSON object */
 };
 
 enum link_reply_status {
@@ -174,6 +177,10 @@ struct link_reply {
     struct span rule; /* LINK_REPLY_ERROR: the rule's id, or empty */
     struct span hops; /* of a traced call: link_hop.h; or empty */
     struct span body;
+    /* For the sender's scheduler; these do not cross the link. */
+    struct instant deadline; /* 0: none */
+    uint64_t route_id;
+    bool uncompressed;
 };
 
 struct link_error {

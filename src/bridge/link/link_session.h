@@ -37,6 +37,8 @@
 #include "bridge/link/link_health.h"
 #include "bridge/link/link_outbox.h"
 #include "bridge/link/link_retry.h"
+#include "bridge/link/link_traffic.h"
+#include "core/compressor.h"
 #include "core/io.h"
 
 #define LINK_ADDRESSES_MAX  8u
@@ -103,6 +105,8 @@ struct link_session_config {
     size_t resume_buffer_size; /* of what is kept meanwhile */
     size_t fragment_size; /* of replies above twice as much; 0: fragments are not sent nor taken */
     uint64_t boot;        /* drawn by the host for this process */
+    uint64_t bandwidth;   /* bytes a second that we send at most; 0: no limit */
+    const struct compressor *compressor; /* NULL: no compression in either direction */
 };
 
 enum link_delivery_kind {
@@ -142,9 +146,11 @@ struct link_session_stats {
     uint64_t frames_refused;
     uint64_t rtt_ns; /* of the newest pong of this session; 0: none yet */
     struct link_health health;
-    struct instant up_since; /* meaningful while SYNCING, UP or DRAINING */
-    struct instant heard_at; /* last frame received */
-    struct instant broke_at; /* the last connection that was greeted; see link_session_fall() */
+    struct link_traffic traffic;
+    struct link_progress socket; /* of the current connection */
+    struct instant up_since;     /* meaningful while SYNCING, UP or DRAINING */
+    struct instant heard_at;     /* last frame received */
+    struct instant broke_at;     /* the last connection that was greeted; see link_session_fall() */
     struct wall far_certificate_end; /* of the last connection; .ns == 0: there was none */
     uint64_t sequence_sent;          /* of this session, or the suspended one */
     uint64_t sequence_acked;

@@ -17,6 +17,7 @@ link_session_dial(struct link_session *session, struct instant now, struct actio
         session->dial_ticket = prng_next(session->prng);
     }
     action->port = PORT_LINK;
+    action->link = config->name;
     action->ticket = session->dial_ticket;
     action->timeout_ns = config->dial_timeout_ns;
     action->address = config->addresses[session->address_next];

@@ -26,6 +26,7 @@
 #include "base/list.h"
 #include "base/token_bucket.h"
 #include "host/link/link.h"
+#include "host/link/link_setup.h"
 #include "host/link/yield.h"
 #include "host/system/names.h"
 #include "host/tls/tls_keys.h"
@@ -92,6 +93,7 @@ struct link_listener {
     uint16_t port;
     size_t pins; /* what the loop holds: tcp, unwanted */
     struct token_bucket handshakes;
+    struct link_gate *gate;
     uv_tcp_t unwanted; /* the connection that is turned away */
     enum link_handshake why;
     bool turning_away; /* `unwanted` is in use */
@@ -162,6 +164,7 @@ struct link_conn {
     struct instant next_at; /* when the next attempt begins, if there are more addresses */
     struct list racing;     /* sockets that connect */
 
+    struct link_setup setup;
     struct tls_context *tls;
     SSL *ssl;
     struct tls_keys keys;

@@ -156,6 +156,9 @@ on_handshaken(struct link_conn *conn)
 static bool
 shake_hands(struct link_conn *conn)
 {
+    if (!link_setup_step(conn)) {
+        return false;
+    }
     ERR_clear_error();
     int status = SSL_do_handshake(conn->ssl);
     if (status == 1) {

@@ -91,6 +91,7 @@ dial_link(struct runtime *runtime, struct runtime_dial *dial, const struct actio
         return false;
     }
     struct link_target target = {
+        .link = action->link,
         .host = host,
         .port = port,
         .connect_timeout_ns = action->timeout_ns,

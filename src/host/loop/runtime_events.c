@@ -141,17 +141,6 @@ runtime_ws_turned_away(void *owner, const char *peer, const char *reason)
 /* Links. */
 
 static void
-limit_frames(const struct runtime *runtime, struct link_conn *link, const struct link_peer *opened)
-{
-    for (size_t i = 0; i < runtime->link_peer_count; i++) {
-        const struct runtime_link_peer *peer = &runtime->link_peers[i];
-        if (peer->frame_size_max > 0 && span_equal(peer->federation, opened->federation)) {
-            link_conn_limit_frames(link, peer->frame_size_max);
-        }
-    }
-}
-
-static void
 link_opened(void *owner, struct link_conn *link, const struct link_peer *peer)
 {
     struct runtime *runtime = owner;
@@ -168,7 +157,7 @@ link_opened(void *owner, struct link_conn *link, const struct link_peer *peer)
             .certificate_end = peer->certificate_expiry },
     };
     link_conn_set_user(link, conn);
-    limit_frames(runtime, link, peer);
+    runtime_link_opened(runtime, link, peer);
     if (dial != NULL) {
         list_remove(&dial->link);
         mem_give(runtime->config.mem, dial, sizeof(*dial));
