@@ -76,6 +76,7 @@ struct uv_loop_s;
 struct link_host;
 struct link_listener;
 struct link_conn;
+struct link_progress;
 
 /* Who is at the other end. Borrowed from the connection. */
 struct link_peer {
@@ -106,6 +107,9 @@ struct link_callbacks {
 
     /* true: more than congested_above bytes wait to be sent. false: fewer than congested_below again. */
     void (*on_congested)(void *owner, struct link_conn *conn, bool congested);
+
+    /* Bytes have arrived; at most every 100 ms. May be NULL. */
+    void (*on_progress)(void *owner, struct link_conn *conn, const struct link_progress *progress);
 
     /* The connection has ended. The handle dies with this call. */
     void (*on_closed)(void *owner, struct link_conn *conn, const char *reason);
