@@ -2,6 +2,7 @@
 """check_length.py - sizes and habits of the C files in src/ and tests/.
 
 Functions: at most 70 lines between their braces, at most 6 parameters. Files: at most 900 lines.
+A library's callback may have more parameters if its comment ends with "The signature is OpenSSL's." or the like.
 The first line is the licence. No // comments, no promises for later, no typedef of a struct, union or enum.
 It reads the house's format, not C: a function's brace stands alone at the start of a line (clang-format
 sees to that). Prints one line a fault, `file:line: what is wrong`, and exits 1; or one line and exits 0.
@@ -19,6 +20,7 @@ LICENCE = "/* SPDX-License-Identifier: Apache-2.0 */"
 PROMISE = re.compile(r"\b(" + "|".join(["TO" + "DO", "FIX" + "ME", "XX" + "X", "HA" + "CK"]) + r")\b")
 TYPEDEF = re.compile(r"^\s*typedef\s+(?:const\s+)?(struct|union|enum)\b(?!.*\(\*)")
 SIGNATURE = re.compile(r"^(?:[A-Za-z_].*[ *])?([A-Za-z_]\w*)\(")
+FOREIGN = re.compile(r"The signature is \w+'s\.")
 TOKEN = re.compile(r'/\*.*?\*/|//[^\n]*|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])*\'', re.DOTALL)
 
 
@@ -83,7 +85,7 @@ def judge_file(path):
         if TYPEDEF.match(line):
             yield f"{name}:{number}: no typedef for a struct, union or enum"
     for function, number, parameters, size in functions(code):
-        if parameters > PARAMETERS_MAX:
+        if parameters > PARAMETERS_MAX and not FOREIGN.search("\n".join(lines[max(0, number - 4):number])):
             yield f"{name}:{number}: {function} has {parameters} parameters, allowed are {PARAMETERS_MAX}"
         if size > FUNCTION_LINES_MAX:
             yield f"{name}:{number}: {function} has {size} lines, allowed are {FUNCTION_LINES_MAX}"

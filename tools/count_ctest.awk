@@ -1,4 +1,4 @@
-# count_ctest.awk - add up a LastTest.log of CTest: prints `N passed, N failed`.
+# count_ctest.awk - add up a LastTest.log of CTest: prints `N passed, N failed`, after `N seeds` if properties ran.
 #
 # A program that counts its own tests (libcheck's summary, or a line `N passed, N failed`) adds those; any other
 # counts as one. A program that failed adds at least one failure, whatever it said.
@@ -17,5 +17,6 @@ function settle() {
     said = 1; bad += word[5] + word[7]; good += word[3] - word[5] - word[7]
 }
 /^[0-9]+ passed, [0-9]+ failed$/ { said = 1; good += $1; bad += $3 }
+/^properties ran with [0-9]+ seeds in all$/ { seeds += $4 }
 /^Test Passed\.$/ { ok = 1 }
-END { settle(); printf "%d passed, %d failed\n", passed, failed }
+END { settle(); if (seeds) print seeds " seeds"; printf "%d passed, %d failed\n", passed, failed }

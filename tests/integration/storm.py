@@ -55,12 +55,14 @@ class Dialer:
     async def live(self):
         pause = 0.1
         while True:
-            self.state = "dialing"
             asked = 0.0
             try:
                 asked = await self._session()
             except (OSError, ssl.SSLError, asyncio.IncompleteReadError):
                 self.storm.broken += 1
+            # A refusal stands until the next answer: on a slow machine the first redial before the last are refused.
+            if self.state == "up":
+                self.state = "dialing"
             pause = random.uniform(0.1, min(1.0, 3 * pause))
             await asyncio.sleep(max(pause, asked * random.uniform(1, 1.5)))
 

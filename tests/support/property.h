@@ -3,7 +3,7 @@
  * property.h - the main loop of a property test: every property for many seeds.
  *
  * Usage of such a program: prop_x [FIRST_SEED [COUNT]]. A failure prints the property and its seed;
- * the last line is `N passed, N failed`.
+ * the last line is `N passed, N failed`, which counts properties.
  */
 #ifndef TESTS_SUPPORT_PROPERTY_H
 #define TESTS_SUPPORT_PROPERTY_H
@@ -37,19 +37,19 @@ property_main(int argc, char **argv, const struct property *properties, size_t p
     uint64_t first = argc > 1 ? strtoull(argv[1], NULL, 0) : 1;
     uint64_t count = argc > 1 ? 1 : (seed_count + PROPERTY_PART - 1) / PROPERTY_PART;
     count = argc > 2 ? strtoull(argv[2], NULL, 0) : count;
-    uint64_t passed = 0;
-    uint64_t failed = 0;
-    for (uint64_t seed = first; seed - first < count; seed++) {
-        for (size_t i = 0; i < property_count; i++) {
-            bool holds = properties[i].holds(seed);
-            passed += holds ? 1 : 0;
-            failed += holds ? 0 : 1;
-            if (!holds) {
+    size_t failed = 0;
+    for (size_t i = 0; i < property_count; i++) {
+        bool holds = true;
+        for (uint64_t seed = first; seed - first < count; seed++) {
+            if (!properties[i].holds(seed)) {
+                holds = false;
                 printf("FAILED %s: seed %" PRIu64 "\n", properties[i].name, seed);
             }
         }
+        failed += holds ? 0 : 1;
     }
-    printf("%" PRIu64 " passed, %" PRIu64 " failed\n", passed, failed);
+    printf("properties ran with %" PRIu64 " seeds in all\n", count * property_count);
+    printf("%zu passed, %zu failed\n", property_count - failed, failed);
     return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
