@@ -74,7 +74,7 @@ struct ws_events {
     void (*on_page_refused)(void *owner, const char *peer, struct span origin);
     /* One whole message, text or binary; it borrows and dies with the call. */
     void (*on_message)(void *owner, struct ws_conn *conn, struct span message);
-    /* Optional. The queue rose above congested_above, or sank below half of it. */
+    /* Optional. The queue rose above congested_above, or sank below half of it. Its largest message is not counted. */
     void (*on_congested)(void *owner, struct ws_conn *conn, bool congested);
     /*
      * Who ended it says `code`: what ws_close() was given, or what the peer sent, or one of
@@ -224,6 +224,9 @@ void ws_send(struct ws_conn *conn, const struct span *parts, size_t part_count);
  * code and reason (cut to WS_REASON_MAX). The first close wins.
  */
 void ws_close(struct ws_conn *conn, uint16_t code, const char *reason);
+
+/* Raise message_size_max for this connection alone. A lower value is ignored. */
+void ws_conn_set_message_max(struct ws_conn *conn, size_t size_max);
 
 /* Bytes sent but not yet taken by the system; an upper bound. */
 size_t ws_conn_queued(const struct ws_conn *conn);

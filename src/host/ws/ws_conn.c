@@ -193,7 +193,7 @@ static void
 report_congestion(struct ws_conn *conn)
 {
     size_t above = conn->limits->congested_above;
-    size_t queued = ws_conn_queued(conn);
+    size_t queued = ws_queue_backlog(conn);
     bool congested = conn->congested ? queued >= above / 2 : queued > above;
     if (congested == conn->congested) {
         return;

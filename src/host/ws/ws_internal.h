@@ -205,6 +205,9 @@ struct ws_conn {
     size_t out_start;    /* what is before it was taken by the system */
     size_t out_boundary; /* <= out_start: there a frame begins */
     size_t out_promised; /* TLS has begun to write so many bytes and wants to be given them again */
+    size_t
+        largest_size; /* of the message in `out` that had the most left to send when it was queued */
+    size_t largest_end;  /* queued bytes up to its end */
     uint64_t heard_ms;   /* when something came last */
     uint64_t doubted_ms; /* heard_ms when we pinged last */
     struct ssl_st *ssl;  /* NULL: plain */
@@ -280,6 +283,8 @@ bool ws_read(struct ws_conn *conn);
 /* ws_send.c */
 /* Hand to the system what it takes, a turn's share at most. true: nothing is left. */
 bool ws_queue_flush(struct ws_conn *conn);
+/* Queued bytes without the largest message: one large message is not congestion. */
+size_t ws_queue_backlog(const struct ws_conn *conn);
 void ws_queue_drop(struct ws_conn *conn);
 /* Forget frames of which nothing has left yet. */
 void ws_queue_cut(struct ws_conn *conn);

@@ -80,7 +80,7 @@ refuse_size(struct ws_conn *conn)
 {
     char reason[WS_REASON_MAX];
     (void)snprintf(reason, sizeof(reason), "message exceeds limit of %zu bytes",
-        conn->limits->message_size_max);
+        conn->reader.message_size_max);
     ws_close(conn, WS_CODE_TOO_BIG, reason);
 }
 
@@ -175,4 +175,13 @@ ws_read(struct ws_conn *conn)
         ws_conn_touch(conn);
     }
     return sum > 0;
+}
+
+void
+ws_conn_set_message_max(struct ws_conn *conn, size_t size_max)
+{
+    if (size_max > conn->reader.message_size_max) {
+        conn->reader.message_size_max = size_max;
+        conn->reader.message.size_max = size_max;
+    }
 }

@@ -18,6 +18,19 @@ ws_conn_queued(const struct ws_conn *conn)
     return conn->out.size - conn->out_start;
 }
 
+static size_t
+largest_left(const struct ws_conn *conn)
+{
+    return conn->largest_size < conn->largest_end ? conn->largest_size : conn->largest_end;
+}
+
+size_t
+ws_queue_backlog(const struct ws_conn *conn)
+{
+    size_t queued = ws_conn_queued(conn);
+    return queued > largest_left(conn) ? queued - largest_left(conn) : 0;
+}
+
 void
 ws_queue_drop(struct ws_conn *conn)
 {
@@ -143,6 +156,10 @@ ws_send(struct ws_conn *conn, const struct span *parts, size_t part_count)
         ws_conn_kill(conn, WS_CODE_INTERNAL, "no memory to send %zu bytes", size);
         return;
     }
+    if (size >= largest_left(conn)) {
+        conn->largest_size = size;
+        conn->largest_end = ws_conn_queued(conn);
+    }
     conn->door->host->counters.messages_sent++;
     ws_conn_touch(conn);
 }
@@ -182,6 +199,7 @@ ws_queue_flush(struct ws_conn *conn)
             return false;
         }
         conn->out_start += size;
+        conn->largest_end -= size < conn->largest_end ? size : conn->largest_end;
         share -= size < share ? size : share;
         counters->bytes_sent += size;
         counters->writes++;

@@ -263,6 +263,29 @@ START_TEST(slow_reader_is_closed)
 }
 END_TEST
 
+START_TEST(one_large_message_is_not_congestion_but_two_are)
+{
+    enum { SIZE = 16000000 };
+    struct world world;
+    struct end server = { .echoes = false };
+    struct raw raw;
+    uint8_t *bytes = make_bytes(SIZE);
+    world_init(&world);
+    struct ws_listener *listener = world_listen(&world, &server, (struct ws_limits){ 0 });
+    raw_upgrade(&world, &raw, ws_listener_port(listener));
+    WORLD_WAIT(&world, server.opened_count == 1);
+    send_span(server.conn, span_from(bytes, SIZE));
+    send_span(server.conn, span_from(bytes, 100));
+    WORLD_WAIT(&world, ws_conn_queued(server.conn) < SIZE);
+    ck_assert_uint_eq(server.congested_count, 0);
+    send_span(server.conn, span_from(bytes, SIZE));
+    WORLD_WAIT(&world, server.congested_count == 1);
+    raw_close(&raw);
+    world_destroy(&world);
+    free(bytes);
+}
+END_TEST
+
 START_TEST(ping_is_answered_with_its_payload)
 {
     struct world world;
@@ -514,6 +537,7 @@ main(void)
     tcase_add_test(tcase, fragments_are_one_message);
     tcase_add_test(tcase, fragments_over_the_limit_close_with_1009);
     tcase_add_test(tcase, slow_reader_is_closed);
+    tcase_add_test(tcase, one_large_message_is_not_congestion_but_two_are);
     tcase_add_test(tcase, ping_is_answered_with_its_payload);
     tcase_add_test(tcase, each_ping_is_answered);
     tcase_add_loop_test(tcase, breaches_close_with_their_code, 0, (int)COUNT_OF(breaches));
