@@ -105,7 +105,7 @@ static const struct yaml_shape rule_shape = YAML_SHAPE(struct config_alert, rule
 
 static const struct yaml_key webhook_keys[] = {
     YAML_TEXT(struct config_webhook, url, "url", .check = check_url, .free_text = true,
-        .on_reload = YAML_LIVE),
+        .secret = true, .on_reload = YAML_LIVE),
     YAML_TEXT(struct config_webhook, ca_file, "ca_file", .on_reload = YAML_LIVE),
     YAML_DURATION(struct config_webhook, wait_ns, "wait", .fallback = "10s", .max = 600 * SEC_NS,
         .on_reload = YAML_LIVE),

@@ -179,6 +179,18 @@ item_path(const struct path *list, const char *name)
 static void compare_mapping(struct diff *diff, const struct path *path,
     const struct yaml_shape *shape, const uint8_t *before, const uint8_t *after);
 
+/* Different secrets may be written alike. */
+static bool
+secret_differs(const struct yaml_key *key, const uint8_t *before, const uint8_t *after)
+{
+    const char *texts[2] = { NULL, NULL };
+    if (key->secret) {
+        memcpy(&texts[0], &before[key->at], sizeof(texts[0]));
+        memcpy(&texts[1], &after[key->at], sizeof(texts[1]));
+    }
+    return !same_text(texts[0], texts[1]);
+}
+
 static void
 compare_value(struct diff *diff, const struct path *path, const struct yaml_key *key,
     const uint8_t *before, const uint8_t *after)
@@ -188,7 +200,7 @@ compare_value(struct diff *diff, const struct path *path, const struct yaml_key 
     }
     char *old_text = value_text(diff, key, before);
     char *new_text = value_text(diff, key, after);
-    if (!same_text(old_text, new_text)) {
+    if (!same_text(old_text, new_text) || secret_differs(key, before, after)) {
         config_changes_add(diff->changes, path->text, old_text, new_text, key->on_reload);
     }
     free(old_text);

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/redact.h"
 #include "config/yaml/yaml_plain.h"
 
 #define INDENT 2
@@ -152,7 +153,8 @@ write_value(FILE *out, const struct yaml_key *key, const uint8_t *field)
     struct rate rate;
     switch (key->type) {
     case YAML_TYPE_TEXT:
-        write_text(out, text_at(field), key->any_type);
+        write_text(
+            out, key->secret ? redact_url(text_at(field)).text : text_at(field), key->any_type);
         break;
     case YAML_TYPE_BOOLEAN:
         memcpy(&flag, field, sizeof(flag));
@@ -223,6 +225,10 @@ is_there(const struct yaml_key *key, const uint8_t *base)
     const uint8_t *field = &base[key->at];
     struct value_address address;
     struct value_url url;
+    /* Each configuration struct begins with its node. */
+    if (key->omit_absent && yaml_find(node_at(base), key->name) == NULL) {
+        return false;
+    }
     if (key->is_list) {
         return count_at(key, base) > 0 || key->required;
     }

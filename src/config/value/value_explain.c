@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/redact.h"
 #include "config/value/suggest.h"
 #include "config/value/utf8.h"
 #include "config/value/value.h"
@@ -13,6 +14,9 @@ struct value_quoted
 value_quote(const char *text)
 {
     struct value_quoted quoted;
+    /* A URL under the wrong key is as secret as under the right one. */
+    const struct reason redacted = redact_url(text);
+    text = redact_is_needed(text) ? redacted.text : text;
     size_t size = strlen(text);
     size_t kept = 0;
     while (kept < size) {

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/redact.h"
 #include "config/value/suggest.h"
 #include "config/yaml/yaml_name.h"
 
@@ -318,7 +319,7 @@ read_text_member(const struct yaml_node *node, const struct yaml_key *key,
     const char *claim = key->check == NULL ? NULL : key->check(text);
     if (claim != NULL) {
         yaml_errors_add(errors, YAML_ERROR, yaml_place(node), "%s: %s %s", yaml_path(node).text,
-            value_quote(text).text, claim);
+            value_quote(key->secret ? redact_url(text).text : text).text, claim);
         return false;
     }
     memcpy(field, &text, sizeof(text));

@@ -128,9 +128,11 @@ struct yaml_key {
 
     const char *name;
     bool required;
-    bool or_one;          /* a list: one item alone may stand without brackets */
-    bool may_be_empty;    /* texts: "" is good. It must be written with quotes */
-    bool any_type;        /* texts: 5 and true are a number and a boolean, and are written so */
+    bool or_one;       /* a list: one item alone may stand without brackets */
+    bool may_be_empty; /* texts: "" is good. It must be written with quotes */
+    bool any_type;     /* texts: 5 and true are a number and a boolean, and are written so */
+    bool secret;       /* a single text: a URL that is only ever shown through redact_url() */
+    bool omit_absent;  /* absence differs from the default: it is written only if the file has it */
     const char *fallback; /* when the key is not there; NULL: zero, NULL, false, no items */
     uint64_t min;         /* numbers, ns or bytes; of a list: items */
     uint64_t max;         /* the same; 0: no limit but the member's own */
