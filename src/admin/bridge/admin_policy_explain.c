@@ -37,25 +37,31 @@ explain_by_rules(struct question *question, const struct subject *subject)
         return NULL;
     }
     bool accepted = verdict.action == POLICY_ACCEPT;
-    return json_pack("{s:s,s:o,s:o,s:o,s:b,s:o,s:o}", "action", accepted ? "accept" : "reject",
-        "rule", admin_text(verdict.rule_id), "reason",
+    const char *compression = verdict.uncompressed ? "off" : "auto";
+    return json_pack("{s:s,s:o,s:o,s:o,s:b,s:o,s:o,s:s?,s:o}", "action",
+        accepted ? "accept" : "reject", "rule", admin_text(verdict.rule_id), "reason",
         verdict.reason.size == 0 ? json_null() : admin_text(verdict.reason), "advertisement",
         accepted ? policy_json_advertisement(&verdict.out) : json_null(), "merge",
         accepted && verdict.merge, "limits",
         policy_json_limits(
             accepted ? policy_rule_limits(loaded->policy, question->direction, verdict.rule)
                      : NULL),
-        "trace", policy_json_trace(loaded, question->direction, &explanation));
+        "weight",
+        accepted && question->direction == POLICY_IMPORT ? json_integer(verdict.weight)
+                                                         : json_null(),
+        "compression", accepted ? compression : NULL, "trace",
+        policy_json_trace(loaded, question->direction, &explanation));
 }
 
 static void
 explain(struct question *question, const struct subject *subject)
 {
-    json_t *json = question->loaded != NULL
-                       ? explain_by_rules(question, subject)
-                       : json_pack("{s:s,s:s,s:s,s:n,s:b,s:n,s:[]}", "action", "reject", "rule",
-                             "default", "reason", "the link has no policy: nothing passes",
-                             "advertisement", "merge", false, "limits", "trace");
+    json_t *json =
+        question->loaded != NULL
+            ? explain_by_rules(question, subject)
+            : json_pack("{s:s,s:s,s:s,s:n,s:b,s:n,s:n,s:n,s:[]}", "action", "reject", "rule",
+                  "default", "reason", "the link has no policy: nothing passes", "advertisement",
+                  "merge", false, "limits", "weight", "compression", "trace");
     (void)json_object_set_new(json, "state", json_string(subject->state));
     (void)json_object_set_new(json, "state_reason",
         subject->state_reason == NULL ? json_null() : json_string(subject->state_reason));

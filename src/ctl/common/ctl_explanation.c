@@ -11,6 +11,7 @@
 #include "ctl/common/ctl.h"
 #include "ctl/common/ctl_json.h"
 #include "ctl/common/ctl_table.h"
+#include "policy/policy.h"
 
 #define TEXT_SIZE_MAX 4096
 
@@ -139,6 +140,13 @@ ctl_explanation_print(const json_t *explanation)
     (void)putchar('\n');
     if (json_is_object(advertisement)) {
         print_advertisement(advertisement);
+    }
+    const json_t *weight = json_object_get(explanation, "weight");
+    if (json_is_integer(weight) && json_integer_value(weight) != POLICY_WEIGHT_DEFAULT) {
+        (void)printf("  %-12s %" JSON_INTEGER_FORMAT "\n", "weight", json_integer_value(weight));
+    }
+    if (strcmp(ctl_text(explanation, "compression"), "off") == 0) {
+        (void)printf("  %-12s off\n", "compression");
     }
     if (json_is_object(limits)) {
         print_limits(limits);
