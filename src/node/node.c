@@ -7,16 +7,14 @@
  */
 #include "node/node.h"
 
-#include <string.h>
-
 #include "core/limits.h"
 #include "node/clients.h"
 #include "node/commands/describe.h"
-#include "node/discovery/services.h"
 #include "node/node_state.h"
 #include "node/request/reply.h"
 #include "node/request/request.h"
 #include "node/served.h"
+#include "node/services.h"
 #include "node/worker_said.h"
 
 /* Scratch that one large message made larger than this is given back. */
@@ -71,9 +69,13 @@ on_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct sp
     case WORK_SERVED:
         served_answered(node, CONTAINER_OF(work, struct served, work), outcome, body);
         break;
-    case WORK_SPECS:
-        describe_answered(node, work, outcome, body);
+    case WORK_SPECS: {
+        struct command *described = describe_answered(node, work, outcome, &body);
+        if (described != NULL) {
+            request_answered(node, described, MEMBER_ANSWERED, body);
+        }
         break;
+    }
     }
 }
 
@@ -182,6 +184,7 @@ node_create(
         .log = log,
         .next_ticket = 1,
         .life_until = INSTANT_NEVER,
+        .discovery.due = INSTANT_NEVER,
     };
     arena_init(&node->arena, &node->mem);
     json_tape_init(&node->tape, &node->mem);
@@ -194,7 +197,9 @@ node_create(
     heap_init(&node->served_deadlines, &node->mem);
     worker_said_init(node);
     topics_init(node);
-    discovery_init(node);
+    list_init(&node->discovery.watch.changes);
+    summary_export_init(node);
+    summary_cache_init(node);
     list_init(&node->held);
     list_init(&node->requests);
     list_init(&node->ended);
@@ -221,13 +226,16 @@ node_free(struct node *node)
     CHECK(node->work.count == 0);
     member_free(node->member);
     topics_destroy(node);
-    discovery_destroy(node);
+    watch_destroy(node);
+    summary_export_destroy(node);
+    summary_cache_destroy(node);
     map_destroy(&node->work);
     namespaces_destroy(&node->namespaces);
     heap_destroy(&node->request_deadlines);
     heap_destroy(&node->doubts);
     heap_destroy(&node->served_deadlines);
-    services_free(node);
+    worker_said_free(node);
+    services_free(node, node->services, node->service_count);
     buf_destroy(&node->out);
     json_tape_destroy(&node->tape);
     arena_destroy(&node->arena);
@@ -242,68 +250,6 @@ node_retire_worker(struct node *node, uint32_t worker)
 {
     worker_said_end(node, worker, true);
     node->reconfigured = true;
-}
-
-/* Sharing. */
-
-struct span
-node_join(struct node *node, const struct span *parts, size_t part_count)
-{
-    size_t size = 0;
-    for (size_t i = 0; i < part_count; i++) {
-        size += parts[i].size;
-    }
-    uint8_t *text = arena_take(&node->arena, size);
-    if (text == NULL) {
-        return SPAN_NONE;
-    }
-    size_t at = 0;
-    for (size_t i = 0; i < part_count; i++) {
-        if (parts[i].size > 0) {
-            memcpy(&text[at], parts[i].data, parts[i].size);
-        }
-        at += parts[i].size;
-    }
-    return span_from(text, size);
-}
-
-struct span
-node_composed(struct node *node)
-{
-    return node->out.overflowed ? SPAN_NONE : arena_copy(&node->arena, buf_span(&node->out));
-}
-
-struct message_scratch
-node_scratch(struct node *node)
-{
-    return (struct message_scratch){ .tape = &node->tape, .arena = &node->arena };
-}
-
-struct command_call
-node_command_call(struct node *node, struct span args, struct span kwargs)
-{
-    return (struct command_call){
-        .member = node->member,
-        .namespaces = &node->namespaces,
-        .discovery = &node->discovery,
-        .mem = &node->mem,
-        .arena = &node->arena,
-        .tape = &node->tape,
-        .out = &node->out,
-        .hash_key = node->hash_key,
-        .now = node->now,
-        .args = args,
-        .kwargs = kwargs,
-    };
-}
-
-struct command_result
-node_run_command(struct node *node, const struct command_entry *command, struct span args,
-    struct span kwargs, struct span asked_from)
-{
-    struct command_call call = node_command_call(node, args, kwargs);
-    call.asked_from = asked_from;
-    return commands_run(command, &call);
 }
 
 /* Steps. */
@@ -413,7 +359,9 @@ handle(struct node *node, const struct event *event)
 {
     switch (event->kind) {
     case EVENT_START:
-        services_offer_all(node);
+        for (uint32_t i = 0; i < node->service_count; i++) {
+            services_offer_or_report(node, node->services[i]);
+        }
         summary_cache_start(node);
         member_step(node->member, event, node->now, &node->actions);
         break;
@@ -460,7 +408,9 @@ node_step(struct node *node, const struct event *event, struct now now)
         request_doubt(node);
         served_expire(node);
         backlog_expire(&node->topics.backlog, now.mono);
-        discovery_step(node);
+        watch_publish(node);
+        struct instant export_at = summary_export_step(node);
+        node->discovery.due = instant_earlier(export_at, summary_cache_expire(node));
     }
     live_on(node);
     if (node->actions.lost > 0) {

@@ -1,19 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * node_state.h - what the parts of the node's engine share. Private to src/node.
- *
- *   node.c      birth, events, stopping
- *   request*.c  a client's request: its levels, its commands, its memory, its end
- *   route.c     who runs a command
- *   describe.c  specs that are fetched from other nodes
- *   reply.c     what the client is told
- *   served.c    calls of other nodes; forward.c: those for a third node
- *   clients.c   the connections that ask
- *   topics*.c   publish and subscribe
- *   discovery.c what the node publishes of its catalog: watch.c, summary*.c
- *   services.c  what is offered; worker_said.c: what workers add to it
- *   work.c      what was handed out under a ticket
- *   plan*.c, commands*.c, order.c   know nothing of the engine
  */
 #ifndef NODE_NODE_STATE_H
 #define NODE_NODE_STATE_H

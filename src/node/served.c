@@ -2,8 +2,8 @@
 /* served.c - calls of other nodes. */
 #include "node/served.h"
 
-#include "node/discovery/services.h"
 #include "node/forward.h"
+#include "node/services.h"
 
 static void
 forget(struct node *node, struct served *served)

@@ -4,14 +4,9 @@
 
 #include "core/limits.h"
 #include "core/wire/message_fields.h"
-#include "node/discovery/services.h"
+#include "node/services.h"
 
 /* ---- What they described ---- */
-
-struct spec_key {
-    uint32_t worker;
-    struct span name;
-};
 
 static bool
 spec_is(const void *item, const void *key)
@@ -19,19 +14,6 @@ spec_is(const void *item, const void *key)
     const struct told_spec *told = item;
     const struct spec_key *wanted = key;
     return told->worker == wanted->worker && span_equal(told->name, wanted->name);
-}
-
-static uint64_t
-hash_spec(const struct node *node, const struct spec_key *key)
-{
-    return hash_fold(&node->hash_key, key->worker, key->name);
-}
-
-const struct told_spec *
-worker_said_of(const struct node *node, uint32_t worker, struct span name)
-{
-    const struct spec_key key = { worker, name };
-    return map_find(&node->told_specs, hash_spec(node, &key), &key);
 }
 
 static void

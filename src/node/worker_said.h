@@ -23,6 +23,17 @@ struct told_spec {
     size_t spec_size;
 };
 
+struct spec_key {
+    uint32_t worker;
+    struct span name;
+};
+
+static inline uint64_t
+hash_spec(const struct node *node, const struct spec_key *key)
+{
+    return hash_fold(&node->hash_key, key->worker, key->name);
+}
+
 /* A function that a worker has registered. */
 struct told_function {
     struct list link; /* in node->told_functions */
@@ -41,9 +52,6 @@ void worker_said_end(struct node *node, uint32_t worker, bool for_ever);
 
 /* The configuration has this function from now on: a worker's registration of the same goes. */
 void worker_said_make_room(struct node *node, const struct node_function *function);
-
-/* NULL: the worker did not say. */
-const struct told_spec *worker_said_of(const struct node *node, uint32_t worker, struct span name);
 
 /* Of functions that are registered: what route.h looks for once nothing is offered any more. NULL: no more. */
 const struct service *worker_said_next(const struct node *node, const struct service *service);

@@ -98,57 +98,6 @@ member_free(struct member *member)
     mem_give(mem, member, sizeof(*member));
 }
 
-struct span
-member_composed(struct member *member, struct actions *actions)
-{
-    struct span copy = SPAN_NONE;
-    if (!member->out.overflowed) {
-        copy = arena_copy(actions->arena, buf_span(&member->out));
-    }
-    member->stats.actions_lost += copy.data == NULL;
-    return copy;
-}
-
-void
-member_send(struct member *member, struct conn_id conn, struct actions *actions)
-{
-    struct span message = member_composed(member, actions);
-    if (message.size > 0) {
-        actions_send(actions, conn, message);
-    }
-}
-
-struct span
-member_unique(struct member *member, struct arena *arena)
-{
-    uint8_t id[32];
-    uint64_t words[2] = { prng_next(member->prng), prng_next(member->prng) };
-    for (size_t i = 0; i < sizeof(id); i++) {
-        id[i] = (uint8_t) "0123456789abcdef"[words[i / 16] >> (60 - 4 * (i % 16)) & 15];
-    }
-    struct span copy = arena_copy(arena, span_from(id, sizeof(id)));
-    return copy.data == NULL ? SPAN("00000000000000000000000000000000") : copy;
-}
-
-struct wall
-member_advertising_time(struct member *member, struct wall now)
-{
-    /* Whole microseconds: these come through a real server's floating point as they went in. */
-    int64_t now_ns = now.ns - now.ns % (int64_t)US_NS;
-    bool later = now_ns > member->advertised_last.ns;
-    member->advertised_last.ns = later ? now_ns : member->advertised_last.ns + (int64_t)US_NS;
-    return member->advertised_last;
-}
-
-void
-member_outbid(struct member *member, struct wall forged_at, struct wall now)
-{
-    bool near = forged_at.ns <= wall_after(now, MEMBER_TTL_NS).ns;
-    if (near && forged_at.ns > member->advertised_last.ns) {
-        member->advertised_last.ns = forged_at.ns - forged_at.ns % (int64_t)US_NS;
-    }
-}
-
 static void
 mark_seeds(struct member *member)
 {

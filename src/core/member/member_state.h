@@ -1,17 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * member_state.h - what the parts of the member share. Private to member*.c.
- *
- *   member.c         birth, events, timers
- *   member_receive.c the road of one message
- *   member_peers.c   connections: shaking hands, refusing, dialing, losing
- *   member_offers.c  what we offer: keeping it fresh, telling it
- *   member_items.c   topics, queues, services and caches, ours and others'
- *   member_gossip.c  what others tell: believing it, passing it on
- *   member_news.c    what peers of other clusters would hear too late
- *   member_calls.c   calls out and in
- *   member_way.c     the way of a call to a node that is not connected
- *   member_clock.c   wall clocks, ours and theirs
  */
 #ifndef CORE_MEMBER_MEMBER_STATE_H
 #define CORE_MEMBER_MEMBER_STATE_H
@@ -116,16 +105,27 @@ struct wall member_advertising_time(struct member *member, struct wall now);
  */
 void member_outbid(struct member *member, struct wall forged_at, struct wall now);
 
-/* member_receive.c. true: it was an ordinary call or answer. */
-bool member_receive(
-    struct member *member, const struct event *event, struct now now, struct actions *actions);
-
-/* member_peers.c */
 struct peer *member_peer(const struct member *member, struct conn_id conn);
 
 /* The connection to send by: our own if it is up, else theirs. One that is being closed is none. */
 struct conn_id member_connection(const struct member *member, const struct roster_node *node);
 
+/* The largest message that the far side takes on this connection. */
+size_t member_size_limit(const struct member *member, struct conn_id conn);
+
+/* What a node's clock shows now, as far as it is known. */
+struct wall member_clock_of(const struct member *member, struct span node_id, struct now now);
+/* `peer` tells of `node_id`. */
+struct catalog_hearing member_hearing(
+    const struct member *member, const struct peer *peer, struct span node_id, struct now now);
+/* What we say ourselves. */
+struct catalog_hearing member_own_hearing(struct now now);
+
+/* member_receive.c. true: it was an ordinary call or answer. */
+bool member_receive(
+    struct member *member, const struct event *event, struct now now, struct actions *actions);
+
+/* member_peers.c */
 void member_accept(
     struct member *member, const struct event *event, struct now now, struct actions *actions);
 void member_dial_opened(
@@ -160,9 +160,6 @@ void member_note_congestion(struct member *member, struct peer *peer, bool conge
 void member_tell_again(struct member *member, const struct function_key *key);
 void member_tell_all_again(struct member *member);
 void member_free_offers(struct member *member);
-/* Tell a delta with one list to one connection, or with CONN_NONE to everybody. */
-void member_tell(struct member *member, struct conn_id conn, const struct delta *whole,
-    struct now now, struct actions *actions);
 
 /* member_news.c */
 
@@ -182,8 +179,6 @@ MUST_CHECK bool member_news_begin(
 /* To all peers that are not in the cluster of `from`. */
 void member_news_tell(struct member *member, const struct peer *from,
     const struct member_news *news, struct now now, struct actions *actions);
-/* Real servers tell no news. On meeting another cluster we advertise everything again, as gossip that they pass on. */
-void member_news_introduce(struct member *member, const struct peer *met);
 
 /* member_items.c */
 void member_refresh_items(struct member *member, struct now now);
@@ -204,6 +199,11 @@ bool member_apply_items(struct member *member, const struct peer *peer, const st
 void member_gossip(struct member *member, struct peer *peer, const struct envelope *envelope,
     const struct gossip *gossip, struct now now, struct actions *actions);
 void member_sync_roster(struct member *member, struct now now);
+/* All that a node advertised. false: nothing. */
+bool member_drop_node(
+    struct member *member, struct span node_id, enum prune_reason reason, struct now now);
+
+/* member_trust.c */
 /* Whether this peer may speak of entries of this cluster at all. */
 bool member_speaks_for(
     const struct member *member, const struct peer *peer, struct span cluster_id);
@@ -213,9 +213,6 @@ bool member_belongs_here(
 bool member_tells_us_itself(const struct member *member, struct span node_id);
 bool member_said_goodbye(const struct member *member, struct span node_id, struct now now);
 void member_count_contradiction(struct member *member, struct now now);
-/* All that a node advertised. false: nothing. */
-bool member_drop_node(
-    struct member *member, struct span node_id, enum prune_reason reason, struct now now);
 
 /* member_clock.c */
 
@@ -223,18 +220,8 @@ bool member_drop_node(
 bool member_watch_clock(struct member *member, struct now now);
 void member_note_clock(
     struct member *member, struct roster_node *node, const struct status *status, struct now now);
-/* What a node's clock shows now, as far as it is known. */
-struct wall member_clock_of(const struct member *member, struct span node_id, struct now now);
-/* `peer` tells of `node_id`. */
-struct catalog_hearing member_hearing(
-    const struct member *member, const struct peer *peer, struct span node_id, struct now now);
-/* What we say ourselves. */
-struct catalog_hearing member_own_hearing(struct now now);
 
 /* member_calls.c */
-
-/* The largest message that the far side takes on this connection. */
-size_t member_size_limit(const struct member *member, struct conn_id conn);
 
 void member_fabric(struct member *member, struct peer *peer, const struct fabric *fabric,
     struct now now, struct actions *actions);
@@ -254,9 +241,11 @@ void member_free_owed(struct member *member);
 
 /* member_spread.c */
 
-/* The `sent_to` of a message for all peers; valid until the roster changes. */
-struct text_list member_recipients(const struct member *member, struct arena *arena);
-
+/* Tell a delta with one list to one connection, or with CONN_NONE to everybody. */
+void member_tell(struct member *member, struct conn_id conn, const struct delta *whole,
+    struct now now, struct actions *actions);
+void member_broadcast(
+    struct member *member, struct span message, bool can_wait, struct actions *actions);
 /* Send a copy to each peer that is not known to have the message. */
 void member_pass_on(struct member *member, const struct peer *from, const struct envelope *envelope,
     const struct gossip *gossip, struct actions *actions);

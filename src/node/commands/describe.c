@@ -188,21 +188,9 @@ describe_begin(struct node *node, struct command *command, const struct command_
 
 /* Answers. */
 
-static void
-finish(struct node *node, const struct fetch *fetch, struct command *command)
-{
-    const struct command_result result = run_again(node, fetch);
-    if (result.success) {
-        request_answered(node, command, MEMBER_ANSWERED, result.value);
-    } else {
-        const struct reply_failure failure = request_explain(node, &result);
-        request_fail(node, command->request, &failure);
-    }
-}
-
-void
+struct command *
 describe_answered(
-    struct node *node, struct work *work, enum member_outcome outcome, struct span body)
+    struct node *node, struct work *work, enum member_outcome outcome, struct span *body)
 {
     struct question *question = CONTAINER_OF(work, struct question, work);
     struct fetch *fetch = question->fetch;
@@ -212,7 +200,7 @@ describe_answered(
     switch (outcome) {
     case MEMBER_ANSWERED:
         (void)catalog_learn_specs(
-            member_catalog(node->member), question->to.node_id, body, &scratch);
+            member_catalog(node->member), question->to.node_id, *body, &scratch);
         break;
     case MEMBER_FAILED:
         question->error = "rpc_describe_local failed";
@@ -225,11 +213,19 @@ describe_answered(
         break;
     }
     if (--fetch->open_count > 0) {
-        return;
+        return NULL;
     }
     struct work *waiting = work_find(node, fetch->ticket);
-    if (waiting != NULL) {
-        finish(node, fetch, CONTAINER_OF(waiting, struct command, work));
+    struct command *command = waiting == NULL ? NULL : CONTAINER_OF(waiting, struct command, work);
+    if (command != NULL) {
+        const struct command_result result = run_again(node, fetch);
+        *body = result.value;
+        if (!result.success) {
+            const struct reply_failure failure = request_explain(node, &result);
+            request_fail(node, command->request, &failure);
+            command = NULL;
+        }
     }
     fetch_free(node, fetch);
+    return command;
 }

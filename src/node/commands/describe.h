@@ -13,14 +13,14 @@
 /* Unless the request says otherwise, as in the reference. */
 #define DESCRIBE_TIMEOUT_NS (UINT64_C(5) * SEC_NS)
 
-/* true: the command waits for other nodes, and is ended from here. false: *result is its result. */
+/* true: the command waits for other nodes. false: *result is its result. */
 MUST_CHECK bool describe_begin(struct node *node, struct command *command,
     const struct command_entry *entry, const struct rpc_command *ready,
     struct command_result *result);
 
-/* The end of a WORK_SPECS. */
-void describe_answered(
-    struct node *node, struct work *work, enum member_outcome outcome, struct span body);
+/* The end of a WORK_SPECS. Returns the command that this completes, with its result in *body; or NULL. */
+struct command *describe_answered(
+    struct node *node, struct work *work, enum member_outcome outcome, struct span *body);
 
 void describe_free_all(struct node *node);
 

@@ -5,24 +5,6 @@
 #include "core/wire/message_fields.h"
 #include "node/node_state.h"
 
-void
-discovery_init(struct node *node)
-{
-    struct discovery *discovery = &node->discovery;
-    list_init(&discovery->watch.changes);
-    discovery->due = INSTANT_NEVER;
-    summary_export_init(node);
-    summary_cache_init(node);
-}
-
-void
-discovery_destroy(struct node *node)
-{
-    watch_destroy(node);
-    summary_export_destroy(node);
-    summary_cache_destroy(node);
-}
-
 bool
 discovery_configure(struct node *node)
 {
@@ -37,14 +19,6 @@ discovery_configure(struct node *node)
     return policy.rules.size == 0 || (namespaces_change(&node->namespaces, &policy, true,
                                           node->now.wall, &scratch, &verdict) == MESSAGE_OK &&
                                          verdict.valid);
-}
-
-void
-discovery_step(struct node *node)
-{
-    watch_publish(node);
-    struct instant export_at = summary_export_step(node);
-    node->discovery.due = instant_earlier(export_at, summary_cache_expire(node));
 }
 
 /* Owners. */

@@ -36,14 +36,8 @@ struct discovery {
     struct instant due;
 };
 
-void discovery_init(struct node *node);
-void discovery_destroy(struct node *node);
-
 /* Put the configured policy in use. false: no memory. */
 MUST_CHECK bool discovery_configure(struct node *node);
-
-/* Do what is due, and set discovery.due. */
-void discovery_step(struct node *node);
 
 /* For struct member_events: whether the advertising cluster owns the namespace. Ours always does. */
 bool discovery_admits_function(void *owner, const struct function_key *key);

@@ -10,63 +10,6 @@
 /* Endings. */
 
 static void
-stop_commands(struct node *node, struct request *request)
-{
-    for (uint32_t i = 0; i < request->count; i++) {
-        work_end(node, &request->commands[i].work);
-        heap_remove(&node->doubts, &request->commands[i].doubt);
-        list_remove(&request->commands[i].held);
-    }
-    request->running_count = 0;
-}
-
-static void
-count_time(struct node_stats *stats, uint64_t took_ns)
-{
-    static const uint64_t bounds_us[] = NODE_REQUEST_BUCKETS;
-    uint32_t bucket = 0;
-    while (bucket < NODE_REQUEST_BUCKET_COUNT && took_ns > bounds_us[bucket] * US_NS) {
-        bucket++;
-    }
-    stats->request_buckets[bucket]++;
-    stats->request_sum_ns += took_ns;
-}
-
-/* The memory stays until the next step: actions of this one may point to it. */
-static void
-end_request(struct node *node, struct request *request)
-{
-    CHECK(!request->has_ended);
-    request->has_ended = true;
-    count_time(&node->stats, instant_between(request->started_at, node->now.mono));
-    stop_commands(node, request);
-    heap_remove(&node->request_deadlines, &request->deadline);
-    list_remove(&request->link);
-    list_push(&node->ended, &request->link);
-    if (request->client != NULL) {
-        list_remove(&request->of_client);
-        request->client->request_count--;
-        node->stats.requests_open--;
-        clients_forget_if_idle(node, request->client);
-        request->client = NULL;
-    }
-}
-
-void
-request_fail(struct node *node, struct request *request, const struct reply_failure *failure)
-{
-    reply_error(node, request->conn, request->u, failure);
-    end_request(node, request);
-}
-
-void
-request_fail_with(struct node *node, struct request *request, struct span details)
-{
-    struct reply_failure failure = reply_failed(details);
-    request_fail(node, request, &failure);
-}
-
-static void
 time_out(struct node *node, struct request *request)
 {
     struct buf text;
@@ -102,7 +45,7 @@ answer(struct node *node, struct request *request)
     bool sent = items != NULL && request_report(node, request, &extras) &&
                 reply_results(node, request->conn, request->u, items, count, &extras);
     if (sent) {
-        end_request(node, request);
+        request_end(node, request);
     } else {
         request_fail_with(node, request, SPAN("the results are larger than an answer may be"));
     }
@@ -422,13 +365,13 @@ request_held_until(const struct node *node)
 void
 request_client_gone(struct node *node, struct client *client)
 {
-    /* The last end_request may free the client. */
+    /* The last request_end may free the client. */
     uint32_t left = client->request_count;
     struct list *link = client->requests.next;
     while (left-- > 0) {
         struct request *request = CONTAINER_OF(link, struct request, of_client);
         link = link->next;
-        end_request(node, request);
+        request_end(node, request);
     }
 }
 
@@ -444,7 +387,7 @@ void
 request_free_all(struct node *node)
 {
     LIST_EACH (link, &node->requests) {
-        end_request(node, CONTAINER_OF(link, struct request, link));
+        request_end(node, CONTAINER_OF(link, struct request, link));
     }
     request_free_ended(node);
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* request_command.c - one command of a request: its arguments made ready, run here or sent to who serves it, its end. */
 #include "node/commands/describe.h"
-#include "node/discovery/services.h"
 #include "node/request/request_parts.h"
 #include "node/request/route.h"
+#include "node/services.h"
 
 void
 request_finish_command(struct node *node, struct command *command, struct span result)
@@ -14,22 +14,6 @@ request_finish_command(struct node *node, struct command *command, struct span r
     work_end(node, &command->work);
     heap_remove(&node->doubts, &command->doubt);
     command->value->result = result;
-}
-
-struct span
-request_describe_error(struct node *node, struct span type, struct span text)
-{
-    return type.size == 0 ? text : NODE_JOIN(node, type, SPAN(": "), text);
-}
-
-struct reply_failure
-request_explain(struct node *node, const struct command_result *result)
-{
-    if (result->code != 0) {
-        return (struct reply_failure){ (enum reply_code)result->code, result->error_type,
-            result->error };
-    }
-    return reply_failed(request_describe_error(node, result->error_type, result->error));
 }
 
 static void

@@ -6,7 +6,8 @@
 #include "node/request/reply.h"
 #include "node/request/request.h"
 
-/* request.c: answer with an error. The request ends. */
+/* request_end.c: end it, without an answer or with an error. */
+void request_end(struct node *node, struct request *request);
 void request_fail(struct node *node, struct request *request, const struct reply_failure *failure);
 void request_fail_with(struct node *node, struct request *request, struct span details);
 

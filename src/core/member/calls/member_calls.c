@@ -10,14 +10,6 @@
 #include "core/json/json_write.h"
 #include "core/member/member_state.h"
 
-size_t
-member_size_limit(const struct member *member, struct conn_id conn)
-{
-    const struct peer *peer = member_peer(member, conn);
-    /* On a connection that the far side dialed it accepts 1 MiB and closes on more. */
-    return peer != NULL && peer->dialed ? MESSAGE_SIZE_MAX : DIALED_MESSAGE_SIZE_MAX;
-}
-
 /* One that is too large for the connection becomes an error. */
 static void
 transmit_response(struct member *member, struct conn_id conn, struct fabric_response *response,

@@ -31,18 +31,6 @@ catalog_next_of_node(const struct catalog_node *node, const struct catalog_entry
                                     : CONTAINER_OF(link, const struct catalog_entry, in_node);
 }
 
-const struct catalog_entry *
-catalog_next_named(
-    const struct catalog *catalog, struct span name, const struct catalog_entry *entry)
-{
-    const struct list *entries = catalog_named(catalog, name);
-    if (entries == NULL) {
-        return NULL;
-    }
-    const struct list *link = entry == NULL ? entries->next : entry->in_name.next;
-    return link == entries ? NULL : CONTAINER_OF(link, const struct catalog_entry, in_name);
-}
-
 /* Alive to its end and with it (cluster-protocol.md 4.3). */
 static bool
 is_over(const struct heap_node *expiry, struct instant now)

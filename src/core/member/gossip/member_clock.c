@@ -67,27 +67,3 @@ member_note_clock(
         LOG_TEXT("advice", "set the clocks of both nodes (NTP): servers of the reference do not "
                            "see functions of a node whose clock is behind"));
 }
-
-struct wall
-member_clock_of(const struct member *member, struct span node_id, struct now now)
-{
-    const struct roster_node *node = roster_find(&member->roster, node_id);
-    return node == NULL ? now.wall : roster_clock(node, now);
-}
-
-struct catalog_hearing
-member_hearing(
-    const struct member *member, const struct peer *peer, struct span node_id, struct now now)
-{
-    return (struct catalog_hearing){
-        .at = now.mono,
-        .clock = member_clock_of(member, node_id, now),
-        .first_hand = peer_is_itself(peer, node_id),
-    };
-}
-
-struct catalog_hearing
-member_own_hearing(struct now now)
-{
-    return (struct catalog_hearing){ .at = now.mono, .clock = now.wall };
-}

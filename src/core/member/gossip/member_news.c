@@ -36,12 +36,6 @@ tell_peer(struct member *member, struct conn_id conn, const struct member_news *
     member_tell(member, conn, &items, now, actions);
 }
 
-static bool
-in_same_cluster(const struct peer *a, const struct peer *b)
-{
-    return span_equal(peer_text_span(&a->cluster_id), peer_text_span(&b->cluster_id));
-}
-
 void
 member_news_tell(struct member *member, const struct peer *from, const struct member_news *news,
     struct now now, struct actions *actions)
@@ -49,7 +43,8 @@ member_news_tell(struct member *member, const struct peer *from, const struct me
     LIST_EACH (link, &member->roster.nodes) {
         const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
         struct peer *peer = member_peer(member, member_connection(member, node));
-        if (peer == NULL || in_same_cluster(peer, from)) {
+        if (peer == NULL ||
+            span_equal(peer_text_span(&peer->cluster_id), peer_text_span(&from->cluster_id))) {
             continue;
         }
         if (peer->congested) {
@@ -58,21 +53,4 @@ member_news_tell(struct member *member, const struct peer *from, const struct me
             tell_peer(member, peer->conn, news, now, actions);
         }
     }
-}
-
-void
-member_news_introduce(struct member *member, const struct peer *met)
-{
-    if (span_equal(peer_text_span(&met->cluster_id), member->config.cluster_id)) {
-        return;
-    }
-    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
-        const struct peer *peer = member->peers[slot];
-        if (peer != NULL && peer != met && peer->state == PEER_UP && in_same_cluster(peer, met)) {
-            return;
-        }
-    }
-    member->describe = true;
-    member_tell_all_again(member);
-    member_tell_items_again(member);
 }

@@ -221,160 +221,6 @@ member_refresh_due(struct member *member, struct now now)
 
 /* Telling. */
 
-static struct span
-message_id(struct member *member, struct actions *actions)
-{
-    struct span unique = member_unique(member, actions->arena);
-    struct span url = member->config.url;
-    uint8_t *text = arena_take(actions->arena, url.size + 1 + unique.size);
-    if (text == NULL) {
-        return unique;
-    }
-    memcpy(text, url.data, url.size);
-    text[url.size] = ':';
-    memcpy(text + url.size + 1, unique.data, unique.size);
-    return span_from(text, url.size + 1 + unique.size);
-}
-
-/*
- * Between clusters an advertisement goes as far as a call does. The first hop is not counted here, and one more is always
- * needed for the nodes of a cluster to hear of each other.
- */
-static uint32_t
-gossip_hops(const struct member_config *config)
-{
-    if (config->isolation.mode == ISOLATION_STRICT) {
-        return 0;
-    }
-    return config->hops_max > 1 ? config->hops_max - 1 : 1;
-}
-
-/* false: more than every connection takes. */
-static bool
-compose_delta(struct member *member, struct delta *delta, bool travels, struct now now,
-    struct actions *actions)
-{
-    struct gossip_header header = {
-        .message_id = message_id(member, actions),
-        .type_text = SPAN("catalog_update"),
-        .sender_id = member->config.url,
-        .sequence_number = ++member->sequence_number,
-        .travels = travels,
-        .max_hops = gossip_hops(&member->config),
-        .now = now.wall,
-    };
-    if (travels) {
-        header.sent_to = member_recipients(member, actions->arena);
-    }
-    delta->update_id = header.message_id;
-    delta->cluster_id = member->config.cluster_id;
-    delta->sent_at = now.wall;
-    delta->has_sent_at = true;
-    buf_reset(&member->out);
-    gossip_encode_begin(&member->out, &header);
-    delta_encode(&member->out, delta);
-    gossip_encode_end(&member->out, &header);
-    return !member->out.overflowed && member->out.size <= DIALED_MESSAGE_SIZE_MAX;
-}
-
-/*
- * `can_wait`: who is slow need not be told now, but has to be told all that there is once it has read what is queued.
- * Else a table that grows faster than it reads would cost it its connection.
- */
-static void
-broadcast(struct member *member, struct span message, bool can_wait, struct actions *actions)
-{
-    if (message.size == 0) {
-        return;
-    }
-    LIST_EACH (link, &member->roster.nodes) {
-        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
-        struct peer *peer = member_peer(member, member_connection(member, node));
-        if (peer != NULL && peer->congested && can_wait) {
-            peer->behind = true;
-        } else if (peer != NULL) {
-            actions_send(actions, peer->conn, message);
-        }
-    }
-}
-
-/* `count` items from `start` on of the one list that `whole` has. */
-static struct delta
-delta_part(const struct delta *whole, uint32_t start, uint32_t count)
-{
-    if (whole->function_count > 0) {
-        return (struct delta){ .functions = &whole->functions[start], .function_count = count };
-    }
-    if (whole->node_count > 0) {
-        return (struct delta){ .nodes = &whole->nodes[start], .node_count = count };
-    }
-    if (whole->node_removal_count > 0) {
-        return (struct delta){ .node_removals = &whole->node_removals[start],
-            .node_removal_count = count };
-    }
-    if (whole->item_count > 0) {
-        return (struct delta){ .items = &whole->items[start], .item_count = count };
-    }
-    if (whole->item_removal_count > 0) {
-        return (struct delta){ .item_removals = &whole->item_removals[start],
-            .item_removal_count = count };
-    }
-    return (struct delta){ .function_removals = &whole->function_removals[start],
-        .function_removal_count = count };
-}
-
-static uint32_t
-delta_count(const struct delta *whole)
-{
-    return whole->function_count + whole->node_count + whole->function_removal_count +
-           whole->node_removal_count + whole->item_count + whole->item_removal_count;
-}
-
-/* What is there can wait; that something is gone cannot. */
-static void
-send_composed(
-    struct member *member, struct conn_id conn, const struct delta *whole, struct actions *actions)
-{
-    if (conn.v == 0) {
-        bool can_wait = whole->function_count > 0 || whole->item_count > 0;
-        broadcast(member, member_composed(member, actions), can_wait, actions);
-    } else {
-        member_send(member, conn, actions);
-    }
-}
-
-/* What is too large even alone harms nobody else: it is not told. */
-static void
-report_too_large(struct member *member)
-{
-    member->stats.rejects[PRUNE_LIMIT_EXCEEDED]++;
-    LOG_WARN(member->log, "advertisement.too_large", LOG_SPAN("node", member->config.url),
-        LOG_U64("bytes", member->out.size));
-}
-
-/* In as many messages as it takes for every connection to take them. */
-void
-member_tell(struct member *member, struct conn_id conn, const struct delta *whole, struct now now,
-    struct actions *actions)
-{
-    uint32_t count = delta_count(whole);
-    uint32_t part_count = 0;
-    for (uint32_t start = 0; start < count; start += part_count) {
-        bool fits = false;
-        part_count = (count - start) * 2;
-        while (!fits && part_count > 1) {
-            part_count /= 2;
-            struct delta part = delta_part(whole, start, part_count);
-            fits = compose_delta(member, &part, conn.v == 0, now, actions);
-        }
-        if (fits) {
-            send_composed(member, conn, whole, actions);
-        } else {
-            report_too_large(member);
-        }
-    }
-}
-
 static bool
 anybody_up(const struct member *member)
 {
@@ -621,6 +467,25 @@ begin_pieces(struct member *member, struct peer *peer)
     }
 }
 
+/* Real servers tell no news. On meeting another cluster we advertise everything again, as gossip that they pass on. */
+static void
+member_news_introduce(struct member *member, const struct peer *met)
+{
+    if (span_equal(peer_text_span(&met->cluster_id), member->config.cluster_id)) {
+        return;
+    }
+    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
+        const struct peer *peer = member->peers[slot];
+        if (peer_is_up(peer) && peer != met &&
+            span_equal(peer_text_span(&peer->cluster_id), peer_text_span(&met->cluster_id))) {
+            return;
+        }
+    }
+    member->describe = true;
+    member_tell_all_again(member);
+    member_tell_items_again(member);
+}
+
 void
 member_begin_snapshot(
     struct member *member, struct peer *peer, struct now now, struct actions *actions)
@@ -717,7 +582,7 @@ member_leave(struct member *member, struct now now, struct actions *actions)
     };
     buf_reset(&member->out);
     goodbye_encode(&member->out, &goodbye, member_unique(member, actions->arena));
-    broadcast(member, member_composed(member, actions), false, actions);
+    member_broadcast(member, member_composed(member, actions), false, actions);
 
     member->leaving = true;
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * member_spread.c - who gets a copy of a gossip message (docs/adr/0030).
+ * member_spread.c - sending gossip, and who gets a copy of it (docs/adr/0030).
  *
  * Each message names the peers of its sender, and a receiver passes it on only to the others. In a full mesh that is nobody.
  */
@@ -9,7 +9,8 @@
 /* Of the URLs in one message. A peer that is not named gets more copies than it needs. */
 #define SENT_TO_SIZE_MAX ((size_t)64 * 1024)
 
-struct text_list
+/* The `sent_to` of a message for all peers; valid until the roster changes. */
+static struct text_list
 member_recipients(const struct member *member, struct arena *arena)
 {
     struct span *urls = arena_take_raw(arena, member->roster.count * sizeof(*urls));
@@ -80,6 +81,160 @@ member_pass_on(struct member *member, const struct peer *from, const struct enve
         if (message.size > 0 && message.size <= member_size_limit(member, conn)) {
             actions_send(actions, conn, message);
             member->stats.gossip_passed_on++;
+        }
+    }
+}
+
+static struct span
+message_id(struct member *member, struct actions *actions)
+{
+    struct span unique = member_unique(member, actions->arena);
+    struct span url = member->config.url;
+    uint8_t *text = arena_take(actions->arena, url.size + 1 + unique.size);
+    if (text == NULL) {
+        return unique;
+    }
+    memcpy(text, url.data, url.size);
+    text[url.size] = ':';
+    memcpy(text + url.size + 1, unique.data, unique.size);
+    return span_from(text, url.size + 1 + unique.size);
+}
+
+/*
+ * Between clusters an advertisement goes as far as a call does. The first hop is not counted here, and one more is always
+ * needed for the nodes of a cluster to hear of each other.
+ */
+static uint32_t
+gossip_hops(const struct member_config *config)
+{
+    if (config->isolation.mode == ISOLATION_STRICT) {
+        return 0;
+    }
+    return config->hops_max > 1 ? config->hops_max - 1 : 1;
+}
+
+/* false: more than every connection takes. */
+static bool
+compose_delta(struct member *member, struct delta *delta, bool travels, struct now now,
+    struct actions *actions)
+{
+    struct gossip_header header = {
+        .message_id = message_id(member, actions),
+        .type_text = SPAN("catalog_update"),
+        .sender_id = member->config.url,
+        .sequence_number = ++member->sequence_number,
+        .travels = travels,
+        .max_hops = gossip_hops(&member->config),
+        .now = now.wall,
+    };
+    if (travels) {
+        header.sent_to = member_recipients(member, actions->arena);
+    }
+    delta->update_id = header.message_id;
+    delta->cluster_id = member->config.cluster_id;
+    delta->sent_at = now.wall;
+    delta->has_sent_at = true;
+    buf_reset(&member->out);
+    gossip_encode_begin(&member->out, &header);
+    delta_encode(&member->out, delta);
+    gossip_encode_end(&member->out, &header);
+    return !member->out.overflowed && member->out.size <= DIALED_MESSAGE_SIZE_MAX;
+}
+
+/*
+ * `can_wait`: who is slow need not be told now, but has to be told all that there is once it has read what is queued.
+ * Else a table that grows faster than it reads would cost it its connection.
+ */
+void
+member_broadcast(struct member *member, struct span message, bool can_wait, struct actions *actions)
+{
+    if (message.size == 0) {
+        return;
+    }
+    LIST_EACH (link, &member->roster.nodes) {
+        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+        struct peer *peer = member_peer(member, member_connection(member, node));
+        if (peer != NULL && peer->congested && can_wait) {
+            peer->behind = true;
+        } else if (peer != NULL) {
+            actions_send(actions, peer->conn, message);
+        }
+    }
+}
+
+/* `count` items from `start` on of the one list that `whole` has. */
+static struct delta
+delta_part(const struct delta *whole, uint32_t start, uint32_t count)
+{
+    if (whole->function_count > 0) {
+        return (struct delta){ .functions = &whole->functions[start], .function_count = count };
+    }
+    if (whole->node_count > 0) {
+        return (struct delta){ .nodes = &whole->nodes[start], .node_count = count };
+    }
+    if (whole->node_removal_count > 0) {
+        return (struct delta){ .node_removals = &whole->node_removals[start],
+            .node_removal_count = count };
+    }
+    if (whole->item_count > 0) {
+        return (struct delta){ .items = &whole->items[start], .item_count = count };
+    }
+    if (whole->item_removal_count > 0) {
+        return (struct delta){ .item_removals = &whole->item_removals[start],
+            .item_removal_count = count };
+    }
+    return (struct delta){ .function_removals = &whole->function_removals[start],
+        .function_removal_count = count };
+}
+
+static uint32_t
+delta_count(const struct delta *whole)
+{
+    return whole->function_count + whole->node_count + whole->function_removal_count +
+           whole->node_removal_count + whole->item_count + whole->item_removal_count;
+}
+
+/* What is there can wait; that something is gone cannot. */
+static void
+send_composed(
+    struct member *member, struct conn_id conn, const struct delta *whole, struct actions *actions)
+{
+    if (conn.v == 0) {
+        bool can_wait = whole->function_count > 0 || whole->item_count > 0;
+        member_broadcast(member, member_composed(member, actions), can_wait, actions);
+    } else {
+        member_send(member, conn, actions);
+    }
+}
+
+/* What is too large even alone harms nobody else: it is not told. */
+static void
+report_too_large(struct member *member)
+{
+    member->stats.rejects[PRUNE_LIMIT_EXCEEDED]++;
+    LOG_WARN(member->log, "advertisement.too_large", LOG_SPAN("node", member->config.url),
+        LOG_U64("bytes", member->out.size));
+}
+
+/* In as many messages as it takes for every connection to take them. */
+void
+member_tell(struct member *member, struct conn_id conn, const struct delta *whole, struct now now,
+    struct actions *actions)
+{
+    uint32_t count = delta_count(whole);
+    uint32_t part_count = 0;
+    for (uint32_t start = 0; start < count; start += part_count) {
+        bool fits = false;
+        part_count = (count - start) * 2;
+        while (!fits && part_count > 1) {
+            part_count /= 2;
+            struct delta part = delta_part(whole, start, part_count);
+            fits = compose_delta(member, &part, conn.v == 0, now, actions);
+        }
+        if (fits) {
+            send_composed(member, conn, whole, actions);
+        } else {
+            report_too_large(member);
         }
     }
 }

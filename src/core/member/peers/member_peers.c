@@ -20,32 +20,6 @@
 #define CLOSE_POLICY 1008
 #define CLOSE_AGAIN  1013
 
-struct peer *
-member_peer(const struct member *member, struct conn_id conn)
-{
-    uint32_t slot = conn_slot(conn);
-    if (conn.v == 0 || slot >= member->peer_room || member->peers[slot] == NULL) {
-        return NULL;
-    }
-    struct peer *peer = member->peers[slot];
-    return conn_equal(peer->conn, conn) ? peer : NULL;
-}
-
-static bool
-is_up(const struct peer *peer)
-{
-    return peer != NULL && peer->state == PEER_UP;
-}
-
-struct conn_id
-member_connection(const struct member *member, const struct roster_node *node)
-{
-    if (is_up(member_peer(member, node->dialed))) {
-        return node->dialed;
-    }
-    return is_up(member_peer(member, node->inbound)) ? node->inbound : CONN_NONE;
-}
-
 static bool
 make_room(struct member *member, uint32_t slot)
 {
@@ -229,7 +203,7 @@ member_send_status(
     struct span *names = NULL;
     struct function_identity *identities = NULL;
     /* What we offer is nothing for whom we dialed and who has not said yet who it is. */
-    uint32_t count = is_up(member_peer(member, conn))
+    uint32_t count = peer_is_up(member_peer(member, conn))
                          ? own_functions(member, actions->arena, &names, &identities)
                          : 0;
     struct status status = {
@@ -305,7 +279,7 @@ other_inbound(const struct member *member, const struct peer *gone)
 {
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         const struct peer *peer = member->peers[slot];
-        if (is_up(peer) && peer != gone && !peer->dialed &&
+        if (peer_is_up(peer) && peer != gone && !peer->dialed &&
             span_equal(peer_text_span(&peer->url), peer_text_span(&gone->url))) {
             return peer->conn;
         }
@@ -322,7 +296,7 @@ expel_impostors(struct member *member, struct roster_node *node, const struct pe
     struct span instance_id = peer_text_span(&dialed->instance_id);
     for (uint32_t slot = 0; slot < member->peer_room && instance_id.size > 0; slot++) {
         struct peer *peer = member->peers[slot];
-        if (!is_up(peer) || peer->dialed || !span_equal(peer_text_span(&peer->url), url) ||
+        if (!peer_is_up(peer) || peer->dialed || !span_equal(peer_text_span(&peer->url), url) ||
             span_equal(peer_text_span(&peer->instance_id), instance_id)) {
             continue;
         }
@@ -333,7 +307,7 @@ expel_impostors(struct member *member, struct roster_node *node, const struct pe
         peer->state = PEER_CLOSING;
         member_refuse(member, peer, ISOLATION_URL_TAKEN, &claim, SPAN_NONE, actions);
     }
-    if (!is_up(member_peer(member, node->inbound))) {
+    if (!peer_is_up(member_peer(member, node->inbound))) {
         node->inbound = other_inbound(member, dialed);
     }
 }
@@ -434,7 +408,7 @@ member_farewell(struct member *member, struct peer *peer, const struct goodbye *
     }
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         struct peer *its = member->peers[slot];
-        if (is_up(its) && span_equal(peer_text_span(&its->url), url)) {
+        if (peer_is_up(its) && span_equal(peer_text_span(&its->url), url)) {
             its->state = PEER_CLOSING;
             actions_close(actions, its->conn, CLOSE_NORMAL, SPAN("goodbye"));
         }

@@ -113,6 +113,12 @@ peer_text_span(const struct peer_text *text)
     return span_from(text->bytes, text->size);
 }
 
+static inline bool
+peer_is_up(const struct peer *peer)
+{
+    return peer != NULL && peer->state == PEER_UP;
+}
+
 /* Whether the connection is this node's own voice, for what nobody else may say of the node. */
 static inline bool
 peer_is_itself(const struct peer *peer, struct span node_id)

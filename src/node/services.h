@@ -13,11 +13,10 @@
 
 /* The services of the configuration. false: no memory. */
 MUST_CHECK bool services_create(struct node *node);
-/* With all that workers have told. */
-void services_free(struct node *node);
+void services_free(struct node *node, struct service **services, uint32_t count);
 
-/* Offer all of them: the node starts. */
-void services_offer_all(struct node *node);
+/* Offer one, and log a failure. */
+void services_offer_or_report(struct node *node, struct service *service);
 
 /* Offer one, or withdraw it. NULL: it is done; else why not. */
 const char *services_offer(struct node *node, struct service *service);

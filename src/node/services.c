@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* services.c - what is offered, how another configuration takes its place, and what callers have to give. */
-#include "node/discovery/services.h"
+/* services.c - what is offered, and what callers have to give. */
+#include "node/services.h"
 
 #include "core/limits.h"
 #include "core/wire/delta.h"
@@ -17,8 +17,8 @@ command_count(void)
     return count;
 }
 
-static void
-free_services(struct node *node, struct service **services, uint32_t count)
+void
+services_free(struct node *node, struct service **services, uint32_t count)
 {
     for (uint32_t i = 0; services != NULL && i < count; i++) {
         mem_give(&node->mem, services[i], services[i] == NULL ? 0 : sizeof(struct service));
@@ -48,13 +48,6 @@ services_create(struct node *node)
     return node->services != NULL;
 }
 
-void
-services_free(struct node *node)
-{
-    worker_said_free(node);
-    free_services(node, node->services, node->service_count);
-}
-
 /* What callers have to give. */
 
 const struct function_spec *
@@ -63,7 +56,8 @@ services_spec_of(const struct node *node, const struct node_function *function)
     if (function->spec != NULL || node->told_specs.count == 0) {
         return function->spec;
     }
-    const struct told_spec *told = worker_said_of(node, function->worker, function->identity.name);
+    const struct spec_key key = { function->worker, function->identity.name };
+    const struct told_spec *told = map_find(&node->told_specs, hash_spec(node, &key), &key);
     return told == NULL ? NULL : told->spec;
 }
 
@@ -155,8 +149,8 @@ services_offer(struct node *node, struct service *service)
     return reason;
 }
 
-static void
-offer_or_report(struct node *node, struct service *service)
+void
+services_offer_or_report(struct node *node, struct service *service)
 {
     const char *reason = services_offer(node, service);
     if (reason != NULL) {
@@ -164,14 +158,6 @@ offer_or_report(struct node *node, struct service *service)
                                                     : service->function->identity.name;
         LOG_ERROR(node->log, "function.not_offered", LOG_SPAN("function", name),
             LOG_TEXT("reason", reason));
-    }
-}
-
-void
-services_offer_all(struct node *node)
-{
-    for (uint32_t i = 0; i < node->service_count; i++) {
-        offer_or_report(node, node->services[i]);
     }
 }
 
@@ -203,122 +189,29 @@ services_withdraw(struct node *node, const struct service *service)
     }
 }
 
-/* Another configuration. */
-
-/* For the cluster: its key in the catalog. */
-static bool
-is_one_function(const struct node_function *a, const struct node_function *b)
+struct command_call
+node_command_call(struct node *node, struct span args, struct span kwargs)
 {
-    return span_equal(a->identity.name, b->identity.name) &&
-           span_equal(a->identity.function_id, b->identity.function_id) &&
-           span_equal(a->identity.version_text, b->identity.version_text) &&
-           text_list_equal(&a->resources, &b->resources);
+    return (struct command_call){
+        .member = node->member,
+        .namespaces = &node->namespaces,
+        .discovery = &node->discovery,
+        .mem = &node->mem,
+        .arena = &node->arena,
+        .tape = &node->tape,
+        .out = &node->out,
+        .hash_key = node->hash_key,
+        .now = node->now,
+        .args = args,
+        .kwargs = kwargs,
+    };
 }
 
-/* It mostly stands where it stood. NULL: it is new. */
-static struct service *
-find_service(const struct node *node, const struct node_function *function, uint32_t expected)
+struct command_result
+node_run_command(struct node *node, const struct command_entry *command, struct span args,
+    struct span kwargs, struct span asked_from)
 {
-    for (uint32_t i = 0; i < node->service_count; i++) {
-        struct service *service = node->services[(expected + i) % node->service_count];
-        if (service->function != NULL && !service->stays &&
-            is_one_function(service->function, function)) {
-            return service;
-        }
-    }
-    return NULL;
-}
-
-/* The services of another configuration: those that stay, and new ones. NULL: no memory. */
-static struct service **
-choose_services(struct node *node, const struct node_config *config, uint32_t count)
-{
-    struct service **services = mem_take(&node->mem, count * sizeof(*services));
-    uint32_t command_total = count - config->function_count;
-    bool whole = services != NULL;
-    for (uint32_t i = 0; whole && i < count; i++) {
-        struct service *known = i < command_total
-                                    ? node->services[i]
-                                    : find_service(node, &config->functions[i - command_total], i);
-        services[i] = known != NULL ? known : mem_take(&node->mem, sizeof(*known));
-        whole = services[i] != NULL;
-        if (known != NULL) {
-            known->stays = true;
-        }
-    }
-    if (whole) {
-        return services;
-    }
-    for (uint32_t i = 0; services != NULL && i < count; i++) {
-        if (services[i] != NULL && services[i]->stays) {
-            services[i]->stays = false;
-            services[i] = NULL;
-        }
-    }
-    free_services(node, services, count);
-    return NULL;
-}
-
-/* First what goes: a name or an id may be wanted by what comes. */
-static void
-withdraw_others(struct node *node)
-{
-    for (uint32_t i = 0; i < node->service_count; i++) {
-        struct service *service = node->services[i];
-        if (service->stays) {
-            service->stays = false;
-            node->services[i] = NULL;
-        } else {
-            services_withdraw(node, service);
-        }
-    }
-}
-
-/* What the cluster hears of it besides its key. */
-static bool
-says_the_same(const struct node *node, const struct node_function *a, const struct node_function *b)
-{
-    return text_list_equal(&a->tags, &b->tags) && span_equal(a->scope, b->scope) &&
-           function_spec_equal(services_spec_of(node, a), services_spec_of(node, b));
-}
-
-static void
-take_function(struct node *node, struct service *service, const struct node_function *function)
-{
-    bool is_new = service->function == NULL;
-    bool same = !is_new && says_the_same(node, service->function, function);
-    service->function = function;
-    if (node->life != NODE_SERVING || same) {
-        return;
-    }
-    if (is_new) {
-        worker_said_make_room(node, function);
-        offer_or_report(node, service);
-    } else {
-        services_offer_again(node, service);
-    }
-}
-
-bool
-node_reconfigure(struct node *node, const struct node_config *config)
-{
-    uint32_t command_total = command_count();
-    uint32_t count = command_total + config->function_count;
-    struct service **services = choose_services(node, config, count);
-    if (services == NULL) {
-        return false;
-    }
-    withdraw_others(node);
-    free_services(node, node->services, node->service_count);
-    node->services = services;
-    node->service_count = count;
-    for (uint32_t i = command_total; i < count; i++) {
-        take_function(node, services[i], &config->functions[i - command_total]);
-    }
-    node->config.functions = config->functions;
-    node->config.function_count = config->function_count;
-    member_change_seeds(node->member, &config->member.seeds, node->now);
-    node->mem.cap = config->memory_max;
-    node->reconfigured = true;
-    return true;
+    struct command_call call = node_command_call(node, args, kwargs);
+    call.asked_from = asked_from;
+    return commands_run(command, &call);
 }

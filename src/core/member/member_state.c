@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* member_state.c - what all parts of the member use: peer lookup, sending, ids and advertising times. */
+#include "core/member/member_state.h"
+
+struct peer *
+member_peer(const struct member *member, struct conn_id conn)
+{
+    uint32_t slot = conn_slot(conn);
+    if (conn.v == 0 || slot >= member->peer_room || member->peers[slot] == NULL) {
+        return NULL;
+    }
+    struct peer *peer = member->peers[slot];
+    return conn_equal(peer->conn, conn) ? peer : NULL;
+}
+
+struct conn_id
+member_connection(const struct member *member, const struct roster_node *node)
+{
+    if (peer_is_up(member_peer(member, node->dialed))) {
+        return node->dialed;
+    }
+    return peer_is_up(member_peer(member, node->inbound)) ? node->inbound : CONN_NONE;
+}
+
+size_t
+member_size_limit(const struct member *member, struct conn_id conn)
+{
+    const struct peer *peer = member_peer(member, conn);
+    /* On a connection that the far side dialed it accepts 1 MiB and closes on more. */
+    return peer != NULL && peer->dialed ? MESSAGE_SIZE_MAX : DIALED_MESSAGE_SIZE_MAX;
+}
+
+struct span
+member_composed(struct member *member, struct actions *actions)
+{
+    struct span copy = SPAN_NONE;
+    if (!member->out.overflowed) {
+        copy = arena_copy(actions->arena, buf_span(&member->out));
+    }
+    member->stats.actions_lost += copy.data == NULL;
+    return copy;
+}
+
+void
+member_send(struct member *member, struct conn_id conn, struct actions *actions)
+{
+    struct span message = member_composed(member, actions);
+    if (message.size > 0) {
+        actions_send(actions, conn, message);
+    }
+}
+
+struct span
+member_unique(struct member *member, struct arena *arena)
+{
+    uint8_t id[32];
+    uint64_t words[2] = { prng_next(member->prng), prng_next(member->prng) };
+    for (size_t i = 0; i < sizeof(id); i++) {
+        id[i] = (uint8_t) "0123456789abcdef"[words[i / 16] >> (60 - 4 * (i % 16)) & 15];
+    }
+    struct span copy = arena_copy(arena, span_from(id, sizeof(id)));
+    return copy.data == NULL ? SPAN("00000000000000000000000000000000") : copy;
+}
+
+struct wall
+member_advertising_time(struct member *member, struct wall now)
+{
+    /* Whole microseconds: these come through a real server's floating point as they went in. */
+    int64_t now_ns = now.ns - now.ns % (int64_t)US_NS;
+    bool later = now_ns > member->advertised_last.ns;
+    member->advertised_last.ns = later ? now_ns : member->advertised_last.ns + (int64_t)US_NS;
+    return member->advertised_last;
+}
+
+void
+member_outbid(struct member *member, struct wall forged_at, struct wall now)
+{
+    bool near = forged_at.ns <= wall_after(now, MEMBER_TTL_NS).ns;
+    if (near && forged_at.ns > member->advertised_last.ns) {
+        member->advertised_last.ns = forged_at.ns - forged_at.ns % (int64_t)US_NS;
+    }
+}
+
+struct wall
+member_clock_of(const struct member *member, struct span node_id, struct now now)
+{
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    return node == NULL ? now.wall : roster_clock(node, now);
+}
+
+struct catalog_hearing
+member_hearing(
+    const struct member *member, const struct peer *peer, struct span node_id, struct now now)
+{
+    return (struct catalog_hearing){
+        .at = now.mono,
+        .clock = member_clock_of(member, node_id, now),
+        .first_hand = peer_is_itself(peer, node_id),
+    };
+}
+
+struct catalog_hearing
+member_own_hearing(struct now now)
+{
+    return (struct catalog_hearing){ .at = now.mono, .clock = now.wall };
+}
