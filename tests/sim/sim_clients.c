@@ -8,6 +8,7 @@
 
 #include "tests/sim/sim_oracle.h"
 #include "tests/sim/sim_probes.h"
+#include "tests/sim/sim_wire.h"
 
 /* A healed world answers within this: each function takes 200 ms at most, and each message 50. */
 #define PROMPT_NS (3 * SEC_NS)
@@ -190,6 +191,15 @@ closed(void *owner, uint32_t client)
     }
 }
 
+static void
+sent(void *owner, struct sim_stream *stream, uint32_t to, struct span bytes)
+{
+    const struct sim_clients *clients = owner;
+    if (stream->port == PORT_LINK) {
+        sim_wire_sent(clients->world, stream, to, bytes);
+    }
+}
+
 void
 sim_clients_init(struct sim_clients *clients, struct sim_world *world)
 {
@@ -200,6 +210,7 @@ sim_clients_init(struct sim_clients *clients, struct sim_world *world)
         .message = message,
         .closed = closed,
         .executes = executes,
+        .sent = sent,
     };
 }
 

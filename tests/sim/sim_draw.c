@@ -80,7 +80,7 @@ draw_member(struct sim_world *world, struct sim_host *host, struct member_config
     };
 }
 
-static_assert(SIM_FUNCTIONS_MAX <= SIM_VERBS, "the functions of a node have different names");
+static_assert(SIM_VERBS <= SIM_FUNCTIONS_MAX, "a node may have a function of each verb");
 
 static uint64_t
 verb_of(const char *name)
@@ -113,7 +113,7 @@ describe(struct sim_host *host, uint32_t function)
 static void
 draw_functions(struct sim_world *world, struct sim_host *host)
 {
-    host->function_count = (uint32_t)prng_below(&world->prng, SIM_FUNCTIONS_MAX + 1);
+    host->function_count = (uint32_t)prng_below(&world->prng, SIM_VERBS + 1);
     uint64_t verb = prng_below(&world->prng, SIM_VERBS);
     for (uint32_t i = 0; i < host->function_count; i++) {
         struct sim_function *function = &host->functions[i];
@@ -143,9 +143,10 @@ draw_functions(struct sim_world *world, struct sim_host *host)
     host->node_config.function_count = host->function_count;
 }
 
-static void
-draw_node(struct sim_world *world, uint32_t federation, uint32_t number)
+struct sim_host *
+sim_world_add_node(struct sim_world *world, uint32_t federation)
 {
+    uint32_t number = world->federations[federation].node_count + 1;
     struct sim_host *host = add_host(world, federation, "n", number);
     struct sim_federation *own = &world->federations[federation];
     own->nodes[own->node_count++] = host->index;
@@ -157,11 +158,11 @@ draw_node(struct sim_world *world, uint32_t federation, uint32_t number)
     draw_member(world, host, &host->node_config.member);
     host->node_config.request_timeout_ns = 30 * SEC_NS;
     host->node_config.memory_max = (size_t)256 * 1024 * 1024;
-    draw_functions(world, host);
+    return host;
 }
 
-static void
-draw_bridge(struct sim_world *world, uint32_t federation)
+struct sim_host *
+sim_world_add_bridge(struct sim_world *world, uint32_t federation)
 {
     struct sim_federation *own = &world->federations[federation];
     /* Nodes and bridges of a federation have different numbers, since their ports do. */
@@ -173,6 +174,21 @@ draw_bridge(struct sim_world *world, uint32_t federation)
     host->seeds[0] = span_from_text(world->hosts[own->nodes[0]].url);
     host->seed_count = 1;
     draw_member(world, host, &host->bridge_config.member);
+    struct bridge_config *config = &host->bridge_config;
+    config->name = span_from_text(host->name);
+    config->federation = span_from_text(own->name);
+    config->links = host->links;
+    config->call_timeout_ns = 30 * SEC_NS;
+    config->memory_max = (size_t)256 * 1024 * 1024;
+    config->judgements_a_step =
+        world->judgements_a_step == 0 ? MANY_JUDGEMENTS : world->judgements_a_step;
+    config->stale_time_ns = world->stale_time_ns;
+    config->link_damping = world->link_damping;
+    config->function_damping = world->function_damping;
+    config->breaker = (struct breakers_config){ (uint32_t)(world->seed % 3), 5 * SEC_NS };
+    config->hold_down_ns = world->hold_down_ns;
+    config->advertisement_interval_ns = world->advertisement_interval_ns;
+    return host;
 }
 
 /* As another link between the two federations has them, if all are to be alike. */
@@ -191,9 +207,8 @@ draw_rules(struct sim_world *world, const struct sim_host *host, uint32_t far)
     return sim_rules_draw(&world->prng, host->federation, far, &world->taste);
 }
 
-/* From a bridge to one of another federation. */
-static void
-draw_link_to(struct sim_world *world, struct sim_host *host, const struct sim_host *target)
+uint32_t
+sim_world_add_link(struct sim_world *world, struct sim_host *host, const struct sim_host *target)
 {
     uint32_t far = target->federation;
     uint32_t at = host->bridge_config.link_count++;
@@ -202,10 +217,7 @@ draw_link_to(struct sim_world *world, struct sim_host *host, const struct sim_ho
     host->link_host[at] = target->index;
     host->uses[at] = mem_take(&world->mem, SIM_USES_MAX * sizeof(struct sim_policy_use));
     CHECK(host->uses[at] != NULL);
-    host->rules[at] = draw_rules(world, host, far);
-    host->policies[at] = sim_rules_compile(&host->rules[at], &world->mem);
     host->links[at] = (struct bridge_link_config){
-        .policy = host->policies[at],
         .session = {
             .name = span_from_text(target->name),
             .federation = span_from_text(world->federations[far].name),
@@ -223,30 +235,20 @@ draw_link_to(struct sim_world *world, struct sim_host *host, const struct sim_ho
             .resume_buffer_size = world->resume_buffer_size,
         },
     };
+    return at;
 }
 
 static void
 draw_links(struct sim_world *world, struct sim_host *host)
 {
     const struct sim_federation *own = &world->federations[host->federation];
-    struct bridge_config *config = &host->bridge_config;
-    config->name = span_from_text(host->name);
-    config->federation = span_from_text(own->name);
-    config->links = host->links;
-    config->call_timeout_ns = 30 * SEC_NS;
-    config->memory_max = (size_t)256 * 1024 * 1024;
-    config->judgements_a_step =
-        world->judgements_a_step == 0 ? MANY_JUDGEMENTS : world->judgements_a_step;
-    config->stale_time_ns = world->stale_time_ns;
-    config->link_damping = world->link_damping;
-    config->function_damping = world->function_damping;
-    config->breaker = (struct breakers_config){ (uint32_t)(world->seed % 3), 5 * SEC_NS };
-    config->hold_down_ns = world->hold_down_ns;
-    config->advertisement_interval_ns = world->advertisement_interval_ns;
     for (uint32_t far = 0; far < world->federation_count; far++) {
         const struct sim_federation *other = &world->federations[far];
         for (uint32_t i = 0; own->linked[far] && i < other->bridge_count; i++) {
-            draw_link_to(world, host, &world->hosts[other->bridges[i]]);
+            uint32_t at = sim_world_add_link(world, host, &world->hosts[other->bridges[i]]);
+            host->rules[at] = draw_rules(world, host, far);
+            host->policies[at] = sim_rules_compile(&host->rules[at], &world->mem);
+            host->links[at].policy = host->policies[at];
         }
     }
 }
@@ -365,11 +367,11 @@ draw_federation(struct sim_world *world, uint32_t index)
     snprintf(federation->name, sizeof(federation->name), "%s", sim_federation_names[index]);
     uint32_t nodes = 1 + (uint32_t)prng_below(&world->prng, few ? 2 : SIM_NODES_MAX);
     for (uint32_t node = 1; node <= nodes; node++) {
-        draw_node(world, index, node);
+        draw_functions(world, sim_world_add_node(world, index));
     }
     uint32_t bridges = 1 + (uint32_t)prng_below(&world->prng, world->bridges_max);
     for (uint32_t bridge = 0; bridge < bridges; bridge++) {
-        draw_bridge(world, index);
+        sim_world_add_bridge(world, index);
     }
     for (uint32_t other = 0; other < index; other++) {
         bool linked = draw_link(world, other, index);
@@ -378,8 +380,8 @@ draw_federation(struct sim_world *world, uint32_t index)
     }
 }
 
-static void
-begin(struct sim_world *world, uint64_t seed, bool trace)
+void
+sim_world_init_empty(struct sim_world *world, uint64_t seed, bool trace)
 {
     *world = (struct sim_world){
         .seed = seed,
@@ -388,6 +390,7 @@ begin(struct sim_world *world, uint64_t seed, bool trace)
         .renewals = { .state = seed ^ UINT64_C(0x72656e6577) },
         .hash = UINT64_C(0xcbf29ce484222325),
         .trace = trace,
+        .congested_above = { (size_t)256 * 1024, (size_t)256 * 1024 },
     };
     mem_init(&world->mem, (size_t)1024 * 1024 * 1024);
     heap_init(&world->due, &world->mem);
@@ -399,14 +402,14 @@ begin(struct sim_world *world, uint64_t seed, bool trace)
 void
 sim_world_init_nodes(struct sim_world *world, uint64_t seed, bool trace)
 {
-    begin(world, seed, trace);
+    sim_world_init_empty(world, seed, trace);
     world->federation_count = 3 + (uint32_t)prng_below(&world->prng, 2);
     for (uint32_t i = 0; i < world->federation_count; i++) {
         struct sim_federation *federation = &world->federations[i];
         snprintf(federation->name, sizeof(federation->name), "%s", sim_federation_names[i]);
         uint32_t nodes = 1 + (uint32_t)prng_below(&world->prng, 2);
         for (uint32_t node = 1; node <= nodes; node++) {
-            draw_node(world, i, node);
+            draw_functions(world, sim_world_add_node(world, i));
         }
     }
     draw_faults(world);
@@ -415,7 +418,7 @@ sim_world_init_nodes(struct sim_world *world, uint64_t seed, bool trace)
 void
 sim_world_init(struct sim_world *world, uint64_t seed, bool trace)
 {
-    begin(world, seed, trace);
+    sim_world_init_empty(world, seed, trace);
     draw_shape(world);
     draw_stability(world);
     for (uint32_t i = 0; i < world->federation_count; i++) {
@@ -429,6 +432,8 @@ sim_world_init(struct sim_world *world, uint64_t seed, bool trace)
     }
     sim_probes_draw(world);
     draw_faults(world);
+    world->path.rate = UINT64_C(250000) << prng_below(&world->prng, 10);
+    world->path.buffer_size = (size_t)16 << prng_below(&world->prng, 16);
 }
 
 static void
@@ -481,6 +486,8 @@ sim_world_print(const struct sim_world *world, FILE *out)
         (unsigned long long)(faults->delay_max_ns / MS_NS), world->judgements_a_step,
         (unsigned long long)(world->stale_time_ns / SEC_NS),
         (unsigned long long)(world->resume_window_ns / SEC_NS), world->resume_buffer_size);
+    fprintf(out, "  links carry %llu bytes/s and buffer %zu bytes\n",
+        (unsigned long long)world->path.rate, world->path.buffer_size);
     print_damping(&world->link_damping, "links", out);
     print_damping(&world->function_damping, "functions", out);
     fprintf(out, "  hold down %llu s, announced every %llu s at most\n",

@@ -257,7 +257,12 @@ sim_fabric_run(uint64_t seed, bool trace, uint64_t *hash)
     struct sim_world *world = &fabric->world;
     sim_world_init_nodes(world, seed, trace);
     CHECK(world->host_count <= NODES_MAX);
-    world->clients = (struct sim_client_events){ fabric, on_message, on_closed, on_execute };
+    world->clients = (struct sim_client_events){
+        .owner = fabric,
+        .message = on_message,
+        .closed = on_closed,
+        .executes = on_execute,
+    };
     world->faults.clock_permille = 0;
     bool ring = prng_below(&world->prng, 2) == 0;
     for (uint32_t i = 0; i < world->host_count; i++) {

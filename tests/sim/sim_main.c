@@ -6,6 +6,7 @@
  *   mpreg-sim --seed N --hash         print only the hash of its trace
  *   mpreg-sim --seconds S [--seed N]  as many worlds as fit, from seed N (1) on
  *   mpreg-sim --seeds FILE            the worlds of a file: one seed a line, `#` comments
+ *   mpreg-sim --scenario NAME …       only this scenario (sim_scenario.h); in a file, NAME stands before the seed
  *
  * Two phases a world: safety (clients call, things break) and liveness (all is healed; links, tables and
  * calls must come right within a bound). Every fourth seed has a second, small world without bridges (sim_fabric.h).
@@ -25,6 +26,7 @@
 #include "tests/sim/sim_renewal.h"
 #include "tests/sim/sim_reports.h"
 #include "tests/sim/sim_rest.h"
+#include "tests/sim/sim_scenario.h"
 #include "tests/sim/sim_settings.h"
 #include "tests/support/check_failed.h"
 
@@ -36,6 +38,11 @@
 
 /* What a dead process advertised is believed until its TTL. */
 #define TABLES_WITHIN_NS (150 * SEC_NS)
+
+static const struct sim_scenario_kind scenarios[] = {
+    { "wan", sim_wan_run },
+    { "border", sim_border_run },
+};
 
 struct outcome {
     bool passed;
@@ -102,7 +109,7 @@ run_liveness(struct sim_world *world, struct sim_clients *clients)
 }
 
 static struct outcome
-run_seed(uint64_t seed, bool trace, bool print)
+run_drawn(uint64_t seed, bool trace, bool print)
 {
     struct sim_world *world = malloc(sizeof(*world));
     struct sim_clients *clients = malloc(sizeof(*clients));
@@ -140,6 +147,42 @@ run_seed(uint64_t seed, bool trace, bool print)
     sim_world_destroy(world);
     free(world);
     free(clients);
+    return outcome;
+}
+
+/* NULL: there is none of this name. */
+static const struct sim_scenario_kind *
+find_scenario(struct span name)
+{
+    for (size_t i = 0; i < COUNT_OF(scenarios); i++) {
+        if (span_is(name, scenarios[i].name)) {
+            return &scenarios[i];
+        }
+    }
+    return NULL;
+}
+
+/* Without a scenario, the whole world is drawn. */
+static struct outcome
+run_seed(const struct sim_scenario_kind *kind, uint64_t seed, bool trace, bool print)
+{
+    if (kind == NULL) {
+        return run_drawn(seed, trace, print);
+    }
+    struct sim_scenario *scenario = sim_scenario_create(kind->name, seed, trace);
+    kind->run(scenario);
+    const struct outcome outcome = {
+        .passed = !scenario->world.failed,
+        .hash = scenario->world.hash,
+        .steps = scenario->world.steps,
+        .simulated_ns = scenario->world.now_ns,
+        .calls = scenario->request_count,
+    };
+    if (!outcome.passed) {
+        fprintf(stderr, "seed %llu FAILED; --scenario %s --trace tells more\n",
+            (unsigned long long)seed, kind->name);
+    }
+    sim_scenario_free(scenario);
     return outcome;
 }
 
@@ -196,13 +239,13 @@ conclude(const struct tally *tally)
 }
 
 static int
-run_for(uint64_t first, double seconds, bool fail_fast)
+run_for(const struct sim_scenario_kind *kind, uint64_t first, double seconds, bool fail_fast)
 {
     struct tally tally = { .passed = 0 };
     double end = wall_seconds() + seconds;
     bool go_on = true;
     for (uint64_t seed = first; go_on && wall_seconds() < end; seed++) {
-        struct outcome outcome = run_seed(seed, false, false);
+        struct outcome outcome = run_seed(kind, seed, false, false);
         count(&tally, &outcome);
         go_on = outcome.passed || !fail_fast;
     }
@@ -221,9 +264,12 @@ run_file(const char *path)
     }
     while (fgets(line, sizeof(line), file) != NULL) {
         char *end;
-        unsigned long long seed = strtoull(line, &end, 10);
-        if (end != line) {
-            struct outcome outcome = run_seed(seed, false, false);
+        size_t name_size = strspn(line, "abcdefghijklmnopqrstuvwxyz");
+        const struct sim_scenario_kind *kind = find_scenario(span_from(line, name_size));
+        CHECK(kind != NULL || name_size == 0);
+        unsigned long long seed = strtoull(&line[name_size], &end, 10);
+        if (end != &line[name_size]) {
+            struct outcome outcome = run_seed(kind, seed, false, false);
             count(&tally, &outcome);
         }
     }
@@ -234,9 +280,14 @@ run_file(const char *path)
 static int
 usage(void)
 {
-    fprintf(stderr, "usage: mpreg-sim --seed N [--trace | --hash]\n"
-                    "       mpreg-sim --seconds S [--seed N] [--fail-fast]\n"
-                    "       mpreg-sim --seeds FILE\n");
+    fprintf(stderr, "usage: mpreg-sim [--scenario NAME] --seed N [--trace | --hash]\n"
+                    "       mpreg-sim [--scenario NAME] --seconds S [--seed N] [--fail-fast]\n"
+                    "       mpreg-sim --seeds FILE\n"
+                    "scenarios:");
+    for (size_t i = 0; i < COUNT_OF(scenarios); i++) {
+        fprintf(stderr, " %s", scenarios[i].name);
+    }
+    fputc('\n', stderr);
     return 64;
 }
 
@@ -246,6 +297,7 @@ main(int argc, char **argv)
     uint64_t seed = 1;
     double seconds = 0;
     const char *file = NULL;
+    const struct sim_scenario_kind *kind = NULL;
     bool trace = false;
     bool hash = false;
     bool fail_fast = false;
@@ -263,6 +315,11 @@ main(int argc, char **argv)
             seconds = strtod(argv[++i], NULL);
         } else if (strcmp(argv[i], "--seeds") == 0 && more) {
             file = argv[++i];
+        } else if (strcmp(argv[i], "--scenario") == 0 && more) {
+            kind = find_scenario(span_from_text(argv[++i]));
+            if (kind == NULL) {
+                return usage();
+            }
         } else {
             return usage();
         }
@@ -271,9 +328,9 @@ main(int argc, char **argv)
         return run_file(file);
     }
     if (seconds > 0) {
-        return run_for(seed, seconds, fail_fast);
+        return run_for(kind, seed, seconds, fail_fast);
     }
-    struct outcome outcome = run_seed(seed, trace, !hash);
+    struct outcome outcome = run_seed(kind, seed, trace, !hash);
     if (hash) {
         printf("%016llx\n", (unsigned long long)outcome.hash);
     } else {

@@ -8,7 +8,6 @@
 #define HEAD_SIZE       8
 #define TYPE_CALL       6
 #define TYPE_REPLY      7
-#define TYPE_FRAGMENT   14
 #define CALL_ID_AT      8
 #define CALL_TIMEOUT_AT 24
 #define CALL_HOPS_AT    28
@@ -105,8 +104,7 @@ sim_wire_sent(struct sim_world *world, struct sim_stream *stream, uint32_t to, s
 {
     CHECK(frame.size >= HEAD_SIZE);
     uint8_t type = frame.data[4];
-    /* So its sender hears EVENT_DRAINED, which the next fragment waits for. */
-    stream->congested[1 - to] |= type == TYPE_FRAGMENT;
+
     if (type != TYPE_CALL && type != TYPE_REPLY) {
         return;
     }

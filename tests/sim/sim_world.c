@@ -13,8 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/sim/sim_pipe.h"
 #include "tests/sim/sim_reload.h"
-#include "tests/sim/sim_wire.h"
 
 /* A bridge that has work left is not at once at it again: others had their turn. */
 #define WORK_PAUSE_NS (3 * MS_NS)
@@ -22,7 +22,9 @@
 /* Calls under way are waited for, then the farewells. */
 #define STOPS_WITHIN_NS (BRIDGE_DRAIN_NS + 3 * SEC_NS)
 
-#define CONGESTED_ABOVE ((size_t)256 * 1024)
+/* A real host closes a connection that has more waiting. */
+#define SEND_QUEUE_MAX ((size_t)64 * 1024 * 1024)
+
 #define DIAL_TIMEOUT_NS (5 * SEC_NS)
 
 /* A key of the heap is a time with the order of arrival behind it. */
@@ -36,6 +38,9 @@ sim_world_fail(struct sim_world *world, const char *format, ...)
     va_start(arguments, format);
     fprintf(stderr, "seed %llu at %.3f s: ", (unsigned long long)world->seed,
         (double)world->now_ns / 1e9);
+    if (world->scenario != NULL) {
+        fprintf(stderr, "%s: ", world->scenario);
+    }
     vfprintf(stderr, format, arguments);
     fputc('\n', stderr);
     va_end(arguments);
@@ -53,7 +58,12 @@ static void
 note_bytes(struct sim_world *world, struct span bytes)
 {
     uint64_t hash = bytes.size;
-    for (size_t i = 0; i < bytes.size; i++) {
+    size_t i = 0;
+    for (uint64_t word; i + sizeof(word) <= bytes.size; i += sizeof(word)) {
+        memcpy(&word, &bytes.data[i], sizeof(word));
+        hash = (hash ^ hash >> 32 ^ word) * UINT64_C(0x100000001b3);
+    }
+    for (; i < bytes.size; i++) {
         hash = (hash ^ bytes.data[i]) * UINT64_C(0x100000001b3);
     }
     note(world, hash);
@@ -69,14 +79,14 @@ sim_world_now(const struct sim_world *world, const struct sim_host *host)
     };
 }
 
-static uint64_t
-draw_delay(struct sim_world *world)
+uint64_t
+sim_world_draw_delay(struct sim_world *world)
 {
     return 50 * US_NS + prng_below(&world->prng, world->faults.delay_max_ns);
 }
 
-static void *
-take(struct sim_world *world, size_t size)
+void *
+sim_world_take(struct sim_world *world, size_t size)
 {
     void *memory = mem_take(&world->mem, size);
     CHECK(memory != NULL);
@@ -85,8 +95,9 @@ take(struct sim_world *world, size_t size)
 
 static_assert(SIM_TIME_MAX_NS < INT64_MAX >> DUE_ORDER_BITS, "time and order fit into one key");
 
-static void
-put_due(struct sim_world *world, struct sim_due *due, enum sim_due_kind kind, uint64_t at)
+void
+sim_world_schedule(
+    struct sim_world *world, struct sim_due *due, enum sim_due_kind kind, uint64_t at)
 {
     CHECK(at < SIM_TIME_MAX_NS);
     uint64_t order = world->due_count++ & ((UINT64_C(1) << DUE_ORDER_BITS) - 1);
@@ -95,8 +106,8 @@ put_due(struct sim_world *world, struct sim_due *due, enum sim_due_kind kind, ui
     CHECK(put);
 }
 
-static uint64_t
-due_at(const struct sim_due *due)
+uint64_t
+sim_due_at(const struct sim_due *due)
 {
     return (uint64_t)due->node.at >> DUE_ORDER_BITS;
 }
@@ -137,7 +148,7 @@ step(struct sim_world *world, struct sim_host *host, const struct event *event)
                                                      : deadline.ns - SEC_NS;
     host->deadline = host->finished ? world->now_ns : host->deadline;
     host->stepped_at = now.wall;
-    if (host->is_bridge) {
+    if (host->is_bridge && world->scenario == NULL) {
         sim_reload_stepped(world, host);
     }
 }
@@ -211,30 +222,19 @@ name_end(struct sim_host *host, struct sim_stream *stream)
 static struct sim_stream *
 open_stream(struct sim_world *world, enum port_kind port)
 {
-    struct sim_stream *stream = take(world, sizeof(*stream));
+    struct sim_stream *stream = sim_world_take(world, sizeof(*stream));
     stream->port = port;
     stream->opened_at = world->now_ns;
-    list_init(&stream->messages);
+    sim_pipes_init(stream);
     list_push(&world->streams, &stream->link);
     world->stream_count++;
     return stream;
 }
 
 static void
-drop_message(struct sim_world *world, struct sim_message *message)
-{
-    message->stream->queued[message->to] -= message->size;
-    heap_remove(&world->due, &message->due.node);
-    list_remove(&message->link);
-    mem_give(&world->mem, message, sizeof(*message) + message->size);
-}
-
-static void
 free_stream(struct sim_world *world, struct sim_stream *stream)
 {
-    LIST_EACH (link, &stream->messages) {
-        drop_message(world, CONTAINER_OF(link, struct sim_message, link));
-    }
+    sim_pipes_destroy(world, stream);
     for (uint32_t i = 0; i < 2; i++) {
         const struct sim_end *end = &stream->ends[i];
         if (end->kind == SIM_END_HOST && end->conn.v != 0) {
@@ -247,43 +247,6 @@ free_stream(struct sim_world *world, struct sim_stream *stream)
     list_remove(&stream->link);
     world->stream_count--;
     mem_give(&world->mem, stream, sizeof(*stream));
-}
-
-static uint64_t
-partition_end(const struct sim_world *world, const struct sim_stream *stream, uint32_t to)
-{
-    const struct sim_end *a = &stream->ends[1 - to];
-    const struct sim_end *b = &stream->ends[to];
-    bool hosts = a->kind != SIM_END_CLIENT && b->kind != SIM_END_CLIENT;
-    return hosts ? world->cut_until[a->host][b->host] : 0;
-}
-
-static struct sim_message *
-queue_message(struct sim_world *world, struct sim_stream *stream, uint32_t to, size_t size)
-{
-    struct sim_message *message = take(world, sizeof(*message) + size);
-    uint64_t at = world->now_ns + draw_delay(world);
-    at = at < stream->last_due[to] ? stream->last_due[to] : at;
-    at = at < stream->stalled_until[to] ? stream->stalled_until[to] : at;
-    uint64_t cut = partition_end(world, stream, to);
-    at = at < cut ? cut : at;
-    at += at & 1; /* even, see sim_due */
-    stream->last_due[to] = at;
-    message->stream = stream;
-    message->to = to;
-    message->size = size;
-    list_push(&stream->messages, &message->link);
-    put_due(world, &message->due, SIM_DUE_MESSAGE, at);
-    stream->queued[to] += size;
-    return message;
-}
-
-static void
-queue_close(struct sim_world *world, struct sim_stream *stream, uint32_t to, const char *reason)
-{
-    struct sim_message *message = queue_message(world, stream, to, 0);
-    message->closes = true;
-    message->reason = reason;
 }
 
 static void
@@ -302,39 +265,26 @@ tell_congestion(struct sim_world *world, struct sim_stream *stream, uint32_t to,
 }
 
 static void
-send_on(struct sim_world *world, struct sim_stream *stream, uint32_t to, const struct span *parts,
-    uint32_t part_count)
+send_on(struct sim_world *world, struct sim_stream *stream, uint32_t to, const struct action *send)
 {
-    size_t size = 0;
-    for (uint32_t i = 0; i < part_count; i++) {
-        size += parts[i].size;
+    struct sim_pipe *pipe = &stream->pipes[to];
+    struct span bytes = sim_pipe_send(world, pipe, send);
+    if (world->clients.sent != NULL) {
+        world->clients.sent(world->clients.owner, stream, to, bytes);
     }
-    struct sim_message *message = queue_message(world, stream, to, size);
-    uint8_t *at = message->bytes;
-    for (uint32_t i = 0; i < part_count; i++) {
-        if (parts[i].size > 0) {
-            memcpy(at, parts[i].data, parts[i].size);
-        }
-        at += parts[i].size;
-    }
-    if (stream->port == PORT_LINK) {
-        sim_wire_sent(world, stream, to, span_from(message->bytes, size));
+    if (pipe->unsent_size > SEND_QUEUE_MAX) {
+        sim_world_reset(world, stream);
     }
 }
 
 void
 sim_world_reset(struct sim_world *world, struct sim_stream *stream)
 {
-    LIST_EACH (link, &stream->messages) {
-        struct sim_message *message = CONTAINER_OF(link, struct sim_message, link);
-        if (!message->closes) {
-            drop_message(world, message);
-        }
-    }
     for (uint32_t i = 0; i < 2; i++) {
+        sim_pipe_discard(world, &stream->pipes[i]);
         if (!stream->closing[i]) {
             stream->closing[i] = true;
-            queue_close(world, stream, i, "connection reset");
+            sim_pipe_close(world, &stream->pipes[i], "connection reset");
         }
     }
 }
@@ -357,7 +307,7 @@ find_listener(const struct sim_world *world, enum port_kind port, struct span ad
 static void
 perform_dial(struct sim_world *world, struct sim_host *host, const struct action *action)
 {
-    struct sim_dial *dial = take(world, sizeof(*dial));
+    struct sim_dial *dial = sim_world_take(world, sizeof(*dial));
     dial->host = host->index;
     dial->life = host->life;
     dial->ticket = action->ticket;
@@ -365,7 +315,8 @@ perform_dial(struct sim_world *world, struct sim_host *host, const struct action
     dial->target = find_listener(world, action->port, action->address);
     dial->gives_up_at = world->now_ns + DIAL_TIMEOUT_NS;
     list_push(&world->dials, &dial->link);
-    put_due(world, &dial->due, SIM_DUE_DIAL, world->now_ns + draw_delay(world));
+    sim_world_schedule(
+        world, &dial->due, SIM_DUE_DIAL, world->now_ns + sim_world_draw_delay(world));
 }
 
 static void
@@ -377,54 +328,44 @@ perform_close(struct sim_world *world, struct sim_host *host, const struct actio
         return;
     }
     stream->closing[end] = true;
-    queue_close(world, stream, 1 - end, "closed by the peer");
-    queue_close(world, stream, end, "closed here");
+    sim_pipe_close(world, &stream->pipes[1 - end], "closed by the peer");
+    sim_pipe_close(world, &stream->pipes[end], "closed here");
 }
 
-/* What is on the way to it and what will be comes after the pause, in its order. */
 static void
 perform_pause(struct sim_world *world, const struct sim_host *host, const struct action *action)
 {
     uint32_t end;
     struct sim_stream *stream = find_stream(host, action->conn, &end);
-    if (stream == NULL || stream->closing[end]) {
-        return;
-    }
-    uint64_t until = world->now_ns + action->timeout_ns;
-    until += until & 1;
-    LIST_EACH (link, &stream->messages) {
-        struct sim_message *message = CONTAINER_OF(link, struct sim_message, link);
-        if (message->to == end && due_at(&message->due) <= until) {
-            heap_remove(&world->due, &message->due.node);
-            put_due(world, &message->due, SIM_DUE_MESSAGE, until);
-        }
-    }
-    if (stream->last_due[end] < until) {
-        stream->last_due[end] = until;
+    if (stream != NULL && !stream->closing[end]) {
+        sim_pipe_pause(world, &stream->pipes[end], world->now_ns + action->timeout_ns);
     }
 }
 
 static void
 perform_execute(struct sim_world *world, struct sim_host *host, const struct action *action)
 {
-    static const char tail[] = "\"}";
-    bool works =
-        world->clients.executes(world->clients.owner, host, action->function, action->args);
-    char head[SIM_TEXT_MAX * 2];
-    int head_size = snprintf(head, sizeof(head), "{\"by\":\"%s\",\"function\":\"", host->name);
-    CHECK(head_size > 0);
-    size_t size = (size_t)head_size + action->function.size + sizeof(tail) - 1;
-    struct sim_work *work = take(world, sizeof(*work) + size);
+    const struct sim_client_events *clients = &world->clients;
+    char text[SIM_TEXT_MAX * 3];
+    struct sim_result result;
+    if (clients->works != NULL) {
+        result = clients->works(clients->owner, host, action);
+    } else {
+        snprintf(text, sizeof(text), "{\"by\":\"%s\",\"function\":\"%.*s\"}", host->name,
+            SPAN_ARGS(action->function));
+        result.json = span_from_text(text);
+        result.fails = !clients->executes(clients->owner, host, action->function, action->args);
+        result.takes_ns = prng_below(&world->prng, 200 * MS_NS);
+    }
+    struct sim_work *work = sim_world_take(world, sizeof(*work) + result.json.size);
     work->host = host->index;
     work->life = host->life;
     work->ticket = action->ticket;
-    work->fails = !works;
-    work->size = size;
-    memcpy(work->result, head, (size_t)head_size);
-    memcpy(work->result + head_size, action->function.data, action->function.size);
-    memcpy(work->result + (size_t)head_size + action->function.size, tail, sizeof(tail) - 1);
+    work->fails = result.fails;
+    work->size = result.json.size;
+    memcpy(work->result, result.json.data, result.json.size);
     list_push(&world->works, &work->link);
-    put_due(world, &work->due, SIM_DUE_WORK, world->now_ns + prng_below(&world->prng, 200 * MS_NS));
+    sim_world_schedule(world, &work->due, SIM_DUE_WORK, world->now_ns + result.takes_ns);
 }
 
 static void
@@ -434,7 +375,7 @@ perform_send(struct sim_world *world, struct sim_host *host, const struct action
     struct sim_stream *stream = find_stream(host, action->conn, &end);
     if (stream != NULL && !stream->closing[end] &&
         !sim_unread_takes(world, host, stream, end, action)) {
-        send_on(world, stream, 1 - end, action->parts, action->part_count);
+        send_on(world, stream, 1 - end, action);
     }
 }
 
@@ -477,6 +418,9 @@ give_message(struct sim_world *world, struct sim_stream *stream, const struct si
 {
     const struct sim_end *end = &stream->ends[message->to];
     struct span bytes = span_from(message->bytes, message->size);
+    if (message->partial) {
+        return;
+    }
     if (end->kind == SIM_END_CLIENT) {
         note_bytes(world, bytes);
         world->clients.message(world->clients.owner, end->client, bytes);
@@ -528,7 +472,8 @@ deliver(struct sim_world *world, struct sim_message *message)
     struct sim_stream *stream = message->stream;
     uint32_t to = message->to;
     struct sim_end *end = &stream->ends[to];
-    list_remove(&message->link);
+    struct sim_pipe *pipe = &stream->pipes[to];
+    sim_pipe_take(world, message);
     bool heard = end->life != UINT64_MAX && end_is_live(world, end);
     if (message->closes) {
         stream->closing[to] = true;
@@ -536,15 +481,16 @@ deliver(struct sim_world *world, struct sim_message *message)
     } else if (heard && !stream->closing[to]) {
         give_message(world, stream, message);
     }
-    stream->queued[to] -= message->size;
+
     mem_give(&world->mem, message, sizeof(*message) + message->size);
     if (both_ends_are_done(stream)) {
         free_stream(world, stream);
         return;
     }
-    if (stream->congested[1 - to] && stream->queued[to] < CONGESTED_ABOVE / 2) {
+    size_t above = world->congested_above[stream->port];
+    if (stream->congested[1 - to] && sim_pipe_backlog(pipe) < above / 2) {
         tell_congestion(world, stream, to, false);
-    } else if (!stream->congested[1 - to] && stream->queued[to] > CONGESTED_ABOVE) {
+    } else if (!stream->congested[1 - to] && sim_pipe_backlog(pipe) > above) {
         tell_congestion(world, stream, to, true);
     }
 }
@@ -610,7 +556,7 @@ finish_dial(struct sim_world *world, struct sim_dial *dial)
                                      world->cut_until[target->index][host->index] > world->now_ns);
     bool silent = cut || (target != NULL && target->frozen_until > world->now_ns);
     if (ours && silent && world->now_ns < dial->gives_up_at) {
-        put_due(world, &dial->due, SIM_DUE_DIAL, dial->gives_up_at);
+        sim_world_schedule(world, &dial->due, SIM_DUE_DIAL, dial->gives_up_at);
         return;
     }
     list_remove(&dial->link);
@@ -660,21 +606,14 @@ host_of(const struct sim_world *world, struct sim_due *due)
         return &world->hosts[((const struct sim_dial *)(void *)due)->host];
     case SIM_DUE_WORK:
         return &world->hosts[((const struct sim_work *)(void *)due)->host];
+    case SIM_DUE_TRANSMIT:
+        return NULL;
+    case SIM_DUE_DRAINED: {
+        const struct sim_pipe *pipe = CONTAINER_OF(due, struct sim_pipe, drained);
+        return &world->hosts[pipe->stream->ends[1 - pipe->to].host];
+    }
     }
     return NULL;
-}
-
-/* The oldest one on the way to the same end, which comes first: a thaw that comes early must not change that. */
-static const struct sim_message *
-oldest_like(const struct sim_message *message)
-{
-    LIST_EACH (link, &message->stream->messages) {
-        const struct sim_message *other = CONTAINER_OF(link, struct sim_message, link);
-        if (other->to == message->to) {
-            return other;
-        }
-    }
-    return message;
 }
 
 static void
@@ -684,15 +623,16 @@ happen(struct sim_world *world, struct sim_due *due)
     heap_remove(&world->due, &due->node);
     if (due->kind == SIM_DUE_MESSAGE) {
         const struct sim_message *message = (const struct sim_message *)(void *)due;
-        const struct sim_message *oldest = oldest_like(message);
+        /* A thaw that comes early must not change the order. */
+        const struct sim_message *oldest = sim_pipe_next(&message->stream->pipes[message->to]);
         if (oldest != message) {
-            put_due(world, due, due->kind, due_at(&oldest->due));
+            sim_world_schedule(world, due, due->kind, sim_due_at(&oldest->due));
             return;
         }
     }
     if (host != NULL && host->frozen_until > world->now_ns) {
         /* A frozen process gets nothing until it thaws. */
-        put_due(world, due, due->kind, host->frozen_until);
+        sim_world_schedule(world, due, due->kind, host->frozen_until);
         return;
     }
     switch (due->kind) {
@@ -705,6 +645,16 @@ happen(struct sim_world *world, struct sim_due *due)
     case SIM_DUE_WORK:
         finish_work(world, (struct sim_work *)(void *)due);
         break;
+    case SIM_DUE_TRANSMIT:
+        sim_pipe_transmit(world, CONTAINER_OF(due, struct sim_pipe, transmit));
+        break;
+    case SIM_DUE_DRAINED: {
+        const struct sim_pipe *pipe = CONTAINER_OF(due, struct sim_pipe, drained);
+        if (!pipe->stream->congested[1 - pipe->to]) {
+            tell_congestion(world, pipe->stream, pipe->to, false);
+        }
+        break;
+    }
     }
 }
 
@@ -747,7 +697,7 @@ sim_world_run(struct sim_world *world, uint64_t until_ns)
         struct sim_host *host = next_host(world, &host_at);
         struct heap_node *first = heap_first(&world->due);
         struct sim_due *due = first == NULL ? NULL : CONTAINER_OF(first, struct sim_due, node);
-        uint64_t at = due == NULL ? UINT64_MAX : due_at(due);
+        uint64_t at = due == NULL ? UINT64_MAX : sim_due_at(due);
         bool host_first = host_at < at;
         at = host_first ? host_at : at;
         if (at > until_ns) {
@@ -790,11 +740,24 @@ sim_world_connect(struct sim_world *world, uint32_t client, struct sim_host *hos
     return stream;
 }
 
+struct sim_stream *
+sim_world_connect_link(
+    struct sim_world *world, uint32_t client, const struct sim_host *owner, struct sim_host *host)
+{
+    struct sim_stream *stream = open_stream(world, PORT_LINK);
+    stream->ends[0] =
+        (struct sim_end){ .kind = SIM_END_CLIENT, .host = owner->index, .client = client };
+    stream->ends[1] = (struct sim_end){ .host = host->index, .life = host->life };
+    stream->ends[1].conn = name_end(host, stream);
+    tell_opened(world, stream, 1, 0);
+    return stream;
+}
+
 void
 sim_world_client_send(struct sim_world *world, struct sim_stream *stream, struct span bytes)
 {
     if (!stream->closing[0]) {
-        send_on(world, stream, 1, &bytes, 1);
+        send_on(world, stream, 1, &(struct action){ .parts = &bytes, .part_count = 1 });
     }
 }
 
@@ -808,7 +771,7 @@ sim_world_crash(struct sim_world *world, struct sim_host *host)
     host->deadline = UINT64_MAX;
     node_free(host->node);
     bridge_free(host->bridge);
-    if (host->is_bridge) {
+    if (host->is_bridge && world->scenario == NULL) {
         sim_reload_died(world, host);
     }
     host->node = NULL;
@@ -861,7 +824,9 @@ sim_world_start(struct sim_world *world, struct sim_host *host)
         }
         host->bridge = bridge_create(&host->bridge_config, key, seed, &host->log);
         CHECK(host->bridge != NULL);
-        sim_reload_started(world, host);
+        if (world->scenario == NULL) {
+            sim_reload_started(world, host);
+        }
     } else {
         host->node_config.member.instance_id = span_from_text(host->instance);
         host->node = node_create(&host->node_config, key, seed, &host->log);

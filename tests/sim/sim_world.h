@@ -21,9 +21,9 @@
 #include "node/node.h"
 #include "tests/sim/sim_policy.h"
 
-#define SIM_NODES_MAX      4 /* a federation */
-#define SIM_FUNCTIONS_MAX  4 /* a node */
-#define SIM_BRIDGES_MAX    3 /* a federation */
+#define SIM_NODES_MAX      4  /* a federation */
+#define SIM_FUNCTIONS_MAX  12 /* a node */
+#define SIM_BRIDGES_MAX    3  /* a federation */
 #define SIM_LINKS_MAX      ((SIM_FEDERATIONS_MAX - 1) * SIM_BRIDGES_MAX)
 #define SIM_HOSTS_MAX      (SIM_FEDERATIONS_MAX * (SIM_NODES_MAX + SIM_BRIDGES_MAX))
 #define SIM_STREAMS_MAX    4096
@@ -63,6 +63,8 @@ enum sim_due_kind {
     SIM_DUE_MESSAGE = 0,
     SIM_DUE_DIAL,
     SIM_DUE_WORK,
+    SIM_DUE_TRANSMIT, /* sim_pipe.transmit */
+    SIM_DUE_DRAINED,  /* sim_pipe.drained */
 };
 
 struct sim_due {
@@ -74,11 +76,38 @@ struct sim_message {
     struct sim_due due; /* first */
     struct list link;
     struct sim_stream *stream;
-    uint32_t to; /* which end gets it */
-    bool closes; /* the end of the stream, after everything before it */
+    uint32_t to;  /* which end gets it */
+    bool closes;  /* the end of the stream, after everything before it */
+    bool partial; /* no content: some bytes of the next message arrive */
     const char *reason;
+    size_t unsent;    /* bytes */
+    size_t in_flight; /* bytes that arrive with it */
     size_t size;
     uint8_t bytes[];
+};
+
+/* The network between bridges. Each connection has the whole rate, in each direction. */
+struct sim_path {
+    uint64_t rate;      /* bytes a second */
+    uint64_t delay_ns;  /* one way; sim_faults.delay_max_ns adds jitter */
+    size_t buffer_size; /* unsent bytes that the socket and the routers hold */
+};
+
+/* One direction of a stream; see sim_pipe.h. */
+struct sim_pipe {
+    struct sim_due transmit; /* the line is free again */
+    struct sim_due drained;  /* the sender gets EVENT_DRAINED */
+    struct sim_stream *stream;
+    uint32_t to;
+    struct list unsent; /* of sim_message */
+    struct list flying; /* of sim_message; these are in the world's heap */
+    size_t unsent_size;
+    size_t flying_size;
+    size_t largest;    /* message since the pipe was empty */
+    bool transmitting; /* `transmit` is in the heap */
+    bool tells_drained;
+    size_t until_drained; /* unsent bytes up to the last send with tell_drained */
+    uint64_t free_at;
 };
 
 /* ends[0] is who dialed. */
@@ -87,14 +116,14 @@ struct sim_stream {
     enum port_kind port;
     uint64_t opened_at;
     struct sim_end ends[2];
-    bool closing[2];           /* this end has closed or was told of the close */
-    bool congested[2];         /* this end was told to hold back */
-    size_t queued[2];          /* bytes on the way to this end */
+    bool closing[2];   /* this end has closed or was told of the close */
+    bool congested[2]; /* this end was told to hold back */
+
     uint64_t last_due[2];      /* order: nothing is due before what was sent earlier */
     uint64_t stalled_until[2]; /* to this end */
     uint64_t asked[2][SIM_WIRE_CALLS_MAX / 64]; /* by who calls; see sim_wire.c */
     uint64_t replied[2][SIM_WIRE_CALLS_MAX / 64];
-    struct list messages;
+    struct sim_pipe pipes[2]; /* to this end */
 };
 
 struct sim_dial {
@@ -188,6 +217,7 @@ struct sim_host {
     struct node_function node_functions[SIM_FUNCTIONS_MAX];
     struct function_spec specs[SIM_FUNCTIONS_MAX];
     struct span tags[SIM_FUNCTIONS_MAX][2];
+    struct span resources[SIM_FUNCTIONS_MAX][2];
     struct span seeds[2];
     uint32_t seed_count;
     struct node_config node_config;
@@ -243,6 +273,13 @@ struct sim_faults {
     uint64_t delay_max_ns;
 };
 
+/* The outcome of a function in a simulated worker. */
+struct sim_result {
+    struct span json;
+    bool fails;
+    uint64_t takes_ns;
+};
+
 /* What clients see and do; see sim_clients.c. */
 struct sim_client_events {
     void *owner;
@@ -251,10 +288,16 @@ struct sim_client_events {
     /* A worker was asked for a function: JSON args. false: let it fail. */
     bool (*executes)(
         void *owner, const struct sim_host *host, struct span function, struct span args);
+    /* Optional; replaces `executes`. The result is copied. */
+    struct sim_result (*works)(
+        void *owner, const struct sim_host *host, const struct action *action);
+    /* Optional: a message is sent to end `to`. */
+    void (*sent)(void *owner, struct sim_stream *stream, uint32_t to, struct span bytes);
 };
 
 struct sim_world {
     uint64_t seed;
+    const char *scenario; /* its name (sim_scenario.h); NULL: hosts and policies are drawn */
     struct prng prng;
     struct prng clocks;    /* of its own: what other seeds mean does not depend on it */
     int64_t least_skew_ns; /* that any clock has had so far */
@@ -281,6 +324,8 @@ struct sim_world {
     bool alike;            /* all links between two federations have the same rules, for ever */
     uint32_t repeat_verbs; /* a bit for each verb of which functions may be executed twice */
     struct sim_faults faults;
+    struct sim_path path;
+    size_t congested_above[2]; /* queued bytes, by enum port_kind */
     uint64_t cut_until[SIM_HOSTS_MAX][SIM_HOSTS_MAX];
     enum sim_shape shape;
     struct sim_taste taste;
@@ -307,11 +352,26 @@ void sim_world_forward_clocks(struct sim_world *world);
 void sim_world_init(struct sim_world *world, uint64_t seed, bool trace);
 /* The same without bridges: three or four clusters of one or two nodes. */
 void sim_world_init_nodes(struct sim_world *world, uint64_t seed, bool trace);
+/* An empty world, and hosts for it that have no functions and no links. */
+void sim_world_init_empty(struct sim_world *world, uint64_t seed, bool trace);
+struct sim_host *sim_world_add_node(struct sim_world *world, uint32_t federation);
+struct sim_host *sim_world_add_bridge(struct sim_world *world, uint32_t federation);
+/* A link without a policy, with the world's settings. The federation with the lower index dials. */
+uint32_t sim_world_add_link(
+    struct sim_world *world, struct sim_host *host, const struct sim_host *target);
 /* Frees every engine; each CHECKs that its memory came back. */
 void sim_world_destroy(struct sim_world *world);
 
 /* How long what flapped may be held back by one bridge after another. */
 uint64_t sim_world_patience(const struct sim_world *world);
+
+/* Put `due` into the heap, or move it there. */
+void sim_world_schedule(
+    struct sim_world *world, struct sim_due *due, enum sim_due_kind kind, uint64_t at);
+uint64_t sim_due_at(const struct sim_due *due);
+uint64_t sim_world_draw_delay(struct sim_world *world);
+/* Zeroed memory of world->mem. */
+void *sim_world_take(struct sim_world *world, size_t size);
 
 /* Let everything happen up to and with `until_ns`. */
 void sim_world_run(struct sim_world *world, uint64_t until_ns);
@@ -339,6 +399,9 @@ void sim_world_stop(struct sim_world *world, struct sim_host *host);
 /* A client opens a connection to a node, sends, closes. NULL: the node is not there. */
 struct sim_stream *sim_world_connect(
     struct sim_world *world, uint32_t client, struct sim_host *host);
+/* A client opens a link connection with the certificate of the bridge `owner`, which does not run. */
+struct sim_stream *sim_world_connect_link(
+    struct sim_world *world, uint32_t client, const struct sim_host *owner, struct sim_host *host);
 void sim_world_client_send(struct sim_world *world, struct sim_stream *stream, struct span bytes);
 void sim_world_reset(struct sim_world *world, struct sim_stream *stream);
 
