@@ -131,8 +131,9 @@ open_and_run(struct daemon *daemon, const struct config_node *config, const char
     };
     const struct runtime_certificates no_links = { .tls = NULL };
     if (!daemon_open_cluster(daemon, &config->node) ||
-        !daemon_keep_certificates(daemon, &config->node, &no_links) ||
+
         !daemon_open_admin(daemon, &config->admin, &admin, admin_node_serve) ||
+        !daemon_keep_certificates(daemon, &config->node, &no_links) ||
         !daemon_open_monitoring(daemon, &config->monitoring, &admin, admin_node_serve_monitor)) {
         return APP_FAILED;
     }

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+static_assert(RUNTIME_WORKERS_MAX <= NODE_WORKERS_MAX, "the engine tracks each worker");
+
 struct node_settings {
     struct node_settings_config config;
     struct reloader *reloader;

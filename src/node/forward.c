@@ -94,6 +94,7 @@ send_to(const struct forwarding *forwarding, const struct node_key *to, uint64_t
         .kwargs = request->kwargs,
         .deadline = forwarding->incoming->deadline,
         .traceparent = request->headers.traceparent,
+        .tracestate = request->headers.tracestate,
     };
     switch (member_call(node->member, &call, node->now, &node->actions)) {
     case MEMBER_CALL_OK:
@@ -160,7 +161,8 @@ forward_call(
         member_source_cluster(node->member, incoming->from_url, request->headers.source_cluster);
     struct node_key to = { .node_id = SPAN_NONE };
     enum forward_result result = FORWARD_NO_ROUTE;
-    const struct catalog_entry *entry = choose(&forwarding);
+    /* A bridge's policy has allowed one entry; another node might run a different one. */
+    const struct catalog_entry *entry = incoming->federation.size > 0 ? NULL : choose(&forwarding);
     if (entry != NULL) {
         to = node_of(entry);
         result = forward_to(&forwarding, &to, ticket);

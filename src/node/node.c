@@ -80,6 +80,30 @@ on_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct sp
 }
 
 static void
+on_cancelled(void *owner, uint64_t ticket, struct now now, struct actions *actions)
+{
+    struct node *node = owner;
+    CHECK(actions == &node->actions);
+    CHECK(now.mono.ns == node->now.mono.ns);
+    struct work *work = work_find(node, ticket);
+    CHECK(work != NULL && work->kind == WORK_SERVED);
+    served_cancel(node, CONTAINER_OF(work, struct served, work));
+}
+
+static void
+on_extended(void *owner, uint64_t ticket, struct instant deadline)
+{
+    struct node *node = owner;
+    struct work *work = work_find(node, ticket);
+    CHECK(work != NULL);
+    if (work->kind == WORK_COMMAND) {
+        request_extend(node, CONTAINER_OF(work, struct command, work)->request, deadline);
+    } else if (work->kind == WORK_SERVED) {
+        served_extend(node, CONTAINER_OF(work, struct served, work), deadline);
+    }
+}
+
+static void
 on_client_gone(void *owner, struct conn_id conn)
 {
     struct node *node = owner;
@@ -151,6 +175,8 @@ create_member(struct node *node)
         .asked_other = on_asked_other,
         .called = on_called,
         .answered = on_answered,
+        .cancelled = on_cancelled,
+        .extended = on_extended,
         .client_gone = on_client_gone,
         .reached = on_reached,
         .dial_failed = on_dial_failed,
@@ -184,6 +210,7 @@ node_create(
         .log = log,
         .next_ticket = 1,
         .life_until = INSTANT_NEVER,
+        .worker_up_at = INSTANT_NEVER,
         .discovery.due = INSTANT_NEVER,
     };
     arena_init(&node->arena, &node->mem);
@@ -249,6 +276,7 @@ void
 node_retire_worker(struct node *node, uint32_t worker)
 {
     worker_said_end(node, worker, true);
+    services_worker_up(node, worker);
     node->reconfigured = true;
 }
 
@@ -275,9 +303,13 @@ static void
 take_result(struct node *node, const struct event *event)
 {
     struct work *work = work_find(node, event->ticket);
-    if (work == NULL || work->remote) {
+    if (work == NULL || !work->executing) {
         LOG_DEBUG(node->log, "function.late_result", LOG_U64("ticket", event->ticket));
         return;
+    }
+    work_executed(node, work);
+    if (event->success) {
+        services_worker_up(node, work->worker);
     }
     switch (work->kind) {
     case WORK_COMMAND:
@@ -387,6 +419,7 @@ handle(struct node *node, const struct event *event)
         break;
     case EVENT_WORKER_ENDED:
         worker_said_end(node, event->worker, false);
+        services_worker_down(node, event->worker, event->retry_after_ns);
         member_flush(node->member, node->now, &node->actions);
         break;
     case EVENT_STOP:
@@ -407,6 +440,9 @@ node_step(struct node *node, const struct event *event, struct now now)
         request_expire(node);
         request_doubt(node);
         served_expire(node);
+        if (instant_reached(node->worker_up_at, now.mono)) {
+            services_review_workers(node);
+        }
         backlog_expire(&node->topics.backlog, now.mono);
         watch_publish(node);
         struct instant export_at = summary_export_step(node);
@@ -436,6 +472,7 @@ node_deadline(const struct node *node, struct now now)
     at = instant_earlier(at, first_of(&node->served_deadlines));
     at = instant_earlier(at, request_held_until(node));
     at = instant_earlier(at, node->discovery.due);
+    at = instant_earlier(at, node->worker_up_at);
     return instant_earlier(at, node->life_until);
 }
 

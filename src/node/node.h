@@ -34,6 +34,12 @@
 /* How long calls under way may still take after EVENT_STOP. */
 #define NODE_DRAIN_NS (UINT64_C(5) * SEC_NS)
 
+/* Indexes of workers are below this. */
+#define NODE_WORKERS_MAX 128u
+
+/* A worker that was started again counts as up once it has run this long, or has answered a call. */
+#define NODE_WORKER_PROBATION_NS SEC_NS
+
 /* A function that a worker of the host executes. */
 struct node_function {
     struct function_identity identity;

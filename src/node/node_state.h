@@ -40,7 +40,9 @@ enum work_kind {
 struct work {
     uint64_t ticket; /* 0: not under way */
     enum work_kind kind;
-    bool remote; /* the member has it; else a worker of the host */
+    bool remote;    /* the member has it */
+    bool executing; /* `worker` has it */
+    uint32_t worker;
 };
 
 /* What stands behind a name that we offer: the context of its offer. */
@@ -72,6 +74,8 @@ struct node {
     uint32_t told_function_count;
     struct map told_specs; /* that workers described, by worker and name */
     struct list told_spec_list;
+    struct instant worker_down_until[NODE_WORKERS_MAX]; /* .ns 0: it is up */
+    struct instant worker_up_at;                        /* the earliest of them */
 
     struct map clients; /* connections with something open, by conn */
     struct topics topics;
@@ -125,15 +129,25 @@ struct command_result node_run_command(struct node *node, const struct command_e
 /* Give `work` a ticket. false: no memory, nothing changed. */
 MUST_CHECK bool work_begin(struct node *node, struct work *work, enum work_kind kind);
 
-/* It ended, or nobody waits for it any more: a remote call is cancelled. No effect on ticket 0. */
+/* It ended, or nobody waits for it any more: a call under way is cancelled. No effect on ticket 0. */
 void work_end(struct node *node, struct work *work);
 
 /* NULL: it was given up. */
 struct work *work_find(const struct node *node, uint64_t ticket);
 
+struct work_call {
+    struct function_arguments arguments;
+    struct span traceparent;
+    struct span tracestate;
+    struct span federation;
+    struct instant deadline;
+};
+
+/* Its worker has answered. */
+void work_executed(struct node *node, struct work *work);
+
 /* Ask the host to run a function. false: no memory for the action. */
-MUST_CHECK bool work_execute(struct node *node, const struct work *work,
-    const struct node_function *function, struct span args, struct span kwargs,
-    struct span traceparent);
+MUST_CHECK bool work_execute(struct node *node, struct work *work,
+    const struct node_function *function, const struct work_call *call);
 
 #endif

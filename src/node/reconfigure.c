@@ -118,5 +118,6 @@ node_reconfigure(struct node *node, const struct node_config *config)
     member_change_seeds(node->member, &config->member.seeds, node->now);
     node->mem.cap = config->memory_max;
     node->reconfigured = true;
+    services_review_workers(node);
     return true;
 }

@@ -31,6 +31,7 @@ remember(struct node *node, const struct member_incoming *incoming, struct membe
         if (work_begin(node, &served->work, WORK_SERVED) &&
             heap_set(
                 &node->served_deadlines, &served->deadline, node_heap_at(incoming->deadline))) {
+            member_track(back, served->work.ticket);
             return served;
         }
         forget(node, served);
@@ -43,16 +44,20 @@ static void
 execute(struct node *node, const struct node_function *function,
     const struct member_incoming *incoming, struct member_back *back)
 {
-    const struct function_arguments arguments = { incoming->request.args,
-        incoming->request.kwargs };
+    const struct work_call call = {
+        .arguments = { incoming->request.args, incoming->request.kwargs },
+        .traceparent = incoming->request.headers.traceparent,
+        .tracestate = incoming->request.headers.tracestate,
+        .federation = incoming->federation,
+        .deadline = incoming->deadline,
+    };
     struct span fault;
-    if (!services_accept(node, function, &arguments, &fault)) {
+    if (!services_accept(node, function, &call.arguments, &fault)) {
         answer_error(node, back, fault, SPAN("TypeError"));
         return;
     }
     struct served *served = remember(node, incoming, back);
-    if (served != NULL && !work_execute(node, &served->work, function, incoming->request.args,
-                              incoming->request.kwargs, incoming->request.headers.traceparent)) {
+    if (served != NULL && !work_execute(node, &served->work, function, &call)) {
         forget(node, served);
         answer_error(node, back, SPAN("out of memory"), SPAN("MemoryError"));
     }
@@ -133,6 +138,22 @@ served_answered(
 }
 
 void
+served_cancel(struct node *node, struct served *served)
+{
+    member_drop(node->member, served->back);
+    forget(node, served);
+}
+
+void
+served_extend(struct node *node, struct served *served, struct instant deadline)
+{
+    if (member_extend(node->member, served->back, deadline, node->now, &node->actions)) {
+        bool moved = heap_set(&node->served_deadlines, &served->deadline, node_heap_at(deadline));
+        CHECK(moved);
+    }
+}
+
+void
 served_expire(struct node *node)
 {
     struct heap_node *due;
@@ -140,8 +161,7 @@ served_expire(struct node *node)
            (uint64_t)due->at <= node->now.mono.ns) {
         struct served *served = CONTAINER_OF(due, struct served, deadline);
         LOG_WARN(node->log, "call.took_too_long", LOG_U64("ticket", served->work.ticket));
-        member_drop(node->member, served->back);
-        forget(node, served);
+        served_cancel(node, served);
     }
 }
 
@@ -152,6 +172,9 @@ served_refuse_all(struct node *node)
         struct served *served = CONTAINER_OF(link, struct served, link);
         struct member_back *back = served->back;
         bool bypassed = member_can_be_bypassed(node->member, served->work.ticket);
+        if (bypassed) {
+            member_cancel(node->member, served->work.ticket); /* the next node carries on */
+        }
         forget(node, served);
         if (bypassed) {
             member_drop(node->member, back);

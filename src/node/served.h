@@ -29,6 +29,12 @@ void served_end(struct node *node, struct served *served, const struct event *ev
 void served_answered(
     struct node *node, struct served *served, enum member_outcome outcome, struct span body);
 
+/* The caller no longer waits: it ends without an answer. */
+void served_cancel(struct node *node, struct served *served);
+
+/* The node to which it was forwarded asks for more time. */
+void served_extend(struct node *node, struct served *served, struct instant deadline);
+
 void served_expire(struct node *node);
 
 /* All that is open is refused (stopping), or merely freed. */

@@ -4,6 +4,7 @@
 
 #include "core/limits.h"
 #include "core/wire/delta.h"
+#include "core/wire/status.h"
 #include "node/worker_said.h"
 
 static uint32_t
@@ -214,4 +215,51 @@ node_run_command(struct node *node, const struct command_entry *command, struct 
     struct command_call call = node_command_call(node, args, kwargs);
     call.asked_from = asked_from;
     return commands_run(command, &call);
+}
+
+/* Workers that are down. */
+
+/* For callers that choose by load alone: what the reference adds for a node that is not ok. */
+#define WORKER_DOWN_LOAD 1000u
+
+void
+services_review_workers(struct node *node)
+{
+    struct span names[STATUS_UNAVAILABLE_MAX];
+    struct text_list down = { .items = names };
+    node->worker_up_at = INSTANT_NEVER;
+    for (uint32_t i = 0; i < NODE_WORKERS_MAX; i++) {
+        if (instant_reached(node->worker_down_until[i], node->now.mono)) {
+            node->worker_down_until[i].ns = 0;
+        } else {
+            node->worker_up_at = instant_earlier(node->worker_up_at, node->worker_down_until[i]);
+        }
+    }
+    for (uint32_t i = 0; i < node->service_count && down.count < COUNT_OF(names); i++) {
+        const struct node_function *function = node->services[i]->function;
+        if (function != NULL && node->worker_down_until[function->worker].ns != 0) {
+            names[down.count++] = function->identity.name;
+        }
+    }
+    member_set_unavailable(node->member, &down);
+    member_set_load_penalty(node->member, down.count > 0 ? WORKER_DOWN_LOAD : 0);
+}
+
+void
+services_worker_down(struct node *node, uint32_t worker, uint64_t down_ns)
+{
+    CHECK(worker < NODE_WORKERS_MAX);
+    node->worker_down_until[worker] =
+        instant_after(node->now.mono, down_ns + NODE_WORKER_PROBATION_NS);
+    services_review_workers(node);
+}
+
+void
+services_worker_up(struct node *node, uint32_t worker)
+{
+    CHECK(worker < NODE_WORKERS_MAX);
+    if (node->worker_down_until[worker].ns != 0) {
+        node->worker_down_until[worker].ns = 0;
+        services_review_workers(node);
+    }
 }

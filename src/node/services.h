@@ -33,4 +33,11 @@ const struct function_spec *services_spec_of(
 MUST_CHECK bool services_accept(struct node *node, const struct node_function *function,
     const struct function_arguments *arguments, struct span *fault);
 
+/* Functions of a worker that is down stay on offer, but other providers are preferred. `down_ns`: the expected outage. */
+void services_worker_down(struct node *node, uint32_t worker, uint64_t down_ns);
+void services_worker_up(struct node *node, uint32_t worker);
+
+/* Tell the cluster which functions are unavailable now. */
+void services_review_workers(struct node *node);
+
 #endif

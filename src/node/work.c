@@ -23,13 +23,35 @@ work_begin(struct node *node, struct work *work, enum work_kind kind)
 }
 
 void
+work_executed(struct node *node, struct work *work)
+{
+    work->executing = false;
+    member_count_local_call(node->member, false);
+}
+
+/* Without memory the worker is not told, and its result is discarded. */
+static void
+cancel_execution(struct node *node, struct work *work)
+{
+    struct cancellation *cancellation = arena_take(&node->arena, sizeof(*cancellation));
+    if (cancellation != NULL) {
+        *cancellation =
+            (struct cancellation){ node->actions.cancellations, work->worker, work->ticket };
+        node->actions.cancellations = cancellation;
+    }
+    work_executed(node, work);
+}
+
+void
 work_end(struct node *node, struct work *work)
 {
     if (work->ticket == 0) {
         return;
     }
     if (work->remote) {
-        member_cancel(node->member, work->ticket);
+        member_abandon(node->member, work->ticket, node->now, &node->actions);
+    } else if (work->executing) {
+        cancel_execution(node, work);
     }
     const struct work *removed =
         map_remove(&node->work, hash_ticket(node, work->ticket), &work->ticket);
@@ -44,19 +66,32 @@ work_find(const struct node *node, uint64_t ticket)
 }
 
 bool
-work_execute(struct node *node, const struct work *work, const struct node_function *function,
-    struct span args, struct span kwargs, struct span traceparent)
+work_execute(struct node *node, struct work *work, const struct node_function *function,
+    const struct work_call *call)
 {
-    struct action *action = actions_add(&node->actions, ACTION_EXECUTE);
+    struct execution *execution = arena_take_raw(&node->arena, sizeof(*execution));
+    struct action *action = execution == NULL ? NULL : actions_add(&node->actions, ACTION_EXECUTE);
     if (action == NULL) {
         return false;
     }
     action->ticket = work->ticket;
     action->worker = function->worker;
     action->function = function->identity.name;
-    action->args = args;
-    action->kwargs = kwargs;
-    action->traceparent = traceparent;
+    action->args = call->arguments.args;
+    action->kwargs = call->arguments.kwargs;
+    action->traceparent = call->traceparent;
+    action->execution = execution;
+    *execution = (struct execution){
+        .version = function->identity.version_text,
+        .resources = function->resources.items,
+        .resource_count = function->resources.count,
+        .federation = call->federation,
+        .tracestate = call->tracestate,
+        .deadline = wall_after(node->now.wall, instant_between(node->now.mono, call->deadline)),
+    };
+    work->executing = true;
+    work->worker = function->worker;
+    member_count_local_call(node->member, true);
     node->stats.calls_local++;
     return true;
 }

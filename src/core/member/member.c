@@ -64,7 +64,9 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
     list_init(&member->untold_items);
     list_init(&member->taken_back_items);
     list_init(&member->snapshots);
-    list_init(&member->owed);
+    list_init(&member->pools);
+    arena_init(&member->unavailable_memory, mem);
+    member_init_owed(member);
     return member;
 }
 
@@ -77,8 +79,7 @@ member_free(struct member *member)
     struct mem *mem = member->mem;
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         if (member->peers[slot] != NULL) {
-            member_end_snapshot(member->peers[slot]);
-            mem_give(mem, member->peers[slot], sizeof(struct peer));
+            member_free_peer(member, member->peers[slot], NULL);
         }
     }
     mem_give(mem, member->peers, member->peer_room * sizeof(*member->peers));
@@ -86,6 +87,7 @@ member_free(struct member *member)
     member_free_items(member);
     member_free_owed(member);
     pool_destroy(&member->backs);
+    arena_destroy(&member->unavailable_memory);
     heap_destroy(&member->refreshes);
     heap_destroy(&member->item_refreshes);
     calls_destroy(&member->calls);
@@ -149,10 +151,12 @@ statuses_due(struct member *member, struct now now, struct actions *actions)
     member->status_at = instant_after(now.mono, MEMBER_STATUS_NS);
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         const struct peer *peer = member->peers[slot];
-        if (peer != NULL && peer->dialed && peer->state == PEER_UP) {
+        if (peer_is_up(peer) && (peer->dialed || member->status_changed)) {
             member_send_status(member, peer->conn, now, actions);
         }
     }
+    member->status_changed = false;
+    server_pool_sweep(member, now, actions);
     member_watch_silence(member, now, actions);
     member_sync_roster(member, now);
 }
@@ -215,10 +219,14 @@ member_step(
         member_accept(member, event, now, actions);
         break;
     case EVENT_OPENED:
-        member_dial_opened(member, event, now, actions);
+        if (!server_pool_dialed(member, event, now, actions)) {
+            member_dial_opened(member, event, now, actions);
+        }
         break;
     case EVENT_REFUSED:
-        member_dial_refused(member, event, now);
+        if (!server_pool_dialed(member, event, now, actions)) {
+            member_dial_refused(member, event, now);
+        }
         break;
     case EVENT_MESSAGE:
         if (member_receive(member, event, now, actions)) {
@@ -234,6 +242,7 @@ member_step(
     case EVENT_DRAINED: {
         struct peer *peer = member_peer(member, event->conn);
         if (peer != NULL) {
+            member_end_congestion(member, peer);
             member_note_congestion(member, peer, event->kind == EVENT_CONGESTED);
         }
         break;
@@ -282,6 +291,18 @@ struct catalog *
 member_catalog(struct member *member)
 {
     return member->catalog;
+}
+
+const struct mem *
+member_mem(const struct member *member)
+{
+    return member->mem;
+}
+
+struct log *
+member_log(const struct member *member)
+{
+    return member->log;
 }
 
 const struct member_config *

@@ -57,6 +57,14 @@
 /* The capability in the descriptor of a bridge. A bridge forwards nothing within its cluster. */
 #define MEMBER_CAPABILITY_BRIDGE "mpreg-bridge"
 
+/* The body of MEMBER_FAILED for a call that was never sent, because no connection to a reference server became free. */
+#define MEMBER_ERROR_POOL_FULL                                                                     \
+    "{\"error\":\"all connections to the server are busy; the call did not run\","                 \
+    "\"error_type\":\"OverloadedError\"}"
+
+/* The calling federation of a call from a bridge that is too old to name it. */
+#define MEMBER_FEDERATION_UNKNOWN "?"
+
 struct member;
 
 /* Its texts live as long as the member. */
@@ -86,7 +94,8 @@ enum member_outcome {
 /* A call from another node for a function of ours. Everything borrows and dies with the step. */
 struct member_incoming {
     struct fabric_request request;
-    struct span from_url; /* the peer it came from */
+    struct span from_url;   /* the peer it came from */
+    struct span federation; /* for which a bridge of our cluster calls; else empty */
     void *
         context; /* of the offer that it asks for; NULL: we do not offer it, or it is for another node */
     struct instant deadline;
@@ -109,6 +118,10 @@ struct member_events {
     /* The end of a member_call, exactly once each. `body` dies with the step. */
     void (*answered)(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body,
         struct now now, struct actions *actions);
+    /* The caller of a tracked call (member_track) gave up. The engine still owns its `back`. May be left empty. */
+    void (*cancelled)(void *owner, uint64_t ticket, struct now now, struct actions *actions);
+    /* The called node has moved the deadline of a member_call. If left empty, deadlines never move. */
+    void (*extended)(void *owner, uint64_t ticket, struct instant deadline);
     /* A connection that had asked is gone. */
     void (*client_gone)(void *owner, struct conn_id conn);
     /* A node can be called since now, or since now it cannot: member_connected(). May be left empty. */
@@ -198,6 +211,10 @@ struct member_call {
     struct span kwargs;
     struct instant deadline;
     struct span traceparent; /* or empty */
+    struct span tracestate;
+    struct span federation;        /* of a bridge's caller; see member_runs_exactly() */
+    struct span target_federation; /* in a call to a bridge: where it must run */
+    uint32_t share; /* who competes for the node: 1 to RIB_LINKS_MAX for links, else 0 */
     bool again; /* sent before under this ticket, to another node, which may still answer in vain */
 };
 
@@ -268,6 +285,21 @@ bool member_can_be_bypassed(const struct member *member, uint64_t ticket);
 /* Forget a call: no `answered` follows, a late answer is dropped. Unknown tickets are ignored. */
 void member_cancel(struct member *member, uint64_t ticket);
 
+/* member_cancel(), and tell the node if it supports cancellation. */
+void member_abandon(
+    struct member *member, uint64_t ticket, struct now now, struct actions *actions);
+
+/* Report the cancellation of this call to `cancelled`, with `ticket`; 0: do not. */
+void member_track(struct member_back *back, uint64_t ticket);
+
+/* Ask the caller to wait until `deadline`. false: it does not support that. */
+bool member_extend(struct member *member, const struct member_back *back, struct instant deadline,
+    struct now now, struct actions *actions);
+
+/* Answer rpc_describe_local with our offers, filtered by names, ids and digests. Uses up `back`. */
+void member_describe_offers(struct member *member, const struct member_incoming *incoming,
+    struct member_back *back, struct now now, struct actions *actions);
+
 /* Answer a call. `result` (JSON) when success, else `error` (a JSON object). Uses up `back`. */
 void member_answer(struct member *member, struct member_back *back, bool success, struct span body,
     struct now now, struct actions *actions);
@@ -280,13 +312,36 @@ void member_answer_error(struct member *member, struct member_back *back, struct
 void member_drop(struct member *member, struct member_back *back);
 
 struct catalog *member_catalog(struct member *member);
+const struct mem *member_mem(const struct member *member);
+struct log *member_log(const struct member *member);
 const struct member_config *member_config_of(const struct member *member);
 
 /* The offer that a query means, or NULL: the engine's own context. */
 void *member_find_offer(
     const struct member *member, const struct catalog_query *query, struct now now);
 
-/* catalog_select with the loads that STATUS told us. `local_load` is our own (open connections). */
+/*
+ * Whether the node answers a call that has a `federation` with exactly the version and resources named, or refuses it.
+ * Known once the node has been met; look again upon `reached`.
+ */
+bool member_runs_exactly(const struct member *member, struct span node_id);
+
+/* By its descriptor. */
+bool member_is_bridge(const struct member *member, struct span node_id);
+
+/* The connected bridges of our cluster that support target_federation, in the order of their ids. Empty: none is left. */
+struct span member_next_bridge(const struct member *member, struct span after);
+
+/* Added to the load in our STATUS, by which reference servers and older nodes choose. */
+void member_set_load_penalty(struct member *member, uint32_t penalty);
+
+/* Our functions that should be called elsewhere for now; at most STATUS_UNAVAILABLE_MAX. The names are copied. */
+void member_set_unavailable(struct member *member, const struct text_list *names);
+
+/* A call to a worker of this process begins or ends: our own load in member_select(). */
+void member_count_local_call(struct member *member, bool begins);
+
+/* catalog_select: of the healthy nodes, the one with the fewest open calls of ours; equals take turns. */
 const struct catalog_entry *member_select(
     const struct member *member, const struct catalog_query *query, struct now now);
 
@@ -342,6 +397,10 @@ struct member_stats {
     uint64_t actions_lost;
     uint64_t clock_steps; /* of our own wall clock */
     uint64_t calls_in_flight;
+    uint64_t calls_cancelled;             /* by the node that called us */
+    uint64_t pool_connections;            /* now: for calls to reference servers */
+    uint64_t pool_waiting;                /* now: calls that wait for one */
+    uint64_t pool_refused;                /* calls that got none in time */
     uint64_t rejects[PRUNE_REASON_COUNT]; /* advertisements not let in */
 };
 struct member_stats member_stats(const struct member *member);

@@ -350,7 +350,8 @@ member_receive(
         return false;
     }
     peer->heard_at = now.mono;
-    if (receive_call(member, peer, event->bytes, now, actions)) {
+    bool oversized = event->bytes.size > MESSAGE_SIZE_MAX;
+    if (!oversized && receive_call(member, peer, event->bytes, now, actions)) {
         return true;
     }
     struct message_scratch scratch = { .tape = &member->tape, .arena = actions->arena };
@@ -363,6 +364,17 @@ member_receive(
     received.claim.kind = received.envelope.kind;
     if (known) {
         count_message(member, received.envelope.kind);
+    }
+    if (oversized && !known && peer->serial) {
+        /* Closing would bring the same snapshot again. Each node's own refresh tells its functions instead. */
+        LOG_WARN(member->log, "peer.gossip_too_large", LOG_SPAN("peer", peer_text_span(&peer->url)),
+            LOG_U64("left_out", 1), LOG_TEXT("key", "payload"));
+        member->stats.rejects[PRUNE_LIMIT_EXCEEDED]++;
+        return false;
+    }
+    if (oversized && peer->serial && received.envelope.kind != ENVELOPE_GOSSIP) {
+        *fault = (struct message_fault){ .result = MESSAGE_TOO_LARGE, .key = "payload" };
+        result = fault->result;
     }
     if (result == MESSAGE_OK) {
         result = read_claim(&received, &scratch, fault);

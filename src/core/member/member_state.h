@@ -7,6 +7,7 @@
 
 #include "core/limits.h"
 #include "core/member/calls/calls.h"
+#include "core/member/calls/server_pool.h"
 #include "core/member/gossip/seen.h"
 #include "core/member/member.h"
 #include "core/member/peers/roster.h"
@@ -20,6 +21,9 @@
 
 /* An echo of what we said may come back with its time rounded; it is no lie for that. */
 #define MEMBER_ECHO_ROUNDING_NS ((int64_t)MS_NS)
+
+/* A reference server sends its whole catalog in one message. */
+#define MEMBER_SNAPSHOT_SIZE_MAX (128u * 1024 * 1024)
 
 /* One function that this process offers; the catalog has its advertisement. */
 struct offer {
@@ -35,6 +39,9 @@ struct member_back {
     struct list link; /* in member->owed */
     struct conn_id conn;
     bool borrowed;
+    bool scanned;           /* it has been considered for member->owed_by_id */
+    bool indexed;           /* and is in it */
+    uint64_t ticket;        /* member_track() */
     struct span request_id; /* these point behind the struct */
     struct span command;
     struct span reply_to;
@@ -74,7 +81,15 @@ struct member {
         snapshots;    /* peers that have not got all of the catalog yet; whose turn it is first */
     struct list owed; /* calls that the engine has not answered yet */
     uint32_t owed_count;
-    bool describe; /* our descriptor is due */
+    struct map owed_by_id; /* filled only when a cancellation comes */
+    struct list pools;     /* of struct server_pool */
+    uint64_t turn;         /* counts calls, so that equal nodes take turns */
+    struct peer_load own_load;
+    uint32_t load_penalty;
+    struct text_list unavailable; /* in `unavailable_memory` */
+    struct arena unavailable_memory;
+    bool status_changed; /* the next STATUS also goes to peers that dialed us */
+    bool describe;       /* our descriptor is due */
 
     struct instant started_at;
     struct now before;      /* of the last step */
@@ -126,6 +141,8 @@ bool member_receive(
     struct member *member, const struct event *event, struct now now, struct actions *actions);
 
 /* member_peers.c */
+/* `actions` is NULL when the member is freed. */
+void member_free_peer(struct member *member, struct peer *peer, struct actions *actions);
 void member_accept(
     struct member *member, const struct event *event, struct now now, struct actions *actions);
 void member_dial_opened(
@@ -222,22 +239,40 @@ void member_note_clock(
     struct member *member, struct roster_node *node, const struct status *status, struct now now);
 
 /* member_calls.c */
+void member_take_response(struct member *member, const struct peer *peer,
+    const struct fabric_response *response, struct now now, struct actions *actions);
+void member_take_extension(struct member *member, const struct peer *peer,
+    const struct fabric_headers *notice, struct now now);
+void member_transmit_response(struct member *member, struct conn_id conn,
+    struct fabric_response *response, struct now now, struct actions *actions);
+void member_calls_due(struct member *member, struct now now, struct actions *actions);
+void member_calls_lost(
+    struct member *member, struct conn_id conn, struct now now, struct actions *actions);
+void member_call_lost(
+    struct member *member, struct waiting_call *call, struct now now, struct actions *actions);
+void member_end_congestion(struct member *member, struct peer *peer);
+/* The time left until `deadline`, as fabric_headers.timeout_ms. */
+uint32_t member_timeout_ms(struct instant deadline, struct now now);
 
+/* member_serve.c */
+void member_init_owed(struct member *member);
 void member_fabric(struct member *member, struct peer *peer, const struct fabric *fabric,
     struct now now, struct actions *actions);
 void member_refuse_call(struct member *member, struct peer *peer, const struct fabric *fabric,
     struct now now, struct actions *actions);
-/* A seed where nobody has answered so far. */
-bool member_is_missing(const struct roster_node *node);
-
 /* A message of which only this much can be read: tell who waits for an answer what is wrong with it. */
 void member_refuse_fabric(struct member *member, const struct peer *peer,
     const struct fabric *fabric, const struct message_fault *fault, struct now now,
     struct actions *actions);
-void member_calls_due(struct member *member, struct now now, struct actions *actions);
-void member_calls_lost(
+/* Cancel the calls that came on `conn`, whose caller has given them up with the connection. */
+void member_caller_lost(
     struct member *member, struct conn_id conn, struct now now, struct actions *actions);
 void member_free_owed(struct member *member);
+
+/* member_nodes.c */
+
+/* A seed where nobody has answered so far. */
+bool member_is_missing(const struct roster_node *node);
 
 /* member_spread.c */
 

@@ -14,6 +14,7 @@ struct delta {
     struct span cluster_id;
     struct wall sent_at;
     bool has_sent_at;
+    bool without_specs; /* for encoding: functions that have a digest leave out rpc_spec */
     const struct function_endpoint *functions;
     uint32_t function_count;
     const struct function_key *function_removals;
@@ -49,5 +50,9 @@ void node_descriptor_encode(struct json_writer *writer, const struct node_descri
 void function_key_encode(struct json_writer *writer, const struct function_key *key);
 void node_key_encode(struct json_writer *writer, const struct node_key *key);
 void function_identity_encode(struct json_writer *writer, const struct function_identity *identity);
+
+/* An item of rpc_list and rpc_describe. */
+void function_description_encode(
+    struct json_writer *writer, const struct function_endpoint *endpoint, bool with_spec);
 
 #endif

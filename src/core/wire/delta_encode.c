@@ -99,7 +99,11 @@ encode_functions(struct json_writer *writer, const struct delta *delta)
     json_write_key(writer, "functions");
     json_begin_array(writer);
     for (uint32_t i = 0; i < delta->function_count; i++) {
-        function_endpoint_encode(writer, &delta->functions[i]);
+        struct function_endpoint endpoint = delta->functions[i];
+        if (delta->without_specs && endpoint.spec_digest.size > 0) {
+            endpoint.rpc_spec = SPAN_NONE;
+        }
+        function_endpoint_encode(writer, &endpoint);
     }
     json_end_array(writer);
     json_write_key(writer, "function_removals");
@@ -163,4 +167,41 @@ delta_encode(struct buf *out, const struct delta *delta)
     }
     encode_nodes(&writer, delta);
     json_end_object(&writer);
+}
+
+void
+function_description_encode(
+    struct json_writer *writer, const struct function_endpoint *endpoint, bool with_spec)
+{
+    struct span namespace = function_namespace(endpoint->key.identity.name);
+    json_begin_object(writer);
+    json_write_key(writer, "identity");
+    function_identity_encode(writer, &endpoint->key.identity);
+    if (namespace.size > 0) {
+        json_write_key(writer, "namespace");
+        json_write_string(writer, namespace);
+    }
+    json_write_key(writer, "node_id");
+    json_write_string(writer, endpoint->key.node_id);
+    json_write_key(writer, "cluster_id");
+    json_write_string(writer, endpoint->key.cluster_id);
+    json_write_key(writer, "resources");
+    text_list_encode(writer, &endpoint->key.resources);
+    json_write_key(writer, "tags");
+    text_list_encode(writer, &endpoint->tags);
+    json_write_key(writer, "scope");
+    json_write_string(writer, endpoint->scope);
+    if (endpoint->rpc_summary.size > 0) {
+        json_write_key(writer, "summary");
+        json_write_raw(writer, endpoint->rpc_summary);
+    }
+    if (with_spec && endpoint->rpc_spec.size > 0) {
+        json_write_key(writer, "spec");
+        json_write_raw(writer, endpoint->rpc_spec);
+    }
+    if (endpoint->spec_digest.size > 0) {
+        json_write_key(writer, "spec_digest");
+        json_write_string(writer, endpoint->spec_digest);
+    }
+    json_end_object(writer);
 }

@@ -19,6 +19,26 @@ find_text(const struct message_reader *reader, uint32_t object, const char *key)
     return object == 0 ? SPAN_NONE : message_find_text(reader, object, key);
 }
 
+/* Metadata is free-form in the reference, so a bad value is ignored. */
+static void
+read_metadata(
+    const struct message_reader *reader, uint32_t metadata, struct fabric_headers *headers)
+{
+    uint32_t timeout = 0;
+    int64_t ms = 0;
+    const struct json_want want = { SPAN("timeout_ms"), &timeout };
+    headers->traceparent = traceparent_read(find_text(reader, metadata, "traceparent")).text;
+    if (headers->traceparent.size > 0) {
+        headers->tracestate = tracestate_read(find_text(reader, metadata, "tracestate"));
+    }
+    headers->federation = find_text(reader, metadata, "federation");
+    headers->target_federation = find_text(reader, metadata, "target_federation");
+    if (json_pick(reader->doc, metadata, &want, 1, NULL) == JSON_PICK_OK && timeout != 0 &&
+        json_read_integer(reader->doc, timeout, &ms) && ms > 0) {
+        headers->timeout_ms = ms < FABRIC_TIMEOUT_MAX_MS ? (uint32_t)ms : FABRIC_TIMEOUT_MAX_MS;
+    }
+}
+
 static enum message_result
 read_headers(const struct message_reader *reader, uint32_t object, struct fabric_headers *headers)
 {
@@ -33,8 +53,8 @@ read_headers(const struct message_reader *reader, uint32_t object, struct fabric
         { FIELD_TOKEN("metadata", &metadata) },
     };
     enum message_result result = message_read(reader, object, "headers", fields, COUNT_OF(fields));
-    if (result == MESSAGE_OK) {
-        headers->traceparent = traceparent_read(find_text(reader, metadata, "traceparent")).text;
+    if (result == MESSAGE_OK && metadata != 0) {
+        read_metadata(reader, metadata, headers);
     }
     return result;
 }
@@ -160,6 +180,7 @@ fabric_decode(const struct envelope *envelope, struct message_scratch *scratch,
         fabric->publication = (struct fabric_publication){ .headers = headers };
         return pubsub_message_read(&reader, payload, &fabric->publication.published);
     case FABRIC_OTHER:
+        fabric->other = headers;
         return MESSAGE_OK;
     }
     return result;
@@ -265,6 +286,15 @@ begin_message(struct buf *out, struct span message_id, const struct span topic[2
     return writer;
 }
 
+static ALWAYS_INLINE void
+add_metadata(struct json_writer *writer, struct span key, struct span text)
+{
+    if (text.size > 0) {
+        add_text(writer, span_after(key, writer->comma ? 0 : 1), text);
+        writer->comma = true;
+    }
+}
+
 /* From the end of the payload on. */
 static void
 end_message(struct json_writer *writer, const struct fabric_headers *headers, struct wall now)
@@ -281,8 +311,13 @@ end_message(struct json_writer *writer, const struct fabric_headers *headers, st
         json_write_null(writer);
     }
     json_write_part(writer, SPAN(",\"priority\":\"normal\",\"metadata\":{"), false);
-    if (headers->traceparent.size > 0) {
-        add_text(writer, SPAN("\"traceparent\":"), headers->traceparent);
+    add_metadata(writer, SPAN(",\"traceparent\":"), headers->traceparent);
+    add_metadata(writer, SPAN(",\"tracestate\":"), headers->tracestate);
+    add_metadata(writer, SPAN(",\"federation\":"), headers->federation);
+    add_metadata(writer, SPAN(",\"target_federation\":"), headers->target_federation);
+    if (headers->timeout_ms > 0) {
+        json_write_key(writer, "timeout_ms");
+        json_write_u64(writer, headers->timeout_ms);
     }
     json_write_part(writer, SPAN("}},\"timestamp\":"), false);
     json_write_seconds(writer, now.ns);
@@ -362,6 +397,15 @@ fabric_response_encode(struct buf *out, const struct fabric_response *response, 
     add_list(&writer, SPAN(",\"routing_path\":"), &response->routing_path);
     end_message(&writer, &response->headers, now);
     split->tail_size = piece_size(out, start);
+}
+
+void
+fabric_notice_encode(
+    struct buf *out, struct span topic, const struct fabric_headers *headers, struct wall now)
+{
+    const struct span parts[] = { topic, SPAN("") };
+    struct json_writer writer = begin_message(out, headers->correlation_id, parts);
+    end_message(&writer, headers, now);
 }
 
 void

@@ -19,6 +19,14 @@ enum fabric_kind {
     FABRIC_OTHER, /* queue, cache ...: well formed, nothing for us */
 };
 
+/* The time of a call that names none, as in the reference, and the most that one may name. */
+#define FABRIC_TIMEOUT_DEFAULT_MS 30000u
+#define FABRIC_TIMEOUT_MAX_MS     86400000u
+
+/* Topics of notices: FABRIC_OTHER, whose correlation_id is the id of a call. */
+#define FABRIC_TOPIC_CANCEL "mpreg.rpc.cancel"
+#define FABRIC_TOPIC_EXTEND "mpreg.rpc.extend"
+
 /* What all kinds share. */
 struct fabric_headers {
     struct span correlation_id;
@@ -29,6 +37,11 @@ struct fabric_headers {
     bool has_hop_budget;
     int64_t hop_budget;
     struct span traceparent; /* of metadata (traceparent.h); or empty */
+    struct span tracestate;  /* likewise; only with a traceparent */
+    /* Our extensions, also in metadata (cluster-protocol.md 11). Empty or 0: absent. */
+    struct span federation;        /* a bridge calls for this one */
+    struct span target_federation; /* a node asks a bridge for this one */
+    uint32_t timeout_ms;           /* the time left; at most FABRIC_TIMEOUT_MAX_MS */
 };
 
 /* `path`, and `own` unless it is the last already. `items` has room for PATH_COUNT_MAX + 1. */
@@ -85,6 +98,7 @@ struct fabric {
     union {
         struct fabric_response response;       /* FABRIC_RESPONSE */
         struct fabric_publication publication; /* FABRIC_PUBLICATION */
+        struct fabric_headers other;           /* FABRIC_OTHER */
     };
 };
 
@@ -118,6 +132,10 @@ struct fabric_response_split {
 };
 void fabric_response_encode(struct buf *out, const struct fabric_response *response,
     struct wall now, struct fabric_response_split *split);
+
+/* A whole notice, with one of the FABRIC_TOPIC_ texts. */
+void fabric_notice_encode(
+    struct buf *out, struct span topic, const struct fabric_headers *headers, struct wall now);
 
 /* The whole message; its id is headers.correlation_id. */
 void fabric_publication_encode(struct buf *out, const struct fabric_publication *publication);

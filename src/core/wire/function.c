@@ -176,3 +176,13 @@ function_key_equal(const struct function_key *a, const struct function_key *b)
            function_identity_equal(&a->identity, &b->identity) &&
            text_list_same(&a->resources, &b->resources);
 }
+
+struct span
+function_namespace(struct span function)
+{
+    size_t end = function.size;
+    while (end > 0 && function.data[end - 1] != '.') {
+        end--;
+    }
+    return end == 0 ? SPAN_NONE : span_part(function, 0, end - 1);
+}

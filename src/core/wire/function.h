@@ -21,6 +21,10 @@
 /* A function with this tag may be called twice for once: a call whose end nobody knows can be made again. */
 #define FUNCTION_TAG_IDEMPOTENT "idempotent"
 
+/* Tags that a bridge gives its offers: the prefix of the federation that serves one, and that any other provider is preferred. */
+#define FUNCTION_TAG_ORIGIN   "mpreg-bridge:origin="
+#define FUNCTION_TAG_FALLBACK "mpreg-bridge:fallback"
+
 /* A list of texts, in the order they came. */
 struct text_list {
     const struct span *items;
@@ -94,6 +98,9 @@ size_t text_list_size(const struct text_list *list);
 /* Copy the list's texts; `spans` has room for list->count and becomes the items. */
 struct text_list text_list_pack(
     struct packer *packer, struct span *spans, const struct text_list *list);
+
+/* The name up to its last dot; empty if it has none. */
+struct span function_namespace(struct span function);
 
 bool function_identity_equal(const struct function_identity *a, const struct function_identity *b);
 bool function_key_equal(const struct function_key *a, const struct function_key *b);

@@ -44,8 +44,14 @@ read_metadata(const uint8_t *at, const uint8_t *end, struct fabric_headers *head
     struct quick_object object = quick_open(at, end, '{');
     while (quick_pass(&object)) {
         quick_text(&object, QUICK_KEY("traceparent"), &headers->traceparent);
+        quick_text(&object, QUICK_KEY("tracestate"), &headers->tracestate);
+        quick_text(&object, QUICK_KEY("federation"), &headers->federation);
+        quick_text(&object, QUICK_KEY("target_federation"), &headers->target_federation);
+        quick_number(&object, QUICK_KEY("timeout_ms"), &headers->timeout_ms);
     }
     headers->traceparent = traceparent_read(headers->traceparent).text;
+    headers->tracestate =
+        headers->traceparent.size > 0 ? tracestate_read(headers->tracestate) : SPAN_NONE;
     return quick_close(&object);
 }
 
@@ -211,6 +217,7 @@ quick_rpc(struct span message, struct arena *arena, struct rpc_request *request)
         }
         quick_text(&object, QUICK_KEY("u"), &request->u);
         quick_text(&object, QUICK_KEY("traceparent"), &request->traceparent);
+        quick_text(&object, QUICK_KEY("tracestate"), &request->tracestate);
         quick_flag(&object, QUICK_KEY("return_intermediate_results"),
             &request->return_intermediate_results);
         (void)quick_member(&object, SPAN("\"intermediate_result_callback_topic\":null"));
@@ -219,5 +226,7 @@ quick_rpc(struct span message, struct arena *arena, struct rpc_request *request)
         (void)quick_member(&object, SPAN("\"debug_mode\":false"));
     }
     request->traceparent = traceparent_read(request->traceparent).text;
+    request->tracestate =
+        request->traceparent.size > 0 ? tracestate_read(request->tracestate) : SPAN_NONE;
     return request->command_count > 0 && request->u.size > 0 && quick_close(&object) == end;
 }

@@ -140,6 +140,21 @@ quick_digit(struct quick_object *object, struct span key, int64_t *value)
     return true;
 }
 
+/* A positive number of at most seven digits; anything more fails as what comes next. */
+static ALWAYS_INLINE void
+quick_number(struct quick_object *object, struct span key, uint32_t *value)
+{
+    if (!quick_value(object, key)) {
+        return;
+    }
+    quick_move(object, *object->at >= '1' && *object->at <= '9' ? object->at : NULL);
+    *value = 0;
+    while (
+        *value < 1000000 && object->at < object->end && *object->at >= '0' && *object->at <= '9') {
+        *value = *value * 10 + (uint32_t)(*object->at++ - '0');
+    }
+}
+
 /* A value as it was written. `opener` is its first byte, or 0 for any value. */
 static ALWAYS_INLINE void
 quick_raw(struct quick_object *object, struct span key, uint8_t opener, struct span *raw)

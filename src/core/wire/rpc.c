@@ -63,6 +63,9 @@ rpc_decode(const struct envelope *envelope, struct message_scratch *scratch,
     if (result == MESSAGE_OK) {
         request->traceparent = traceparent_read(message_find_text(&reader, 0, "traceparent")).text;
     }
+    if (request->traceparent.size > 0) {
+        request->tracestate = tracestate_read(message_find_text(&reader, 0, "tracestate"));
+    }
     return result != MESSAGE_OK ? result : read_commands(&reader, commands, request);
 }
 

@@ -23,6 +23,7 @@ struct rpc_request {
     const struct rpc_command *commands;
     uint32_t command_count;  /* may be 0: the engine answers 1003, as the reference */
     struct span traceparent; /* traceparent.h; or empty. The reference ignores the key */
+    struct span tracestate;  /* likewise; only with a traceparent */
     bool return_intermediate_results;
     bool include_execution_summary;
 };

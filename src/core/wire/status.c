@@ -53,11 +53,13 @@ read_metrics(const struct message_reader *reader, uint32_t metrics, struct statu
     uint32_t skipped = 0;
     uint32_t server = 0;
     uint32_t other = 0;
+    uint32_t routes = 0;
     const struct field fields[] = {
         { FIELD_TOKEN("messages_processed", &processed) },
         { FIELD_TOKEN("rpc_responses_skipped", &skipped) },
         { FIELD_TOKEN("server_messages", &server) },
         { FIELD_TOKEN("other_messages", &other) },
+        { FIELD_TOKEN("route_metrics", &routes) },
     };
     if (metrics == 0) {
         return MESSAGE_OK;
@@ -68,6 +70,7 @@ read_metrics(const struct message_reader *reader, uint32_t metrics, struct statu
         read_counter(reader->doc, skipped, &status->rpc_responses_skipped);
         read_counter(reader->doc, server, &status->server_messages);
         read_counter(reader->doc, other, &status->other_messages);
+        status->serial = routes != 0;
     }
     return result;
 }
@@ -78,6 +81,7 @@ status_decode(const struct envelope *envelope, struct message_scratch *scratch,
 {
     uint32_t catalog = 0;
     uint32_t metrics = 0;
+    uint32_t extensions = 0;
     struct message_reader reader = { &envelope->doc, scratch->arena, fault };
     const struct field fields[] = {
         { FIELD_NAME("server_url", &status->server_url), FIELD_REQUIRED },
@@ -93,6 +97,7 @@ status_decode(const struct envelope *envelope, struct message_scratch *scratch,
         { FIELD_TEXTS("advertised_urls", &status->advertised_urls, STATUS_TEXTS_MAX),
             FIELD_AS_FITS },
         { FIELD_OBJECT("metrics", &metrics) },
+        { FIELD_OBJECT("mpreg_bridge", &extensions), FIELD_SEEN(&status->extended) },
     };
     CHECK(envelope->kind == ENVELOPE_STATUS);
     *status = (struct status){ .status = SPAN("ok") };
@@ -103,6 +108,12 @@ status_decode(const struct envelope *envelope, struct message_scratch *scratch,
     }
     if (result == MESSAGE_OK) {
         result = read_metrics(&reader, metrics, status);
+    }
+    if (result == MESSAGE_OK && status->extended) {
+        const struct field unavailable = {
+            FIELD_TEXTS("unavailable", &status->unavailable, STATUS_UNAVAILABLE_MAX), FIELD_AS_FITS
+        };
+        result = message_read(&reader, extensions, "mpreg_bridge", &unavailable, 1);
     }
     return result;
 }
@@ -196,6 +207,12 @@ status_encode(struct buf *out, const struct status *status, const struct functio
     text_list_encode(&writer, &status->advertised_urls);
     json_write_key(&writer, "metrics");
     encode_metrics(&writer, status);
+    if (status->extended) {
+        json_write_key(&writer, "mpreg_bridge");
+        json_begin_object(&writer);
+        message_write_list(&writer, "unavailable", &status->unavailable);
+        json_end_object(&writer);
+    }
     end_server(&writer, u);
 }
 

@@ -7,6 +7,9 @@
 
 #include "core/wire/envelope.h"
 
+/* A list of unavailable functions that is this long stands for all functions of the node. */
+#define STATUS_UNAVAILABLE_MAX 64u
+
 struct status {
     struct span server_url; /* the sender's id */
     struct span cluster_id;
@@ -22,6 +25,9 @@ struct status {
     int64_t rpc_responses_skipped;
     int64_t server_messages;
     int64_t other_messages;
+    bool serial;   /* a reference server, which alone sends metrics.route_metrics; never encoded */
+    bool extended; /* it supports the extensions of cluster-protocol.md 11 */
+    struct text_list unavailable; /* if so: names of functions whose worker is down */
 };
 
 MUST_CHECK enum message_result status_decode(const struct envelope *envelope,

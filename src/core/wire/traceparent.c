@@ -55,8 +55,19 @@ traceparent_read(struct span text)
         return none;
     }
     return (struct traceparent){
-        .text = text,
+        .text = span_part(text, 0, TRACEPARENT_SIZE),
         .id = span_part(text, ID_AT, TRACE_ID_SIZE),
         .sampled = (digit_of(text.data[FLAGS_AT + 1]) & 1) != 0,
     };
+}
+
+struct span
+tracestate_read(struct span text)
+{
+    for (size_t i = 0; i < text.size; i++) {
+        if (text.data[i] < 0x20 || text.data[i] > 0x7e) {
+            return SPAN_NONE;
+        }
+    }
+    return text.size <= TRACESTATE_SIZE_MAX ? text : SPAN_NONE;
 }

@@ -16,52 +16,52 @@
 #include "base/buf.h"
 #include "base/list.h"
 #include "base/reason.h"
+#include "base/tickets.h"
 #include "core/json/json_scan.h"
 #include "core/json/json_write.h"
 #include "host/loop/child.h"
+#include "host/loop/worker_input.h"
 
 #define READ_SIZE ((size_t)64 * 1024)
 
 struct open_call {
-    struct list link; /* in worker->open or worker->failed */
-    uint64_t ticket;
+    struct list link;     /* in worker->open or worker->failed */
+    struct ticket ticket; /* in worker->by_ticket while it is open */
+    struct worker_line line;
     const char *error_type; /* in worker->failed */
     char message[160];
-};
-
-struct write_request {
-    uv_write_t request;
-    struct worker *worker;
-    struct buf bytes;
 };
 
 struct worker {
     struct worker_config config;
     struct child child;
-    uv_pipe_t in;       /* its stdin */
-    uv_pipe_t out;      /* its stdout */
-    uv_timer_t timer;   /* restart, or the kill after a stop */
-    uv_timer_t later;   /* deliver failures */
-    unsigned handles;   /* not closed yet; the process is one */
-    bool process_alive; /* or being started */
-    bool leaving;       /* it was told to end, and serves no calls */
+    struct worker_input input; /* its stdin */
+    uv_pipe_t out;             /* its stdout */
+    uv_timer_t timer;          /* restart, or the kill after a stop */
+    uv_timer_t later;          /* deliver failures */
+    unsigned handles;          /* not closed yet; the process is one */
+    bool process_alive;        /* or being started */
+    bool leaving;              /* it was told to end, and serves no calls */
     bool pipes_open;
     bool stopping;
     struct list open;
     struct list failed;
-    size_t open_count;
-    size_t queued; /* bytes written and not taken yet */
+    struct tickets by_ticket;
+    bool wants_cancellations;
+    bool warned_no_result;  /* once for each process */
+    uint64_t cancelled_max; /* an answer up to this id may have crossed its cancellation */
     struct buf line;
     struct json_tape tape;
     struct arena arena;
     uint8_t *chunk;
     uint64_t pause_ns;
+    uint64_t outage_ns;
     uint64_t started_ns;
     uint64_t restarts;
 };
 
-/* `timer` and `later`. */
-#define HANDLES_OF_ITS_LIFE 2
+/* The three timers. */
+#define HANDLES_OF_ITS_LIFE 3
 
 static void start(struct worker *worker);
 static void spawn_again(uv_timer_t *timer);
@@ -111,6 +111,13 @@ free_call(struct worker *worker, struct open_call *call)
     mem_give(worker->config.mem, call, sizeof(*call));
 }
 
+static void
+end_call(struct worker *worker, struct open_call *call)
+{
+    tickets_remove(&worker->by_ticket, &call->ticket);
+    free_call(worker, call);
+}
+
 /* Failures are told from the loop, never from inside worker_call. */
 
 static void
@@ -120,7 +127,7 @@ deliver_failures(uv_timer_t *timer)
     while (!list_empty(&worker->failed)) {
         struct open_call *call = CONTAINER_OF(worker->failed.next, struct open_call, link);
         struct worker_result result = {
-            .ticket = call->ticket,
+            .ticket = call->ticket.number,
             .error_type = span_from_text(call->error_type),
             .message = span_from_text(call->message),
         };
@@ -135,6 +142,7 @@ fail_call(
     struct worker *worker, struct open_call *call, const char *error_type, const char *message)
 {
     list_remove(&call->link);
+    tickets_remove(&worker->by_ticket, &call->ticket);
     call->error_type = error_type;
     snprintf(call->message, sizeof(call->message), "%s", message);
     list_push(&worker->failed, &call->link);
@@ -148,7 +156,6 @@ fail_open_calls(struct worker *worker, const char *message)
         fail_call(
             worker, CONTAINER_OF(worker->open.next, struct open_call, link), "WorkerDied", message);
     }
-    worker->open_count = 0;
 }
 
 /* What it answers. */
@@ -156,13 +163,8 @@ fail_open_calls(struct worker *worker, const char *message)
 static struct open_call *
 find_call(struct worker *worker, uint64_t ticket)
 {
-    LIST_EACH (link, &worker->open) {
-        struct open_call *call = CONTAINER_OF(link, struct open_call, link);
-        if (call->ticket == ticket) {
-            return call;
-        }
-    }
-    return NULL;
+    struct ticket *found = tickets_find(&worker->by_ticket, ticket);
+    return found == NULL ? NULL : CONTAINER_OF(found, struct open_call, ticket);
 }
 
 static struct span
@@ -246,29 +248,42 @@ read_answer(struct worker *worker, struct span line, struct worker_result *resul
         spoil_answer(worker, fault, result);
         return true;
     }
+    if (value == 0 && error == 0 && !worker->warned_no_result) {
+        worker->warned_no_result = true;
+        LOG_WARN(worker->config.log, "worker.no_result",
+            LOG_TEXT("worker", worker->config.arguments[0]), LOG_U64("id", result->ticket),
+            LOG_TEXT("advice", "the answer has neither result nor error, so the caller gets null"));
+    }
     result->success = error == 0;
     result->result = value == 0 ? SPAN("null") : json_raw(&doc, value);
     return error == 0 || read_error(worker, &doc, error, result);
 }
 
-/* Not an answer, but a word about its functions. */
+/* Not an answer, but a word about its functions or its options. */
 static bool
-is_said(struct worker *worker, struct span line)
+read_said(struct worker *worker, struct span line)
 {
     struct json_doc doc;
     uint32_t id = 0;
     uint32_t described = 0;
     uint32_t registered = 0;
     uint32_t withdrawn = 0;
+    uint32_t cancellations = 0;
     const struct json_want wants[] = {
         { SPAN("id"), &id },
         { SPAN("describe"), &described },
         { SPAN("register"), &registered },
         { SPAN("withdraw"), &withdrawn },
+        { SPAN("cancellations"), &cancellations },
     };
-    return json_scan(line, NULL, 0, &worker->tape, &doc, NULL) == JSON_OK &&
-           json_pick(&doc, 0, wants, COUNT_OF(wants), NULL) == JSON_PICK_OK && id == 0 &&
-           described + registered + withdrawn > 0;
+    if (json_scan(line, NULL, 0, &worker->tape, &doc, NULL) != JSON_OK ||
+        json_pick(&doc, 0, wants, COUNT_OF(wants), NULL) != JSON_PICK_OK || id != 0) {
+        return false;
+    }
+    if (cancellations != 0) {
+        worker->wants_cancellations = span_is(json_raw(&doc, cancellations), "true");
+    }
+    return described + registered + withdrawn + cancellations > 0;
 }
 
 static void
@@ -282,8 +297,11 @@ take_line(struct worker *worker, struct span line)
     struct open_call *call = NULL;
     if (read_answer(worker, line, &result)) {
         call = find_call(worker, result.ticket);
+        if (call == NULL && result.ticket > 0 && result.ticket <= worker->cancelled_max) {
+            return;
+        }
     }
-    if (call == NULL && is_said(worker, line)) {
+    if (call == NULL && read_said(worker, line)) {
         worker->config.on_said(worker->config.owner, worker, line);
         return;
     }
@@ -293,8 +311,8 @@ take_line(struct worker *worker, struct span line)
             LOG_TEXT("advice", "print one JSON object with the call's id a line; log to stderr"));
         return;
     }
-    free_call(worker, call);
-    worker->open_count--;
+    worker_input_done(&worker->input, &call->line, true);
+    end_call(worker, call);
     worker->config.on_result(worker->config.owner, &result);
 }
 
@@ -372,6 +390,8 @@ retry_later(struct worker *worker)
     if (worker->pause_ns > WORKER_RETRY_MAX_NS) {
         worker->pause_ns = WORKER_RETRY_MAX_NS;
     }
+    /* A program that crashes again and again will probably take as long the next time. */
+    worker->outage_ns = worker->pause_ns + (worker->pause_ns > WORKER_RETRY_MIN_NS ? lived_ns : 0);
     arm(worker, spawn_again, worker->pause_ns);
 }
 
@@ -380,7 +400,8 @@ drop_pipes(struct worker *worker)
 {
     if (worker->pipes_open) {
         worker->pipes_open = false;
-        close_handle(worker, (uv_handle_t *)&worker->in);
+        worker_input_close(&worker->input);
+        close_handle(worker, (uv_handle_t *)&worker->input.pipe);
         close_handle(worker, (uv_handle_t *)&worker->out);
     }
 }
@@ -392,6 +413,8 @@ forget_process(struct worker *worker)
     bool goes_on = !worker->stopping;
     worker->process_alive = false;
     worker->leaving = false;
+    worker->wants_cancellations = false;
+    worker->warned_no_result = false;
     /* What it printed before it ended is still in the pipe's buffer; it is lost with it. */
     drop_pipes(worker);
     if (!goes_on) {
@@ -415,7 +438,7 @@ on_exit(struct child *child, int status, int signal_number)
         snprintf(message, sizeof(message), "the worker exited with status %d", status);
     }
     LOG_ERROR(worker->config.log, "worker.ended", LOG_TEXT("worker", worker->config.arguments[0]),
-        LOG_TEXT("reason", message), LOG_U64("open_calls", worker->open_count));
+        LOG_TEXT("reason", message), LOG_U64("open_calls", worker->by_ticket.count));
     fail_open_calls(worker, message);
     buf_reset(&worker->line);
     retry_later(worker);
@@ -439,6 +462,7 @@ on_start(struct child *child, const struct program_fault *fault)
     if (fault != NULL) {
         if (forget_process(worker)) {
             start_failed(worker, fault->what.text, fault->advice.text);
+            worker->config.on_ended(worker->config.owner, worker);
         }
     } else if (worker->stopping) {
         arm(worker, kill_now, WORKER_STOP_NS); /* its stdin has ended already */
@@ -468,17 +492,18 @@ open_pipe(struct worker *worker, uv_pipe_t *ours, bool we_write)
 static int
 open_pipes(struct worker *worker, struct child_program *program)
 {
-    program->in = open_pipe(worker, &worker->in, true);
+    program->in = open_pipe(worker, &worker->input.pipe, true);
     if (program->in < 0) {
         return program->in;
     }
     program->out = open_pipe(worker, &worker->out, false);
     if (program->out < 0) {
         (void)close(program->in);
-        close_handle(worker, (uv_handle_t *)&worker->in);
+        close_handle(worker, (uv_handle_t *)&worker->input.pipe);
         return program->out;
     }
     worker->pipes_open = true;
+    worker_input_open(&worker->input, program->in);
     return 0;
 }
 
@@ -537,6 +562,8 @@ worker_create(const struct worker_config *config)
     arena_init(&worker->arena, config->mem);
     uv_timer_init(config->loop, &worker->timer);
     uv_timer_init(config->loop, &worker->later);
+    uv_timer_init(config->loop, &worker->input.timer);
+    tickets_init(&worker->by_ticket, config->mem);
     worker->timer.data = worker;
     worker->later.data = worker;
     worker->handles = HANDLES_OF_ITS_LIFE;
@@ -545,18 +572,6 @@ worker_create(const struct worker_config *config)
 }
 
 /* What it is asked. */
-
-static void
-on_written(uv_write_t *request, int status)
-{
-    struct write_request *write = request->data;
-    struct worker *worker = write->worker;
-    struct mem *mem = worker->config.mem;
-    (void)status; /* a broken pipe is followed by the exit, which fails the calls */
-    worker->queued -= write->bytes.size;
-    buf_destroy(&write->bytes);
-    mem_give(mem, write, sizeof(*write));
-}
 
 /* White space may be a line's end in JSON; between us it ends a call. */
 static void
@@ -571,14 +586,35 @@ add_on_one_line(struct buf *buf, struct span json)
     }
 }
 
-static bool
-send_line(struct worker *worker, const struct worker_question *question)
+static void
+write_optional(struct json_writer *writer, const char *key, struct span text)
 {
-    struct write_request *write = mem_take(worker->config.mem, sizeof(*write));
-    if (write == NULL) {
-        return false;
+    if (text.size > 0) {
+        json_write_key(writer, key);
+        json_write_string(writer, text);
     }
-    struct buf *bytes = &write->bytes;
+}
+
+static void
+write_execution(struct json_writer *writer, const struct execution *execution)
+{
+    write_optional(writer, "tracestate", execution->tracestate);
+    write_optional(writer, "version", execution->version);
+    json_write_key(writer, "resources");
+    json_begin_array(writer);
+    for (uint32_t i = 0; i < execution->resource_count; i++) {
+        json_write_string(writer, execution->resources[i]);
+    }
+    json_end_array(writer);
+    write_optional(writer, "federation", execution->federation);
+    json_write_key(writer, "deadline");
+    json_write_seconds(writer, execution->deadline.ns);
+}
+
+static bool
+send_line(struct worker *worker, struct open_call *call, const struct worker_question *question)
+{
+    struct buf *bytes = &call->line.bytes;
     buf_init(bytes, worker->config.mem, WORKER_LINE_MAX);
     struct json_writer writer = json_write_into(bytes);
     json_begin_object(&writer);
@@ -590,21 +626,16 @@ send_line(struct worker *worker, const struct worker_question *question)
     add_on_one_line(bytes, question->args);
     buf_add_text(bytes, ",\"kwargs\":");
     add_on_one_line(bytes, question->kwargs);
-    if (question->traceparent.size > 0) {
-        json_write_key(&writer, "traceparent");
-        json_write_string(&writer, question->traceparent);
+    write_optional(&writer, "traceparent", question->traceparent);
+    if (question->execution != NULL) {
+        write_execution(&writer, question->execution);
     }
     buf_add_text(bytes, "}\n");
-    bool fits = !bytes->overflowed && worker->queued + bytes->size <= WORKER_QUEUE_MAX;
-    uv_buf_t part = uv_buf_init((char *)bytes->data, (unsigned)bytes->size);
-    write->worker = worker;
-    write->request.data = write;
-    if (!fits || uv_write(&write->request, (uv_stream_t *)&worker->in, &part, 1, on_written) != 0) {
+    if (bytes->overflowed || worker->input.size + bytes->size > WORKER_QUEUE_MAX) {
         buf_destroy(bytes);
-        mem_give(worker->config.mem, write, sizeof(*write));
         return false;
     }
-    worker->queued += bytes->size;
+    worker_input_push(&worker->input, &call->line);
     return true;
 }
 
@@ -617,22 +648,42 @@ worker_call(struct worker *worker, const struct worker_question *question)
             LOG_TEXT("worker", worker->config.arguments[0]));
         return; /* The engine's own deadline ends the call. */
     }
-    call->ticket = question->ticket;
+    tickets_add(&worker->by_ticket, &call->ticket, question->ticket);
     list_init(&call->link);
     list_push(&worker->open, &call->link);
-    worker->open_count++;
     const char *error_type = NULL;
     const char *message = NULL;
     if (!worker->process_alive || worker->leaving || worker->stopping) {
         error_type = "WorkerDied";
         message = "the worker is not running; it is being started again";
-    } else if (worker->open_count > WORKER_CALLS_MAX || !send_line(worker, question)) {
+    } else if (worker->by_ticket.count > WORKER_CALLS_MAX || !send_line(worker, call, question)) {
         error_type = "WorkerOverloaded";
         message = "the worker does not keep up; too many calls wait for it";
     }
     if (error_type != NULL) {
-        worker->open_count--;
         fail_call(worker, call, error_type, message);
+    }
+}
+
+void
+worker_cancel(struct worker *worker, uint64_t ticket)
+{
+    struct open_call *call = find_call(worker, ticket);
+    if (call == NULL) {
+        return;
+    }
+    if (worker_input_recall(&worker->input, &call->line)) {
+        end_call(worker, call);
+    } else if (worker->wants_cancellations) {
+        struct buf line;
+        buf_init(&line, worker->config.mem, WORKER_LINE_MAX);
+        buf_add_text(&line, "{\"cancel\":");
+        buf_add_decimal(&line, ticket);
+        buf_add_text(&line, "}\n");
+        worker_input_notify(&worker->input, &line);
+        worker_input_done(&worker->input, &call->line, false);
+        worker->cancelled_max = ticket > worker->cancelled_max ? ticket : worker->cancelled_max;
+        end_call(worker, call);
     }
 }
 
@@ -640,14 +691,15 @@ void
 worker_stop(struct worker *worker)
 {
     worker->stopping = true;
+    drop_pipes(worker);
     while (!list_empty(&worker->open)) {
-        free_call(worker, CONTAINER_OF(worker->open.next, struct open_call, link));
+        end_call(worker, CONTAINER_OF(worker->open.next, struct open_call, link));
     }
     while (!list_empty(&worker->failed)) {
         free_call(worker, CONTAINER_OF(worker->failed.next, struct open_call, link));
     }
     close_handle(worker, (uv_handle_t *)&worker->later);
-    drop_pipes(worker);
+    close_handle(worker, (uv_handle_t *)&worker->input.timer);
     if (worker->process_alive) {
         arm(worker, kill_now, WORKER_STOP_NS);
     } else {
@@ -665,4 +717,10 @@ bool
 worker_is_idle(const struct worker *worker)
 {
     return list_empty(&worker->open) && list_empty(&worker->failed);
+}
+
+uint64_t
+worker_outage_ns(const struct worker *worker)
+{
+    return worker->outage_ns;
 }

@@ -22,6 +22,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/span.h"
+#include "core/execution.h"
 
 #define WORKER_LINE_MAX     ((size_t)20 * 1024 * 1024)
 #define WORKER_QUEUE_MAX    ((size_t)64 * 1024 * 1024)
@@ -54,7 +55,7 @@ struct worker_config {
     void (*on_result)(void *owner, const struct worker_result *result);
     /* It said something of its functions: a JSON object that dies with the call. From the loop, too. */
     void (*on_said)(void *owner, const struct worker *worker, struct span line);
-    /* Its program ended, and is started again. From the loop, too. */
+    /* Its program ended or did not start, and is started again. From the loop, too. */
     void (*on_ended)(void *owner, const struct worker *worker);
 };
 
@@ -65,11 +66,18 @@ MUST_CHECK struct worker *worker_create(const struct worker_config *config);
 struct worker_question {
     uint64_t ticket;
     struct span function;
-    struct span args;        /* a JSON array */
-    struct span kwargs;      /* a JSON object */
-    struct span traceparent; /* or empty */
+    struct span args;                  /* a JSON array */
+    struct span kwargs;                /* a JSON object */
+    struct span traceparent;           /* or empty */
+    const struct execution *execution; /* or NULL */
 };
 void worker_call(struct worker *worker, const struct worker_question *question);
+
+/* Drop the call if the worker has not read it, else tell a worker that has asked for it. on_result follows only if neither applies. */
+void worker_cancel(struct worker *worker, uint64_t ticket);
+
+/* In on_ended: for how long it is not expected to serve calls. */
+uint64_t worker_outage_ns(const struct worker *worker);
 
 /* End the program, forget open calls; the memory goes when the loop has closed the handles. */
 void worker_stop(struct worker *worker);

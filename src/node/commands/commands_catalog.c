@@ -98,42 +98,6 @@ lacks_spec(const struct function_endpoint *endpoint)
     return endpoint->rpc_spec.size == 0 && endpoint->spec_digest.size > 0;
 }
 
-static void
-write_function(struct json_writer *writer, const struct function_endpoint *endpoint, bool with_spec)
-{
-    struct span namespace = commands_namespace_of(endpoint->key.identity.name);
-    json_begin_object(writer);
-    json_write_key(writer, "identity");
-    function_identity_encode(writer, &endpoint->key.identity);
-    if (namespace.size > 0) {
-        json_write_key(writer, "namespace");
-        json_write_string(writer, namespace);
-    }
-    json_write_key(writer, "node_id");
-    json_write_string(writer, endpoint->key.node_id);
-    json_write_key(writer, "cluster_id");
-    json_write_string(writer, endpoint->key.cluster_id);
-    json_write_key(writer, "resources");
-    text_list_encode(writer, &endpoint->key.resources);
-    json_write_key(writer, "tags");
-    text_list_encode(writer, &endpoint->tags);
-    json_write_key(writer, "scope");
-    json_write_string(writer, endpoint->scope);
-    if (endpoint->rpc_summary.size > 0) {
-        json_write_key(writer, "summary");
-        json_write_raw(writer, endpoint->rpc_summary);
-    }
-    if (with_spec && endpoint->rpc_spec.size > 0) {
-        json_write_key(writer, "spec");
-        json_write_raw(writer, endpoint->rpc_spec);
-    }
-    if (endpoint->spec_digest.size > 0) {
-        json_write_key(writer, "spec_digest");
-        json_write_string(writer, endpoint->spec_digest);
-    }
-    json_end_object(writer);
-}
-
 static bool
 has_fetched(const struct command_call *call)
 {
@@ -157,7 +121,7 @@ list_functions(const struct command_call *call, const struct command_request *re
     json_begin_array(&writer);
     for (size_t i = window.offset; i < page.count; i++) {
         const struct function_endpoint endpoint = catalog_endpoint(page.items[i]);
-        write_function(&writer, &endpoint, detail == DETAIL_FULL);
+        function_description_encode(&writer, &endpoint, detail == DETAIL_FULL);
     }
     json_end_array(&writer);
     if (detail != DETAIL_LIST) {

@@ -151,14 +151,16 @@ write_load(struct json_writer *writer, const struct member_node *node)
 }
 
 static void
-write_endpoints(struct json_writer *writer, const struct node_descriptor *node)
+write_endpoints(struct json_writer *writer, const struct node_descriptor *node, struct span own_url)
 {
+    /* Cluster clients connect to advertised_urls, and a bridge serves no clients. */
+    bool is_bridge = text_list_has(&node->capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
     struct span endpoints = node->transport_endpoints;
     json_write_key(writer, "transport_endpoints");
     json_write_raw(writer, endpoints.size == 0 ? SPAN("[]") : endpoints);
     json_write_key(writer, "advertised_urls");
     json_begin_array(writer);
-    json_write_string(writer, node->key.node_id);
+    json_write_string(writer, is_bridge ? own_url : node->key.node_id);
     json_end_array(writer);
 }
 
@@ -247,7 +249,7 @@ write_peer(struct json_writer *writer, const struct command_filter *filter,
     if (descriptor->region.size > 0) {
         write_key_string(writer, "region", descriptor->region);
     }
-    write_endpoints(writer, descriptor);
+    write_endpoints(writer, descriptor, filter->own->url);
     write_load(writer, met);
     json_end_object(writer);
     return true;
@@ -308,8 +310,8 @@ commands_list_peers(const struct command_call *call)
 /* cluster_map */
 
 static void
-write_map_node(
-    struct json_writer *writer, const struct node_descriptor *node, const struct member_node *met)
+write_map_node(struct json_writer *writer, struct span own_url, const struct node_descriptor *node,
+    const struct member_node *met)
 {
     json_begin_object(writer);
     write_key_string(writer, "node_id", node->key.node_id);
@@ -326,7 +328,7 @@ write_map_node(
         json_write_key(writer, "tags");
         text_list_encode(writer, &node->tags);
     }
-    write_endpoints(writer, node);
+    write_endpoints(writer, node, own_url);
     json_write_key(writer, "advertised_at");
     json_write_seconds(writer, node->advertised_at.ns);
     write_load(writer, met);
@@ -385,7 +387,8 @@ map_nodes(const struct command_filter *filter, const struct command_window *wind
         node = page.items[i];
         struct span url = node->descriptor.key.node_id;
         bool is_self = span_equal(url, self.url);
-        write_map_node(&writer, &node->descriptor, is_self ? &self : find_met(&met, url));
+        write_map_node(&writer, member_config_of(call->member)->url, &node->descriptor,
+            is_self ? &self : find_met(&met, url));
     }
     json_end_array(&writer);
     if (paged) {

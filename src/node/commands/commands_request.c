@@ -329,16 +329,6 @@ commands_in_namespace(struct span wanted, struct span name)
            (name.size == wanted.size || name.data[wanted.size] == '.');
 }
 
-struct span
-commands_namespace_of(struct span function)
-{
-    size_t end = function.size;
-    while (end > 0 && function.data[end - 1] != '.') {
-        end--;
-    }
-    return end == 0 ? SPAN_NONE : span_part(function, 0, end - 1);
-}
-
 static uint8_t
 lower(uint8_t byte)
 {
@@ -422,8 +412,7 @@ commands_wants_function(const struct command_filter *filter, const struct catalo
            version_satisfies(identity->version, &request->constraint) &&
            text_list_includes(&key->resources, &request->resources) &&
            text_list_includes(&endpoint.tags, &request->tags) &&
-           commands_in_namespace(
-               request->namespace_filter, commands_namespace_of(identity->name)) &&
+           commands_in_namespace(request->namespace_filter, function_namespace(identity->name)) &&
            node_is_capable(filter, key->node_id) && query_matches(filter, &endpoint) &&
            commands_shows(filter, identity->name);
 }

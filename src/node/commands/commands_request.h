@@ -111,9 +111,6 @@ bool commands_wants_node(const struct command_filter *filter, const struct catal
 /* `namespace` filters: the text itself, or something below it. */
 bool commands_in_namespace(struct span wanted, struct span name);
 
-/* What a function belongs to: its name up to the last dot, or nothing. */
-struct span commands_namespace_of(struct span function);
-
 /* Pages: skip `offset`, show `limit`. */
 struct command_window {
     size_t offset;

@@ -81,7 +81,8 @@ find_ingress(const struct command_filter *filter, struct span cluster_id)
     struct span *urls = arena_take(filter->call->arena, page.count * sizeof(*urls));
     for (size_t i = 0; urls != NULL && i < page.count && found.count < limit; i++) {
         const struct catalog_node *node = page.items[i];
-        if (text_list_includes(&node->descriptor.tags, &request->ingress_tags)) {
+        if (text_list_includes(&node->descriptor.tags, &request->ingress_tags) &&
+            !text_list_has(&node->descriptor.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE))) {
             urls[found.count++] = node->descriptor.key.node_id;
         }
     }

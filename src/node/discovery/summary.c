@@ -8,7 +8,7 @@
 struct span
 summary_namespace(struct span name)
 {
-    struct span namespace = commands_namespace_of(name);
+    struct span namespace = function_namespace(name);
     return namespace.size == 0 ? name : namespace;
 }
 

@@ -16,7 +16,7 @@ time_out(struct node *node, struct request *request)
     buf_init(&text, &node->mem, NAME_SIZE_MAX);
     buf_add_text(&text, "RPC execution timed out after ");
     struct json_writer writer = json_write_into(&text);
-    json_write_seconds(&writer, (int64_t)node->config.request_timeout_ns);
+    json_write_seconds(&writer, (int64_t)instant_between(request->started_at, request->expires_at));
     buf_add_text(&text, " seconds");
     struct reply_failure failure = {
         .code = REPLY_TIMED_OUT,
@@ -172,9 +172,8 @@ static void
 keep_open(struct node *node, struct request *request)
 {
     struct client *client = clients_ensure(node, request->conn);
-    struct instant deadline = instant_after(request->started_at, node->config.request_timeout_ns);
-    bool kept = client != NULL &&
-                heap_set(&node->request_deadlines, &request->deadline, node_heap_at(deadline));
+    bool kept = client != NULL && heap_set(&node->request_deadlines, &request->deadline,
+                                      node_heap_at(request->expires_at));
     if (!kept) {
         request_fail_with(node, request, SPAN("out of memory"));
         if (client != NULL) {
@@ -281,6 +280,17 @@ bridge_has_no_way(struct node *node, struct span error)
     return code == FABRIC_CODE_LINK_DOWN || code == FABRIC_CODE_DRAINING;
 }
 
+static void
+resume(struct node *node, struct command *command)
+{
+    struct request *request = command->request;
+    list_remove(&command->held);
+    command->state = COMMAND_WAITING;
+    request->running_count--;
+    request_start_command(node, command);
+    advance(node, request);
+}
+
 void
 request_answered(
     struct node *node, struct command *command, enum member_outcome outcome, struct span body)
@@ -295,6 +305,11 @@ request_answered(
         advance(node, request);
         break;
     case MEMBER_FAILED:
+        if (command->asks_bridges && fabric_error_code(body, &node->tape) == REPLY_NOT_FOUND) {
+            work_end(node, &command->work);
+            resume(node, command);
+            break;
+        }
         if (command->repeatable && bridge_has_no_way(node, body) &&
             request_repeat_command(node, command)) {
             break;
@@ -317,6 +332,16 @@ request_answered(
 }
 
 void
+request_extend(struct node *node, struct request *request, struct instant deadline)
+{
+    if (deadline.ns > request->expires_at.ns) {
+        request->expires_at = deadline;
+        bool moved = heap_set(&node->request_deadlines, &request->deadline, node_heap_at(deadline));
+        CHECK(moved);
+    }
+}
+
+void
 request_expire(struct node *node)
 {
     struct heap_node *due;
@@ -324,17 +349,6 @@ request_expire(struct node *node)
            (uint64_t)due->at <= node->now.mono.ns) {
         time_out(node, CONTAINER_OF(due, struct request, deadline));
     }
-}
-
-static void
-resume(struct node *node, struct command *command)
-{
-    struct request *request = command->request;
-    list_remove(&command->held);
-    command->state = COMMAND_WAITING;
-    request->running_count--;
-    request_start_command(node, command);
-    advance(node, request);
 }
 
 void

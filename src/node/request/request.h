@@ -8,7 +8,7 @@
  * A level starts when the one before is done; its commands run at the same time. The request is
  * answered with the results of its last level (cluster-protocol.md 5.2, 6). The first command that fails
  * fails the request: what else is under way is given up. When the client leaves, nothing more is
- * started; a worker that runs already is not stopped, its result is thrown away.
+ * started, and calls under way are cancelled.
  *
  * What fails how:
  *   - a function of a worker of ours raises: error 1003, details "<type>: <message>";
@@ -55,6 +55,7 @@ struct command {
     struct list held;          /* in node->held */
     struct instant held_until; /* .ns 0: it was never held */
     struct span node_id;       /* the other node that runs it, or that it was held for; owned */
+    bool asks_bridges;         /* in turn, for its target_cluster */
     bool repeatable;           /* another one may get it when that one fails */
     struct heap_node doubt; /* in node->doubts: when that one will have been silent for too long */
     struct plan_value *value; /* its name and result, in request->values */
@@ -74,6 +75,7 @@ struct request {
     struct heap_node deadline;
     struct span u;
     struct span traceparent; /* or empty */
+    struct span tracestate;
     bool return_intermediate_results;
     bool include_execution_summary;
     bool level_begun;
@@ -84,6 +86,7 @@ struct request {
     uint32_t count;
     uint32_t cross_cluster_count; /* calls to nodes of other clusters */
     struct instant started_at;
+    struct instant expires_at;
     struct instant level_started_at;
     struct command *commands;
     struct plan_value *values; /* in the order of the names */
@@ -100,6 +103,9 @@ void request_executed(struct node *node, struct command *command, const struct e
 /* A call to another node has ended. `body` lives until the next step. */
 void request_answered(
     struct node *node, struct command *command, enum member_outcome outcome, struct span body);
+
+/* A node that runs one of its commands asks for more time. */
+void request_extend(struct node *node, struct request *request, struct instant deadline);
 
 void request_expire(struct node *node);
 

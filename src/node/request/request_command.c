@@ -41,16 +41,20 @@ static void
 execute(struct node *node, struct command *command, const struct node_function *function,
     const struct rpc_command *ready)
 {
-    const struct function_arguments arguments = { ready->args, ready->kwargs };
+    const struct work_call call = {
+        .arguments = { ready->args, ready->kwargs },
+        .traceparent = command->request->traceparent,
+        .tracestate = command->request->tracestate,
+        .deadline = command->request->expires_at,
+    };
     struct span fault;
-    if (!services_accept(node, function, &arguments, &fault)) {
+    if (!services_accept(node, function, &call.arguments, &fault)) {
         request_fail_with(
             node, command->request, request_describe_error(node, SPAN("TypeError"), fault));
         return;
     }
     bool begun = work_begin(node, &command->work, WORK_COMMAND) &&
-                 work_execute(node, &command->work, function, ready->args, ready->kwargs,
-                     command->request->traceparent);
+                 work_execute(node, &command->work, function, &call);
     if (!begun) {
         request_fail_with(node, command->request, SPAN("out of memory"));
         return;
@@ -100,8 +104,11 @@ send_call(struct node *node, struct command *command, const struct function_key 
         .target_cluster = to->cluster_id,
         .args = ready->args,
         .kwargs = ready->kwargs,
-        .deadline = instant_after(command->request->started_at, node->config.request_timeout_ns),
+        .deadline = command->request->expires_at,
         .traceparent = command->request->traceparent,
+        .tracestate = command->request->tracestate,
+        .target_federation =
+            span_equal(ready->target_cluster, to->cluster_id) ? SPAN_NONE : ready->target_cluster,
         .again = again,
     };
     enum member_call_result result = member_call(node->member, &call, node->now, &node->actions);
@@ -178,6 +185,7 @@ call_node(struct node *node, struct command *command, const struct catalog_entry
     const struct rpc_command *ready)
 {
     struct function_endpoint to = catalog_endpoint(entry);
+    command->asks_bridges = false;
     enum member_call_result result = send_call(node, command, &to.key, ready);
     if (result != MEMBER_CALL_OK && result != MEMBER_CALL_TOO_MANY) {
         struct route other = route_find(node, &command->asked, to.key.node_id);
@@ -250,6 +258,33 @@ refuse_not_found(struct node *node, struct request *request, struct span functio
     request_fail(node, request, &failure);
 }
 
+/*
+ * A bridge may reach the target federation without an offer that says so: a local function hides the import, or another
+ * federation has the same function. The bridges are asked in turn while they answer "not found".
+ */
+static void
+ask_bridge(struct node *node, struct command *command, const struct rpc_command *ready)
+{
+    const struct function_key to = {
+        .cluster_id = node->config.member.cluster_id,
+        .node_id =
+            member_next_bridge(node->member, command->asks_bridges ? command->node_id : SPAN_NONE),
+    };
+    if (to.node_id.size == 0) {
+        refuse_not_found(node, command->request, ready->function);
+        return;
+    }
+    command->asks_bridges = true;
+    enum member_call_result result = request_keep_arguments(node, command)
+                                         ? send_call(node, command, &to, ready)
+                                         : MEMBER_CALL_TOO_MANY;
+    if (result == MEMBER_CALL_OK) {
+        note_sent(node, command, &to);
+    } else {
+        fail_unsent(node, command, to.node_id, result);
+    }
+}
+
 static void
 refuse_constraint(struct node *node, const struct command *command)
 {
@@ -270,6 +305,8 @@ run(struct node *node, struct command *command, const struct route *route)
         run_built_in(node, command, route->command, &ready);
     } else if (route->kind == ROUTE_FUNCTION) {
         execute(node, command, route->function, &ready);
+    } else if (route->kind == ROUTE_NONE) {
+        ask_bridge(node, command, &ready);
     } else {
         call_node(node, command, route->entry, &ready);
     }
@@ -296,6 +333,8 @@ request_start_command(struct node *node, struct command *command)
         if (command->held_until.ns > 0) {
             /* It was there when the client asked: a node that was lost and does not answer takes its functions along. */
             fail_unsent(node, command, command->node_id, MEMBER_CALL_NOT_CONNECTED);
+        } else if (route_is_foreign(node, &command->asked)) {
+            run(node, command, &route);
         } else {
             refuse_not_found(node, command->request, command->asked.function);
         }

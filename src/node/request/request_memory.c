@@ -19,6 +19,7 @@ static size_t
 request_size(const struct rpc_request *asked, const struct plan *plan)
 {
     size_t size = sizeof(struct request) + asked->u.size + asked->traceparent.size +
+                  asked->tracestate.size +
                   plan->kept_count * (sizeof(struct command) + sizeof(struct plan_value)) +
                   plan->level_count * sizeof(struct request_level);
     for (uint32_t i = 0; i < asked->command_count; i++) {
@@ -96,6 +97,7 @@ request_create(struct node *node, struct conn_id conn, const struct rpc_request 
         .include_execution_summary = asked->include_execution_summary,
         .level_count = plan->level_count,
         .started_at = node->now.mono,
+        .expires_at = instant_after(node->now.mono, node->config.request_timeout_ns),
         .size = size,
     };
     request->commands = pack_room(&packer, plan->kept_count * sizeof(*request->commands));
@@ -104,6 +106,7 @@ request_create(struct node *node, struct conn_id conn, const struct rpc_request 
     pack_commands(&packer, request, asked, plan);
     request->u = pack_text(&packer, asked->u);
     request->traceparent = pack_text(&packer, asked->traceparent);
+    request->tracestate = pack_text(&packer, asked->tracestate);
     pack_done(&packer);
     CHECK(request->count == plan->kept_count);
     list_init(&request->of_client);

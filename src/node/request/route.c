@@ -101,6 +101,16 @@ static struct route
 find_in_catalog(const struct node *node, const struct catalog_query *query)
 {
     struct route route = choose(node, query);
+    if (route.kind == ROUTE_NONE && query->target_cluster.size > 0) {
+        struct catalog_query bridged = *query;
+        bridged.origin = query->target_cluster;
+        bridged.target_cluster = query->local_cluster;
+        route = choose(node, &bridged);
+        if (route.entry != NULL && is_ours(node, route.entry)) {
+            route =
+                (struct route){ .kind = ROUTE_NONE }; /* a worker's function with a bridge's tag */
+        }
+    }
     if (route.kind != ROUTE_NODE) {
         const struct service *retired =
             node->life == NODE_SERVING ? NULL : find_retired(node, query);
@@ -130,18 +140,22 @@ make_query(const struct node *node, const struct rpc_command *command, struct sp
     return version_constraint_parse(command->version_constraint, &query->constraint);
 }
 
+bool
+route_is_foreign(const struct node *node, const struct rpc_command *command)
+{
+    return command->target_cluster.size > 0 &&
+           !span_equal(command->target_cluster, node->config.member.cluster_id);
+}
+
 struct route
 route_find(const struct node *node, const struct rpc_command *command, struct span except_node)
 {
-    struct span own_cluster = node->config.member.cluster_id;
     struct catalog_query query;
     if (!make_query(node, command, except_node, &query)) {
         return (struct route){ .kind = ROUTE_BAD_VERSION };
     }
     const struct command_entry *built_in = commands_find(command->function);
-    bool here =
-        command->target_cluster.size == 0 || span_equal(command->target_cluster, own_cluster);
-    if (built_in != NULL && here) {
+    if (built_in != NULL && !route_is_foreign(node, command)) {
         bool fits = commands_fits(built_in, command, &query.constraint);
         return (struct route){ .kind = fits ? ROUTE_COMMAND : ROUTE_NONE, .command = built_in };
     }

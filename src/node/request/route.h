@@ -5,8 +5,8 @@
  * Built-in commands run here unless target_cluster names another cluster. That includes echo and
  * echos, which the reference gives to whichever node is least loaded: they are what operators and
  * health checks ask a node for, and a node that is asked should be the one that answers.
- * Everything else goes where member_select says: the reference's choice by load, without a
- * preference for ourselves, among the nodes that are connected; we are.
+ * Everything else goes where member_select says: by open calls, without a
+ * preference for ourselves, among the nodes that are connected; we are. A target_cluster may also name the origin of a bridge's offer.
  */
 #ifndef NODE_ROUTE_H
 #define NODE_ROUTE_H
@@ -29,6 +29,9 @@ struct route {
     const struct node_function *function;
     const struct catalog_entry *entry; /* of another node; lives until the catalog changes */
 };
+
+/* Whether its target_cluster names another cluster or federation. */
+bool route_is_foreign(const struct node *node, const struct rpc_command *command);
 
 /* `except_node` could not even be sent the call, or is empty. */
 struct route route_find(

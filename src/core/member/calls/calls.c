@@ -77,6 +77,14 @@ calls_add(struct calls *calls, uint64_t ticket, struct conn_id conn, struct inst
     return call;
 }
 
+void
+calls_move_deadline(struct calls *calls, struct waiting_call *call, struct instant deadline)
+{
+    int64_t at = deadline.ns > INT64_MAX ? INT64_MAX : (int64_t)deadline.ns;
+    bool moved = heap_set(&calls->deadlines, &call->deadline, at);
+    CHECK(moved);
+}
+
 static bool
 read_hex(struct span text, uint64_t *value)
 {

@@ -32,7 +32,8 @@ struct waiting_call {
     bool from_any_peer;   /* its answer may return by another path; it has an alias */
     bool outlives_conn;   /* and there is such a path */
     uint32_t alias_size;
-    uint8_t *alias; /* or NULL */
+    uint8_t *alias;           /* or NULL */
+    struct pool_call *queued; /* while it waits for a connection (server_pool.h); else NULL */
     struct heap_node deadline;
     struct list gathered; /* see calls_gather */
 };
@@ -52,6 +53,8 @@ void calls_destroy(struct calls *calls);
 /* NULL: CALLS_IN_FLIGHT_MAX or no memory. No call with this ticket waits. */
 MUST_CHECK struct waiting_call *calls_add(
     struct calls *calls, uint64_t ticket, struct conn_id conn, struct instant deadline);
+
+void calls_move_deadline(struct calls *calls, struct waiting_call *call, struct instant deadline);
 
 /* Writes the counted id. */
 void calls_write_id(

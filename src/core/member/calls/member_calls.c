@@ -1,19 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * member_calls.c - calls between nodes: ours to them, theirs to us (cluster-protocol.md 6).
+ * member_calls.c - calls that we make to other nodes (cluster-protocol.md 6).
  *
  * Arguments and results are never copied or parsed here: a message is composed around them, as parts.
- * An answer goes over the connection that we dialed to the node it came from, whenever there is one
- * (cluster-protocol.md 6.3: what a real server opens for a call it does not read).
  */
-#include "base/reason.h"
-#include "core/json/json_write.h"
 #include "core/member/member_state.h"
 
+/* A call with nearly the default time does not name it: the difference is noise, and the message is cheaper. */
+#define TIMEOUT_SLACK_MS 250u
+
+/* What may be added to a congested connection. The total keeps the host's queue below its limit. */
+#define CONGESTED_SHARE_BYTES ((size_t)1024 * 1024)
+#define CONGESTED_TOTAL_BYTES ((size_t)16 * 1024 * 1024)
+
+/* About what a message has besides its arguments. */
+#define ENVELOPE_BYTES ((size_t)1024)
+
+struct congestion {
+    size_t total;
+    uint32_t by_share[RIB_LINKS_MAX + 1];
+};
+
 /* One that is too large for the connection becomes an error. */
-static void
-transmit_response(struct member *member, struct conn_id conn, struct fabric_response *response,
-    struct now now, struct actions *actions)
+void
+member_transmit_response(struct member *member, struct conn_id conn,
+    struct fabric_response *response, struct now now, struct actions *actions)
 {
     struct fabric_response_split split;
     buf_reset(&member->out);
@@ -38,50 +49,6 @@ transmit_response(struct member *member, struct conn_id conn, struct fabric_resp
         span_after(text, split.head_size),
     };
     actions_send_parts(actions, conn, parts, COUNT_OF(parts));
-}
-
-/* Calls out. */
-
-static struct conn_id
-connection_to(const struct member *member, struct span url)
-{
-    const struct roster_node *node = roster_find(&member->roster, url);
-    return node == NULL ? CONN_NONE : member_connection(member, node);
-}
-
-bool
-member_connected(const struct member *member, struct span node_id)
-{
-    const struct peer *peer = member_peer(member, connection_to(member, node_id));
-    return peer != NULL && peer->state == PEER_UP;
-}
-
-bool
-member_connecting(const struct member *member, struct span node_id, struct now now)
-{
-    const struct roster_node *node = roster_find(&member->roster, node_id);
-    return node != NULL && !member->leaving && member_connection(member, node).v == 0 &&
-           roster_expects(&member->roster, node, now.mono);
-}
-
-uint64_t
-member_silence_ns(const struct member *member, struct span node_id, struct now now)
-{
-    static const struct roster_node unknown;
-    const struct roster_node *found = roster_find(&member->roster, node_id);
-    const struct roster_node *node = found == NULL ? &unknown : found;
-    const struct peer *peers[] = {
-        member_peer(member, node->dialed),
-        member_peer(member, node->inbound),
-    };
-    uint64_t silence_ns = UINT64_MAX;
-    for (size_t i = 0; i < COUNT_OF(peers); i++) {
-        if (peers[i] != NULL && peers[i]->state == PEER_UP) {
-            uint64_t since_ns = instant_between(peers[i]->heard_at, now.mono);
-            silence_ns = since_ns < silence_ns ? since_ns : silence_ns;
-        }
-    }
-    return silence_ns;
 }
 
 /* What a call has passed, and then we: paths as they are sent. */
@@ -113,6 +80,7 @@ headers_of(const struct member *member, const struct member_call *call, struct s
         .hop_budget =
             member_hop_budget(member, call->passed_on) - (!within && call->passed_on == NULL),
         .traceparent = call->traceparent,
+        .tracestate = call->tracestate,
     };
 }
 
@@ -134,25 +102,94 @@ request_of(const struct member *member, const struct member_call *call, struct s
     };
 }
 
-/* false: no memory. */
-static bool
-send_request(struct member *member, struct conn_id conn, const struct member_call *call,
-    const struct fabric_request_split *split, struct actions *actions)
+uint32_t
+member_timeout_ms(struct instant deadline, struct now now)
 {
-    struct span text = member_composed(member, actions);
-    if (text.size == 0) {
+    uint64_t left_ns = instant_between(now.mono, deadline);
+    uint64_t left_ms = left_ns == 0 ? 1 : (left_ns - 1) / MS_NS + 1;
+    return left_ms < FABRIC_TIMEOUT_MAX_MS ? (uint32_t)left_ms : FABRIC_TIMEOUT_MAX_MS;
+}
+
+static void
+add_extensions(struct fabric_headers *headers, const struct member_call *call, struct now now)
+{
+    uint32_t ms = member_timeout_ms(call->deadline, now);
+    bool usual =
+        ms <= FABRIC_TIMEOUT_DEFAULT_MS && ms + TIMEOUT_SLACK_MS > FABRIC_TIMEOUT_DEFAULT_MS;
+    headers->timeout_ms = usual ? 0 : ms;
+    headers->federation = call->federation;
+    headers->target_federation = call->target_federation;
+}
+
+/* Each link may add a little to a congested connection, so that one link cannot shut out the others. */
+static bool
+passes_congestion(struct member *member, struct peer *peer, const struct member_call *call)
+{
+    CHECK(call->share <= RIB_LINKS_MAX);
+    if (call->share == 0) {
         return false;
     }
+    if (peer->congestion == NULL) {
+        peer->congestion = mem_take(member->mem, sizeof(*peer->congestion));
+    }
+    struct congestion *sent = peer->congestion;
+    size_t size = call->args.size + call->kwargs.size + ENVELOPE_BYTES;
+    if (sent == NULL || sent->by_share[call->share] + size > CONGESTED_SHARE_BYTES ||
+        sent->total + size > CONGESTED_TOTAL_BYTES) {
+        return false;
+    }
+    sent->by_share[call->share] += (uint32_t)size;
+    sent->total += size;
+    return true;
+}
+
+void
+member_end_congestion(struct member *member, struct peer *peer)
+{
+    if (peer->congestion != NULL) {
+        mem_give(member->mem, peer->congestion, sizeof(*peer->congestion));
+        peer->congestion = NULL;
+    }
+}
+
+/* A server only blocks on calls that it runs itself. A call whose answer may take a detour needs its routing path. */
+static bool
+uses_pool(const struct member *member, const struct peer *peer, const struct member_call *call)
+{
+    return peer->serial && peer->dialed &&
+           span_equal(peer_text_span(&peer->url), call->target_node) &&
+           (call->passed_on == NULL || member->config.isolation.mode == ISOLATION_STRICT);
+}
+
+static enum member_call_result
+send_request(struct member *member, struct waiting_call *waiting, const struct member_call *call,
+    const struct fabric_request *request, struct now now, struct actions *actions)
+{
+    struct fabric_request_split split;
+    buf_reset(&member->out);
+    fabric_request_encode(&member->out, request, now.wall, &split);
+    if (member->out.overflowed || member->out.size + call->args.size + call->kwargs.size >
+                                      member_size_limit(member, waiting->conn)) {
+        return MEMBER_CALL_TOO_LARGE;
+    }
+    struct span text = member_composed(member, actions);
+    if (text.size == 0) {
+        return MEMBER_CALL_TOO_MANY;
+    }
     const struct span parts[] = {
-        span_part(text, 0, split->head_size),
+        span_part(text, 0, split.head_size),
         call->args,
-        span_part(text, split->head_size, split->middle_size),
+        span_part(text, split.head_size, split.middle_size),
         call->kwargs,
-        span_after(text, split->head_size + split->middle_size),
+        span_after(text, split.head_size + split.middle_size),
     };
+    if (request->headers.routing_path.count == 0) {
+        const struct pool_message message = { parts, COUNT_OF(parts), call->share };
+        return server_pool_send(member, waiting, &message, now, actions);
+    }
     uint64_t lost = actions->lost;
-    actions_send_parts(actions, conn, parts, COUNT_OF(parts));
-    return actions->lost == lost;
+    actions_send_parts(actions, waiting->conn, parts, COUNT_OF(parts));
+    return actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
 }
 
 /*
@@ -192,11 +229,12 @@ member_call(
 {
     const struct node_key to = { .cluster_id = call->target_cluster, .node_id = call->target_node };
     struct conn_id conn = member_next_hop(member, &to, call->passed_on);
-    const struct peer *peer = member_peer(member, conn);
-    if (peer == NULL || peer->state != PEER_UP) {
+    struct peer *peer = member_peer(member, conn);
+    if (!peer_is_up(peer)) {
         return MEMBER_CALL_NOT_CONNECTED;
     }
-    if (peer->congested) {
+    bool pooled = uses_pool(member, peer, call);
+    if (peer->congested && !pooled && !passes_congestion(member, peer, call)) {
         return MEMBER_CALL_CONGESTED;
     }
     struct waiting_call *waiting = calls_add(&member->calls, call->ticket, conn, call->deadline);
@@ -211,18 +249,19 @@ member_call(
     if (member->config.isolation.mode != ISOLATION_STRICT) {
         allow_detour(member, call, waiting, id, &request);
     }
-    struct fabric_request_split split;
-    buf_reset(&member->out);
-    fabric_request_encode(&member->out, &request, now.wall, &split);
-    if (member->out.overflowed ||
-        member->out.size + call->args.size + call->kwargs.size > member_size_limit(member, conn)) {
-        calls_end(&member->calls, waiting);
-        return MEMBER_CALL_TOO_LARGE;
+    if (peer->extended) {
+        add_extensions(&request.headers, call, now);
     }
-    if (!send_request(member, conn, call, &split, actions)) {
-        calls_end(&member->calls, waiting);
-        return MEMBER_CALL_TOO_MANY;
+    if (pooled) {
+        request.headers.routing_path.count = 0; /* see server_pool.h */
     }
+    enum member_call_result result = send_request(member, waiting, call, &request, now, actions);
+    if (result != MEMBER_CALL_OK) {
+        calls_end(&member->calls, waiting);
+        return result;
+    }
+    peer->load.open_calls++;
+    peer->load.turn = ++member->turn;
     return MEMBER_CALL_OK;
 }
 
@@ -233,12 +272,62 @@ member_can_be_bypassed(const struct member *member, uint64_t ticket)
     return call != NULL && call->alias != NULL;
 }
 
+static void
+forget_call(struct member *member, struct waiting_call *call)
+{
+    struct peer *peer = member_peer(member, call->conn);
+    if (peer != NULL) {
+        peer->load.open_calls--;
+    }
+    if (call->queued != NULL) {
+        server_pool_unqueue(member, call->queued);
+    }
+    calls_end(&member->calls, call);
+}
+
 void
 member_cancel(struct member *member, uint64_t ticket)
 {
     struct waiting_call *call = calls_find_ticket(&member->calls, ticket);
     if (call != NULL) {
-        calls_end(&member->calls, call);
+        forget_call(member, call);
+    }
+}
+
+void
+member_abandon(struct member *member, uint64_t ticket, struct now now, struct actions *actions)
+{
+    struct waiting_call *call = calls_find_ticket(&member->calls, ticket);
+    if (call == NULL) {
+        return;
+    }
+    const struct peer *peer = member_peer(member, call->conn);
+    if (peer_is_up(peer) && peer->extended) {
+        uint8_t id[CALLS_ID_SIZE];
+        calls_write_id(&member->calls, call, id);
+        const struct fabric_headers notice = {
+            .correlation_id = call->alias != NULL ? span_from(call->alias, call->alias_size)
+                                                  : span_from(id, sizeof(id)),
+        };
+        buf_reset(&member->out);
+        fabric_notice_encode(&member->out, SPAN(FABRIC_TOPIC_CANCEL), &notice, now.wall);
+        member_send(member, call->conn, actions);
+    }
+    forget_call(member, call);
+}
+
+void
+member_take_extension(struct member *member, const struct peer *peer,
+    const struct fabric_headers *notice, struct now now)
+{
+    struct waiting_call *call = calls_find(&member->calls, notice->correlation_id);
+    const struct peer *asked = call == NULL ? NULL : member_peer(member, call->conn);
+    struct instant deadline = instant_after(now.mono, notice->timeout_ms * MS_NS);
+    if (asked != NULL && asked->extended && member->events.extended != NULL &&
+        peer_is_itself(peer, peer_text_span(&asked->url)) &&
+        deadline.ns > (uint64_t)call->deadline.at) {
+        calls_move_deadline(&member->calls, call, deadline);
+        member->events.extended(member->events.owner, call->ticket.number, deadline);
     }
 }
 
@@ -247,7 +336,7 @@ end_call(struct member *member, struct waiting_call *call, enum member_outcome o
     struct span body, struct now now, struct actions *actions)
 {
     uint64_t ticket = call->ticket.number;
-    calls_end(&member->calls, call);
+    forget_call(member, call);
     member->events.answered(member->events.owner, ticket, outcome, body, now, actions);
 }
 
@@ -277,13 +366,16 @@ relay_response(struct member *member, const struct peer *peer,
     next.headers.federation_path =
         fabric_path_extend(trail.clusters, &before->federation_path, member->config.cluster_id);
     member->stats.answers_rerouted++;
-    transmit_response(member, conn, &next, now, actions);
+    member_transmit_response(member, conn, &next, now, actions);
 }
 
-static void
-take_response(struct member *member, const struct peer *peer,
+void
+member_take_response(struct member *member, const struct peer *peer,
     const struct fabric_response *response, struct now now, struct actions *actions)
 {
+    if (!list_empty(&member->pools)) {
+        server_pool_answered(member, peer, response->request_id, now, actions);
+    }
     struct waiting_call *call = calls_find(&member->calls, response->request_id);
     if (call == NULL) {
         relay_response(member, peer, response, now, actions);
@@ -313,8 +405,20 @@ member_calls_due(struct member *member, struct now now, struct actions *actions)
 {
     struct waiting_call *call;
     while ((call = calls_due(&member->calls, now.mono)) != NULL) {
-        end_call(member, call, MEMBER_TIMED_OUT, SPAN_NONE, now, actions);
+        if (call->queued != NULL) {
+            server_pool_report_full(member, call->queued);
+            end_call(member, call, MEMBER_FAILED, SPAN(MEMBER_ERROR_POOL_FULL), now, actions);
+        } else {
+            end_call(member, call, MEMBER_TIMED_OUT, SPAN_NONE, now, actions);
+        }
     }
+}
+
+void
+member_call_lost(
+    struct member *member, struct waiting_call *call, struct now now, struct actions *actions)
+{
+    end_call(member, call, MEMBER_LOST, SPAN_NONE, now, actions);
 }
 
 void
@@ -328,376 +432,4 @@ member_calls_lost(
         struct waiting_call *call = CONTAINER_OF(gathered.next, struct waiting_call, gathered);
         end_call(member, call, MEMBER_LOST, SPAN_NONE, now, actions);
     }
-}
-
-/* Calls in. */
-
-static size_t
-back_size(const struct fabric_request *request, const struct peer *peer)
-{
-    return sizeof(struct member_back) + text_list_size(&request->headers.routing_path) +
-           request->request_id.size + request->command.size + request->reply_to.size +
-           request->headers.source_cluster.size + peer->url.size;
-}
-
-static struct member_back *
-back_create(struct member *member, const struct peer *peer, const struct fabric_request *request)
-{
-    if (member->owed_count >= CALLS_IN_FLIGHT_MAX) {
-        return NULL;
-    }
-    size_t size = back_size(request, peer);
-    struct member_back *back = pool_take(&member->backs, size);
-    if (back == NULL) {
-        return NULL;
-    }
-    const struct text_list *path = &request->headers.routing_path;
-    struct packer packer = pack_into(back + 1, size - sizeof(*back));
-    struct span *items = pack_spans(&packer, path->count);
-    back->size = size;
-    back->conn = peer->conn;
-    back->borrowed = peer->state == PEER_BORROWED;
-    back->routing_path = text_list_pack(&packer, items, path);
-    back->request_id = pack_text(&packer, request->request_id);
-    back->command = pack_text(&packer, request->command);
-    back->reply_to = pack_text(&packer, request->reply_to);
-    back->reply_cluster = pack_text(&packer, request->headers.source_cluster);
-    back->from_url = pack_text(&packer, peer_text_span(&peer->url));
-    pack_done(&packer);
-    list_push(&member->owed, &back->link);
-    member->owed_count++;
-    return back;
-}
-
-void
-member_drop(struct member *member, struct member_back *back)
-{
-    list_remove(&back->link);
-    member->owed_count--;
-    pool_give(&member->backs, back, back->size);
-}
-
-void
-member_free_owed(struct member *member)
-{
-    LIST_EACH (link, &member->owed) {
-        member_drop(member, CONTAINER_OF(link, struct member_back, link));
-    }
-}
-
-/* Our own connection to the node; else, unless it was borrowed, the one the call came on. */
-static struct conn_id
-way_back(const struct member *member, const struct member_back *back)
-{
-    const struct roster_node *node = roster_find(&member->roster, back->from_url);
-    struct conn_id best = node == NULL ? CONN_NONE : member_connection(member, node);
-    if (best.v != 0 && conn_equal(best, node->dialed)) {
-        return best;
-    }
-    const struct peer *peer = back->borrowed ? NULL : member_peer(member, back->conn);
-    return peer != NULL && peer->state == PEER_UP ? back->conn : best;
-}
-
-static void
-send_response(struct member *member, const struct member_back *back, bool success, struct span body,
-    struct now now, struct actions *actions)
-{
-    struct span path[PATH_COUNT_MAX + 1];
-    uint32_t count = 0;
-    for (; count < back->routing_path.count && count < PATH_COUNT_MAX; count++) {
-        path[count] = back->routing_path.items[count];
-    }
-    path[count++] = member->config.url;
-    struct fabric_response response = {
-        .headers = {
-            .correlation_id = back->request_id,
-            .source_cluster = member->config.cluster_id,
-            .target_cluster = back->reply_cluster,
-            .routing_path = { .items = &member->config.url, .count = 1 },
-            .federation_path = { .items = &member->config.cluster_id, .count = 1 },
-            .has_hop_budget = true,
-            .hop_budget = count > MEMBER_HOPS_DEFAULT ? count : MEMBER_HOPS_DEFAULT,
-        },
-        .request_id = back->request_id,
-        .success = success,
-        .result = body,
-        .error = success ? SPAN_NONE : body,
-        .responder = member->config.url,
-        .reply_to = back->reply_to,
-        .reply_cluster = back->reply_cluster,
-        .routing_path = { .items = path, .count = count },
-    };
-    struct conn_id conn = way_back(member, back);
-    if (conn.v == 0 && !span_equal(back->from_url, back->reply_to)) {
-        conn = member_detour(member, &response, NULL);
-        member->stats.answers_rerouted += conn.v != 0;
-    }
-    if (conn.v == 0 || back->reply_to.size == 0) {
-        LOG_DEBUG(member->log, "call.answer_undeliverable", LOG_SPAN("node", back->from_url),
-            LOG_SPAN("function", back->command));
-        return;
-    }
-    transmit_response(member, conn, &response, now, actions);
-}
-
-void
-member_answer(struct member *member, struct member_back *back, bool success, struct span body,
-    struct now now, struct actions *actions)
-{
-    send_response(member, back, success, body, now, actions);
-    member_drop(member, back);
-}
-
-static void
-send_error(struct member *member, const struct member_back *back, struct span error,
-    struct span error_type, struct now now, struct actions *actions)
-{
-    buf_reset(&member->out);
-    fabric_error_encode(&member->out, error, back->command, error_type);
-    struct span body = member_composed(member, actions);
-    send_response(member, back, false, body.size == 0 ? SPAN("{}") : body, now, actions);
-}
-
-void
-member_answer_error(struct member *member, struct member_back *back, struct span error,
-    struct span error_type, struct now now, struct actions *actions)
-{
-    send_error(member, back, error, error_type, now, actions);
-    member_drop(member, back);
-}
-
-/* For a call that is not taken: it needs no memory of its own, so a full account cannot silence the answer. */
-static struct member_back
-back_of(const struct peer *peer, const struct fabric_request *request)
-{
-    return (struct member_back){
-        .conn = peer->conn,
-        .borrowed = peer->state == PEER_BORROWED,
-        .request_id = request->request_id,
-        .command = request->command,
-        .reply_to = request->reply_to,
-        .reply_cluster = request->headers.source_cluster,
-        .from_url = peer_text_span(&peer->url),
-        .routing_path = request->headers.routing_path,
-    };
-}
-
-void
-member_refuse_fabric(struct member *member, const struct peer *peer, const struct fabric *fabric,
-    const struct message_fault *fault, struct now now, struct actions *actions)
-{
-    struct reason reason;
-    message_fault_explain(
-        fault, fabric->kind == FABRIC_RESPONSE ? "the answer" : "the call", &reason);
-    struct span text = span_from_text(reason.text);
-    if (fabric->kind == FABRIC_REQUEST) {
-        const struct member_back back = back_of(peer, &fabric->request);
-        send_error(member, &back, text, SPAN("ValueError"), now, actions);
-    } else if (fabric->kind == FABRIC_RESPONSE) {
-        buf_reset(&member->out);
-        fabric_error_encode(&member->out, text, SPAN_NONE, SPAN("ValueError"));
-        struct fabric_response response = fabric->response;
-        response.error = member_composed(member, actions);
-        take_response(member, peer, &response, now, actions);
-    }
-}
-
-static struct catalog_query
-query_of(const struct member *member, const struct fabric_request *request, bool *valid)
-{
-    struct catalog_query query = {
-        .function = request->command,
-        .function_id = request->function_id,
-        .resources = request->resources,
-        .target_node = member->config.url,
-        .local_cluster = member->config.cluster_id,
-    };
-    *valid = version_constraint_parse(request->version_constraint, &query.constraint);
-    return query;
-}
-
-static bool
-meant_for_us(const struct member *member, const struct fabric_request *request)
-{
-    const struct member_config *own = &member->config;
-    return (request->target_node.size == 0 || span_equal(request->target_node, own->url)) &&
-           (request->target_cluster.size == 0 ||
-               span_equal(request->target_cluster, own->cluster_id));
-}
-
-static void
-take_request(struct member *member, const struct peer *peer, const struct fabric_request *request,
-    struct now now, struct actions *actions)
-{
-    struct member_back *back = back_create(member, peer, request);
-    if (back == NULL) {
-        member->stats.actions_lost++;
-        LOG_WARN(member->log, "call.turned_away", LOG_SPAN("peer", peer_text_span(&peer->url)),
-            LOG_SPAN("function", request->command),
-            LOG_TEXT("reason", "too many calls are under way"));
-        const struct member_back refused = back_of(peer, request);
-        send_error(member, &refused, SPAN("too many calls are under way; try again later"),
-            SPAN("OverloadedError"), now, actions);
-        return;
-    }
-    bool valid;
-    struct catalog_query query = query_of(member, request, &valid);
-    if (!valid) {
-        member_answer_error(
-            member, back, SPAN("version_constraint is none"), SPAN("ValueError"), now, actions);
-        return;
-    }
-    struct member_incoming incoming = {
-        .request = *request,
-        .from_url = back->from_url,
-        .context = meant_for_us(member, request) ? member_find_offer(member, &query, now) : NULL,
-        .deadline = instant_after(now.mono, member->config.call_timeout_ns),
-    };
-    member->events.called(member->events.owner, &incoming, back, now, actions);
-}
-
-void
-member_fabric(struct member *member, struct peer *peer, const struct fabric *fabric, struct now now,
-    struct actions *actions)
-{
-    switch (fabric->kind) {
-    case FABRIC_REQUEST:
-        take_request(member, peer, &fabric->request, now, actions);
-        break;
-    case FABRIC_RESPONSE:
-        take_response(member, peer, &fabric->response, now, actions);
-        break;
-    case FABRIC_PUBLICATION:
-        if (member->events.published != NULL) {
-            member->events.published(
-                member->events.owner, &fabric->publication, peer_text_span(&peer->url));
-        }
-        break;
-    case FABRIC_OTHER:
-        break;
-    }
-}
-
-void
-member_refuse_call(struct member *member, struct peer *peer, const struct fabric *fabric,
-    struct now now, struct actions *actions)
-{
-    if (fabric->kind == FABRIC_PUBLICATION) {
-        LOG_WARN(member->log, "pubsub.refused", LOG_SPAN("peer", peer_text_span(&peer->url)),
-            LOG_SPAN("topic", fabric->topic),
-            LOG_SPAN("cluster", fabric->publication.headers.source_cluster));
-        return;
-    }
-    LOG_WARN(member->log, "call.refused", LOG_SPAN("peer", peer_text_span(&peer->url)),
-        LOG_SPAN("function", fabric->request.command),
-        LOG_SPAN("cluster", fabric->request.headers.source_cluster),
-        LOG_TEXT("advice", isolation_hint(ISOLATION_FOREIGN_CALL)));
-    if (fabric->kind == FABRIC_REQUEST) {
-        const struct member_back back = back_of(peer, &fabric->request);
-        send_error(
-            member, &back, SPAN("fabric_route_not_found"), SPAN("IsolationError"), now, actions);
-    }
-}
-
-/* Choosing. */
-
-struct chooser {
-    const struct member *member;
-    struct instant now;
-    uint64_t own; /* our own load: connections accepted */
-};
-
-static uint64_t
-load_of(void *owner, struct span node_id)
-{
-    const struct chooser *chooser = owner;
-    const struct member *member = chooser->member;
-    if (span_equal(node_id, member->config.url)) {
-        return chooser->own;
-    }
-    static const struct roster_node unknown;
-    const struct roster_node *node = roster_find(&member->roster, node_id);
-    return roster_load(node == NULL ? &unknown : node, chooser->now);
-}
-
-const struct catalog_entry *
-member_select(const struct member *member, const struct catalog_query *query, struct now now)
-{
-    struct chooser chooser = { .member = member, .now = now.mono, .own = member->inbound_count };
-    struct catalog_load load = { .owner = &chooser, .score = load_of };
-    return catalog_select(member->catalog, query, &load, now.mono);
-}
-
-void *
-member_find_offer(const struct member *member, const struct catalog_query *query, struct now now)
-{
-    struct catalog_query own = *query;
-    own.target_node = member->config.url;
-    const struct catalog_entry *entry = member_select(member, &own, now);
-    const struct offer *offer = entry == NULL ? NULL : entry->context;
-    return offer == NULL ? NULL : offer->context;
-}
-
-/* Showing. */
-
-bool
-member_next_node(
-    const struct member *member, size_t *cursor, struct now now, struct member_node *shown)
-{
-    const struct roster_node *node;
-    do {
-        node = map_next(&member->roster.by_url, cursor);
-    } while (node != NULL && node->cluster_id.size == 0);
-    if (node == NULL) {
-        return false;
-    }
-    const struct roster_status *status = &node->status;
-    const struct peer *dialed = member_peer(member, node->dialed);
-    const struct peer *inbound = member_peer(member, node->inbound);
-    *shown = (struct member_node){
-        .url = peer_text_span(&node->url),
-        .cluster_id = peer_text_span(&node->cluster_id),
-        .dialed_up = dialed != NULL && dialed->state == PEER_UP,
-        .inbound_up = inbound != NULL && inbound->state == PEER_UP,
-        .known_status = status->known,
-        .status_at = status->timestamp,
-        .status_ok = status->ok,
-        .active_clients = status->active_clients,
-        .peer_count = status->peer_count,
-        .messages_processed = status->messages_processed,
-        .rpc_responses_skipped = status->rpc_responses_skipped,
-        .server_messages = status->server_messages,
-        .other_messages = status->other_messages,
-        .load_score = roster_load(node, now.mono),
-        .lost_at = node->lost_at,
-        .lost_ns = instant_between(node->lost_since, now.mono),
-        .known_clock = node->clock.count > 0,
-        .clock_differs = roster_clock_differs(node, now),
-        .clock_offset_ns = roster_clock_offset(node, now),
-    };
-    return true;
-}
-
-bool
-member_is_missing(const struct roster_node *node)
-{
-    return node->seed && node->failures > 0 && node->cluster_id.size == 0 && node->alias.size == 0;
-}
-
-bool
-member_next_missing_seed(const struct member *member, size_t *cursor, struct member_seed *seed)
-{
-    const struct roster_node *node;
-    do {
-        node = map_next(&member->roster.by_url, cursor);
-    } while (node != NULL && !member_is_missing(node));
-    if (node == NULL) {
-        return false;
-    }
-    *seed = (struct member_seed){
-        .url = peer_text_span(&node->url),
-        .reason = peer_text_span(&node->failure),
-        .failures = node->failures,
-    };
-    return true;
 }

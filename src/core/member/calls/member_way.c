@@ -25,14 +25,6 @@ is_own_cluster(const struct member *member, struct span cluster_id)
     return cluster_id.size == 0 || span_equal(cluster_id, member->config.cluster_id);
 }
 
-static bool
-is_bridge(const struct member *member, struct span url)
-{
-    const struct catalog_node *node = catalog_find_node(member->catalog, url);
-    return node != NULL &&
-           text_list_has(&node->descriptor.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
-}
-
 /* How good a neighbour is as the next hop; 0: not at all. */
 static uint32_t
 rank(const struct member *member, const struct roster_node *neighbour, const struct node_key *to,
@@ -65,7 +57,8 @@ member_next_hop(
         struct conn_id conn = member_connection(member, neighbour);
         uint32_t its_rank = conn.v == 0 ? 0 : rank(member, neighbour, to, target);
         struct span url = peer_text_span(&neighbour->url);
-        if (its_rank > best_rank && !has_been_at(passed_on, url) && !is_bridge(member, url)) {
+        if (its_rank > best_rank && !has_been_at(passed_on, url) &&
+            !member_is_bridge(member, url)) {
             best = conn;
             best_rank = its_rank;
         }

@@ -828,6 +828,12 @@ catalog_next(const struct catalog *catalog, size_t *cursor)
     return map_next(&catalog->by_key, cursor);
 }
 
+const struct catalog_entry *
+catalog_scan(const struct catalog *catalog, uint64_t *cursor)
+{
+    return map_scan(&catalog->by_key, cursor);
+}
+
 void
 catalog_walk_begin(struct catalog *catalog, struct catalog_walk *walk)
 {

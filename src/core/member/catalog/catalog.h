@@ -179,6 +179,8 @@ struct span catalog_id_of(const struct catalog *catalog, struct span name);
 
 /* Iterate, in no promised order: *cursor starts as 0, NULL at the end. No changes meanwhile. */
 const struct catalog_entry *catalog_next(const struct catalog *catalog, size_t *cursor);
+/* As catalog_next(), but the catalog may change between calls: see map_scan(). */
+const struct catalog_entry *catalog_scan(const struct catalog *catalog, uint64_t *cursor);
 /*
  * A walk in pieces, between which entries may come and go. It meets each that is there from its beginning to its end,
  * once, and none that comes later. All zero, or ended, it is over; it has to be before it is freed.
@@ -219,7 +221,9 @@ struct catalog_query {
     struct span function_id;
     struct version_constraint constraint;
     struct text_list resources; /* the endpoint must have all */
+    bool exact;                 /* and no others */
     struct span target_cluster;
+    struct span origin; /* only offers of bridges for this federation */
     struct span target_node;
     struct span local_cluster; /* entries of it win over all others */
     struct span except_node;   /* never this one; empty: no exception */
@@ -236,8 +240,8 @@ struct catalog_load {
 
 /*
  * The endpoint to call, or NULL: of the live ones that match, those of the local cluster first, then
- * the smallest (load, cluster_id, node_id, function_id, version): the reference's choice, except
- * that versions order as numbers, the newest first.
+ * those without FUNCTION_TAG_FALLBACK, then the smallest (load, cluster_id, node_id). Within a node: exactly the
+ * resources asked for, then the newest version, then the fewest resources.
  */
 const struct catalog_entry *catalog_select(const struct catalog *catalog,
     const struct catalog_query *query, const struct catalog_load *load, struct instant now);

@@ -9,6 +9,18 @@ text_fits(struct span wanted, struct span given)
 }
 
 static bool
+has_origin(const struct text_list *tags, struct span origin)
+{
+    const struct span prefix = SPAN(FUNCTION_TAG_ORIGIN);
+    for (uint32_t i = 0; i < tags->count; i++) {
+        if (span_starts_with(tags->items[i], prefix)) {
+            return span_equal(span_after(tags->items[i], prefix.size), origin);
+        }
+    }
+    return false;
+}
+
+static bool
 entry_fits(const struct catalog_entry *entry, const struct catalog_query *query, struct instant now)
 {
     const struct function_endpoint endpoint = catalog_endpoint(entry);
@@ -20,12 +32,17 @@ entry_fits(const struct catalog_entry *entry, const struct catalog_query *query,
            text_fits(query->target_node, key->node_id) &&
            version_satisfies(key->identity.version, &query->constraint) &&
            text_list_includes(&key->resources, &query->resources) &&
+           (!query->exact || text_list_includes(&query->resources, &key->resources)) &&
+           (query->origin.size == 0 || has_origin(&endpoint.tags, query->origin)) &&
            (query->filter == NULL || query->filter(query->filter_owner, entry));
 }
 
 struct candidate {
     const struct catalog_entry *entry;
     bool local;
+    bool fallback;
+    bool exact; /* resources were asked for, and it has no others */
+
     uint64_t load;
 };
 
@@ -35,6 +52,9 @@ candidate_is_better(const struct candidate *a, const struct candidate *b)
     if (b->entry == NULL || a->local != b->local) {
         return b->entry == NULL || a->local;
     }
+    if (a->fallback != b->fallback) {
+        return b->fallback;
+    }
     if (a->load != b->load) {
         return a->load < b->load;
     }
@@ -42,8 +62,9 @@ candidate_is_better(const struct candidate *a, const struct candidate *b)
     const struct function_key y = catalog_endpoint(b->entry).key;
     int order = span_compare(x.cluster_id, y.cluster_id);
     order = order != 0 ? order : span_compare(x.node_id, y.node_id);
+    order = order != 0 ? order : (int)b->exact - (int)a->exact;
     order = order != 0 ? order : version_compare(y.identity.version, x.identity.version);
-    return order < 0;
+    return order != 0 ? order < 0 : x.resources.count < y.resources.count;
 }
 
 struct selection {
@@ -77,6 +98,9 @@ select_named(struct selection *selection, struct span name)
         struct candidate candidate = {
             .entry = entry,
             .local = span_equal(key.cluster_id, query->local_cluster),
+            .fallback = text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_FALLBACK)),
+            .exact =
+                query->resources.count > 0 && text_list_includes(&query->resources, &key.resources),
             .load = selection->load->score(selection->load->owner, key.node_id),
         };
         if (candidate_is_better(&candidate, &selection->best)) {

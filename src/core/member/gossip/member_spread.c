@@ -216,6 +216,29 @@ report_too_large(struct member *member)
         LOG_U64("bytes", member->out.size));
 }
 
+/* Who hears a message to `conn`, or with CONN_NONE to everybody. */
+struct audience {
+    bool has_server; /* of the reference */
+    bool is_whole_cluster;
+};
+
+static struct audience
+audience_of(const struct member *member, struct conn_id conn)
+{
+    if (conn.v != 0) {
+        return (struct audience){ .has_server = member_peer(member, conn)->serial };
+    }
+    struct audience audience = { .is_whole_cluster =
+                                     member->config.isolation.mode == ISOLATION_STRICT };
+    LIST_EACH (link, &member->roster.nodes) {
+        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+        const struct peer *peer = member_peer(member, member_connection(member, node));
+        audience.has_server |= peer != NULL && peer->serial;
+        audience.is_whole_cluster &= peer != NULL || !node->described;
+    }
+    return audience;
+}
+
 /* In as many messages as it takes for every connection to take them. */
 void
 member_tell(struct member *member, struct conn_id conn, const struct delta *whole, struct now now,
@@ -223,13 +246,18 @@ member_tell(struct member *member, struct conn_id conn, const struct delta *whol
 {
     uint32_t count = delta_count(whole);
     uint32_t part_count = 0;
+    /* Servers keep every message that they receive, and flood each that may travel. */
+    const struct audience audience = audience_of(member, conn);
+    bool travels = conn.v == 0 &&
+                   !(whole->function_count > 0 && audience.has_server && audience.is_whole_cluster);
     for (uint32_t start = 0; start < count; start += part_count) {
         bool fits = false;
         part_count = (count - start) * 2;
         while (!fits && part_count > 1) {
             part_count /= 2;
             struct delta part = delta_part(whole, start, part_count);
-            fits = compose_delta(member, &part, conn.v == 0, now, actions);
+            part.without_specs = audience.has_server;
+            fits = compose_delta(member, &part, travels, now, actions);
         }
         if (fits) {
             send_composed(member, conn, whole, actions);

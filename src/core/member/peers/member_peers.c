@@ -196,6 +196,17 @@ own_functions(struct member *member, struct arena *arena, struct span **names,
     return count;
 }
 
+/* Where clients that find us in this peer's cluster map should connect. A bridge serves none, and names the peer itself. */
+static struct span
+client_url(const struct member *member, const struct peer *peer)
+{
+    if (!text_list_has(&member->config.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE))) {
+        return member->config.url;
+    }
+    const struct peer_text *url = peer->url.size > 0 ? &peer->url : &peer->address;
+    return peer_text_span(peer->client_url.size > 0 ? &peer->client_url : url);
+}
+
 void
 member_send_status(
     struct member *member, struct conn_id conn, struct now now, struct actions *actions)
@@ -206,6 +217,7 @@ member_send_status(
     uint32_t count = peer_is_up(member_peer(member, conn))
                          ? own_functions(member, actions->arena, &names, &identities)
                          : 0;
+    struct span advertised = client_url(member, member_peer(member, conn));
     struct status status = {
         .server_url = member->config.url,
         .cluster_id = member->config.cluster_id,
@@ -213,11 +225,13 @@ member_send_status(
         .timestamp = now.wall,
         .status = SPAN("ok"),
         /* Honest load: who reports 0 attracts every call (cluster-protocol.md 10). */
-        .active_clients = (int64_t)member->inbound_count,
+        .active_clients = (int64_t)member->inbound_count + member->load_penalty,
         .peer_count = (int64_t)catalog_node_count(member->catalog),
         .functions = { .items = names, .count = count },
         .resources = member->config.resources,
-        .advertised_urls = { .items = &member->config.url, .count = 1 },
+        .advertised_urls = { .items = &advertised, .count = 1 },
+        .extended = true,
+        .unavailable = { member->unavailable.items, count > 0 ? member->unavailable.count : 0 },
         .messages_processed = (int64_t)member->stats.messages_received,
         .server_messages = (int64_t)member->stats.server_messages,
         .other_messages = (int64_t)member->stats.other_messages,
@@ -257,7 +271,8 @@ member_refuse(struct member *member, struct peer *peer, enum isolation_reason re
 }
 
 static void
-note_status(struct roster_node *node, const struct status *status, struct now now)
+note_status(const struct member *member, struct roster_node *node, const struct status *status,
+    struct now now)
 {
     node->status = (struct roster_status){
         .known = true,
@@ -270,7 +285,13 @@ note_status(struct roster_node *node, const struct status *status, struct now no
         .rpc_responses_skipped = status->rpc_responses_skipped,
         .server_messages = status->server_messages,
         .other_messages = status->other_messages,
+        .extended = status->extended,
+        .unavailable_count = status->unavailable.count,
     };
+    for (uint32_t i = 0; i < status->unavailable.count; i++) {
+        node->status.unavailable[i] =
+            (uint32_t)hash_bytes(&member->roster.hash_key, status->unavailable.items[i]);
+    }
 }
 
 /* The newest of the node's connections to us is gone; an older one may still be there. */
@@ -354,11 +375,17 @@ member_met(struct member *member, struct peer *peer, const struct status *status
         actions_close(actions, peer->conn, CLOSE_AGAIN, SPAN("too many nodes in this cluster"));
         return;
     }
+    peer->serial = status->serial;
+    peer->extended = status->extended;
+    if (status->advertised_urls.count == 0 ||
+        !peer_text_set(&peer->client_url, status->advertised_urls.items[0])) {
+        peer->client_url = peer->url;
+    }
     node->cluster_id = peer->cluster_id;
     node->departed_until = (struct instant){ 0 };
     node->lost = false;
     node->clock.count = 0; /* it may be another machine by now */
-    note_status(node, status, now);
+    note_status(member, node, status, now);
     member_note_clock(member, node, status, now);
     LOG_INFO(member->log, "peer.up", LOG_SPAN("peer", peer_text_span(&peer->url)),
         LOG_TEXT("direction", peer->dialed ? "dialed" : "accepted"),
@@ -373,7 +400,11 @@ member_met(struct member *member, struct peer *peer, const struct status *status
         node->inbound = peer->conn;
     }
     tell_reached(member, node);
+    uint32_t first = actions->count;
     member_begin_snapshot(member, peer, now, actions);
+    if (peer->serial && actions->count > first) {
+        actions->list[first].receive_max = MEMBER_SNAPSHOT_SIZE_MAX;
+    }
 }
 
 void
@@ -382,7 +413,7 @@ member_heartbeat(
 {
     struct roster_node *node = roster_find(&member->roster, peer_text_span(&peer->url));
     if (node != NULL) {
-        note_status(node, status, now);
+        note_status(member, node, status, now);
         member_note_clock(member, node, status, now);
     }
     /* An empty instance_id may be filled in later; another one on the same connection is nonsense. */
@@ -448,11 +479,24 @@ lose_node(struct member *member, struct roster_node *node, const struct peer *pe
 }
 
 void
+member_free_peer(struct member *member, struct peer *peer, struct actions *actions)
+{
+    server_pool_free(member, peer, actions);
+    member_end_congestion(member, peer);
+    member_end_snapshot(peer);
+    mem_give(member->mem, peer, sizeof(*peer));
+}
+
+void
 member_closed(
     struct member *member, const struct event *event, struct now now, struct actions *actions)
 {
     struct peer *peer = member_peer(member, event->conn);
     if (peer == NULL) {
+        struct waiting_call *lost = server_pool_closed(member, event->conn, now, actions);
+        if (lost != NULL) {
+            member_call_lost(member, lost, now, actions);
+        }
         return;
     }
     member->events.client_gone(member->events.owner, event->conn);
@@ -468,9 +512,12 @@ member_closed(
     member->peers[conn_slot(event->conn)] = NULL;
     member->peer_count--;
     member->inbound_count -= !peer->dialed;
-    member_end_snapshot(peer);
-    mem_give(member->mem, peer, sizeof(*peer));
+    bool extended = peer->extended;
+    member_free_peer(member, peer, actions);
     member_calls_lost(member, event->conn, now, actions);
+    if (extended) {
+        member_caller_lost(member, event->conn, now, actions);
+    }
 }
 
 /* Dialing. */

@@ -48,6 +48,15 @@ struct peer_text {
     size_t size;
 };
 
+/* What we have sent to a node. */
+struct peer_load {
+    uint32_t open_calls;
+    uint64_t turn; /* member->turn at its last call */
+};
+
+struct server_pool;
+struct congestion;
+
 struct peer {
     struct conn_id conn;
     enum peer_state state;
@@ -58,6 +67,12 @@ struct peer {
     struct peer_text cluster_id;  /* UP, BORROWED */
     struct peer_text instance_id; /* UP; may be empty. BORROWED: empty until it has been named */
     struct instant heard_at;      /* last message received */
+    bool serial;                  /* as in its STATUS */
+    bool extended;                /* likewise */
+    struct peer_text client_url;  /* the first of its advertised_urls, or empty */
+    struct peer_load load;
+    struct server_pool *pool;      /* of a dialed, serial peer that has been called; or NULL */
+    struct congestion *congestion; /* calls sent while `congested`; or NULL */
     bool congested;
     bool behind;                  /* it was not told of some functions: another snapshot is due */
     struct catalog_walk snapshot; /* of what it is told of the catalog; until it is over, it is */

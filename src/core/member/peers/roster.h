@@ -44,6 +44,9 @@ struct roster_status {
     int64_t rpc_responses_skipped;
     int64_t server_messages;
     int64_t other_messages;
+    bool extended;
+    uint32_t unavailable_count;
+    uint32_t unavailable[STATUS_UNAVAILABLE_MAX]; /* hashes of the names */
 };
 
 struct roster_node {

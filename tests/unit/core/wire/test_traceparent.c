@@ -38,7 +38,7 @@ START_TEST(only_well_formed_texts_are_one)
 {
     struct span text = span_from_text(texts[_i].text);
     struct traceparent read = traceparent_read(text);
-    ck_assert_uint_eq(read.text.size, texts[_i].valid ? text.size : 0);
+    ck_assert_uint_eq(read.text.size, texts[_i].valid ? 55 : 0);
     ck_assert_uint_eq(read.id.size, texts[_i].valid ? TRACE_ID_SIZE : 0);
     ck_assert_int_eq(read.sampled, texts[_i].sampled);
     ck_assert(!texts[_i].valid || span_is(read.id, ID));

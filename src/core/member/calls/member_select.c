@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* member_select.c - which node gets a call, and what we tell others for their choice. */
+#include "core/member/member_state.h"
+
+/* Widths of the parts of a score. */
+#define OPEN_BITS    17u
+#define TURN_BITS    32u
+#define CLIENTS_BITS 12u
+
+/* roster_load() adds up to three such steps for a missing, bad or old STATUS. An unavailable function is worse. */
+#define PENALTY_STEP        500u
+#define PENALTY_UNAVAILABLE 4u
+
+struct chooser {
+    const struct member *member;
+    struct span function;
+    struct instant now;
+};
+
+static uint64_t
+append(uint64_t score, uint32_t bits, uint64_t part)
+{
+    uint64_t most = (UINT64_C(1) << bits) - 1;
+    return score << bits | (part < most ? part : most);
+}
+
+/* Lower is better. Each part only breaks the ties of those before it. */
+static uint64_t
+score_of(const struct member *member, uint64_t penalty, struct peer_load load, uint64_t clients)
+{
+    uint64_t age = member->turn - load.turn;
+    uint64_t score = append(penalty, OPEN_BITS, load.open_calls);
+    score = append(score, TURN_BITS, age < UINT32_MAX ? UINT32_MAX - age : 0);
+    return append(score, CLIENTS_BITS, clients);
+}
+
+static bool
+is_unavailable(const struct chooser *chooser, const struct roster_status *status)
+{
+    if (status->unavailable_count == 0) {
+        return false;
+    }
+    uint32_t hash = (uint32_t)hash_bytes(&chooser->member->roster.hash_key, chooser->function);
+    bool found = status->unavailable_count == STATUS_UNAVAILABLE_MAX;
+    for (uint32_t i = 0; i < status->unavailable_count; i++) {
+        found |= status->unavailable[i] == hash;
+    }
+    return found;
+}
+
+static uint64_t
+load_of(void *owner, struct span node_id)
+{
+    static const struct roster_node unknown;
+    const struct chooser *chooser = owner;
+    const struct member *member = chooser->member;
+    if (span_equal(node_id, member->config.url)) {
+        bool down = member->unavailable.count == STATUS_UNAVAILABLE_MAX ||
+                    text_list_has(&member->unavailable, chooser->function);
+        return score_of(
+            member, down ? PENALTY_UNAVAILABLE : 0, member->own_load, member->inbound_count);
+    }
+    const struct roster_node *found = roster_find(&member->roster, node_id);
+    const struct roster_node *node = found == NULL ? &unknown : found;
+    const struct peer *peer = member_peer(member, member_connection(member, node));
+    uint64_t clients = node->status.active_clients > 0 ? (uint64_t)node->status.active_clients : 0;
+    uint64_t penalty = is_unavailable(chooser, &node->status)
+                           ? PENALTY_UNAVAILABLE
+                           : (roster_load(node, chooser->now) - clients) / PENALTY_STEP;
+    return score_of(member, penalty, peer == NULL ? (struct peer_load){ 0 } : peer->load, clients);
+}
+
+const struct catalog_entry *
+member_select(const struct member *member, const struct catalog_query *query, struct now now)
+{
+    struct chooser chooser = { .member = member, .function = query->function, .now = now.mono };
+    struct catalog_load load = { .owner = &chooser, .score = load_of };
+    return catalog_select(member->catalog, query, &load, now.mono);
+}
+
+void *
+member_find_offer(const struct member *member, const struct catalog_query *query, struct now now)
+{
+    struct catalog_query own = *query;
+    own.target_node = member->config.url;
+    const struct catalog_entry *entry = member_select(member, &own, now);
+    const struct offer *offer = entry == NULL ? NULL : entry->context;
+    return offer == NULL ? NULL : offer->context;
+}
+
+void
+member_count_local_call(struct member *member, bool begins)
+{
+    if (begins) {
+        member->own_load.open_calls++;
+        member->own_load.turn = ++member->turn;
+    } else {
+        member->own_load.open_calls--;
+    }
+}
+
+static void
+send_status_soon(struct member *member)
+{
+    member->status_changed = true;
+    member->status_at = member->before.mono;
+}
+
+void
+member_set_load_penalty(struct member *member, uint32_t penalty)
+{
+    if (penalty != member->load_penalty) {
+        member->load_penalty = penalty;
+        send_status_soon(member);
+    }
+}
+
+void
+member_set_unavailable(struct member *member, const struct text_list *names)
+{
+    CHECK(names->count <= STATUS_UNAVAILABLE_MAX);
+    if (text_list_equal(names, &member->unavailable)) {
+        return;
+    }
+    size_t size = text_list_size(names);
+    arena_reset(&member->unavailable_memory);
+    member->unavailable.count = 0;
+    void *room = size == 0 ? NULL : arena_take(&member->unavailable_memory, size);
+    if (room != NULL) {
+        struct packer packer = pack_into(room, size);
+        struct span *items = pack_spans(&packer, names->count);
+        member->unavailable = text_list_pack(&packer, items, names);
+    }
+    send_status_soon(member);
+}

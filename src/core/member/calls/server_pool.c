@@ -1,0 +1,472 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* server_pool.c - see server_pool.h. */
+#include "core/member/calls/server_pool.h"
+
+#include "core/member/member_state.h"
+
+#define CLOSE_NORMAL 1000
+
+enum slot_state {
+    SLOT_UNUSED = 0,
+    SLOT_DIALING,
+    SLOT_IDLE,
+    SLOT_BUSY,
+};
+
+/* Lives until a sweep finds it without calls. */
+struct pool_share {
+    struct list link; /* in pool->shares; the one served last is last */
+    struct server_pool *pool;
+    uint32_t index;
+    uint32_t busy;
+    struct list queue;
+    uint32_t queued_count;
+    size_t queued_size;
+};
+
+struct pool_call {
+    struct list link; /* in share->queue */
+    struct pool_share *share;
+    struct waiting_call *call;
+    struct instant deadline; /* the call's own, while it has the shorter one of the queue */
+    size_t size;             /* of the message, which follows */
+};
+
+struct slot {
+    enum slot_state state;
+    uint64_t dial_ticket;
+    struct conn_id conn;
+    struct instant close_at;
+    struct pool_share *share;          /* SLOT_BUSY */
+    uint8_t request_id[CALLS_ID_SIZE]; /* SLOT_BUSY */
+};
+
+struct server_pool {
+    struct list link; /* in member->pools */
+    const struct peer *peer;
+    struct list shares;
+    size_t queued_size;
+    bool dial_failed;   /* since the last sweep */
+    bool reported_full; /* likewise */
+    bool by_seed;       /* dial the address of the peer connection, not the server's own */
+    uint32_t counts[SLOT_BUSY + 1]; /* of slots, by state */
+    struct slot slots[POOL_CONNECTIONS_MAX];
+};
+
+/* Connections. */
+
+static void
+set_state(struct member *member, struct server_pool *pool, struct slot *slot, enum slot_state state)
+{
+    if (slot->state == SLOT_BUSY) {
+        slot->share->busy--;
+    }
+    member->stats.pool_connections -= slot->state >= SLOT_IDLE;
+    member->stats.pool_connections += state >= SLOT_IDLE;
+    pool->counts[slot->state]--;
+    pool->counts[state]++;
+    slot->state = state;
+}
+
+/* The first, so that the last ones fall idle when the load drops. */
+static struct slot *
+first_slot(struct server_pool *pool, enum slot_state state)
+{
+    CHECK(pool->counts[state] > 0);
+    struct slot *slot = pool->slots;
+    while (slot->state != state) {
+        slot++;
+    }
+    return slot;
+}
+
+static void
+close_slot(
+    struct member *member, struct server_pool *pool, struct slot *slot, struct actions *actions)
+{
+    if (actions != NULL) {
+        actions_close(actions, slot->conn, CLOSE_NORMAL, SPAN("not needed any more"));
+    }
+    set_state(member, pool, slot, SLOT_UNUSED);
+}
+
+/* Such a URL may name another server here than on the server's host. */
+static bool
+is_host_local(struct span url)
+{
+    struct span host = span_starts_with(url, SPAN("ws://")) ? span_after(url, 5) : SPAN_NONE;
+    return span_starts_with(host, SPAN("0.0.0.0:")) || span_starts_with(host, SPAN("127.")) ||
+           span_starts_with(host, SPAN("localhost:")) || span_starts_with(host, SPAN("[::")) ||
+           span_starts_with(host, SPAN("::"));
+}
+
+/* The server's own URL comes first, since a seed's name may stand for several servers. false: no memory. */
+static bool
+dial(struct member *member, struct server_pool *pool, struct actions *actions)
+{
+    struct span url = peer_text_span(&pool->peer->url);
+    struct span address = arena_copy(actions->arena,
+        pool->by_seed || is_host_local(url) ? peer_text_span(&pool->peer->address) : url);
+    struct action *action = address.data == NULL ? NULL : actions_add(actions, ACTION_DIAL);
+    if (action == NULL) {
+        return false;
+    }
+    struct slot *slot = first_slot(pool, SLOT_UNUSED);
+    set_state(member, pool, slot, SLOT_DIALING);
+    action->port = PORT_CLUSTER;
+    action->ticket = slot->dial_ticket = member->next_ticket++;
+    action->timeout_ns = MEMBER_DIAL_TIMEOUT_NS;
+    action->address = address;
+    return true;
+}
+
+/* Calls. */
+
+/* How many more connections the share may use. */
+static uint32_t
+allowance(const struct pool_share *share)
+{
+    uint32_t limit = POOL_SHARE_FACTOR * (POOL_CONNECTIONS_MAX - share->pool->counts[SLOT_BUSY]);
+    return limit > share->busy ? (limit - share->busy + POOL_SHARE_FACTOR) / (POOL_SHARE_FACTOR + 1)
+                               : 0;
+}
+
+/* A server that accepts no further connection is called on the peer connection. */
+static bool
+has_connection(const struct server_pool *pool)
+{
+    return pool->counts[SLOT_IDLE] > 0 ||
+           (pool->dial_failed && pool->counts[SLOT_UNUSED] == POOL_CONNECTIONS_MAX &&
+               !pool->peer->congested);
+}
+
+static struct conn_id
+take_connection(struct member *member, struct pool_share *share, const struct waiting_call *call)
+{
+    struct server_pool *pool = share->pool;
+    if (pool->counts[SLOT_IDLE] == 0) {
+        return pool->peer->conn;
+    }
+    struct slot *slot = first_slot(pool, SLOT_IDLE);
+    set_state(member, pool, slot, SLOT_BUSY);
+    slot->share = share;
+    slot->close_at = instant_after((struct instant){ (uint64_t)call->deadline.at }, POOL_IDLE_NS);
+    calls_write_id(&member->calls, call, slot->request_id);
+    share->busy++;
+    list_remove(&share->link);
+    list_push(&pool->shares, &share->link);
+    return slot->conn;
+}
+
+void
+server_pool_unqueue(struct member *member, struct pool_call *queued)
+{
+    struct pool_share *share = queued->share;
+    share->queued_count--;
+    share->queued_size -= queued->size;
+    share->pool->queued_size -= queued->size;
+    member->stats.pool_waiting--;
+    queued->call->queued = NULL;
+    list_remove(&queued->link);
+    mem_give(member->mem, queued, sizeof(*queued) + queued->size);
+}
+
+/* The oldest call of the share that holds the fewest connections; NULL: none may go. An overdue call is left to its timer. */
+static struct pool_call *
+next_call(const struct server_pool *pool, struct now now)
+{
+    struct pool_call *best = NULL;
+    LIST_EACH (link, &pool->shares) {
+        const struct pool_share *share = CONTAINER_OF(link, struct pool_share, link);
+        if (allowance(share) == 0 || (best != NULL && best->share->busy <= share->busy)) {
+            continue;
+        }
+        LIST_EACH (at, &share->queue) {
+            struct pool_call *queued = CONTAINER_OF(at, struct pool_call, link);
+            if (!instant_reached(queued->deadline, now.mono)) {
+                best = queued;
+                break;
+            }
+        }
+    }
+    return best;
+}
+
+static void
+grow(struct member *member, struct server_pool *pool, struct actions *actions)
+{
+    uint32_t wanted = 0;
+    LIST_EACH (link, &pool->shares) {
+        const struct pool_share *share = CONTAINER_OF(link, struct pool_share, link);
+        uint32_t allowed = allowance(share);
+        wanted += share->queued_count < allowed ? share->queued_count : allowed;
+    }
+    wanted = wanted < POOL_DIALS_MAX ? wanted : POOL_DIALS_MAX;
+    while (!pool->dial_failed && pool->counts[SLOT_DIALING] < wanted &&
+           pool->counts[SLOT_UNUSED] > 0) {
+        pool->dial_failed = !dial(member, pool, actions);
+    }
+}
+
+/* Send waiting calls, and dial for those that remain. */
+static void
+dispatch(struct member *member, struct server_pool *pool, struct now now, struct actions *actions)
+{
+    struct pool_call *queued;
+    if (pool->queued_size == 0 || !peer_is_up(pool->peer)) {
+        return;
+    }
+    while (has_connection(pool) && (queued = next_call(pool, now)) != NULL) {
+        struct span message = arena_copy(actions->arena, span_from(queued + 1, queued->size));
+        if (message.data == NULL) {
+            return;
+        }
+        calls_move_deadline(&member->calls, queued->call, queued->deadline);
+        actions_send(actions, take_connection(member, queued->share, queued->call), message);
+        server_pool_unqueue(member, queued);
+    }
+    grow(member, pool, actions);
+}
+
+/* NULL: no memory. */
+static struct pool_share *
+ensure_share(struct member *member, struct peer *peer, uint32_t index)
+{
+    if (peer->pool == NULL) {
+        peer->pool = mem_take(member->mem, sizeof(*peer->pool));
+        if (peer->pool == NULL) {
+            return NULL;
+        }
+        peer->pool->peer = peer;
+        peer->pool->counts[SLOT_UNUSED] = POOL_CONNECTIONS_MAX;
+        list_init(&peer->pool->shares);
+        list_push(&member->pools, &peer->pool->link);
+    }
+    LIST_EACH (link, &peer->pool->shares) {
+        struct pool_share *share = CONTAINER_OF(link, struct pool_share, link);
+        if (share->index == index) {
+            return share;
+        }
+    }
+    struct pool_share *share = mem_take(member->mem, sizeof(*share));
+    if (share != NULL) {
+        share->pool = peer->pool;
+        share->index = index;
+        list_init(&share->queue);
+        list_push(&peer->pool->shares, &share->link);
+    }
+    return share;
+}
+
+static enum member_call_result
+enqueue(struct member *member, struct pool_share *share, struct waiting_call *call,
+    const struct pool_message *message, struct now now)
+{
+    size_t size = 0;
+    for (uint32_t i = 0; i < message->part_count; i++) {
+        size += message->parts[i].size;
+    }
+    if (share->queued_size + size > POOL_QUEUE_MAX - share->pool->queued_size) {
+        return MEMBER_CALL_CONGESTED;
+    }
+    struct pool_call *queued = mem_take(member->mem, sizeof(*queued) + size);
+    if (queued == NULL) {
+        return MEMBER_CALL_TOO_MANY;
+    }
+    *queued = (struct pool_call){
+        .share = share,
+        .call = call,
+        .deadline = { (uint64_t)call->deadline.at },
+        .size = size,
+    };
+    struct packer packer = pack_into(queued + 1, size);
+    for (uint32_t i = 0; i < message->part_count; i++) {
+        (void)pack_text(&packer, message->parts[i]);
+    }
+    list_push(&share->queue, &queued->link);
+    share->queued_count++;
+    share->queued_size += size;
+    share->pool->queued_size += size;
+    member->stats.pool_waiting++;
+    call->queued = queued;
+    calls_move_deadline(&member->calls, call,
+        instant_after(now.mono, instant_between(now.mono, queued->deadline) / 2));
+    return MEMBER_CALL_OK;
+}
+
+enum member_call_result
+server_pool_send(struct member *member, struct waiting_call *call,
+    const struct pool_message *message, struct now now, struct actions *actions)
+{
+    struct pool_share *share =
+        ensure_share(member, member_peer(member, call->conn), message->share);
+    if (share == NULL) {
+        return MEMBER_CALL_TOO_MANY;
+    }
+    if (share->queued_count == 0 && allowance(share) > 0 && has_connection(share->pool)) {
+        uint64_t lost = actions->lost;
+        actions_send_parts(
+            actions, take_connection(member, share, call), message->parts, message->part_count);
+        return actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
+    }
+    enum member_call_result result = enqueue(member, share, call, message, now);
+    dispatch(member, share->pool, now, actions);
+    return result;
+}
+
+void
+server_pool_report_full(struct member *member, const struct pool_call *queued)
+{
+    struct server_pool *pool = queued->share->pool;
+    member->stats.pool_refused++;
+    if (!pool->reported_full) {
+        pool->reported_full = true;
+        LOG_WARN(member->log, "pool.full", LOG_SPAN("node", peer_text_span(&pool->peer->url)),
+            LOG_U64("open_calls", pool->counts[SLOT_BUSY]),
+            LOG_TEXT("advice", "calls are refused because the server's open calls do not end; add "
+                               "servers, or look for functions that wait for each other"));
+    }
+}
+
+/* Events. */
+
+static void
+release(struct member *member, struct server_pool *pool, struct slot *slot, struct now now,
+    struct actions *actions)
+{
+    set_state(member, pool, slot, SLOT_IDLE);
+    slot->close_at = instant_after(now.mono, POOL_IDLE_NS);
+    dispatch(member, pool, now, actions);
+}
+
+void
+server_pool_answered(struct member *member, const struct peer *from, struct span request_id,
+    struct now now, struct actions *actions)
+{
+    const struct roster_node *node = roster_find(&member->roster, peer_text_span(&from->url));
+    const struct peer *peer = node == NULL ? NULL : member_peer(member, node->dialed);
+    struct server_pool *pool = peer == NULL ? NULL : peer->pool;
+    for (uint32_t i = 0; pool != NULL && i < POOL_CONNECTIONS_MAX; i++) {
+        struct slot *slot = &pool->slots[i];
+        if (slot->state == SLOT_BUSY &&
+            span_equal(request_id, span_from(slot->request_id, CALLS_ID_SIZE))) {
+            release(member, pool, slot, now, actions);
+            return;
+        }
+    }
+}
+
+/* By its dial if `ticket` is not 0, else by its connection. */
+static struct slot *
+find_slot(
+    const struct member *member, uint64_t ticket, struct conn_id conn, struct server_pool **pool)
+{
+    LIST_EACH (link, &member->pools) {
+        *pool = CONTAINER_OF(link, struct server_pool, link);
+        for (uint32_t i = 0; i < POOL_CONNECTIONS_MAX; i++) {
+            struct slot *slot = &(*pool)->slots[i];
+            if (ticket != 0 ? slot->state == SLOT_DIALING && slot->dial_ticket == ticket
+                            : slot->state >= SLOT_IDLE && conn_equal(slot->conn, conn)) {
+                return slot;
+            }
+        }
+    }
+    return NULL;
+}
+
+bool
+server_pool_dialed(
+    struct member *member, const struct event *event, struct now now, struct actions *actions)
+{
+    struct server_pool *pool;
+    struct slot *slot = find_slot(member, event->ticket, CONN_NONE, &pool);
+    if (slot == NULL) {
+        return false;
+    }
+    if (event->kind == EVENT_OPENED) {
+        slot->conn = event->conn;
+        release(member, pool, slot, now, actions);
+        return true;
+    }
+    set_state(member, pool, slot, SLOT_UNUSED);
+    if (!pool->dial_failed) {
+        pool->dial_failed = true;
+        pool->by_seed = !pool->by_seed;
+        LOG_WARN(member->log, "pool.dial_failed",
+            LOG_SPAN("node", peer_text_span(&pool->peer->url)), LOG_SPAN("reason", event->reason));
+    }
+    dispatch(member, pool, now, actions);
+    return true;
+}
+
+struct waiting_call *
+server_pool_closed(
+    struct member *member, struct conn_id conn, struct now now, struct actions *actions)
+{
+    struct server_pool *pool;
+    struct slot *slot = find_slot(member, 0, conn, &pool);
+    if (slot == NULL) {
+        return NULL;
+    }
+    struct waiting_call *call =
+        slot->state == SLOT_BUSY
+            ? calls_find(&member->calls, span_from(slot->request_id, CALLS_ID_SIZE))
+            : NULL;
+    set_state(member, pool, slot, SLOT_UNUSED);
+    dispatch(member, pool, now, actions);
+    /* A repeated call has the same id at another node. */
+    return call != NULL && conn_equal(call->conn, pool->peer->conn) ? call : NULL;
+}
+
+static void
+free_unused_shares(struct member *member, struct server_pool *pool)
+{
+    LIST_EACH (link, &pool->shares) {
+        struct pool_share *share = CONTAINER_OF(link, struct pool_share, link);
+        if (share->busy == 0 && share->queued_count == 0) {
+            list_remove(link);
+            mem_give(member->mem, share, sizeof(*share));
+        }
+    }
+}
+
+void
+server_pool_sweep(struct member *member, struct now now, struct actions *actions)
+{
+    LIST_EACH (link, &member->pools) {
+        struct server_pool *pool = CONTAINER_OF(link, struct server_pool, link);
+        for (uint32_t i = 0; i < POOL_CONNECTIONS_MAX; i++) {
+            struct slot *slot = &pool->slots[i];
+            if (slot->state >= SLOT_IDLE && instant_reached(slot->close_at, now.mono)) {
+                close_slot(member, pool, slot, actions);
+            }
+        }
+        pool->dial_failed = false;
+        pool->reported_full = false;
+        free_unused_shares(member, pool);
+        dispatch(member, pool, now, actions);
+    }
+}
+
+void
+server_pool_free(struct member *member, struct peer *peer, struct actions *actions)
+{
+    struct server_pool *pool = peer->pool;
+    if (pool == NULL) {
+        return;
+    }
+    for (uint32_t i = 0; i < POOL_CONNECTIONS_MAX; i++) {
+        if (pool->slots[i].state >= SLOT_IDLE) {
+            close_slot(member, pool, &pool->slots[i], actions);
+        }
+    }
+    LIST_EACH (link, &pool->shares) {
+        LIST_EACH (at, &CONTAINER_OF(link, struct pool_share, link)->queue) {
+            server_pool_unqueue(member, CONTAINER_OF(at, struct pool_call, link));
+        }
+    }
+    free_unused_shares(member, pool);
+    list_remove(&pool->link);
+    mem_give(member->mem, pool, sizeof(*pool));
+    peer->pool = NULL;
+}

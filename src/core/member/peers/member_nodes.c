@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* member_nodes.c - questions about other nodes. */
+#include "core/member/member_state.h"
+
+static struct conn_id
+connection_to(const struct member *member, struct span url)
+{
+    const struct roster_node *node = roster_find(&member->roster, url);
+    return node == NULL ? CONN_NONE : member_connection(member, node);
+}
+
+bool
+member_connected(const struct member *member, struct span node_id)
+{
+    const struct peer *peer = member_peer(member, connection_to(member, node_id));
+    return peer != NULL && peer->state == PEER_UP;
+}
+
+bool
+member_connecting(const struct member *member, struct span node_id, struct now now)
+{
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    return node != NULL && !member->leaving && member_connection(member, node).v == 0 &&
+           roster_expects(&member->roster, node, now.mono);
+}
+
+uint64_t
+member_silence_ns(const struct member *member, struct span node_id, struct now now)
+{
+    static const struct roster_node unknown;
+    const struct roster_node *found = roster_find(&member->roster, node_id);
+    const struct roster_node *node = found == NULL ? &unknown : found;
+    const struct peer *peers[] = {
+        member_peer(member, node->dialed),
+        member_peer(member, node->inbound),
+    };
+    uint64_t silence_ns = UINT64_MAX;
+    for (size_t i = 0; i < COUNT_OF(peers); i++) {
+        if (peers[i] != NULL && peers[i]->state == PEER_UP) {
+            uint64_t since_ns = instant_between(peers[i]->heard_at, now.mono);
+            silence_ns = since_ns < silence_ns ? since_ns : silence_ns;
+        }
+    }
+    return silence_ns;
+}
+
+bool
+member_next_node(
+    const struct member *member, size_t *cursor, struct now now, struct member_node *shown)
+{
+    const struct roster_node *node;
+    do {
+        node = map_next(&member->roster.by_url, cursor);
+    } while (node != NULL && node->cluster_id.size == 0);
+    if (node == NULL) {
+        return false;
+    }
+    const struct roster_status *status = &node->status;
+    const struct peer *dialed = member_peer(member, node->dialed);
+    const struct peer *inbound = member_peer(member, node->inbound);
+    *shown = (struct member_node){
+        .url = peer_text_span(&node->url),
+        .cluster_id = peer_text_span(&node->cluster_id),
+        .dialed_up = dialed != NULL && dialed->state == PEER_UP,
+        .inbound_up = inbound != NULL && inbound->state == PEER_UP,
+        .known_status = status->known,
+        .status_at = status->timestamp,
+        .status_ok = status->ok,
+        .active_clients = status->active_clients,
+        .peer_count = status->peer_count,
+        .messages_processed = status->messages_processed,
+        .rpc_responses_skipped = status->rpc_responses_skipped,
+        .server_messages = status->server_messages,
+        .other_messages = status->other_messages,
+        .load_score = roster_load(node, now.mono),
+        .lost_at = node->lost_at,
+        .lost_ns = instant_between(node->lost_since, now.mono),
+        .known_clock = node->clock.count > 0,
+        .clock_differs = roster_clock_differs(node, now),
+        .clock_offset_ns = roster_clock_offset(node, now),
+    };
+    return true;
+}
+
+bool
+member_is_missing(const struct roster_node *node)
+{
+    return node->seed && node->failures > 0 && node->cluster_id.size == 0 && node->alias.size == 0;
+}
+
+bool
+member_next_missing_seed(const struct member *member, size_t *cursor, struct member_seed *seed)
+{
+    const struct roster_node *node;
+    do {
+        node = map_next(&member->roster.by_url, cursor);
+    } while (node != NULL && !member_is_missing(node));
+    if (node == NULL) {
+        return false;
+    }
+    *seed = (struct member_seed){
+        .url = peer_text_span(&node->url),
+        .reason = peer_text_span(&node->failure),
+        .failures = node->failures,
+    };
+    return true;
+}
+
+bool
+member_is_bridge(const struct member *member, struct span node_id)
+{
+    const struct catalog_node *node = catalog_find_node(member->catalog, node_id);
+    return node != NULL &&
+           text_list_has(&node->descriptor.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
+}
+
+bool
+member_runs_exactly(const struct member *member, struct span node_id)
+{
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    return node != NULL && node->status.extended;
+}
+
+struct span
+member_next_bridge(const struct member *member, struct span after)
+{
+    struct span next = SPAN_NONE;
+    LIST_EACH (link, &member->roster.nodes) {
+        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+        struct span url = peer_text_span(&node->url);
+        if (node->status.extended && span_compare(url, after) > 0 &&
+            (next.size == 0 || span_compare(url, next) < 0) &&
+            span_equal(peer_text_span(&node->cluster_id), member->config.cluster_id) &&
+            member_connection(member, node).v != 0 && member_is_bridge(member, url)) {
+            next = url;
+        }
+    }
+    return next;
+}

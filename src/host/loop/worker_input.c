@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* worker_input.c - see worker_input.h. */
+#include "host/loop/worker_input.h"
+
+#include <fcntl.h>
+#include <sys/ioctl.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#define PERIOD_MS   10u
+#define POLL_MAX_MS 16u
+
+/* A worker gets a quarter as many calls ahead as it has just answered, or as it holds open. */
+#define AHEAD_DIVISOR 4u
+
+/* The capacity of a pipe. */
+#define RECALL_SIZE_MAX ((size_t)64 * 1024)
+
+struct write_request {
+    uv_write_t request;
+    struct worker_input *input;
+    struct buf bytes;
+};
+
+static void
+on_written(uv_write_t *request, int status)
+{
+    struct write_request *write = CONTAINER_OF(request, struct write_request, request);
+    struct mem *mem = write->bytes.mem;
+    (void)status; /* a broken pipe is followed by the exit, which fails the calls */
+    write->input->size -= write->bytes.size;
+    buf_destroy(&write->bytes);
+    mem_give(mem, write, sizeof(*write));
+}
+
+/* Takes over `bytes`, which input->size includes. false: no memory, nothing changed. */
+static bool
+write_bytes(struct worker_input *input, const struct buf *bytes)
+{
+    struct write_request *write = mem_take(bytes->mem, sizeof(*write));
+    if (write == NULL) {
+        return false;
+    }
+    uv_buf_t part = uv_buf_init((char *)bytes->data, (unsigned)bytes->size);
+    write->input = input;
+    write->bytes = *bytes;
+    int status = uv_write(&write->request, (uv_stream_t *)&input->pipe, &part, 1, on_written);
+    if (status != 0) {
+        on_written(&write->request, status);
+    }
+    return true;
+}
+
+/* Bytes in the pipe; SIZE_MAX: more than it holds. */
+static size_t
+unread_size(const struct worker_input *input)
+{
+    int size = 0;
+    if (uv_stream_get_write_queue_size((const uv_stream_t *)&input->pipe) > 0) {
+        return SIZE_MAX;
+    }
+    return ioctl(input->read_end, FIONREAD, &size) == 0 ? (size_t)size : 0;
+}
+
+static size_t
+count_answers(struct worker_input *input, size_t more)
+{
+    uint64_t period = uv_now(input->timer.loop) / PERIOD_MS;
+    if (period != input->period) {
+        input->answers[1] = period == input->period + 1 ? input->answers[0] : 0;
+        input->answers[0] = 0;
+        input->period = period;
+    }
+    input->answers[0] += more;
+    return input->answers[0] + input->answers[1];
+}
+
+static void on_poll(uv_timer_t *timer);
+
+static void
+poll_in(struct worker_input *input, uint64_t ms)
+{
+    input->poll_ms = ms < POLL_MAX_MS ? ms : POLL_MAX_MS;
+    if (!list_empty(&input->waiting)) {
+        uv_timer_start(&input->timer, on_poll, input->poll_ms, 0);
+    }
+}
+
+/* Whether anything was written. */
+static bool
+feed(struct worker_input *input)
+{
+    size_t before = input->unanswered;
+    size_t limit = count_answers(input, 0) / AHEAD_DIVISOR;
+    if (before > limit && !list_empty(&input->waiting) && unread_size(input) == 0) {
+        limit = before + before / AHEAD_DIVISOR;
+    }
+    while (input->unanswered <= limit && !list_empty(&input->waiting)) {
+        struct worker_line *line = CONTAINER_OF(input->waiting.next, struct worker_line, link);
+        if (!write_bytes(input, &line->bytes)) {
+            break;
+        }
+        list_remove(&line->link);
+        input->last = line;
+        input->last_size = line->bytes.size;
+        input->unanswered++;
+    }
+    return input->unanswered > before;
+}
+
+static void
+on_poll(uv_timer_t *timer)
+{
+    struct worker_input *input = CONTAINER_OF(timer, struct worker_input, timer);
+    poll_in(input, feed(input) ? 1 : input->poll_ms * 2);
+}
+
+void
+worker_input_open(struct worker_input *input, int read_end)
+{
+    list_init(&input->waiting);
+    input->read_end = fcntl(read_end, F_DUPFD_CLOEXEC, 0);
+    input->unanswered = 0;
+}
+
+static void
+drop(struct worker_input *input, struct worker_line *line)
+{
+    input->size -= line->bytes.size;
+    buf_destroy(&line->bytes);
+    list_remove(&line->link);
+}
+
+void
+worker_input_close(struct worker_input *input)
+{
+    LIST_EACH (link, &input->waiting) {
+        drop(input, CONTAINER_OF(link, struct worker_line, link));
+    }
+    if (input->read_end >= 0) {
+        (void)close(input->read_end);
+    }
+    uv_timer_stop(&input->timer);
+    input->last = NULL;
+}
+
+void
+worker_input_push(struct worker_input *input, struct worker_line *line)
+{
+    bool first = list_empty(&input->waiting);
+    input->size += line->bytes.size;
+    list_push(&input->waiting, &line->link);
+    if (feed(input) || first) {
+        poll_in(input, 1);
+    }
+}
+
+void
+worker_input_notify(struct worker_input *input, struct buf *bytes)
+{
+    input->size += bytes->size;
+    input->last = NULL;
+    if (bytes->overflowed || !write_bytes(input, bytes)) {
+        input->size -= bytes->size;
+        buf_destroy(bytes);
+    }
+}
+
+/* Empty the pipe if it holds just the last line. The worker's end blocks, so read() would not do. */
+static bool
+read_back(struct worker_input *input)
+{
+    uint8_t bytes[RECALL_SIZE_MAX];
+    const struct iovec part = { bytes, input->last_size };
+    if (input->last_size > sizeof(bytes) || unread_size(input) != input->last_size) {
+        return false;
+    }
+    ssize_t size = vmsplice(input->read_end, &part, 1, SPLICE_F_NONBLOCK);
+    if (size > 0 && (size_t)size < input->last_size) {
+        /* The worker has just read the beginning. The pipe is empty, so it takes the rest back. */
+        const uv_buf_t rest = uv_buf_init((char *)bytes, (unsigned)size);
+        (void)uv_try_write((uv_stream_t *)&input->pipe, &rest, 1);
+    }
+    return size == (ssize_t)input->last_size;
+}
+
+bool
+worker_input_recall(struct worker_input *input, struct worker_line *line)
+{
+    if (list_empty(&line->link) && (line != input->last || !read_back(input))) {
+        return false;
+    }
+    worker_input_done(input, line, false);
+    return true;
+}
+
+void
+worker_input_done(struct worker_input *input, struct worker_line *line, bool answered)
+{
+    if (!list_empty(&line->link)) {
+        drop(input, line);
+        return;
+    }
+    input->last = input->last == line ? NULL : input->last;
+    input->unanswered--;
+    /* Not after a cancellation: the next call may be about to be cancelled too. */
+    if (answered) {
+        (void)count_answers(input, 1);
+        (void)feed(input);
+    }
+    poll_in(input, 1);
+}

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * worker_input.h - lines on their way to a worker's standard input. Private to worker.c.
+ *
+ * A worker runs whatever it has read, and reads ahead as much as the pipe holds. So calls wait here, where they can be
+ * cancelled, and enter the pipe only as fast as the worker takes them.
+ */
+#ifndef HOST_LOOP_WORKER_INPUT_H
+#define HOST_LOOP_WORKER_INPUT_H
+
+#include <uv.h>
+
+#include "base/buf.h"
+#include "base/list.h"
+
+struct worker_line {
+    struct list link; /* in input->waiting until it is written */
+    struct buf bytes; /* until then */
+};
+
+/* The owner initialises and closes both handles. */
+struct worker_input {
+    uv_pipe_t pipe;
+    uv_timer_t timer; /* a pipe does not report that it has become empty */
+    int read_end;     /* a copy of the worker's end; -1: none */
+    struct list waiting;
+    size_t size;                    /* bytes that wait, here or in libuv */
+    size_t unanswered;              /* calls written */
+    const struct worker_line *last; /* written last, and still open; or NULL */
+    size_t last_size;
+    uint64_t poll_ms;
+    uint64_t period;   /* of the loop's clock, in which answers[0] were counted */
+    size_t answers[2]; /* in this period and the one before */
+};
+
+/* For a new process. `read_end` is duplicated. */
+void worker_input_open(struct worker_input *input, int read_end);
+
+/* Drops the lines that wait. */
+void worker_input_close(struct worker_input *input);
+
+/* Queue a call. line->bytes is taken over; `line` lives until it is recalled or done. */
+void worker_input_push(struct worker_input *input, struct worker_line *line);
+
+/* Write a line that is no call, ahead of those that wait. `bytes` is taken over. */
+void worker_input_notify(struct worker_input *input, struct buf *bytes);
+
+/* Take a call back. false: the worker may have read it. */
+bool worker_input_recall(struct worker_input *input, struct worker_line *line);
+
+/* The call was answered, or will not be. */
+void worker_input_done(struct worker_input *input, struct worker_line *line, bool answered);
+
+#endif
