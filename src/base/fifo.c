@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * fifo.c - blocks in a list. Items come in at the end of the last block and go from the beginning of the first.
+ * fifo.c - a list of blocks for each owner. Items come in at the end of its last block and go from the beginning of its first.
  */
 #include "base/fifo.h"
 
 #include <stdalign.h>
 
 struct fifo_block {
-    struct list link;
+    struct fifo_block *next;
     size_t room; /* bytes at `data` */
     size_t begin;
     size_t end;
@@ -16,97 +16,135 @@ struct fifo_block {
 
 struct fifo_item {
     struct fifo_item *older;
+    struct fifo_item *newer;
     size_t size; /* with this head, and what aligns the next one */
     alignas(max_align_t) uint8_t bytes[];
+};
+
+struct fifo_lane {
+    struct fifo_block *first;
+    struct fifo_block *last;
+    size_t count;
 };
 
 void
 fifo_init(struct fifo *fifo, struct mem *mem)
 {
     *fifo = (struct fifo){ .mem = mem };
-    list_init(&fifo->blocks);
-}
-
-static struct fifo_block *
-block_of(struct list *link)
-{
-    return CONTAINER_OF(link, struct fifo_block, link);
 }
 
 static void
-give_block(struct fifo *fifo, struct fifo_block *block)
+give_first_block(struct fifo *fifo, struct fifo_lane *lane)
 {
-    list_remove(&block->link);
+    struct fifo_block *block = lane->first;
+    lane->first = block->next;
     mem_give(fifo->mem, block, sizeof(*block) + block->room);
 }
 
 void
 fifo_destroy(struct fifo *fifo)
 {
-    while (!list_empty(&fifo->blocks)) {
-        give_block(fifo, block_of(fifo->blocks.next));
+    for (uint32_t i = 0; i < fifo->lane_count; i++) {
+        while (fifo->lanes[i].first != NULL) {
+            give_first_block(fifo, &fifo->lanes[i]);
+        }
     }
-    fifo->newest = NULL;
-    fifo->count = 0;
+    mem_give(fifo->mem, fifo->lanes, fifo->lane_count * sizeof(*fifo->lanes));
+    fifo_init(fifo, fifo->mem);
+}
+
+static struct fifo_lane *
+lane_of(struct fifo *fifo, uint32_t owner)
+{
+    if (owner >= fifo->lane_count) {
+        struct fifo_lane *lanes = mem_resize(fifo->mem, fifo->lanes,
+            fifo->lane_count * sizeof(*lanes), (owner + (size_t)1) * sizeof(*lanes));
+        if (lanes == NULL) {
+            return NULL;
+        }
+        fifo->lanes = lanes;
+        while (fifo->lane_count <= owner) {
+            lanes[fifo->lane_count++] = (struct fifo_lane){ .count = 0 };
+        }
+    }
+    return &fifo->lanes[owner];
 }
 
 static struct fifo_block *
-block_with_room(struct fifo *fifo, size_t size)
+block_with_room(struct fifo *fifo, struct fifo_lane *lane, size_t size)
 {
-    if (!list_empty(&fifo->blocks)) {
-        struct fifo_block *last = block_of(fifo->blocks.prev);
-        if (last->room - last->end >= size) {
-            return last;
-        }
+    if (lane->first != NULL && lane->last->room - lane->last->end >= size) {
+        return lane->last;
     }
+    /* With many owners each holds few items, and whole blocks would be mostly empty. */
+    size_t usual = FIFO_BLOCK_SIZE / (1 + fifo->owner_count / 128);
     size_t need = sizeof(struct fifo_block) + size;
-    size_t whole = need > FIFO_BLOCK_SIZE ? need : FIFO_BLOCK_SIZE;
+    size_t whole = need > usual ? need : usual;
     struct fifo_block *block = mem_take(fifo->mem, whole);
     if (block != NULL) {
         block->room = whole - sizeof(*block);
-        list_push(&fifo->blocks, &block->link);
+        *(lane->first == NULL ? &lane->first : &lane->last->next) = block;
+        lane->last = block;
     }
     return block;
 }
 
 void *
-fifo_push(struct fifo *fifo, size_t size)
+fifo_push(struct fifo *fifo, uint32_t owner, size_t size)
 {
     size_t align = alignof(max_align_t);
     size_t whole = (sizeof(struct fifo_item) + size + align - 1) / align * align;
-    struct fifo_block *block = block_with_room(fifo, whole);
+    struct fifo_lane *lane = lane_of(fifo, owner);
+    struct fifo_block *block = lane == NULL ? NULL : block_with_room(fifo, lane, whole);
     if (block == NULL) {
         return NULL;
     }
     struct fifo_item *item = (struct fifo_item *)(void *)&block->data[block->end];
     block->end += whole;
     *item = (struct fifo_item){ .older = fifo->newest, .size = whole };
+    if (fifo->newest != NULL) {
+        fifo->newest->newer = item;
+    }
     fifo->newest = item;
     fifo->count++;
+    fifo->owner_count += lane->count == 0;
+    lane->count++;
     return item->bytes;
 }
 
-static struct fifo_item *
-oldest(const struct fifo *fifo)
+static struct fifo_lane *
+lane_to_shorten(struct fifo *fifo, uint32_t owner)
 {
-    struct fifo_block *block = block_of(fifo->blocks.next);
-    return (struct fifo_item *)(void *)&block->data[block->begin];
+    size_t share = fifo->count / fifo->owner_count;
+    if (owner < fifo->lane_count && fifo->lanes[owner].count >= share) {
+        return &fifo->lanes[owner];
+    }
+    while (fifo->lanes[fifo->victim].count * fifo->owner_count < fifo->count) {
+        fifo->victim = (fifo->victim + 1) % fifo->lane_count;
+    }
+    return &fifo->lanes[fifo->victim];
 }
 
 void
-fifo_pop(struct fifo *fifo)
+fifo_pop(struct fifo *fifo, uint32_t owner)
 {
     CHECK(fifo->count > 0);
-    struct fifo_block *block = block_of(fifo->blocks.next);
-    block->begin += oldest(fifo)->size;
-    fifo->count--;
-    if (block->begin == block->end) {
-        give_block(fifo, block);
+    struct fifo_lane *lane = lane_to_shorten(fifo, owner);
+    struct fifo_block *block = lane->first;
+    const struct fifo_item *item = (struct fifo_item *)(void *)&block->data[block->begin];
+    *(item->newer == NULL ? &fifo->newest : &item->newer->older) = item->older;
+    if (item->older != NULL) {
+        item->older->newer = item->newer;
     }
+    block->begin += item->size;
+    if (block->begin == block->end) {
+        give_first_block(fifo, lane);
+    }
+    lane->count--;
+    fifo->owner_count -= lane->count == 0;
+    fifo->count--;
     if (fifo->count == 0) {
-        fifo->newest = NULL;
-    } else {
-        oldest(fifo)->older = NULL;
+        fifo_destroy(fifo);
     }
 }
 

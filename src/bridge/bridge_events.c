@@ -31,10 +31,11 @@ note(struct bridge *bridge, const struct bridge_event *event, struct wall now)
     struct fifo *events = &bridge->events.kept[event->kind];
     uint64_t number = rib_take_event_number(bridge->rib);
     size_t size = event->text.size + event->function.size + event->rule.size + event->hop.size;
+    uint32_t owner = event->link == BRIDGE_EVENT_NO_LINK ? 0 : event->link + 1;
     if (events->count == BRIDGE_EVENTS_MAX) {
-        fifo_pop(events);
+        fifo_pop(events, owner);
     }
-    struct bridge_event *kept = fifo_push(events, sizeof(*kept) + size);
+    struct bridge_event *kept = fifo_push(events, owner, sizeof(*kept) + size);
     if (kept == NULL) {
         return;
     }
@@ -106,7 +107,13 @@ note_failed_call(struct bridge *bridge, const struct call_record *call)
     if (events->calls_told == 0) {
         events->calls_until = instant_after(now.mono, SEC_NS);
     }
-    if (events->calls_told == BRIDGE_CALL_EVENTS_A_SECOND) {
+    bool first_of_link = false;
+    if (call->link != BRIDGE_EVENT_NO_LINK) {
+        struct link_port *port = &bridge->ports[call->link];
+        first_of_link = port->failure_told_until.ns != events->calls_until.ns;
+        port->failure_told_until = events->calls_until;
+    }
+    if (events->calls_told >= BRIDGE_CALL_EVENTS_A_SECOND && !first_of_link) {
         events->calls_more++;
         return;
     }

@@ -15,7 +15,7 @@
 
 #define BRIDGE_EVENTS_MAX 1000u
 
-/* As many failed calls in a second are told one by one as somebody can read; of the others, how many. */
+/* Failed calls in a second that get an event each, besides the first of each link. The rest are only counted. */
 #define BRIDGE_CALL_EVENTS_A_SECOND 10u
 
 #define BRIDGE_EVENT_NO_LINK UINT32_MAX

@@ -89,6 +89,8 @@ struct link_port {
     bool held;                       /* the session was ended because of that */
     struct instant held_until;
     struct link_reporting reporting;
+    struct retry_budget retry_budget;  /* of calls that fail on this link */
+    struct instant failure_told_until; /* bridge_events.calls_until at its last failed call */
     enum link_wish wish;
     enum link_change change;
     struct instant drain_by; /* DRAIN: calls that have not ended by then are left */
@@ -149,7 +151,6 @@ struct bridge {
     struct link_port *ports;
     struct forward forward;
     struct repeats repeats;
-    struct retry_budget retry_budget;
     struct busy busy;
     struct traces traces;
     uint64_t turn; /* of calls over links that are as good as each other */

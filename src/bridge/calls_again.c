@@ -121,7 +121,8 @@ calls_again_go(struct bridge *bridge, struct near_call *call, bool executed, str
         return false;
     }
     const struct rib_import *import = next_route(bridge, call, executed);
-    if (import != NULL && executed && !retry_budget_allows(&bridge->retry_budget)) {
+    struct retry_budget *budget = &bridge->ports[call->link].retry_budget;
+    if (import != NULL && executed && !retry_budget_allows(budget)) {
         *error = near_calls_error(bridge, CALL_BREAKER_OPEN,
             "a link went down and the retry budget is spent; the call may have been executed");
         return false;
@@ -143,8 +144,13 @@ calls_again_go(struct bridge *bridge, struct near_call *call, bool executed, str
     call->route_id = import->route_id;
     call->tried[call->tried_count++] = import->link;
     again->retries_left -= executed;
+    struct far_call *far =
+        call->far_ticket == 0 ? NULL : forward_find_far(&bridge->forward, call->far_ticket);
+    if (far != NULL) {
+        far_calls_note_server(bridge, far, import->in.identity);
+    }
     if (executed) {
-        retry_budget_note_repeat(&bridge->retry_budget);
+        retry_budget_note_repeat(budget);
     }
     list_remove(&call->gathered);
     near_calls_send_message(bridge, call, import, &again->message, now);
@@ -196,11 +202,27 @@ take_over(struct bridge *bridge, struct far_call *far, const struct rib_export *
     far->orphaned = false;
 }
 
+struct span
+calls_again_key(const struct bridge *bridge, const struct rib_export *exported, struct span id,
+    uint8_t room[static LINK_CALL_ID_SIZE])
+{
+    const struct hash_key *secret = &bridge->hash_key;
+    uint64_t scope =
+        hash_fold(secret, exported->route_id, bridge->link_federations[exported->link]);
+    scope = hash_fold(secret, scope, rib_export_source_name(exported));
+    const uint64_t halves[] = { hash_fold(secret, scope, id), hash_fold(secret, ~scope, id) };
+    return span_from(memcpy(room, halves, LINK_CALL_ID_SIZE), LINK_CALL_ID_SIZE);
+}
+
 bool
 calls_again_recognise(struct bridge *bridge, const struct rib_export *exported,
     const struct link_call *call, struct now now)
 {
-    struct repeat *repeat = call->id.size == 0 ? NULL : repeats_find(&bridge->repeats, call->id);
+    uint8_t key[LINK_CALL_ID_SIZE];
+    struct repeat *repeat =
+        call->id.size == 0
+            ? NULL
+            : repeats_find(&bridge->repeats, calls_again_key(bridge, exported, call->id, key));
     if (repeat == NULL) {
         return false;
     }

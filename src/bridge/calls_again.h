@@ -19,6 +19,12 @@ bool calls_again_go(struct bridge *bridge, struct near_call *call, bool executed
     struct call_error *error);
 /* The link is interrupted: what may go again does. */
 void calls_again_leave(struct bridge *bridge, uint32_t link, struct now now);
+/*
+ * The key of a far call in the table of repeats, written to `room`. It binds the id to the calling federation and to the
+ * function, so an id finds only what the same federation was entitled to call.
+ */
+struct span calls_again_key(const struct bridge *bridge, const struct rib_export *exported,
+    struct span id, uint8_t room[static LINK_CALL_ID_SIZE]);
 /* true: the call has come before, and gets the answer of then, or of that one when it is there. */
 bool calls_again_recognise(struct bridge *bridge, const struct rib_export *exported,
     const struct link_call *call, struct now now);

@@ -90,12 +90,15 @@ begin_far(struct bridge *bridge, const struct rib_export *exported, const struct
         return NULL;
     }
     waiting->route_id = call->route_id;
+    waiting->exported_as = forward_share_identity(&bridge->forward, exported->out.identity);
     waiting->traced = traceparent_read(call->trace).sampled;
     waiting->sent_at = now.mono;
     waiting->limit = limit;
     waiting->deadline = far_deadline(bridge, call, waiting, now);
     if (call->id.size > 0) {
-        waiting->repeat = repeats_begin(&bridge->repeats, call->id, waiting->ticket);
+        uint8_t key[LINK_CALL_ID_SIZE];
+        waiting->repeat = repeats_begin(&bridge->repeats, link,
+            calls_again_key(bridge, exported, call->id, key), waiting->ticket);
     }
     return waiting;
 }
@@ -137,6 +140,7 @@ serve_by_link(struct bridge *bridge, const struct rib_export *exported,
     if (waiting == NULL) {
         return;
     }
+    far_calls_note_server(bridge, waiting, import->in.identity);
     if (!transit_calls_send(bridge, import, waiting, call, now, &error)) {
         far_calls_forget(bridge, waiting);
         refuse(bridge, exported->link, call, &error);

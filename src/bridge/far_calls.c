@@ -5,6 +5,7 @@
 #include "bridge/link/link_hop.h"
 #include "bridge/link_calls.h"
 #include "bridge/providers.h"
+#include "core/wire/function_rename.h"
 
 /* Of all hops together, which have to fit into the head of a REPLY. */
 #define FAR_HOPS_MAX ((size_t)48 * 1024)
@@ -154,6 +155,14 @@ send_to_node(struct bridge *bridge, const struct catalog_entry *entry, struct fa
     return false;
 }
 
+void
+far_calls_note_server(struct bridge *bridge, struct far_call *call, struct identity *function)
+{
+    identity_release(call->served_as);
+    call->served_as =
+        function == call->exported_as ? NULL : forward_share_identity(&bridge->forward, function);
+}
+
 enum far_sending
 far_calls_send(struct bridge *bridge, const struct rib_export *exported, struct far_call *waiting,
     const struct link_call *call, struct now now, struct call_error *error)
@@ -169,6 +178,7 @@ far_calls_send(struct bridge *bridge, const struct rib_export *exported, struct 
     }
     if (send_to_node(bridge, entry, waiting, call, now, error)) {
         waiting->provider = provider_of(exported, entry);
+        far_calls_note_server(bridge, waiting, entry->identity);
         breakers_note_call(&bridge->breakers, waiting->provider, now.mono);
         return FAR_SENT;
     }
@@ -260,12 +270,25 @@ tell_hops(struct bridge *bridge, const struct far_call *call, struct span furthe
     return bridge_composed(bridge);
 }
 
+/* A function's error, under the name that the far side knows. */
+static struct span
+renamed_error(struct bridge *bridge, const struct far_call *call, struct span error)
+{
+    if (call->served_as == NULL) {
+        return error;
+    }
+    const struct function_identity from = identity_view(call->served_as);
+    const struct function_identity to = identity_view(call->exported_as);
+    return function_rename_json(error, SPAN_NONE, &from, &to, &bridge->arena);
+}
+
 /* A node answered, or the next bridge: the far side gets it, or hears why not. */
 void
 far_calls_reply_result(struct bridge *bridge, struct far_call *call, bool ok, struct span body,
     struct span hops, struct now now)
 {
 
+    body = ok ? body : renamed_error(bridge, call, body);
     struct link_reply reply = {
         .call_id = call->call_id,
         .status = ok ? LINK_REPLY_OK : LINK_REPLY_FAILED,

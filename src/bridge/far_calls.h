@@ -16,6 +16,9 @@ enum far_sending far_calls_send(struct bridge *bridge, const struct rib_export *
     struct far_call *waiting, const struct link_call *call, struct now now,
     struct call_error *error);
 
+/* The call goes to a provider that knows the function under this name. */
+void far_calls_note_server(struct bridge *bridge, struct far_call *call, struct identity *function);
+
 /* Of the member's events: a node has answered, or will not. */
 void far_calls_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body,
     struct now now, struct actions *actions);

@@ -78,19 +78,23 @@ begin_near(struct bridge *bridge, const struct near_request *request, struct now
     struct instant deadline =
         instant_earlier(request->deadline, instant_after(now.mono, bridge->config.call_timeout_ns));
     deadline = call_limit_deadline(limit, now.mono, deadline, &rule_timeout_ns);
-    struct near_call *call = forward_add_near(
-        &bridge->forward, import->link, request->back, request->command, deadline, now.mono);
+    struct far_call *far =
+        request->far_ticket == 0 ? NULL : forward_find_far(&bridge->forward, request->far_ticket);
+    struct near_call *call =
+        forward_add_near(&bridge->forward, far == NULL ? import->link : far->account, request->back,
+            request->command, deadline, now.mono);
     if (call == NULL) {
         call_limit_release(limit);
         *error = near_calls_error(bridge, CALL_OVERLOADED, "too many calls are under way");
         return NULL;
     }
+    call->link = import->link;
     call->limit = limit;
     call->rule_timeout_ns = rule_timeout_ns;
     call->far_ticket = request->far_ticket;
     call->probe = request->probe;
-    if (request->far_ticket != 0) {
-        forward_find_far(&bridge->forward, request->far_ticket)->near_call_id = call->call_id;
+    if (far != NULL) {
+        far->near_call_id = call->call_id;
     }
     call->tried[call->tried_count++] = import->link;
     call->route_id = import->route_id;
@@ -135,7 +139,7 @@ near_calls_send(struct bridge *bridge, const struct near_request *request, struc
     }
     near_calls_send_message(bridge, call, request->import, &request->message, now);
     if (call->probe == 0) {
-        retry_budget_note_call(&bridge->retry_budget);
+        retry_budget_note_call(&bridge->ports[call->link].retry_budget);
         busy_note(&bridge->busy, POLICY_IMPORT, call->link, request->import->route_id, now.mono);
     }
     return true;

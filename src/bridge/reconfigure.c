@@ -40,6 +40,7 @@ add_index(struct bridge *bridge, const struct bridge_config *config)
     bridge_port_init(bridge, link);
     bridge->ports[link].wish = LINK_WISH_GONE;
     bridge->config.link_count++;
+    bridge->forward.link_count++;
     return true;
 }
 

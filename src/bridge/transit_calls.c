@@ -7,6 +7,7 @@
  */
 #include "bridge/transit_calls.h"
 
+#include "base/sha256.h"
 #include "bridge/far_calls.h"
 #include "bridge/link_calls.h"
 #include "bridge/near_calls.h"
@@ -25,12 +26,36 @@ longer_path(struct bridge *bridge, const struct text_list *path)
     return (struct text_list){ .items = items, .count = path->count + 1 };
 }
 
+/*
+ * The next bridge sees all calls in transit as ours, so ids of different partners must differ whatever they choose. The hash has
+ * no secret, since our sibling bridges must derive the same id. Empty: the call has no id, or there is no memory.
+ */
+static struct span
+onward_id(struct bridge *bridge, uint32_t link, struct span id)
+{
+    uint8_t *onward = id.size == 0 ? NULL : arena_take(&bridge->arena, LINK_CALL_ID_SIZE);
+    buf_reset(&bridge->out);
+    buf_add(&bridge->out, id);
+    buf_add(&bridge->out, bridge->link_federations[link]);
+    if (onward == NULL || bridge->out.overflowed) {
+        return SPAN_NONE;
+    }
+    char hex[SHA256_TEXT_SIZE];
+    sha256_write(buf_span(&bridge->out), hex);
+    for (size_t i = 0; i < (size_t)2 * LINK_CALL_ID_SIZE; i++) {
+        int digit = hex[i] <= '9' ? hex[i] - '0' : hex[i] - 'a' + 10;
+        onward[i / 2] = (uint8_t)(i % 2 == 0 ? digit << 4 : onward[i / 2] | digit);
+    }
+    return span_from(onward, LINK_CALL_ID_SIZE);
+}
+
 static bool
 may_pass(struct bridge *bridge, const struct rib_import *import, const struct link_call *call,
     struct call_error *error)
 {
     struct span next = bridge->config.links[import->link].session.federation;
-    if (call->hops_left < 2 || text_list_has(&call->path, next)) {
+    if (call->hops_left < 2 || call->path.count >= PATH_COUNT_MAX ||
+        text_list_has(&call->path, next)) {
         *error = near_calls_error(
             bridge, CALL_LOOP, "the call already passed that federation, or has no hop left");
         return false;
@@ -58,7 +83,7 @@ transit_calls_send(struct bridge *bridge, const struct rib_import *import, struc
         .message = {
             .hops_left = (uint8_t)(call->hops_left - 1),
             .path = path,
-            .id = call->id,
+            .id = onward_id(bridge, waiting->link, call->id),
             .trace = call->trace,
             .args = call->args,
             .kwargs = call->kwargs,

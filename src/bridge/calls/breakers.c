@@ -62,16 +62,35 @@ breakers_note_call(struct breakers *breakers, struct breaker_key key, struct ins
     }
 }
 
-/* A free place, else the one that was not used for the longest time. */
+static void
+forget(struct breakers *breakers, struct breaker *breaker)
+{
+    breaker->failures = 0;
+    breakers->count--;
+    breakers->count_by_link[breaker->key.link]--;
+}
+
+/* A free place, else the least recently used one of the link that holds the most. NULL: all their links hold fewer than key.link. */
 static struct breaker *
 add(struct breakers *breakers, struct breaker_key key)
 {
+    const uint16_t *held = breakers->count_by_link;
     struct breaker *set = &breakers->table[first_place(breakers, key)];
     struct breaker *place = set;
     for (size_t i = 1; i < BREAKERS_WAYS && place->failures > 0; i++) {
-        place = set[i].failures == 0 || set[i].since.ns < place->since.ns ? &set[i] : place;
+        int more = held[set[i].key.link] - held[place->key.link];
+        if (set[i].failures == 0 || more > 0 || (more == 0 && set[i].since.ns < place->since.ns)) {
+            place = &set[i];
+        }
     }
-    breakers->count += place->failures == 0;
+    if (place->failures > 0) {
+        if (held[place->key.link] < held[key.link]) {
+            return NULL;
+        }
+        forget(breakers, place);
+    }
+    breakers->count++;
+    breakers->count_by_link[key.link]++;
     *place = (struct breaker){ .key = key };
     return place;
 }
@@ -84,6 +103,9 @@ breakers_note_failure(struct breakers *breakers, struct breaker_key key, struct 
     }
     size_t at = find(breakers, key);
     struct breaker *breaker = at == NOWHERE ? add(breakers, key) : &breakers->table[at];
+    if (breaker == NULL) {
+        return false;
+    }
     breaker->since = now;
     if (has_tripped(breakers, breaker)) {
         return false;
@@ -100,8 +122,7 @@ breakers_note_success(struct breakers *breakers, struct breaker_key key)
         return false;
     }
     bool had_tripped = has_tripped(breakers, &breakers->table[at]);
-    breakers->table[at].failures = 0;
-    breakers->count--;
+    forget(breakers, &breakers->table[at]);
     return had_tripped;
 }
 
@@ -109,7 +130,7 @@ uint32_t
 breakers_count_open(const struct breakers *breakers, uint32_t link, struct instant now)
 {
     uint32_t count = 0;
-    for (size_t i = 0; i < COUNT_OF(breakers->table) && breakers->count > 0; i++) {
+    for (size_t i = 0; i < COUNT_OF(breakers->table) && breakers->count_by_link[link] > 0; i++) {
         const struct breaker *breaker = &breakers->table[i];
         count += breaker->key.link == link && is_open(breakers, breaker, now);
     }
@@ -119,10 +140,9 @@ breakers_count_open(const struct breakers *breakers, uint32_t link, struct insta
 void
 breakers_forget_link(struct breakers *breakers, uint32_t link)
 {
-    for (size_t i = 0; i < COUNT_OF(breakers->table) && breakers->count > 0; i++) {
+    for (size_t i = 0; i < COUNT_OF(breakers->table) && breakers->count_by_link[link] > 0; i++) {
         if (breakers->table[i].failures > 0 && breakers->table[i].key.link == link) {
-            breakers->table[i].failures = 0;
-            breakers->count--;
+            forget(breakers, &breakers->table[i]);
         }
     }
 }

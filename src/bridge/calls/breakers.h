@@ -7,13 +7,15 @@
  *   half open  after that: one call may try, which opens it again. Any success closes it
  *
  * Whoever chooses a provider takes one with an open breaker when there is no other. The table has a fixed size and holds only
- * providers whose last call failed; one that loses its place starts again as closed.
+ * providers whose last call failed; one that loses its place starts again as closed. A link never takes a place from a link
+ * that holds fewer.
  */
 #ifndef BRIDGE_CALLS_BREAKERS_H
 #define BRIDGE_CALLS_BREAKERS_H
 
 #include "base/hash.h"
 #include "base/instant.h"
+#include "core/limits.h"
 
 #define BREAKERS_SETS 128u
 #define BREAKERS_WAYS 8u
@@ -40,6 +42,7 @@ struct breakers {
     struct breakers_config config;
     struct hash_key hash_key;
     uint32_t count;
+    uint16_t count_by_link[RIB_LINKS_MAX];
     struct breaker table[BREAKERS_SETS * BREAKERS_WAYS];
 };
 

@@ -2,6 +2,7 @@
 /* forward.c - the pending tables. */
 #include "bridge/calls/forward.h"
 
+#include "base/share.h"
 #include "core/limits.h"
 
 /* Longer names of functions are rare. */
@@ -59,12 +60,35 @@ forward_count(const struct forward *forward)
     return forward->near.count + forward->far.count;
 }
 
+static bool
+has_slot(const struct forward *forward, uint32_t link)
+{
+    const struct share_pool slots = { CALLS_IN_FLIGHT_MAX, forward_count(forward),
+        forward->link_count };
+    return share_allows(slots, forward->accounts[link].calls, 1);
+}
+
+static void *
+take_copy(struct forward *forward, uint32_t link, size_t size)
+{
+    const struct share_pool memory = { forward->mem->cap, forward->mem->used, forward->link_count };
+    return share_allows(memory, forward->accounts[link].copied, size) ? mem_take(forward->mem, size)
+                                                                      : NULL;
+}
+
+struct identity *
+forward_share_identity(struct forward *forward, struct identity *identity)
+{
+    const struct function_identity view = identity_view(identity);
+    return identity_hold(forward->mem, &view);
+}
+
 struct near_call *
 forward_add_near(struct forward *forward, uint32_t link, struct member_back *back,
     struct span command, struct instant deadline, struct instant now)
 {
     size_t size = sizeof(struct near_call) + command.size;
-    bool room = forward_count(forward) < CALLS_IN_FLIGHT_MAX;
+    bool room = has_slot(forward, link);
     struct near_call *call = room ? pool_take(&forward->near_pool, size) : NULL;
     if (call == NULL) {
         return NULL;
@@ -73,6 +97,7 @@ forward_add_near(struct forward *forward, uint32_t link, struct member_back *bac
     *call = (struct near_call){
         .call_id = forward->next_call_id,
         .link = link,
+        .account = link,
         .back = back,
         .started_at = now,
         .command = pack_text(&packer, command),
@@ -84,6 +109,7 @@ forward_add_near(struct forward *forward, uint32_t link, struct member_back *bac
         pool_give(&forward->near_pool, call, size);
         return NULL;
     }
+    forward->accounts[link].calls++;
     tickets_add(&forward->near, &call->in_table, forward->next_call_id++);
     return call;
 }
@@ -101,7 +127,7 @@ bool
 forward_keep_near(struct forward *forward, struct near_call *call, const struct near_again *again)
 {
     size_t size = again_size(again);
-    struct near_again *kept = mem_take(forward->mem, size);
+    struct near_again *kept = take_copy(forward, call->account, size);
     if (kept == NULL) {
         return false;
     }
@@ -119,6 +145,7 @@ forward_keep_near(struct forward *forward, struct near_call *call, const struct 
     message->kwargs = pack_text(&packer, message->kwargs);
     pack_done(&packer);
     call->again = kept;
+    forward->accounts[call->account].copied += size;
     return true;
 }
 
@@ -154,9 +181,11 @@ forward_end_near(struct forward *forward, struct near_call *call)
 {
     list_remove(&call->gathered);
     heap_remove(&forward->deadlines, &call->deadline);
+    forward->accounts[call->account].calls--;
     tickets_remove(&forward->near, &call->in_table);
     call_limit_release(call->limit);
     if (call->again != NULL) {
+        forward->accounts[call->account].copied -= call->again->size;
         mem_give(forward->mem, call->again, call->again->size);
     }
     pool_give(&forward->near_pool, call, call->size);
@@ -165,7 +194,7 @@ forward_end_near(struct forward *forward, struct near_call *call)
 struct far_call *
 forward_add_far(struct forward *forward, uint32_t link, uint64_t call_id, struct instant now)
 {
-    bool room = forward_count(forward) < CALLS_IN_FLIGHT_MAX;
+    bool room = has_slot(forward, link);
     struct far_call *call = room ? pool_take(&forward->far_pool, sizeof(*call)) : NULL;
     if (call == NULL) {
         return NULL;
@@ -174,9 +203,11 @@ forward_add_far(struct forward *forward, uint32_t link, uint64_t call_id, struct
         .ticket = forward->next_ticket,
         .call_id = call_id,
         .link = link,
+        .account = link,
         .started_at = now,
     };
     list_init(&call->gathered);
+    forward->accounts[link].calls++;
     tickets_add(&forward->far, &call->in_table, forward->next_ticket++);
     return call;
 }
@@ -192,6 +223,9 @@ forward_end_far(struct forward *forward, struct far_call *call)
 {
     forward_let_go_far(forward, call);
     list_remove(&call->gathered);
+    identity_release(call->exported_as);
+    identity_release(call->served_as);
+    forward->accounts[call->account].calls--;
     tickets_remove(&forward->far, &call->in_table);
     call_limit_release(call->limit);
     pool_give(&forward->far_pool, call, sizeof(*call));
@@ -203,7 +237,7 @@ forward_hold_far(struct forward *forward, struct far_call *call, const struct li
 {
     size_t size = sizeof(struct far_held) + message->id.size + message->trace.size +
                   message->args.size + message->kwargs.size;
-    struct far_held *held = mem_take(forward->mem, size);
+    struct far_held *held = take_copy(forward, call->account, size);
     if (held == NULL) {
         return false;
     }
@@ -222,6 +256,7 @@ forward_hold_far(struct forward *forward, struct far_call *call, const struct li
     held->size = size;
     held->call = call;
     call->held = held;
+    forward->accounts[call->account].copied += size;
     list_push(&forward->held, &held->in_order);
     return true;
 }
@@ -232,6 +267,7 @@ forward_let_go_far(struct forward *forward, struct far_call *call)
     struct far_held *held = call->held;
     if (held != NULL) {
         call->held = NULL;
+        forward->accounts[call->account].copied -= held->size;
         heap_remove(&forward->held_until, &held->until);
         list_remove(&held->in_order);
         list_push(&forward->spent, &held->in_order);

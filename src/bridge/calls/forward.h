@@ -12,6 +12,9 @@
  *
  * A call that only passes through is both: far on the link it came over, near on the one it goes on over.
  *
+ * Call slots and the memory for copies of arguments are shared among the links (base/share.h). A call in transit is charged
+ * twice to the link that it came over.
+ *
  * A near call that may have to go over another link keeps what it takes to send it again (calls_again.c).
  */
 #ifndef BRIDGE_CALLS_FORWARD_H
@@ -43,6 +46,7 @@ struct near_call {
     struct ticket in_table;
     uint64_t call_id;
     uint32_t link;
+    uint32_t account;               /* the link that is charged for it */
     struct member_back *back;       /* a node of our cluster waits; or NULL: */
     uint64_t far_ticket;            /* the far call does that goes on over this link; or 0: */
     uint32_t probe;                 /* one of the link's probes does: its number there */
@@ -75,6 +79,9 @@ struct far_call {
     uint64_t call_id;  /* the far bridge's */
     uint64_t route_id; /* likewise; set by the caller */
     uint32_t link;
+    uint32_t account;             /* the link that is charged for it */
+    struct identity *exported_as; /* the function as the far side knows it; held, or NULL */
+    struct identity *served_as;   /* the function as its provider knows it; likewise */
     uint64_t
         near_call_id; /* the near call by which it goes on over another link; 0: a node works on it */
     struct repeat *repeat;    /* it is known by its id, too; or NULL */
@@ -90,6 +97,11 @@ struct far_call {
     struct list gathered;
 };
 
+struct forward_account {
+    uint32_t calls;
+    size_t copied; /* bytes */
+};
+
 struct forward {
     struct mem *mem;
     struct pool near_pool;
@@ -102,13 +114,15 @@ struct forward {
     struct list spent;      /* what is held no longer: the actions of this step may point to it */
     uint64_t next_call_id;
     uint64_t next_ticket;
+    uint32_t link_count; /* parties of the shares; set by the owner */
+    struct forward_account accounts[RIB_LINKS_MAX];
 };
 
 void forward_init(struct forward *forward, struct mem *mem);
 /* The `back` of each near call was answered or dropped before. */
 void forward_destroy(struct forward *forward);
 
-/* NULL: CALLS_IN_FLIGHT_MAX or no memory; `back` is still the caller's. Else it takes it. */
+/* NULL: the link has used its share of CALLS_IN_FLIGHT_MAX, or no memory; `back` is still the caller's. Else it takes it. */
 MUST_CHECK struct near_call *forward_add_near(struct forward *forward, uint32_t link,
     struct member_back *back, struct span command, struct instant deadline, struct instant now);
 /* Keep what it takes to send it again; `again` borrows. false: no memory, it goes once. */
@@ -120,6 +134,9 @@ struct near_call *forward_due_near(const struct forward *forward, struct instant
 struct instant forward_deadline(const struct forward *forward);
 /* Takes it out and frees it; the caller has used up `back`. */
 void forward_end_near(struct forward *forward, struct near_call *call);
+
+/* Another hold of an identity that the tables keep, for far_call.exported_as and .served_as. */
+struct identity *forward_share_identity(struct forward *forward, struct identity *identity);
 
 /* NULL: as above. */
 MUST_CHECK struct far_call *forward_add_far(

@@ -25,6 +25,9 @@ repeats_init(struct repeats *repeats, struct mem *mem, struct hash_key hash_key)
     *repeats = (struct repeats){ .mem = mem, .hash_key = hash_key };
     map_init(&repeats->by_id, mem, id_same);
     list_init(&repeats->answered);
+    for (uint32_t i = 0; i < RIB_LINKS_MAX; i++) {
+        list_init(&repeats->accounts[i].answered);
+    }
 }
 
 static size_t
@@ -70,6 +73,14 @@ repeats_find(const struct repeats *repeats, struct span id)
 void
 repeats_forget(struct repeats *repeats, struct repeat *repeat)
 {
+    if (repeat->ticket == 0) {
+        struct repeats_account *account = &repeats->accounts[repeat->link];
+        list_remove(&repeat->in_link);
+        account->size -= repeat->text_size;
+        account->count--;
+        repeats->answer_count--;
+        repeats->active_links -= account->count == 0;
+    }
     list_remove(&repeat->in_order);
     map_remove(&repeats->by_id, hash_id(repeats, repeat->id), repeat->id);
     free_repeat(repeats, repeat);
@@ -82,20 +93,46 @@ oldest_answered(const struct repeats *repeats)
     return list_empty(answered) ? NULL : CONTAINER_OF(answered->next, struct repeat, in_order);
 }
 
-struct repeat *
-repeats_begin(struct repeats *repeats, struct span id, uint64_t ticket)
+static bool
+holds_its_share(const struct repeats *repeats, uint32_t link, bool by_size, uint32_t links)
 {
-    struct repeat *oldest = oldest_answered(repeats);
-    if (repeats->by_id.count >= REPEATS_COUNT_MAX && oldest != NULL) {
-        repeats_forget(repeats, oldest);
+    const struct repeats_account *account = &repeats->accounts[link];
+    return account->count > 0 && (by_size ? account->size > REPEATS_SIZE_MAX / links
+                                          : account->count >= repeats->answer_count / links);
+}
+
+/* Drop the oldest answer of a link that holds its share or more, else of `link` itself. false: there is none. */
+static bool
+make_room(struct repeats *repeats, uint32_t link, bool by_size)
+{
+    uint32_t links = repeats->active_links + (repeats->accounts[link].count == 0);
+    for (uint32_t i = 0;
+         i < RIB_LINKS_MAX && links > 1 && !holds_its_share(repeats, link, by_size, links); i++) {
+        if (holds_its_share(repeats, repeats->victim, by_size, links)) {
+            link = repeats->victim;
+        } else {
+            repeats->victim = (repeats->victim + 1) % RIB_LINKS_MAX;
+        }
     }
-    bool room = repeats->by_id.count < REPEATS_COUNT_MAX;
+    const struct list *answered = &repeats->accounts[link].answered;
+    if (list_empty(answered)) {
+        return false;
+    }
+    repeats_forget(repeats, CONTAINER_OF(answered->next, struct repeat, in_link));
+    return true;
+}
+
+struct repeat *
+repeats_begin(struct repeats *repeats, uint32_t link, struct span id, uint64_t ticket)
+{
+    bool room = repeats->by_id.count < REPEATS_COUNT_MAX || make_room(repeats, link, false);
     struct repeat *repeat = room ? mem_take(repeats->mem, sizeof(*repeat)) : NULL;
     if (repeat == NULL) {
         return NULL;
     }
     memcpy(repeat->id, id.data, LINK_CALL_ID_SIZE);
     repeat->ticket = ticket;
+    repeat->link = link;
     list_init(&repeat->in_order);
     if (!map_insert(&repeats->by_id, hash_id(repeats, repeat->id), repeat)) {
         mem_give(repeats->mem, repeat, sizeof(*repeat));
@@ -109,12 +146,10 @@ repeats_answered(struct repeats *repeats, struct repeat *repeat, const struct li
     struct instant now)
 {
     size_t size = reply_size(reply);
-    struct repeat *oldest;
-    while (repeats->size > 0 && size > REPEATS_SIZE_MAX - repeats->size &&
-           (oldest = oldest_answered(repeats)) != NULL) {
-        repeats_forget(repeats, oldest);
-    }
     bool fits = size <= REPEATS_SIZE_MAX;
+    while (fits && size > REPEATS_SIZE_MAX - repeats->size) {
+        fits = make_room(repeats, repeat->link, true);
+    }
     void *texts = fits && size > 0 ? mem_take(repeats->mem, size) : NULL;
     if (!fits || (size > 0 && texts == NULL)) {
         repeats_forget(repeats, repeat);
@@ -132,6 +167,12 @@ repeats_answered(struct repeats *repeats, struct repeat *repeat, const struct li
     repeat->forget_at = instant_after(now, REPEATS_KEEP_NS);
     repeats->size += size;
     list_push(&repeats->answered, &repeat->in_order);
+    struct repeats_account *account = &repeats->accounts[repeat->link];
+    list_push(&account->answered, &repeat->in_link);
+    repeats->active_links += account->count == 0;
+    repeats->answer_count++;
+    account->count++;
+    account->size += size;
 }
 
 void

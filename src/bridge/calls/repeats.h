@@ -5,7 +5,9 @@
  *
  * A call that is under way is not executed a second time: whoever asked last gets its answer. One that was answered is
  * answered the same again, for REPEATS_KEEP_NS. Bounded in number and bytes; what is forgotten is executed again if
- * it comes again, as its function allows.
+ * it comes again, as its function allows. A link within an even share of the bounds loses no answer to another link.
+ *
+ * A far side chooses its ids freely, so the table is indexed by calls_again_key(), not by the id as it came.
  */
 #ifndef BRIDGE_CALLS_REPEATS_H
 #define BRIDGE_CALLS_REPEATS_H
@@ -16,6 +18,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "bridge/link/link_codec.h"
+#include "core/limits.h"
 
 /* Whoever sends a call again does so within its deadline. */
 #define REPEATS_KEEP_NS   (60 * SEC_NS)
@@ -29,7 +32,16 @@ struct repeat {
     struct link_reply reply; /* its texts are of the repeat's own; call_id means nothing */
     struct instant forget_at;
     struct list in_order;
+    struct list in_link;
     size_t text_size;
+    uint32_t link; /* charged for the answer */
+};
+
+/* The answers that are kept for one link. */
+struct repeats_account {
+    struct list answered; /* the oldest first */
+    size_t count;
+    size_t size;
 };
 
 struct repeats {
@@ -39,6 +51,10 @@ struct repeats {
     struct list answered; /* the oldest first */
     size_t size;          /* bytes of answers */
     uint64_t recognised;  /* calls that came again */
+    size_t answer_count;
+    uint32_t active_links; /* accounts that hold answers */
+    uint32_t victim;       /* the search for an answer to drop starts at this account */
+    struct repeats_account accounts[RIB_LINKS_MAX];
 };
 
 void repeats_init(struct repeats *repeats, struct mem *mem, struct hash_key hash_key);
@@ -48,7 +64,8 @@ void repeats_destroy(struct repeats *repeats);
 struct repeat *repeats_find(const struct repeats *repeats, struct span id);
 
 /* It is executed as the far call of this ticket. NULL: no room; it is not recognised when it comes again. */
-struct repeat *repeats_begin(struct repeats *repeats, struct span id, uint64_t ticket);
+struct repeat *repeats_begin(
+    struct repeats *repeats, uint32_t link, struct span id, uint64_t ticket);
 
 /* This is the answer. The repeat may be forgotten at once. */
 void repeats_answered(struct repeats *repeats, struct repeat *repeat,

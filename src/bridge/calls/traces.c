@@ -21,9 +21,9 @@ traces_note(struct traces *traces, const struct call_trace *trace)
 {
     size_t size = trace->id.size + trace->function.size + trace->hops.size;
     if (traces->last.count == TRACES_MAX) {
-        fifo_pop(&traces->last);
+        fifo_pop(&traces->last, trace->link);
     }
-    struct call_trace *kept = fifo_push(&traces->last, sizeof(*kept) + size);
+    struct call_trace *kept = fifo_push(&traces->last, trace->link, sizeof(*kept) + size);
     if (kept == NULL) {
         return;
     }

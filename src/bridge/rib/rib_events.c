@@ -29,9 +29,9 @@ keep(struct rib *rib, const struct rib_event *event)
                        event->renamed_to.size;
     /* The oldest first, so that a full account has room for the newest. */
     if (events->count == RIB_EVENTS_MAX) {
-        fifo_pop(events);
+        fifo_pop(events, event->link);
     }
-    struct rib_event *kept = fifo_push(events, sizeof(*kept) + text_size);
+    struct rib_event *kept = fifo_push(events, event->link, sizeof(*kept) + text_size);
     if (kept == NULL) {
         return;
     }

@@ -37,7 +37,7 @@ size_of(size_t number)
 static void
 push(size_t number)
 {
-    uint8_t *item = fifo_push(&fifo, size_of(number));
+    uint8_t *item = fifo_push(&fifo, 0, size_of(number));
     ck_assert_ptr_nonnull(item);
     ck_assert_uint_eq((uintptr_t)item % _Alignof(max_align_t), 0);
     memset(item, (int)number, size_of(number));
@@ -73,7 +73,7 @@ START_TEST(items_are_found_from_the_newest_to_the_oldest)
 {
     for (size_t number = 1; number <= 1000; number++) {
         if (number > LIVING_MAX) {
-            fifo_pop(&fifo);
+            fifo_pop(&fifo, 0);
         }
         push(number);
         if (number % 50 == 0) {
@@ -91,14 +91,14 @@ START_TEST(memory_follows_what_lives)
     size_t used = mem.used;
     for (size_t number = LIVING_MAX + 1; number <= 10000; number++) {
         push(number);
-        fifo_pop(&fifo);
+        fifo_pop(&fifo, 0);
         /* Items of up to 2,000 bytes, and two blocks that are in part empty. */
         ck_assert_uint_le(mem.used, LIVING_MAX * 2048 + 2 * FIFO_BLOCK_SIZE);
     }
     ck_assert_uint_le(mem.peak, LIVING_MAX * 2048 + 2 * FIFO_BLOCK_SIZE);
     ck_assert_uint_ge(used, LIVING_MAX * sizeof(size_t));
     for (size_t left = LIVING_MAX; left > 0; left--) {
-        fifo_pop(&fifo);
+        fifo_pop(&fifo, 0);
     }
     ck_assert_ptr_null(fifo_newest(&fifo));
     ck_assert_uint_eq(mem.used, 0);
@@ -107,17 +107,41 @@ START_TEST(memory_follows_what_lives)
 }
 END_TEST
 
+START_TEST(noisy_owner_leaves_the_items_of_others)
+{
+    size_t counts[4] = { 0 };
+    for (uint32_t number = 0; number < 5000; number++) {
+        uint32_t owner = number % 1000 == 0 ? 3 : number > 3000 && number % 10 == 1;
+        if (fifo.count == 99) {
+            fifo_pop(&fifo, owner);
+        }
+        uint32_t *item = fifo_push(&fifo, owner, 2 * sizeof(*item));
+        item[0] = number;
+        item[1] = owner;
+    }
+    uint32_t newer = UINT32_MAX;
+    for (const uint32_t *item = fifo_newest(&fifo); item != NULL; item = fifo_older(item)) {
+        ck_assert_uint_lt(item[0], newer);
+        newer = item[0];
+        counts[item[1]]++;
+    }
+    ck_assert_uint_eq(counts[3], 5);
+    ck_assert_uint_eq(counts[1], 33);
+    ck_assert_uint_eq(counts[0], 61);
+}
+END_TEST
+
 START_TEST(item_may_be_larger_than_a_block)
 {
     push(1);
-    uint8_t *large = fifo_push(&fifo, 3 * FIFO_BLOCK_SIZE);
+    uint8_t *large = fifo_push(&fifo, 0, 3 * FIFO_BLOCK_SIZE);
     ck_assert_ptr_nonnull(large);
     memset(large, 0xaa, 3 * FIFO_BLOCK_SIZE);
     push(2);
     ck_assert_ptr_eq(fifo_older(fifo_newest(&fifo)), large);
-    fifo_pop(&fifo);
+    fifo_pop(&fifo, 0);
     ck_assert_ptr_null(fifo_older(large));
-    fifo_pop(&fifo);
+    fifo_pop(&fifo, 0);
     assert_items(2, 2);
 }
 END_TEST
@@ -127,7 +151,7 @@ START_TEST(without_memory_what_was_there_stays)
     mem_init(&mem, BLOCK_ROOM);
     size_t number = 1;
     while (mem.denied == 0) {
-        uint8_t *item = fifo_push(&fifo, size_of(number));
+        uint8_t *item = fifo_push(&fifo, 0, size_of(number));
         if (item != NULL) {
             memset(item, (int)number, size_of(number));
             memcpy(item, &number, sizeof(number));
@@ -151,6 +175,7 @@ main(void)
     tcase_add_test(tcase, memory_follows_what_lives);
     tcase_add_test(tcase, item_may_be_larger_than_a_block);
     tcase_add_test(tcase, without_memory_what_was_there_stays);
+    tcase_add_test(tcase, noisy_owner_leaves_the_items_of_others);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);

@@ -194,12 +194,27 @@ START_TEST(full_table_keeps_the_latest_failures)
 }
 END_TEST
 
+START_TEST(failures_of_one_link_leave_the_breakers_of_another)
+{
+    static struct breakers breakers = { .config = { 1, SEC_NS }, .hash_key = { 1, 2 } };
+    const struct breaker_key early = { .link = 1, .route_id = 1 };
+    const struct breaker_key late = { .link = 1, .route_id = 2 };
+    struct instant now = { 0 };
+    ck_assert(breakers_note_failure(&breakers, early, now));
+    for (; now.ns < 10 * COUNT_OF(breakers.table); now.ns++) {
+        breakers_note_failure(&breakers, (struct breaker_key){ .route_id = now.ns }, now);
+    }
+    ck_assert(breakers_note_failure(&breakers, late, now));
+    ck_assert_uint_eq(breakers_count_open(&breakers, 1, now), 2);
+}
+END_TEST
+
 START_TEST(after_the_reserve_one_call_in_ten_is_repeated)
 {
     open_two_links(0);
     for (uint32_t i = 0; i < RETRY_BUDGET_RESERVE; i++) {
-        CHECK(retry_budget_allows(&rig.bridges[US].bridge->retry_budget));
-        retry_budget_note_repeat(&rig.bridges[US].bridge->retry_budget);
+        CHECK(retry_budget_allows(&rig.bridges[US].bridge->ports[0].retry_budget));
+        retry_budget_note_repeat(&rig.bridges[US].bridge->ports[0].retry_budget);
     }
     for (uint32_t i = 1; i <= 30; i++) {
         struct span call = rig_peer_call(&rig, node, "f", "[]");
@@ -232,6 +247,7 @@ main(void)
     tcase_add_loop_test(tcase, failing_node_is_avoided_unless_it_is_the_last, 0, 2);
     tcase_add_test(tcase, full_table_keeps_the_latest_failures);
     tcase_add_test(tcase, after_the_reserve_one_call_in_ten_is_repeated);
+    tcase_add_test(tcase, failures_of_one_link_leave_the_breakers_of_another);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);

@@ -42,7 +42,7 @@ id_of(uint64_t number)
 START_TEST(call_is_known_while_it_runs_and_for_a_while_after_its_answer)
 {
     ck_assert_ptr_null(repeats_find(&repeats, id_of(1)));
-    struct repeat *repeat = repeats_begin(&repeats, id_of(1), 77);
+    struct repeat *repeat = repeats_begin(&repeats, 0, id_of(1), 77);
     ck_assert_ptr_eq(repeats_find(&repeats, id_of(1)), repeat);
     ck_assert_uint_eq(repeat->ticket, 77);
     ck_assert_ptr_null(repeats_find(&repeats, id_of(2)));
@@ -58,22 +58,22 @@ END_TEST
 
 START_TEST(call_that_was_not_answered_can_be_forgotten)
 {
-    repeats_forget(&repeats, repeats_begin(&repeats, id_of(1), 77));
+    repeats_forget(&repeats, repeats_begin(&repeats, 0, id_of(1), 77));
     ck_assert_ptr_null(repeats_find(&repeats, id_of(1)));
-    ck_assert_ptr_nonnull(repeats_begin(&repeats, id_of(1), 78));
+    ck_assert_ptr_nonnull(repeats_begin(&repeats, 0, id_of(1), 78));
 }
 END_TEST
 
 START_TEST(oldest_answer_makes_room_and_calls_under_way_do_not)
 {
     for (uint64_t i = 0; i < REPEATS_COUNT_MAX; i++) {
-        struct repeat *repeat = repeats_begin(&repeats, id_of(i), i + 1);
+        struct repeat *repeat = repeats_begin(&repeats, 0, id_of(i), i + 1);
         ck_assert_ptr_nonnull(repeat);
         if (i % 2 == 1) {
             repeats_answered(&repeats, repeat, &reply, start);
         }
     }
-    ck_assert_ptr_nonnull(repeats_begin(&repeats, id_of(REPEATS_COUNT_MAX), 1));
+    ck_assert_ptr_nonnull(repeats_begin(&repeats, 0, id_of(REPEATS_COUNT_MAX), 1));
     ck_assert_ptr_nonnull(repeats_find(&repeats, id_of(0)));
     ck_assert_ptr_null(repeats_find(&repeats, id_of(1)));
     ck_assert_ptr_nonnull(repeats_find(&repeats, id_of(3)));
@@ -84,9 +84,9 @@ END_TEST
 START_TEST(nothing_makes_room_for_more_than_may_be_under_way)
 {
     for (uint64_t i = 0; i < REPEATS_COUNT_MAX; i++) {
-        ck_assert_ptr_nonnull(repeats_begin(&repeats, id_of(i), i + 1));
+        ck_assert_ptr_nonnull(repeats_begin(&repeats, 0, id_of(i), i + 1));
     }
-    ck_assert_ptr_null(repeats_begin(&repeats, id_of(REPEATS_COUNT_MAX), 1));
+    ck_assert_ptr_null(repeats_begin(&repeats, 0, id_of(REPEATS_COUNT_MAX), 1));
 }
 END_TEST
 
@@ -95,7 +95,7 @@ START_TEST(answers_are_bounded_in_bytes)
     static uint8_t large[10 * 1024 * 1024];
     const struct link_reply answer = { .body = { large, sizeof(large) } };
     for (uint64_t i = 0; i < 5; i++) {
-        repeats_answered(&repeats, repeats_begin(&repeats, id_of(i), i + 1), &answer, start);
+        repeats_answered(&repeats, repeats_begin(&repeats, 0, id_of(i), i + 1), &answer, start);
         ck_assert_uint_le(repeats.size, REPEATS_SIZE_MAX);
     }
     ck_assert_ptr_null(repeats_find(&repeats, id_of(0)));
@@ -105,12 +105,28 @@ START_TEST(answers_are_bounded_in_bytes)
 }
 END_TEST
 
+START_TEST(link_that_fills_the_table_leaves_the_answers_of_another)
+{
+    static uint8_t large[4 * 1024 * 1024];
+    const struct link_reply answer = { .body = { large, _i == 0 ? sizeof(large) : 1 } };
+    uint64_t count = _i == 0 ? 20 : REPEATS_COUNT_MAX + 10;
+    repeats_answered(&repeats, repeats_begin(&repeats, 7, id_of(0), 1), &answer, start);
+    for (uint64_t i = 1; i <= count; i++) {
+        repeats_answered(
+            &repeats, repeats_begin(&repeats, i == count ? 7 : 3, id_of(i), 1), &answer, start);
+    }
+    ck_assert_ptr_nonnull(repeats_find(&repeats, id_of(0)));
+    ck_assert_ptr_null(repeats_find(&repeats, id_of(1)));
+    ck_assert_ptr_nonnull(repeats_find(&repeats, id_of(count)));
+}
+END_TEST
+
 START_TEST(without_memory_nothing_is_known)
 {
     mem.cap = mem.used;
-    ck_assert_ptr_null(repeats_begin(&repeats, id_of(1), 1));
+    ck_assert_ptr_null(repeats_begin(&repeats, 0, id_of(1), 1));
     mem.cap = (size_t)1024 * 1024;
-    struct repeat *repeat = repeats_begin(&repeats, id_of(1), 1);
+    struct repeat *repeat = repeats_begin(&repeats, 0, id_of(1), 1);
     mem.cap = mem.used;
     repeats_answered(&repeats, repeat, &reply, start);
     ck_assert_ptr_null(repeats_find(&repeats, id_of(1)));
@@ -129,6 +145,7 @@ main(void)
     tcase_add_test(tcase, nothing_makes_room_for_more_than_may_be_under_way);
     tcase_add_test(tcase, answers_are_bounded_in_bytes);
     tcase_add_test(tcase, without_memory_nothing_is_known);
+    tcase_add_loop_test(tcase, link_that_fills_the_table_leaves_the_answers_of_another, 0, 2);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);
