@@ -92,6 +92,7 @@ create_tables(struct bridge *bridge)
         .advertisement_interval_ns = config->advertisement_interval_ns,
         .owner = bridge,
         .is_served = cluster_port_serves,
+        .is_exact = cluster_port_is_exact,
     };
     bridge->rib = rib_create(&rib);
     struct member_events events = cluster_port_events(bridge);
@@ -100,6 +101,7 @@ create_tables(struct bridge *bridge)
     if (bridge->rib == NULL || bridge->member == NULL) {
         return false;
     }
+    rib_use_catalog(bridge->rib, member_catalog(bridge->member));
     bool whole = true;
     for (uint32_t i = 0; i < count; i++) {
         whole = whole && call_limits_replace(&bridge->ports[i].limits, bridge->policies[i],

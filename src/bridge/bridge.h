@@ -157,6 +157,7 @@ struct bridge_stats {
     struct member_stats member;
     uint64_t functions_known;   /* in the cluster's catalog, ours included */
     uint64_t functions_offered; /* imported functions in the cluster now */
+    uint64_t functions_dropped; /* for lack of memory, since the start */
     uint64_t nodes_known;
     uint64_t calls_recognised; /* calls that came again, and were not executed again */
     uint64_t links_refused;    /* connections that no link is configured for */

@@ -6,8 +6,11 @@ struct bridge_stats
 bridge_stats(const struct bridge *bridge)
 {
     const struct catalog *catalog = member_catalog(bridge->member);
+    const struct member_stats member = member_stats(bridge->member);
     return (struct bridge_stats){
-        .member = member_stats(bridge->member),
+        .member = member,
+        .functions_dropped =
+            rib_counts(bridge->rib)->dropped + member.rejects[PRUNE_LIMIT_EXCEEDED],
         .functions_known = catalog_count(catalog),
         .functions_offered = rib_counts(bridge->rib)->offers_made,
         .nodes_known = catalog_node_count(catalog),

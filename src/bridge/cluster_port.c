@@ -17,6 +17,9 @@
 /* Tags of an imported function: policy's, and ours. */
 #define ORIGIN_TAG_MAX (sizeof(ADVERTISEMENT_TAG_ORIGIN) + NAME_SIZE_MAX)
 
+/* Reference servers choose by reported load alone. With this much, the bridge loses against each local provider. */
+#define FALLBACK_LOAD 100000u
+
 /* Catalog to RIB. */
 
 /* With its spec as links carry it, which says nothing of the node. One that cannot be read is none, but stays known. */
@@ -72,6 +75,14 @@ changed(void *owner, const struct catalog_change *change)
 }
 
 bool
+cluster_port_is_exact(void *owner, struct span node_id)
+{
+    (void)owner;
+    (void)node_id;
+    return false;
+}
+
+bool
 cluster_port_serves(void *owner, struct span name)
 {
     const struct bridge *bridge = owner;
@@ -115,9 +126,9 @@ dial_failed(void *owner)
 /* RIB to cluster. */
 
 static struct text_list
-offered_tags(struct bridge *bridge, const struct advertisement *out)
+offered_tags(struct bridge *bridge, const struct advertisement *out, bool fallback)
 {
-    struct span *tags = arena_take(&bridge->arena, (out->tags.count + 1) * sizeof(*tags));
+    struct span *tags = arena_take(&bridge->arena, (out->tags.count + 2) * sizeof(*tags));
     struct span origin[] = { SPAN(ADVERTISEMENT_TAG_ORIGIN), out->origin };
     struct buf text;
     buf_init(&text, &bridge->mem, ORIGIN_TAG_MAX);
@@ -136,6 +147,9 @@ offered_tags(struct bridge *bridge, const struct advertisement *out)
         }
     }
     tags[count++] = tag;
+    if (fallback) {
+        tags[count++] = SPAN("mpreg-bridge:fallback");
+    }
     return (struct text_list){ .items = tags, .count = count };
 }
 
@@ -183,7 +197,7 @@ make_offer(struct bridge *bridge, struct rib_offer *offer, struct now now)
     struct member_offer made = {
         .identity = rib_offer_identity(offer),
         .resources = rib_offer_resources(offer),
-        .tags = offered_tags(bridge, &out),
+        .tags = offered_tags(bridge, &out, rib_offer_is_fallback(bridge->rib, offer)),
         .scope = out.scope,
         .context = offer,
     };

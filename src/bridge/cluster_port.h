@@ -8,6 +8,8 @@
 struct member_events cluster_port_events(struct bridge *bridge);
 /* Whether a node of the cluster that serves this name can be called now. `owner` is the bridge. */
 bool cluster_port_serves(void *owner, struct span name);
+/* For rib_config.is_exact. */
+bool cluster_port_is_exact(void *owner, struct span node_id);
 /* Make the cluster see what the RIB has chosen. */
 void cluster_port_settle(struct bridge *bridge, struct now now);
 

@@ -60,7 +60,8 @@ is_exported(void *owner, const struct catalog_entry *entry)
     return rib_export_leads_to(bridge->rib, admission->exported, entry) &&
            (!admission->repeats ||
                text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT))) &&
-           is_within(admission, entry);
+           is_within(admission, entry) &&
+           !rib_has_denied_twin(bridge->rib, admission->exported->link, entry);
 }
 
 /* The best node within the first reach that has one: *reach is which. */

@@ -220,13 +220,17 @@ find_import(const struct rib_world *world, uint32_t link, uint64_t route_id)
 }
 
 static bool
-is_local(const struct rib_world *world, struct span name)
+is_covered(const struct rib_world *world, const struct advertisement *out)
 {
     for (uint32_t i = 0; i < RIB_WORLD_SERVICES; i++) {
         uint32_t node = i / RIB_WORLD_FUNCTIONS;
         uint32_t function = i % RIB_WORLD_FUNCTIONS;
+        const struct function_key local = rib_rig_endpoint(rib_world_functions[function]).key;
+        bool covers = !span_equal(local.identity.function_id, out->identity.function_id) ||
+                      (function_identity_equal(&local.identity, &out->identity) &&
+                          text_list_includes(&local.resources, &out->resources));
         if (world->provided[node][function] && world->tags[node][function] != 3 &&
-            span_is(name, rib_world_functions[function].name)) {
+            span_equal(out->identity.name, local.identity.name) && covers) {
             return true;
         }
     }
@@ -246,12 +250,12 @@ same_offer(const struct rib_import *a, const struct rib_import *b)
 static bool
 is_eligible(struct rib_world *world, const struct rib_import *import)
 {
-    struct span name = rib_import_out(import).identity.name;
+    const struct advertisement out = rib_import_out(import);
     switch (policy_overlap(world->rig.policies[import->link])) {
     case POLICY_OVERLAP_PREFER_LOCAL:
-        return !is_local(world, name);
+        return !is_covered(world, &out);
     case POLICY_OVERLAP_FAILOVER:
-        return !rib_world_is_served(world, name);
+        return !is_covered(world, &out) || !rib_world_is_served(world, out.identity.name);
     case POLICY_OVERLAP_BALANCE:
         return true;
     }

@@ -87,6 +87,7 @@ init_link(struct rib *rib, uint32_t index)
     list_init(&link->waiting);
     list_init(&link->blocked);
     rib_damping_init_link(rib, index);
+    rib_slots_init(rib, index);
 }
 
 struct rib *
@@ -126,6 +127,12 @@ rib_create(const struct rib_config *config)
     return rib;
 }
 
+void
+rib_use_catalog(struct rib *rib, const struct catalog *catalog)
+{
+    rib->catalog = catalog;
+}
+
 bool
 rib_add_link(struct rib *rib)
 {
@@ -135,7 +142,8 @@ rib_add_link(struct rib *rib)
     init_link(rib, link);
     rib_policies_init_link(rib, link);
     rib->links[link].retired = true;
-    if (!rib_add_slots(rib, link)) {
+    if (!rib_slots_reserve(rib, link)) {
+        rib_slots_destroy(rib, link);
         rib->links[link] = (struct rib_link){ .policy = NULL };
         return false;
     }
@@ -191,12 +199,13 @@ rib_free(struct rib *rib)
     }
     for (uint32_t i = 0; i < rib->config.link_count; i++) {
         rib_report_destroy(rib, i);
-        mem_give(mem, rib->links[i].later_slots, rib->links[i].later_size);
+        rib_slots_destroy(rib, i);
         heap_destroy(&rib->links[i].announcing.paced);
         map_destroy(&rib->links[i].exports);
         map_destroy(&rib->links[i].routes);
         map_destroy(&rib->links[i].imports);
     }
+    rib_numbers_destroy(rib);
     map_destroy(&rib->services);
     map_destroy(&rib->names);
     map_destroy(&rib->offers);

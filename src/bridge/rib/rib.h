@@ -52,6 +52,11 @@ struct rib;
 /* The last events that are kept for reading, of each kind. */
 #define RIB_EVENTS_MAX 10000u
 
+/* The reason of a service that policy accepts, but that has a rejected twin on each of its nodes (rib_twins.c). */
+#define RIB_TEXT_WITHHELD                                                                          \
+    "withheld: its node could run a denied function of the same name instead; give that one "      \
+    "another name or node, or use mpreg-node 0.3.0 or later"
+
 /* One advertisement that goes out over one link. Open for reading. */
 struct rib_export {
     uint64_t route_id;
@@ -64,6 +69,7 @@ struct rib_export {
     uint32_t epoch;          /* private: of the announcing that it was announced in last */
     uint16_t link;
     bool merge;             /* it may stand for other functions too: rib_export_sources() */
+    bool uncompressed;      /* its rule turns compression off */
     struct instant told_at; /* private: likewise, also of its last life; 0: never */
     struct heap_node due;   /* private: in rib_announcing.paced */
     struct list slots;      /* of the services behind it */
@@ -92,6 +98,8 @@ struct rib_import {
     uint32_t compared;        /* private */
     uint32_t in_size; /* POLICY_LIMIT_BYTES: of this and of `in`, as if nothing of it were shared */
     uint16_t link;
+    uint16_t weight;   /* CANDIDATE: its share of calls among equally good links */
+    bool uncompressed; /* CANDIDATE: its rule turns compression off */
     uint8_t
         retries;  /* CANDIDATE: how often a call may go again although it may have been executed */
     bool asked;   /* its rules, or their default */
@@ -117,6 +125,7 @@ struct rib_offer {
     struct rib_import *chosen; /* NULL: no candidate is left, or `overlap` keeps all of them back */
     struct rib_import *made;   /* what is offered in the cluster now */
     enum rib_offer_state state;
+    bool fallback;               /* `made` is offered as a fallback: rib_offer_is_fallback() */
     uint32_t decided;            /* private; rib.decision of then */
     struct rib_service *transit; /* private; what of it other links may get, or NULL */
     struct list transit_change;  /* private */
@@ -154,15 +163,18 @@ struct rib_config {
     /* Whether a node of the cluster that serves this name can be called right now; for overlap: failover. */
     void *owner;
     bool (*is_served)(void *owner, struct span name);
+    /* Whether a node runs exactly the entry that a call names. Needed with rib_use_catalog(). */
+    bool (*is_exact)(void *owner, struct span node_id);
 };
 
 /* NULL: no memory. */
 MUST_CHECK struct rib *rib_create(const struct rib_config *config);
 void rib_free(struct rib *rib);
+/* The cluster's catalog, which tells on which node each provider is. */
+void rib_use_catalog(struct rib *rib, const struct catalog *catalog);
 
 /*
- * A link more, with the next index, retired and without a policy. Each function that is known gets a place for it at once,
- * which takes a fraction of a second for a million. false: no memory; nothing changed.
+ * A link more, with the next index, retired and without a policy.  false: no memory; nothing changed.
  */
 MUST_CHECK bool rib_add_link(struct rib *rib);
 
@@ -311,6 +323,9 @@ bool rib_is_own(const struct function_endpoint *endpoint);
 void rib_add_provider(struct rib *rib, const struct function_endpoint *endpoint);
 void rib_remove_provider(struct rib *rib, const struct function_endpoint *endpoint);
 
+/* Whether the entry's node could answer a call for it with an entry that is not exported to the link. */
+bool rib_has_denied_twin(const struct rib *rib, uint32_t link, const struct catalog_entry *entry);
+
 /* A hint that the route is about to be learnt. */
 void rib_prefetch(const struct rib *rib, uint32_t link, uint64_t route_id);
 
@@ -369,6 +384,8 @@ bool rib_import_is_doubted(const struct rib *rib, const struct rib_import *impor
 
 /* Which step of rib_decide.h has made the chosen import the best of several; 0: there was only one. */
 uint32_t rib_offer_decided_by(const struct rib *rib, const struct rib_offer *offer);
+/* The chosen import is only for calls that the local providers of its name cannot serve. */
+bool rib_offer_is_fallback(const struct rib *rib, const struct rib_offer *offer);
 /* How many would like to be chosen. */
 uint32_t rib_offer_candidate_count(const struct rib_offer *offer);
 /* Of an import that is not chosen, the step by which the chosen one is better; 0: there is none that is. */
@@ -410,6 +427,8 @@ struct rib_route_query {
     uint32_t tried_count;
     uint64_t turn;          /* links that are as good as each other take turns */
     struct span federation; /* only to this one; empty: to any */
+    struct span
+        origin; /* only to functions of this federation, whatever `overlap` hides; or empty */
     void *owner;
     /* Whether it suits, and its link takes a call now. */
     bool (*usable)(void *owner, const struct rib_import *import);
@@ -422,6 +441,9 @@ bool rib_export_leads_to(
     struct rib *rib, const struct rib_export *exported, const struct catalog_entry *entry);
 /* The import by which this link itself brings the name into our cluster; NULL: it does not. */
 const struct rib_import *rib_route_over(const struct rib *rib, struct span name, uint32_t link);
+/* The newest offer that fits the query's name, id, version and resources and has an import from `origin`; or NULL. */
+const struct rib_offer *rib_find_offer_from(
+    const struct rib *rib, const struct catalog_query *query, struct span origin);
 /* Several imports bring it. */
 bool rib_has_choice(const struct rib_offer *offer);
 /* By these two an offer is found again that may be gone meanwhile. The mark is a hash. */
@@ -456,9 +478,9 @@ const struct rib_import *rib_export_import(const struct rib_export *exported);
 bool rib_export_includes(const struct rib *rib, const struct rib_export *exported,
     const struct function_endpoint *endpoint);
 
-/* Iterate: *cursor starts as 0, NULL at the end. No changes meanwhile. */
-const struct rib_export *rib_each_export(const struct rib *rib, uint32_t link, size_t *cursor);
-const struct rib_import *rib_each_import(const struct rib *rib, uint32_t link, size_t *cursor);
+/* Iterate: *cursor starts as 0, NULL at the end. The RIB may change between two calls. */
+const struct rib_export *rib_each_export(const struct rib *rib, uint32_t link, uint64_t *cursor);
+const struct rib_import *rib_each_import(const struct rib *rib, uint32_t link, uint64_t *cursor);
 
 /* What the advertisements of all links and the cluster have but for their names, each combination once. */
 const struct advertisement *rib_each_attributes(const struct rib *rib, size_t *cursor);
@@ -472,7 +494,7 @@ struct rib_denied {
     struct span rule_reason;
 };
 bool rib_each_denied(
-    const struct rib *rib, uint32_t link, size_t *cursor, struct rib_denied *denied);
+    const struct rib *rib, uint32_t link, uint64_t *cursor, struct rib_denied *denied);
 
 /* A function of our cluster, and what is made of it for a link. */
 struct rib_service_view {
@@ -483,12 +505,14 @@ struct rib_service_view {
     struct span rule_reason;
 };
 bool rib_each_service(
-    const struct rib *rib, uint32_t link, size_t *cursor, struct rib_service_view *view);
+    const struct rib *rib, uint32_t link, uint64_t *cursor, struct rib_service_view *view);
 
 struct rib_counts {
     uint64_t services;
     uint64_t offers;
     uint64_t offers_made; /* of them, what the cluster sees */
+    uint64_t fallbacks;   /* of offers_made */
+    uint64_t dropped;     /* functions lost for lack of memory, since the start */
 };
 const struct rib_counts *rib_counts(const struct rib *rib);
 

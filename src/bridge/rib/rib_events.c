@@ -118,3 +118,18 @@ rib_note_pruned(struct rib *rib, const struct rib_import *import, enum prune_rea
         rib_note_event(rib, &event);
     }
 }
+
+void
+rib_note_dropped(struct rib *rib, uint32_t link, struct span function)
+{
+    rib->counts.dropped++;
+    if (rib->config.log == NULL || !instant_reached(rib->drop_warning_at, rib->mono)) {
+        return;
+    }
+    rib->drop_warning_at = instant_after(rib->mono, SEC_NS);
+    LOG_WARN(rib->config.log, "function.dropped", LOG_SPAN("function", function),
+        LOG_SPAN(
+            "federation", link == RIB_LINKS_MAX ? SPAN_NONE : rib->config.link_federations[link]),
+        LOG_U64("total", rib->counts.dropped),
+        LOG_TEXT("advice", "memory is short; raise memory_max, or let fewer functions pass"));
+}

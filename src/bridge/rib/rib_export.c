@@ -2,62 +2,12 @@
 /*
  * rib_export.c - from the cluster to the links: providers make services, export policy makes exports.
  *
- * Each service holds one slot a link: the export it is part of, or why it is denied. An export whose last
+ * A service has a slot on each link that accepts it (rib_slots.c). An export whose last
  * slot left is withdrawn at the next turn of its link port, and then freed; its name is free at once, for
  * those who wait for it.
  */
 #include "bridge/rib/rib_state.h"
-#include "core/wire/built_in.h"
-#include "core/wire/function_share.h"
-
-/* What another bridge, or we, brought here is not ours to export; what every node has is nobody's. */
-bool
-rib_is_own(const struct function_endpoint *endpoint)
-{
-    for (uint32_t i = 0; i < endpoint->tags.count; i++) {
-        if (span_starts_with(endpoint->tags.items[i], SPAN(ADVERTISEMENT_TAG_ORIGIN))) {
-            return false;
-        }
-    }
-    return !built_in_is(endpoint->key.identity.name);
-}
-
-struct advertisement
-rib_facts_of_provider(const struct rib *rib, const struct function_endpoint *endpoint)
-{
-    return (struct advertisement){
-        .identity = endpoint->key.identity,
-        .tags = endpoint->tags,
-        .resources = endpoint->key.resources,
-        .scope = endpoint->scope,
-        .origin = rib->config.federation,
-        .path = { .items = &rib->config.federation, .count = 1 },
-        .hops_left = ADVERTISEMENT_HOPS_DEFAULT,
-        .preference = ADVERTISEMENT_PREFERENCE_DEFAULT,
-        .ttl_ns = endpoint->ttl_ns,
-        .spec_digest =
-            function_share_is_digest(endpoint->spec_digest) ? endpoint->spec_digest : SPAN_NONE,
-        .spec = endpoint->rpc_spec,
-    };
-}
-
-static uint64_t
-hash_service(const struct rib *rib, const struct advertisement *facts)
-{
-    uint64_t hash = rib_hash_identity(rib, &facts->identity, &facts->resources);
-    uint64_t tags = 0;
-    for (uint32_t i = 0; i < facts->tags.count; i++) {
-        tags += hash_bytes(&rib->config.hash_key, facts->tags.items[i]);
-    }
-    hash = hash_fold(&rib->config.hash_key, hash + tags, facts->scope);
-    return hash_fold(&rib->config.hash_key, hash, facts->origin);
-}
-
-struct rib_service *
-rib_service_find(const struct rib *rib, const struct advertisement *facts)
-{
-    return map_find(&rib->services, hash_service(rib, facts), facts);
-}
+#include "core/wire/function_rename.h"
 
 /* Exports. */
 
@@ -125,6 +75,7 @@ static void
 note_rule(const struct rib *rib, struct rib_export *exported, const struct policy_verdict *verdict)
 {
     exported->merge = verdict->merge;
+    exported->uncompressed = verdict->uncompressed;
     exported->rule = verdict->rule;
     exported->policy_number = rib_policy_number(rib, exported->link);
 }
@@ -138,6 +89,22 @@ export_destroy(struct rib *rib, struct rib_export *exported)
     mem_give(rib->config.mem, exported, sizeof(*exported));
 }
 
+/* Keep what is announced. The descriptions in its spec get the exported name. */
+static bool
+keep_renamed(struct rib *rib, struct kept *kept, const struct advertisement *out,
+    const struct rib_service *service)
+{
+    const struct function_identity source = identity_view(service->facts.identity);
+    struct advertisement renamed = *out;
+    renamed.spec =
+        function_rename_json(out->spec, SPAN("doc"), &source, &out->identity, &rib->scratch);
+    if (renamed.spec.data != out->spec.data &&
+        (renamed.spec.size == 0 || link_check_advertisement(&renamed) != LINK_OK)) {
+        renamed.spec = SPAN("null");
+    }
+    return kept_set(&rib->kept, kept, &renamed);
+}
+
 static struct rib_export *
 export_create(struct rib *rib, uint32_t link, uint64_t route_id,
     const struct policy_verdict *verdict, const struct rib_service *service)
@@ -148,7 +115,7 @@ export_create(struct rib *rib, uint32_t link, uint64_t route_id,
     }
     const struct function_identity source = identity_view(service->facts.identity);
     exported->source = identity_hold(rib->config.mem, &source);
-    if (exported->source == NULL || !kept_set(&rib->kept, &exported->out, &verdict->out)) {
+    if (exported->source == NULL || !keep_renamed(rib, &exported->out, &verdict->out, service)) {
         export_destroy(rib, exported);
         return NULL;
     }
@@ -316,12 +283,11 @@ export_rewrite(struct rib *rib, struct rib_export *old, const struct policy_verd
     struct rib_slot *first = CONTAINER_OF(old->slots.next, struct rib_slot, in_export);
     note_rule(rib, old, verdict);
     if (rib_kept_equal(&old->out, &verdict->out) &&
-        span_equal(
-            identity_name(old->source), identity_name(rib_slot_service(first)->facts.identity))) {
+        span_equal(identity_name(old->source), identity_name(first->service->facts.identity))) {
         return;
     }
     struct rib_export *exported =
-        export_create(rib, old->link, old->route_id, verdict, rib_slot_service(first));
+        export_create(rib, old->link, old->route_id, verdict, first->service);
     if (exported == NULL) {
         return; /* What was said before stays on show until there is memory again. */
     }
@@ -348,21 +314,29 @@ fits_link(const struct policy_verdict *verdict)
 }
 
 static void
-deny(struct rib *rib, struct rib_slot *slot, uint32_t link, enum prune_reason reason)
+deny(struct rib *rib, const struct rib_service *service, uint32_t link,
+    const struct policy_verdict *verdict, enum prune_reason reason)
 {
     const struct rib_event event = {
         .kind = RIB_EVENT_REJECTED,
         .link = link,
         .direction = POLICY_EXPORT,
         .reason = reason,
-        .function = identity_name(rib_slot_service(slot)->facts.identity),
-        .rule_id = slot->rule_id,
-        .rule_reason = slot->rule_reason,
+        .function = identity_name(service->facts.identity),
+        .rule_id = verdict->rule_id,
+        .rule_reason = verdict->action == POLICY_ACCEPT && reason == PRUNE_POLICY_REJECTED
+                           ? SPAN(RIB_TEXT_WITHHELD)
+                           : verdict->reason,
     };
-    slot->exported = NULL;
-    slot->reason = reason;
+    rib_flag_set(&rib->links[link], RIB_DENIED, service, true);
     rib->links[link].counts.denied++;
     rib_note_event(rib, &event);
+}
+
+static void
+forget_denial(struct rib *rib, const struct rib_service *service, uint32_t link)
+{
+    rib->links[link].counts.denied -= rib_flag_set(&rib->links[link], RIB_DENIED, service, false);
 }
 
 /*
@@ -387,8 +361,8 @@ join_export(struct rib *rib, struct rib_export *exported, struct rib_slot *slot,
 {
     struct list *before = &exported->slots;
     while (before->prev != &exported->slots &&
-           leads_before(rib_slot_service(slot),
-               rib_slot_service(CONTAINER_OF(before->prev, struct rib_slot, in_export)))) {
+           leads_before(
+               slot->service, CONTAINER_OF(before->prev, struct rib_slot, in_export)->service)) {
         before = before->prev;
     }
     bool leads = before->prev == &exported->slots;
@@ -399,13 +373,14 @@ join_export(struct rib *rib, struct rib_export *exported, struct rib_slot *slot,
     }
 }
 
-/* Its verdict was found; put it where that says. */
+/* Policy accepts the slot's service: join its export, or set slot->reason. */
 static void
-settle_slot(struct rib *rib, struct rib_slot *slot, uint32_t link,
-    const struct policy_verdict *verdict, enum prune_reason reason)
+settle_slot(
+    struct rib *rib, struct rib_slot *slot, uint32_t link, const struct policy_verdict *verdict)
 {
-    if (verdict->action != POLICY_ACCEPT) {
-        deny(rib, slot, link, reason);
+    slot->rule_id = verdict->rule_id;
+    if (rib_twins_withhold(rib, link, slot->service)) {
+        slot->reason = PRUNE_POLICY_REJECTED;
         return;
     }
     /* Both will be looked up; they come while the texts are gone through. */
@@ -414,12 +389,11 @@ settle_slot(struct rib *rib, struct rib_slot *slot, uint32_t link,
     map_prefetch(&rib->links[link].exports, hash);
     map_prefetch(&rib->links[link].routes, rib_hash_number(rib, number));
     if (!fits_link(verdict)) {
-        deny(rib, slot, link, PRUNE_INVALID);
+        slot->reason = PRUNE_INVALID;
         return;
     }
     const struct rib_export *holder = find_holder(rib, link, &verdict->out, hash);
-    if (holder != NULL && is_refused(holder, verdict, rib_slot_service(slot), &reason)) {
-        deny(rib, slot, link, reason);
+    if (holder != NULL && is_refused(holder, verdict, slot->service, &slot->reason)) {
         slot->wanted = hash;
         list_push(&rib->links[link].waiting, &slot->in_export);
         return;
@@ -427,23 +401,16 @@ settle_slot(struct rib *rib, struct rib_slot *slot, uint32_t link,
     struct rib_export *exported =
         holder == NULL ? NULL : find_export(rib, link, &verdict->out, hash);
     if (exported == NULL) {
-        exported = export_add(rib, link, verdict, rib_slot_service(slot), number);
+        exported = export_add(rib, link, verdict, slot->service, number);
     }
     if (exported == NULL) {
-        deny(rib, slot, link, PRUNE_LIMIT_EXCEEDED);
+        slot->reason = PRUNE_LIMIT_EXCEEDED;
         return;
     }
     if (list_empty(&exported->slots)) {
         queue_change(rib, exported);
     }
     join_export(rib, exported, slot, verdict);
-}
-
-static void
-note_verdict(struct rib_slot *slot, const struct policy_verdict *verdict)
-{
-    slot->rule_id = verdict->rule_id;
-    slot->rule_reason = verdict->reason;
 }
 
 /* What came over a link is for links that pass such things on, and did not come from there. */
@@ -457,33 +424,76 @@ is_outside(const struct rib *rib, const struct rib_service *service, uint32_t li
                text_list_has(&facts->path, rib->config.link_federations[link]));
 }
 
-/* The slot is in no list: it is new, or was taken out. */
+/* A reject of one service, which holds for all links with that policy. */
+struct shared_verdict {
+    const struct policy *policy; /* NULL: none yet */
+    struct policy_verdict verdict;
+    enum prune_reason reason;
+};
+
+/* Judge a service that has neither a slot nor a denial on the link. */
 static void
-fill_slot(struct rib *rib, struct rib_service *service, uint32_t link)
+place_service(
+    struct rib *rib, struct rib_service *service, uint32_t link, struct shared_verdict *shared)
 {
-    struct rib_slot *slot = rib_service_slot(service, link);
-    slot->exported = NULL;
-    slot->outside = rib->links[link].retired || is_outside(rib, service, link);
-    list_init(&slot->in_export);
-    if (!slot->outside) {
-        struct policy_verdict verdict;
-        const struct advertisement facts = kept_view(&service->facts);
-        enum prune_reason reason = rib_judge(rib, link, POLICY_EXPORT, &facts, &verdict);
-        rib_count_verdict(rib, link, POLICY_EXPORT, &facts, &verdict);
-        note_verdict(slot, &verdict);
-        settle_slot(rib, slot, link, &verdict, reason);
+    const struct rib_link *port = &rib->links[link];
+    if (port->retired || is_outside(rib, service, link)) {
+        return;
     }
-    rib_mark_judged(rib, link, &slot->judged, &slot->compared);
+    const struct advertisement facts = kept_view(&service->facts);
+    const struct policy_verdict *verdict = &shared->verdict;
+    if (shared->policy == NULL || shared->policy != port->policy) {
+        shared->reason = rib_judge(rib, link, POLICY_EXPORT, &facts, &shared->verdict);
+        shared->policy = verdict->action == POLICY_ACCEPT ? NULL : port->policy;
+    }
+    rib_count_verdict(rib, link, POLICY_EXPORT, &facts, verdict);
+    if (verdict->action != POLICY_ACCEPT) {
+        deny(rib, service, link, verdict, shared->reason);
+        return;
+    }
+    struct rib_slot *slot = rib_slot_add(rib, link, service);
+    if (slot != NULL) {
+        settle_slot(rib, slot, link, verdict);
+    }
+    if (slot == NULL || slot->exported == NULL) {
+        enum prune_reason reason = slot == NULL ? PRUNE_LIMIT_EXCEEDED : slot->reason;
+        if (reason == PRUNE_LIMIT_EXCEEDED) {
+            rib_note_dropped(rib, link, facts.identity.name);
+        }
+        deny(rib, service, link, verdict, reason);
+    }
+}
+
+static void
+place_again(struct rib *rib, struct rib_service *service, uint32_t link)
+{
+    struct shared_verdict none = { .policy = NULL };
+    place_service(rib, service, link, &none);
+    rib_service_judged(rib, link, service);
+}
+
+/* The slots in this list are part of no export: free them, and judge their services again. */
+static void
+place_all_again(struct rib *rib, uint32_t link, struct list *slots)
+{
+    while (!list_empty(slots)) {
+        struct rib_slot *slot = CONTAINER_OF(slots->next, struct rib_slot, in_export);
+        struct rib_service *service = slot->service;
+        rib_slot_free(rib, link, slot);
+        forget_denial(rib, service, link);
+        place_again(rib, service, link);
+    }
 }
 
 /* What the verdict makes of a service is still this export, if perhaps with other tags or costs. */
 static bool
-keeps_export(const struct rib_export *exported, const struct policy_verdict *verdict,
-    const struct rib_service *service)
+keeps_export(const struct rib *rib, const struct rib_export *exported,
+    const struct policy_verdict *verdict, const struct rib_service *service)
 {
     return verdict->action == POLICY_ACCEPT && fits_link(verdict) &&
            rib_kept_is_one(&exported->out, &verdict->out) &&
-           is_one_service(exported, verdict, service);
+           is_one_service(exported, verdict, service) &&
+           !rib_twins_withhold(rib, exported->link, service);
 }
 
 /* Those who were denied this name are judged again, in the order they came. */
@@ -498,12 +508,7 @@ serve_waiting(struct rib *rib, uint32_t link, uint64_t freed)
             list_push(&again, at);
         }
     }
-    while (!list_empty(&again)) {
-        struct rib_slot *slot = CONTAINER_OF(again.next, struct rib_slot, in_export);
-        list_remove(&slot->in_export);
-        rib->links[link].counts.denied--;
-        fill_slot(rib, rib_slot_service(slot), link);
-    }
+    place_all_again(rib, link, &again);
 }
 
 /* `renamed_to` is the name under which the function goes on; empty: it does not. */
@@ -551,13 +556,13 @@ hand_over(struct rib *rib, struct rib_export *exported, struct list *lost)
         struct rib_slot *heir = CONTAINER_OF(exported->slots.next, struct rib_slot, in_export);
         uint32_t link = exported->link;
         struct policy_verdict verdict;
-        const struct advertisement facts = kept_view(&rib_slot_service(heir)->facts);
+        const struct advertisement facts = kept_view(&heir->service->facts);
         (void)rib_judge(rib, link, POLICY_EXPORT, &facts, &verdict);
-        if (keeps_export(exported, &verdict, rib_slot_service(heir))) {
+        if (keeps_export(rib, exported, &verdict, heir->service)) {
             rib_count_verdict(rib, link, POLICY_EXPORT, &facts, &verdict);
-            note_verdict(heir, &verdict);
+            heir->rule_id = verdict.rule_id;
             export_rewrite(rib, exported, &verdict);
-            rib_mark_judged(rib, link, &heir->judged, &heir->compared);
+            rib_service_judged(rib, link, heir->service);
             return true;
         }
         list_remove(&heir->in_export);
@@ -568,36 +573,35 @@ hand_over(struct rib *rib, struct rib_export *exported, struct list *lost)
 
 /* Out of its export, for `reason`, or out of the denied ones. `renamed_to` as in withdraw(). */
 static void
-empty_slot(struct rib *rib, struct rib_slot *slot, uint32_t link, enum prune_reason reason,
-    struct span renamed_to)
+remove_service(struct rib *rib, const struct rib_service *service, uint32_t link,
+    enum prune_reason reason, struct span renamed_to)
 {
+    struct rib_slot *slot = rib_slot_find(rib, link, service);
+    forget_denial(rib, service, link);
+    if (slot == NULL) {
+        return;
+    }
     struct rib_export *exported = slot->exported;
     bool was_first = exported != NULL && exported->slots.next == &slot->in_export;
     struct list lost;
     list_init(&lost);
-    list_remove(&slot->in_export);
-    if (exported == NULL) {
-        rib->links[link].counts.denied -= !slot->outside;
-        return;
-    }
+    rib_slot_free(rib, link, slot);
     if (was_first && !hand_over(rib, exported, &lost)) {
         withdraw(rib, exported, reason, renamed_to);
     }
-    while (!list_empty(&lost)) {
-        struct rib_slot *other = CONTAINER_OF(lost.next, struct rib_slot, in_export);
-        list_remove(&other->in_export);
-        fill_slot(rib, rib_slot_service(other), link);
-    }
+    place_all_again(rib, link, &lost);
 }
 
 /* Denied before, and for the same reason now: nothing that has to be counted or told again. */
 static bool
-stays_denied(
-    const struct rib_slot *slot, const struct policy_verdict *verdict, enum prune_reason reason)
+stays_denied(const struct rib *rib, const struct rib_service *service, uint32_t link,
+    const struct policy_verdict *verdict, enum prune_reason reason)
 {
-    bool waits = !list_empty(&slot->in_export);
-    return slot->exported == NULL && !waits && !slot->outside && verdict->action != POLICY_ACCEPT &&
-           slot->reason == reason && span_equal(slot->rule_id, verdict->rule_id);
+    if (verdict->action == POLICY_ACCEPT || !rib_flag_get(&rib->links[link], RIB_DENIED, service)) {
+        return false;
+    }
+    const struct rib_denied before = rib_service_denial(rib, link, service);
+    return before.reason == reason && span_equal(before.rule_id, verdict->rule_id);
 }
 
 /*
@@ -616,52 +620,54 @@ new_name(const struct rib_export *exported, const struct policy_verdict *verdict
 }
 
 void
-rib_rejudge_slot(struct rib *rib, struct rib_slot *slot, uint32_t link)
+rib_rejudge_service(struct rib *rib, struct rib_service *service, uint32_t link)
 {
-    struct rib_export *exported = slot->exported;
+    struct rib_slot *slot = rib_slot_find(rib, link, service);
+    struct rib_export *exported = slot == NULL ? NULL : slot->exported;
     struct policy_verdict verdict;
-    const struct advertisement facts = kept_view(&rib_slot_service(slot)->facts);
+    const struct advertisement facts = kept_view(&service->facts);
     enum prune_reason reason = rib_judge(rib, link, POLICY_EXPORT, &facts, &verdict);
-    bool stays = exported == NULL ? stays_denied(slot, &verdict, reason)
-                                  : keeps_export(exported, &verdict, rib_slot_service(slot));
+    bool stays = slot == NULL ? stays_denied(rib, service, link, &verdict, reason)
+                              : exported != NULL && keeps_export(rib, exported, &verdict, service);
     if (!stays) {
         uint8_t room[NAME_SIZE_MAX];
-        empty_slot(rib, slot, link, PRUNE_POLICY_REJECTED, new_name(exported, &verdict, room));
-        fill_slot(rib, rib_slot_service(slot), link);
+        remove_service(
+            rib, service, link, PRUNE_POLICY_REJECTED, new_name(exported, &verdict, room));
+        place_again(rib, service, link);
         return;
     }
     rib_count_verdict(rib, link, POLICY_EXPORT, &facts, &verdict);
-    note_verdict(slot, &verdict);
-    if (exported != NULL && exported->slots.next == &slot->in_export) {
-        export_rewrite(rib, exported, &verdict);
+    if (exported != NULL) {
+        slot->rule_id = verdict.rule_id;
+        if (exported->slots.next == &slot->in_export) {
+            export_rewrite(rib, exported, &verdict);
+        }
     }
-    rib_mark_judged(rib, link, &slot->judged, &slot->compared);
+    rib_service_judged(rib, link, service);
 }
 
 /* Services. */
-
-static size_t
-service_size(uint32_t slot_count)
-{
-    return sizeof(struct rib_service) + slot_count * sizeof(struct rib_slot);
-}
 
 /* In no table any more. */
 static void
 service_free(struct rib *rib, struct rib_service *service)
 {
     kept_drop(&rib->kept, &service->facts);
-    mem_give(rib->config.mem, service, service_size(service->slot_count));
+    rib_number_give(rib, service);
+    mem_give(rib->config.mem, service, sizeof(*service));
 }
 
 static struct rib_service *
 service_create(struct rib *rib, const struct advertisement *from, uint64_t hash)
 {
-    struct rib_service *service = mem_take(rib->config.mem, service_size(rib->config.link_count));
+    struct rib_service *service = mem_take(rib->config.mem, sizeof(*service));
     if (service == NULL) {
         return NULL;
     }
-    service->slot_count = rib->config.link_count;
+    if (!rib_number_take(rib, service)) {
+        mem_give(rib->config.mem, service, sizeof(*service));
+        return NULL;
+    }
     if (!kept_set(&rib->kept, &service->facts, from)) {
         service_free(rib, service);
         return NULL;
@@ -684,7 +690,7 @@ struct rib_service *
 rib_service_hold(
     struct rib *rib, const struct advertisement *facts, const struct rib_import *import)
 {
-    uint64_t hash = hash_service(rib, facts);
+    uint64_t hash = rib_hash_service(rib, facts);
     map_prefetch(&rib->names, rib_hash_name(rib, facts->identity.name));
     struct rib_service *service = map_find(&rib->services, hash, facts);
     bool is_new = service == NULL;
@@ -692,15 +698,17 @@ rib_service_hold(
         service = service_create(rib, facts, hash);
     }
     if (service == NULL) {
+        rib_note_dropped(rib, RIB_LINKS_MAX, facts->identity.name);
         return NULL;
     }
     service->import = import;
     service->providers++;
+    if (is_new && import == NULL) {
+        rib_twins_add(service);
+    }
+    struct shared_verdict shared = { .policy = NULL };
     for (uint32_t link = 0; is_new && link < rib->config.link_count; link++) {
-        struct rib_slot *slot = rib_service_slot(service, link);
-        slot->link = (uint16_t)link;
-        rib_mark_new(rib, link, &slot->judged, &slot->compared);
-        fill_slot(rib, service, link);
+        place_service(rib, service, link, &shared);
     }
     return service;
 }
@@ -714,38 +722,16 @@ rib_service_release(struct rib *rib, struct rib_service *service)
         return;
     }
     for (uint32_t link = 0; link < rib->config.link_count; link++) {
-        struct rib_slot *slot = rib_service_slot(service, link);
-        empty_slot(rib, slot, link, PRUNE_WITHDRAWN, SPAN_NONE);
-        rib_mark_gone(rib, link, slot->judged, slot->compared);
+        remove_service(rib, service, link, PRUNE_WITHDRAWN, SPAN_NONE);
+        rib_service_judged(rib, link, service);
+    }
+    if (service->import == NULL) {
+        rib_twins_remove(service);
     }
     const struct advertisement facts = kept_view(&service->facts);
-    map_remove(&rib->services, hash_service(rib, &facts), &facts);
+    map_remove(&rib->services, rib_hash_service(rib, &facts), &facts);
     rib->counts.services--;
     service_free(rib, service);
-}
-
-bool
-rib_add_slots(struct rib *rib, uint32_t link)
-{
-    struct rib_link *port = &rib->links[link];
-    size_t size = (rib->services.count + (size_t)1) * sizeof(struct rib_later_slot);
-    struct rib_later_slot *later = mem_take(rib->config.mem, size);
-    if (later == NULL) {
-        return false;
-    }
-    port->later_slots = later;
-    port->later_size = size;
-    size_t cursor = 0;
-    for (struct rib_service *service; (service = map_next(&rib->services, &cursor)) != NULL;) {
-        *later = (struct rib_later_slot){ .service = service,
-            .next = service->later,
-            .slot = { .link = (uint16_t)link, .later = true, .outside = true } };
-        list_init(&later->slot.in_export);
-        rib_mark_new(rib, link, &later->slot.judged, &later->slot.compared);
-        service->later = later;
-        later++;
-    }
-    return true;
 }
 
 /* What is known of them. */
@@ -763,18 +749,16 @@ bool
 rib_export_includes(const struct rib *rib, const struct rib_export *exported,
     const struct function_endpoint *endpoint)
 {
-    struct advertisement facts = rib_facts_of_provider(rib, endpoint);
-    struct rib_service *service = rib_is_own(endpoint) ? rib_service_find(rib, &facts) : NULL;
-    return service != NULL && rib_service_slot(service, exported->link)->exported == exported;
+    const struct rib_service *service = rib_service_of(rib, endpoint);
+    return service != NULL && rib_service_export(rib, exported->link, service) == exported;
 }
 
 bool
 rib_is_exported(const struct rib *rib, const struct function_endpoint *endpoint)
 {
-    const struct advertisement facts = rib_facts_of_provider(rib, endpoint);
-    struct rib_service *service = rib_is_own(endpoint) ? rib_service_find(rib, &facts) : NULL;
+    const struct rib_service *service = rib_service_of(rib, endpoint);
     for (uint32_t link = 0; service != NULL && link < rib->config.link_count; link++) {
-        if (rib_service_slot(service, link)->exported != NULL) {
+        if (rib_service_export(rib, link, service) != NULL) {
             return true;
         }
     }

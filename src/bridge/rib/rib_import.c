@@ -173,6 +173,8 @@ note_verdict(const struct rib *rib, struct rib_import *import, const struct poli
 {
     import->rule = verdict->rule;
     import->retries = verdict->action == POLICY_ACCEPT ? (uint8_t)verdict->retries : 0;
+    import->weight = (uint16_t)verdict->weight;
+    import->uncompressed = verdict->uncompressed;
     import->asked = verdict->rule_id.size > 0;
     import->rule_reason = verdict->reason;
     import->policy_number = rib_policy_number(rib, import->link);
@@ -240,6 +242,7 @@ become_candidate(struct rib *rib, struct rib_import *import)
     const struct advertisement out = rib_import_out(import);
     struct rib_offer *offer = rib_offer_ensure(rib, &out);
     if (offer == NULL) {
+        rib_note_dropped(rib, import->link, out.identity.name);
         reject(rib, import, PRUNE_LIMIT_EXCEEDED);
         return;
     }
@@ -407,7 +410,10 @@ learn(struct rib *rib, uint32_t link, const struct link_route *route, struct rib
     if (fits) {
         reason = judge(rib, link, route, &verdict);
     }
-    struct rib_import *import = import_create(rib, link, route, &verdict);
+    uint32_t size = size_in(&route->advertisement);
+    bool has_memory =
+        (known != NULL && size <= known->in_size) || rib_limit_has_memory(rib, link, size);
+    struct rib_import *import = has_memory ? import_create(rib, link, route, &verdict) : NULL;
     if (known != NULL && (import == NULL || verdict.action != POLICY_ACCEPT)) {
         rib_note_pruned(rib, known, import == NULL ? PRUNE_LIMIT_EXCEEDED : reason);
     }
@@ -432,6 +438,7 @@ learn(struct rib *rib, uint32_t link, const struct link_route *route, struct rib
             .reason = PRUNE_LIMIT_EXCEEDED,
             .function = route->advertisement.identity.name,
         };
+        rib_note_dropped(rib, link, event.function);
         rib_note_event(rib, &event);
         return NULL;
     }
@@ -535,6 +542,7 @@ rib_rejudge_import(struct rib *rib, struct rib_import *import)
         settle_import(rib, again, &verdict, reason);
     } else {
         again = import;
+        rib_note_dropped(rib, link, identity_name(import->in.identity));
         if (verdict.action == POLICY_ACCEPT) {
             rib_note_pruned(rib, import, PRUNE_LIMIT_EXCEEDED);
         }

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* rib_limits.c - how much a link brings, and how much of that its policy lets in (policy_import_limits). */
+#include "base/share.h"
 #include "bridge/rib/rib_state.h"
+
+/* An import also costs its offer, its catalog entry and their indexes: about this many times its own size in all. */
+#define IMPORT_COST_FACTOR 3u
 
 /* What an advertisement of this size comes to. */
 static uint64_t
@@ -99,4 +103,13 @@ rib_limit_text(enum policy_limit_kind kind)
             "the announcements of this link need more memory than import.limits.bytes allows");
     }
     return SPAN_NONE;
+}
+
+bool
+rib_limit_has_memory(const struct rib *rib, uint32_t link, size_t in_size)
+{
+    const struct mem *mem = rib->config.mem;
+    const struct share_pool memory = { mem->cap, mem->used, rib->config.link_count };
+    uint64_t held = rib->links[link].counts.table[POLICY_LIMIT_BYTES] * IMPORT_COST_FACTOR;
+    return share_allows(memory, held < mem->used ? held : mem->used, in_size);
 }

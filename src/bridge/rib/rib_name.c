@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* rib_name.c - the names that both halves of the RIB share, and what finds and compares its entries. */
 #include "bridge/rib/rib_state.h"
+#include "core/wire/built_in.h"
+#include "core/wire/function_share.h"
 
 bool
 rib_kept_is_one(const struct kept *kept, const struct advertisement *other)
@@ -101,4 +103,55 @@ rib_kept_equal(const struct kept *kept, const struct advertisement *other)
 {
     const struct advertisement view = kept_view(kept);
     return rib_advertisement_equal(&view, other);
+}
+
+/* What another bridge, or we, brought here is not ours to export; what every node has is nobody's. */
+bool
+rib_is_own(const struct function_endpoint *endpoint)
+{
+    for (uint32_t i = 0; i < endpoint->tags.count; i++) {
+        if (span_starts_with(endpoint->tags.items[i], SPAN(ADVERTISEMENT_TAG_ORIGIN))) {
+            return false;
+        }
+    }
+    return !built_in_is(endpoint->key.identity.name);
+}
+
+struct advertisement
+rib_facts_of_provider(const struct rib *rib, const struct function_endpoint *endpoint)
+{
+    return (struct advertisement){
+        .identity = endpoint->key.identity,
+        .tags = endpoint->tags,
+        .resources = endpoint->key.resources,
+        .scope = endpoint->scope,
+        .origin = rib->config.federation,
+        .path = { .items = &rib->config.federation, .count = 1 },
+        .hops_left = ADVERTISEMENT_HOPS_DEFAULT,
+        .preference = ADVERTISEMENT_PREFERENCE_DEFAULT,
+        .ttl_ns = endpoint->ttl_ns,
+        .spec_digest =
+            function_share_is_digest(endpoint->spec_digest) ? endpoint->spec_digest : SPAN_NONE,
+        .spec = endpoint->rpc_spec,
+    };
+}
+
+uint64_t
+rib_hash_service(const struct rib *rib, const struct advertisement *facts)
+{
+    uint64_t hash = rib_hash_identity(rib, &facts->identity, &facts->resources);
+    uint64_t tags = 0;
+    for (uint32_t i = 0; i < facts->tags.count; i++) {
+        tags += hash_bytes(&rib->config.hash_key, facts->tags.items[i]);
+    }
+    hash = hash_fold(&rib->config.hash_key, hash + tags, facts->scope);
+    return hash_fold(&rib->config.hash_key, hash, facts->origin);
+}
+
+struct rib_service *
+rib_service_of(const struct rib *rib, const struct function_endpoint *endpoint)
+{
+    const struct advertisement facts = rib_facts_of_provider(rib, endpoint);
+    return rib_is_own(endpoint) ? map_find(&rib->services, rib_hash_service(rib, &facts), &facts)
+                                : NULL;
 }

@@ -4,7 +4,7 @@
  * port has to change.
  *
  * While a node of the cluster itself serves a name, `overlap` of the import's policy (policy.h) says whether it
- * is offered beside it.
+ * is offered beside it. An import with another version or further resources is always offered, as a fallback.
  */
 #include "bridge/rib/rib_decide.h"
 #include "bridge/rib/rib_state.h"
@@ -82,24 +82,54 @@ offer_free(struct rib *rib, struct rib_offer *offer)
     rib_name_drop_if_unused(rib, name);
 }
 
+/* Whether calls that a local provider of the name can serve must stay local. */
+static bool
+defers_to_local(const struct rib *rib, const struct rib_import *import, const struct rib_name *name)
+{
+    const struct policy *policy = rib->links[import->link].policy;
+    if (name->providers == 0 || policy == NULL) {
+        return name->providers > 0;
+    }
+    switch (policy_overlap(policy)) {
+    case POLICY_OVERLAP_PREFER_LOCAL:
+        return true;
+    case POLICY_OVERLAP_FAILOVER:
+        return rib->config.is_served == NULL ||
+               rib->config.is_served(rib->config.owner, identity_name(name->identity));
+    case POLICY_OVERLAP_BALANCE:
+        return false;
+    }
+    return true;
+}
+
+/* Whether a local function matches every call that the import matches. With another id it excludes the import altogether. */
+static bool
+is_covered(const struct rib_import *import, const struct rib_name *name)
+{
+    const struct advertisement far = rib_import_out(import);
+    for (const struct rib_service *service = name->services; service != NULL;
+         service = service->next_of_name) {
+        const struct advertisement local = kept_view(&service->facts);
+        if (!span_equal(local.identity.function_id, far.identity.function_id) ||
+            (version_compare(local.identity.version, far.identity.version) == 0 &&
+                text_list_includes(&local.resources, &far.resources))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether nodes of the cluster itself leave room for this import under their name. */
 static bool
 is_eligible(const struct rib *rib, const struct rib_import *import, const struct rib_name *name)
 {
-    struct policy *policy = rib->links[import->link].policy;
-    if (name->providers == 0 || policy == NULL) {
-        return name->providers == 0;
-    }
-    switch (policy_overlap(policy)) {
-    case POLICY_OVERLAP_PREFER_LOCAL:
-        return false;
-    case POLICY_OVERLAP_FAILOVER:
-        return rib->config.is_served != NULL &&
-               !rib->config.is_served(rib->config.owner, identity_name(name->identity));
-    case POLICY_OVERLAP_BALANCE:
-        return true;
-    }
-    return false;
+    return !defers_to_local(rib, import, name) || !is_covered(import, name);
+}
+
+bool
+rib_offer_is_fallback(const struct rib *rib, const struct rib_offer *offer)
+{
+    return offer->chosen != NULL && defers_to_local(rib, offer->chosen, offer->name);
 }
 
 /* `best` may be NULL: nothing yet. */
@@ -145,7 +175,8 @@ void
 rib_offer_show(struct rib *rib, struct rib_offer *offer)
 {
     bool waits = offer_waits(offer);
-    bool stands = offer->made != NULL && offer->made == offer->chosen;
+    bool stands = offer->made != NULL && offer->made == offer->chosen &&
+                  offer->fallback == rib_offer_is_fallback(rib, offer);
     bool change = is_visible(offer) ? !stands : offer->chosen != NULL && !waits;
     rib_transit_follow(rib, offer);
     list_remove(&offer->change);
@@ -194,16 +225,6 @@ rib_reconsider_name(struct rib *rib, struct rib_name *name)
     name->pins--;
 }
 
-void
-rib_reconsider(struct rib *rib, struct span name)
-{
-    rib->changes++;
-    struct rib_name *known = rib_name_find(rib, name);
-    if (known != NULL) {
-        rib_reconsider_name(rib, known);
-    }
-}
-
 uint32_t
 rib_offer_decided_by(const struct rib *rib, const struct rib_offer *offer)
 {
@@ -238,12 +259,18 @@ rib_offer_done(struct rib *rib, struct rib_offer *offer, enum rib_offer_state st
     bool was_visible = is_visible(offer);
     const struct rib_import *before = offer->made;
     list_remove(&offer->change);
+    if (state == RIB_OFFER_NO_ROOM && offer->state != state) {
+        rib_note_dropped(rib, RIB_LINKS_MAX, identity_name(offer->key.identity));
+    }
     offer->state = state;
     offer->made = is_visible(offer) ? offer->chosen : NULL;
     if (before != NULL && before != offer->made) {
         /* It is a candidate still, or it would not have been `made` until now. */
         rib_note_pruned(rib, before, PRUNE_SUPERSEDED);
     }
+    rib->counts.fallbacks -= offer->fallback;
+    offer->fallback = is_visible(offer) && rib_offer_is_fallback(rib, offer);
+    rib->counts.fallbacks += offer->fallback;
     rib->counts.offers_made += is_visible(offer);
     rib->counts.offers_made -= was_visible;
     if (!is_visible(offer) && list_empty(&offer->candidates)) {

@@ -40,6 +40,7 @@ begin_period(struct rib *rib, struct rib_link *port)
         .until = POLICY_VALID_FOR_EVER };
     port->period = port->policy == NULL ? for_ever : policy_period(port->policy, rib->now);
     port->stamp++;
+    port->period_at = rib->now;
 }
 
 static bool
@@ -58,7 +59,7 @@ rib_policies_init_link(struct rib *rib, uint32_t link)
 {
     struct rib_link *port = &rib->links[link];
     arena_init(&port->candidate.arena, rib->config.mem);
-    port->policy_number = 1;
+    port->policy_number = port->judged_number = 1;
     begin_period(rib, port);
 }
 
@@ -97,19 +98,32 @@ count_known(const struct rib *rib, const struct rib_link *port)
     return (uint64_t)rib->services.count + port->imports.count;
 }
 
+/* Once everything is judged again. */
+static void
+release_old_policy(struct rib_link *port)
+{
+    if (port->left == 0) {
+        policy_unref(port->old);
+        port->old = NULL;
+    }
+}
+
 void
 rib_judge_again(struct rib *rib, uint32_t link)
 {
     struct rib_link *port = &rib->links[link];
     rib->changes++;
     rib->decision++;
+    if (port->left == 0) {
+        port->earlier = port->judged_number == port->policy_number ? port->policy : port->old;
+        port->earlier_at = port->period_at;
+    }
+    port->judged_number = port->policy_number;
+    rib_flag_set_all(port, RIB_UNJUDGED);
     begin_period(rib, port);
     port->left = count_known(rib, port);
     port->judging = (struct rib_walk){ .cursor = 0 };
-    if (port->left == 0) {
-        policy_unref(port->old);
-        port->old = NULL;
-    }
+    release_old_policy(port);
 }
 
 bool
@@ -293,7 +307,9 @@ differ(const struct policy_verdict *today, const struct policy_verdict *then,
         *kind = accepted ? RIB_VANISHES : RIB_APPEARS;
         return true;
     }
-    if (!accepted || rib_advertisement_equal(&today->out, &then->out)) {
+    if (!accepted ||
+        (rib_advertisement_equal(&today->out, &then->out) && today->weight == then->weight &&
+            today->uncompressed == then->uncompressed)) {
         return false;
     }
     bool same_name = span_equal(today->out.identity.name, then->out.identity.name);
@@ -328,7 +344,13 @@ enum prune_reason
 rib_judge(struct rib *rib, uint32_t link, enum policy_direction direction,
     const struct advertisement *facts, struct policy_verdict *verdict)
 {
-    return evaluate(rib, rib->links[link].policy, direction, facts, &rib->scratch, verdict);
+    uint64_t denied = rib->config.mem->denied;
+    enum prune_reason reason =
+        evaluate(rib, rib->links[link].policy, direction, facts, &rib->scratch, verdict);
+    if (reason == PRUNE_LIMIT_EXCEEDED && rib->config.mem->denied != denied) {
+        rib_note_dropped(rib, link, facts->identity.name);
+    }
+    return reason;
 }
 
 void
@@ -367,6 +389,7 @@ rib_compare_policy(struct rib *rib, uint32_t link, struct policy *candidate)
     made->is_there = true;
     made->policy = candidate;
     made->stamp++;
+    rib_flag_set_all(port, RIB_UNCOMPARED);
     made->left = count_known(rib, port);
     made->items = arena_take(&made->arena, RIB_DIFFERENCES_MAX * sizeof(*made->items));
     port->comparing = (struct rib_walk){ .cursor = 0 };
@@ -453,14 +476,29 @@ rib_mark_judged(struct rib *rib, uint32_t link, uint32_t *judged, uint32_t *comp
     struct rib_link *port = &rib->links[link];
     mark(&port->left, port->stamp, judged);
     rib_mark_compared(rib, link, compared);
-    if (port->left == 0 && port->old != NULL) {
-        policy_unref(port->old);
-        port->old = NULL;
-    }
+    release_old_policy(port);
 }
 
 void
 rib_mark_gone(struct rib *rib, uint32_t link, uint32_t judged, uint32_t compared)
 {
     rib_mark_judged(rib, link, &judged, &compared);
+}
+
+void
+rib_service_compared(struct rib *rib, uint32_t link, const struct rib_service *service)
+{
+    struct rib_link *port = &rib->links[link];
+    if (is_comparing(&port->candidate)) {
+        port->candidate.left -= rib_flag_set(port, RIB_UNCOMPARED, service, false);
+    }
+}
+
+void
+rib_service_judged(struct rib *rib, uint32_t link, const struct rib_service *service)
+{
+    struct rib_link *port = &rib->links[link];
+    port->left -= rib_flag_set(port, RIB_UNJUDGED, service, false);
+    rib_service_compared(rib, link, service);
+    release_old_policy(port);
 }

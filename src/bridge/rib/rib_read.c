@@ -91,9 +91,9 @@ rib_link_counts(const struct rib *rib, uint32_t link)
 }
 
 const struct rib_import *
-rib_each_import(const struct rib *rib, uint32_t link, size_t *cursor)
+rib_each_import(const struct rib *rib, uint32_t link, uint64_t *cursor)
 {
-    return map_next(&rib->links[link].imports, cursor);
+    return map_scan(&rib->links[link].imports, cursor);
 }
 
 struct text_list
@@ -107,7 +107,7 @@ rib_export_sources(const struct rib_export *exported, struct arena *arena)
     sources.items = names;
     LIST_EACH (at, &exported->slots) {
         const struct rib_slot *slot = CONTAINER_OF(at, struct rib_slot, in_export);
-        struct span name = identity_name(rib_slot_service(slot)->facts.identity);
+        struct span name = identity_name(slot->service->facts.identity);
         if (sources.count < RIB_SOURCES_MAX && !text_list_has(&sources, name)) {
             names[sources.count] = name;
             sources.count++;
@@ -121,8 +121,7 @@ rib_export_import(const struct rib_export *exported)
 {
     const struct rib_import *import = NULL;
     LIST_EACH (at, &exported->slots) {
-        const struct rib_service *service =
-            rib_slot_service(CONTAINER_OF(at, struct rib_slot, in_export));
+        const struct rib_service *service = CONTAINER_OF(at, struct rib_slot, in_export)->service;
         if (service->import == NULL) {
             return NULL;
         }
@@ -138,51 +137,51 @@ rib_each_attributes(const struct rib *rib, size_t *cursor)
 }
 
 const struct rib_export *
-rib_each_export(const struct rib *rib, uint32_t link, size_t *cursor)
+rib_each_export(const struct rib *rib, uint32_t link, uint64_t *cursor)
 {
     const struct rib_export *exported;
     do {
-        exported = map_next(&rib->links[link].routes, cursor);
+        exported = map_scan(&rib->links[link].routes, cursor);
     } while (exported != NULL && rib_export_withdrawn(exported));
     return exported;
 }
 
 bool
 rib_each_service(
-    const struct rib *rib, uint32_t link, size_t *cursor, struct rib_service_view *view)
+    const struct rib *rib, uint32_t link, uint64_t *cursor, struct rib_service_view *view)
 {
     struct rib_service *service;
-    while ((service = map_next(&rib->services, cursor)) != NULL) {
-        const struct rib_slot *slot = rib_service_slot(service, link);
-        if (slot->outside) {
-            continue;
+    while ((service = map_scan(&rib->services, cursor)) != NULL) {
+        if (rib_flag_get(&rib->links[link], RIB_DENIED, service)) {
+            const struct rib_denied denied = rib_service_denial(rib, link, service);
+            *view = (struct rib_service_view){
+                .facts = kept_view(&service->facts),
+                .reason = denied.reason,
+                .rule_id = denied.rule_id,
+                .rule_reason = denied.rule_reason,
+            };
+            return true;
         }
-        *view = (struct rib_service_view){
-            .facts = kept_view(&service->facts),
-            .exported = slot->exported,
-            .reason = slot->reason,
-            .rule_id = slot->rule_id,
-            .rule_reason = slot->rule_reason,
-        };
-        return true;
+        const struct rib_slot *slot = rib_slot_find(rib, link, service);
+        if (slot != NULL) {
+            *view = (struct rib_service_view){
+                .facts = kept_view(&service->facts),
+                .exported = slot->exported,
+                .rule_id = slot->rule_id,
+            };
+            return true;
+        }
     }
     return false;
 }
 
 bool
-rib_each_denied(const struct rib *rib, uint32_t link, size_t *cursor, struct rib_denied *denied)
+rib_each_denied(const struct rib *rib, uint32_t link, uint64_t *cursor, struct rib_denied *denied)
 {
     struct rib_service *service;
-    while ((service = map_next(&rib->services, cursor)) != NULL) {
-        const struct rib_slot *slot = rib_service_slot(service, link);
-        if (slot->exported == NULL && !slot->outside) {
-            *denied = (struct rib_denied){
-                .identity = identity_view(service->facts.identity),
-                .tags = kept_attributes(&service->facts)->tags,
-                .reason = slot->reason,
-                .rule_id = slot->rule_id,
-                .rule_reason = slot->rule_reason,
-            };
+    while ((service = map_scan(&rib->services, cursor)) != NULL) {
+        if (rib_flag_get(&rib->links[link], RIB_DENIED, service)) {
+            *denied = rib_service_denial(rib, link, service);
             return true;
         }
     }

@@ -61,7 +61,10 @@ find_best(const struct rib *rib, const struct rib_offer *offer, const struct rib
     uint32_t looked_at = 0;
     uint32_t count = 0;
     while ((import = next_candidate(offer, &at, &looked_at)) != NULL) {
-        if (!rib_may_offer(rib, import) || (query != NULL && !suits(rib, query, import))) {
+        bool wanted = query != NULL && query->origin.size > 0
+                          ? span_equal(query->origin, kept_attributes(&import->in)->origin)
+                          : rib_may_offer(rib, import);
+        if (!wanted || (query != NULL && !suits(rib, query, import))) {
             continue;
         }
         struct rib_rank rank = rib_rank_of(rib, import);
@@ -99,11 +102,33 @@ way_out(struct rib *rib, const struct rib_offer *offer)
     return way;
 }
 
+/* Equal weights rotate. Others follow the golden ratio sequence, which interleaves them evenly. */
+static const struct rib_import *
+take_turn(const struct rib_import *const *best, uint32_t count, uint64_t turn)
+{
+    uint64_t total = 0;
+    bool equal = true;
+    for (uint32_t i = 0; i < count; i++) {
+        total += best[i]->weight;
+        equal = equal && best[i]->weight == best[0]->weight;
+    }
+    if (equal) {
+        return best[turn % count];
+    }
+    uint64_t point = (turn * UINT64_C(0x9e3779b97f4a7c15) >> 32) * total >> 32;
+    uint32_t chosen = 0;
+    while (chosen + 1 < count && point >= best[chosen]->weight) {
+        point -= best[chosen++]->weight;
+    }
+    return best[chosen];
+}
+
 const struct rib_import *
 rib_route(struct rib *rib, const struct rib_offer *offer, const struct rib_route_query *query)
 {
     const struct rib_import *best[ROUTES_LOOKED_AT_MAX];
-    const struct rib_way_out *way = rib->idle_at == rib->changes ? way_out(rib, offer) : NULL;
+    const struct rib_way_out *way =
+        rib->idle_at == rib->changes && query->origin.size == 0 ? way_out(rib, offer) : NULL;
     uint32_t count = 0;
     for (uint32_t i = 0; way != NULL && i < way->count; i++) {
         best[count] = way->best[i];
@@ -116,7 +141,7 @@ rib_route(struct rib *rib, const struct rib_offer *offer, const struct rib_route
         CHECK(find_best(rib, offer, query, fresh) == count);
         CHECK(memcmp(fresh, best, count * sizeof(struct rib_import *)) == 0);
     }
-    return count == 0 ? NULL : best[query->turn % count];
+    return count == 0 ? NULL : take_turn(best, count, query->turn);
 }
 
 bool
@@ -159,6 +184,43 @@ rib_route_over(const struct rib *rib, struct span name, uint32_t link)
         }
     }
     return NULL;
+}
+
+static bool
+has_origin(const struct rib_offer *offer, struct span origin)
+{
+    const struct rib_import *import;
+    const struct list *at = NULL;
+    uint32_t looked_at = 0;
+    while ((import = next_candidate(offer, &at, &looked_at)) != NULL) {
+        if (span_equal(kept_attributes(&import->in)->origin, origin)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const struct rib_offer *
+rib_find_offer_from(const struct rib *rib, const struct catalog_query *query, struct span origin)
+{
+    const struct rib_name *known = rib_name_find(rib, query->function);
+    const struct rib_offer *found = NULL;
+    if (known == NULL) {
+        return NULL;
+    }
+    LIST_EACH (at, &known->offers) {
+        const struct rib_offer *offer = CONTAINER_OF(at, struct rib_offer, in_name);
+        const struct advertisement key = kept_view(&offer->key);
+        if ((query->function_id.size == 0 ||
+                span_equal(query->function_id, key.identity.function_id)) &&
+            version_satisfies(key.identity.version, &query->constraint) &&
+            text_list_includes(&key.resources, &query->resources) && has_origin(offer, origin) &&
+            (found == NULL ||
+                version_compare(key.identity.version, rib_offer_identity(found).version) > 0)) {
+            found = offer;
+        }
+    }
+    return found;
 }
 
 bool

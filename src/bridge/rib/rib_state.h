@@ -14,6 +14,7 @@
  *   rib_report.c   why imports are rejected, in numbers       rib_policy.c  who judges, and the candidate policy
  *   rib_events.c   the last rejects and prunes                rib_hear.c    how fresh imports are
  *   rib_read.c     what others read                           rib_name.c    names, hashes, comparing
+ *   rib_twins.c    entries that a node may run instead        rib_slots.c   the state of a service on a link
  */
 #ifndef BRIDGE_RIB_RIB_STATE_H
 #define BRIDGE_RIB_RIB_STATE_H
@@ -30,62 +31,46 @@ struct rib_name {
     uint32_t providers;
     uint32_t pins; /* somebody walks its offers: it stays */
     struct list offers;
+    struct rib_service *services; /* of our own nodes, linked by next_of_name */
 };
 
 static_assert(RIB_LINKS_MAX <= UINT16_MAX + 1u, "a table's entries count them in two bytes");
 static_assert(POLICY_RETRIES_MAX <= UINT8_MAX, "so do imports their retries");
 
-/* A service and one link. */
+/* A service that one link's policy accepts. Rejected services have no slot (rib_slots.c). */
 struct rib_slot {
-    struct rib_export *exported; /* NULL: denied */
+    struct rib_service *service;
+    struct rib_export *exported; /* NULL: denied all the same */
     struct list in_export;       /* or, denied because its name is taken, in rib_link.waiting */
     uint64_t wanted;             /* hash of that name */
-    uint16_t link;
-    bool later;               /* it is in a struct rib_later_slot, else in rib_service.slots */
-    bool outside;             /* neither exported nor denied: transit is not for this link */
-    uint32_t judged;          /* rib_link.stamp of then; 0: never */
-    uint32_t compared;        /* rib_candidate.stamp of then */
-    enum prune_reason reason; /* why denied */
+    enum prune_reason reason;    /* why denied */
     struct span rule_id;
-    struct span rule_reason;
-};
-
-/* Of a service that is older than the link. */
-struct rib_later_slot {
-    struct rib_service *service;
-    struct rib_later_slot *next;
-    struct rib_slot slot;
 };
 
 struct rib_service {
     struct kept facts;               /* as export policy sees it */
     const struct rib_import *import; /* it passes on; NULL: nodes of our cluster provide it */
     struct rib_name *name;
+    struct rib_service *next_of_name;
     uint32_t providers;
-    uint32_t slot_count;          /* links that there were when it came */
-    struct rib_later_slot *later; /* one for each link that came since */
-    struct rib_slot slots[];
+    uint32_t number; /* its bit in each rib_bits; used again when it is gone */
+    uint32_t twins;  /* other services that a call for this one also matches (rib_twins.c) */
+    bool had_twins;  /* when its slots were last reviewed */
 };
 
-static inline struct rib_service *
-rib_slot_service(const struct rib_slot *slot)
-{
-    return slot->later ? CONTAINER_OF(slot, struct rib_later_slot, slot)->service
-                       : CONTAINER_OF(slot - slot->link, struct rib_service, slots);
-}
+/* The state of one service on one link. */
+enum rib_flag {
+    RIB_DENIED = 0, /* counted as denied, with or without a slot */
+    RIB_UNJUDGED,   /* counted in rib_link.left */
+    RIB_UNCOMPARED, /* counted in rib_candidate.left */
+};
+#define RIB_FLAG_COUNT 3
 
-static inline struct rib_slot *
-rib_service_slot(struct rib_service *service, uint32_t link)
-{
-    if (link < service->slot_count) {
-        return &service->slots[link];
-    }
-    struct rib_later_slot *later = service->later;
-    while (later->slot.link != link) {
-        later = later->next;
-    }
-    return &later->slot;
-}
+/* One bit for each service number. */
+struct rib_bits {
+    uint64_t *words;
+    uint32_t word_count;
+};
 
 /* What finds an export: its identity and resources, or any that has its name. */
 struct rib_export_key {
@@ -204,10 +189,14 @@ struct rib_link {
     uint32_t distance;
     bool damped;
     bool doubted;
-    bool retired;                       /* no link: nobody asks what it would get */
-    uint64_t first_event;               /* older ones are of another link, which had this index */
-    struct rib_later_slot *later_slots; /* of the services that were there before it; or NULL */
-    size_t later_size;
+    bool retired;         /* no link: nobody asks what it would get */
+    uint64_t first_event; /* older ones are of another link, which had this index */
+    struct map slots;     /* by service */
+    struct rib_bits flags[RIB_FLAG_COUNT];
+    struct policy *earlier; /* judged the RIB_UNJUDGED services: `old`, `policy` or NULL */
+    struct wall earlier_at; /* a time at which those verdicts held */
+    uint32_t judged_number; /* policy_number when judging last began */
+    struct wall period_at;  /* a time within `period` */
 };
 
 /* Decisions for functions that are called, kept until the RIB changes (rib_route.c). */
@@ -238,6 +227,11 @@ struct rib {
     struct instant mono;
     struct heap flaps_due;
     struct map services;
+    struct rib_bits numbers;       /* of services, in use */
+    uint32_t free_word;            /* no earlier word of `numbers` has a free bit */
+    const struct catalog *catalog; /* or NULL */
+    struct instant
+        drop_warning_at; /* the next warning about dropped functions is not logged sooner */
     struct map names;
     struct map offers;
     struct kept_table kept;
@@ -269,6 +263,13 @@ uint64_t rib_hash_identity(const struct rib *rib, const struct function_identity
     const struct text_list *resources);
 uint64_t rib_hash_number(const struct rib *rib, uint64_t number);
 
+uint64_t rib_hash_service(const struct rib *rib, const struct advertisement *facts);
+/* The service that an endpoint of our cluster provides, or NULL. */
+struct rib_service *rib_service_of(const struct rib *rib, const struct function_endpoint *endpoint);
+/* A function of a node of our cluster, as export policy sees it. Borrows. */
+struct advertisement rib_facts_of_provider(
+    const struct rib *rib, const struct function_endpoint *endpoint);
+
 /* The same function with the same resources. */
 bool rib_kept_is_one(const struct kept *kept, const struct advertisement *other);
 bool rib_kept_equal(const struct kept *kept, const struct advertisement *other);
@@ -287,11 +288,14 @@ void rib_count_verdict(struct rib *rib, uint32_t link, enum policy_direction dir
 /* Compare only: nothing is counted as a hit. */
 void rib_compare(struct rib *rib, uint32_t link, enum policy_direction direction,
     const struct advertisement *facts);
-/* A slot or an import was judged for the first time; or again; or only compared; or it goes. */
+/* An import was judged for the first time; or again; or only compared; or it goes. */
 void rib_mark_new(const struct rib *rib, uint32_t link, uint32_t *judged, uint32_t *compared);
 void rib_mark_compared(struct rib *rib, uint32_t link, uint32_t *compared);
 void rib_mark_judged(struct rib *rib, uint32_t link, uint32_t *judged, uint32_t *compared);
 void rib_mark_gone(struct rib *rib, uint32_t link, uint32_t judged, uint32_t compared);
+/* The same for a service. */
+void rib_service_judged(struct rib *rib, uint32_t link, const struct rib_service *service);
+void rib_service_compared(struct rib *rib, uint32_t link, const struct rib_service *service);
 /* Everything of the link is to be judged again. */
 void rib_judge_again(struct rib *rib, uint32_t link);
 
@@ -300,6 +304,8 @@ void rib_events_init(struct rib *rib);
 void rib_events_destroy(struct rib *rib);
 /* Count, keep and log it; its number and time are set here. */
 void rib_note_event(struct rib *rib, const struct rib_event *event);
+/* A function was lost for lack of memory: count it, and warn at most once a second. `link` may be RIB_LINKS_MAX: all links. */
+void rib_note_dropped(struct rib *rib, uint32_t link, struct span function);
 /* An import goes: if it had been let through, it is not any more. */
 void rib_note_pruned(struct rib *rib, const struct rib_import *import, enum prune_reason reason);
 
@@ -309,15 +315,47 @@ void rib_limit_discount(uint64_t counts[POLICY_LIMIT_KIND_COUNT], const struct r
 /* Whether limits let an advertisement of this size in, in the place of `known` (or NULL); if not, *kind is the first. */
 bool rib_limit_has_room(const struct rib *rib, uint32_t link, size_t in_size,
     const struct rib_import *known, enum policy_limit_kind *kind);
+/* Whether the link's share of the memory has room for one more advertisement of this size. */
+bool rib_limit_has_memory(const struct rib *rib, uint32_t link, size_t in_size);
 /* There is more than a new policy allows. */
 bool rib_limit_is_exceeded(const struct rib *rib, uint32_t link, enum policy_limit_kind *kind);
 /* What to tell people of what it keeps out. */
 struct span rib_limit_text(enum policy_limit_kind kind);
 
-/* rib_export.c: a link that has just been added. false: no memory; nothing changed. */
-bool rib_add_slots(struct rib *rib, uint32_t link);
-/* rib_export.c, for rib_work.c. */
-void rib_rejudge_slot(struct rib *rib, struct rib_slot *slot, uint32_t link);
+/* rib_slots.c. A link that is being added gets flags for all services. false: no memory. */
+void rib_slots_init(struct rib *rib, uint32_t link);
+bool rib_slots_reserve(struct rib *rib, uint32_t link);
+void rib_slots_destroy(struct rib *rib, uint32_t link);
+/* Give a new service its number, with all flags clear. false: no memory. */
+bool rib_number_take(struct rib *rib, struct rib_service *service);
+void rib_number_give(struct rib *rib, const struct rib_service *service);
+void rib_numbers_destroy(struct rib *rib);
+bool rib_flag_get(
+    const struct rib_link *port, enum rib_flag flag, const struct rib_service *service);
+/* Returns the value before. */
+bool rib_flag_set(
+    struct rib_link *port, enum rib_flag flag, const struct rib_service *service, bool value);
+void rib_flag_set_all(struct rib_link *port, enum rib_flag flag);
+struct rib_slot *rib_slot_find(
+    const struct rib *rib, uint32_t link, const struct rib_service *service);
+/* NULL: no memory. */
+struct rib_slot *rib_slot_add(struct rib *rib, uint32_t link, struct rib_service *service);
+void rib_slot_free(struct rib *rib, uint32_t link, struct rib_slot *slot);
+/* The export that the service is part of, or NULL. */
+const struct rib_export *rib_service_export(
+    const struct rib *rib, uint32_t link, const struct rib_service *service);
+/* Why a service with RIB_DENIED is denied. */
+struct rib_denied rib_service_denial(
+    const struct rib *rib, uint32_t link, const struct rib_service *service);
+
+/* rib_twins.c. A service of our own nodes joins or leaves the list of its name. */
+void rib_twins_add(struct rib_service *service);
+void rib_twins_remove(struct rib_service *service);
+/* Whether each node that provides the service could run an entry that the link's policy rejects instead. */
+bool rib_twins_withhold(const struct rib *rib, uint32_t link, const struct rib_service *service);
+
+/* rib_export.c: judge one service again for one link. */
+void rib_rejudge_service(struct rib *rib, struct rib_service *service, uint32_t link);
 /* rib_announce.c. The link has gone: what waits is not told, and what was withdrawn is not kept. */
 void rib_retire_announcing(struct rib *rib, uint32_t link);
 /* rib_export.c. After its name was given up: the route id goes too. */
@@ -391,10 +429,6 @@ void rib_free_imports(struct rib *rib);
 struct rib_service *rib_service_hold(
     struct rib *rib, const struct advertisement *facts, const struct rib_import *import);
 void rib_service_release(struct rib *rib, struct rib_service *service);
-struct rib_service *rib_service_find(const struct rib *rib, const struct advertisement *facts);
-/* A function of a node of our cluster, as export policy sees it. Borrows. */
-struct advertisement rib_facts_of_provider(
-    const struct rib *rib, const struct function_endpoint *endpoint);
 void rib_free_exports(struct rib *rib);
 
 /* rib_transit.c: its choice may have changed; or it goes. */

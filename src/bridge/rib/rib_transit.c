@@ -8,6 +8,7 @@
  * makes no difference to anybody: what follows it waits for rib_pass_on().
  */
 #include "bridge/rib/rib_state.h"
+#include "core/wire/function_rename.h"
 
 void
 rib_transit_follow(struct rib *rib, struct rib_offer *offer)
@@ -45,6 +46,9 @@ facts_of(struct rib *rib, const struct rib_import *import)
         longer[path->count] = rib->config.federation;
     }
     facts.path = (struct text_list){ .items = longer, .count = path->count + 1 };
+    const struct function_identity far = identity_view(import->in.identity);
+    facts.spec =
+        function_rename_json(facts.spec, SPAN("doc"), &far, &facts.identity, &rib->transit_scratch);
     facts.origin = in->origin;
     facts.hops_left = in->hops_left - 1;
     facts.doubted = rib_import_is_doubted(rib, import);

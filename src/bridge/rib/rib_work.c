@@ -17,17 +17,17 @@ struct walker {
     uint32_t link;
     struct rib_walk *walk;
     const uint64_t *left;
-    /* Do what is due with a slot or an import; false: nothing was. The import may be freed. */
-    bool (*visit_slot)(struct walker *walker, struct rib_slot *slot);
+    /* Do what is due with a service or an import; false: nothing was. The import may be freed. */
+    bool (*visit_service)(struct walker *walker, struct rib_service *service);
     bool (*visit_import)(struct walker *walker, struct rib_import *import);
 };
 
 static bool
-judge_slot(struct walker *walker, struct rib_slot *slot)
+judge_service(struct walker *walker, struct rib_service *service)
 {
-    bool due = slot->judged != walker->rib->links[walker->link].stamp;
+    bool due = rib_flag_get(&walker->rib->links[walker->link], RIB_UNJUDGED, service);
     if (due) {
-        rib_rejudge_slot(walker->rib, slot, walker->link);
+        rib_rejudge_service(walker->rib, service, walker->link);
     }
     return due;
 }
@@ -43,13 +43,13 @@ judge_import(struct walker *walker, struct rib_import *import)
 }
 
 static bool
-compare_slot(struct walker *walker, struct rib_slot *slot)
+compare_service(struct walker *walker, struct rib_service *service)
 {
-    bool due = slot->compared != walker->rib->links[walker->link].candidate.stamp;
+    bool due = rib_flag_get(&walker->rib->links[walker->link], RIB_UNCOMPARED, service);
     if (due) {
-        const struct advertisement facts = kept_view(&rib_slot_service(slot)->facts);
+        const struct advertisement facts = kept_view(&service->facts);
         rib_compare(walker->rib, walker->link, POLICY_EXPORT, &facts);
-        rib_mark_compared(walker->rib, walker->link, &slot->compared);
+        rib_service_compared(walker->rib, walker->link, service);
     }
     return due;
 }
@@ -81,7 +81,7 @@ visit_next(struct walker *walker, bool *did)
         return import != NULL;
     }
     struct rib_service *service = map_next(&rib->services, &walk->cursor);
-    *did = service != NULL && walker->visit_slot(walker, rib_service_slot(service, walker->link));
+    *did = service != NULL && walker->visit_service(walker, service);
     return service != NULL;
 }
 
@@ -149,7 +149,7 @@ rib_work(struct rib *rib, uint32_t budget)
             .link = i,
             .walk = &port->judging,
             .left = &port->left,
-            .visit_slot = judge_slot,
+            .visit_service = judge_service,
             .visit_import = judge_import,
         };
         struct walker comparing = {
@@ -157,7 +157,7 @@ rib_work(struct rib *rib, uint32_t budget)
             .link = i,
             .walk = &port->comparing,
             .left = &port->candidate.left,
-            .visit_slot = compare_slot,
+            .visit_service = compare_service,
             .visit_import = compare_import,
         };
         budget -= rib_hear_work(rib, i, budget);

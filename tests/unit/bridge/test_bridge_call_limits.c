@@ -7,11 +7,12 @@
 #include <stdlib.h>
 
 #include "bridge/bridge.h"
+#include "bridge/bridge_state.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
 
-/* Enough to begin, and for some dozens of calls. */
-#define MEMORY_FOR_CALLS ((size_t)292 * 1024)
+/* Bytes that are left once the bridge is set up. */
+#define MEMORY_FOR_CALLS ((size_t)32 * 1024)
 
 /* Rule `out` exports everything, `in` imports it. */
 static struct policy *
@@ -591,9 +592,10 @@ START_TEST(calls_that_memory_does_not_allow_are_not_under_way)
     char name[200];
     memset(name, 'n', sizeof(name) - 1);
     name[sizeof(name) - 1] = '\0';
-    rig.memory_max = MEMORY_FOR_CALLS + (size_t)_i * 16;
     uint32_t far = open_with_limits((struct policy_call_limits){ .in_flight = 10000 });
     rig_far_announce(&rig, far, 3, "eu", (struct rib_route){ .route_id = 2, .name = name });
+    struct mem *mem = &rig.bridges[US].bridge->mem;
+    mem->cap = mem->used + MEMORY_FOR_CALLS + (size_t)_i * 16;
     for (uint64_t i = 1; i <= 200; i++) {
         far_calls_as(far, i);
         rig_peer_call(&rig, node, name, "[]");

@@ -552,7 +552,7 @@ START_TEST(export_changes_where_it_is_without_memory_for_its_indexes)
         }
         rib_rig_add(&rig, first);
         rib_rig_flush(&rig, 0);
-        rig.mem.cap = rig.mem.used + room;
+        rig.mem.cap = rig.mem.used + room - 2048; /* the removal first frees a slot */
         rib_rig_remove(&rig, second);
         const struct rib_export *exported = rib_rig_export(&rig, 0, "f0");
         ck_assert_ptr_nonnull(exported);

@@ -208,7 +208,9 @@ START_TEST(local_provider_hides_an_import_until_it_goes)
     ck_assert_ptr_null(offer->made);
 
     /* A second local provider, and the loss of the first, change nothing. */
-    const struct rib_facts second = { .node = "ws://n2:1", .name = "f", .version = "2.0.0" };
+    const struct rib_facts second = {
+        .node = "ws://n2:1", .name = "f", .resources = LIST(T("gpu"))
+    };
     rib_rig_add(&rig, second);
     rib_rig_remove(&rig, local);
     ck_assert_ptr_null(rib_next_offer(rig.rib));
@@ -272,7 +274,8 @@ START_TEST(other_versions_and_resources_are_other_offers)
     ck_assert_uint_eq(rib_counts(rig.rib)->offers_made, 3);
     rib_rig_add(&rig, (struct rib_facts){ .name = "f" });
     ck_assert_uint_eq(rib_rig_settle(&rig), 3);
-    ck_assert_uint_eq(rib_counts(rig.rib)->offers_made, 0);
+    ck_assert_uint_eq(rib_counts(rig.rib)->offers_made, 2);
+    ck_assert_uint_eq(rib_counts(rig.rib)->fallbacks, 2);
     ck_assert_uint_eq(rib_counts(rig.rib)->offers, 3);
 }
 END_TEST
@@ -532,9 +535,13 @@ START_TEST(what_is_known_changes_where_it_is_without_memory_for_its_index)
             rib_rig_learn(&rig, 0, (struct rib_route){ .route_id = i + 1, .name = names[i] });
         }
         rib_rig_settle(&rig);
+        /* Others hold most of the memory, so the link stays within its guaranteed share. */
+        const size_t of_others = (size_t)64 * 1024 * 1024;
+        ck_assert(mem_charge(&rig.mem, of_others));
         rig.mem.cap = rig.mem.used + room;
         const struct rib_import *import = rib_rig_learn(
             &rig, 0, (struct rib_route){ .route_id = 1, .name = "f0", .tags = LIST(T("a")) });
+        mem_refund(&rig.mem, of_others);
         changed = changed || import != NULL;
         refused = refused || import == NULL;
         ck_assert_ptr_eq(rib_find_import(rig.rib, 0, 1), import);
