@@ -117,7 +117,7 @@ class MonitoringTest(SharedTest):
         self.refuse(400, "/routing/trace")
         self.refuse(400, "/alerts/acknowledge", body={})
         self.refuse(405, "/alerts/acknowledge")
-        self.refuse(503, "/alerts/acknowledge", self.world.node_port, body={"alert_id": "x"})
+        self.refuse(404, "/alerts/acknowledge", self.world.node_port, body={"alert_id": "x"})
 
     def test_web_pages_of_others_may_read(self):
         _, headers, _ = self.ask("/health")
@@ -175,11 +175,34 @@ class MonitoringTest(SharedTest):
         self.assertEqual(series["data_points"], len(series["data"]))
         self.assertGreater(series["data_points"], 0)
 
+    def test_an_opened_breaker_is_counted(self):
+        bridge = self.world.bridge_of_eu
+        await_that("a breaker opens", lambda: self.world.node_of_ap.call("eu.text.upper", 1) and bridge.metric("mpreg_breakers_open"))
+        self.assertEqual(bridge.get_json("/metrics/unified")["unified_metrics"]["correlation_metrics"]["circuit_breaker_events"], 1)
+
+    def test_processor_and_memory_are_measured(self):
+        for port in (self.world.bridge_port, self.world.node_port):
+            performance = self.get("/performance/clusters/ap", port)["performance"]
+            self.assertGreater(performance["cpu_usage"], 0)
+            self.assertTrue(0 < performance["memory_usage"] < 100)
+        self.assertIsNone(self.get("/performance/clusters/eu")["performance"]["cpu_usage"])
+
+    def test_messages_of_topics_are_counted(self):
+        with self.world.node_of_ap.client() as client:
+            for number in range(3):
+                client.connection.send({"role": "pubsub-publish", "u": f"p{number}", "message": {
+                    "topic": "a.b", "payload": 1, "timestamp": 1.0, "message_id": f"m{number}", "publisher": "test", "headers": {}}})
+            await_that("three are counted", lambda: self.get("/metrics/pubsub", self.world.node_port)
+                       ["metrics"]["total_operations_last_hour"] == 3)
+        self.assertIsNone(self.get("/metrics/pubsub")["metrics"])
+
     def test_a_link_that_is_down_is_seen(self):
         self.kill(self.world.bridge_of_eu)
         await_that("eu is out of reach", lambda: self.get("/health/clusters/eu")["cluster"]["status"] == "unavailable")
         health = self.get("/health")["federation_health"]
         self.assertEqual(health["unavailable_clusters"], 1)
         self.assertLess(health["health_score"], 1)
+        self.assertEqual([(found["metric_name"], found["cluster_id"]) for found in
+                          self.get("/performance/bottlenecks")["bottlenecks"]["network_bottlenecks"]], [("connection_down", "eu")])
         self.revive(self.world.bridge_of_eu)
         await_that("eu is back", lambda: self.get("/health/clusters/eu")["cluster"]["active_connections"] == 1)

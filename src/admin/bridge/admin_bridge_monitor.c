@@ -90,6 +90,7 @@ add_links(const struct admin_bridge *admin, struct monitor_view *view)
         view->connections[view->connection_count++] = describe_link(&link, view->now);
         add_calls(&view->calls, &link.to_link);
         add_calls(&view->calls, &link.from_link);
+        view->breakers_opened += link.breakers_opened;
         view->caller_count += link.state == LINK_UP;
         view->configuration.policies_active += rib_policy(bridge_rib(admin->bridge), i) != NULL;
         count++;
@@ -270,16 +271,16 @@ read_clock(void *owner)
 static bool
 list_alerts(void *owner, bool past, struct arena *arena, struct monitor_alerts *alerts)
 {
-    return admin_alerts_list(owner, past, arena, alerts);
+    const struct admin_bridge *admin = owner;
+    return admin_monitor_list_alerts(
+        &admin->alerts.book, admin->federation, admin->name, past, arena, alerts);
 }
 
-static enum monitor_acknowledged
+static bool
 acknowledge(void *owner, struct span alert_id)
 {
     struct admin_bridge *admin = owner;
-    bool fires =
-        alert_book_acknowledge(&admin->alerts.book, alert_id, read_clock(owner).wall) != NULL;
-    return fires ? MONITOR_ACKNOWLEDGED : MONITOR_NO_SUCH_ALERT;
+    return alert_book_acknowledge(&admin->alerts.book, alert_id, read_clock(owner).wall) != NULL;
 }
 
 void

@@ -2,7 +2,18 @@
 /* admin_monitor.c - the parts of a view that a node and a bridge fill alike. */
 #include "admin/common/admin_monitor.h"
 
+#include <time.h>
+
 #define PPM 1000000u
+
+void
+admin_monitor_free(struct admin_monitor *monitor)
+{
+    monitor_past_free(&monitor->monitor.past);
+    if (monitor->node_alerts.log != NULL) {
+        alert_book_destroy(&monitor->node_alerts);
+    }
+}
 
 void
 admin_monitor_add_listener(struct admin_monitor *monitor, const char *connection_type,
@@ -118,6 +129,59 @@ describe_configuration(const struct admin_monitor *monitor, const struct admin *
            list_errors(errors, YAML_WARNING, arena, &configuration->warnings);
 }
 
+/* ---- Alerts ---- */
+
+static size_t
+count_alerts(const struct list *list)
+{
+    struct alert *alert = NULL;
+    size_t count = 0;
+    while ((alert = alert_next(list, alert)) != NULL) {
+        count++;
+    }
+    return count;
+}
+
+static struct monitor_alert
+translate(const struct alert *alert, struct span cluster_id, struct span node_id)
+{
+    return (struct monitor_alert){
+        .id = span_from_text(alert->id),
+        .severity = span_from_text(alert->severity),
+        .metric = span_from_text(alert->condition),
+        .value = { true, alert->value_billionths },
+        .limit = { true, alert->limit_billionths },
+        .cluster_id = cluster_id,
+        .node_id = node_id,
+        .at = alert->fired_at,
+        .message = span_from_text(alert->message),
+        .is_resolved = alert->state == ALERT_RESOLVED || alert->acknowledged_at.ns != 0,
+    };
+}
+
+bool
+admin_monitor_list_alerts(const struct alert_book *book, struct span cluster_id,
+    struct span node_id, bool past, struct arena *arena, struct monitor_alerts *list)
+{
+    const struct list *const lists[] = { &book->past, &book->now };
+    size_t room = count_alerts(&book->past) + count_alerts(&book->now);
+    *list = (struct monitor_alerts){ .list = arena_take(arena, room * sizeof(*list->list)) };
+    /* Each list has the newest last; they are filled in from the end. */
+    size_t first = room;
+    for (size_t i = 0; list->list != NULL && i < COUNT_OF(lists); i++) {
+        struct alert *alert = NULL;
+        while ((alert = alert_next(lists[i], alert)) != NULL) {
+            const struct monitor_alert one = translate(alert, cluster_id, node_id);
+            if (alert->fired_at.ns != 0 && (past || !one.is_resolved)) {
+                list->list[--first] = one;
+            }
+        }
+    }
+    list->count = room - first;
+    list->list = list->list == NULL ? NULL : &list->list[first];
+    return list->list != NULL;
+}
+
 /* ---- All of it ---- */
 
 /* Of the reference: whom the cluster lets in. */
@@ -143,6 +207,10 @@ admin_monitor_fill(const struct admin_monitor *monitor, const struct admin *admi
     view->cluster_id = config->cluster_id;
     view->node_id = config->url;
     view->federation_mode = mode_name(config->isolation.mode);
+    view->memory_percent = monitor_share(member_mem(member)->used, member_mem(member)->cap, 100);
+    struct timespec cpu = { .tv_sec = 0 };
+    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &cpu);
+    view->calls.cpu_us = ((uint64_t)cpu.tv_sec * SEC_NS + (uint64_t)cpu.tv_nsec) / US_NS;
     view->started_at = admin->started.wall;
     for (size_t i = 0; i < monitor->listener_count; i++) {
         view->listeners[view->listener_count++] = monitor->listeners[i];

@@ -7,6 +7,7 @@
 #define ADMIN_ADMIN_MONITOR_H
 
 #include "admin/admin.h"
+#include "admin/alerts/alert_book.h"
 
 /* Zeroed is new. */
 struct admin_monitor {
@@ -15,7 +16,10 @@ struct admin_monitor {
     size_t listener_count;
     uint64_t configuration; /* its number as it was seen last, and since when it is in use */
     struct wall changed_at;
+    struct alert_book node_alerts; /* .log NULL: unused, as in a bridge */
 };
+
+void admin_monitor_free(struct admin_monitor *monitor);
 
 /* A port that the program has opened; port 0: it has not. The address lives as long as the program. */
 void admin_monitor_add_listener(struct admin_monitor *monitor, const char *connection_type,
@@ -30,5 +34,9 @@ void admin_monitor_notice(struct admin_monitor *monitor, const struct admin *adm
  */
 MUST_CHECK bool admin_monitor_fill(const struct admin_monitor *monitor, const struct admin *admin,
     const struct member *member, size_t more, struct arena *arena, struct monitor_view *view);
+
+/* For monitor_source.list_alerts. false: no memory. */
+MUST_CHECK bool admin_monitor_list_alerts(const struct alert_book *book, struct span cluster_id,
+    struct span node_id, bool past, struct arena *arena, struct monitor_alerts *list);
 
 #endif

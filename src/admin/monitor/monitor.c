@@ -190,6 +190,9 @@ take_view(struct monitor *monitor, struct arena *arena, struct monitor_page *pag
         .connected_count = page->clusters.connected_count,
     };
     monitor_past_note(&monitor->past, &note, view->now.mono);
+    if (source->update_alerts != NULL) {
+        source->update_alerts(source->owner, view, arena);
+    }
     return true;
 }
 

@@ -118,17 +118,27 @@ struct monitor_view {
     struct wall started_at;
     const char *system; /* whose calls `calls` are: "rpc", those of clients, or "federation" */
     struct monitor_counts calls;
-    uint64_t caller_count; /* who make them: clients, or links */
+    bool has_topics;
+    uint64_t subscriptions; /* of clients, now */
+    uint64_t breakers_opened;
+    struct monitor_number memory_percent; /* of memory_max */
+    uint64_t caller_count;                /* who make them: clients, or links */
     struct monitor_configuration configuration;
 };
 
 struct json_writer;
 
-enum monitor_acknowledged {
-    MONITOR_ACKNOWLEDGED = 0,
-    MONITOR_NO_SUCH_ALERT,
-    MONITOR_NO_ALERTS, /* this program has none */
+enum monitor_concern {
+    MONITOR_CONCERN_CPU = 0,
+    MONITOR_CONCERN_MEMORY,
+    MONITOR_CONCERN_NETWORK,
+    MONITOR_CONCERN_CALLS,
 };
+#define MONITOR_CONCERN_COUNT (MONITOR_CONCERN_CALLS + 1)
+
+/* The measurements that exceed their thresholds now. Metric, severity and message are literals. false: no memory. */
+MUST_CHECK bool monitor_find(const struct monitor_past *past, const struct monitor_view *view,
+    enum monitor_concern concern, struct arena *arena, struct monitor_alerts *found);
 
 /* A program. All texts live until the answer is written, lists are in the arena; false: no memory. */
 struct monitor_source {
@@ -143,7 +153,10 @@ struct monitor_source {
         void *owner, struct span destination, struct arena *arena, struct monitor_routes *routes);
     /* Those that fire and are not acknowledged; or `past`: all that there were. */
     bool (*list_alerts)(void *owner, bool past, struct arena *arena, struct monitor_alerts *alerts);
-    enum monitor_acknowledged (*acknowledge)(void *owner, struct span alert_id);
+    /* false: no alert with this id fires. */
+    bool (*acknowledge)(void *owner, struct span alert_id);
+    /* Called with each new view. NULL: the program has alert rules of its own. */
+    void (*update_alerts)(void *owner, const struct monitor_view *view, struct arena *arena);
     /* Parts of discovery, as members of an object. NULL: this program has none. */
     void (*write_namespaces)(void *owner, struct json_writer *json);
     void (*write_summary_export)(void *owner, struct json_writer *json);

@@ -28,6 +28,16 @@ put_alert(const struct monitor_alert *alert, struct json_writer *json)
     json_end_object(json);
 }
 
+void
+monitor_put_alerts(struct json_writer *json, const char *key, const struct monitor_alerts *alerts)
+{
+    monitor_begin_list(json, key);
+    for (size_t i = 0; i < alerts->count; i++) {
+        put_alert(&alerts->list[i], json);
+    }
+    json_end_array(json);
+}
+
 bool
 monitor_write_alert_list(
     struct monitor_page *page, const char *key, bool past, struct monitor_alerts *alerts)
@@ -38,11 +48,7 @@ monitor_write_alert_list(
         monitor_refuse_memory(page);
         return false;
     }
-    monitor_begin_list(&page->json, key);
-    for (size_t i = 0; i < alerts->count; i++) {
-        put_alert(&alerts->list[i], &page->json);
-    }
-    json_end_array(&page->json);
+    monitor_put_alerts(&page->json, key, alerts);
     return true;
 }
 
@@ -109,17 +115,11 @@ monitor_acknowledge(struct monitor_page *page)
         monitor_refuse(page, 400, "the body has no alert_id: send {\"alert_id\": \"…\"}");
         return;
     }
-    switch (source->acknowledge(source->owner, id)) {
-    case MONITOR_ACKNOWLEDGED:
-        (void)snprintf(message, sizeof(message), "Alert %.*s acknowledged", SPAN_ARGS(id));
-        monitor_put_text(&page->json, "message", span_from_text(message));
-        monitor_put_text(&page->json, "alert_id", id);
-        return;
-    case MONITOR_NO_SUCH_ALERT:
+    if (!source->acknowledge(source->owner, id)) {
         monitor_refuse(page, 404, "no alert of this id fires; see /alerts");
         return;
-    case MONITOR_NO_ALERTS:
-        monitor_refuse(page, 503, "this program has no alerts");
-        return;
     }
+    (void)snprintf(message, sizeof(message), "Alert %.*s acknowledged", SPAN_ARGS(id));
+    monitor_put_text(&page->json, "message", span_from_text(message));
+    monitor_put_text(&page->json, "alert_id", id);
 }

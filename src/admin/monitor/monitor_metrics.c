@@ -14,16 +14,19 @@ or_zero(struct monitor_number number)
 
 /* ---- Systems ---- */
 
-/* The reference names what it has; a program has one system whose calls it counts. */
+/* The reference names what it has; a program has one system whose calls it counts, and a node has topics. */
 static void
 put_system(const struct monitor_page *page, struct json_writer *json, const char *system)
 {
     const struct monitor_view *view = page->view;
-    if (strcmp(view->system, system) != 0) {
+    const struct monitor_past *past = &page->monitor->past;
+    bool is_topics = view->has_topics && strcmp(system, "pubsub") == 0;
+    if (!is_topics && strcmp(view->system, system) != 0) {
         json_write_null(json);
         return;
     }
-    const struct monitor_summary lately = monitor_past_lately(&page->monitor->past);
+    const struct monitor_summary lately =
+        is_topics ? monitor_past_topics(past) : monitor_past_lately(past);
     json_begin_object(json);
     monitor_put_text(json, "system_type", span_from_text(system));
     monitor_put_text(json, "system_name", view->node_id);
@@ -32,9 +35,10 @@ put_system(const struct monitor_page *page, struct json_writer *json, const char
     monitor_put_number(json, "p95_latency_ms", lately.p95_ms);
     monitor_put_number(json, "p99_latency_ms", lately.p99_ms);
     monitor_put_number(json, "error_rate_percent", or_zero(lately.metrics[MONITOR_FAILED]));
-    monitor_put_count(json, "active_connections", view->caller_count);
     monitor_put_count(
-        json, "total_operations_last_hour", monitor_past_hour(&page->monitor->past).ended);
+        json, "active_connections", is_topics ? view->subscriptions : view->caller_count);
+    monitor_put_count(json, "total_operations_last_hour",
+        is_topics ? lately.ended : monitor_past_hour(past).ended);
     monitor_put_time(json, "last_updated", view->now.wall);
     json_end_object(json);
 }
@@ -218,7 +222,7 @@ monitor_write_unified(struct monitor_page *page)
     static const char *const systems[] = { "rpc", "pubsub", "queue", "cache", "federation" };
     static const char *const crossings[] = { "rpc_to_pubsub_events", "rpc_to_queue_events",
         "rpc_to_cache_events", "pubsub_to_queue_events", "pubsub_to_cache_events",
-        "queue_to_cache_events", "total_cross_system_correlations", "circuit_breaker_events" };
+        "queue_to_cache_events", "total_cross_system_correlations" };
     struct json_writer *json = &page->json;
     const struct monitor_summary lately = monitor_past_lately(&page->monitor->past);
     if (!monitor_page_make_graph(page)) {
@@ -232,8 +236,9 @@ monitor_write_unified(struct monitor_page *page)
     put_transports(page, json);
     monitor_begin(json, "correlation_metrics");
     for (size_t i = 0; i < COUNT_OF(crossings); i++) {
-        monitor_put_count(json, crossings[i], 0); /* there is one system */
+        monitor_put_count(json, crossings[i], 0); /* no event leads from one system to another */
     }
+    monitor_put_count(json, "circuit_breaker_events", page->view->breakers_opened);
     put_hops(page, json);
     monitor_put_number(json, "cross_cluster_latency_p95_ms", or_zero(lately.p95_ms));
     monitor_put_number(json, "end_to_end_latency_p95_ms", or_zero(lately.p95_ms));

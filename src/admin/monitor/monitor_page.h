@@ -50,6 +50,8 @@ void monitor_put_null(struct json_writer *json, const char *key);
 void monitor_put_time(struct json_writer *json, const char *key, struct wall at);
 void monitor_put_health(struct json_writer *json, const char *key, enum monitor_health health);
 void monitor_put_texts(struct json_writer *json, const char *key, const struct text_list *texts);
+void monitor_put_alerts(
+    struct json_writer *json, const char *key, const struct monitor_alerts *alerts);
 void monitor_begin(struct json_writer *json, const char *key);      /* "key":{ */
 void monitor_begin_list(struct json_writer *json, const char *key); /* "key":[ */
 

@@ -12,6 +12,10 @@ enum column {
     COLUMN_FAILED,
     COLUMN_SUM, /* in microseconds */
     COLUMN_TIMED,
+    COLUMN_CPU, /* in microseconds */
+    COLUMN_MESSAGES,
+    COLUMN_DELIVERIES,
+    COLUMN_DROPPED,
     COLUMN_BUCKETS,
     COLUMN_COUNT = COLUMN_BUCKETS + MONITOR_BUCKET_COUNT + 1,
 };
@@ -29,6 +33,10 @@ static const struct history_column columns[] = {
     [COLUMN_FAILED] = { NULL, HISTORY_GROWTH },
     [COLUMN_SUM] = { NULL, HISTORY_SUM },
     [COLUMN_TIMED] = { NULL, HISTORY_GROWTH },
+    [COLUMN_CPU] = { NULL, HISTORY_GROWTH },
+    [COLUMN_MESSAGES] = { NULL, HISTORY_GROWTH },
+    [COLUMN_DELIVERIES] = { NULL, HISTORY_GROWTH },
+    [COLUMN_DROPPED] = { NULL, HISTORY_GROWTH },
     [COLUMN_BUCKETS] = FIVE_BUCKETS,
     FIVE_BUCKETS,
     FIVE_BUCKETS,
@@ -77,6 +85,10 @@ monitor_past_note(struct monitor_past *past, const struct monitor_note *note, st
         [COLUMN_ENDED] = calls.ended,
         [COLUMN_FAILED] = calls.failed,
         [COLUMN_SUM] = calls.sum_ns / US_NS,
+        [COLUMN_CPU] = calls.cpu_us,
+        [COLUMN_MESSAGES] = calls.messages,
+        [COLUMN_DELIVERIES] = calls.deliveries,
+        [COLUMN_DROPPED] = calls.deliveries_dropped,
     };
     for (uint32_t i = 0; i <= MONITOR_BUCKET_COUNT; i++) {
         values[COLUMN_BUCKETS + i] = calls.buckets[i];
@@ -165,17 +177,37 @@ percentile(const struct sums *sums, uint32_t percent)
     return (struct monitor_number){ .known = false };
 }
 
-static struct monitor_summary
-summarise(const struct monitor_past *past, uint64_t duration_ns)
+static struct sums
+sum_last(const struct monitor_past *past, uint64_t duration_ns)
 {
-    struct monitor_summary summary = { .ended = 0 };
     if (past->history == NULL) {
-        return summary;
+        return (struct sums){ .slots = 0 };
     }
     uint64_t last = history_slots(past->history, HISTORY_HOUR).last;
     uint64_t count = duration_ns / history_step_ns(HISTORY_HOUR);
     uint64_t first = last >= count ? last - count + 1 : 0;
-    struct sums sums = sum_slots(past, HISTORY_HOUR, first, last - first + 1);
+    return sum_slots(past, HISTORY_HOUR, first, last - first + 1);
+}
+
+struct monitor_summary
+monitor_past_topics(const struct monitor_past *past)
+{
+    const struct sums lately = sum_last(past, MONITOR_LATELY_NS);
+    const uint64_t *sum = lately.columns;
+    return (struct monitor_summary){
+        .metrics[MONITOR_RATE] = monitor_share(sum[COLUMN_MESSAGES], lately.told_ms, 1000),
+        .metrics[MONITOR_FAILED] =
+            monitor_share(sum[COLUMN_DROPPED], sum[COLUMN_DELIVERIES] + sum[COLUMN_DROPPED], 100),
+        .ended = sum_last(past, 60 * MINUTE_NS).columns[COLUMN_MESSAGES],
+    };
+}
+
+static struct monitor_summary
+summarise(const struct monitor_past *past, uint64_t duration_ns)
+{
+    const struct sums sums = sum_last(past, duration_ns);
+    struct monitor_summary summary = { .cpu_percent = monitor_share(
+                                           sums.columns[COLUMN_CPU], sums.told_ms * 1000, 100) };
     for (uint32_t i = 0; i < MONITOR_METRIC_COUNT; i++) {
         summary.metrics[i] = value_of(&sums, (enum monitor_metric)i);
     }

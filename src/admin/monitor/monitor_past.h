@@ -24,12 +24,16 @@
     }
 #define MONITOR_BUCKET_COUNT 14u
 
-/* Calls that ended since the start of the program. Numbers of 64 bits only. */
+/* Calls that ended, and other counts, since the start of the program. Numbers of 64 bits only. */
 struct monitor_counts {
     uint64_t ended;
     uint64_t failed; /* of them */
     uint64_t sum_ns; /* of those in the buckets */
     uint64_t buckets[MONITOR_BUCKET_COUNT + 1];
+    uint64_t cpu_us;     /* of the event loop's thread */
+    uint64_t messages;   /* of topics: published here or received */
+    uint64_t deliveries; /* of those, to subscribers and nodes */
+    uint64_t deliveries_dropped;
 };
 
 struct monitor_note {
@@ -66,10 +70,13 @@ struct monitor_summary {
     struct monitor_number metrics[MONITOR_METRIC_COUNT];
     struct monitor_number p95_ms; /* upper bound of the bucket; unknown beyond the last one */
     struct monitor_number p99_ms;
+    struct monitor_number cpu_percent; /* of one core */
     uint64_t ended;
 };
 struct monitor_summary monitor_past_lately(const struct monitor_past *past);
 struct monitor_summary monitor_past_hour(const struct monitor_past *past);
+/* Of topics: the rate and the dropped share lately, and in `ended` the messages of the last hour. */
+struct monitor_summary monitor_past_topics(const struct monitor_past *past);
 
 enum monitor_trend {
     MONITOR_TREND_UNKNOWN = 0,

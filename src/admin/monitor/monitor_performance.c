@@ -96,8 +96,11 @@ monitor_write_performance_cluster(struct monitor_page *page)
     }
     monitor_put_text(json, "cluster_id", cluster->id);
     monitor_begin(json, "performance");
-    monitor_put_null(json, "cpu_usage");
-    monitor_put_null(json, "memory_usage");
+    const struct monitor_number unknown = { .known = false };
+    bool is_own = span_equal(cluster->id, page->view->cluster_id);
+    monitor_put_number(json, "cpu_usage",
+        is_own ? monitor_past_lately(&page->monitor->past).cpu_percent : unknown);
+    monitor_put_number(json, "memory_usage", is_own ? page->view->memory_percent : unknown);
     monitor_put_number(json, "network_latency", cluster->round_trip_ms);
     monitor_put_health(json, "federation_health", cluster->health);
     monitor_put_number(json, "success_rate_percent",
@@ -164,17 +167,23 @@ monitor_write_performance_summary(struct monitor_page *page)
     json_end_object(json);
 }
 
-/* Neither processor nor memory nor network is measured; what is wrong between clusters is an alert. */
 void
 monitor_write_bottlenecks(struct monitor_page *page)
 {
-    static const char *const others[] = { "cpu_bottlenecks", "memory_bottlenecks",
-        "network_bottlenecks" };
+    static const char *const keys[] = {
+        [MONITOR_CONCERN_CPU] = "cpu_bottlenecks",
+        [MONITOR_CONCERN_MEMORY] = "memory_bottlenecks",
+        [MONITOR_CONCERN_NETWORK] = "network_bottlenecks",
+    };
     struct monitor_alerts alerts;
     monitor_begin(&page->json, "bottlenecks");
-    for (size_t i = 0; i < COUNT_OF(others); i++) {
-        monitor_begin_list(&page->json, others[i]);
-        json_end_array(&page->json);
+    for (size_t i = 0; i < COUNT_OF(keys); i++) {
+        if (!monitor_find(
+                &page->monitor->past, page->view, (enum monitor_concern)i, page->arena, &alerts)) {
+            monitor_refuse_memory(page);
+            return;
+        }
+        monitor_put_alerts(&page->json, keys[i], &alerts);
     }
     if (monitor_write_alert_list(page, "federation_bottlenecks", false, &alerts)) {
         json_end_object(&page->json);

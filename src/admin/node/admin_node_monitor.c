@@ -3,6 +3,8 @@
  * admin_node_monitor.c - a node as the monitoring pages see it. Of other clusters it knows which functions come from there,
  * and by which node of its own cluster: a bridge.
  */
+#include <stdio.h>
+
 #include "admin/node/admin_node.h"
 #include "policy/advertisement.h"
 
@@ -30,6 +32,13 @@ fill(void *owner, struct arena *arena, struct monitor_view *view)
     view->calls.sum_ns = stats.request_sum_ns;
     for (uint32_t i = 0; i <= MONITOR_BUCKET_COUNT; i++) {
         view->calls.buckets[i] = stats.request_buckets[i];
+    }
+    view->has_topics = true;
+    view->subscriptions = stats.topics.subscriptions_local;
+    view->calls.messages = stats.topics.published + stats.topics.received;
+    view->calls.deliveries = stats.topics.notified + stats.topics.sent;
+    for (uint32_t i = 0; i < TOPICS_DROP_COUNT; i++) {
+        view->calls.deliveries_dropped += stats.topics.drops[i];
     }
     return admin_monitor_fill(
         &admin->monitor, &admin->admin, node_member(admin->node), 0, arena, view);
@@ -120,22 +129,57 @@ list_routes(
 
 /* ---- The rest ---- */
 
+/* A finding becomes an alert when it has lasted for so long. */
+#define ALERT_AFTER_NS (60 * SEC_NS)
+
+static void
+update_alerts(void *owner, const struct monitor_view *view, struct arena *arena)
+{
+    struct admin_monitor *monitor = &((struct admin_node *)owner)->monitor;
+    for (uint32_t concern = 0; concern < MONITOR_CONCERN_COUNT; concern++) {
+        struct monitor_alerts found;
+        char message[ALERT_MESSAGE_SIZE_MAX + 1];
+        if (!monitor_find(
+                &monitor->monitor.past, view, (enum monitor_concern)concern, arena, &found)) {
+            return;
+        }
+        if (found.count == 0) {
+            continue;
+        }
+        /* One alert for all peers: a node that is cut off loses hundreds of them at once. */
+        const struct monitor_alert *first = &found.list[0];
+        (void)snprintf(message, sizeof(message), "%.*s%s: %.*s", SPAN_ARGS(first->node_id),
+            found.count > 1 ? " and others" : "", SPAN_ARGS(first->message));
+        const struct alert_fault fault = {
+            .rule = first->metric,
+            .subject = SPAN("node"),
+            .condition = (const char *)first->metric.data,
+            .severity = (const char *)first->severity.data,
+            .for_ns = ALERT_AFTER_NS,
+            .value_billionths = first->value.billionths,
+            .limit_billionths = first->limit.billionths,
+            .message = message,
+        };
+        alert_book_tell(&monitor->node_alerts, &fault, view->now);
+    }
+    alert_book_end_round(&monitor->node_alerts, view->now);
+}
+
 static bool
 list_alerts(void *owner, bool past, struct arena *arena, struct monitor_alerts *alerts)
 {
-    (void)owner;
-    (void)past;
-    (void)arena;
-    *alerts = (struct monitor_alerts){ .count = 0 };
-    return true;
+    const struct admin_node *admin = owner;
+    const struct member_config *config = member_config_of(node_member(admin->node));
+    return admin_monitor_list_alerts(
+        &admin->monitor.node_alerts, config->cluster_id, config->url, past, arena, alerts);
 }
 
-static enum monitor_acknowledged
+static bool
 acknowledge(void *owner, struct span alert_id)
 {
-    (void)owner;
-    (void)alert_id;
-    return MONITOR_NO_ALERTS;
+    struct admin_node *admin = owner;
+    return alert_book_acknowledge(&admin->monitor.node_alerts, alert_id, read_clock(owner).wall) !=
+           NULL;
 }
 
 static void
@@ -177,11 +221,13 @@ admin_node_begin_monitor(struct admin_node *admin)
         .list_routes = list_routes,
         .list_alerts = list_alerts,
         .acknowledge = acknowledge,
+        .update_alerts = update_alerts,
         .write_namespaces = write_namespaces,
         .write_summary_export = write_summary_export,
         .write_summary_cache = write_summary_cache,
         .write_export_lag = write_export_lag,
     };
+    alert_book_init(&admin->monitor.node_alerts, member_log(node_member(admin->node)));
     admin->admin.monitor = &admin->monitor.monitor;
 }
 
