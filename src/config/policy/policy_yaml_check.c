@@ -195,6 +195,7 @@ check_side(struct policy_yaml_loader *loader, enum policy_direction direction)
     for (size_t i = 0; i < side->rule_count; i++) {
         struct policy_yaml_rule *rule = &side->rules[i];
         check_id(loader, direction, rule);
+        policy_yaml_check_notation(loader, rule->match.yaml);
         policy_yaml_check_templates(loader, rule);
         policy_yaml_check_meaning(loader, rule, direction);
         if (catch_all != NULL) {

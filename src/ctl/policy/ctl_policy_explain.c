@@ -46,11 +46,15 @@ json_of_explanation(const struct explaining *explaining)
 {
     const struct policy_verdict *verdict = &explaining->verdict;
     bool accepted = verdict->action == POLICY_ACCEPT;
-    return json_pack("{s:s,s:o,s:o,s:s,s:o,s:b,s:o,s:o}", "action", accepted ? "accept" : "reject",
-        "rule", admin_text(verdict->rule_id), "reason", admin_text(verdict->reason), "at",
-        value_write_time(explaining->at).text, "advertisement",
+    bool weighted = accepted && explaining->direction == POLICY_IMPORT;
+    const char *compression = verdict->uncompressed ? "off" : "auto";
+    return json_pack("{s:s,s:o,s:o,s:s,s:o,s:b,s:o,s:s?,s:o,s:o}", "action",
+        accepted ? "accept" : "reject", "rule", admin_text(verdict->rule_id), "reason",
+        admin_text(verdict->reason), "at", value_write_time(explaining->at).text, "advertisement",
         accepted ? policy_json_advertisement(&verdict->out) : json_null(), "merge",
-        accepted && verdict->merge, "limits", policy_json_limits(limits_of(explaining)), "trace",
+        accepted && verdict->merge, "weight",
+        weighted ? json_integer(verdict->weight) : json_null(), "compression",
+        accepted ? compression : NULL, "limits", policy_json_limits(limits_of(explaining)), "trace",
         policy_json_trace(explaining->loaded, explaining->direction, &explaining->explanation));
 }
 

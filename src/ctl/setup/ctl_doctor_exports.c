@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_doctor_exports.c - compares the conditions that should hold functions back with the functions that exist. */
+#include "ctl/setup/ctl_doctor_exports.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "config/yaml/yaml_joined.h"
+#include "policy/pattern.h"
+#include "policy/pattern_near.h"
+
+struct survey {
+    struct doctor *doctor;
+    const char *link;
+    const struct policy_yaml *policy;
+    json_t *exported; /* arrays of /v1/functions */
+    json_t *denied;
+    struct arena arena;
+};
+
+/* One pattern, tag or resource of a rule. */
+struct condition {
+    struct span text;
+    const struct pattern *pattern; /* NULL: the text is compared as it is */
+};
+
+/* false: the bridge did not answer. */
+static bool
+fetch(const struct survey *survey, const char *side, json_t *functions)
+{
+    json_t *page = NULL;
+    do {
+        char path[512];
+        (void)snprintf(path, sizeof(path), "/v1/functions?link=%s&side=%s&limit=1000&after=%s",
+            survey->link, side, ctl_text(page, "next"));
+        json_decref(page);
+        page = doctor_ask(survey->doctor, path);
+    } while (json_array_extend(functions, json_object_get(page, "functions")) == 0 &&
+             ctl_text(page, "next")[0] != '\0');
+    bool answered = page != NULL;
+    json_decref(page);
+    return answered;
+}
+
+static bool
+matches(const struct condition *condition, struct span text)
+{
+    return condition->pattern != NULL ? pattern_match(condition->pattern, text, NULL)
+                                      : span_equal(condition->text, text);
+}
+
+static bool
+nearly_matches(const struct condition *condition, struct span text)
+{
+    struct span rest = condition->text;
+    for (struct span part; (part = yaml_joined_next(&rest)).size > 0;) {
+        if (pattern_is_near(part, text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The first function whose text under `key`, or an item of its list there, passes the test; or NULL. */
+static const json_t *
+find(const json_t *functions, const char *key, const struct condition *condition,
+    bool (*test)(const struct condition *condition, struct span text))
+{
+    for (size_t i = 0; i < json_array_size(functions); i++) {
+        const json_t *function = json_array_get(functions, i);
+        const json_t *value = json_object_get(function, key);
+        bool found =
+            json_is_string(value) && test(condition, span_from_text(json_string_value(value)));
+        for (size_t j = 0; !found && j < json_array_size(value); j++) {
+            found = test(condition, span_from_text(json_string_value(json_array_get(value, j))));
+        }
+        if (found) {
+            return function;
+        }
+    }
+    return NULL;
+}
+
+static void
+check_conditions(
+    struct survey *survey, uint32_t rule, const struct text_list *texts, const char *key)
+{
+    const struct yaml_place place = survey->policy->rule_places[POLICY_EXPORT][rule];
+    bool is_name = strcmp(key, "name") == 0;
+    bool is_pattern = is_name || strcmp(key, "function_id") == 0;
+    const char *source_key = is_name ? "source_name" : key;
+    for (uint32_t i = 0; i < texts->count; i++) {
+        struct pattern pattern;
+        const struct condition condition = { texts->items[i], is_pattern ? &pattern : NULL };
+        arena_reset(&survey->arena);
+        if ((is_pattern &&
+                pattern_compile(condition.text, &survey->arena, &pattern) != PATTERN_OK) ||
+            find(survey->denied, key, &condition, matches) != NULL ||
+            find(survey->exported, source_key, &condition, matches) != NULL) {
+            continue;
+        }
+        const json_t *renamed = is_name ? find(survey->exported, key, &condition, matches) : NULL;
+        const json_t *near = renamed != NULL
+                                 ? renamed
+                                 : find(survey->exported, source_key, &condition, nearly_matches);
+        if (near != NULL) {
+            doctor_find(survey->doctor, DOCTOR_WARNING,
+                renamed != NULL
+                    ? "an export rule matches the name before set.function: write that one"
+                    : "compare the spelling and the case; * stops at a dot and ** does not",
+                "%s:%u: '%.*s' in rule '%.*s' matches no function, but '%s' nearly matches (%s) "
+                "and is exported to %s",
+                place.file, place.line, SPAN_ARGS(condition.text),
+                SPAN_ARGS(survey->policy->source.rules[POLICY_EXPORT][rule].id),
+                ctl_text(near, "source_name"), key, survey->link);
+        }
+    }
+}
+
+static void
+check_rules(struct survey *survey)
+{
+    const struct policy_source *source = &survey->policy->source;
+    for (uint32_t i = 0; i < source->rule_count[POLICY_EXPORT]; i++) {
+        const struct policy_rule_source *rule = &source->rules[POLICY_EXPORT][i];
+        if (rule->action == POLICY_ACCEPT) {
+            check_conditions(survey, i, &rule->tags.none, "tags");
+            check_conditions(survey, i, &rule->resources.none, "resources");
+            check_conditions(survey, i, &rule->path_excludes, "path");
+            continue;
+        }
+        check_conditions(survey, i, &rule->functions, "name");
+        check_conditions(survey, i, &rule->function_ids, "function_id");
+        check_conditions(survey, i, &rule->tags.any, "tags");
+        check_conditions(survey, i, &rule->tags.all, "tags");
+        check_conditions(survey, i, &rule->resources.any, "resources");
+        check_conditions(survey, i, &rule->resources.all, "resources");
+        check_conditions(survey, i, &rule->origins, "origin");
+        check_conditions(survey, i, &rule->path_includes, "path");
+    }
+}
+
+static void
+check_scopes(const struct survey *survey)
+{
+    static const size_t named_max = 10;
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(survey->exported); i++) {
+        const json_t *function = json_array_get(survey->exported, i);
+        if (strcmp(ctl_text(function, "source_scope"), "local") == 0 && count++ < named_max) {
+            doctor_find(survey->doctor, DOCTOR_WARNING,
+                "add scope: [zone, region, global] to the rule's match",
+                "'%s' has scope: local, and rule '%s' exports it to %s",
+                ctl_text(function, "source_name"), ctl_text(function, "rule"), survey->link);
+        }
+    }
+    if (count > named_max) {
+        doctor_find(survey->doctor, DOCTOR_WARNING, NULL,
+            "%zu more functions with scope: local are exported to %s", count - named_max,
+            survey->link);
+    }
+}
+
+static void
+check_link(struct doctor *doctor, const char *link, const struct policy_yaml *policy)
+{
+    struct mem mem;
+    struct survey survey = { .doctor = doctor,
+        .link = link,
+        .policy = policy,
+        .exported = json_array(),
+        .denied = json_array() };
+    mem_init(&mem, SIZE_MAX);
+    arena_init(&survey.arena, &mem);
+    if (fetch(&survey, "exported", survey.exported) && fetch(&survey, "denied", survey.denied)) {
+        check_rules(&survey);
+        check_scopes(&survey);
+    } else {
+        doctor_find(doctor, DOCTOR_SKIPPED, "see mpregctl functions",
+            "the bridge does not list its exports to %s", link);
+    }
+    arena_destroy(&survey.arena);
+    json_decref(survey.exported);
+    json_decref(survey.denied);
+}
+
+void
+doctor_look_at_exports(struct doctor *doctor)
+{
+    const struct config_bridge *config = doctor->config;
+    const struct policy_set *set = &config->policy_set;
+    for (size_t file = 0; file < set->file_count; file++) {
+        for (size_t i = 0; i < config->link_count; i++) {
+            if (set->of_link[i] == set->files[file] &&
+                doctor_link(doctor, config->links[i].name) != NULL) {
+                check_link(doctor, config->links[i].name, set->files[file]->loaded);
+                break;
+            }
+        }
+    }
+}
