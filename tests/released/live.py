@@ -14,12 +14,14 @@ import urllib.error
 import urllib.request
 
 import wire
+from commandline import knows
 from place import EU_POLICY, TOKEN, US_POLICY, Place
 from record import Items
 from world import PATIENCE_SECONDS, await_that, free_port, program
 
 # Objects whose keys are names, of which only those that occurred are there.
 NAMES = ("connections", "isolation_rejects", "results", "prunes", "rejects", "reloads")
+MONITORING_NAMES = ("transport_health_snapshots", "cluster_details", "connections_by_cluster", "clusters")
 # Labels whose values are the user's, or the version's.
 FREE_LABELS = {"link", "function", "port", "rule", "policy", "version"}
 # How long a state may take to come; a step that waits in vain fails alone.
@@ -48,14 +50,16 @@ def words_at(value, path):
 class Story:
     def __init__(self, place):
         self.place = place
-        self.admin, self.measured, self.mpregctl, self.daemons, self.logged = (Items() for _ in range(5))
+        self.admin, self.measured, self.mpregctl, self.daemons, self.logged, self.monitoring = (Items() for _ in range(6))
         self.failed = []
 
     # ---- asking
 
-    def request(self, member, method, path, body=None, token=None):
+    def request(self, member, method, path, body=None, token=None, accept=None):
         """The status and the text of the answer."""
         headers = {"authorization": f"Bearer {token}"} if token else {}
+        if accept:
+            headers["accept"] = accept
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(member.admin_url + path, method=method, headers=headers, data=data)
         try:
@@ -169,6 +173,55 @@ class Story:
         self.answers(bridge, 404, "POST", "/v1/links/none/refresh", {})
         self.answers(bridge, 400, "GET", "/v1/functions?side=none", when="with a side that is none")
         self.answers(bridge, 400, "GET", "/v1/events?limit=many", when="with a limit that is no number")
+
+    def step_operator_verbs(self):
+        """Verbs that came with 0.2.0."""
+        if not knows(["mpregctl", "doctor"]):
+            return
+        bridge, node = self.place.us_bridge, self.place.us_node
+        alert = await_that("the alert of link ap", lambda: [alert["id"] for alert in bridge.get_json("/v1/alerts")["alerts"]
+                                                            if alert["state"] == "firing"])[0]
+        self.ctl(2, "alerts", when="one fires")
+        self.look_at_monitoring(bridge)
+        self.look_at_monitoring(node)
+        self.ctl(0, "alerts", "--acknowledge", alert, subject="alerts --acknowledge")
+        self.ctl(0, "trace", "--url", node.url, "eu.a.b", subject="trace eu.a.b")
+        self.mpregctl.see("mpregctl top --times 1: exit code",
+                          self.run("mpregctl", "--admin", bridge.admin_url, "top", "--times", "1").returncode)
+        self.ctl(0, "cert", "show")
+        self.ctl(0, "cert", "show", "us-1.pem")
+        self.ctl(1, "doctor", "us-1.yaml", when="a link is down")
+        for code, when in ((0, ""), (1, "the files exist")):
+            self.ctl(code, "init", "--federation", "af", "--far", "us", when=when)
+        for member in (bridge, node):
+            with open(member.config_file, encoding="utf-8") as file:
+                config = file.read()
+            self.ctl(0, "reload", "--dry-run", member=member, when="no difference")
+            for text, code, when in ((config + "no_key: 1\n", 1, "errors"), (config.replace("debug", "info"), 2, "differences")):
+                self.place.write(member.config_file, text)
+                self.ctl(code, "reload", "--dry-run", member=member, when=when)
+                self.answers(member, 200, "GET", "/v1/reload")
+            self.place.write(member.config_file, config)
+            self.answers(member, 401, "POST", "/v1/reload", {}, token=None, when="without the token")
+        self.ctl(0, "reload", member=node)
+        self.answers(node, 202, "POST", "/v1/reload", {})
+
+    def look_at_monitoring(self, member):
+        for entry in [*member.get_json("/endpoints")["endpoints"], {"method": "GET", "path": "/dns/metrics"}]:
+            subject = f"{member.program_name} {entry['method']} {entry['path']}"
+            path = entry["path"].replace("{cluster_id}", "us").replace("/trace", "/trace?destination=eu")
+            status, text = self.request(member, entry["method"], path, None if entry["method"] == "GET" else {}, TOKEN,
+                                        accept="application/json")
+            self.monitoring.see(f"{subject}: status", status)
+            self.monitoring.see_fields(subject, json.loads(text), MONITORING_NAMES)
+
+    def step_other_pages(self):
+        """The pages that a 404 lists, so that those of a later release are recorded without a step of their own."""
+        for member in (self.place.us_bridge, self.place.us_node):
+            for page in sorted({*re.findall(r"/v1/[a-z/]+\b(?!/)", self.request(member, "GET", "/v1/none")[1])} - {*BRIDGE_PAGES}
+                               | {"/v1/functions"}):
+                if self.request(member, "GET", page)[0] == 200:
+                    self.answers(member, 200, "GET", page, token=None)
 
     def step_reasons(self):
         """The closed list of reasons: which of them a filter takes."""
@@ -404,4 +457,5 @@ def observe():
             story.tell()
             messages, failed = wire.observe(place)
     return {"admin.txt": story.admin, "metrics.txt": story.measured, "mpregctl.txt": story.mpregctl,
-            "daemons.txt": story.daemons, "log.txt": story.logged, "messages.txt": messages}, story.failed + failed
+            "daemons.txt": story.daemons, "log.txt": story.logged, "messages.txt": messages,
+            "monitoring.txt": story.monitoring}, story.failed + failed

@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: Apache-2.0
+"""log_events.py - all log events from info on and their fields, read from the source.
+
+live.py sees only the events that its steps provoke; many others need a full disk or a stepping clock.
+"""
+import pathlib
+import re
+
+from record import Items
+
+STATEMENT = re.compile(r"\bLOG_(?:ERROR|WARN|INFO|AT)\((.*?)\);\n", re.DOTALL)
+FIELD = re.compile(r'\bLOG_[A-Z0-9]+\(\s*"(\w+)"')
+EVENT = re.compile(r'(?<!#include )"([a-z_]+(?:\.[a-z_]+)+)"')
+
+
+def observe(source):
+    items = Items()
+    for path in pathlib.Path(source, "src").rglob("*.[ch]"):
+        text = path.read_text(encoding="utf-8")
+        for statement in STATEMENT.findall(text):
+            # Without a literal name, the statement is in a helper whose callers give the name.
+            events = EVENT.findall(FIELD.split(statement)[0])
+            for event in events or EVENT.findall(STATEMENT.sub("", re.sub(r"(?s)LOG_DEBUG\(.*?\);\n", "", text))):
+                items.see(f"log event {event}", "logged")
+                for field in FIELD.findall(statement):
+                    items.see(f"log event {event}, field {field}", "logged")
+    return items
