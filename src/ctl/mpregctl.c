@@ -7,7 +7,9 @@
 int
 main(int argc, char **argv)
 {
-    struct ctl ctl = { .program = ctl_program.name, .command = &ctl_program };
+    struct ctl ctl = {
+        .program = ctl_program.name, .command = &ctl_program, .common_options = ctl_common_options
+    };
     descriptors_fill_standard();
     return ctl_run(&ctl, argc, argv);
 }

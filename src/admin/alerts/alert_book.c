@@ -5,10 +5,20 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/hash.h"
 #include "base/printable.h"
 
 /* Of some thousand alerts: more than all rules have subjects. */
 #define MEMORY_MAX ((size_t)4 * 1024 * 1024)
+
+static bool
+is_same(const void *item, const void *key)
+{
+    const struct alert *alert = item;
+    const struct alert *other = key;
+    return strcmp(alert->rule, other->rule) == 0 && strcmp(alert->subject, other->subject) == 0 &&
+           alert->condition == other->condition;
+}
 
 void
 alert_book_init(struct alert_book *book, struct log *log)
@@ -17,6 +27,7 @@ alert_book_init(struct alert_book *book, struct log *log)
     mem_init(&book->mem, MEMORY_MAX);
     list_init(&book->now);
     list_init(&book->past);
+    map_init(&book->index, &book->mem, is_same);
 }
 
 struct alert *
@@ -47,6 +58,7 @@ alert_book_destroy(struct alert_book *book)
 {
     empty(book, &book->now);
     empty(book, &book->past);
+    map_destroy(&book->index);
 }
 
 static void
@@ -55,43 +67,37 @@ copy_text(char *to, size_t size, struct span text)
     (void)snprintf(to, size, "%.*s", SPAN_ARGS(printable_cut(text, size - 1)));
 }
 
+/* NULL: no memory. */
 static struct alert *
-find(const struct alert_book *book, const struct alert_fault *fault)
+find_or_begin(struct alert_book *book, const struct alert_fault *fault, struct now now)
 {
-    struct alert *alert = NULL;
-    while ((alert = alert_next(&book->now, alert)) != NULL) {
-        if (span_is(fault->rule, alert->rule) && span_is(fault->subject, alert->subject) &&
-            fault->condition == alert->condition) {
-            return alert;
-        }
+    static const struct hash_key key = { 0 };
+    struct alert fresh = { .condition = fault->condition, .since = now.mono, .began_at = now.wall };
+    copy_text(fresh.rule, sizeof(fresh.rule), fault->rule);
+    copy_text(fresh.subject, sizeof(fresh.subject), fault->subject);
+    fresh.hash = hash_fold(&key, hash_fold(&key, 0, fault->rule), fault->subject);
+    struct alert *alert = map_find(&book->index, fresh.hash, &fresh);
+    if (alert != NULL) {
+        return alert;
     }
-    return NULL;
-}
-
-static struct alert *
-begin(struct alert_book *book, const struct alert_fault *fault, struct now now)
-{
-    struct alert *alert = mem_take(&book->mem, sizeof(*alert));
-    if (alert == NULL) {
+    alert = mem_take(&book->mem, sizeof(*alert));
+    if (alert == NULL || !map_insert(&book->index, fresh.hash, alert)) {
+        mem_give(&book->mem, alert, alert == NULL ? 0 : sizeof(*alert));
         book->lost++;
         return NULL;
     }
+    *alert = fresh;
+    alert->number = ++book->number;
+    (void)snprintf(
+        alert->id, sizeof(alert->id), "%s:%s:%" PRIu64, fresh.rule, fresh.subject, alert->number);
     list_push(&book->now, &alert->link);
-    copy_text(alert->rule, sizeof(alert->rule), fault->rule);
-    copy_text(alert->subject, sizeof(alert->subject), fault->subject);
-    (void)snprintf(alert->id, sizeof(alert->id), "%s:%s:%" PRIu64, alert->rule, alert->subject,
-        ++book->number);
-    alert->condition = fault->condition;
-    alert->since = now.mono;
-    alert->began_at = now.wall;
     return alert;
 }
 
 void
 alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct now now)
 {
-    struct alert *alert = find(book, fault);
-    alert = alert == NULL ? begin(book, fault, now) : alert;
+    struct alert *alert = find_or_begin(book, fault, now);
     if (alert == NULL) {
         return;
     }
@@ -130,6 +136,9 @@ alert_book_end_round(struct alert_book *book, struct now now)
 {
     LIST_EACH (link, &book->now) {
         struct alert *alert = CONTAINER_OF(link, struct alert, link);
+        if (!alert->is_found) {
+            (void)map_remove(&book->index, alert->hash, alert);
+        }
         if (!alert->is_found && alert->state == ALERT_PENDING) {
             forget(book, alert);
         } else if (!alert->is_found) {

@@ -12,9 +12,11 @@
 #include "base/instant.h"
 #include "base/list.h"
 #include "base/log.h"
+#include "base/map.h"
 #include "base/mem.h"
 
 #define ALERT_NAME_SIZE_MAX    64u
+#define ALERT_SUBJECT_SIZE_MAX 96u
 #define ALERT_MESSAGE_SIZE_MAX 255u
 
 /* Alerts that have ended are kept for reading: the last ones. */
@@ -40,10 +42,11 @@ enum alert_state {
 
 struct alert {
     struct list link;
+    uint64_t number; /* rises along alert_book.now */
     enum alert_state state;
-    char id[2 * ALERT_NAME_SIZE_MAX + 24]; /* "link-down:eu:3" */
+    char id[ALERT_NAME_SIZE_MAX + ALERT_SUBJECT_SIZE_MAX + 24]; /* "link-down:eu:3" */
     char rule[ALERT_NAME_SIZE_MAX + 1];
-    char subject[ALERT_NAME_SIZE_MAX + 1];
+    char subject[ALERT_SUBJECT_SIZE_MAX + 1];
     const char *condition;
     const char *severity;
     int64_t value_billionths; /* of the last round that found it */
@@ -58,6 +61,7 @@ struct alert {
     bool is_sent_resolved;          /* that it is resolved */
     enum alert_state message_state; /* what the message under way says of it; PENDING: nothing */
     /* Private. */
+    uint64_t hash;
     struct instant since;
     bool is_found; /* in this round */
 };
@@ -67,6 +71,7 @@ struct alert_book {
     struct log *log;
     struct list now;  /* pending and firing, the oldest first */
     struct list past; /* resolved, the newest last */
+    struct map index; /* of `now`, by rule, subject and condition */
     uint32_t past_count;
     uint64_t number; /* of the last alert */
     uint64_t lost;   /* faults that there was no memory for */

@@ -6,12 +6,6 @@
 /* ---- /v1/alerts ---- */
 
 static json_t *
-time_or_null(struct wall at)
-{
-    return at.ns == 0 ? json_null() : admin_time(at);
-}
-
-static json_t *
 describe(const struct alert *alert)
 {
     json_t *json = json_pack("{s:o,s:o,s:o,s:s,s:s,s:s}", "id",
@@ -23,10 +17,10 @@ describe(const struct alert *alert)
     (void)json_object_set_new(
         json, "limit", json_real((double)alert->limit_billionths / (double)SEC_NS));
     (void)json_object_set_new(json, "message", admin_text(span_from_text(alert->message)));
-    (void)json_object_set_new(json, "began_at", time_or_null(alert->began_at));
-    (void)json_object_set_new(json, "fired_at", time_or_null(alert->fired_at));
-    (void)json_object_set_new(json, "resolved_at", time_or_null(alert->resolved_at));
-    (void)json_object_set_new(json, "acknowledged_at", time_or_null(alert->acknowledged_at));
+    (void)json_object_set_new(json, "began_at", admin_time_or_null(alert->began_at));
+    (void)json_object_set_new(json, "fired_at", admin_time_or_null(alert->fired_at));
+    (void)json_object_set_new(json, "resolved_at", admin_time_or_null(alert->resolved_at));
+    (void)json_object_set_new(json, "acknowledged_at", admin_time_or_null(alert->acknowledged_at));
     return json;
 }
 
@@ -35,26 +29,50 @@ describe_webhook(const struct alert_sender *sender)
 {
     return json_pack("{s:b,s:o,s:o,s:o,s:o}", "enabled", sender->target.url != NULL, "sent",
         admin_u64(sender->sent_count), "failed", admin_u64(sender->failed_count), "sent_at",
-        time_or_null(sender->sent_at), "fault",
+        admin_time_or_null(sender->sent_at), "fault",
         sender->fault.text[0] == '\0' ? json_null()
                                       : admin_text(span_from_text(sender->fault.text)));
+}
+
+#define ALERTS_A_STEP 32u
+
+struct listing {
+    struct admin_stream stream;
+    uint64_t after; /* the number of the last unresolved alert that was written */
+};
+
+static bool
+list_alerts(void *state)
+{
+    struct listing *listing = state;
+    const struct admin_bridge *admin = listing->stream.admin;
+    const struct alert_book *book = &admin->alerts.book;
+    const struct alert *alert = NULL;
+    uint32_t count = 0;
+    while (count < ALERTS_A_STEP && (alert = alert_next(&book->now, alert)) != NULL) {
+        if (alert->number > listing->after) {
+            admin_stream_add(&listing->stream, describe(alert));
+            listing->after = alert->number;
+            count++;
+        }
+    }
+    if (alert != NULL) {
+        return true;
+    }
+    while ((alert = alert_next(&book->past, alert)) != NULL) {
+        admin_stream_add(&listing->stream, describe(alert));
+    }
+    return admin_stream_end_list(
+        &listing->stream, json_pack("{s:o}", "webhook", describe_webhook(&admin->alerts.sender)));
 }
 
 void
 admin_alerts_serve(void *self, const struct admin_call *call)
 {
-    const struct admin_bridge *admin = self;
-    const struct alert_book *book = &admin->alerts.book;
-    const struct list *const lists[] = { &book->now, &book->past };
-    json_t *json = json_array();
-    for (size_t i = 0; i < COUNT_OF(lists); i++) {
-        struct alert *alert = NULL;
-        while ((alert = alert_next(lists[i], alert)) != NULL) {
-            (void)json_array_append_new(json, describe(alert));
-        }
+    struct listing *listing = admin_stream_create(self, call, sizeof(*listing), list_alerts);
+    if (listing != NULL) {
+        admin_stream_begin_list(&listing->stream, json_object(), "alerts");
     }
-    admin_reply_json(call->response,
-        json_pack("{s:o,s:o}", "alerts", json, "webhook", describe_webhook(&admin->alerts.sender)));
 }
 
 /* ---- Metrics ---- */

@@ -1,13 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * admin_bridge.h - the admin pages of mpreg-bridge: /healthz /readyz /metrics /v1/status /v1/links
- * /v1/functions and those of admin_policy.h.
- *
- * The parts are apart, so that a test can look at one: status and links in admin_bridge.c, what is done to a link in
- * admin_link_change.c, what both ends have made of each other's functions in admin_link_agreement.c, functions in
- * admin_functions.c, metrics in admin_bridge_metrics.c, alerts in admin_alerts.c, and what the monitoring pages see in
- * admin_bridge_monitor.c.
- */
+/* admin_bridge.h - the admin interface of mpreg-bridge. admin_bridge_routes.c lists its routes. */
 #ifndef ADMIN_ADMIN_BRIDGE_H
 #define ADMIN_ADMIN_BRIDGE_H
 
@@ -15,6 +7,7 @@
 #include "admin/bridge/admin_alerts.h"
 #include "admin/common/admin_history.h"
 #include "admin/common/admin_monitor.h"
+#include "admin/common/admin_stream.h"
 #include "bridge/bridge.h"
 #include "host/tls/tls.h"
 
@@ -38,7 +31,19 @@ struct admin_bridge {
 void admin_bridge_serve(
     void *owner, const struct http_request *request, struct http_response *response);
 
-/* What a query may name: the link, or bridge_link_count() when it names none. false: answered with 404. */
+/* The state of a response that goes through the links. */
+struct admin_link_stream {
+    struct admin_stream stream;
+    uint32_t link;
+    uint32_t item; /* within that link */
+};
+
+/* Advance *link to the first existing link at or after it. false: there is none. */
+bool admin_bridge_seek_link(const struct admin_bridge *admin, uint32_t *link);
+
+#define ADMIN_ANY_LINK UINT32_MAX
+
+/* What a query may name: the link, or ADMIN_ANY_LINK when it names none. false: answered with 404. */
 MUST_CHECK bool admin_bridge_query_link(
     const struct admin_bridge *admin, const struct admin_call *call, uint32_t *link);
 
@@ -78,6 +83,9 @@ struct admin_link_past admin_bridge_link_past(
     const struct admin_bridge *admin, uint32_t link, enum link_window window, struct instant now);
 
 /* Pages of the other files. `self` is a struct admin_bridge. */
+void admin_bridge_serve_ready(void *self, const struct admin_call *call);
+void admin_bridge_serve_status(void *self, const struct admin_call *call);
+void admin_bridge_serve_links(void *self, const struct admin_call *call);
 void admin_bridge_serve_functions(void *self, const struct admin_call *call);
 void admin_bridge_serve_busy(void *self, const struct admin_call *call);
 void admin_bridge_serve_events(void *self, const struct admin_call *call);

@@ -198,37 +198,56 @@ admin_bridge_link_past(
 
 /* ---- The page ---- */
 
+struct listing {
+    struct admin_stream stream;
+    struct admin_history_answer answer;
+    uint32_t link;
+    uint32_t only;
+    uint64_t offset;
+    uint64_t limit;
+    uint64_t seen;
+};
+
+static bool
+list_link(void *state)
+{
+    struct listing *listing = state;
+    const struct admin_bridge *admin = listing->stream.admin;
+    struct json_writer *writer = &listing->answer.writer;
+    if (listing->seen >= listing->offset + listing->limit ||
+        !admin_bridge_seek_link(admin, &listing->link)) {
+        return admin_stream_end_list(&listing->stream, json_object());
+    }
+    uint32_t link = listing->link++;
+    if ((listing->only == ADMIN_ANY_LINK || listing->only == link) &&
+        listing->seen++ >= listing->offset) {
+        writer->buf = listing->stream.json.buf;
+        json_begin_object(writer);
+        json_write_key(writer, "link");
+        json_write_string(writer, bridge_link_stats(admin->bridge, link).name);
+        json_write_key(writer, "series");
+        admin_history_write(&listing->answer, &admin->history.links[link]);
+        json_end_object(writer);
+    }
+    return true;
+}
+
 void
 admin_bridge_serve_history(void *self, const struct admin_call *call)
 {
     const struct admin_bridge *admin = self;
-    struct admin_history_answer answer;
-    uint32_t only = 0;
-    uint32_t count = bridge_link_count(admin->bridge);
-    uint64_t offset = 0;
-    uint64_t limit = RIB_LINKS_MAX;
-    uint64_t seen = 0;
-    if (!admin_bridge_query_link(admin, call, &only) ||
-        !admin_query_number(call, "offset", RIB_LINKS_MAX, &offset) ||
-        !admin_query_number(call, "limit", RIB_LINKS_MAX, &limit) ||
-        !admin_history_begin(&admin->history, call, &answer)) {
+    struct listing listing = { .limit = RIB_LINKS_MAX };
+    if (!admin_bridge_query_link(admin, call, &listing.only) ||
+        !admin_query_number(call, "offset", RIB_LINKS_MAX, &listing.offset) ||
+        !admin_query_number(call, "limit", RIB_LINKS_MAX, &listing.limit) ||
+        !admin_history_begin(&admin->history, call, &listing.answer)) {
         return;
     }
-    json_write_key(&answer.writer, "links");
-    json_begin_array(&answer.writer);
-    for (uint32_t i = 0; i < count && seen < offset + limit; i++) {
-        if ((only != count && only != i) || !bridge_link_is_there(admin->bridge, i) ||
-            seen++ < offset) {
-            continue;
-        }
-        json_begin_object(&answer.writer);
-        json_write_key(&answer.writer, "link");
-        json_write_string(&answer.writer, bridge_link_stats(admin->bridge, i).name);
-        json_write_key(&answer.writer, "series");
-        admin_history_write(&answer, &admin->history.links[i]);
-        json_end_object(&answer.writer);
+    json_write_key(&listing.answer.writer, "links");
+    json_begin_array(&listing.answer.writer);
+    struct listing *state = admin_stream_create(self, call, sizeof(*state), list_link);
+    if (state != NULL) {
+        listing.stream = state->stream;
+        *state = listing;
     }
-    json_end_array(&answer.writer);
-    json_end_object(&answer.writer);
-    buf_add_u8(call->response->body, '\n');
 }

@@ -4,6 +4,7 @@
 
 #define EVENTS_DEFAULT 100u
 #define EVENTS_MAX     20000u
+#define EVENTS_A_STEP  128u
 
 /* Kinds of the RIB's events come first, then those of the bridge. */
 #define KIND_COUNT (RIB_EVENT_KIND_COUNT + BRIDGE_EVENT_KIND_COUNT)
@@ -18,12 +19,14 @@ static const char *const kind_names[KIND_COUNT] = {
 };
 
 struct question {
+    struct admin_stream stream;
     const struct admin_bridge *admin;
     bool kinds[KIND_COUNT];
-    uint32_t link;        /* bridge_link_count(): any */
+    uint32_t link;        /* or ADMIN_ANY_LINK */
     struct span reason;   /* of functions, so only their events have it; empty: any */
     struct span function; /* by one of its names; empty: any, and what is not about functions */
     uint64_t after;       /* only those with a higher number */
+    uint64_t last;        /* the newest event at the time of the request */
     uint64_t limit;
 };
 
@@ -129,11 +132,11 @@ static bool
 is_wanted(const struct question *question, const struct head *head)
 {
     uint32_t link = head->function != NULL ? head->function->link : head->other->link;
-    bool any_link = question->link == bridge_link_count(question->admin->bridge);
+    bool any_link = question->link == ADMIN_ANY_LINK;
     bool any_reason = question->reason.size == 0;
     const struct bridge *bridge = question->admin->bridge;
-    return (any_link || question->link == link) && has_its_link(bridge, link) &&
-           is_about(head, question->function) &&
+    return number_of(head) <= question->last && (any_link || question->link == link) &&
+           has_its_link(bridge, link) && is_about(head, question->function) &&
            (head->function == NULL || rib_event_is_current(bridge_rib(bridge), head->function)) &&
            (any_reason ||
                (head->function != NULL &&
@@ -173,18 +176,23 @@ newest(const struct question *question, int kind)
     return find_wanted(question, head);
 }
 
-/* The newest `limit` of all kinds, the oldest of them first. */
-static json_t *
-list_events(const struct question *question)
+/*
+ * The answer has the newest `limit` events of all kinds, oldest first. Events are linked from new to old, so each step
+ * walks down to the last one written and keeps the batch just above it.
+ */
+static bool
+step(void *state)
 {
+    struct question *question = state;
+    struct head batch[EVENTS_A_STEP];
+    uint64_t count = 0;
     struct head heads[KIND_COUNT] = { { .function = NULL } };
     for (int kind = 0; kind < KIND_COUNT; kind++) {
         if (question->kinds[kind]) {
             heads[kind] = newest(question, kind);
         }
     }
-    json_t *newest_first = json_array();
-    for (uint64_t i = 0; i < question->limit; i++) {
+    for (; count < question->limit; count++) {
         struct head *next = &heads[0];
         for (int kind = 1; kind < KIND_COUNT; kind++) {
             next = number_of(&heads[kind]) > number_of(next) ? &heads[kind] : next;
@@ -192,15 +200,15 @@ list_events(const struct question *question)
         if (number_of(next) == 0) {
             break;
         }
-        (void)json_array_append_new(newest_first, describe(question->admin, next));
+        batch[count % EVENTS_A_STEP] = *next;
         *next = find_wanted(question, older(next));
     }
-    json_t *list = json_array();
-    for (size_t i = json_array_size(newest_first); i > 0; i--) {
-        (void)json_array_append(list, json_array_get(newest_first, i - 1));
+    for (uint32_t i = 0; i < EVENTS_A_STEP && count > 0; i++) {
+        const struct head *head = &batch[--count % EVENTS_A_STEP];
+        admin_stream_add(&question->stream, describe(question->admin, head));
+        question->after = number_of(head);
     }
-    json_decref(newest_first);
-    return list;
+    return count > 0 || admin_stream_end_list(&question->stream, json_object());
 }
 
 static bool
@@ -246,8 +254,14 @@ admin_bridge_serve_events(void *self, const struct admin_call *call)
         return;
     }
     (void)admin_query(call, "function", &question.function);
-    admin_reply_json(
-        call->response, json_pack("{s:o,s:o}", "last",
-                            admin_u64(rib_last_event(bridge_rib(question.admin->bridge))), "events",
-                            list_events(&question)));
+    question.last = rib_last_event(bridge_rib(question.admin->bridge));
+    struct question *state = admin_stream_create(self, call, sizeof(*state), step);
+    if (state != NULL) {
+        question.stream = state->stream;
+        *state = question;
+        state->reason = admin_stream_copy(&state->stream, question.reason);
+        state->function = admin_stream_copy(&state->stream, question.function);
+        admin_stream_begin_list(
+            &state->stream, json_pack("{s:o}", "last", admin_u64(question.last)), "events");
+    }
 }

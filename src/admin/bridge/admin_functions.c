@@ -3,8 +3,8 @@
  * admin_functions.c - /v1/functions: what each link exports and imports, and what policy keeps back and
  * why. ?link=NAME&side=exported|denied|imported|rejected&search=TEXT&limit=N
  *
- * With ?after= the answer is one page of many: it ends at the limit, or when FUNCTIONS_SEEN_MAX were looked at, so that a
- * search among a million keeps no call waiting. `next` says where the following page begins.
+ * With ?after= the answer is one page of many: it ends at the limit, or when FUNCTIONS_SEEN_MAX were looked at.
+ * `next` says where the following page begins.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -48,32 +48,40 @@ enum table {
 struct place {
     uint32_t link;
     uint32_t table;
-    size_t cursor;
+    uint64_t cursor;
 };
 
-#define FUNCTIONS_SEEN_MAX  50000u
-#define FUNCTIONS_PLACE_MAX UINT32_MAX
+#define FUNCTIONS_SEEN_MAX 50000u
+#define FUNCTIONS_A_STEP   32u
 
 /* What was asked for. */
 struct question {
+    struct admin_stream stream;
     const struct admin_bridge *admin;
-    uint32_t link; /* bridge_link_count: all */
+    uint32_t link; /* or ADMIN_ANY_LINK */
     bool sides[SIDE_COUNT];
     struct span search;
-    struct now now;
     uint64_t limit;
     bool is_paged;
     struct place place;
     uint64_t seen;
-    uint64_t total; /* functions that fit, shown or not */
-    json_t *list;
+    uint64_t total;    /* functions that fit, shown or not */
+    uint64_t step_end; /* the step ends when so many were seen */
 };
+
+/* Without a search, the total comes from the links' counters. */
+static bool
+is_complete(const struct question *question)
+{
+    bool is_full = question->total >= question->limit;
+    return question->is_paged ? is_full || question->seen >= FUNCTIONS_SEEN_MAX
+                              : is_full && question->search.size == 0;
+}
 
 static bool
 goes_on(const struct question *question)
 {
-    return !question->is_paged ||
-           (question->total < question->limit && question->seen < FUNCTIONS_SEEN_MAX);
+    return question->seen < question->step_end && !is_complete(question);
 }
 
 /* Whether this one is shown, by its names in our cluster and on the link; those beyond the limit are only counted. */
@@ -138,7 +146,7 @@ list_exports(struct question *question, uint32_t link)
         (void)json_object_set_new(json, "rule", admin_text(rib_export_rule_id(rib, exported)));
         (void)json_object_set_new(
             json, "announced", json_boolean(rib_export_announced(rib, exported)));
-        (void)json_array_append_new(question->list, json);
+        admin_stream_add(&question->stream, json);
     }
 }
 
@@ -154,7 +162,7 @@ list_denied(struct question *question, uint32_t link)
         json_t *json = describe_identity(question, link, SIDE_DENIED, &denied.identity);
         (void)json_object_set_new(json, "tags", admin_texts(&denied.tags));
         describe_refusal(json, denied.reason, denied.rule_id, denied.rule_reason);
-        (void)json_array_append_new(question->list, json);
+        admin_stream_add(&question->stream, json);
     }
 }
 
@@ -208,7 +216,7 @@ static json_t *
 damped_for(const struct question *question, const struct rib_import *import)
 {
     struct instant until = rib_damped_until(bridge_rib(question->admin->bridge), import);
-    return admin_seconds(instant_between(question->now.mono, until));
+    return admin_seconds(instant_between(question->stream.now.mono, until));
 }
 
 static void
@@ -236,7 +244,7 @@ list_import(struct question *question, const struct rib_import *import)
         (void)json_object_set_new(json, "rule", admin_text(rib_import_rule_id(rib, import)));
         admin_bridge_describe_choice(question->admin, import, json);
     }
-    (void)json_array_append_new(question->list, json);
+    admin_stream_add(&question->stream, json);
 }
 
 static void
@@ -263,24 +271,63 @@ list_table(struct question *question, const struct place *place)
     }
 }
 
-/* From question->place on, which is moved to where it ends. */
-static void
-list_functions(struct question *question)
+static bool
+is_asked(const struct question *question, uint32_t link)
 {
-    struct place *place = &question->place;
-    uint32_t count = bridge_link_count(question->admin->bridge);
-    for (; place->link < count; place->link++, place->table = 0) {
-        bool is_wanted = question->link == count || question->link == place->link;
-        if (!is_wanted || !bridge_link_is_there(question->admin->bridge, place->link)) {
-            continue;
-        }
-        for (; place->table < TABLE_COUNT; place->table++, place->cursor = 0) {
-            list_table(question, place);
-            if (!goes_on(question)) {
-                return;
-            }
+    return question->link == ADMIN_ANY_LINK || question->link == link;
+}
+
+static uint64_t
+count_all(const struct question *question)
+{
+    const bool *sides = question->sides;
+    uint64_t total = 0;
+    for (uint32_t i = 0; admin_bridge_seek_link(question->admin, &i); i++) {
+        const struct bridge_link_stats link = bridge_link_stats(question->admin->bridge, i);
+        if (is_asked(question, i)) {
+            total += sides[SIDE_EXPORTED] * link.exported +
+                     sides[SIDE_DENIED] * link.export_denied +
+                     sides[SIDE_IMPORTED] * link.import_accepted +
+                     sides[SIDE_REJECTED] * link.import_rejected;
         }
     }
+    return total > question->total ? total : question->total;
+}
+
+static json_t *
+describe_place(const struct question *question)
+{
+    const struct place *place = &question->place;
+    if (place->link >= bridge_link_count(question->admin->bridge)) {
+        return json_null();
+    }
+    return json_sprintf(
+        "%" PRIu32 ".%" PRIu32 ".%" PRIu64, place->link, place->table, place->cursor);
+}
+
+static bool
+step(void *state)
+{
+    struct question *question = state;
+    struct place *place = &question->place;
+    const struct bridge *bridge = question->admin->bridge;
+    if (is_complete(question) || place->link >= bridge_link_count(bridge)) {
+        uint64_t total = is_complete(question) ? count_all(question) : question->total;
+        return admin_stream_end_list(&question->stream,
+            question->is_paged ? json_pack("{s:o}", "next", describe_place(question))
+                               : json_pack("{s:o}", "total", admin_u64(total)));
+    }
+    if (place->table >= TABLE_COUNT || !is_asked(question, place->link) ||
+        !bridge_link_is_there(bridge, place->link)) {
+        *place = (struct place){ .link = place->link + 1 };
+        return true;
+    }
+    question->step_end = question->seen + FUNCTIONS_A_STEP;
+    list_table(question, place);
+    if (goes_on(question)) {
+        *place = (struct place){ .link = place->link, .table = place->table + 1 };
+    }
+    return true;
 }
 
 /* ---- Arguments ---- */
@@ -316,7 +363,8 @@ read_place(struct question *question, const struct admin_call *call)
         char text[24] = "";
         size_t size = span_find(left, '.');
         (void)snprintf(text, sizeof(text), "%.*s", SPAN_ARGS(span_part(left, 0, size)));
-        if (value_read_number(text, &numbers[i]) != VALUE_OK || numbers[i] > FUNCTIONS_PLACE_MAX ||
+        if (value_read_number(text, &numbers[i]) != VALUE_OK ||
+            (i < 2 && numbers[i] > UINT32_MAX) ||
             (size == left.size) != (i + 1 == COUNT_OF(numbers))) {
             admin_reply_error(
                 call->response, 400, "after must be empty, or `next` of the page before");
@@ -325,27 +373,15 @@ read_place(struct question *question, const struct admin_call *call)
         left = span_after(left, size < left.size ? size + 1 : size);
     }
     question->place = (struct place){
-        .link = (uint32_t)numbers[0], .table = (uint32_t)numbers[1], .cursor = (size_t)numbers[2]
+        .link = (uint32_t)numbers[0], .table = (uint32_t)numbers[1], .cursor = numbers[2]
     };
     return true;
-}
-
-static json_t *
-describe_place(const struct question *question)
-{
-    const struct place *place = &question->place;
-    if (place->link >= bridge_link_count(question->admin->bridge)) {
-        return json_null();
-    }
-    return json_sprintf("%" PRIu32 ".%" PRIu32 ".%zu", place->link, place->table, place->cursor);
 }
 
 void
 admin_bridge_serve_functions(void *self, const struct admin_call *call)
 {
-    struct question question = {
-        .admin = self, .now = call->now, .limit = ADMIN_FUNCTIONS_DEFAULT
-    };
+    struct question question = { .admin = self, .limit = ADMIN_FUNCTIONS_DEFAULT };
     if (!admin_bridge_query_link(question.admin, call, &question.link) ||
         !read_side(&question, call) || !read_place(&question, call) ||
         !admin_query_number(call, "limit", ADMIN_FUNCTIONS_MAX, &question.limit)) {
@@ -356,11 +392,11 @@ admin_bridge_serve_functions(void *self, const struct admin_call *call)
         return;
     }
     (void)admin_query(call, "search", &question.search);
-    question.list = json_array();
-    list_functions(&question);
-    admin_reply_json(call->response,
-        question.is_paged
-            ? json_pack("{s:o,s:o}", "next", describe_place(&question), "functions", question.list)
-            : json_pack(
-                  "{s:o,s:o}", "total", admin_u64(question.total), "functions", question.list));
+    struct question *state = admin_stream_create(self, call, sizeof(*state), step);
+    if (state != NULL) {
+        question.stream = state->stream;
+        *state = question;
+        state->search = admin_stream_copy(&state->stream, question.search);
+        admin_stream_begin_list(&state->stream, json_object(), "functions");
+    }
 }

@@ -2,26 +2,6 @@
 /* admin_link_change.c - POST /v1/links/NAME/VERB: what an operator does to a link. */
 #include "admin/bridge/admin_bridge.h"
 
-#define PATH_BEFORE_NAME SPAN("/v1/links/")
-
-bool
-admin_bridge_path_link(const struct admin_bridge *admin, const struct admin_call *call,
-    uint32_t *link, struct span *what)
-{
-    struct span rest = span_after(call->request->path, PATH_BEFORE_NAME.size);
-    size_t slash = span_find(rest, '/');
-    struct span name = span_part(rest, 0, slash);
-    *what = slash < rest.size ? span_after(rest, slash + 1) : SPAN_NONE;
-    for (*link = 0; *link < bridge_link_count(admin->bridge); (*link)++) {
-        if (bridge_link_is_there(admin->bridge, *link) &&
-            span_equal(bridge_link_stats(admin->bridge, *link).name, name)) {
-            return true;
-        }
-    }
-    admin_reply_error(call->response, 404, "there is no link of this name; see /v1/links");
-    return false;
-}
-
 static bool
 find_verb(struct span name, enum link_verb *verb)
 {

@@ -97,59 +97,69 @@ admin_policy_serve_versions(void *self, const struct admin_call *call)
 
 /* ---- What another would change ---- */
 
-static const char *
-difference_kind_at(uint32_t index)
-{
-    return rib_difference_kind_name((enum rib_difference_kind)index);
-}
-
 static json_t *
 describe_counts(const struct rib_comparison *comparison)
 {
     json_t *counts = json_object();
     for (uint32_t i = 0; i < RIB_DIFFERENCE_KIND_COUNT; i++) {
-        (void)json_object_set_new(counts, difference_kind_at(i), admin_u64(comparison->counts[i]));
+        (void)json_object_set_new(
+            counts, rib_difference_kind_name(i), admin_u64(comparison->counts[i]));
     }
     return counts;
 }
 
 static json_t *
-describe_differences(const struct rib_comparison *comparison)
+describe_difference(const struct rib_difference *item)
 {
-    json_t *list = json_array();
-    for (uint32_t i = 0; i < comparison->item_count; i++) {
-        const struct rib_difference *item = &comparison->items[i];
-        (void)json_array_append_new(list,
-            json_pack("{s:s,s:s,s:o,s:o,s:o,s:o,s:o}", "kind", rib_difference_kind_name(item->kind),
-                "direction", admin_bridge_direction(item->direction), "function",
-                admin_text(item->function), "before", admin_text_or_null(item->before), "after",
-                admin_text_or_null(item->after), "rule_before",
-                admin_text_or_null(item->rule_before), "rule_after",
-                admin_text_or_null(item->rule_after)));
+    return json_pack("{s:s,s:s,s:o,s:o,s:o,s:o,s:o}", "kind", rib_difference_kind_name(item->kind),
+        "direction", admin_bridge_direction(item->direction), "function",
+        admin_text(item->function), "before", admin_text_or_null(item->before), "after",
+        admin_text_or_null(item->after), "rule_before", admin_text_or_null(item->rule_before),
+        "rule_after", admin_text_or_null(item->rule_after));
+}
+
+/* Item 0 of a link opens its object; its differences follow. */
+static bool
+list_difference(void *state)
+{
+    struct admin_link_stream *at = state;
+    const struct admin_bridge *admin = at->stream.admin;
+    if (at->item == 0 && !admin_bridge_seek_link(admin, &at->link)) {
+        return admin_stream_end_list(&at->stream, json_object());
     }
-    return list;
+    const struct rib_comparison comparison = rib_comparison(bridge_rib(admin->bridge), at->link);
+    if (at->item == 0 && !comparison.is_there) {
+        at->link++;
+    } else if (at->item == 0) {
+        admin_stream_begin_list(&at->stream,
+            json_pack("{s:o,s:b,s:o,s:o,s:o}", "link",
+                admin_text(bridge_link_stats(admin->bridge, at->link).name), "whole",
+                comparison.whole, "compared", admin_u64(comparison.compared), "accepted",
+                admin_u64(comparison.accepted), "counts", describe_counts(&comparison)),
+            "differences");
+        at->item++;
+    } else if (at->item <= comparison.item_count) {
+        admin_stream_add(&at->stream, describe_difference(&comparison.items[at->item++ - 1]));
+    } else {
+        json_end_array(&at->stream.json);
+        json_end_object(&at->stream.json);
+        at->link++;
+        at->item = 0;
+    }
+    return true;
 }
 
 void
 admin_policy_serve_differences(void *self, const struct admin_call *call)
 {
     const struct admin_bridge *admin = self;
-    json_t *links = json_array();
-    for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
-        struct rib_comparison comparison = rib_comparison(bridge_rib(admin->bridge), i);
-        if (!comparison.is_there || !bridge_link_is_there(admin->bridge, i)) {
-            continue;
-        }
-        (void)json_array_append_new(
-            links, json_pack("{s:o,s:b,s:o,s:o,s:o,s:o}", "link",
-                       admin_text(bridge_link_stats(admin->bridge, i).name), "whole",
-                       comparison.whole, "compared", admin_u64(comparison.compared), "accepted",
-                       admin_u64(comparison.accepted), "counts", describe_counts(&comparison),
-                       "differences", describe_differences(&comparison)));
+    struct admin_link_stream *at = admin_stream_create(self, call, sizeof(*at), list_difference);
+    if (at != NULL) {
+        admin_stream_begin_list(&at->stream,
+            json_pack("{s:s,s:s}", "state", policy_store_state(admin->policies), "outcome",
+                policy_store_outcome_name(policy_store_outcome(admin->policies))),
+            "links");
     }
-    admin_reply_json(call->response,
-        json_pack("{s:s,s:s,s:o}", "state", policy_store_state(admin->policies), "outcome",
-            policy_store_outcome_name(policy_store_outcome(admin->policies)), "links", links));
 }
 
 /* ---- Rules ---- */
@@ -173,31 +183,44 @@ describe_rule(
     return json;
 }
 
-static void
-list_rules(
-    const struct admin_bridge *admin, uint32_t link, enum policy_direction direction, json_t *list)
+/* The items of a link: its export rules, their default, its import rules, their default. */
+static bool
+list_rule(void *state)
 {
-    struct policy *policy = rib_policy(bridge_rib(admin->bridge), link);
-    for (uint32_t i = 0; policy != NULL && i < policy_rule_count(policy, direction); i++) {
-        (void)json_array_append_new(list, describe_rule(admin, link, direction, i));
+    struct admin_link_stream *at = state;
+    const struct admin_bridge *admin = at->stream.admin;
+    if (at->link >= bridge_link_count(admin->bridge)) {
+        return admin_stream_end_list(&at->stream, json_object());
     }
-    if (policy != NULL) {
-        (void)json_array_append_new(list, describe_rule(admin, link, direction, POLICY_NO_RULE));
+    struct policy *policy = rib_policy(bridge_rib(admin->bridge), at->link);
+    uint32_t rule = at->item++;
+    for (enum policy_direction direction = POLICY_EXPORT;
+         policy != NULL && direction <= POLICY_IMPORT; direction++) {
+        uint32_t count = policy_rule_count(policy, direction);
+        if (rule <= count) {
+            admin_stream_add(&at->stream,
+                describe_rule(admin, at->link, direction, rule == count ? POLICY_NO_RULE : rule));
+            return true;
+        }
+        rule -= count + 1;
     }
+    at->link++;
+    at->item = 0;
+    return true;
 }
 
 void
 admin_policy_serve_stats(void *self, const struct admin_call *call)
 {
     const struct admin_bridge *admin = self;
-    json_t *rules = json_array();
     struct wall since = { .ns = 0 };
     for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
         struct wall its = rib_policy_since(bridge_rib(admin->bridge), i);
         since = its.ns > since.ns ? its : since;
-        list_rules(admin, i, POLICY_EXPORT, rules);
-        list_rules(admin, i, POLICY_IMPORT, rules);
     }
-    admin_reply_json(
-        call->response, json_pack("{s:o,s:o}", "since", admin_time(since), "rules", rules));
+    struct admin_link_stream *at = admin_stream_create(self, call, sizeof(*at), list_rule);
+    if (at != NULL) {
+        admin_stream_begin_list(
+            &at->stream, json_pack("{s:o}", "since", admin_time(since)), "rules");
+    }
 }

@@ -79,7 +79,7 @@ explain_exports(struct question *question)
 {
     const struct rib *rib = bridge_rib(question->admin->bridge);
     struct rib_service_view view;
-    size_t cursor = 0;
+    uint64_t cursor = 0;
     while (rib_each_service(rib, question->link, &cursor, &view)) {
         bool named =
             span_equal(view.facts.identity.name, question->function) ||
@@ -101,7 +101,7 @@ explain_imports(struct question *question)
 {
     const struct rib *rib = bridge_rib(question->admin->bridge);
     const struct rib_import *import;
-    size_t cursor = 0;
+    uint64_t cursor = 0;
     while ((import = rib_each_import(rib, question->link, &cursor)) != NULL) {
         bool accepted = import->state == RIB_IMPORT_CANDIDATE;
         const struct advertisement in = rib_import_in(import);
@@ -139,7 +139,7 @@ read_question(struct question *question, const struct admin_call *call)
     if (!admin_bridge_query_link(question->admin, call, &question->link)) {
         return false;
     }
-    if (question->link == bridge_link_count(question->admin->bridge)) {
+    if (question->link == ADMIN_ANY_LINK) {
         admin_reply_error(call->response, 400, "link is missing; add link=NAME; see /v1/links");
         return false;
     }

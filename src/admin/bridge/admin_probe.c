@@ -23,11 +23,12 @@ describe(const struct probe_config *config, const struct probe *probe, struct no
 }
 
 json_t *
-admin_probe_describe(const struct bridge_link_stats *link, struct now now)
+admin_probe_describe(const struct admin_link *link)
 {
     json_t *list = json_array();
-    for (uint32_t i = 0; i < link->probe_count; i++) {
-        (void)json_array_append_new(list, describe(&link->probe_configs[i], &link->probes[i], now));
+    for (uint32_t i = 0; i < link->stats.probe_count; i++) {
+        (void)json_array_append_new(
+            list, describe(&link->stats.probe_configs[i], &link->stats.probes[i], link->now));
     }
     return list;
 }
@@ -35,67 +36,43 @@ admin_probe_describe(const struct bridge_link_stats *link, struct now now)
 /* ---- Metrics ---- */
 
 static struct admin_labels
-labels_of(const struct bridge_link_stats *link, uint32_t index)
+labels_of(const struct admin_link *link, uint32_t index)
 {
     return ADMIN_LABELS(
-        { "link", link->name }, { "function", link->probe_configs[index].function });
+        { "link", link->stats.name }, { "function", link->stats.probe_configs[index].function });
 }
 
-static void
-add_results(struct admin_metrics *metrics, const struct bridge_link_stats *link)
+void
+admin_probe_add_results(struct admin_metrics *metrics, const struct admin_link *link)
 {
-    for (uint32_t i = 0; i < link->probe_count * PROBE_RESULT_COUNT; i++) {
+    for (uint32_t i = 0; i < link->stats.probe_count * PROBE_RESULT_COUNT; i++) {
         uint32_t index = i / PROBE_RESULT_COUNT;
         uint32_t result = i % PROBE_RESULT_COUNT;
         admin_metrics_sample(metrics,
-            ADMIN_LABELS({ "link", link->name },
-                { "function", link->probe_configs[index].function },
+            ADMIN_LABELS({ "link", link->stats.name },
+                { "function", link->stats.probe_configs[index].function },
                 { "result", span_from_text(result_at(result)) }),
-            link->probes[index].results[result]);
-    }
-}
-
-static void
-add_successes(struct admin_metrics *metrics, const struct bridge_link_stats *link)
-{
-    for (uint32_t i = 0; i < link->probe_count; i++) {
-        bool success = probe_count(&link->probes[i]) > 0 && link->probes[i].last == PROBE_OK;
-        admin_metrics_sample(metrics, labels_of(link, i), success);
-    }
-}
-
-static void
-add_seconds(struct admin_metrics *metrics, const struct bridge_link_stats *link)
-{
-    for (uint32_t i = 0; i < link->probe_count; i++) {
-        if (probe_count(&link->probes[i]) > 0) {
-            admin_metrics_seconds(metrics, labels_of(link, i), (int64_t)link->probes[i].last_ns);
-        }
+            link->stats.probes[index].results[result]);
     }
 }
 
 void
-admin_probe_add_metrics(
-    struct admin_metrics *metrics, const struct bridge_link_stats *links, uint32_t link_count)
+admin_probe_add_successes(struct admin_metrics *metrics, const struct admin_link *link)
 {
-    admin_metrics_family(metrics, "mpreg_probe_success", "gauge",
-        "1 when the last probe of a function was answered.");
-    for (uint32_t i = 0; i < link_count; i++) {
-        add_successes(metrics, &links[i]);
+    for (uint32_t i = 0; i < link->stats.probe_count; i++) {
+        bool success =
+            probe_count(&link->stats.probes[i]) > 0 && link->stats.probes[i].last == PROBE_OK;
+        admin_metrics_sample(metrics, labels_of(link, i), success);
     }
-    admin_metrics_family(metrics, "mpreg_probe_seconds", "gauge",
-        "Duration of the last probe, also of a failed one.");
-    for (uint32_t i = 0; i < link_count; i++) {
-        add_seconds(metrics, &links[i]);
-    }
-    admin_metrics_family(metrics, "mpreg_probes_total", "counter", "Probes, by result.");
-    for (uint32_t i = 0; i < link_count; i++) {
-        add_results(metrics, &links[i]);
-    }
-    admin_metrics_family(metrics, "mpreg_link_doubted", "gauge",
-        "1 while other links are preferred because a probe fails.");
-    for (uint32_t i = 0; i < link_count; i++) {
-        admin_metrics_sample(
-            metrics, ADMIN_LABELS({ "link", links[i].name }), links[i].doubted ? 1 : 0);
+}
+
+void
+admin_probe_add_seconds(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    for (uint32_t i = 0; i < link->stats.probe_count; i++) {
+        if (probe_count(&link->stats.probes[i]) > 0) {
+            admin_metrics_seconds(
+                metrics, labels_of(link, i), (int64_t)link->stats.probes[i].last_ns);
+        }
     }
 }

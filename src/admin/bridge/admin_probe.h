@@ -3,16 +3,14 @@
 #ifndef ADMIN_ADMIN_PROBE_H
 #define ADMIN_ADMIN_PROBE_H
 
-#include <jansson.h>
-
-#include "admin/common/admin_metrics.h"
-#include "bridge/bridge.h"
+#include "admin/bridge/admin_link_stats.h"
 
 /* The member `probes` of a link in /v1/links. */
-json_t *admin_probe_describe(const struct bridge_link_stats *link, struct now now);
+json_t *admin_probe_describe(const struct admin_link *link);
 
-/* The families of probes. Here functions are labels: they are those that the configuration names. */
-void admin_probe_add_metrics(
-    struct admin_metrics *metrics, const struct bridge_link_stats *links, uint32_t link_count);
+/* The samples of probes. Here functions are labels: they are those that the configuration names. */
+void admin_probe_add_successes(struct admin_metrics *metrics, const struct admin_link *link);
+void admin_probe_add_seconds(struct admin_metrics *metrics, const struct admin_link *link);
+void admin_probe_add_results(struct admin_metrics *metrics, const struct admin_link *link);
 
 #endif

@@ -73,6 +73,12 @@ admin_time(struct wall time)
 }
 
 json_t *
+admin_time_or_null(struct wall at)
+{
+    return at.ns == 0 ? json_null() : admin_time(at);
+}
+
+json_t *
 admin_texts(const struct text_list *list)
 {
     json_t *texts = json_array();

@@ -23,6 +23,7 @@ json_t *admin_text_or_null(struct span text); /* null: empty */
 json_t *admin_u64(uint64_t value);
 json_t *admin_seconds(uint64_t duration_ns);
 json_t *admin_time(struct wall time);
+json_t *admin_time_or_null(struct wall at); /* null: 0 */
 json_t *admin_texts(const struct text_list *list);
 
 /* {name: count} of those that are not 0. */

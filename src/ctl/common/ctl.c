@@ -29,7 +29,7 @@
 struct options
 ctl_read(struct ctl *ctl, int argc, char **argv)
 {
-    struct options line = command_read(ctl->command, ctl_common_options, &ctl->line, argc, argv);
+    struct options line = command_read(ctl->command, ctl->common_options, &ctl->line, argc, argv);
     line.program = ctl->program;
     return line;
 }
@@ -38,7 +38,7 @@ static void
 print_help(const struct ctl *ctl, FILE *out)
 {
     command_print_help(ctl->command, ctl->program, out);
-    if (ctl->command != &ctl_program) {
+    if (strcmp(ctl->program, ctl->command->name) != 0) {
         (void)fputs(
             "\nEvery verb also takes --admin, --token-file and --output; see mpregctl --help.\n",
             out);

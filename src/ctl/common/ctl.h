@@ -20,14 +20,15 @@
 #define CTL_URL_DEFAULT   "ws://127.0.0.1:9101"
 
 struct ctl {
-    const char *admin;             /* NULL: MPREG_ADMIN, else CTL_ADMIN_DEFAULT */
-    const char *token_file;        /* NULL: as ctl/common/ctl_token.h says */
-    bool json;                     /* -o json or lines */
-    bool lines;                    /* -o lines: each item of a list by itself */
-    bool watch;                    /* --watch, of verbs that have it */
-    const char *program;           /* "mpregctl links" */
-    const struct command *command; /* its row in the table */
-    bool quiet;                    /* say nothing when something fails */
+    const char *admin;                           /* NULL: MPREG_ADMIN, else CTL_ADMIN_DEFAULT */
+    const char *token_file;                      /* NULL: as ctl/common/ctl_token.h says */
+    bool json;                                   /* -o json or lines */
+    bool lines;                                  /* -o lines: each item of a list by itself */
+    bool watch;                                  /* --watch, of verbs that have it */
+    const char *program;                         /* "mpregctl links" */
+    const struct command *command;               /* its row in the table */
+    const struct command_option *common_options; /* of every verb */
+    bool quiet;                                  /* say nothing when something fails */
     long timeout_ms;          /* for an answer of the admin interface; 0: CTL_HTTP_TIMEOUT_MS */
     struct command_line line; /* of ctl_read() */
 };

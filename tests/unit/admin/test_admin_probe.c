@@ -46,7 +46,7 @@ a_link(void)
 START_TEST(probes_are_described)
 {
     struct bridge_link_stats link = a_link();
-    json_t *json = admin_probe_describe(&link, now);
+    json_t *json = admin_probe_describe(&(struct admin_link){ .stats = link, .now = now });
     char *text = json_dumps(json, JSON_COMPACT);
     ck_assert_str_eq(text,
         "[{\"function\":\"eu.ping\",\"failing\":true,\"result\":\"timeout\",\"seconds\":2.0,"
@@ -61,7 +61,7 @@ END_TEST
 START_TEST(link_without_probes_has_an_empty_list)
 {
     struct bridge_link_stats link = { .name = SPAN("eu") };
-    json_t *json = admin_probe_describe(&link, now);
+    json_t *json = admin_probe_describe(&(struct admin_link){ .stats = link, .now = now });
     ck_assert_uint_eq(json_array_size(json), 0);
     json_decref(json);
 }
@@ -100,7 +100,14 @@ START_TEST(probes_are_counted)
     buf_init(&body, &mem, (size_t)64 * 1024);
     struct http_response response = { .body = &body };
     struct admin_metrics metrics = admin_metrics_begin(&response);
-    admin_probe_add_metrics(&metrics, &link, 1);
+    for (size_t i = 0; i < admin_link_stat_count; i++) {
+        const struct admin_link_stat *stat = &admin_link_stats[i];
+        if (stat->metric != NULL &&
+            (strstr(stat->metric, "probe") != NULL || strstr(stat->metric, "doubted") != NULL)) {
+            admin_metrics_family(&metrics, stat->metric, admin_link_stat_kind(stat), stat->help);
+            admin_link_add_samples(&metrics, stat, &(struct admin_link){ .stats = link });
+        }
+    }
     struct span got = buf_span(&body);
     ck_assert_msg(span_is(got, want), "got\n%.*s", SPAN_ARGS(got));
     buf_destroy(&body);

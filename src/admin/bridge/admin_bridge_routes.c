@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_bridge_routes.c - the routes of a bridge's admin interface. */
+#include "admin/bridge/admin_policy.h"
+#include "admin/common/admin_reload.h"
+
+static const struct admin_page pages[] = {
+    { .path = "/healthz", .serve = admin_serve_health, .is_open = true },
+    { .path = "/readyz", .serve = admin_bridge_serve_ready, .is_open = true },
+    { .path = "/metrics", .serve = admin_bridge_serve_metrics },
+    { .path = "/v1/status", .serve = admin_bridge_serve_status },
+    { .path = "/v1/history", .serve = admin_bridge_serve_history },
+    { .path = "/v1/certificates", .serve = admin_serve_certificates },
+    ADMIN_RELOAD_PAGE,
+    { .path = "/v1/links", .serve = admin_bridge_serve_links },
+    { .path = "/v1/links/{name}/{what}", .serve = admin_link_serve, .change = admin_link_change },
+    { .path = "/v1/functions", .serve = admin_bridge_serve_functions },
+    { .path = "/v1/busy", .serve = admin_bridge_serve_busy },
+    { .path = "/v1/paths", .serve = admin_bridge_serve_paths },
+    { .path = "/v1/traces", .serve = admin_bridge_serve_traces },
+    { .path = "/v1/alerts", .serve = admin_alerts_serve },
+    { .path = "/v1/events", .serve = admin_bridge_serve_events },
+    { .path = "/v1/policy", .serve = admin_policy_serve },
+    { .path = "/v1/policy/versions", .serve = admin_policy_serve_versions },
+    { .path = "/v1/policy/differences", .serve = admin_policy_serve_differences },
+    { .path = "/v1/policy/stats", .serve = admin_policy_serve_stats },
+    { .path = "/v1/policy/explain", .serve = admin_policy_serve_explain },
+    { .path = "/v1/policy/diff", .change = admin_policy_diff },
+    { .path = "/v1/policy/apply", .change = admin_policy_apply },
+    { .path = "/v1/policy/reload", .change = admin_policy_reload },
+    { .path = "/v1/policy/shadow", .change = admin_policy_shadow },
+    { .path = "/v1/policy/confirm", .change = admin_policy_confirm },
+    { .path = "/v1/policy/rollback", .change = admin_policy_rollback },
+    ADMIN_PAGE_FILES,
+};
+
+void
+admin_bridge_serve(void *owner, const struct http_request *request, struct http_response *response)
+{
+    const struct admin_bridge *admin = owner;
+    admin_serve(&admin->admin, pages, COUNT_OF(pages), owner, request, response);
+}

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_bridge_status.c - /readyz, /v1/status and /v1/links. */
+#include "admin/bridge/admin_bridge.h"
+#include "admin/bridge/admin_link_stats.h"
+
+/* ---- Readiness ---- */
+
+static json_t *
+readiness(const struct admin_bridge *admin)
+{
+    json_t *reasons = json_array();
+    if (!member_ready(bridge_member(admin->bridge))) {
+        (void)json_array_append_new(
+            reasons, json_string("no other node of the cluster is connected"));
+    }
+    for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
+        struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
+        struct reason reason;
+        if (!bridge_link_is_there(admin->bridge, i) || link.state == LINK_UP || link.disabled ||
+            link.drained) {
+            continue;
+        }
+        reason_set(&reason, "link '%.*s' is %s", SPAN_ARGS(link.name),
+            bridge_link_view_name(bridge_link_view(&link)));
+        if (link.session->last_reason[0] != '\0') {
+            reason_add(&reason, ": %s", link.session->last_reason);
+        }
+        (void)json_array_append_new(reasons, admin_text(span_from_text(reason.text)));
+    }
+    return reasons;
+}
+
+void
+admin_bridge_serve_ready(void *self, const struct admin_call *call)
+{
+    const struct admin_bridge *admin = self;
+    json_t *reasons = readiness(admin);
+    bool ready = bridge_ready(admin->bridge);
+    if (!ready && json_array_size(reasons) == 0) {
+        (void)json_array_append_new(reasons, json_string("the bridge is stopping"));
+    }
+    admin_reply_ready(call->response, ready, reasons);
+}
+
+/* ---- Status ---- */
+
+void
+admin_bridge_serve_status(void *self, const struct admin_call *call)
+{
+    struct admin_bridge *admin = self;
+    struct bridge_stats stats = bridge_stats(admin->bridge);
+    uint64_t up = 0;
+    uint64_t suspended = 0;
+    uint64_t stale = 0;
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
+        struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
+        count += bridge_link_is_there(admin->bridge, i);
+        up += link.state == LINK_UP;
+        suspended += bridge_link_view(&link) == BRIDGE_LINK_SUSPENDED;
+        stale += link.stale;
+    }
+    json_t *status = admin_identity(&admin->admin, call->now);
+    (void)json_object_set_new(status, "bridge", admin_text(admin->name));
+    (void)json_object_set_new(status, "federation", admin_text(admin->federation));
+    (void)json_object_set_new(status, "ready", json_boolean(bridge_ready(admin->bridge)));
+    (void)json_object_set_new(status, "reasons", readiness(admin));
+    (void)json_object_set_new(
+        status, "cluster", admin_cluster(bridge_member(admin->bridge), &stats.member, call->now));
+    (void)json_object_set_new(status, "links",
+        json_pack("{s:o,s:o,s:o,s:o}", "total", admin_u64(count), "up", admin_u64(up), "suspended",
+            admin_u64(suspended), "refused", admin_u64(stats.links_refused)));
+    (void)json_object_set_new(status, "functions_offered", admin_u64(stats.functions_offered));
+    (void)json_object_set_new(status, "functions_stale", admin_u64(stale));
+    (void)json_object_set_new(status, "memory", admin_memory(stats.memory_used, stats.memory_peak));
+    admin_reply_json(call->response, status);
+}
+
+/* ---- Links ---- */
+
+static bool
+list_link(void *state)
+{
+    struct admin_link_stream *links = state;
+    const struct admin_bridge *admin = links->stream.admin;
+    if (!admin_bridge_seek_link(admin, &links->link)) {
+        return admin_stream_end_list(&links->stream, json_object());
+    }
+    const struct admin_link link = admin_link_read(admin->bridge, links->link++, links->stream.now);
+    admin_stream_add(&links->stream, admin_link_describe(&link));
+    return true;
+}
+
+void
+admin_bridge_serve_links(void *self, const struct admin_call *call)
+{
+    struct admin_link_stream *links = admin_stream_create(self, call, sizeof(*links), list_link);
+    if (links != NULL) {
+        admin_stream_begin_list(&links->stream, json_object(), "links");
+    }
+}

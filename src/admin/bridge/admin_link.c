@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_link.c - reads a link, and writes the rows of admin_link_stats.h as JSON and as samples. */
+#include "admin/bridge/admin_link_stats.h"
+
+static int64_t
+known_if(bool is_known, uint64_t value)
+{
+    return is_known ? (int64_t)value : ADMIN_STAT_UNKNOWN;
+}
+
+struct admin_link
+admin_link_read(const struct bridge *bridge, uint32_t link, struct now now)
+{
+    const struct bridge_link_stats stats = bridge_link_stats(bridge, link);
+    const struct link_session_stats *session = stats.session;
+    int64_t offset_ns = 0;
+    bool has_clock = link_health_clock_offset(&session->health, &offset_ns);
+    bool greeted = stats.state != LINK_DOWN && stats.state != LINK_GREETING;
+    return (struct admin_link){
+        .bridge = bridge,
+        .now = now,
+        .stats = stats,
+        .is_up = stats.state == LINK_UP,
+        .state = bridge_link_view(&stats),
+        .penalty = stats.penalty,
+        .in_flight = stats.to_link.in_flight + stats.from_link.in_flight,
+        .uptime_ns = known_if(greeted, instant_between(session->up_since, now.mono)),
+        .silence_ns =
+            known_if(session->heard_at.ns != 0, instant_between(session->heard_at, now.mono)),
+        .suspended_ns = known_if(stats.suspended, stats.suspended_for_ns),
+        .damped_ns = known_if(stats.damped, stats.damped_for_ns),
+        .stale_ns = known_if(stats.stale_for_ns > 0, stats.stale_for_ns),
+        .diverged_ns = known_if(stats.diverged_ns > 0, stats.diverged_ns),
+        .rtt_ns = known_if(session->rtt_ns > 0, session->rtt_ns),
+        .rtt_smoothed_ns = known_if(session->health.rtt_count > 0, session->health.rtt_smoothed_ns),
+        .clock_offset_ns = has_clock ? offset_ns : ADMIN_STAT_UNKNOWN,
+    };
+}
+
+static int64_t
+read_value(const struct admin_link_stat *stat, const struct admin_link *link)
+{
+    const uint8_t *base = stat->in_session ? (const void *)link->stats.session : (const void *)link;
+    int64_t value = base[stat->offset];
+    if (stat->type != ADMIN_STAT_FLAG) {
+        memcpy(&value, &base[stat->offset], sizeof(value));
+    }
+    return value;
+}
+
+const char *
+admin_link_stat_kind(const struct admin_link_stat *stat)
+{
+    bool is_counter = strcmp(strrchr(stat->metric, '_'), "_total") == 0;
+    return stat->is_histogram ? "histogram" : is_counter ? "counter" : "gauge";
+}
+
+void
+admin_link_add_samples(struct admin_metrics *metrics, const struct admin_link_stat *stat,
+    const struct admin_link *link)
+{
+    const struct admin_labels labels =
+        ADMIN_LABELS({ stat->by_port ? "port" : "link", link->stats.name },
+            { stat->label, span_from_text(stat->label_value) });
+    int64_t value = read_value(stat, link);
+    if (stat->type == ADMIN_STAT_CUSTOM) {
+        stat->add_samples(metrics, link);
+    } else if (stat->type != ADMIN_STAT_SECONDS) {
+        admin_metrics_sample(metrics, labels, (uint64_t)value);
+    } else if (value != ADMIN_STAT_UNKNOWN || stat->zero_if_unknown) {
+        admin_metrics_seconds(metrics, labels, value == ADMIN_STAT_UNKNOWN ? 0 : value);
+    }
+}
+
+static json_t *
+describe_value(const struct admin_link_stat *stat, const struct admin_link *link)
+{
+    int64_t value = read_value(stat, link);
+    switch (stat->type) {
+    case ADMIN_STAT_CUSTOM:
+        break;
+    case ADMIN_STAT_COUNT:
+        return admin_u64((uint64_t)value);
+    case ADMIN_STAT_FLAG:
+        return json_boolean(value != 0);
+    case ADMIN_STAT_SECONDS:
+        return value == ADMIN_STAT_UNKNOWN ? json_null()
+                                           : json_real((double)value / (double)SEC_NS);
+    }
+    return stat->describe(link);
+}
+
+/* Set the member at "a.b.c", creating the objects above it. Takes `value`. */
+static void
+set_path(json_t *object, const char *path, json_t *value)
+{
+    for (size_t size; path[size = strcspn(path, ".")] != '\0'; path += size + 1) {
+        if (json_object_getn(object, path, size) == NULL) {
+            (void)json_object_setn_new(object, path, size, json_object());
+        }
+        object = json_object_getn(object, path, size);
+    }
+    (void)json_object_set_new(object, path, value);
+}
+
+json_t *
+admin_link_describe(const struct admin_link *link)
+{
+    const struct bridge_link_stats *stats = &link->stats;
+    const struct link_session_stats *session = stats->session;
+    json_t *json = json_pack("{s:o,s:o,s:o,s:s}", "name", admin_text(stats->name), "federation",
+        admin_text(stats->federation), "far_bridge", admin_text_or_null(stats->far_bridge), "state",
+        bridge_link_view_name(bridge_link_view(stats)));
+    for (size_t i = 0; i < admin_link_stat_count; i++) {
+        if (admin_link_stats[i].json != NULL) {
+            set_path(json, admin_link_stats[i].json, describe_value(&admin_link_stats[i], link));
+        }
+    }
+    set_path(
+        json, "session.far_certificate_ends_at", admin_time_or_null(session->far_certificate_end));
+    set_path(json, "session.last_error",
+        session->last_error == LINK_ERROR_NONE
+            ? json_null()
+            : json_string(link_error_code_name(session->last_error)));
+    set_path(json, "session.last_reason", admin_text_or_null(span_from_text(session->last_reason)));
+    set_path(json, "health.rtt_band",
+        json_string(link_rtt_band_name(link_health_rtt_band(&session->health))));
+    return json;
+}

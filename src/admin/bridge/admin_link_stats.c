@@ -1,0 +1,305 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_link_stats.c - the table, after the readers of values that are more than one number. */
+#include "admin/bridge/admin_link_stats.h"
+
+#include "admin/bridge/admin_bridge.h"
+#include "admin/bridge/admin_probe.h"
+
+/* ---- Health ---- */
+
+static json_t *
+describe_availability(const struct admin_link *link)
+{
+    json_t *json = json_object();
+    for (enum link_window window = 0; window < LINK_WINDOW_COUNT; window++) {
+        uint32_t ppm =
+            link_health_availability_ppm(&link->stats.session->health, window, link->now.mono);
+        (void)json_object_set_new(json, link_window_name(window), json_real(ppm / 1e6));
+    }
+    return json;
+}
+
+static void
+add_availability(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    for (enum link_window window = 0; window < LINK_WINDOW_COUNT; window++) {
+        admin_metrics_ratio(metrics,
+            ADMIN_LABELS({ "link", link->stats.name },
+                { "window", span_from_text(link_window_name(window)) }),
+            link_health_availability_ppm(&link->stats.session->health, window, link->now.mono));
+    }
+}
+
+static void
+add_round_trips(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    static const uint32_t bounds_us[] = LINK_RTT_BUCKETS;
+    static_assert(COUNT_OF(bounds_us) == LINK_RTT_BUCKET_COUNT, "one bound a bucket");
+    const struct link_health *health = &link->stats.session->health;
+    admin_metrics_histogram(metrics, ADMIN_LABELS({ "link", link->stats.name }),
+        &(struct admin_histogram){
+            bounds_us, health->rtt_buckets, COUNT_OF(bounds_us), health->rtt_sum_ns });
+}
+
+/* ---- Functions ---- */
+
+static void
+add_cluster_functions(struct admin_metrics *metrics, struct bridge *bridge)
+{
+    const struct bridge_stats stats = bridge_stats(bridge);
+    const struct admin_label port = { "port", SPAN("cluster") };
+    admin_metrics_sample(
+        metrics, ADMIN_LABELS(port, { "side", SPAN("known") }), stats.functions_known);
+    admin_metrics_sample(
+        metrics, ADMIN_LABELS(port, { "side", SPAN("offered") }), stats.functions_offered);
+}
+
+static const char *
+reason_at(uint32_t index)
+{
+    return prune_reason_name((enum prune_reason)index);
+}
+
+static json_t *
+describe_prunes(const struct admin_link *link)
+{
+    return admin_counts(link->stats.prunes, PRUNE_REASON_COUNT, reason_at);
+}
+
+static void
+add_prunes(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    admin_metrics_reasons(metrics, link->stats.name, link->stats.prunes);
+}
+
+static void
+add_cluster_prunes(struct admin_metrics *metrics, struct bridge *bridge)
+{
+    admin_metrics_reasons(
+        metrics, SPAN("cluster"), catalog_prunes(member_catalog(bridge_member(bridge))));
+}
+
+static json_t *
+describe_rejects(const struct admin_link *link)
+{
+    return admin_counts(link->stats.rejects, PRUNE_REASON_COUNT, reason_at);
+}
+
+static void
+add_rejects(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    admin_metrics_reasons(metrics, link->stats.name, link->stats.rejects);
+}
+
+static void
+add_cluster_rejects(struct admin_metrics *metrics, struct bridge *bridge)
+{
+    admin_metrics_reasons(metrics, SPAN("cluster"), bridge_stats(bridge).member.rejects);
+}
+
+/* Rules that never decided are left out: of thousands, most are quiet. /v1/policy/stats has them all. */
+static void
+add_hits(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    const struct rib *rib = bridge_rib(link->bridge);
+    struct policy *policy = rib_policy(rib, link->stats.index);
+    for (enum policy_direction direction = POLICY_EXPORT;
+         policy != NULL && direction <= POLICY_IMPORT; direction++) {
+        uint32_t count = policy_rule_count(policy, direction);
+        for (uint32_t i = 0; i <= count; i++) {
+            uint32_t rule = i == count ? POLICY_NO_RULE : i;
+            uint64_t hits = rib_rule_use(rib, link->stats.index, direction, rule).hits;
+            if (hits > 0) {
+                admin_metrics_sample(metrics,
+                    ADMIN_LABELS({ "policy", policy_name(policy) }, { "port", link->stats.name },
+                        { "direction", span_from_text(admin_bridge_direction(direction)) },
+                        { "rule",
+                            i == count ? SPAN("default") : policy_rule_id(policy, direction, i) }),
+                    hits);
+            }
+        }
+    }
+}
+
+/* ---- Calls: "out" are those of our cluster over the link, "in" those of the far side ---- */
+
+static json_t *
+describe_results(const struct admin_link *link)
+{
+    return json_pack("{s:{s:o},s:{s:o}}", "to_link", "results",
+        admin_counts(link->stats.to_link.by_result, CALL_RESULT_COUNT, call_result_name),
+        "from_link", "results",
+        admin_counts(link->stats.from_link.by_result, CALL_RESULT_COUNT, call_result_name));
+}
+
+static void
+add_results(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    for (int in = 0; in <= 1; in++) {
+        const struct bridge_call_stats *calls = in ? &link->stats.from_link : &link->stats.to_link;
+        for (uint32_t i = 0; i < CALL_RESULT_COUNT; i++) {
+            if (calls->by_result[i] > 0 || i == CALL_RESULT_OK) {
+                admin_metrics_sample(metrics,
+                    ADMIN_LABELS({ "port", link->stats.name },
+                        { "direction", in ? SPAN("in") : SPAN("out") },
+                        { "result", span_from_text(call_result_name(i)) }),
+                    calls->by_result[i]);
+            }
+        }
+    }
+}
+
+static void
+add_call_times(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    static const uint32_t bounds_us[] = BRIDGE_CALL_BUCKETS;
+    static_assert(COUNT_OF(bounds_us) == BRIDGE_CALL_BUCKET_COUNT, "one bound a bucket");
+    for (int in = 0; in <= 1; in++) {
+        const struct bridge_call_stats *calls = in ? &link->stats.from_link : &link->stats.to_link;
+        admin_metrics_histogram(metrics,
+            ADMIN_LABELS(
+                { "port", link->stats.name }, { "direction", in ? SPAN("in") : SPAN("out") }),
+            &(struct admin_histogram){
+                bounds_us, calls->buckets, COUNT_OF(bounds_us), calls->sum_ns });
+    }
+}
+
+static void
+add_open_breakers(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    admin_metrics_sample(metrics, ADMIN_LABELS({ "port", link->stats.name }),
+        bridge_open_breakers(link->bridge, link->stats.index));
+}
+
+/* ---- The table ---- */
+
+/* Does not compile if the member has another type. */
+#define AT(struct_, member_, type_)                                                                \
+    .offset = _Generic(((struct struct_ *)0)->member_, type_ : offsetof(struct struct_, member_))
+
+#define COUNT(member_)   .type = ADMIN_STAT_COUNT, AT(admin_link, member_, uint64_t)
+#define FLAG(member_)    .type = ADMIN_STAT_FLAG, AT(admin_link, member_, bool)
+#define SECONDS(member_) .type = ADMIN_STAT_SECONDS, AT(admin_link, member_, int64_t)
+#define SESSION(member_)                                                                           \
+    .type = ADMIN_STAT_COUNT, .in_session = true, AT(link_session_stats, member_, uint64_t)
+#define PORT(label_, value_) .by_port = true, .label = (label_), .label_value = (value_)
+
+const struct admin_link_stat admin_link_stats[] = {
+    /* Sessions */
+    { NULL, "mpreg_link_up", "1 when the far side's table is complete.", FLAG(is_up) },
+    { NULL, "mpreg_link_state",
+        "0 down, 1 greeting, 2 syncing, 3 up, 4 draining, 5 suspended, 6 held, 7 disabled, 8 "
+        "drained.",
+        COUNT(state) },
+    { "dials", FLAG(stats.dials) },
+    { "session.count", "mpreg_link_sessions_total", "Sessions begun.", SESSION(sessions) },
+    { "session.resumes", "mpreg_link_resumes_total", "Connections on which a session continued.",
+        SESSION(resumes) },
+    { "session.flaps", "mpreg_link_flaps_total",
+        "Connections that broke after the greeting, other than by an own stop.", SESSION(flaps) },
+    { "session.dials", SESSION(dials) },
+    { "session.dials_refused", "mpreg_link_dials_refused_total",
+        "Dials that reached nobody, or were refused.", SESSION(dials_refused) },
+    { "session.frames_received", SESSION(frames_received) },
+    { "session.frames_refused", SESSION(frames_refused) },
+    { "session.sequence_sent", SESSION(sequence_sent) },
+    { "session.sequence_acknowledged", SESSION(sequence_acked) },
+    { "session.sequence_received", SESSION(sequence_received) },
+    { "session.uptime_seconds", "mpreg_link_uptime_seconds",
+        "Age of the session; 0 when the link is down.", SECONDS(uptime_ns),
+        .zero_if_unknown = true },
+    { "session.suspended_seconds_left", SECONDS(suspended_ns) },
+    { "session.heard_seconds_ago", SECONDS(silence_ns) },
+    { "session.rtt_seconds", SECONDS(rtt_ns) },
+
+    /* Health */
+    { "health.availability", "mpreg_link_availability_ratio",
+        "Share of the window (5m, 1h, 24h) in which the link was up, 0 to 1.", .label = "window",
+        .describe = describe_availability, .add_samples = add_availability },
+    { NULL, "mpreg_link_rtt_seconds", "Round trips of pings, one in each keepalive.",
+        .is_histogram = true, .add_samples = add_round_trips },
+    { "health.rtt_smoothed_seconds", "mpreg_link_rtt_smoothed_seconds",
+        "Smoothed round trip (RFC 6298).", SECONDS(rtt_smoothed_ns) },
+    { "health.rtt_samples", SESSION(health.rtt_count) },
+    { "health.clock_offset_seconds", "mpreg_link_clock_offset_seconds",
+        "How far the far bridge's clock is ahead; negative if behind.", SECONDS(clock_offset_ns) },
+    { "damping.penalty", COUNT(penalty) },
+    { "damping.damped", "mpreg_link_damped",
+        "1 while other links are preferred because this one broke too often.", FLAG(stats.damped) },
+    { "damping.seconds_left", SECONDS(damped_ns) },
+    { "doubted", "mpreg_link_doubted", "1 while other links are preferred because a probe fails.",
+        FLAG(stats.doubted) },
+    { NULL, "mpreg_probe_success", "1 when the last probe of a function was answered.",
+        .label = "function", .add_samples = admin_probe_add_successes },
+    { NULL, "mpreg_probe_seconds", "Duration of the last probe, also of a failed one.",
+        .label = "function", .add_samples = admin_probe_add_seconds },
+    { "probes", "mpreg_probes_total", "Probes, by result: ok, failed, timeout, absent, link_down.",
+        .label = "function, result", .describe = admin_probe_describe,
+        .add_samples = admin_probe_add_results },
+
+    /* Functions */
+    { "functions.exported", "mpreg_functions",
+        "Functions, by port (the cluster or a link) and side.", COUNT(stats.exported),
+        PORT("side", "exported"), .add_cluster = add_cluster_functions },
+    { "functions.denied", "mpreg_functions", COUNT(stats.export_denied), PORT("side", "denied") },
+    { "functions.imported", "mpreg_functions", COUNT(stats.import_accepted),
+        PORT("side", "imported") },
+    { "functions.rejected", "mpreg_functions", COUNT(stats.import_rejected),
+        PORT("side", "rejected") },
+    { "functions.damped", "mpreg_functions_damped",
+        "Rejected functions of the far side that come and go.", COUNT(stats.import_damped) },
+    { "table.bytes", "mpreg_link_table_bytes",
+        "Memory for the far side's announcements, as import.limits.bytes counts it.",
+        COUNT(stats.table_bytes) },
+    { "table.stale", "mpreg_functions_stale",
+        "Imported functions that are unconfirmed: the link is down, or has just returned.",
+        COUNT(stats.stale) },
+    { "table.stale_seconds_left", SECONDS(stale_ns) },
+    { "table.diverged_seconds", "mpreg_link_divergence_seconds",
+        "For how long the imported table has differed from the far side's; 0: it does not.",
+        SECONDS(diverged_ns), .zero_if_unknown = true },
+    { "table.resyncs", "mpreg_link_resyncs_total",
+        "How often this side requested the whole table again.", COUNT(stats.resyncs) },
+    { "table.refreshed", "mpreg_link_refreshes_total",
+        "How often the far side requested the whole table again.", COUNT(stats.refreshed) },
+    { "announcements.sent", "mpreg_announcements_total", "Announcements over links.",
+        COUNT(stats.announced), PORT("direction", "out") },
+    { "announcements.received", "mpreg_announcements_total", COUNT(stats.heard_announced),
+        PORT("direction", "in") },
+    { "announcements.withdrawn", "mpreg_withdrawals_total", "Withdrawals over links.",
+        COUNT(stats.withdrawn), PORT("direction", "out") },
+    { "announcements.received_withdrawn", "mpreg_withdrawals_total", COUNT(stats.heard_withdrawn),
+        PORT("direction", "in") },
+    { "announcements.pauses", "mpreg_link_update_pauses_total",
+        "How often the link was not read for a while because of import.limits.updates.",
+        COUNT(stats.update_pauses) },
+    { "prunes", "mpreg_prunes_total", "Advertisements removed, by reason.", PORT("reason", NULL),
+        .describe = describe_prunes, .add_samples = add_prunes, .add_cluster = add_cluster_prunes },
+    { "rejects", "mpreg_rejects_total", "Advertisements never let in, by reason.",
+        PORT("reason", NULL), .describe = describe_rejects, .add_samples = add_rejects,
+        .add_cluster = add_cluster_rejects },
+    { NULL, "mpreg_policy_hits_total",
+        "Functions that a rule decided on since its policy came into use.",
+        PORT("policy, direction, rule", NULL), .add_samples = add_hits },
+
+    /* Calls */
+    { "calls", "mpreg_calls_total", "Ended calls over links, by result.",
+        PORT("direction, result", NULL), .describe = describe_results, .add_samples = add_results },
+    { NULL, "mpreg_call_seconds", "Duration of calls over links.", PORT("direction", NULL),
+        .is_histogram = true, .add_samples = add_call_times },
+    { "calls.to_link.in_flight", COUNT(stats.to_link.in_flight) },
+    { "calls.from_link.in_flight", COUNT(stats.from_link.in_flight) },
+    { NULL, "mpreg_calls_in_flight",
+        "Open calls of both directions, also those that wait for a connection.", COUNT(in_flight),
+        .by_port = true },
+    { NULL, "mpreg_calls_held_total",
+        "Calls of the far side that waited for a connection to their node.",
+        COUNT(stats.calls_held), .by_port = true },
+    { NULL, "mpreg_calls_retried_total", "Calls that left this link for another one.",
+        COUNT(stats.retried), .by_port = true },
+    { NULL, "mpreg_breakers_open", "Circuit breakers that are open, for calls in either direction.",
+        .by_port = true, .add_samples = add_open_breakers },
+    { NULL, "mpreg_breakers_opened_total", "Circuit breakers that were closed and have opened.",
+        COUNT(stats.breakers_opened), .by_port = true },
+};
+const size_t admin_link_stat_count = COUNT_OF(admin_link_stats);

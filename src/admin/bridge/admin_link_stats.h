@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * admin_link_stats.h - the statistics of a link, as one table.
+ *
+ * A row gives a value its member in /v1/links, its sample in /metrics and its line in docs/metrics.md. To add a statistic,
+ * add a row and run test_admin_link_stats with UPDATE=1.
+ */
+#ifndef ADMIN_BRIDGE_ADMIN_LINK_STATS_H
+#define ADMIN_BRIDGE_ADMIN_LINK_STATS_H
+
+#include "admin/common/admin_metrics.h"
+#include "bridge/bridge.h"
+
+/* Of a duration or ratio: null in JSON, and no sample. */
+#define ADMIN_STAT_UNKNOWN INT64_MIN
+
+/* One link at one moment: the engine's numbers, and those derived from them. */
+struct admin_link {
+    const struct bridge *bridge;
+    struct now now;
+    struct bridge_link_stats stats;
+    bool is_up;
+    uint64_t state;
+    uint64_t penalty;
+    uint64_t in_flight;
+    int64_t uptime_ns;
+    int64_t silence_ns;
+    int64_t suspended_ns;
+    int64_t damped_ns;
+    int64_t stale_ns;
+    int64_t diverged_ns;
+    int64_t rtt_ns;
+    int64_t rtt_smoothed_ns;
+    int64_t clock_offset_ns;
+};
+
+struct admin_link admin_link_read(const struct bridge *bridge, uint32_t link, struct now now);
+
+enum admin_stat_type {
+    ADMIN_STAT_CUSTOM = 0, /* `describe` and `add_samples` read the value */
+    ADMIN_STAT_COUNT,
+    ADMIN_STAT_FLAG,
+    ADMIN_STAT_SECONDS, /* stored as nanoseconds */
+};
+
+struct admin_link_stat {
+    const char *json;        /* the path of its member, "session.flaps"; NULL: none */
+    const char *metric;      /* NULL: none. A name that ends in _total is a counter */
+    const char *help;        /* NULL: the row continues the metric of the previous row */
+    bool by_port;            /* the label with the link's name is `port`, not `link` */
+    const char *label;       /* further labels, as documented */
+    const char *label_value; /* of a single, fixed one */
+    bool is_histogram;
+    bool zero_if_unknown; /* the sample is 0 instead of absent */
+    enum admin_stat_type type;
+    bool in_session; /* `offset` is into link_session_stats, not admin_link */
+    size_t offset;
+    json_t *(*describe)(const struct admin_link *link);
+    void (*add_samples)(struct admin_metrics *metrics, const struct admin_link *link);
+    /* Samples of the same metric with port="cluster". */
+    void (*add_cluster)(struct admin_metrics *metrics, struct bridge *bridge);
+};
+
+extern const struct admin_link_stat admin_link_stats[];
+extern const size_t admin_link_stat_count;
+
+/* "counter", "gauge" or "histogram". */
+const char *admin_link_stat_kind(const struct admin_link_stat *stat);
+
+void admin_link_add_samples(struct admin_metrics *metrics, const struct admin_link_stat *stat,
+    const struct admin_link *link);
+
+/* An item of /v1/links. */
+json_t *admin_link_describe(const struct admin_link *link);
+
+#endif
