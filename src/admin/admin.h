@@ -3,9 +3,9 @@
  * admin.h - the admin interface: pages over http.h that show what the engine's snapshot says
  * (docs/mpregctl.md has the keys, docs/metrics.md the metrics).
  *
- * Every page is made from the same structs (node_stats, bridge_stats, bridge_link_stats), taken at the
- * moment of the request. GET and HEAD read; what changes something is POST and wants the token as a bearer
- * token (RFC 6750). With a token configured, reading from another machine wants it too, but for the two health pages.
+ * Every page is made from the same structs (node_stats, bridge_stats, bridge_link_stats). GET and HEAD read. A change is a
+ * POST, and needs a bearer token (RFC 6750) with the role change. If tokens are configured, reading from another machine needs
+ * one too, except for the health pages.
  *
  * On a loopback address only requests to a loopback name are answered, or to one of admin.allowed_hosts: a web page whose
  * name its owner lets lead there (DNS rebinding) reads nothing.
@@ -15,6 +15,7 @@
 #ifndef ADMIN_ADMIN_H
 #define ADMIN_ADMIN_H
 
+#include "admin/common/admin_access.h"
 #include "admin/common/admin_json.h"
 #include "admin/monitor/monitor.h"
 #include "config/config_common.h"
@@ -35,6 +36,10 @@ struct admin {
     struct now started;
     struct admin_source source;
     const char *token; /* NULL: nothing can be changed */
+    struct admin_access access;
+    struct log *log; /* or NULL */
+    uint64_t turn;   /* of the client whose change came last */
+    struct instant turn_ends;
     /* Where it listens, and by which names it answers there; NULL: by all. */
     const struct config_admin *config;
     struct reloader *reloader;
@@ -50,6 +55,7 @@ struct admin_call {
     const struct http_request *request;
     const struct http_arguments *arguments; /* of its query */
     struct http_response *response;
+    const struct admin_token *token; /* NULL: anonymous */
     struct now now;
 };
 
@@ -62,12 +68,13 @@ struct admin_page {
         void *self, const struct admin_call *call); /* GET; NULL: there is nothing to read */
     void (*change)(void *self, const struct admin_call *call); /* POST; NULL: only reading */
     bool is_open;    /* to everybody, whatever the token */
-    bool is_private; /* reading wants the token too, also on this machine */
+    bool is_private; /* reading needs the role change, also on this machine */
+    bool takes_turn; /* its change has an outcome that is read later */
 };
 
 /* Find the page and let it answer; 404 (which names the pages), 401, 403 and 405 are answered here. */
-void admin_serve(const struct admin *admin, const struct admin_page *pages, size_t page_count,
-    void *self, const struct http_request *request, struct http_response *response);
+void admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_count,
+    const struct http_request *request, struct http_response *response);
 
 /* ---- Answers ---- */
 
@@ -76,6 +83,12 @@ void admin_reply_json(struct http_response *response, json_t *json);
 
 /* {"error": message} */
 void admin_reply_error(struct http_response *response, uint16_t status, const char *message);
+
+/* 409 with "retry": true: the obstacle goes away by itself. */
+void admin_reply_busy(struct http_response *response, const char *message);
+
+/* POST /v1/turn/end */
+void admin_end_turn(void *self, const struct admin_call *call);
 
 /* "ok" */
 void admin_serve_health(void *self, const struct admin_call *call);

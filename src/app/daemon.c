@@ -188,8 +188,10 @@ bool
 daemon_open_admin(struct daemon *daemon, const struct config_admin *admin, void *owner,
     void (*serve)(void *owner, const struct http_request *request, struct http_response *response))
 {
+    daemon_change_token(daemon, owner, admin);
     return open_http(daemon, &(struct http_config){ .address = admin->listen.host,
                                  .port = admin->listen.port,
+                                 .tls = config_admin_tls(admin, &daemon->admin_tls),
                                  .owner = owner,
                                  .on_request = serve,
                                  .body_size_max = admin_body_size_max });
@@ -212,7 +214,8 @@ daemon_list_ports(struct admin_monitor *monitor, const struct config_cluster *cl
 {
     admin_monitor_add_listener(
         monitor, "internal", cluster->listen.secure ? "wss" : "ws", &cluster->listen.address);
-    admin_monitor_add_listener(monitor, "admin", "http", &admin->listen);
+    admin_monitor_add_listener(
+        monitor, "admin", admin->tls.cert_file == NULL ? "http" : "https", &admin->listen);
     admin_monitor_add_listener(monitor, "monitoring", "http", &monitoring->listen);
 }
 
@@ -264,11 +267,10 @@ daemon_change_log(struct daemon *daemon, const struct config_log *log)
 void
 daemon_change_token(struct daemon *daemon, struct admin *admin, const struct config_admin *config)
 {
-    const char *token = config->listen.port == 0 ? admin->token : config->token;
-    if (token != NULL && token != daemon->token) {
-        (void)snprintf(daemon->token, sizeof(daemon->token), "%s", token);
+    admin->log = &daemon->sink.log;
+    if (config->listen.port != 0) {
+        admin_access_set(&admin->access, config);
     }
-    admin->token = token == NULL ? NULL : daemon->token;
 }
 
 bool

@@ -45,8 +45,8 @@ struct daemon {
     struct runtime *runtime;
     struct notify notify; /* the service manager, if one has started us */
     struct now started;
-    char instance_id[33];                  /* hexadecimal, drawn for this start */
-    char token[CONFIG_TOKEN_SIZE_MAX + 1]; /* of admin, once it was changed */
+    struct ws_tls admin_tls; /* without files: plain HTTP */
+    char instance_id[33];    /* hexadecimal, drawn for this start */
 };
 
 struct daemon_config {

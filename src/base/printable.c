@@ -18,15 +18,15 @@ is_deceptive(const uint8_t *bytes)
                             : (bytes[1] == 0x81 && last >= 0xa6 && last <= 0xa9);
 }
 
-/* Bytes of the character at the beginning of `text`, if it may be shown as it is; else 0. */
-static size_t
-plain_size(struct span text)
+size_t
+printable_size(struct span text)
 {
     const uint8_t *bytes = text.data;
     size_t size = utf8_sequence_size(text, 0);
     bool control =
         bytes[0] < 0x20 || bytes[0] == 0x7f || (size == 2 && bytes[0] == 0xc2 && bytes[1] < 0xa0);
-    return control || (size == 3 && is_deceptive(bytes)) ? 0 : size;
+    bool is_arabic_mark = size == 2 && bytes[0] == 0xd8 && bytes[1] == 0x9c; /* U+061C */
+    return control || is_arabic_mark || (size == 3 && is_deceptive(bytes)) ? 0 : size;
 }
 
 static void
@@ -48,7 +48,7 @@ printable_add(struct buf *out, struct span text, char quote)
 {
     while (text.size > 0) {
         uint8_t byte = text.data[0];
-        size_t size = plain_size(text);
+        size_t size = printable_size(text);
         if (quote != 0 && (byte == (uint8_t)quote || byte == '\\')) {
             buf_add_u8(out, '\\');
         }

@@ -15,6 +15,9 @@
 /* `quote` is escaped with a backslash, as the backslash then is; 0: neither. */
 void printable_add(struct buf *out, struct span text, char quote);
 
+/* Bytes of the first character of `text`, which is not empty, if it may be shown as it is; else 0. */
+size_t printable_size(struct span text);
+
 /* How many columns an escaped text takes, one for each character. */
 size_t printable_width(struct span escaped);
 

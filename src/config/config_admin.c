@@ -25,12 +25,42 @@ check_host(const char *text)
 
 #define TOKEN_ON_RELOAD YAML_LIVE
 
+static const struct yaml_choice roles[] = {
+    { "read", CONFIG_ROLE_READ },
+    { "change", CONFIG_ROLE_CHANGE },
+    { NULL, 0 },
+};
+
+static const struct yaml_key token_keys[] = {
+    YAML_TEXT(struct config_token, name, "name", .names_item = true, .required = true,
+        .check = config_check_name, .on_reload = TOKEN_ON_RELOAD),
+    YAML_CHOICE(
+        struct config_token, role, roles, "role", .required = true, .on_reload = TOKEN_ON_RELOAD),
+    YAML_TEXT(
+        struct config_token, file, "token_file", .required = true, .on_reload = TOKEN_ON_RELOAD),
+};
+static const struct yaml_shape token_shape =
+    YAML_SHAPE(struct config_token, token_keys, "this token");
+
+static const struct yaml_key tls_keys[] = {
+    YAML_TEXT(
+        struct config_tls, cert_file, "cert_file", .required = true, .on_reload = YAML_RESTART),
+    YAML_TEXT(struct config_tls, key_file, "key_file", .required = true, .on_reload = YAML_RESTART),
+    YAML_TEXT(struct config_tls, ca_file, "ca_file", .on_reload = YAML_RESTART),
+};
+static const struct yaml_shape tls_shape = YAML_SHAPE(struct config_tls, tls_keys, "admin.tls");
+
 static const struct yaml_key admin_keys[] = {
     YAML_ADDRESS(
         struct config_admin, listen, "listen", .required = true, .on_reload = YAML_RESTART),
     YAML_TEXT(struct config_admin, token_file, "token_file", .on_reload = TOKEN_ON_RELOAD),
     YAML_TEXTS(struct config_admin, hosts, host_count, "allowed_hosts", .or_one = true,
         .max = LIST_COUNT_MAX, .check = check_host, .on_reload = YAML_RESTART),
+    YAML_GROUPS(struct config_admin, tokens, token_count, &token_shape, "tokens",
+        .max = CONFIG_TOKENS_MAX, .on_reload = TOKEN_ON_RELOAD),
+    YAML_BOOLEAN(struct config_admin, require_token, "require_token", .fallback = "false",
+        .omit_absent = true, .on_reload = TOKEN_ON_RELOAD),
+    YAML_GROUP(struct config_admin, tls, &tls_shape, "tls"),
 };
 const struct yaml_shape config_admin_shape = YAML_SHAPE(struct config_admin, admin_keys, "admin");
 
@@ -40,12 +70,6 @@ static const struct yaml_key monitoring_keys[] = {
 };
 const struct yaml_shape config_monitoring_shape =
     YAML_SHAPE(struct config_monitoring, monitoring_keys, "monitoring");
-
-static struct yaml_place
-place_of(const struct config_admin *admin, const char *key)
-{
-    return yaml_place(yaml_find(admin->yaml, key));
-}
 
 /* false: it cannot be read, or is larger. */
 static bool
@@ -84,13 +108,20 @@ is_token(const char *text)
     return text[size] == '\0' && size >= TOKEN_SIZE_MIN;
 }
 
-static void
-read_token(struct config_admin *admin, struct yaml_errors *errors)
+/* The token in the `token_file` of `node`. NULL: there is none, or reported. */
+static const char *
+read_token(
+    const struct yaml_node *node, const char **file, const char *folder, struct yaml_errors *errors)
 {
     static const char white[] = " \t\r\n";
     char text[CONFIG_TOKEN_SIZE_MAX + 2];
-    struct yaml_place place = place_of(admin, "token_file");
-    bool whole = read_small_file(admin->token_file, text, sizeof(text));
+    config_resolve_file(node, "token_file", folder, errors, file);
+    if (*file == NULL || access(*file, R_OK) != 0) {
+        return NULL;
+    }
+    config_warn_of_readers(node, "token_file", *file, errors);
+    struct yaml_place place = yaml_place(yaml_find(node, "token_file"));
+    bool whole = read_small_file(*file, text, sizeof(text));
     char *first = whole ? text + strspn(text, white) : text;
     size_t size = whole ? strlen(first) : 0;
     while (size > 0 && strchr(white, first[size - 1]) != NULL) {
@@ -99,21 +130,70 @@ read_token(struct config_admin *admin, struct yaml_errors *errors)
     first[size] = '\0';
     if (!whole || !is_token(first)) {
         yaml_errors_add(errors, YAML_ERROR, place,
-            "admin.token_file: '%s' does not contain a token of 16 to 512 printable characters",
-            admin->token_file);
-        yaml_errors_hint(errors, "make one: openssl rand -hex 32 > %s", admin->token_file);
-        return;
+            "%s.token_file: '%s' does not contain a token of 16 to 512 printable characters",
+            yaml_path(node).text, *file);
+        yaml_errors_hint(errors, "make one: openssl rand -hex 32 > %s", *file);
+        return NULL;
     }
-    char *copy = yaml_doc_take(admin->yaml->doc, size + 1);
+    char *copy = yaml_doc_take(node->doc, size + 1);
     if (copy == NULL) {
         yaml_errors_add(errors, YAML_ERROR, place, "no memory for the token");
-        return;
+        return NULL;
     }
     memcpy(copy, first, size + 1);
-    admin->token = copy;
+    return copy;
 }
 
-/* An address that others reach gets a warning: `what` they can do. */
+static bool
+both_equal(const char *a, const char *b)
+{
+    return a != NULL && b != NULL && strcmp(a, b) == 0;
+}
+
+static void
+check_tokens(struct config_admin *admin, const char *folder, struct yaml_errors *errors)
+{
+    admin->token = read_token(admin->yaml, &admin->token_file, folder, errors);
+    for (size_t i = 0; i < admin->token_count; i++) {
+        struct config_token *token = &admin->tokens[i];
+        token->text = read_token(token->yaml, &token->file, folder, errors);
+        bool is_twin = both_equal(token->text, admin->token);
+        for (size_t j = 0; j < i; j++) {
+            is_twin = is_twin || both_equal(token->text, admin->tokens[j].text) ||
+                      both_equal(token->name, admin->tokens[j].name);
+        }
+        if (is_twin) {
+            yaml_errors_add(errors, YAML_ERROR, yaml_place(token->yaml),
+                "%s has the same name or secret as another token", yaml_path(token->yaml).text);
+        }
+    }
+    if (admin->require_token && admin->token_file == NULL && admin->token_count == 0) {
+        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(admin->yaml, "require_token")),
+            "admin.require_token: no token is configured");
+        yaml_errors_hint(errors, "add admin.tokens or admin.token_file");
+    }
+}
+
+static void
+check_tls(struct config_tls *tls, const char *folder, struct yaml_errors *errors)
+{
+    config_resolve_file(tls->yaml, "cert_file", folder, errors, &tls->cert_file);
+    config_resolve_file(tls->yaml, "key_file", folder, errors, &tls->key_file);
+    config_resolve_file(tls->yaml, "ca_file", folder, errors, &tls->ca_file);
+    config_warn_of_readers(tls->yaml, "key_file", tls->key_file, errors);
+}
+
+/* The handshake does not require a client certificate, since health probes have none. The routes do. */
+const struct ws_tls *
+config_admin_tls(const struct config_admin *admin, struct ws_tls *tls)
+{
+    *tls = (struct ws_tls){ .cert_file = admin->tls.cert_file,
+        .key_file = admin->tls.key_file,
+        .ca_file = admin->tls.ca_file };
+    return tls->cert_file == NULL ? NULL : tls;
+}
+
+/* An address that others reach gets a warning: `what` they can do. NULL: nothing. */
 static void
 check_listen(const struct yaml_node *node, const struct value_address *address, const char *what,
     struct yaml_errors *errors)
@@ -123,7 +203,7 @@ check_listen(const struct yaml_node *node, const struct value_address *address, 
         yaml_errors_add(errors, YAML_ERROR, yaml_place(listen), "%s: '%s' is not an IP address",
             yaml_path(listen).text, address->host);
         yaml_errors_hint(errors, "write 127.0.0.1:%u", (unsigned)address->port);
-    } else if (!http_host_is_loopback(span_from_text(address->host))) {
+    } else if (what != NULL && !http_host_is_loopback(span_from_text(address->host))) {
         yaml_errors_add(errors, YAML_WARNING, yaml_place(listen), "%s: whoever reaches '%s' %s",
             yaml_path(listen).text, address->host, what);
         yaml_errors_hint(errors, "listen on 127.0.0.1, or restrict access with a firewall");
@@ -145,25 +225,36 @@ config_admin_check(struct config_admin *admin, const char *folder, struct yaml_e
     if (admin->listen.port == 0) {
         return;
     }
-    config_resolve_file(admin->yaml, "token_file", folder, errors, &admin->token_file);
-    if (admin->token_file != NULL && access(admin->token_file, R_OK) == 0) {
-        read_token(admin, errors);
-        config_warn_of_readers(admin->yaml, "token_file", admin->token_file, errors);
-    }
-    check_listen(
-        admin->yaml, &admin->listen, "can read the names of functions, nodes and links", errors);
+    check_tokens(admin, folder, errors);
+    check_tls(&admin->tls, folder, errors);
+    bool is_protected =
+        admin->tls.cert_file != NULL &&
+        (admin->token != NULL || admin->token_count > 0 || admin->tls.ca_file != NULL);
+    check_listen(admin->yaml, &admin->listen,
+        is_protected ? NULL : "can read the names of functions, nodes and links", errors);
 }
 
 void
 config_admin_diff(const struct config_admin *before, const struct config_admin *after,
     enum yaml_on_reload on_reload, struct config_changes *changes)
 {
-    const char *file = before->token_file;
-    bool same_file =
-        file != NULL && after->token_file != NULL && strcmp(file, after->token_file) == 0;
-    bool has_tokens = before->token != NULL && after->token != NULL;
-    if (on_reload == TOKEN_ON_RELOAD && same_file && has_tokens &&
-        strcmp(before->token, after->token) != 0) {
-        config_changes_add(changes, "admin.token_file", file, file, on_reload);
+    if (on_reload != TOKEN_ON_RELOAD) {
+        return;
+    }
+    if (both_equal(before->token_file, after->token_file) &&
+        !both_equal(before->token, after->token)) {
+        config_changes_add(
+            changes, "admin.token_file", before->token_file, after->token_file, on_reload);
+    }
+    for (size_t i = 0; i < before->token_count; i++) {
+        for (size_t j = 0; j < after->token_count; j++) {
+            const struct config_token *was = &before->tokens[i];
+            const struct config_token *is = &after->tokens[j];
+            struct reason key;
+            if (both_equal(was->file, is->file) && !both_equal(was->text, is->text)) {
+                reason_set(&key, "admin.tokens[%s].token_file", is->name);
+                config_changes_add(changes, key.text, was->file, is->file, on_reload);
+            }
+        }
     }
 }

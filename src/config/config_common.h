@@ -31,29 +31,47 @@ struct config_log {
 };
 
 #define CONFIG_TOKEN_SIZE_MAX 512u
+#define CONFIG_TOKENS_MAX     32u
 
-struct config_admin {
-    const struct yaml_node *yaml;
-    struct value_address listen; /* port 0: there is no admin interface */
-    const char *token_file;      /* NULL: nothing can be changed over it */
-    const char *token;           /* what the file says, without white space around it */
-    const char *const *hosts;    /* that it answers by on loopback, besides loopback names */
-    size_t host_count;
-};
-
-/* The monitoring pages on a port of their own (admin/monitor/monitor.h). */
-struct config_monitoring {
-    const struct yaml_node *yaml;
-    struct value_address listen; /* port 0: there is none */
-};
-
-/* wss inside the cluster. Files NULL: none. */
+/* wss inside the cluster, or HTTPS of the admin interface. Files NULL: none. */
 struct config_tls {
     const struct yaml_node *yaml;
     const char *cert_file;
     const char *key_file;
     const char *ca_file;
     bool require_client_cert;
+};
+
+enum config_role {
+    CONFIG_ROLE_READ = 0,
+    CONFIG_ROLE_CHANGE, /* includes reading */
+};
+
+struct config_token {
+    const struct yaml_node *yaml;
+    const char *name;
+    enum config_role role;
+    const char *file;
+    const char *text; /* of the file, trimmed */
+};
+
+struct config_admin {
+    const struct yaml_node *yaml;
+    struct value_address listen; /* port 0: there is no admin interface */
+    const char *token_file;      /* of an unnamed token with the role change; or NULL */
+    const char *token;           /* what the file says, without white space around it */
+    const char *const *hosts;    /* that it answers by on loopback, besides loopback names */
+    size_t host_count;
+    struct config_token *tokens;
+    size_t token_count;
+    bool require_token; /* for reading over loopback too */
+    struct config_tls tls;
+};
+
+/* The monitoring pages on a port of their own (admin/monitor/monitor.h). */
+struct config_monitoring {
+    const struct yaml_node *yaml;
+    struct value_address listen; /* port 0: there is none */
 };
 
 /* Being a member of a cluster: `node` in node.yaml, `cluster` in bridge.yaml. */
@@ -106,6 +124,9 @@ void config_cluster_check(
 /* The address is numeric; one that other machines can reach gets a warning. */
 /* Also reads the token; it lives as long as the document. */
 void config_admin_check(struct config_admin *admin, const char *folder, struct yaml_errors *errors);
+
+/* Fills in and returns `tls`; NULL: plain HTTP. */
+const struct ws_tls *config_admin_tls(const struct config_admin *admin, struct ws_tls *tls);
 
 /* The same for the address. */
 void config_monitoring_check(

@@ -15,10 +15,19 @@
         'a', "admin", "URL", COMMAND_TEXT, NULL,                                                   \
             "admin interface to ask ($MPREG_ADMIN, else " CTL_ADMIN_DEFAULT ")"                    \
     }
+#define ADMIN_TLS_OPTIONS                                                                          \
+    { CTL_OPTION_ADMIN_CA, "admin-ca", "FILE", COMMAND_FILE, NULL,                                 \
+        "authorities for HTTPS ($MPREG_ADMIN_CA, else the system's)" },                            \
+        { CTL_OPTION_ADMIN_CERT, "admin-cert", "FILE", COMMAND_FILE, NULL,                         \
+            "client certificate for HTTPS ($MPREG_ADMIN_CERT)" },                                  \
+    {                                                                                              \
+        CTL_OPTION_ADMIN_KEY, "admin-key", "FILE", COMMAND_FILE, NULL,                             \
+            "the key of --admin-cert ($MPREG_ADMIN_KEY)"                                           \
+    }
 #define TOKEN_OPTION                                                                               \
     {                                                                                              \
         'T', "token-file", "FILE", COMMAND_FILE, NULL,                                             \
-            "file with the token for changes ($MPREG_TOKEN_FILE, else the token itself in "        \
+            "file with the token ($MPREG_TOKEN_FILE, else the token itself in "                    \
             "$MPREG_TOKEN)"                                                                        \
     }
 #define OUTPUT_OPTION                                                                              \
@@ -40,12 +49,13 @@
         'h', "help", NULL, COMMAND_TEXT, NULL, "print help for the program, or for a verb"         \
     }
 
-const struct command_option ctl_common_options[] = { ADMIN_OPTION, TOKEN_OPTION, OUTPUT_OPTION,
-    WIDE_OPTION, HELP_OPTION, END };
+const struct command_option ctl_common_options[] = { ADMIN_OPTION, ADMIN_TLS_OPTIONS, TOKEN_OPTION,
+    OUTPUT_OPTION, WIDE_OPTION, HELP_OPTION, END };
 
-static const struct command_option program_options[] = { ADMIN_OPTION, TOKEN_OPTION, OUTPUT_OPTION,
-    WIDE_OPTION, { CTL_OPTION_VERSION, "version", NULL, COMMAND_TEXT, NULL, "print the version" },
-    HELP_OPTION, END };
+static const struct command_option program_options[] = { ADMIN_OPTION, ADMIN_TLS_OPTIONS,
+    TOKEN_OPTION, OUTPUT_OPTION, WIDE_OPTION,
+    { CTL_OPTION_VERSION, "version", NULL, COMMAND_TEXT, NULL, "print the version" }, HELP_OPTION,
+    END };
 
 /* ---- A running program ---- */
 

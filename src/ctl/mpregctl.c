@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* mpregctl.c - the operator's tool: the table of commands (ctl_commands.h), run. */
-#include "ctl/common/ctl.h"
+#include "ctl/common/ctl_http.h"
+#include "ctl/common/ctl_terminal.h"
 #include "ctl/ctl_commands.h"
 #include "host/system/descriptors.h"
 
@@ -11,5 +12,8 @@ main(int argc, char **argv)
         .program = ctl_program.name, .command = &ctl_program, .common_options = ctl_common_options
     };
     descriptors_fill_standard();
-    return ctl_run(&ctl, argc, argv);
+    ctl_terminal_guard();
+    int code = ctl_run(&ctl, argc, argv);
+    ctl_end_turn(&ctl);
+    return code;
 }

@@ -24,18 +24,19 @@ static const struct admin_page pages[] = {
     { .path = "/v1/policy/differences", .serve = admin_policy_serve_differences },
     { .path = "/v1/policy/stats", .serve = admin_policy_serve_stats },
     { .path = "/v1/policy/explain", .serve = admin_policy_serve_explain },
-    { .path = "/v1/policy/diff", .change = admin_policy_diff },
-    { .path = "/v1/policy/apply", .change = admin_policy_apply },
-    { .path = "/v1/policy/reload", .change = admin_policy_reload },
-    { .path = "/v1/policy/shadow", .change = admin_policy_shadow },
+    { .path = "/v1/policy/diff", .change = admin_policy_diff, .takes_turn = true },
+    { .path = "/v1/policy/apply", .change = admin_policy_apply, .takes_turn = true },
+    { .path = "/v1/policy/reload", .change = admin_policy_reload, .takes_turn = true },
+    { .path = "/v1/policy/shadow", .change = admin_policy_shadow, .takes_turn = true },
     { .path = "/v1/policy/confirm", .change = admin_policy_confirm },
-    { .path = "/v1/policy/rollback", .change = admin_policy_rollback },
+    { .path = "/v1/policy/rollback", .change = admin_policy_rollback, .takes_turn = true },
+    { .path = "/v1/turn/end", .change = admin_end_turn },
     ADMIN_PAGE_FILES,
 };
 
 void
 admin_bridge_serve(void *owner, const struct http_request *request, struct http_response *response)
 {
-    const struct admin_bridge *admin = owner;
-    admin_serve(&admin->admin, pages, COUNT_OF(pages), owner, request, response);
+    struct admin_bridge *admin = owner;
+    admin_serve(&admin->admin, pages, COUNT_OF(pages), request, response);
 }

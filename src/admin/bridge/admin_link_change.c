@@ -50,7 +50,7 @@ admin_link_change(void *self, const struct admin_call *call)
             call->response, 409, "the link is not up; a new session begins with the whole table");
         break;
     case LINK_VERB_BUSY:
-        admin_reply_error(call->response, 409, "too many changes of this link at once; try again");
+        admin_reply_busy(call->response, "too many changes of this link at once; try again");
         break;
     case LINK_VERB_STOPPING:
         admin_reply_error(call->response, 409, "the bridge is stopping");

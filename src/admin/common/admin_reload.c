@@ -88,7 +88,7 @@ admin_reload_change(void *self, const struct admin_call *call)
         admin_reply_json(call->response,
             json_pack("{s:s}", "state", reloader_state_name(reloader_state(admin->reloader))));
     } else {
-        admin_reply_error(call->response, 409, "another reload is under way; see /v1/reload");
+        admin_reply_busy(call->response, "another reload is under way; see /v1/reload");
     }
     json_decref(body);
 }

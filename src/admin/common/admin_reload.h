@@ -14,7 +14,7 @@ void admin_reload_change(void *self, const struct admin_call *call);
 #define ADMIN_RELOAD_PAGE                                                                          \
     {                                                                                              \
         .path = "/v1/reload", .serve = admin_reload_serve, .change = admin_reload_change,          \
-        .is_private = true                                                                         \
+        .is_private = true, .takes_turn = true                                                     \
     }
 
 /* Nothing without a reloader. */

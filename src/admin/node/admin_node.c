@@ -180,12 +180,13 @@ static const struct admin_page pages[] = {
     { .path = "/v1/history", .serve = admin_node_serve_history },
     { .path = "/v1/certificates", .serve = admin_serve_certificates },
     ADMIN_RELOAD_PAGE,
+    { .path = "/v1/turn/end", .change = admin_end_turn },
     ADMIN_PAGE_FILES,
 };
 
 void
 admin_node_serve(void *owner, const struct http_request *request, struct http_response *response)
 {
-    const struct admin_node *admin = owner;
-    admin_serve(&admin->admin, pages, COUNT_OF(pages), owner, request, response);
+    struct admin_node *admin = owner;
+    admin_serve(&admin->admin, pages, COUNT_OF(pages), request, response);
 }

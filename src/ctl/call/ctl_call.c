@@ -9,8 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <unistd.h>
-
 #include "base/printable.h"
 #include "config/value/value.h"
 #include "core/json/json_write.h"
@@ -156,33 +154,12 @@ read_options(struct call *call, int argc, char **argv, int *exit_code)
 
 /* ---- What is printed ---- */
 
-/* Raw JSON; a terminal gets it without characters that would steer it. */
-static void
-print_raw(struct call *call, struct span json)
-{
-    if (!isatty(STDOUT_FILENO)) {
-        (void)fwrite(json.data, 1, json.size, stdout);
-        return;
-    }
-    while (json.size > 0) {
-        size_t end = span_find(json, '\n');
-        buf_reset(&call->shown);
-        printable_add(&call->shown, span_part(json, 0, end), 0);
-        (void)fwrite(call->shown.data, 1, call->shown.size, stdout);
-        json = span_after(json, end);
-        if (json.size > 0) {
-            (void)putchar('\n');
-            json = span_after(json, 1);
-        }
-    }
-}
-
 static int
 print_result(struct call *call, struct span result)
 {
     bool json = call->ctl->json;
     (void)fputs(json ? "{\"ok\":true,\"result\":" : "", stdout);
-    print_raw(call, result);
+    (void)fwrite(result.data, 1, result.size, stdout);
     (void)fputs(json ? "}\n" : "\n", stdout);
     return APP_OK;
 }
@@ -207,7 +184,7 @@ print_failure_json(struct call *call, const struct ctl_ask_failure *failure)
     json_write_raw(&writer, failure->details.size == 0 ? SPAN("null") : failure->details);
     json_end_object(&writer);
     json_end_object(&writer);
-    print_raw(call, buf_span(&call->ask.message));
+    (void)fwrite(call->ask.message.data, 1, call->ask.message.size, stdout);
     (void)putchar('\n');
 }
 

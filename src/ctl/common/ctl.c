@@ -52,6 +52,15 @@ ctl_take_common(struct ctl *ctl, const struct options *options, int code)
     case 'a':
         ctl->admin = options->value;
         return CTL_COMMON_TAKEN;
+    case CTL_OPTION_ADMIN_CA:
+        ctl->admin_ca = options->value;
+        return CTL_COMMON_TAKEN;
+    case CTL_OPTION_ADMIN_CERT:
+        ctl->admin_cert = options->value;
+        return CTL_COMMON_TAKEN;
+    case CTL_OPTION_ADMIN_KEY:
+        ctl->admin_key = options->value;
+        return CTL_COMMON_TAKEN;
     case 'o':
         ctl->lines = strcmp(options->value, "lines") == 0;
         ctl->json = ctl->lines || strcmp(options->value, "json") == 0;

@@ -20,12 +20,16 @@
 #define CTL_URL_DEFAULT   "ws://127.0.0.1:9101"
 
 struct ctl {
-    const char *admin;                           /* NULL: MPREG_ADMIN, else CTL_ADMIN_DEFAULT */
-    const char *token_file;                      /* NULL: as ctl/common/ctl_token.h says */
-    bool json;                                   /* -o json or lines */
-    bool lines;                                  /* -o lines: each item of a list by itself */
-    bool watch;                                  /* --watch, of verbs that have it */
-    const char *program;                         /* "mpregctl links" */
+    const char *admin;      /* NULL: MPREG_ADMIN, else CTL_ADMIN_DEFAULT */
+    const char *token_file; /* NULL: as ctl/common/ctl_token.h says */
+    const char *admin_ca;   /* these three: NULL: MPREG_ADMIN_CA, _CERT, _KEY, else none */
+    const char *admin_cert;
+    const char *admin_key;
+    bool admin_is_pinned; /* admin_ca is the server's own certificate: its names are not compared */
+    bool json;            /* -o json or lines */
+    bool lines;           /* -o lines: each item of a list by itself */
+    bool watch;           /* --watch, of verbs that have it */
+    const char *program;  /* "mpregctl links" */
     const struct command *command;               /* its row in the table */
     const struct command_option *common_options; /* of every verb */
     bool quiet;                                  /* say nothing when something fails */

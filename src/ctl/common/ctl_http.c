@@ -5,6 +5,7 @@
 #include "ctl/common/ctl_http.h"
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,12 +14,25 @@
 
 #include "admin/common/admin_json.h"
 #include "base/reason.h"
+#include "base/redact.h"
 #include "ctl/common/ctl_token.h"
+#include "host/loop/runtime.h"
 
 /* Of answers. */
+#define HTTP_ACCEPTED         202
 #define HTTP_UNAUTHORIZED     401
 #define HTTP_FORBIDDEN        403
+#define HTTP_CONFLICT         409
 #define HTTP_UPGRADE_REQUIRED 426
+
+/* Ten minutes, as long as mpregctl waits for a change of its own. */
+#define TURN_PAUSE_NS     (100 * MS_NS)
+#define TURN_TRIES_MAX    6000u
+#define TURN_TRIES_SILENT 30u
+
+/* Names this process in its requests, from its first change on. */
+static uint64_t turn;
+static bool has_turn;
 
 struct ask {
     const struct ctl *ctl;
@@ -30,6 +44,8 @@ struct ask {
     struct mem mem;
     struct buf body;
     long status;
+    bool may_retry;
+    bool is_busy; /* and nothing was reported */
 };
 
 static size_t
@@ -40,25 +56,45 @@ on_body(char *bytes, size_t size, size_t count, void *owner)
     return ask->body.overflowed ? 0 : size * count;
 }
 
+/* The option, else the environment variable; NULL: neither. */
+static const char *
+setting(const char *option, const char *variable)
+{
+    const char *value = option != NULL ? option : getenv(variable);
+    return value == NULL || value[0] == '\0' ? NULL : value;
+}
+
 /* false: reported. */
 static bool
 make_url(struct ask *ask, const char *path, const char *query)
 {
-    const char *base = ask->ctl->admin != NULL ? ask->ctl->admin : getenv("MPREG_ADMIN");
-    base = base == NULL || base[0] == '\0' ? CTL_ADMIN_DEFAULT : base;
+    char turn_argument[32] = "";
+    const char *base = setting(ask->ctl->admin, "MPREG_ADMIN");
+    bool has_tls = setting(ask->ctl->admin_ca, "MPREG_ADMIN_CA") != NULL ||
+                   setting(ask->ctl->admin_cert, "MPREG_ADMIN_CERT") != NULL;
+    const char *scheme = has_tls ? "https://" : "http://";
+    base = base == NULL ? &CTL_ADMIN_DEFAULT[strlen("http://")] : base;
+    if (turn != 0) {
+        (void)snprintf(turn_argument, sizeof(turn_argument), "%cturn=%" PRIu64,
+            query != NULL || strchr(path, '?') != NULL ? '&' : '?', turn);
+    }
     size_t size = strlen(base);
     while (size > 0 && base[size - 1] == '/') {
         size--;
     }
     bool has_scheme = strstr(base, "://") != NULL;
-    int base_size = snprintf(
-        ask->base, sizeof(ask->base), "%s%.*s", has_scheme ? "" : "http://", (int)size, base);
-    int url_size = snprintf(ask->url, sizeof(ask->url), "%s%s%s%s", ask->base, path,
-        query == NULL ? "" : "?", query == NULL ? "" : query);
+    int base_size =
+        snprintf(ask->base, sizeof(ask->base), "%s%.*s", has_scheme ? "" : scheme, (int)size, base);
+    int url_size = snprintf(ask->url, sizeof(ask->url), "%s%s%s%s%s", ask->base, path,
+        query == NULL ? "" : "?", query == NULL ? "" : query, turn_argument);
     if (base_size < 0 || (size_t)base_size >= sizeof(ask->base) || url_size < 0 ||
         (size_t)url_size >= sizeof(ask->url)) {
         (void)ctl_fail(ask->ctl, "the address of the admin interface is too long");
         return false;
+    }
+    /* From here on it only appears in messages. */
+    if (strchr(ask->base, '@') != NULL) {
+        (void)snprintf(ask->base, sizeof(ask->base), "%s", redact_url(ask->base).text);
     }
     return true;
 }
@@ -86,6 +122,9 @@ report(const struct ask *ask, CURLcode code)
     case CURLE_UNSUPPORTED_PROTOCOL:
         (void)ctl_fail(
             ask->ctl, "'%s' is not an address; write --admin %s", ask->base, CTL_ADMIN_DEFAULT);
+        break;
+    case CURLE_PEER_FAILED_VERIFICATION:
+        (void)ctl_fail(ask->ctl, "cannot trust %s: %s; see --admin-ca", ask->base, ask->fault);
         break;
     case CURLE_OPERATION_TIMEDOUT:
         (void)ctl_fail(
@@ -121,6 +160,19 @@ add_headers(const struct ask *ask, struct curl_slist **headers)
                                      add_header(headers, "Expect:")));
 }
 
+static void
+set_tls(CURL *curl, const struct ctl *ctl)
+{
+    const char *ca_file = setting(ctl->admin_ca, "MPREG_ADMIN_CA");
+    if (ca_file != NULL) {
+        (void)curl_easy_setopt(curl, CURLOPT_CAINFO, ca_file);
+        (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
+        (void)curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, ctl->admin_is_pinned ? 0L : 2L);
+    }
+    (void)curl_easy_setopt(curl, CURLOPT_SSLCERT, setting(ctl->admin_cert, "MPREG_ADMIN_CERT"));
+    (void)curl_easy_setopt(curl, CURLOPT_SSLKEY, setting(ctl->admin_key, "MPREG_ADMIN_KEY"));
+}
+
 static CURLcode
 perform(struct ask *ask)
 {
@@ -145,6 +197,7 @@ perform(struct ask *ask)
     (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, ask->fault);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, ask);
+    set_tls(curl, ask->ctl);
     CURLcode code = curl_easy_perform(curl);
     if (code == CURLE_OK) {
         (void)curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &ask->status);
@@ -163,6 +216,7 @@ static struct advice
 advise(const struct ask *ask, const json_t *answer)
 {
     struct advice advice = { .text = "" };
+    const char *error = ctl_text(answer, "error");
     if (ask->status == HTTP_UNAUTHORIZED && ask->token.text[0] == '\0') {
         (void)snprintf(advice.text, sizeof(advice.text),
             "; give it with --token-file FILE, in the file that MPREG_TOKEN_FILE names, or in "
@@ -170,7 +224,9 @@ advise(const struct ask *ask, const json_t *answer)
     } else if (ask->status == HTTP_UNAUTHORIZED) {
         (void)snprintf(advice.text, sizeof(advice.text), "; the token of %s is another one",
             ask->token.source);
-    } else if (ask->status == HTTP_FORBIDDEN) {
+    } else if (ask->status == HTTP_FORBIDDEN && strstr(error, "admin.tls") != NULL) {
+        (void)snprintf(advice.text, sizeof(advice.text), "; see --admin-cert and --admin-key");
+    } else if (ask->status == HTTP_FORBIDDEN && strstr(error, "admin.token_file") != NULL) {
         (void)snprintf(advice.text, sizeof(advice.text),
             "; add it, restart the program, and give the token with --token-file FILE");
     } else if (json_object_get(answer, "pages") != NULL) {
@@ -181,16 +237,28 @@ advise(const struct ask *ask, const json_t *answer)
 
 /* NULL: reported. */
 static json_t *
-read_answer(const struct ask *ask)
+read_answer(struct ask *ask)
 {
     json_t *json = json_loadb((const char *)ask->body.data, ask->body.size, 0, NULL);
     if (json == NULL && ask->status == HTTP_UPGRADE_REQUIRED) {
         (void)ctl_fail(ask->ctl, "%s is a port for nodes and clients; see --admin", ask->base);
         return NULL;
     }
+    if (span_is(buf_span(&ask->body), HTTP_USE_HTTPS)) {
+        (void)ctl_fail(ask->ctl, "%s speaks HTTPS; see --admin and --admin-ca", ask->base);
+        return NULL;
+    }
     if (json == NULL) {
         (void)ctl_fail(ask->ctl, "%s did not answer with JSON (HTTP %ld); see --admin", ask->base,
             ask->status);
+        return NULL;
+    }
+    /* Version 0.2.0 does not say "retry". */
+    ask->is_busy =
+        ask->may_retry && ask->status == HTTP_CONFLICT &&
+        (json_is_true(json_object_get(json, "retry")) || strstr(ask->url, "/v1/reload") != NULL);
+    if (ask->is_busy) {
+        json_decref(json);
         return NULL;
     }
     if (ask->status >= 400) {
@@ -228,6 +296,25 @@ ctl_get(const struct ctl *ctl, const char *path, const char *query)
     return perform_and_read(&ask, path, query);
 }
 
+static json_t *
+post_in_turn(struct ask *ask, const char *path)
+{
+    turn = turn == 0 ? (runtime_entropy() >> 1) + 1 : turn;
+    for (uint32_t tries = 1;; tries++) {
+        ask->may_retry = tries < TURN_TRIES_MAX;
+        ask->is_busy = false;
+        json_t *answer = perform_and_read(ask, path, NULL);
+        if (!ask->is_busy) {
+            has_turn = has_turn || ask->status == HTTP_ACCEPTED;
+            return answer;
+        }
+        if (tries == TURN_TRIES_SILENT) {
+            (void)fprintf(stderr, "%s: waiting for another change to end\n", ask->ctl->program);
+        }
+        ctl_sleep(TURN_PAUSE_NS);
+    }
+}
+
 json_t *
 ctl_post(const struct ctl *ctl, const char *path, json_t *body)
 {
@@ -243,10 +330,21 @@ ctl_post(const struct ctl *ctl, const char *path, json_t *body)
             "configuration of the bridge names them, and use mpregctl policy reload",
             strlen(ask.sent));
     } else {
-        answer = perform_and_read(&ask, path, NULL);
+        answer = post_in_turn(&ask, path);
     }
     free(ask.sent);
     return answer;
+}
+
+void
+ctl_end_turn(const struct ctl *ctl)
+{
+    struct ctl quiet = *ctl;
+    quiet.quiet = true;
+    if (has_turn) {
+        json_decref(ctl_post(&quiet, "/v1/turn/end", json_object()));
+        has_turn = false;
+    }
 }
 
 void

@@ -19,8 +19,11 @@
  */
 MUST_CHECK json_t *ctl_get(const struct ctl *ctl, const char *path, const char *query);
 
-/* POST a body, which is taken. The answer, as above. */
+/* POST a body, which is taken. Waits while another change is under way. The answer, as above. */
 MUST_CHECK json_t *ctl_post(const struct ctl *ctl, const char *path, json_t *body);
+
+/* At the end of a verb: the outcome of its change has been read, and the next client may begin. */
+void ctl_end_turn(const struct ctl *ctl);
 
 /* As -o json or -o lines have it; `list` is the member that has the items. Takes the answer. */
 void ctl_print_answer(const struct ctl *ctl, json_t *answer, const char *list);

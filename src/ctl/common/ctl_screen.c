@@ -8,6 +8,8 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "ctl/common/ctl_terminal.h"
+
 #define WIDTH_DEFAULT  80
 #define HEIGHT_DEFAULT 24
 
@@ -30,7 +32,8 @@ wants_colours(void)
 struct ctl_screen
 ctl_screen_of(FILE *out)
 {
-    int fd = fileno(out);
+    /* A filtered stream has no descriptor. */
+    int fd = out == stdout ? STDOUT_FILENO : fileno(out);
     struct winsize size = { .ws_col = 0 };
     if (fd < 0 || isatty(fd) == 0) {
         return (struct ctl_screen){ .width = SIZE_MAX, .height = SIZE_MAX };
@@ -81,18 +84,19 @@ ctl_tone_of_state(struct span text)
 const char *
 ctl_tone_begin(const struct ctl_screen *screen, enum ctl_tone tone)
 {
-    static const char *const sequences[] = {
-        [CTL_TONE_PLAIN] = "",
-        [CTL_TONE_GOOD] = "\x1b[32m",
-        [CTL_TONE_PART] = "\x1b[33m",
-        [CTL_TONE_BAD] = "\x1b[31m",
-        [CTL_TONE_FAINT] = "\x1b[2m",
+    static const enum ctl_sequence sequences[] = {
+        [CTL_TONE_GOOD] = CTL_SEQUENCE_GREEN,
+        [CTL_TONE_PART] = CTL_SEQUENCE_YELLOW,
+        [CTL_TONE_BAD] = CTL_SEQUENCE_RED,
+        [CTL_TONE_FAINT] = CTL_SEQUENCE_FAINT,
     };
-    return screen->has_colours ? sequences[tone] : "";
+    return screen->has_colours && tone != CTL_TONE_PLAIN ? ctl_terminal_sequence(sequences[tone])
+                                                         : "";
 }
 
 const char *
 ctl_tone_end(const struct ctl_screen *screen, enum ctl_tone tone)
 {
-    return screen->has_colours && tone != CTL_TONE_PLAIN ? "\x1b[0m" : "";
+    return screen->has_colours && tone != CTL_TONE_PLAIN ? ctl_terminal_sequence(CTL_SEQUENCE_RESET)
+                                                         : "";
 }

@@ -6,9 +6,7 @@
 
 #include "base/instant.h"
 #include "ctl/common/ctl_screen.h"
-
-/* To the upper left corner, and clear the rest. */
-#define CLEAR "\x1b[H\x1b[J"
+#include "ctl/common/ctl_terminal.h"
 
 /* One write a picture, so that it does not flicker. */
 static char picture[256 * 1024];
@@ -24,7 +22,7 @@ ctl_watch(struct ctl *ctl, const struct ctl_view *view)
             ctl_sleep(CTL_WATCH_INTERVAL_NS);
         }
         if (is_terminal) {
-            (void)fputs(CLEAR, stdout);
+            (void)fputs(ctl_terminal_sequence(CTL_SEQUENCE_CLEAR), stdout);
         } else if (i > 0 && !ctl->json) {
             (void)fputc('\n', stdout);
         }

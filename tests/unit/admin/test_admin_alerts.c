@@ -205,9 +205,9 @@ START_TEST(somebody_who_cares_says_so_on_the_monitoring_pages)
         .path = SPAN("/alerts/acknowledge"),
         .authorization = SPAN("Bearer secret"),
         .body = span_from_text(body) };
-    admin_us.admin.token = "secret";
+    admin_access_set(&admin_us.admin.access, &(struct config_admin){ .token = "secret" });
     ask_with(admin_bridge_serve, &admin_us, &request);
-    admin_us.admin.token = NULL;
+    admin_us.admin.access.token_count = 0;
     json = answer(200);
     ck_assert_str_eq(text_at(json, "status"), "ok");
     json_decref(json);

@@ -62,9 +62,9 @@ post(const char *path, const char *authorization)
         .path = span_from_text(path),
         .authorization = span_from_text(authorization),
     };
-    admin_us.admin.token = "secret";
+    admin_access_set(&admin_us.admin.access, &(struct config_admin){ .token = "secret" });
     ask_with(admin_bridge_serve, &admin_us, &request);
-    admin_us.admin.token = NULL;
+    admin_us.admin.access.token_count = 0;
 }
 
 START_TEST(verb_is_taken_and_done_in_the_next_step)

@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_route.c - which route answers a request, and whether the client may use it now. */
+#include "admin/admin.h"
+
+/* A client that sends nothing for so long has lost its turn. */
+#define TURN_NS (5 * SEC_NS)
+
+static void
+reply_not_found(struct http_response *response, const struct admin_page *pages, size_t page_count)
+{
+    json_t *paths = json_array();
+    for (size_t i = 0; i < page_count; i++) {
+        (void)json_array_append_new(paths, json_string(pages[i].path));
+    }
+    response->status = 404;
+    admin_reply_json(response, json_pack("{s:s,s:o}", "error", "no such page", "pages", paths));
+}
+
+size_t
+admin_body_size_max(void *owner, const struct http_request *request)
+{
+    const struct admin *admin = owner;
+    const struct admin_token *token = admin_access_find(&admin->access, request->authorization);
+    return token != NULL && token->role == CONFIG_ROLE_CHANGE ? ADMIN_BODY_SIZE_MAX
+                                                              : HTTP_BODY_SIZE_MAX;
+}
+
+static void
+reply_method(struct http_response *response, const struct admin_page *page)
+{
+    const char *allowed = page->change == NULL  ? "GET, HEAD"
+                          : page->serve == NULL ? "POST"
+                                                : "GET, HEAD, POST";
+    response->headers[0] = (struct http_header){ .name = "allow", .value = allowed };
+    response->header_count = 1;
+    admin_reply_error(response, 405,
+        page->change == NULL  ? "this page is read-only: use GET"
+        : page->serve == NULL ? "this page changes something: use POST"
+                              : "use GET or POST");
+}
+
+static void
+reply_unauthorized(const struct admin_access *access, struct http_response *response)
+{
+    response->headers[0] = (struct http_header){ .name = "www-authenticate", .value = "Bearer" };
+    response->header_count = 1;
+    admin_reply_error(response, 401,
+        access->token_count > 1 || strcmp(access->tokens[0].name, "token_file") != 0
+            ? "this page requires a token of admin.tokens: send Authorization: Bearer TOKEN"
+            : "this page requires the token of admin.token_file: send Authorization: Bearer TOKEN");
+}
+
+typedef void handler(void *self, const struct admin_call *call);
+
+/* NULL: the page does not know this method. */
+static handler *
+handler_of(const struct admin_page *page, enum http_method method)
+{
+    if (method == HTTP_GET) {
+        return page->serve;
+    }
+    return method == HTTP_POST ? page->change : NULL;
+}
+
+/* false: it was answered. */
+static bool
+may_pass(const struct admin *admin, const struct admin_page *page, const struct admin_call *call)
+{
+    const struct admin_access *access = &admin->access;
+    const struct http_request *request = call->request;
+    bool reads = request->method == HTTP_GET;
+    bool needs_change = !reads || page->is_private;
+    bool needs_read = access->token_count > 0 && (access->require_token || !request->is_loopback);
+    if (page->is_open && !needs_change) {
+        return true;
+    }
+    if (admin->config != NULL && admin->config->tls.ca_file != NULL && !request->has_client_cert) {
+        admin_reply_error(
+            call->response, 403, "this page requires a client certificate from admin.tls.ca_file");
+    } else if (needs_change && access->token_count == 0) {
+        admin_reply_error(call->response, 403,
+            reads ? "this page requires a token, and the configuration has no admin.token_file"
+                  : "changes are not allowed: the configuration has no admin.token_file");
+    } else if ((needs_change || needs_read) && call->token == NULL) {
+        reply_unauthorized(access, call->response);
+    } else if (needs_change && call->token->role != CONFIG_ROLE_CHANGE) {
+        admin_reply_error(call->response, 403,
+            "this token has the role read; this request needs one with the role change");
+    } else {
+        return true;
+    }
+    return false;
+}
+
+/*
+ * Only the outcome of the last change is kept. A client that adds ?turn=NUMBER to its requests keeps other such clients from
+ * starting a change until it has read its outcome.
+ */
+static void
+handle_in_turn(struct admin *admin, const struct admin_page *page, const struct admin_call *call)
+{
+    uint64_t turn = 0;
+    if (!admin_query_number(call, "turn", UINT64_MAX, &turn)) {
+        return;
+    }
+    bool begins = turn != 0 && page->takes_turn && call->request->method == HTTP_POST;
+    if (begins && turn != admin->turn && !instant_reached(admin->turn_ends, call->now.mono)) {
+        admin_reply_busy(call->response, "the change of another client is under way");
+        return;
+    }
+    if (turn != 0 && turn == admin->turn) {
+        admin->turn_ends = instant_after(call->now.mono, TURN_NS);
+    }
+    handler_of(page, call->request->method)(admin, call);
+    if (begins && call->response->status == 202) {
+        admin->turn = turn;
+        admin->turn_ends = instant_after(call->now.mono, TURN_NS);
+    }
+}
+
+void
+admin_end_turn(void *self, const struct admin_call *call)
+{
+    struct admin *admin = self;
+    uint64_t turn = 0;
+    if (admin_query_number(call, "turn", UINT64_MAX, &turn)) {
+        admin->turn_ends = turn == admin->turn ? call->now.mono : admin->turn_ends;
+        admin_reply_json(call->response, json_object());
+    }
+}
+
+/* Clients of HTTP/1.0 need not say whom they ask; browsers always do. */
+static bool
+is_asked(const struct admin *admin, struct span host)
+{
+    const struct config_admin *config = admin->config;
+    bool is_known = config == NULL || host.size == 0 || http_host_is_loopback(host) ||
+                    !http_host_is_loopback(span_from_text(config->listen.host));
+    for (size_t i = 0; !is_known && i < config->host_count; i++) {
+        is_known = http_host_is(host, config->hosts[i]);
+    }
+    return is_known;
+}
+
+static bool
+is_page(const struct admin_page *page, struct span path)
+{
+    size_t fixed = strcspn(page->path, "{");
+    struct span start = span_from((const uint8_t *)page->path, fixed);
+    return page->path[fixed] == '\0' ? span_equal(path, start)
+                                     : path.size > fixed && span_starts_with(path, start);
+}
+
+static void
+serve_monitor(void *self, const struct admin_call *call)
+{
+    const struct admin *admin = self;
+    monitor_serve(admin->monitor, call->request, call->response);
+}
+
+/* Where admin/monitor has a page of the same path, it is meant by who likes JSON better. NULL: there is none. */
+static const struct admin_page *
+choose_page(const struct admin *admin, const struct admin_page *pages, size_t page_count,
+    const struct http_request *request)
+{
+    static const struct admin_page monitor_page = { .path = "/", .serve = serve_monitor };
+    static const struct admin_page monitor_change = { .path = "/", .change = serve_monitor };
+    const struct admin_page *own = NULL;
+    bool is_change = false;
+    for (size_t i = 0; own == NULL && i < page_count; i++) {
+        own = is_page(&pages[i], request->path) ? &pages[i] : NULL;
+    }
+    if (admin->monitor == NULL || !monitor_is_page(request->path, &is_change)) {
+        return own;
+    }
+    const char *usual = span_is(request->path, "/") ? "text/html" : "text/plain";
+    if (own != NULL && !http_accept_prefers(request->accept, "application/json", usual)) {
+        return own;
+    }
+    return is_change ? &monitor_change : &monitor_page;
+}
+
+void
+admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_count,
+    const struct http_request *request, struct http_response *response)
+{
+    if (!is_asked(admin, request->host)) {
+        admin_reply_error(response, 421,
+            "this port answers to loopback names only: ask 127.0.0.1 or localhost, or add the name "
+            "to "
+            "admin.allowed_hosts");
+        return;
+    }
+    const struct admin_page *page = choose_page(admin, pages, page_count, request);
+    if (page == NULL) {
+        reply_not_found(response, pages, page_count);
+        return;
+    }
+    if (handler_of(page, request->method) == NULL) {
+        reply_method(response, page);
+        return;
+    }
+    struct http_arguments arguments;
+    const struct admin_call call = {
+        .request = request,
+        .arguments = &arguments,
+        .response = response,
+        .token = admin_access_find(&admin->access, request->authorization),
+        .now = admin->source.now(admin->source.owner),
+    };
+    if (may_pass(admin, page, &call)) {
+        if (http_arguments_read(request->query, &arguments)) {
+            handle_in_turn(admin, page, &call);
+        } else {
+            admin_reply_error(response, 400, "the query has a broken escape or too many arguments");
+        }
+    }
+    if (request->method == HTTP_POST && page->change != admin_end_turn && response->status != 409 &&
+        admin->log != NULL) {
+        LOG_INFO(admin->log, "admin.change", LOG_SPAN("path", request->path),
+            LOG_TEXT("token", call.token == NULL ? "" : call.token->name),
+            LOG_TEXT("peer", request->peer), LOG_U64("status", response->status));
+    }
+}
