@@ -319,6 +319,10 @@ static const struct command verbs[] = {
             "often\n"
             "STALE\timported functions kept from a lost session, and the time until they are "
             "removed\n"
+            "QUEUE ms\tage of the oldest message that waits to be sent\n"
+            "COMPRESSION\tbytes before compression for each byte sent\n"
+            "RETRANS\tTCP segments sent again\n"
+            "REFUSED\tcalls that the link could not have carried in time\n"
             "-o json has more: results of calls, and why functions were pruned or rejected.",
         .options = watch_options,
         .run = ctl_links },

@@ -21,7 +21,7 @@ class Terminal:
         self.master, slave = pty.openpty()
         fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", *size, 0, 0))
         environment = {**os.environ, "TERM": "xterm", **environment}
-        self.popen = subprocess.Popen([program("mpregctl"), "--admin", member.admin_url, *arguments], stdout=slave,
+        self.popen = subprocess.Popen([program("mpregctl"), "--admin", member.admin_url, *arguments], stdout=slave, stderr=slave,
                                       stdin=subprocess.DEVNULL, env=environment)
         os.close(slave)
         os.set_blocking(self.master, False)
@@ -55,6 +55,13 @@ class TerminalTest(SharedTest):
         piped = self.world.ctl_ok("--admin", self.world.us_bridge.admin_url, "links")
         self.assertEqual(whole.split("\n")[0].split(), piped.split("\n")[0].split())
 
+    def test_80_columns_show_why_a_link_is_down(self):
+        self.kill(self.world.eu_bridge)
+        await_that("the link breaks", lambda: self.world.us_bridge.link("eu")["state"] != "up")
+        lines = Terminal(self.world.us_bridge, "links", NO_COLOR="1").end().splitlines()
+        self.assertLessEqual(max(map(len, lines)), 80, lines)
+        self.assertRegex(lines[1][lines[0].index("LAST END"):], r"\w{4}")
+
     def test_other_tables_fit_80_columns(self):
         policy = os.path.join(POLICIES, "us-eu.yaml")
         for head, *command in (("DAYS", "cert", "show"), ("HITS", "policy", "stats"), ("RESULT", "policy", "test", policy),
@@ -77,6 +84,17 @@ class TerminalTest(SharedTest):
         self.assertIn("\x1b[32mup", Terminal(self.world.us_bridge, "links").end())
         self.assertNotIn("\x1b", Terminal(self.world.us_bridge, "links", NO_COLOR="1").end())
         self.assertNotIn("\x1b", Terminal(self.world.us_bridge, "links", TERM="dumb").end())
+
+    def test_no_text_steers_the_terminal(self):
+        text = "\x1b[31\x07\x7f\x9b\u202e\u2066\u061c\r \u00c4\u20ac" * 20
+        call = ("call", "--url", self.world.us_node_1.url)
+        for command in ((*call, "eu.text.upper", text), (*call, text), ("policy", "check", text), ("-o", "json", "cert", "show", text[:30]),
+                        ("link", "agree", text[:30]), (text,), ("policy", "check", "\udcfa")):
+            with self.subTest(command[:2]):
+                shown = Terminal(self.world.us_bridge, *command).end()
+                self.assertTrue(shown)
+                self.assertNotRegex(shown, "[\x1b\x07\x7f\x9b\u202e\u2066\u061c\r]")
+        self.assertEqual(json.loads(Terminal(self.world.us_bridge, *call, "eu.text.upper", text).end()), text)
 
     def test_watch_draws_again_until_it_is_interrupted(self):
         for verb in (["links"], ["status"], ["functions"]):

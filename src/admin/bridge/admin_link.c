@@ -33,6 +33,7 @@ admin_link_read(const struct bridge *bridge, uint32_t link, struct now now)
         .diverged_ns = known_if(stats.diverged_ns > 0, stats.diverged_ns),
         .rtt_ns = known_if(session->rtt_ns > 0, session->rtt_ns),
         .rtt_smoothed_ns = known_if(session->health.rtt_count > 0, session->health.rtt_smoothed_ns),
+        .queue_delay_ns = (int64_t)session->traffic.queue_delay_ns,
         .clock_offset_ns = has_clock ? offset_ns : ADMIN_STAT_UNKNOWN,
     };
 }

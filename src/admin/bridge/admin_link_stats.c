@@ -41,6 +41,43 @@ add_round_trips(struct admin_metrics *metrics, const struct admin_link *link)
             bounds_us, health->rtt_buckets, COUNT_OF(bounds_us), health->rtt_sum_ns });
 }
 
+/* ---- Traffic ---- */
+
+/* Bytes before compression for each byte after it; 1 while nothing was sent. */
+static double
+compression_ratio(const struct admin_link *link)
+{
+    const struct link_traffic *traffic = &link->stats.session->traffic;
+    return traffic->compressed_bytes == 0
+               ? 1
+               : (double)traffic->message_bytes / (double)traffic->compressed_bytes;
+}
+
+static json_t *
+describe_compression(const struct admin_link *link)
+{
+    return json_real(compression_ratio(link));
+}
+
+static void
+add_compression(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    admin_metrics_ratio(metrics, ADMIN_LABELS({ "link", link->stats.name }),
+        (uint64_t)(compression_ratio(link) * 1e6));
+}
+
+static json_t *
+describe_socket(const struct admin_link *link)
+{
+    const struct link_progress *socket = &link->stats.session->socket;
+    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o}", "congestion_control",
+        admin_text_or_null(span_from_text(socket->congestion_control)), "segments_sent",
+        admin_u64(socket->segments_sent), "retransmissions", admin_u64(socket->retransmissions),
+        "busy_seconds", admin_seconds(socket->busy_us * US_NS), "send_buffer_limited_seconds",
+        admin_seconds(socket->send_buffer_limited_us * US_NS), "receive_window_limited_seconds",
+        admin_seconds(socket->receive_window_limited_us * US_NS));
+}
+
 /* ---- Functions ---- */
 
 static void
@@ -227,15 +264,48 @@ const struct admin_link_stat admin_link_stats[] = {
     { "damping.damped", "mpreg_link_damped",
         "1 while other links are preferred because this one broke too often.", FLAG(stats.damped) },
     { "damping.seconds_left", SECONDS(damped_ns) },
-    { "doubted", "mpreg_link_doubted", "1 while other links are preferred because a probe fails.",
-        FLAG(stats.doubted) },
     { NULL, "mpreg_probe_success", "1 when the last probe of a function was answered.",
         .label = "function", .add_samples = admin_probe_add_successes },
     { NULL, "mpreg_probe_seconds", "Duration of the last probe, also of a failed one.",
         .label = "function", .add_samples = admin_probe_add_seconds },
-    { "probes", "mpreg_probes_total", "Probes, by result: ok, failed, timeout, absent, link_down.",
-        .label = "function, result", .describe = admin_probe_describe,
-        .add_samples = admin_probe_add_results },
+    { "probes", "mpreg_probes_total", "Probes, by result.",
+        .label = "function, result: ok, failed, timeout, absent, link_down",
+        .describe = admin_probe_describe, .add_samples = admin_probe_add_results },
+    { "doubted", "mpreg_link_doubted", "1 while other links are preferred because a probe fails.",
+        FLAG(stats.doubted) },
+
+    /* Traffic */
+    { "traffic.sent_bytes", "mpreg_link_sent_bytes_total", "Bytes of frames sent, without TLS.",
+        SESSION(traffic.bytes_sent) },
+    { "traffic.received_bytes", "mpreg_link_received_bytes_total",
+        "Bytes of frames received, without TLS.", SESSION(traffic.bytes_received) },
+    { "traffic.send_bytes_per_second", SESSION(traffic.send_rate) },
+    { "traffic.receive_bytes_per_second", SESSION(traffic.receive_rate) },
+    { "traffic.path_bytes_per_second", "mpreg_link_path_bytes_per_second",
+        "Measured rate of the path; it carries at least this.", SESSION(traffic.path_rate) },
+    { "traffic.window_bytes", SESSION(traffic.window_bytes) },
+    { "traffic.queued_bytes", "mpreg_link_queued_bytes", "Bytes of messages that wait to be sent.",
+        SESSION(traffic.queued_bytes) },
+    { "traffic.queue_delay_seconds", "mpreg_link_queue_delay_seconds",
+        "Age of the oldest message that waits to be sent.", SECONDS(queue_delay_ns) },
+    { "traffic.message_bytes", "mpreg_link_message_bytes_total",
+        "Bytes of messages sent, before compression.", SESSION(traffic.message_bytes) },
+    { "traffic.compressed_bytes", "mpreg_link_compressed_bytes_total",
+        "Bytes of messages sent, after compression.", SESSION(traffic.compressed_bytes) },
+    { "traffic.compression_ratio", "mpreg_link_compression_ratio",
+        "Bytes before compression for each byte after it, since the start.",
+        .describe = describe_compression, .add_samples = add_compression },
+    { "traffic.retransmissions", "mpreg_link_retransmissions_total", "TCP segments sent again.",
+        SESSION(traffic.retransmissions) },
+    { "traffic.frames_resent", "mpreg_link_frames_resent_total",
+        "Frames sent again after a resume.", SESSION(traffic.frames_resent) },
+    { "traffic.calls_refused", "mpreg_link_calls_refused_total",
+        "Calls refused unexecuted because the link could not carry them in time.",
+        SESSION(traffic.calls_refused) },
+    { "traffic.messages_expired", "mpreg_link_messages_expired_total",
+        "Calls and results dropped from the queue after their deadline.",
+        SESSION(traffic.messages_expired) },
+    { "socket", .describe = describe_socket },
 
     /* Functions */
     { "functions.exported", "mpreg_functions",

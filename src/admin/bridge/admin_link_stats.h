@@ -11,7 +11,7 @@
 #include "admin/common/admin_metrics.h"
 #include "bridge/bridge.h"
 
-/* Of a duration or ratio: null in JSON, and no sample. */
+/* Of a duration: null in JSON, and no sample. */
 #define ADMIN_STAT_UNKNOWN INT64_MIN
 
 /* One link at one moment: the engine's numbers, and those derived from them. */
@@ -32,6 +32,7 @@ struct admin_link {
     int64_t rtt_ns;
     int64_t rtt_smoothed_ns;
     int64_t clock_offset_ns;
+    int64_t queue_delay_ns;
 };
 
 struct admin_link admin_link_read(const struct bridge *bridge, uint32_t link, struct now now);

@@ -114,10 +114,10 @@ admin_metrics_seconds(struct admin_metrics *metrics, struct admin_labels labels,
 }
 
 void
-admin_metrics_ratio(struct admin_metrics *metrics, struct admin_labels labels, uint32_t ppm)
+admin_metrics_ratio(struct admin_metrics *metrics, struct admin_labels labels, uint64_t ppm)
 {
     begin_sample(metrics, "", &labels);
-    add_billionths(metrics->out, (uint64_t)ppm * 1000);
+    add_billionths(metrics->out, ppm * 1000);
     buf_add_u8(metrics->out, '\n');
 }
 

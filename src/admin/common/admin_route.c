@@ -92,17 +92,22 @@ may_pass(const struct admin *admin, const struct admin_page *page, const struct 
     return false;
 }
 
+/* 0: the client takes no turns. */
+static uint64_t
+turn_of(const struct http_request *request)
+{
+    static const struct hash_key key = { 0 };
+    return request->turn.size == 0 ? 0 : hash_fold(&key, 0, request->turn);
+}
+
 /*
- * Only the outcome of the last change is kept. A client that adds ?turn=NUMBER to its requests keeps other such clients from
+ * Only the outcome of the last change is kept. A client that names itself in the header Mpreg-Turn keeps other such clients from
  * starting a change until it has read its outcome.
  */
 static void
 handle_in_turn(struct admin *admin, const struct admin_page *page, const struct admin_call *call)
 {
-    uint64_t turn = 0;
-    if (!admin_query_number(call, "turn", UINT64_MAX, &turn)) {
-        return;
-    }
+    uint64_t turn = turn_of(call->request);
     bool begins = turn != 0 && page->takes_turn && call->request->method == HTTP_POST;
     if (begins && turn != admin->turn && !instant_reached(admin->turn_ends, call->now.mono)) {
         admin_reply_busy(call->response, "the change of another client is under way");
@@ -114,6 +119,8 @@ handle_in_turn(struct admin *admin, const struct admin_page *page, const struct 
     handler_of(page, call->request->method)(admin, call);
     if (begins && call->response->status == 202) {
         admin->turn = turn;
+        call->response->headers[call->response->header_count++] =
+            (struct http_header){ "mpreg-turn", "held" };
         admin->turn_ends = instant_after(call->now.mono, TURN_NS);
     }
 }
@@ -122,11 +129,10 @@ void
 admin_end_turn(void *self, const struct admin_call *call)
 {
     struct admin *admin = self;
-    uint64_t turn = 0;
-    if (admin_query_number(call, "turn", UINT64_MAX, &turn)) {
-        admin->turn_ends = turn == admin->turn ? call->now.mono : admin->turn_ends;
-        admin_reply_json(call->response, json_object());
+    if (turn_of(call->request) == admin->turn) {
+        admin->turn_ends = call->now.mono;
     }
+    admin_reply_json(call->response, json_object());
 }
 
 /* Clients of HTTP/1.0 need not say whom they ask; browsers always do. */

@@ -19,7 +19,6 @@
 #include "host/loop/runtime.h"
 
 /* Of answers. */
-#define HTTP_ACCEPTED         202
 #define HTTP_UNAUTHORIZED     401
 #define HTTP_FORBIDDEN        403
 #define HTTP_CONFLICT         409
@@ -68,16 +67,11 @@ setting(const char *option, const char *variable)
 static bool
 make_url(struct ask *ask, const char *path, const char *query)
 {
-    char turn_argument[32] = "";
     const char *base = setting(ask->ctl->admin, "MPREG_ADMIN");
     bool has_tls = setting(ask->ctl->admin_ca, "MPREG_ADMIN_CA") != NULL ||
                    setting(ask->ctl->admin_cert, "MPREG_ADMIN_CERT") != NULL;
     const char *scheme = has_tls ? "https://" : "http://";
     base = base == NULL ? &CTL_ADMIN_DEFAULT[strlen("http://")] : base;
-    if (turn != 0) {
-        (void)snprintf(turn_argument, sizeof(turn_argument), "%cturn=%" PRIu64,
-            query != NULL || strchr(path, '?') != NULL ? '&' : '?', turn);
-    }
     size_t size = strlen(base);
     while (size > 0 && base[size - 1] == '/') {
         size--;
@@ -85,8 +79,8 @@ make_url(struct ask *ask, const char *path, const char *query)
     bool has_scheme = strstr(base, "://") != NULL;
     int base_size =
         snprintf(ask->base, sizeof(ask->base), "%s%.*s", has_scheme ? "" : scheme, (int)size, base);
-    int url_size = snprintf(ask->url, sizeof(ask->url), "%s%s%s%s%s", ask->base, path,
-        query == NULL ? "" : "?", query == NULL ? "" : query, turn_argument);
+    int url_size = snprintf(ask->url, sizeof(ask->url), "%s%s%s%s", ask->base, path,
+        query == NULL ? "" : "?", query == NULL ? "" : query);
     if (base_size < 0 || (size_t)base_size >= sizeof(ask->base) || url_size < 0 ||
         (size_t)url_size >= sizeof(ask->url)) {
         (void)ctl_fail(ask->ctl, "the address of the admin interface is too long");
@@ -155,7 +149,10 @@ add_headers(const struct ask *ask, struct curl_slist **headers)
     char authorization[CTL_TOKEN_SIZE_MAX + 32];
     (void)snprintf(
         authorization, sizeof(authorization), "Authorization: Bearer %s", ask->token.text);
-    return (ask->token.text[0] == '\0' || add_header(headers, authorization)) &&
+    char turn_header[32];
+    (void)snprintf(turn_header, sizeof(turn_header), "Mpreg-Turn: %" PRIx64, turn);
+    return (turn == 0 || add_header(headers, turn_header)) &&
+           (ask->token.text[0] == '\0' || add_header(headers, authorization)) &&
            (ask->sent == NULL || (add_header(headers, "Content-Type: application/json") &&
                                      add_header(headers, "Expect:")));
 }
@@ -201,6 +198,9 @@ perform(struct ask *ask)
     CURLcode code = curl_easy_perform(curl);
     if (code == CURLE_OK) {
         (void)curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &ask->status);
+        struct curl_header *held = NULL;
+        has_turn = has_turn ||
+                   curl_easy_header(curl, "mpreg-turn", 0, CURLH_HEADER, -1, &held) == CURLHE_OK;
     }
     curl_easy_cleanup(curl);
     curl_slist_free_all(headers);
@@ -299,13 +299,12 @@ ctl_get(const struct ctl *ctl, const char *path, const char *query)
 static json_t *
 post_in_turn(struct ask *ask, const char *path)
 {
-    turn = turn == 0 ? (runtime_entropy() >> 1) + 1 : turn;
+    turn = turn == 0 ? runtime_entropy() : turn;
     for (uint32_t tries = 1;; tries++) {
         ask->may_retry = tries < TURN_TRIES_MAX;
         ask->is_busy = false;
         json_t *answer = perform_and_read(ask, path, NULL);
         if (!ask->is_busy) {
-            has_turn = has_turn || ask->status == HTTP_ACCEPTED;
             return answer;
         }
         if (tries == TURN_TRIES_SILENT) {

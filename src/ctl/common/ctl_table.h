@@ -15,7 +15,7 @@
 #include "base/arena.h"
 #include "ctl/common/ctl_screen.h"
 
-#define CTL_TABLE_COLUMNS_MAX 16
+#define CTL_TABLE_COLUMNS_MAX 24
 #define CTL_TABLE_MEMORY_MAX  ((size_t)2 * 1024 * 1024 * 1024)
 
 struct ctl_table_row;

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <math.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "ctl/common/ctl_http.h"
 #include "ctl/common/ctl_table.h"
@@ -108,6 +109,27 @@ stale_of(const json_t *link)
     return stale;
 }
 
+/* A member of `traffic` times `factor`; empty for a bridge that does not report it. */
+static struct number
+traffic_in(const json_t *link, const char *name, double factor, int decimals)
+{
+    struct number number = { .text = "" };
+    const json_t *value = json_object_get(json_object_get(link, "traffic"), name);
+    double shown = fmin(json_number_value(value) * factor, 1e15);
+    if (json_is_number(value)) {
+        (void)snprintf(
+            number.text, sizeof(number.text), "%.*f", shown < 0.005 ? 0 : decimals, shown);
+    }
+    return number;
+}
+
+static bool
+has_reason_to_show(const json_t *link)
+{
+    return strcmp(ctl_text(link, "state"), "up") != 0 &&
+           ctl_text(json_object_get(link, "session"), "last_reason")[0] != '\0';
+}
+
 static void
 add_row(struct ctl_table *table, const json_t *link)
 {
@@ -125,10 +147,19 @@ add_row(struct ctl_table *table, const json_t *link)
     struct number rejected = number_in(link, "functions", "rejected");
     struct state state = state_of(link);
     struct state stale = stale_of(link);
+    const struct number traffic[] = {
+        traffic_in(link, "send_bytes_per_second", 8e-6, 2),
+        traffic_in(link, "receive_bytes_per_second", 8e-6, 2),
+        traffic_in(link, "queue_delay_seconds", 1e3, 0),
+        traffic_in(link, "compression_ratio", 1, 1),
+        traffic_in(link, "retransmissions", 1, 0),
+        traffic_in(link, "calls_refused", 1, 0),
+    };
     const char *row[] = { ctl_text(link, "name"), ctl_text(link, "federation"),
         ctl_text(link, "far_bridge"), state.text, uptime.text, availability.text, rtt.text,
         offset.text, flaps.text, damped.text, exported.text, denied.text, imported.text, stale.text,
-        rejected.text, ctl_text(session, "last_reason") };
+        rejected.text, traffic[0].text, traffic[1].text, traffic[2].text, traffic[3].text,
+        traffic[4].text, traffic[5].text, ctl_text(session, "last_reason") };
     ctl_table_add(table, row);
 }
 
@@ -137,9 +168,10 @@ show(struct ctl *ctl, void *owner)
 {
     static const char *const heads[] = { "LINK", "FEDERATION", "FAR BRIDGE", "STATE", "FOR",
         "UP 5m/1h/24h", "RTT", "CLOCK", "FLAPS", "DAMPED", "EXPORTED", "DENIED", "IMPORTED",
-        "STALE", "REJECTED", "LAST END" };
+        "STALE", "REJECTED", "OUT Mbit/s", "IN Mbit/s", "QUEUE ms", "COMPRESSION", "RETRANS",
+        "REFUSED", "LAST END" };
     /* What an 80 column terminal keeps: name, state, availability, round trip, functions both ways. */
-    static const uint8_t ranks[] = { 0, 7, 8, 0, 5, 1, 2, 12, 10, 9, 0, 6, 0, 4, 3, 11 };
+    uint8_t ranks[] = { 0, 11, 12, 0, 9, 1, 2, 18, 14, 13, 0, 10, 0, 4, 3, 7, 8, 6, 17, 16, 5, 15 };
     static_assert(COUNT_OF(ranks) == COUNT_OF(heads), "one a column");
     size_t index = 0;
     const json_t *link = NULL;
@@ -159,6 +191,9 @@ show(struct ctl *ctl, void *owner)
     json_array_foreach(json_object_get(answer, "links"), index, link)
     {
         add_row(&table, link);
+        if (has_reason_to_show(link)) {
+            ranks[COUNT_OF(ranks) - 1] = 0;
+        }
     }
     ctl_table_print(&table, stdout);
     ctl_table_destroy(&table);

@@ -376,6 +376,7 @@ request_of(const struct http_conn *conn, const struct http_head *head, struct sp
         .accept = head->accept,
         .authorization = head->authorization,
         .content_type = head->content_type,
+        .turn = head->turn,
         .peer = conn->peer,
         .is_loopback = conn->is_loopback,
         .has_client_cert = conn->tls != NULL && http_tls_has_client_cert(conn->tls),

@@ -36,6 +36,7 @@ struct http_request {
     struct span accept;
     struct span authorization;
     struct span content_type;
+    struct span turn; /* Mpreg-Turn */
     struct span body;
     const char *peer;     /* "127.0.0.1:40312" */
     bool is_loopback;     /* the peer is on this machine */

@@ -63,6 +63,7 @@ struct http_head {
     struct span accept; /* these are empty when absent */
     struct span authorization;
     struct span content_type;
+    struct span turn; /* Mpreg-Turn */
     struct span origin;
     struct http_upgrade upgrade;
 };

@@ -88,11 +88,40 @@ ws_dial_accept_server(struct ws_dial *dial, struct ssl_st *ssl)
     return tls_peer_accept_server(ssl, name, &dial->reason);
 }
 
+/* Sorts addresses beyond dial->after before the others. */
+static struct reason
+rotation_key(const struct ws_dial *dial, const char *address)
+{
+    struct reason key;
+    reason_set(
+        &key, strchr(address, ':') == NULL ? "0%s:%u" : "0[%s]:%u", address, (unsigned)dial->port);
+    key.text[0] = strcmp(&key.text[1], dial->after) > 0 ? '0' : '1';
+    return key;
+}
+
+/* Only the first WS_ADDRESSES_MAX in the dial's order are kept. */
+static void
+insert_address(struct ws_dial *dial, const char address[static WS_PEER_SIZE])
+{
+    size_t at = dial->address_count;
+    while (dial->rotates && at > 0 &&
+           strcmp(rotation_key(dial, address).text,
+               rotation_key(dial, dial->addresses[at - 1]).text) < 0) {
+        at--;
+    }
+    if (at < WS_ADDRESSES_MAX) {
+        dial->address_count += dial->address_count < WS_ADDRESSES_MAX;
+        memmove(&dial->addresses[at + 1], &dial->addresses[at],
+            (dial->address_count - 1 - at) * WS_PEER_SIZE);
+        memcpy(dial->addresses[at], address, WS_PEER_SIZE);
+    }
+}
+
 static void
 note_addresses(struct ws_dial *dial, const struct addrinfo *found)
 {
-    for (; found != NULL && dial->address_count < WS_ADDRESSES_MAX; found = found->ai_next) {
-        char *address = dial->addresses[dial->address_count];
+    for (; found != NULL; found = found->ai_next) {
+        char address[WS_PEER_SIZE] = "";
         int failed = UV_EAFNOSUPPORT;
         if (found->ai_family == AF_INET) {
             failed = uv_ip4_name(
@@ -101,7 +130,9 @@ note_addresses(struct ws_dial *dial, const struct addrinfo *found)
             failed = uv_ip6_name(
                 (const struct sockaddr_in6 *)(const void *)found->ai_addr, address, WS_PEER_SIZE);
         }
-        dial->address_count += failed == 0;
+        if (failed == 0) {
+            insert_address(dial, address);
+        }
     }
 }
 
@@ -319,6 +350,10 @@ ws_dial(struct ws_dialer *dialer, const struct ws_dial_config *config)
     dial->turn = host->dial_turn;
     dial->port = config->port;
     dial->user = config->user;
+    dial->rotates = config->after.data != NULL;
+    if (dial->rotates) {
+        (void)snprintf(dial->after, sizeof(dial->after), "%.*s", SPAN_ARGS(config->after));
+    }
     dial->timeout_ms = timeout_ns / MS_NS;
     /* The loop's clock may be as old as the turn; the deadline must not be early for that. */
     uv_update_time(host->loop);

@@ -157,6 +157,8 @@ struct ws_dial {
     char addresses[WS_ADDRESSES_MAX][WS_PEER_SIZE]; /* numeric */
     size_t address_count;
     size_t address_index; /* the next to try */
+    bool rotates;         /* ws_dial_config.after */
+    char after[WS_PEER_SIZE];
     uint16_t port;
     void *user;
     struct reason reason; /* why the last try failed */

@@ -146,9 +146,9 @@ END_TEST
 
 START_TEST(a_fault_without_memory_is_counted)
 {
-    book.mem.cap = sizeof(struct alert);
     const struct alert_fault faults[] = { fault_of("eu", 0), fault_of("asia", 0) };
     alert_book_tell(&book, &faults[0], now);
+    book.mem.cap = book.mem.used;
     alert_book_tell(&book, &faults[1], now);
     ck_assert_uint_eq(book.lost, 1);
     ck_assert_str_eq(alert_next(&book.now, NULL)->subject, "eu");

@@ -1,0 +1,167 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The admin interface: HTTPS, client certificates, token roles, changes that wait their turn, and secrets in output."""
+import concurrent.futures
+import http.client
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import ssl
+import subprocess
+import unittest
+import urllib.request
+
+from world import PATIENCE_SECONDS, World, await_that, free_port, program
+
+TOKENS = "tokens: [{name: viewer, role: read, token_file: viewer}, {name: ops, role: change, token_file: ops}]"
+TLS = "tls: {cert_file: web.pem, key_file: web.key%s}"
+POLICY = "policy: p\nlinks: [eu]\nexport: {rules: [{id: %s, match: {function: 'a.**'}, action: accept}]}\n"
+
+
+class AdminCase(unittest.TestCase):
+    def setUp(self):
+        self.world = World()
+        self.addCleanup(self.world.close)
+        self.world.make_authority()
+        for name in ("us-1", "web", "client"):
+            self.world.make_certificate("us", name)
+        for name in ("viewer", "ops", "legacy"):
+            os.chmod(self.world.write(name, name * 8), 0o600)
+        self.bridge = self.world.bridge("us-1", "us", free_port(), [], ["{name: eu, federation: eu, accept: true}"],
+                                        link_port=free_port(), policies=[self.world.write("p.yaml", POLICY % "a")])
+        self.port = int(self.bridge.admin_url.rpartition(":")[2])
+        self.config = pathlib.Path(self.bridge.config_file).read_text(encoding="utf-8")
+
+    def configure(self, admin, more=""):
+        self.world.write("us-1.yaml", re.sub(r"(?m)^(admin: .*)}$", rf"\1, {admin}}}", self.config) + more)
+
+    def start(self, admin, more=""):
+        self.configure(admin, more)
+        self.bridge.start().await_fact("bridge.ready")
+
+    def check(self):
+        return subprocess.run([program("mpreg-bridge"), "--config", self.bridge.config_file, "--check"], capture_output=True,
+                              text=True, timeout=PATIENCE_SECONDS, check=False)
+
+    def ctl(self, *arguments, token="ops"):
+        return self.world.ctl("--admin", f"127.0.0.1:{self.port}", *arguments, MPREG_TOKEN=token * 8)
+
+    def context(self, client=None):
+        context = ssl.create_default_context(cafile=self.world.path("ca.pem"))
+        if client:
+            context.load_cert_chain(self.world.path(client + ".pem"), self.world.path(client + ".key"))
+        return context
+
+    def status(self, method, path, token=None, tls=None, body=None):
+        connection = (http.client.HTTPSConnection("127.0.0.1", self.port, context=tls, timeout=PATIENCE_SECONDS) if tls
+                      else http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_SECONDS))
+        self.addCleanup(connection.close)
+        connection.request(method, path, body, {"Authorization": f"Bearer {token * 8}"} if token else {})
+        answer = connection.getresponse()
+        answer.read()
+        return answer.status
+
+
+class AdminTokenTest(AdminCase):
+    def test_a_read_token_changes_nothing(self):
+        self.start(f"{TOKENS}, token_file: legacy, require_token: true")
+        for token, reading, changing in ((None, 401, 401), ("other", 401, 401), ("viewer", 200, 403), ("ops", 200, 202), ("legacy", 200, 202)):
+            with self.subTest(token):
+                self.assertEqual(self.status("GET", "/healthz", token), 200)
+                for path in ("/v1/links", "/metrics", "/topology"):
+                    self.assertEqual(self.status("GET", path, token), reading)
+                self.assertEqual(self.status("POST", "/v1/links/eu/enable", token), changing)
+        for path in ("/v1/reload", "/v1/policy/apply", "/v1/policy/rollback", "/alerts/acknowledge"):
+            self.assertEqual(self.status("POST", path, "viewer"), 403)
+        self.assertIn("has the role read", self.ctl("reload", token="viewer").stderr)
+        self.bridge.await_fact("admin.change", token="ops", status=202)
+        self.bridge.await_fact("admin.change", token="viewer", status=403)
+        self.assertNotIn("opsops", self.bridge.text())
+
+    def test_a_reload_replaces_a_token(self):
+        self.start(TOKENS)
+        self.assertEqual(self.status("GET", "/v1/links"), 200)
+        self.configure(f"{TOKENS}, require_token: true")
+        self.world.write("viewer", "fresh" * 8)
+        self.assertIn("admin.tokens[viewer].token_file", self.ctl("reload").stdout)
+        self.assertEqual([self.status("GET", "/v1/links", token) for token in (None, "viewer", "fresh")], [401, 401, 200])
+
+    def test_ambiguous_or_missing_tokens_are_errors(self):
+        for admin, message in (("require_token: true", "no token is configured"), (f"{TOKENS}, token_file: viewer", "same name or secret"),
+                               (TOKENS.replace("name: ops", "name: viewer"), "same name or secret"), ("tokens: [x]", "tokens"),
+                               (TOKENS.replace("role: read, ", ""), "role")):
+            self.configure(admin)
+            done = self.check()
+            self.assertEqual(done.returncode, 2, admin)
+            self.assertIn(message, done.stderr)
+
+
+class AdminHttpsTest(AdminCase):
+    def test_mpregctl_reads_and_changes_over_https(self):
+        self.start(f"{TOKENS}, {TLS % ''}")
+        self.assertIn("speaks HTTPS", self.ctl("links").stderr)
+        self.assertIn("see --admin-ca", self.ctl("--admin", f"https://127.0.0.1:{self.port}", "links").stderr)
+        large = self.world.write("large.yaml", POLICY % "b" + "# padding\n" * 30000)
+        for verb in (["links"], ["reload"], ["policy", "apply", large]):
+            done = self.ctl("--admin-ca", self.world.path("ca.pem"), *verb)
+            self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_only_health_pages_do_without_a_client_certificate(self):
+        self.start(f"{TOKENS}, {TLS % ', ca_file: ca.pem'}")
+        self.assertEqual(self.status("GET", "/healthz", tls=self.context()), 200)
+        self.assertEqual(self.status("GET", "/v1/links", "ops", self.context()), 403)
+        self.assertEqual(self.status("POST", "/v1/reload", "ops", self.context()), 403)
+        self.assertEqual(self.status("GET", "/v1/links", tls=self.context("client")), 200)
+        self.assertEqual(self.status("POST", "/v1/reload", tls=self.context("client")), 401)
+        os.mkdir(self.world.path("other"))
+        self.world.make_authority(self.world.path("other"))
+        self.world.make_certificate("us", "stranger", authority=self.world.path("other"))
+        with self.assertRaises(OSError):
+            self.status("GET", "/v1/links", tls=self.context("stranger"))
+        done = self.ctl("--admin-ca", self.world.path("ca.pem"), "--admin-cert", self.world.path("client.pem"),
+                        "--admin-key", self.world.path("client.key"), "links")
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+
+class AdminTurnTest(AdminCase):
+    def test_changes_right_after_a_signal_succeed(self):
+        self.start(TOKENS)
+        for verb in (["reload"], ["policy", "reload"]) * 3:
+            self.bridge.popen.send_signal(signal.SIGHUP)
+            done = self.ctl(*verb)
+            self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_concurrent_clients_each_get_their_own_outcome(self):
+        self.start(TOKENS)
+        wrong = self.world.write("wrong.yaml", POLICY.replace("[eu]", "[nowhere]") % "a")
+        cases = [(["reload"], "applied"), (["reload", "--dry-run"], "compared"), (["policy", "apply", wrong], "invalid"),
+                 (["policy", "reload"], "applied")] * 2
+        with concurrent.futures.ThreadPoolExecutor(len(cases)) as pool:
+            answers = list(pool.map(lambda case: json.loads(self.ctl("-o", "json", *case[0]).stdout), cases))
+        self.assertEqual([answer.get("outcome", answer) for answer in answers], [outcome for _, outcome in cases])
+
+
+class AdminSecretTest(AdminCase):
+    def test_no_output_has_the_secrets_of_a_webhook(self):
+        port = free_port()
+        host = f"127.0.0.1:{free_port()}"
+        monitoring = f"monitoring: {{listen: '127.0.0.1:{port}'}}\n"
+        self.start(TOKENS, monitoring + f"alerts: {{webhook: 'http://me:SECRET1@{host}/'}}\n")
+        self.configure(TOKENS, monitoring + f"alerts: {{webhook: 'http://me:SECRET2@{host}/'}}\n")
+        self.assertRegex(self.ctl("reload").stdout, rf"alerts.webhook.url .*http://\*\*\*@{host}/")
+        urls = (f"https://{host}/hooks/SECRET", f"http://{host}?key=SECRET", f"htp://me:SECRET@{host}", f"me:SECRET@{host}/SECRET",
+                f"http://me:SECRET SECRET@{host}", f"http://me:1/SECRET@{host}", f"http://me:{'SECRET' * 90}@{host}/ x",
+                f"http:/me:SECRET@{host}", f"http://me:SECRET${{@{host}", f"http://me:SECRET@{host}/${{UNSET_VARIABLE}}")
+        misplaced = [f"{key} 'http://me:SECRET@{host}/SECRET'{end}" for key, end in (
+            ("alerts:", ""), ("alerts: {webhook: {wait:", "}}"), ("alerts: {webhook: [", "]}"), ("alerts: {webhook: {", "}}"))]
+        for text in [f"alerts: {{webhook: '{url}'}}" for url in urls] + misplaced:
+            with self.subTest(text):
+                self.configure(TOKENS, monitoring + text + "\n")
+                for done in (self.ctl("reload"), self.check()):
+                    self.assertNotIn("SECRET", done.stdout + done.stderr)
+                with urllib.request.urlopen(f"http://127.0.0.1:{port}/config/validation", timeout=PATIENCE_SECONDS) as answer:
+                    self.assertNotIn(b"SECRET", answer.read())
+        self.bridge.stop()
+        self.assertNotIn("SECRET", self.bridge.text())
