@@ -266,6 +266,14 @@ admin_metrics_member(struct admin_metrics *metrics, const struct member_stats *s
         "Actions lost for want of memory; raise memory_max.", stats->actions_lost);
     admin_metrics_one(metrics, "mpreg_clock_steps_total", "counter",
         "How often the machine's clock was set by more than a second.", stats->clock_steps);
+    admin_metrics_one(metrics, "mpreg_pool_connections", "gauge",
+        "Connections kept for calls to reference servers.", stats->pool_connections);
+    admin_metrics_one(metrics, "mpreg_pool_waiting_calls", "gauge",
+        "Calls that wait for a connection to a reference server.", stats->pool_waiting);
+    admin_metrics_one(metrics, "mpreg_pool_refused_total", "counter",
+        "Calls that got no connection to a reference server in time.", stats->pool_refused);
+    admin_metrics_one(metrics, "mpreg_calls_cancelled_total", "counter",
+        "Calls whose calling node gave up.", stats->calls_cancelled);
 }
 
 void

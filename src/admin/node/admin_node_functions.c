@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_node_functions.c - /v1/functions of a node: what its cluster serves, and where. ?side=local|remote&search=TEXT&limit=N */
+#include "admin/common/admin_stream.h"
 #include "admin/node/admin_node.h"
 
 /* As a bridge's page has them. */
@@ -8,11 +9,13 @@
 
 /* What was asked for. */
 struct question {
-    struct span own; /* our URL */
+    struct admin_stream stream;
     bool has_local;
     bool has_remote;
     struct span search;
     uint64_t limit;
+    uint64_t cursor;
+    uint64_t total;
 };
 
 static bool
@@ -41,29 +44,40 @@ describe(const struct function_endpoint *endpoint, bool is_local)
         admin_text(key->node_id));
 }
 
+static bool
+list_function(void *state)
+{
+    struct question *question = state;
+    const struct admin_node *admin = question->stream.admin;
+    struct member *member = node_member(admin->node);
+    const struct catalog_entry *entry = catalog_scan(member_catalog(member), &question->cursor);
+    if (entry == NULL) {
+        return admin_stream_end_list(
+            &question->stream, json_pack("{s:o}", "total", admin_u64(question->total)));
+    }
+    const struct function_endpoint endpoint = catalog_endpoint(entry);
+    bool is_local = span_equal(endpoint.key.node_id, member_config_of(member)->url);
+    if ((is_local ? question->has_local : question->has_remote) &&
+        catalog_entry_alive(entry, question->stream.now.mono) &&
+        admin_contains(endpoint.key.identity.name, question->search) &&
+        question->total++ < question->limit) {
+        admin_stream_add(&question->stream, describe(&endpoint, is_local));
+    }
+    return true;
+}
+
 void
 admin_node_serve_functions(void *self, const struct admin_call *call)
 {
-    const struct admin_node *admin = self;
-    struct member *member = node_member(admin->node);
-    struct question question = { .own = member_config_of(member)->url, .limit = FUNCTIONS_DEFAULT };
-    const struct catalog_entry *entry;
-    uint64_t total = 0;
-    size_t cursor = 0;
+    struct question question = { .limit = FUNCTIONS_DEFAULT };
     if (!read_question(&question, call)) {
         return;
     }
-    json_t *list = json_array();
-    while ((entry = catalog_next(member_catalog(member), &cursor)) != NULL) {
-        const struct function_endpoint endpoint = catalog_endpoint(entry);
-        bool is_local = span_equal(endpoint.key.node_id, question.own);
-        if ((is_local ? question.has_local : question.has_remote) &&
-            catalog_entry_alive(entry, call->now.mono) &&
-            admin_contains(endpoint.key.identity.name, question.search) &&
-            total++ < question.limit) {
-            (void)json_array_append_new(list, describe(&endpoint, is_local));
-        }
+    struct question *state = admin_stream_create(self, call, sizeof(*state), list_function);
+    if (state != NULL) {
+        question.stream = state->stream;
+        *state = question;
+        state->search = admin_stream_copy(&state->stream, question.search);
+        admin_stream_begin_list(&state->stream, json_object(), "functions");
     }
-    admin_reply_json(
-        call->response, json_pack("{s:o,s:o}", "total", admin_u64(total), "functions", list));
 }

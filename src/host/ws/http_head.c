@@ -252,6 +252,8 @@ read_field(struct span line, struct fields *fields, struct http_head *head)
         head->authorization = value;
     } else if (is_word(name, "content-type")) {
         head->content_type = value;
+    } else if (is_word(name, "mpreg-turn")) {
+        head->turn = value;
     } else if (is_word(name, "content-length")) {
         return read_length(value, head);
     } else if (is_word(name, "transfer-encoding")) {

@@ -24,6 +24,8 @@ static const char *const files[][2] = {
     { "b.pem", "" },
     { "a.token", "0123456789abcdef\n" },
     { "b.token", "fedcba9876543210\n" },
+    { "c.token", "cccccccccccccccc\n" },
+    { "d.token", "dddddddddddddddd\n" },
     { "a.yaml", "policy: a\nlinks: [eu]\n" },
     { "b.yaml", "policy: b\nlinks: [eu]\n" },
 };
@@ -172,7 +174,8 @@ static const char first_bridge[] =
     "policies: a.yaml\n"
     "alerts: {rules: [{name: a, when: link_down}, {name: b, when: prunes, limit: 1},\n"
     "                 {name: c, when: divergence}]}\n"
-    "admin: {listen: '127.0.0.1:9180', token_file: a.token}\n";
+    "admin: {listen: '127.0.0.1:9180', token_file: a.token, tokens: [{name: a, role: read, "
+    "token_file: c.token}]}\n";
 
 static const char other_bridge[] =
     "bridge: {name: us-2, federation: usa}\n"
@@ -204,7 +207,10 @@ static const char other_bridge[] =
     "         rules: [{name: a, when: divergence}, {name: b, when: prunes, limit: 2, window: 1h,\n"
     "                 reasons: damped, links: eu, for: 1s, severity: info}]}\n"
     "monitoring: {listen: '127.0.0.1:9190'}\n"
-    "admin: {listen: '127.0.0.1:9181', token_file: b.token, allowed_hosts: b.example}\n"
+    "admin: {listen: '127.0.0.1:9181', token_file: b.token, allowed_hosts: b.example,\n"
+    "  require_token: true, tls: {cert_file: b.pem, key_file: b.pem, ca_file: b.pem},\n"
+    "  tokens: [{name: a, role: change, token_file: d.token},\n"
+    "           {name: b, role: read, token_file: c.token}]}\n"
     "log: {level: debug, format: json}\nmemory_max: 2GiB\n";
 
 START_TEST(every_key_of_a_bridge_says_what_a_reload_does_and_is_compared)
@@ -230,7 +236,8 @@ static const char first_node[] =
     "  - {name: add, exec: adder, scope: region, spec: {parameters: [a], returns: int}}\n"
     "  - {name: sub, exec: adder}\n"
     "  - {name: sub, exec: adder, version: 2.0.0}\n"
-    "admin: {listen: '127.0.0.1:9180', token_file: a.token}\n";
+    "admin: {listen: '127.0.0.1:9180', token_file: a.token, tokens: [{name: a, role: read, "
+    "token_file: c.token}]}\n";
 
 static const char other_node[] =
     "node: {cluster_id: usa, listen: 'wss://127.0.0.1:9101', seeds: 'ws://127.0.0.1:9102',\n"
@@ -256,7 +263,10 @@ static const char other_node[] =
     "            {name: b, default: 2}], returns: {type: float, doc: d}, check_types: false}}\n"
     "workers: [{exec: more}]\n"
     "monitoring: {listen: '127.0.0.1:9190'}\n"
-    "admin: {listen: '127.0.0.1:9181', token_file: b.token, allowed_hosts: b.example}\n"
+    "admin: {listen: '127.0.0.1:9181', token_file: b.token, allowed_hosts: b.example,\n"
+    "  require_token: true, tls: {cert_file: b.pem, key_file: b.pem, ca_file: b.pem},\n"
+    "  tokens: [{name: a, role: change, token_file: d.token},\n"
+    "           {name: b, role: read, token_file: c.token}]}\n"
     "log: {level: debug, format: json}\nmemory_max: 2GiB\nwatch_files: true\n";
 
 static const char bridging_node[] = "node: {cluster_id: us, listen: 'ws://127.0.0.1:9100'}\n"
