@@ -32,7 +32,7 @@ struct reason
 redact_url(const char *url)
 {
     struct reason shown;
-    const struct span whole = span_from_text(url);
+    const struct span whole = span_from(url, strlen(url));
     const size_t begin = scheme_size(whole);
     size_t host_begin = begin;
     size_t end = begin;

@@ -49,8 +49,4 @@ void admin_alerts_serve(void *self, const struct admin_call *call);
 
 void admin_alerts_add_metrics(struct admin_metrics *metrics, const struct admin_alerts *alerts);
 
-/* For the monitoring pages: monitor_source. */
-MUST_CHECK bool admin_alerts_list(
-    const struct admin_bridge *admin, bool past, struct arena *arena, struct monitor_alerts *list);
-
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* admin_alerts_page.c - alerts as they are shown: /v1/alerts, metrics, and the list for the monitoring pages. */
+/* admin_alerts_page.c - alerts as they are shown: /v1/alerts and metrics. */
 #include "admin/bridge/admin_alerts.h"
 #include "admin/bridge/admin_bridge.h"
 
@@ -99,58 +99,4 @@ admin_alerts_add_metrics(struct admin_metrics *metrics, const struct admin_alert
         metrics, ADMIN_LABELS({ "result", SPAN("sent") }), alerts->sender.sent_count);
     admin_metrics_sample(
         metrics, ADMIN_LABELS({ "result", SPAN("failed") }), alerts->sender.failed_count);
-}
-
-/* ---- For the monitoring pages ---- */
-
-static size_t
-count_alerts(const struct list *list)
-{
-    struct alert *alert = NULL;
-    size_t count = 0;
-    while ((alert = alert_next(list, alert)) != NULL) {
-        count++;
-    }
-    return count;
-}
-
-static struct monitor_alert
-translate(const struct admin_bridge *admin, const struct alert *alert)
-{
-    return (struct monitor_alert){
-        .id = span_from_text(alert->id),
-        .severity = span_from_text(alert->severity),
-        .metric = span_from_text(alert->condition),
-        .value = { true, alert->value_billionths },
-        .limit = { true, alert->limit_billionths },
-        .cluster_id = admin->federation,
-        .node_id = admin->name,
-        .at = alert->fired_at,
-        .message = span_from_text(alert->message),
-        .is_resolved = alert->state == ALERT_RESOLVED || alert->acknowledged_at.ns != 0,
-    };
-}
-
-bool
-admin_alerts_list(
-    const struct admin_bridge *admin, bool past, struct arena *arena, struct monitor_alerts *list)
-{
-    const struct alert_book *book = &admin->alerts.book;
-    const struct list *const lists[] = { &book->past, &book->now };
-    size_t room = count_alerts(&book->past) + count_alerts(&book->now);
-    *list = (struct monitor_alerts){ .list = arena_take(arena, room * sizeof(*list->list)) };
-    /* Each list has the newest last; they are filled in from the end. */
-    size_t first = room;
-    for (size_t i = 0; list->list != NULL && i < COUNT_OF(lists); i++) {
-        struct alert *alert = NULL;
-        while ((alert = alert_next(lists[i], alert)) != NULL) {
-            const struct monitor_alert one = translate(admin, alert);
-            if (alert->fired_at.ns != 0 && (past || !one.is_resolved)) {
-                list->list[--first] = one;
-            }
-        }
-    }
-    list->count = room - first;
-    list->list = list->list == NULL ? NULL : &list->list[first];
-    return list->list != NULL;
 }

@@ -116,7 +116,7 @@ read_files(struct change *change, const struct admin_call *call)
     }
     if (!whole) {
         admin_reply_error(call->response, 400,
-            "files must be a list of 1 to 1024 {\"path\", \"text\", \"includes\": [{\"path\", "
+            "files must be a list of 1 to 64 {\"path\", \"text\", \"includes\": [{\"path\", "
             "\"text\"}]}");
     }
     return whole;
@@ -134,11 +134,6 @@ reply(const struct admin_bridge *admin, const struct admin_call *call,
             response, json_pack("{s:s}", "state", policy_store_state(admin->policies)));
         break;
     case POLICY_STORE_BUSY:
-        if (bridge_reload(admin->bridge)->state != RELOAD_CONFIRMING) {
-            admin_reply_busy(
-                response, "another change of the policies is under way; see /v1/policy");
-            break;
-        }
         admin_reply_error(response, 409,
             "another change of the policies is under way; see /v1/policy, and if it waits for "
             "confirmation, confirm it or roll it back");
