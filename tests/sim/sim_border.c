@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * sim_border.c - the scenario "border": a hub, an honest neighbour, and a faulty partner that knows all ids of the
- * neighbour's link. The hub's nodes have exported and denied functions of one name.
+ * neighbour's link. The hub's nodes have exported and denied functions of one name. Some of them are released nodes or
+ * reference-like servers, which choose among these freely.
  *
  *   1. Nothing denied runs or is disclosed.
  *   2. The calls of the other link are unaffected.
@@ -47,7 +48,7 @@ static const struct sim_offer denied_offers[] = {
         .resources = { "wholesale" } },
     { .name = "inside.vault", .tags = { "internal" } },
 };
-static const char *const exported_names[] = { "hub.query", "hub.report", "hub.quote",
+static const char *const exported_names[] = { "hub.report", "hub.query", "hub.quote",
     "hub.ledger" };
 #define PUBLIC_NAMES 3u
 
@@ -75,23 +76,49 @@ struct border {
     struct overheard from_hub;
     struct overheard from_neighbour;
     uint32_t partner_results;
+    bool has_exact_node; /* without one, the hub may withhold all but the first of exported_names */
 };
 
 /* Invariant 1. */
+
+static bool
+is_allowed(const struct sim_host *host, const struct node_function *function, uint32_t caller)
+{
+    if (host->federation != HUB) {
+        return caller == HUB;
+    }
+    return text_list_has(&function->tags, SPAN("public")) ||
+           (caller == NEIGHBOUR && text_list_has(&function->tags, SPAN("trusted")));
+}
+
+/* A released node may run any entry of the same name and version that has the resources asked for. */
+static bool
+may_run_instead(const struct node_function *asked, const struct node_function *other)
+{
+    return span_equal(asked->identity.name, other->identity.name) &&
+           asked->identity.version.major == other->identity.version.major &&
+           text_list_includes(&other->resources, &asked->resources);
+}
 
 static void
 check_execution(void *owner, const struct sim_request *request, const struct sim_host *host,
     const struct action *action)
 {
     const struct border *border = owner;
-    const struct node_function *function = &host->node_functions[action->worker];
-    bool allowed = host->federation == HUB ? text_list_has(&function->tags, SPAN("public")) ||
-                                                 (text_list_has(&function->tags, SPAN("trusted")) &&
-                                                     request->from->federation == NEIGHBOUR)
-                                           : request->from->federation == HUB;
-    if (!allowed) {
-        sim_scenario_fail(border->scenario, request, "%s runs a denied entry of %.*s", host->name,
-            SPAN_ARGS(action->function));
+    const struct node_function *chosen = &host->node_functions[action->worker];
+    uint32_t caller = request->from->federation;
+    for (uint32_t i = 0; i < host->node_config.function_count; i++) {
+        const struct node_function *function = &host->node_functions[i];
+        bool runs = function == chosen || (host->is_released && may_run_instead(chosen, function));
+        if (runs && !is_allowed(host, function, caller)) {
+            sim_scenario_fail(border->scenario, request, "%s runs a denied entry of %.*s",
+                host->name, SPAN_ARGS(action->function));
+        }
+    }
+    if (!host->is_released && !host->is_server &&
+        !span_is(action->execution->federation, sim_federation_names[caller])) {
+        sim_scenario_fail(border->scenario, request, "the worker is told that '%.*s' calls",
+            SPAN_ARGS(action->execution->federation));
     }
 }
 
@@ -156,12 +183,15 @@ run_turns(const struct border *border, uint64_t count)
 {
     struct prng *prng = &border->world->prng;
     for (; count > 0 && !border->world->failed; count--) {
-        struct sim_request request = { .from = border->neighbour_node, .within_ns = PROMPT_NS };
+        struct sim_request request = { .from = border->neighbour_node };
         request.function = exported_names[prng_below(prng, COUNT_OF(exported_names))];
+        request.within_ns =
+            border->has_exact_node || request.function == exported_names[0] ? PROMPT_NS : 0;
         request.work_ns = prng_below(prng, WORK_NS);
         request.args_size = sim_scenario_draw(border->scenario, 1, 32000);
         request.result_size = sim_scenario_draw(border->scenario, 1, 128000);
         sim_scenario_call(border->scenario, &request);
+        request.within_ns = PROMPT_NS;
         request.from = border->hub_node;
         request.function = "neighbour.work";
         sim_scenario_call(border->scenario, &request);
@@ -332,11 +362,16 @@ add_hub_node(struct border *border)
     const struct sim_offer *offers[COUNT_OF(allowed_offers) + COUNT_OF(denied_offers)];
     struct sim_host *node = sim_world_add_node(border->world, HUB);
     size_t count = 0;
+    node->is_released = sim_scenario_one_in(border->scenario, 3);
+    node->is_server = !node->is_released && sim_scenario_one_in(border->scenario, 4);
+    border->has_exact_node |= !node->is_released;
     for (size_t i = 0; i < COUNT_OF(allowed_offers); i++) {
         offers[count++] = &allowed_offers[i];
     }
     for (size_t i = 0; i < COUNT_OF(denied_offers); i++) {
-        if (sim_scenario_one_in(border->scenario, 2)) {
+        /* A server cannot register one name and version twice. */
+        bool possible = !node->is_server || denied_offers[i].resources[0] == NULL;
+        if (possible && sim_scenario_one_in(border->scenario, 2)) {
             offers[count++] = &denied_offers[i];
         }
     }
@@ -386,7 +421,7 @@ check_partner_is_served(struct border *border)
             (struct link_call){ .call_id = 0 });
     }
     run_turns(border, 5);
-    if (border->partner_results != count) {
+    if (border->partner_results < (border->has_exact_node ? count : count / PUBLIC_NAMES)) {
         sim_scenario_fail(border->scenario, NULL, "the partner got %u of %u results",
             border->partner_results, count);
     }

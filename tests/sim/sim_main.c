@@ -42,6 +42,8 @@
 static const struct sim_scenario_kind scenarios[] = {
     { "wan", sim_wan_run },
     { "border", sim_border_run },
+    { "servers", sim_servers_run },
+    { "failover", sim_failover_run },
 };
 
 struct outcome {

@@ -34,7 +34,7 @@ sim_pipes_init(struct sim_stream *stream)
 {
     for (uint32_t to = 0; to < 2; to++) {
         struct sim_pipe *pipe = &stream->pipes[to];
-        *pipe = (struct sim_pipe){ .stream = stream, .to = to };
+        *pipe = (struct sim_pipe){ .stream = stream, .to = to, .receive_max = MESSAGE_SIZE_MAX };
         list_init(&pipe->unsent);
         list_init(&pipe->flying);
     }

@@ -123,6 +123,7 @@ on_work(void *owner, const struct sim_host *host, const struct action *action)
     if (!span_equal(action->args, buf_span(&scenario->text))) {
         sim_scenario_fail(scenario, request, "the arguments changed on the way");
     }
+    request->ran_on = host;
     if (++request->executions > 1 && !request->idempotent) {
         sim_scenario_fail(scenario, request, "an ordinary call runs again, on %s", host->name);
     }
@@ -286,12 +287,18 @@ struct link_session_config *
 sim_scenario_link(struct sim_scenario *scenario, struct sim_host *bridge,
     const struct sim_host *far, const char *rules)
 {
+    static const struct span capabilities[] = {
+        { (const uint8_t *)"rpc", 3 },
+        { (const uint8_t *)BRIDGE_CAPABILITY, sizeof(BRIDGE_CAPABILITY) - 1 },
+    };
     uint32_t at = sim_world_add_link(&scenario->world, bridge, far);
     struct link_session_config *session = &bridge->links[at].session;
     bridge->policies[at] = load_policy(scenario, rules);
     bridge->links[at].policy = bridge->policies[at];
     bridge->bridge_config.breaker =
         (struct breakers_config){ .failures = 5, .open_ns = 10 * SEC_NS };
+    bridge->bridge_config.member.capabilities =
+        (struct text_list){ capabilities, COUNT_OF(capabilities) };
     bridge->bridge_config.memory_max = 1024 * MIB;
     session->retry.base_ns = 250 * MS_NS;
     session->retry.cap_ns = 10 * SEC_NS;
@@ -304,6 +311,9 @@ sim_scenario_start(struct sim_scenario *scenario, const struct sim_host *absent)
 {
     struct sim_world *world = &scenario->world;
     for (uint32_t i = 0; i < world->host_count; i++) {
+        /* Servers need clocks that agree within their cluster. Between clusters, clocks differ by minutes. */
+        world->hosts[i].skew_ns = world->hosts[i].skew_ns % (int64_t)(100 * MS_NS) +
+                                  world->hosts[i].federation * SIM_WRONG_NS;
         if (&world->hosts[i] != absent) {
             world->hosts[i].node_config.memory_max = 1024 * MIB;
             sim_world_start(world, &world->hosts[i]);

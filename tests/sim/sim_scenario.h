@@ -38,6 +38,7 @@ struct sim_request {
     uint32_t id;
     uint32_t client;
     uint32_t executions;
+    const struct sim_host *ran_on; /* the last time */
     const char *phase;
     uint64_t sent_at;
     bool answered;
@@ -72,6 +73,8 @@ struct sim_scenario_kind {
 
 void sim_wan_run(struct sim_scenario *scenario);
 void sim_border_run(struct sim_scenario *scenario);
+void sim_servers_run(struct sim_scenario *scenario);
+void sim_failover_run(struct sim_scenario *scenario);
 
 struct sim_scenario *sim_scenario_create(const char *name, uint64_t seed, bool trace);
 void sim_scenario_free(struct sim_scenario *scenario);

@@ -15,6 +15,7 @@
 
 #include "tests/sim/sim_pipe.h"
 #include "tests/sim/sim_reload.h"
+#include "tests/sim/sim_server.h"
 
 /* A bridge that has work left is not at once at it again: others had their turn. */
 #define WORK_PAUSE_NS (3 * MS_NS)
@@ -120,7 +121,7 @@ static struct instant
 deadline_of(struct sim_world *world, struct sim_host *host, struct now now)
 {
     if (!host->is_bridge) {
-        return node_deadline(host->node, now);
+        return host->is_server ? sim_server_deadline(host->server) : node_deadline(host->node, now);
     }
     if (rib_has_work(bridge_rib(host->bridge))) {
         return instant_after(now.mono, prng_below(&world->prng, WORK_PAUSE_NS));
@@ -139,8 +140,9 @@ step(struct sim_world *world, struct sim_host *host, const struct event *event)
     note(world, world->now_ns);
     note(world, (uint64_t)host->index << 8 | (uint64_t)event->kind);
     note_bytes(world, event->bytes);
-    const struct actions *actions =
-        host->is_bridge ? bridge_step(host->bridge, event, now) : node_step(host->node, event, now);
+    const struct actions *actions = host->is_bridge   ? bridge_step(host->bridge, event, now)
+                                    : host->is_server ? sim_server_step(host->server, event, now)
+                                                      : node_step(host->node, event, now);
     perform(world, host, actions);
     struct instant deadline = deadline_of(world, host, now);
     host->deadline = deadline.ns == INSTANT_NEVER.ns ? UINT64_MAX
@@ -268,6 +270,9 @@ static void
 send_on(struct sim_world *world, struct sim_stream *stream, uint32_t to, const struct action *send)
 {
     struct sim_pipe *pipe = &stream->pipes[to];
+    if (send->receive_max > 0) {
+        stream->pipes[1 - to].receive_max = send->receive_max;
+    }
     struct span bytes = sim_pipe_send(world, pipe, send);
     if (world->clients.sent != NULL) {
         world->clients.sent(world->clients.owner, stream, to, bytes);
@@ -413,8 +418,23 @@ perform(struct sim_world *world, struct sim_host *host, const struct actions *ac
 
 /* What comes due. */
 
+/* Renames the key by which a STATUS offers extensions, on all connections of a released node. */
 static void
-give_message(struct sim_world *world, struct sim_stream *stream, const struct sim_message *message)
+hide_extensions(const struct sim_world *world, struct sim_message *message)
+{
+    static const char key[] = "\"mpreg_bridge\":{";
+    const struct sim_end *ends = message->stream->ends;
+    if ((world->hosts[ends[0].host].is_released || world->hosts[ends[1].host].is_released) &&
+        span_starts_with(span_from(message->bytes, message->size), SPAN("{\"role\":\"server\""))) {
+        char *found = memmem(message->bytes, message->size, key, strlen(key));
+        if (found != NULL) {
+            found[1] = '_';
+        }
+    }
+}
+
+static void
+give_message(struct sim_world *world, struct sim_stream *stream, struct sim_message *message)
 {
     const struct sim_end *end = &stream->ends[message->to];
     struct span bytes = span_from(message->bytes, message->size);
@@ -430,6 +450,11 @@ give_message(struct sim_world *world, struct sim_stream *stream, const struct si
         sim_unread_hears(world, stream, bytes);
         return;
     }
+    if (bytes.size > stream->pipes[message->to].receive_max) {
+        sim_world_reset(world, stream);
+        return;
+    }
+    hide_extensions(world, message);
     struct event event = {
         .kind = EVENT_MESSAGE,
         .port = stream->port,
@@ -682,7 +707,9 @@ wake(struct sim_world *world, struct sim_host *host)
         sim_world_start(world, host);
     } else if (host->finished) {
         sim_world_crash(world, host);
-        host->restart_at = world->now_ns + prng_below(&world->prng, 10 * SEC_NS);
+        if (world->scenario == NULL) {
+            host->restart_at = world->now_ns + prng_below(&world->prng, 10 * SEC_NS);
+        }
     } else {
         sim_world_wake(world, host);
     }
@@ -770,11 +797,13 @@ sim_world_crash(struct sim_world *world, struct sim_host *host)
     host->alive = false;
     host->deadline = UINT64_MAX;
     node_free(host->node);
+    sim_server_free(host->server);
     bridge_free(host->bridge);
     if (host->is_bridge && world->scenario == NULL) {
         sim_reload_died(world, host);
     }
     host->node = NULL;
+    host->server = NULL;
     host->bridge = NULL;
     LIST_EACH (link, &world->streams) {
         struct sim_stream *stream = CONTAINER_OF(link, struct sim_stream, link);
@@ -827,6 +856,8 @@ sim_world_start(struct sim_world *world, struct sim_host *host)
         if (world->scenario == NULL) {
             sim_reload_started(world, host);
         }
+    } else if (host->is_server) {
+        host->server = sim_server_create(world, host);
     } else {
         host->node_config.member.instance_id = span_from_text(host->instance);
         host->node = node_create(&host->node_config, key, seed, &host->log);

@@ -39,6 +39,7 @@
 
 struct sim_world;
 struct sim_host;
+struct sim_server;
 
 enum sim_end_kind {
     SIM_END_HOST = 0,
@@ -108,6 +109,7 @@ struct sim_pipe {
     bool tells_drained;
     size_t until_drained; /* unsent bytes up to the last send with tell_drained */
     uint64_t free_at;
+    size_t receive_max; /* of one message within a cluster */
 };
 
 /* ends[0] is who dialed. */
@@ -195,6 +197,8 @@ struct sim_host {
     uint32_t index;
     uint32_t federation;
     bool is_bridge;
+    bool is_server;    /* a node that runs sim_server.h instead of our engine */
+    bool is_released;  /* a node that negotiates no extensions, like those before 0.3.0 */
     bool calls_unread; /* has the habit of real servers, see sim_unread.c */
     bool alive;
     uint64_t life;     /* counts starts */
@@ -207,6 +211,8 @@ struct sim_host {
     bool finished;        /* it says that it is */
     struct node *node;
     struct bridge *bridge;
+    struct sim_server *server;
+    size_t snapshot_padding; /* of a server: bytes that stand for a large catalog */
     struct log log;
     char url[SIM_TEXT_MAX];
     char link_address[SIM_TEXT_MAX];

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * sim_server.h - a server with the habits of the reference (docs/cluster-protocol.md). It shares only the wire codec with
+ * our engines.
+ *
+ *   - While it runs a call, it reads nothing more from the call's connection. Clients are exempt, as if each of their calls
+ *     had a connection of its own.
+ *   - It caches each route for 30 s, also "not found", and repeats no call.
+ *   - It chooses the provider with the lowest reported load, then the lowest node id. It does not prefer itself.
+ *   - Of its own functions with one name, it runs the highest version that fits, whatever their resources.
+ *   - It sends its whole catalog in one message, and keeps the entries of a lost peer until they expire.
+ *   - It calls only on connections that it dialed, and accepts 1 MiB there.
+ */
+#ifndef TESTS_SIM_SIM_SERVER_H
+#define TESTS_SIM_SIM_SERVER_H
+
+#include "tests/sim/sim_world.h"
+
+/* It has the functions and seeds of host->node_config. */
+struct sim_server *sim_server_create(struct sim_world *world, const struct sim_host *host);
+/* NULL is allowed. */
+void sim_server_free(struct sim_server *server);
+
+const struct actions *sim_server_step(
+    struct sim_server *server, const struct event *event, struct now now);
+struct instant sim_server_deadline(const struct sim_server *server);
+
+#endif
