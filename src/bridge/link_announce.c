@@ -2,15 +2,15 @@
 /*
  * link_announce.c - what a link is told: exports that changed wait in the RIB until a flush sends them in batches,
  * withdrawals first. At the beginning of a session, and when the far side asks for it, everything is told, and then
- * END_OF_SYNC. A congested connection is left alone until it drains.
+ * END_OF_SYNC. Batches are composed only as fast as the link sends them.
  */
 #include "bridge/link_announce.h"
 
 #include "bridge/link_port.h"
 #include "core/limits.h"
 
-/* Batches that one step may send; the rest follows with the next tick, at once. */
-#define FLUSH_BATCHES_MAX 4u
+/* After so many routes a step begins no further batch; the rest follows with the next tick, at once. */
+#define FLUSH_ROUTES_MAX (4 * LINK_BATCH_MAX)
 
 /* Where a batch of announcements ends although it may hold more of them. */
 #define ANNOUNCE_SIZE_MAX ((size_t)1024 * 1024)
@@ -25,16 +25,16 @@
 /* Everything is told again at most so often, however often a neighbour asks. */
 #define AGAIN_PAUSE_NS (1 * SEC_NS)
 
-/* false: no memory. A numbered frame that cannot be sent leaves a gap in the sequence. */
+/* The session writes the real number when the frame leaves. */
+#define SEQUENCE_UNSET 1u
+
+/* false: no memory, and the far side's table is incomplete. */
 static bool
-send_composed(struct bridge *bridge, uint32_t link, struct now now)
+send_composed(struct bridge *bridge, uint32_t link, uint32_t route_count, struct now now)
 {
-    uint64_t lost = bridge->actions.lost;
-    struct span frame = bridge_composed(bridge);
-    if (frame.size > 0) {
-        link_session_send_numbered(&bridge->ports[link].session, &frame, 1, now, &bridge->actions);
-    }
-    return bridge->actions.lost == lost;
+    return !bridge->out.overflowed &&
+           link_session_send_table(&bridge->ports[link].session, buf_span(&bridge->out),
+               route_count, now, &bridge->actions);
 }
 
 static bool
@@ -50,21 +50,22 @@ flush_withdrawals(struct bridge *bridge, uint32_t link, uint64_t *route_ids, str
         rib_export_done(bridge->rib, exported, 0);
     }
     struct link_withdraw withdraw = {
-        .sequence = link_session_next_sequence(&port->session),
+        .sequence = SEQUENCE_UNSET,
         .route_ids = route_ids,
         .route_count = count,
     };
     buf_reset(&bridge->out);
     link_encode_withdraw(&bridge->out, &withdraw);
     port->stats.withdrawn += count;
-    return send_composed(bridge, link, now);
+    return send_composed(bridge, link, count, now);
 }
 
 /* One batch of announcements while it is made. */
 struct announcing {
-    struct link_route routes[LINK_BATCH_MAX];
-    struct rib_export *exports[LINK_BATCH_MAX];
-    uint64_t digests[LINK_BATCH_MAX];
+    uint32_t count_max;
+    struct link_route *routes;
+    struct rib_export *exports[LINK_LARGE_BATCH_MAX];
+    uint64_t digests[LINK_LARGE_BATCH_MAX];
 };
 
 static bool
@@ -74,7 +75,7 @@ flush_announcements(struct bridge *bridge, uint32_t link, struct announcing *bat
     uint32_t count = 0;
     struct rib_export *exported;
     size_t size = 0;
-    while (count < LINK_BATCH_MAX && size < ANNOUNCE_SIZE_MAX &&
+    while (count < batch->count_max && size < ANNOUNCE_SIZE_MAX &&
            (exported = rib_next_export(bridge->rib, link)) != NULL &&
            !rib_export_withdrawn(exported)) {
         batch->exports[count] = exported;
@@ -87,7 +88,7 @@ flush_announcements(struct bridge *bridge, uint32_t link, struct announcing *bat
         count++;
     }
     struct link_announce announce = {
-        .sequence = link_session_next_sequence(&port->session),
+        .sequence = SEQUENCE_UNSET,
         .routes = batch->routes,
         .route_count = count,
     };
@@ -97,22 +98,13 @@ flush_announcements(struct bridge *bridge, uint32_t link, struct announcing *bat
         rib_export_done(bridge->rib, batch->exports[i], batch->digests[i]);
     }
     port->stats.announced += count;
-    return send_composed(bridge, link, now);
+    return send_composed(bridge, link, count, now);
 }
 
 static bool
 may_announce(const struct link_port *port)
 {
-    switch (port->session.state) {
-    case LINK_DOWN:
-    case LINK_GREETING:
-        return false;
-    case LINK_SYNCING:
-    case LINK_UP:
-    case LINK_DRAINING:
-        return !port->congested;
-    }
-    return false;
+    return link_session_wants_table(&port->session) && !port->congested;
 }
 
 /* When our cluster is taken for known, if nothing more is heard of it. */
@@ -159,31 +151,33 @@ send_end_of_sync(struct bridge *bridge, uint32_t link, struct now now)
 {
     struct link_port *port = &bridge->ports[link];
     const struct link_end_of_sync end = {
-        .sequence = link_session_next_sequence(&port->session),
+        .sequence = SEQUENCE_UNSET,
         .refresh = port->end_of_sync_refresh,
     };
     port->end_of_sync_due = false;
     port->session.has_table = true;
     buf_reset(&bridge->out);
     link_encode_end_of_sync(&bridge->out, &end);
-    return send_composed(bridge, link, now);
+    return send_composed(bridge, link, 0, now);
 }
 
 static bool
 flush(struct bridge *bridge, uint32_t link, struct now now)
 {
     struct link_port *port = &bridge->ports[link];
-    struct announcing *batch = arena_take(&bridge->arena, sizeof(*batch));
-    uint64_t *route_ids = arena_take(&bridge->arena, LINK_BATCH_MAX * sizeof(*route_ids));
-    if (batch == NULL || route_ids == NULL) {
+    struct announcing batch;
+    uint64_t route_ids[LINK_BATCH_MAX];
+    batch.count_max = link_session_batch_max(&port->session, now.mono);
+    batch.routes = arena_take_raw(&bridge->arena, batch.count_max * sizeof(*batch.routes));
+    if (batch.routes == NULL) {
         return false;
     }
     struct rib_export *exported;
-    for (uint32_t i = 0; i < FLUSH_BATCHES_MAX && may_announce(port) &&
+    for (uint32_t i = 0; i * batch.count_max < FLUSH_ROUTES_MAX && may_announce(port) &&
                          (exported = rib_next_export(bridge->rib, link)) != NULL;
          i++) {
         bool sent = rib_export_withdrawn(exported) ? flush_withdrawals(bridge, link, route_ids, now)
-                                                   : flush_announcements(bridge, link, batch, now);
+                                                   : flush_announcements(bridge, link, &batch, now);
         if (!sent) {
             return false;
         }

@@ -11,6 +11,21 @@ link_calls_body_max(const struct bridge *bridge, uint32_t link)
     return link_session_frame_size_max(&bridge->ports[link].session) - FRAME_SLACK;
 }
 
+/* Returns false. */
+static bool
+refuse_overloaded(struct bridge *bridge, uint32_t link, enum call_side side, struct span text,
+    struct call_error *error)
+{
+    bridge->ports[link].session.stats.traffic.calls_refused++;
+    *error = (struct call_error){
+        .code = CALL_OVERLOADED,
+        .side = side,
+        .text = text,
+        .hop = bridge->config.name,
+    };
+    return false;
+}
+
 bool
 link_calls_accepts(struct bridge *bridge, uint32_t link, size_t args_size, struct call_error *error)
 {
@@ -25,64 +40,88 @@ link_calls_accepts(struct bridge *bridge, uint32_t link, size_t args_size, struc
                                : SPAN("the link to the federation that serves it is down");
         return false;
     }
-    if (port->congested) {
-        error->code = CALL_OVERLOADED;
-        error->text = SPAN("the link cannot take more calls right now; try again");
-        return false;
-    }
     if (args_size > link_calls_body_max(bridge, link)) {
         error->code = CALL_PAYLOAD_TOO_LARGE;
         error->text = SPAN("the arguments are larger than the far bridge takes");
         return false;
     }
-    return true;
+    return (!port->congested && link_session_has_room(&port->session, args_size)) ||
+           refuse_overloaded(bridge, link, CALL_NEAR,
+               SPAN("the link cannot take more calls right now; try again"), error);
+}
+
+bool
+link_calls_in_time(struct bridge *bridge, uint32_t link, size_t args_size, struct instant deadline,
+    struct call_error *error)
+{
+    return link_session_admits_call(
+               &bridge->ports[link].session, args_size, deadline, bridge->now.mono) ||
+           refuse_overloaded(bridge, link, CALL_NEAR,
+               SPAN("the link cannot carry the call in time; it was not executed"), error);
+}
+
+bool
+link_calls_can_reply(
+    struct bridge *bridge, uint32_t link, const struct link_call *call, struct call_error *error)
+{
+    return link_session_admits_reply(&bridge->ports[link].session, call, bridge->now.mono) ||
+           refuse_overloaded(bridge, link, CALL_FAR,
+               SPAN("the link cannot carry the result in time; the call was not executed"), error);
+}
+
+bool
+link_calls_is_silent(const struct bridge *bridge, uint32_t link)
+{
+    return link_session_is_silent(&bridge->ports[link].session, bridge->now.mono);
 }
 
 bool
 link_calls_usable(const struct bridge *bridge, uint32_t link)
 {
     const struct link_port *port = &bridge->ports[link];
-    return link_session_carries_calls(&port->session) && !port->congested;
+    return link_session_carries_calls(&port->session) && !port->congested &&
+           link_session_has_room(&port->session, 0);
+}
+
+/* A step that only passes a call on does not review the link's timers, and sending may have set one. */
+static void
+note_sent(struct bridge *bridge, uint32_t link)
+{
+    struct link_port *port = &bridge->ports[link];
+    struct instant at = link_session_send_deadline(&port->session);
+    bridge_touch(bridge, link);
+    if (at.ns < (uint64_t)port->due.at &&
+        !heap_set(&bridge->looking.due, &port->due, (int64_t)at.ns)) {
+        bridge->looking.unordered = true;
+    }
 }
 
 void
 link_calls_send(struct bridge *bridge, uint32_t link, const struct link_call *call)
 {
-    buf_reset(&bridge->out);
-    link_encode_call_head(&bridge->out, call);
-    const struct span parts[] = { bridge_composed(bridge), call->args, call->kwargs };
-    bridge_touch(bridge, link);
-    /* Without memory for its head a frame is not sent, and gets no number. */
-    if (parts[0].size > 0) {
-        link_session_send_numbered(
-            &bridge->ports[link].session, parts, COUNT_OF(parts), bridge->now, &bridge->actions);
-    }
+    link_session_send_call(&bridge->ports[link].session, call, bridge->now, &bridge->actions);
+    note_sent(bridge, link);
 }
 
 void
 link_calls_reply(struct bridge *bridge, uint32_t link, const struct link_reply *reply)
 {
-    buf_reset(&bridge->out);
-    link_encode_reply_head(&bridge->out, reply);
-    struct span head = bridge_composed(bridge);
-    bridge_touch(bridge, link);
-    if (head.size > 0) {
-        link_session_send_reply(
-            &bridge->ports[link].session, head, reply->body, bridge->now, &bridge->actions);
-    }
+    link_session_send_reply(&bridge->ports[link].session, reply, bridge->now, &bridge->actions);
+    note_sent(bridge, link);
 }
 
-void
-link_calls_reply_error(
-    struct bridge *bridge, uint32_t link, uint64_t call_id, const struct call_error *error)
+bool
+link_calls_cancel(struct bridge *bridge, uint32_t link, uint64_t call_id)
 {
-    struct link_reply reply = {
-        .call_id = call_id,
-        .status = LINK_REPLY_ERROR,
-        .code = (uint16_t)error->code,
-        .rule = error->rule,
-        .body = error->text,
-    };
-    bridge->ports[link].stats.from_link.by_result[call_result_index(error->code)]++;
-    link_calls_reply(bridge, link, &reply);
+    bool unsent =
+        link_session_cancel(&bridge->ports[link].session, call_id, bridge->now, &bridge->actions);
+    note_sent(bridge, link);
+    return unsent;
+}
+
+bool
+link_calls_is_unsent(const struct bridge *bridge, uint32_t link, uint64_t call_id)
+{
+    return link_queue_find(&bridge->ports[link].session.sender.queue, LINK_FRAME_CALL, call_id) !=
+           NULL;
 }

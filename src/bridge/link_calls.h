@@ -8,14 +8,24 @@
 /* Whether a call may be sent now; if not, *error says why. */
 bool link_calls_accepts(
     struct bridge *bridge, uint32_t link, size_t args_size, struct call_error *error);
-/* The same for a link that is one of several. */
+/* Admission by delay: whether the call can cross the link before its deadline. A refusal is no fault of the function. */
+bool link_calls_in_time(struct bridge *bridge, uint32_t link, size_t args_size,
+    struct instant deadline, struct call_error *error);
+/* Likewise for the result of a call of the far side, before it runs. */
+bool link_calls_can_reply(
+    struct bridge *bridge, uint32_t link, const struct link_call *call, struct call_error *error);
+/* An answer of the far bridge is overdue. The link still accepts calls, but any other link is better. */
+bool link_calls_is_silent(const struct bridge *bridge, uint32_t link);
+/* link_calls_accepts() for a link that is one of several. */
 bool link_calls_usable(const struct bridge *bridge, uint32_t link);
 /* Bytes of arguments or of a result that the far side takes in one frame. */
 size_t link_calls_body_max(const struct bridge *bridge, uint32_t link);
 
 void link_calls_send(struct bridge *bridge, uint32_t link, const struct link_call *call);
 void link_calls_reply(struct bridge *bridge, uint32_t link, const struct link_reply *reply);
-void link_calls_reply_error(
-    struct bridge *bridge, uint32_t link, uint64_t call_id, const struct call_error *error);
+
+/* The call has ended or left the link without its reply. true: it was still queued, so it has not run and will not. */
+bool link_calls_cancel(struct bridge *bridge, uint32_t link, uint64_t call_id);
+bool link_calls_is_unsent(const struct bridge *bridge, uint32_t link, uint64_t call_id);
 
 #endif

@@ -78,7 +78,8 @@ static bool
 is_drained(const struct link_port *port, struct now now)
 {
     uint64_t calls = port->stats.to_link.in_flight + port->stats.from_link.in_flight;
-    return calls == 0 || !link_session_is_greeted(&port->session) ||
+    bool calls_ended = calls == 0 || !link_session_is_greeted(&port->session);
+    return (calls_ended && link_session_is_flushed(&port->session)) ||
            instant_reached(port->drain_by, now.mono);
 }
 

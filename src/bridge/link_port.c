@@ -11,6 +11,7 @@
 #include "bridge/calls_out.h"
 #include "bridge/far_calls.h"
 #include "bridge/link_announce.h"
+#include "bridge/link_calls.h"
 #include "bridge/link_damping.h"
 #include "bridge/link_hear.h"
 #include "bridge/link_report.h"
@@ -23,7 +24,7 @@
 
 /*
  * A neighbour that sends more updates than it may is not heard for so long at most: its pings and calls must get through.
- * So one frame of updates comes in that time, however low the rate.
+ * So LINK_BATCH_MAX updates come in that time, however low the rate.
  */
 #define UPDATE_PAUSE_MAX_NS (500 * MS_NS)
 
@@ -53,12 +54,50 @@ slow_down(struct bridge *bridge, uint32_t link, uint32_t count, struct now now)
     if (bucket == NULL) {
         return;
     }
-    token_bucket_spend(bucket, count, now.mono, UPDATE_PAUSE_MAX_NS);
+    uint32_t batches = (count + LINK_BATCH_MAX - 1) / LINK_BATCH_MAX;
+    token_bucket_spend(bucket, count, now.mono, batches * UPDATE_PAUSE_MAX_NS);
     uint64_t pause_ns = token_bucket_wait_ns(bucket, now.mono);
     if (pause_ns > 0) {
         link_session_pause(&port->session, pause_ns, &bridge->actions);
         port->stats.update_pauses++;
     }
+}
+
+static void
+refuse_call(struct bridge *bridge, uint32_t link, uint64_t call_id, uint64_t route_id,
+    const struct call_error *error)
+{
+    const struct far_call refused = {
+        .link = link,
+        .call_id = call_id,
+        .route_id = route_id,
+        .started_at = bridge->now.mono,
+    };
+    far_calls_tell_error(bridge, &refused, error);
+}
+
+static void
+take_call(struct bridge *bridge, uint32_t link, const struct link_call *call, struct now now)
+{
+    struct call_error error;
+    bridge->looking.is_call = true;
+    if (link_calls_can_reply(bridge, link, call, &error)) {
+        calls_in_serve(bridge, link, call, now);
+    } else {
+        refuse_call(bridge, link, call->call_id, call->route_id, &error);
+    }
+}
+
+static void
+take_bad_call(struct bridge *bridge, uint32_t link, const struct link_reply *reply)
+{
+    const struct call_error error = {
+        .code = call_code_from_wire(reply->code),
+        .side = CALL_FAR,
+        .text = reply->body,
+        .hop = bridge->config.name,
+    };
+    refuse_call(bridge, link, reply->call_id, 0, &error);
 }
 
 static void
@@ -156,6 +195,18 @@ begin(struct bridge *bridge, uint32_t link, const struct link_hello *hello, stru
     link_report_begin(bridge, link);
 }
 
+static void
+resume(struct bridge *bridge, uint32_t link)
+{
+    struct link_port *port = &bridge->ports[link];
+    port->interrupted = false;
+    link_hear_resumed(bridge, link);
+    link_report_again(bridge, link);
+    if (bridge->stopping || port->wish == LINK_WISH_DRAIN) {
+        link_session_drain(&port->session, &bridge->actions);
+    }
+}
+
 /* What a link that is to go announces would only have to be taken back. */
 static bool
 is_deaf_to(const struct bridge *bridge, uint32_t link, enum link_delivery_kind kind)
@@ -169,7 +220,8 @@ static bool
 concerns_one_link(enum link_delivery_kind kind)
 {
     return kind == LINK_DELIVERS_NOTHING || kind == LINK_DELIVERS_CALL ||
-           kind == LINK_DELIVERS_REPLY || kind == LINK_DELIVERS_TABLE;
+           kind == LINK_DELIVERS_REPLY || kind == LINK_DELIVERS_BAD_CALL ||
+           kind == LINK_DELIVERS_CANCEL || kind == LINK_DELIVERS_TABLE;
 }
 
 static void
@@ -208,8 +260,12 @@ act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *deliver
         link_report_hear(bridge, link, &frame->report, now);
         break;
     case LINK_DELIVERS_CALL:
-        bridge->looking.is_call = true;
-        calls_in_serve(bridge, link, &frame->call, now);
+        take_call(bridge, link, &frame->call, now);
+        break;
+    case LINK_DELIVERS_BAD_CALL:
+        take_bad_call(bridge, link, &frame->reply);
+        break;
+    case LINK_DELIVERS_CANCEL:
         break;
     case LINK_DELIVERS_REPLY:
         take_reply(bridge, link, &frame->reply, now);
@@ -222,9 +278,7 @@ act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *deliver
         bridge->ports[link].interrupted = true;
         break;
     case LINK_DELIVERS_RESUMED:
-        bridge->ports[link].interrupted = false;
-        link_hear_resumed(bridge, link);
-        link_report_again(bridge, link);
+        resume(bridge, link);
         break;
     case LINK_DELIVERS_DOWN:
         link_damping_flap(bridge, link, now);
@@ -237,6 +291,8 @@ void
 link_port_flush(struct bridge *bridge, uint32_t link, struct now now)
 {
     struct link_session *session = &bridge->ports[link].session;
+    session->link_count = bridge->config.link_count;
+    session->limits_updates = update_bucket(bridge, link) != NULL;
     if (!link_announce_flush(bridge, link, now)) {
         /* The next session, which comes after a pause, announces everything anew. */
         struct link_delivery delivery = { .kind = LINK_DELIVERS_NOTHING };

@@ -68,7 +68,6 @@ struct link_identity {
     struct span federation;
     struct span bridge;
     struct wall certificate_end;
-    bool shared; /* several bridges may have this identity, so `bridge` is only a label */
 };
 
 /* Bytes have arrived on a link, perhaps only part of a frame. The counters are the socket's; 0 where unknown. */
@@ -94,6 +93,7 @@ struct event {
     uint32_t worker;     /* EVENT_WORKER_…: index of the worker in the configuration */
     struct span address; /* the far end's network address, for logs */
     struct link_identity identity;
+    bool for_good;           /* EVENT_STOP: no restart follows */
     bool success;            /* EVENT_RESULT */
     uint64_t retry_after_ns; /* EVENT_REFUSED: the far side asks for this pause; 0: for none */
 };
@@ -121,6 +121,7 @@ struct action {
     uint64_t timeout_ns;
     struct span address; /* ACTION_DIAL: ws://host:port, wss://host:port, or host:port for a link */
     struct span link;    /* ACTION_DIAL on PORT_LINK: the link's name */
+    struct span after;   /* ACTION_DIAL on PORT_CLUSTER: see ws_dial_config */
     struct span reason;
     struct span function;
     struct span args;                  /* a JSON array */

@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "bridge/link/link_session.h"
+#include "host/link/link_zstd.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/link_frames.h"
 
@@ -151,6 +152,8 @@ check_delivery(struct world *world)
         break;
     case LINK_DELIVERS_CALL:
     case LINK_DELIVERS_REPLY:
+    case LINK_DELIVERS_BAD_CALL:
+    case LINK_DELIVERS_CANCEL:
         world->delivered++;
         CHECK(world->greeted);
         break;
@@ -261,11 +264,16 @@ static void
 step(struct world *world, const struct event *event)
 {
     begin(world);
-    size_t missing = world->session.fragments.missing;
+    bool is_piece = world->greeted && conn_equal(event->conn, world->session.conn) &&
+                    event->bytes.size > LINK_FRAME_HEADER_SIZE &&
+                    (link_frame_type_of(event->bytes.data) == LINK_FRAME_FRAGMENT ||
+                        link_frame_type_of(event->bytes.data) == LINK_FRAME_SEGMENT);
     link_session_step(&world->session, event, world->now, &world->actions, &world->delivery);
-    /* A fragment before the last has a number, and delivers nothing. */
-    world->delivered +=
-        world->session.fragments.missing != missing && world->session.fragments.missing > 0;
+    /* A piece before the last has a number, and delivers nothing. */
+    world->delivered += is_piece && world->delivery.kind == LINK_DELIVERS_NOTHING;
+    if (is_piece && world->delivery.kind == LINK_DELIVERS_ANNOUNCE) {
+        world->delivery.frame.announce.sequence = world->delivered + 1; /* its own is ignored */
+    }
     settle(world);
 }
 
@@ -276,7 +284,7 @@ tick(struct world *world)
     step(world, &event);
     if (instant_reached(link_session_deadline(&world->session), world->now.mono)) {
         /* A greeting failed, and what it would have gone on with is over: two ends, one a step. */
-        CHECK(world->suspended);
+        CHECK(world->suspended || world->session.sender.overflowed);
         step(world, &event);
     }
     CHECK(!instant_reached(link_session_deadline(&world->session), world->now.mono));
@@ -368,6 +376,7 @@ draw_hello(struct world *world)
             .federation = SPAN("eu"),
             .bridge = world->session.far.bridge.size > 0 ? world->session.far.bridge : SPAN("x"),
             .session = 1u + pick % 2,
+.features = pick / 4u,
             .keepalive_ns = (uint64_t)pick * SEC_NS,
         },
     };
@@ -401,24 +410,69 @@ static const struct span halves[] = { { (const uint8_t *)"\0\0\0\x15\7\0\0\0\0\0
                        "7",
         13 } };
 
+static const struct span far_path[] = { { (const uint8_t *)"eu", 2 } };
+static const struct link_route route = {
+    .advertisement = {
+        .identity = {
+            .name = { (const uint8_t *)"f", 1 },
+            .function_id = { (const uint8_t *)"f", 1 },
+            .version_text = { (const uint8_t *)"1", 1 },
+        },
+        .origin = { (const uint8_t *)"eu", 2 },
+        .path = { .items = far_path, .count = 1 },
+    },
+};
+
+/* Mostly of the REPLY in `halves`: one half, or all of it as a Zstandard frame. */
+static struct link_frame
+draw_segment(struct world *world)
+{
+    static uint8_t block[64];
+    uint8_t reply[29];
+    memcpy(reply, halves[0].data, halves[0].size);
+    memcpy(&reply[halves[0].size], halves[1].data, halves[1].size);
+    uint8_t pick = next_byte(world);
+    uint8_t odd = next_byte(world);
+    struct link_segment segment = {
+        .call_id = 1,
+        .message_size = odd < 200 ? sizeof(reply) : UINT32_C(1) << odd % 32,
+        .message_type = odd % 16 == 15 ? LINK_FRAME_CALL : LINK_FRAME_REPLY,
+        .lane = pick / 25,
+        .kind = (enum link_segment_kind)(pick % 4),
+    };
+    if (odd % 4 == 3) {
+        segment.data =
+            span_part(world->input, 0, world->input.size < odd ? world->input.size : odd);
+    } else if (segment.kind == LINK_SEGMENT_PLAIN) {
+        segment.data = halves[odd % 2];
+    } else if (segment.kind != LINK_SEGMENT_ABORT) {
+        segment.data = span_from(
+            block, link_zstd.compress(span_from(reply, sizeof(reply)), block, sizeof(block)));
+    }
+    return (struct link_frame){ .type = LINK_FRAME_SEGMENT, .segment = segment };
+}
+
+static struct link_frame
+draw_mark(struct world *world)
+{
+    uint8_t pick = next_byte(world);
+    struct link_mark mark = {
+        .features = pick / 16, .is_echo = pick % 2 == 0, .calls_done = pick % 3 == 0
+    };
+    mark.received = pick % 8 < 4 ? world->session.stats.sequence_sent
+                                 : world->session.stats.sequence_acked + pick % 2;
+    mark.clock_ns = UINT64_C(1) << next_byte(world) % 64;
+    mark.echoed_ns = (UINT64_C(1) << next_byte(world) % 40) - 1;
+    mark.in_flight = UINT32_MAX >> next_byte(world) % 32;
+    return (struct link_frame){ .type = LINK_FRAME_MARK, .mark = mark };
+}
+
 static struct link_frame
 draw_frame(struct world *world)
 {
     static const uint64_t route_ids[] = { 1, 2 };
-    static const struct span path[] = { { (const uint8_t *)"eu", 2 } };
-    static const struct link_route route = {
-        .advertisement = {
-            .identity = {
-                .name = { (const uint8_t *)"f", 1 },
-                .function_id = { (const uint8_t *)"f", 1 },
-                .version_text = { (const uint8_t *)"1", 1 },
-            },
-            .origin = { (const uint8_t *)"eu", 2 },
-            .path = { .items = path, .count = 1 },
-        },
-    };
     uint8_t pick = next_byte(world);
-    struct link_frame frame = { .type = (enum link_frame_type)(pick % (LINK_FRAME_FRAGMENT + 1)) };
+    struct link_frame frame = { .type = (enum link_frame_type)(pick % (LINK_FRAME_CANCEL + 1)) };
     switch (frame.type) {
     case LINK_FRAME_HELLO:
         return draw_hello(world);
@@ -440,7 +494,7 @@ draw_frame(struct world *world)
         frame.sequence = 1u + next_byte(world) % 4;
         break;
     case LINK_FRAME_CALL:
-        frame.call = (struct link_call){ .path = { .items = path, .count = 1 } };
+        frame.call = (struct link_call){ .path = { .items = far_path, .count = 1 } };
         break;
     case LINK_FRAME_PING:
         frame.ping = (struct link_ping){ .number = pick, .has_table = pick % 2 == 0 };
@@ -454,6 +508,13 @@ draw_frame(struct world *world)
         break;
     case LINK_FRAME_FRAGMENT:
         frame.fragment = halves[next_byte(world) % 2];
+        break;
+    case LINK_FRAME_SEGMENT:
+        return draw_segment(world);
+    case LINK_FRAME_MARK:
+        return draw_mark(world);
+    case LINK_FRAME_CANCEL:
+        frame.cancel = next_byte(world) % 4;
         break;
     case LINK_FRAME_REPORT:
         frame.report = (struct link_report){ .accepted = pick };
@@ -534,7 +595,7 @@ stranger_speaks(struct world *world)
     CHECK(world->actions.count == 0);
 }
 
-/* A withdrawal, or a call of some size. */
+/* A withdrawal, a cancellation, or a call or reply of some size. */
 static void
 send_numbered(struct world *world, uint8_t pick)
 {
@@ -544,20 +605,36 @@ send_numbered(struct world *world, uint8_t pick)
     if (!link_session_is_greeted(session) && !link_session_is_suspended(session)) {
         return;
     }
-    struct link_frame frame = { .type = LINK_FRAME_CALL,
-        .call = { .path = { .items = path, .count = 1 }, .args = { world->input.data, pick } } };
-    if (pick % 2 == 0 || world->input.size < pick) {
-        frame = (struct link_frame){
-            .type = LINK_FRAME_WITHDRAW,
-            .withdraw = { .sequence = link_session_next_sequence(session),
-                .route_ids = route_ids,
-                .route_count = 1 },
+    static const uint8_t zeros[80000];
+    uint8_t id = next_byte(world);
+    struct span payload = span_from(zeros, (size_t)pick * (id + 50u));
+    if (pick % 4 == 0) {
+        const struct link_withdraw withdraw = {
+            .sequence = 1, .route_ids = route_ids, .route_count = 1
         };
+        buf_reset(&world->wire);
+        link_encode_withdraw(&world->wire, &withdraw);
+        CHECK(link_session_send_table(
+                  session, buf_span(&world->wire), 1, world->now, &world->actions) ||
+              world->poor);
+    } else if (pick % 4 == 1 || !link_session_has_room(session, payload.size)) {
+        link_session_cancel(session, id % 4, world->now, &world->actions);
+    } else if (pick % 4 == 2) {
+        const struct link_reply reply = {
+            .call_id = id % 4,
+            .body = payload,
+            .deadline = instant_after(world->now.mono, SEC_NS),
+        };
+        link_session_send_reply(session, &reply, world->now, &world->actions);
+    } else {
+        const struct link_call call = {
+            .call_id = id % 4,
+            .timeout_ms = id * 100u,
+            .path = { .items = path, .count = 1 },
+            .args = payload,
+        };
+        link_session_send_call(session, &call, world->now, &world->actions);
     }
-    buf_reset(&world->wire);
-    link_frames_encode(&world->wire, &frame);
-    struct span bytes = buf_span(&world->wire);
-    link_session_send_numbered(session, &bytes, 1, world->now, &world->actions);
 }
 
 static void
@@ -641,6 +718,8 @@ run_one(struct world *world)
     default:
         if (pick > 230) {
             starve(world);
+        } else if (pick > 128) {
+            step(world, &(struct event){ .kind = EVENT_DRAINED, .conn = world->session.conn });
         } else {
             begin(world);
             link_session_start(&world->session, world->now, &world->actions);
@@ -677,7 +756,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .greeting_timeout_ns = 5 * SEC_NS,
         .retry = { .base_ns = SEC_NS / 2, .cap_ns = 60 * SEC_NS, .stable_ns = 30 * SEC_NS },
         .resume_window_ns = pick % 3 * 10 * SEC_NS,
-        .resume_buffer_size = 512,
+        .resume_buffer_size = pick % 7 < 3 ? 512 : 0,
+        .bandwidth = pick % 11 == 0 ? 10000 : 0,
+        .compressor = pick % 13 < 9 ? &link_zstd : NULL,
         .fragment_size = pick % 5 == 0 ? 0 : LINK_FRAGMENT_SIZE,
     };
     link_session_init(&world.session, &config, &world.mem, &log, &world.prng);

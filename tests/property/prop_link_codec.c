@@ -186,6 +186,9 @@ draw_call(struct world *world, struct link_call *call)
         id[0] = draw_number(world);
         call->id = span_from(id, LINK_CALL_ID_SIZE);
     }
+    call->trace = draw_text(world, 0);
+    call->tracestate = call->trace.size > 0 ? draw_text(world, 0) : SPAN_NONE;
+    call->uncompressed = prng_chance(&world->prng, 300);
     call->args = draw_bytes(world);
     call->kwargs = draw_bytes(world);
 }
@@ -226,11 +229,37 @@ draw_report(struct world *world, struct link_report *report)
     report->routes = routes;
 }
 
+static void
+draw_segment(struct world *world, struct link_segment *segment)
+{
+    segment->call_id = draw_number(world);
+    segment->message_size = (uint32_t)draw_number(world) | LINK_FRAME_HEADER_SIZE;
+    segment->message_type = prng_chance(&world->prng, 500) ? LINK_FRAME_CALL : LINK_FRAME_REPLY;
+    segment->lane = (uint8_t)prng_below(&world->prng, LINK_LANES);
+    segment->timeout_ms = (uint32_t)draw_number(world);
+    segment->data = draw_bytes(world);
+    segment->kind = segment->data.size == 0
+                        ? LINK_SEGMENT_ABORT
+                        : (enum link_segment_kind)prng_below(&world->prng, LINK_SEGMENT_ABORT);
+}
+
+static void
+draw_mark(struct world *world, struct link_mark *mark)
+{
+    mark->received = draw_number(world);
+    mark->clock_ns = draw_number(world) % LINK_CLOCK_MAX;
+    mark->echoed_ns = draw_number(world) % LINK_CLOCK_MAX;
+    mark->in_flight = (uint32_t)draw_number(world);
+    mark->features = (uint8_t)draw_number(world);
+    mark->is_echo = prng_chance(&world->prng, 500);
+    mark->calls_done = prng_chance(&world->prng, 500);
+}
+
 static struct link_frame
 draw_frame(struct world *world)
 {
     struct link_frame frame = {
-        .type = (enum link_frame_type)prng_below(&world->prng, LINK_FRAME_FRAGMENT + 1),
+        .type = (enum link_frame_type)prng_below(&world->prng, LINK_FRAME_CANCEL + 1),
     };
     switch (frame.type) {
     case LINK_FRAME_READY:
@@ -254,6 +283,15 @@ draw_frame(struct world *world)
         break;
     case LINK_FRAME_FRAGMENT:
         frame.fragment = span_after(SPAN("any bytes\0\xff"), prng_below(&world->prng, 11));
+        break;
+    case LINK_FRAME_SEGMENT:
+        draw_segment(world, &frame.segment);
+        break;
+    case LINK_FRAME_MARK:
+        draw_mark(world, &frame.mark);
+        break;
+    case LINK_FRAME_CANCEL:
+        frame.cancel = draw_number(world);
         break;
     case LINK_FRAME_REPORT:
         draw_report(world, &frame.report);
@@ -455,7 +493,7 @@ static bool
 has_fields(enum link_frame_type type)
 {
     return type != LINK_FRAME_READY && type != LINK_FRAME_CALL && type != LINK_FRAME_REPLY &&
-           type != LINK_FRAME_FRAGMENT;
+           type != LINK_FRAME_FRAGMENT && type != LINK_FRAME_SEGMENT && type != LINK_FRAME_MARK;
 }
 
 static bool

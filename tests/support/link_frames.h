@@ -58,6 +58,22 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
     case LINK_FRAME_REPORT:
         link_encode_report(out, &frame->report);
         break;
+    case LINK_FRAME_SEGMENT: {
+        uint8_t head[LINK_SEGMENT_HEAD_SIZE];
+        link_encode_segment_head(head, &frame->segment);
+        buf_add(out, span_from(head, sizeof(head)));
+        buf_add(out, frame->segment.data);
+        break;
+    }
+    case LINK_FRAME_MARK: {
+        uint8_t bytes[LINK_MARK_SIZE];
+        link_encode_mark(bytes, &frame->mark);
+        buf_add(out, span_from(bytes, sizeof(bytes)));
+        break;
+    }
+    case LINK_FRAME_CANCEL:
+        link_encode_cancel(out, frame->cancel);
+        break;
     case LINK_FRAME_FRAGMENT: {
         uint8_t head[LINK_FRAME_HEADER_SIZE];
         link_encode_fragment_head(head, frame->fragment.size);
@@ -133,7 +149,9 @@ link_frames_same_call(const struct link_call *a, const struct link_call *b)
     return a->call_id == b->call_id && a->route_id == b->route_id &&
            a->timeout_ms == b->timeout_ms && a->hops_left == b->hops_left &&
            link_frames_same_list(&a->path, &b->path) && span_equal(a->id, b->id) &&
-           span_equal(a->args, b->args) && span_equal(a->kwargs, b->kwargs);
+           span_equal(a->trace, b->trace) && span_equal(a->tracestate, b->tracestate) &&
+           a->uncompressed == b->uncompressed && span_equal(a->args, b->args) &&
+           span_equal(a->kwargs, b->kwargs);
 }
 
 static inline bool
@@ -178,6 +196,21 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
         return link_frames_same_report(&a->report, &b->report);
     case LINK_FRAME_FRAGMENT:
         return span_equal(a->fragment, b->fragment);
+    case LINK_FRAME_SEGMENT:
+        return a->segment.call_id == b->segment.call_id &&
+               a->segment.message_size == b->segment.message_size &&
+               a->segment.lane == b->segment.lane &&
+               a->segment.message_type == b->segment.message_type &&
+               a->segment.kind == b->segment.kind &&
+               a->segment.timeout_ms == b->segment.timeout_ms &&
+               span_equal(a->segment.data, b->segment.data);
+    case LINK_FRAME_MARK:
+        return a->mark.received == b->mark.received && a->mark.clock_ns == b->mark.clock_ns &&
+               a->mark.echoed_ns == b->mark.echoed_ns && a->mark.in_flight == b->mark.in_flight &&
+               a->mark.features == b->mark.features && a->mark.is_echo == b->mark.is_echo &&
+               a->mark.calls_done == b->mark.calls_done;
+    case LINK_FRAME_CANCEL:
+        return a->cancel == b->cancel;
     case LINK_FRAME_ACK:
         return a->sequence == b->sequence;
     case LINK_FRAME_CALL:

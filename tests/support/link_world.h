@@ -265,19 +265,14 @@ hear_sequence(enum link_frame_type type, uint64_t sequence)
     hear(&frame);
 }
 
-/* A reply that nobody waits for, as the port would send it. Returns its number. */
+/* A reply that nobody waits for, as the port would send it. Returns the last number given to a frame. */
 static inline uint64_t
 send_numbered(void)
 {
     const struct link_reply reply = { .call_id = 1, .status = LINK_REPLY_OK, .body = SPAN("1") };
-    buf_reset(&wire);
-    link_encode_reply_head(&wire, &reply);
-    uint64_t number = link_session_next_sequence(&session);
-    const struct span parts[] = { buf_span(&wire), reply.body };
-    arena_reset(&arena);
-    actions_begin(&actions, &arena);
-    link_session_send_numbered(&session, parts, COUNT_OF(parts), now, &actions);
-    return number;
+    begin_step();
+    link_session_send_reply(&session, &reply, now, &actions);
+    return session.stats.sequence_sent;
 }
 
 static inline void

@@ -110,6 +110,8 @@ link_frame_is_numbered(enum link_frame_type type)
     case LINK_FRAME_CALL:
     case LINK_FRAME_REPLY:
     case LINK_FRAME_FRAGMENT:
+    case LINK_FRAME_SEGMENT:
+    case LINK_FRAME_CANCEL:
         return true;
     case LINK_FRAME_READY:
     case LINK_FRAME_HELLO:
@@ -120,6 +122,7 @@ link_frame_is_numbered(enum link_frame_type type)
     case LINK_FRAME_ERROR:
     case LINK_FRAME_REFRESH:
     case LINK_FRAME_REPORT:
+    case LINK_FRAME_MARK:
         return false;
     }
     return false;
@@ -159,6 +162,12 @@ link_frame_type_name(enum link_frame_type type)
         return "report";
     case LINK_FRAME_FRAGMENT:
         return "fragment";
+    case LINK_FRAME_SEGMENT:
+        return "segment";
+    case LINK_FRAME_MARK:
+        return "mark";
+    case LINK_FRAME_CANCEL:
+        return "cancel";
     }
     return "unknown";
 }

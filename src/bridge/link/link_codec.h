@@ -35,6 +35,13 @@
 
 /* Advertisements in one ANNOUNCE or route ids in one WITHDRAW. */
 #define LINK_BATCH_MAX 8u
+/* The same in an ANNOUNCE that is sent in segments. Larger batches compress better. */
+#define LINK_LARGE_BATCH_MAX 128u
+
+/* Messages that may be in transit in segments at one time, in each direction. */
+#define LINK_LANES 9u
+/* What a compressed block expands to, unless its message ends sooner. */
+#define LINK_BLOCK_SIZE ((size_t)128 * 1024)
 
 enum link_frame_type {
     LINK_FRAME_READY = 0, /* the transport's own: the acceptor has verified the dialer */
@@ -52,10 +59,16 @@ enum link_frame_type {
     LINK_FRAME_REFRESH,
     LINK_FRAME_REPORT,
     LINK_FRAME_FRAGMENT,
+    LINK_FRAME_SEGMENT,
+    LINK_FRAME_MARK,
+    LINK_FRAME_CANCEL,
 };
 
-/* Of HELLO: the sender takes FRAGMENT. */
-#define LINK_FEATURE_FRAGMENTS UINT64_C(1)
+/* What the sender of a HELLO or MARK accepts. */
+#define LINK_FEATURE_FRAGMENTS     UINT64_C(1) /* FRAGMENT */
+#define LINK_FEATURE_SEGMENTS      UINT64_C(2) /* SEGMENT, MARK and CANCEL */
+#define LINK_FEATURE_ZSTD          UINT64_C(4) /* compressed segments */
+#define LINK_FEATURE_LARGE_BATCHES UINT64_C(8) /* LINK_LARGE_BATCH_MAX */
 
 /* Bit n: nobody waits for frames of type n as for a call (host/link/link.h, patient_frames). */
 #define LINK_FRAMES_PATIENT ((1u << LINK_FRAME_ANNOUNCE) | (1u << LINK_FRAME_WITHDRAW))
@@ -168,7 +181,10 @@ enum link_reply_status {
     LINK_REPLY_ERROR,  /* code, side, rule, body: text: the call did not reach a function */
 };
 
-#define LINK_CODE_OVERLOADED 2005
+#define LINK_CODE_INVALID           1003
+#define LINK_CODE_DEADLINE_EXCEEDED 2003
+#define LINK_CODE_OVERLOADED        2005
+#define LINK_CODE_REMOTE_FAILED     2009
 
 struct link_reply {
     uint64_t call_id;
@@ -211,6 +227,41 @@ struct link_report {
     uint32_t route_count;
 };
 
+enum link_segment_kind {
+    LINK_SEGMENT_PLAIN = 0,
+    LINK_SEGMENT_BLOCK_PART, /* of a compressed block that continues */
+    LINK_SEGMENT_BLOCK_END,
+    LINK_SEGMENT_ABORT, /* the rest of the message will not come */
+};
+
+#define LINK_SEGMENT_HEAD_SIZE (LINK_FRAME_HEADER_SIZE + 20u)
+
+/* The next piece of a message: a whole CALL, REPLY or ANNOUNCE frame. */
+struct link_segment {
+    uint64_t call_id;
+    uint32_t message_size; /* uncompressed, with the frame header */
+    uint8_t lane;
+    enum link_frame_type message_type;
+    enum link_segment_kind kind;
+    uint32_t timeout_ms; /* of a CALL: what remained when this segment left */
+    struct span data;    /* empty only in LINK_SEGMENT_ABORT */
+};
+
+#define LINK_MARK_SIZE (LINK_FRAME_HEADER_SIZE + 30u)
+/* Sums and differences of such clocks fit in int64_t. */
+#define LINK_CLOCK_MAX (UINT64_C(1) << 60)
+
+/* An acknowledgement with a timestamp. The receiver echoes it at once, which measures the path. */
+struct link_mark {
+    uint64_t received;  /* as in ACK, but may be 0 */
+    uint64_t clock_ns;  /* since the sender began the session */
+    uint64_t echoed_ns; /* in an echo: clock_ns of the MARK that it answers */
+    uint32_t in_flight; /* unacknowledged bytes of the sender; an echo repeats the value */
+    uint8_t features;   /* the current LINK_FEATURE_ bits of the sender */
+    bool is_echo;
+    bool calls_done; /* the sender has received DRAIN, and has sent its last call */
+};
+
 /* One decoded frame. Spans borrow from the input, lists from the arena. */
 struct link_frame {
     enum link_frame_type type;
@@ -228,6 +279,9 @@ struct link_frame {
         struct link_report report;
         struct link_error error;
         struct span fragment; /* not empty */
+        struct link_segment segment;
+        struct link_mark mark;
+        uint64_t cancel; /* the call_id */
     };
 };
 
@@ -238,6 +292,10 @@ struct link_frame {
  * cluster scans them first.
  */
 MUST_CHECK enum link_result link_decode(
+    struct span bytes, struct arena *arena, struct link_frame *frame);
+
+/* The same for a message that was joined from segments. */
+MUST_CHECK enum link_result link_decode_joined(
     struct span bytes, struct arena *arena, struct link_frame *frame);
 
 /*
@@ -264,17 +322,32 @@ void link_encode_error(struct buf *out, const struct link_error *error);
 void link_encode_refresh(struct buf *out, uint64_t number);
 void link_encode_report(struct buf *out, const struct link_report *report);
 
-/* The head only: the frame is head, args, kwargs; and head, body. Their sizes are in the head. */
+/* The head only: the frame is head, args, kwargs; and head, body. Their sizes are in the head.
+ * A trace context or rule id that the receiver would refuse is left out. */
 void link_encode_call_head(struct buf *out, const struct link_call *call);
 void link_encode_reply_head(struct buf *out, const struct link_reply *reply);
 
 void link_encode_fragment_head(uint8_t head[LINK_FRAME_HEADER_SIZE], size_t payload_size);
+void link_encode_segment_head(
+    uint8_t head[LINK_SEGMENT_HEAD_SIZE], const struct link_segment *segment);
+void link_encode_mark(uint8_t frame[LINK_MARK_SIZE], const struct link_mark *mark);
+void link_encode_cancel(struct buf *out, uint64_t call_id);
 
-/*
- * CALL heads are patched when a call is sent again after a while: `frame` is a whole frame of any type. If it is a
- * CALL, so much of its time is over.
- */
-void link_call_shorten(uint8_t *frame, size_t size, uint64_t by_ms);
+/* The functions below take a whole frame that was encoded here. */
+static inline enum link_frame_type
+link_frame_type_of(const uint8_t *frame)
+{
+    return (enum link_frame_type)frame[sizeof(uint32_t)];
+}
+
+/* Write its sequence number, if its type has one. */
+void link_frame_set_sequence(uint8_t *frame, uint64_t sequence);
+
+/* Write the remaining time. false: it is neither a CALL nor a segment of one. */
+bool link_frame_set_timeout(uint8_t *frame, uint64_t timeout_ns);
+
+/* Cut off the payload of an expired CALL or REPLY; the REPLY becomes an error. Returns the frame's size. */
+size_t link_frame_expire(uint8_t *frame);
 
 /* Frames that both ends count, so that a session can go on over another connection: they come once and in order. */
 bool link_frame_is_numbered(enum link_frame_type type);

@@ -301,7 +301,8 @@ decode_route(struct span payload, struct arena *arena, struct link_route *route)
 }
 
 static enum link_result
-decode_announce(struct span payload, struct arena *arena, struct link_announce *announce)
+decode_announce(
+    struct span payload, uint32_t batch_max, struct arena *arena, struct link_announce *announce)
 {
     const struct field_set set = {
         .known = TAG_BIT(LINK_TAG_TABLE_SEQUENCE) | TAG_BIT(LINK_TAG_TABLE_ROUTE),
@@ -313,7 +314,7 @@ decode_announce(struct span payload, struct arena *arena, struct link_announce *
     if (!has(&fields, LINK_TAG_TABLE_ROUTE)) {
         fault(&fields, LINK_MISSING_FIELD);
     }
-    const struct span *items = take_repeated(&fields, LINK_TAG_TABLE_ROUTE, LINK_BATCH_MAX, arena);
+    const struct span *items = take_repeated(&fields, LINK_TAG_TABLE_ROUTE, batch_max, arena);
     if (items == NULL) {
         return fields.result;
     }
@@ -601,8 +602,10 @@ decode_call_path(struct cursor *cursor, struct arena *arena, uint32_t count, str
 static enum link_result
 decode_call_fields(struct span payload, struct link_call *call)
 {
-    const struct field_set set = { .known =
-                                       TAG_BIT(LINK_TAG_CALL_ID) | TAG_BIT(LINK_TAG_CALL_TRACE) };
+    const struct field_set set = {
+        .known = TAG_BIT(LINK_TAG_CALL_ID) | TAG_BIT(LINK_TAG_CALL_TRACE) |
+                 TAG_BIT(LINK_TAG_CALL_TRACESTATE) | TAG_BIT(LINK_TAG_CALL_UNCOMPRESSED),
+    };
     struct fields fields;
     read_fields(&fields, &set, payload);
     if (has(&fields, LINK_TAG_CALL_ID)) {
@@ -614,6 +617,10 @@ decode_call_fields(struct span payload, struct link_call *call)
     if (has(&fields, LINK_TAG_CALL_TRACE)) {
         call->trace = take_text(&fields, LINK_TAG_CALL_TRACE, LINK_TEXT_ANY);
     }
+    if (has(&fields, LINK_TAG_CALL_TRACESTATE) && call->trace.size > 0) {
+        call->tracestate = take_text(&fields, LINK_TAG_CALL_TRACESTATE, LINK_TEXT_ANY);
+    }
+    call->uncompressed = has(&fields, LINK_TAG_CALL_UNCOMPRESSED);
     return fields.result;
 }
 
@@ -695,7 +702,48 @@ decode_reply(struct span payload, struct link_reply *reply)
 }
 
 static enum link_result
-decode_payload(struct span payload, struct arena *arena, struct link_frame *frame)
+decode_segment(struct span payload, struct link_segment *segment)
+{
+    struct cursor cursor = cursor_over(payload);
+    segment->call_id = cursor_u64(&cursor);
+    segment->message_size = cursor_u32(&cursor);
+    uint8_t type = cursor_u8(&cursor);
+    segment->lane = cursor_u8(&cursor);
+    uint16_t kind = cursor_u16(&cursor);
+    segment->timeout_ms = cursor_u32(&cursor);
+    segment->data = cursor.rest;
+    if (cursor.failed || (segment->data.size == 0 && kind != LINK_SEGMENT_ABORT)) {
+        return LINK_TRUNCATED;
+    }
+    if ((type != LINK_FRAME_CALL && type != LINK_FRAME_REPLY && type != LINK_FRAME_ANNOUNCE) ||
+        segment->lane >= LINK_LANES || segment->message_size < LINK_FRAME_HEADER_SIZE ||
+        kind > LINK_SEGMENT_ABORT || (kind == LINK_SEGMENT_ABORT && segment->data.size > 0)) {
+        return LINK_BAD_FIELD;
+    }
+    segment->message_type = (enum link_frame_type)type;
+    segment->kind = (enum link_segment_kind)kind;
+    return LINK_OK;
+}
+
+static enum link_result
+decode_mark(struct span payload, struct link_mark *mark)
+{
+    struct cursor cursor = cursor_over(payload);
+    mark->received = cursor_u64(&cursor);
+    mark->clock_ns = cursor_u64(&cursor);
+    mark->echoed_ns = cursor_u64(&cursor);
+    mark->in_flight = cursor_u32(&cursor);
+    mark->features = cursor_u8(&cursor);
+    uint8_t flags = cursor_u8(&cursor);
+    mark->is_echo = (flags & LINK_MARK_ECHO) != 0;
+    mark->calls_done = (flags & LINK_MARK_CALLS_DONE) != 0;
+    return mark->clock_ns > LINK_CLOCK_MAX || mark->echoed_ns > LINK_CLOCK_MAX ? LINK_BAD_FIELD
+                                                                               : judge_end(&cursor);
+}
+
+static enum link_result
+decode_payload(
+    struct span payload, uint32_t batch_max, struct arena *arena, struct link_frame *frame)
 {
     switch (frame->type) {
     case LINK_FRAME_READY:
@@ -703,7 +751,7 @@ decode_payload(struct span payload, struct arena *arena, struct link_frame *fram
     case LINK_FRAME_HELLO:
         return decode_hello(payload, &frame->hello);
     case LINK_FRAME_ANNOUNCE:
-        return decode_announce(payload, arena, &frame->announce);
+        return decode_announce(payload, batch_max, arena, &frame->announce);
     case LINK_FRAME_WITHDRAW:
         return decode_withdraw(payload, arena, &frame->withdraw);
     case LINK_FRAME_END_OF_SYNC:
@@ -729,12 +777,18 @@ decode_payload(struct span payload, struct arena *arena, struct link_frame *fram
     case LINK_FRAME_FRAGMENT:
         frame->fragment = payload;
         return payload.size > 0 ? LINK_OK : LINK_TRUNCATED;
+    case LINK_FRAME_SEGMENT:
+        return decode_segment(payload, &frame->segment);
+    case LINK_FRAME_MARK:
+        return decode_mark(payload, &frame->mark);
+    case LINK_FRAME_CANCEL:
+        return decode_number(payload, LINK_TAG_CANCEL_CALL_ID, &frame->cancel);
     }
     return LINK_UNKNOWN_TYPE;
 }
 
-enum link_result
-link_decode(struct span bytes, struct arena *arena, struct link_frame *frame)
+static enum link_result
+decode_frame(struct span bytes, uint32_t batch_max, struct arena *arena, struct link_frame *frame)
 {
     struct cursor cursor = cursor_over(bytes);
     uint32_t size = cursor_u32(&cursor);
@@ -752,16 +806,28 @@ link_decode(struct span bytes, struct arena *arena, struct link_frame *frame)
     if (result != LINK_OK) {
         return result;
     }
-    if (type > LINK_FRAME_FRAGMENT) {
+    if (type > LINK_FRAME_CANCEL) {
         return LINK_UNKNOWN_TYPE;
     }
     if (flags != 0 || zero != 0) {
         return LINK_BAD_FIELD;
     }
     struct link_frame decoded = { .type = (enum link_frame_type)type };
-    result = decode_payload(payload, arena, &decoded);
+    result = decode_payload(payload, batch_max, arena, &decoded);
     if (result == LINK_OK) {
         *frame = decoded;
     }
     return result;
+}
+
+enum link_result
+link_decode(struct span bytes, struct arena *arena, struct link_frame *frame)
+{
+    return decode_frame(bytes, LINK_BATCH_MAX, arena, frame);
+}
+
+enum link_result
+link_decode_joined(struct span bytes, struct arena *arena, struct link_frame *frame)
+{
+    return decode_frame(bytes, LINK_LARGE_BATCH_MAX, arena, frame);
 }

@@ -4,6 +4,7 @@
  */
 #include "base/check.h"
 #include "base/cursor.h"
+#include "base/minmax.h"
 #include "bridge/link/link_codec.h"
 #include "bridge/link/link_field.h"
 #include "core/limits.h"
@@ -145,7 +146,7 @@ link_encode_announce(struct buf *out, const struct link_announce *announce, uint
 {
     CHECK(announce->sequence > 0);
     CHECK(announce->route_count > 0);
-    CHECK(announce->route_count <= LINK_BATCH_MAX);
+    CHECK(announce->route_count <= LINK_LARGE_BATCH_MAX);
     size_t start = begin_frame(out, LINK_FRAME_ANNOUNCE);
     add_u64(out, LINK_TAG_TABLE_SEQUENCE, announce->sequence);
     for (uint32_t i = 0; i < announce->route_count; i++) {
@@ -303,13 +304,37 @@ field_size(struct span value)
     return value.size == 0 ? 0 : LINK_FIELD_HEADER_SIZE + value.size;
 }
 
+static struct span
+text_or_none(struct span text)
+{
+    return text.size > 0 && link_check_text(text, LINK_TEXT_ANY) == LINK_OK ? text : SPAN_NONE;
+}
+
+/* W3C Trace Context shortens a long tracestate by whole entries, from its end. */
+static struct span
+shorten_tracestate(struct span text)
+{
+    if (text.size <= NAME_SIZE_MAX) {
+        return text;
+    }
+    size_t size = NAME_SIZE_MAX;
+    while (size > 0 && text.data[size] != ',') {
+        size--;
+    }
+    return span_part(text, 0, size);
+}
+
 void
 link_encode_call_head(struct buf *out, const struct link_call *call)
 {
     CHECK(call->path.count > 0);
     CHECK(call->path.count <= PATH_COUNT_MAX);
     CHECK(call->id.size == 0 || call->id.size == LINK_CALL_ID_SIZE);
-    size_t fields_size = field_size(call->id) + field_size(call->trace);
+    struct span trace = text_or_none(call->trace);
+    struct span tracestate =
+        trace.size > 0 ? text_or_none(shorten_tracestate(call->tracestate)) : SPAN_NONE;
+    size_t fields_size = field_size(call->id) + field_size(trace) + field_size(tracestate) +
+                         (call->uncompressed ? LINK_FIELD_HEADER_SIZE : 0);
     size_t start = begin_frame(out, LINK_FRAME_CALL);
     buf_add_u64(out, call->call_id);
     buf_add_u64(out, call->route_id);
@@ -328,8 +353,14 @@ link_encode_call_head(struct buf *out, const struct link_call *call)
     if (call->id.size > 0) {
         add_text(out, LINK_TAG_CALL_ID, call->id);
     }
-    if (call->trace.size > 0) {
-        add_text(out, LINK_TAG_CALL_TRACE, call->trace);
+    if (trace.size > 0) {
+        add_text(out, LINK_TAG_CALL_TRACE, trace);
+    }
+    if (tracestate.size > 0) {
+        add_text(out, LINK_TAG_CALL_TRACESTATE, tracestate);
+    }
+    if (call->uncompressed) {
+        add_field(out, LINK_TAG_CALL_UNCOMPRESSED, 0);
     }
     bool huge = call->args.size > LINK_FRAME_SIZE_MAX || call->kwargs.size > LINK_FRAME_SIZE_MAX;
     end_frame(out, start, huge ? SIZE_MAX : call->args.size + call->kwargs.size);
@@ -340,8 +371,7 @@ link_encode_reply_head(struct buf *out, const struct link_reply *reply)
 {
     bool is_error = reply->status == LINK_REPLY_ERROR;
     CHECK(!is_error || reply->code != 0);
-    struct span rule = is_error ? reply->rule : SPAN_NONE;
-    CHECK(rule.size <= NAME_SIZE_MAX);
+    struct span rule = is_error ? text_or_none(reply->rule) : SPAN_NONE;
     CHECK(field_size(reply->hops) <= UINT16_MAX);
     size_t start = begin_frame(out, LINK_FRAME_REPLY);
     buf_add_u64(out, reply->call_id);
@@ -359,31 +389,113 @@ link_encode_reply_head(struct buf *out, const struct link_reply *reply)
 }
 
 void
-link_encode_fragment_head(uint8_t head[LINK_FRAME_HEADER_SIZE], size_t payload_size)
+link_encode_cancel(struct buf *out, uint64_t call_id)
 {
-    CHECK(payload_size <= LINK_FRAME_SIZE_MAX);
-    memset(head, 0, LINK_FRAME_HEADER_SIZE);
-    for (size_t i = 0; i < sizeof(uint32_t); i++) {
-        head[i] = (uint8_t)(payload_size >> (8 * (sizeof(uint32_t) - 1 - i)));
-    }
-    head[sizeof(uint32_t)] = LINK_FRAME_FRAGMENT;
+    encode_number(out, LINK_FRAME_CANCEL, LINK_TAG_CANCEL_CALL_ID, call_id);
 }
 
-/* Where the head of a CALL says how many milliseconds are left. */
-#define CALL_TIMEOUT_OFFSET (LINK_FRAME_HEADER_SIZE + 16u)
+/* Returns the position after the number. */
+static uint8_t *
+put(uint8_t *at, uint64_t number, size_t size)
+{
+    for (size_t i = 0; i < size; i++) {
+        at[i] = (uint8_t)(number >> (8 * (size - 1 - i)));
+    }
+    return at + size;
+}
+
+static uint8_t *
+put_header(uint8_t *at, enum link_frame_type type, size_t payload_size)
+{
+    CHECK(payload_size <= LINK_FRAME_SIZE_MAX);
+    return put(put(at, payload_size, 4), (uint32_t)type << 24, 4);
+}
 
 void
-link_call_shorten(uint8_t *frame, size_t size, uint64_t by_ms)
+link_encode_fragment_head(uint8_t head[LINK_FRAME_HEADER_SIZE], size_t payload_size)
 {
-    CHECK(size >= LINK_FRAME_HEADER_SIZE);
-    if (frame[sizeof(uint32_t)] != LINK_FRAME_CALL) {
-        return;
+    put_header(head, LINK_FRAME_FRAGMENT, payload_size);
+}
+
+void
+link_encode_segment_head(uint8_t head[LINK_SEGMENT_HEAD_SIZE], const struct link_segment *segment)
+{
+    uint8_t *at = put_header(head, LINK_FRAME_SEGMENT,
+        LINK_SEGMENT_HEAD_SIZE - LINK_FRAME_HEADER_SIZE + segment->data.size);
+    at = put(at, segment->call_id, 8);
+    at = put(at, segment->message_size, 4);
+    at = put(at, segment->message_type, 1);
+    at = put(at, segment->lane, 1);
+    at = put(at, segment->kind, 2);
+    put(at, segment->timeout_ms, 4);
+}
+
+void
+link_encode_mark(uint8_t frame[LINK_MARK_SIZE], const struct link_mark *mark)
+{
+    uint8_t *at = put_header(frame, LINK_FRAME_MARK, LINK_MARK_SIZE - LINK_FRAME_HEADER_SIZE);
+    at = put(at, mark->received, 8);
+    at = put(at, mark->clock_ns, 8);
+    at = put(at, mark->echoed_ns, 8);
+    at = put(at, mark->in_flight, 4);
+    at = put(at, mark->features, 1);
+    put(at, (mark->is_echo ? LINK_MARK_ECHO : 0) | (mark->calls_done ? LINK_MARK_CALLS_DONE : 0),
+        1);
+}
+
+/* Offsets of the values that are written after a frame was encoded. */
+#define TABLE_SEQUENCE_AT   (LINK_FRAME_HEADER_SIZE + LINK_FIELD_HEADER_SIZE)
+#define SEGMENT_TYPE_AT     (LINK_FRAME_HEADER_SIZE + 12u)
+#define TIMEOUT_AT          (LINK_FRAME_HEADER_SIZE + 16u) /* of CALL and SEGMENT */
+#define CALL_ARGS_SIZE_AT   (LINK_FRAME_HEADER_SIZE + 24u)
+#define CALL_KWARGS_SIZE_AT (LINK_FRAME_HEADER_SIZE + 28u)
+#define REPLY_STATUS_AT     (LINK_FRAME_HEADER_SIZE + 8u)
+#define REPLY_CODE_AT       (LINK_FRAME_HEADER_SIZE + 10u)
+#define REPLY_BODY_SIZE_AT  (LINK_FRAME_HEADER_SIZE + 16u)
+
+void
+link_frame_set_sequence(uint8_t *frame, uint64_t sequence)
+{
+    enum link_frame_type type = link_frame_type_of(frame);
+    if (type == LINK_FRAME_ANNOUNCE || type == LINK_FRAME_WITHDRAW ||
+        type == LINK_FRAME_END_OF_SYNC) {
+        put(&frame[TABLE_SEQUENCE_AT], sequence, 8);
     }
-    CHECK(size >= LINK_FRAME_HEADER_SIZE + LINK_CALL_HEAD_SIZE);
-    struct cursor cursor = cursor_over(span_from(&frame[CALL_TIMEOUT_OFFSET], sizeof(uint32_t)));
-    uint64_t left_ms = cursor_u32(&cursor);
-    left_ms = left_ms > by_ms ? left_ms - by_ms : 0;
-    for (size_t i = 0; i < sizeof(uint32_t); i++) {
-        frame[CALL_TIMEOUT_OFFSET + i] = (uint8_t)(left_ms >> (8 * (sizeof(uint32_t) - 1 - i)));
+}
+
+bool
+link_frame_set_timeout(uint8_t *frame, uint64_t timeout_ns)
+{
+    enum link_frame_type type = link_frame_type_of(frame);
+    bool is_call = type == LINK_FRAME_CALL ||
+                   (type == LINK_FRAME_SEGMENT && frame[SEGMENT_TYPE_AT] == LINK_FRAME_CALL);
+    if (is_call) {
+        put(&frame[TIMEOUT_AT], min_u64(timeout_ns / MS_NS, UINT32_MAX), 4);
     }
+    return is_call;
+}
+
+/* Returns the previous value. */
+static uint32_t
+clear_size(uint8_t *at)
+{
+    struct cursor cursor = cursor_over(span_from(at, 4));
+    uint32_t size = cursor_u32(&cursor);
+    put(at, 0, 4);
+    return size;
+}
+
+size_t
+link_frame_expire(uint8_t *frame)
+{
+    size_t size = clear_size(frame);
+    if (link_frame_type_of(frame) == LINK_FRAME_CALL) {
+        size -= clear_size(&frame[CALL_ARGS_SIZE_AT]) + clear_size(&frame[CALL_KWARGS_SIZE_AT]);
+    } else if (link_frame_type_of(frame) == LINK_FRAME_REPLY) {
+        size -= clear_size(&frame[REPLY_BODY_SIZE_AT]);
+        put(&frame[REPLY_STATUS_AT], LINK_REPLY_ERROR, 1);
+        put(&frame[REPLY_CODE_AT], LINK_CODE_DEADLINE_EXCEEDED, 2);
+    }
+    put(frame, size, 4);
+    return LINK_FRAME_HEADER_SIZE + size;
 }

@@ -72,7 +72,16 @@ enum link_tag_ping {
 enum link_tag_call {
     LINK_TAG_CALL_ID = 1,
     LINK_TAG_CALL_TRACE,
+    LINK_TAG_CALL_TRACESTATE,
+    LINK_TAG_CALL_UNCOMPRESSED,
 };
+
+enum link_tag_cancel {
+    LINK_TAG_CANCEL_CALL_ID = 1,
+};
+
+#define LINK_MARK_ECHO       1u
+#define LINK_MARK_CALLS_DONE 2u
 
 enum link_tag_reply {
     LINK_TAG_REPLY_HOPS = 1,

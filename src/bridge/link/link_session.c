@@ -3,11 +3,13 @@
 #include "bridge/link/link_session.h"
 
 #include "base/check.h"
+#include "bridge/link/link_flow.h"
+#include "bridge/link/link_scheduler.h"
 #include "bridge/link/link_session_parts.h"
 #include "core/limits.h"
 
-/* HELLO with two names, or ERROR with a text, and their fields. */
-#define SCRATCH_SIZE_MAX ((size_t)4 * 1024)
+/* A control frame, or the head of a call or reply with the longest path and trace. */
+#define SCRATCH_SIZE_MAX ((size_t)128 * 1024)
 
 static_assert(2 * NAME_SIZE_MAX + 256 < SCRATCH_SIZE_MAX, "a HELLO must fit");
 
@@ -128,6 +130,7 @@ keep_alive(struct link_session *session, const struct link_turn *turn)
         return;
     }
     if (instant_reached(session->ping_at, turn->now.mono)) {
+        link_flow_mark(session, turn->now.mono, turn->actions);
         link_session_send_ack(session, turn->actions);
         link_session_send_ping(session, turn);
         session->ping_at = instant_after(turn->now.mono, session->config.keepalive_ns);
@@ -161,7 +164,7 @@ step_greeted(struct link_session *session, const struct link_turn *turn)
         receive_closed(session, turn);
         break;
     case EVENT_DRAINED:
-        link_session_send_fragment(session, turn->now, turn->actions);
+        link_flow_receive_drained(session);
         break;
     case EVENT_START:
     case EVENT_CONGESTED:
@@ -171,6 +174,16 @@ step_greeted(struct link_session *session, const struct link_turn *turn)
     case EVENT_STOP:
         break;
     }
+}
+
+/* Outside of a step, where no action points to a frame. */
+static void
+forget_messages(struct link_session *session)
+{
+    struct arena frames;
+    arena_init(&frames, session->scratch.mem);
+    link_session_forget_suspended(session, &frames);
+    arena_destroy(&frames);
 }
 
 void
@@ -185,9 +198,11 @@ link_session_init(struct link_session *session, const struct link_session_config
     session->keepalive_next_ns = session->config.keepalive_ns;
     link_retry_init(&session->retry, &config->retry);
     buf_init(&session->scratch, mem, SCRATCH_SIZE_MAX);
-    link_outbox_init(&session->outbox, mem, config->resume_buffer_size);
-    link_fragments_init(&session->fragments, mem);
-    link_session_forget_suspended(session);
+    link_queue_init(
+        &session->sender.queue, mem, prng_next(&(struct prng){ .state = ~prng->state }));
+    link_outbox_init(&session->sender.outbox, mem);
+    link_assembly_init(&session->assembly, mem);
+    forget_messages(session);
     link_session_forget_connection(session);
     session->move_at = INSTANT_NEVER;
 }
@@ -212,7 +227,6 @@ link_session_reconfigure(struct link_session *session, const struct link_session
     session->config.keepalive_ns = keepalive_ns;
     session->keepalive_next_ns = link_session_keepalive_ns(config->keepalive_ns);
     link_retry_change(&session->retry, &config->retry);
-    session->outbox.size_max = config->resume_buffer_size;
     if (same) {
         return;
     }
@@ -237,9 +251,8 @@ link_session_rename(struct link_session *session)
 void
 link_session_destroy(struct link_session *session)
 {
+    forget_messages(session);
     buf_destroy(&session->scratch);
-    link_outbox_destroy(&session->outbox);
-    link_fragments_reset(&session->fragments);
 }
 
 void
@@ -276,6 +289,20 @@ link_session_owns(const struct link_session *session, const struct event *event)
     return false;
 }
 
+static void
+end_overflowed(struct link_session *session, const struct link_turn *turn)
+{
+    const struct span why = SPAN("no memory for what the far side has not received");
+    if (session->state == LINK_DOWN) {
+        link_session_note_end(session, LINK_ERROR_OVERLOADED, why, SPAN_NONE);
+    } else {
+        link_session_break_off(session, turn, LINK_ERROR_OVERLOADED, why, SPAN_NONE);
+    }
+    if (link_session_is_suspended(session)) {
+        link_session_end_suspended(session, turn);
+    }
+}
+
 void
 link_session_step(struct link_session *session, const struct event *event, struct now now,
     struct actions *actions, struct link_delivery *delivery)
@@ -292,6 +319,10 @@ link_session_step(struct link_session *session, const struct event *event, struc
         .actions = actions,
         .delivery = delivery,
     };
+    if (event->kind == EVENT_TICK && session->sender.overflowed) {
+        end_overflowed(session, &turn);
+        return;
+    }
     bool late = event->kind == EVENT_TICK && link_session_is_moving(session) &&
                 instant_reached(session->suspension.cut_at, now.mono);
     if (late) {
@@ -310,6 +341,11 @@ link_session_step(struct link_session *session, const struct event *event, struc
         step_greeted(session, &turn);
         break;
     }
+    /* A call or reply that arrives makes no room for sending. */
+    if (delivery->kind != LINK_DELIVERS_CALL && delivery->kind != LINK_DELIVERS_REPLY) {
+        link_scheduler_run(session, now.mono, actions);
+        link_flow_update_traffic(session, now.mono);
+    }
     CHECK((session->state == LINK_DOWN) == conn_equal(session->conn, CONN_NONE));
 }
 
@@ -318,6 +354,7 @@ link_session_deadline(const struct link_session *session)
 {
     struct instant at = instant_earlier(session->ping_at, session->silent_at);
     at = instant_earlier(instant_earlier(session->retry_at, session->greet_by), at);
+    at = instant_earlier(link_session_send_deadline(session), at);
     at = link_session_is_greeted(session) ? instant_earlier(session->move_at, at) : at;
     at = link_session_is_moving(session) ? instant_earlier(session->suspension.cut_at, at) : at;
     /* While a HELLO that offers to go on is out, only its answer can end the session. */
@@ -329,7 +366,9 @@ link_session_carries_calls(const struct link_session *session)
 {
     if (link_session_is_suspended(session)) {
         /* The other half is for replies: nobody can tell their callers to come again. */
-        return link_outbox_has_room(&session->outbox, session->config.resume_buffer_size / 2);
+        size_t limit = session->config.resume_buffer_size;
+        return limit == 0 ||
+               session->sender.queue.backlog + session->sender.outbox.size <= limit / 2;
     }
     return session->state == LINK_SYNCING || session->state == LINK_UP;
 }
@@ -375,7 +414,6 @@ link_session_stop(struct link_session *session, enum link_error_code error, stru
     link_session_note_end(session, error, reason, SPAN_NONE);
     if (link_session_is_greeted(session)) {
         link_session_keep_end(session);
-        link_session_send_last_fragments(session, actions);
     }
     if (session->state != LINK_DOWN) {
         link_session_send_error(session, session->conn, error, session->stats.last_reason, actions);
@@ -383,7 +421,7 @@ link_session_stop(struct link_session *session, enum link_error_code error, stru
             LOG_SPAN("bridge", session->far.bridge), LOG_TEXT("error", link_error_code_name(error)),
             LOG_TEXT("reason", session->stats.last_reason));
     }
-    link_session_forget_suspended(session);
+    link_session_forget_suspended(session, actions->arena);
     link_session_forget_connection(session);
 }
 

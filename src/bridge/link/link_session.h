@@ -12,7 +12,7 @@
  * waits. A newer authenticated connection of the same far bridge replaces the one we have at once. Both ends ping
  * every keepalive_ns; nothing received for 3 x the interval the far side named is death, whatever TCP thinks.
  *
- * Sequence: ANNOUNCE, WITHDRAW, END_OF_SYNC, CALL and REPLY are numbered together from 1 in each session; a gap or
+ * Sequence: ANNOUNCE, WITHDRAW, END_OF_SYNC and the frames of calls are numbered together from 1 in each session; a gap or
  * repetition is a fault that ends the session (the next one syncs anew). The receiver acknowledges
  * with ACK at least every LINK_ACK_EVERY of them and on each keepalive; until then the sender keeps them.
  *
@@ -32,10 +32,12 @@
 
 #include "base/log.h"
 #include "base/prng.h"
+#include "bridge/link/link_admission.h"
+#include "bridge/link/link_assembly.h"
 #include "bridge/link/link_codec.h"
-#include "bridge/link/link_fragments.h"
 #include "bridge/link/link_health.h"
 #include "bridge/link/link_outbox.h"
+#include "bridge/link/link_path.h"
 #include "bridge/link/link_retry.h"
 #include "bridge/link/link_traffic.h"
 #include "core/compressor.h"
@@ -44,6 +46,11 @@
 #define LINK_ADDRESSES_MAX  8u
 #define LINK_ACK_EVERY      64u
 #define LINK_ACK_EVERY_SIZE ((size_t)256 * 1024)
+
+/* The largest piece of a message. With its head, two TLS records. */
+#define LINK_FRAGMENT_SIZE ((size_t)32 * 1024 - LINK_SEGMENT_HEAD_SIZE)
+/* The first FRAGMENT has at least the header of the REPLY and its call_id. */
+#define LINK_FRAGMENT_SIZE_MIN ((size_t)LINK_FRAME_HEADER_SIZE + 8)
 
 /* Whoever is refused because the operator has taken the link away comes back after so long. */
 #define LINK_DISABLED_PAUSE_NS (10 * SEC_NS)
@@ -102,10 +109,11 @@ struct link_session_config {
     uint64_t greeting_timeout_ns; /* from connection to HELLO */
     struct link_retry_config retry;
     uint64_t resume_window_ns; /* 0: a session ends with its connection */
-    size_t resume_buffer_size; /* of what is kept meanwhile */
-    size_t fragment_size; /* of replies above twice as much; 0: fragments are not sent nor taken */
-    uint64_t boot;        /* drawn by the host for this process */
-    uint64_t bandwidth;   /* bytes a second that we send at most; 0: no limit */
+    size_t resume_buffer_size; /* the most unacknowledged bytes; 0: what the path needs */
+    size_t
+        fragment_size;  /* 0: no LINK_FEATURE_ is offered or used, and the socket is not awaited */
+    uint64_t boot;      /* drawn by the host for this process */
+    uint64_t bandwidth; /* bytes a second that we send at most; 0: no limit */
     const struct compressor *compressor; /* NULL: no compression in either direction */
 };
 
@@ -115,13 +123,15 @@ enum link_delivery_kind {
     LINK_DELIVERS_ANNOUNCE, /* frame */
     LINK_DELIVERS_WITHDRAW, /* frame */
     LINK_DELIVERS_SYNCED, /* frame: END_OF_SYNC: drop what was not announced since the beginning, or the REFRESH */
-    LINK_DELIVERS_TABLE,   /* frame: PING, with what the far side has announced so far */
-    LINK_DELIVERS_REFRESH, /* frame: announce everything again, then END_OF_SYNC with its number */
-    LINK_DELIVERS_REPORT,  /* frame: what the far side has made of ours */
-    LINK_DELIVERS_CALL,    /* frame */
-    LINK_DELIVERS_REPLY,   /* frame */
-    LINK_DELIVERS_DRAIN,   /* the far side said DRAIN: no call starts any more, either way */
-    LINK_DELIVERS_CUT,     /* the connection broke, the session is suspended; reason */
+    LINK_DELIVERS_TABLE,    /* frame: PING, with what the far side has announced so far */
+    LINK_DELIVERS_REFRESH,  /* frame: announce everything again, then END_OF_SYNC with its number */
+    LINK_DELIVERS_REPORT,   /* frame: what the far side has made of ours */
+    LINK_DELIVERS_CALL,     /* frame */
+    LINK_DELIVERS_REPLY,    /* frame */
+    LINK_DELIVERS_BAD_CALL, /* frame: the REPLY to send for a CALL that could not be read */
+    LINK_DELIVERS_CANCEL,   /* frame */
+    LINK_DELIVERS_DRAIN,    /* the far side said DRAIN: no call starts any more, either way */
+    LINK_DELIVERS_CUT,      /* the connection broke, the session is suspended; reason */
     LINK_DELIVERS_MOVING, /* likewise, but another connection takes its place: RESUMED, or CUT, GREETED or DOWN, follows soon */
     LINK_DELIVERS_RESUMED, /* it goes on where it was */
     LINK_DELIVERS_DOWN,    /* the session ended, or a suspended one; reason */
@@ -178,9 +188,41 @@ struct link_suspension {
         cut_at; /* INSTANT_NEVER: its connection broke. Else it is moving, until then at most */
     uint64_t number;
     uint64_t far_number;
+    uint64_t far_boot;
     bool far_synced;
     size_t bridge_size;
     char bridge[LINK_BRIDGE_NAME_MAX];
+};
+
+/* Flow control on the current connection. */
+struct link_flow {
+    size_t unwritten; /* bytes given to the host that the socket may not have taken yet */
+    size_t awaited;   /* how many of them the next EVENT_DRAINED confirms; 0: none was requested */
+    size_t unmarked;  /* bytes sent since the last MARK */
+    struct instant marked_at;
+    struct instant
+        asked_at; /* the first MARK or PING since anything arrived; INSTANT_NEVER: none */
+    struct instant watch_until; /* MARKs are sent often until then, since calls use the link */
+    struct instant
+        release_at; /* `bandwidth` holds frames back until then; INSTANT_NEVER: it does not */
+    uint64_t far_clock_ns; /* of the last MARK received */
+    bool calls_done;       /* as we have said in a MARK */
+    bool far_calls_done;
+};
+
+/* The sending side of a session (link_scheduler.c). */
+struct link_sender {
+    struct link_queue queue;
+    struct link_outbox outbox;
+    struct link_path path;
+    struct link_admission admission;
+    struct link_flow flow;
+    uint64_t features;         /* LINK_FEATURE_ bits that the far side accepts */
+    struct instant began_at;   /* zero of the session's clock */
+    struct instant sample_at;  /* of the queue; INSTANT_NEVER: it is idle */
+    struct instant paid_until; /* when the bytes sent so far would have left at `bandwidth` */
+    bool
+        overflowed; /* a reply or table update was lost for lack of memory, so the session must end */
 };
 
 struct link_session {
@@ -212,8 +254,11 @@ struct link_session {
     uint64_t number;             /* of this session, drawn by us: our HELLO's `session` */
     bool offers; /* GREETING: our HELLO has offered to go on with the suspended one */
     struct link_suspension suspension;
-    struct link_outbox outbox;
-    struct link_fragments fragments;
+    struct link_sender sender;
+    struct link_assembly assembly;
+    struct link_traffic_sample traffic_sample;
+    uint32_t link_count;   /* links that share the memory; set by link_port */
+    bool limits_updates;   /* the import policy does, so large batches are not offered; likewise */
     uint64_t stale_routes; /* what HELLO says; set by link_port */
     bool has_table;        /* likewise, what PING says: */
     struct link_table table;
@@ -259,19 +304,44 @@ bool link_session_owns(const struct link_session *session, const struct event *e
 
 struct instant link_session_deadline(const struct link_session *session);
 
-/* The number that the next numbered frame gets. */
-uint64_t link_session_next_sequence(const struct link_session *session);
-
 /*
- * A numbered frame, from its parts, which are borrowed until the next step. In a session without a connection it is
- * kept for the next one. Only in a greeted or suspended session.
+ * Messages are copied, and leave when it is their turn, so small ones overtake large ones. Only in a greeted or suspended
+ * session. A call that expires in the queue is dropped; a result that does is replaced by an error.
  */
-void link_session_send_numbered(struct link_session *session, const struct span *parts,
-    uint32_t part_count, struct now now, struct actions *actions);
-
-/* Likewise a REPLY. A large one goes in fragments, one each time that the connection has drained, so later frames may overtake it. */
-void link_session_send_reply(struct link_session *session, struct span head, struct span body,
+void link_session_send_call(struct link_session *session, const struct link_call *call,
     struct now now, struct actions *actions);
+void link_session_send_reply(struct link_session *session, const struct link_reply *reply,
+    struct now now, struct actions *actions);
+
+/* An ANNOUNCE, WITHDRAW or END_OF_SYNC. These keep their order, and get their numbers when they leave. false: no memory. */
+MUST_CHECK bool link_session_send_table(struct link_session *session, struct span frame,
+    uint32_t route_count, struct now now, struct actions *actions);
+
+/* Whether to compose more table updates now, and the most routes for one ANNOUNCE. */
+bool link_session_wants_table(const struct link_session *session);
+uint32_t link_session_batch_max(const struct link_session *session, struct instant now);
+
+/* Take a call back, in any state. true: it was still queued, so it has not run and will not. */
+bool link_session_cancel(
+    struct link_session *session, uint64_t call_id, struct now now, struct actions *actions);
+
+/* Whether the link's share of memory has room for a new call of this size. */
+bool link_session_has_room(const struct link_session *session, size_t size);
+
+/* Admission by delay (link_admission.h), for our call and for the result of the far side's. */
+bool link_session_admits_call(
+    struct link_session *session, size_t size, struct instant deadline, struct instant now);
+bool link_session_admits_reply(
+    struct link_session *session, const struct link_call *call, struct instant now);
+
+/* An answer of the far side is overdue. The connection stays until the hold time is over. */
+bool link_session_is_silent(const struct link_session *session, struct instant now);
+
+/* Ending the session now would lose no message in either direction. */
+bool link_session_is_flushed(const struct link_session *session);
+
+/* The part of link_session_deadline() that sending a message can bring forward. */
+struct instant link_session_send_deadline(const struct link_session *session);
 
 /* Ask for everything again. Greeted only; a REFRESH may get lost with its connection. */
 void link_session_send_refresh(

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/utf8.h"
 #include "bridge/link/link_field.h"
+#include "bridge/link/link_flow.h"
 #include "bridge/link/link_session_parts.h"
 
 void
@@ -101,6 +102,7 @@ link_session_forget_connection(struct link_session *session)
     session->ping_at = INSTANT_NEVER;
     session->silent_at = INSTANT_NEVER;
     session->ping_sent_at = INSTANT_NEVER;
+    link_flow_reset(session);
 }
 
 static void
@@ -152,7 +154,7 @@ link_session_fall(struct link_session *session, const struct link_turn *turn)
     bool greeted = link_session_is_greeted(session);
     uint64_t lasted_ns = greeted ? instant_between(stats->up_since, turn->now.mono) : 0;
     if (greeted) {
-        bool suspended = link_session_suspend(session, turn->now.mono);
+        bool suspended = link_session_suspend(session, turn);
         bool moving = link_session_is_moving(session);
         stats->flaps += !moving;
         if (!moving) {

@@ -5,6 +5,9 @@
  * A fault ends the session (link_session_break_off); what is left is counted and delivered.
  */
 #include "base/check.h"
+#include "base/cursor.h"
+#include "bridge/link/link_flow.h"
+#include "bridge/link/link_scheduler.h"
 #include "bridge/link/link_session_parts.h"
 #include "core/limits.h"
 
@@ -43,6 +46,7 @@ static void
 hear(struct link_session *session, struct instant now)
 {
     session->stats.heard_at = now;
+    session->sender.flow.asked_at = INSTANT_NEVER;
     if (link_session_is_greeted(session)) {
         uint64_t own_ns = session->config.keepalive_ns;
         uint64_t far_ns = session->far.keepalive_ns;
@@ -84,7 +88,9 @@ begin_session(
 {
     struct link_session_stats *stats = &session->stats;
     stats->flaps += link_session_is_moving(session);
-    link_session_forget_suspended(session);
+    link_session_forget_suspended(session, turn->actions->arena);
+    session->sender.began_at = turn->now.mono;
+    session->sender.features = session->config.fragment_size > 0 ? frame->hello.features : 0;
     session->has_table = false;
     enter_greeted(session, turn, &frame->hello);
     link_health_note_session(&stats->health);
@@ -92,6 +98,7 @@ begin_session(
     stats->sequence_sent = 0;
     stats->sequence_acked = 0;
     stats->sequence_received = 0;
+    link_flow_mark(session, turn->now.mono, turn->actions);
     turn->delivery->kind = LINK_DELIVERS_GREETED;
     turn->delivery->frame = *frame;
 }
@@ -119,7 +126,7 @@ resume_session(
     LOG_INFO(session->log, "link.resumed", LOG_SPAN("link", session->config.name),
         LOG_SPAN("bridge", session->far.bridge), LOG_U64("session", session->number),
         LOG_U64("sent_again", stats->sequence_sent - stats->sequence_acked));
-    link_session_send_fragment(session, turn->now, turn->actions);
+    link_flow_mark(session, turn->now.mono, turn->actions);
 }
 
 static void
@@ -203,18 +210,19 @@ receive_end_of_sync(
         LOG_MS("sync_ms", instant_between(session->stats.up_since, turn->now.mono)));
 }
 
-static void
-receive_ack(
-    struct link_session *session, const struct link_turn *turn, const struct link_frame *frame)
+/* false: the session has ended. */
+static bool
+acknowledge(struct link_session *session, const struct link_turn *turn, uint64_t sequence)
 {
     struct link_session_stats *stats = &session->stats;
-    if (frame->sequence < stats->sequence_acked || frame->sequence > stats->sequence_sent) {
+    if (sequence < stats->sequence_acked || sequence > stats->sequence_sent) {
         link_session_refuse_frame(session, turn, LINK_ERROR_SEQUENCE,
             SPAN("ACK of a number that was not sent, or below an earlier ACK"), SPAN_NONE);
-        return;
+        return false;
     }
-    link_outbox_acknowledge(&session->outbox, frame->sequence);
-    stats->sequence_acked = frame->sequence;
+    link_outbox_acknowledge(&session->sender.outbox, sequence);
+    stats->sequence_acked = sequence;
+    return true;
 }
 
 static void
@@ -281,25 +289,122 @@ receive_drain(
 }
 
 static void
-receive_fragment(
-    struct link_session *session, const struct link_turn *turn, struct link_frame frame)
+deliver_call(const struct link_session *session, const struct link_turn *turn,
+    const struct link_frame *frame, uint32_t timeout_ms)
 {
-    if (session->config.fragment_size == 0) {
-        refuse_type(session, turn, &frame);
+    deliver(turn, LINK_DELIVERS_CALL, frame);
+    turn->delivery->frame.call.timeout_ms =
+        link_flow_remaining_ms(session, timeout_ms, turn->now.mono);
+}
+
+/* A CALL or REPLY that cannot be read fails its own call. Any other such frame ends the session. */
+static void
+receive_unreadable(struct link_session *session, const struct link_turn *turn,
+    enum link_frame_type type, uint64_t call_id, enum link_result result)
+{
+    bool no_memory = result == LINK_NO_MEMORY;
+    struct link_frame frame = {
+        .type = LINK_FRAME_REPLY,
+        .reply = { .call_id = call_id, .status = LINK_REPLY_ERROR },
+    };
+    if (type == LINK_FRAME_CALL) {
+        frame.reply.code = no_memory ? LINK_CODE_OVERLOADED : LINK_CODE_INVALID;
+        frame.reply.body = no_memory ? SPAN("the far bridge has no memory for the arguments")
+                                     : SPAN("the far bridge cannot decode the call");
+    } else if (type == LINK_FRAME_REPLY) {
+        frame.reply.code = no_memory ? LINK_CODE_OVERLOADED : LINK_CODE_REMOTE_FAILED;
+        frame.reply.body = no_memory ? SPAN("the call was executed, but the bridge that received "
+                                            "its result had no memory for it")
+                                     : SPAN("the reply of the far bridge cannot be decoded");
+    } else if (no_memory) {
+        link_session_refuse_frame(
+            session, turn, LINK_ERROR_OVERLOADED, SPAN("no memory for a frame"), SPAN_NONE);
+        return;
+    } else {
+        link_session_refuse_frame(session, turn, LINK_ERROR_PROTOCOL, SPAN("an invalid frame"),
+            span_from_text(link_result_name(result)));
         return;
     }
-    size_t size_max =
-        session->told_frame_size_max > 0 ? session->told_frame_size_max : LINK_FRAME_SIZE_MAX;
-    enum link_result result =
-        link_fragments_join(&session->fragments, size_max, turn->actions->arena, &frame);
-    if (result != LINK_OK) {
+    session->stats.frames_refused++;
+    count_numbered(session, turn);
+    deliver(turn, type == LINK_FRAME_CALL ? LINK_DELIVERS_BAD_CALL : LINK_DELIVERS_REPLY, &frame);
+}
+
+/* SEGMENT or FRAGMENT. */
+static void
+receive_piece(
+    struct link_session *session, const struct link_turn *turn, const struct link_frame *piece)
+{
+    const struct link_assembly_limits limits = {
+        .payload_max =
+            session->told_frame_size_max > 0 ? session->told_frame_size_max : LINK_FRAME_SIZE_MAX,
+        .pool = link_scheduler_pool(session),
+        .held = link_scheduler_memory(session),
+    };
+    struct link_segment segment;
+    struct span message = SPAN_NONE;
+    enum link_result result = LINK_OK;
+    if (piece->type == LINK_FRAME_SEGMENT) {
+        segment = piece->segment;
+    } else {
+        result = link_assembly_read_fragment(&session->assembly, piece->fragment, &segment);
+    }
+    if (result == LINK_OK) {
+        result = link_assembly_add(
+            &session->assembly, &segment, &limits, turn->actions->arena, &message);
+    }
+    if (result != LINK_OK && result != LINK_NO_MEMORY) {
         link_session_refuse_frame(session, turn, LINK_ERROR_PROTOCOL, SPAN("invalid fragments"),
             span_from_text(link_result_name(result)));
         return;
     }
+    struct link_frame frame = { .type = piece->type };
+    if (message.size > 0) {
+        result = link_decode_joined(message, turn->actions->arena, &frame);
+    }
+    if (result != LINK_OK) {
+        receive_unreadable(session, turn, segment.message_type, segment.call_id, result);
+        return;
+    }
     count_numbered(session, turn);
-    if (frame.type == LINK_FRAME_REPLY) {
-        deliver(turn, LINK_DELIVERS_REPLY, &frame);
+    if (frame.type == LINK_FRAME_CALL) {
+        deliver_call(session, turn, &frame, segment.timeout_ms);
+    } else if (message.size > 0) {
+        deliver(turn, frame.type == LINK_FRAME_REPLY ? LINK_DELIVERS_REPLY : LINK_DELIVERS_ANNOUNCE,
+            &frame);
+    }
+}
+
+static void
+receive_cancel(
+    struct link_session *session, const struct link_turn *turn, const struct link_frame *frame)
+{
+    struct link_message *reply =
+        link_queue_find(&session->sender.queue, LINK_FRAME_REPLY, frame->cancel);
+    if (reply != NULL) {
+        (void)link_scheduler_drop(session, reply);
+    }
+    count_numbered(session, turn);
+    deliver(turn, LINK_DELIVERS_CANCEL, frame);
+}
+
+/* The frames that need a feature of HELLO. */
+static void
+receive_negotiated(
+    struct link_session *session, const struct link_turn *turn, const struct link_frame *frame)
+{
+    bool agreed = frame->type == LINK_FRAME_FRAGMENT ? session->config.fragment_size > 0
+                                                     : link_flow_has_segments(session);
+    if (!agreed) {
+        refuse_type(session, turn, frame);
+    } else if (frame->type == LINK_FRAME_CANCEL) {
+        receive_cancel(session, turn, frame);
+    } else if (frame->type != LINK_FRAME_MARK) {
+        receive_piece(session, turn, frame);
+    } else if (acknowledge(session, turn, frame->mark.received) &&
+               !link_flow_receive_mark(session, &frame->mark, turn->now.mono, turn->actions)) {
+        link_session_refuse_frame(
+            session, turn, LINK_ERROR_PROTOCOL, SPAN("an echo without its MARK"), SPAN_NONE);
     }
 }
 
@@ -327,6 +432,9 @@ receive_greeting_frame(
     case LINK_FRAME_REFRESH:
     case LINK_FRAME_REPORT:
     case LINK_FRAME_FRAGMENT:
+    case LINK_FRAME_SEGMENT:
+    case LINK_FRAME_MARK:
+    case LINK_FRAME_CANCEL:
         refuse_type(session, turn, frame);
         break;
     }
@@ -351,18 +459,21 @@ receive_greeted_frame(
         receive_end_of_sync(session, turn, frame);
         break;
     case LINK_FRAME_ACK:
-        receive_ack(session, turn, frame);
+        (void)acknowledge(session, turn, frame->sequence);
         break;
     case LINK_FRAME_CALL:
         count_numbered(session, turn);
-        deliver(turn, LINK_DELIVERS_CALL, frame);
+        deliver_call(session, turn, frame, frame->call.timeout_ms);
         break;
     case LINK_FRAME_REPLY:
         count_numbered(session, turn);
         deliver(turn, LINK_DELIVERS_REPLY, frame);
         break;
     case LINK_FRAME_FRAGMENT:
-        receive_fragment(session, turn, *frame);
+    case LINK_FRAME_SEGMENT:
+    case LINK_FRAME_MARK:
+    case LINK_FRAME_CANCEL:
+        receive_negotiated(session, turn, frame);
         break;
     case LINK_FRAME_REFRESH:
         deliver(turn, LINK_DELIVERS_REFRESH, frame);
@@ -393,15 +504,22 @@ void
 link_session_receive(struct link_session *session, const struct link_turn *turn)
 {
     struct link_frame frame;
-    session->stats.frames_received++;
+    struct span bytes = turn->event->bytes;
     hear(session, turn->now.mono);
-    enum link_result result = link_decode(turn->event->bytes, turn->actions->arena, &frame);
-    if (result == LINK_NO_MEMORY) {
-        link_session_refuse_frame(
-            session, turn, LINK_ERROR_OVERLOADED, SPAN("no memory for a frame"), SPAN_NONE);
-    } else if (result != LINK_OK) {
-        link_session_refuse_frame(session, turn, LINK_ERROR_PROTOCOL, SPAN("an invalid frame"),
-            span_from_text(link_result_name(result)));
+    if (turn->event->progress != NULL) {
+        link_flow_receive_progress(session, turn->event->progress, turn->now.mono);
+        return;
+    }
+    session->stats.frames_received++;
+    session->stats.traffic.bytes_received += bytes.size;
+    enum link_result result = link_decode(bytes, turn->actions->arena, &frame);
+    if (result != LINK_OK) {
+        struct cursor cursor = cursor_over(bytes);
+        (void)cursor_bytes(&cursor, LINK_FRAME_HEADER_SIZE);
+        uint64_t call_id = cursor_u64(&cursor);
+        bool has_call = !cursor.failed && link_session_is_greeted(session);
+        receive_unreadable(session, turn,
+            has_call ? link_frame_type_of(bytes.data) : LINK_FRAME_READY, call_id, result);
     } else if (link_session_is_greeted(session)) {
         receive_greeted_frame(session, turn, &frame);
     } else {

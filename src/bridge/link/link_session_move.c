@@ -44,9 +44,6 @@ link_session_make_move(struct link_session *session, const struct link_turn *tur
 {
     if (!can_move(session)) {
         session->move_at = INSTANT_NEVER;
-    } else if (!link_outbox_is_whole(&session->outbox)) {
-        /* The session could not resume now; it can once the far side has acknowledged enough. */
-        session->move_at = instant_after(turn->now.mono, session->config.keepalive_ns);
     } else if (session->dialed) {
         dial_again(session, turn);
     } else if (session->moves_asked < LINK_MOVE_REQUESTS) {

@@ -6,8 +6,9 @@
  *   link_session_newcomer.c which connection is the session's    link_session_frames.c  what comes on it
  *   link_session_resume.c   a session goes on over another connection
  *   link_session_end.c      a connection ends
- *   link_session_send.c     frames go out
+ *   link_session_send.c     control frames go out                link_session_messages.c calls, replies, table updates
  *   link_session_suspend.c  what is kept meanwhile               link_session_state.c   names
+ *   link_scheduler.c        whose turn it is                     link_flow.c            how much may leave
  */
 #ifndef BRIDGE_LINK_LINK_SESSION_PARTS_H
 #define BRIDGE_LINK_LINK_SESSION_PARTS_H
@@ -70,7 +71,7 @@ void link_session_break_off(struct link_session *session, const struct link_turn
 void link_session_receive(struct link_session *session, const struct link_turn *turn);
 
 /* Greeted, and its connection has just broken: keep what it needs to go on. false: it cannot. */
-bool link_session_suspend(struct link_session *session, struct instant now);
+bool link_session_suspend(struct link_session *session, const struct link_turn *turn);
 
 /* In DOWN, a newcomer is to be greeted: this session's number is drawn, or taken from the suspended one. */
 void link_session_choose_number(struct link_session *session, struct span bridge);
@@ -78,12 +79,12 @@ void link_session_choose_number(struct link_session *session, struct span bridge
 /* GREETING: whether both HELLOs say that the suspended session goes on. */
 bool link_session_both_resume(const struct link_session *session, const struct link_hello *hello);
 
-/* They do: take up its place and send what the far side has not received. false: it was refused. */
+/* They do: take up its place in the sequence. false: it was refused. */
 bool link_session_resume(
     struct link_session *session, const struct link_turn *turn, const struct link_hello *hello);
 
-/* Nothing is left of it. */
-void link_session_forget_suspended(struct link_session *session);
+/* Nothing is left of it. `step` takes the memory that actions may point to. */
+void link_session_forget_suspended(struct link_session *session, struct arena *step);
 
 /* It did not go on over the other connection in time. Delivers CUT. */
 void link_session_end_move(struct link_session *session, const struct link_turn *turn);
@@ -100,10 +101,6 @@ void link_session_send_hello(struct link_session *session, const struct link_tur
 void link_session_send_ping(struct link_session *session, const struct link_turn *turn);
 void link_session_send_pong(
     struct link_session *session, const struct link_turn *turn, uint64_t number);
-/* The next fragment, if one waits; all of them, since the session ends. */
-void link_session_send_fragment(
-    struct link_session *session, struct now now, struct actions *actions);
-void link_session_send_last_fragments(struct link_session *session, struct actions *actions);
 void link_session_send_ack(struct link_session *session, struct actions *actions);
 void link_session_send_drain(struct link_session *session, struct actions *actions);
 

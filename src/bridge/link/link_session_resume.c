@@ -5,31 +5,10 @@
  * Both ends remember the two numbers of the session. Each HELLO that offers to go on names the session by the
  * sender's own number, the receiver's, and how much of the receiver's sequence came; both decide alike, each by
  * the two HELLOs alone, and without asking: the session goes on if both name the same two numbers, otherwise a new
- * one begins on both sides. An end that has forgotten a frame that the other may lack never offers.
+ * one begins on both sides.
  */
 #include "base/check.h"
 #include "bridge/link/link_session_parts.h"
-
-/* What is left of the time of calls that wait is less now. */
-static bool
-send_again(struct link_session *session, const struct link_turn *turn)
-{
-    struct link_outbox_cursor cursor = { .chunk = NULL };
-    struct link_kept kept;
-    uint64_t lost = turn->actions->lost;
-    while (link_outbox_next(&session->outbox, &cursor, &kept)) {
-        uint64_t waited_ns = instant_between(kept.sent_at, turn->now.mono);
-        link_call_shorten(kept.data, kept.size, waited_ns / MS_NS);
-        link_outbox_touch(&kept, turn->now.mono);
-        /* A copy: the outbox may forget it within this step. */
-        struct span frame = arena_copy(turn->actions->arena, span_from(kept.data, kept.size));
-        if (frame.data == NULL) {
-            return false;
-        }
-        actions_send(turn->actions, session->conn, frame);
-    }
-    return turn->actions->lost == lost;
-}
 
 /* The session cannot go on, although both ends meant it to. */
 static void
@@ -44,19 +23,20 @@ bool
 link_session_resume(
     struct link_session *session, const struct link_turn *turn, const struct link_hello *hello)
 {
-    struct link_outbox *outbox = &session->outbox;
-    if (hello->received < outbox->acked || hello->received > outbox->sent) {
+    struct link_outbox *outbox = &session->sender.outbox;
+    if (hello->received < outbox->acked || hello->received > outbox->added) {
         give_up(session, turn, LINK_ERROR_SEQUENCE,
             SPAN("HELLO has received a number that was not sent, or less than an earlier ACK"));
         return false;
     }
     link_outbox_acknowledge(outbox, hello->received);
     session->stats.sequence_acked = hello->received;
-    if (!link_outbox_is_whole(outbox) || !send_again(session, turn)) {
+    if (session->sender.overflowed) {
         give_up(session, turn, LINK_ERROR_OVERLOADED,
             SPAN("no room to keep what the far side has not received"));
         return false;
     }
+    session->stats.traffic.frames_resent += outbox->added - outbox->acked;
     return true;
 }
 
@@ -67,7 +47,7 @@ link_session_end_suspended(struct link_session *session, const struct link_turn 
     LOG_WARN(session->log, "link.session_over", LOG_SPAN("link", session->config.name),
         LOG_TEXT("reason", session->stats.last_reason));
     session->stats.flaps += link_session_is_moving(session);
-    link_session_forget_suspended(session);
+    link_session_forget_suspended(session, turn->actions->arena);
     *turn->delivery = (struct link_delivery){
         .kind = LINK_DELIVERS_DOWN,
         .error = session->stats.last_error,

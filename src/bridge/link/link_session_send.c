@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* link_session_send.c - the frames that a session sends by itself, and the numbered ones that others give it. */
+/* link_session_send.c - the control frames of a session. They do not wait in its queue. */
 #include "base/check.h"
+#include "bridge/link/link_flow.h"
 #include "bridge/link/link_session_parts.h"
 
 /* The frame in scratch. It is copied: one step may send several, and scratch moves as it grows. */
@@ -16,6 +17,7 @@ send_scratch(struct link_session *session, struct conn_id conn, struct actions *
         return;
     }
     actions_send(actions, conn, copy);
+    session->stats.traffic.bytes_sent += copy.size;
 }
 
 void
@@ -33,6 +35,22 @@ link_session_send_error(struct link_session *session, struct conn_id conn,
     actions_close(actions, conn, 0, error.text);
 }
 
+/*
+ * A far side without segments counts only whole frames as signs of life. If it gave up during a large one, it would do so again
+ * after each resume. Its hold time follows the interval that we announce.
+ */
+static uint64_t
+keepalive_to_announce(const struct link_session *session)
+{
+    const uint64_t patient_ns = 20 * SEC_NS;
+    bool gave_up = session->offers && session->greeted_end.error == LINK_ERROR_SILENT &&
+                   session->greeted_end.far;
+    bool extend = gave_up && !link_flow_has_segments(session) &&
+                  session->sender.outbox.size > LINK_MEDIUM_SIZE_MAX &&
+                  session->config.keepalive_ns < patient_ns;
+    return extend ? patient_ns : session->config.keepalive_ns;
+}
+
 void
 link_session_send_hello(struct link_session *session, const struct link_turn *turn)
 {
@@ -42,13 +60,13 @@ link_session_send_hello(struct link_session *session, const struct link_turn *tu
     const struct link_hello hello = {
         .version_min = LINK_VERSION,
         .version_max = LINK_VERSION,
-        .features = config->fragment_size > 0 ? LINK_FEATURE_FRAGMENTS : 0,
+        .features = link_flow_offer_features(session),
         .federation = config->own_federation,
         .bridge = config->own_bridge,
         .session = session->number,
         .boot = config->boot,
         .clock = turn->now.wall,
-        .keepalive_ns = config->keepalive_ns,
+        .keepalive_ns = keepalive_to_announce(session),
         .frame_size_max = config->frame_size_max,
         .resume = session->offers ? session->suspension.far_number : 0,
         .received = session->offers ? session->stats.sequence_received : 0,
@@ -88,9 +106,16 @@ link_session_send_ping(struct link_session *session, const struct link_turn *tur
         session->ping_number++;
         session->ping_sent_at = turn->now.mono;
     }
+    struct link_sender *sender = &session->sender;
+    if (session->config.fragment_size > 0) {
+        sender->flow.asked_at = instant_earlier(sender->flow.asked_at, turn->now.mono);
+    }
+    /* The digest would overtake the updates that it counts. */
+    bool table_is_sent =
+        sender->queue.lanes[LINK_LANE_TABLE].backlog == 0 && sender->outbox.unsent == NULL;
     const struct link_ping ping = {
         .number = session->ping_number,
-        .has_table = session->has_table,
+        .has_table = session->has_table && table_is_sent,
         .table = session->table,
         .move = session->moves_asked > 0,
     };
@@ -115,62 +140,4 @@ link_session_send_refresh(struct link_session *session, uint64_t number, struct 
     buf_reset(&session->scratch);
     link_encode_refresh(&session->scratch, number);
     send_scratch(session, session->conn, actions);
-}
-
-uint64_t
-link_session_next_sequence(const struct link_session *session)
-{
-    return session->outbox.sent + 1;
-}
-
-void
-link_session_send_numbered(struct link_session *session, const struct span *parts,
-    uint32_t part_count, struct now now, struct actions *actions)
-{
-    bool greeted = link_session_is_greeted(session);
-    CHECK(greeted || link_session_is_suspended(session));
-    link_outbox_add(&session->outbox, parts, part_count, now.mono);
-    session->stats.sequence_sent = session->outbox.sent;
-    if (greeted) {
-        actions_send_parts(actions, session->conn, parts, part_count);
-    }
-}
-
-void
-link_session_send_fragment(struct link_session *session, struct now now, struct actions *actions)
-{
-    struct span frame = link_fragments_next(&session->fragments, actions->arena);
-    uint32_t count = actions->count;
-    if (frame.size > 0) {
-        link_session_send_numbered(session, &frame, 1, now, actions);
-    }
-    if (actions->count > count) {
-        actions->list[count].tell_drained = session->fragments.waiting_size > 0;
-    }
-}
-
-void
-link_session_send_last_fragments(struct link_session *session, struct actions *actions)
-{
-    struct span frame;
-    while ((frame = link_fragments_next(&session->fragments, actions->arena)).size > 0) {
-        actions_send(actions, session->conn, frame);
-    }
-}
-
-void
-link_session_send_reply(struct link_session *session, struct span head, struct span body,
-    struct now now, struct actions *actions)
-{
-    size_t size = session->config.fragment_size;
-    bool was_idle = session->fragments.waiting_size == 0;
-    bool is_split = body.size > 2 * size && size > 0 && link_session_is_greeted(session) &&
-                    (session->far.features & LINK_FEATURE_FRAGMENTS) != 0 &&
-                    link_fragments_split(&session->fragments, head, body, size);
-    if (!is_split) {
-        const struct span parts[] = { head, body };
-        link_session_send_numbered(session, parts, COUNT_OF(parts), now, actions);
-    } else if (was_idle) {
-        link_session_send_fragment(session, now, actions);
-    }
 }

@@ -4,6 +4,7 @@
  * (link_session_resume.c).
  */
 #include "base/check.h"
+#include "bridge/link/link_scheduler.h"
 #include "bridge/link/link_session_parts.h"
 
 bool
@@ -27,11 +28,11 @@ link_session_shown_state(const struct link_session *session)
 }
 
 void
-link_session_forget_suspended(struct link_session *session)
+link_session_forget_suspended(struct link_session *session, struct arena *step)
 {
     session->suspension = (struct link_suspension){ .until = INSTANT_NEVER };
-    link_outbox_reset(&session->outbox);
-    link_fragments_reset(&session->fragments);
+    link_scheduler_reset(session, step);
+    link_assembly_clear(&session->assembly);
 }
 
 /* An end for these reasons says nothing against the session itself. */
@@ -42,23 +43,25 @@ is_cut(enum link_error_code error)
 }
 
 bool
-link_session_suspend(struct link_session *session, struct instant now)
+link_session_suspend(struct link_session *session, const struct link_turn *turn)
 {
+    struct instant now = turn->now.mono;
     CHECK(link_session_is_greeted(session));
+    bool moving = session->stats.last_error == LINK_ERROR_REPLACED;
     bool can = session->config.resume_window_ns > 0 && is_cut(session->stats.last_error) &&
-               !session->drains && !session->far_drains && !session->stopping &&
-               link_outbox_is_whole(&session->outbox);
+               (moving || session->state != LINK_DRAINING) && !session->stopping &&
+               !session->sender.overflowed;
     if (!can) {
-        link_session_forget_suspended(session);
+        link_session_forget_suspended(session, turn->actions->arena);
         return false;
     }
-    bool moving = session->stats.last_error == LINK_ERROR_REPLACED;
     struct link_suspension *suspension = &session->suspension;
     *suspension = (struct link_suspension){
         .until = instant_after(now, session->config.resume_window_ns),
         .cut_at = moving ? instant_after(now, LINK_MOVE_WITHIN_NS) : INSTANT_NEVER,
         .number = session->number,
         .far_number = session->far.session,
+        .far_boot = session->far.boot,
         .far_synced = session->far_synced,
         .bridge_size = session->far.bridge.size,
     };
@@ -72,7 +75,7 @@ link_session_choose_number(struct link_session *session, struct span bridge)
     const struct link_suspension *suspension = &session->suspension;
     session->offers = link_session_is_suspended(session) &&
                       span_equal(bridge, span_from(suspension->bridge, suspension->bridge_size)) &&
-                      link_outbox_is_whole(&session->outbox);
+                      !session->sender.overflowed;
     session->number = session->offers ? suspension->number : prng_next(session->prng);
     while (session->number == 0) {
         session->number = prng_next(session->prng); /* 0 says that there is none */
@@ -83,5 +86,5 @@ bool
 link_session_both_resume(const struct link_session *session, const struct link_hello *hello)
 {
     return session->offers && hello->session == session->suspension.far_number &&
-           hello->resume == session->number;
+           hello->resume == session->number && hello->boot == session->suspension.far_boot;
 }

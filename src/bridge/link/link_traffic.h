@@ -3,7 +3,7 @@
 #ifndef BRIDGE_LINK_LINK_TRAFFIC_H
 #define BRIDGE_LINK_LINK_TRAFFIC_H
 
-#include <stdint.h>
+#include "base/instant.h"
 
 struct link_traffic {
     /* Totals of all sessions. */
@@ -22,6 +22,13 @@ struct link_traffic {
     uint64_t queued_bytes;
     uint64_t queue_delay_ns; /* age of the oldest queued message */
     uint64_t window_bytes;
+};
+
+/* The totals from which the next rates are computed. */
+struct link_traffic_sample {
+    struct instant at;
+    uint64_t bytes_sent;
+    uint64_t bytes_received;
 };
 
 #endif

@@ -4,9 +4,6 @@
  */
 #include "host/link/link_conn.h"
 
-/* Seconds of silence before the system probes; the bridge's own pings come much earlier. */
-#define KEEPALIVE_SECONDS 60
-
 static void on_timer(uv_timer_t *timer);
 
 struct link_conn *
@@ -287,30 +284,15 @@ make_session(struct link_conn *conn)
     return true;
 }
 
-/* What the system holds but has not sent yet is ahead of every later call. Fragments wait here instead (link_tell_drained). */
-static void
-limit_unsent(const uv_tcp_t *tcp)
-{
-    const int size = (int)LINK_READ_SIZE;
-    uv_os_fd_t descriptor;
-    if (uv_fileno((const uv_handle_t *)tcp, &descriptor) == 0) {
-        (void)setsockopt(descriptor, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &size, sizeof(size));
-    }
-}
-
 void
 link_conn_start(struct link_conn *conn)
 {
-    uv_tcp_t *tcp = &conn->socket->tcp;
     conn->state = LINK_CONN_HANDSHAKING;
     if (!make_session(conn)) {
         link_conn_drop(conn, "out of memory for TLS");
         return;
     }
-    /* These only tune; the connection works without. */
-    limit_unsent(tcp);
-    (void)uv_tcp_nodelay(tcp, 1);
-    (void)uv_tcp_keepalive(tcp, 1, KEEPALIVE_SECONDS);
+    link_tcp_start(conn);
     int status = link_read_start(conn);
     if (status < 0) {
         link_conn_drop(conn, uv_strerror(status));

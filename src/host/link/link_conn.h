@@ -27,6 +27,7 @@
 #include "base/token_bucket.h"
 #include "host/link/link.h"
 #include "host/link/link_setup.h"
+#include "host/link/link_tcp.h"
 #include "host/link/yield.h"
 #include "host/system/names.h"
 #include "host/tls/tls_keys.h"
@@ -181,6 +182,7 @@ struct link_conn {
     struct buf flying;    /* ciphertext that uv_write() is reading */
     size_t flying_used;   /* bytes of `flying` that were sent before uv_write() got it */
     struct link_stats stats;
+    struct link_tcp tcp;
 };
 
 /* A connection without socket, in LINK_CONN_RESOLVING. NULL: no memory. */

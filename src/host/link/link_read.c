@@ -271,8 +271,13 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *place)
     }
     conn->stats.bytes_in += (uint64_t)count;
     conn->arriving = span_from(place->base, (size_t)count);
-    struct yield yield = yield_after(LINK_TURN_NS);
-    link_read_step(conn, &yield);
+    if (conn->state == LINK_CONN_HANDSHAKING) {
+        /* A handshake step takes milliseconds, and hundreds can be ready at once: open links go first. */
+        conn->waits = conn->patient = true;
+    } else {
+        struct yield yield = yield_after(LINK_TURN_NS);
+        link_read_step(conn, &yield);
+    }
     if (conn->waits) {
         buf_add(&conn->later, conn->arriving);
         stop_reading(conn);
@@ -281,12 +286,13 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *place)
     if (conn->later.overflowed) {
         link_conn_fail(conn, "out of memory for what the peer sent");
     }
+    link_tcp_report(conn);
 }
 
 void
 link_read_rest(struct link_conn *conn, bool at_leisure, struct yield *yield)
 {
-    conn->waits = false;
+    conn->waits = conn->patient = false;
     conn->at_leisure = at_leisure;
     conn->arriving = buf_span(&conn->later);
     link_read_step(conn, yield);

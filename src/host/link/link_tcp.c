@@ -4,14 +4,69 @@
 
 #include <string.h>
 
+#include "base/minmax.h"
 #include "host/link/link_conn.h"
+#include "host/link/link_tcp_info.h"
+
+/* Seconds of silence before the system probes; the bridge's own pings come much earlier. */
+#define KEEPALIVE_SECONDS 60
+
+#define REPORT_INTERVAL_MS 100u
+
+/* What the socket holds but has not sent yet is ahead of every later call. It need only last until the loop's next turn. */
+#define UNSENT_MS  5u
+#define UNSENT_MIN ((size_t)8 * 1024)
+#define UNSENT_MAX LINK_WRITE_SIZE
+
+/* -1: there is no socket. */
+static int
+descriptor_of(const struct link_conn *conn)
+{
+    uv_os_fd_t descriptor = -1;
+    if (conn->socket != NULL) {
+        (void)uv_fileno((const uv_handle_t *)&conn->socket->tcp, &descriptor);
+    }
+    return descriptor;
+}
+
+static void
+limit_unsent(struct link_conn *conn, uint64_t wanted)
+{
+    int size = (int)min_u64(max_u64(wanted, UNSENT_MIN), UNSENT_MAX);
+    if (size != conn->tcp.unsent_max) {
+        conn->tcp.unsent_max = size;
+        (void)setsockopt(descriptor_of(conn), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &size, sizeof(size));
+    }
+}
+
+void
+link_tcp_start(struct link_conn *conn)
+{
+    limit_unsent(conn, LINK_READ_SIZE);
+    (void)uv_tcp_nodelay(&conn->socket->tcp, 1);
+    (void)uv_tcp_keepalive(&conn->socket->tcp, 1, KEEPALIVE_SECONDS);
+}
+
+void
+link_tcp_report(struct link_conn *conn)
+{
+    const struct link_callbacks *callbacks = &conn->host->callbacks;
+    uint64_t now_ms = uv_now(conn->host->loop);
+    if (now_ms < conn->tcp.report_at_ms || conn->state != LINK_CONN_OPEN ||
+        callbacks->on_progress == NULL) {
+        return;
+    }
+    struct link_progress progress;
+    conn->tcp.report_at_ms = now_ms + REPORT_INTERVAL_MS;
+    limit_unsent(conn, link_tcp_info_read(descriptor_of(conn), &progress) / 1000 * UNSENT_MS);
+    callbacks->on_progress(callbacks->owner, conn, &progress);
+}
 
 void
 link_conn_set_congestion(struct link_conn *conn, const char *name)
 {
-    uv_os_fd_t descriptor;
-    if (conn->socket != NULL &&
-        uv_fileno((const uv_handle_t *)&conn->socket->tcp, &descriptor) == 0) {
-        (void)setsockopt(descriptor, IPPROTO_TCP, TCP_CONGESTION, name, (socklen_t)strlen(name));
+    if (name[0] != '\0') {
+        (void)setsockopt(
+            descriptor_of(conn), IPPROTO_TCP, TCP_CONGESTION, name, (socklen_t)strlen(name));
     }
 }

@@ -126,6 +126,9 @@ perform_send(struct runtime *runtime, const struct action *action)
         return;
     }
     if (conn->port == PORT_CLUSTER) {
+        if (action->receive_max > 0) {
+            ws_conn_set_message_max(conn->ws, action->receive_max);
+        }
         ws_send(conn->ws, action->parts, action->part_count);
     } else if (link_send(conn->link, action->parts, action->part_count) && action->tell_drained) {
         link_tell_drained(conn->link);
@@ -165,6 +168,7 @@ execute(struct runtime *runtime, const struct action *action)
         .function = action->function,
         .args = action->args,
         .kwargs = action->kwargs,
+        .execution = action->execution,
         .traceparent = action->traceparent };
     worker_call(runtime->workers[action->worker], &question);
 }
@@ -195,6 +199,12 @@ runtime_perform(struct runtime *runtime, const struct actions *actions)
         case ACTION_FINISHED:
             runtime_shut_down(runtime);
             break;
+        }
+    }
+    for (const struct cancellation *c = actions->cancellations; c != NULL && !runtime->finished;
+         c = c->next) {
+        if (runtime->workers[c->worker] != NULL) {
+            worker_cancel(runtime->workers[c->worker], c->ticket);
         }
     }
 }

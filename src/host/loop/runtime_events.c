@@ -199,6 +199,21 @@ link_frame_came(void *owner, struct link_conn *link, struct span frame)
 }
 
 static void
+link_progressed(void *owner, struct link_conn *link, const struct link_progress *progress)
+{
+    const struct runtime_conn *conn = link_conn_user(link);
+    if (conn != NULL) {
+        struct event event = {
+            .kind = EVENT_MESSAGE,
+            .port = PORT_LINK,
+            .conn = conn->id,
+            .progress = progress,
+        };
+        runtime_run_event(owner, &event);
+    }
+}
+
+static void
 link_congested(void *owner, struct link_conn *link, bool congested)
 {
     const struct runtime_conn *conn = link_conn_user(link);
@@ -229,6 +244,7 @@ runtime_link_callbacks(struct runtime *runtime)
         .on_refused = link_refused,
         .on_rejected = link_rejected,
         .on_frame = link_frame_came,
+        .on_progress = link_progressed,
         .on_congested = link_congested,
         .on_closed = link_closed,
         .on_stopped = link_stopped,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_bridge_fragments.c - large results cross a link in fragments. The tests say when the connection has drained. */
+/* test_bridge_fragments.c - large results cross a link in the FRAGMENT frames of 0.2.0. The tests say when the connection has drained. */
 #include <check.h>
 #include <stdlib.h>
 
@@ -26,6 +26,11 @@ open_pair(size_t fragment_size_of_us)
     node = rig_peer_join(&rig, US, "ws://us-node:1");
     server = rig_peer_join(&rig, EU, "ws://eu-node:1");
     rig_peer_offer(&rig, server, (struct rib_facts){ .name = "f" });
+    for (uint32_t i = 0; i < rig.bridge_count; i++) {
+        struct link_sender *sender = &rig.bridges[i].bridge->ports[0].session.sender;
+        sender->features &= LINK_FEATURE_FRAGMENTS;
+        sender->flow.unwritten = sender->flow.awaited = 0;
+    }
     for (size_t i = 0; i < sizeof(large) - 1; i++) {
         large[i] = (char)(i == 0 || i == sizeof(large) - 2 ? '"' : 'a' + i % 23);
     }
@@ -56,6 +61,14 @@ drain(int times)
     }
 }
 
+static void
+drain_all(void)
+{
+    while (rig.conns[link_conn()].tell_drained) {
+        drain(1);
+    }
+}
+
 START_TEST(small_results_overtake_large_ones)
 {
     open_pair(FRAGMENT);
@@ -66,9 +79,9 @@ START_TEST(small_results_overtake_large_ones)
     ck_assert_ptr_null(rig_peer_answered(&rig, node, first));
     drain(1);
     expect_result(first, large);
-    drain(FRAGMENTS);
+    ck_assert_ptr_null(rig_peer_answered(&rig, node, second));
+    drain_all();
     expect_result(second, large);
-    ck_assert(!rig.conns[link_conn()].tell_drained);
 }
 END_TEST
 
@@ -89,7 +102,7 @@ START_TEST(result_goes_on_where_the_connection_broke)
     rig_disconnect(&rig, link_conn(), SPAN("reset"));
     rig_pass(&rig, WINDOW_NS / 2);
     ck_assert_uint_eq(link_stats().session->resumes, 1);
-    drain(FRAGMENTS - 6);
+    drain_all();
     expect_result(call, large);
 }
 END_TEST
@@ -105,7 +118,7 @@ START_TEST(new_session_knows_no_half_of_a_result)
     rig.bridges[EU].unreachable = false;
     rig_pass(&rig, 40 * SEC_NS);
     struct span call = call_for(large);
-    drain(FRAGMENTS - 1);
+    drain_all();
     expect_result(call, large);
 }
 END_TEST
@@ -115,6 +128,7 @@ START_TEST(bridge_that_stops_sends_the_rest_first)
     open_pair(FRAGMENT);
     struct span call = call_for(large);
     rig_stop(&rig, EU);
+    drain_all();
     expect_result(call, large);
 }
 END_TEST
@@ -126,8 +140,8 @@ START_TEST(lack_of_memory_costs_at_most_the_call)
     struct mem *mem = &rig.bridges[_i].bridge->mem;
     mem->cap = mem->used + (_i == US ? ARENA_BLOCK_SIZE / 2 : 3 * ARENA_BLOCK_SIZE);
     struct span call = call_for(large);
+    drain_all();
     if (_i == US) {
-        drain(FRAGMENTS - 1);
         expect_near_error("no memory", call, CALL_OVERLOADED, "eu-1", "far");
     } else {
         expect_result(call, large);
@@ -155,9 +169,6 @@ static const struct {
     { T("\0\0\0\x08\7\0\0\0"
         "123456789"),
         "trailing" },
-    { T("\0\0\0\x08\7\0\0\0"
-        "12345678"),
-        "truncated" },
 };
 
 START_TEST(fragments_that_are_no_reply_end_the_session)
@@ -169,6 +180,23 @@ START_TEST(fragments_that_are_no_reply_end_the_session)
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_ERROR, &frame), 1);
     ck_assert_uint_eq(frame.error.code, LINK_ERROR_PROTOCOL);
     ck_assert_ptr_nonnull(strstr(link_stats().session->last_reason, faults[_i].reason));
+}
+END_TEST
+
+START_TEST(truncated_reply_fails_only_its_call)
+{
+    rig.fragment_size = FRAGMENT;
+    uint32_t far = open_with_far_eu();
+    struct span call = rig_peer_call(&rig, node, "f", "[]");
+    uint64_t call_id = far_called(far)->call_id;
+    uint8_t bytes[16] = { 0, 0, 0, 8, LINK_FRAME_REPLY };
+    for (size_t i = 0; i < 8; i++) {
+        bytes[15 - i] = (uint8_t)(call_id >> (8 * i));
+    }
+    rig_far_send(&rig, far,
+        &(struct link_frame){ .type = LINK_FRAME_FRAGMENT, .fragment = { bytes, sizeof(bytes) } });
+    expect_near_error("truncated", call, CALL_REMOTE_FAILED, "eu-1", "far");
+    ck_assert_int_eq(link_stats().state, LINK_UP);
 }
 END_TEST
 
@@ -186,6 +214,7 @@ main(void)
     tcase_add_loop_test(tcase, lack_of_memory_costs_at_most_the_call, 0, 2);
     tcase_add_loop_test(
         tcase, fragments_that_are_no_reply_end_the_session, 0, (int)COUNT_OF(faults));
+    tcase_add_test(tcase, truncated_reply_fails_only_its_call);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);

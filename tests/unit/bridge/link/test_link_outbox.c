@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_link_outbox.c - frames that are not acknowledged are kept, in order, within bounds. */
+/* test_link_outbox.c - frames that are not acknowledged are kept, in order. */
 #include "bridge/link/link_outbox.h"
 
 #include <check.h>
@@ -16,13 +16,22 @@ static void
 set_up(void)
 {
     mem_init(&mem, (size_t)16 * 1024 * 1024);
-    link_outbox_init(&outbox, &mem, 1000);
+    link_outbox_init(&outbox, &mem);
+}
+
+static void
+reset(void)
+{
+    struct arena step;
+    arena_init(&step, &mem);
+    link_outbox_reset(&outbox, &step);
+    arena_destroy(&step);
 }
 
 static void
 tear_down(void)
 {
-    link_outbox_destroy(&outbox);
+    reset();
     ck_assert_uint_eq(mem.used, 0);
 }
 
@@ -30,32 +39,27 @@ tear_down(void)
 static void
 add(size_t size)
 {
-    static uint8_t bytes[200 * 1024];
-    memset(bytes, (int)((outbox.sent + 1) & 0xff), size);
-    const struct span parts[] = { span_from(bytes, size / 3), SPAN_NONE,
-        span_from(bytes, size - size / 3) };
-    link_outbox_add(&outbox, parts, COUNT_OF(parts), early);
+    uint8_t *frame = link_outbox_add(&outbox, size, early);
+    ck_assert_ptr_nonnull(frame);
+    memset(frame, (int)(outbox.added & 0xff), size);
 }
 
 /* From `first` on to the last one sent, each whole. */
 static void
 expect_kept(uint64_t first)
 {
-    struct link_outbox_cursor cursor = { .chunk = NULL };
-    struct link_kept kept;
     uint64_t want = first;
     size_t size = 0;
-    while (link_outbox_next(&outbox, &cursor, &kept)) {
-        ck_assert_uint_eq(kept.number, want);
+    for (const struct link_kept *kept = outbox.oldest; kept != NULL; kept = kept->next) {
         size_t same = 0;
-        while (same < kept.size && kept.data[same] == (uint8_t)want) {
+        while (same < kept->size && kept->frame[same] == (uint8_t)want) {
             same++;
         }
-        ck_assert_uint_eq(same, kept.size);
-        size += kept.size;
+        ck_assert_uint_eq(same, kept->size);
+        size += kept->size;
         want++;
     }
-    ck_assert_uint_eq(want, outbox.sent + 1);
+    ck_assert_uint_eq(want, outbox.added + 1);
     ck_assert_uint_eq(size, outbox.size);
 }
 
@@ -72,69 +76,51 @@ START_TEST(frames_are_kept_until_they_are_acknowledged)
     expect_kept(5);
     link_outbox_acknowledge(&outbox, 10);
     expect_kept(11);
-    ck_assert(link_outbox_is_whole(&outbox));
     add(3);
     expect_kept(11);
 }
 END_TEST
 
-START_TEST(oldest_frames_make_room_and_the_outbox_is_not_whole_until_they_are_acknowledged)
+START_TEST(oldest_frames_stay_however_many_follow)
 {
-    for (int i = 0; i < 12; i++) {
+    for (int i = 0; i < 1200; i++) {
         add(100);
     }
-    ck_assert_uint_eq(outbox.lost, 2);
-    ck_assert(!link_outbox_is_whole(&outbox));
-    expect_kept(3);
-    link_outbox_acknowledge(&outbox, 1);
-    ck_assert(!link_outbox_is_whole(&outbox));
-    expect_kept(3);
-    link_outbox_acknowledge(&outbox, 2);
-    ck_assert(link_outbox_is_whole(&outbox));
-    expect_kept(3);
-    ck_assert(!link_outbox_has_room(&outbox, 1));
-    link_outbox_acknowledge(&outbox, 3);
-    ck_assert(link_outbox_has_room(&outbox, 100));
-    ck_assert(!link_outbox_has_room(&outbox, 101));
+    expect_kept(1);
 }
 END_TEST
 
-START_TEST(frame_that_is_larger_than_all_the_room_is_lost_with_all_before_it)
+START_TEST(frame_that_is_larger_than_a_chunk_is_kept_with_all_before_it)
 {
     add(10);
-    add(1001);
-    ck_assert_uint_eq(outbox.lost, 2);
-    expect_kept(3);
+    add(200000);
     add(10);
-    expect_kept(3);
-    ck_assert(!link_outbox_is_whole(&outbox));
+    expect_kept(1);
     link_outbox_acknowledge(&outbox, 2);
-    ck_assert(link_outbox_is_whole(&outbox));
+    ck_assert_uint_lt(mem.used, 200000);
 }
 END_TEST
 
-START_TEST(without_memory_frames_are_lost_and_counted)
+START_TEST(without_memory_a_frame_gets_no_number)
 {
     mem.cap = 0;
-    add(10);
-    add(10);
-    ck_assert_uint_eq(outbox.sent, 2);
-    ck_assert(!link_outbox_is_whole(&outbox));
+    ck_assert_ptr_null(link_outbox_add(&outbox, 10, early));
     mem.cap = (size_t)1024 * 1024;
     add(10);
-    expect_kept(3);
+    expect_kept(1);
 }
 END_TEST
 
-START_TEST(outbox_without_room_only_counts)
+START_TEST(only_frames_that_were_taken_are_in_flight)
 {
-    link_outbox_init(&outbox, &mem, 0);
     add(10);
-    add(0);
-    ck_assert_uint_eq(outbox.sent, 2);
-    ck_assert_uint_eq(outbox.size, 0);
+    add(20);
+    add(30);
+    link_outbox_take(&outbox);
+    ck_assert_uint_eq(outbox.in_flight, 10);
     link_outbox_acknowledge(&outbox, 2);
-    ck_assert(link_outbox_is_whole(&outbox));
+    ck_assert_uint_eq(outbox.in_flight, 0);
+    ck_assert_uint_eq(link_outbox_take(&outbox)->size, 30);
 }
 END_TEST
 
@@ -143,24 +129,19 @@ START_TEST(reset_starts_from_one)
     add(10);
     add(10);
     link_outbox_acknowledge(&outbox, 1);
-    link_outbox_reset(&outbox);
+    reset();
     ck_assert_uint_eq(mem.used, 0);
     add(10);
     expect_kept(1);
 }
 END_TEST
 
-START_TEST(frame_that_is_sent_again_is_as_old_as_that)
+START_TEST(frame_that_is_sent_again_keeps_its_deadline)
 {
-    struct link_outbox_cursor cursor = { .chunk = NULL };
-    struct link_kept kept;
     add(10);
-    ck_assert(link_outbox_next(&outbox, &cursor, &kept));
-    ck_assert_uint_eq(kept.sent_at.ns, early.ns);
-    link_outbox_touch(&kept, (struct instant){ 77 });
-    cursor = (struct link_outbox_cursor){ .chunk = NULL };
-    ck_assert(link_outbox_next(&outbox, &cursor, &kept));
-    ck_assert_uint_eq(kept.sent_at.ns, 77);
+    link_outbox_take(&outbox);
+    link_outbox_rewind(&outbox);
+    ck_assert_uint_eq(link_outbox_take(&outbox)->deadline.ns, early.ns);
     expect_kept(1);
 }
 END_TEST
@@ -169,16 +150,14 @@ END_TEST
 START_TEST(any_order_of_sending_and_acknowledging_keeps_the_rest)
 {
     struct prng prng = { .state = (uint64_t)_i + 1 };
-    link_outbox_init(&outbox, &mem, (size_t)300 * 1024);
     for (int i = 0; i < 300; i++) {
         bool large = prng_below(&prng, 20) == 0;
         add((size_t)prng_below(&prng, large ? 160 * 1024 : 2000));
         if (prng_below(&prng, 4) == 0) {
-            uint64_t open = outbox.sent - outbox.acked;
+            uint64_t open = outbox.added - outbox.acked;
             link_outbox_acknowledge(&outbox, outbox.acked + prng_below(&prng, open + 1));
         }
-        ck_assert_uint_le(outbox.size, outbox.size_max);
-        expect_kept((outbox.acked > outbox.lost ? outbox.acked : outbox.lost) + 1);
+        expect_kept(outbox.acked + 1);
     }
 }
 END_TEST
@@ -190,13 +169,12 @@ main(void)
     TCase *tcase = tcase_create("outbox");
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, frames_are_kept_until_they_are_acknowledged);
-    tcase_add_test(
-        tcase, oldest_frames_make_room_and_the_outbox_is_not_whole_until_they_are_acknowledged);
-    tcase_add_test(tcase, frame_that_is_larger_than_all_the_room_is_lost_with_all_before_it);
-    tcase_add_test(tcase, without_memory_frames_are_lost_and_counted);
-    tcase_add_test(tcase, outbox_without_room_only_counts);
+    tcase_add_test(tcase, oldest_frames_stay_however_many_follow);
+    tcase_add_test(tcase, frame_that_is_larger_than_a_chunk_is_kept_with_all_before_it);
+    tcase_add_test(tcase, without_memory_a_frame_gets_no_number);
+    tcase_add_test(tcase, only_frames_that_were_taken_are_in_flight);
     tcase_add_test(tcase, reset_starts_from_one);
-    tcase_add_test(tcase, frame_that_is_sent_again_is_as_old_as_that);
+    tcase_add_test(tcase, frame_that_is_sent_again_keeps_its_deadline);
     tcase_add_loop_test(tcase, any_order_of_sending_and_acknowledging_keeps_the_rest, 0, 20);
     suite_add_tcase(suite, tcase);
 

@@ -208,18 +208,13 @@ START_TEST(a_session_that_cannot_resume_stays)
 }
 END_TEST
 
-START_TEST(a_move_waits_until_an_overflowed_buffer_is_acknowledged)
+START_TEST(a_full_buffer_does_not_delay_a_move)
 {
-    uint64_t last = 0;
     (void)dial_and_bring_up();
-    while (link_outbox_is_whole(&session.outbox)) {
-        last = send_numbered();
+    while (session.sender.outbox.size <= session.config.resume_buffer_size) {
+        send_numbered();
     }
     link_session_move(&session);
-    tick();
-    ck_assert_uint_eq(count_actions(ACTION_DIAL), 0);
-    hear_sequence(LINK_FRAME_ACK, last);
-    pass(KEEPALIVE_NS);
     tick();
     expect_dial_of(addresses[0]);
 }
@@ -240,7 +235,7 @@ main(void)
     tcase_add_test(tcase, who_was_dialed_asks_and_then_cuts_off);
     tcase_add_test(tcase, a_request_is_heard_by_who_has_dialed_and_not_too_often);
     tcase_add_test(tcase, a_session_that_cannot_resume_stays);
-    tcase_add_test(tcase, a_move_waits_until_an_overflowed_buffer_is_acknowledged);
+    tcase_add_test(tcase, a_full_buffer_does_not_delay_a_move);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

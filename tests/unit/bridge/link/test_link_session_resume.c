@@ -94,7 +94,7 @@ START_TEST(what_did_not_arrive_is_sent_again_in_order_and_once)
     hear_sequence(LINK_FRAME_ACK, 1);
     close_conn(session.conn);
     /* What is said meanwhile waits. */
-    ck_assert_uint_eq(send_numbered(), 6);
+    send_numbered();
     ck_assert_uint_eq(actions.count, 0);
     come_back(3);
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_RESUMED);
@@ -116,12 +116,11 @@ START_TEST(call_that_waited_has_less_time)
         .args = SPAN("[]"),
         .kwargs = SPAN("{}"),
     };
-    bring_up_and_cut();
+    bring_up();
+    own_number = session.number;
     for (int i = 0; i < 2; i++) {
-        buf_reset(&wire);
-        link_encode_call_head(&wire, &call);
-        const struct span parts[] = { buf_span(&wire), call.args, call.kwargs };
-        link_session_send_numbered(&session, parts, COUNT_OF(parts), now, &actions);
+        link_session_send_call(&session, &call, now, &actions);
+        close_conn(session.conn);
         pass(3 * SEC_NS);
     }
     come_back(0);
@@ -208,6 +207,44 @@ START_TEST(other_bridge_of_the_federation_begins_anew)
 }
 END_TEST
 
+START_TEST(other_process_of_the_same_name_cannot_resume)
+{
+    bring_up_and_cut();
+    send_numbered();
+    accept();
+    struct link_frame hello = resuming_hello(0);
+    hello.hello.boot++;
+    hear(&hello);
+    ck_assert_int_eq(delivery.kind, LINK_DELIVERS_GREETED);
+    ck_assert_uint_eq(count_sent(LINK_FRAME_REPLY, session.conn), 0);
+}
+END_TEST
+
+START_TEST(frame_that_outlasts_the_hold_time_of_a_released_bridge_does_not_loop)
+{
+    static uint8_t args[100000];
+    const struct link_call call = {
+        .timeout_ms = 5000,
+        .path = { .items = path, .count = 1 },
+        .args = { args, sizeof(args) },
+    };
+    const struct link_frame silent = { .type = LINK_FRAME_ERROR, .error.code = LINK_ERROR_SILENT };
+    bring_up();
+    own_number = session.number;
+    link_session_send_call(&session, &call, now, &actions);
+    hear(&silent);
+    accept();
+    ck_assert_uint_gt(sent(LINK_FRAME_HELLO, session.conn)->hello.keepalive_ns, KEEPALIVE_NS);
+    come_back(0);
+    ck_assert_uint_eq(sent(LINK_FRAME_CALL, session.conn)->call.args.size, sizeof(args));
+    hear(&silent);
+    pass(5 * SEC_NS);
+    come_back(0);
+    ck_assert_uint_eq(sent(LINK_FRAME_CALL, session.conn)->call.args.size, 0);
+    ck_assert_uint_eq(sent(LINK_FRAME_CALL, session.conn)->call.timeout_ms, 0);
+}
+END_TEST
+
 START_TEST(newer_connection_takes_a_half_open_session_over)
 {
     bring_up();
@@ -267,17 +304,16 @@ START_TEST(session_that_drains_does_not_go_on)
 }
 END_TEST
 
-START_TEST(end_that_has_forgotten_a_frame_does_not_offer)
+START_TEST(full_buffer_forgets_no_frame)
 {
     bring_up();
+    own_number = session.number;
     for (int i = 0; i < 300; i++) {
         send_numbered();
     }
-    ck_assert(!link_outbox_is_whole(&session.outbox));
     close_conn(session.conn);
-    ck_assert_int_eq(delivery.kind, LINK_DELIVERS_DOWN);
-    accept();
-    ck_assert_uint_eq(sent(LINK_FRAME_HELLO, session.conn)->hello.resume, 0);
+    come_back(0);
+    ck_assert_uint_eq(count_sent(LINK_FRAME_REPLY, session.conn), 300);
 }
 END_TEST
 
@@ -285,11 +321,11 @@ START_TEST(calls_wait_in_half_of_the_room)
 {
     bring_up_and_cut();
     ck_assert(link_session_carries_calls(&session));
-    while (session.outbox.size <= 2048) {
+    while (session.sender.queue.backlog <= 2048) {
         send_numbered();
     }
     ck_assert(!link_session_carries_calls(&session));
-    ck_assert(link_outbox_has_room(&session.outbox, 1000));
+    ck_assert(link_session_has_room(&session, 1000));
 }
 END_TEST
 
@@ -325,9 +361,10 @@ START_TEST(overflow_while_an_offer_is_out_ends_the_session)
 {
     bring_up_and_cut();
     struct conn_id conn = accept();
-    for (int i = 0; i < 300; i++) {
-        send_numbered();
-    }
+    size_t cap = mem.cap;
+    mem.cap = mem.used;
+    send_numbered();
+    mem.cap = cap;
     const struct link_frame hello = resuming_hello(0);
     hear(&hello);
     expect_told("overflow", conn, LINK_ERROR_OVERLOADED);
@@ -360,12 +397,14 @@ main(void)
     tcase_add_test(tcase, newer_connection_takes_a_half_open_session_over);
     tcase_add_loop_test(tcase, only_a_cut_is_survived, 0, (int)COUNT_OF(final_cases));
     tcase_add_test(tcase, session_that_drains_does_not_go_on);
-    tcase_add_test(tcase, end_that_has_forgotten_a_frame_does_not_offer);
+    tcase_add_test(tcase, full_buffer_forgets_no_frame);
     tcase_add_test(tcase, calls_wait_in_half_of_the_room);
     tcase_add_loop_test(
         tcase, number_that_cannot_be_ends_the_session, 0, (int)COUNT_OF(wrong_cases));
     tcase_add_test(tcase, overflow_while_an_offer_is_out_ends_the_session);
     tcase_add_test(tcase, stop_forgets_a_suspended_session);
+    tcase_add_test(tcase, other_process_of_the_same_name_cannot_resume);
+    tcase_add_test(tcase, frame_that_outlasts_the_hold_time_of_a_released_bridge_does_not_loop);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);

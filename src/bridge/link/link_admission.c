@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* link_admission.c - see link_admission.h. */
+#include "bridge/link/link_admission.h"
+
+#include "base/minmax.h"
+
+#define RATE_LIFETIME_NS (10 * SEC_NS)
+
+/* Overload begins after so many samples of growth, and ends when no call has been refused for a while. */
+#define OVERLOAD_SAMPLES  4u
+#define OVERLOAD_HOLD_NS  (2 * SEC_NS)
+#define OVERLOAD_DELAY_MS 1000u
+
+void
+link_admission_sample(struct link_admission *admission, const struct link_queue *queue,
+    uint64_t sent, struct instant now)
+{
+    uint64_t bytes = sent - admission->sampled_sent;
+    uint64_t elapsed_ms = instant_between(admission->sampled_at, now) / MS_NS;
+    if (admission->busy && (bytes == 0 || elapsed_ms == 0)) {
+        return; /* one frame can take longer than an interval */
+    }
+    uint64_t rate = admission->busy ? bytes * 1000 / elapsed_ms : 0;
+    /* While the rate still rises, as in TCP's slow start, it says little about the time to come. */
+    bool rising = rate > admission->sampled_rate + admission->sampled_rate / 2;
+    if (rate > 0 && !rising) {
+        admission->rate = (rate + admission->sampled_rate) / 2;
+        admission->rate_until = instant_after(now, RATE_LIFETIME_NS);
+    } else {
+        admission->rate = max_u64(admission->rate, rate);
+    }
+    bool grew = admission->busy && queue->backlog > admission->sampled_backlog + bytes / 16;
+    admission->growing = grew ? admission->growing + 1 : 0;
+    if (admission->growing >= OVERLOAD_SAMPLES) {
+        admission->overloaded_until = instant_after(now, OVERLOAD_HOLD_NS);
+    }
+    admission->busy = queue->memory > 0;
+    admission->sampled_at = now;
+    admission->sampled_sent = sent;
+    admission->sampled_backlog = queue->backlog;
+    admission->sampled_rate = rate;
+}
+
+void
+link_admission_interrupt(struct link_admission *admission)
+{
+    admission->busy = false;
+    admission->rate_until = (struct instant){ .ns = 0 };
+}
+
+bool
+link_admission_allows(struct link_admission *admission, const struct link_queue *queue, size_t size,
+    uint64_t time_ns, struct instant now)
+{
+    uint64_t rate = link_admission_rate(admission, now);
+    if (rate == 0) {
+        return true;
+    }
+    uint8_t lane = link_queue_choose_lane(queue, size, rate, now);
+    size_t ahead = queue->lanes[lane].backlog;
+    if (!instant_reached(admission->overloaded_until, now) &&
+        link_queue_bytes_until(queue, lane, ahead) * 1000 / rate > OVERLOAD_DELAY_MS) {
+        admission->overloaded_until = instant_after(now, OVERLOAD_HOLD_NS);
+        return false;
+    }
+    /* A message that expires half sent has wasted the link, so the wait for others gets a margin. */
+    uint64_t bytes = link_queue_bytes_until(queue, lane, ahead + size);
+    return (bytes + (bytes - size) / 4) * 1000 / rate <= time_ns / MS_NS;
+}
+
+void
+link_admission_note_result(struct link_admission *admission, uint64_t route_id, size_t size)
+{
+    struct link_result_sizes *result = &admission->results[route_id % LINK_RESULT_HISTORY];
+    result->sizes[1] = result->route_id == route_id ? result->sizes[0] : (uint32_t)size;
+    result->sizes[0] = (uint32_t)size;
+    result->route_id = route_id;
+}
+
+size_t
+link_admission_expected_result(const struct link_admission *admission, uint64_t route_id)
+{
+    const struct link_result_sizes *result = &admission->results[route_id % LINK_RESULT_HISTORY];
+    return result->route_id == route_id ? min_u64(result->sizes[0], result->sizes[1])
+                                        : LINK_SMALL_SIZE_MAX + 1;
+}

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * link_path.h - the delay and rate of a link's path, measured with MARK frames, and the window that follows from them.
+ *
+ * Bytes that have left the scheduler are ahead of every later call, whether they wait in the socket, a proxy or a router.
+ * The window limits them to what the path holds, plus a short queue that keeps it busy. Measuring from bridge to bridge
+ * covers all of these buffers.
+ *
+ * Times are nanoseconds on the session's clock. One-way delays include the unknown offset between the two clocks, which
+ * cancels out of every difference that is used.
+ */
+#ifndef BRIDGE_LINK_LINK_PATH_H
+#define BRIDGE_LINK_LINK_PATH_H
+
+#include "bridge/link/link_codec.h"
+
+#define LINK_WINDOW_MIN ((size_t)32 * 1024)
+
+/* The minimum over this period and the one before. */
+struct link_base_delay {
+    int64_t current_ns;
+    int64_t previous_ns;
+};
+
+struct link_path {
+    bool measured;
+    bool probing; /* the queue is to be emptied for one MARK, which then sees the base delay */
+    struct link_base_delay forward;
+    struct link_base_delay backward;
+    uint64_t period_end_ns;
+    uint64_t round_trip_ns;     /* without queues */
+    uint64_t backward_queue_ns; /* smoothed */
+    uint64_t rate;              /* bytes a second that the path has been seen to carry */
+    uint64_t round_end_ns;      /* in a round of samples: */
+    uint64_t round_rate;        /* the highest rate */
+    uint64_t round_queue_ns;    /* the shortest forward queue */
+    uint64_t lossy_until_ns;
+    size_t window;
+    size_t probe_window; /* replaces it while `probing` */
+};
+
+void link_path_init(struct link_path *path);
+
+/* Another connection, perhaps over another route: the rate is found anew. The base delays expire by themselves. */
+void link_path_restart(struct link_path *path);
+
+/* An echo has arrived. echo->echoed_ns <= now_ns. */
+void link_path_sample(struct link_path *path, const struct link_mark *echo, uint64_t now_ns);
+
+/* TCP has retransmitted. */
+void link_path_note_loss(struct link_path *path, uint64_t now_ns);
+
+/* How long ago the far side's clock showed `far_ns`; 0: unknown. */
+uint64_t link_path_age_ns(const struct link_path *path, uint64_t far_ns, uint64_t now_ns);
+
+/* The far side is within one site. */
+static inline bool
+link_path_is_short(const struct link_path *path)
+{
+    return path->measured && path->round_trip_ns < 4 * MS_NS;
+}
+
+#endif

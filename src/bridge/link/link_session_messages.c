@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* link_session_messages.c - the calls, replies and table updates that the bridge gives a session, and whether it takes more. */
+#include "base/minmax.h"
+#include "bridge/link/link_flow.h"
+#include "bridge/link/link_scheduler.h"
+
+/* Further table updates wait in the RIB, where a later change replaces an earlier one. */
+#define TABLE_BACKLOG_MAX ((size_t)64 * 1024)
+
+/* So much reaches the far side while the connection closes. */
+#define CLOSING_SIZE_MAX ((size_t)32 * 1024)
+
+/* The best compression that a lone message is given the chance to reach. */
+#define HOPED_RATIO 4u
+
+/* The head of the message is in session->scratch. */
+static bool
+submit(struct link_session *session, struct link_outgoing *outgoing, struct now now,
+    struct actions *actions)
+{
+    CHECK(link_session_is_greeted(session) || link_session_is_suspended(session));
+    outgoing->parts[0] = buf_span(&session->scratch);
+    outgoing->size = outgoing->parts[0].size + outgoing->parts[1].size + outgoing->parts[2].size;
+    return !session->scratch.overflowed &&
+           link_scheduler_submit(session, outgoing, now.mono, actions);
+}
+
+void
+link_session_send_call(struct link_session *session, const struct link_call *call, struct now now,
+    struct actions *actions)
+{
+    struct link_outgoing outgoing = {
+        .type = LINK_FRAME_CALL,
+        .call_id = call->call_id,
+        .deadline = instant_after(now.mono, call->timeout_ms * MS_NS),
+        .parts = { SPAN_NONE, call->args, call->kwargs },
+        .uncompressed = call->uncompressed,
+    };
+    buf_reset(&session->scratch);
+    link_encode_call_head(&session->scratch, call);
+    if (!submit(session, &outgoing, now, actions)) {
+        actions->lost++;
+    }
+}
+
+void
+link_session_send_reply(struct link_session *session, const struct link_reply *reply,
+    struct now now, struct actions *actions)
+{
+    bool is_result = reply->status != LINK_REPLY_ERROR;
+    struct link_outgoing outgoing = {
+        .type = LINK_FRAME_REPLY,
+        .call_id = reply->call_id,
+        .deadline = is_result && reply->deadline.ns != 0 ? reply->deadline : INSTANT_NEVER,
+        .parts = { SPAN_NONE, reply->body },
+        .uncompressed = reply->uncompressed,
+    };
+    buf_reset(&session->scratch);
+    link_encode_reply_head(&session->scratch, reply);
+    if (is_result) {
+        link_admission_note_result(
+            &session->sender.admission, reply->route_id, session->scratch.size + reply->body.size);
+    }
+    if (submit(session, &outgoing, now, actions)) {
+        return;
+    }
+    link_scheduler_queue_error(session, reply->call_id,
+        is_result ? LINK_CODE_REMOTE_FAILED : reply->code,
+        is_result ? SPAN("the call was executed, but the link had no memory for its result")
+                  : reply->body,
+        now.mono);
+    link_scheduler_run(session, now.mono, actions);
+}
+
+bool
+link_session_send_table(struct link_session *session, struct span frame, uint32_t route_count,
+    struct now now, struct actions *actions)
+{
+    const struct link_outgoing outgoing = {
+        .type = link_frame_type_of(frame.data),
+        .deadline = INSTANT_NEVER,
+        .parts = { frame },
+        .size = frame.size,
+        .uncompressed = link_frame_type_of(frame.data) != LINK_FRAME_ANNOUNCE,
+        .needs_segments = route_count > LINK_BATCH_MAX,
+    };
+    return link_scheduler_submit(session, &outgoing, now.mono, actions) &&
+           !session->sender.overflowed;
+}
+
+bool
+link_session_wants_table(const struct link_session *session)
+{
+    return link_session_is_greeted(session) &&
+           session->sender.queue.lanes[LINK_LANE_TABLE].backlog < TABLE_BACKLOG_MAX;
+}
+
+uint32_t
+link_session_batch_max(const struct link_session *session, struct instant now)
+{
+    bool large = (session->sender.features & LINK_FEATURE_LARGE_BATCHES) != 0 &&
+                 link_scheduler_compresses(session, now);
+    return large ? LINK_LARGE_BATCH_MAX : LINK_BATCH_MAX;
+}
+
+bool
+link_session_cancel(
+    struct link_session *session, uint64_t call_id, struct now now, struct actions *actions)
+{
+    struct link_message *message =
+        link_queue_find(&session->sender.queue, LINK_FRAME_CALL, call_id);
+    if (message != NULL) {
+        /* If it cannot be dropped for lack of memory, it arrives without time left. */
+        session->stats.traffic.messages_expired += instant_reached(message->deadline, now.mono);
+        message->deadline = now.mono;
+        (void)link_scheduler_drop(session, message);
+        link_scheduler_run(session, now.mono, actions);
+        return true;
+    }
+    if (link_flow_has_segments(session)) {
+        struct link_outgoing outgoing = {
+            .type = LINK_FRAME_CANCEL,
+            .call_id = call_id,
+            .deadline = INSTANT_NEVER,
+        };
+        buf_reset(&session->scratch);
+        link_encode_cancel(&session->scratch, call_id);
+        (void)submit(
+            session, &outgoing, now, actions); /* without memory, the call runs to its end */
+    }
+    return false;
+}
+
+bool
+link_session_has_room(const struct link_session *session, size_t size)
+{
+    size_t held = link_scheduler_memory(session);
+    /* As much again as the link holds stays free for results: their calls cannot be refused any more. */
+    return held + size <= LINK_MEDIUM_SIZE_MAX ||
+           share_allows(link_scheduler_pool(session), held, held + size);
+}
+
+static bool
+admits(struct link_session *session, size_t size, uint64_t time_ns, struct instant now)
+{
+    struct link_sender *sender = &session->sender;
+    return link_admission_allows(&sender->admission, &sender->queue, size,
+        time_ns - min_u64(time_ns, sender->path.round_trip_ns), now);
+}
+
+bool
+link_session_admits_call(
+    struct link_session *session, size_t size, struct instant deadline, struct instant now)
+{
+    if (link_admission_rate(&session->sender.admission, now) == 0) {
+        return true;
+    }
+    bool may_shrink = session->sender.queue.memory == 0 && link_scheduler_compresses(session, now);
+    return admits(
+        session, may_shrink ? size / HOPED_RATIO : size, instant_between(now, deadline), now);
+}
+
+bool
+link_session_admits_reply(
+    struct link_session *session, const struct link_call *call, struct instant now)
+{
+    if (session->sender.queue.memory == 0) {
+        return link_session_has_room(session, 0);
+    }
+    size_t size = link_admission_expected_result(&session->sender.admission, call->route_id);
+    return link_session_has_room(session, size) &&
+           admits(session, size, call->timeout_ms * MS_NS, now);
+}
+
+bool
+link_session_is_flushed(const struct link_session *session)
+{
+    const struct link_sender *sender = &session->sender;
+    if (!link_session_is_greeted(session)) {
+        return !link_session_is_moving(session) &&
+               sender->queue.backlog == sender->queue.lanes[LINK_LANE_TABLE].backlog;
+    }
+    if (sender->queue.memory > 0 || sender->outbox.unsent != NULL) {
+        return false;
+    }
+    if (!link_flow_has_segments(session)) {
+        return sender->outbox.size <= CLOSING_SIZE_MAX;
+    }
+    return sender->outbox.size == 0 && (sender->flow.far_calls_done || !session->drains);
+}

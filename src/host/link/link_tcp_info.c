@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* link_tcp_info.c - see link_tcp_info.h. */
+#include "host/link/link_tcp_info.h"
+
+#include <linux/tcp.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+uint64_t
+link_tcp_info_read(int descriptor, struct link_progress *progress)
+{
+    struct tcp_info info = { 0 };
+    socklen_t size = sizeof(info);
+    (void)getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size);
+    *progress = (struct link_progress){
+        .segments_sent = info.tcpi_segs_out,
+        .retransmissions = info.tcpi_total_retrans,
+        .busy_us = info.tcpi_busy_time,
+        .send_buffer_limited_us = info.tcpi_sndbuf_limited,
+        .receive_window_limited_us = info.tcpi_rwnd_limited,
+    };
+    size = sizeof(progress->congestion_control) - 1;
+    (void)getsockopt(descriptor, IPPROTO_TCP, TCP_CONGESTION, progress->congestion_control, &size);
+    return info.tcpi_pacing_rate;
+}

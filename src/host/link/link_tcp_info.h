@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * link_tcp_info.h - the kernel's statistics of a TCP socket.
+ *
+ * A file of its own, since <linux/tcp.h> conflicts with the C library's older copy, which libuv includes.
+ */
+#ifndef HOST_LINK_LINK_TCP_INFO_H
+#define HOST_LINK_LINK_TCP_INFO_H
+
+#include "core/io.h"
+
+/* Returns the socket's pacing rate in bytes a second. What the kernel does not report is 0. */
+uint64_t link_tcp_info_read(int descriptor, struct link_progress *progress);
+
+#endif
