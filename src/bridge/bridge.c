@@ -140,6 +140,7 @@ bridge_create(
     buf_init(&bridge->out, &bridge->mem, BRIDGE_COMPOSE_MAX);
     heap_init(&bridge->looking.due, &bridge->mem);
     forward_init(&bridge->forward, &bridge->mem);
+    bridge->forward.hash_key = hash_key;
     bridge->forward.link_count = config->link_count;
     traces_init(&bridge->traces, &bridge->mem);
     repeats_init(&bridge->repeats, &bridge->mem, hash_key);

@@ -31,6 +31,9 @@
 /* How long calls under way may still take after EVENT_STOP. */
 #define BRIDGE_DRAIN_NS (UINT64_C(5) * SEC_NS)
 
+/* After its start a bridge waits this long for its links. */
+#define BRIDGE_STARTUP_NS (UINT64_C(10) * SEC_NS)
+
 /* What a new policy leaves to be judged again is done in pieces of a millisecond or two, so that nobody else waits. */
 #define BRIDGE_JUDGEMENTS_A_STEP 16u
 
@@ -42,6 +45,8 @@ struct bridge_link_config {
     struct policy *policy; /* gets a holder; NULL: nothing passes */
     const struct probe_config *probes;
     uint32_t probe_count; /* <= PROBES_MAX */
+    uint32_t
+        group; /* links that stand for one configured link: the index of the first, plus 1; else 0 */
 };
 
 /* All texts live as long as the bridge. */
@@ -50,9 +55,12 @@ struct bridge_config {
     struct span federation;
     struct member_config member;
     const struct bridge_link_config *links;
-    uint32_t link_count; /* <= RIB_LINKS_MAX */
-    uint32_t link_room;  /* so many there may be later, by bridge_reconfigure(); 0: no more */
-    uint64_t call_timeout_ns;
+    uint32_t link_count;      /* <= RIB_LINKS_MAX */
+    uint32_t link_room;       /* so many there may be later, by bridge_reconfigure(); 0: no more */
+    uint64_t call_timeout_ns; /* of calls whose caller and rule name no longer time */
+    uint64_t
+        leave_time_ns; /* after EVENT_STOP, reference servers may use withdrawn routes this long */
+    uint64_t restart_grace_ns; /* the absence that EVENT_STOP announces; 0: none */
     uint64_t stale_time_ns; /* what came over a link that is down stays for so long; 0: it goes */
     struct damping_config
         link_damping; /* of links that flap: they are the last choice for a while */
@@ -114,6 +122,7 @@ struct bridge_link_stats {
     struct span far_bridge; /* empty until greeted */
     enum link_state state;
     bool dials; /* we dial; else the far side does */
+    bool spare; /* a member of a group that is down, and that nobody needs to be told of */
     const struct link_session_stats *session;
     uint64_t exported;      /* announced or about to be */
     uint64_t export_denied; /* functions of our cluster that policy keeps in */
@@ -130,6 +139,8 @@ struct bridge_link_stats {
     uint64_t announced;      /* advertisements sent */
     uint64_t withdrawn;
     uint64_t retried;         /* calls that went over another link instead */
+    uint64_t handed_over;     /* calls that went to a sibling bridge instead */
+    uint64_t calls_cancelled; /* by their caller, in either direction */
     uint64_t breakers_opened; /* of functions that are called over it, in either direction */
     uint64_t calls_held;      /* calls of the far side that waited for a connection to a node */
     uint64_t heard_announced; /* advertisements received */
@@ -229,5 +240,7 @@ struct member *bridge_member(struct bridge *bridge);
 
 /* Its cluster is joined, and every link is up that the operator has not taken away. */
 bool bridge_ready(const struct bridge *bridge);
+/* The cluster is joined, and each link is up or has had its chance: a dial failed, or the far side did not come in time. */
+bool bridge_has_tried(const struct bridge *bridge);
 
 #endif

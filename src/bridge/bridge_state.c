@@ -68,3 +68,20 @@ bridge_timeout_error(
     call_limit_count_timeout(limit);
     return bridge_limit_error(bridge, limit, CALL_LIMIT_TIMEOUT, rule_timeout_ns, now);
 }
+
+enum call_limit_result
+bridge_admit(struct bridge *bridge, uint32_t link, struct call_rule rule, size_t size,
+    struct call_limit **limit)
+{
+    struct call_limits *limits = &bridge->ports[bridge_group_leader(bridge, link)].limits;
+    /* Each link counts its policies by itself. */
+    rule.generation += limits->generation - bridge->ports[link].limits.generation;
+    return call_limits_admit(limits, &rule, size, bridge->now.mono, limit);
+}
+
+uint64_t
+bridge_call_time(const struct bridge *bridge, const struct call_limit *limit)
+{
+    uint64_t rule_ns = limit == NULL ? 0 : limit->limits.timeout_ns;
+    return rule_ns > bridge->config.call_timeout_ns ? rule_ns : bridge->config.call_timeout_ns;
+}

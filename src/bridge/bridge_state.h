@@ -186,6 +186,20 @@ bridge_port_is_due(const struct link_port *port, struct instant now)
     return (uint64_t)port->due.at <= now.ns;
 }
 
+/* The first link of its group, or the link itself. */
+static inline uint32_t
+bridge_group_leader(const struct bridge *bridge, uint32_t link)
+{
+    return bridge->links[link].group == 0 ? link : bridge->links[link].group - 1;
+}
+
+/* call_limits_admit() for a call on this link. The links of a group share the limits of the first. */
+enum call_limit_result bridge_admit(struct bridge *bridge, uint32_t link, struct call_rule rule,
+    size_t size, struct call_limit **limit);
+
+/* The time that a call may take: the default, or its rule's timeout if that is longer. `limit` may be NULL. */
+uint64_t bridge_call_time(const struct bridge *bridge, const struct call_limit *limit);
+
 /* A call went over the link, or its reply. */
 void bridge_touch(struct bridge *bridge, uint32_t link);
 

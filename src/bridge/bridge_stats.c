@@ -59,6 +59,22 @@ until(const struct bridge *bridge, struct instant at)
     return at.ns == INSTANT_NEVER.ns ? 0 : instant_between(bridge->now.mono, at);
 }
 
+/* A group that is down altogether is reported once, by its first link. */
+static bool
+is_spare(const struct bridge *bridge, uint32_t link)
+{
+    uint32_t group = bridge->links[link].group;
+    if (group == 0 || link_session_is_greeted(&bridge->ports[link].session)) {
+        return false;
+    }
+    bool spare = link != group - 1;
+    for (uint32_t i = 0; i < bridge->config.link_count && !spare; i++) {
+        spare =
+            bridge->links[i].group == group && link_session_is_greeted(&bridge->ports[i].session);
+    }
+    return spare;
+}
+
 struct bridge_link_stats
 bridge_link_stats(const struct bridge *bridge, uint32_t link)
 {
@@ -67,6 +83,7 @@ bridge_link_stats(const struct bridge *bridge, uint32_t link)
     const struct rib_link_counts *counts = rib_link_counts(bridge->rib, link);
     struct bridge_link_stats stats = port->stats;
     stats.index = link;
+    stats.spare = is_spare(bridge, link);
     stats.name = port->session.config.name;
     stats.federation = port->session.config.federation;
     stats.far_bridge = port->session.far.bridge;
@@ -158,17 +175,48 @@ bridge_member(struct bridge *bridge)
     return bridge->member;
 }
 
+/* Whether each link passes the test; of a group, one member is enough. */
+static bool
+all_links(const struct bridge *bridge, bool (*passes)(const struct link_port *port))
+{
+    bool passed[RIB_LINKS_MAX] = { false };
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        passed[bridge_group_leader(bridge, i)] |= passes(&bridge->ports[i]);
+    }
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        if (!passed[bridge_group_leader(bridge, i)]) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool
+is_up_or_unwanted(const struct link_port *port)
+{
+    return link_session_shown_state(&port->session) == LINK_UP || port->wish == LINK_WISH_OFF ||
+           port->wish == LINK_WISH_DRAINED || port->wish == LINK_WISH_GONE;
+}
+
+static bool
+was_tried(const struct link_port *port)
+{
+    return is_up_or_unwanted(port) || port->told != BRIDGE_EVENT_LINK_NEW;
+}
+
 bool
 bridge_ready(const struct bridge *bridge)
 {
-    bool ready = member_ready(bridge->member) && !bridge->stopping;
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        const struct link_port *port = &bridge->ports[i];
-        bool taken_away = port->wish == LINK_WISH_OFF || port->wish == LINK_WISH_DRAINED ||
-                          port->wish == LINK_WISH_GONE;
-        ready = ready && (link_session_shown_state(&port->session) == LINK_UP || taken_away);
-    }
-    return ready;
+    return member_ready(bridge->member) && !bridge->stopping &&
+           all_links(bridge, is_up_or_unwanted);
+}
+
+bool
+bridge_has_tried(const struct bridge *bridge)
+{
+    return member_ready(bridge->member) && !bridge->stopping &&
+           (instant_between(bridge->started_at, bridge->now.mono) >= BRIDGE_STARTUP_NS ||
+               all_links(bridge, was_tried));
 }
 
 uint32_t

@@ -63,18 +63,17 @@ choose(struct bridge *bridge, const struct rib_offer *offer, struct rib_route_qu
 }
 
 const struct rib_import *
-calls_again_route(struct bridge *bridge, const struct rib_offer *offer)
+calls_again_route(struct bridge *bridge, const struct rib_offer *offer, struct span origin)
 {
-    static const struct rib_route_query any;
-    if (!rib_has_choice(offer) && offer->made != NULL) {
+    if (origin.size == 0 && !rib_has_choice(offer) && offer->made != NULL) {
         return offer->made;
     }
     /* Whoever was told that it is idempotent may have called it before, over another bridge. */
     bool told = offer->made != NULL && near_calls_idempotent(offer->made);
-    const struct rib_import *import =
-        choose(bridge, offer, any, (struct demand){ .idempotent = told });
+    const struct rib_import *import = choose(bridge, offer,
+        (struct rib_route_query){ .origin = origin }, (struct demand){ .idempotent = told });
     /* The one that cannot carry it says why. */
-    return import != NULL ? import : offer->made;
+    return import != NULL ? import : origin.size > 0 ? NULL : offer->chosen;
 }
 
 struct span
@@ -106,6 +105,7 @@ next_route(struct bridge *bridge, const struct near_call *call, bool executed)
         .tried = call->tried,
         .tried_count = call->tried_count,
         .federation = again->federation,
+        .origin = again->origin,
     };
     return offer == NULL ? NULL
                          : choose(bridge, offer, query, (struct demand){ .repeatable = executed });
@@ -129,8 +129,7 @@ calls_again_go(struct bridge *bridge, struct near_call *call, bool executed, str
     }
     struct call_limit *limit;
     size_t args_size = again->message.args.size + again->message.kwargs.size;
-    if (import == NULL ||
-        near_calls_admit(bridge, import, args_size, now, &limit) != CALL_LIMIT_OK) {
+    if (import == NULL || near_calls_admit(bridge, import, args_size, &limit) != CALL_LIMIT_OK) {
         return false;
     }
     struct bridge_link_stats *before = &bridge->ports[call->link].stats;
@@ -179,7 +178,7 @@ calls_again_leave(struct bridge *bridge, uint32_t link, struct now now)
 /* It goes on for whoever asks now, within what the rule of that link allows. */
 static void
 take_over(struct bridge *bridge, struct far_call *far, const struct rib_export *exported,
-    const struct link_call *call, struct now now)
+    const struct link_call *call)
 {
     const struct call_rule rule = {
         .direction = POLICY_EXPORT,
@@ -188,16 +187,14 @@ take_over(struct bridge *bridge, struct far_call *far, const struct rib_export *
     };
     struct call_limit *limit;
     size_t size = call->args.size + call->kwargs.size;
-    enum call_limit_result result =
-        call_limits_admit(&bridge->ports[exported->link].limits, &rule, size, now.mono, &limit);
+    enum call_limit_result result = bridge_admit(bridge, exported->link, rule, size, &limit);
     bridge->ports[far->link].stats.from_link.in_flight -= !far->orphaned;
     bridge->ports[exported->link].stats.from_link.in_flight++;
     call_limit_release(far->limit);
     /* It is being executed already: a limit that has no room for it would save nothing. */
     far->limit = result == CALL_LIMIT_OK ? limit : NULL;
     far->rule_timeout_ns = 0;
-    far->link = exported->link;
-    far->call_id = call->call_id;
+    forward_readdress_far(&bridge->forward, far, exported->link, call->call_id);
     far->route_id = call->route_id;
     far->orphaned = false;
 }
@@ -236,11 +233,13 @@ calls_again_recognise(struct bridge *bridge, const struct rib_export *exported,
     }
     bridge->repeats.recognised++;
     if (far != NULL) {
-        take_over(bridge, far, exported, call, now);
+        take_over(bridge, far, exported, call);
         return true;
     }
     struct link_reply reply = repeat->reply;
     reply.call_id = call->call_id;
+    reply.deadline = instant_after(now.mono, call->timeout_ms * MS_NS);
+    reply.uncompressed = call->uncompressed || exported->uncompressed;
     const struct far_call repeated = { .link = exported->link, .started_at = now.mono };
     far_calls_reply(bridge, &repeated, &reply, NULL);
     return true;

@@ -7,8 +7,9 @@
 
 #include "bridge/bridge_state.h"
 
-/* The import that a call of this offer goes by now; NULL: none can carry it. */
-const struct rib_import *calls_again_route(struct bridge *bridge, const struct rib_offer *offer);
+/* The import that a call of this offer goes by now; NULL: none can carry it. `origin` as in struct rib_route_query. */
+const struct rib_import *calls_again_route(
+    struct bridge *bridge, const struct rib_offer *offer, struct span origin);
 /* The same for the same call of the same node, whichever bridge of our federation it comes to. No memory: empty. */
 struct span calls_again_id(struct bridge *bridge, const struct fabric_request *request);
 /*

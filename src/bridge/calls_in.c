@@ -50,9 +50,8 @@ far_deadline(const struct bridge *bridge, const struct link_call *call, struct f
     struct now now)
 {
     uint64_t timeout_ns = (uint64_t)call->timeout_ms * MS_NS;
-    if (timeout_ns > bridge->config.call_timeout_ns) {
-        timeout_ns = bridge->config.call_timeout_ns;
-    }
+    uint64_t most_ns = bridge_call_time(bridge, waiting->limit);
+    timeout_ns = timeout_ns < most_ns ? timeout_ns : most_ns;
     return call_limit_deadline(
         waiting->limit, now.mono, instant_after(now.mono, timeout_ns), &waiting->rule_timeout_ns);
 }
@@ -94,6 +93,7 @@ begin_far(struct bridge *bridge, const struct rib_export *exported, const struct
     waiting->traced = traceparent_read(call->trace).sampled;
     waiting->sent_at = now.mono;
     waiting->limit = limit;
+    waiting->uncompressed = call->uncompressed || exported->uncompressed;
     waiting->deadline = far_deadline(bridge, call, waiting, now);
     if (call->id.size > 0) {
         uint8_t key[LINK_CALL_ID_SIZE];
@@ -165,8 +165,7 @@ calls_in_serve(struct bridge *bridge, uint32_t link, const struct link_call *cal
     };
     struct call_limit *limit;
     /* Before anything that costs more than the call is worth: its arguments were not looked at yet. */
-    enum call_limit_result result =
-        call_limits_admit(&bridge->ports[link].limits, &rule, size, now.mono, &limit);
+    enum call_limit_result result = bridge_admit(bridge, link, rule, size, &limit);
     if (result != CALL_LIMIT_OK) {
         struct call_error error = bridge_limit_error(bridge, limit, result, size, now);
         refuse(bridge, link, call, &error);
@@ -179,4 +178,20 @@ calls_in_serve(struct bridge *bridge, uint32_t link, const struct link_call *cal
     } else {
         serve_by_node(bridge, exported, call, limit, now);
     }
+}
+
+void
+calls_in_cancel(struct bridge *bridge, uint32_t link, uint64_t call_id, struct now now)
+{
+    struct far_call *call = forward_find_asked(&bridge->forward, link, call_id);
+    if (call == NULL) {
+        return;
+    }
+    bridge->ports[link].stats.calls_cancelled++;
+    if (call->near_call_id != 0) {
+        transit_calls_forget(bridge, call, now);
+    } else {
+        member_abandon(bridge->member, call->ticket, now, &bridge->actions);
+    }
+    far_calls_end(bridge, call);
 }

@@ -8,7 +8,6 @@
 #include "bridge/probe_calls.h"
 #include "bridge/providers.h"
 #include "bridge/transit_calls.h"
-#include "core/json/json_write.h"
 #include "core/limits.h"
 
 /* What a far bridge says for people is cut to this: it goes into an error object. */
@@ -44,18 +43,18 @@ may_leave(struct bridge *bridge, const struct rib_import *import,
     return link_calls_accepts(bridge, import->link, args_size, error);
 }
 
-/* Whatever is known of what we offer is told with it: there is nothing more to describe. */
-static void
-describe_nothing(struct bridge *bridge, struct member_back *back, struct now now)
+/* The offer that a call for a chosen federation means, or NULL. */
+static const struct rib_offer *
+find_offer(const struct bridge *bridge, const struct fabric_request *request)
 {
-    buf_reset(&bridge->out);
-    struct json_writer writer = json_write_into(&bridge->out);
-    json_begin_object(&writer);
-    json_write_key(&writer, "generated_at");
-    json_write_seconds(&writer, now.wall.ns);
-    json_write_part(&writer, SPAN(",\"items\":[],\"errors\":[]"), true);
-    json_end_object(&writer);
-    member_answer(bridge->member, back, true, bridge_composed(bridge), now, &bridge->actions);
+    struct catalog_query query = {
+        .function = request->command,
+        .function_id = request->function_id,
+        .resources = request->resources,
+    };
+    return version_constraint_parse(request->version_constraint, &query.constraint)
+               ? rib_find_offer_from(bridge->rib, &query, request->headers.target_federation)
+               : NULL;
 }
 
 void
@@ -66,13 +65,17 @@ calls_out_called(void *owner, const struct member_incoming *incoming, struct mem
     (void)actions; /* the bridge's own list: the member was given it */
     const struct rib_offer *offer = incoming->context;
     if (offer == NULL && span_is(incoming->request.command, "rpc_describe_local")) {
-        describe_nothing(bridge, back, now);
+        member_describe_offers(bridge->member, incoming, back, now, &bridge->actions);
         return;
     }
     bridge->looking.is_call = true;
-    const struct rib_import *import =
-        offer == NULL || offer->state != RIB_OFFER_MADE ? NULL : calls_again_route(bridge, offer);
     const struct fabric_request *asked = &incoming->request;
+    struct span origin = asked->headers.target_federation;
+    offer = origin.size > 0 ? find_offer(bridge, asked) : offer;
+    const struct rib_import *import =
+        offer == NULL || (origin.size == 0 && offer->state != RIB_OFFER_MADE)
+            ? NULL
+            : calls_again_route(bridge, offer, origin);
     struct call_error error;
     if (may_leave(bridge, import, incoming, &error)) {
         const struct near_request request = {
@@ -83,11 +86,11 @@ calls_out_called(void *owner, const struct member_incoming *incoming, struct mem
                 .hops_left = near_calls_hops_back(import),
                 .path = { .items = &bridge->config.federation, .count = 1 },
                 .id = near_calls_retries(import) > 0 ? calls_again_id(bridge, asked) : SPAN_NONE,
-                .trace = asked->headers.traceparent,
+                .trace = asked->headers.traceparent, .tracestate = asked->headers.tracestate,
                 .args = asked->args,
                 .kwargs = asked->kwargs,
             },
-            .deadline = incoming->deadline,
+            .origin = origin, .deadline = asked->headers.timeout_ms > 0 ? incoming->deadline : instant_earlier(incoming->deadline, instant_after(now.mono, bridge->config.call_timeout_ns)),
         };
         if (near_calls_send(bridge, &request, now, &error)) {
             return;
@@ -205,4 +208,18 @@ calls_out_answer(
         near_calls_trace(bridge, call, ok ? CALL_RESULT_OK : CALL_RESULT_FAILED, reply->hops);
     }
     near_calls_end(bridge, call, ok ? CALL_RESULT_OK : CALL_RESULT_FAILED, NULL);
+}
+
+void
+calls_out_cancelled(void *owner, uint64_t ticket, struct now now, struct actions *actions)
+{
+    struct bridge *bridge = owner;
+    struct near_call *call = forward_find_near(&bridge->forward, ticket);
+    (void)now;
+    (void)actions;
+    if (call != NULL) {
+        bridge->ports[call->link].stats.calls_cancelled++;
+        member_drop(bridge->member, call->back);
+        near_calls_end(bridge, call, call_result_index(CALL_TIMED_OUT), NULL);
+    }
 }

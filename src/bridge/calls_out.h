@@ -19,4 +19,7 @@ void calls_out_fail(
 /* Its deadline has come. */
 void calls_out_expire(struct bridge *bridge, struct near_call *call, struct now now);
 
+/* For member_events.cancelled. */
+void calls_out_cancelled(void *owner, uint64_t ticket, struct now now, struct actions *actions);
+
 #endif

@@ -77,9 +77,8 @@ changed(void *owner, const struct catalog_change *change)
 bool
 cluster_port_is_exact(void *owner, struct span node_id)
 {
-    (void)owner;
-    (void)node_id;
-    return false;
+    const struct bridge *bridge = owner;
+    return member_runs_exactly(bridge->member, node_id);
 }
 
 bool
@@ -148,7 +147,7 @@ offered_tags(struct bridge *bridge, const struct advertisement *out, bool fallba
     }
     tags[count++] = tag;
     if (fallback) {
-        tags[count++] = SPAN("mpreg-bridge:fallback");
+        tags[count++] = SPAN(FUNCTION_TAG_FALLBACK);
     }
     return (struct text_list){ .items = tags, .count = count };
 }
@@ -253,6 +252,8 @@ cluster_port_settle(struct bridge *bridge, struct now now)
         rib_retry_offers(bridge->rib);
         settle_changes(bridge, now);
     }
+    member_set_load_penalty(
+        bridge->member, rib_counts(bridge->rib)->fallbacks > 0 ? FALLBACK_LOAD : 0);
 }
 
 /* Clients are not served here. */
@@ -307,6 +308,7 @@ cluster_port_events(struct bridge *bridge)
         .asked_other = asked_other,
         .called = calls_out_called,
         .answered = answered,
+        .cancelled = calls_out_cancelled,
         .client_gone = client_gone,
         .reached = reached,
         .dial_failed = dial_failed,

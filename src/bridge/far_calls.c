@@ -134,6 +134,9 @@ send_to_node(struct bridge *bridge, const struct catalog_entry *entry, struct fa
         .kwargs = call->kwargs,
         .deadline = waiting->deadline,
         .traceparent = call->trace,
+        .tracestate = call->tracestate,
+        .federation = bridge->link_federations[waiting->link],
+        .share = waiting->link + 1,
     };
     waiting->sent_at = now.mono;
     switch (member_call(bridge->member, &out, now, &bridge->actions)) {
@@ -295,6 +298,9 @@ far_calls_reply_result(struct bridge *bridge, struct far_call *call, bool ok, st
         .status = ok ? LINK_REPLY_OK : LINK_REPLY_FAILED,
         .body = body.size > 0 ? body : SPAN("{}"),
         .hops = call->traced ? tell_hops(bridge, call, hops, now) : SPAN_NONE,
+        .deadline = call->deadline,
+        .route_id = call->route_id,
+        .uncompressed = call->uncompressed,
     };
     if (call_limit_check_result(call->limit, reply.body.size) != CALL_LIMIT_OK) {
         struct call_error error =
@@ -349,6 +355,11 @@ far_calls_answered(void *owner, uint64_t ticket, enum member_outcome outcome, st
     switch (outcome) {
     case MEMBER_ANSWERED:
     case MEMBER_FAILED:
+        if (outcome == MEMBER_FAILED && span_is(body, MEMBER_ERROR_POOL_FULL)) {
+            tell_error(bridge, call, CALL_OVERLOADED,
+                "all connections to the far server are busy; the call did not run");
+            break;
+        }
         providers_note_answer(bridge, call->provider, outcome == MEMBER_ANSWERED, body);
         far_calls_reply_result(bridge, call, outcome == MEMBER_ANSWERED, body, SPAN_NONE, now);
         break;

@@ -51,15 +51,27 @@ remaining_ms(struct instant deadline, struct instant now)
 
 enum call_limit_result
 near_calls_admit(struct bridge *bridge, const struct rib_import *import, size_t args_size,
-    struct now now, struct call_limit **limit)
+    struct call_limit **limit)
 {
     const struct call_rule rule = {
         .direction = POLICY_IMPORT,
         .id = rib_import_rule_id(bridge->rib, import),
         .generation = import->policy_number,
     };
-    return call_limits_admit(
-        &bridge->ports[import->link].limits, &rule, args_size, now.mono, limit);
+    return bridge_admit(bridge, import->link, rule, args_size, limit);
+}
+
+/* The caller's deadline. If policy gives the function more time than the default, the caller is asked to wait that long. */
+static struct instant
+deadline_of(struct bridge *bridge, const struct near_request *request,
+    const struct call_limit *limit, struct now now)
+{
+    uint64_t time_ns = bridge_call_time(bridge, limit);
+    struct instant longer = instant_after(now.mono, time_ns);
+    bool extended = time_ns > bridge->config.call_timeout_ns && request->back != NULL &&
+                    longer.ns > request->deadline.ns &&
+                    member_extend(bridge->member, request->back, longer, now, &bridge->actions);
+    return extended ? longer : request->deadline;
 }
 
 static struct near_call *
@@ -69,15 +81,14 @@ begin_near(struct bridge *bridge, const struct near_request *request, struct now
     const struct rib_import *import = request->import;
     size_t args_size = request->message.args.size + request->message.kwargs.size;
     struct call_limit *limit;
-    enum call_limit_result result = near_calls_admit(bridge, import, args_size, now, &limit);
+    enum call_limit_result result = near_calls_admit(bridge, import, args_size, &limit);
     if (result != CALL_LIMIT_OK) {
         *error = bridge_limit_error(bridge, limit, result, args_size, now);
         return NULL;
     }
     uint64_t rule_timeout_ns;
-    struct instant deadline =
-        instant_earlier(request->deadline, instant_after(now.mono, bridge->config.call_timeout_ns));
-    deadline = call_limit_deadline(limit, now.mono, deadline, &rule_timeout_ns);
+    struct instant deadline = call_limit_deadline(
+        limit, now.mono, deadline_of(bridge, request, limit, now), &rule_timeout_ns);
     struct far_call *far =
         request->far_ticket == 0 ? NULL : forward_find_far(&bridge->forward, request->far_ticket);
     struct near_call *call =
@@ -93,6 +104,9 @@ begin_near(struct bridge *bridge, const struct near_request *request, struct now
     call->rule_timeout_ns = rule_timeout_ns;
     call->far_ticket = request->far_ticket;
     call->probe = request->probe;
+    if (request->back != NULL) {
+        member_track(request->back, call->call_id);
+    }
     if (far != NULL) {
         far->near_call_id = call->call_id;
     }
@@ -113,6 +127,7 @@ near_calls_send_message(struct bridge *bridge, const struct near_call *call,
     struct link_call out = *message;
     out.call_id = call->call_id;
     out.route_id = import->route_id;
+    out.uncompressed = out.uncompressed || import->uncompressed;
     out.timeout_ms = remaining_ms(forward_near_deadline(call), now.mono);
     breakers_note_call(&bridge->breakers, provider_of_near(call), now.mono);
     link_calls_send(bridge, import->link, &out);
@@ -132,6 +147,7 @@ near_calls_send(struct bridge *bridge, const struct near_request *request, struc
             .offer_name = rib_offer_identity(offer).name,
             .offer_mark = rib_offer_mark(bridge->rib, offer),
             .federation = request->federation,
+            .origin = request->origin,
             .message = request->message,
             .retries_left = near_calls_retries(request->import),
         };

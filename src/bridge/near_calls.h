@@ -18,6 +18,7 @@ struct near_request {
     struct link_call message; /* call_id, route_id and timeout_ms are put in */
     struct span
         federation; /* the only one that it may go to if it has to go over another link; or empty */
+    struct span origin; /* the federation that the caller chose, or empty */
     struct instant deadline;
 };
 
@@ -31,7 +32,7 @@ void near_calls_trace(
 
 /* May it begin by the rule that let the function in? *limit is held if so. */
 enum call_limit_result near_calls_admit(struct bridge *bridge, const struct rib_import *import,
-    size_t args_size, struct now now, struct call_limit **limit);
+    size_t args_size, struct call_limit **limit);
 /* Over its link, by this import. */
 void near_calls_send_message(struct bridge *bridge, const struct near_call *call,
     const struct rib_import *import, const struct link_call *message, struct now now);

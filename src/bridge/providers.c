@@ -83,11 +83,11 @@ providers_note_error(struct bridge *bridge, struct breaker_key provider, enum ca
     case CALL_DEADLINE_EXCEEDED:
     case CALL_REMOTE_FAILED:
     case CALL_LINK_DOWN:
-    case CALL_OVERLOADED:
     case CALL_BREAKER_OPEN:
         note_failure(bridge, provider);
         break;
-    case CALL_NOT_FOUND: /* its withdrawal is under way */
+    case CALL_NOT_FOUND:  /* its withdrawal is under way */
+    case CALL_OVERLOADED: /* refused before it ran */
     case CALL_DRAINING:
     case CALL_INVALID:
     case CALL_POLICY_REJECTED:

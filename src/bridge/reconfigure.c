@@ -144,6 +144,8 @@ change_settings(struct bridge *bridge, const struct bridge_config *config)
     own->hold_down_ns = config->hold_down_ns;
     own->advertisement_interval_ns = config->advertisement_interval_ns;
     own->breaker = bridge->breakers.config = config->breaker;
+    own->leave_time_ns = config->leave_time_ns;
+    own->restart_grace_ns = config->restart_grace_ns;
     own->stale_time_ns = config->stale_time_ns;
     rib_reconfigure(bridge->rib, &config->function_damping, config->hold_down_ns,
         config->advertisement_interval_ns);

@@ -84,7 +84,7 @@ transit_calls_send(struct bridge *bridge, const struct rib_import *import, struc
             .hops_left = (uint8_t)(call->hops_left - 1),
             .path = path,
             .id = onward_id(bridge, waiting->link, call->id),
-            .trace = call->trace,
+            .trace = call->trace, .tracestate = call->tracestate, .uncompressed = waiting->uncompressed,
             .args = call->args,
             .kwargs = call->kwargs,
         },

@@ -28,6 +28,7 @@ forward_init(struct forward *forward, struct mem *mem)
     pool_init(&forward->far_pool, mem, sizeof(struct far_call));
     tickets_init(&forward->near, mem);
     tickets_init(&forward->far, mem);
+    tickets_init(&forward->far_ids, mem);
     heap_init(&forward->deadlines, mem);
     heap_init(&forward->held_until, mem);
     list_init(&forward->held);
@@ -115,18 +116,32 @@ forward_add_near(struct forward *forward, uint32_t link, struct member_back *bac
 }
 
 static size_t
-again_size(const struct near_again *again)
+message_size(const struct link_call *message)
 {
-    const struct link_call *message = &again->message;
-    return sizeof(*again) + text_list_size(&message->path) + again->offer_name.size +
-           again->federation.size + message->id.size + message->trace.size + message->args.size +
-           message->kwargs.size;
+    return text_list_size(&message->path) + message->id.size + message->trace.size +
+           message->tracestate.size + message->args.size + message->kwargs.size;
+}
+
+/* Must be the packer's first use. */
+static struct link_call
+message_pack(struct packer *packer, const struct link_call *from)
+{
+    struct link_call message = *from;
+    struct span *path = pack_spans(packer, from->path.count);
+    message.path = text_list_pack(packer, path, &from->path);
+    message.id = pack_text(packer, from->id);
+    message.trace = pack_text(packer, from->trace);
+    message.tracestate = pack_text(packer, from->tracestate);
+    message.args = pack_text(packer, from->args);
+    message.kwargs = pack_text(packer, from->kwargs);
+    return message;
 }
 
 bool
 forward_keep_near(struct forward *forward, struct near_call *call, const struct near_again *again)
 {
-    size_t size = again_size(again);
+    size_t size = sizeof(*again) + message_size(&again->message) + again->offer_name.size +
+                  again->federation.size + again->origin.size;
     struct near_again *kept = take_copy(forward, call->account, size);
     if (kept == NULL) {
         return false;
@@ -134,15 +149,10 @@ forward_keep_near(struct forward *forward, struct near_call *call, const struct 
     *kept = *again;
     kept->size = size;
     struct packer packer = pack_into(kept + 1, size - sizeof(*kept));
-    struct link_call *message = &kept->message;
-    struct span *path = pack_spans(&packer, message->path.count);
-    message->path = text_list_pack(&packer, path, &again->message.path);
+    kept->message = message_pack(&packer, &again->message);
     kept->offer_name = pack_text(&packer, again->offer_name);
     kept->federation = pack_text(&packer, again->federation);
-    message->id = pack_text(&packer, message->id);
-    message->trace = pack_text(&packer, message->trace);
-    message->args = pack_text(&packer, message->args);
-    message->kwargs = pack_text(&packer, message->kwargs);
+    kept->origin = pack_text(&packer, again->origin);
     pack_done(&packer);
     call->again = kept;
     forward->accounts[call->account].copied += size;
@@ -191,6 +201,44 @@ forward_end_near(struct forward *forward, struct near_call *call)
     pool_give(&forward->near_pool, call, call->size);
 }
 
+static uint64_t
+asked_number(const struct forward *forward, uint32_t link, uint64_t call_id)
+{
+    return hash_number(&forward->hash_key, call_id ^ hash_number(&forward->hash_key, link)) |
+           UINT64_C(1) << 63;
+}
+
+struct far_call *
+forward_find_asked(const struct forward *forward, uint32_t link, uint64_t call_id)
+{
+    const struct ticket *found =
+        tickets_find(&forward->far_ids, asked_number(forward, link, call_id));
+    struct far_call *call = found == NULL ? NULL : CONTAINER_OF(found, struct far_call, by_id);
+    return call != NULL && call->link == link && call->call_id == call_id && !call->orphaned ? call
+                                                                                             : NULL;
+}
+
+static void
+unindex(struct forward *forward, struct ticket *by_id)
+{
+    if (by_id != NULL && by_id->number != 0) {
+        tickets_remove(&forward->far_ids, by_id);
+        by_id->number = 0;
+    }
+}
+
+void
+forward_readdress_far(
+    struct forward *forward, struct far_call *call, uint32_t link, uint64_t call_id)
+{
+    uint64_t number = asked_number(forward, link, call_id);
+    unindex(forward, &call->by_id);
+    unindex(forward, tickets_find(&forward->far_ids, number)); /* a later session uses ids again */
+    call->link = link;
+    call->call_id = call_id;
+    tickets_add(&forward->far_ids, &call->by_id, number);
+}
+
 struct far_call *
 forward_add_far(struct forward *forward, uint32_t link, uint64_t call_id, struct instant now)
 {
@@ -201,13 +249,13 @@ forward_add_far(struct forward *forward, uint32_t link, uint64_t call_id, struct
     }
     *call = (struct far_call){
         .ticket = forward->next_ticket,
-        .call_id = call_id,
-        .link = link,
+
         .account = link,
         .started_at = now,
     };
     list_init(&call->gathered);
     forward->accounts[link].calls++;
+    forward_readdress_far(forward, call, link, call_id);
     tickets_add(&forward->far, &call->in_table, forward->next_ticket++);
     return call;
 }
@@ -226,6 +274,7 @@ forward_end_far(struct forward *forward, struct far_call *call)
     identity_release(call->exported_as);
     identity_release(call->served_as);
     forward->accounts[call->account].calls--;
+    unindex(forward, &call->by_id);
     tickets_remove(&forward->far, &call->in_table);
     call_limit_release(call->limit);
     pool_give(&forward->far_pool, call, sizeof(*call));
@@ -235,8 +284,7 @@ bool
 forward_hold_far(struct forward *forward, struct far_call *call, const struct link_call *message,
     struct instant until)
 {
-    size_t size = sizeof(struct far_held) + message->id.size + message->trace.size +
-                  message->args.size + message->kwargs.size;
+    size_t size = sizeof(struct far_held) + message_size(message);
     struct far_held *held = take_copy(forward, call->account, size);
     if (held == NULL) {
         return false;
@@ -247,11 +295,7 @@ forward_hold_far(struct forward *forward, struct far_call *call, const struct li
         return false;
     }
     struct packer packer = pack_into(held + 1, size - sizeof(*held));
-    held->message.route_id = message->route_id;
-    held->message.id = pack_text(&packer, message->id);
-    held->message.trace = pack_text(&packer, message->trace);
-    held->message.args = pack_text(&packer, message->args);
-    held->message.kwargs = pack_text(&packer, message->kwargs);
+    held->message = message_pack(&packer, message);
     pack_done(&packer);
     held->size = size;
     held->call = call;

@@ -37,6 +37,7 @@ struct near_again {
     struct span offer_name; /* what it is for: rib_find_offer() */
     uint64_t offer_mark;
     struct span federation;   /* only there; empty: anywhere */
+    struct span origin;       /* the federation that the caller chose, or empty */
     struct link_call message; /* call_id, route_id and timeout_ms mean nothing */
     uint32_t retries_left;    /* times that it may go again although it may have been executed */
     size_t size;
@@ -67,17 +68,18 @@ struct near_call {
 /* What it takes to send a far call later, copied. */
 struct far_held {
     struct far_call *call;
-    struct list in_order;     /* of forward.held */
-    struct heap_node until;   /* it is held no longer */
-    struct link_call message; /* of which route_id, id, trace, args and kwargs are kept */
+    struct list in_order;   /* of forward.held */
+    struct heap_node until; /* it is held no longer */
+    struct link_call message;
     size_t size;
 };
 
 struct far_call {
     struct ticket in_table;
-    uint64_t ticket;   /* of member_call */
-    uint64_t call_id;  /* the far bridge's */
-    uint64_t route_id; /* likewise; set by the caller */
+    struct ticket by_id; /* in forward.far_ids; number 0: not indexed */
+    uint64_t ticket;     /* of member_call */
+    uint64_t call_id;    /* the far bridge's */
+    uint64_t route_id;   /* likewise; set by the caller */
     uint32_t link;
     uint32_t account;             /* the link that is charged for it */
     struct identity *exported_as; /* the function as the far side knows it; held, or NULL */
@@ -93,6 +95,7 @@ struct far_call {
     struct instant started_at;
     struct breaker_key provider; /* the node that it was sent to */
     bool traced;
+    bool uncompressed;      /* its reply */
     struct instant sent_at; /* to whom executes it */
     struct list gathered;
 };
@@ -108,10 +111,12 @@ struct forward {
     struct pool far_pool;
     struct tickets near;
     struct tickets far;
-    struct heap deadlines;  /* of near calls */
-    struct list held;       /* of struct far_held, the oldest first */
-    struct heap held_until; /* the same, the first that is due first */
-    struct list spent;      /* what is held no longer: the actions of this step may point to it */
+    struct tickets far_ids;   /* far calls by a hash of link and call_id */
+    struct hash_key hash_key; /* of far_ids; set by the owner */
+    struct heap deadlines;    /* of near calls */
+    struct list held;         /* of struct far_held, the oldest first */
+    struct heap held_until;   /* the same, the first that is due first */
+    struct list spent;        /* what is held no longer: the actions of this step may point to it */
     uint64_t next_call_id;
     uint64_t next_ticket;
     uint32_t link_count; /* parties of the shares; set by the owner */
@@ -142,6 +147,11 @@ struct identity *forward_share_identity(struct forward *forward, struct identity
 MUST_CHECK struct far_call *forward_add_far(
     struct forward *forward, uint32_t link, uint64_t call_id, struct instant now);
 struct far_call *forward_find_far(const struct forward *forward, uint64_t ticket);
+/* The open call that the far side of `link` knows by this id, or NULL. */
+struct far_call *forward_find_asked(const struct forward *forward, uint32_t link, uint64_t call_id);
+/* The reply goes to this link and id from now on. */
+void forward_readdress_far(
+    struct forward *forward, struct far_call *call, uint32_t link, uint64_t call_id);
 void forward_end_far(struct forward *forward, struct far_call *call);
 
 /* It was sent to nobody, and may be until then; `message` borrows. false: no memory. */

@@ -174,7 +174,10 @@ START_TEST(failing_node_is_avoided_unless_it_is_the_last)
     /* The calls of one link open no breaker for another. */
     fail_at(node, far[1], true);
     rig_pass(&rig, OPEN_NS);
+    /* The nodes take turns again, until the trial call fails. */
+    fail_at(other, far[0], true);
     fail_at(node, far[0], true);
+    fail_at(other, far[0], true);
     fail_at(other, far[0], true);
 }
 END_TEST

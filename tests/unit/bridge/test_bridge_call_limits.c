@@ -8,7 +8,7 @@
 
 #include "bridge/bridge.h"
 #include "bridge/bridge_state.h"
-#include "tests/support/bridge_calls.h"
+#include "tests/support/bridge_congestion.h"
 #include "tests/support/check_failed.h"
 
 /* Bytes that are left once the bridge is set up. */
@@ -539,15 +539,13 @@ START_TEST(call_in_that_reaches_no_node_is_not_under_way)
         offer_of_absent_node();
     }
     call.call.route_id = route_of(c->absent ? "absent" : "ours");
-    if (c->congested) {
-        congest(node->conn, EVENT_CONGESTED);
-    }
+    uint32_t earlier = c->congested ? congest_node_for(far) : 0;
     rig_far_send(&rig, far, &call);
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_REPLY, &frame), 1);
     ck_assert_msg(frame.reply.code == (uint16_t)c->code, "%s: code %u", c->name, frame.reply.code);
     ck_assert_uint_eq(frame.reply.rule.size, 0);
     ck_assert_msg(out_limit()->in_flight == 0, "%s: under way", c->name);
-    ck_assert_uint_eq(out_limit()->counts[CALL_LIMIT_OK], 1);
+    ck_assert_uint_eq(out_limit()->counts[CALL_LIMIT_OK], 1 + earlier);
 }
 END_TEST
 

@@ -10,7 +10,7 @@ is_fallback(const char *name)
 {
     const struct catalog_entry *entry = rig_peer_sees(&rig, node, name);
     ck_assert_ptr_nonnull(entry);
-    return text_list_has(&entry->facts->tags, SPAN("mpreg-bridge:fallback"));
+    return text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_FALLBACK));
 }
 
 static const struct {

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "bridge/bridge.h"
-#include "tests/support/bridge_calls.h"
+#include "tests/support/bridge_congestion.h"
 #include "tests/support/check_failed.h"
 
 /* The one reply that the far bridge has got says this code. */
@@ -151,9 +151,12 @@ END_TEST
 START_TEST(node_that_is_congested_is_overloaded_for_the_far_side)
 {
     uint32_t far = open_with_far_eu();
-    congest(node->conn, EVENT_CONGESTED);
+    congest_node_for(far);
     far_calls(far, &plain_call);
     expect_far_error("congested", far, 7, CALL_OVERLOADED);
+    /* Another link still has its share. */
+    far_calls(rig_far_join(&rig, US, "ap", "ap-1"), &plain_call);
+    ck_assert(span_is(rig_peer_called(&rig, node)->args, plain_call.args));
 }
 END_TEST
 

@@ -537,6 +537,7 @@ START_TEST(what_is_known_changes_where_it_is_without_memory_for_its_index)
         rib_rig_settle(&rig);
         /* Others hold most of the memory, so the link stays within its guaranteed share. */
         const size_t of_others = (size_t)64 * 1024 * 1024;
+        rig.mem.cap = SIZE_MAX;
         ck_assert(mem_charge(&rig.mem, of_others));
         rig.mem.cap = rig.mem.used + room;
         const struct rib_import *import = rib_rig_learn(
