@@ -27,7 +27,7 @@ FROM ${BASE}
 ARG EXTRA_PACKAGES=""
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-        ca-certificates libcurl4 libjansson4 libssl3 libuv1 libwebsockets17 libyaml-0-2 \
+        ca-certificates libcurl4 libjansson4 libssl3 libuv1 libwebsockets17 libyaml-0-2 libzstd1 \
         ${EXTRA_PACKAGES} \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --uid 10001 --user-group --home-dir /var/lib/mpreg --create-home --shell /usr/sbin/nologin mpreg \

@@ -7,9 +7,8 @@ cluster:
 tls:
   cert_file: /var/lib/mpreg/tls/eu-1.pem
   key_file: /var/lib/mpreg/tls/eu-1.key
-  ca_file: /var/lib/mpreg/tls/ca.pem
 link_listen: 0.0.0.0:9243
 links:
-  - {name: us, federation: us, accept: true}
+  - {name: us, federation: us, accept: true, ca_file: /var/lib/mpreg/tls/us-ca.pem}
 policies: [/etc/mpreg/policies/eu-us.yaml]
 admin: {listen: 127.0.0.1:9280}

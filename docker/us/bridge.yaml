@@ -7,9 +7,8 @@ cluster:
 tls:
   cert_file: /var/lib/mpreg/tls/us-1.pem
   key_file: /var/lib/mpreg/tls/us-1.key
-  ca_file: /var/lib/mpreg/tls/ca.pem
 link_listen: 0.0.0.0:9143
 links:
-  - {name: eu, federation: eu, connect: [eu-bridge:9243], accept: true}
+  - {name: eu, federation: eu, connect: [eu-bridge:9243], accept: true, ca_file: /var/lib/mpreg/tls/eu-ca.pem}
 policies: [/etc/mpreg/policies/us-eu.yaml]
 admin: {listen: 127.0.0.1:9180}

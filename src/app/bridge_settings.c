@@ -6,6 +6,7 @@
 #include "app/bridge_settings.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* One a version of the policies, the one in use, the one before, and the next. */
 #define KEPT_MAX (POLICY_STORE_VERSIONS_MAX + 3)
@@ -19,34 +20,49 @@ struct bridge_settings {
     void *next;                      /* it waits until the engine is ready for policies; or NULL */
     struct reloader_request request; /* of `next` */
     bool waits;                      /* for the policies of the next one */
+    struct tls_context *next_tls;    /* of the configuration that is being reloaded; or NULL */
+    bool policy_file_changed;        /* and is read when no other change is under way */
 };
 
 /* ---- Reading, beside the loop ---- */
 
-/* Certificates that cannot be used would be refused later, when the rest is in use already. */
+/* They must fit the name that the bridge runs under, whatever the file says now: that needs a restart. */
 static bool
-has_good_certificates(const struct config_bridge *config, struct yaml_errors *errors)
+read_certificates(struct bridge_settings *settings, const struct config_bridge *config,
+    struct yaml_errors *errors)
 {
     struct reason reason;
-    if (config->link_count == 0) {
+    const struct config_bridge_name *running = &settings->config.started->bridge;
+    if (config->tls.yaml == NULL) {
         return true;
     }
-    struct tls_settings settings = config_bridge_tls_settings(config);
-    struct tls_context *tls = tls_context_create(&settings, log_sink_now().wall, &reason);
-    if (tls == NULL) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(config->tls.yaml), "tls: %s", reason.text);
+    settings->next_tls = config_bridge_read_tls(config, running, errors, &reason);
+    if (settings->next_tls != NULL || config->link_count == 0) {
+        return true;
     }
-    tls_context_unref(tls);
-    return tls != NULL;
+    yaml_errors_add(errors, YAML_ERROR, yaml_place(config->tls.yaml), "tls: %s", reason.text);
+    if (strcmp(running->name, config->bridge.name) != 0 ||
+        strcmp(running->federation, config->bridge.federation) != 0) {
+        yaml_errors_hint(errors, "the bridge runs as %s of %s until it is restarted", running->name,
+            running->federation);
+    }
+    return false;
+}
+
+static void
+drop_certificates(struct bridge_settings *settings)
+{
+    tls_context_unref(settings->next_tls);
+    settings->next_tls = NULL;
 }
 
 static void *
 load(void *self, struct yaml_errors *errors)
 {
-    const struct bridge_settings *settings = self;
+    struct bridge_settings *settings = self;
     struct config_bridge *config =
         config_bridge_load_settings(settings->config.path, &yaml_process_environment, errors);
-    if (config != NULL && !has_good_certificates(config, errors)) {
+    if (config != NULL && !read_certificates(settings, config, errors)) {
         config_bridge_free(config);
         return NULL;
     }
@@ -119,12 +135,14 @@ begin_policies(struct bridge_settings *settings)
     }
 }
 
-/* A link that the last reload has removed may still be leaving; an unconfirmed change is for an operator to end. */
+/* Wait for what ends by itself: another change, or a link that is leaving. An unconfirmed change is for an operator to end. */
 static bool
 is_ready(const struct bridge_settings *settings)
 {
     const struct bridge *bridge = settings->config.admin->bridge;
-    return bridge_reload_is_possible(bridge) || bridge_reload(bridge)->state != RELOAD_IDLE;
+    bool loads = strcmp(policy_store_state(settings->config.admin->policies), "loading") == 0;
+    return (!loads && bridge_reload_is_possible(bridge)) ||
+           bridge_reload(bridge)->state == RELOAD_CONFIRMING;
 }
 
 static void
@@ -175,12 +193,31 @@ refusal(enum policy_store_outcome outcome)
     return "another change of the policies came first";
 }
 
+/* What comes of it is in the log. */
+static void
+reload_policies(const struct bridge_settings *settings)
+{
+    const struct policy_change change = {
+        .mode = POLICY_STORE_APPLY,
+        .author = SPAN("file change"),
+    };
+    enum policy_store_result result =
+        policy_store_reload(settings->config.admin->policies, &change, log_sink_now().wall);
+    if (result != POLICY_STORE_OK) {
+        warn_of_busy_policies(settings);
+    }
+}
+
 void
 bridge_settings_notice(struct bridge_settings *settings)
 {
     struct policy_store *policies = settings->config.admin->policies;
     if (settings->next != NULL && is_ready(settings)) {
         begin_policies(settings);
+    }
+    if (settings->policy_file_changed && !settings->waits && is_ready(settings)) {
+        settings->policy_file_changed = false;
+        reload_policies(settings);
     }
     enum policy_store_outcome outcome = policy_store_outcome(policies);
     if (!settings->waits || outcome == POLICY_STORE_NONE) {
@@ -196,7 +233,7 @@ bridge_settings_notice(struct bridge_settings *settings)
 static void
 release(void *self, void *next)
 {
-    (void)self;
+    drop_certificates(self);
     config_bridge_free(next);
 }
 
@@ -245,7 +282,8 @@ change_engine(struct bridge_settings *settings, struct config_bridge *next)
     if (!bridge_reconfigure(admin->bridge, &engine)) {
         return false;
     }
-    runtime_set_link_peers(settings->config.daemon->runtime, port.peers, port.peer_count);
+    runtime_set_links(
+        settings->config.daemon->runtime, port.transport.links, port.transport.link_count);
     return true;
 }
 
@@ -257,20 +295,12 @@ on_file_change(void *owner)
     bridge_settings_reload(owner, "file change");
 }
 
-/* What comes of it is in the log. */
 static void
 on_policy_change(void *owner)
 {
-    const struct bridge_settings *settings = owner;
-    const struct policy_change change = {
-        .mode = POLICY_STORE_APPLY,
-        .author = SPAN("file change"),
-    };
-    enum policy_store_result result =
-        policy_store_reload(settings->config.admin->policies, &change, log_sink_now().wall);
-    if (result != POLICY_STORE_OK) {
-        warn_of_busy_policies(settings);
-    }
+    struct bridge_settings *settings = owner;
+    settings->policy_file_changed = true;
+    bridge_settings_notice(settings);
 }
 
 struct files {
@@ -310,6 +340,9 @@ bridge_settings_watch(struct bridge_settings *settings)
     for (size_t i = 0; config->watch_files && i < COUNT_OF(names); i++) {
         add_file(&files, names[i]);
     }
+    for (size_t i = 0; config->watch_files && i < config->admin.token_count; i++) {
+        add_file(&files, config->admin.tokens[i].file);
+    }
     if (config->watch_files || config->watch_policies) {
         add_policies(&files, &policy_store_version(settings->config.admin->policies, 0)->set);
     }
@@ -332,12 +365,9 @@ apply(void *self, void *next)
     settings->current = config;
     admin_alerts_follow(&settings->config.admin->alerts, &config->alerts);
     settings->config.daemon->mem.cap = config->memory_max;
-    if (config->link_count > 0) {
-        struct tls_settings tls = config_bridge_tls_settings(config);
-        runtime_follow_certificates(settings->config.daemon->runtime, &tls);
-    } else {
-        runtime_follow_certificates(settings->config.daemon->runtime, NULL);
-    }
+    /* In the same turn as the engine's links, so that no peer is judged by the trust of other links. */
+    runtime_follow_certificates(settings->config.daemon->runtime, settings->next_tls);
+    drop_certificates(settings);
     daemon_change_log(settings->config.daemon, &config->log);
     daemon_change_token(settings->config.daemon, &settings->config.admin->admin, &config->admin);
     (void)bridge_settings_watch(settings);
@@ -388,6 +418,7 @@ bridge_settings_free(struct bridge_settings *settings)
         return;
     }
     reloader_free(settings->reloader);
+    drop_certificates(settings);
     for (size_t i = 0; i < settings->kept_count; i++) {
         config_bridge_free(settings->kept[i]);
     }

@@ -8,6 +8,7 @@
 #include "admin/bridge/admin_bridge.h"
 #include "app/bridge_settings.h"
 #include "app/daemon.h"
+#include "bridge/link_command.h"
 #include "config/config_bridge.h"
 #include "config/policy_store.h"
 
@@ -84,21 +85,24 @@ describe(void *owner, struct reason *line)
     daemon_describe_reload(&service->admin->admin, line);
 }
 
-/* NULL in *tls: there are no links. false: reported. */
+/* NULL in *tls: there are none. Without links, bad ones are no reason to stop. false: reported. */
 static bool
 read_certificates(const struct config_bridge *config, struct tls_context **tls)
 {
+    static struct yaml_errors warnings;
     struct reason reason;
     *tls = NULL;
-    if (config->link_count == 0) {
+    if (config->tls.yaml == NULL) {
         return true;
     }
-    struct tls_settings settings = config_bridge_tls_settings(config);
-    *tls = tls_context_create(&settings, log_sink_now().wall, &reason);
+    yaml_errors_init(&warnings);
+    *tls = config_bridge_read_tls(config, &config->bridge, &warnings, &reason);
+    yaml_errors_print(&warnings, stderr);
+    yaml_errors_destroy(&warnings);
     if (*tls == NULL) {
         daemon_complain(PROGRAM, reason.text);
     }
-    return *tls != NULL;
+    return *tls != NULL || config->link_count == 0;
 }
 
 static bool
@@ -121,12 +125,28 @@ open_links(struct daemon *daemon, const struct config_bridge *config, struct tls
 }
 
 static void
-on_certificates_renewed(void *owner, const struct tls_context *tls, bool own)
+on_certificates_renewed(
+    void *owner, const struct tls_context *tls, const struct tls_context *before)
 {
     struct admin_bridge *admin = owner;
     admin->tls = tls;
-    if (own && admin->bridge != NULL) {
-        bridge_move_links(admin->bridge);
+    for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
+        if (bridge_link_is_there(admin->bridge, i) &&
+            !tls_context_same_own(tls, before, bridge_link_stats(admin->bridge, i).name)) {
+            bridge_move_link(admin->bridge, i);
+        }
+    }
+}
+
+static void
+on_peer_expired(void *owner, const char *link)
+{
+    struct admin_bridge *admin = owner;
+    for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
+        if (bridge_link_is_there(admin->bridge, i) &&
+            span_is(bridge_link_stats(admin->bridge, i).name, link)) {
+            bridge_move_link(admin->bridge, i);
+        }
     }
 }
 
@@ -135,15 +155,11 @@ static bool
 keep_certificates(struct daemon *daemon, const struct config_bridge *config,
     struct tls_context *tls, struct admin_bridge *admin)
 {
-    struct tls_settings settings = { .cert_file = NULL };
-    if (tls != NULL) {
-        settings = config_bridge_tls_settings(config);
-    }
     const struct runtime_certificates links = {
         .tls = tls,
-        .links = &settings,
         .owner = admin,
         .on_links_renewed = on_certificates_renewed,
+        .on_peer_expired = on_peer_expired,
     };
     return daemon_keep_certificates(daemon, &config->cluster, &links);
 }
@@ -170,7 +186,9 @@ run_bridge(struct daemon *daemon, const struct config_bridge *config, struct ser
         LOG_TEXT("cluster_id", config->cluster.cluster_id), LOG_TEXT("bridge", config->bridge.name),
         LOG_TEXT("federation", config->bridge.federation),
         LOG_TEXT("link_listen", daemon_url("", &config->link_listen).text),
-        LOG_TEXT("admin", daemon_url("http://", &config->admin.listen).text),
+        LOG_TEXT("admin", daemon_url(config->admin.tls.cert_file == NULL ? "http://" : "https://",
+                              &config->admin.listen)
+                              .text),
         LOG_TEXT("monitoring", daemon_url("http://", &config->monitoring.listen).text),
         LOG_U64("links", config->link_count));
     return runtime_run(daemon->runtime);
@@ -214,7 +232,6 @@ open_and_run(struct daemon *daemon, const struct served *served)
     struct admin_bridge admin = {
         .admin = { .program = PROGRAM,
             .started = daemon->started,
-            .token = config->admin.token,
             .config = &config->admin,
             .runtime = daemon->runtime,
             .source = admin_runtime_source(daemon->runtime) },
@@ -233,8 +250,8 @@ open_and_run(struct daemon *daemon, const struct served *served)
     };
     if (!daemon_open_cluster(daemon, &config->cluster) ||
         !open_links(daemon, config, served->tls) ||
-        !keep_certificates(daemon, config, served->tls, &admin) ||
         !daemon_open_admin(daemon, &config->admin, &admin, admin_bridge_serve) ||
+        !keep_certificates(daemon, config, served->tls, &admin) ||
         !daemon_open_monitoring(daemon, &config->monitoring, &admin, admin_bridge_serve_monitor)) {
         return APP_FAILED;
     }
@@ -244,7 +261,7 @@ open_and_run(struct daemon *daemon, const struct served *served)
         create_service(&settings, &service) ? run_bridge(daemon, config, &service) : APP_FAILED;
     admin_alerts_end(&admin.alerts);
     admin_history_free(&admin.history);
-    monitor_past_free(&admin.monitor.monitor.past);
+    admin_monitor_free(&admin.monitor);
     bridge_free(service.bridge);
     policy_store_free(service.policies);
     bridge_settings_free(service.settings);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * config_bridge.c - the keys of bridge.yaml, what must hold between them and with the policies, and
- * what the engine gets.
+ * config_bridge.c - the keys of bridge.yaml, what must hold between them and with the policies.
  */
 #include "config/config_bridge.h"
 
@@ -12,23 +11,9 @@
 #include "core/limits.h"
 
 static_assert(CONFIG_NAME_SIZE_MAX <= LINK_BRIDGE_NAME_MAX, "the far side takes our name");
-static_assert(TLS_IDENTITY_NAME_MAX == 255, "the size is written out below");
+static_assert(RIB_LINKS_MAX <= LINK_LINKS_MAX, "the transport has room for each link");
 
 /* ---- Keys ---- */
-
-static const char *
-check_federation(const char *text)
-{
-    if (strlen(text) > TLS_IDENTITY_NAME_MAX) {
-        return "is longer than 255 bytes";
-    }
-    for (const char *at = text; *at != '\0'; at++) {
-        if (*at <= ' ' || *at >= 0x7f || *at == '/') {
-            return "has characters that the URI of a certificate cannot contain";
-        }
-    }
-    return NULL;
-}
 
 static const char *
 check_identity(const char *text)
@@ -36,11 +21,20 @@ check_identity(const char *text)
     return tls_identity_pattern_fault(span_from_text(text));
 }
 
+static const char *
+check_network(const char *text)
+{
+    struct link_network network;
+    return link_network_read(text, &network)
+               ? NULL
+               : "is neither an IP address nor a network such as 10.0.0.0/24";
+}
+
 static const struct yaml_key name_keys[] = {
     YAML_TEXT(struct config_bridge_name, name, "name", .required = true, .check = config_check_name,
         .on_reload = YAML_RESTART),
     YAML_TEXT(struct config_bridge_name, federation, "federation", .required = true,
-        .check = check_federation, .on_reload = YAML_RESTART),
+        .check = config_check_federation, .on_reload = YAML_RESTART),
 };
 static const struct yaml_shape name_shape =
     YAML_SHAPE(struct config_bridge_name, name_keys, "bridge");
@@ -50,8 +44,7 @@ static const struct yaml_key tls_keys[] = {
         struct config_bridge_tls, cert_file, "cert_file", .required = true, .on_reload = YAML_LIVE),
     YAML_TEXT(
         struct config_bridge_tls, key_file, "key_file", .required = true, .on_reload = YAML_LIVE),
-    YAML_TEXT(
-        struct config_bridge_tls, ca_file, "ca_file", .required = true, .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_bridge_tls, ca_file, "ca_file", .on_reload = YAML_LIVE),
     YAML_TEXT(struct config_bridge_tls, crl_file, "crl_file", .on_reload = YAML_LIVE),
     YAML_TEXT(struct config_bridge_tls, identity, "identity", .fallback = TLS_IDENTITY_DEFAULT,
         .check = check_identity, .on_reload = YAML_LIVE),
@@ -91,23 +84,6 @@ static const struct yaml_key breaker_keys[] = {
 static const struct yaml_shape breaker_shape =
     YAML_SHAPE(struct config_breaker, breaker_keys, "breaker");
 
-static const struct yaml_key link_keys[] = {
-    YAML_TEXT(struct config_link, name, "name", .names_item = true, .required = true,
-        .check = config_check_name, .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_link, federation, "federation", .required = true,
-        .check = check_federation, .on_reload = YAML_LIVE),
-    YAML_TEXT(
-        struct config_link, bridge, "bridge", .check = config_check_name, .on_reload = YAML_LIVE),
-    YAML_ADDRESSES(struct config_link, connect, connect_count, "connect", .or_one = true,
-        .max = LINK_ADDRESSES_MAX, .on_reload = YAML_LIVE),
-    YAML_BOOLEAN(struct config_link, accept, "accept", .on_reload = YAML_LIVE),
-    YAML_GROUPS(struct config_link, probes, probe_count, &config_probe_shape, "probes",
-        .max = PROBES_MAX, .on_reload = YAML_LIVE),
-    YAML_SIZE(struct config_link, frame_size_max, "frame_max", .fallback = "16MiB",
-        .min = LINK_FRAME_SIZE_MIN, .max = LINK_FRAME_SIZE_MAX, .on_reload = YAML_LIVE),
-};
-static const struct yaml_shape link_shape = YAML_SHAPE(struct config_link, link_keys, "this link");
-
 static const struct yaml_key file_keys[] = {
     YAML_GROUP(struct config_bridge, bridge, &name_shape, "bridge", .required = true),
     YAML_GROUP(
@@ -115,8 +91,10 @@ static const struct yaml_key file_keys[] = {
     YAML_GROUP(struct config_bridge, tls, &tls_shape, "tls"),
     YAML_ADDRESS(struct config_bridge, link_listen, "link_listen", .on_reload = YAML_RESTART),
     YAML_GROUP(struct config_bridge, link_handshakes, &handshake_shape, "link_handshakes"),
-    YAML_GROUPS(struct config_bridge, links, link_count, &link_shape, "links", .max = RIB_LINKS_MAX,
-        .on_reload = YAML_LIVE),
+    YAML_TEXTS(struct config_bridge, proxies, proxy_count, "proxy_protocol_from", .or_one = true,
+        .max = 64, .check = check_network, .on_reload = YAML_RESTART),
+    YAML_GROUPS(struct config_bridge, links, link_count, &config_link_shape, "links",
+        .max = RIB_LINKS_MAX, .on_reload = YAML_LIVE),
     YAML_DURATION(struct config_bridge, keepalive_ns, "keepalive", .fallback = "2s",
         .min = LINK_KEEPALIVE_MIN_NS, .max = LINK_KEEPALIVE_MAX_NS, .on_reload = YAML_LIVE),
     YAML_DURATION(struct config_bridge, dial_timeout_ns, "dial_timeout", .fallback = "5s",
@@ -163,18 +141,11 @@ check_link(struct loader *loader, const struct config_link *link)
 {
     const struct config_bridge *config = loader->config;
     const char *own = config->bridge.federation;
-    bool connects = yaml_find(link->yaml, "connect") != NULL;
     if (own != NULL && link->federation != NULL && strcmp(own, link->federation) == 0) {
         yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(yaml_find(link->yaml, "federation")),
             "%s.federation: '%s' is the bridge's own federation", yaml_path(link->yaml).text, own);
         yaml_errors_hint(loader->errors,
             "a link leads to another federation; bridges of one federation need no link");
-    }
-    if (!connects && !link->accept && link->yaml->kind == YAML_MAPPING) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(link->yaml),
-            "%s has neither connect nor accept", yaml_path(link->yaml).text);
-        yaml_errors_hint(loader->errors, "write connect: [host:port] to dial the far bridge, or "
-                                         "accept: true to be dialed by it");
     }
     if (link->accept && config->link_listen.port == 0 &&
         yaml_find(config->yaml, "link_listen") == NULL) {
@@ -185,34 +156,22 @@ check_link(struct loader *loader, const struct config_link *link)
     }
 }
 
-/* Two links: their names differ, and their far sides, since an incoming one is known by its certificate alone. */
 static void
-check_link_pair(
-    struct loader *loader, const struct config_link *first, const struct config_link *second)
+check_trust(struct loader *loader, const struct config_link *link)
 {
-    if (first->name != NULL && second->name != NULL && strcmp(first->name, second->name) == 0) {
-        struct yaml_place before = yaml_place(yaml_find(first->yaml, "name"));
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(yaml_find(second->yaml, "name")),
-            "link '%s' is defined twice; the first is in line %u, column %u", second->name,
-            before.line, before.column);
+    const struct config_bridge_tls *tls = &loader->config->tls;
+    if (tls->yaml != NULL && yaml_find(tls->yaml, "ca_file") == NULL &&
+        yaml_find(link->yaml, "ca_file") == NULL) {
+        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(link->yaml),
+            "%s has no ca_file, and tls has none", yaml_path(link->yaml).text);
+        yaml_errors_hint(
+            loader->errors, "add ca_file to the link, with the authority of the far federation");
     }
-    if (first->federation == NULL || second->federation == NULL ||
-        strcmp(first->federation, second->federation) != 0) {
-        return;
-    }
-    bool told_apart = first->bridge != NULL && second->bridge != NULL &&
-                      strcmp(first->bridge, second->bridge) != 0;
-    if (!told_apart) {
-        struct yaml_place before = yaml_place(yaml_find(first->yaml, "federation"));
-        yaml_errors_add(loader->errors, YAML_ERROR,
-            yaml_place(yaml_find(second->yaml, "federation")),
-            "federation '%s' has a link already, in line %u, column %u, to the same bridge or to "
-            "any",
-            second->federation, before.line, before.column);
-        yaml_errors_hint(loader->errors,
-            "name another far bridge in each of them, such as bridge: %s-1 and bridge: %s-2, or "
-            "give one link all addresses: connect: [host:port, host:port]",
-            second->federation, second->federation);
+    if (tls->crl_file != NULL && link->ca_file != NULL && link->crl_file == NULL) {
+        yaml_errors_add(loader->errors, YAML_WARNING, yaml_place(link->yaml),
+            "%s has its own ca_file, so tls.crl_file does not apply to it",
+            yaml_path(link->yaml).text);
+        yaml_errors_hint(loader->errors, "add crl_file to the link to check its revocations");
     }
 }
 
@@ -223,10 +182,11 @@ check_links(struct loader *loader)
     bool accepts = false;
     for (size_t i = 0; i < config->link_count; i++) {
         check_link(loader, &config->links[i]);
-        config_probes_check(config->links[i].probes, config->links[i].probe_count, loader->errors);
+        check_trust(loader, &config->links[i]);
+        config_link_check(&config->links[i], loader->folder, loader->errors);
         accepts = accepts || config->links[i].accept;
         for (size_t j = 0; j < i; j++) {
-            check_link_pair(loader, &config->links[j], &config->links[i]);
+            config_link_check_pair(&config->links[j], &config->links[i], loader->errors);
         }
     }
     const struct yaml_node *links = yaml_find(config->yaml, "links");
@@ -530,141 +490,4 @@ config_bridge_diff(const struct config_bridge *before, const struct config_bridg
 {
     config_diff(&config_bridge_shape, before, after, on_reload, changes);
     config_admin_diff(&before->admin, &after->admin, on_reload, changes);
-}
-
-/* ---- For the engine ---- */
-
-static bool
-describe_addresses(const struct config_bridge *config, const struct config_link *link,
-    struct link_session_config *session)
-{
-    struct span *addresses =
-        yaml_doc_take(config->doc, (link->connect_count + 1) * sizeof(*addresses));
-    if (addresses == NULL) {
-        return false;
-    }
-    for (size_t i = 0; i < link->connect_count; i++) {
-        const struct value_address *address = &link->connect[i];
-        size_t size = strlen(address->host) + sizeof("[]:65535");
-        char *text = yaml_doc_take(config->doc, size);
-        if (text == NULL) {
-            return false;
-        }
-        (void)snprintf(text, size, address->is_ipv6 ? "[%s]:%u" : "%s:%u", address->host,
-            (unsigned)address->port);
-        addresses[i] = span_from_text(text);
-    }
-    session->addresses = addresses;
-    session->address_count = (uint32_t)link->connect_count;
-    return true;
-}
-
-static bool
-describe_link(const struct config_bridge *config, size_t index, uint64_t boot,
-    struct bridge_link_config *link)
-{
-    const struct config_link *from = &config->links[index];
-    struct policy *policies[RIB_LINKS_MAX] = { NULL };
-    policy_set_policies(&config->policy_set, policies);
-    *link = (struct bridge_link_config){
-        .policy = policies[from->index],
-        .probes = config_probes_describe(from->probes, from->probe_count, config->doc),
-        .probe_count = (uint32_t)from->probe_count,
-        .session = { .name = span_from_text(from->name),
-            .federation = span_from_text(from->federation),
-            .bridge = from->bridge == NULL ? SPAN_NONE : span_from_text(from->bridge),
-            .own_federation = span_from_text(config->bridge.federation),
-            .own_bridge = span_from_text(config->bridge.name),
-            .keepalive_ns = config->keepalive_ns,
-            .frame_size_max = (uint32_t)from->frame_size_max,
-            .dial_timeout_ns = config->dial_timeout_ns,
-            .greeting_timeout_ns = CONFIG_BRIDGE_GREETING_NS,
-            .retry = { .base_ns = config->retry.base_ns,
-                .cap_ns = config->retry.cap_ns,
-                .stable_ns = config->retry.stable_ns },
-            .resume_window_ns = config->resume_window_ns,
-            .resume_buffer_size = (size_t)config->resume_buffer_size,
-            .fragment_size = LINK_FRAGMENT_SIZE,
-            .boot = boot },
-    };
-    return link->probes != NULL && describe_addresses(config, from, &link->session);
-}
-
-bool
-config_bridge_link_port(const struct config_bridge *config, struct runtime_link_port *port)
-{
-    struct runtime_link_peer *peers =
-        yaml_doc_take(config->doc, (config->link_count + 1) * sizeof(*peers));
-    for (size_t i = 0; peers != NULL && i < config->link_count; i++) {
-        peers[i] = (struct runtime_link_peer){
-            .federation = span_from_text(config->links[i].federation),
-            .frame_size_max = (size_t)config->links[i].frame_size_max,
-        };
-    }
-    *port = (struct runtime_link_port){
-        .address = config->link_listen.port == 0 ? NULL : config->link_listen.host,
-        .port = config->link_listen.port,
-        .handshake_rate = config->link_handshakes.rate,
-        .handshake_burst = config->link_handshakes.burst,
-        .peers = peers,
-        .peer_count = config->link_count,
-        .patient_frames = LINK_FRAMES_PATIENT,
-    };
-    return peers != NULL;
-}
-
-bool
-config_bridge_engine(
-    const struct config_bridge *config, uint64_t boot, struct bridge_config *engine)
-{
-    static const struct span capabilities[] = {
-        { (const uint8_t *)"rpc", 3 },
-        { (const uint8_t *)BRIDGE_CAPABILITY, sizeof(BRIDGE_CAPABILITY) - 1 },
-    };
-    struct bridge_link_config *links =
-        yaml_doc_take(config->doc, (config->policy_bridge.link_count + 1) * sizeof(*links));
-    *engine = (struct bridge_config){
-        .name = span_from_text(config->bridge.name),
-        .federation = span_from_text(config->bridge.federation),
-        .links = links,
-        .link_count = (uint32_t)config->policy_bridge.link_count,
-        .link_room = RIB_LINKS_MAX,
-        .memory_max = config->memory_max,
-        .stale_time_ns = config->stale_time_ns,
-        .link_damping = config_damping_describe(&config->damping.links),
-        .function_damping = config_damping_describe(&config->damping.functions),
-        .breaker = { .failures = (uint32_t)config->breaker.failures,
-            .open_ns = config->breaker.open_ns },
-        .hold_down_ns = config->hold_down_ns,
-        .advertisement_interval_ns = config->advertisement_interval_ns,
-    };
-    if (links == NULL || !config_cluster_member(&config->cluster, config->doc, &engine->member)) {
-        return false;
-    }
-    engine->call_timeout_ns = engine->member.call_timeout_ns;
-    engine->member.capabilities = (struct text_list){ capabilities, COUNT_OF(capabilities) };
-    /* Federations meet on the link, never in the cluster (core/member/peers/isolation.h). */
-    engine->member.isolation = (struct isolation_rules){ .mode = ISOLATION_STRICT,
-        .cluster_id = engine->member.cluster_id };
-    for (size_t i = 0; i < config->link_count; i++) {
-        if (!describe_link(config, i, boot, &links[config->links[i].index])) {
-            return false;
-        }
-    }
-    return true;
-}
-
-struct tls_settings
-config_bridge_tls_settings(const struct config_bridge *config)
-{
-    CHECK(config->tls.yaml != NULL);
-    return (struct tls_settings){
-        .cert_file = config->tls.cert_file,
-        .key_file = config->tls.key_file,
-        .ca_file = config->tls.ca_file,
-        .crl_file = config->tls.crl_file,
-        .identity = config->tls.identity,
-        .federation = config->bridge.federation,
-        .bridge = config->bridge.name,
-    };
 }

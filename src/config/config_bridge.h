@@ -12,7 +12,7 @@
 #include "config/config_alerts.h"
 #include "config/config_common.h"
 #include "config/config_damping.h"
-#include "config/config_probe.h"
+#include "config/config_link.h"
 #include "config/policy/policy_set.h"
 #include "config/yaml/yaml.h"
 #include "config/yaml/yaml_errors.h"
@@ -33,7 +33,7 @@ struct config_bridge_tls {
     const struct yaml_node *yaml;
     const char *cert_file;
     const char *key_file;
-    const char *ca_file;
+    const char *ca_file;  /* NULL: each link has its own */
     const char *crl_file; /* NULL: revocation is not checked */
     const char *identity;
 };
@@ -59,20 +59,6 @@ struct config_retry {
     uint64_t stable_ns;
 };
 
-struct config_link {
-    const struct yaml_node *yaml;
-    const char *name;
-    const char *federation;
-    const char *bridge; /* the far one; NULL: any of that federation */
-    const struct value_address *connect;
-    size_t connect_count;
-    bool accept;
-    struct config_probe *probes;
-    size_t probe_count;
-    uint64_t frame_size_max;
-    uint32_t index; /* made by the loader: the engine's; config_bridge_align() */
-};
-
 struct config_bridge {
     const struct yaml_node *yaml;
     struct config_bridge_name bridge;
@@ -80,6 +66,8 @@ struct config_bridge {
     struct config_bridge_tls tls;
     struct value_address link_listen; /* port 0: no far side can dial */
     struct config_link_handshakes link_handshakes;
+    const char *const *proxies; /* networks whose connections begin with a PROXY header */
+    size_t proxy_count;
     struct config_link *links;
     size_t link_count;
     uint64_t keepalive_ns;
@@ -156,7 +144,15 @@ MUST_CHECK bool config_bridge_engine(
 MUST_CHECK bool config_bridge_link_port(
     const struct config_bridge *config, struct runtime_link_port *port);
 
-/* What tls_context_create() takes. There are links. */
-struct tls_settings config_bridge_tls_settings(const struct config_bridge *config);
+/* What tls_context_create() takes; the configuration has `tls`. Lives as long as `config`. false: no memory. */
+MUST_CHECK bool config_bridge_tls_settings(
+    const struct config_bridge *config, struct tls_settings *settings);
+
+/*
+ * Read the certificates of the links for the bridge `own`; the configuration has `tls`. What is wrong with the files of
+ * single links is a warning in `errors`, unless that is NULL. NULL: *reason says why.
+ */
+MUST_CHECK struct tls_context *config_bridge_read_tls(const struct config_bridge *config,
+    const struct config_bridge_name *own, struct yaml_errors *errors, struct reason *reason);
 
 #endif

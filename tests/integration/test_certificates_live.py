@@ -5,6 +5,7 @@ import socket
 import ssl
 import unittest
 
+from authority import DAY, Authority
 from load import Load
 from world import POLICIES, Federations, World, await_that, free_port
 
@@ -52,7 +53,7 @@ class LinkedWithCertificates(unittest.TestCase):
         self.assertEqual(shown.returncode, 2, shown.stderr)
         self.assertIn("newer files of links are not in use: certificate", shown.stdout)
         self.assertIn("URI:spiffe://mpreg/federation/eu/bridge/eu-1", shown.stdout)
-        self.issue("eu", "eu-1", 20)
+        Authority(self.world, "ca").issue("eu-1", start=-345 * DAY, end=20 * DAY)
         self.eu.await_fact("certificate.renewed", use="^links$")
         self.eu.await_fact("certificate.expires", use="^links$", kind="^certificate$", days_left="^19$|^20$")
         self.assertEqual(self.world.ctl("--admin", self.eu.admin_url, "cert", "show").returncode, 0)

@@ -5,6 +5,7 @@ import re
 import shutil
 import socket
 
+from authority import DAY, Authority
 from case import SharedTest
 from world import await_that
 
@@ -116,8 +117,7 @@ class DoctorTest(SharedTest):
     def test_what_else_is_missing(self):
         path = self.config("poor.yaml", {
             "us-1": "us-2", self.world.us_node_1.url: "ws://127.0.0.1:1", "policies:": "#policies:"})
-        self.world.ctl_ok("cert", "issue", "--ca", self.world.folder, "--federation", "us", "--bridge", "us-2", "--days", "5",
-                          "--out", self.world.path("us-2"))
+        Authority(self.world, "ca").issue("us-2", start=-360 * DAY, end=5 * DAY)
         code, found = self.doctor(path)
         self.assertEqual(code, 1)  # us-1 has the ports
         self.expect(found, "ports", "failed", "cannot listen")

@@ -1,40 +1,133 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* admin_certificates.c - /v1/certificates: what is in use, and why newer files are not. */
+/* admin_certificates.c - /v1/certificates: what is loaded, what ends soon, and why newer files are not in use. */
 #include "admin/admin.h"
+#include "admin/common/admin_stream.h"
 #include "admin/common/certificate_json.h"
 #include "host/loop/runtime_certificates.h"
 
+/* Of the list "ending", which is written in one step. Alerts and metrics have all. */
+#define ENDING_MAX 256u
+
 struct listing {
-    json_t *certificates;
-    const char *use;
-    struct wall now;
+    struct admin_stream stream;
+    bool has_begun;
+    bool lists_refused; /* else "certificates" */
+    size_t ending_count;
+    size_t position; /* first the uses, then the links */
+    enum runtime_certificate_use use;
+    const char *link; /* within one step; NULL: none */
 };
 
+/* Takes `json`. */
 static void
-add(void *owner, const struct tls_item *item)
+add(struct listing *listing, json_t *json, const char *link)
 {
-    const struct listing *listing = owner;
-    json_t *json = certificate_json(item, listing->now);
-    (void)json_object_set_new(json, "use", json_string(listing->use));
-    (void)json_array_append_new(listing->certificates, json);
+    (void)json_object_set_new(json, "use", json_string(runtime_certificate_use_name(listing->use)));
+    (void)json_object_set_new(json, "link", link == NULL ? json_null() : json_string(link));
+    admin_stream_add(&listing->stream, json);
+}
+
+static void
+add_item(void *owner, const struct tls_item *item)
+{
+    struct listing *listing = owner;
+    add(listing, certificate_json(item, listing->stream.now.wall), listing->link);
+}
+
+static void
+add_ending(void *owner, const struct tls_expiry *item)
+{
+    struct listing *listing = owner;
+    if (tls_ends_soon(item->start, item->end, listing->stream.now.wall, TLS_WARNING_NS) &&
+        listing->ending_count++ < ENDING_MAX) {
+        add(listing,
+            json_pack("{s:s,s:o,s:b,s:o,s:o}", "kind", tls_item_kind_name(item->kind), "name",
+                admin_text(span_from_text(item->name)), "of_peer", item->of_peer, "not_before",
+                admin_time(item->start), "not_after", admin_time(item->end)),
+            item->link);
+    }
+}
+
+/* Go on to the next use or link. false: there is none, and the next call begins again. */
+static bool
+advance(struct listing *listing, const struct runtime *runtime)
+{
+    const struct tls_context *tls = runtime == NULL ? NULL : runtime_link_certificates(runtime);
+    size_t position = listing->position++;
+    size_t link = position - RUNTIME_CERTIFICATE_USE_COUNT;
+    if (runtime != NULL && position < RUNTIME_CERTIFICATE_USE_COUNT) {
+        listing->use = (enum runtime_certificate_use)position;
+        listing->link = NULL;
+    } else if (tls != NULL && link < tls_context_settings(tls)->link_count) {
+        listing->use = RUNTIME_CERTIFICATE_LINKS;
+        listing->link = tls_context_settings(tls)->links[link].name;
+    } else {
+        listing->position = 0;
+    }
+    return listing->position > 0;
+}
+
+static void
+add_certificates(struct listing *listing, const struct runtime *runtime)
+{
+    const struct tls_context *tls = runtime_link_certificates(runtime);
+    if (listing->link == NULL) {
+        runtime_list_certificates(runtime, listing->use, add_item, listing);
+    } else {
+        tls_context_list_link(
+            tls, tls_context_find_link(tls, span_from_text(listing->link)), add_item, listing);
+    }
+}
+
+static void
+add_refused(struct listing *listing, const struct runtime *runtime)
+{
+    const char *fault = listing->link == NULL
+                            ? runtime_certificates_fault(runtime, listing->use)
+                            : tls_context_link_fault(runtime_link_certificates(runtime),
+                                  span_from_text(listing->link));
+    if (fault != NULL) {
+        add(listing, json_pack("{s:o}", "reason", admin_text(span_from_text(fault))),
+            listing->link);
+    }
+}
+
+static void
+begin_next_list(struct json_writer *json, const char *key)
+{
+    json_end_array(json);
+    json_write_key(json, key);
+    json_begin_array(json);
+}
+
+static bool
+step(void *state)
+{
+    struct listing *listing = state;
+    const struct runtime *runtime = ((const struct admin *)listing->stream.admin)->runtime;
+    if (!listing->has_begun) {
+        listing->has_begun = true;
+        admin_stream_begin_list(&listing->stream, json_object(), "certificates");
+    }
+    if (advance(listing, runtime)) {
+        (listing->lists_refused ? add_refused : add_certificates)(listing, runtime);
+        return true;
+    }
+    if (!listing->lists_refused) {
+        listing->lists_refused = true;
+        begin_next_list(&listing->stream.json, "refused");
+        return true;
+    }
+    begin_next_list(&listing->stream.json, "ending");
+    while (advance(listing, runtime) && listing->link == NULL) {
+        runtime_list_expiries(runtime, listing->use, add_ending, listing);
+    }
+    return admin_stream_end_list(&listing->stream, json_object());
 }
 
 void
 admin_serve_certificates(void *self, const struct admin_call *call)
 {
-    const struct admin *admin = self;
-    struct listing listing = { .certificates = json_array(), .now = call->now.wall };
-    json_t *refused = json_array();
-    for (uint32_t i = 0; admin->runtime != NULL && i < RUNTIME_CERTIFICATE_USE_COUNT; i++) {
-        enum runtime_certificate_use use = (enum runtime_certificate_use)i;
-        const char *fault = runtime_certificates_fault(admin->runtime, use);
-        listing.use = runtime_certificate_use_name(use);
-        runtime_list_certificates(admin->runtime, use, add, &listing);
-        if (fault != NULL) {
-            (void)json_array_append_new(refused, json_pack("{s:s,s:o}", "use", listing.use,
-                                                     "reason", admin_text(span_from_text(fault))));
-        }
-    }
-    admin_reply_json(call->response,
-        json_pack("{s:o,s:o}", "certificates", listing.certificates, "refused", refused));
+    struct listing *listing = admin_stream_create(self, call, sizeof(*listing), step);
+    (void)listing; /* it begins with zeros */
 }

@@ -277,6 +277,17 @@ value_read_size(const char *text, uint64_t *size)
     return read_quantity(text, value_units_of(VALUE_SIZE), size);
 }
 
+enum value_result
+value_read_bandwidth(const char *text, uint64_t *size_per_second)
+{
+    static const struct value_unit units[] = { { "kbit", 125 }, { "kbit/s", 125 }, { "kbps", 125 },
+        { "Mbit", 125000 }, { "Mbit/s", 125000 }, { "Mbps", 125000 }, { "mbit", 125000 },
+        { "Gbit", 125000000 }, { "Gbit/s", 125000000 }, { "Gbps", 125000000 },
+        { "gbit", 125000000 }, { "KB/s", 1000 }, { "MB/s", 1000000 }, { "KiB/s", 1024 },
+        { "MiB/s", 1048576 } };
+    return read_quantity(text, (struct value_units){ units, COUNT_OF(units) }, size_per_second);
+}
+
 /* digits unit: what comes in whole numbers only. */
 static enum value_result
 read_count(const char *text, struct value_units units, uint64_t *count, uint64_t *factor)

@@ -75,6 +75,8 @@ MUST_CHECK enum value_result value_read_boolean(const char *text, bool *value);
 MUST_CHECK enum value_result value_read_number(const char *text, uint64_t *value);
 MUST_CHECK enum value_result value_read_duration(const char *text, uint64_t *duration_ns);
 MUST_CHECK enum value_result value_read_size(const char *text, uint64_t *size);
+/* 10Mbit, 10Mbit/s, 10Mbps or 1.25MB/s, in bytes. */
+MUST_CHECK enum value_result value_read_bandwidth(const char *text, uint64_t *size_per_second);
 MUST_CHECK enum value_result value_read_rate(const char *text, struct rate *rate);
 MUST_CHECK enum value_result value_read_percent(const char *text, uint32_t *percent);
 MUST_CHECK enum value_result value_read_time(const char *text, struct wall *time);

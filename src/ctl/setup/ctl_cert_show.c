@@ -6,12 +6,14 @@
 #include <stdio.h>
 
 #include "admin/common/certificate_json.h"
+#include "config/value/value.h"
 #include "ctl/common/ctl_http.h"
 #include "ctl/common/ctl_table.h"
 #include "host/loop/log_sink.h"
+#include "host/tls/tls_expiry.h"
 
 #define FILES_MAX 64
-#define SOON_DAYS 7
+#define SOON_NS   (UINT64_C(7) * 86400 * SEC_NS)
 
 struct listing {
     json_t *certificates;
@@ -45,6 +47,20 @@ read_files(const struct ctl *ctl, const char *const *files, size_t count)
     return json_pack("{s:o,s:[]}", "certificates", listing.certificates, "refused");
 }
 
+/* Its file, its link, or what it is used for. */
+static struct reason
+place_of(const json_t *item)
+{
+    struct reason place;
+    const char *link = ctl_text(item, "link");
+    if (link[0] != '\0') {
+        reason_set(&place, "link %s", reason_escape(span_from_text(link)).text);
+    } else {
+        reason_set(&place, "%s%s", ctl_text(item, "file"), ctl_text(item, "use"));
+    }
+    return place;
+}
+
 static void
 add_row(struct ctl_table *table, const json_t *item)
 {
@@ -53,13 +69,13 @@ add_row(struct ctl_table *table, const json_t *item)
     const char *names = ctl_text(item, "names");
     const char *subject = ctl_text(item, "subject");
     const char *issuer = ctl_text(item, "issuer");
-    const char *file = ctl_text(item, "file");
+    const struct reason place = place_of(item);
     if (json_is_integer(left)) {
         (void)snprintf(days, sizeof(days), "%" JSON_INTEGER_FORMAT, json_integer_value(left));
     }
-    const char *const row[] = { file[0] == '\0' ? ctl_text(item, "use") : file,
-        ctl_text(item, "kind"), subject[0] == '\0' ? "-" : subject, issuer,
-        ctl_text(item, "serial"), days, ctl_text(item, "not_after"), names };
+    const char *const row[] = { place.text, ctl_text(item, "kind"),
+        subject[0] == '\0' ? "-" : subject, issuer, ctl_text(item, "serial"), days,
+        ctl_text(item, "not_after"), names };
     ctl_table_add(table, row);
 }
 
@@ -80,9 +96,17 @@ print_table(const json_t *answer)
     }
     ctl_table_print(&table, stdout);
     ctl_table_destroy(&table);
+    json_array_foreach(json_object_get(answer, "ending"), index, item)
+    {
+        struct reason line;
+        reason_set(&line, "%s: %s %s expires at %s", place_of(item).text, ctl_text(item, "kind"),
+            ctl_text(item, "name"), ctl_text(item, "not_after"));
+        ctl_print_text(line.text);
+        (void)putchar('\n');
+    }
     json_array_foreach(json_object_get(answer, "refused"), index, item)
     {
-        (void)printf("newer files of %s are not in use: ", ctl_text(item, "use"));
+        (void)printf("newer files of %s are not in use: ", place_of(item).text);
         ctl_print_text(ctl_text(item, "reason"));
         (void)putchar('\n');
     }
@@ -93,10 +117,16 @@ needs_somebody(const json_t *answer)
 {
     size_t index = 0;
     const json_t *item = NULL;
-    json_array_foreach(json_object_get(answer, "certificates"), index, item)
+    /* A running program knows which of them are in use. */
+    const json_t *ending = json_object_get(answer, "ending");
+    json_array_foreach(
+        ending != NULL ? ending : json_object_get(answer, "certificates"), index, item)
     {
-        const json_t *left = json_object_get(item, "days_left");
-        if (json_is_integer(left) && json_integer_value(left) < SOON_DAYS) {
+        struct wall start;
+        struct wall end;
+        if (value_read_time(ctl_text(item, "not_before"), &start) == VALUE_OK &&
+            value_read_time(ctl_text(item, "not_after"), &end) == VALUE_OK &&
+            tls_ends_soon(start, end, log_sink_now().wall, SOON_NS)) {
             return true;
         }
     }

@@ -2,123 +2,9 @@
 /* ctl_doctor.c - `mpregctl doctor`: all that goes wrong between two federations in practice, in order. */
 #include "ctl/setup/ctl_doctor.h"
 
-#include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "ctl/common/ctl_http.h"
-
-/* For an answer of the running bridge. */
-#define ANSWER_MS 3000
-
-/* ---- Findings ---- */
-
-static const char *
-state_name(enum doctor_state state)
-{
-    switch (state) {
-    case DOCTOR_OK:
-        return "ok";
-    case DOCTOR_SKIPPED:
-        return "skipped";
-    case DOCTOR_WARNING:
-        return "warning";
-    case DOCTOR_FAULT:
-        return "failed";
-    }
-    return "unknown";
-}
-
-void
-doctor_begin(struct doctor *doctor, const char *group)
-{
-    doctor->group = group;
-    doctor->group_is_printed = false;
-}
-
-static void
-print_finding(struct doctor *doctor, enum doctor_state state, const char *what, const char *help)
-{
-    if (!doctor->group_is_printed) {
-        (void)printf("%s\n", doctor->group);
-        doctor->group_is_printed = true;
-    }
-    (void)printf("  %-8s ", state_name(state));
-    ctl_print_text(what);
-    (void)putchar('\n');
-    if (help != NULL) {
-        (void)printf("           > ");
-        ctl_print_text(help);
-        (void)putchar('\n');
-    }
-    (void)fflush(stdout); /* the next one may take a while */
-}
-
-void
-doctor_find(
-    struct doctor *doctor, enum doctor_state state, const char *help, const char *format, ...)
-{
-    char what[4 * REASON_SIZE];
-    va_list arguments;
-    va_start(arguments, format);
-    (void)vsnprintf(what, sizeof(what), format, arguments);
-    va_end(arguments);
-    doctor->warnings += state == DOCTOR_WARNING ? 1 : 0;
-    doctor->faults += state == DOCTOR_FAULT ? 1 : 0;
-    if (doctor->findings == NULL) {
-        print_finding(doctor, state, what, help);
-        return;
-    }
-    (void)json_array_append_new(
-        doctor->findings, json_pack("{s:s,s:s,s:s,s:s?}", "group", doctor->group, "state",
-                              state_name(state), "text", what, "help", help));
-}
-
-/* ---- The running bridge ---- */
-
-json_t *
-doctor_ask(const struct doctor *doctor, const char *page)
-{
-    char address[VALUE_HOST_SIZE_MAX + 32];
-    struct ctl ctl = *doctor->ctl;
-    const struct value_address *listen = &doctor->config->admin.listen;
-    bool is_any = strcmp(listen->host, "0.0.0.0") == 0 || strcmp(listen->host, "::") == 0;
-    if (ctl.admin == NULL) {
-        (void)snprintf(address, sizeof(address),
-            listen->is_ipv6 ? "http://[%s]:%u" : "http://%s:%u",
-            !is_any           ? listen->host
-            : listen->is_ipv6 ? "::1"
-                              : "127.0.0.1",
-            (unsigned)listen->port);
-        ctl.admin = address;
-    }
-    ctl.quiet = true;
-    ctl.timeout_ms = ANSWER_MS;
-    return listen->port == 0 && doctor->ctl->admin == NULL ? NULL : ctl_get(&ctl, page, NULL);
-}
-
-const json_t *
-doctor_link(const struct doctor *doctor, const char *name)
-{
-    size_t index = 0;
-    const json_t *link = NULL;
-    json_array_foreach(doctor->links, index, link)
-    {
-        if (strcmp(ctl_text(link, "name"), name) == 0) {
-            return link;
-        }
-    }
-    return NULL;
-}
-
-bool
-doctor_link_is_up(const struct doctor *doctor, const char *name)
-{
-    const json_t *link = doctor_link(doctor, name);
-    return link != NULL && strcmp(ctl_text(link, "state"), "up") == 0;
-}
-
-/* ---- The verb ---- */
+#include "ctl/setup/ctl_doctor_exports.h"
 
 static int
 conclude(struct doctor *doctor)
@@ -147,6 +33,9 @@ examine(struct doctor *doctor)
         doctor_look_at_clocks(doctor);
         doctor_look_at_certificates(doctor);
         doctor_look_at_policies(doctor);
+        doctor_look_at_exports(doctor);
+        doctor_look_at_paths(doctor);
+        doctor_look_at_webhook(doctor);
         doctor_look_at_calls(doctor);
     }
     int code = conclude(doctor);

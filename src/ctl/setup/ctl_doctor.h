@@ -16,9 +16,6 @@
 /* Clocks that differ by more are a warning in the log of a bridge, too. */
 #define DOCTOR_CLOCK_SECONDS 5.0
 
-/* From here on somebody should think of a new certificate. */
-#define DOCTOR_DAYS_LEFT 30
-
 enum doctor_state {
     DOCTOR_OK = 0,
     DOCTOR_SKIPPED, /* it cannot be known, or not yet; `help` says from when on */
@@ -73,6 +70,8 @@ void doctor_look_at_names(struct doctor *doctor);
 void doctor_look_at_clocks(struct doctor *doctor);
 void doctor_look_at_certificates(struct doctor *doctor);
 void doctor_look_at_policies(struct doctor *doctor);
+void doctor_look_at_paths(struct doctor *doctor);
+void doctor_look_at_webhook(struct doctor *doctor);
 void doctor_look_at_calls(struct doctor *doctor);
 
 #endif

@@ -14,23 +14,53 @@ static void
 look_at_item(void *owner, const struct tls_item *item)
 {
     struct doctor *doctor = owner;
-    const char *name = item->subject[0] == '\0' ? item->issuer : item->subject;
-    int64_t days = tls_days_left(item->end, log_sink_now().wall);
     if (strstr(item->issuer, CTL_INIT_PROVISIONAL) != NULL) {
         doctor_find(doctor, DOCTOR_FAULT,
             "let your authority sign the .csr file beside it, and write its certificate over this "
             "one",
             "%s is provisional: no far bridge accepts it", doctor->config->tls.cert_file);
-    } else if (item->end.ns == INT64_MAX) {
-        doctor_find(
-            doctor, DOCTOR_OK, NULL, "%s %s never expires", tls_item_kind_name(item->kind), name);
-    } else if (days < DOCTOR_DAYS_LEFT) {
-        doctor_find(doctor, DOCTOR_WARNING,
-            "write a new one over it: a running bridge takes it by itself (getting-started.md)",
-            "%s %s expires in %" PRId64 " days", tls_item_kind_name(item->kind), name, days);
-    } else {
-        doctor_find(doctor, DOCTOR_OK, NULL, "%s %s expires in %" PRId64 " days",
-            tls_item_kind_name(item->kind), name, days);
+    } else if (item->kind == TLS_ITEM_CERTIFICATE && !tls_context_names_itself(doctor->tls)) {
+        doctor_find(doctor, DOCTOR_OK, NULL,
+            "far bridges need one of these as the `identity` of their link: %s", item->names);
+    }
+}
+
+/* "expires in 12 days" */
+static struct reason
+say_end(struct wall end)
+{
+    struct reason words = { "has expired" };
+    struct wall now = log_sink_now().wall;
+    int64_t days = tls_days_left(end, now);
+    if (days >= 2) {
+        reason_set(&words, "expires in %" PRId64 " days", days);
+    } else if (days >= 0) {
+        reason_set(&words, "expires in %s", ctl_duration((double)(end.ns - now.ns) / 1e9).text);
+    }
+    return words;
+}
+
+static void
+look_at_expiry(void *owner, const struct tls_expiry *item)
+{
+    struct reason link = { "" };
+    bool soon = tls_ends_soon(item->start, item->end, log_sink_now().wall, TLS_WARNING_NS);
+    const char *help =
+        item->of_peer
+            ? "tell the operator of the far bridge"
+            : "write a new one over it: a running bridge takes it by itself (getting-started.md)";
+    if (item->link != NULL) {
+        reason_set(&link, "link %s: ", item->link);
+    }
+    doctor_find(owner, soon ? DOCTOR_WARNING : DOCTOR_OK, soon ? help : NULL, "%s%s %s %s",
+        link.text, tls_item_kind_name(item->kind), item->name, say_end(item->end).text);
+}
+
+static void
+warn_of_expiry(void *owner, const struct tls_expiry *item)
+{
+    if (tls_ends_soon(item->start, item->end, log_sink_now().wall, TLS_WARNING_NS)) {
+        look_at_expiry(owner, item);
     }
 }
 
@@ -40,23 +70,42 @@ static void
 report_far(
     struct doctor *doctor, const struct config_link *link, const char *bridge, struct wall end)
 {
-    int64_t days = tls_days_left(end, log_sink_now().wall);
-    bool soon = days < DOCTOR_DAYS_LEFT;
-    doctor_find(doctor, soon ? DOCTOR_WARNING : DOCTOR_OK,
-        soon ? "tell the operator of the far bridge" : NULL,
-        "link %s: bridge %s and this one accept each other; its certificate expires in %" PRId64
-        " days",
-        link->name, bridge, days);
+    doctor_find(doctor, DOCTOR_OK, NULL,
+        "link %s: bridge %s and this one accept each other; its certificate %s", link->name, bridge,
+        say_end(end).text);
+}
+
+/* Only the running bridge has seen the chains of its peers. */
+static void
+look_at_far_chains(struct doctor *doctor)
+{
+    size_t index = 0;
+    const json_t *item = NULL;
+    struct wall end;
+    json_t *answer = doctor->status == NULL ? NULL : doctor_ask(doctor, "/v1/certificates");
+    json_array_foreach(json_object_get(answer, "ending"), index, item)
+    {
+        if (json_is_true(json_object_get(item, "of_peer")) &&
+            doctor_link_is_up(doctor, ctl_text(item, "link")) &&
+            value_read_time(ctl_text(item, "not_after"), &end) == VALUE_OK) {
+            doctor_find(doctor, DOCTOR_WARNING, "tell the operator of the far bridge",
+                "link %s: %s %s %s", ctl_text(item, "link"), ctl_text(item, "kind"),
+                ctl_text(item, "name"), say_end(end).text);
+        }
+    }
+    json_decref(answer);
 }
 
 /* Both refusals come as words: of the system, or of the side that did not like a certificate. */
 static const char *
 advise(const char *reason)
 {
+    if (strstr(reason, "proxy") != NULL) {
+        return "check `proxy` of this link";
+    }
     return strstr(reason, "certificate") != NULL
-               ? "each side needs the authority of the other one in `tls.ca_file`, and "
-                 "certificates that "
-                 "name its own federation: mpregctl cert show FILE"
+               ? "each side needs the authority of the other one in the `ca_file` of its link, and "
+                 "certificates that name its own federation: mpregctl cert show FILE"
                : "start the far bridge, and let this port through the firewalls on the way";
 }
 
@@ -64,12 +113,16 @@ static void
 visit(struct doctor *doctor, const struct config_link *link, const struct value_address *address)
 {
     struct link_visited far;
-    struct reason reason;
-    const struct link_target target = {
-        .host = address->host, .port = address->port, .federation = link->federation
-    };
-    if (link_visit(doctor->tls, &target, &far, &reason)) {
-        report_far(doctor, link, far.bridge, far.certificate_end);
+    struct link_options options;
+    struct reason reason = { "out of memory" };
+    const struct link_target target = { .link = span_from_text(link->name),
+        .host = address->host,
+        .port = address->port,
+        .federation = link->federation };
+    if (config_link_options(link, &options) &&
+        link_visit(doctor->tls, &options, &target, &far, &reason)) {
+        report_far(doctor, link, far.bridge, far.expiries.of[TLS_ITEM_CERTIFICATE].end);
+        tls_expiries_list(&far.expiries, link->name, true, warn_of_expiry, doctor);
         return;
     }
     doctor_find(doctor, DOCTOR_FAULT, advise(reason.text),
@@ -126,7 +179,9 @@ doctor_look_at_certificates(struct doctor *doctor)
         return;
     }
     tls_context_list(doctor->tls, look_at_item, doctor);
+    tls_context_list_expiries(doctor->tls, NULL, look_at_expiry, doctor);
     for (size_t i = 0; i < config->link_count; i++) {
         look_at_far(doctor, &config->links[i]);
     }
+    look_at_far_chains(doctor);
 }

@@ -7,7 +7,6 @@
 #include "ctl/common/ctl_file.h"
 #include "ctl/setup/ctl_doctor.h"
 #include "ctl/setup/ctl_init.h"
-#include "host/loop/log_sink.h"
 
 static void
 find_errors(struct doctor *doctor, struct yaml_errors *errors)
@@ -35,25 +34,49 @@ is_placeholder(const char *path)
 }
 
 static void
+look_at_authority_file(struct doctor *doctor, const char *path)
+{
+    if (path != NULL && is_placeholder(path)) {
+        doctor_find(doctor, DOCTOR_FAULT,
+            "put the file there that the operator of the far federation gives you; mpregctl init "
+            "makes it on the far side",
+            "%s is still a placeholder: no far bridge is trusted", path);
+    }
+}
+
+static void
 look_at_certificate_files(struct doctor *doctor)
 {
     struct reason reason;
     const struct config_bridge *config = doctor->config;
+    size_t faults = doctor->faults;
     if (config->link_count == 0) {
         doctor_find(doctor, DOCTOR_WARNING, "name the far bridge under `links` (configuration.md)",
             "there is no link to another federation");
         return;
     }
-    struct tls_settings settings = config_bridge_tls_settings(config);
-    doctor->tls = tls_context_create(&settings, log_sink_now().wall, &reason);
+    doctor->tls = config_bridge_read_tls(config, &config->bridge, NULL, &reason);
     if (doctor->tls == NULL) {
         doctor_find(doctor, DOCTOR_FAULT, NULL, "%s", reason.text);
-    } else if (is_placeholder(config->tls.ca_file)) {
-        doctor_find(doctor, DOCTOR_FAULT,
-            "put the file there that the operator of the far federation gives you; mpregctl init "
-            "makes it on the far side",
-            "%s is still a placeholder: no far bridge is trusted", config->tls.ca_file);
-    } else {
+        return;
+    }
+    if (tls_context_fault(doctor->tls) != NULL) {
+        doctor_find(doctor, DOCTOR_FAULT, NULL, "%s", tls_context_fault(doctor->tls));
+    }
+    look_at_authority_file(doctor, config->tls.ca_file);
+    for (size_t i = 0; i < config->link_count; i++) {
+        const struct config_link *link = &config->links[i];
+        const char *fault = tls_context_link_fault(doctor->tls, span_from_text(link->name));
+        look_at_authority_file(doctor, link->ca_file);
+        if (fault != NULL) {
+            doctor_find(doctor, DOCTOR_FAULT, NULL, "link %s: %s", link->name, fault);
+        }
+    }
+    if (tls_context_mixes_trust(doctor->tls, &reason)) {
+        doctor_find(doctor, DOCTOR_WARNING,
+            "give each link its own ca_file (configuration.md, Trust)", "%s", reason.text);
+    }
+    if (doctor->faults == faults) {
         doctor_find(doctor, DOCTOR_OK, NULL, "certificate, key and authorities can be used");
     }
 }

@@ -227,7 +227,8 @@ doctor_look_at_names(struct doctor *doctor)
     doctor_begin(doctor, "names");
     for (size_t i = 0; i < doctor->config->link_count; i++) {
         const struct config_link *link = &doctor->config->links[i];
-        for (size_t j = 0; j < link->connect_count; j++) {
+        /* A proxy resolves the names itself. */
+        for (size_t j = 0; link->proxy == NULL && j < link->connect_count; j++) {
             if (!config_is_numeric(link->connect[j].host)) {
                 look_at_address(doctor, link, j);
             }

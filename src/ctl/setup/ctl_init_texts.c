@@ -19,10 +19,8 @@ static const char config_text[] =
     "  listen: 'ws://<address.>:9100'\n"
     "  seeds: [<seed>]\n"
     "\n"
-    "# Who this bridge is, and the authority it trusts: <far.>-to-<own.>.pem comes from the "
-    "operator of "
-    "<far.>.\n"
-    "tls: {cert_file: <bridge.>.pem, key_file: <bridge.>.key, ca_file: <far.>-to-<own.>.pem}\n"
+    "# Who this bridge is.\n"
+    "tls: {cert_file: <bridge.>.pem, key_file: <bridge.>.key}\n"
     "\n"
     "<link>"
     "\n"
@@ -32,15 +30,16 @@ static const char config_text[] =
     "# For mpregctl on this host; changes need the token.\n"
     "admin: {listen: '<admin.>:9180', token_file: token}\n";
 
-static const char dial_text[] = "# This bridge connects to that of <far.>.\n"
-                                "links:\n"
-                                "  - {name: <far>, federation: <far>, connect: [<connect>]}\n";
+static const char dial_text[] =
+    "# This bridge connects to that of <far.>.\n"
+    "links:\n"
+    "  - {name: <far>, federation: <far>, connect: [<connect>], ca_file: <far.>-to-<own.>.pem}\n";
 
 static const char accept_text[] =
     "# The bridge of <far.> connects to this port, and must be able to reach it.\n"
     "link_listen: '<listen.>:9443'\n"
     "links:\n"
-    "  - {name: <far>, federation: <far>, accept: true}\n";
+    "  - {name: <far>, federation: <far>, accept: true, ca_file: <far.>-to-<own.>.pem}\n";
 
 static const char policy_text[] =
     "# What may pass between the federations <own.> and <far.>. So far nothing does: remove the # "
@@ -58,6 +57,11 @@ static const char policy_text[] =
     "# From the own cluster to <far.>. The first rule that matches a function decides.\n"
     "export:\n"
     "  rules:\n"
+    "    # By name: orders.list is called <own.>.orders.list over there. Write your own names.\n"
+    "    #- id: by-name\n"
+    "    #  match: {function: \"orders.{name**}\", tags: {none: internal}}\n"
+    "    #  set: {function: \"<own.>.orders.{name}\"}\n"
+    "    #  action: accept\n"
     "    # Functions whose owners gave them the tag `public`. math.add is called <own.>.math.add "
     "over there.\n"
     "    #- id: public\n"

@@ -51,6 +51,10 @@ complete(const struct link_config *given)
         .close_timeout_ns = time_or(given->close_timeout_ns, defaults.close_timeout_ns),
         .patient_frames = given->patient_frames,
         .key_records_max = given->key_records_max,
+        .proxies = given->proxies,
+        .proxy_count = given->proxy_count,
+        .links = given->links,
+        .link_count = given->link_count,
     };
     config.congested_above = size_or(given->congested_above, config.send_queue_max / 4);
     config.congested_below = size_or(given->congested_below, config.congested_above / 2);
@@ -200,21 +204,6 @@ link_host_free(struct link_host *host)
     mem_give(host->mem, host, sizeof(*host));
 }
 
-void
-link_host_set_tls(struct link_host *host, struct tls_context *tls)
-{
-    struct tls_context *before = host->tls;
-    struct reason reason;
-    host->tls = tls_context_ref(tls);
-    tls_context_unref(before);
-    LIST_EACH (link, &host->conns) {
-        struct link_conn *conn = CONTAINER_OF(link, struct link_conn, link);
-        if (conn->state == LINK_CONN_OPEN && !tls_session_is_trusted(tls, conn->ssl, &reason)) {
-            link_conn_end(conn, reason.text);
-        }
-    }
-}
-
 static void
 end_handle(struct link_host *host)
 {
@@ -291,17 +280,6 @@ link_address_show(const struct sockaddr *address, char text[LINK_ADDRESS_SIZE])
 
 /* --- connections --- */
 
-static bool
-copy_text(char *place, size_t room, const char *text)
-{
-    size_t size = strlen(text);
-    if (size >= room) {
-        return false;
-    }
-    memcpy(place, text, size + 1);
-    return true;
-}
-
 struct link_conn *
 link_dial(struct link_host *host, const struct link_target *target)
 {
@@ -310,14 +288,11 @@ link_dial(struct link_host *host, const struct link_target *target)
         return NULL;
     }
     conn->user = target->user;
-    conn->port = target->port;
     conn->connect_timeout_ns = time_or(target->connect_timeout_ns, conn->connect_timeout_ns);
     conn->handshake_timeout_ns = time_or(target->handshake_timeout_ns, conn->handshake_timeout_ns);
-    const char *federation = target->federation == NULL ? "" : target->federation;
-    if (!copy_text(conn->expected, sizeof(conn->expected), federation)) {
-        link_conn_drop(conn, "the federation's name is too long for any certificate");
-    } else if (!copy_text(conn->host_name, sizeof(conn->host_name), target->host)) {
-        link_conn_drop(conn, "the host's name is too long");
+    const char *fault = link_setup_aim(conn, target);
+    if (fault != NULL) {
+        link_conn_drop(conn, fault);
     } else {
         link_dial_begin(conn);
     }

@@ -33,7 +33,7 @@
  * be advised. A dialer of ours takes it for a failed dial and comes again after a random pause that grows
  * (bridge/link/link_retry.h). Who has proved its identity and is refused for it, is told (link_refusal.h), as is whom
  * the engine refuses later (ERROR): `retry_after`, so that it does not cost us a handshake every few seconds.
- * The limit is a listener's, not a peer's: addresses are cheap, and names are known only after the handshake.
+ * Each source address has a share of the limits (link_gate.h); names are known only after the handshake.
  *
  * The process must ignore SIGPIPE: uv writes to sockets that the peer may have closed.
  */
@@ -49,6 +49,7 @@
 #include "base/span.h"
 #include "base/token_bucket.h"
 #include "host/link/link_piece.h"
+#include "host/link/link_proxy.h"
 #include "host/link/link_refusal.h"
 #include "host/tls/tls.h"
 
@@ -62,6 +63,12 @@
 #define LINK_HANDSHAKES_MAX_DEFAULT       ((size_t)128)
 #define LINK_HANDSHAKE_RATE_DEFAULT       100 /* a second */
 #define LINK_HANDSHAKE_BURST_DEFAULT      200
+
+#define LINK_LINKS_MAX 1024u
+#define LINK_NAME_SIZE 65u /* with its NUL */
+
+/* A peer whose chain has expired has so long to connect with another. */
+#define LINK_EXPIRED_GRACE_NS (4 * SEC_NS)
 
 /* What whom we refuse for its certificate is asked to wait. */
 #define LINK_REFUSAL_PAUSE_NS (30 * SEC_NS)
@@ -118,6 +125,23 @@ struct link_callbacks {
     void (*on_stopped)(void *owner);
 };
 
+/* An HTTP proxy to dial through. */
+struct link_proxy {
+    const char *host; /* NULL: none */
+    uint16_t port;
+    struct span credentials; /* "user:password"; empty: none */
+};
+
+/* The settings of one link, but for its trust (host/tls/tls.h). */
+struct link_options {
+    const char *name;
+    const char *server_name; /* for SNI; NULL: the host that is dialed */
+    struct link_proxy proxy;
+    size_t frame_size_max;          /* of what the peer sends */
+    const char *congestion_control; /* "": the system's */
+    bool expects_dials;             /* otherwise an accepted connection is worth a warning */
+};
+
 /* Zero means the default, in every field. */
 struct link_config {
     size_t frame_size_max;  /* payload bytes of one frame, both ways; <= UINT32_MAX */
@@ -135,6 +159,10 @@ struct link_config {
      * (yield_may_begin). What is behind one waits with it. */
     uint32_t patient_frames;
     uint64_t key_records_max; /* after so many a session renews its keys (host/tls/tls_keys.h) */
+    const struct link_network *proxies; /* who dials from here sends a PROXY header; borrowed */
+    size_t proxy_count;
+    const struct link_options *links; /* borrowed, until others are set */
+    size_t link_count;
 };
 
 /* Whom to dial. The texts are copied. */
@@ -181,6 +209,17 @@ MUST_CHECK struct link_host *link_host_create(struct uv_loop_s *loop, struct mem
  * connections are closed.
  */
 void link_host_set_tls(struct link_host *host, struct tls_context *tls);
+
+void link_host_set_options(struct link_host *host, const struct link_options *links, size_t count);
+/* NULL: there is no such link. */
+const struct link_options *link_host_options(const struct link_host *host, struct span name);
+
+/* Call every second. Tells once of each connection whose peer's chain has expired, and closes it LINK_EXPIRED_GRACE_NS later. */
+void link_host_end_expired(struct link_host *host, struct now now,
+    void (*on_expired)(void *owner, const char *link), void *owner);
+
+/* The chains in use, own ones and those of peers: at most one item for each link, side and kind. */
+void link_host_list_expiries(const struct link_host *host, tls_visit_expiry visit, void *owner);
 
 /* Close listeners and connections (each with its callback, reason "shutting down"), then on_stopped. */
 void link_host_stop(struct link_host *host);
@@ -241,6 +280,9 @@ void *link_conn_user(const struct link_conn *conn);
 void link_conn_set_user(struct link_conn *conn, void *user);
 /* An open connection only. */
 struct link_peer link_conn_peer(const struct link_conn *conn);
+/* The link whose authorities have verified the peer; "": none. Valid until link_host_set_tls(). */
+const char *link_conn_link(const struct link_conn *conn);
+const struct tls_expiries *link_conn_expiries(const struct link_conn *conn);
 struct link_stats link_conn_stats(const struct link_conn *conn);
 
 #endif

@@ -68,7 +68,8 @@ note_failure(struct link_socket *socket, const char *why)
 {
     struct link_conn *conn = socket->conn;
     const char *separator = conn->reason.text[0] == '\0' ? "" : "; ";
-    reason_add(&conn->reason, "%s%s: %s", separator, socket->address, why);
+    reason_add(&conn->reason, "%s%s%s: %s", separator,
+        conn->setup.state == LINK_SETUP_RESPONSE ? "proxy " : "", socket->address, why);
     link_socket_close(socket);
 }
 

@@ -10,16 +10,16 @@
 
 #define ACCEPT_BACKLOG 128
 
-static void
+static struct link_ip
 show_peer(const uv_tcp_t *tcp, char text[LINK_ADDRESS_SIZE])
 {
-    struct sockaddr_storage address = { 0 };
+    union link_place address = { .v6 = { .sin6_family = AF_UNSPEC } };
+    struct link_ip ip;
     int size = sizeof(address);
-    struct sockaddr *generic = (struct sockaddr *)&address;
-    if (uv_tcp_getpeername(tcp, generic, &size) != 0) {
-        address.ss_family = AF_UNSPEC; /* it has gone already */
-    }
-    link_address_show(generic, text);
+    (void)uv_tcp_getpeername(tcp, &address.any, &size); /* it may have gone already */
+    link_address_show(&address.any, text);
+    memcpy(ip.bytes, &address.v6.sin6_addr, sizeof(ip.bytes));
+    return address.any.sa_family == AF_INET ? link_ip_from_v4(&address.v4.sin_addr) : ip;
 }
 
 static void
@@ -29,28 +29,13 @@ free_listener_if_done(struct link_listener *listener)
     listener->pins--;
     if (listener->pins == 0) {
         list_remove(&listener->link);
+        mem_give(host->mem, listener->gate, sizeof(*listener->gate));
         mem_give(host->mem, listener, sizeof(*listener));
         link_host_settle(host);
     }
 }
 
 /* --- who comes --- */
-
-static const char *
-reason_of(enum link_handshake why)
-{
-    switch (why) {
-    case LINK_HANDSHAKE_LIMITED:
-        return "more handshakes come than link_handshakes allows";
-    case LINK_HANDSHAKE_BUSY:
-        return "too many handshakes are under way, or no memory is left for another";
-    case LINK_HANDSHAKE_OPENED:
-    case LINK_HANDSHAKE_FAILED:
-    case LINK_HANDSHAKE_SILENT:
-        break;
-    }
-    return "unknown";
-}
 
 static void turn_away(struct link_listener *listener);
 
@@ -83,25 +68,24 @@ turn_away(struct link_listener *listener)
     listener->turning_away = true;
     listener->pins++;
     (void)uv_accept((uv_stream_t *)&listener->tcp, (uv_stream_t *)&listener->unwanted);
-    show_peer(&listener->unwanted, address);
+    (void)show_peer(&listener->unwanted, address);
     if (uv_tcp_close_reset(&listener->unwanted, on_turned_away) != 0) {
         uv_close((uv_handle_t *)&listener->unwanted, on_turned_away);
     }
-    listener->host->handshakes[listener->why]++;
-    callbacks->on_rejected(callbacks->owner, address, reason_of(listener->why));
+    listener->host->handshakes[LINK_HANDSHAKE_BUSY]++;
+    callbacks->on_rejected(callbacks->owner, address,
+        "too many handshakes are under way, or no memory is left for another");
 }
 
-/* Whether one more handshake may begin now. If not, listener->why says why. */
 static bool
-may_shake_hands(struct link_listener *listener)
+is_proxy(const struct link_host *host, const struct link_ip *ip)
 {
-    const struct link_host *host = listener->host;
-    if (host->handshake_count >= host->config.handshakes_max) {
-        listener->why = LINK_HANDSHAKE_BUSY;
-        return false;
+    for (size_t i = 0; i < host->config.proxy_count; i++) {
+        if (link_network_has(&host->config.proxies[i], ip)) {
+            return true;
+        }
     }
-    listener->why = LINK_HANDSHAKE_LIMITED;
-    return token_bucket_take(&listener->handshakes, (struct instant){ .ns = uv_hrtime() });
+    return false;
 }
 
 static void
@@ -115,7 +99,7 @@ on_knock(uv_stream_t *stream, int status)
         callbacks->on_rejected(callbacks->owner, "?", uv_strerror(status));
         return;
     }
-    if (!may_shake_hands(listener)) {
+    if (host->handshake_count >= 2 * host->config.handshakes_max) {
         turn_away(listener);
         return;
     }
@@ -126,7 +110,6 @@ on_knock(uv_stream_t *stream, int status)
             conn->reported = true; /* turn_away() does that */
             link_conn_drop(conn, "out of memory for a connection");
         }
-        listener->why = LINK_HANDSHAKE_BUSY;
         turn_away(listener);
         return;
     }
@@ -136,7 +119,13 @@ on_knock(uv_stream_t *stream, int status)
         link_conn_drop(conn, uv_strerror(status));
         return;
     }
-    show_peer(&socket->tcp, conn->address);
+    struct link_ip ip = show_peer(&socket->tcp, conn->address);
+    if (strcmp(conn->address, "?") == 0) {
+        /* As HAProxy's health checks are. Whether it was a listed proxy cannot be known any more. */
+        conn->outcome = LINK_HANDSHAKE_SILENT;
+        link_conn_drop(conn, "the connection was reset before it was accepted");
+        return;
+    }
     host->handshake_count++;
     conn->counted = true;
     uv_os_fd_t descriptor = -1;
@@ -144,6 +133,11 @@ on_knock(uv_stream_t *stream, int status)
     if (descriptors_are_short(descriptor, DESCRIPTORS_KEPT)) {
         conn->outcome = LINK_HANDSHAKE_BUSY;
         link_conn_drop(conn, "too few file descriptors are left: raise the limit of open files");
+        return;
+    }
+    if (is_proxy(host, &ip)) {
+        conn->setup = (struct link_setup){ .state = LINK_SETUP_HEADER, .gate = listener->gate };
+    } else if (!link_setup_admit(conn, listener->gate, &ip)) {
         return;
     }
     link_conn_start(conn);
@@ -163,6 +157,12 @@ link_listener_close(struct link_listener *listener)
     uv_handle_t *handle = (uv_handle_t *)&listener->tcp;
     if (uv_is_closing(handle) == 0) {
         uv_close(handle, on_listener_closed);
+    }
+    LIST_EACH (link, &listener->host->conns) {
+        struct link_conn *conn = CONTAINER_OF(link, struct link_conn, link);
+        if (conn->setup.state == LINK_SETUP_HEADER && conn->setup.gate == listener->gate) {
+            link_conn_drop(conn, "the listener has closed");
+        }
     }
 }
 
@@ -218,8 +218,10 @@ link_listen(struct link_host *host, const char *address, uint16_t port, struct r
             reason_escape(span_from_text(address)).text);
         return NULL;
     }
-    struct link_listener *listener = mem_take(host->mem, sizeof(*listener));
+    struct link_gate *gate = mem_take(host->mem, sizeof(*gate));
+    struct link_listener *listener = gate == NULL ? NULL : mem_take(host->mem, sizeof(*listener));
     if (listener == NULL) {
+        mem_give(host->mem, gate, gate == NULL ? 0 : sizeof(*gate));
         reason_set(reason, "cannot listen on %s port %u: out of memory", address, (unsigned)port);
         return NULL;
     }
@@ -227,8 +229,13 @@ link_listen(struct link_host *host, const char *address, uint16_t port, struct r
     listener->tcp.data = listener;
     listener->host = host;
     listener->pins = 1;
-    token_bucket_init(&listener->handshakes, host->config.handshake_rate.count,
-        host->config.handshake_rate.period_ns, host->config.handshake_burst);
+    listener->gate = gate;
+    struct hash_key key;
+    const struct link_gate_limits limits = { .rate = host->config.handshake_rate,
+        .burst = host->config.handshake_burst,
+        .open_max = host->config.handshakes_max };
+    CHECK(uv_random(NULL, NULL, &key, sizeof(key), 0, NULL) == 0);
+    link_gate_init(gate, &limits, key);
     list_push(&host->listeners, &listener->link);
     int status = bind_and_listen(listener, &parsed);
     if (status != 0) {

@@ -2,18 +2,204 @@
 /* link_setup.c - see link_setup.h. */
 #include "host/link/link_setup.h"
 
+#include <stdio.h>
+#include <string.h>
+
 #include "host/link/link_conn.h"
+
+static bool
+copy_text(char *place, size_t room, const char *text)
+{
+    size_t size = strlen(text);
+    if (size >= room) {
+        return false;
+    }
+    memcpy(place, text, size + 1);
+    return true;
+}
+
+/* RFC 6066 allows neither an IP address nor a final dot. */
+static void
+tidy_server_name(char *name)
+{
+    struct addrinfo *number = names_read_number(name);
+    size_t size = strlen(name);
+    if (number != NULL) {
+        freeaddrinfo(number);
+        name[0] = '\0';
+    } else if (size > 0 && name[size - 1] == '.') {
+        name[size - 1] = '\0';
+    }
+}
+
+const char *
+link_setup_aim(struct link_conn *conn, const struct link_target *target)
+{
+    struct link_setup *setup = &conn->setup;
+    const struct link_options *link = link_host_options(conn->host, target->link);
+    bool has_proxy = link != NULL && link->proxy.host != NULL;
+    bool has_name = link != NULL && link->server_name != NULL;
+    if (!copy_text(conn->expected, sizeof(conn->expected),
+            target->federation == NULL ? "" : target->federation)) {
+        return "the federation's name is too long for any certificate";
+    }
+    if (!copy_text(conn->host_name, sizeof(conn->host_name),
+            has_proxy ? link->proxy.host : target->host) ||
+        !copy_text(setup->server_name, sizeof(setup->server_name),
+            has_name ? link->server_name : target->host)) {
+        return "the host's name is too long";
+    }
+    tidy_server_name(setup->server_name);
+    CHECK(target->link.size < sizeof(setup->link));
+    (void)snprintf(setup->link, sizeof(setup->link), "%.*s", SPAN_ARGS(target->link));
+    conn->port = has_proxy ? link->proxy.port : target->port;
+    setup->state = has_proxy ? LINK_SETUP_RESPONSE : LINK_SETUP_DIAL;
+    if (has_proxy) {
+        /* It leaves when the socket is connected. */
+        link_proxy_write_connect(&conn->wire, target->host, target->port, link->proxy.credentials);
+    }
+    return conn->wire.overflowed ? "out of memory for a connection" : NULL;
+}
+
+static size_t
+count_handshakes_of(const struct link_host *host, uint64_t source)
+{
+    size_t count = 0;
+    size_t left = host->handshake_count;
+    /* Handshakes are among the newest connections. */
+    for (struct list *link = host->conns.prev; left > 0; link = link->prev) {
+        const struct link_conn *conn = CONTAINER_OF(link, struct link_conn, link);
+        left -= conn->counted;
+        count += conn->counted && conn->setup.source == source;
+    }
+    return count;
+}
+
+bool
+link_setup_admit(struct link_conn *conn, struct link_gate *gate, const struct link_ip *ip)
+{
+    const struct linger reset = { .l_onoff = 1, .l_linger = 0 };
+    uv_os_fd_t descriptor = -1;
+    uint64_t source = link_gate_source(gate, ip);
+    enum link_gate_result result = link_gate_enter(gate, source, conn->host->handshake_count - 1,
+        count_handshakes_of(conn->host, source), (struct instant){ .ns = uv_hrtime() });
+    if (result == LINK_GATE_OK) {
+        conn->setup.source = source;
+        return true;
+    }
+    /* A reset leaves nothing of the connection in the kernel. */
+    if (uv_fileno((uv_handle_t *)&conn->socket->tcp, &descriptor) == 0) {
+        (void)setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+    }
+    conn->outcome = result == LINK_GATE_BUSY ? LINK_HANDSHAKE_BUSY : LINK_HANDSHAKE_LIMITED;
+    link_conn_drop(conn, result == LINK_GATE_BUSY
+                             ? "too many handshakes are under way"
+                             : "more handshakes come than link_handshakes allows");
+    return false;
+}
+
+/* ---- A proxy's header ---- */
+
+/* All bytes so far, as many as a header can have. They wait in conn->in, which TLS does not use yet. */
+static struct span
+collect(struct link_conn *conn)
+{
+    size_t room = LINK_PROXY_HEADER_MAX - conn->in.size;
+    buf_add(&conn->in,
+        conn->arriving.size > room ? span_part(conn->arriving, 0, room) : conn->arriving);
+    return buf_span(&conn->in);
+}
+
+/* true: the header was complete after `used` bytes of conn->arriving, and the rest is left for TLS. */
+static bool
+consume(struct link_conn *conn, enum link_proxy_result result, size_t used, const char *malformed)
+{
+    if (conn->in.overflowed || result == LINK_PROXY_MALFORMED) {
+        link_conn_drop(conn, conn->in.overflowed ? "out of memory for the handshake" : malformed);
+        return false;
+    }
+    if (result == LINK_PROXY_INCOMPLETE) {
+        conn->arriving = SPAN_NONE;
+        return false;
+    }
+    conn->arriving = span_after(conn->arriving, used);
+    /* A health check that sends only a header counts as silent. */
+    conn->stats.bytes_in = conn->arriving.size;
+    buf_reset(&conn->in);
+    return true;
+}
+
+static void
+read_header(struct link_conn *conn)
+{
+    struct link_proxy_header header;
+    char name[INET6_ADDRSTRLEN] = "";
+    size_t before = conn->in.size;
+    enum link_proxy_result result = link_proxy_read_header(collect(conn), &header);
+    if (!consume(conn, result, header.size - before,
+            "the address is in proxy_protocol_from, but sent no valid PROXY header")) {
+        return;
+    }
+    if (header.has_source) {
+        bool is_v4 = link_ip_is_v4(&header.source);
+        (void)uv_inet_ntop(
+            is_v4 ? AF_INET : AF_INET6, &header.source.bytes[is_v4 ? 12 : 0], name, sizeof(name));
+        (void)snprintf(conn->address, sizeof(conn->address), is_v4 ? "%s:%u" : "[%s]:%u", name,
+            (unsigned)header.port);
+    }
+    if (link_setup_admit(conn, conn->setup.gate, &header.source)) {
+        conn->setup.state = LINK_SETUP_DONE;
+    }
+}
+
+static void
+read_response(struct link_conn *conn)
+{
+    struct link_proxy_response response = { .size = 0 };
+    struct reason reason;
+    size_t before = conn->in.size;
+    enum link_proxy_result result = link_proxy_read_response(collect(conn), &response);
+    if (!consume(conn, result, response.size - before, "the proxy sent no valid HTTP response")) {
+        return;
+    }
+    unsigned status = response.status;
+    if (status / 100 == 2) {
+        conn->setup.state = LINK_SETUP_DIAL;
+        return;
+    }
+    reason_set(&reason, "the proxy %s answered CONNECT with status %u: %s", conn->address, status,
+        status == 407 || status == 401 ? "check the user and password in its URL"
+        : status >= 500                ? "it cannot reach the far bridge"
+                                       : "ask its operator to allow this host and port");
+    link_conn_drop(conn, reason.text);
+}
+
+static void
+prepare_session(struct link_conn *conn)
+{
+    struct link_setup *setup = &conn->setup;
+    struct reason reason;
+    if (setup->link[0] != '\0' &&
+        !tls_session_set_link(conn->ssl, span_from_text(setup->link), &reason)) {
+        link_conn_drop(conn, reason.text);
+    } else if (setup->server_name[0] != '\0' &&
+               SSL_set_tlsext_host_name(conn->ssl, setup->server_name) != 1) {
+        link_conn_drop(conn, "out of memory for TLS");
+    } else {
+        setup->state = LINK_SETUP_DONE;
+    }
+}
 
 bool
 link_setup_step(struct link_conn *conn)
 {
-    if (conn->dialed && SSL_in_before(conn->ssl) == 1) {
-        struct addrinfo *number = names_read_number(conn->host_name);
-        if (number == NULL) {
-            (void)SSL_set_tlsext_host_name(conn->ssl, conn->host_name);
-        } else {
-            freeaddrinfo(number);
-        }
+    if (conn->setup.state == LINK_SETUP_HEADER) {
+        read_header(conn);
+    } else if (conn->setup.state == LINK_SETUP_RESPONSE) {
+        read_response(conn);
     }
-    return true;
+    if (conn->setup.state == LINK_SETUP_DIAL) {
+        prepare_session(conn);
+    }
+    return conn->setup.state == LINK_SETUP_DONE;
 }

@@ -3,17 +3,39 @@
 #ifndef HOST_LINK_LINK_SETUP_H
 #define HOST_LINK_LINK_SETUP_H
 
-#include <stdbool.h>
+#include "host/link/link.h"
+#include "host/link/link_gate.h"
 
-struct link_conn;
+enum link_setup_state {
+    LINK_SETUP_DONE = 0,
+    LINK_SETUP_HEADER,   /* accepted from a proxy: its PROXY header comes first */
+    LINK_SETUP_RESPONSE, /* dialed to a proxy: its response to CONNECT comes first */
+    LINK_SETUP_DIAL,     /* the TLS session needs its link and server name */
+};
 
 /* A member of each connection; zero at first. */
 struct link_setup {
-    bool done;
+    enum link_setup_state state;
+    struct link_gate *gate;    /* LINK_SETUP_HEADER: of its listener */
+    uint64_t source;           /* accepted: link_gate_source() */
+    char link[LINK_NAME_SIZE]; /* dialed; "": none */
+    char server_name[256];     /* likewise */
+    struct instant
+        expired_until; /* the peer's chain has expired: it is closed then; .ns == 0: it has not */
 };
 
+/* Set whom a new connection dials: the target, or its link's proxy. NULL, or why it cannot. */
+MUST_CHECK const char *link_setup_aim(struct link_conn *conn, const struct link_target *target);
+
 /*
- * Call before each step of the handshake. May consume conn->arriving and append to conn->wire.
+ * Apply the handshake limits to an accepted connection from `ip`, which is counted already.
+ * false: it was reset.
+ */
+MUST_CHECK bool link_setup_admit(
+    struct link_conn *conn, struct link_gate *gate, const struct link_ip *ip);
+
+/*
+ * Call before each step of the handshake. May consume conn->arriving.
  * false: the handshake must wait for more bytes, or the connection has failed.
  */
 bool link_setup_step(struct link_conn *conn);

@@ -10,6 +10,7 @@
 
 struct visit {
     struct link_host *host;
+    const struct link_options *options;
     struct link_visited *visited;
     struct reason *reason;
     bool opened;
@@ -19,9 +20,8 @@ static void
 on_opened(void *owner, struct link_conn *conn, const struct link_peer *peer)
 {
     struct visit *visit = owner;
-    (void)conn;
     visit->opened = true;
-    visit->visited->certificate_end = peer->certificate_expiry;
+    visit->visited->expiries = *link_conn_expiries(conn);
     (void)snprintf(
         visit->visited->bridge, sizeof(visit->visited->bridge), "%.*s", SPAN_ARGS(peer->bridge));
     link_host_stop(visit->host);
@@ -79,7 +79,7 @@ static void
 run(uv_loop_t *loop, struct tls_context *tls, const struct link_target *target, struct visit *visit)
 {
     struct mem mem;
-    const struct link_config config = { .frame_size_max = 0 };
+    const struct link_config config = { .links = visit->options, .link_count = 1 };
     const struct link_callbacks callbacks = {
         .owner = visit,
         .on_opened = on_opened,
@@ -105,11 +105,11 @@ run(uv_loop_t *loop, struct tls_context *tls, const struct link_target *target, 
 }
 
 bool
-link_visit(struct tls_context *tls, const struct link_target *target, struct link_visited *visited,
-    struct reason *reason)
+link_visit(struct tls_context *tls, const struct link_options *options,
+    const struct link_target *target, struct link_visited *visited, struct reason *reason)
 {
     uv_loop_t loop;
-    struct visit visit = { .visited = visited, .reason = reason };
+    struct visit visit = { .options = options, .visited = visited, .reason = reason };
     reason_set(reason, "no memory for a connection");
     if (uv_loop_init(&loop) != 0) {
         reason_set(reason, "the system cannot create an event loop");

@@ -12,11 +12,11 @@
 
 struct link_visited {
     char bridge[TLS_IDENTITY_NAME_MAX + 1];
-    struct wall certificate_end;
+    struct tls_expiries expiries;
 };
 
 /* Blocks. false: *reason says why not, in the words of who refused. */
-MUST_CHECK bool link_visit(struct tls_context *tls, const struct link_target *target,
-    struct link_visited *visited, struct reason *reason);
+MUST_CHECK bool link_visit(struct tls_context *tls, const struct link_options *options,
+    const struct link_target *target, struct link_visited *visited, struct reason *reason);
 
 #endif

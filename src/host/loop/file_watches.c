@@ -75,13 +75,15 @@ look_on(struct file_watches *watches)
     }
 }
 
-/* With NULL, a free one. */
+/* With NULL, a free one. Paths come in the same order each time, so the search begins where the last one ended. */
 static struct file_watch *
 find(struct file_watches *watches, const char *path)
 {
-    for (uint32_t i = 0; i < watches->count; i++) {
+    for (uint32_t step = 0; step < watches->count; step++) {
+        uint32_t i = (watches->found + step) % watches->count;
         const char *own = watches->items[i].path;
         if (own == path || (own != NULL && path != NULL && strcmp(own, path) == 0)) {
+            watches->found = i;
             return &watches->items[i];
         }
     }

@@ -35,6 +35,7 @@ struct file_watches {
     void *owner;
     void (*on_change)(void *owner);
     uint32_t count; /* items that were ever used */
+    uint32_t found; /* the item that the last search ended at */
     uv_timer_t timer;
     uv_fs_t look;
     bool looking; /* a round is under way, and at this item: */

@@ -251,7 +251,7 @@ on_worker_said(void *owner, const struct worker *worker, struct span line)
 static void
 on_worker_ended(void *owner, const struct worker *worker)
 {
-    struct event event = { .kind = EVENT_WORKER_ENDED };
+    struct event event = { .kind = EVENT_WORKER_ENDED, .retry_after_ns = worker_outage_ns(worker) };
     run_worker_event(owner, worker, &event);
 }
 
@@ -444,39 +444,13 @@ runtime_open_cluster(
 }
 
 bool
-runtime_open_links(struct runtime *runtime, struct tls_context *tls,
-    const struct runtime_link_port *config, struct reason *reason)
-{
-    const struct link_config link_config = {
-        .handshake_rate = config->handshake_rate,
-        .handshake_burst = config->handshake_burst,
-        .patient_frames = config->patient_frames,
-    };
-    struct link_callbacks callbacks = runtime_link_callbacks(runtime);
-    runtime->link_peers = config->peers;
-    runtime->link_peer_count = config->peer_count;
-    runtime->links =
-        link_host_create(&runtime->loop, runtime->config.mem, tls, &link_config, &callbacks);
-    if (runtime->links == NULL) {
-        reason_set(reason, "no memory for links");
-        return false;
-    }
-    return config->address == NULL ||
-           link_listen(runtime->links, config->address, config->port, reason) != NULL;
-}
-
-void
-runtime_set_link_peers(
-    struct runtime *runtime, const struct runtime_link_peer *peers, size_t peer_count)
-{
-    runtime->link_peers = peers;
-    runtime->link_peer_count = peer_count;
-}
-
-bool
 runtime_open_admin(struct runtime *runtime, const struct http_config *config, struct reason *reason)
 {
-    return http_listen(runtime->ws, config, reason) != NULL;
+    struct http_server *server = http_listen(runtime->ws, config, reason);
+    if (config->tls != NULL) {
+        runtime->tls_admin = server;
+    }
+    return server != NULL;
 }
 
 /* Death. */

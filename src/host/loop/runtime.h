@@ -110,29 +110,17 @@ struct runtime_cluster_port {
 MUST_CHECK bool runtime_open_cluster(
     struct runtime *runtime, const struct runtime_cluster_port *config, struct reason *reason);
 
-/* A federation that a link leads to. */
-struct runtime_link_peer {
-    struct span federation;
-    size_t frame_size_max; /* of what it sends; 0: the transport's */
-};
-
 /* Links. The context is shared (ref'd). */
 struct runtime_link_port {
     const char *address; /* numeric; NULL: only dial */
     uint16_t port;
-    struct rate handshake_rate; /* of those who dial us (host/link/link.h) */
-    uint64_t handshake_burst;
-    const struct runtime_link_peer
-        *peers; /* live as long as the runtime, or until others are set */
-    size_t peer_count;
-    uint32_t patient_frames; /* link_config */
+    struct link_config transport;
 };
 MUST_CHECK bool runtime_open_links(struct runtime *runtime, struct tls_context *tls,
     const struct runtime_link_port *config, struct reason *reason);
 
-/* Other federations that links lead to; for connections that open from now on. */
-void runtime_set_link_peers(
-    struct runtime *runtime, const struct runtime_link_peer *peers, size_t peer_count);
+/* Other settings of the links, for connections that open from now on. Borrowed until others are set. */
+void runtime_set_links(struct runtime *runtime, const struct link_options *links, size_t count);
 
 /* The admin interface: a handler on its own port (admin/admin.h). */
 MUST_CHECK bool runtime_open_admin(

@@ -13,38 +13,41 @@
 #include "host/loop/runtime_state.h"
 #include "host/tls/tls_peer.h"
 
-#define SETTLE_MS     1000u
-#define REMIND_MS     (3600u * 1000u)
-#define FILES_MAX     7u /* watch_all() */
-#define EXPIRY_ADVICE "issue a new one; it is used as soon as it is in its file"
+#define SETTLE_MS 1000u
+#define CLOCK_MS  1000u
+/* watch_all(): four of tls, three of each port, and four of each link. */
+#define FILES_MAX(link_count) (10u + 4u * (link_count))
 
-/* The texts are the keeper's own: a configuration may go while the thread reads. */
-struct link_files {
-    struct tls_settings settings;
-    char *texts; /* NULL: there are none */
-    size_t size;
+/* The cluster's or the admin interface's. */
+struct port {
+    enum runtime_certificate_use use;
+    struct tls_peer_files files;
+    struct ssl_ctx_st *context; /* NULL: it has no TLS */
+    struct tls_expiries expiries;
+    struct reason fault; /* "": none */
+    /* The thread's, while it reads. */
+    struct ssl_ctx_st *fresh;
+    struct tls_expiries fresh_expiries;
+    struct reason fresh_fault;
 };
 
 struct runtime_keeper {
     struct runtime *runtime;
-    struct tls_context *links; /* in use; NULL: there are none */
-    struct ssl_ctx_st *cluster;
-    struct link_files link_files;
-    struct link_files next_files; /* from the next look on */
-    struct ws_tls cluster_files;
-    void *owner;
-    void (*on_links_renewed)(void *owner, const struct tls_context *tls, bool own);
+    struct runtime_certificates config; /* for its callbacks */
+    struct tls_context *links;          /* in use; NULL: there are none */
+    struct port ports[2];
     struct file_watches watches;
-    struct file_watch watched[FILES_MAX];
     uv_timer_t settle;
-    uv_timer_t remind;
-    bool reads;       /* the thread is at work, and `fresh…` and `faults` are its own */
-    bool again;       /* something changed meanwhile */
-    struct wall told; /* of what ends soon */
+    uv_timer_t clock;
+    struct wall next_start; /* something in the files becomes valid */
+    struct wall told;       /* of what ends soon */
+    bool reads;             /* the thread is at work */
+    bool again;             /* something changed meanwhile */
+    /* The thread's, while it reads. */
+    struct tls_context *read_links; /* whose files */
     struct tls_context *fresh_links;
-    struct ssl_ctx_st *fresh_cluster;
-    struct reason faults[RUNTIME_CERTIFICATE_USE_COUNT]; /* "": none */
-    struct reason shown[RUNTIME_CERTIFICATE_USE_COUNT];  /* of the last look that is over */
+    struct wall read_at;
+    struct file_watch watched[]; /* watches.max */
 };
 
 const char *
@@ -55,225 +58,291 @@ runtime_certificate_use_name(enum runtime_certificate_use use)
         return "links";
     case RUNTIME_CERTIFICATE_CLUSTER:
         return "cluster";
+    case RUNTIME_CERTIFICATE_ADMIN:
+        return "admin";
     }
     return "unknown";
 }
 
-static struct ssl_ctx_st *
-read_cluster(const struct ws_tls *tls, struct reason *reason)
+/* ---- What is in use ---- */
+
+const struct tls_context *
+runtime_link_certificates(const struct runtime *runtime)
 {
-    const struct tls_peer_files files = {
-        .cert_file = tls->cert_file, .key_file = tls->key_file, .ca_file = tls->ca_file
-    };
-    return tls_peer_context_create(&files, reason);
+    return runtime->keeper == NULL ? NULL : runtime->keeper->links;
 }
 
-/* ---- What is in use ---- */
+static bool
+is_links(const struct runtime *runtime, enum runtime_certificate_use use)
+{
+    return use == RUNTIME_CERTIFICATE_LINKS && runtime_link_certificates(runtime) != NULL;
+}
+
+static const struct port *
+find_port(const struct runtime *runtime, enum runtime_certificate_use use)
+{
+    for (size_t i = 0; runtime->keeper != NULL && i < COUNT_OF(runtime->keeper->ports); i++) {
+        const struct port *port = &runtime->keeper->ports[i];
+        if (port->context != NULL && port->use == use) {
+            return port;
+        }
+    }
+    return NULL;
+}
 
 void
 runtime_list_certificates(
     const struct runtime *runtime, enum runtime_certificate_use use, tls_visit visit, void *owner)
 {
-    const struct runtime_keeper *keeper = runtime->keeper;
-    if (keeper == NULL) {
-        return;
+    const struct port *port = find_port(runtime, use);
+    if (port != NULL) {
+        tls_list_context(port->context, visit, owner);
+    } else if (is_links(runtime, use)) {
+        tls_context_list(runtime->keeper->links, visit, owner);
     }
-    if (use == RUNTIME_CERTIFICATE_LINKS && keeper->links != NULL) {
-        tls_context_list(keeper->links, visit, owner);
-    } else if (use == RUNTIME_CERTIFICATE_CLUSTER && keeper->cluster != NULL) {
-        tls_list_context(keeper->cluster, visit, owner);
+}
+
+void
+runtime_list_expiries(const struct runtime *runtime, enum runtime_certificate_use use,
+    tls_visit_expiry visit, void *owner)
+{
+    const struct port *port = find_port(runtime, use);
+    if (port != NULL) {
+        tls_expiries_list(&port->expiries, NULL, false, visit, owner);
+    } else if (is_links(runtime, use)) {
+        link_host_list_expiries(runtime->links, visit, owner);
     }
 }
 
 const char *
 runtime_certificates_fault(const struct runtime *runtime, enum runtime_certificate_use use)
 {
-    const struct runtime_keeper *keeper = runtime->keeper;
-    return keeper == NULL || keeper->shown[use].text[0] == '\0' ? NULL : keeper->shown[use].text;
+    const struct port *port = find_port(runtime, use);
+    if (port != NULL && port->fault.text[0] != '\0') {
+        return port->fault.text;
+    }
+    return is_links(runtime, use) ? tls_context_fault(runtime->keeper->links) : NULL;
 }
 
+/* ---- The log ---- */
+
 struct reminder {
-    const struct runtime_keeper *keeper;
+    struct log *log;
     enum runtime_certificate_use use;
+    struct wall told;
     struct wall now;
 };
 
+static struct reminder
+first_reminder(const struct runtime *runtime, enum runtime_certificate_use use)
+{
+    return (struct reminder){ .log = runtime->config.log,
+        .use = use,
+        .told = { .ns = INT64_MIN },
+        .now = runtime_now(runtime).wall };
+}
+
 static void
-warn_of_end(void *owner, const struct tls_item *item)
+warn_of_end(void *owner, const struct tls_expiry *item)
 {
     const struct reminder *reminder = owner;
-    struct log *log = reminder->keeper->runtime->config.log;
-    if (!tls_must_warn(item->end, reminder->keeper->told, reminder->now)) {
+    if (!tls_must_warn(item->start, item->end, reminder->told, reminder->now)) {
         return;
     }
     int64_t days = tls_days_left(item->end, reminder->now);
-    LOG_WARN(log, days < 0 ? "certificate.expired" : "certificate.expires",
+    LOG_WARN(reminder->log, days < 0 ? "certificate.expired" : "certificate.expires",
         LOG_TEXT("use", runtime_certificate_use_name(reminder->use)),
-        LOG_TEXT("kind", tls_item_kind_name(item->kind)),
-        LOG_TEXT("name", item->subject[0] == '\0' ? item->issuer : item->subject),
+        LOG_TEXT("link", item->link == NULL ? "" : item->link),
+        LOG_TEXT("kind", tls_item_kind_name(item->kind)), LOG_TEXT("name", item->name),
         LOG_TEXT("serial", item->serial), LOG_U64("days_left", days < 0 ? 0 : (uint64_t)days),
-        LOG_TEXT("advice", EXPIRY_ADVICE));
+        LOG_TEXT("advice",
+            item->of_peer ? "the link closes when it has expired; ask the far side for a new one"
+                          : "issue a new one; it is used as soon as it is in its file"));
+}
+
+void
+runtime_warn_of_peer(const struct runtime *runtime, const struct link_conn *conn)
+{
+    struct reminder reminder = first_reminder(runtime, RUNTIME_CERTIFICATE_LINKS);
+    tls_expiries_list(link_conn_expiries(conn), link_conn_link(conn), true, warn_of_end, &reminder);
 }
 
 static void
 remind(struct runtime_keeper *keeper)
 {
-    struct reminder reminder = { .keeper = keeper, .now = runtime_now(keeper->runtime).wall };
+    struct reminder reminder = first_reminder(keeper->runtime, RUNTIME_CERTIFICATE_LINKS);
+    reminder.told = keeper->told;
     for (uint32_t use = 0; use < RUNTIME_CERTIFICATE_USE_COUNT; use++) {
         reminder.use = (enum runtime_certificate_use)use;
-        runtime_list_certificates(keeper->runtime, reminder.use, warn_of_end, &reminder);
+        runtime_list_expiries(keeper->runtime, reminder.use, warn_of_end, &reminder);
     }
     keeper->told = reminder.now;
 }
 
 static void
-on_remind(uv_timer_t *timer)
+tell_of_renewal(void *owner, const struct tls_expiry *item)
 {
-    remind(timer->data);
-}
-
-/* ---- Reading ---- */
-
-static void
-read_files(void *self)
-{
-    struct runtime_keeper *keeper = self;
-    struct wall now = log_sink_now().wall;
-    if (keeper->links != NULL) {
-        keeper->fresh_links = tls_context_create(
-            &keeper->link_files.settings, now, &keeper->faults[RUNTIME_CERTIFICATE_LINKS]);
-    }
-    if (keeper->cluster != NULL) {
-        keeper->fresh_cluster =
-            read_cluster(&keeper->cluster_files, &keeper->faults[RUNTIME_CERTIFICATE_CLUSTER]);
-    }
-    if (keeper->fresh_cluster != NULL &&
-        !tls_peer_is_valid(keeper->fresh_cluster, keeper->cluster_files.cert_file, now,
-            &keeper->faults[RUNTIME_CERTIFICATE_CLUSTER])) {
-        tls_peer_context_free(keeper->fresh_cluster);
-        keeper->fresh_cluster = NULL;
-    }
-}
-
-static bool
-take_links(struct runtime_keeper *keeper)
-{
-    struct tls_context *fresh = keeper->fresh_links;
-    struct tls_context *before = keeper->links;
-    keeper->fresh_links = NULL;
-    if (fresh == NULL || tls_context_same(fresh, before)) {
-        tls_context_unref(fresh);
-        return false;
-    }
-    keeper->links = fresh;
-    link_host_set_tls(keeper->runtime->links, fresh);
-    if (keeper->on_links_renewed != NULL) {
-        keeper->on_links_renewed(keeper->owner, fresh, !tls_context_same_own(fresh, before));
-    }
-    tls_context_unref(before);
-    return true;
-}
-
-static bool
-take_cluster(struct runtime_keeper *keeper)
-{
-    const struct runtime *runtime = keeper->runtime;
-    struct ssl_ctx_st *fresh = keeper->fresh_cluster;
-    struct reason *fault = &keeper->faults[RUNTIME_CERTIFICATE_CLUSTER];
-    keeper->fresh_cluster = NULL;
-    if (fresh == NULL || tls_list_same(fresh, keeper->cluster) ||
-        (runtime->tls_listener != NULL &&
-            !ws_listener_renew(runtime->tls_listener, fresh, fault)) ||
-        (runtime->tls_dialer != NULL && !ws_dialer_renew(runtime->tls_dialer, fresh, fault))) {
-        tls_peer_context_free(fresh);
-        return false;
-    }
-    tls_peer_context_free(keeper->cluster);
-    keeper->cluster = fresh;
-    return true;
-}
-
-struct first {
-    bool found;
-    struct tls_item item;
-};
-
-static void
-keep_first(void *owner, const struct tls_item *item)
-{
-    struct first *first = owner;
-    if (!first->found) {
-        *first = (struct first){ .found = true, .item = *item };
+    const struct reminder *reminder = owner;
+    if (item->link == NULL && item->kind == TLS_ITEM_CERTIFICATE) {
+        LOG_INFO(reminder->log, "certificate.renewed",
+            LOG_TEXT("use", runtime_certificate_use_name(reminder->use)),
+            LOG_TEXT("name", item->name), LOG_TEXT("serial", item->serial),
+            LOG_U64("days_left", (uint64_t)tls_days_left(item->end, reminder->now)));
     }
 }
 
 static void
 report(struct runtime_keeper *keeper, enum runtime_certificate_use use, bool renewed)
 {
-    struct log *log = keeper->runtime->config.log;
-    const char *name = runtime_certificate_use_name(use);
-    struct first first = { .found = false };
-    keeper->shown[use] = keeper->faults[use];
-    if (keeper->faults[use].text[0] != '\0') {
-        LOG_WARN(log, "certificate.refused", LOG_TEXT("use", name),
-            LOG_TEXT("reason", keeper->faults[use].text),
-            LOG_TEXT("advice", "the ones before stay in use; correct the files"));
+    struct reminder reminder = first_reminder(keeper->runtime, use);
+    const char *fault = runtime_certificates_fault(keeper->runtime, use);
+    if (fault != NULL) {
+        LOG_WARN(reminder.log, "certificate.refused",
+            LOG_TEXT("use", runtime_certificate_use_name(use)), LOG_TEXT("reason", fault),
+            LOG_TEXT("advice", "the ones before, if any, stay in use"));
     } else if (renewed) {
-        runtime_list_certificates(keeper->runtime, use, keep_first, &first);
-        LOG_INFO(log, "certificate.renewed", LOG_TEXT("use", name),
-            LOG_TEXT("name", first.item.subject), LOG_TEXT("serial", first.item.serial),
-            LOG_U64("days_left",
-                (uint64_t)tls_days_left(first.item.end, runtime_now(keeper->runtime).wall)));
+        runtime_list_expiries(keeper->runtime, use, tell_of_renewal, &reminder);
+    }
+    if (renewed) {
+        keeper->told.ns = INT64_MIN;
     }
 }
 
-/* ---- Their names ---- */
-
-static bool
-copy_files(struct mem *mem, const struct tls_settings *from, struct link_files *to)
+/* What is new since `before`, which is NULL at the start. */
+static void
+report_links(const struct runtime_keeper *keeper, const struct tls_context *before)
 {
-    *to = (struct link_files){ .settings = *from };
-    const char **const texts[] = { &to->settings.cert_file, &to->settings.key_file,
-        &to->settings.ca_file, &to->settings.crl_file, &to->settings.identity,
-        &to->settings.federation, &to->settings.bridge };
-    for (size_t i = 0; i < COUNT_OF(texts); i++) {
-        to->size += *texts[i] == NULL ? 0 : strlen(*texts[i]) + 1;
-    }
-    to->texts = mem_take(mem, to->size);
-    char *next = to->texts;
-    for (size_t i = 0; next != NULL && i < COUNT_OF(texts); i++) {
-        if (*texts[i] != NULL) {
-            size_t size = strlen(*texts[i]) + 1;
-            memcpy(next, *texts[i], size);
-            *texts[i] = next;
-            next += size;
+    struct log *log = keeper->runtime->config.log;
+    const struct tls_settings *settings = tls_context_settings(keeper->links);
+    struct reason warning;
+    for (size_t i = 0; i < settings->link_count; i++) {
+        struct span name = span_from_text(settings->links[i].name);
+        const char *fault = tls_context_link_fault(keeper->links, name);
+        const char *known = before == NULL ? NULL : tls_context_link_fault(before, name);
+        if (fault != NULL && (known == NULL || strcmp(fault, known) != 0)) {
+            LOG_WARN(log, "certificate.refused", LOG_TEXT("use", "links"), LOG_SPAN("link", name),
+                LOG_TEXT("reason", fault),
+                LOG_TEXT("advice", "correct the file; other links are not affected"));
         }
     }
-    return to->texts != NULL;
+    if ((before == NULL || !tls_context_mixes_trust(before, &warning)) &&
+        tls_context_mixes_trust(keeper->links, &warning)) {
+        LOG_WARN(log, "certificate.shared_trust", LOG_TEXT("reason", warning.text),
+            LOG_TEXT("advice", "give each link its own ca_file"));
+    }
+    if ((before == NULL || tls_context_names_itself(before)) &&
+        !tls_context_names_itself(keeper->links)) {
+        LOG_INFO(log, "certificate.needs_identity", LOG_TEXT("file", settings->cert_file),
+            LOG_TEXT("advice", "it does not match tls.identity; far bridges need one of its names "
+                               "as links[].identity"));
+    }
+}
+
+/* ---- Reading ---- */
+
+static void
+read_port(struct port *port)
+{
+    memset(&port->fresh_expiries, 0, sizeof(port->fresh_expiries));
+    port->fresh_fault.text[0] = '\0';
+    port->fresh = tls_peer_context_create(&port->files, &port->fresh_fault);
+    if (port->fresh != NULL) {
+        tls_list_own_chain(port->fresh, tls_expiries_keep_first, &port->fresh_expiries);
+    }
 }
 
 static void
-drop_files(struct mem *mem, struct link_files *files)
+read_files(void *self)
 {
-    if (files->texts != NULL) {
-        mem_give(mem, files->texts, files->size);
+    struct runtime_keeper *keeper = self;
+    keeper->read_at = log_sink_now().wall;
+    if (keeper->read_links != NULL) {
+        keeper->fresh_links = tls_context_reread(keeper->read_links, keeper->read_at);
     }
-    *files = (struct link_files){ .texts = NULL };
+    for (size_t i = 0; i < COUNT_OF(keeper->ports); i++) {
+        if (keeper->ports[i].context != NULL) {
+            read_port(&keeper->ports[i]);
+        }
+    }
 }
 
 static void
-take_next_files(struct runtime_keeper *keeper)
+use_links(struct runtime_keeper *keeper, struct tls_context *fresh)
 {
-    if (keeper->next_files.texts != NULL) {
-        drop_files(keeper->runtime->config.mem, &keeper->link_files);
-        keeper->link_files = keeper->next_files;
-        keeper->next_files = (struct link_files){ .texts = NULL };
+    struct tls_context *before = keeper->links;
+    tls_context_inherit(fresh, before);
+    keeper->links = tls_context_ref(fresh);
+    keeper->next_start = tls_context_next_start(fresh);
+    link_host_set_tls(keeper->runtime->links, fresh);
+    keeper->config.on_links_renewed(keeper->config.owner, fresh, before);
+    report(keeper, RUNTIME_CERTIFICATE_LINKS, !tls_context_same(fresh, before));
+    report_links(keeper, before);
+    tls_context_unref(before);
+}
+
+static void
+use_fresh(struct port *port)
+{
+    tls_peer_context_free(port->context);
+    port->context = port->fresh;
+    port->expiries = port->fresh_expiries;
+    port->fresh = NULL;
+}
+
+static bool
+renew_sockets(const struct runtime *runtime, struct port *port)
+{
+    if (port->use == RUNTIME_CERTIFICATE_ADMIN) {
+        return runtime->tls_admin == NULL ||
+               http_server_renew(runtime->tls_admin, port->fresh, &port->fault);
     }
+    return (runtime->tls_listener == NULL ||
+               ws_listener_renew(runtime->tls_listener, port->fresh, &port->fault)) &&
+           (runtime->tls_dialer == NULL ||
+               ws_dialer_renew(runtime->tls_dialer, port->fresh, &port->fault));
+}
+
+static void
+take_port(struct runtime_keeper *keeper, struct port *port)
+{
+    struct wall start = port->fresh_expiries.of[TLS_ITEM_CERTIFICATE].start;
+    if (start.ns > keeper->read_at.ns && start.ns < keeper->next_start.ns) {
+        keeper->next_start = start;
+    }
+    port->fault = port->fresh_fault;
+    bool renewed =
+        port->fresh != NULL &&
+        tls_peer_is_valid(port->fresh, port->files.cert_file, keeper->read_at, &port->fault) &&
+        !tls_list_same(port->fresh, port->context) && renew_sockets(keeper->runtime, port);
+    if (renewed) {
+        use_fresh(port);
+    }
+    tls_peer_context_free(port->fresh);
+    port->fresh = NULL;
+    report(keeper, port->use, renewed);
 }
 
 /* ---- Looking ---- */
 
 static void look_again(struct runtime_keeper *keeper);
+
+/* The clock tries again. */
+static void
+report_memory(struct runtime_keeper *keeper)
+{
+    keeper->next_start.ns = 0;
+    LOG_WARN(keeper->runtime->config.log, "certificate.refused",
+        LOG_TEXT("reason", "no memory to read the files"));
+}
+
+static void
+drop_read_links(struct runtime_keeper *keeper)
+{
+    tls_context_unref(keeper->read_links);
+    tls_context_unref(keeper->fresh_links);
+    keeper->read_links = NULL;
+    keeper->fresh_links = NULL;
+}
 
 static void
 on_read(void *self)
@@ -283,14 +352,20 @@ on_read(void *self)
     if (keeper->runtime->finished) {
         return;
     }
-    bool links = take_links(keeper);
-    bool cluster = take_cluster(keeper);
-    report(keeper, RUNTIME_CERTIFICATE_LINKS, links);
-    report(keeper, RUNTIME_CERTIFICATE_CLUSTER, cluster);
-    if (links || cluster) {
-        keeper->told = (struct wall){ .ns = INT64_MIN };
-        remind(keeper);
+    /* After a reload in the meantime, these are the files of the old links. */
+    bool is_current = keeper->links != NULL && keeper->read_links == keeper->links;
+    if (is_current && keeper->fresh_links == NULL) {
+        report_memory(keeper);
+    } else if (is_current) {
+        use_links(keeper, keeper->fresh_links);
     }
+    drop_read_links(keeper);
+    for (size_t i = 0; i < COUNT_OF(keeper->ports); i++) {
+        if (keeper->ports[i].context != NULL) {
+            take_port(keeper, &keeper->ports[i]);
+        }
+    }
+    remind(keeper);
     if (keeper->again) {
         look_again(keeper);
     }
@@ -303,14 +378,12 @@ look_again(struct runtime_keeper *keeper)
     if (keeper->reads || keeper->runtime->finished) {
         return;
     }
-    take_next_files(keeper);
-    for (size_t use = 0; use < RUNTIME_CERTIFICATE_USE_COUNT; use++) {
-        keeper->faults[use].text[0] = '\0';
-    }
+    keeper->next_start.ns = INT64_MAX;
+    keeper->read_links = keeper->links == NULL ? NULL : tls_context_ref(keeper->links);
     keeper->reads = runtime_work(keeper->runtime, keeper, read_files, on_read);
     if (!keeper->reads) {
-        LOG_WARN(keeper->runtime->config.log, "certificate.refused",
-            LOG_TEXT("reason", "no memory to read the files"));
+        drop_read_links(keeper);
+        report_memory(keeper);
     }
 }
 
@@ -320,11 +393,30 @@ on_settled(uv_timer_t *timer)
     look_again(timer->data);
 }
 
+/* A pause that has begun is not prolonged: one partner's files that keep changing must not delay another's revocation. */
 static void
 on_change(void *owner)
 {
     struct runtime_keeper *keeper = owner;
-    uv_timer_start(&keeper->settle, on_settled, SETTLE_MS, 0);
+    if (uv_is_active((uv_handle_t *)&keeper->settle) == 0) {
+        uv_timer_start(&keeper->settle, on_settled, SETTLE_MS, 0);
+    }
+}
+
+/* Dates are compared with the wall clock, which may step, so no timer is set for them. */
+static void
+on_clock(uv_timer_t *timer)
+{
+    struct runtime_keeper *keeper = timer->data;
+    struct now now = runtime_now(keeper->runtime);
+    if (now.wall.ns >= keeper->next_start.ns) {
+        look_again(keeper);
+    }
+    remind(keeper);
+    if (keeper->links != NULL) {
+        link_host_end_expired(
+            keeper->runtime->links, now, keeper->config.on_peer_expired, keeper->config.owner);
+    }
 }
 
 /* ---- Birth and death ---- */
@@ -332,36 +424,64 @@ on_change(void *owner)
 static bool
 watch_all(struct runtime_keeper *keeper, struct reason *reason)
 {
-    const struct tls_settings *links = keeper->next_files.texts == NULL
-                                           ? &keeper->link_files.settings
-                                           : &keeper->next_files.settings;
-    const char *const files[FILES_MAX] = {
-        links->cert_file,
-        links->key_file,
-        links->ca_file,
-        links->crl_file,
-        keeper->cluster_files.cert_file,
-        keeper->cluster_files.key_file,
-        keeper->cluster_files.ca_file,
-    };
-    return file_watches_set(
-        &keeper->watches, files, COUNT_OF(files), !keeper->runtime->started, reason);
+    const struct tls_settings none = { .cert_file = NULL };
+    const struct tls_settings *tls =
+        keeper->links == NULL ? &none : tls_context_settings(keeper->links);
+    const char *files[FILES_MAX(LINK_LINKS_MAX)] = { tls->cert_file, tls->key_file, tls->ca_file,
+        tls->crl_file };
+    size_t count = 4;
+    CHECK(tls->link_count <= LINK_LINKS_MAX);
+    for (size_t i = 0; i < COUNT_OF(keeper->ports); i++) {
+        files[count++] = keeper->ports[i].files.cert_file;
+        files[count++] = keeper->ports[i].files.key_file;
+        files[count++] = keeper->ports[i].files.ca_file;
+    }
+    for (size_t i = 0; i < tls->link_count; i++) {
+        files[count++] = tls->links[i].cert_file;
+        files[count++] = tls->links[i].key_file;
+        files[count++] = tls->links[i].ca_file;
+        files[count++] = tls->links[i].crl_file;
+    }
+    return file_watches_set(&keeper->watches, files, count, !keeper->runtime->started, reason);
+}
+
+static size_t
+keeper_size(uint32_t file_max)
+{
+    return sizeof(struct runtime_keeper) + file_max * sizeof(struct file_watch);
 }
 
 static void
-start_handles(struct runtime_keeper *keeper)
+start_handles(struct runtime_keeper *keeper, uint32_t file_max)
 {
     uv_loop_t *loop = &keeper->runtime->loop;
     CHECK(uv_timer_init(loop, &keeper->settle) == 0);
-    CHECK(uv_timer_init(loop, &keeper->remind) == 0);
+    CHECK(uv_timer_init(loop, &keeper->clock) == 0);
     keeper->settle.data = keeper;
-    keeper->remind.data = keeper;
+    keeper->clock.data = keeper;
     keeper->watches = (struct file_watches){ .loop = loop,
         .items = keeper->watched,
-        .max = FILES_MAX,
+        .max = file_max,
         .owner = keeper,
         .on_change = on_change };
-    uv_timer_start(&keeper->remind, on_remind, REMIND_MS, REMIND_MS);
+    uv_timer_start(&keeper->clock, on_clock, CLOCK_MS, CLOCK_MS);
+}
+
+static bool
+open_port(struct port *port, enum runtime_certificate_use use, const struct ws_tls *tls,
+    struct reason *reason)
+{
+    if (tls == NULL) {
+        return true;
+    }
+    port->use = use;
+    port->files = (struct tls_peer_files){
+        .cert_file = tls->cert_file, .key_file = tls->key_file, .ca_file = tls->ca_file
+    };
+    read_port(port);
+    use_fresh(port);
+    *reason = port->fresh_fault;
+    return port->context != NULL;
 }
 
 bool
@@ -369,32 +489,30 @@ runtime_keep_certificates(
     struct runtime *runtime, const struct runtime_certificates *config, struct reason *reason)
 {
     CHECK(runtime->keeper == NULL);
-    if (config->tls == NULL && config->cluster == NULL) {
+    if (config->tls == NULL && config->cluster == NULL && config->admin == NULL) {
         return true;
     }
-    struct runtime_keeper *keeper = mem_take(runtime->config.mem, sizeof(*keeper));
+    uint32_t file_max = FILES_MAX(config->tls == NULL ? 0 : LINK_LINKS_MAX);
+    struct runtime_keeper *keeper = mem_take(runtime->config.mem, keeper_size(file_max));
     if (keeper == NULL) {
         reason_set(reason, "no memory for certificates");
         return false;
     }
     runtime->keeper = keeper;
     keeper->runtime = runtime;
-    keeper->owner = config->owner;
-    keeper->on_links_renewed = config->on_links_renewed;
-    keeper->told = (struct wall){ .ns = INT64_MIN };
-    start_handles(keeper);
+    keeper->config = *config;
+    keeper->told.ns = INT64_MIN;
+    keeper->next_start.ns = INT64_MAX;
+    start_handles(keeper, file_max);
     if (config->tls != NULL) {
         keeper->links = tls_context_ref(config->tls);
-        if (!copy_files(runtime->config.mem, config->links, &keeper->link_files)) {
-            reason_set(reason, "no memory for certificates");
-            return false;
-        }
+        keeper->next_start = tls_context_next_start(config->tls);
+        report(keeper, RUNTIME_CERTIFICATE_LINKS, false);
+        report_links(keeper, NULL);
     }
-    if (config->cluster != NULL) {
-        keeper->cluster_files = *config->cluster;
-        keeper->cluster = read_cluster(config->cluster, reason);
-    }
-    if ((config->cluster != NULL && keeper->cluster == NULL) || !watch_all(keeper, reason)) {
+    if (!open_port(&keeper->ports[0], RUNTIME_CERTIFICATE_CLUSTER, config->cluster, reason) ||
+        !open_port(&keeper->ports[1], RUNTIME_CERTIFICATE_ADMIN, config->admin, reason) ||
+        !watch_all(keeper, reason)) {
         return false;
     }
     remind(keeper);
@@ -402,17 +520,15 @@ runtime_keep_certificates(
 }
 
 void
-runtime_follow_certificates(struct runtime *runtime, const struct tls_settings *links)
+runtime_follow_certificates(struct runtime *runtime, struct tls_context *links)
 {
     struct runtime_keeper *keeper = runtime->keeper;
     struct reason reason;
-    struct link_files next;
     if (keeper == NULL || runtime->finished) {
         return;
     }
-    if (keeper->links != NULL && links != NULL && copy_files(runtime->config.mem, links, &next)) {
-        drop_files(runtime->config.mem, &keeper->next_files);
-        keeper->next_files = next;
+    if (keeper->links != NULL && links != NULL) {
+        use_links(keeper, links);
     }
     look_again(keeper);
     if (!watch_all(keeper, &reason)) {
@@ -426,7 +542,7 @@ runtime_keeper_stop(struct runtime_keeper *keeper)
     if (keeper != NULL) {
         file_watches_close(&keeper->watches);
         uv_close((uv_handle_t *)&keeper->settle, NULL);
-        uv_close((uv_handle_t *)&keeper->remind, NULL);
+        uv_close((uv_handle_t *)&keeper->clock, NULL);
     }
 }
 
@@ -436,11 +552,11 @@ runtime_keeper_free(struct runtime_keeper *keeper)
     if (keeper == NULL) {
         return;
     }
-    drop_files(keeper->runtime->config.mem, &keeper->link_files);
-    drop_files(keeper->runtime->config.mem, &keeper->next_files);
+    drop_read_links(keeper);
     tls_context_unref(keeper->links);
-    tls_context_unref(keeper->fresh_links);
-    tls_peer_context_free(keeper->cluster);
-    tls_peer_context_free(keeper->fresh_cluster);
-    mem_give(keeper->runtime->config.mem, keeper, sizeof(*keeper));
+    for (size_t i = 0; i < COUNT_OF(keeper->ports); i++) {
+        tls_peer_context_free(keeper->ports[i].context);
+        tls_peer_context_free(keeper->ports[i].fresh);
+    }
+    mem_give(keeper->runtime->config.mem, keeper, keeper_size(keeper->watches.max));
 }

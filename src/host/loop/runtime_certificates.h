@@ -4,7 +4,8 @@
  *
  * A second after a file has changed, and after a reload, all of them are read again, in a thread. What is good serves new
  * connections at once; connections that there are stay, save links to a bridge that is no longer trusted. What is not good
- * changes nothing, and the log says why. The log also warns before something ends.
+ * changes nothing, or takes down the one link that it belongs to (tls_context_inherit()), and the log says why.
+ * The clock is read every second: for what becomes valid, for peers whose chain has expired, and to warn before that.
  */
 #ifndef HOST_LOOP_RUNTIME_CERTIFICATES_H
 #define HOST_LOOP_RUNTIME_CERTIFICATES_H
@@ -12,31 +13,41 @@
 #include "host/loop/runtime.h"
 #include "host/tls/tls.h"
 
-/* What is pointed to is copied; the texts of `cluster` outlive the runtime. */
+/* What is pointed to is copied; the texts of `cluster` and `admin` outlive the runtime. */
 struct runtime_certificates {
-    struct tls_context *tls; /* of the links, as given to runtime_open_links(); NULL: none */
-    const struct tls_settings *links; /* what it was made of */
-    const struct ws_tls *cluster;     /* NULL: no wss:// */
+    struct tls_context *tls;      /* of the links, as given to runtime_open_links(); NULL: none */
+    const struct ws_tls *cluster; /* NULL: no wss:// */
+    const struct ws_tls *admin;   /* NULL: no https:// */
+    /* Both are needed with `tls`. */
     void *owner;
-    /* `own`: the own certificate is another one. May be NULL. */
-    void (*on_links_renewed)(void *owner, const struct tls_context *tls, bool own);
+    void (*on_links_renewed)(
+        void *owner, const struct tls_context *tls, const struct tls_context *before);
+    void (*on_peer_expired)(void *owner, const char *link);
 };
 
 /* After the ports are open, before running. false: *reason says why. */
 MUST_CHECK bool runtime_keep_certificates(
     struct runtime *runtime, const struct runtime_certificates *config, struct reason *reason);
 
-/* Read them now, those of the links from these files (copied; NULL: the ones before). */
-void runtime_follow_certificates(struct runtime *runtime, const struct tls_settings *links);
+/* Read them again. `links`, unless NULL, is in use at once, with its settings; it is shared (ref'd). */
+void runtime_follow_certificates(struct runtime *runtime, struct tls_context *links);
 
 enum runtime_certificate_use {
     RUNTIME_CERTIFICATE_LINKS = 0,
     RUNTIME_CERTIFICATE_CLUSTER,
+    RUNTIME_CERTIFICATE_ADMIN,
 };
-#define RUNTIME_CERTIFICATE_USE_COUNT 2u
+#define RUNTIME_CERTIFICATE_USE_COUNT 3u
 const char *runtime_certificate_use_name(enum runtime_certificate_use use);
 
-/* What is in use now. Nothing when there is none. */
+/* Of the links; NULL: none. Valid until the loop runs again. */
+const struct tls_context *runtime_link_certificates(const struct runtime *runtime);
+
+/* What ends first in the chains in use: at most one item for each link, side and kind. Parses nothing. */
+void runtime_list_expiries(const struct runtime *runtime, enum runtime_certificate_use use,
+    tls_visit_expiry visit, void *owner);
+
+/* What is loaded now, but for the files of single links. Nothing when there is none. */
 void runtime_list_certificates(
     const struct runtime *runtime, enum runtime_certificate_use use, tls_visit visit, void *owner);
 

@@ -5,6 +5,7 @@
  *   runtime.c          birth and death, the engine's time, signals, workers
  *   runtime_events.c   what the transports tell, as events
  *   runtime_actions.c  what the engine asks for, done by the transports
+ *   runtime_links.c    the link transport and the settings of each link
  *   runtime_conns.c    names of connections
  *   runtime_workers.c  workers that come and go
  *   runtime_certificates.c  certificates follow their files
@@ -54,8 +55,7 @@ struct runtime {
     struct ws_dialer *dialer;         /* ws:// */
     struct ws_dialer *tls_dialer;     /* wss:// or NULL */
     struct link_host *links;
-    const struct runtime_link_peer *link_peers;
-    size_t link_peer_count;
+    struct http_server *tls_admin; /* NULL: there is none, or it is plain */
     struct runtime_conns conns;
     struct list dials;
     struct list refused;     /* dials that failed before the transport had them */
@@ -99,6 +99,9 @@ void runtime_dial_refused(void *owner, void *user, const char *reason);
 /* runtime_certificates.c; NULL is allowed. Stopped on a loop that still runs, freed after it. */
 void runtime_keeper_stop(struct runtime_keeper *keeper);
 void runtime_keeper_free(struct runtime_keeper *keeper);
+
+/* runtime_certificates.c: log what ends soon in the chain of a new connection. */
+void runtime_warn_of_peer(const struct runtime *runtime, const struct link_conn *conn);
 
 /* runtime_notify.c; NULL is allowed. Closed on a loop that still runs, freed after it. */
 void runtime_notifier_start(struct runtime_notifier *notifier);

@@ -2,14 +2,14 @@
 /*
  * tls.h - TLS 1.3 with certificates on both sides, for the links between bridges.
  *
- * A context holds the own certificate and key, the authorities that a peer's certificate must lead
- * to (the CA file alone; the system's are not asked), the revocations, and the identity pattern
- * (tls_identity.h). One context serves both roles. It never changes: a reload creates another and
- * the old one lives until the last session made with it has gone.
+ * A context holds the own certificate and key, and for each link whom it trusts: the authorities that
+ * a peer's certificate must lead to (the system's are not asked), the revocations, and the name that
+ * the certificate must have (docs/adr/0031-trust-belongs-to-a-link.md). One context serves both roles.
+ * It does not change once it is in use: a reload creates another, and sessions follow to it.
  *
  * Law: TLS 1.3 only; the peer is verified in both roles; ALPN is "mpreg-link/1" on both sides or
- * there is no handshake; no session tickets, no early data. A host name is never compared: who the
- * peer is says the URI in its certificate, not the address at which it was found.
+ * there is no handshake; no session tickets, no early data. The address at which a peer was found is
+ * never compared with its certificate.
  *
  * With a CRL file, every authority in a chain needs a CRL in it that has not run out.
  *
@@ -23,6 +23,7 @@
 #include "base/instant.h"
 #include "base/reason.h"
 #include "base/span.h"
+#include "host/tls/tls_expiry.h"
 #include "host/tls/tls_identity.h"
 #include "host/tls/tls_list.h"
 
@@ -36,23 +37,49 @@ enum tls_role {
     TLS_ROLE_ACCEPT,
 };
 
+struct tls_link_settings {
+    const char *name;
+    const char *federation;
+    const char *bridge; /* NULL: any */
+    const char
+        *ca_file; /* NULL: the shared one, and its revocation lists unless there is a crl_file */
+    const char *crl_file;
+    const char *identity;  /* a URI or DNS name; NULL: by the identity pattern */
+    const char *cert_file; /* NULL, and key_file too: the shared ones */
+    const char *key_file;
+    bool refuses_dials;
+};
+
 struct tls_settings {
     const char *cert_file;  /* PEM: own certificate first, then intermediate ones if any */
     const char *key_file;   /* PEM, not encrypted */
-    const char *ca_file;    /* PEM, one or more */
+    const char *ca_file;    /* PEM, one or more; NULL: each link has its own */
     const char *crl_file;   /* PEM, one or more; NULL: revocation is not checked */
     const char *identity;   /* pattern; NULL: TLS_IDENTITY_DEFAULT */
     const char *federation; /* what the own certificate must name; NULL: not checked */
     const char *bridge;     /* likewise; NULL: any */
+    const struct tls_link_settings *links;
+    size_t link_count;
 };
 
 /*
  * Read the files. `now` judges the own certificate, the authorities and the CRLs.
  *
- * NULL: *reason names the file, what is wrong with it and what to do.
+ * NULL: no link could work; *reason names the file, what is wrong with it and what to do. For the files of
+ * single links see tls_context_link_fault().
  */
 MUST_CHECK struct tls_context *tls_context_create(
     const struct tls_settings *settings, struct wall now, struct reason *reason);
+
+/* Read the files of `context` again, in any thread, whatever is wrong with them. NULL: no memory. */
+MUST_CHECK struct tls_context *tls_context_reread(
+    const struct tls_context *context, struct wall now);
+
+/*
+ * Before `context` takes the place of `previous`: keep own certificates and shared authorities whose files are bad, and
+ * everything whose successor is not valid yet. The authorities of a link are not kept when its files are bad.
+ */
+void tls_context_inherit(struct tls_context *context, const struct tls_context *previous);
 
 struct tls_context *tls_context_ref(struct tls_context *context);
 
@@ -68,31 +95,80 @@ struct wall tls_context_certificate_expiry(const struct tls_context *context);
 struct wall tls_context_authority_expiry(const struct tls_context *context);
 struct wall tls_context_crl_expiry(const struct tls_context *context);
 
-/* Everything that is in it, one by one (tls_list.h). */
+/* The context's own copy. Links are sorted by name; `link` below is an index into them. */
+const struct tls_settings *tls_context_settings(const struct tls_context *context);
+
+/* SIZE_MAX: there is no such link. */
+size_t tls_context_find_link(const struct tls_context *context, struct span name);
+
+/* What is wrong with the shared files, or with those of one link. NULL: nothing. */
+const char *tls_context_fault(const struct tls_context *context);
+const char *tls_context_link_fault(const struct tls_context *context, struct span name);
+
+/* When something in the files becomes valid, so that they should be read again. .ns == INT64_MAX: never. */
+struct wall tls_context_next_start(const struct tls_context *context);
+
+/* Whether several federations share several authorities, each of which can speak for all of them. *warning says where. */
+bool tls_context_mixes_trust(const struct tls_context *context, struct reason *warning);
+
+/* Whether the shared own certificate matches the identity pattern. If not, far bridges need an `identity` for it. */
+bool tls_context_names_itself(const struct tls_context *context);
+
+/* The contents of the shared files, or of the files of one link (tls_list.h). */
 void tls_context_list(const struct tls_context *context, tls_visit visit, void *owner);
+void tls_context_list_link(
+    const struct tls_context *context, size_t link, tls_visit visit, void *owner);
 
-/* Whether both have the same certificates, authorities and revocation lists; or at least the same own certificate. */
+/*
+ * What ends first in each own chain, and last among the authorities and revocation lists of each file: no peer can be
+ * verified after that. `connected`, by link, leaves out those whose session knows better; NULL: none.
+ */
+void tls_context_list_expiries(
+    const struct tls_context *context, const bool *connected, tls_visit_expiry visit, void *owner);
+
+/* Whether both have the same certificates, authorities and revocation lists. */
 bool tls_context_same(const struct tls_context *a, const struct tls_context *b);
-bool tls_context_same_own(const struct tls_context *a, const struct tls_context *b);
 
-/* One session, without a BIO yet. NULL: no memory. Freed with SSL_free(). */
+/* Whether both present the same certificate on this link. */
+bool tls_context_same_own(
+    const struct tls_context *a, const struct tls_context *b, struct span link);
+
+/* ---- Sessions ---- */
+
+/* One session, without a BIO yet. It holds a reference to its context. NULL: no memory. Freed with SSL_free(). */
 MUST_CHECK struct ssl_st *tls_session_create(struct tls_context *context, enum tls_role role);
+
+/* Before the handshake of a dial: only the trust of this link counts. false: *reason says why it cannot be dialed. */
+MUST_CHECK bool tls_session_set_link(struct ssl_st *ssl, struct span link, struct reason *reason);
+
+/* The link whose authorities have verified the peer, in the session's context. SIZE_MAX: none. */
+size_t tls_session_link(const struct ssl_st *ssl);
 
 /*
  * After the handshake: who is the peer? `expected` is the federation it must name, empty: any.
  *
  * true: *identity is filled in. false: *reason says why the session does not do: no agreement on
- * the protocol, or a certificate that names no, another or more than one federation or bridge.
+ * the protocol, a certificate that names no, another or more than one federation or bridge, or a link
+ * that accepts no dials. If *identity fits a link of an acceptor, that link's authorities have verified it.
  */
 MUST_CHECK bool tls_session_identify(const struct tls_context *context, const struct ssl_st *ssl,
     struct span expected, struct tls_identity *identity, struct reason *reason);
 
+enum tls_standing {
+    TLS_STANDING_GOOD = 0,
+    TLS_STANDING_NO_LINK,    /* its link is gone or leads elsewhere now, or it never had one */
+    TLS_STANDING_DISTRUSTED, /* revoked, its authority is gone, or the link expects another name */
+};
+
 /*
- * Whether `context`, another than the session was made with, would trust the peer, too, at the time of the handshake: its
- * authority is there and has not revoked it. false: *reason says why not.
+ * Move a session, in any state, to a newer context, and judge its peer by that. *reason says what is not good. A chain that
+ * has only expired is good here: see tls_session_expiries().
  */
-MUST_CHECK bool tls_session_is_trusted(
-    const struct tls_context *context, const struct ssl_st *ssl, struct reason *reason);
+MUST_CHECK enum tls_standing tls_session_follow(
+    struct ssl_st *ssl, struct tls_context *context, struct reason *reason);
+
+/* What ends first in the peer's verified chain and among its revocation lists. */
+const struct tls_expiries *tls_session_expiries(const struct ssl_st *ssl);
 
 /* The end of the peer's certificate. After a handshake only. */
 struct wall tls_session_peer_expiry(const struct ssl_st *ssl);

@@ -237,12 +237,12 @@ tls_files_time(const ASN1_TIME *time)
     }
     int64_t limit = INT64_MAX / (int64_t)SEC_NS;
     int64_t seconds = (int64_t)timegm(&parts);
+    seconds = seconds < -limit ? -limit : seconds;
     return (struct wall){ .ns = seconds >= limit ? INT64_MAX - 1 : seconds * (int64_t)SEC_NS };
 }
 
-/* "2026-11-22T10:00:00Z" */
-static const char *
-show_time(struct wall time, char text[32])
+const char *
+tls_files_show_time(struct wall time, char text[32])
 {
     time_t seconds = (time_t)(time.ns / (int64_t)SEC_NS);
     struct tm parts;
@@ -262,12 +262,14 @@ tls_files_judge_dates(
     struct wall start = tls_files_time(X509_get0_notBefore(certificate));
     if (end.ns <= now.ns) {
         reason_set(reason, "certificate %s has expired on %s; issue a new one", path,
-            show_time(end, text));
+            tls_files_show_time(end, text));
         return false;
     }
     if (start.ns > now.ns) {
-        reason_set(reason, "certificate %s is not valid before %s; check the clock of this machine",
-            path, show_time(start, text));
+        reason_set(reason,
+            "certificate %s is not valid before %s, and comes into use then; if that time has "
+            "passed, check the clock of this machine",
+            path, tls_files_show_time(start, text));
         return false;
     }
     return true;
@@ -277,7 +279,8 @@ static bool
 judge_leaf(
     X509 *leaf, EVP_PKEY *key, const char *const paths[2], struct wall now, struct reason *reason)
 {
-    if (!tls_files_judge_dates(leaf, paths[0], now, reason)) {
+    bool has_begun = tls_files_time(X509_get0_notBefore(leaf)).ns <= now.ns;
+    if (has_begun && !tls_files_judge_dates(leaf, paths[0], now, reason)) {
         return false;
     }
     if (X509_check_private_key(leaf, key) != 1) {
@@ -362,97 +365,6 @@ tls_files_trust(X509_STORE *store, STACK_OF(X509) * list)
         }
     }
     return true;
-}
-
-bool
-tls_files_trust_authorities(SSL_CTX *context, const char *ca_file, struct wall now,
-    struct wall *expiry, struct reason *reason)
-{
-    STACK_OF(X509) *list = tls_files_read_certificates(ca_file, "authority file", reason);
-    if (list == NULL) {
-        return false;
-    }
-    bool done = true;
-    *expiry = (struct wall){ .ns = INT64_MAX };
-    for (int i = 0; done && i < sk_X509_num(list); i++) {
-        X509 *authority = sk_X509_value(list, i);
-        struct wall end = tls_files_time(X509_get0_notAfter(authority));
-        if (X509_check_ca(authority) == 0) {
-            reason_set(reason,
-                "authority file %s has a certificate that is not an authority's "
-                "(CA:TRUE is missing); was it mixed up with the own certificate?",
-                ca_file);
-            done = false;
-        } else if (end.ns > now.ns && end.ns < expiry->ns) {
-            *expiry = end;
-        }
-    }
-    if (done && !tls_files_trust(SSL_CTX_get_cert_store(context), list)) {
-        reason_set(reason, "authority file %s cannot be used: out of memory", ca_file);
-        done = false;
-    } else if (done && expiry->ns == INT64_MAX) {
-        reason_set(reason,
-            "authority file %s: every certificate in it has expired; get the "
-            "authority's new one",
-            ca_file);
-        done = false;
-    }
-    tls_files_free_certificates(list);
-    return done;
-}
-
-static bool
-use_crl(X509_STORE *store, X509_CRL *crl, const char *path, struct wall now, struct wall *expiry,
-    struct reason *reason)
-{
-    const ASN1_TIME *next = X509_CRL_get0_nextUpdate(crl);
-    struct wall end = next == NULL ? (struct wall){ .ns = INT64_MAX } : tls_files_time(next);
-    if (end.ns <= now.ns) {
-        char text[32];
-        reason_set(reason,
-            "revocation list %s has expired on %s, and all connections would be refused; "
-            "fetch the authority's new one",
-            path, show_time(end, text));
-        return false;
-    }
-    if (X509_STORE_add_crl(store, crl) != 1) {
-        reason_set(reason, "revocation list %s cannot be used: out of memory", path);
-        return false;
-    }
-    expiry->ns = end.ns < expiry->ns ? end.ns : expiry->ns;
-    return true;
-}
-
-/* Who is trusted without its issuer cannot be on a list of that one: only its own lists count. */
-static int
-pass_lone_authority(int good, X509_STORE_CTX *check)
-{
-    int last = sk_X509_num(X509_STORE_CTX_get0_chain(check)) - 1;
-    X509 *certificate = X509_STORE_CTX_get_current_cert(check);
-    bool is_lone = good == 0 && certificate != NULL &&
-                   X509_STORE_CTX_get_error(check) == X509_V_ERR_UNABLE_TO_GET_CRL &&
-                   X509_STORE_CTX_get_error_depth(check) == last &&
-                   (X509_get_extension_flags(certificate) & EXFLAG_SS) == 0;
-    if (is_lone) {
-        X509_STORE_CTX_set_error(check, X509_V_OK);
-    }
-    return is_lone ? 1 : good;
-}
-
-bool
-tls_files_check_revocations(SSL_CTX *context, const char *crl_file, struct wall now,
-    struct wall *expiry, struct reason *reason)
-{
-    STACK_OF(X509_CRL) *list = tls_files_read_crls(crl_file, "revocation list", reason);
-    X509_STORE *store = SSL_CTX_get_cert_store(context);
-    bool done = list != NULL;
-    for (int i = 0; done && i < sk_X509_CRL_num(list); i++) {
-        done = use_crl(store, sk_X509_CRL_value(list, i), crl_file, now, expiry, reason);
-    }
-    (void)X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
-    X509_STORE_set_verify_cb(store, pass_lone_authority);
-    sk_X509_CRL_pop_free(list, X509_CRL_free);
-    return done;
 }
 
 size_t

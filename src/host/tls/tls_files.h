@@ -38,13 +38,12 @@ MUST_CHECK bool tls_files_trust(X509_STORE *store, STACK_OF(X509) * list);
 MUST_CHECK bool tls_files_judge_dates(
     const X509 *certificate, const char *path, struct wall now, struct reason *reason);
 
-/* The steps of making a context. false: *reason names the file, what is wrong and what to do. */
+/* One that is not valid yet is accepted. false: *reason names the file, what is wrong and what to do. */
 MUST_CHECK bool tls_files_use_certificate(SSL_CTX *context, const char *cert_file,
     const char *key_file, struct wall now, struct reason *reason);
-MUST_CHECK bool tls_files_trust_authorities(SSL_CTX *context, const char *ca_file, struct wall now,
-    struct wall *expiry, struct reason *reason);
-MUST_CHECK bool tls_files_check_revocations(SSL_CTX *context, const char *crl_file, struct wall now,
-    struct wall *expiry, struct reason *reason);
+
+/* "2026-11-22T10:00:00Z" */
+const char *tls_files_show_time(struct wall time, char text[32]);
 
 /* A time of a certificate. What cannot be read is the beginning of time, so that it counts as over. */
 struct wall tls_files_time(const ASN1_TIME *time);

@@ -79,8 +79,8 @@ show_digest(const unsigned char digest[EVP_MAX_MD_SIZE], char out[65])
     }
 }
 
-static void
-visit_certificate(X509 *certificate, tls_visit visit, void *owner)
+void
+tls_list_certificate(X509 *certificate, tls_visit visit, void *owner)
 {
     unsigned char digest[EVP_MAX_MD_SIZE] = { 0 };
     struct tls_item item = {
@@ -98,8 +98,8 @@ visit_certificate(X509 *certificate, tls_visit visit, void *owner)
     visit(owner, &item);
 }
 
-static void
-visit_crl(X509_CRL *crl, tls_visit visit, void *owner)
+void
+tls_list_crl(X509_CRL *crl, tls_visit visit, void *owner)
 {
     unsigned char digest[EVP_MAX_MD_SIZE] = { 0 };
     const ASN1_TIME *next = X509_CRL_get0_nextUpdate(crl);
@@ -127,22 +127,42 @@ tls_list_context(SSL_CTX *context, tls_visit visit, void *owner)
     STACK_OF(X509) *chain = NULL;
     STACK_OF(X509_OBJECT) *store = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
     if (own != NULL) {
-        visit_certificate(own, visit, owner);
+        tls_list_certificate(own, visit, owner);
     }
     (void)SSL_CTX_get0_chain_certs(context, &chain);
     for (int i = 0; i < sk_X509_num(chain); i++) {
-        visit_certificate(sk_X509_value(chain, i), visit, owner);
+        tls_list_certificate(sk_X509_value(chain, i), visit, owner);
     }
     for (int i = 0; i < sk_X509_OBJECT_num(store); i++) {
         const X509_OBJECT *object = sk_X509_OBJECT_value(store, i);
         X509 *certificate = X509_OBJECT_get0_X509(object);
         X509_CRL *crl = X509_OBJECT_get0_X509_CRL(object);
         if (certificate != NULL) {
-            visit_certificate(certificate, visit, owner);
+            tls_list_certificate(certificate, visit, owner);
         } else if (crl != NULL) {
-            visit_crl(crl, visit, owner);
+            tls_list_crl(crl, visit, owner);
         }
     }
+}
+
+void
+tls_list_own_chain(SSL_CTX *context, tls_visit visit, void *owner)
+{
+    X509 *own = SSL_CTX_get0_certificate(context);
+    STACK_OF(X509) *sent = NULL;
+    X509_STORE_CTX *check = own == NULL ? NULL : X509_STORE_CTX_new();
+    (void)SSL_CTX_get0_chain_certs(context, &sent);
+    if (check != NULL &&
+        X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context), own, sent) == 1) {
+        /* Only to build the chain, which goes as far as it can if this fails. */
+        (void)X509_verify_cert(check);
+        STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(check);
+        for (int i = 0; i < sk_X509_num(chain); i++) {
+            tls_list_certificate(sk_X509_value(chain, i), visit, owner);
+        }
+    }
+    X509_STORE_CTX_free(check);
+    ERR_clear_error();
 }
 
 bool
@@ -153,10 +173,10 @@ tls_list_file(const char *path, tls_visit visit, void *owner, struct reason *rea
     STACK_OF(X509_CRL) *crls = tls_files_read_crls(path, "file", &other);
     bool found = certificates != NULL || crls != NULL;
     for (int i = 0; i < sk_X509_num(certificates); i++) {
-        visit_certificate(sk_X509_value(certificates, i), visit, owner);
+        tls_list_certificate(sk_X509_value(certificates, i), visit, owner);
     }
     for (int i = 0; i < sk_X509_CRL_num(crls); i++) {
-        visit_crl(sk_X509_CRL_value(crls, i), visit, owner);
+        tls_list_crl(sk_X509_CRL_value(crls, i), visit, owner);
     }
     tls_files_free_certificates(certificates);
     sk_X509_CRL_pop_free(crls, X509_CRL_free);
@@ -198,22 +218,4 @@ tls_days_left(struct wall end, struct wall now)
         return -1 - (now.ns - end.ns) / DAY_NS;
     }
     return (end.ns - now.ns) / DAY_NS;
-}
-
-/* 0: there is time; one more at each border that was passed. */
-static unsigned
-urgency(struct wall end, struct wall now)
-{
-    static const int64_t borders_days[] = { 30, 7, 1, 0 };
-    unsigned passed = 0;
-    for (size_t i = 0; i < COUNT_OF(borders_days) && now.ns != INT64_MIN; i++) {
-        passed += end.ns != INT64_MAX && end.ns - borders_days[i] * DAY_NS <= now.ns;
-    }
-    return passed;
-}
-
-bool
-tls_must_warn(struct wall end, struct wall before, struct wall now)
-{
-    return urgency(end, now) > urgency(end, before);
 }

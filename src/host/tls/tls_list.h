@@ -17,6 +17,8 @@
 #define TLS_ITEM_SERIAL_SIZE ((size_t)64)
 
 struct ssl_ctx_st; /* OpenSSL's SSL_CTX */
+struct x509_st;
+struct X509_crl_st;
 
 enum tls_item_kind {
     TLS_ITEM_CERTIFICATE = 0, /* of a bridge or node */
@@ -39,6 +41,12 @@ struct tls_item {
 
 typedef void (*tls_visit)(void *owner, const struct tls_item *item);
 
+void tls_list_certificate(struct x509_st *certificate, tls_visit visit, void *owner);
+void tls_list_crl(struct X509_crl_st *crl, tls_visit visit, void *owner);
+
+/* The own certificate and its issuers, as far as the context knows them. */
+void tls_list_own_chain(struct ssl_ctx_st *context, tls_visit visit, void *owner);
+
 /* The own certificate with its chain, then authorities and revocation lists. */
 void tls_list_context(struct ssl_ctx_st *context, tls_visit visit, void *owner);
 
@@ -51,11 +59,5 @@ bool tls_list_same(struct ssl_ctx_st *a, struct ssl_ctx_st *b);
 
 /* Whole days until `end`, rounded down; negative: it is over. */
 int64_t tls_days_left(struct wall end, struct wall now);
-
-/*
- * Whether somebody is to be warned of `end` who was last told at `before` (INT64_MIN: never): 30, 7 and 1 days ahead, and
- * when it is over.
- */
-bool tls_must_warn(struct wall end, struct wall before, struct wall now);
 
 #endif

@@ -160,11 +160,11 @@ START_TEST(every_key_reaches_the_engine)
     ck_assert_uint_eq(engine.links[1].session.frame_size_max, (size_t)4 * 1024 * 1024);
     struct runtime_link_port port;
     ck_assert(config_bridge_link_port(config, &port));
-    ck_assert_uint_eq(port.peer_count, 2);
-    ck_assert(span_is(port.peers[1].federation, "asia"));
-    ck_assert_uint_eq(port.peers[1].frame_size_max, (size_t)4 * 1024 * 1024);
+    ck_assert_uint_eq(port.transport.link_count, 2);
+    ck_assert_str_eq(port.transport.links[1].name, config->links[1].name);
+    ck_assert_uint_eq(port.transport.links[1].frame_size_max, (size_t)4 * 1024 * 1024);
     /* Tables wait for calls and answers, and nothing else does. */
-    ck_assert_uint_eq(port.patient_frames, 1u << LINK_FRAME_ANNOUNCE | 1u << LINK_FRAME_WITHDRAW);
+    ck_assert_uint_eq(port.transport.patient_frames, 1u << LINK_FRAME_ANNOUNCE | 1u << LINK_FRAME_WITHDRAW);
     ck_assert_uint_eq(engine.link_damping.half_life_ns, 120 * SEC_NS);
     ck_assert_uint_eq(engine.link_damping.max_suppress_ns, 1800 * SEC_NS);
     ck_assert_uint_eq(engine.link_damping.suppress, 5000);
@@ -234,7 +234,8 @@ END_TEST
 START_TEST(certificates_are_described)
 {
     struct config_bridge *config = loaded_clean(whole);
-    struct tls_settings settings = config_bridge_tls_settings(config);
+    struct tls_settings settings;
+    ck_assert(config_bridge_tls_settings(config, &settings));
     char path[128];
     path_of(path, sizeof(path), "crl.pem");
     ck_assert_str_eq(settings.crl_file, path);

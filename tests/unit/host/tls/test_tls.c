@@ -208,8 +208,10 @@ START_TEST(dates_of_own_certificate_are_judged)
     draft.key = pki_file(&pki, "old", "key");
     expect_refused(&draft, draft.cert.text, "has expired on 2020-01-01T01:00:00Z");
     draft_init(&draft);
-    ck_assert_ptr_null(tls_context_create(&draft.settings, PKI_LONG_AGO, &reason));
-    ck_assert_ptr_nonnull(strstr(reason.text, "is not valid before"));
+    struct tls_context *early = tls_context_create(&draft.settings, PKI_LONG_AGO, &reason);
+    ck_assert_ptr_nonnull(strstr(tls_context_fault(early), "is not valid before"));
+    ck_assert_int_le(tls_context_next_start(early).ns, pki_now().ns);
+    tls_context_unref(early);
 }
 END_TEST
 
@@ -250,13 +252,19 @@ START_TEST(revocation_list_must_be_alive)
 }
 END_TEST
 
+static void
+have_only_an_address(X509 *certificate)
+{
+    pki_set_extension(certificate, NID_subject_alt_name, "IP:127.0.0.1");
+}
+
 START_TEST(own_certificate_must_name_own_federation)
 {
     struct draft draft;
     draft_init(&draft);
     draft.settings.federation = "eu";
     expect_refused(&draft, draft.cert.text, "names federation us, expected eu");
-    pki_issue(&pki, "ca", "nameless", NULL);
+    pki_issue_odd(&pki, "ca", "nameless", have_only_an_address);
     struct pki_path cert = pki_file(&pki, "nameless", "cert");
     struct pki_path key = pki_file(&pki, "nameless", "key");
     draft.settings.cert_file = cert.text;

@@ -34,7 +34,8 @@ START_TEST(each_border_is_told_once)
     struct wall now = pki_now();
     struct wall end = { .ns = now.ns + DAYS(c->left) };
     struct wall before = { .ns = c->last == 0 ? INT64_MIN : end.ns - DAYS(c->last) };
-    ck_assert_msg(tls_must_warn(end, before, now) == c->want, "%s", c->name);
+    struct wall start = { .ns = end.ns - DAYS(365) };
+    ck_assert_msg(tls_must_warn(start, end, before, now) == c->want, "%s", c->name);
     ck_assert_msg(tls_days_left(end, now) == c->days, "%s: %lld days", c->name,
         (long long)tls_days_left(end, now));
 }
@@ -42,8 +43,7 @@ END_TEST
 
 START_TEST(what_has_no_end_is_never_warned_of)
 {
-    ck_assert(!tls_must_warn(
-        (struct wall){ .ns = INT64_MAX }, (struct wall){ .ns = INT64_MIN }, pki_now()));
+    ck_assert(!tls_must_warn(PKI_LONG_AGO,        (struct wall){ .ns = INT64_MAX }, (struct wall){ .ns = INT64_MIN }, pki_now()));
 }
 END_TEST
 
@@ -86,7 +86,7 @@ START_TEST(context_lists_all_that_it_was_made_of)
     ck_assert_int_eq(seen.items[3 - list].kind, TLS_ITEM_AUTHORITY);
     ck_assert(tls_context_same(context, context));
     ck_assert(!tls_context_same(context, other));
-    ck_assert(tls_context_same_own(context, other));
+    ck_assert(tls_context_same_own(context, other, SPAN_NONE));
     tls_context_unref(context);
     tls_context_unref(other);
     pki_close(&pki);

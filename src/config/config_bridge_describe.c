@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* config_bridge_describe.c - what the engine, the transport and TLS get of bridge.yaml. */
+#include <string.h>
+
+#include "config/config_bridge.h"
+#include "core/limits.h"
+#include "host/link/link_zstd.h"
+
+static bool
+describe_addresses(const struct config_bridge *config, const struct config_link *link,
+    struct link_session_config *session)
+{
+    struct span *addresses =
+        yaml_doc_take(config->doc, (link->connect_count + 1) * sizeof(*addresses));
+    if (addresses == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < link->connect_count; i++) {
+        const struct value_address *address = &link->connect[i];
+        size_t size = strlen(address->host) + sizeof("[]:65535");
+        char *text = yaml_doc_take(config->doc, size);
+        if (text == NULL) {
+            return false;
+        }
+        (void)snprintf(text, size, address->is_ipv6 ? "[%s]:%u" : "%s:%u", address->host,
+            (unsigned)address->port);
+        addresses[i] = span_from_text(text);
+    }
+    session->addresses = addresses;
+    session->address_count = (uint32_t)link->connect_count;
+    return true;
+}
+
+static bool
+describe_link(const struct config_bridge *config, size_t index, uint64_t boot,
+    struct bridge_link_config *link)
+{
+    const struct config_link *from = &config->links[index];
+    struct policy *policies[RIB_LINKS_MAX] = { NULL };
+    policy_set_policies(&config->policy_set, policies);
+    *link = (struct bridge_link_config){
+        .policy = policies[from->index],
+        .probes = config_probes_describe(from->probes, from->probe_count, config->doc),
+        .probe_count = (uint32_t)from->probe_count,
+        .session = { .name = span_from_text(from->name),
+            .federation = span_from_text(from->federation),
+            .bridge = from->bridge == NULL ? SPAN_NONE : span_from_text(from->bridge),
+            .own_federation = span_from_text(config->bridge.federation),
+            .own_bridge = span_from_text(config->bridge.name),
+            .keepalive_ns = config->keepalive_ns,
+            .frame_size_max = (uint32_t)from->frame_size_max,
+            .dial_timeout_ns = config->dial_timeout_ns,
+            .greeting_timeout_ns = CONFIG_BRIDGE_GREETING_NS,
+            .retry = { .base_ns = config->retry.base_ns,
+                .cap_ns = config->retry.cap_ns,
+                .stable_ns = config->retry.stable_ns },
+            .resume_window_ns = config->resume_window_ns,
+            .resume_buffer_size = (size_t)config->resume_buffer_size,
+            .fragment_size = LINK_FRAGMENT_SIZE,
+            .compressor = from->compression == CONFIG_COMPRESSION_AUTO ? &link_zstd : NULL,
+            .boot = boot },
+    };
+    if (from->bandwidth != NULL) {
+        CHECK(value_read_bandwidth(from->bandwidth, &link->session.bandwidth) == VALUE_OK);
+    }
+    return link->probes != NULL && describe_addresses(config, from, &link->session);
+}
+
+bool
+config_bridge_link_port(const struct config_bridge *config, struct runtime_link_port *port)
+{
+    struct link_options *links =
+        yaml_doc_take(config->doc, (config->link_count + 1) * sizeof(*links));
+    struct link_network *proxies =
+        yaml_doc_take(config->doc, (config->proxy_count + 1) * sizeof(*proxies));
+    bool done = links != NULL && proxies != NULL;
+    for (size_t i = 0; done && i < config->link_count; i++) {
+        done = config_link_options(&config->links[i], &links[i]);
+    }
+    for (size_t i = 0; done && i < config->proxy_count; i++) {
+        done = link_network_read(config->proxies[i], &proxies[i]);
+    }
+    *port = (struct runtime_link_port){
+        .address = config->link_listen.port == 0 ? NULL : config->link_listen.host,
+        .port = config->link_listen.port,
+        .transport = { .handshake_rate = config->link_handshakes.rate,
+            .handshake_burst = config->link_handshakes.burst,
+            .patient_frames = LINK_FRAMES_PATIENT,
+            .proxies = proxies,
+            .proxy_count = config->proxy_count,
+            .links = links,
+            .link_count = config->link_count },
+    };
+    return done;
+}
+
+bool
+config_bridge_engine(
+    const struct config_bridge *config, uint64_t boot, struct bridge_config *engine)
+{
+    static const struct span capabilities[] = {
+        { (const uint8_t *)"rpc", 3 },
+        { (const uint8_t *)BRIDGE_CAPABILITY, sizeof(BRIDGE_CAPABILITY) - 1 },
+    };
+    struct bridge_link_config *links =
+        yaml_doc_take(config->doc, (config->policy_bridge.link_count + 1) * sizeof(*links));
+    *engine = (struct bridge_config){
+        .name = span_from_text(config->bridge.name),
+        .federation = span_from_text(config->bridge.federation),
+        .links = links,
+        .link_count = (uint32_t)config->policy_bridge.link_count,
+        .link_room = RIB_LINKS_MAX,
+        .memory_max = config->memory_max,
+        .stale_time_ns = config->stale_time_ns,
+        .link_damping = config_damping_describe(&config->damping.links),
+        .function_damping = config_damping_describe(&config->damping.functions),
+        .breaker = { .failures = (uint32_t)config->breaker.failures,
+            .open_ns = config->breaker.open_ns },
+        .hold_down_ns = config->hold_down_ns,
+        .advertisement_interval_ns = config->advertisement_interval_ns,
+    };
+    if (links == NULL || !config_cluster_member(&config->cluster, config->doc, &engine->member)) {
+        return false;
+    }
+    engine->call_timeout_ns = engine->member.call_timeout_ns;
+    engine->member.capabilities = (struct text_list){ capabilities, COUNT_OF(capabilities) };
+    /* Federations meet on the link, never in the cluster (core/member/peers/isolation.h). */
+    engine->member.isolation = (struct isolation_rules){ .mode = ISOLATION_STRICT,
+        .cluster_id = engine->member.cluster_id };
+    for (size_t i = 0; i < config->link_count; i++) {
+        if (!describe_link(config, i, boot, &links[config->links[i].index])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool
+config_bridge_tls_settings(const struct config_bridge *config, struct tls_settings *settings)
+{
+    CHECK(config->tls.yaml != NULL);
+    struct tls_link_settings *links =
+        yaml_doc_take(config->doc, (config->link_count + 1) * sizeof(*links));
+    for (size_t i = 0; links != NULL && i < config->link_count; i++) {
+        links[i] = config_link_tls(&config->links[i]);
+    }
+    *settings = (struct tls_settings){
+        .cert_file = config->tls.cert_file,
+        .key_file = config->tls.key_file,
+        .ca_file = config->tls.ca_file,
+        .crl_file = config->tls.crl_file,
+        .identity = config->tls.identity,
+        .federation = config->bridge.federation,
+        .bridge = config->bridge.name,
+        .links = links,
+        .link_count = config->link_count,
+    };
+    return links != NULL;
+}
+
+static void
+warn_of_faults(
+    const struct config_bridge *config, const struct tls_context *tls, struct yaml_errors *errors)
+{
+    if (tls_context_fault(tls) != NULL) {
+        yaml_errors_add(
+            errors, YAML_WARNING, yaml_place(config->tls.yaml), "tls: %s", tls_context_fault(tls));
+    }
+    for (size_t i = 0; i < config->link_count; i++) {
+        const struct config_link *link = &config->links[i];
+        const char *fault = tls_context_link_fault(tls, span_from_text(link->name));
+        if (fault != NULL) {
+            yaml_errors_add(
+                errors, YAML_WARNING, yaml_place(link->yaml), "link '%s': %s", link->name, fault);
+        }
+    }
+}
+
+struct tls_context *
+config_bridge_read_tls(const struct config_bridge *config, const struct config_bridge_name *own,
+    struct yaml_errors *errors, struct reason *reason)
+{
+    struct tls_settings settings;
+    if (!config_bridge_tls_settings(config, &settings)) {
+        reason_set(reason, "no memory for certificates");
+        return NULL;
+    }
+    settings.federation = own->federation;
+    settings.bridge = own->name;
+    struct tls_context *tls = tls_context_create(&settings, log_sink_now().wall, reason);
+    if (tls != NULL && errors != NULL) {
+        warn_of_faults(config, tls, errors);
+    }
+    return tls;
+}

@@ -1,0 +1,309 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* config_link.c - see config_link.h. */
+#include "config/config_link.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "bridge/link/link_session.h"
+#include "config/config_common.h"
+#include "core/limits.h"
+#include "host/ws/http_head.h"
+
+static_assert(TLS_IDENTITY_NAME_MAX == 255, "the size is written out below");
+static_assert(CONFIG_NAME_SIZE_MAX < LINK_NAME_SIZE, "the transport has room for a link's name");
+
+/* Bytes a second: 64 kbit. Below that, keepalives and tables leave no room for calls. */
+#define BANDWIDTH_MIN 8000u
+
+/* ---- Values ---- */
+
+const char *
+config_check_federation(const char *text)
+{
+    if (strlen(text) > TLS_IDENTITY_NAME_MAX) {
+        return "is longer than 255 bytes";
+    }
+    for (const char *at = text; *at != '\0'; at++) {
+        if (*at <= ' ' || *at >= 0x7f || *at == '/') {
+            return "has characters that the URI of a certificate cannot contain";
+        }
+    }
+    return NULL;
+}
+
+static const char *
+check_host_name(const char *text)
+{
+    char with_port[VALUE_HOST_SIZE_MAX + sizeof(":1")];
+    struct value_address address;
+    bool fits = snprintf(with_port, sizeof(with_port), "%s:1", text) < (int)sizeof(with_port);
+    return fits && value_read_address(with_port, &address) == VALUE_OK &&
+                   !config_is_numeric(address.host)
+               ? NULL
+               : "is not a DNS name, such as bridge.example.com";
+}
+
+const char *
+config_check_identity(const char *text)
+{
+    const char *colon = strchr(text, ':');
+    if (colon == NULL) {
+        return check_host_name(strncmp(text, "*.", 2) == 0 ? &text[2] : text) == NULL
+                   ? NULL
+                   : "is neither a URI nor a DNS name";
+    }
+    for (const char *at = text; *at != '\0'; at++) {
+        if (*at <= ' ' || *at >= 0x7f || strchr("*{}", *at) != NULL) {
+            return "is not a URI; write it as it stands in the certificate, without wildcards";
+        }
+    }
+    if (strncasecmp(text, "DNS:", 4) == 0 || strncasecmp(text, "URI:", 4) == 0) {
+        return "begins with DNS: or URI:; write the name alone";
+    }
+    return colon[1 + strspn(&colon[1], "0123456789")] == '\0' ? "has a port; write the name alone"
+                                                              : NULL;
+}
+
+struct proxy_url {
+    struct value_address address;
+    uint8_t room[LINK_PROXY_CREDENTIALS_MAX];
+    struct span credentials; /* in `room` */
+};
+
+/* NULL, or what is wrong with it. */
+static const char *
+read_proxy(const char *text, struct proxy_url *url)
+{
+    char address[VALUE_HOST_SIZE_MAX + sizeof("[]:65535")];
+    if (strncasecmp(text, "http://", strlen("http://")) != 0) {
+        return "does not begin with http://";
+    }
+    const char *user = &text[strlen("http://")];
+    const char *at = strrchr(user, '@');
+    const char *host = at == NULL ? user : &at[1];
+    size_t size = strcspn(host, "/");
+    if (strlen(&host[size]) > 1 ||
+        snprintf(address, sizeof(address), "%.*s", (int)size, host) >= (int)sizeof(address) ||
+        value_read_address(address, &url->address) != VALUE_OK) {
+        return "does not end with a host and a port, as http://proxy.example:3128 does";
+    }
+    struct span written = span_from(user, at == NULL ? 0 : (size_t)(at - user));
+    if (at != NULL &&
+        (written.size > sizeof(url->room) || span_find(written, ':') == written.size)) {
+        return "needs user:password before the @, at most 1024 bytes";
+    }
+    return http_unescape(written, url->room, &url->credentials)
+               ? NULL
+               : "has a % that is no escape; write %25";
+}
+
+static const char *
+check_proxy(const char *text)
+{
+    struct proxy_url url;
+    return read_proxy(text, &url);
+}
+
+static const char *
+check_bandwidth(const char *text)
+{
+    uint64_t size = 0;
+    if (value_read_bandwidth(text, &size) != VALUE_OK) {
+        return "is not a bandwidth such as 10Mbit (allowed: kbit, Mbit, Gbit, KB/s, MB/s, KiB/s, "
+               "MiB/s)";
+    }
+    return size < BANDWIDTH_MIN ? "is less than 64kbit; for no limit, leave it out" : NULL;
+}
+
+static const char *
+check_algorithm(const char *text)
+{
+    size_t size = strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789_");
+    return text[size] == '\0' && size < 16
+               ? NULL
+               : "is neither `system` nor the name of an algorithm, such as bbr or cubic";
+}
+
+static const struct yaml_choice compressions[] = {
+    { "auto", CONFIG_COMPRESSION_AUTO },
+    { "off", CONFIG_COMPRESSION_OFF },
+    { "false", CONFIG_COMPRESSION_OFF }, /* what YAML 1.1 tools make of `off` */
+    { NULL, 0 },
+};
+
+static const struct yaml_key link_keys[] = {
+    YAML_TEXT(struct config_link, name, "name", .names_item = true, .required = true,
+        .check = config_check_name, .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_link, federation, "federation", .required = true,
+        .check = config_check_federation, .on_reload = YAML_LIVE),
+    YAML_TEXT(
+        struct config_link, bridge, "bridge", .check = config_check_name, .on_reload = YAML_LIVE),
+    YAML_ADDRESSES(struct config_link, connect, connect_count, "connect", .or_one = true,
+        .max = LINK_ADDRESSES_MAX, .on_reload = YAML_LIVE),
+    YAML_BOOLEAN(struct config_link, accept, "accept", .omit_absent = true, .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_link, ca_file, "ca_file", .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_link, crl_file, "crl_file", .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_link, identity, "identity", .check = config_check_identity,
+        .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_link, cert_file, "cert_file", .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_link, key_file, "key_file", .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_link, server_name, "server_name", .check = check_host_name,
+        .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_link, proxy, "proxy", .check = check_proxy, .free_text = true,
+        .secret = true, .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_link, bandwidth, "bandwidth", .check = check_bandwidth,
+        .free_text = true, .on_reload = YAML_LIVE),
+    YAML_CHOICE(struct config_link, compression, compressions, "compression", .fallback = "auto",
+        .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_link, congestion_control, "congestion_control", .fallback = "bbr",
+        .check = check_algorithm, .on_reload = YAML_LIVE),
+    YAML_GROUPS(struct config_link, probes, probe_count, &config_probe_shape, "probes",
+        .max = PROBES_MAX, .on_reload = YAML_LIVE),
+    YAML_SIZE(struct config_link, frame_size_max, "frame_max", .fallback = "16MiB",
+        .min = LINK_FRAME_SIZE_MIN, .max = LINK_FRAME_SIZE_MAX, .on_reload = YAML_LIVE),
+};
+const struct yaml_shape config_link_shape = YAML_SHAPE(struct config_link, link_keys, "this link");
+
+/* ---- Checks ---- */
+
+/* Whether the file can be read is not asked here: that must not keep other links from starting. */
+static void
+resolve(const struct config_link *link, const char *folder, struct yaml_errors *errors,
+    const char **path)
+{
+    if (*path == NULL || (*path)[0] == '/') {
+        return;
+    }
+    size_t size = strlen(folder) + 1 + strlen(*path) + 1;
+    char *joined = yaml_doc_take(link->yaml->doc, size);
+    if (joined == NULL) {
+        yaml_errors_add(
+            errors, YAML_ERROR, yaml_place(link->yaml), "the file needs too much memory");
+        return;
+    }
+    (void)snprintf(joined, size, "%s/%s", folder, *path);
+    *path = joined;
+}
+
+void
+config_link_check(struct config_link *link, const char *folder, struct yaml_errors *errors)
+{
+    bool connects = yaml_find(link->yaml, "connect") != NULL;
+    if (!connects && !link->accept && link->yaml->kind == YAML_MAPPING) {
+        yaml_errors_add(errors, YAML_ERROR, yaml_place(link->yaml),
+            "%s has neither connect nor accept", yaml_path(link->yaml).text);
+        yaml_errors_hint(errors, "write connect: [host:port] to dial the far bridge, or "
+                                 "accept: true to be dialed by it");
+    }
+    if (!connects && (link->proxy != NULL || link->server_name != NULL)) {
+        yaml_errors_add(errors, YAML_WARNING, yaml_place(link->yaml),
+            "%s: proxy and server_name have no effect without connect", yaml_path(link->yaml).text);
+    }
+    if ((link->cert_file == NULL) != (link->key_file == NULL)) {
+        yaml_errors_add(errors, YAML_ERROR, yaml_place(link->yaml),
+            "%s needs both cert_file and key_file, or neither", yaml_path(link->yaml).text);
+    }
+    resolve(link, folder, errors, &link->ca_file);
+    resolve(link, folder, errors, &link->crl_file);
+    resolve(link, folder, errors, &link->cert_file);
+    resolve(link, folder, errors, &link->key_file);
+    config_warn_of_readers(link->yaml, "key_file", link->key_file, errors);
+    config_probes_check(link->probes, link->probe_count, errors);
+}
+
+static void
+check_identities(
+    const struct config_link *first, const struct config_link *second, struct yaml_errors *errors)
+{
+    if (first->identity == NULL || second->identity == NULL ||
+        strcasecmp(first->identity, second->identity) != 0) {
+        return;
+    }
+    if (first->ca_file == NULL || second->ca_file == NULL
+            ? first->ca_file == second->ca_file
+            : strcmp(first->ca_file, second->ca_file) == 0) {
+        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(second->yaml, "identity")),
+            "federations '%s' and '%s' have the same identity and authorities: each could act as "
+            "the other",
+            first->federation, second->federation);
+        yaml_errors_hint(errors, "give them different identities, or each its own ca_file");
+    }
+}
+
+/* Two links: their names differ, and their far sides, since an incoming one is known by its certificate alone. */
+void
+config_link_check_pair(
+    const struct config_link *first, const struct config_link *second, struct yaml_errors *errors)
+{
+    if (first->name != NULL && second->name != NULL && strcmp(first->name, second->name) == 0) {
+        struct yaml_place before = yaml_place(yaml_find(first->yaml, "name"));
+        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(second->yaml, "name")),
+            "link '%s' is defined twice; the first is in line %u, column %u", second->name,
+            before.line, before.column);
+    }
+    if (first->federation == NULL || second->federation == NULL) {
+        return;
+    }
+    if (strcmp(first->federation, second->federation) != 0) {
+        check_identities(first, second, errors);
+        return;
+    }
+    bool told_apart = first->bridge != NULL && second->bridge != NULL &&
+                      strcmp(first->bridge, second->bridge) != 0;
+    if (!told_apart) {
+        struct yaml_place before = yaml_place(yaml_find(first->yaml, "federation"));
+        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(second->yaml, "federation")),
+            "federation '%s' has a link already, in line %u, column %u, to the same bridge or to "
+            "any",
+            second->federation, before.line, before.column);
+        yaml_errors_hint(errors,
+            "name another far bridge in each of them, such as bridge: %s-1 and bridge: %s-2, or "
+            "give one link all addresses: connect: [host:port, host:port]",
+            second->federation, second->federation);
+    }
+}
+
+/* ---- For the host ---- */
+
+bool
+config_link_options(const struct config_link *link, struct link_options *options)
+{
+    *options = (struct link_options){
+        .name = link->name,
+        .server_name = link->server_name,
+        .frame_size_max = (size_t)link->frame_size_max,
+        .congestion_control =
+            strcmp(link->congestion_control, "system") == 0 ? "" : link->congestion_control,
+        .expects_dials = link->accept,
+    };
+    if (link->proxy == NULL) {
+        return true;
+    }
+    struct proxy_url *url = yaml_doc_take(link->yaml->doc, sizeof(*url));
+    if (url == NULL || read_proxy(link->proxy, url) != NULL) {
+        return false;
+    }
+    options->proxy = (struct link_proxy){
+        .host = url->address.host, .port = url->address.port, .credentials = url->credentials
+    };
+    return true;
+}
+
+struct tls_link_settings
+config_link_tls(const struct config_link *link)
+{
+    return (struct tls_link_settings){
+        .name = link->name,
+        .federation = link->federation,
+        .bridge = link->bridge,
+        .ca_file = link->ca_file,
+        .crl_file = link->crl_file,
+        .identity = link->identity,
+        .cert_file = link->cert_file,
+        .key_file = link->key_file,
+        .refuses_dials = !link->accept && yaml_find(link->yaml, "accept") != NULL,
+    };
+}

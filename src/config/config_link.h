@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* config_link.h - one item of `links` in bridge.yaml: its keys, and what the transport and TLS get of them. */
+#ifndef CONFIG_CONFIG_LINK_H
+#define CONFIG_CONFIG_LINK_H
+
+#include "config/config_probe.h"
+#include "config/yaml/yaml_read.h"
+#include "host/link/link.h"
+
+enum config_compression {
+    CONFIG_COMPRESSION_AUTO = 0,
+    CONFIG_COMPRESSION_OFF,
+};
+
+/* Texts are NULL where their key is absent. */
+struct config_link {
+    const struct yaml_node *yaml;
+    const char *name;
+    const char *federation;
+    const char *bridge; /* the far one; NULL: any of that federation */
+    const struct value_address *connect;
+    size_t connect_count;
+    bool accept;
+    const char *ca_file;
+    const char *crl_file;
+    const char *identity;
+    const char *cert_file;
+    const char *key_file;
+    const char *server_name;
+    const char *proxy;
+    const char *bandwidth;
+    enum config_compression compression;
+    const char *congestion_control;
+    struct config_probe *probes;
+    size_t probe_count;
+    uint64_t frame_size_max;
+    uint32_t index; /* made by the loader: the engine's; config_bridge_align() */
+};
+
+extern const struct yaml_shape config_link_shape;
+
+/* For tables: what is wrong with a text; NULL: nothing. */
+const char *config_check_federation(const char *text);
+const char *config_check_identity(const char *text);
+
+/* What must hold between the keys of one link. Its file names, which are relative to `folder`, become absolute. */
+void config_link_check(struct config_link *link, const char *folder, struct yaml_errors *errors);
+
+/* What must hold between two links. */
+void config_link_check_pair(
+    const struct config_link *first, const struct config_link *second, struct yaml_errors *errors);
+
+/* Both live as long as the link. false: no memory. */
+MUST_CHECK bool config_link_options(const struct config_link *link, struct link_options *options);
+struct tls_link_settings config_link_tls(const struct config_link *link);
+
+#endif

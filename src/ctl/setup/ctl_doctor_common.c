@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_doctor_common.c - what all parts of `mpregctl doctor` use: findings, and the running bridge. */
+#include "ctl/setup/ctl_doctor.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "ctl/common/ctl_http.h"
+#include "ctl/setup/ctl_local.h"
+
+/* For an answer of the running bridge. */
+#define ANSWER_MS 3000
+
+/* ---- Findings ---- */
+
+static const char *
+state_name(enum doctor_state state)
+{
+    switch (state) {
+    case DOCTOR_OK:
+        return "ok";
+    case DOCTOR_SKIPPED:
+        return "skipped";
+    case DOCTOR_WARNING:
+        return "warning";
+    case DOCTOR_FAULT:
+        return "failed";
+    }
+    return "unknown";
+}
+
+void
+doctor_begin(struct doctor *doctor, const char *group)
+{
+    doctor->group = group;
+    doctor->group_is_printed = false;
+}
+
+static void
+print_finding(struct doctor *doctor, enum doctor_state state, const char *what, const char *help)
+{
+    if (!doctor->group_is_printed) {
+        (void)printf("%s\n", doctor->group);
+        doctor->group_is_printed = true;
+    }
+    (void)printf("  %-8s ", state_name(state));
+    ctl_print_text(what);
+    (void)putchar('\n');
+    if (help != NULL) {
+        (void)printf("           > ");
+        ctl_print_text(help);
+        (void)putchar('\n');
+    }
+    (void)fflush(stdout); /* the next one may take a while */
+}
+
+void
+doctor_find(
+    struct doctor *doctor, enum doctor_state state, const char *help, const char *format, ...)
+{
+    char what[4 * REASON_SIZE];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(what, sizeof(what), format, arguments);
+    va_end(arguments);
+    doctor->warnings += state == DOCTOR_WARNING ? 1 : 0;
+    doctor->faults += state == DOCTOR_FAULT ? 1 : 0;
+    if (doctor->findings == NULL) {
+        print_finding(doctor, state, what, help);
+        return;
+    }
+    (void)json_array_append_new(
+        doctor->findings, json_pack("{s:s,s:s,s:s,s:s?}", "group", doctor->group, "state",
+                              state_name(state), "text", what, "help", help));
+}
+
+/* ---- The running bridge ---- */
+
+json_t *
+doctor_ask(const struct doctor *doctor, const char *page)
+{
+    struct ctl_local local;
+    if (!ctl_local_init(&local, doctor->ctl, &doctor->config->admin)) {
+        return NULL;
+    }
+    local.ctl.quiet = true;
+    local.ctl.timeout_ms = ANSWER_MS;
+    return ctl_get(&local.ctl, page, NULL);
+}
+
+const json_t *
+doctor_link(const struct doctor *doctor, const char *name)
+{
+    size_t index = 0;
+    const json_t *link = NULL;
+    json_array_foreach(doctor->links, index, link)
+    {
+        if (strcmp(ctl_text(link, "name"), name) == 0) {
+            return link;
+        }
+    }
+    return NULL;
+}
+
+bool
+doctor_link_is_up(const struct doctor *doctor, const char *name)
+{
+    const json_t *link = doctor_link(doctor, name);
+    return link != NULL && strcmp(ctl_text(link, "state"), "up") == 0;
+}

@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_doctor_network.c - what the running bridge has seen of the network: limits of each link's TCP connection, and the webhook. */
+#include <string.h>
+
+#include "ctl/setup/ctl_doctor.h"
+
+/* Less traffic than this says nothing about the path. */
+#define SEGMENTS_MIN     1000.0
+#define BUSY_SECONDS_MIN 1.0
+/* At this loss and 80 ms, a loss-based algorithm carries about 5 Mbit/s. */
+#define LOSS_MAX 0.001
+/* Of the time with data to send. */
+#define LIMITED_SHARE_MAX 0.2
+
+static double
+number(const json_t *socket, const char *key)
+{
+    return json_number_value(json_object_get(socket, key));
+}
+
+static void
+look_at_algorithm(struct doctor *doctor, const struct config_link *link, const json_t *socket)
+{
+    struct reason help = { "write congestion_control: bbr in this link" };
+    const char *wanted = link->congestion_control;
+    const char *used = ctl_text(socket, "congestion_control");
+    double segments = number(socket, "segments_sent");
+    double loss = segments < SEGMENTS_MIN ? 0 : number(socket, "retransmissions") / segments;
+    bool is_denied = strcmp(wanted, "system") != 0 && strcmp(wanted, used) != 0;
+    if (is_denied) {
+        reason_set(&help,
+            "to allow %s for new connections: modprobe tcp_%s, and add it to the sysctl "
+            "net.ipv4.tcp_allowed_congestion_control",
+            wanted, wanted);
+    }
+    if (loss > LOSS_MAX && strncmp(used, "bbr", 3) != 0) {
+        doctor_find(doctor, DOCTOR_WARNING, help.text,
+            "link %s: %.1f%% of its segments are lost, and %s slows down at each loss", link->name,
+            100 * loss, used);
+    } else {
+        doctor_find(doctor, DOCTOR_OK, is_denied ? help.text : NULL,
+            "link %s uses the congestion control %s", link->name, used);
+    }
+}
+
+static void
+look_at_buffers(struct doctor *doctor, const char *link, const json_t *socket)
+{
+    static const struct {
+        const char *key;
+        const char *what;
+        const char *help;
+    } limits[] = {
+        { "send_buffer_limited_seconds", "the send buffer of this host",
+            "raise the third value of the sysctl net.ipv4.tcp_wmem to twice the path's rate times "
+            "its round trip" },
+        { "receive_window_limited_seconds", "the receive window of the far host",
+            "raise the third value of the sysctl net.ipv4.tcp_rmem there, unless the far bridge is "
+            "short of CPU" },
+    };
+    double busy = number(socket, "busy_seconds");
+    for (size_t i = 0; busy >= BUSY_SECONDS_MIN && i < COUNT_OF(limits); i++) {
+        double share = number(socket, limits[i].key) / busy;
+        if (share > LIMITED_SHARE_MAX) {
+            doctor_find(doctor, DOCTOR_WARNING, limits[i].help,
+                "link %s: %s limits it for %.0f%% of the time that it sends", link, limits[i].what,
+                100 * share);
+        }
+    }
+}
+
+void
+doctor_look_at_paths(struct doctor *doctor)
+{
+    doctor_begin(doctor, "network");
+    for (size_t i = 0; i < doctor->config->link_count; i++) {
+        const struct config_link *link = &doctor->config->links[i];
+        const json_t *socket = json_object_get(doctor_link(doctor, link->name), "socket");
+        if (doctor_link_is_up(doctor, link->name) &&
+            ctl_text(socket, "congestion_control")[0] != '\0') {
+            look_at_algorithm(doctor, link, socket);
+            look_at_buffers(doctor, link->name, socket);
+        }
+    }
+}
+
+void
+doctor_look_at_webhook(struct doctor *doctor)
+{
+    json_t *answer = doctor->status == NULL ? NULL : doctor_ask(doctor, "/v1/alerts");
+    const json_t *webhook = json_object_get(answer, "webhook");
+    doctor_begin(doctor, "alerts");
+    if (json_is_true(json_object_get(webhook, "enabled")) &&
+        ctl_text(webhook, "fault")[0] != '\0') {
+        doctor_find(doctor, DOCTOR_FAULT, "correct alerts.webhook, or start its receiver",
+            "alerts do not reach the webhook: %s", ctl_text(webhook, "fault"));
+    }
+    json_decref(answer);
+}

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* link_trust.c - connections follow the settings and the trust of their links, and the clock. */
+#include "host/link/link_conn.h"
+
+void
+link_host_set_options(struct link_host *host, const struct link_options *links, size_t count)
+{
+    host->config.links = links;
+    host->config.link_count = count;
+}
+
+const struct link_options *
+link_host_options(const struct link_host *host, struct span name)
+{
+    for (size_t i = 0; i < host->config.link_count; i++) {
+        if (span_is(name, host->config.links[i].name)) {
+            return &host->config.links[i];
+        }
+    }
+    return NULL;
+}
+
+const char *
+link_conn_link(const struct link_conn *conn)
+{
+    size_t link = tls_session_link(conn->ssl);
+    return link == SIZE_MAX ? "" : tls_context_settings(conn->tls)->links[link].name;
+}
+
+const struct tls_expiries *
+link_conn_expiries(const struct link_conn *conn)
+{
+    return tls_session_expiries(conn->ssl);
+}
+
+void
+link_host_set_tls(struct link_host *host, struct tls_context *tls)
+{
+    struct tls_context *before = host->tls;
+    struct reason reason;
+    host->tls = tls_context_ref(tls);
+    tls_context_unref(before);
+    LIST_EACH (link, &host->conns) {
+        struct link_conn *conn = CONTAINER_OF(link, struct link_conn, link);
+        if (conn->ssl == NULL || conn->state == LINK_CONN_CLOSING ||
+            conn->state == LINK_CONN_GONE) {
+            continue;
+        }
+        tls_context_unref(conn->tls);
+        conn->tls = tls_context_ref(tls);
+        enum tls_standing standing = tls_session_follow(conn->ssl, tls, &reason);
+        /* The engine ends the open connection of a removed link, and tells the far side why. */
+        if (standing == TLS_STANDING_DISTRUSTED ||
+            (standing == TLS_STANDING_NO_LINK && conn->state != LINK_CONN_OPEN)) {
+            link_conn_end(conn, reason.text);
+        }
+    }
+}
+
+void
+link_host_end_expired(struct link_host *host, struct now now,
+    void (*on_expired)(void *owner, const char *link), void *owner)
+{
+    LIST_EACH (link, &host->conns) {
+        struct link_conn *conn = CONTAINER_OF(link, struct link_conn, link);
+        struct instant *until = &conn->setup.expired_until;
+        if (conn->state != LINK_CONN_OPEN ||
+            tls_expiries_end(link_conn_expiries(conn)).ns > now.wall.ns) {
+            until->ns = 0;
+        } else if (until->ns == 0) {
+            *until = instant_after(now.mono, LINK_EXPIRED_GRACE_NS);
+            on_expired(owner, link_conn_link(conn));
+        } else if (instant_reached(*until, now.mono)) {
+            link_conn_end(conn,
+                "the peer's certificate, one of its issuers or a revocation list has expired");
+        }
+    }
+}
+
+void
+link_host_list_expiries(const struct link_host *host, tls_visit_expiry visit, void *owner)
+{
+    bool connected[LINK_LINKS_MAX] = { false };
+    CHECK(tls_context_settings(host->tls)->link_count <= LINK_LINKS_MAX);
+    /* The oldest connection of a link first: a newcomer counts once it has taken its place. */
+    LIST_EACH (item, &host->conns) {
+        const struct link_conn *conn = CONTAINER_OF(item, struct link_conn, link);
+        size_t link = conn->state == LINK_CONN_OPEN ? tls_session_link(conn->ssl) : SIZE_MAX;
+        if (link != SIZE_MAX && !connected[link]) {
+            connected[link] = true;
+            tls_expiries_list(link_conn_expiries(conn), link_conn_link(conn), true, visit, owner);
+        }
+    }
+    tls_context_list_expiries(host->tls, connected, visit, owner);
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tls_bundle.h - the authorities and revocation lists that one or more links trust. For host/tls only. */
+#ifndef HOST_TLS_TLS_BUNDLE_H
+#define HOST_TLS_TLS_BUNDLE_H
+
+#include "host/tls/tls_expiry.h"
+#include "host/tls/tls_files.h"
+
+struct tls_bundle {
+    size_t refs;
+    X509_STORE *store; /* NULL: it trusts nobody, because of */
+    struct reason fault;
+    STACK_OF(X509) * authorities;
+    STACK_OF(X509_CRL) * crls;            /* NULL: revocation is not checked */
+    uint8_t digest[SHA256_DIGEST_LENGTH]; /* of what is in the store */
+    struct wall next_start;   /* of the items that were not valid yet; .ns == INT64_MAX: none */
+    struct tls_expiries last; /* when these end, no peer can be verified any more */
+};
+
+/*
+ * `crl_file` may be NULL. An item that has expired concerns only the peers that depend on it; it is a fault only if all of its
+ * file have. NULL: no memory.
+ */
+MUST_CHECK struct tls_bundle *tls_bundle_read(
+    const char *ca_file, const char *crl_file, struct wall now);
+
+struct tls_bundle *tls_bundle_ref(struct tls_bundle *bundle);
+/* NULL is allowed. */
+void tls_bundle_unref(struct tls_bundle *bundle);
+
+/* Let items of `previous`, which came from the same files, stand in for those that are not valid yet. Before first use. */
+void tls_bundle_inherit(
+    struct tls_bundle *bundle, const struct tls_bundle *previous, struct wall now);
+
+/* Whether both trust the same. NULL is allowed. */
+bool tls_bundle_same(const struct tls_bundle *a, const struct tls_bundle *b);
+
+void tls_bundle_list(const struct tls_bundle *bundle, tls_visit visit, void *owner);
+
+/* Authorities that no other one in the bundle has issued. */
+size_t tls_bundle_root_count(const struct tls_bundle *bundle);
+
+/* What a peer has presented. */
+struct tls_presented {
+    X509 *certificate;
+    STACK_OF(X509) * chain;
+    bool is_client;
+};
+
+/*
+ * Verify at `now`; NULL: ignore all dates. X509_V_OK: *expiries has what ends first in the verified chain and among its
+ * revocation lists. Otherwise OpenSSL's error code.
+ */
+MUST_CHECK int tls_bundle_verify(const struct tls_bundle *bundle, const struct tls_presented *peer,
+    const struct wall *now, struct tls_expiries *expiries);
+
+#endif

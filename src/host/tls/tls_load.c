@@ -1,0 +1,327 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tls_load.c - from files to a context. Each file's fault stays with the links that use the file. */
+#include <stdlib.h>
+
+#include <openssl/err.h>
+
+#include "host/tls/tls_state.h"
+
+/* ---- Settings ---- */
+
+static bool
+copy_texts(struct tls_context *context, const char **const *texts, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (*texts[i] == NULL) {
+            continue;
+        }
+        char *copy = OPENSSL_strdup(*texts[i]);
+        if (copy == NULL || sk_OPENSSL_STRING_push(context->texts, copy) <= 0) {
+            OPENSSL_free(copy);
+            return false;
+        }
+        *texts[i] = copy;
+    }
+    return true;
+}
+
+static int
+compare_links(const void *a, const void *b)
+{
+    return span_compare(span_from_text(((const struct tls_link_settings *)a)->name),
+        span_from_text(((const struct tls_link_settings *)b)->name));
+}
+
+static bool
+copy_settings(struct tls_context *context, const struct tls_settings *from)
+{
+    struct tls_settings *to = &context->settings;
+    const char **const texts[] = { &to->cert_file, &to->key_file, &to->ca_file, &to->crl_file,
+        &to->identity, &to->federation, &to->bridge };
+    *to = *from;
+    to->identity = from->identity == NULL ? TLS_IDENTITY_DEFAULT : from->identity;
+    context->texts = sk_OPENSSL_STRING_new_null();
+    context->links = OPENSSL_zalloc((to->link_count + 1) * sizeof(*context->links));
+    context->link_settings = OPENSSL_zalloc((to->link_count + 1) * sizeof(*to->links));
+    to->links = context->link_settings;
+    bool done = context->texts != NULL && context->links != NULL && to->links != NULL &&
+                copy_texts(context, texts, COUNT_OF(texts));
+    for (size_t i = 0; done && i < to->link_count; i++) {
+        struct tls_link_settings *link = &context->link_settings[i];
+        const char **const of_link[] = { &link->name, &link->federation, &link->bridge,
+            &link->ca_file, &link->crl_file, &link->identity, &link->cert_file, &link->key_file };
+        *link = from->links[i];
+        CHECK(link->ca_file != NULL || to->ca_file != NULL);
+        context->links[i].settings = link;
+        done = copy_texts(context, of_link, COUNT_OF(of_link));
+    }
+    if (done) {
+        qsort(context->link_settings, to->link_count, sizeof(*to->links), compare_links);
+    }
+    return done;
+}
+
+static const char *
+ca_file_of(const struct tls_context *context, const struct tls_link *link)
+{
+    return link->settings->ca_file != NULL ? link->settings->ca_file : context->settings.ca_file;
+}
+
+static void
+note_start(struct tls_context *context, struct wall start)
+{
+    if (start.ns > context->read_at.ns && start.ns < context->next_start.ns) {
+        context->next_start = start;
+    }
+}
+
+/* ---- Own certificates ---- */
+
+/* A far bridge can expect such a name as the `identity` of its link. */
+static bool
+has_uri_or_dns_name(const X509 *certificate)
+{
+    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+    bool found = false;
+    for (int i = 0; !found && i < sk_GENERAL_NAME_num(names); i++) {
+        int type = sk_GENERAL_NAME_value(names, i)->type;
+        found = type == GEN_URI || type == GEN_DNS;
+    }
+    GENERAL_NAMES_free(names);
+    return found;
+}
+
+static bool
+check_own_name(const struct tls_settings *settings, const char *cert_file, struct tls_own *own)
+{
+    struct tls_identity identity;
+    struct reason why;
+    const X509 *certificate = SSL_CTX_get0_certificate(own->ssl);
+    if (settings->federation == NULL) {
+        return true;
+    }
+    enum tls_identity_result result = tls_identify(
+        settings->identity, certificate, span_from_text(settings->federation), &identity, &why);
+    own->is_named = result == TLS_IDENTITY_OK;
+    if (!own->is_named && (result != TLS_IDENTITY_NONE || !has_uri_or_dns_name(certificate))) {
+        reason_set(&own->fault,
+            "%s: %s; other bridges would refuse it: issue a certificate whose URI names "
+            "federation %s",
+            cert_file, why.text, settings->federation);
+        return false;
+    }
+    if (own->is_named && settings->bridge != NULL &&
+        strcmp(settings->bridge, identity.bridge) != 0) {
+        reason_set(&own->fault,
+            "%s: certificate names bridge %s, but bridge.name is %s; other bridges would refuse "
+            "it: issue a certificate for %s, or change bridge.name and restart",
+            cert_file, reason_escape(span_from_text(identity.bridge)).text, settings->bridge,
+            settings->bridge);
+        return false;
+    }
+    return true;
+}
+
+static void
+note_if_early(struct tls_context *context, const X509 *certificate, const char *cert_file,
+    struct tls_own *own)
+{
+    struct wall start = tls_files_time(X509_get0_notBefore(certificate));
+    if (start.ns > context->read_at.ns) {
+        own->is_early =
+            !tls_files_judge_dates(certificate, cert_file, context->read_at, &own->fault);
+        note_start(context, start);
+    }
+}
+
+static void
+read_own(
+    struct tls_context *context, const char *cert_file, const char *key_file, struct tls_own *own)
+{
+    STACK_OF(X509) *chain = NULL;
+    own->ssl = tls_session_make_context();
+    if (own->ssl == NULL) {
+        reason_set(&own->fault, "TLS 1.3 cannot be set up: %s",
+            ERR_reason_error_string(ERR_peek_last_error()));
+        ERR_clear_error();
+        return;
+    }
+    if (!tls_files_use_certificate(own->ssl, cert_file, key_file, context->read_at, &own->fault) ||
+        !check_own_name(&context->settings, cert_file, own)) {
+        SSL_CTX_free(own->ssl);
+        own->ssl = NULL;
+        return;
+    }
+    tls_list_own_chain(own->ssl, tls_expiries_keep_first, &own->expiries);
+    note_if_early(context, SSL_CTX_get0_certificate(own->ssl), cert_file, own);
+    (void)SSL_CTX_get0_chain_certs(own->ssl, &chain);
+    for (int i = 0; i < sk_X509_num(chain); i++) {
+        note_if_early(context, sk_X509_value(chain, i), cert_file, own);
+    }
+}
+
+/* ---- Contexts ---- */
+
+/* Links with the same files share one bundle. false: no memory. */
+static bool
+read_link(struct tls_context *context, struct tls_link *link)
+{
+    const struct tls_link_settings *settings = link->settings;
+    if (settings->cert_file != NULL) {
+        link->own = OPENSSL_zalloc(sizeof(*link->own));
+        if (link->own == NULL) {
+            return false;
+        }
+        read_own(context, settings->cert_file, settings->key_file, link->own);
+    }
+    if (settings->ca_file == NULL && settings->crl_file == NULL) {
+        return true;
+    }
+    for (const struct tls_link *other = context->links; other < link; other++) {
+        if (tls_same_text(other->settings->ca_file, settings->ca_file) &&
+            tls_same_text(other->settings->crl_file, settings->crl_file)) {
+            link->bundle = tls_bundle_ref(other->bundle);
+            return true;
+        }
+    }
+    link->bundle = tls_bundle_read(ca_file_of(context, link), settings->crl_file, context->read_at);
+    if (link->bundle != NULL) {
+        note_start(context, link->bundle->next_start);
+    }
+    return link->bundle != NULL;
+}
+
+static void
+find_mixed_trust(struct tls_context *context)
+{
+    for (size_t i = 0; i < context->settings.link_count; i++) {
+        const struct tls_link *link = &context->links[i];
+        const struct tls_link *first = context->links;
+        while (!tls_same_text(ca_file_of(context, first), ca_file_of(context, link))) {
+            first++;
+        }
+        size_t count = tls_same_text(first->settings->federation, link->settings->federation)
+                           ? 0
+                           : tls_bundle_root_count(tls_bundle_of(context, link));
+        if (count > 1) {
+            reason_set(&context->mixed_trust,
+                "federations %s and %s share the %zu authorities of %s: each of them can issue a "
+                "certificate for either",
+                first->settings->federation, link->settings->federation, count,
+                ca_file_of(context, link));
+            return;
+        }
+    }
+}
+
+static struct tls_context *
+read_context(const struct tls_settings *settings, struct wall now)
+{
+    struct tls_context *context = OPENSSL_zalloc(sizeof(*context));
+    if (context == NULL) {
+        return NULL;
+    }
+    context->refs = 1;
+    context->read_at = now;
+    context->next_start.ns = INT64_MAX;
+    bool done = copy_settings(context, settings);
+    if (done && settings->ca_file != NULL) {
+        context->bundle = tls_bundle_read(settings->ca_file, settings->crl_file, now);
+        done = context->bundle != NULL;
+    }
+    for (size_t i = 0; done && i < settings->link_count; i++) {
+        done = read_link(context, &context->links[i]);
+    }
+    if (!done) {
+        tls_context_unref(context);
+        return NULL;
+    }
+    if (context->bundle != NULL) {
+        context->bundle_fault = context->bundle->fault;
+        note_start(context, context->bundle->next_start);
+    }
+    read_own(context, settings->cert_file, settings->key_file, &context->own);
+    find_mixed_trust(context);
+    return context;
+}
+
+static bool
+can_serve(const struct tls_context *context)
+{
+    bool has_trust = context->bundle == NULL || context->bundle->store != NULL;
+    for (size_t i = 0; i < context->settings.link_count; i++) {
+        has_trust = has_trust || context->links[i].bundle != NULL;
+    }
+    return has_trust && context->own.ssl != NULL;
+}
+
+struct tls_context *
+tls_context_create(const struct tls_settings *settings, struct wall now, struct reason *reason)
+{
+    CHECK(settings->cert_file != NULL);
+    CHECK(settings->key_file != NULL);
+    const char *fault = settings->identity == NULL
+                            ? NULL
+                            : tls_identity_pattern_fault(span_from_text(settings->identity));
+    if (fault != NULL) {
+        reason_set(reason, "identity pattern %s %s", settings->identity, fault);
+        return NULL;
+    }
+    struct tls_context *context = read_context(settings, now);
+    if (context == NULL) {
+        reason_set(reason, "out of memory for TLS");
+    } else if (!can_serve(context)) {
+        *reason = context->own.ssl == NULL ? context->own.fault : context->bundle_fault;
+        tls_context_unref(context);
+        return NULL;
+    }
+    return context;
+}
+
+struct tls_context *
+tls_context_reread(const struct tls_context *context, struct wall now)
+{
+    return read_context(&context->settings, now);
+}
+
+/* ---- Taking the place of another ---- */
+
+static void
+inherit_own(struct tls_own *own, const struct tls_own *previous)
+{
+    bool is_better =
+        previous->ssl != NULL && (own->ssl == NULL || (own->is_early && !previous->is_early));
+    if (is_better) {
+        struct reason fault = own->fault;
+        CHECK(SSL_CTX_up_ref(previous->ssl) == 1);
+        SSL_CTX_free(own->ssl);
+        *own = *previous;
+        own->fault = fault;
+    }
+}
+
+void
+tls_context_inherit(struct tls_context *context, const struct tls_context *previous)
+{
+    const struct tls_settings *settings = &context->settings;
+    inherit_own(&context->own, &previous->own);
+    if (context->bundle != NULL && tls_same_text(settings->ca_file, previous->settings.ca_file)) {
+        tls_bundle_inherit(context->bundle, previous->bundle, context->read_at);
+        if (context->bundle->store == NULL &&
+            tls_same_text(settings->crl_file, previous->settings.crl_file)) {
+            tls_bundle_unref(context->bundle);
+            context->bundle = tls_bundle_ref(previous->bundle);
+        }
+    }
+    for (size_t i = 0; i < settings->link_count; i++) {
+        struct tls_link *link = &context->links[i];
+        const struct tls_link *before = tls_link_like(previous, link);
+        if (before != NULL && link->own != NULL) {
+            inherit_own(link->own, tls_own_of(previous, before));
+        }
+        if (before != NULL && link->bundle != NULL &&
+            tls_same_text(ca_file_of(context, link), ca_file_of(previous, before))) {
+            tls_bundle_inherit(link->bundle, tls_bundle_of(previous, before), context->read_at);
+        }
+    }
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tls_state.h - a context from the inside. For host/tls only. */
+#ifndef HOST_TLS_TLS_STATE_H
+#define HOST_TLS_TLS_STATE_H
+
+#include <string.h>
+
+#include "host/tls/tls.h"
+#include "host/tls/tls_bundle.h"
+
+/* An own certificate with its key. */
+struct tls_own {
+    SSL_CTX *ssl;        /* NULL: none */
+    struct reason fault; /* of the files; "": none */
+    bool is_early;       /* `ssl` is not valid yet */
+    bool is_named;       /* by the identity pattern */
+    struct tls_expiries expiries;
+};
+
+struct tls_link {
+    const struct tls_link_settings *settings;
+    struct tls_bundle *bundle; /* NULL: the shared one */
+    struct tls_own *own;       /* likewise */
+};
+
+struct tls_context {
+    size_t refs;
+    struct tls_settings settings;
+    struct tls_link_settings *link_settings;
+    STACK_OF(OPENSSL_STRING) * texts; /* of the settings */
+    struct wall read_at;
+    struct wall next_start;
+    struct tls_own own;
+    struct tls_bundle *bundle; /* NULL: there is no shared ca_file */
+    struct reason bundle_fault;
+    struct reason mixed_trust; /* tls_context_mixes_trust() */
+    struct tls_link *links;    /* as settings.links */
+};
+
+/* What counts for a link; `link` may be NULL. */
+static inline const struct tls_bundle *
+tls_bundle_of(const struct tls_context *context, const struct tls_link *link)
+{
+    return link != NULL && link->bundle != NULL ? link->bundle : context->bundle;
+}
+
+static inline const struct tls_own *
+tls_own_of(const struct tls_context *context, const struct tls_link *link)
+{
+    return link != NULL && link->own != NULL ? link->own : &context->own;
+}
+
+/* tls.c. NULL: there is no such link. */
+const struct tls_link *tls_link_named(const struct tls_context *context, struct span name);
+
+/* tls.c: the link with the name and the far side of `other`, which is of another context. NULL: none. */
+const struct tls_link *tls_link_like(
+    const struct tls_context *context, const struct tls_link *other);
+
+/* Either may be NULL. */
+static inline bool
+tls_same_text(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+/* tls_session.c: a context with the rules and callbacks of a link. NULL: OpenSSL's error queue says why. */
+MUST_CHECK SSL_CTX *tls_session_make_context(void);
+
+/* tls_session.c: whom a certificate names by `pattern`. Unless the result is TLS_IDENTITY_OK, *reason is set. */
+MUST_CHECK enum tls_identity_result tls_identify(const char *pattern, const X509 *certificate,
+    struct span expected, struct tls_identity *identity, struct reason *reason);
+
+#endif

@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Trust belongs to a link: its authorities, revocations and identity, also while files change and time passes."""
+import os
+
+import tls_peer
+from authority import DAY, Authority
+from partners import PartnersCase
+from world import await_that, free_port
+
+UNKNOWN = "does not trust the authority of our certificate"
+ISTIO = "spiffe://cluster.local/ns/mpreg/sa/bridge"
+
+
+class TrustOfLinks(PartnersCase):
+    def test_another_links_authority_neither_opens_nor_replaces_nor_resumes(self):
+        self.ca["ap"].issue("eu-1", "forged")
+        hub = self.hub(self.link("eu"), self.link("ap", ca_file=None), tls={"ca_file": "ap-ca.pem"})
+        self.await_reason(self.partner("eu-1", "forged"), "us", UNKNOWN)
+        eu = self.partner("eu-1")
+        hub.await_link("eu")
+        self.assertIsInstance(tls_peer.dial(self.world, self.port, "forged"), OSError)
+        self.assert_undisturbed(hub, "eu")
+        self.ca["ap"].issue("eu-1")  # the process that holds the session tries to resume it with this
+        eu.await_fact("link.refused", reason=UNKNOWN)
+        self.assertEqual(hub.metric("mpreg_link_resumes_total"), 0)
+
+    def test_a_dial_trusts_only_its_own_link(self):
+        self.ca["ap"].issue("us-1")
+        self.hub(self.link("eu"))
+        links = [self.link(name, accept=None, connect=f"127.0.0.1:{port}") for name, port in (("us", self.port), ("ap", free_port()))]
+        self.await_reason(self.bridge("eu-1", links, tls={"ca_file": "ap-ca.pem"}), "us", "certificate verify failed")
+
+    def test_replicas_and_two_meshes_share_one_identity(self):
+        self.ca["us"].issue("us-1", names="DNS:bridge.us.example")
+        for name in ("eu", "ap"):
+            self.ca[name].issue(f"{name}-mesh", names=f"URI:{ISTIO}")
+        hub = self.hub(self.link("ap", identity=ISTIO), *(self.link(name, bridge=name, identity=ISTIO) for name in ("eu-1", "eu-2")))
+        us = {"identity": "Bridge.US.example"}
+        self.await_reason(self.partner("eu-1", "ap-mesh", **us), "us", UNKNOWN)
+        self.await_reason(self.partner("eu-1", **us), "us", f"does not have the name {ISTIO}")
+        self.await_reason(self.partner("eu-1", "eu-mesh", identity="other.example"), "us", "does not have the name other.example")
+        for name, link in (("eu-1", "eu-1"), ("eu-2", "eu-2"), ("ap-7", "ap")):
+            partner = self.partner(name, f"{name[:2]}-mesh", **us)
+            hub.await_link(link)
+            partner.await_link("us")
+            self.assertEqual((hub.link(link)["far_bridge"], partner.link("us")["far_bridge"]), (name, "us-1"))
+
+    def test_a_link_presents_its_own_certificate_in_both_roles(self):
+        self.ca["eu"].issue("us-1", "for-eu")
+        self.ca["us"].issue("eu-1", "for-us")
+        hub = self.hub(self.link("eu", ca_file="us-ca.pem", cert_file="for-eu.pem", key_file="for-eu.key"), self.link("ap"))
+        self.partner("eu-1", ca_file="eu-ca.pem", cert_file="for-us.pem", key_file="for-us.key").await_link("us")
+        self.partner("ap-1").await_link("us")
+        self.ca["eu"].issue("us-1", "for-eu")
+        await_that("the session moves", lambda: hub.metric("mpreg_link_resumes_total", link="eu"))
+        self.assertEqual(hub.metric("mpreg_link_resumes_total", link="ap"), 0)
+
+    def test_bad_files_take_down_their_link_alone(self):
+        hub = self.hub(self.link("eu"), self.link("ap", ca_file="missing.pem"))
+        hub.await_fact("certificate.refused", link="^ap$", reason="missing.pem cannot be read")
+        self.partner("eu-1").await_link("us")
+        self.await_reason(self.partner("ap-1"), "us", UNKNOWN)
+        self.assertRegex(self.world.ctl("doctor", hub.config_file).stdout, r"failed +link ap: authority file")
+        self.assertIn("of link ap are not in use", self.world.ctl("--admin", hub.admin_url, "cert", "show").stdout)
+        self.world.write("missing.pem", self.ca["ap"].text())
+        self.reload(hub)
+        hub.await_link("ap")
+        self.world.write("missing.pem", "damaged")
+        self.assertIn("link 'ap': authority file", self.reload(hub))
+        self.await_reason(hub, "ap", "trusts no certificate")
+        self.assert_undisturbed(hub, "eu")
+
+    def test_a_revocation_counts_beside_an_expired_list_and_a_bad_own_certificate(self):
+        stale = self.ca["ap"].make_list(-DAY, -60)
+        self.world.write("all.pem", self.ca["eu"].text() + self.ca["ap"].text())
+        self.world.write("all.crl", stale + self.ca["eu"].make_list())
+        hub = self.hub(self.link("eu", ca_file=None), self.link("ap", ca_file=None), tls={"ca_file": "all.pem", "crl_file": "all.crl"})
+        hub.await_fact("certificate.shared_trust", reason="ap and eu share the 2 authorities")
+        self.assertRegex(self.world.ctl("doctor", hub.config_file).stdout, "warning +federations ap and eu share")
+        self.partner("eu-1").await_link("us")
+        self.assertIsInstance(tls_peer.dial(self.world, self.port, "ap-1"), OSError)
+        os.remove(self.world.path("us-1.key"))
+        self.ca["eu"].revoke("eu-1")
+        self.world.write("all.crl", stale + self.ca["eu"].make_list())
+        self.await_reason(hub, "eu", "certificate revoked")
+
+    def test_a_reload_changes_one_of_1024_links(self):
+        others = [self.link(f"p{i}", federation=f"p{i}", ca_file=self.world.write(f"p{i}.pem", self.ca["ap"].text())) for i in range(1022)]
+        hub = self.hub(self.link("eu"), self.link("ap"), *others)
+        partners = {name: self.partner(f"{name}-1") for name in ("eu", "ap")}
+        for partner in partners.values():
+            partner.await_link("us")
+        hub.config["links"][1]["ca_file"] = "eu-ca.pem"
+        self.reload(hub)
+        self.await_reason(partners["ap"], "us", UNKNOWN)
+        self.assert_undisturbed(hub, "eu")
+        self.assertEqual(len(hub.get_json("/v1/certificates")["certificates"]), 1025)
+
+    def test_a_reload_cannot_set_certificate_and_running_name_at_odds(self):
+        hub = self.hub(self.link("eu"))
+        self.ca["us"].issue("us-2")
+        hub.config["bridge"]["name"] = "us-2"
+        hub.config["tls"] = {"cert_file": "us-2.pem", "key_file": "us-2.key"}
+        self.assertIn("runs as us-1 of us until it is restarted", self.reload(hub, 1))
+        self.partner("eu-1").await_link("us")
+
+    def test_accept_false_refuses_and_an_absent_key_warns(self):
+        hub = self.hub(self.link("eu", accept=None, connect=f"127.0.0.1:{free_port()}"))
+        eu = self.partner("eu-1")
+        hub.await_link("eu")
+        hub.await_fact("link.accept_missing", link="^eu$")
+        hub.config["links"][0]["accept"] = False
+        self.assertIn("links[eu].accept", self.reload(hub))
+        self.await_reason(eu, "us", "accept: false")
+        self.assertNotEqual(hub.link("eu")["state"], "up")
+
+
+class TrustOverTime(PartnersCase):
+    def test_what_is_not_valid_yet_comes_into_use_by_itself(self):
+        self.ca["eu"].make_list()
+        hub = self.hub(self.link("eu", crl_file="eu-ca.crl"), self.link("ap"))
+        self.ca["eu"].revoke("eu-1")
+        self.ca["eu"].make_list(start=DAY)
+        self.ca["us"].issue("us-1", start=DAY)
+        self.assertIn("is not valid before", self.reload(hub))
+        self.partner("eu-1").await_link("us")  # by the certificate and the list before
+        self.ca["eu"].make_list(start=3)
+        self.ca["us"].issue("us-1", start=3, end=100 * DAY)
+        self.ca["ap"].issue("ap-1", start=3)
+        self.reload(hub)
+        self.partner("ap-1").await_link("us")
+        hub.await_fact("certificate.renewed", days_left="^99$")
+        hub.await_fact("link.rejected", reason="certificate revoked")
+
+    def test_an_expired_intermediate_closes_its_link_and_healthy_chains_raise_no_alarm(self):
+        old = Authority(self.world, "old", end=DAY)
+        self.world.write("both.pem", old.text() + self.ca["ap"].text())
+        self.ca["ap"].issue("ap-1", start=-1800, end=1800)
+        hub = self.hub(self.link("eu"), self.link("ap", ca_file="both.pem"))
+        self.partner("ap-1").await_link("us")
+        self.assertEqual(hub.get_json("/v1/certificates")["ending"], [])
+        self.assertEqual(self.world.ctl("--admin", hub.admin_url, "cert", "show").returncode, 0)
+        Authority(self.world, "brief", self.ca["eu"], end=5).issue("eu-1")
+        self.partner("eu-1")
+        hub.await_fact("certificate.expires", link="^eu$", kind="^authority$", name="brief")
+        self.assertEqual([(one["link"], one["name"]) for one in hub.get_json("/v1/certificates")["ending"]], [("eu", "CN=brief")])
+        hub.await_fact("link.rejected", reason="certificate has expired")  # it was asked to dial again
+        await_that("the link closes", lambda: hub.link("eu")["state"] != "up")
+        self.assertEqual(hub.facts("certificate.expires", link="^ap$"), [])
+        self.assert_undisturbed(hub, "ap")
