@@ -83,7 +83,9 @@ run_node(struct daemon *daemon, const struct config_node *config, struct service
     LOG_INFO(log, "node.ready", LOG_TEXT("url", config->node.advertise.text),
         LOG_TEXT("listen", config->node.listen.text),
         LOG_TEXT("cluster_id", config->node.cluster_id),
-        LOG_TEXT("admin", daemon_url("http://", &config->admin.listen).text),
+        LOG_TEXT("admin", daemon_url(config->admin.tls.cert_file == NULL ? "http://" : "https://",
+                              &config->admin.listen)
+                              .text),
         LOG_TEXT("monitoring", daemon_url("http://", &config->monitoring.listen).text),
         LOG_U64("functions", config->function_count), LOG_U64("workers", config->worker_count));
     return runtime_run(daemon->runtime);
@@ -121,7 +123,6 @@ open_and_run(struct daemon *daemon, const struct config_node *config, const char
         .admin = { .program = PROGRAM,
             .started = daemon->started,
             .config = &config->admin,
-            .token = config->admin.token,
             .runtime = daemon->runtime,
             .source = admin_runtime_source(daemon->runtime) },
     };
@@ -140,7 +141,7 @@ open_and_run(struct daemon *daemon, const struct config_node *config, const char
     int code =
         create_service(&settings, &service) ? run_node(daemon, config, &service) : APP_FAILED;
     admin_history_free(&admin.history);
-    monitor_past_free(&admin.monitor.monitor.past);
+    admin_monitor_free(&admin.monitor);
     node_free(service.node);
     node_settings_free(service.settings);
     return code;

@@ -144,9 +144,13 @@ node_settings_watch(struct node_settings *settings)
 {
     const struct config_node *config = current(settings);
     const struct runtime_hangup change = { .owner = settings, .handle = on_file_change };
-    const char *const files[] = { settings->config.path, config->admin.token_file };
-    return daemon_watch(
-        settings->config.daemon, files, config->watch_files ? COUNT_OF(files) : 0, &change);
+    const char *files[2 + CONFIG_TOKENS_MAX] = { settings->config.path, config->admin.token_file };
+    for (size_t i = 0; i < config->admin.token_count; i++) {
+        files[2 + i] = config->admin.tokens[i].file;
+    }
+
+    return daemon_watch(settings->config.daemon, files,
+        config->watch_files ? 2 + config->admin.token_count : 0, &change);
 }
 
 /* ---- All of it ---- */

@@ -92,6 +92,8 @@ static const struct yaml_key file_keys[] = {
     YAML_GROUP(struct config_node, log, &config_log_shape, "log"),
     YAML_SIZE(struct config_node, memory_max, "memory_max", .fallback = CONFIG_MEMORY_DEFAULT_TEXT,
         .min = CONFIG_MEMORY_MIN, .on_reload = YAML_LIVE),
+    YAML_DURATION(struct config_node, leave_time_ns, "leave_time", .fallback = "0s",
+        .max = 600 * SEC_NS, .on_reload = YAML_LIVE),
     YAML_BOOLEAN(struct config_node, watch_files, "watch_files", .on_reload = YAML_LIVE),
 };
 static const struct yaml_stray file_strays[] = {
@@ -475,6 +477,7 @@ config_node_engine(const struct config_node *config, struct node_config *engine)
         .functions = functions,
         .function_count = (uint32_t)config->function_count,
         .request_timeout_ns = NODE_REQUEST_TIMEOUT_NS,
+        .leave_time_ns = config->leave_time_ns,
         .memory_max = config->memory_max,
     };
     if (functions == NULL || !config_cluster_member(&config->node, config->doc, &engine->member) ||

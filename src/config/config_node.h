@@ -77,6 +77,7 @@ struct config_node {
     struct config_monitoring monitoring;
     struct config_log log;
     uint64_t memory_max;
+    uint64_t leave_time_ns;
     bool watch_files; /* when any file changes, everything is read again */
     /* Made by the loader. */
     struct yaml_doc *doc; /* what everything borrows from */

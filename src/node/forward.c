@@ -132,8 +132,8 @@ forward_to(const struct forwarding *forwarding, const struct node_key *to, uint6
 }
 
 static struct span
-compose_error(
-    struct node *node, enum forward_result result, struct span function, struct span cluster_id)
+compose_error(struct node *node, enum forward_result result, struct span function,
+    struct span cluster_id, bool says_not_run)
 {
     buf_reset(&node->out);
     struct json_writer writer = json_write_into(&node->out);
@@ -146,6 +146,9 @@ compose_error(
     if (results[result].reason != NULL) {
         message_write_text(&writer, "target_cluster", cluster_id);
         message_write_text(&writer, "reason", span_from_text(results[result].reason));
+    }
+    if (says_not_run) {
+        json_write_part(&writer, SPAN(",\"details\":{\"executed\":false}"), true);
     }
     json_end_object(&writer);
     return node_composed(node);
@@ -172,7 +175,8 @@ forward_call(
         LOG_DEBUG(node->log, "call.not_forwarded", LOG_SPAN("function", request->command),
             LOG_SPAN("peer", incoming->from_url), LOG_SPAN("node", to.node_id),
             LOG_TEXT("reason", results[result].name));
-        *error = compose_error(node, result, request->command, to.cluster_id);
+        *error = compose_error(node, result, request->command, to.cluster_id,
+            member_runs_exactly(node->member, incoming->from_url));
     }
     return result == FORWARD_SENT;
 }

@@ -336,16 +336,20 @@ note_congestion(struct node *node, const struct event *event)
 /* Stopping. */
 
 static void
-begin_draining(struct node *node)
+begin_draining(struct node *node, bool at_once)
 {
     if (node->life != NODE_SERVING) {
         return;
     }
+    uint64_t leave_ns =
+        !at_once && member_has_servers(node->member) ? node->config.leave_time_ns : 0;
     LOG_INFO(node->log, "node.draining", LOG_U64("requests", node->stats.requests_open),
-        LOG_MS("at_most_ms", NODE_DRAIN_NS));
+        LOG_MS("at_most_ms", leave_ns + NODE_DRAIN_NS));
     node->life = NODE_DRAINING;
-    node->life_until = instant_after(node->now.mono, NODE_DRAIN_NS);
+    node->serve_until = instant_after(node->now.mono, leave_ns);
+    node->life_until = instant_after(node->serve_until, NODE_DRAIN_NS);
     member_retire(node->member, node->now, &node->actions);
+    member_announce_stop(node->member, 0, node->now, &node->actions);
 }
 
 static void
@@ -375,7 +379,9 @@ live_on(struct node *node)
 {
     bool due = instant_reached(node->life_until, node->now.mono);
     bool idle = node->stats.requests_open == 0 && list_empty(&node->served);
-    if (node->life == NODE_DRAINING && (due || idle)) {
+    if (node->life == NODE_DRAINING &&
+        (due || (idle && instant_reached(node->serve_until, node->now.mono) &&
+                    member_peers_stopped(node->member, node->now)))) {
         leave(node);
         due = false;
     }
@@ -423,7 +429,7 @@ handle(struct node *node, const struct event *event)
         member_flush(node->member, node->now, &node->actions);
         break;
     case EVENT_STOP:
-        begin_draining(node);
+        begin_draining(node, event->for_good);
         break;
     }
 }
@@ -473,6 +479,9 @@ node_deadline(const struct node *node, struct now now)
     at = instant_earlier(at, request_held_until(node));
     at = instant_earlier(at, node->discovery.due);
     at = instant_earlier(at, node->worker_up_at);
+    if (!instant_reached(node->serve_until, node->now.mono)) {
+        at = instant_earlier(at, node->serve_until);
+    }
     return instant_earlier(at, node->life_until);
 }
 

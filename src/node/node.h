@@ -57,7 +57,8 @@ struct node_config {
     const struct node_function *functions;
     uint32_t function_count;
     uint64_t request_timeout_ns; /* NODE_REQUEST_TIMEOUT_NS but in tests */
-    size_t memory_max;           /* bytes that the engine may use */
+    uint64_t leave_time_ns; /* after EVENT_STOP, serve this long if a reference server is a peer */
+    size_t memory_max;      /* bytes that the engine may use */
 };
 
 struct node;
@@ -68,7 +69,7 @@ MUST_CHECK struct node *node_create(
 void node_free(struct node *node);
 
 /*
- * Between two steps: other functions, seeds and another memory_max; the rest of `config` is not looked at. Functions that are
+ * Between two steps: other functions, seeds, leave_time_ns and memory_max; the rest of `config` is not looked at. Functions that are
  * gone are withdrawn, and their calls end as they would. From then on nothing of the functions and seeds before is looked
  * at. false: no memory, and nothing has changed.
  */

@@ -95,7 +95,8 @@ struct node {
 
     bool reconfigured; /* the next step is due at once */
     enum node_life life;
-    struct instant life_until; /* of DRAINING and LEAVING */
+    struct instant life_until;  /* of DRAINING and LEAVING */
+    struct instant serve_until; /* of DRAINING: the end of leave_time */
     struct node_stats stats;
 };
 

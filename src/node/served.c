@@ -3,6 +3,7 @@
 #include "node/served.h"
 
 #include "node/forward.h"
+#include "node/request/route.h"
 #include "node/services.h"
 
 static void
@@ -84,6 +85,9 @@ served_begin(struct node *node, const struct member_incoming *incoming, struct m
 {
     const struct fabric_request *request = &incoming->request;
     const struct service *service = incoming->context;
+    if (service == NULL && incoming->query != NULL && node->life == NODE_DRAINING) {
+        service = route_find_retired(node, incoming->query);
+    }
     if (service == NULL) {
         forward(node, incoming, back);
         return;

@@ -49,6 +49,7 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
         .items = items,
         .seen = seen,
         .next_ticket = 1,
+        .former_withdrawn = !text_list_has(&config->capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE)),
     };
     member->config.hops_max = config->hops_max > 0 ? config->hops_max : MEMBER_HOPS_DEFAULT;
     seen_init(seen, hash_key);
@@ -65,6 +66,7 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
     list_init(&member->taken_back_items);
     list_init(&member->snapshots);
     list_init(&member->pools);
+    list_init(&member->former);
     arena_init(&member->unavailable_memory, mem);
     member_init_owed(member);
     return member;
@@ -118,6 +120,7 @@ start(struct member *member, struct now now)
 {
     member->started = true;
     member->started_at = now.mono;
+    member->started_wall = now.wall;
     member->status_at = instant_after(now.mono, MEMBER_STATUS_NS);
     member->describe_at = now.mono;
     mark_seeds(member);
@@ -195,6 +198,7 @@ tick(struct member *member, struct now now, struct actions *actions)
             member->describe = true;
         }
         statuses_due(member, now, actions);
+        member_stop_due(member, now, actions);
         member_dial_due(member, now, actions);
         member_snapshot_due(member, now, actions);
     }
@@ -278,6 +282,9 @@ member_deadline(const struct member *member, struct now now)
         return at;
     }
     at = instant_earlier(at, instant_earlier(member->status_at, member->describe_at));
+    if (member->stopping) {
+        at = instant_earlier(at, member_stop_deadline(member, now));
+    }
     at = instant_earlier(at, first_of(&member->refreshes));
     at = instant_earlier(at, first_of(&member->item_refreshes));
     if (!list_empty(&member->untold) || !list_empty(&member->taken_back) ||
@@ -329,7 +336,10 @@ static bool
 has_seed(const struct member *member)
 {
     for (uint32_t i = 0; i < member->config.seeds.count; i++) {
-        if (!span_equal(member->config.seeds.items[i], member->config.url)) {
+        const struct roster_node *seed =
+            roster_find(&member->roster, member->config.seeds.items[i]);
+        bool only_us = seed != NULL && seed->surveyed;
+        if (!only_us && !span_equal(member->config.seeds.items[i], member->config.url)) {
             return true;
         }
     }

@@ -98,6 +98,7 @@ struct member_incoming {
     struct span federation; /* for which a bridge of our cluster calls; else empty */
     void *
         context; /* of the offer that it asks for; NULL: we do not offer it, or it is for another node */
+    const struct catalog_query *query; /* what it asks of us; NULL: it is for another node */
     struct instant deadline;
 };
 
@@ -168,7 +169,23 @@ struct instant member_deadline(const struct member *member, struct now now);
 /* Take back everything that is offered; calls under way are still answered. */
 void member_retire(struct member *member, struct now now, struct actions *actions);
 
-/* Retire, say goodbye, close all connections, dial no more. */
+/*
+ * Tell peers that we stop, after all withdrawals have been sent. With grace_ns > 0 it is a restart: our own members keep our
+ * offers, send us no new call, and wait that long after the close for the next process.
+ */
+void member_announce_stop(
+    struct member *member, uint64_t grace_ns, struct now now, struct actions *actions);
+
+/* After that: no call is on its way to us, as far as can be known. member_deadline() covers the change. */
+bool member_peers_stopped(const struct member *member, struct now now);
+
+/* A reference server is connected; it may use a cached route for 30 s after a withdrawal. */
+bool member_has_servers(const struct member *member);
+
+/* A bridge has made its offers: withdraw those of its previous process that peers still have. */
+void member_withdraw_former(struct member *member);
+
+/* Retire and say goodbye unless a restart was announced; close all connections, dial no more. */
 void member_leave(struct member *member, struct now now, struct actions *actions);
 
 /* Offer a function, or change the tags, scope or context of one already offered. */
@@ -325,6 +342,15 @@ void *member_find_offer(
  * Known once the node has been met; look again upon `reached`.
  */
 bool member_runs_exactly(const struct member *member, struct span node_id);
+
+/* Whether the node has announced a restart, and is still awaited. It is then member_connecting(). */
+bool member_is_restarting(const struct member *member, struct span node_id);
+
+/* Whether a call could reach the entry's node now, and its worker is not known to be down. */
+bool member_is_usable(const struct member *member, const struct catalog_entry *entry);
+
+/* Whether the body of MEMBER_FAILED says that the call did not run. */
+bool member_error_did_not_run(struct member *member, struct span error);
 
 /* By its descriptor. */
 bool member_is_bridge(const struct member *member, struct span node_id);

@@ -222,6 +222,20 @@ handle(struct member *member, struct peer *peer, const struct received *received
 {
     enum isolation_reason reason;
     struct peer_circumstances circumstances = circumstances_of(member, &received->claim, now);
+    const struct peer_claim *claim = &received->claim;
+    if (claim->kind == ENVELOPE_STATUS &&
+        (peer->state == PEER_FRESH || peer->state == PEER_GREETING)) {
+        if (span_equal(claim->url, member->config.url) &&
+            span_equal(claim->instance_id, member->config.instance_id)) {
+            member_met_self(member, peer, now, actions);
+            return;
+        }
+        /* Whoever answers our newest dial to a URL has it. */
+        circumstances.url_taken =
+            circumstances.url_taken &&
+            !(peer->dialed &&
+                roster_find(&member->roster, claim->url)->dial_ticket == peer->dial_ticket);
+    }
     switch (peer_judge(peer, &received->claim, &circumstances, &reason)) {
     case PEER_WELCOME:
         welcome(member, peer, received, now, actions);
@@ -254,6 +268,10 @@ handle(struct member *member, struct peer *peer, const struct received *received
         member_refuse_call(member, peer, &received->fabric, now, actions);
         break;
     case PEER_REFUSED:
+        if (reason == ISOLATION_URL_TAKEN) {
+            member_doubt(member, claim->url, now);
+        }
+
         member_refuse(member, peer, reason, &received->claim, received->envelope.u, actions);
         break;
     }

@@ -104,3 +104,20 @@ member_own_hearing(struct now now)
 {
     return (struct catalog_hearing){ .at = now.mono, .clock = now.wall };
 }
+
+void
+member_tell_reached(struct member *member, const struct roster_node *node)
+{
+    if (member->events.reached != NULL) {
+        member->events.reached(member->events.owner, peer_text_span(&node->url));
+    }
+}
+
+void
+member_send_notice(struct member *member, struct conn_id conn, struct span topic,
+    const struct fabric_headers *notice, struct actions *actions, struct wall now)
+{
+    buf_reset(&member->out);
+    fabric_notice_encode(&member->out, topic, notice, now);
+    member_send(member, conn, actions);
+}

@@ -22,6 +22,9 @@
 /* An echo of what we said may come back with its time rounded; it is no lie for that. */
 #define MEMBER_ECHO_ROUNDING_NS ((int64_t)MS_NS)
 
+/* Between two warnings about a lasting condition. */
+#define MEMBER_WARN_NS (60 * SEC_NS)
+
 /* A reference server sends its whole catalog in one message. */
 #define MEMBER_SNAPSHOT_SIZE_MAX (128u * 1024 * 1024)
 
@@ -95,6 +98,7 @@ struct member {
     struct now before;      /* of the last step */
     struct instant dial_at; /* of the node that is dialed next, if `dial_at_known` */
     bool dial_at_known;
+    struct instant warn_full_at;
     struct instant status_at;
     struct instant describe_at;
     int64_t sequence_number;
@@ -102,6 +106,15 @@ struct member {
     struct wall advertised_last; /* so that each refresh is strictly newer */
     bool started;
     bool leaving;
+    bool stopping; /* member_announce_stop() */
+    uint64_t restart_grace_ns;
+    struct instant confirm_until; /* of the stop; .ns 0: withdrawals are still being sent */
+    struct instant plain_call_at; /* the last call of a peer without our extensions */
+    struct wall started_wall;
+    struct list former; /* offers of our previous process */
+    uint32_t former_count;
+    struct conn_id former_teller;
+    bool former_withdrawn;
     struct member_stats stats;
 };
 
@@ -110,6 +123,12 @@ struct span member_composed(struct member *member, struct actions *actions);
 
 /* Send the content of member->out, unless it or a copy of it did not fit into memory. */
 void member_send(struct member *member, struct conn_id conn, struct actions *actions);
+
+void member_send_notice(struct member *member, struct conn_id conn, struct span topic,
+    const struct fabric_headers *notice, struct actions *actions, struct wall now);
+
+/* Calls events.reached. */
+void member_tell_reached(struct member *member, const struct roster_node *node);
 
 /* Strictly later than what it gave before. */
 struct wall member_advertising_time(struct member *member, struct wall now);
@@ -156,6 +175,11 @@ void member_refuse(struct member *member, struct peer *peer, enum isolation_reas
     const struct peer_claim *claim, struct span u, struct actions *actions);
 void member_met(struct member *member, struct peer *peer, const struct status *status,
     struct now now, struct actions *actions);
+/* A STATUS with our own URL and instance: a seed's name has led us to ourselves. */
+void member_met_self(
+    struct member *member, struct peer *peer, struct now now, struct actions *actions);
+/* Another instance claims the URL of a connected node: find out who answers there now. */
+void member_doubt(struct member *member, struct span url, struct now now);
 void member_heartbeat(
     struct member *member, struct peer *peer, const struct status *status, struct now now);
 void member_farewell(struct member *member, struct peer *peer, const struct goodbye *goodbye,
@@ -176,6 +200,9 @@ void member_end_snapshot(struct peer *peer);
 void member_note_congestion(struct member *member, struct peer *peer, bool congested);
 void member_tell_again(struct member *member, const struct function_key *key);
 void member_tell_all_again(struct member *member);
+/* A peer tells an entry of ours, which our previous process may have advertised. */
+void member_note_former(
+    struct member *member, const struct peer *peer, const struct function_endpoint *endpoint);
 void member_free_offers(struct member *member);
 
 /* member_news.c */
@@ -268,6 +295,12 @@ void member_refuse_fabric(struct member *member, const struct peer *peer,
 void member_caller_lost(
     struct member *member, struct conn_id conn, struct now now, struct actions *actions);
 void member_free_owed(struct member *member);
+
+/* member_stop.c */
+void member_stop_due(struct member *member, struct now now, struct actions *actions);
+struct instant member_stop_deadline(const struct member *member, struct now now);
+void member_take_stop_notice(struct member *member, const struct peer *peer,
+    const struct fabric *notice, struct now now, struct actions *actions);
 
 /* member_nodes.c */
 

@@ -431,3 +431,29 @@ fabric_error_code(struct span error, struct json_tape *tape)
                  json_kind_of(&doc, index) == JSON_KIND_NUMBER;
     return found && json_read_integer(&doc, index, &code) ? code : 0;
 }
+
+bool
+fabric_error_did_not_run(struct span error, struct json_tape *tape)
+{
+    struct json_doc doc;
+    uint32_t text = 0;
+    uint32_t type = 0;
+    uint32_t details = 0;
+    uint32_t executed = 0;
+    const struct json_want wants[] = {
+        { SPAN("error"), &text },
+        { SPAN("error_type"), &type },
+        { SPAN("details"), &details },
+    };
+    const struct json_want detail = { SPAN("executed"), &executed };
+    if (json_scan(error, NULL, 0, tape, &doc, NULL) != JSON_OK ||
+        json_pick(&doc, 0, wants, COUNT_OF(wants), NULL) != JSON_PICK_OK) {
+        return false;
+    }
+    if (details != 0) {
+        return json_pick(&doc, details, &detail, 1, NULL) == JSON_PICK_OK && executed != 0 &&
+               span_is(json_raw(&doc, executed), "false");
+    }
+    /* An error that a function raised always has a type, and may have any text. */
+    return type == 0 && text != 0 && span_is(json_raw(&doc, text), "\"fabric_route_not_found\"");
+}

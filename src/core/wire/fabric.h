@@ -23,9 +23,11 @@ enum fabric_kind {
 #define FABRIC_TIMEOUT_DEFAULT_MS 30000u
 #define FABRIC_TIMEOUT_MAX_MS     86400000u
 
-/* Topics of notices: FABRIC_OTHER, whose correlation_id is the id of a call. */
-#define FABRIC_TOPIC_CANCEL "mpreg.rpc.cancel"
-#define FABRIC_TOPIC_EXTEND "mpreg.rpc.extend"
+/* Topics of notices: FABRIC_OTHER, about the call whose id is the correlation_id, or about the sender. */
+#define FABRIC_TOPIC_CANCEL   "mpreg.rpc.cancel"
+#define FABRIC_TOPIC_EXTEND   "mpreg.rpc.extend"
+#define FABRIC_TOPIC_STOPPING "mpreg.node.stopping"
+#define FABRIC_TOPIC_CONFIRM  "mpreg.node.confirm"
 
 /* What all kinds share. */
 struct fabric_headers {
@@ -150,5 +152,8 @@ void fabric_error_encode(
 
 /* The "code" of an error object, which those of bridges have; 0: none. `tape` is used for reading. */
 int64_t fabric_error_code(struct span error, struct json_tape *tape);
+
+/* Whether an error object says that the call did not run: details.executed is false, or the node had no route. */
+bool fabric_error_did_not_run(struct span error, struct json_tape *tape);
 
 #endif

@@ -45,7 +45,9 @@ summary_next(struct member *member, size_t *cursor, struct instant now, struct s
             continue;
         }
         for (; entry != NULL; entry = catalog_next_named(catalog, summary->service_id, entry)) {
-            summary->endpoint_count += catalog_entry_alive(entry, now);
+            bool alive = catalog_entry_alive(entry, now);
+            summary->endpoint_count += alive;
+            summary->usable_count += alive && member_is_usable(member, entry);
         }
     }
     return summary->endpoint_count > 0;
@@ -69,8 +71,10 @@ summary_write(struct json_writer *writer, const struct summary *summary,
         writer, "regions", &(struct text_list){ &context->region, context->region.size > 0 });
     json_write_key(writer, "endpoint_count");
     json_write_u64(writer, summary->endpoint_count);
-    /* Constants in the reference too. */
-    message_write_text(writer, "health_band", SPAN("healthy"));
+    struct span impaired = summary->usable_count > 0 ? SPAN("degraded") : SPAN("unavailable");
+    message_write_text(writer, "health_band",
+        summary->usable_count == summary->endpoint_count ? SPAN("healthy") : impaired);
+    /* A constant in the reference too. */
     json_write_key(writer, "latency_band_ms");
     json_write_raw(writer, SPAN("[0,0]"));
     json_write_key(writer, "ttl_seconds");

@@ -12,6 +12,7 @@
 struct summary {
     struct span service_id; /* the function's name */
     uint64_t endpoint_count;
+    uint64_t usable_count;  /* of them: member_is_usable() */
     struct span cluster_id; /* that made the summary */
     struct span json;       /* as another node wrote it; empty: it is of our catalog */
 };

@@ -201,7 +201,7 @@ request_ask(struct node *node, struct conn_id conn, const struct rpc_request *as
     struct plan plan;
     struct message_scratch scratch = node_scratch(node);
     node->stats.requests++;
-    if (node->life != NODE_SERVING) {
+    if (node->life != NODE_SERVING && instant_reached(node->serve_until, node->now.mono)) {
         struct reply_failure failure = {
             .code = REPLY_FAILED,
             .message = SPAN("this node is shutting down"),
@@ -312,6 +312,11 @@ request_answered(
         }
         if (command->repeatable && bridge_has_no_way(node, body) &&
             request_repeat_command(node, command)) {
+            break;
+        }
+        if (command->reroutable && member_error_did_not_run(node->member, body) &&
+            request_reroute_command(node, command)) {
+            advance(node, request);
             break;
         }
         request_finish_command(node, command, error_value(node, command, body));

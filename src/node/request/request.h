@@ -23,6 +23,8 @@
  *     above when there is none, or when that one fails, too.
  *   - no node that serves it is connected, but one is being dialed: the call is held until it can be sent. It fails as
  *     one that cannot be sent when the dial fails, or after NODE_CONNECT_NS.
+ *     For a node that has announced a restart it is held as long as that node asked.
+ *   - the node answers that it did not run the call: another one gets it, whatever its tags.
  *   - the request's time is over: error 1004.
  *
  * A request that its first step answers is never copied. One that stays open lives in one block:
@@ -55,8 +57,11 @@ struct command {
     struct list held;          /* in node->held */
     struct instant held_until; /* .ns 0: it was never held */
     struct span node_id;       /* the other node that runs it, or that it was held for; owned */
-    bool asks_bridges;         /* in turn, for its target_cluster */
-    bool repeatable;           /* another one may get it when that one fails */
+    bool reroutable;           /* its arguments are kept, in case that node does not run it */
+    uint8_t reroute_count;
+    bool awaits_restart;    /* it was last held for a node that restarts */
+    bool asks_bridges;      /* in turn, for its target_cluster */
+    bool repeatable;        /* another one may get it when that one fails */
     struct heap_node doubt; /* in node->doubts: when that one will have been silent for too long */
     struct plan_value *value; /* its name and result, in request->values */
     bool owned;               /* the result is a copy of ours; else it lives until the next step */

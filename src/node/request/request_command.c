@@ -5,6 +5,9 @@
 #include "node/request/route.h"
 #include "node/services.h"
 
+/* How often one command goes to another node because it did not run. */
+#define REROUTES_MAX 2u
+
 void
 request_finish_command(struct node *node, struct command *command, struct span result)
 {
@@ -154,7 +157,10 @@ fail_unsent(
 {
     request_fail_with(node, command->request,
         NODE_JOIN(node, SPAN("node "), node_id, SPAN(", which serves "), command->asked.function,
-            SPAN(", "), span_from_text(why_not_sent(result))));
+            SPAN(", "),
+            command->awaits_restart && result == MEMBER_CALL_NOT_CONNECTED
+                ? SPAN("announced a restart and has not returned")
+                : span_from_text(why_not_sent(result))));
 }
 
 /* Until it can be sent, for NODE_CONNECT_NS in all. It was sent to nobody, so it need not be one that may run twice. */
@@ -165,6 +171,16 @@ hold(struct node *node, struct command *command, const struct catalog_entry *ent
     if (command->held_until.ns == 0) {
         command->held_until = instant_after(node->now.mono, NODE_CONNECT_NS);
         node->stats.calls_held++;
+    }
+    if (member_is_restarting(node->member, to.node_id)) {
+        if (!command->awaits_restart && node->mem.used > node->mem.cap / 2) {
+            fail_unsent(node, command, to.node_id, MEMBER_CALL_TOO_MANY);
+            return;
+        }
+        command->awaits_restart = true;
+        if (instant_reached(command->held_until, node->now.mono)) {
+            command->held_until = instant_after(node->now.mono, NODE_CONNECT_NS);
+        }
     }
     if (instant_reached(command->held_until, node->now.mono)) {
         fail_unsent(node, command, to.node_id, MEMBER_CALL_NOT_CONNECTED);
@@ -208,6 +224,10 @@ call_node(struct node *node, struct command *command, const struct catalog_entry
     }
     note_sent(node, command, &to.key);
     command->repeatable = make_repeatable(node, command, &to);
+    const struct list *providers = catalog_named(member_catalog(node->member), ready->function);
+    command->reroutable = providers->next != providers->prev &&
+                          command->reroute_count < REROUTES_MAX &&
+                          request_keep_arguments(node, command);
 }
 
 static struct span
@@ -355,8 +375,30 @@ take_back(struct node *node, struct command *command)
     }
     heap_remove(&node->doubts, &command->doubt);
     command->repeatable = false;
+    command->reroutable = false;
     command->state = COMMAND_WAITING;
     command->request->running_count--;
+}
+
+bool
+request_reroute_command(struct node *node, struct command *command)
+{
+    struct route other = route_find(node, &command->asked, command->node_id);
+    if (command->state != COMMAND_RUNNING ||
+        (other.kind != ROUTE_NODE && other.kind != ROUTE_FUNCTION &&
+            other.kind != ROUTE_EXPECTED)) {
+        return false;
+    }
+    take_back(node, command);
+    work_end(node, &command->work);
+    command->reroute_count++;
+    node->stats.calls_repeated++;
+    if (other.kind == ROUTE_EXPECTED) {
+        hold(node, command, other.entry);
+    } else {
+        run(node, command, &other);
+    }
+    return true;
 }
 
 /* It runs nowhere. false: it could not be given to the other one. */

@@ -20,6 +20,9 @@ void request_start_command(struct node *node, struct command *command);
  */
 MUST_CHECK bool request_repeat_command(struct node *node, struct command *command);
 
+/* Its node did not run it. true: it was started elsewhere, as by request_start_command(). */
+MUST_CHECK bool request_reroute_command(struct node *node, struct command *command);
+
 /* Its result, which lives until the next step. */
 void request_finish_command(struct node *node, struct command *command, struct span result);
 

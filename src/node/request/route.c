@@ -18,35 +18,53 @@ static bool
 service_fits(const struct service *service, const struct catalog_query *query)
 {
     const struct node_function *function = service->function;
-    return function != NULL && span_equal(function->identity.name, query->function) &&
+    if (function == NULL) {
+        return span_equal(commands_identity(service->command).name, query->function);
+    }
+    return span_equal(function->identity.name, query->function) &&
            (query->function_id.size == 0 ||
                span_equal(function->identity.function_id, query->function_id)) &&
            version_satisfies(function->identity.version, &query->constraint) &&
-           text_list_includes(&function->resources, &query->resources);
+           text_list_includes(&function->resources, &query->resources) &&
+           (!query->exact || text_list_includes(&query->resources, &function->resources));
 }
 
-/*
- * After EVENT_STOP nothing is offered any more, but requests that were accepted before still find
- * what they were promised.
- */
+/* `service` if it fits and is better than `best`, in the order of catalog_select(). */
 static const struct service *
-find_retired(const struct node *node, const struct catalog_query *query)
+better_service(
+    const struct service *best, const struct service *service, const struct catalog_query *query)
 {
-    bool elsewhere =
-        query->target_cluster.size > 0 && !span_equal(query->target_cluster, query->local_cluster);
-    if (elsewhere) {
+    if (!service_fits(service, query) || (best != NULL && best->command != NULL)) {
+        return best;
+    }
+    if (best == NULL) {
+        return service;
+    }
+    const struct node_function *a = service->function;
+    const struct node_function *b = best->function;
+    int order = query->resources.count == 0
+                    ? 0
+                    : (int)text_list_includes(&query->resources, &a->resources) -
+                          (int)text_list_includes(&query->resources, &b->resources);
+    order = order != 0 ? order : version_compare(a->identity.version, b->identity.version);
+    return order > 0 || (order == 0 && a->resources.count < b->resources.count) ? service : best;
+}
+
+const struct service *
+route_find_retired(const struct node *node, const struct catalog_query *query)
+{
+    const struct service *best = NULL;
+    if (query->target_cluster.size > 0 &&
+        !span_equal(query->target_cluster, query->local_cluster)) {
         return NULL;
     }
     for (uint32_t i = 0; i < node->service_count; i++) {
-        if (service_fits(node->services[i], query)) {
-            return node->services[i];
-        }
+        best = better_service(best, node->services[i], query);
     }
-    const struct service *service = worker_said_next(node, NULL);
-    while (service != NULL && !service_fits(service, query)) {
-        service = worker_said_next(node, service);
+    for (const struct service *told = NULL; (told = worker_said_next(node, told)) != NULL;) {
+        best = better_service(best, told, query);
     }
-    return service;
+    return best;
 }
 
 static bool
@@ -113,7 +131,7 @@ find_in_catalog(const struct node *node, const struct catalog_query *query)
     }
     if (route.kind != ROUTE_NODE) {
         const struct service *retired =
-            node->life == NODE_SERVING ? NULL : find_retired(node, query);
+            node->life == NODE_SERVING ? NULL : route_find_retired(node, query);
         return retired == NULL ? route : route_of_service(retired);
     }
     if (!is_ours(node, route.entry)) {
@@ -169,7 +187,8 @@ takes_again(void *owner, const struct catalog_entry *entry)
     struct span node_id = catalog_endpoint(entry).key.node_id;
     return text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT)) &&
            (span_equal(node_id, node->config.member.url) ||
-               member_silence_ns(node->member, node_id, node->now) < NODE_SILENCE_NS);
+               (member_connected(node->member, node_id) &&
+                   member_silence_ns(node->member, node_id, node->now) < NODE_SILENCE_NS));
 }
 
 struct route

@@ -44,4 +44,8 @@ struct route route_find(
 struct route route_find_again(
     const struct node *node, const struct rpc_command *command, struct span failed_node);
 
+/* After EVENT_STOP nothing is offered any more, but open requests and calls on their way are still served. NULL: none fits. */
+const struct service *route_find_retired(
+    const struct node *node, const struct catalog_query *query);
+
 #endif

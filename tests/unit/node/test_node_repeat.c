@@ -139,11 +139,11 @@ END_TEST
 
 START_TEST(each_call_of_a_lost_node_goes_to_another)
 {
-    rig_meet_tagged(&rig, PEER_2, FAR_2, "far", "idempotent");
     ask("u1");
     ask("u2");
     rig_ask(
         &rig, CLIENT, "[{\"name\":\"x\",\"fun\":\"far\"},{\"name\":\"y\",\"fun\":\"far\"}]", "u3");
+    rig_meet_tagged(&rig, PEER_2, FAR_2, "far", "idempotent");
     rig_event(&rig, EVENT_CLOSED, PEER);
     ck_assert_uint_eq(rig_count(&rig, ACTION_SEND, PEER_2), 4);
     ck_assert_ptr_null(rig_find(&rig, ACTION_SEND, CLIENT));
@@ -304,13 +304,13 @@ END_TEST
 
 START_TEST(arguments_of_later_levels_are_made_again)
 {
-    rig_meet_tagged(&rig, PEER_2, FAR_2, "far", "idempotent");
     rig_ask(&rig, CLIENT,
         "[{\"name\":\"x\",\"fun\":\"far\",\"args\":[1]},"
         "{\"name\":\"y\",\"fun\":\"far\",\"args\":[\"x.v\"],\"kwargs\":{\"k\": \"x.v\"}}]",
         "u1");
     rig_respond(&rig, PEER, FAR, call_sent(PEER), "\"success\":true,\"result\":{\"v\":[7]}");
     expect_part("first", call_sent(PEER), "\"args\":[[7]],\"kwargs\":{\"k\": [7]}");
+    rig_meet_tagged(&rig, PEER_2, FAR_2, "far", "idempotent");
     rig_event(&rig, EVENT_CLOSED, PEER);
     const char *second = call_sent(PEER_2);
     expect_part("second", second, "\"args\":[[7]],\"kwargs\":{\"k\": [7]}");

@@ -309,9 +309,8 @@ member_abandon(struct member *member, uint64_t ticket, struct now now, struct ac
             .correlation_id = call->alias != NULL ? span_from(call->alias, call->alias_size)
                                                   : span_from(id, sizeof(id)),
         };
-        buf_reset(&member->out);
-        fabric_notice_encode(&member->out, SPAN(FABRIC_TOPIC_CANCEL), &notice, now.wall);
-        member_send(member, call->conn, actions);
+        member_send_notice(
+            member, call->conn, SPAN(FABRIC_TOPIC_CANCEL), &notice, actions, now.wall);
     }
     forget_call(member, call);
 }
@@ -432,4 +431,11 @@ member_calls_lost(
         struct waiting_call *call = CONTAINER_OF(gathered.next, struct waiting_call, gathered);
         end_call(member, call, MEMBER_LOST, SPAN_NONE, now, actions);
     }
+}
+
+bool
+member_error_did_not_run(struct member *member, struct span error)
+{
+    return span_equal(error, SPAN(MEMBER_ERROR_POOL_FULL)) ||
+           fabric_error_did_not_run(error, &member->tape);
 }

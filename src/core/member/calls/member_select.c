@@ -48,6 +48,13 @@ is_unavailable(const struct chooser *chooser, const struct roster_status *status
     return found;
 }
 
+static bool
+is_unavailable_here(const struct member *member, struct span function)
+{
+    return member->unavailable.count == STATUS_UNAVAILABLE_MAX ||
+           text_list_has(&member->unavailable, function);
+}
+
 static uint64_t
 load_of(void *owner, struct span node_id)
 {
@@ -55,8 +62,7 @@ load_of(void *owner, struct span node_id)
     const struct chooser *chooser = owner;
     const struct member *member = chooser->member;
     if (span_equal(node_id, member->config.url)) {
-        bool down = member->unavailable.count == STATUS_UNAVAILABLE_MAX ||
-                    text_list_has(&member->unavailable, chooser->function);
+        bool down = is_unavailable_here(member, chooser->function);
         return score_of(
             member, down ? PENALTY_UNAVAILABLE : 0, member->own_load, member->inbound_count);
     }
@@ -86,6 +92,20 @@ member_find_offer(const struct member *member, const struct catalog_query *query
     const struct catalog_entry *entry = member_select(member, &own, now);
     const struct offer *offer = entry == NULL ? NULL : entry->context;
     return offer == NULL ? NULL : offer->context;
+}
+
+bool
+member_is_usable(const struct member *member, const struct catalog_entry *entry)
+{
+    const struct function_key key = catalog_endpoint(entry).key;
+    if (span_equal(key.node_id, member->config.url)) {
+        return !is_unavailable_here(member, key.identity.name);
+    }
+    const struct chooser chooser = { .member = member, .function = key.identity.name };
+    const struct node_key to = { .cluster_id = key.cluster_id, .node_id = key.node_id };
+    const struct roster_node *node = roster_find(&member->roster, key.node_id);
+    return member_next_hop(member, &to, NULL).v != 0 &&
+           (node == NULL || !is_unavailable(&chooser, &node->status));
 }
 
 void

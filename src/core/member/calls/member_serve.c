@@ -251,6 +251,9 @@ static void
 take_request(struct member *member, const struct peer *peer, const struct fabric_request *request,
     struct now now, struct actions *actions)
 {
+    if (!peer->extended) {
+        member->plain_call_at = now.mono;
+    }
     struct member_back *back = back_create(member, peer, request);
     if (back == NULL) {
         member->stats.actions_lost++;
@@ -271,12 +274,14 @@ take_request(struct member *member, const struct peer *peer, const struct fabric
     }
     struct span federation = calling_federation(member, peer, request);
     uint64_t timeout_ns = request->headers.timeout_ms * MS_NS;
+    bool for_us = meant_for_us(member, request);
     query.exact = federation.size > 0;
     struct member_incoming incoming = {
         .request = *request,
         .from_url = back->from_url,
         .federation = federation,
-        .context = meant_for_us(member, request) ? member_find_offer(member, &query, now) : NULL,
+        .query = for_us ? &query : NULL,
+        .context = for_us ? member_find_offer(member, &query, now) : NULL,
         .deadline =
             instant_after(now.mono, timeout_ns > 0 ? timeout_ns : member->config.call_timeout_ns),
     };
@@ -358,6 +363,8 @@ take_notice(struct member *member, const struct peer *peer, const struct fabric 
         if (back != NULL) {
             cancel(member, back, now, actions);
         }
+    } else {
+        member_take_stop_notice(member, peer, fabric, now, actions);
     }
 }
 
@@ -373,9 +380,7 @@ member_extend(struct member *member, const struct member_back *back, struct inst
         .correlation_id = back->request_id,
         .timeout_ms = member_timeout_ms(deadline, now),
     };
-    buf_reset(&member->out);
-    fabric_notice_encode(&member->out, SPAN(FABRIC_TOPIC_EXTEND), &notice, now.wall);
-    member_send(member, peer->conn, actions);
+    member_send_notice(member, peer->conn, SPAN(FABRIC_TOPIC_EXTEND), &notice, actions, now.wall);
     return true;
 }
 

@@ -47,7 +47,9 @@ member_next_hop(
     const struct member *member, const struct node_key *to, const struct fabric_headers *passed_on)
 {
     const struct roster_node *target = roster_find(&member->roster, to->node_id);
-    struct conn_id best = target == NULL ? CONN_NONE : member_connection(member, target);
+    struct conn_id best = target == NULL || target->restart_grace_ns > 0
+                              ? CONN_NONE
+                              : member_connection(member, target);
     if (best.v != 0 || (is_own_cluster(member, to->cluster_id) && passed_on == NULL)) {
         return best;
     }

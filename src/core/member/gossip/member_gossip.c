@@ -137,6 +137,13 @@ count_rejected(struct member *member, enum catalog_result result, const struct p
         break;
     case CATALOG_FULL:
         reject(member, PRUNE_LIMIT_EXCEEDED, peer, key);
+        if (instant_reached(member->warn_full_at, member->before.mono)) {
+            member->warn_full_at = instant_after(member->before.mono, MEMBER_WARN_NS);
+            LOG_WARN(member->log, "catalog.full", LOG_SPAN("function", key->identity.name),
+                LOG_SPAN("node", key->node_id),
+                LOG_U64("functions", catalog_count(member->catalog)),
+                LOG_TEXT("advice", "functions of the cluster are dropped; raise memory_max"));
+        }
         break;
     }
 }
@@ -184,6 +191,7 @@ apply_functions(struct member *member, const struct peer *peer, const struct del
         }
         const struct node_key node = { .cluster_id = key->cluster_id, .node_id = key->node_id };
         if (is_ours(member, key->node_id)) {
+            member_note_former(member, peer, endpoint);
             hear_own_function(member, endpoint, now);
             continue;
         }

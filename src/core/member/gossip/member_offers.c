@@ -12,8 +12,6 @@
 #include "core/json/json_write.h"
 #include "core/member/member_state.h"
 
-#define CLOSE_GOING_AWAY 1001
-
 static struct function_key
 offer_key(const struct member *member, const struct function_identity *identity,
     const struct text_list *resources)
@@ -66,6 +64,7 @@ offer_free(struct member *member, struct offer *offer)
 void
 member_free_offers(struct member *member)
 {
+    member_withdraw_former(member);
     const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
     const struct catalog_entry *entry = NULL;
     while (self != NULL && (entry = catalog_next_of_node(self, entry)) != NULL) {
@@ -160,6 +159,42 @@ member_withdraw(struct member *member, const struct function_identity *identity,
     list_push(&member->taken_back, &offer->untold);
     offer->context = NULL;
     return catalog_remove(member->catalog, &key, reason);
+}
+
+/* One peer's snapshot has them all. */
+void
+member_note_former(
+    struct member *member, const struct peer *peer, const struct function_endpoint *endpoint)
+{
+    if (member->former_withdrawn || endpoint->advertised_at.ns >= member->started_wall.ns ||
+        member->former_count >= member->config.function_count_max ||
+        (member->former_count > 0 && !conn_equal(member->former_teller, peer->conn))) {
+        return;
+    }
+    const struct member_offer former = { .identity = endpoint->key.identity,
+        .resources = endpoint->key.resources };
+    struct offer *offer = offer_create(member, &former);
+    if (offer != NULL) {
+        member->former_teller = peer->conn;
+        member->former_count++;
+        list_push(&member->former, &offer->untold);
+    }
+}
+
+void
+member_withdraw_former(struct member *member)
+{
+    member->former_withdrawn = true;
+    LIST_EACH (link, &member->former) {
+        struct offer *offer = CONTAINER_OF(link, struct offer, untold);
+        const struct function_key key = key_of(member, offer);
+        if (catalog_find(member->catalog, &key) != NULL) {
+            offer_free(member, offer);
+        } else {
+            list_remove(link);
+            list_push(&member->taken_back, link);
+        }
+    }
 }
 
 /* Somebody told the cluster that one of our functions is gone: say that it is not. */
@@ -559,37 +594,4 @@ member_retire(struct member *member, struct now now, struct actions *actions)
         self = catalog_find_node(member->catalog, member->config.url);
     }
     member_flush(member, now, actions);
-}
-
-void
-member_leave(struct member *member, struct now now, struct actions *actions)
-{
-    member_unadvertise_all(member);
-    member_retire(member, now, actions);
-    struct node_key self = {
-        .cluster_id = member->config.cluster_id,
-        .node_id = member->config.url,
-    };
-    const struct delta delta = { .node_removals = &self, .node_removal_count = 1 };
-    member_tell(member, CONN_NONE, &delta, now, actions);
-
-    struct goodbye goodbye = {
-        .departing_node_url = member->config.url,
-        .cluster_id = member->config.cluster_id,
-        .instance_id = member->config.instance_id,
-        .reason = GOODBYE_GRACEFUL_SHUTDOWN,
-        .timestamp = now.wall,
-    };
-    buf_reset(&member->out);
-    goodbye_encode(&member->out, &goodbye, member_unique(member, actions->arena));
-    member_broadcast(member, member_composed(member, actions), false, actions);
-
-    member->leaving = true;
-    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
-        struct peer *peer = member->peers[slot];
-        if (peer != NULL && peer->state != PEER_CLOSING) {
-            peer->state = PEER_CLOSING;
-            actions_close(actions, peer->conn, CLOSE_GOING_AWAY, SPAN("shutting down"));
-        }
-    }
 }

@@ -6,7 +6,7 @@ static struct conn_id
 connection_to(const struct member *member, struct span url)
 {
     const struct roster_node *node = roster_find(&member->roster, url);
-    return node == NULL ? CONN_NONE : member_connection(member, node);
+    return node == NULL || node->restart_grace_ns > 0 ? CONN_NONE : member_connection(member, node);
 }
 
 bool
@@ -20,8 +20,9 @@ bool
 member_connecting(const struct member *member, struct span node_id, struct now now)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);
-    return node != NULL && !member->leaving && member_connection(member, node).v == 0 &&
-           roster_expects(&member->roster, node, now.mono);
+    return node != NULL && !member->leaving &&
+           (node->restart_grace_ns > 0 || (member_connection(member, node).v == 0 &&
+                                              roster_expects(&member->roster, node, now.mono)));
 }
 
 uint64_t
@@ -85,7 +86,8 @@ member_next_node(
 bool
 member_is_missing(const struct roster_node *node)
 {
-    return node->seed && node->failures > 0 && node->cluster_id.size == 0 && node->alias.size == 0;
+    return node->seed && !node->names_us && node->failures > 0 && node->cluster_id.size == 0 &&
+           node->alias.size == 0;
 }
 
 bool
@@ -131,9 +133,16 @@ member_next_bridge(const struct member *member, struct span after)
         if (node->status.extended && span_compare(url, after) > 0 &&
             (next.size == 0 || span_compare(url, next) < 0) &&
             span_equal(peer_text_span(&node->cluster_id), member->config.cluster_id) &&
-            member_connection(member, node).v != 0 && member_is_bridge(member, url)) {
+            member_connected(member, url) && member_is_bridge(member, url)) {
             next = url;
         }
     }
     return next;
+}
+
+bool
+member_is_restarting(const struct member *member, struct span node_id)
+{
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    return node != NULL && node->restart_grace_ns > 0;
 }

@@ -98,12 +98,24 @@ tell_dial_failed(struct member *member)
     }
 }
 
+/* Seeds are dialed address by address, in order. false: a survey has come round to an address that it has seen. */
+static bool
+note_address(struct roster_node *node, struct span address)
+{
+    bool ends = node->surveying && span_compare(address, peer_text_span(&node->reached)) <= 0;
+    node->surveying = node->surveying && !ends;
+    node->surveyed = node->surveyed || ends;
+    return peer_text_set(&node->reached, address) && !ends;
+}
+
 void
 member_dial_opened(
     struct member *member, const struct event *event, struct now now, struct actions *actions)
 {
     struct roster_node *node = node_dialing(member, event->ticket);
-    struct peer *peer = node == NULL || member->leaving ? NULL : add_peer(member, event->conn);
+    struct peer *peer = node == NULL || member->leaving || !note_address(node, event->address)
+                            ? NULL
+                            : add_peer(member, event->conn);
     if (peer == NULL) {
         if (node != NULL) {
             node->dial_ticket = 0;
@@ -159,7 +171,7 @@ dial_failed(
     LOG_DEBUG(member->log, "peer.dial_failed", LOG_SPAN("node", peer_text_span(&node->url)),
         LOG_SPAN("reason", event->reason), LOG_U64("failures", node->failures),
         LOG_MS("again_in_ms", node->pause_ns));
-    if (node->lost && roster_connection(node).v == 0) {
+    if (node->lost && node->restart_grace_ns == 0 && roster_connection(node).v == 0) {
         member_node_dead(member, node, now);
     }
     roster_forget_if_idle(&member->roster, node, now.mono);
@@ -333,6 +345,22 @@ expel_impostors(struct member *member, struct roster_node *node, const struct pe
     }
 }
 
+/* Another process answers at the URL of `old`, whose host has gone silent. */
+static void
+close_replaced(struct member *member, const struct peer *old, struct actions *actions)
+{
+    LOG_WARN(member->log, "peer.replaced", LOG_SPAN("peer", peer_text_span(&old->url)),
+        LOG_SPAN("instance", peer_text_span(&old->instance_id)));
+    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
+        struct peer *peer = member->peers[slot];
+        if (peer_is_up(peer) && span_equal(peer_text_span(&peer->url), peer_text_span(&old->url)) &&
+            span_equal(peer_text_span(&peer->instance_id), peer_text_span(&old->instance_id))) {
+            peer->state = PEER_CLOSING;
+            actions_close(actions, peer->conn, CLOSE_NORMAL, SPAN("replaced by another process"));
+        }
+    }
+}
+
 static void
 met_dialed(struct member *member, struct roster_node *node, struct peer *peer, struct now now,
     struct actions *actions)
@@ -347,7 +375,11 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer, s
         target->alias = node->url;
         target->dial_at = instant_after(now.mono, MEMBER_DIAL_BASE_NS);
     }
-    if (node->dialed.v != 0 && !conn_equal(node->dialed, peer->conn)) {
+    const struct peer *before = member_peer(member, node->dialed);
+    if (before != NULL && target == node &&
+        !span_equal(peer_text_span(&before->instance_id), peer_text_span(&peer->instance_id))) {
+        close_replaced(member, before, actions);
+    } else if (node->dialed.v != 0 && !conn_equal(node->dialed, peer->conn)) {
         /* One dialed connection a node (cluster-protocol.md 4.5): the older one stays. */
         peer->state = PEER_CLOSING;
         actions_close(actions, peer->conn, CLOSE_NORMAL, SPAN("already connected"));
@@ -355,14 +387,6 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer, s
     }
     node->dialed = peer->conn;
     expel_impostors(member, node, peer, actions);
-}
-
-static void
-tell_reached(struct member *member, const struct roster_node *node)
-{
-    if (member->events.reached != NULL) {
-        member->events.reached(member->events.owner, peer_text_span(&node->url));
-    }
 }
 
 void
@@ -380,6 +404,9 @@ member_met(struct member *member, struct peer *peer, const struct status *status
     if (status->advertised_urls.count == 0 ||
         !peer_text_set(&peer->client_url, status->advertised_urls.items[0])) {
         peer->client_url = peer->url;
+    }
+    if (!span_equal(peer_text_span(&node->restart_instance), status->instance_id)) {
+        node->restart_grace_ns = 0;
     }
     node->cluster_id = peer->cluster_id;
     node->departed_until = (struct instant){ 0 };
@@ -399,11 +426,40 @@ member_met(struct member *member, struct peer *peer, const struct status *status
     } else {
         node->inbound = peer->conn;
     }
-    tell_reached(member, node);
+    member_tell_reached(member, node);
     uint32_t first = actions->count;
     member_begin_snapshot(member, peer, now, actions);
     if (peer->serial && actions->count > first) {
         actions->list[first].receive_max = MEMBER_SNAPSHOT_SIZE_MAX;
+    }
+}
+
+/*
+ * The name lists the nodes of the cluster. Each node dials the lowest address first, so the node that finds itself there
+ * dials all others: they may have formed groups before it came.
+ */
+void
+member_met_self(struct member *member, struct peer *peer, struct now now, struct actions *actions)
+{
+    struct roster_node *seed = node_dialing(member, peer->dial_ticket);
+    if (seed != NULL) {
+        seed->names_us = true;
+        seed->surveying = true;
+    } else {
+        member_send_status(member, peer->conn, now, actions);
+    }
+    peer->state = PEER_CLOSING;
+    actions_close(actions, peer->conn, CLOSE_NORMAL, SPAN("this is the node's own address"));
+}
+
+void
+member_doubt(struct member *member, struct span url, struct now now)
+{
+    struct roster_node *node = roster_find(&member->roster, url);
+    if (node != NULL && instant_reached(node->doubt_after, now.mono)) {
+        node->doubted = true;
+        node->doubt_after = instant_after(now.mono, MEMBER_DIAL_TIMEOUT_NS);
+        node->dial_at = now.mono;
     }
 }
 
@@ -448,6 +504,7 @@ member_farewell(struct member *member, struct peer *peer, const struct goodbye *
         node->described = false;
         node->departed_until = instant_after(now.mono, MEMBER_DEPARTED_NS);
         node->departed_instance = peer->instance_id;
+        node->restart_grace_ns = 0;
     }
 }
 
@@ -469,11 +526,12 @@ lose_node(struct member *member, struct roster_node *node, const struct peer *pe
     }
     LOG_INFO(member->log, "peer.down", LOG_SPAN("peer", peer_text_span(&node->url)),
         LOG_SPAN("reason", event->reason));
-    tell_reached(member, node);
+    member_tell_reached(member, node);
     bool departed = node->departed_until.ns != 0;
     node->lost = !departed;
     node->lost_at = now.wall;
     node->lost_since = now.mono;
+    node->restart_until = instant_after(now.mono, node->restart_grace_ns);
     node->dial_at = instant_after(now.mono, prng_below(member->prng, MEMBER_DIAL_BASE_NS));
     roster_forget_if_idle(&member->roster, node, now.mono);
 }
@@ -536,6 +594,12 @@ member_dial_due(struct member *member, struct now now, struct actions *actions)
             return;
         }
         node->dial_ticket = member->next_ticket++;
+        node->doubted = false;
+        if (node->seed) {
+            dial->after = node->reached.size == 0
+                              ? SPAN("")
+                              : arena_copy(actions->arena, peer_text_span(&node->reached));
+        }
         dial->port = PORT_CLUSTER;
         dial->ticket = node->dial_ticket;
         dial->timeout_ns = MEMBER_DIAL_TIMEOUT_NS;

@@ -10,6 +10,9 @@
 #define LOAD_OLD          500u
 #define LOAD_OLD_AFTER_NS (15 * SEC_NS)
 
+/* About 30 s of them. */
+#define QUICK_DIALS 150u
+
 /* No clock shows such a time, and sums of two of these fit. */
 #define CLOCK_MAX_NS (INT64_MAX / 4)
 
@@ -122,13 +125,13 @@ alias_is_up(const struct roster *roster, const struct roster_node *node)
 {
     const struct roster_node *real =
         node->alias.size == 0 ? NULL : roster_find(roster, peer_text_span(&node->alias));
-    return real != NULL && real != node && real->dialed.v != 0;
+    return !node->surveying && real != NULL && real != node && real->dialed.v != 0;
 }
 
 static bool
 may_be_dialed(const struct roster *roster, const struct roster_node *node)
 {
-    return node->dialed.v == 0 && node->dial_ticket == 0 &&
+    return (node->dialed.v == 0 || node->doubted) && node->dial_ticket == 0 &&
            (node->seed || (node->described && !node->distant) || connected(node) || node->lost) &&
            !alias_is_up(roster, node);
 }
@@ -137,7 +140,8 @@ bool
 roster_wants_dial(const struct roster *roster, const struct roster_node *node, struct instant now)
 {
     bool departed = node->departed_until.ns != 0 && !instant_reached(node->departed_until, now);
-    return may_be_dialed(roster, node) && !departed && instant_reached(node->dial_at, now);
+    return may_be_dialed(roster, node) && (!departed || node->seed) &&
+           instant_reached(node->dial_at, now);
 }
 
 bool
@@ -153,16 +157,22 @@ roster_dial_deadline(const struct roster *roster, const struct roster_node *node
     if (!may_be_dialed(roster, node)) {
         return INSTANT_NEVER;
     }
-    return node->departed_until.ns > node->dial_at.ns ? node->departed_until : node->dial_at;
+    return !node->seed && node->departed_until.ns > node->dial_at.ns ? node->departed_until
+                                                                     : node->dial_at;
 }
 
 void
 roster_back_off(struct roster_node *node, struct prng *prng, struct instant now)
 {
+    if (node->quick_dials > 0) {
+        node->quick_dials--;
+        node->pause_ns = 0;
+    }
     uint64_t most =
         node->pause_ns < MEMBER_DIAL_BASE_NS ? MEMBER_DIAL_BASE_NS * 3 : node->pause_ns * 3;
     uint64_t pause = MEMBER_DIAL_BASE_NS + prng_below(prng, most - MEMBER_DIAL_BASE_NS);
     node->pause_ns = pause > MEMBER_DIAL_CAP_NS ? MEMBER_DIAL_CAP_NS : pause;
+    node->pause_ns = node->restart_grace_ns > 0 ? MEMBER_DIAL_BASE_NS : node->pause_ns;
     node->dial_at = instant_after(now, node->pause_ns);
     node->failures++;
 }
@@ -173,6 +183,7 @@ roster_dial_succeeded(struct roster_node *node)
     node->failures = 0;
     node->pause_ns = 0;
     node->lost = false;
+    node->quick_dials = node->seed && !node->names_us ? QUICK_DIALS : 0;
 }
 
 void

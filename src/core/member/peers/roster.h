@@ -74,6 +74,19 @@ struct roster_node {
     struct instant lost_since;
     struct instant departed_until; /* GOODBYE; .ns 0: none */
     struct peer_text departed_instance;
+    uint32_t
+        quick_dials; /* left before the pauses grow: a seed that was up is probably restarting */
+    bool names_us;   /* a seed: one of its addresses is our own */
+    bool surveying;  /* and not all others have been dialed yet */
+    bool surveyed;   /* they have been, at least once */
+    struct peer_text reached;   /* a seed: the address that its last dial reached */
+    bool doubted;               /* another instance claims its URL: dial although `dialed` is up */
+    struct instant doubt_after; /* not more often */
+    uint64_t restart_grace_ns;  /* it has announced a restart; 0: no */
+    struct instant restart_until;
+    struct peer_text restart_instance; /* that announced it */
+    bool told_stop;                    /* of our own stop */
+    bool confirmed_stop;
     struct roster_status status;
     struct roster_clock clock;
 };
@@ -101,7 +114,7 @@ MUST_CHECK struct roster_node *roster_ensure(struct roster *roster, struct span 
 /* Remove it unless it is a seed, described, connected, being dialed, lost or kept as departed. */
 void roster_forget_if_idle(struct roster *roster, struct roster_node *node, struct instant now);
 
-/* Whether to dial it now: no connection or dial of ours, not departed, its time has come. */
+/* Whether to dial it now: no connection or dial of ours, not departed unless a seed, its time has come. */
 bool roster_wants_dial(
     const struct roster *roster, const struct roster_node *node, struct instant now);
 

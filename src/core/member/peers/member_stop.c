@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * member_stop.c - stopping and restarting without lost calls (cluster-protocol.md 11).
+ *
+ * The notice of a stop follows our withdrawals, and a peer's confirmation follows its last call, each on the same connection.
+ */
+#include "core/member/member_state.h"
+
+#define CLOSE_GOING_AWAY 1001
+
+#define CONFIRM_NS SEC_NS
+
+/* Peers that cannot confirm have stopped when they have not called for this long. */
+#define QUIET_NS (200 * MS_NS)
+
+#define GRACE_MAX_NS (60 * SEC_NS)
+
+/* Added to a grace: for the old process to finish its calls, or for the new one to get its tables. */
+#define DRAIN_NS (5 * SEC_NS)
+
+/* More would block a server for longer than the restart takes. They keep their lifetime. */
+#define SHORTENED_MAX 2000u
+
+bool
+member_has_servers(const struct member *member)
+{
+    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
+        if (peer_is_up(member->peers[slot]) && member->peers[slot]->serial) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void
+member_stop_due(struct member *member, struct now now, struct actions *actions)
+{
+    bool tells = member->stopping && list_empty(&member->taken_back);
+    const struct fabric_headers notice = {
+        .correlation_id = SPAN("stop"),
+        .timeout_ms = (uint32_t)(member->restart_grace_ns / MS_NS),
+    };
+    if (tells && member->confirm_until.ns == 0) {
+        member->confirm_until = instant_after(now.mono, CONFIRM_NS);
+    }
+    LIST_EACH (link, &member->roster.nodes) {
+        struct roster_node *node = CONTAINER_OF(link, struct roster_node, link);
+        struct conn_id conn = tells ? member_connection(member, node) : CONN_NONE;
+        if (conn.v != 0 && node->status.extended && !node->told_stop) {
+            node->told_stop = true;
+            member_send_notice(
+                member, conn, SPAN(FABRIC_TOPIC_STOPPING), &notice, actions, now.wall);
+        }
+        if (node->restart_grace_ns > 0 && instant_reached(node->restart_until, now.mono)) {
+            node->restart_grace_ns = 0;
+            member_tell_reached(member, node);
+        }
+    }
+}
+
+void
+member_announce_stop(
+    struct member *member, uint64_t grace_ns, struct now now, struct actions *actions)
+{
+    member->stopping = true;
+    member->restart_grace_ns = grace_ns < GRACE_MAX_NS ? grace_ns : GRACE_MAX_NS;
+    member_flush(member, now, actions);
+    member_stop_due(member, now, actions);
+}
+
+void
+member_take_stop_notice(struct member *member, const struct peer *peer, const struct fabric *notice,
+    struct now now, struct actions *actions)
+{
+    struct roster_node *node = roster_find(&member->roster, peer_text_span(&peer->url));
+    if (node == NULL || !peer->extended) {
+        return;
+    }
+    if (span_is(notice->topic, FABRIC_TOPIC_CONFIRM)) {
+        node->confirmed_stop = node->told_stop;
+    } else if (span_is(notice->topic, FABRIC_TOPIC_STOPPING)) {
+        uint64_t grace_ns = notice->other.timeout_ms * MS_NS;
+        const struct fabric_headers confirmation = { .correlation_id = SPAN("stop") };
+        node->restart_grace_ns = grace_ns < GRACE_MAX_NS ? grace_ns : GRACE_MAX_NS;
+        node->restart_until = instant_after(now.mono, node->restart_grace_ns + DRAIN_NS);
+        node->restart_instance = peer->instance_id;
+        member_send_notice(member, member_connection(member, node), SPAN(FABRIC_TOPIC_CONFIRM),
+            &confirmation, actions, now.wall);
+        member_tell_reached(member, node);
+    }
+}
+
+/* When member_peers_stopped() becomes true if nothing more arrives. */
+static struct instant
+stopped_at(const struct member *member)
+{
+    struct instant at = member->plain_call_at.ns == 0
+                            ? member->plain_call_at
+                            : instant_after(member->plain_call_at, QUIET_NS);
+    LIST_EACH (link, &member->roster.nodes) {
+        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+        if (node->told_stop && !node->confirmed_stop && member_connection(member, node).v != 0 &&
+            member->confirm_until.ns > at.ns) {
+            at = member->confirm_until;
+        }
+    }
+    return at;
+}
+
+bool
+member_peers_stopped(const struct member *member, struct now now)
+{
+    return member->confirm_until.ns != 0 && instant_reached(stopped_at(member), now.mono);
+}
+
+struct instant
+member_stop_deadline(const struct member *member, struct now now)
+{
+    if (member->confirm_until.ns == 0) {
+        return now.mono;
+    }
+    struct instant at = stopped_at(member);
+    return instant_reached(at, member->before.mono) ? INSTANT_NEVER : at;
+}
+
+/* Servers know nothing of restarts. If we do not return, they lose our offers when the grace ends. */
+static void
+shorten_offers(struct member *member, struct now now, struct actions *actions)
+{
+    const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
+    const struct catalog_entry *entry = self == NULL ? NULL : catalog_next_of_node(self, NULL);
+    struct function_endpoint batch[GOSSIP_BATCH_COUNT];
+    for (uint32_t told = 0; entry != NULL && told < SHORTENED_MAX; told += GOSSIP_BATCH_COUNT) {
+        struct delta delta = { .functions = batch };
+        for (; entry != NULL && delta.function_count < GOSSIP_BATCH_COUNT;
+             entry = catalog_next_of_node(self, entry)) {
+            struct function_endpoint *endpoint = &batch[delta.function_count++];
+            *endpoint = catalog_endpoint(entry);
+            endpoint->advertised_at = member_advertising_time(member, now.wall);
+            endpoint->ttl_ns = member->restart_grace_ns + DRAIN_NS;
+        }
+        LIST_EACH (link, &member->roster.nodes) {
+            const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+            const struct peer *peer = member_peer(member, member_connection(member, node));
+            if (peer != NULL && peer->serial) {
+                member_tell(member, peer->conn, &delta, now, actions);
+            }
+        }
+    }
+}
+
+static void
+say_goodbye(struct member *member, struct now now, struct actions *actions)
+{
+    member_unadvertise_all(member);
+    member_retire(member, now, actions);
+    struct node_key self = {
+        .cluster_id = member->config.cluster_id,
+        .node_id = member->config.url,
+    };
+    const struct delta delta = { .node_removals = &self, .node_removal_count = 1 };
+    member_tell(member, CONN_NONE, &delta, now, actions);
+
+    struct goodbye goodbye = {
+        .departing_node_url = member->config.url,
+        .cluster_id = member->config.cluster_id,
+        .instance_id = member->config.instance_id,
+        .reason = GOODBYE_GRACEFUL_SHUTDOWN,
+        .timestamp = now.wall,
+    };
+    buf_reset(&member->out);
+    goodbye_encode(&member->out, &goodbye, member_unique(member, actions->arena));
+    member_broadcast(member, member_composed(member, actions), false, actions);
+}
+
+void
+member_leave(struct member *member, struct now now, struct actions *actions)
+{
+    if (member->restart_grace_ns > 0) {
+        shorten_offers(member, now, actions);
+    } else {
+        say_goodbye(member, now, actions);
+    }
+    member->leaving = true;
+    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
+        struct peer *peer = member->peers[slot];
+        if (peer != NULL && peer->state != PEER_CLOSING) {
+            peer->state = PEER_CLOSING;
+            actions_close(actions, peer->conn, CLOSE_GOING_AWAY, SPAN("shutting down"));
+        }
+    }
+}

@@ -1,0 +1,178 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Two reference servers, joined by bridges or by the reference's own federation.
+
+    REFERENCE=… REFERENCE_PYTHON=… tests/bench/servers.py PROGRAMS calls|memory|join [--functions N] [--minutes M]
+"""
+import argparse
+import concurrent.futures
+import contextlib
+import json
+import os
+import re
+import shlex
+import statistics
+import subprocess
+import sys
+import time
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+import mpreg  # noqa: E402
+from world import World, await_that, free_port  # noqa: E402
+
+SERVER = '''
+import asyncio, json, sys
+from mpreg.client.client_api import MPREGClientAPI
+from mpreg.fabric.federation_config import create_explicit_bridging_config
+from mpreg.server import MPREGServer, MPREGSettings
+own, far, port, peers, native, count = json.loads(sys.argv[1])
+more = {"federation_config": create_explicit_bridging_config(own, {far})} if native else {}
+server = MPREGServer(MPREGSettings(port=port, cluster_id=own, peers=peers, monitoring_enabled=False, log_level="ERROR", **more))
+def add(a: int, b: int = 1) -> int:
+    "Add two numbers."
+    return a + b
+async def wait(seconds):
+    await asyncio.sleep(seconds)
+    return seconds
+async def nest(depth):
+    if depth == 0:
+        return 0
+    async with MPREGClientAPI(f"ws://127.0.0.1:{port}", full_log=False) as client:
+        return await client.call(far + ".nest", depth - 1) + 1
+if count is not None:
+    for function in add, wait, nest:
+        server.register_command(f"{own}.{function.__name__}", function, [])
+    for number in range(count):
+        server.register_command(f"{own}.f{number}", add, [])
+asyncio.run(server.server())
+'''
+PATIENCE_SECONDS = 300
+
+
+class Server:
+    def __init__(self, world, own, far, peers, native, count):
+        port = free_port()
+        self.url = f"ws://127.0.0.1:{port}"
+        environment = {**os.environ, "PYTHONPATH": os.environ["REFERENCE"], "LOGURU_DIAGNOSE": "NO"}
+        command = [*shlex.split(os.environ["REFERENCE_PYTHON"]), "-c", SERVER, json.dumps([own, far, port, peers, native, count])]
+        self.popen = subprocess.Popen(command, env=environment, cwd=world.folder, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        world.helpers.append(self)
+
+    def close(self):
+        self.popen.kill()
+        self.popen.wait()
+
+    def call(self, function, *args):
+        with mpreg.Client(self.url) as client:
+            return client.call(function, *args)
+
+    def await_knows(self, name):
+        def probe():
+            time.sleep(0.5)
+            return self.call("rpc_list", {"function_name": name})["items"]
+        await_that(name, probe, PATIENCE_SECONDS)
+
+    def seconds(self, function, argument, expected):
+        """How long a call takes; infinite if it fails."""
+        began = time.monotonic()
+        with contextlib.suppress(mpreg.CallError, OSError):
+            if self.call(function, argument) == expected:
+                return time.monotonic() - began
+        return float("inf")
+
+    def megabytes(self):
+        with open(f"/proc/{self.popen.pid}/status", encoding="ascii") as status:
+            return int(re.search(r"VmRSS:\s*(\d+)", status.read())[1]) // 1000
+
+
+def start_bridges(world, us, eu):
+    world.make_authority()
+    port, rules, bridges = free_port(), {"rules": [{"id": "all", "action": "accept"}]}, []
+    for own, far, server, way in ("eu", "us", eu, {"accept": True}), ("us", "eu", us, {"connect": [f"127.0.0.1:{port}"]}):
+        world.make_certificate(own, own)
+        policy = world.write(f"{own}.policy", json.dumps({"policy": own, "links": [far], "export": rules, "import": rules}))
+        bridges.append(world.bridge(own, own, free_port(), [server.url], [json.dumps({"name": far, "federation": far, **way})],
+                                    link_port=port if own == "eu" else None, policies=[policy]).start())
+    return bridges[1]
+
+
+@contextlib.contextmanager
+def federation(native, count=0):
+    """The world, and the server that imports `count` further functions. Without bridges, world.us_bridge is None."""
+    with contextlib.closing(World()) as world:
+        eu = Server(world, "eu", "us", [], native, count)
+        eu.await_knows("eu.add")
+        us = Server(world, "us", "eu", [eu.url] * native, native, 0)
+        us.await_knows("us.add")
+        world.us_bridge = None if native else start_bridges(world, us, eu)
+        us.await_knows(f"eu.f{count - 1}" if count else "eu.nest")
+        eu.await_knows("us.nest")
+        time.sleep(6)  # a server dials its peers every 5 s
+        yield world, us
+
+
+def latencies(server, seconds=3):
+    times = [time.monotonic()]
+    with mpreg.Client(server.url) as client:
+        while times[-1] < times[0] + seconds:
+            assert client.call("eu.add", 1) == 2
+            times.append(time.monotonic())
+    return [after - before for before, after in zip(times, times[1:])]
+
+
+def calls(_):
+    for native in False, True:
+        with federation(native) as (_, us), concurrent.futures.ThreadPoolExecutor(32) as pool:
+            print("native" if native else "bridged")
+            print(f"  median latency: {statistics.median(latencies(us)) * 1000:.2f} ms")
+            print(f"  8 callers: {sum(map(len, pool.map(latencies, [us] * 8))) / 3:.0f} calls/s")
+            print(f"  a call that calls back: {us.seconds('eu.nest', 1, 1):.3f} s")
+            slow = pool.submit(us.call, "eu.wait", 25)
+            time.sleep(1)
+            print(f"  a call beside one of 25 s: {us.seconds('eu.add', 1, 2):.3f} s")
+            slow.result()
+            for count in 4, 32:
+                print(f"  {count} callers of 2 s: {max(pool.map(us.seconds, ['eu.wait'] * count, [2] * count, [2] * count)):.2f} s")
+        with federation(native) as (_, us):
+            print(f"  8 deep, back and forth: {us.seconds('eu.nest', 8, 8):.3f} s")
+
+
+def memory(options):
+    with federation(False, options.functions) as (_, bridged), federation(True, options.functions) as (_, native):
+        for minute in range(1, options.minutes + 1):
+            time.sleep(60)
+            print(f"minute {minute}: bridged {bridged.megabytes()} MB, native {native.megabytes()} MB")
+
+
+def join(options):
+    with federation(False, options.functions) as (world, us):
+        time.sleep(20)  # specs follow the functions
+        joined = Server(world, "us", "eu", [us.url], False, None)
+        times = []
+        for _ in range(40):
+            time.sleep(0.75)
+            times.append(us.seconds("us.add", 1, 2))
+        print(f"while a server joins: {times.count(float('inf'))} of 40 local calls fail, the slowest takes {max(times):.1f} s")
+        joined.await_knows("eu.add")
+        print(f"the new server calls an import in {joined.seconds('eu.add', 1, 2):.2f} s; the old one has {us.megabytes()} MB")
+        world.us_bridge.kill()
+        began = time.monotonic()
+        world.us_bridge.start()
+        await_that("the snapshot", lambda: world.us_bridge.get_json("/v1/functions?search=us.add")["functions"], PATIENCE_SECONDS)
+        print(f"a restarted bridge knows the cluster after {time.monotonic() - began:.1f} s")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("programs")
+    parser.add_argument("what", choices=("calls", "memory", "join"))
+    parser.add_argument("--functions", type=int, default=1000)
+    parser.add_argument("--minutes", type=int, default=12)
+    options = parser.parse_args()
+    os.environ["INTEGRATION_PROGRAMS"] = os.path.abspath(options.programs)
+    sys.stdout.reconfigure(line_buffering=True)
+    {"calls": calls, "memory": memory, "join": join}[options.what](options)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,353 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_node_extensions.c - what our own members do among themselves: exact calls, deadlines, balancing, restarts. */
+#include <check.h>
+
+#include "node/node_state.h"
+#include "tests/support/node_members.h"
+
+#define CLIENT 9u
+
+/* As our members write them. */
+#define ID "0123456789abcdef-0000000000000001"
+
+static struct rig rig;
+
+/* Twins: worker 1 has the one with more resources. */
+static void
+set_up(void)
+{
+    const struct node_config config = rig_config(NULL, 0);
+    rig_start(&rig, &config);
+    rig_say(&rig, 1, rig_json("{'register':[{'name':'q','resources':['db','payroll']}]}").text);
+    rig_say(&rig, 2, rig_json("{'register':[{'name':'q','resources':['db']}]}").text);
+    rig_event(&rig, EVENT_ACCEPTED, CLIENT);
+    rig_member(&rig, 1, KIND_CURRENT, "f");
+}
+
+static void
+call_twin(uint32_t conn, const char *metadata)
+{
+    RIG_SEND(&rig, conn,
+        "{'role':'fabric-message','payload':{'message_id':'m','topic':'t','message_type':'rpc',"
+        "'payload':{'kind':'rpc-request','request_id':'" ID "','command':'q','resources':['db'],"
+        "'version_constraint':'==1.0.0','reply_to':'" PEER_URL "'},"
+        "'headers':{'correlation_id':'m','routing_path':['" PEER_URL "'],'metadata':{%s}}}}",
+        conn, conn, metadata);
+}
+
+static const struct action *
+executed(void)
+{
+    ck_assert_uint_eq(rig.count, 1);
+    ck_assert_uint_eq(rig.actions[0].kind, ACTION_EXECUTE);
+    return &rig.node->actions.list[0];
+}
+
+static void
+make_bridge(uint32_t conn)
+{
+    rig_tell(&rig, conn, conn, RIG_CLUSTER, "nodes", "'capabilities':['mpreg-bridge'],");
+}
+
+static struct rig_json
+call_goes_to(uint32_t conn)
+{
+    rig_command(&rig, CLIENT, "f", "1");
+    ASSERT_SENT(conn, "rpc-request");
+    return rig_copy_sent(&rig, conn);
+}
+
+static void
+restart_with_seed(const char *url)
+{
+    static struct span seed;
+    struct node_config config = rig_config(NULL, 0);
+    seed = span_from_text(url);
+    config.member.seeds = (struct text_list){ &seed, 1 };
+    rig_stop(&rig);
+    rig_start(&rig, &config);
+}
+
+static const struct {
+    const char *error;
+    bool rerouted;
+} errors[] = {
+    { "{'error':'x','code':2002,'details':{'executed':false}}", true },
+    { "{'error':'fabric_route_not_found'}", true },
+    { "{'error':'x','code':2002,'details':{}}", false },
+    { "{'error':'fabric_route_not_found','error_type':'RouteNotFound'}", false },
+};
+
+static void
+tear_down(void)
+{
+    rig_stop(&rig);
+}
+
+START_TEST(exact_match_is_preferred_also_while_stopping)
+{
+    if (_i == 1) {
+        rig_event(&rig, EVENT_STOP, 0);
+    }
+    call_twin(1, "");
+    ck_assert_uint_eq(executed()->worker, 2);
+    call_twin(1, "'federation':'eu'");
+    ck_assert_uint_eq(executed()->worker, 2);
+    ck_assert(span_is(executed()->execution->federation, "eu"));
+}
+END_TEST
+
+START_TEST(bridge_gets_neither_a_twin_nor_another_node)
+{
+    rig_member(&rig, 2, _i == 0 ? KIND_CURRENT : KIND_RELEASED, "g");
+    make_bridge(2);
+    call_twin(2, "'federation':'eu'");
+    ck_assert(span_is(executed()->execution->federation, _i == 0 ? "eu" : "?"));
+    rig_tell(&rig, 1, 1, RIG_CLUSTER, "functions",
+        "'identity':{'name':'q','function_id':'q','version':'1.0.0'},'resources':['db','x'],");
+    rig_say(&rig, 2, rig_json("{'withdraw':[{'name':'q'}]}").text);
+    call_twin(2, "'federation':'eu'");
+    ASSERT_SENT(2, "fabric_route_not_found");
+    ck_assert_uint_eq(rig.count, 1);
+    call_twin(1, "");
+    ck_assert_uint_eq(executed()->worker, 1);
+}
+END_TEST
+
+START_TEST(only_its_caller_cancels_a_call)
+{
+    rig_member(&rig, 2, KIND_CURRENT, "g");
+    call_twin(1, "");
+    uint64_t ticket = executed()->ticket;
+    rig_notice(&rig, 2, FABRIC_TOPIC_CANCEL, ID, 0);
+    ck_assert_ptr_null(rig.node->actions.cancellations);
+    if (_i == 0) {
+        rig_notice(&rig, 1, FABRIC_TOPIC_CANCEL, ID, 0);
+    } else {
+        rig_event(&rig, EVENT_CLOSED, 1);
+    }
+    ck_assert_uint_eq(rig.node->actions.cancellations->ticket, ticket);
+    rig_result(&rig, ticket, "1");
+    ck_assert_uint_eq(rig.count, 0);
+}
+END_TEST
+
+START_TEST(client_that_leaves_cancels_only_where_that_is_supported)
+{
+    rig_member(&rig, 2, KIND_RELEASED, "f");
+    (void)call_goes_to(1);
+    (void)call_goes_to(2);
+    rig_event(&rig, EVENT_CLOSED, CLIENT);
+    ASSERT_SENT(1, FABRIC_TOPIC_CANCEL);
+    ASSERT_NOT_SENT(2, FABRIC_TOPIC_CANCEL);
+}
+END_TEST
+
+START_TEST(call_has_the_time_that_its_caller_names)
+{
+    call_twin(1, _i == 0 ? "'timeout_ms':2000" : "'timeout_ms':50000");
+    rig_wait(&rig, (_i == 0 ? 2 : 50) * SEC_NS - 1);
+    ck_assert_ptr_null(rig.node->actions.cancellations);
+    rig_wait(&rig, 1);
+    ck_assert_ptr_nonnull(rig.node->actions.cancellations);
+}
+END_TEST
+
+START_TEST(only_the_called_node_extends_a_request)
+{
+    char id[64];
+    rig_member(&rig, 2, KIND_CURRENT, "g");
+    const struct rig_json call = call_goes_to(1);
+    rig_notice(&rig, _i == 0 ? 1 : 2, FABRIC_TOPIC_EXTEND,
+        rig_read(call.text, "request_id", id, sizeof(id)), 120000);
+    rig_wait(&rig, 50 * SEC_NS);
+    ck_assert_uint_eq(rig_count_with(&rig, CLIENT, "1004"), _i == 1);
+    rig_answer(&rig, 1, &call, "'success':true,'result':7");
+    ck_assert_uint_eq(rig_count_with(&rig, CLIENT, "{'r':7}"), _i == 0);
+}
+END_TEST
+
+START_TEST(equal_nodes_take_turns_and_a_busy_one_is_spared)
+{
+    rig_member(&rig, 2, KIND_CURRENT, "f");
+    rig_member(&rig, 3, KIND_RELEASED, "f");
+    (void)call_goes_to(1);
+    for (uint32_t i = 0; i < 6; i++) {
+        const struct rig_json call = call_goes_to(2 + i % 2);
+        rig_answer(&rig, 2 + i % 2, &call, "'success':true,'result':7");
+    }
+}
+END_TEST
+
+START_TEST(node_whose_worker_is_down_is_the_last_choice)
+{
+    rig_status(&rig, 1, 1, "i", "'mpreg_bridge':{'unavailable':['f']}");
+    (void)call_goes_to(1);
+    rig_command(&rig, CLIENT, "summary_query", "{'service_id':'f'}");
+    ASSERT_SENT(CLIENT, "'health_band':'unavailable'");
+    rig_member(&rig, 2, KIND_CURRENT, "f");
+    for (uint32_t i = 0; i < 3; i++) {
+        (void)call_goes_to(2);
+    }
+    rig_command(&rig, CLIENT, "summary_query", "{'service_id':'f'}");
+    ASSERT_SENT(CLIENT, "'health_band':'degraded'");
+    rig_status(&rig, 1, 1, "i", "'mpreg_bridge':{'unavailable':['other']}");
+    (void)call_goes_to(1);
+}
+END_TEST
+
+START_TEST(fallback_offer_gets_only_calls_for_its_federation)
+{
+    rig_member(&rig, 2, KIND_CURRENT, "g");
+    rig_tell(&rig, 2, 2, RIG_CLUSTER, "functions",
+        "'identity':{'name':'f','function_id':'f','version':'1.0.0'},"
+        "'tags':['mpreg-bridge:fallback','mpreg-bridge:origin=eu'],");
+    (void)call_goes_to(1);
+    (void)call_goes_to(1);
+    rig_ask(&rig, CLIENT, rig_json("[{'name':'r','fun':'f','target_cluster':'eu'}]").text, "u");
+    ASSERT_SENT(2, "'target_federation':'eu'");
+}
+END_TEST
+
+START_TEST(bridges_are_asked_in_turn_for_a_target_federation)
+{
+    rig_member(&rig, 2, KIND_CURRENT, "g");
+    make_bridge(1);
+    make_bridge(2);
+    rig_ask(&rig, CLIENT,
+        rig_json("[{'name':'r','fun':'q','args':[4],'target_cluster':'eu'}]").text, "u");
+    for (uint32_t conn = 1; conn <= 2; conn++) {
+        ASSERT_SENT(conn, "'target_federation':'eu'");
+        ASSERT_SENT(conn, "'args':[4]");
+        const struct rig_json call = rig_copy_sent(&rig, conn);
+        rig_answer(&rig, conn, &call, "'success':false,'error':{'code':1001}");
+    }
+    ASSERT_SENT(CLIENT, "Command not found: q");
+}
+END_TEST
+
+START_TEST(cluster_map_sends_no_client_to_a_bridge)
+{
+    make_bridge(1);
+    rig_command(&rig, CLIENT, "cluster_map", "");
+    ASSERT_SENT(CLIENT, "'node_id':'ws://n1:1'");
+    ASSERT_NOT_SENT(CLIENT, "'advertised_urls':['ws://n1:1']");
+}
+END_TEST
+
+START_TEST(only_a_call_that_did_not_run_goes_elsewhere)
+{
+    rig_member(&rig, 2, KIND_CURRENT, "f");
+    const struct rig_json call = call_goes_to(1);
+    rig_answer(&rig, 1, &call, rig_json("'success':false,'error':%s", errors[_i].error).text);
+    ck_assert_uint_eq(rig.count, 1);
+    ASSERT_SENT(errors[_i].rerouted ? 2 : CLIENT, errors[_i].rerouted ? "'args':[1]" : "'error':'");
+}
+END_TEST
+
+START_TEST(node_leaves_when_its_peers_have_confirmed)
+{
+    rig_event(&rig, EVENT_STOP, 0);
+    ASSERT_SENT(1, FABRIC_TOPIC_STOPPING);
+    ASSERT_NOT_SENT(1, "GOODBYE");
+    if (_i == 0) {
+        rig_notice(&rig, 1, FABRIC_TOPIC_CONFIRM, "stop", 0);
+    } else {
+        rig_wait(&rig, SEC_NS);
+    }
+    ASSERT_SENT(1, "GOODBYE");
+}
+END_TEST
+
+START_TEST(calls_wait_for_an_announced_restart)
+{
+    rig_notice(&rig, 1, FABRIC_TOPIC_STOPPING, "stop", 10000);
+    ASSERT_SENT(1, FABRIC_TOPIC_CONFIRM);
+    rig_command(&rig, CLIENT, "f", "8");
+    ck_assert_uint_eq(rig.count, 0);
+    rig_event(&rig, EVENT_CLOSED, 1);
+    for (uint32_t i = 0; i < 99; i++) {
+        rig_wait(&rig, 100 * MS_NS);
+        rig_dialed(&rig, rig_dial_ticket(&rig), 0, "");
+    }
+    ck_assert_uint_eq(node_stats(rig.node).requests_open, 1);
+    if (_i == 0) {
+        rig_event(&rig, EVENT_ACCEPTED, 1);
+        rig_status(&rig, 1, 1, "next", KIND_CURRENT);
+        ASSERT_SENT(1, "'args':[8]");
+    } else {
+        rig_wait(&rig, 100 * MS_NS);
+        ASSERT_SENT(CLIENT, "announced a restart and has not returned");
+    }
+}
+END_TEST
+
+START_TEST(only_who_answers_at_its_url_replaces_a_silent_node)
+{
+    restart_with_seed("ws://n1:1");
+    rig_dialed(&rig, rig_dial_ticket(&rig), 1, "a");
+    rig_status(&rig, 1, 1, "old", KIND_CURRENT);
+    rig_event(&rig, EVENT_ACCEPTED, 2);
+    rig_status(&rig, 2, 1, "new", KIND_CURRENT);
+    rig_wait(&rig, 0);
+    rig_dialed(&rig, rig_dial_ticket(&rig), 3, "b");
+    rig_status(&rig, 3, 1, _i == 0 ? "new" : "old", KIND_CURRENT);
+    ck_assert_uint_eq(rig_count(&rig, ACTION_CLOSE, 1), _i == 0);
+    ck_assert_uint_eq(rig_count(&rig, ACTION_CLOSE, 3), _i == 1);
+}
+END_TEST
+
+START_TEST(node_that_its_seed_names_dials_all_other_addresses)
+{
+    restart_with_seed("ws://all:1");
+    rig_dialed(&rig, rig_dial_ticket(&rig), 1, "10.0.0.1:1");
+    RIG_SEND(&rig, 1,
+        "{'role':'server','u':'s','server':{'server_url':'" RIG_URL "',"
+        "'cluster_id':'c1','instance_id':'instance-1'}}");
+    rig_event(&rig, EVENT_CLOSED, 1);
+    ck_assert(!node_ready(rig.node));
+    for (uint32_t node = 2; node <= 3; node++) {
+        rig_wait(&rig, SEC_NS);
+        rig_dialed(&rig, rig_dial_ticket(&rig), node, rig_json("10.0.0.%u:1", node).text);
+        rig_status(&rig, node, node, "i", KIND_CURRENT);
+    }
+    rig_wait(&rig, SEC_NS);
+    rig_dialed(&rig, rig_dial_ticket(&rig), 1, "10.0.0.1:1");
+    ck_assert_uint_eq(rig_count(&rig, ACTION_CLOSE, 1), 1);
+    rig_wait(&rig, 20 * SEC_NS);
+    ck_assert_uint_eq(rig_count(&rig, ACTION_DIAL, 0), 0);
+    ck_assert_uint_eq(node_stats(rig.node).member.connections_by_state[PEER_UP], 2);
+    ck_assert_uint_eq(node_stats(rig.node).member.isolation[ISOLATION_OWN_URL], 0);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("node_extensions");
+    TCase *tests = tcase_create("extensions");
+    tcase_set_timeout(tests, 60);
+    tcase_add_checked_fixture(tests, set_up, tear_down);
+    tcase_add_loop_test(tests, exact_match_is_preferred_also_while_stopping, 0, 2);
+    tcase_add_loop_test(tests, bridge_gets_neither_a_twin_nor_another_node, 0, 2);
+    tcase_add_loop_test(tests, only_its_caller_cancels_a_call, 0, 2);
+    tcase_add_test(tests, client_that_leaves_cancels_only_where_that_is_supported);
+    tcase_add_loop_test(tests, call_has_the_time_that_its_caller_names, 0, 2);
+    tcase_add_loop_test(tests, only_the_called_node_extends_a_request, 0, 2);
+    tcase_add_test(tests, equal_nodes_take_turns_and_a_busy_one_is_spared);
+    tcase_add_test(tests, node_whose_worker_is_down_is_the_last_choice);
+    tcase_add_test(tests, fallback_offer_gets_only_calls_for_its_federation);
+    tcase_add_test(tests, bridges_are_asked_in_turn_for_a_target_federation);
+    tcase_add_test(tests, cluster_map_sends_no_client_to_a_bridge);
+    tcase_add_loop_test(tests, only_a_call_that_did_not_run_goes_elsewhere, 0, COUNT_OF(errors));
+    tcase_add_loop_test(tests, node_leaves_when_its_peers_have_confirmed, 0, 2);
+    tcase_add_loop_test(tests, calls_wait_for_an_announced_restart, 0, 2);
+    tcase_add_loop_test(tests, only_who_answers_at_its_url_replaces_a_silent_node, 0, 2);
+    tcase_add_test(tests, node_that_its_seed_names_dials_all_other_addresses);
+    suite_add_tcase(suite, tests);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
