@@ -25,6 +25,7 @@ struct advertisement {
     uint32_t hops_left;      /* how many more borders it may cross */
     uint32_t cost;           /* lower is better */
     uint32_t preference;     /* higher is better; set by import policy, never sent */
+    uint32_t timeout_ms;     /* that the exporter allows a call, if above the default; else 0 */
     bool doubted;            /* a link that it passed before ours is damped, or its probes fail */
     uint64_t ttl_ns;         /* remaining, never an absolute time (clocks differ) */
     struct span spec_digest; /* of its spec, as its own cluster says; or empty */
@@ -33,5 +34,6 @@ struct advertisement {
 
 #define ADVERTISEMENT_HOPS_DEFAULT       5u
 #define ADVERTISEMENT_PREFERENCE_DEFAULT 100u
+#define ADVERTISEMENT_TIMEOUT_DEFAULT_MS 30000u
 
 #endif

@@ -253,6 +253,16 @@ rewrite_list(struct judge *judge, gather_list gather_all, struct text_list *list
     return true;
 }
 
+static uint32_t
+long_timeout_ms(const struct policy_call_limits *limits)
+{
+    uint64_t timeout_ms = limits == NULL ? 0 : limits->timeout_ns / MS_NS;
+    if (timeout_ms <= ADVERTISEMENT_TIMEOUT_DEFAULT_MS) {
+        return 0;
+    }
+    return timeout_ms < UINT32_MAX ? (uint32_t)timeout_ms : UINT32_MAX;
+}
+
 static bool
 rewrite(struct judge *judge, struct advertisement *out)
 {
@@ -262,6 +272,9 @@ rewrite(struct judge *judge, struct advertisement *out)
     out->preference = rewrites->has_preference ? rewrites->preference : out->preference;
     out->ttl_ns = out->ttl_ns < rewrites->ttl_ns ? out->ttl_ns : rewrites->ttl_ns;
     out->scope = rewrites->scope.size > 0 ? rewrites->scope : out->scope;
+    if (judge->direction == POLICY_EXPORT) {
+        out->timeout_ms = long_timeout_ms(judge->rule->limits);
+    }
     return rewrite_identity(judge, &out->identity) &&
            rewrite_list(judge, gather_tags, &out->tags) &&
            rewrite_list(judge, gather_resources, &out->resources);

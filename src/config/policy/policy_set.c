@@ -115,7 +115,8 @@ find_link(const struct policy_set_bridge *bridge, struct span name)
 {
     size_t i = 0;
     while (i < bridge->link_count &&
-           (bridge->links[i].name == NULL || !span_is(name, bridge->links[i].name))) {
+           (bridge->links[i].name == NULL || bridge->links[i].group != NULL ||
+               !span_is(name, bridge->links[i].name))) {
         i++;
     }
     return i;
@@ -132,7 +133,7 @@ report_unknown_link(const struct policy_set_bridge *bridge, struct yaml_place pl
         errors, YAML_ERROR, place, "%s has no link '%.*s'", bridge->file, SPAN_ARGS(name));
     suggest_init(&suggest, text);
     for (size_t i = 0; i < bridge->link_count; i++) {
-        if (bridge->links[i].name != NULL) {
+        if (bridge->links[i].name != NULL && bridge->links[i].group == NULL) {
             suggest_offer(&suggest, bridge->links[i].name);
         }
     }
@@ -182,6 +183,19 @@ check_link(const struct policy_set *set, const struct policy_yaml *loaded, uint3
     yaml_errors_hint(errors, "add link_federations: {%s: %s}", own->name, own->federation);
 }
 
+/* The further members of this link's group get its policy. */
+static void
+share_with_members(struct policy_set *set, size_t link)
+{
+    const struct policy_set_link *links = set->bridge->links;
+    for (size_t i = 0; links[link].name != NULL && i < set->bridge->link_count; i++) {
+        if (links[i].group != NULL && strcmp(links[i].group, links[link].name) == 0) {
+            set->of_link[i] = set->of_link[link];
+            set->places[i] = set->places[link];
+        }
+    }
+}
+
 static void
 assign(struct policy_set *set, struct policy_file *file, struct yaml_errors *errors)
 {
@@ -204,6 +218,7 @@ assign(struct policy_set *set, struct policy_file *file, struct yaml_errors *err
         }
         set->of_link[link] = file;
         set->places[link] = place;
+        share_with_members(set, link);
     }
 }
 
@@ -245,17 +260,28 @@ same_link(const struct policy_set_bridge *a, const struct policy_set_bridge *b, 
     return name != NULL && a->links[link].name != NULL && strcmp(a->links[link].name, name) == 0;
 }
 
-/* What another set says of a link, if anything. */
-static void
-take_over(struct policy_set *set, const struct policy_set *other, size_t link)
+void
+policy_set_assign(struct policy_set *set, size_t link, struct policy_file *file)
 {
-    struct policy_file *file = other->of_link[link];
+    if (set->bridge->links[link].group != NULL) {
+        return;
+    }
     if (file != NULL && !holds(set, file)) {
         /* There is room: each file that is not taken over has a link here that it does not have any more. */
         hold(set, file);
     }
     set->of_link[link] = file;
-    set->places[link] = other->places[link];
+    share_with_members(set, link);
+}
+
+/* What another set says of a link, if anything. */
+static void
+take_over(struct policy_set *set, const struct policy_set *other, size_t link)
+{
+    if (set->bridge->links[link].group == NULL) {
+        set->places[link] = other->places[link];
+        policy_set_assign(set, link, other->of_link[link]);
+    }
 }
 
 void

@@ -9,12 +9,15 @@
 #define CONFIG_POLICY_POLICY_SET_H
 
 #include "base/list.h"
+#include "base/sha256.h"
 #include "config/policy/policy_yaml.h"
 #include "core/limits.h"
 
 struct policy_set_link {
     const char *name; /* NULL: it has none, which is reported elsewhere */
     const char *federation;
+    const char *
+        group; /* NULL, or the link that this one is a further member of: it has that one's policy */
 };
 
 /* What the files are checked against. Lives as long as the sets. */
@@ -32,6 +35,7 @@ struct policy_set_bridge {
 struct policy_file {
     struct policy_yaml *loaded;
     struct mem mem; /* of its policy: its own, so that it can be loaded beside the loop */
+    char digest[SHA256_TEXT_SIZE + 1]; /* of its texts; empty until it is first needed */
     uint32_t holders;
     struct list link; /* in a list of files */
 };
@@ -62,6 +66,9 @@ void policy_set_destroy(struct policy_set *set);
 
 /* Holds the file. What speaks against it is in `errors`. */
 void policy_set_add(struct policy_set *set, struct policy_file *file, struct yaml_errors *errors);
+
+/* Give a file, or NULL, to a link that has no policy in this set, without checks. Members of a group follow their link. */
+void policy_set_assign(struct policy_set *set, size_t link, struct policy_file *file);
 
 /* Links that have no policy get the one that they have in the other set. */
 void policy_set_inherit(struct policy_set *set, const struct policy_set *other);

@@ -106,6 +106,9 @@ take_option(struct ctl *ctl, struct ctl_policy_change *change, const struct opti
     switch (code) {
     case 'A':
         return take_author(change, line) ? CTL_COMMON_TAKEN : CTL_COMMON_WRONG;
+    case 'S':
+        change->since = line->value;
+        return CTL_COMMON_TAKEN;
     case 'c':
         return take_confirm_within(change, line) ? CTL_COMMON_TAKEN : CTL_COMMON_WRONG;
     case 'f':

@@ -19,6 +19,7 @@ struct ctl_policy_change {
     const char *arguments[CTL_POLICY_FILES_MAX];
     size_t argument_count;
     char author[CTL_POLICY_AUTHOR_SIZE_MAX + 1]; /* --author, else user@host */
+    const char *since;                           /* --since; NULL: not given */
     uint64_t confirm_within_ns;                  /* 0: no confirmation is wanted */
     bool force;
     bool dry_run;
