@@ -126,7 +126,7 @@ end_far(struct bridge *bridge, struct far_call *call, struct now now)
     if (call->near_call_id != 0) {
         transit_calls_forget(bridge, call, now);
     } else {
-        member_cancel(bridge->member, call->ticket);
+        member_abandon(bridge->member, call->ticket, now, &bridge->actions);
     }
     far_calls_forget(bridge, call);
 }
@@ -266,6 +266,7 @@ act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *deliver
         take_bad_call(bridge, link, &frame->reply);
         break;
     case LINK_DELIVERS_CANCEL:
+        calls_in_cancel(bridge, link, frame->cancel, now);
         break;
     case LINK_DELIVERS_REPLY:
         take_reply(bridge, link, &frame->reply, now);
@@ -281,7 +282,9 @@ act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *deliver
         resume(bridge, link);
         break;
     case LINK_DELIVERS_DOWN:
-        link_damping_flap(bridge, link, now);
+        if (!delivery->announced) {
+            link_damping_flap(bridge, link, now);
+        }
         link_port_go_down(bridge, link, delivery->error, now);
         break;
     }

@@ -201,6 +201,7 @@ draw_reply(struct world *world, struct link_reply *reply)
     reply->body = draw_bytes(world);
     if (reply->status == LINK_REPLY_ERROR) {
         reply->code = (uint16_t)(1 + prng_below(&world->prng, UINT16_MAX));
+        reply->not_run = prng_chance(&world->prng, 500);
         reply->rule = draw_text(world, 0);
     }
 }

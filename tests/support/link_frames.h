@@ -47,7 +47,7 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
         link_encode_pong(out, &frame->pong);
         break;
     case LINK_FRAME_DRAIN:
-        link_encode_drain(out);
+        link_encode_drain(out, frame->restart_ns);
         break;
     case LINK_FRAME_ERROR:
         link_encode_error(out, &frame->error);
@@ -218,7 +218,7 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
     case LINK_FRAME_REPLY:
         return a->reply.call_id == b->reply.call_id && a->reply.status == b->reply.status &&
                a->reply.code == b->reply.code && span_equal(a->reply.rule, b->reply.rule) &&
-               span_equal(a->reply.body, b->reply.body);
+               a->reply.not_run == b->reply.not_run && span_equal(a->reply.body, b->reply.body);
     case LINK_FRAME_PING:
         return a->ping.number == b->ping.number && a->ping.has_table == b->ping.has_table &&
                a->ping.table.routes == b->ping.table.routes &&

@@ -192,6 +192,7 @@ struct link_reply {
     uint16_t code;    /* LINK_REPLY_ERROR: one of the "Error codes" of docs/mpregctl.md */
     struct span rule; /* LINK_REPLY_ERROR: the rule's id, or empty */
     struct span hops; /* of a traced call: link_hop.h; or empty */
+    bool not_run;     /* LINK_REPLY_ERROR: the function did not run, so the call may go elsewhere */
     struct span body;
     /* For the sender's scheduler; these do not cross the link. */
     struct instant deadline; /* 0: none */
@@ -276,6 +277,8 @@ struct link_frame {
         struct link_ping ping;
         struct link_pong pong;
         uint64_t refresh; /* REFRESH: its number */
+        uint64_t
+            restart_ns; /* DRAIN: the sender expects to be back within this time; 0: it does not */
         struct link_report report;
         struct link_error error;
         struct span fragment; /* not empty */
@@ -317,7 +320,7 @@ void link_encode_end_of_sync(struct buf *out, const struct link_end_of_sync *end
 void link_encode_ack(struct buf *out, uint64_t sequence);
 void link_encode_ping(struct buf *out, const struct link_ping *ping);
 void link_encode_pong(struct buf *out, const struct link_pong *pong);
-void link_encode_drain(struct buf *out);
+void link_encode_drain(struct buf *out, uint64_t restart_ns);
 void link_encode_error(struct buf *out, const struct link_error *error);
 void link_encode_refresh(struct buf *out, uint64_t number);
 void link_encode_report(struct buf *out, const struct link_report *report);

@@ -556,13 +556,15 @@ decode_error(struct span payload, struct link_error *error)
     return fields.result;
 }
 
-/* Fields that this version has none of: DRAIN's payload, and the room in the head of REPLY. */
 static enum link_result
-decode_no_fields(struct span payload)
+decode_drain(struct span payload, uint64_t *restart_ns)
 {
-    const struct field_set set = { .known = 0 };
+    const struct field_set set = { .known = TAG_BIT(LINK_TAG_DRAIN_RESTART) };
     struct fields fields;
     read_fields(&fields, &set, payload);
+    if (has(&fields, LINK_TAG_DRAIN_RESTART)) {
+        *restart_ns = take_u64(&fields, LINK_TAG_DRAIN_RESTART);
+    }
     return fields.result;
 }
 
@@ -666,9 +668,12 @@ judge_reply(const struct link_reply *reply)
 static enum link_result
 decode_reply_fields(struct span payload, struct link_reply *reply)
 {
-    const struct field_set set = { .known = TAG_BIT(LINK_TAG_REPLY_HOPS) };
+    const struct field_set set = {
+        .known = TAG_BIT(LINK_TAG_REPLY_HOPS) | TAG_BIT(LINK_TAG_REPLY_NOT_RUN),
+    };
     struct fields fields;
     read_fields(&fields, &set, payload);
+    reply->not_run = reply->status == LINK_REPLY_ERROR && has(&fields, LINK_TAG_REPLY_NOT_RUN);
     if (has(&fields, LINK_TAG_REPLY_HOPS)) {
         reply->hops = fields.value[LINK_TAG_REPLY_HOPS];
     }
@@ -767,7 +772,7 @@ decode_payload(
     case LINK_FRAME_PONG:
         return decode_pong(payload, &frame->pong);
     case LINK_FRAME_DRAIN:
-        return decode_no_fields(payload);
+        return decode_drain(payload, &frame->restart_ns);
     case LINK_FRAME_ERROR:
         return decode_error(payload, &frame->error);
     case LINK_FRAME_REFRESH:

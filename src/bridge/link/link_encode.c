@@ -272,9 +272,13 @@ link_encode_report(struct buf *out, const struct link_report *report)
 }
 
 void
-link_encode_drain(struct buf *out)
+link_encode_drain(struct buf *out, uint64_t restart_ns)
 {
-    end_frame(out, begin_frame(out, LINK_FRAME_DRAIN), 0);
+    size_t start = begin_frame(out, LINK_FRAME_DRAIN);
+    if (restart_ns > 0) {
+        add_u64(out, LINK_TAG_DRAIN_RESTART, restart_ns);
+    }
+    end_frame(out, start, 0);
 }
 
 void
@@ -372,18 +376,23 @@ link_encode_reply_head(struct buf *out, const struct link_reply *reply)
     bool is_error = reply->status == LINK_REPLY_ERROR;
     CHECK(!is_error || reply->code != 0);
     struct span rule = is_error ? text_or_none(reply->rule) : SPAN_NONE;
-    CHECK(field_size(reply->hops) <= UINT16_MAX);
+    bool not_run = is_error && reply->not_run;
+    size_t fields_size = field_size(reply->hops) + (not_run ? LINK_FIELD_HEADER_SIZE : 0);
+    CHECK(fields_size <= UINT16_MAX);
     size_t start = begin_frame(out, LINK_FRAME_REPLY);
     buf_add_u64(out, reply->call_id);
     buf_add_u8(out, (uint8_t)reply->status);
     buf_add_u8(out, 0);
     buf_add_u16(out, is_error ? reply->code : 0);
     buf_add_u16(out, (uint16_t)rule.size);
-    buf_add_u16(out, (uint16_t)field_size(reply->hops));
+    buf_add_u16(out, (uint16_t)fields_size);
     buf_add_u32(out, announced_size(reply->body));
     buf_add(out, rule);
     if (reply->hops.size > 0) {
         add_text(out, LINK_TAG_REPLY_HOPS, reply->hops);
+    }
+    if (not_run) {
+        add_field(out, LINK_TAG_REPLY_NOT_RUN, 0);
     }
     end_frame(out, start, reply->body.size);
 }

@@ -85,6 +85,11 @@ enum link_tag_cancel {
 
 enum link_tag_reply {
     LINK_TAG_REPLY_HOPS = 1,
+    LINK_TAG_REPLY_NOT_RUN,
+};
+
+enum link_tag_drain {
+    LINK_TAG_DRAIN_RESTART = 1,
 };
 
 enum link_tag_pong {

@@ -395,6 +395,12 @@ link_session_frame_size_max(const struct link_session *session)
 }
 
 void
+link_session_announce_restart(struct link_session *session, uint64_t grace_ns)
+{
+    session->restart_ns = grace_ns;
+}
+
+void
 link_session_drain(struct link_session *session, struct actions *actions)
 {
     if (!link_session_is_greeted(session) || session->drains) {

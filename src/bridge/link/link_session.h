@@ -55,6 +55,14 @@
 /* Whoever is refused because the operator has taken the link away comes back after so long. */
 #define LINK_DISABLED_PAUSE_NS (10 * SEC_NS)
 
+/* A far side that has announced a restart is waited for so long at most, and dialed at this interval. */
+#define LINK_RESTART_MAX_NS   (60 * SEC_NS)
+#define LINK_RESTART_PAUSE_NS (100 * MS_NS)
+
+/* One that has drained is probably being upgraded. For so long, dials are at most this far apart. */
+#define LINK_UPGRADE_NS       (120 * SEC_NS)
+#define LINK_UPGRADE_PAUSE_NS (2 * SEC_NS)
+
 /* Two connections that are this close are taken for dials that crossed (link_session_newcomer.c). */
 #define LINK_CROSSING_NS (10 * SEC_NS)
 
@@ -142,6 +150,7 @@ struct link_delivery {
     struct link_frame frame;
     enum link_error_code error; /* CUT, MOVING, DOWN */
     struct span reason;         /* likewise: for people; dies with the step */
+    bool announced;             /* DOWN: for a restart that the far side has announced */
 };
 
 /* What operators see; read by status, metrics and logs alike. */
@@ -243,6 +252,11 @@ struct link_session {
     struct link_retry retry;
     uint64_t retry_asked_ns; /* by whoever refused us last; 0: nothing was asked */
     struct instant retry_at;
+    uint64_t restart_ns;     /* what our DRAIN announces */
+    uint64_t far_restart_ns; /* what the far side's did, on this connection */
+    struct instant
+        restart_until; /* the far side is expected back by then; 0: it has announced no restart */
+    struct instant upgrade_until; /* see LINK_UPGRADE_NS */
     struct instant greet_by;
     struct instant ping_at;
     struct instant silent_at;
@@ -377,6 +391,9 @@ void link_session_move(struct link_session *session);
 
 /* Payload of the largest frame that the far side takes. */
 size_t link_session_frame_size_max(const struct link_session *session);
+
+/* The next DRAIN tells the far side that this bridge expects to be back within `grace_ns`. */
+void link_session_announce_restart(struct link_session *session, uint64_t grace_ns);
 
 /* Say DRAIN: no call starts any more, either way. Only a greeted session can; the next one does not drain. */
 void link_session_drain(struct link_session *session, struct actions *actions);

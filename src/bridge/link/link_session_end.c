@@ -6,6 +6,7 @@
  * then link_session_fall() forgets it, delivers DOWN and arms the next dial.
  */
 #include "base/check.h"
+#include "base/minmax.h"
 #include "base/utf8.h"
 #include "bridge/link/link_field.h"
 #include "bridge/link/link_flow.h"
@@ -75,6 +76,15 @@ link_session_arm_retry(struct link_session *session, struct instant now)
     if (!wanted) {
         return;
     }
+    if (!instant_reached(session->restart_until, now) && asked_ns == 0) {
+        session->retry_at = instant_after(now, LINK_RESTART_PAUSE_NS);
+        return;
+    }
+    if (!instant_reached(session->upgrade_until, now) && asked_ns <= LINK_DISABLED_PAUSE_NS) {
+        uint64_t half_ns = min_u64(LINK_UPGRADE_PAUSE_NS, session->config.retry.cap_ns) / 2;
+        session->retry_at = instant_after(now, half_ns + prng_below(session->prng, half_ns + 1));
+        return;
+    }
     uint64_t pause_ns = link_retry_pause_ns(&session->retry, session->prng, asked_ns);
     session->retry_at = instant_after(now, pause_ns);
     if (asked_ns > 0) {
@@ -92,6 +102,7 @@ link_session_forget_connection(struct link_session *session)
     session->dialed = false;
     session->drains = false;
     session->far_drains = false;
+    session->far_restart_ns = 0;
     session->far_synced = false;
     session->offers = false;
     session->unacked = 0;
@@ -111,6 +122,7 @@ deliver_end(
 {
     *turn->delivery = (struct link_delivery){
         .kind = kind,
+        .announced = session->far_restart_ns > 0,
         .error = session->stats.last_error,
         .reason = span_from_text(session->stats.last_reason),
     };
@@ -156,7 +168,10 @@ link_session_fall(struct link_session *session, const struct link_turn *turn)
     if (greeted) {
         bool suspended = link_session_suspend(session, turn);
         bool moving = link_session_is_moving(session);
-        stats->flaps += !moving;
+        bool restarts = session->far_restart_ns > 0;
+        session->restart_until.ns = restarts ? turn->now.mono.ns + session->far_restart_ns : 0;
+        session->upgrade_until.ns = session->far_drains ? turn->now.mono.ns + LINK_UPGRADE_NS : 0;
+        stats->flaps += !moving && !restarts;
         if (!moving) {
             link_session_keep_end(session);
         }

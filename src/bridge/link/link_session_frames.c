@@ -6,6 +6,7 @@
  */
 #include "base/check.h"
 #include "base/cursor.h"
+#include "base/minmax.h"
 #include "bridge/link/link_flow.h"
 #include "bridge/link/link_scheduler.h"
 #include "bridge/link/link_session_parts.h"
@@ -284,6 +285,9 @@ receive_drain(
         return;
     }
     session->far_drains = true;
+    session->far_restart_ns = min_u64(frame->restart_ns, LINK_RESTART_MAX_NS);
+    session->restart_until.ns =
+        frame->restart_ns > 0 ? turn->now.mono.ns + session->far_restart_ns : 0;
     session->state = LINK_DRAINING;
     deliver(turn, LINK_DELIVERS_DRAIN, frame);
 }

@@ -73,6 +73,9 @@ newcomer_wins(const struct link_session *session, const struct link_turn *turn)
 {
     const struct event *event = turn->event;
     bool dialed = event->kind == EVENT_OPENED;
+    if (!dialed && link_session_is_silent(session, turn->now.mono)) {
+        return true; /* the held connection leads to a process that is probably gone */
+    }
     if (!span_equal(event->identity.bridge, session->far.bridge)) {
         return !link_session_is_greeted(session);
     }

@@ -94,7 +94,7 @@ void
 link_session_send_drain(struct link_session *session, struct actions *actions)
 {
     buf_reset(&session->scratch);
-    link_encode_drain(&session->scratch);
+    link_encode_drain(&session->scratch, session->restart_ns);
     send_scratch(session, session->conn, actions);
 }
 

@@ -93,10 +93,8 @@ struct link_listener {
     uv_tcp_t tcp;
     uint16_t port;
     size_t pins; /* what the loop holds: tcp, unwanted */
-    struct token_bucket handshakes;
     struct link_gate *gate;
     uv_tcp_t unwanted; /* the connection that is turned away */
-    enum link_handshake why;
     bool turning_away; /* `unwanted` is in use */
     bool one_waits;    /* uv has announced another meanwhile */
 };

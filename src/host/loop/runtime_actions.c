@@ -74,6 +74,7 @@ dial_cluster(struct runtime *runtime, struct runtime_dial *dial, const struct ac
         return false;
     }
     struct ws_dial_config config = {
+        .after = action->after,
         .host = host,
         .port = port,
         .timeout_ns = action->timeout_ns,

@@ -64,7 +64,7 @@ drain(int times)
 static void
 drain_all(void)
 {
-    while (rig.conns[link_conn()].tell_drained) {
+    while (link_conn() < rig.conn_count && rig.conns[link_conn()].tell_drained) {
         drain(1);
     }
 }
