@@ -114,6 +114,7 @@ draw_route(struct world *world, struct link_route *route)
     advertisement->hops_left = (uint32_t)draw_number(world);
     advertisement->cost = (uint32_t)draw_number(world);
     advertisement->preference = ADVERTISEMENT_PREFERENCE_DEFAULT;
+    advertisement->timeout_ms = (uint32_t)draw_number(world);
     advertisement->ttl_ns = draw_number(world);
     advertisement->doubted = prng_chance(&world->prng, 300);
     if (prng_chance(&world->prng, 300)) {

@@ -108,8 +108,9 @@ link_frames_same_route(const struct link_route *a, const struct link_route *b)
            span_equal(one->scope, two->scope) && span_equal(one->origin, two->origin) &&
            link_frames_same_list(&one->path, &two->path) && one->hops_left == two->hops_left &&
            one->cost == two->cost && one->preference == two->preference &&
-           one->ttl_ns == two->ttl_ns && one->doubted == two->doubted &&
-           span_equal(one->spec_digest, two->spec_digest) && span_equal(one->spec, two->spec);
+           one->timeout_ms == two->timeout_ms && one->ttl_ns == two->ttl_ns &&
+           one->doubted == two->doubted && span_equal(one->spec_digest, two->spec_digest) &&
+           span_equal(one->spec, two->spec);
 }
 
 static inline bool

@@ -14,7 +14,7 @@
 
 #define TAG_BIT(tag_) (1u << (tag_))
 
-static_assert(LINK_TAG_ROUTE_SPEC < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
+static_assert(LINK_TAG_ROUTE_TIMEOUT < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(LINK_TAG_HELLO_STALE < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(PATH_COUNT_MAX <= UINT8_MAX, "CALL counts its path in one byte");
 static_assert(NAME_SIZE_MAX <= UINT16_MAX, "CALL and REPLY give texts two bytes of size");
@@ -250,7 +250,7 @@ static enum link_result
 decode_route(struct span payload, struct arena *arena, struct link_route *route)
 {
     const struct field_set set = {
-        .known = (TAG_BIT(LINK_TAG_ROUTE_SPEC + 1) - 1) & ~1u,
+        .known = (TAG_BIT(LINK_TAG_ROUTE_TIMEOUT + 1) - 1) & ~1u,
         .repeated = TAG_BIT(LINK_TAG_ROUTE_TAG) | TAG_BIT(LINK_TAG_ROUTE_RESOURCE) |
                     TAG_BIT(LINK_TAG_ROUTE_PATH),
     };
@@ -282,6 +282,9 @@ decode_route(struct span payload, struct arena *arena, struct link_route *route)
         advertisement->cost = take_u32(&fields, LINK_TAG_ROUTE_COST);
     }
     advertisement->ttl_ns = take_u64(&fields, LINK_TAG_ROUTE_TTL);
+    if (has(&fields, LINK_TAG_ROUTE_TIMEOUT)) {
+        advertisement->timeout_ms = take_u32(&fields, LINK_TAG_ROUTE_TIMEOUT);
+    }
     if (has(&fields, LINK_TAG_ROUTE_DOUBTED)) {
         advertisement->doubted = take_u32(&fields, LINK_TAG_ROUTE_DOUBTED) != 0;
     }

@@ -12,7 +12,7 @@
 #define LINK_TAG_CRITICAL 0x80u
 
 /* All tags of this version are below; a bit mask of them fits in 32 bits. */
-#define LINK_TAG_LIMIT 16u
+#define LINK_TAG_LIMIT 17u
 
 /* Tag and size in front of each value. */
 #define LINK_FIELD_HEADER_SIZE 5u
@@ -60,6 +60,7 @@ enum link_tag_route {
     LINK_TAG_ROUTE_DOUBTED,
     LINK_TAG_ROUTE_SPEC_DIGEST,
     LINK_TAG_ROUTE_SPEC,
+    LINK_TAG_ROUTE_TIMEOUT,
 };
 
 enum link_tag_ping {
