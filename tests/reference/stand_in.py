@@ -74,6 +74,9 @@ INSIDE = {"register_raft_node", "clients", "consensus_manager", "federation_mana
 KEPT = {"_fabric_control_plane", "_peer_directory", "_shutdown_event", "_summary_export_state",
         "_establish_peer_connection", "_get_all_peer_connections", "_transport_listener"}
 
+# Parts of a server that hold a copy of what the node knows.
+COPIES = {"cluster", "peer_connections", "_fabric_control_plane", "_peer_directory", "_summary_export_state"}
+
 # The lists of a catalog: their names, what takes an item away, and its key there.
 LISTS = {"functions": "function_removals", "nodes": "node_removals", "topics": "topic_removals", "queues": "queue_removals",
          "services": "service_removals"}
@@ -81,6 +84,16 @@ LISTS = {"functions": "function_removals", "nodes": "node_removals", "topics": "
 used: set[str] = set()        # parts inside a server that the running test has asked for
 wanted: set[str] = set()      # settings that a node does not have
 started = 0                   # by the running test, real ones included
+launched = 0                  # nodes that the running test tried to start
+ports: set[int] = set()       # of the nodes that became ready
+served = False                # a node was reached by the test or by a peer, or the test read the copy of its catalog
+
+
+def note_connection(event: str, arguments: tuple[Any, ...]) -> None:
+    """An audit hook. The connections of this plugin do not count."""
+    global served
+    if event == "socket.connect" and not served and isinstance(arguments[1], tuple) and arguments[1][1] in ports:
+        served = all(frame.f_code.co_filename != __file__ for frame, _ in traceback.walk_stack(sys._getframe(1)))
 
 
 def asked_by_test() -> bool:
@@ -263,6 +276,9 @@ class Server(REAL):
                 yield field.name
 
     def __getattribute__(self, name: str) -> Any:
+        global served
+        if name in COPIES and self.counts is not None and asked_by_test():
+            served = True
         is_inside = name in INSIDE or (name[0] == "_" and name[:2] != "__" and name not in KEPT)
         if is_inside and asked_by_test():
             used.add(name)
@@ -294,6 +310,8 @@ class Server(REAL):
 
     def start_program(self) -> None:
         """As there, the port is open when this returns; the loop of the test stands still meanwhile."""
+        global launched
+        launched += 1
         environment = {key: value for key, value in os.environ.items() if not key.startswith(("PYTHON", "LD_"))}
         with open(os.path.join(self.folder.name, "log"), "w", encoding="utf-8") as log:
             self.process = subprocess.Popen([PROGRAM, "--config", self.write_configuration()], stderr=log, env=environment)
@@ -309,6 +327,7 @@ class Server(REAL):
                     raise RuntimeError(f"mpreg-node does not start: {said}{log.read()}")
                 time.sleep(0.01)  # between two looks at the log
                 said += log.read()
+        ports.update({self.settings.port, self.settings.monitoring_port})
 
     async def server(self) -> None:
         self.worker = Worker(self, self.folder.name + "/worker")
@@ -396,7 +415,9 @@ class Server(REAL):
                 return
 
     def copy_connections(self, status: Json) -> None:
+        global served
         up = {node["url"] for node in status["cluster"]["nodes"] if node["state"] == "up"}
+        served = served or bool(up)
         for url in self.peer_connections.keys() - up:
             self._peer_directory.mark_disconnected(url)
         for url in up:
@@ -442,14 +463,16 @@ def request(calls: list[tuple[str, Json]]) -> Json:
 
 
 mpreg.server.MPREGServer = Server
+sys.addaudithook(note_connection)
 
 
 # ---- What pytest tells
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup() -> None:
-    global started
-    started = 0
+    global started, launched, served
+    started, launched, served = 0, 0, False
+    ports.clear()
     used.clear()
     wanted.clear()
 
@@ -460,6 +483,8 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
     if report.when == "call" or report.failed:
         with open(os.environ["REFERENCE_REPORT"], "a", encoding="utf-8") as file:
             reason = str(call.excinfo.value).strip().splitlines()[:1] if call.excinfo else []
-            json.dump({"test": item.nodeid, "outcome": report.outcome, "servers": started, "used": sorted(used),
+            json.dump({"test": item.nodeid, "outcome": report.outcome, "used": sorted(used),
+                       "start_failed": launched > 0 and not ports, "served": started > 0 if SERVERS == "real" else served,
+                       "running": bool(ports),
                        "wanted": sorted(wanted), "kind": call.excinfo.typename if call.excinfo else "", "reason": reason}, file)
             file.write("\n")
