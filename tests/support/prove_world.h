@@ -130,6 +130,8 @@ prove_world_draw_rule(struct prove_world *world, uint32_t index)
             prove_world_pick_list(world, prove_world_words, COUNT_OF(prove_world_words), 400);
         rule.rename_resources = renames;
         rule.rename_resource_count = (uint32_t)prng_below(prng, 2);
+        rule.add_resources.items = prng_chance(prng, 500) ? &renames[0].from : &renames[0].to;
+        rule.add_resources.count = prng_chance(prng, 400);
         if (prng_chance(prng, 300)) {
             rule.set_scope =
                 prove_world_pick(world, prove_world_scopes, COUNT_OF(prove_world_scopes));

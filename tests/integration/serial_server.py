@@ -1,0 +1,235 @@
+# SPDX-License-Identifier: Apache-2.0
+"""serial_server.py CONFIG - a stand-in for the reference's server, with the habits that a bridge must cope with.
+
+It finishes each call before it reads on, caches routes and "not found", takes the provider with the fewest clients, sends
+its whole catalog in one message, and calls only on connections that it opened (docs/cluster-protocol.md).
+HabitsTest in test_servers_bridged.py holds it and the real server to the same behaviour.
+"""
+import contextlib
+import json
+import queue
+import sys
+import threading
+import time
+
+import mpreg
+import server_functions
+import ws
+
+CALL_SECONDS = 30
+STATUS_SECONDS = 5
+READ_AHEAD = 16
+DIALED_MESSAGE_MAX = 2**20
+
+
+def spawn(function, *arguments):
+    threading.Thread(target=function, args=arguments, daemon=True).start()
+
+
+def send(connection, message):
+    with contextlib.suppress(OSError):
+        if connection is not None:
+            connection.send(message)
+
+
+def key_of(entry):
+    return entry["node_id"], entry["identity"]["name"], entry["identity"]["version"], frozenset(entry["resources"])
+
+
+class Server:
+    def __init__(self, config):
+        self.config = config
+        self.url = f"ws://127.0.0.1:{config['port']}"
+        self.cluster_id = config["cluster_id"]
+        self.instance_id = mpreg.unique()
+        self.catalog = {}      # key_of() -> endpoint of another node
+        self.ids = {function["name"]: function["name"] for function in config["functions"]}
+        self.nodes = {}        # URL -> descriptor
+        self.statuses = {}     # URL -> STATUS, while it is connected
+        self.dialed = {}       # URL -> connection
+        self.inbound = {}      # URL -> its newest connection
+        self.accepted = set()
+        self.routes = {}       # what was asked -> (URL or None, expiry)
+        self.waiting = {}      # request id -> queue for the answer
+
+    def run(self):
+        ws.Listener(self.config["port"], self.accept)
+        due = 0
+        while True:
+            for url in {*self.config["seeds"], *self.nodes} - {self.url, *self.dialed}:
+                with contextlib.suppress(OSError, ws.Closed, ws.Silent):
+                    connection = ws.connect(url)
+                    connection.send(self.status())
+                    connection.send(self.snapshot())
+                    self.dialed[url] = connection
+                    spawn(self.serve, connection, url)
+            if time.monotonic() > due:
+                due = time.monotonic() + STATUS_SECONDS
+                for connection in [*self.dialed.values()]:
+                    send(connection, self.status())
+                    send(connection, mpreg.gossip(self.url, self.cluster_id, functions=self.own(), nodes=[self.descriptor()]))
+            time.sleep(0.2)
+
+    # ---- catalog
+
+    def status(self):
+        return mpreg.status(self.url, self.cluster_id, self.instance_id, active_clients=len(self.accepted), metrics={"route_metrics": {}})
+
+    def descriptor(self):
+        return mpreg.describe_node(self.url, self.cluster_id)
+
+    def own(self):
+        return [{**mpreg.endpoint(function["name"], self.url, self.cluster_id, tags=()), "resources": function["resources"]}
+                for function in self.config["functions"]]
+
+    def endpoints(self):
+        return [entry for entry in (*self.own(), *self.catalog.values()) if entry["advertised_at"] + entry["ttl_seconds"] > time.time()]
+
+    def snapshot(self):
+        message = mpreg.gossip(self.url, self.cluster_id, functions=self.endpoints(), nodes=[self.descriptor(), *self.nodes.values()])
+        message["payload"]["ttl"] = 0
+        return message
+
+    def believe(self, delta):
+        for key in delta.get("function_removals", []):
+            self.catalog.pop(key_of(key), None)
+        for key in delta.get("node_removals", []):
+            self.nodes.pop(key["node_id"], None)
+        for entry in delta.get("functions", []):
+            name, function_id = entry["identity"]["name"], entry["identity"]["function_id"]
+            if (entry["cluster_id"] == self.cluster_id and entry["node_id"] != self.url
+                    and self.ids.setdefault(name, function_id) == function_id
+                    and entry["advertised_at"] >= self.catalog.get(key_of(entry), entry)["advertised_at"]):
+                self.catalog[key_of(entry)] = entry
+        self.nodes.update({node["node_id"]: node for node in delta.get("nodes", []) if node["node_id"] != self.url})
+
+    def load(self, url):
+        if url == self.url:
+            return len(self.accepted)
+        status = self.statuses.get(url)
+        return 1000 if status is None else status["active_clients"] + 1000 * (status["status"] != "ok")
+
+    def route(self, name, locs):
+        url, expiry = self.routes.get((name, locs), (None, 0))
+        if time.monotonic() >= expiry:
+            urls = [entry["node_id"] for entry in self.endpoints() if entry["identity"]["name"] == name and locs <= set(entry["resources"])]
+            url = min(sorted(urls), key=self.load, default=None)
+            self.routes[name, locs] = url, time.monotonic() + self.config["route_seconds"]
+        return url
+
+    # ---- connections
+
+    def accept(self, connection):
+        self.accepted.add(connection)
+        self.serve(connection, None)
+        self.accepted.discard(connection)
+
+    def read_ahead(self, connection, dialed, messages):
+        """Pings are answered during a call, until the queue is full."""
+        with contextlib.suppress(OSError, ws.Closed, ws.Silent):
+            while True:
+                message = connection.receive(60)
+                if dialed and len(json.dumps(message, separators=",:")) > DIALED_MESSAGE_MAX:
+                    break
+                messages.put(message)
+        messages.put(None)
+
+    def serve(self, connection, dialed):
+        messages = queue.Queue(READ_AHEAD)
+        spawn(self.read_ahead, connection, dialed, messages)
+        for message in iter(messages.get, None):
+            role = message.get("role")
+            if role == "server":
+                self.hear_peer(connection, message, dialed)
+            elif role == "fabric-gossip":
+                self.believe(message["payload"].get("payload") or {})
+            elif role == "fabric-message":
+                self.hear_call(message["payload"])
+            elif role == "rpc":
+                self.hear_client(connection, message)
+        connection.close()
+        for table in (self.dialed, self.inbound):
+            for url, known in [*table.items()]:
+                if known is connection:
+                    table.pop(url, None)
+                    self.statuses.pop(url, None)
+
+    def hear_peer(self, connection, message, dialed):
+        body = message["server"]
+        if body["what"] == "GOODBYE":
+            url = body["departing_node_url"]
+            self.believe({"function_removals": [entry for entry in self.endpoints() if entry["node_id"] == url],
+                          "node_removals": [{"node_id": url}]})
+            return
+        self.statuses[body["server_url"]] = body
+        if not dialed:
+            send(connection, self.status())
+            send(connection, {"r": "STATUS", "error": None, "u": message["u"]})
+            if self.inbound.get(body["server_url"]) is not connection:
+                self.inbound[body["server_url"]] = connection
+                send(connection, self.snapshot())
+
+    # ---- calls
+
+    def execute(self, name, args):
+        """Whether it succeeded, and the value or the error."""
+        if all(function["name"] != name for function in self.config["functions"]):
+            return False, {"error": "fabric_route_not_found", "command": name}
+        try:
+            return True, server_functions.run(self.config, name, *args)
+        except ValueError as error:
+            return False, {"error": str(error), "command": name, "error_type": "ValueError"}
+
+    def hear_call(self, message):
+        payload = message["payload"]
+        if payload.get("kind") == "rpc-response":
+            self.waiting.pop(payload["request_id"], queue.Queue()).put(payload["result" if payload["success"] else "error"])
+        elif payload.get("kind") == "rpc-request":
+            fits = any(function["name"] == payload["command"] and set(payload["resources"]) <= set(function["resources"])
+                       for function in self.config["functions"])
+            success, value = self.execute(payload["command"] if fits else None, payload["args"])
+            caller = payload["reply_to"]
+            send(self.dialed.get(caller) or self.inbound.get(caller),
+                 mpreg.response(self.url, self.cluster_id, message, success, **{"result" if success else "error": value}))
+
+    def forward(self, url, command):
+        message = mpreg.request(self.url, self.cluster_id, command["fun"], command["args"], target_node=url)
+        message["payload"]["payload"]["resources"] = command.get("locs", [])
+        answers = self.waiting[message["payload"]["message_id"]] = queue.Queue()
+        for pause in (1, 2, 4, 8, 16):
+            try:
+                (self.dialed.get(url) or self.open_unread(url)).send(message)
+                return answers.get(timeout=CALL_SECONDS)
+            except (OSError, ws.Closed):
+                time.sleep(pause)
+        raise queue.Empty
+
+    def open_unread(self, url):
+        """A connection that is opened for a call: what the peer writes there is lost."""
+        connection = self.dialed[url] = ws.connect(url)
+
+        def discard():
+            self.read_ahead(connection, url, queue.Queue())
+            if self.dialed.get(url) is connection:
+                del self.dialed[url]
+        spawn(discard)
+        return connection
+
+    def hear_client(self, connection, message):
+        command, = message["cmds"]
+        name, value, error = command["fun"], None, None
+        if name == "rpc_list":
+            value = {"items": [{"identity": entry["identity"], "node_id": entry["node_id"]} for entry in self.endpoints()]}
+        elif (url := self.route(name, frozenset(command.get("locs", ())))) is None:
+            error = {"code": 1001, "message": f"Command not found: {name}"}
+        else:
+            try:
+                value = self.execute(name, command["args"])[1] if url == self.url else self.forward(url, command)
+            except queue.Empty:
+                error = {"code": 1004, "message": "Timeout"}
+        send(connection, {"u": message["u"], "r": None if error else {command["name"]: value}, "error": error})
+
+
+if __name__ == "__main__":
+    with open(sys.argv[1], encoding="utf-8") as config_file:
+        Server(json.load(config_file)).run()

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: Apache-2.0
+"""server_functions.py - the functions that serial_server.py and the reference's server run in the same scenarios."""
+import json
+import os
+import time
+
+import ws
+
+
+def call(url, function, *args, **options):
+    """As a client: the value, or the error."""
+    connection = ws.connect(url)
+    try:
+        connection.send({"role": "rpc", "u": os.urandom(8).hex(), "cmds": [{"name": "r", "fun": function, "args": args, **options}]})
+        answer = connection.receive(40)
+    finally:
+        connection.close()
+    return answer["error"] or answer["r"]["r"]
+
+
+def run(config, name, *args):
+    """The last part of the name says what the function does. Most answer with the name of their server."""
+    with open(config["executed"], "a", encoding="utf-8") as file:
+        file.write(f"{name} {json.dumps(args)}\n")
+    kind = name.rpartition(".")[2]
+    if kind == "fail":
+        raise ValueError(args[0])
+    if kind == "same":
+        return args[0]
+    if kind == "relay":
+        return [config["name"], call(f"ws://127.0.0.1:{config['port']}", *args)]
+    while kind == "gate" and not os.path.exists(args[0]):
+        time.sleep(0.05)
+    return config["name"]

@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: Apache-2.0
+"""servers.py - worlds with MPREG servers: real ones if REFERENCE is set (tests/reference/README.md), else stand-ins."""
+import json
+import os
+import shlex
+import subprocess
+import sys
+
+import server_functions
+from world import HERE, ROOT, Federations, Process, await_that, free_port
+
+REFERENCE = os.environ.get("REFERENCE")
+ROUTE_SECONDS = 30
+
+
+class Server(Process):
+    def __init__(self, world, name, cluster_id, functions, seeds=(), route_seconds=ROUTE_SECONDS):
+        """functions: "name resource…" each. route_seconds: only a stand-in can cache routes for another time."""
+        port = free_port()
+        self.url = f"ws://127.0.0.1:{port}"
+        self.executed_file = world.write(f"{name}.executed", "")
+        super().__init__(world, name, "server", json.dumps({
+            "name": name, "cluster_id": cluster_id, "port": port, "seeds": seeds, "executed": self.executed_file,
+            "route_seconds": route_seconds,
+            "functions": [{"name": words[0], "resources": words[1:]} for words in map(str.split, functions)]}))
+        world.processes.append(self)
+
+    def start(self):
+        command = [sys.executable, os.path.join(HERE, "serial_server.py")]
+        environment = {**os.environ, "PYTHONDONTWRITEBYTECODE": "1", "LOGURU_DIAGNOSE": "NO"}
+        if REFERENCE:
+            command = [*shlex.split(os.environ.get("REFERENCE_PYTHON", "python3.14")), os.path.join(ROOT, "tests/reference/real_server.py")]
+            environment["PYTHONPATH"] = os.pathsep.join(filter(None, [REFERENCE, os.environ.get("PYTHONPATH")]))
+        with open(self.log_file, "ab") as log:
+            self.popen = subprocess.Popen([*command, self.config_file], env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        return self
+
+    def call(self, function, *args, **options):
+        return server_functions.call(self.url, function, *args, **options)
+
+    def providers(self, name):
+        """From the catalog, which leaves the route cache as it is."""
+        items = self.call("rpc_list", {"function_name": name})["items"]
+        return {item["node_id"] for item in items if item["identity"]["name"] == name}
+
+    def await_offers(self, provider, *names):
+        await_that(f"{self.name} has {names} of {provider.url}", lambda: all(provider.url in self.providers(name) for name in names))
+
+
+class ServerFederations(Federations):
+    def start(self):
+        """The clusters exist before their bridges."""
+        servers = [process.start() for process in self.processes if isinstance(process, Server)]
+        for server in servers:
+            await_that(f"{server.name} listens", lambda server=server: server.call("rpc_list", {}), 120)
+        for process in self.processes:
+            if process not in servers:
+                process.start()
+        self.await_whole()
+
+    def bridge_pair(self, number, us_servers, eu_servers, rules, more=""):
+        """us-NUMBER dials eu-NUMBER. rules: export and import of both, with OWN and FAR for the federations."""
+        port = free_port()
+        self.token_file = self.write("token", "no-secret-of-anybody\n")
+        os.chmod(self.token_file, 0o600)
+        pair = []
+        for own, far, servers, way in (("eu", "us", eu_servers, "accept: true"), ("us", "eu", us_servers, f'connect: ["127.0.0.1:{port}"]')):
+            self.make_certificate(own, f"{own}-{number}")
+            policy = self.write(f"{own}-{far}.yaml", ("policy: OWN-FAR\nlinks: FAR\n" + rules).replace("OWN", own).replace("FAR", far))
+            pair.append(self.bridge(f"{own}-{number}", own, free_port(), [server.url for server in servers],
+                                    [f"{{name: {far}, federation: {far}, {way}}}"], link_port=port if own == "eu" else None,
+                                    policies=[policy], token_file=self.token_file, more=more))
+        return pair[::-1]

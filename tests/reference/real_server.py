@@ -1,0 +1,29 @@
+# SPDX-License-Identifier: Apache-2.0
+"""real_server.py CONFIG - an unchanged server of the reference, in the place of tests/integration/serial_server.py."""
+import asyncio
+import importlib
+import json
+import pathlib
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+from mpreg.server import MPREGServer, MPREGSettings
+
+# Last in the path: that folder has an mpreg.py of its own.
+sys.path.append(str(pathlib.Path(__file__).parent.parent / "integration"))
+functions = importlib.import_module("server_functions")
+config = json.loads(pathlib.Path(sys.argv[1]).read_text(encoding="utf-8"))
+threads = ThreadPoolExecutor(128)
+
+
+def implement(name):
+    async def run(*args):
+        return await asyncio.get_running_loop().run_in_executor(threads, functions.run, config, name, *args)
+    return run
+
+
+server = MPREGServer(MPREGSettings(host="127.0.0.1", port=config["port"], cluster_id=config["cluster_id"], peers=config["seeds"],
+                                   monitoring_enabled=False, log_level="ERROR"))
+for function in config["functions"]:
+    server.register_command(function["name"], implement(function["name"]), function["resources"])
+asyncio.run(server.server())
