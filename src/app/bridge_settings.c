@@ -368,6 +368,7 @@ apply(void *self, void *next)
     /* In the same turn as the engine's links, so that no peer is judged by the trust of other links. */
     runtime_follow_certificates(settings->config.daemon->runtime, settings->next_tls);
     drop_certificates(settings);
+    runtime_set_leave_time(settings->config.daemon->runtime, config->leave_time_ns);
     daemon_change_log(settings->config.daemon, &config->log);
     daemon_change_token(settings->config.daemon, &settings->config.admin->admin, &config->admin);
     (void)bridge_settings_watch(settings);

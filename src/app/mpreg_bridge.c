@@ -173,6 +173,7 @@ run_bridge(struct daemon *daemon, const struct config_bridge *config, struct ser
     };
     const struct runtime_hangup hangup = { .owner = service, .handle = on_hangup };
     runtime_set_engine(daemon->runtime, &engine);
+    runtime_set_leave_time(daemon->runtime, config->leave_time_ns);
     runtime_on_hangup(daemon->runtime, &hangup);
     if (!bridge_settings_watch(service->settings)) {
         daemon_complain(PROGRAM, "cannot watch its files");

@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "config/config_path.h"
 #include "config/config_write.h"
 #include "core/limits.h"
 
@@ -84,6 +85,25 @@ static const struct yaml_key breaker_keys[] = {
 static const struct yaml_shape breaker_shape =
     YAML_SHAPE(struct config_breaker, breaker_keys, "breaker");
 
+static const struct yaml_key access_log_keys[] = {
+    YAML_TEXT(struct config_access_log, file, "file", .required = true, .on_reload = YAML_LIVE),
+    YAML_NUMBER(struct config_access_log, sample, "sample", .fallback = "1", .min = 1,
+        .on_reload = YAML_LIVE),
+    YAML_BOOLEAN(struct config_access_log, errors_only, "errors_only", .on_reload = YAML_LIVE),
+};
+static const struct yaml_shape access_log_shape = YAML_SHAPE(
+    struct config_access_log, access_log_keys, "access_log", .shorthand = &access_log_keys[0]);
+
+static const char *
+check_resume_buffer(const char *text)
+{
+    uint64_t size = 0;
+    bool is_size =
+        value_read_size(text, &size) == VALUE_OK && size >= 4096 && size <= UINT64_C(1) << 30;
+    return is_size || strcmp(text, "auto") == 0 ? NULL
+                                                : "is neither auto nor a size from 4KiB to 1GiB";
+}
+
 static const struct yaml_key file_keys[] = {
     YAML_GROUP(struct config_bridge, bridge, &name_shape, "bridge", .required = true),
     YAML_GROUP(
@@ -101,8 +121,12 @@ static const struct yaml_key file_keys[] = {
         .min = 100 * MS_NS, .max = 60 * SEC_NS, .on_reload = YAML_LIVE),
     YAML_DURATION(struct config_bridge, resume_window_ns, "resume_window", .fallback = "30s",
         .min = 0, .max = 600 * SEC_NS, .on_reload = YAML_LIVE),
-    YAML_SIZE(struct config_bridge, resume_buffer_size, "resume_buffer", .fallback = "8MiB",
-        .min = (uint64_t)4 * 1024, .max = (uint64_t)1024 * 1024 * 1024, .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_bridge, resume_buffer, "resume_buffer", .fallback = "auto",
+        .check = check_resume_buffer, .free_text = true, .on_reload = YAML_LIVE),
+    YAML_DURATION(struct config_bridge, leave_time_ns, "leave_time", .fallback = "0s",
+        .max = 600 * SEC_NS, .on_reload = YAML_LIVE),
+    YAML_DURATION(struct config_bridge, restart_grace_ns, "restart_grace", .fallback = "10s",
+        .max = 60 * SEC_NS, .on_reload = YAML_LIVE),
     YAML_DURATION(struct config_bridge, stale_time_ns, "stale_time", .fallback = "2m", .min = 0,
         .max = 3600 * SEC_NS, .on_reload = YAML_LIVE),
     YAML_GROUP(struct config_bridge, retry, &retry_shape, "retry"),
@@ -119,6 +143,10 @@ static const struct yaml_key file_keys[] = {
     YAML_GROUP(struct config_bridge, admin, &config_admin_shape, "admin"),
     YAML_GROUP(struct config_bridge, monitoring, &config_monitoring_shape, "monitoring"),
     YAML_GROUP(struct config_bridge, alerts, &config_alerts_shape, "alerts"),
+    YAML_TEXT(struct config_bridge, state_dir, "state_dir", .on_reload = YAML_RESTART),
+    YAML_SIZE(struct config_bridge, state_max, "state_max", .fallback = "256MiB",
+        .min = (uint64_t)4 * 1024 * 1024, .on_reload = YAML_RESTART),
+    YAML_GROUP(struct config_bridge, access_log, &access_log_shape, "access_log"),
     YAML_GROUP(struct config_bridge, log, &config_log_shape, "log"),
     YAML_SIZE(struct config_bridge, memory_max, "memory_max",
         .fallback = CONFIG_MEMORY_DEFAULT_TEXT, .min = CONFIG_MEMORY_MIN, .on_reload = YAML_LIVE),
@@ -265,18 +293,6 @@ report_memory(struct loader *loader)
         "the configuration needs too much memory");
 }
 
-/* "policies" holds texts, not a mapping, so its files are resolved one by one. */
-static const char *
-policy_path(struct loader *loader, const char *written)
-{
-    size_t size = strlen(loader->folder) + 1 + strlen(written) + 1;
-    char *path = yaml_doc_take(loader->config->doc, size);
-    if (path != NULL && written[0] != '/') {
-        (void)snprintf(path, size, "%s/%s", loader->folder, written);
-    }
-    return path == NULL || written[0] == '/' ? written : path;
-}
-
 static void
 describe_bridge(const struct loader *loader, struct policy_set_bridge *bridge)
 {
@@ -324,7 +340,7 @@ load_policies(struct loader *loader)
     config_check_unique(config->yaml, "policies", loader->errors);
     bool whole = !loader->leaves_policies;
     for (size_t i = 0; i < config->policy_count; i++) {
-        paths[i] = policy_path(loader, config->policies[i]);
+        paths[i] = config_path(config->yaml, loader->folder, config->policies[i], loader->errors);
         if (loader->leaves_policies) {
             continue;
         }
@@ -361,6 +377,10 @@ load(struct yaml_doc *doc, struct loader *loader, size_t error_count)
     check_tls(loader);
     check_links(loader);
     check_retry(loader);
+    config->state_dir =
+        config_path(config->yaml, loader->folder, config->state_dir, loader->errors);
+    config->access_log.file =
+        config_path(config->yaml, loader->folder, config->access_log.file, loader->errors);
     config_dampings_check(&config->damping, yaml_doc_root(doc), loader->errors);
     config_admin_check(&config->admin, loader->folder, loader->errors);
     config_monitoring_check(&config->monitoring, loader->errors);

@@ -59,6 +59,13 @@ struct config_retry {
     uint64_t stable_ns;
 };
 
+struct config_access_log {
+    const struct yaml_node *yaml;
+    const char *file; /* NULL: off */
+    uint32_t sample;  /* one in so many successful calls */
+    bool errors_only;
+};
+
 struct config_bridge {
     const struct yaml_node *yaml;
     struct config_bridge_name bridge;
@@ -72,7 +79,9 @@ struct config_bridge {
     size_t link_count;
     uint64_t keepalive_ns;
     uint64_t resume_window_ns;
-    uint64_t resume_buffer_size; /* a link */
+    const char *resume_buffer; /* a size, or "auto" */
+    uint64_t leave_time_ns;
+    uint64_t restart_grace_ns;
     uint64_t stale_time_ns;
     uint64_t dial_timeout_ns;
     struct config_retry retry;
@@ -89,6 +98,9 @@ struct config_bridge {
     struct config_alerts alerts;
     struct config_log log;
     uint64_t memory_max;
+    const char *state_dir; /* NULL: nothing is stored */
+    uint64_t state_max;
+    struct config_access_log access_log;
     /* Made by the loader. */
     struct yaml_doc *doc; /* what everything borrows from */
     struct policy_set_bridge policy_bridge;

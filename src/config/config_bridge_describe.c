@@ -38,6 +38,10 @@ describe_link(const struct config_bridge *config, size_t index, uint64_t boot,
     const struct config_link *from = &config->links[index];
     struct policy *policies[RIB_LINKS_MAX] = { NULL };
     policy_set_policies(&config->policy_set, policies);
+    uint64_t resume_size = 0;
+    if (strcmp(config->resume_buffer, "auto") != 0) {
+        CHECK(value_read_size(config->resume_buffer, &resume_size) == VALUE_OK);
+    }
     *link = (struct bridge_link_config){
         .policy = policies[from->index],
         .probes = config_probes_describe(from->probes, from->probe_count, config->doc),
@@ -55,7 +59,7 @@ describe_link(const struct config_bridge *config, size_t index, uint64_t boot,
                 .cap_ns = config->retry.cap_ns,
                 .stable_ns = config->retry.stable_ns },
             .resume_window_ns = config->resume_window_ns,
-            .resume_buffer_size = (size_t)config->resume_buffer_size,
+            .resume_buffer_size = (size_t)resume_size,
             .fragment_size = LINK_FRAGMENT_SIZE,
             .compressor = from->compression == CONFIG_COMPRESSION_AUTO ? &link_zstd : NULL,
             .boot = boot },
@@ -116,6 +120,8 @@ config_bridge_engine(
         .function_damping = config_damping_describe(&config->damping.functions),
         .breaker = { .failures = (uint32_t)config->breaker.failures,
             .open_ns = config->breaker.open_ns },
+        .leave_time_ns = config->leave_time_ns,
+        .restart_grace_ns = config->restart_grace_ns,
         .hold_down_ns = config->hold_down_ns,
         .advertisement_interval_ns = config->advertisement_interval_ns,
     };

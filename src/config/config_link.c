@@ -9,6 +9,7 @@
 
 #include "bridge/link/link_session.h"
 #include "config/config_common.h"
+#include "config/config_path.h"
 #include "core/limits.h"
 #include "host/ws/http_head.h"
 
@@ -169,25 +170,6 @@ const struct yaml_shape config_link_shape = YAML_SHAPE(struct config_link, link_
 
 /* ---- Checks ---- */
 
-/* Whether the file can be read is not asked here: that must not keep other links from starting. */
-static void
-resolve(const struct config_link *link, const char *folder, struct yaml_errors *errors,
-    const char **path)
-{
-    if (*path == NULL || (*path)[0] == '/') {
-        return;
-    }
-    size_t size = strlen(folder) + 1 + strlen(*path) + 1;
-    char *joined = yaml_doc_take(link->yaml->doc, size);
-    if (joined == NULL) {
-        yaml_errors_add(
-            errors, YAML_ERROR, yaml_place(link->yaml), "the file needs too much memory");
-        return;
-    }
-    (void)snprintf(joined, size, "%s/%s", folder, *path);
-    *path = joined;
-}
-
 void
 config_link_check(struct config_link *link, const char *folder, struct yaml_errors *errors)
 {
@@ -206,10 +188,11 @@ config_link_check(struct config_link *link, const char *folder, struct yaml_erro
         yaml_errors_add(errors, YAML_ERROR, yaml_place(link->yaml),
             "%s needs both cert_file and key_file, or neither", yaml_path(link->yaml).text);
     }
-    resolve(link, folder, errors, &link->ca_file);
-    resolve(link, folder, errors, &link->crl_file);
-    resolve(link, folder, errors, &link->cert_file);
-    resolve(link, folder, errors, &link->key_file);
+    /* Whether they can be read is not asked here: that must not keep other links from starting. */
+    link->ca_file = config_path(link->yaml, folder, link->ca_file, errors);
+    link->crl_file = config_path(link->yaml, folder, link->crl_file, errors);
+    link->cert_file = config_path(link->yaml, folder, link->cert_file, errors);
+    link->key_file = config_path(link->yaml, folder, link->key_file, errors);
     config_warn_of_readers(link->yaml, "key_file", link->key_file, errors);
     config_probes_check(link->probes, link->probe_count, errors);
 }

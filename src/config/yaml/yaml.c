@@ -79,7 +79,8 @@ yaml_load_text(const char *name, struct span text, const struct yaml_environment
     buf_init(&decoded, &doc->mem, DECODED_SIZE_MAX(YAML_FILE_SIZE_MAX));
     text = decode_text(text, &decoded);
     bool loaded = false;
-    if (decoded.overflowed) {
+    doc->text = arena_copy(&doc->arena, text);
+    if (decoded.overflowed || doc->text.size != text.size) {
         report_memory(name, errors);
     } else {
         loaded = yaml_load_tree(doc, text, environment, errors);
@@ -153,6 +154,12 @@ yaml_doc_root(const struct yaml_doc *doc)
 {
     CHECK(doc->root != NULL);
     return doc->root;
+}
+
+struct span
+yaml_doc_text(const struct yaml_doc *doc)
+{
+    return doc->text;
 }
 
 const char *

@@ -95,6 +95,9 @@ const struct yaml_node *yaml_doc_root(const struct yaml_doc *doc);
 /* What messages call the file. */
 const char *yaml_doc_name(const struct yaml_doc *doc);
 
+/* The source as UTF-8, before variables are replaced. */
+struct span yaml_doc_text(const struct yaml_doc *doc);
+
 /* Zeroed bytes, aligned for any type, that live as long as the document. NULL: above YAML_MEMORY_MAX. */
 MUST_CHECK void *yaml_doc_take(struct yaml_doc *doc, size_t size);
 

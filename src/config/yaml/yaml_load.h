@@ -17,6 +17,7 @@ struct yaml_doc {
     struct mem mem;
     struct arena arena;
     const char *name;
+    struct span text;
     struct yaml_node *root;
 };
 

@@ -55,6 +55,8 @@ complete(const struct link_config *given)
         .proxy_count = given->proxy_count,
         .links = given->links,
         .link_count = given->link_count,
+        .may_hold = given->may_hold,
+        .may_hold_owner = given->may_hold_owner,
     };
     config.congested_above = size_or(given->congested_above, config.send_queue_max / 4);
     config.congested_below = size_or(given->congested_below, config.congested_above / 2);

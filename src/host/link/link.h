@@ -102,7 +102,7 @@ struct link_callbacks {
 
     /*
      * A dial has failed. The peer asks for a pause of at least retry_after_ns; 0: it does not. The handle that
-     * link_dial() gave dies with this call.
+     * link_dial() gave dies with this call. An empty reason: its group is connected to each bridge that it could reach.
      */
     void (*on_refused)(void *owner, void *user, const char *reason, uint64_t retry_after_ns);
 
@@ -132,6 +132,20 @@ struct link_proxy {
     struct span credentials; /* "user:password"; empty: none */
 };
 
+struct link_address {
+    const char *host;
+    uint16_t port;
+};
+
+/* Further members of a group are called "eu~2", "eu~3" and so on (link_group.h). */
+#define LINK_MEMBER_MARK '~'
+
+static inline struct span
+link_name_of_member(struct span member)
+{
+    return member.size == 0 ? member : span_part(member, 0, span_find(member, LINK_MEMBER_MARK));
+}
+
 /* The settings of one link, but for its trust (host/tls/tls.h). */
 struct link_options {
     const char *name;
@@ -140,6 +154,9 @@ struct link_options {
     size_t frame_size_max;          /* of what the peer sends */
     const char *congestion_control; /* "": the system's */
     bool expects_dials;             /* otherwise an accepted connection is worth a warning */
+    bool is_group;                  /* it takes several bridges, and each dial may try all of: */
+    const struct link_address *addresses;
+    size_t address_count;
 };
 
 /* Zero means the default, in every field. */
@@ -163,6 +180,9 @@ struct link_config {
     size_t proxy_count;
     const struct link_options *links; /* borrowed, until others are set */
     size_t link_count;
+    /* Whether a member of a group may keep its dial to this bridge: no other has a session with it. NULL: it may. */
+    bool (*may_hold)(void *owner, const char *member, const char *bridge);
+    void *may_hold_owner;
 };
 
 /* Whom to dial. The texts are copied. */

@@ -73,6 +73,30 @@ note_failure(struct link_socket *socket, const char *why)
     link_socket_close(socket);
 }
 
+/* Behind a proxy the target was claimed instead. A router may serve several names at one address. */
+static bool
+claim(struct link_conn *conn, const char *address)
+{
+    struct reason place;
+    reason_set(&place, "%s %s", address, conn->setup.server_name);
+    return conn->setup.state == LINK_SETUP_RESPONSE || link_group_claim(conn, place.text);
+}
+
+/* No address of this name is left; conn->reason says why. */
+static void
+leave_name(struct link_conn *conn)
+{
+    if (!link_setup_aim_next(conn)) {
+        link_conn_go(conn);
+        return;
+    }
+    names_cancel(&conn->lookup);
+    conn->state = LINK_CONN_RESOLVING;
+    conn->place_count = 0;
+    conn->place_next = 0;
+    link_dial_begin(conn);
+}
+
 static void
 win(struct link_conn *conn, struct link_socket *socket)
 {
@@ -81,7 +105,12 @@ win(struct link_conn *conn, struct link_socket *socket)
     conn->socket = socket;
     memcpy(conn->address, socket->address, sizeof(conn->address));
     conn->reason.text[0] = '\0';
-    link_conn_start(conn);
+    if (claim(conn, conn->address)) {
+        link_conn_start(conn);
+    } else {
+        link_conn_go(
+            conn); /* an earlier attempt has won, and another member has its address by now */
+    }
 }
 
 static void
@@ -113,6 +142,10 @@ begin_attempt(struct link_conn *conn, struct instant now)
     }
     conn->place_next++;
     link_address_show(address, socket->address);
+    if (!claim(conn, socket->address)) {
+        link_socket_close(socket);
+        return true;
+    }
     list_push(&conn->racing, &socket->racing);
     socket->give_up_at = instant_after(now, conn->connect_timeout_ns);
     socket->connect.data = socket;
@@ -161,9 +194,7 @@ proceed(struct link_conn *conn)
         }
     }
     if (list_empty(&conn->racing)) {
-        /* A copy, because it is the connection's own text that is given. */
-        struct reason reason = conn->reason;
-        link_conn_drop(conn, reason.text);
+        leave_name(conn);
         return;
     }
     arm(conn, now);
@@ -184,7 +215,10 @@ note_places(struct link_conn *conn, const struct addrinfo *found)
 {
     const struct addrinfo *order[LINK_DIAL_ADDRESSES_MAX];
     size_t count = link_dial_order(found, order);
-    for (size_t i = 0; i < count; i++) {
+    /* In a group all are wanted, and one that fails its handshake must not hide those behind it. */
+    size_t first = conn->setup.is_grouped ? (size_t)(uv_hrtime() / US_NS) : 0;
+    for (size_t step = 0; step < count; step++) {
+        size_t i = (first + step) % count;
         union link_place *place = &conn->places[conn->place_count];
         if (order[i]->ai_family == AF_INET) {
             memcpy(&place->v4, order[i]->ai_addr, sizeof(place->v4));
@@ -204,9 +238,8 @@ on_answer(struct names_lookup *lookup, const struct addrinfo *found, const char 
     struct link_conn *conn = CONTAINER_OF(lookup, struct link_conn, lookup);
     CHECK(conn->state == LINK_CONN_RESOLVING);
     if (found == NULL) {
-        struct reason reason;
-        reason_set(&reason, "the name %s cannot be looked up: %s", conn->host_name, why_not);
-        link_conn_drop(conn, reason.text);
+        reason_set(&conn->reason, "the name %s cannot be looked up: %s", conn->host_name, why_not);
+        leave_name(conn);
         return;
     }
     note_places(conn, found);
@@ -232,11 +265,10 @@ link_dial_begin(struct link_conn *conn)
 void
 link_dial_late(struct link_conn *conn)
 {
-    struct reason reason;
     if (conn->state == LINK_CONN_RESOLVING) {
-        reason_set(&reason, "looking up the name %s took longer than %llu ms", conn->host_name,
-            in_ms(conn->connect_timeout_ns));
-        link_conn_drop(conn, reason.text);
+        reason_set(&conn->reason, "looking up the name %s took longer than %llu ms",
+            conn->host_name, in_ms(conn->connect_timeout_ns));
+        leave_name(conn);
         return;
     }
     CHECK(conn->state == LINK_CONN_CONNECTING);

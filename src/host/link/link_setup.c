@@ -32,33 +32,76 @@ tidy_server_name(char *name)
     }
 }
 
+/* `link` may be NULL. */
+static const char *
+aim_at(struct link_conn *conn, const struct link_options *link, struct link_address address)
+{
+    struct link_setup *setup = &conn->setup;
+    struct reason place;
+    bool has_proxy = link != NULL && link->proxy.host != NULL;
+    bool has_name = link != NULL && link->server_name != NULL;
+    if (!copy_text(conn->host_name, sizeof(conn->host_name),
+            has_proxy ? link->proxy.host : address.host) ||
+        !copy_text(setup->server_name, sizeof(setup->server_name),
+            has_name ? link->server_name : address.host)) {
+        return "the host's name is too long";
+    }
+    tidy_server_name(setup->server_name);
+    conn->port = has_proxy ? link->proxy.port : address.port;
+    setup->state = has_proxy ? LINK_SETUP_RESPONSE : LINK_SETUP_DIAL;
+    buf_reset(&conn->wire);
+    if (!has_proxy) {
+        return NULL;
+    }
+    reason_set(&place, "%s:%u", address.host, (unsigned)address.port);
+    if (!link_group_claim(conn, place.text)) {
+        return "";
+    }
+    /* It leaves when the socket is connected. */
+    link_proxy_write_connect(&conn->wire, address.host, address.port, link->proxy.credentials);
+    return conn->wire.overflowed ? "out of memory for a connection" : NULL;
+}
+
+bool
+link_setup_aim_next(struct link_conn *conn)
+{
+    struct link_setup *setup = &conn->setup;
+    const struct link_options *link =
+        setup->is_grouped ? link_host_options(conn->host, span_from_text(setup->link)) : NULL;
+    while (link != NULL && setup->addresses_tried < link->address_count) {
+        size_t index = (setup->address_first + setup->addresses_tried++) % link->address_count;
+        if (aim_at(conn, link, link->addresses[index]) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const char *
 link_setup_aim(struct link_conn *conn, const struct link_target *target)
 {
     struct link_setup *setup = &conn->setup;
-    const struct link_options *link = link_host_options(conn->host, target->link);
-    bool has_proxy = link != NULL && link->proxy.host != NULL;
-    bool has_name = link != NULL && link->server_name != NULL;
+    CHECK(target->link.size < sizeof(setup->link));
+    (void)snprintf(setup->member, sizeof(setup->member), "%.*s", SPAN_ARGS(target->link));
+    (void)snprintf(
+        setup->link, sizeof(setup->link), "%.*s", SPAN_ARGS(link_name_of_member(target->link)));
+    const struct link_options *link = link_host_options(conn->host, span_from_text(setup->link));
     if (!copy_text(conn->expected, sizeof(conn->expected),
             target->federation == NULL ? "" : target->federation)) {
         return "the federation's name is too long for any certificate";
     }
-    if (!copy_text(conn->host_name, sizeof(conn->host_name),
-            has_proxy ? link->proxy.host : target->host) ||
-        !copy_text(setup->server_name, sizeof(setup->server_name),
-            has_name ? link->server_name : target->host)) {
-        return "the host's name is too long";
+    if (link == NULL || !link->is_group) {
+        return aim_at(conn, link, (struct link_address){ target->host, target->port });
     }
-    tidy_server_name(setup->server_name);
-    CHECK(target->link.size < sizeof(setup->link));
-    (void)snprintf(setup->link, sizeof(setup->link), "%.*s", SPAN_ARGS(target->link));
-    conn->port = has_proxy ? link->proxy.port : target->port;
-    setup->state = has_proxy ? LINK_SETUP_RESPONSE : LINK_SETUP_DIAL;
-    if (has_proxy) {
-        /* It leaves when the socket is connected. */
-        link_proxy_write_connect(&conn->wire, target->host, target->port, link->proxy.credentials);
+    /* The engine takes the addresses in turn, so one that fails its handshake does not hide the others. */
+    for (size_t i = 0; i < link->address_count; i++) {
+        if (link->addresses[i].port == target->port &&
+            strcmp(link->addresses[i].host, target->host) == 0) {
+            setup->address_first = i;
+        }
     }
-    return conn->wire.overflowed ? "out of memory for a connection" : NULL;
+    setup->is_grouped = true;
+    return link_setup_aim_next(conn) ? NULL : "";
 }
 
 static size_t

@@ -174,17 +174,30 @@ on_prepare(uv_prepare_t *prepare)
     uv_timer_start(&runtime->timer, on_timer, wait_ms, 0);
 }
 
-void
-runtime_stop(struct runtime *runtime)
+static void
+begin_stop(struct runtime *runtime, bool for_good)
 {
-    struct event stop = { .kind = EVENT_STOP };
+    struct event stop = { .kind = EVENT_STOP, .for_good = for_good };
+    uint64_t limit_ns = RUNTIME_STOP_MAX_NS + (for_good ? 0 : runtime->leave_time_ns);
     if (runtime->stopping || runtime->finished) {
         return;
     }
     runtime->stopping = true;
     runtime_notifier_say_goodbye(runtime->notifier);
-    uv_timer_start(&runtime->hard_stop, on_hard_stop, RUNTIME_STOP_MAX_NS / MS_NS, 0);
+    uv_timer_start(&runtime->hard_stop, on_hard_stop, limit_ns / MS_NS, 0);
     runtime_run_event(runtime, &stop);
+}
+
+void
+runtime_stop(struct runtime *runtime)
+{
+    begin_stop(runtime, false);
+}
+
+void
+runtime_set_leave_time(struct runtime *runtime, uint64_t leave_time_ns)
+{
+    runtime->leave_time_ns = leave_time_ns;
 }
 
 static void
@@ -205,7 +218,7 @@ on_signal(void *owner, int number)
     const char *name = number == SIGHUP ? "HUP" : number == SIGINT ? "INT" : "TERM";
     LOG_INFO(runtime->config.log, "runtime.signal", LOG_TEXT("signal", name));
     if (number != SIGHUP && !runtime->stopping) {
-        runtime_stop(runtime);
+        begin_stop(runtime, number == SIGINT);
     } else if (number != SIGHUP) {
         runtime_shut_down(runtime); /* a second signal means now */
     } else if (!runtime->stopping && !runtime->finished) {

@@ -135,7 +135,10 @@ uint64_t runtime_entropy(void);
 /* Returns the exit code: 0 after a clean stop, 1 when the engine had to be cut off. */
 int runtime_run(struct runtime *runtime);
 
-/* As the signal would. */
+/* After TERM the engine may take this much longer than RUNTIME_STOP_MAX_NS. */
+void runtime_set_leave_time(struct runtime *runtime, uint64_t leave_time_ns);
+
+/* As TERM would. */
 void runtime_stop(struct runtime *runtime);
 
 /* Counts since start, for the admin interface. */

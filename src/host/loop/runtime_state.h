@@ -63,6 +63,7 @@ struct runtime {
     struct runtime_place places[RUNTIME_WORKERS_MAX];
     uint32_t last_place;
     uint64_t ticked_ns; /* of yield_may_begin() */
+    uint64_t leave_time_ns;
     bool started;
     bool stopping;
     bool finished;

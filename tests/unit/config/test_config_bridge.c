@@ -164,7 +164,8 @@ START_TEST(every_key_reaches_the_engine)
     ck_assert_str_eq(port.transport.links[1].name, config->links[1].name);
     ck_assert_uint_eq(port.transport.links[1].frame_size_max, (size_t)4 * 1024 * 1024);
     /* Tables wait for calls and answers, and nothing else does. */
-    ck_assert_uint_eq(port.transport.patient_frames, 1u << LINK_FRAME_ANNOUNCE | 1u << LINK_FRAME_WITHDRAW);
+    ck_assert_uint_eq(
+        port.transport.patient_frames, 1u << LINK_FRAME_ANNOUNCE | 1u << LINK_FRAME_WITHDRAW);
     ck_assert_uint_eq(engine.link_damping.half_life_ns, 120 * SEC_NS);
     ck_assert_uint_eq(engine.link_damping.max_suppress_ns, 1800 * SEC_NS);
     ck_assert_uint_eq(engine.link_damping.suppress, 5000);

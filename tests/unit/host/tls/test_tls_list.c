@@ -43,7 +43,8 @@ END_TEST
 
 START_TEST(what_has_no_end_is_never_warned_of)
 {
-    ck_assert(!tls_must_warn(PKI_LONG_AGO,        (struct wall){ .ns = INT64_MAX }, (struct wall){ .ns = INT64_MIN }, pki_now()));
+    ck_assert(!tls_must_warn(PKI_LONG_AGO, (struct wall){ .ns = INT64_MAX },
+        (struct wall){ .ns = INT64_MIN }, pki_now()));
 }
 END_TEST
 

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* link_group.c - see link_group.h. */
+#include "host/link/link_group.h"
+
+#include <string.h>
+
+#include "host/link/link_conn.h"
+
+static uint64_t
+place_of(const char *address)
+{
+    return hash_bytes(&(struct hash_key){ .k0 = 0 }, span_from_text(address)) | 1;
+}
+
+static bool
+is_identified(const struct link_conn *conn)
+{
+    return conn->state == LINK_CONN_ADMITTING || conn->state == LINK_CONN_OPEN;
+}
+
+/* Another living connection of the same link. */
+static bool
+is_sibling(const struct link_conn *conn, const struct link_conn *other)
+{
+    return other != conn && other->state != LINK_CONN_CLOSING && other->state != LINK_CONN_GONE &&
+           strcmp(conn->setup.link, other->setup.link) == 0;
+}
+
+static bool
+is_same_member(const struct link_conn *a, const struct link_conn *b)
+{
+    return strcmp(a->setup.member, b->setup.member) == 0;
+}
+
+static bool
+is_at(const struct link_conn *conn, uint64_t place)
+{
+    bool found = conn->setup.place == place;
+    for (size_t i = 0; i < COUNT_OF(conn->setup.aliases); i++) {
+        found = found || conn->setup.aliases[i] == place;
+    }
+    return found;
+}
+
+bool
+link_group_claim(struct link_conn *conn, const char *address)
+{
+    uint64_t place = place_of(address);
+    LIST_EACH (link, &conn->host->conns) {
+        const struct link_conn *other = CONTAINER_OF(link, struct link_conn, link);
+        /* A member that dials while it is connected moves its session, and must reach the same bridge. */
+        if (conn->setup.is_grouped && is_sibling(conn, other) &&
+            is_at(other, place) != is_same_member(conn, other)) {
+            return false;
+        }
+    }
+    conn->setup.place = place;
+    return true;
+}
+
+static bool
+is_needed(const struct link_conn *conn)
+{
+    const struct link_config *config = &conn->host->config;
+    /* When dials cross, that of the federation that orders lower survives, as in the session. */
+    bool ours_survives =
+        strcmp(tls_context_settings(conn->tls)->federation, conn->identity.federation) < 0;
+    LIST_EACH (link, &conn->host->conns) {
+        struct link_conn *other = CONTAINER_OF(link, struct link_conn, link);
+        if (!is_sibling(conn, other) || !is_identified(other) || is_same_member(conn, other) ||
+            strcmp(conn->identity.bridge, other->identity.bridge) != 0) {
+            continue;
+        }
+        if (conn->dialed) {
+            struct link_setup *holder = &other->setup;
+            holder->aliases[holder->alias_count++ % COUNT_OF(holder->aliases)] = conn->setup.place;
+            return false;
+        }
+        if (other->state == LINK_CONN_ADMITTING && ours_survives) {
+            return false;
+        }
+    }
+    return !conn->dialed || config->may_hold == NULL ||
+           config->may_hold(config->may_hold_owner, conn->setup.member, conn->identity.bridge);
+}
+
+bool
+link_group_admit(struct link_conn *conn)
+{
+    const struct link_options *link =
+        link_host_options(conn->host, span_from_text(link_conn_link(conn)));
+    if (link == NULL) {
+        return true;
+    }
+    memcpy(conn->setup.link, link->name, strlen(link->name) + 1);
+    if (!link->is_group || is_needed(conn)) {
+        return true;
+    }
+    conn->outcome = LINK_HANDSHAKE_SILENT;
+    link_conn_drop(conn, "");
+    return false;
+}
