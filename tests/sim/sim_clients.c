@@ -19,6 +19,9 @@
 /* The longest that any call may take (sim_draw.c), and how long faults may hold it up on its way. */
 #define LATE_NS ((30 + 120) * SEC_NS)
 
+/* Some calls have a second argument of up to this size, so that faults meet them half sent. */
+#define PADDING_MAX 80000
+
 static const struct sim_function *
 find_function(const struct sim_host *host, const char *name)
 {
@@ -226,10 +229,10 @@ connect_client(struct sim_clients *clients, uint32_t index, uint32_t federation)
 }
 
 static void
-call(struct sim_clients *clients, uint32_t index, const char *name)
+call(struct sim_clients *clients, uint32_t index, const char *name, int padding)
 {
     struct sim_client *client = &clients->clients[index];
-    char text[512];
+    char text[512 + PADDING_MAX];
     if (clients->call_count == SIM_CALLS_MAX || client->stream == NULL) {
         return;
     }
@@ -240,9 +243,9 @@ call(struct sim_clients *clients, uint32_t index, const char *name)
     made->sent_at = clients->world->now_ns;
     snprintf(made->name, sizeof(made->name), "%s", name);
     int size = snprintf(text, sizeof(text),
-        "{\"role\":\"rpc\",\"cmds\":[{\"name\":\"r\",\"fun\":\"%s\",\"args\":[%u]}],"
+        "{\"role\":\"rpc\",\"cmds\":[{\"name\":\"r\",\"fun\":\"%s\",\"args\":[%u%s%*s]}],"
         "\"u\":\"call-%u\"}",
-        name, id, id);
+        name, id, padding > 0 ? ",\"" : "", padding, padding > 0 ? "\"" : "", id);
     sim_world_client_send(clients->world, client->stream, span_from(text, (size_t)size));
 }
 
@@ -310,7 +313,8 @@ sim_clients_act(struct sim_clients *clients)
     } else {
         char name[SIM_TEXT_MAX];
         draw_name(world, client->federation, name);
-        call(clients, index, name);
+        bool large = prng_below(&world->prng, 16) == 0;
+        call(clients, index, name, large ? PADDING_MAX >> prng_below(&world->prng, 8) : 0);
     }
 }
 
@@ -338,7 +342,7 @@ call_found(
     }
     CHECK(round->name_count < COUNT_OF(round->names));
     snprintf(round->names[round->name_count++], SIM_TEXT_MAX, "%s", name);
-    call(round->clients, 0, name);
+    call(round->clients, 0, name, 0);
 }
 
 static void
@@ -353,7 +357,7 @@ call_from(struct sim_clients *clients, uint32_t federation, uint32_t far)
         for (uint32_t f = 0; f < host->function_count; f++) {
             const struct sim_function *function = &host->functions[f];
             if (far == federation) {
-                call(clients, 0, function->name);
+                call(clients, 0, function->name, 0);
             } else {
                 round.name_count = 0;
                 sim_oracle_search(world, host, function, now, call_found, &round);

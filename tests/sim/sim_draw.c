@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "host/link/link_zstd.h"
 #include "tests/sim/sim_probes.h"
 
 /* All that a world has, in one step. */
@@ -207,6 +208,16 @@ draw_rules(struct sim_world *world, const struct sim_host *host, uint32_t far)
     return sim_rules_draw(&world->prng, host->federation, far, &world->taste);
 }
 
+/* 0: the bridge knows only the frames of the first release. */
+static size_t
+fragment_size_of(const struct sim_world *world, const struct sim_host *host)
+{
+    if (world->seed % 4 == 1 && host->index % 2 == 0) {
+        return 0;
+    }
+    return world->seed % 4 == 0 ? LINK_FRAGMENT_SIZE_MIN : LINK_FRAGMENT_SIZE;
+}
+
 uint32_t
 sim_world_add_link(struct sim_world *world, struct sim_host *host, const struct sim_host *target)
 {
@@ -231,7 +242,8 @@ sim_world_add_link(struct sim_world *world, struct sim_host *host, const struct 
             .greeting_timeout_ns = 5 * SEC_NS,
             .retry = { .base_ns = 200 * MS_NS, .cap_ns = 5 * SEC_NS, .stable_ns = 30 * SEC_NS },
             .resume_window_ns = world->resume_window_ns,
-            .fragment_size = world->seed % 4 == 0 ? LINK_FRAGMENT_SIZE_MIN : 0,
+            .fragment_size = fragment_size_of(world, host),
+            .compressor = world->seed % 3 == 0 ? NULL : &link_zstd,
             .resume_buffer_size = world->resume_buffer_size,
         },
     };
@@ -298,7 +310,7 @@ draw_shape(struct sim_world *world)
     world->judgements_a_step = (uint32_t)(prng_below(prng, 2) == 0 ? 0 : 1 + prng_below(prng, 5));
     world->stale_time_ns = prng_below(prng, 3) == 0 ? 0 : (1 + prng_below(prng, 60)) * SEC_NS;
     world->resume_window_ns = prng_below(prng, 3) == 0 ? 0 : (1 + prng_below(prng, 30)) * SEC_NS;
-    world->resume_buffer_size = (size_t)1 << (10 + prng_below(prng, 12));
+    world->resume_buffer_size = (size_t)1 << (12 + prng_below(prng, 10));
 }
 
 static struct damping_config

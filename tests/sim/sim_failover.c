@@ -225,6 +225,8 @@ add_side(struct failover *failover, uint32_t index)
     sim_scenario_offer(side->replica, &(struct sim_offer){ .name = functions[index] });
     for (uint32_t i = 0; i < failover->bridge_count; i++) {
         side->bridges[i] = sim_world_add_bridge(failover->world, index);
+        side->bridges[i]->bridge_config.leave_time_ns = LEAVE_TIME_NS;
+        side->bridges[i]->bridge_config.restart_grace_ns = 10 * SEC_NS;
     }
 }
 

@@ -94,10 +94,6 @@ run_liveness(struct sim_world *world, struct sim_clients *clients)
     sim_check_tables(world);
     struct sim_account before;
     sim_renewal_begin(world, &before);
-    /* A buffer below the least that can be configured rightly refuses a burst of calls while its session moves. */
-    if (world->resume_buffer_size < (size_t)4 * 1024) {
-        sim_world_run(world, world->now_ns + 20 * SEC_NS);
-    }
     uint32_t first = sim_clients_call_everything(clients);
     sim_world_run(world, world->now_ns + 40 * SEC_NS);
     sim_clients_check(clients, first);

@@ -213,7 +213,6 @@ sim_scenario_create(const char *name, uint64_t seed, bool trace)
     world->congested_above[PORT_LINK] = 16 * MIB;
     world->stale_time_ns = 120 * SEC_NS;
     world->resume_window_ns = 30 * SEC_NS;
-    world->resume_buffer_size = 8 * MIB;
     world->clients = (struct sim_client_events){
         .owner = scenario,
         .message = on_message,

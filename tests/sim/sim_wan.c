@@ -143,6 +143,11 @@ apply_load(const struct wan *wan, const struct sim_request *request, uint64_t pe
     uint64_t size = request->args_size + request->result_size;
     uint64_t pause_ns = wire_time(wan, size) * 100 / percent;
     uint64_t count = smaller(duration_ns / pause_ns + 1, smaller(EPISODE_BYTES_MAX / size, 3000));
+    if (wan->world->trace) {
+        printf("    %llu calls of %s, %zu + %zu bytes, at %llu %% of the rate\n",
+            (unsigned long long)count, request->function, request->args_size, request->result_size,
+            (unsigned long long)percent);
+    }
     for (; count > 0 && !wan->world->failed; count--) {
         sim_scenario_call(wan->scenario, request);
         pass(wan, pause_ns);
@@ -204,6 +209,8 @@ overload(struct wan *wan)
     maybe_make_brief(wan, &request);
     sim_scenario_phase(wan->scenario, "overload");
     apply_load(wan, &request, percent, sim_scenario_draw(wan->scenario, 6, 48) * SEC_NS);
+    /* RECOVERY_NS holds for twice the capacity. The calls accepted before an overload shows are in proportion to its excess. */
+    pass(wan, percent > 200 ? RECOVERY_NS * (percent - 200) / 100 : 0);
     sim_scenario_phase(wan->scenario, "after overload");
     check_recovery(wan);
 }

@@ -99,12 +99,31 @@ judge_call(struct sim_world *world, const struct sim_stream *stream, uint32_t to
     }
 }
 
+/* A call in segments may be compressed, so only its id is read. */
+static void
+note_segment(struct sim_world *world, struct sim_stream *stream, uint32_t to, struct span bytes)
+{
+    struct link_frame frame;
+    enum link_result result = link_decode(bytes, NULL, &frame);
+    CHECK(result == LINK_OK);
+    if (frame.segment.message_type == LINK_FRAME_CALL) {
+        struct sim_host *host = &world->hosts[stream->ends[1 - to].host];
+        CHECK(frame.segment.call_id < SIM_WIRE_CALLS_MAX);
+        set(stream->asked[1 - to], frame.segment.call_id);
+        set(host->asked[sim_world_link_to(host, &world->hosts[stream->ends[to].host])],
+            frame.segment.call_id);
+    }
+}
+
 void
 sim_wire_sent(struct sim_world *world, struct sim_stream *stream, uint32_t to, struct span frame)
 {
     CHECK(frame.size >= HEAD_SIZE);
     uint8_t type = frame.data[4];
 
+    if (type == LINK_FRAME_SEGMENT) {
+        note_segment(world, stream, to, frame);
+    }
     if (type != TYPE_CALL && type != TYPE_REPLY) {
         return;
     }

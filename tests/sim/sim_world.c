@@ -438,7 +438,8 @@ give_message(struct sim_world *world, struct sim_stream *stream, struct sim_mess
 {
     const struct sim_end *end = &stream->ends[message->to];
     struct span bytes = span_from(message->bytes, message->size);
-    if (message->partial) {
+    static const struct link_progress progress = { .retransmissions = 0 };
+    if (message->partial && end->kind != SIM_END_HOST) {
         return;
     }
     if (end->kind == SIM_END_CLIENT) {
@@ -460,6 +461,7 @@ give_message(struct sim_world *world, struct sim_stream *stream, struct sim_mess
         .port = stream->port,
         .conn = end->conn,
         .bytes = bytes,
+        .progress = message->partial ? &progress : NULL,
     };
     step(world, &world->hosts[end->host], &event);
 }
