@@ -31,15 +31,18 @@ struct admin_source {
     struct runtime_stats (*stats)(void *owner);
 };
 
+struct admin_call;
+
 struct admin {
     const char *program; /* "mpreg-node" */
     struct now started;
     struct admin_source source;
-    const char *token; /* NULL: nothing can be changed */
     struct admin_access access;
     struct log *log; /* or NULL */
     uint64_t turn;   /* of the client whose change came last */
     struct instant turn_ends;
+    /* After each request to a route, also a refused one; or NULL. */
+    void (*on_answered)(struct admin *admin, const struct admin_call *call);
     /* Where it listens, and by which names it answers there; NULL: by all. */
     const struct config_admin *config;
     struct reloader *reloader;

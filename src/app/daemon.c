@@ -294,6 +294,7 @@ daemon_keep_certificates(struct daemon *daemon, const struct config_cluster *clu
     struct ws_tls dial;
     struct runtime_certificates all = *links;
     all.cluster = config_cluster_port(cluster, &listen, &dial).dial_tls;
+    all.admin = daemon->admin_tls.cert_file == NULL ? NULL : &daemon->admin_tls;
     bool done = runtime_keep_certificates(daemon->runtime, &all, &reason);
     if (!done) {
         daemon_complain(daemon->program, reason.text);

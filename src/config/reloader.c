@@ -23,6 +23,8 @@ struct reloader {
     void *next;
     struct yaml_errors errors;
     struct config_changes changes;
+    void *observer;
+    void (*ended)(void *observer);
     size_t restart_count;
     uint64_t counts[RELOADER_OUTCOMES];
 };
@@ -55,6 +57,13 @@ reloader_free(struct reloader *reloader)
     yaml_errors_destroy(&reloader->errors);
     config_changes_destroy(&reloader->changes);
     free(reloader);
+}
+
+void
+reloader_observe(struct reloader *reloader, void *owner, void (*ended)(void *owner))
+{
+    reloader->observer = owner;
+    reloader->ended = ended;
 }
 
 static void
@@ -133,6 +142,9 @@ end(struct reloader *reloader, enum reloader_outcome outcome)
         LOG_U64("changes", reloader->changes.count),
         LOG_U64("need_restart", count_restarts(&reloader->changes)),
         LOG_TEXT("reason", reloader->reason));
+    if (reloader->ended != NULL && !reloader->request.dry_run) {
+        reloader->ended(reloader->observer);
+    }
     announce(reloader, false);
     const char *again = reloader->again;
     reloader->again = NULL;

@@ -65,6 +65,9 @@ MUST_CHECK struct reloader *reloader_create(
     const struct reloader_program *program, const struct beside *beside, struct log *log);
 void reloader_free(struct reloader *reloader);
 
+/* `ended` is called when a reload other than a dry run is over, while its outcome can be read. */
+void reloader_observe(struct reloader *reloader, void *owner, void (*ended)(void *owner));
+
 /* false: one is under way. */
 MUST_CHECK bool reloader_begin(struct reloader *reloader, const struct reloader_request *request);
 

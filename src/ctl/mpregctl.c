@@ -13,7 +13,5 @@ main(int argc, char **argv)
     };
     descriptors_fill_standard();
     ctl_terminal_guard();
-    int code = ctl_run(&ctl, argc, argv);
-    ctl_end_turn(&ctl);
-    return code;
+    return ctl_end_change(&ctl, ctl_run(&ctl, argc, argv));
 }

@@ -15,6 +15,8 @@
 #define ADMIN_FUNCTIONS_DEFAULT 10000u
 #define ADMIN_FUNCTIONS_MAX     1000000u
 
+struct admin_state;
+
 struct admin_bridge {
     struct admin admin;
     struct bridge *bridge;
@@ -25,6 +27,7 @@ struct admin_bridge {
     struct admin_history history;
     struct admin_monitor monitor;
     struct admin_alerts alerts;
+    struct admin_state *state; /* or NULL */
 };
 
 /* http_config.on_request; the owner is a struct admin_bridge whose `bridge` is set. */
@@ -84,6 +87,7 @@ struct admin_link_past admin_bridge_link_past(
 
 /* Pages of the other files. `self` is a struct admin_bridge. */
 void admin_bridge_serve_ready(void *self, const struct admin_call *call);
+void admin_bridge_serve_rollout(void *self, const struct admin_call *call);
 void admin_bridge_serve_status(void *self, const struct admin_call *call);
 void admin_bridge_serve_links(void *self, const struct admin_call *call);
 void admin_bridge_serve_functions(void *self, const struct admin_call *call);

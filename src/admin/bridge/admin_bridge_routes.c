@@ -6,6 +6,7 @@
 static const struct admin_page pages[] = {
     { .path = "/healthz", .serve = admin_serve_health, .is_open = true },
     { .path = "/readyz", .serve = admin_bridge_serve_ready, .is_open = true },
+    { .path = "/readyz/rollout", .serve = admin_bridge_serve_rollout, .is_open = true },
     { .path = "/metrics", .serve = admin_bridge_serve_metrics },
     { .path = "/v1/status", .serve = admin_bridge_serve_status },
     { .path = "/v1/history", .serve = admin_bridge_serve_history },

@@ -17,7 +17,7 @@ readiness(const struct admin_bridge *admin)
         struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
         struct reason reason;
         if (!bridge_link_is_there(admin->bridge, i) || link.state == LINK_UP || link.disabled ||
-            link.drained) {
+            link.drained || link.spare) {
             continue;
         }
         reason_set(&reason, "link '%.*s' is %s", SPAN_ARGS(link.name),
@@ -40,6 +40,18 @@ admin_bridge_serve_ready(void *self, const struct admin_call *call)
         (void)json_array_append_new(reasons, json_string("the bridge is stopping"));
     }
     admin_reply_ready(call->response, ready, reasons);
+}
+
+/* Open to everybody, so it names no link. */
+void
+admin_bridge_serve_rollout(void *self, const struct admin_call *call)
+{
+    const struct admin_bridge *admin = self;
+    bool ready = bridge_has_tried(admin->bridge);
+    const char *reason = member_ready(bridge_member(admin->bridge))
+                             ? "a link has not been tried yet, or the bridge is stopping"
+                             : "no other node of the cluster is connected";
+    admin_reply_ready(call->response, ready, ready ? json_array() : json_pack("[s]", reason));
 }
 
 /* ---- Status ---- */

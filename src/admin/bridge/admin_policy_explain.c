@@ -20,6 +20,7 @@ struct subject {
     const struct advertisement *in;
     const char *state;
     const char *state_reason;        /* NULL: it passes */
+    struct span state_text;          /* the reason in words; or empty */
     const struct rib_import *import; /* that policy accepted; NULL: another thing */
 };
 
@@ -65,6 +66,7 @@ explain(struct question *question, const struct subject *subject)
     (void)json_object_set_new(json, "state", json_string(subject->state));
     (void)json_object_set_new(json, "state_reason",
         subject->state_reason == NULL ? json_null() : json_string(subject->state_reason));
+    (void)json_object_set_new(json, "state_text", admin_text_or_null(subject->state_text));
     (void)json_object_set_new(json, "in", policy_json_advertisement(subject->in));
     if (subject->import != NULL) {
         admin_bridge_describe_choice(question->admin, subject->import, json);
@@ -89,6 +91,7 @@ explain_exports(struct question *question)
             .in = &view.facts,
             .state = view.exported != NULL ? "exported" : "denied",
             .state_reason = view.exported != NULL ? NULL : prune_reason_name(view.reason),
+            .state_text = view.exported != NULL ? SPAN_NONE : view.rule_reason,
         };
         if (named) {
             explain(question, &subject);

@@ -74,7 +74,8 @@ may_pass(const struct admin *admin, const struct admin_page *page, const struct 
     if (page->is_open && !needs_change) {
         return true;
     }
-    if (admin->config != NULL && admin->config->tls.ca_file != NULL && !request->has_client_cert) {
+    if (admin->config != NULL && admin->config->tls.ca_file != NULL &&
+        request->client_name.size == 0) {
         admin_reply_error(
             call->response, 403, "this page requires a client certificate from admin.tls.ca_file");
     } else if (needs_change && access->token_count == 0) {
@@ -206,7 +207,7 @@ admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_cou
         reply_method(response, page);
         return;
     }
-    struct http_arguments arguments;
+    struct http_arguments arguments = { .count = 0 };
     const struct admin_call call = {
         .request = request,
         .arguments = &arguments,
@@ -218,6 +219,7 @@ admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_cou
         if (http_arguments_read(request->query, &arguments)) {
             handle_in_turn(admin, page, &call);
         } else {
+            arguments.count = 0;
             admin_reply_error(response, 400, "the query has a broken escape or too many arguments");
         }
     }
@@ -226,5 +228,8 @@ admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_cou
         LOG_INFO(admin->log, "admin.change", LOG_SPAN("path", request->path),
             LOG_TEXT("token", call.token == NULL ? "" : call.token->name),
             LOG_TEXT("peer", request->peer), LOG_U64("status", response->status));
+    }
+    if (admin->on_answered != NULL) {
+        admin->on_answered(admin, &call);
     }
 }

@@ -18,7 +18,8 @@ write_piece(struct http_stream *http, struct buf *body)
     const struct instant end = instant_after(stream->now.mono, PIECE_NS);
     while (!body->overflowed && stream->step(stream)) {
         stream->now = admin->source.now(admin->source.owner);
-        if (body->size >= PIECE_SIZE || instant_reached(end, stream->now.mono)) {
+        if (http->pause_ms > 0 || body->size >= PIECE_SIZE ||
+            instant_reached(end, stream->now.mono)) {
             return true;
         }
     }

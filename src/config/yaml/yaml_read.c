@@ -11,6 +11,7 @@
 
 #include "base/redact.h"
 #include "config/value/suggest.h"
+#include "config/yaml/yaml_joined.h"
 #include "config/yaml/yaml_name.h"
 
 /* ---- Words ---- */
@@ -321,6 +322,9 @@ read_text_member(const struct yaml_node *node, const struct yaml_key *key,
         yaml_errors_add(errors, YAML_ERROR, yaml_place(node), "%s: %s %s", yaml_path(node).text,
             value_quote(key->secret ? redact_url(text).text : text).text, claim);
         return false;
+    }
+    if (is_name && key->is_list && key->type == YAML_TYPE_TEXT) {
+        yaml_joined_warn(node, errors);
     }
     memcpy(field, &text, sizeof(text));
     return true;

@@ -33,6 +33,10 @@
 static uint64_t turn;
 static bool has_turn;
 
+/* What the latest answer says about the storage of the change of this process. */
+static bool is_stored_change;
+static struct reason not_stored;
+
 struct ask {
     const struct ctl *ctl;
     char *sent; /* the body; NULL: this is a GET */
@@ -267,6 +271,11 @@ read_answer(struct ask *ask)
         json_decref(json);
         return NULL;
     }
+    const json_t *stored = json_object_get(json, "stored");
+    is_stored_change = is_stored_change || (stored != NULL && ask->sent != NULL);
+    if (is_stored_change && stored != NULL) {
+        reason_set(&not_stored, "%s", ctl_text(json, "not_stored"));
+    }
     return json;
 }
 
@@ -335,15 +344,21 @@ ctl_post(const struct ctl *ctl, const char *path, json_t *body)
     return answer;
 }
 
-void
-ctl_end_turn(const struct ctl *ctl)
+int
+ctl_end_change(const struct ctl *ctl, int code)
 {
     struct ctl quiet = *ctl;
     quiet.quiet = true;
+    if (code != APP_FAILED && not_stored.text[0] != '\0') {
+        (void)fprintf(stderr,
+            "%s: the change is in effect, but it is not stored and a restart would undo it: %s\n",
+            ctl->program, not_stored.text);
+        code = APP_DIFFERENT;
+    }
     if (has_turn) {
         json_decref(ctl_post(&quiet, "/v1/turn/end", json_object()));
-        has_turn = false;
     }
+    return code;
 }
 
 void

@@ -22,8 +22,11 @@ MUST_CHECK json_t *ctl_get(const struct ctl *ctl, const char *path, const char *
 /* POST a body, which is taken. Waits while another change is under way. The answer, as above. */
 MUST_CHECK json_t *ctl_post(const struct ctl *ctl, const char *path, json_t *body);
 
-/* At the end of a verb: the outcome of its change has been read, and the next client may begin. */
-void ctl_end_turn(const struct ctl *ctl);
+/*
+ * At the end of a verb, with its exit code: let the next client begin its change, and warn if the bridge could not store
+ * this one. Returns the final exit code.
+ */
+int ctl_end_change(const struct ctl *ctl, int code);
 
 /* As -o json or -o lines have it; `list` is the member that has the items. Takes the answer. */
 void ctl_print_answer(const struct ctl *ctl, json_t *answer, const char *list);

@@ -67,6 +67,7 @@ struct http_conn {
     struct http_stream *stream; /* the rest of the response, or NULL */
     bool is_chunked;            /* a streamed response is sent in chunks */
     struct ssl_st *tls;         /* NULL: plain, or nothing was received yet */
+    struct reason client_name;
     char peer[WS_PEER_SIZE];
 };
 
@@ -239,9 +240,19 @@ linger(struct http_conn *conn)
 static void on_idle(uv_idle_t *idle);
 
 static void
+on_pause_over(uv_timer_t *timer)
+{
+    struct http_conn *conn = timer->data;
+    on_idle(&conn->idle);
+}
+
+static void
 on_piece_sent(struct http_conn *conn)
 {
-    if (conn->stream != NULL) {
+    if (conn->stream != NULL && conn->stream->pause_ms > 0 && !conn->is_last) {
+        (void)uv_timer_start(&conn->timer, on_pause_over, conn->stream->pause_ms, 0);
+        conn->stream->pause_ms = 0;
+    } else if (conn->stream != NULL) {
         (void)uv_idle_start(&conn->idle, on_idle);
     } else if (conn->closes || conn->server->door.closed) {
         linger(conn);
@@ -379,7 +390,7 @@ request_of(const struct http_conn *conn, const struct http_head *head, struct sp
         .turn = head->turn,
         .peer = conn->peer,
         .is_loopback = conn->is_loopback,
-        .has_client_cert = conn->tls != NULL && http_tls_has_client_cert(conn->tls),
+        .client_name = span_from_text(conn->client_name.text),
     };
 }
 
@@ -547,6 +558,9 @@ receive(struct http_conn *conn, struct span bytes)
     if (conn->tls == NULL || !http_tls_decrypt(conn->tls, bytes, &conn->in)) {
         linger(conn);
         return false;
+    }
+    if (conn->client_name.text[0] == '\0') {
+        http_tls_name_client(conn->tls, &conn->client_name);
     }
     return send_parts(conn, NULL, 0, NULL);
 }

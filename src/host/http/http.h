@@ -38,9 +38,9 @@ struct http_request {
     struct span content_type;
     struct span turn; /* Mpreg-Turn */
     struct span body;
-    const char *peer;     /* "127.0.0.1:40312" */
-    bool is_loopback;     /* the peer is on this machine */
-    bool has_client_cert; /* HTTPS, with a verified client certificate */
+    const char *peer;        /* "127.0.0.1:40312" */
+    bool is_loopback;        /* the peer is on this machine */
+    struct span client_name; /* of the verified client certificate; empty: there is none */
 };
 
 struct http_header {
@@ -58,6 +58,7 @@ struct http_stream {
     bool (*next)(struct http_stream *stream, struct buf *body);
     /* Called exactly once, also when the client leaves early. */
     void (*release)(struct http_stream *stream);
+    uint32_t pause_ms; /* set by next(): wait so long before the following piece */
 };
 
 /* Texts outlive the handler: they are literals, or stand in `room`. */

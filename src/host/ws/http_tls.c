@@ -4,6 +4,7 @@
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 SSL *
 http_tls_create(SSL_CTX *context)
@@ -81,9 +82,25 @@ http_tls_take_output(SSL *session, struct buf *out)
     (void)BIO_reset(SSL_get_wbio(session));
 }
 
-bool
-http_tls_has_client_cert(const SSL *session)
+void
+http_tls_name_client(const SSL *session, struct reason *name)
 {
-    return SSL_get0_peer_certificate(session) != NULL &&
-           SSL_get_verify_result(session) == X509_V_OK;
+    char subject[REASON_SIZE] = "";
+    const X509 *certificate = SSL_get0_peer_certificate(session);
+    if (SSL_is_init_finished(session) != 1 || certificate == NULL ||
+        SSL_get_verify_result(session) != X509_V_OK) {
+        return;
+    }
+    (void)X509_NAME_oneline(X509_get_subject_name(certificate), subject, sizeof(subject));
+    reason_set(name, "%s", subject[0] == '\0' ? "unnamed" : &subject[1]);
+    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+    for (int i = 0; subject[0] == '\0' && i < sk_GENERAL_NAME_num(names); i++) {
+        const GENERAL_NAME *other = sk_GENERAL_NAME_value(names, i);
+        if (other->type == GEN_URI || other->type == GEN_DNS) {
+            reason_set(name, "%.*s", ASN1_STRING_length(other->d.ia5),
+                (const char *)ASN1_STRING_get0_data(other->d.ia5));
+            break;
+        }
+    }
+    GENERAL_NAMES_free(names);
 }

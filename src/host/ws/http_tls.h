@@ -4,6 +4,7 @@
 #define HOST_WS_HTTP_TLS_H
 
 #include "base/buf.h"
+#include "base/reason.h"
 
 struct ssl_ctx_st;
 struct ssl_st;
@@ -25,7 +26,7 @@ void http_tls_shutdown(struct ssl_st *session);
 /* Move the session's output to `out`. */
 void http_tls_take_output(struct ssl_st *session, struct buf *out);
 
-/* The client presented a certificate, and the context's authorities verified it. */
-bool http_tls_has_client_cert(const struct ssl_st *session);
+/* Set *name to the subject of the verified client certificate, else its first URI or DNS name. Without one, *name stays. */
+void http_tls_name_client(const struct ssl_st *session, struct reason *name);
 
 #endif

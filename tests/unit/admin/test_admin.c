@@ -196,7 +196,7 @@ END_TEST
 START_TEST(an_import_whose_name_is_served_here_stands_by)
 {
     join_both();
-    rig_peer_offer(rig, us_node, (struct rib_facts){ .name = "eu.render" });
+    rig_peer_offer(rig, us_node, render);
     json_t *json = asked("/v1/functions", "side=imported");
     ck_assert_str_ne(text_at(find_function(json, "imported", "eu.render"), "offer"), "offered");
     ck_assert(json_is_null(at(find_function(json, "imported", "eu.render"), "decided_by")));
@@ -355,7 +355,7 @@ START_TEST(unknown_pages_name_the_known_ones)
     ask("/v1/status/", "");
     json_t *json = answer(404);
     ck_assert_str_eq(text_at(json, "pages.0"), "/healthz");
-    ck_assert_uint_eq(json_array_size(at(json, "pages")), 29);
+    ck_assert_uint_eq(json_array_size(at(json, "pages")), 30);
     json_decref(json);
 }
 END_TEST
@@ -623,7 +623,7 @@ START_TEST(a_node_has_monitoring_pages_too)
     json = answer(200);
     ck_assert_str_eq(text_at(json, "metrics.system_name"), "ws://n:1");
     json_decref(json);
-    monitor_past_free(&admin_n.monitor.monitor.past);
+    admin_monitor_free(&admin_n.monitor);
     node_free(node);
 }
 END_TEST
