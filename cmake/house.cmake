@@ -57,8 +57,10 @@ function(house_add_room room)
     house_room_sources(sources ${room})
     list(FILTER sources EXCLUDE REGEX "/mpreg[a-z_]*\\.c$")
     house_add_library(${name} "${sources}" ${names})
-    flags_system_code(${name})
-    flags_ipo_code(${name})
+    if(sources)
+        flags_system_code(${name})
+        flags_ipo_code(${name})
+    endif()
 endfunction()
 
 # The files of src/ROOM/FOLDER become arrays in the room's library.

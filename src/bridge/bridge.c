@@ -11,18 +11,20 @@
 #include "bridge/bridge.h"
 
 #include "bridge/bridge_state.h"
+#include "bridge/call_routing.h"
 #include "bridge/calls_held.h"
 #include "bridge/calls_out.h"
 #include "bridge/cluster_port.h"
 #include "bridge/link_announce.h"
 #include "bridge/link_command.h"
-#include "bridge/link_hear.h"
 #include "bridge/link_port.h"
 #include "bridge/link_report.h"
 #include "bridge/looking.h"
 #include "bridge/probe_calls.h"
 #include "bridge/reconfigure.h"
+#include "bridge/siblings.h"
 #include "bridge/specs.h"
+#include "bridge/stopping.h"
 #include "core/limits.h"
 
 /* What we compose in one piece: a batch of announcements with long names, or the head of a call. */
@@ -93,6 +95,7 @@ create_tables(struct bridge *bridge)
         .owner = bridge,
         .is_served = cluster_port_serves,
         .is_exact = cluster_port_is_exact,
+        .standing = siblings_standing,
     };
     bridge->rib = rib_create(&rib);
     struct member_events events = cluster_port_events(bridge);
@@ -134,7 +137,7 @@ bridge_create(
     bridge->hash_key = bridge->breakers.hash_key = hash_key;
     bridge->breakers.config = config->breaker;
     bridge->prng = (struct prng){ .state = seed };
-    bridge->stop_by = INSTANT_NEVER;
+    bridge->stop.phase_ends = INSTANT_NEVER;
     arena_init(&bridge->arena, &bridge->mem);
     json_tape_init(&bridge->tape, &bridge->mem);
     buf_init(&bridge->out, &bridge->mem, BRIDGE_COMPOSE_MAX);
@@ -142,6 +145,8 @@ bridge_create(
     forward_init(&bridge->forward, &bridge->mem);
     bridge->forward.hash_key = hash_key;
     bridge->forward.link_count = config->link_count;
+    detours_init(&bridge->detours, &bridge->forward);
+    siblings_init(bridge);
     traces_init(&bridge->traces, &bridge->mem);
     repeats_init(&bridge->repeats, &bridge->mem, hash_key);
     bridge_events_init(bridge);
@@ -164,6 +169,9 @@ bridge_free(struct bridge *bridge)
     member_free(bridge->member);
     rib_free(bridge->rib);
     reload_destroy(bridge);
+    siblings_expire(bridge, INSTANT_NEVER);
+    map_destroy(&bridge->siblings.lost);
+    detours_destroy(&bridge->detours);
     forward_destroy(&bridge->forward);
     repeats_destroy(&bridge->repeats);
     traces_destroy(&bridge->traces);
@@ -189,6 +197,29 @@ bridge_free(struct bridge *bridge)
 
 /* Which link an event is for. */
 
+/*
+ * The member of a group for a bridge that dials in: the one that had this bridge last, else a free one. 
+ * false: all members have other bridges.
+ */
+static bool
+find_member(const struct bridge *bridge, const struct link_identity *identity, uint32_t *link)
+{
+    uint32_t group = bridge->links[*link].group;
+    int best = 0;
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        const struct link_session *session = &bridge->ports[i].session;
+        bool suspended = link_session_is_suspended(session);
+        bool idle = session->conn.v == 0;
+        bool known = span_equal(session->far.bridge, identity->bridge);
+        int rank = known ? 3 : idle ? 2 - suspended : 0;
+        if (bridge->links[i].group == group && rank > best) {
+            best = rank;
+            *link = i;
+        }
+    }
+    return best > 0;
+}
+
 static bool
 find_link(struct bridge *bridge, const struct event *event, uint32_t *link)
 {
@@ -213,7 +244,7 @@ find_link(struct bridge *bridge, const struct event *event, uint32_t *link)
         if (span_equal(config->federation, event->identity.federation) &&
             (config->bridge.size == 0 || span_equal(config->bridge, event->identity.bridge))) {
             *link = i;
-            return true;
+            return bridge->links[i].group == 0 || find_member(bridge, &event->identity, link);
         }
     }
     return false;
@@ -252,55 +283,6 @@ step_link(struct bridge *bridge, const struct event *event, struct now now)
     } else if (event->kind == EVENT_OPENED) {
         /* A dial that its session has given up meanwhile. */
         actions_close(&bridge->actions, event->conn, CLOSE_NO_LINK, SPAN("not needed any more"));
-    }
-}
-
-/* Stopping: take back what we offer, let calls finish, then leave both sides. */
-
-static void
-begin_stop(struct bridge *bridge, struct now now)
-{
-    if (bridge->stopping) {
-        return;
-    }
-    LOG_INFO(bridge->log, "bridge.draining", LOG_SPAN("bridge", bridge->config.name),
-        LOG_U64("calls", forward_count(&bridge->forward)));
-    bridge->stopping = true;
-    bridge->stop_by = instant_after(now.mono, BRIDGE_DRAIN_NS);
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        link_hear_forget(bridge, i, PRUNE_OPERATOR);
-        link_session_drain(&bridge->ports[i].session, &bridge->actions);
-    }
-}
-
-static void
-leave(struct bridge *bridge, struct now now)
-{
-    bridge->left = true;
-    bridge->stop_by = instant_after(now.mono, SEC_NS);
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        link_port_end_calls(bridge, i, now);
-        link_session_stop(&bridge->ports[i].session, LINK_ERROR_SHUTDOWN,
-            SPAN("the bridge is shutting down"), &bridge->actions);
-    }
-    member_leave(bridge->member, now, &bridge->actions);
-}
-
-static void
-go_on_stopping(struct bridge *bridge, struct now now)
-{
-    bool late = instant_reached(bridge->stop_by, now.mono);
-    if (!bridge->left && (forward_count(&bridge->forward) == 0 || late)) {
-        leave(bridge, now);
-        late = false;
-    }
-    bool gone = bridge->left && member_gone(bridge->member);
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        gone = gone && bridge->ports[i].session.conn.v == 0;
-    }
-    if (!bridge->finished && bridge->left && (gone || late)) {
-        bridge->finished = true;
-        actions_add(&bridge->actions, ACTION_FINISHED);
     }
 }
 
@@ -361,7 +343,7 @@ dispatch(struct bridge *bridge, const struct event *event, struct now now)
         }
         break;
     case EVENT_STOP:
-        begin_stop(bridge, now);
+        stopping_begin(bridge, event->for_good, now);
         break;
     case EVENT_RESULT:
     case EVENT_WORKER_SAID:
@@ -398,16 +380,20 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     rib_set_time(bridge->rib, now);
     repeats_expire(&bridge->repeats, now.mono);
     forward_free_spent(&bridge->forward);
+    detours_free_spent(&bridge->detours);
     dispatch(bridge, event, now);
     if (looking_is_done(bridge, event)) {
         return &bridge->actions;
     }
     calls_held_step(bridge, now);
+    call_routing_step(bridge, now);
+    siblings_expire(bridge, now.mono);
     if (looking_is_at_all(bridge, event)) {
         bridge->looking.at_all = true;
         reconfigure_step(bridge, now);
     }
     looking_look(bridge, event, link_command_step, now);
+    looking_look(bridge, event, siblings_watch_link, now);
     rib_work(bridge->rib, bridge->config.judgements_a_step);
     reload_step(bridge, now);
     specs_step(bridge, now);
@@ -423,8 +409,8 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     if (!tells_later(event)) {
         member_flush(bridge->member, now, &bridge->actions);
     }
-    if (bridge->stopping) {
-        go_on_stopping(bridge, now);
+    if (bridge->stop.phase != STOP_NONE) {
+        stopping_step(bridge, now);
     }
     looking_end(bridge, event, now);
     return &bridge->actions;
@@ -453,6 +439,7 @@ bridge_deadline(const struct bridge *bridge, struct now now)
     at = instant_earlier(at, specs_deadline(bridge));
     at = instant_earlier(at, rib_damping_deadline(bridge->rib));
     at = instant_earlier(at, rib_has_work(bridge->rib) ? now.mono : rules_change_at(bridge, now));
-    at = instant_earlier(at, bridge->finished ? INSTANT_NEVER : bridge->stop_by);
+    at = instant_earlier(at, bridge->stop.phase_ends);
+    at = instant_earlier(at, call_routing_deadline(bridge));
     return instant_earlier(at, looking_deadline(bridge, now));
 }

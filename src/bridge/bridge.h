@@ -80,6 +80,10 @@ MUST_CHECK struct bridge *bridge_create(
     const struct bridge_config *config, struct hash_key hash_key, uint64_t seed, struct log *log);
 void bridge_free(struct bridge *bridge);
 
+/* Use these policies, one a link, instead of the configured ones. Before the first step. false: no memory. */
+MUST_CHECK bool bridge_start_with_policies(
+    struct bridge *bridge, struct policy *const *policies, struct now now);
+
 /* The actions live until the next step. */
 const struct actions *bridge_step(struct bridge *bridge, const struct event *event, struct now now);
 struct instant bridge_deadline(const struct bridge *bridge, struct now now);
@@ -188,6 +192,9 @@ uint32_t bridge_link_count(const struct bridge *bridge);
 /* false: it was removed, and the index waits for another link. */
 bool bridge_link_is_there(const struct bridge *bridge, uint32_t link);
 struct bridge_link_stats bridge_link_stats(const struct bridge *bridge, uint32_t link);
+/* Whether a member of a group may take this far bridge: false if another member has it, or waits for it. */
+bool bridge_group_may_hold(
+    const struct bridge *bridge, struct span member_name, struct span far_bridge);
 /* Circuit breakers of the link that are open now. */
 uint32_t bridge_open_breakers(const struct bridge *bridge, uint32_t link);
 enum bridge_link_view bridge_link_view(const struct bridge_link_stats *stats);

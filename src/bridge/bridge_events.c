@@ -74,6 +74,24 @@ bridge_note_reload(struct bridge *bridge, const char *outcome, struct span autho
     note(bridge, &event, now);
 }
 
+void
+bridge_restore_event(struct bridge *bridge, const struct bridge_event *event)
+{
+    note(bridge, event, event->at);
+}
+
+void
+bridge_restore_function_event(struct bridge *bridge, const struct rib_event *event)
+{
+    rib_restore_event(bridge->rib, event);
+}
+
+void
+bridge_observe_calls(struct bridge *bridge, struct call_observer observer)
+{
+    bridge->observer = observer;
+}
+
 /* ---- Failed calls ---- */
 
 /* The second is over, and so many failed that were not told. */
@@ -137,6 +155,9 @@ void
 bridge_record_call(struct bridge *bridge, const struct call_record *call)
 {
     static const uint64_t bounds_us[] = BRIDGE_CALL_BUCKETS;
+    if (bridge->observer.ended != NULL) {
+        bridge->observer.ended(bridge->observer.owner, call, bridge->now);
+    }
     if (call->error != NULL) {
         note_failed_call(bridge, call);
     }

@@ -83,6 +83,11 @@ const struct bridge_event *bridge_older_event(const struct bridge_event *event);
 void bridge_note_reload(
     struct bridge *bridge, const char *outcome, struct span author, struct wall now);
 
+/* Keep an event of an earlier process, with its time. Before the first step. */
+struct rib_event;
+void bridge_restore_event(struct bridge *bridge, const struct bridge_event *event);
+void bridge_restore_function_event(struct bridge *bridge, const struct rib_event *event);
+
 /* ---- For the engine ---- */
 
 void bridge_events_init(struct bridge *bridge);
@@ -92,11 +97,24 @@ void bridge_events_destroy(struct bridge *bridge);
 struct call_record {
     uint32_t link;                   /* or BRIDGE_EVENT_NO_LINK */
     enum policy_direction direction; /* POLICY_EXPORT: the far side called */
-    struct span function;            /* the name in our cluster; needed with `error` */
+    struct span function;            /* the name in our cluster; may be empty */
     struct instant started_at;
     uint32_t result;                /* call_result_name() */
     const struct call_error *error; /* becomes an event; or NULL */
+    uint64_t route_id;
+    bool is_probe;
+    size_t args_size; /* with kwargs */
+    size_t result_size;
+    struct span trace_id; /* or empty */
 };
+
+/* Hears of each call's end, inside the step. It may read the RIB. */
+struct call_observer {
+    void *owner;
+    void (*ended)(void *owner, const struct call_record *call, struct now now);
+};
+void bridge_observe_calls(struct bridge *bridge, struct call_observer observer);
+
 /* The only place that counts the end of a call. */
 void bridge_record_call(struct bridge *bridge, const struct call_record *call);
 

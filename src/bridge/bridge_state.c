@@ -6,7 +6,11 @@ void
 bridge_port_init(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
-    *port = (struct link_port){ .stale_until = INSTANT_NEVER, .diverged_since = INSTANT_NEVER };
+    *port = (struct link_port){
+        .stale_until = INSTANT_NEVER,
+        .diverged_since = INSTANT_NEVER,
+        .cover_at = INSTANT_NEVER,
+    };
     link_session_init(
         &port->session, &bridge->links[link].session, &bridge->mem, bridge->log, &bridge->prng);
     arena_init(&port->reporting.heard_arena, &bridge->mem);
@@ -84,4 +88,18 @@ bridge_call_time(const struct bridge *bridge, const struct call_limit *limit)
 {
     uint64_t rule_ns = limit == NULL ? 0 : limit->limits.timeout_ns;
     return rule_ns > bridge->config.call_timeout_ns ? rule_ns : bridge->config.call_timeout_ns;
+}
+
+struct span
+bridge_exact_version(struct bridge *bridge, struct version version)
+{
+    struct buf *out = &bridge->out;
+    buf_reset(out);
+    buf_add_inline(out, SPAN("=="));
+    buf_add_decimal(out, version.major);
+    buf_add_inline(out, SPAN("."));
+    buf_add_decimal(out, version.minor);
+    buf_add_inline(out, SPAN("."));
+    buf_add_decimal(out, version.patch);
+    return out->overflowed ? SPAN_NONE : buf_span(out);
 }

@@ -4,14 +4,15 @@
  *
  * They call each other in one direction, from the top of this list down; results go back up:
  *
- *   bridge.c         birth, the order of a step, draining         bridge_stats.c  what operators see
- *   reconfigure.c    other settings; links that come and go
+ *   bridge.c         birth, the order of a step                   bridge_stats.c  what operators see
+ *   reconfigure.c    other settings; links that come and go       stopping.c      the order of leaving
  *   reload.c         other policies for all links at once         link_command.c  what an operator does to a link
  *   cluster_port.c   where the bridge meets its cluster: catalog in, offers out
  *   link_port.c      where it meets another federation: what a session delivers, and for whom it is
  *   link_announce.c  what the far side is told                    link_hear.c     what it tells us
  *   link_report.c    what became of each other's functions        link_damping.c  how often the link broke
- *   calls_in.c       calls of far bridges                         calls_out.c     calls of our cluster
+ *   calls_in.c       calls of far bridges                         calls_out.c     replies to our calls
+ *   call_routing.c   where a call of our cluster goes             siblings.c      other bridges of our cluster
  *   calls_held.c     far calls that wait for a node to connect    calls_again.c   calls that take another link
  *   transit_calls.c  calls from one link to another               probe_calls.c    the bridge's own calls
  *   far_calls.c      a far call at a node, and its reply          near_calls.c    a call over a link, and its end
@@ -23,6 +24,7 @@
 #define BRIDGE_BRIDGE_STATE_H
 
 #include "bridge/bridge.h"
+#include "bridge/calls/detours.h"
 #include "bridge/calls/forward.h"
 #include "bridge/calls/retry_budget.h"
 
@@ -78,6 +80,9 @@ struct link_port {
         refresh_pause_ns; /* between refreshes that nobody asked for; 0: the next one may be at once */
     struct instant refresh_at;
     bool interrupted; /* its connection broke, and the session has neither ended nor gone on */
+    bool carries;     /* bridge_port_carries(), when siblings.c looked last */
+    struct instant
+        cover_at; /* its offers may be left to siblings from then on; INSTANT_NEVER: no timer */
     struct damping damping;
     bool over_limit
         [POLICY_LIMIT_KIND_COUNT];   /* more came than import.limits allows, and it was said */
@@ -135,6 +140,30 @@ struct bridge_specs {
     struct instant next_at; /* no walk begins sooner */
 };
 
+/* Of siblings.h. */
+struct bridge_siblings {
+    uint64_t offers; /* entries of other bridges in the catalog */
+    struct map lost; /* names that an outage has taken recently */
+    struct list lost_in_order;
+};
+
+enum stop_phase {
+    STOP_NONE = 0,
+    STOP_WITHDRAWING, /* offers that a sibling has are withdrawn; all calls are still served */
+    STOP_CONFIRMING,  /* the cluster is asked to send no more calls */
+    STOP_DRAINING,    /* so are the links; open calls finish. `stopping` is set from here on */
+    STOP_LEAVING,     /* connections close. `left` is set from here on */
+    STOP_FINISHED,
+};
+
+struct bridge_stop {
+    enum stop_phase phase;
+    bool at_once;      /* nothing takes over: new calls are refused from the start */
+    uint64_t grace_ns; /* of the announced restart; 0: none */
+    struct instant phase_ends;
+    struct instant calls_end; /* open calls are given up then */
+};
+
 struct bridge {
     struct bridge_config config;
     struct mem mem;
@@ -150,7 +179,12 @@ struct bridge {
     struct bridge_link_config *links; /* config.links */
     struct link_port *ports;
     struct forward forward;
+    struct detours detours;
+    struct instant held_retry_at; /* of detours.held */
+    struct bridge_siblings siblings;
+    bool has_tables; /* the wait for links after the start is over */
     struct repeats repeats;
+    struct call_observer observer;
     struct busy busy;
     struct traces traces;
     uint64_t turn; /* of calls over links that are as good as each other */
@@ -170,8 +204,7 @@ struct bridge {
     bool names_freed;         /* offers that conflicted may have room now */
     bool stopping;
     bool left;
-    bool finished;
-    struct instant stop_by;
+    struct bridge_stop stop;
     struct breakers breakers;
 };
 
@@ -184,6 +217,14 @@ static inline bool
 bridge_port_is_due(const struct link_port *port, struct instant now)
 {
     return (uint64_t)port->due.at <= now.ns;
+}
+
+/* The link has a session that takes new calls without an outage in its way. */
+static inline bool
+bridge_port_carries(const struct link_port *port)
+{
+    return port->session.state == LINK_UP || port->session.state == LINK_SYNCING ||
+           link_session_is_moving(&port->session);
 }
 
 /* The first link of its group, or the link itself. */
@@ -202,6 +243,9 @@ uint64_t bridge_call_time(const struct bridge *bridge, const struct call_limit *
 
 /* A call went over the link, or its reply. */
 void bridge_touch(struct bridge *bridge, uint32_t link);
+
+/* The constraint "==X.Y.Z", in bridge->out; empty when memory ran out. */
+struct span bridge_exact_version(struct bridge *bridge, struct version version);
 
 /* The content of bridge->out, copied to the step's arena; empty when memory ran out. */
 struct span bridge_composed(struct bridge *bridge);

@@ -207,14 +207,14 @@ was_tried(const struct link_port *port)
 bool
 bridge_ready(const struct bridge *bridge)
 {
-    return member_ready(bridge->member) && !bridge->stopping &&
+    return member_ready(bridge->member) && bridge->stop.phase == STOP_NONE &&
            all_links(bridge, is_up_or_unwanted);
 }
 
 bool
 bridge_has_tried(const struct bridge *bridge)
 {
-    return member_ready(bridge->member) && !bridge->stopping &&
+    return member_ready(bridge->member) && bridge->stop.phase == STOP_NONE &&
            (instant_between(bridge->started_at, bridge->now.mono) >= BRIDGE_STARTUP_NS ||
                all_links(bridge, was_tried));
 }
@@ -223,4 +223,25 @@ uint32_t
 bridge_open_breakers(const struct bridge *bridge, uint32_t link)
 {
     return breakers_count_open(&bridge->breakers, link, bridge->now.mono);
+}
+
+bool
+bridge_group_may_hold(const struct bridge *bridge, struct span member_name, struct span far_bridge)
+{
+    uint32_t count = bridge->config.link_count;
+    uint32_t member = 0;
+    while (member < count && !span_equal(bridge->links[member].session.name, member_name)) {
+        member++;
+    }
+    uint32_t group = member < count ? bridge->links[member].group : 0;
+    for (uint32_t i = 0; i < count && group != 0; i++) {
+        const struct link_session *session = &bridge->ports[i].session;
+        bool holds = session->conn.v != 0 || link_session_is_suspended(session) ||
+                     session->restart_until.ns > bridge->now.mono.ns;
+        if (i != member && bridge->links[i].group == group && holds &&
+            span_equal(session->far.bridge, far_bridge)) {
+            return false;
+        }
+    }
+    return true;
 }

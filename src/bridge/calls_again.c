@@ -29,7 +29,8 @@ static bool
 is_avoided(const struct bridge *bridge, const struct rib_import *import)
 {
     const struct breaker_key provider = { .route_id = import->route_id, .link = import->link };
-    return breakers_is_open(&bridge->breakers, provider, bridge->now.mono);
+    return link_calls_is_silent(bridge, import->link) ||
+           breakers_is_open(&bridge->breakers, provider, bridge->now.mono);
 }
 
 static bool
@@ -44,7 +45,7 @@ is_usable(void *owner, const struct rib_import *import)
                (!rib_import_is_stale(bridge->rib, import) && !is_avoided(bridge, import)));
 }
 
-/* The best route; if its breaker is open, the best healthy one in its place, when there is one. */
+/* The best route; if its breaker is open or its link silent, the best healthy one in its place, when there is one. */
 static const struct rib_import *
 choose(struct bridge *bridge, const struct rib_offer *offer, struct rib_route_query query,
     struct demand demand)
@@ -73,7 +74,10 @@ calls_again_route(struct bridge *bridge, const struct rib_offer *offer, struct s
     const struct rib_import *import = choose(bridge, offer,
         (struct rib_route_query){ .origin = origin }, (struct demand){ .idempotent = told });
     /* The one that cannot carry it says why. */
-    return import != NULL ? import : origin.size > 0 ? NULL : offer->chosen;
+    const struct rib_route_query any = { .origin = origin };
+    return import != NULL    ? import
+           : origin.size > 0 ? rib_route(bridge->rib, offer, &any)
+                             : offer->chosen;
 }
 
 struct span
@@ -116,6 +120,7 @@ calls_again_go(struct bridge *bridge, struct near_call *call, bool executed, str
     struct call_error *error)
 {
     struct near_again *again = call->again;
+    executed = executed && !link_calls_is_unsent(bridge, call->link, call->call_id);
     if (again == NULL || bridge->stopping || (executed && again->retries_left == 0) ||
         call->tried_count == CALL_LINKS_MAX) {
         return false;
@@ -132,6 +137,11 @@ calls_again_go(struct bridge *bridge, struct near_call *call, bool executed, str
     if (import == NULL || near_calls_admit(bridge, import, args_size, &limit) != CALL_LIMIT_OK) {
         return false;
     }
+    /* A call that may run twice is not cancelled: the repeat may join the execution that is under way. */
+    if (link_calls_is_unsent(bridge, call->link, call->call_id)) {
+        (void)link_calls_cancel(bridge, call->link, call->call_id);
+    }
+    call->may_have_run = call->may_have_run || executed;
     struct bridge_link_stats *before = &bridge->ports[call->link].stats;
     before->to_link.in_flight--;
     before->retried++;
@@ -240,7 +250,10 @@ calls_again_recognise(struct bridge *bridge, const struct rib_export *exported,
     reply.call_id = call->call_id;
     reply.deadline = instant_after(now.mono, call->timeout_ms * MS_NS);
     reply.uncompressed = call->uncompressed || exported->uncompressed;
-    const struct far_call repeated = { .link = exported->link, .started_at = now.mono };
+    struct far_call repeated = {
+        .link = exported->link, .route_id = call->route_id, .started_at = now.mono
+    };
+    call_notes_take(&repeated.notes, call);
     far_calls_reply(bridge, &repeated, &reply, NULL);
     return true;
 }

@@ -6,24 +6,31 @@
  * broke. A call in that time is held while such a node is being dialed, as long as a dial may take. It was sent to
  * nobody, so no function need be idempotent for that; what ends other far calls ends it as well.
  *
+ * A call in transit is held likewise while the next bridge restarts.
+ *
  * Each is looked at again when a connection came up or a dial failed, after whatever the step was about: never from
  * inside of the member.
  */
 #include "bridge/calls_held.h"
 
 #include "bridge/far_calls.h"
+#include "bridge/transit_calls.h"
 
 bool
 calls_held_begin(struct bridge *bridge, struct far_call *waiting, const struct link_call *call,
     struct now now, struct call_error *error)
 {
-    struct instant until =
-        instant_earlier(waiting->deadline, instant_after(now.mono, MEMBER_DIAL_TIMEOUT_NS));
+    const struct rib_import *import =
+        rib_export_import(rib_find_export(bridge->rib, waiting->link, call->route_id));
+    struct instant until = instant_earlier(
+        waiting->deadline, import != NULL ? bridge->ports[import->link].session.restart_until
+                                          : instant_after(now.mono, MEMBER_DIAL_TIMEOUT_NS));
     if (!forward_hold_far(&bridge->forward, waiting, call, until)) {
         error->code = CALL_OVERLOADED;
         error->text = SPAN("the far bridge is out of memory");
         return false;
     }
+    waiting->in_transit = import != NULL;
     bridge->ports[waiting->link].stats.calls_held++;
     return true;
 }
@@ -33,7 +40,8 @@ send(struct bridge *bridge, struct far_call *far, struct now now, struct call_er
 {
     const struct link_call *message = &far->held->message;
     const struct rib_export *exported = rib_find_export(bridge->rib, far->link, message->route_id);
-    if (exported == NULL) {
+    /* The arguments of a call in transit are unchecked, so it must not turn to a node. */
+    if (exported == NULL || (far->in_transit && rib_export_import(exported) == NULL)) {
         *error = (struct call_error){
             .code = CALL_NOT_FOUND,
             .side = CALL_FAR,
@@ -41,6 +49,10 @@ send(struct bridge *bridge, struct far_call *far, struct now now, struct call_er
             .hop = bridge->config.name,
         };
         return FAR_REFUSED;
+    }
+    const struct rib_import *import = rib_export_import(exported);
+    if (import != NULL) {
+        return transit_calls_send(bridge, import, far, message, now, error);
     }
     return far_calls_send(bridge, exported, far, message, now, error);
 }
@@ -60,7 +72,7 @@ look(struct bridge *bridge, struct far_call *far, struct now now)
     if (sending == FAR_SENT) {
         forward_let_go_far(&bridge->forward, far);
     } else if (sending == FAR_REFUSED || is_due) {
-        far_calls_tell_error(bridge, far, &error);
+        far_calls_tell_unsent(bridge, far, &error);
         far_calls_end(bridge, far);
     }
 }

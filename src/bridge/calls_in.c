@@ -12,13 +12,14 @@ static void
 refuse(struct bridge *bridge, uint32_t link, const struct link_call *call,
     const struct call_error *error)
 {
-    const struct far_call refused = {
+    struct far_call refused = {
         .link = link,
         .call_id = call->call_id,
         .route_id = call->route_id,
         .started_at = bridge->now.mono,
     };
-    far_calls_tell_error(bridge, &refused, error);
+    call_notes_take(&refused.notes, call);
+    far_calls_tell_unsent(bridge, &refused, error);
 }
 
 static void
@@ -65,7 +66,7 @@ may_enter(struct bridge *bridge, uint32_t link, const struct link_call *call,
     } else if (call->hops_left == 0 || text_list_has(&call->path, bridge->config.federation)) {
         refuse_for(bridge, link, call, CALL_LOOP,
             "the call already passed this federation, or has no hop left");
-    } else if (bridge->stopping) {
+    } else if (bridge->stop.at_once) {
         refuse_for(bridge, link, call, CALL_DRAINING, "the far bridge is shutting down");
     } else if (call->timeout_ms == 0) {
         refuse_for(bridge, link, call, CALL_DEADLINE_EXCEEDED, "no time was left for the call");
@@ -90,7 +91,7 @@ begin_far(struct bridge *bridge, const struct rib_export *exported, const struct
     }
     waiting->route_id = call->route_id;
     waiting->exported_as = forward_share_identity(&bridge->forward, exported->out.identity);
-    waiting->traced = traceparent_read(call->trace).sampled;
+    call_notes_take(&waiting->notes, call);
     waiting->sent_at = now.mono;
     waiting->limit = limit;
     waiting->uncompressed = call->uncompressed || exported->uncompressed;
@@ -103,12 +104,13 @@ begin_far(struct bridge *bridge, const struct rib_export *exported, const struct
     return waiting;
 }
 
-/* A node of our cluster is to execute it. */
+/* A node of our cluster is to execute it, or it goes on over another link. */
 static void
-serve_by_node(struct bridge *bridge, const struct rib_export *exported,
-    const struct link_call *call, struct call_limit *limit, struct now now)
+serve(struct bridge *bridge, const struct rib_export *exported, const struct link_call *call,
+    struct call_limit *limit, struct now now)
 {
-    if (!arguments_are_json(bridge, call)) {
+    const struct rib_import *import = rib_export_import(exported);
+    if (import == NULL && !arguments_are_json(bridge, call)) {
         call_limit_release(limit);
         refuse_for(bridge, exported->link, call, CALL_INVALID,
             "args must be a JSON array and kwargs a JSON object");
@@ -119,34 +121,15 @@ serve_by_node(struct bridge *bridge, const struct rib_export *exported,
     if (waiting == NULL) {
         return;
     }
-    enum far_sending sending = far_calls_send(bridge, exported, waiting, call, now, &error);
+    bridge->ports[exported->link].stats.from_link.in_flight++;
+    enum far_sending sending = import != NULL
+                                   ? transit_calls_send(bridge, import, waiting, call, now, &error)
+                                   : far_calls_send(bridge, exported, waiting, call, now, &error);
     if (sending == FAR_REFUSED ||
         (sending == FAR_EXPECTED && !calls_held_begin(bridge, waiting, call, now, &error))) {
-        far_calls_forget(bridge, waiting);
-        refuse(bridge, exported->link, call, &error);
-        return;
+        far_calls_tell_unsent(bridge, waiting, &error);
+        far_calls_end(bridge, waiting);
     }
-    bridge->ports[exported->link].stats.from_link.in_flight++;
-}
-
-/* It came from one link and goes on over another. */
-static void
-serve_by_link(struct bridge *bridge, const struct rib_export *exported,
-    const struct rib_import *import, const struct link_call *call, struct call_limit *limit,
-    struct now now)
-{
-    struct far_call *waiting = begin_far(bridge, exported, call, limit, now);
-    struct call_error error;
-    if (waiting == NULL) {
-        return;
-    }
-    far_calls_note_server(bridge, waiting, import->in.identity);
-    if (!transit_calls_send(bridge, import, waiting, call, now, &error)) {
-        far_calls_forget(bridge, waiting);
-        refuse(bridge, exported->link, call, &error);
-        return;
-    }
-    bridge->ports[exported->link].stats.from_link.in_flight++;
 }
 
 void
@@ -172,12 +155,7 @@ calls_in_serve(struct bridge *bridge, uint32_t link, const struct link_call *cal
         return;
     }
     busy_note(&bridge->busy, POLICY_EXPORT, link, call->route_id, now.mono);
-    const struct rib_import *import = rib_export_import(exported);
-    if (import != NULL) {
-        serve_by_link(bridge, exported, import, call, limit, now);
-    } else {
-        serve_by_node(bridge, exported, call, limit, now);
-    }
+    serve(bridge, exported, call, limit, now);
 }
 
 void
@@ -188,6 +166,7 @@ calls_in_cancel(struct bridge *bridge, uint32_t link, uint64_t call_id, struct n
         return;
     }
     bridge->ports[link].stats.calls_cancelled++;
+    far_calls_record(bridge, call, call_result_index(CALL_TIMED_OUT), NULL);
     if (call->near_call_id != 0) {
         transit_calls_forget(bridge, call, now);
     } else {

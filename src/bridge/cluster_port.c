@@ -3,12 +3,13 @@
  * cluster_port.c - where the bridge meets its own cluster.
  *
  * In: catalog changes feed the RIB. Out: the RIB's chosen imports become our own advertisements, tagged
- * with their origin. Calls are the business of calls_out.c.
+ * with their origin. Calls are the business of call_routing.c.
  */
 #include "bridge/cluster_port.h"
 
-#include "bridge/calls_out.h"
+#include "bridge/call_routing.h"
 #include "bridge/far_calls.h"
+#include "bridge/siblings.h"
 #include "bridge/specs.h"
 #include "core/limits.h"
 #include "core/wire/envelope.h"
@@ -56,6 +57,7 @@ changed(void *owner, const struct catalog_change *change)
     if (span_equal(endpoint.key.node_id, bridge->config.member.url)) {
         return;
     }
+    siblings_note_change(bridge, change);
     switch (change->kind) {
     case CATALOG_ADDED:
         note_learnt(bridge);
@@ -125,9 +127,9 @@ dial_failed(void *owner)
 /* RIB to cluster. */
 
 static struct text_list
-offered_tags(struct bridge *bridge, const struct advertisement *out, bool fallback)
+offered_tags(struct bridge *bridge, const struct advertisement *out, bool fallback, bool stale)
 {
-    struct span *tags = arena_take(&bridge->arena, (out->tags.count + 2) * sizeof(*tags));
+    struct span *tags = arena_take(&bridge->arena, (out->tags.count + 3) * sizeof(*tags));
     struct span origin[] = { SPAN(ADVERTISEMENT_TAG_ORIGIN), out->origin };
     struct buf text;
     buf_init(&text, &bridge->mem, ORIGIN_TAG_MAX);
@@ -146,7 +148,10 @@ offered_tags(struct bridge *bridge, const struct advertisement *out, bool fallba
         }
     }
     tags[count++] = tag;
-    if (fallback) {
+    if (stale) {
+        tags[count++] = SPAN(SIBLINGS_TAG_STALE);
+    }
+    if (fallback || stale) {
         tags[count++] = SPAN(FUNCTION_TAG_FALLBACK);
     }
     return (struct text_list){ .items = tags, .count = count };
@@ -196,7 +201,8 @@ make_offer(struct bridge *bridge, struct rib_offer *offer, struct now now)
     struct member_offer made = {
         .identity = rib_offer_identity(offer),
         .resources = rib_offer_resources(offer),
-        .tags = offered_tags(bridge, &out, rib_offer_is_fallback(bridge->rib, offer)),
+        .tags = offered_tags(bridge, &out, rib_offer_is_fallback(bridge->rib, offer),
+            offer->standing == RIB_OFFERED_STALE),
         .scope = out.scope,
         .context = offer,
     };
@@ -230,7 +236,9 @@ settle_changes(struct bridge *bridge, struct now now)
     struct rib_offer *offer;
     while ((offer = rib_next_offer(bridge->rib)) != NULL) {
         enum rib_offer_state state = RIB_OFFER_NONE;
-        if (offer->chosen != NULL && !bridge->stopping) {
+        if (offer->chosen == NULL) {
+            siblings_note_lost(bridge, offer);
+        } else if (offer->standing != RIB_WITHDRAWN) {
             state = make_offer(bridge, offer, now);
         }
         if (state != RIB_OFFER_MADE && offer->state == RIB_OFFER_MADE) {
@@ -294,7 +302,8 @@ static void
 answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body,
     struct now now, struct actions *actions)
 {
-    if (!specs_answered(owner, ticket, outcome, body)) {
+    if (!specs_answered(owner, ticket, outcome, body) &&
+        !call_routing_answered(owner, ticket, outcome, body)) {
         far_calls_answered(owner, ticket, outcome, body, now, actions);
     }
 }
@@ -306,9 +315,10 @@ cluster_port_events(struct bridge *bridge)
         .owner = bridge,
         .asked = asked,
         .asked_other = asked_other,
-        .called = calls_out_called,
+        .called = call_routing_called,
         .answered = answered,
-        .cancelled = calls_out_cancelled,
+        .cancelled = call_routing_cancelled,
+        .extended = call_routing_extended,
         .client_gone = client_gone,
         .reached = reached,
         .dial_failed = dial_failed,

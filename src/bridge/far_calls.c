@@ -23,6 +23,7 @@ struct admission {
     const struct rib_export *exported;
     enum reach reach; /* only such nodes */
     bool repeats;     /* only functions that may run twice: the call may come again */
+    uint32_t except;  /* catalog_node.number of a node that did not run the call; or 0 */
     struct now now;
 };
 
@@ -57,7 +58,8 @@ is_exported(void *owner, const struct catalog_entry *entry)
 {
     const struct admission *admission = owner;
     const struct bridge *bridge = admission->bridge;
-    return rib_export_leads_to(bridge->rib, admission->exported, entry) &&
+    return entry->node->number != admission->except &&
+           rib_export_leads_to(bridge->rib, admission->exported, entry) &&
            (!admission->repeats ||
                text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT))) &&
            is_within(admission, entry) &&
@@ -67,7 +69,7 @@ is_exported(void *owner, const struct catalog_entry *entry)
 /* The best node within the first reach that has one: *reach is which. */
 static const struct catalog_entry *
 choose_node(struct bridge *bridge, const struct rib_export *exported, bool may_repeat,
-    struct now now, enum reach *reach)
+    uint32_t except, struct now now, enum reach *reach)
 {
     static const struct text_list no_more = { .count = 0 };
     struct admission admission = {
@@ -76,6 +78,7 @@ choose_node(struct bridge *bridge, const struct rib_export *exported, bool may_r
         /* An export may stand for others that do not have the tag. */
         .repeats = may_repeat && text_list_has(&kept_attributes(&exported->out)->tags,
                                      SPAN(FUNCTION_TAG_IDEMPOTENT)),
+        .except = except,
         .now = now,
     };
     struct catalog_query query = {
@@ -96,29 +99,14 @@ choose_node(struct bridge *bridge, const struct rib_export *exported, bool may_r
     return entry;
 }
 
-/*
- * Exactly this version: the node may serve others under the same name, and what it runs when it is free to
- * choose may be one that policy keeps in.
- */
-static void
-write_constraint(struct buf *out, struct version version)
-{
-    buf_add_inline(out, SPAN("=="));
-    buf_add_decimal(out, version.major);
-    buf_add_inline(out, SPAN("."));
-    buf_add_decimal(out, version.minor);
-    buf_add_inline(out, SPAN("."));
-    buf_add_decimal(out, version.patch);
-}
-
 static bool
 send_to_node(struct bridge *bridge, const struct catalog_entry *entry, struct far_call *waiting,
     const struct link_call *call, struct now now, struct call_error *error)
 {
     const struct function_key key = catalog_endpoint(entry).key;
-    buf_reset(&bridge->out);
-    write_constraint(&bridge->out, key.identity.version);
-    if (bridge->out.overflowed) {
+    /* Exactly this version: the node may serve others under the same name that policy keeps in. */
+    struct span constraint = bridge_exact_version(bridge, key.identity.version);
+    if (constraint.size == 0) {
         error->code = CALL_OVERLOADED;
         error->text = SPAN("the far bridge is out of memory");
         return false;
@@ -127,7 +115,8 @@ send_to_node(struct bridge *bridge, const struct catalog_entry *entry, struct fa
         .ticket = waiting->ticket,
         .function = key.identity.name,
         .function_id = key.identity.function_id,
-        .version_constraint = buf_span(&bridge->out),
+        .version_constraint = constraint,
+        .again = waiting->second_node,
         .resources = key.resources,
         .target_node = key.node_id,
         .args = call->args,
@@ -173,7 +162,7 @@ far_calls_send(struct bridge *bridge, const struct rib_export *exported, struct 
 {
     enum reach reach;
     const struct catalog_entry *entry =
-        choose_node(bridge, exported, call->id.size > 0, now, &reach);
+        choose_node(bridge, exported, call->id.size > 0, waiting->provider.node, now, &reach);
     *error = (struct call_error){ .side = CALL_FAR, .hop = bridge->config.name };
     if (entry == NULL) {
         error->code = CALL_NOT_FOUND;
@@ -183,6 +172,10 @@ far_calls_send(struct bridge *bridge, const struct rib_export *exported, struct 
     if (send_to_node(bridge, entry, waiting, call, now, error)) {
         waiting->provider = provider_of(exported, entry);
         far_calls_note_server(bridge, waiting, entry->identity);
+        bool has_other = exported->merge || entry->in_name.next != entry->in_name.prev;
+        if (has_other && !waiting->second_node) {
+            forward_copy_far(&bridge->forward, waiting, call);
+        }
         breakers_note_call(&bridge->breakers, waiting->provider, now.mono);
         return FAR_SENT;
     }
@@ -190,7 +183,32 @@ far_calls_send(struct bridge *bridge, const struct rib_export *exported, struct 
 }
 
 void
-far_calls_forget(struct bridge *bridge, struct far_call *call)
+far_calls_record(struct bridge *bridge, const struct far_call *call, uint32_t result,
+    const struct call_error *error)
+{
+    const struct identity *function = call->served_as != NULL ? call->served_as : call->exported_as;
+    if (call->provider.node == 0) {
+        const struct rib_export *exported =
+            rib_find_export(bridge->rib, call->link, call->route_id);
+        function = exported == NULL ? NULL : exported->source;
+    }
+    const struct call_record record = {
+        .link = call->link,
+        .direction = POLICY_EXPORT,
+        .function = function == NULL ? SPAN_NONE : identity_name(function),
+        .started_at = call->started_at,
+        .result = result,
+        .error = call->orphaned ? NULL : error,
+        .route_id = call->route_id,
+        .args_size = call->notes.args_size,
+        .result_size = call->notes.result_size,
+        .trace_id = call_notes_trace_id(&call->notes),
+    };
+    bridge_record_call(bridge, &record);
+}
+
+static void
+remove_call(struct bridge *bridge, struct far_call *call)
 {
     if (call->repeat != NULL) {
         repeats_forget(&bridge->repeats, call->repeat);
@@ -202,18 +220,9 @@ void
 far_calls_reply(struct bridge *bridge, const struct far_call *call, const struct link_reply *reply,
     const struct call_error *error)
 {
-    const struct rib_export *exported =
-        error == NULL ? NULL : rib_find_export(bridge->rib, call->link, call->route_id);
     uint32_t answered = reply->status == LINK_REPLY_OK ? CALL_RESULT_OK : CALL_RESULT_FAILED;
-    const struct call_record record = {
-        .link = call->link,
-        .direction = POLICY_EXPORT,
-        .function = exported == NULL ? SPAN_NONE : rib_export_source_name(exported),
-        .started_at = call->started_at,
-        .result = error == NULL ? answered : call_result_index(error->code),
-        .error = error,
-    };
-    bridge_record_call(bridge, &record);
+    far_calls_record(
+        bridge, call, error == NULL ? answered : call_result_index(error->code), error);
     if (!call->orphaned) {
         link_calls_reply(bridge, call->link, reply);
     }
@@ -223,16 +232,24 @@ void
 far_calls_tell_error(
     struct bridge *bridge, const struct far_call *call, const struct call_error *error)
 {
-    if (!call->orphaned) {
-        const struct link_reply reply = {
-            .call_id = call->call_id,
-            .status = LINK_REPLY_ERROR,
-            .code = (uint16_t)error->code,
-            .rule = error->rule,
-            .body = error->text,
-        };
-        far_calls_reply(bridge, call, &reply, error);
-    }
+    const struct link_reply reply = {
+        .call_id = call->call_id,
+        .status = LINK_REPLY_ERROR,
+        .code = (uint16_t)error->code,
+        .rule = error->rule,
+        .not_run = error->not_run,
+        .body = error->text,
+    };
+    far_calls_reply(bridge, call, &reply, error);
+}
+
+void
+far_calls_tell_unsent(
+    struct bridge *bridge, const struct far_call *call, const struct call_error *error)
+{
+    struct call_error told = *error;
+    told.not_run = call_code_is_outage(error->code);
+    far_calls_tell_error(bridge, call, &told);
 }
 
 static void
@@ -293,11 +310,12 @@ far_calls_reply_result(struct bridge *bridge, struct far_call *call, bool ok, st
 {
 
     body = ok ? body : renamed_error(bridge, call, body);
+    call->notes.result_size = (uint32_t)body.size;
     struct link_reply reply = {
         .call_id = call->call_id,
         .status = ok ? LINK_REPLY_OK : LINK_REPLY_FAILED,
         .body = body.size > 0 ? body : SPAN("{}"),
-        .hops = call->traced ? tell_hops(bridge, call, hops, now) : SPAN_NONE,
+        .hops = call->notes.sampled ? tell_hops(bridge, call, hops, now) : SPAN_NONE,
         .deadline = call->deadline,
         .route_id = call->route_id,
         .uncompressed = call->uncompressed,
@@ -323,7 +341,14 @@ void
 far_calls_end(struct bridge *bridge, struct far_call *call)
 {
     bridge->ports[call->link].stats.from_link.in_flight -= !call->orphaned;
-    far_calls_forget(bridge, call);
+    remove_call(bridge, call);
+}
+
+void
+far_calls_forget(struct bridge *bridge, struct far_call *call)
+{
+    far_calls_record(bridge, call, call_result_index(CALL_LINK_DOWN), NULL);
+    remove_call(bridge, call);
 }
 
 void
@@ -341,6 +366,30 @@ far_calls_tell_timeout(struct bridge *bridge, const struct far_call *call, struc
     }
 }
 
+/* The node has refused the call without running it: another node gets it, once, or the far side may try elsewhere. */
+static void
+take_refusal(struct bridge *bridge, struct far_call *call, struct span body, struct now now)
+{
+    bool busy = span_is(body, MEMBER_ERROR_POOL_FULL);
+    const struct rib_export *exported = rib_find_export(bridge->rib, call->link, call->route_id);
+    struct call_error error;
+    if (call->copy != NULL && !call->second_node && exported != NULL) {
+        call->second_node = true;
+        if (far_calls_send(bridge, exported, call, &call->copy->message, now, &error) == FAR_SENT) {
+            return;
+        }
+    }
+    error = (struct call_error){
+        .code = busy ? CALL_OVERLOADED : CALL_NOT_FOUND,
+        .side = CALL_FAR,
+        .text = busy ? SPAN("all connections to the far server are busy; the call did not run")
+                     : SPAN("the far node does not serve it now; the call did not run"),
+        .hop = bridge->config.name,
+    };
+    far_calls_tell_unsent(bridge, call, &error);
+    far_calls_end(bridge, call);
+}
+
 void
 far_calls_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body,
     struct now now, struct actions *actions)
@@ -355,10 +404,9 @@ far_calls_answered(void *owner, uint64_t ticket, enum member_outcome outcome, st
     switch (outcome) {
     case MEMBER_ANSWERED:
     case MEMBER_FAILED:
-        if (outcome == MEMBER_FAILED && span_is(body, MEMBER_ERROR_POOL_FULL)) {
-            tell_error(bridge, call, CALL_OVERLOADED,
-                "all connections to the far server are busy; the call did not run");
-            break;
+        if (outcome == MEMBER_FAILED && member_error_did_not_run(bridge->member, body)) {
+            take_refusal(bridge, call, body, now);
+            return;
         }
         providers_note_answer(bridge, call->provider, outcome == MEMBER_ANSWERED, body);
         far_calls_reply_result(bridge, call, outcome == MEMBER_ANSWERED, body, SPAN_NONE, now);

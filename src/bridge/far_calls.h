@@ -23,6 +23,9 @@ void far_calls_note_server(struct bridge *bridge, struct far_call *call, struct 
 void far_calls_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body,
     struct now now, struct actions *actions);
 
+/* Count its end.  */
+void far_calls_record(struct bridge *bridge, const struct far_call *call, uint32_t result,
+    const struct call_error *error);
 /* Record the call and send its reply. `error` is that of a LINK_REPLY_ERROR, else NULL. `call` need not be in the table. */
 void far_calls_reply(struct bridge *bridge, const struct far_call *call,
     const struct link_reply *reply, const struct call_error *error);
@@ -32,11 +35,14 @@ void far_calls_reply_result(struct bridge *bridge, struct far_call *call, bool o
     struct span hops, struct now now);
 void far_calls_tell_error(
     struct bridge *bridge, const struct far_call *call, const struct call_error *error);
+/* The same for a call that no function has seen. */
+void far_calls_tell_unsent(
+    struct bridge *bridge, const struct far_call *call, const struct call_error *error);
 /* Its deadline has come. */
 void far_calls_tell_timeout(struct bridge *bridge, const struct far_call *call, struct now now);
 
 void far_calls_end(struct bridge *bridge, struct far_call *call);
-/* As above, but for what the link counts. What was not answered is not known by its id any more. */
+/* Its session has ended: record and remove it. The caller resets the count of open calls. */
 void far_calls_forget(struct bridge *bridge, struct far_call *call);
 
 #endif

@@ -192,6 +192,7 @@ link_hear_end_of_sync(struct bridge *bridge, uint32_t link, const struct link_en
 {
     struct link_port *port = &bridge->ports[link];
     if (end->refresh == 0) {
+        bridge->look_again = true; /* calls in transit may be held for this table */
         port->stale_until = INSTANT_NEVER;
         rib_sweep(bridge->rib, link, PRUNE_WITHDRAWN);
         refresh_if_due(bridge, link);

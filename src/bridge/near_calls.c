@@ -9,6 +9,9 @@
 /* Of what may be called twice. */
 #define RETRIES_IDEMPOTENT 1u
 
+/* The far side alone cannot make our callers wait longer; an import rule can. */
+#define EXPORTED_TIME_MAX_NS (600 * SEC_NS)
+
 struct call_error
 near_calls_error(const struct bridge *bridge, enum call_code code, const char *text)
 {
@@ -42,6 +45,20 @@ near_calls_hops_back(const struct rib_import *import)
     return hops > UINT8_MAX ? UINT8_MAX : (uint8_t)hops;
 }
 
+bool
+near_calls_route_works(const struct bridge *bridge, const struct rib_import *import)
+{
+    return bridge_port_carries(&bridge->ports[import->link]) &&
+           !rib_import_is_stale(bridge->rib, import);
+}
+
+bool
+near_calls_awaits_restart(const struct bridge *bridge, const struct rib_import *import)
+{
+    return bridge->ports[import->link].session.restart_until.ns > bridge->now.mono.ns &&
+           !near_calls_route_works(bridge, import);
+}
+
 static uint32_t
 remaining_ms(struct instant deadline, struct instant now)
 {
@@ -67,6 +84,10 @@ deadline_of(struct bridge *bridge, const struct near_request *request,
     const struct call_limit *limit, struct now now)
 {
     uint64_t time_ns = bridge_call_time(bridge, limit);
+    uint64_t exported_ns = kept_attributes(&request->import->in)->timeout_ms * MS_NS;
+    if ((limit == NULL || limit->limits.timeout_ns == 0) && exported_ns > time_ns) {
+        time_ns = exported_ns < EXPORTED_TIME_MAX_NS ? exported_ns : EXPORTED_TIME_MAX_NS;
+    }
     struct instant longer = instant_after(now.mono, time_ns);
     bool extended = time_ns > bridge->config.call_timeout_ns && request->back != NULL &&
                     longer.ns > request->deadline.ns &&
@@ -89,6 +110,10 @@ begin_near(struct bridge *bridge, const struct near_request *request, struct now
     uint64_t rule_timeout_ns;
     struct instant deadline = call_limit_deadline(
         limit, now.mono, deadline_of(bridge, request, limit, now), &rule_timeout_ns);
+    if (!link_calls_in_time(bridge, import->link, args_size, deadline, error)) {
+        call_limit_release(limit);
+        return NULL;
+    }
     struct far_call *far =
         request->far_ticket == 0 ? NULL : forward_find_far(&bridge->forward, request->far_ticket);
     struct near_call *call =
@@ -104,6 +129,7 @@ begin_near(struct bridge *bridge, const struct near_request *request, struct now
     call->rule_timeout_ns = rule_timeout_ns;
     call->far_ticket = request->far_ticket;
     call->probe = request->probe;
+    call->no_sibling = request->no_sibling;
     if (request->back != NULL) {
         member_track(request->back, call->call_id);
     }
@@ -112,10 +138,7 @@ begin_near(struct bridge *bridge, const struct near_request *request, struct now
     }
     call->tried[call->tried_count++] = import->link;
     call->route_id = import->route_id;
-    struct traceparent trace = traceparent_read(request->message.trace);
-    if (trace.sampled) {
-        memcpy(call->trace_id, trace.id.data, sizeof(call->trace_id));
-    }
+    call_notes_take(&call->notes, &request->message);
     bridge->ports[import->link].stats.to_link.in_flight++;
     return call;
 }
@@ -142,7 +165,10 @@ near_calls_send(struct bridge *bridge, const struct near_request *request, struc
         return false;
     }
     const struct rib_offer *offer = request->import->offer;
-    if (rib_has_choice(offer) && call->probe == 0) {
+    /* A hub that stops refuses calls in transit, which then wait for its restart. */
+    bool may_go_again = rib_has_choice(offer) || bridge->siblings.offers > 0 ||
+                        kept_attributes(&request->import->in)->path.count > 1;
+    if (may_go_again && call->probe == 0) {
         const struct near_again again = {
             .offer_name = rib_offer_identity(offer).name,
             .offer_mark = rib_offer_mark(bridge->rib, offer),
@@ -165,7 +191,7 @@ void
 near_calls_trace(
     struct bridge *bridge, const struct near_call *call, uint32_t result, struct span hops)
 {
-    if (call->trace_id[0] == '\0') {
+    if (!call->notes.sampled) {
         return;
     }
     const struct rib_import *import = rib_find_import(bridge->rib, call->link, call->route_id);
@@ -181,7 +207,7 @@ near_calls_trace(
     link_hop_encode(&bridge->out, &hop);
     buf_add(&bridge->out, hops);
     const struct call_trace trace = {
-        .id = span_from(call->trace_id, sizeof(call->trace_id)),
+        .id = call_notes_trace_id(&call->notes),
         .at = bridge->now.wall,
         .link = call->link,
         .result = call_result_name(result),
@@ -201,6 +227,11 @@ near_calls_end(
         .function = call->command,
         .started_at = call->started_at,
         .result = result,
+        .is_probe = call->probe != 0,
+        .route_id = call->route_id,
+        .args_size = call->notes.args_size,
+        .result_size = call->notes.result_size,
+        .trace_id = call_notes_trace_id(&call->notes),
         .error = call->back == NULL ? NULL : error, /* probes and far calls report their own */
     };
     bridge->ports[call->link].stats.to_link.in_flight--;

@@ -20,6 +20,7 @@ struct near_request {
         federation; /* the only one that it may go to if it has to go over another link; or empty */
     struct span origin; /* the federation that the caller chose, or empty */
     struct instant deadline;
+    bool no_sibling; /* as in struct near_call */
 };
 
 /* It is under way from now on, within what its rule allows. false: it is not, *error says why. */
@@ -36,6 +37,11 @@ enum call_limit_result near_calls_admit(struct bridge *bridge, const struct rib_
 /* Over its link, by this import. */
 void near_calls_send_message(struct bridge *bridge, const struct near_call *call,
     const struct rib_import *import, const struct link_call *message, struct now now);
+
+/* The import is fresh, and its link has a session that takes new calls. */
+bool near_calls_route_works(const struct bridge *bridge, const struct rib_import *import);
+/* It does not work, but its far bridge has announced a restart whose grace is not over. */
+bool near_calls_awaits_restart(const struct bridge *bridge, const struct rib_import *import);
 
 /* How many borders a call by this import may cross. */
 uint8_t near_calls_hops_back(const struct rib_import *import);

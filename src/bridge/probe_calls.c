@@ -154,6 +154,7 @@ begin(struct bridge *bridge, uint32_t link, uint32_t index, struct now now)
         const struct call_record record = {
             .link = link,
             .direction = POLICY_IMPORT,
+            .is_probe = true,
             .started_at = now.mono,
             .result = call_result_index(error.code),
         };

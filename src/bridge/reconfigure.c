@@ -183,6 +183,12 @@ begin_link(struct bridge *bridge, uint32_t link, struct now now)
 {
     LOG_INFO(bridge->log, "link.added", LOG_SPAN("link", bridge->links[link].session.name));
     link_session_start(&bridge->ports[link].session, now, &bridge->actions);
+    /* A new member must not reopen a group that the operator has closed. */
+    enum link_wish of_group = bridge->ports[bridge_group_leader(bridge, link)].wish;
+    if (of_group != LINK_WISH_ON) {
+        link_command_take_away(bridge, link, SPAN("disabled by its operator"), now);
+        bridge->ports[link].wish = of_group == LINK_WISH_OFF ? LINK_WISH_OFF : LINK_WISH_DRAINED;
+    }
 }
 
 /* As an operator would disable it. Its policy goes too, and so does what it let out, bit by bit. */

@@ -159,6 +159,13 @@ replace_all(struct bridge *bridge, struct policy *const *policies)
     return true;
 }
 
+bool
+bridge_start_with_policies(struct bridge *bridge, struct policy *const *policies, struct now now)
+{
+    rib_set_time(bridge->rib, now);
+    return replace_all(bridge, policies); /* the tables are empty, so nothing is left to judge */
+}
+
 static void
 go_back(struct bridge *bridge, enum reload_outcome outcome)
 {

@@ -64,17 +64,23 @@ may_pass(struct bridge *bridge, const struct rib_import *import, const struct li
     return link_calls_accepts(bridge, import->link, args_size, error);
 }
 
-bool
+enum far_sending
 transit_calls_send(struct bridge *bridge, const struct rib_import *import, struct far_call *waiting,
     const struct link_call *call, struct now now, struct call_error *error)
 {
+    if (!bridge->stopping && near_calls_awaits_restart(bridge, import)) {
+        *error = near_calls_error(
+            bridge, CALL_LINK_DOWN, "the next bridge announced a restart and has not returned");
+        return FAR_EXPECTED;
+    }
+    far_calls_note_server(bridge, waiting, import->in.identity);
     struct text_list path = longer_path(bridge, &call->path);
     if (path.items == NULL) {
         *error = near_calls_error(bridge, CALL_OVERLOADED, "no memory for the call's path");
-        return false;
+        return FAR_REFUSED;
     }
     if (!may_pass(bridge, import, call, error)) {
-        return false;
+        return FAR_REFUSED;
     }
     const struct near_request request = {
         .import = import,
@@ -91,7 +97,7 @@ transit_calls_send(struct bridge *bridge, const struct rib_import *import, struc
         .federation = bridge->config.links[import->link].session.federation,
         .deadline = waiting->deadline,
     };
-    return near_calls_send(bridge, &request, now, error);
+    return near_calls_send(bridge, &request, now, error) ? FAR_SENT : FAR_REFUSED;
 }
 
 void
@@ -117,6 +123,9 @@ transit_calls_fail(struct bridge *bridge, const struct near_call *call,
         return;
     }
     struct call_error told = *error;
+    if (call->may_have_run && call_code_is_outage(told.code)) {
+        told.code = CALL_LINK_DOWN; /* the other two promise that it did not run */
+    }
     if (!span_equal(error->hop, bridge->config.name)) {
         buf_reset(&bridge->out);
         buf_add(&bridge->out, error->hop);
@@ -135,6 +144,7 @@ transit_calls_forget(struct bridge *bridge, const struct far_call *call, struct 
     struct near_call *near = forward_find_near(&bridge->forward, call->near_call_id);
     (void)now;
     if (near != NULL) {
+        (void)link_calls_cancel(bridge, near->link, near->call_id);
         near_calls_end(bridge, near, call_result_index(CALL_LINK_DOWN), NULL);
     }
 }

@@ -3,10 +3,10 @@
 #ifndef BRIDGE_TRANSIT_CALLS_H
 #define BRIDGE_TRANSIT_CALLS_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/far_calls.h"
 
-/* A far call goes on over another link. false: *error says why not. */
-bool transit_calls_send(struct bridge *bridge, const struct rib_import *import,
+/* A far call goes on over another link. *error says why it was not sent. */
+enum far_sending transit_calls_send(struct bridge *bridge, const struct rib_import *import,
     struct far_call *waiting, const struct link_call *call, struct now now,
     struct call_error *error);
 /* The near call that a far call went on by has ended: tell the far call's side, and end it. */

@@ -3,9 +3,10 @@
 #ifndef TESTS_SUPPORT_BRIDGE_CONGESTION_H
 #define TESTS_SUPPORT_BRIDGE_CONGESTION_H
 
+#include "bridge/bridge_state.h"
 #include "tests/support/bridge_calls.h"
 
-/* The calls that fill the share are answered, and the far side forgets their replies. Returns the number of calls. */
+/* The calls that fill the share are answered, and their replies and counts are forgotten. Returns the number of calls. */
 static inline uint32_t
 congest_node_for(uint32_t far)
 {
@@ -31,6 +32,7 @@ congest_node_for(uint32_t far)
         }
     }
     rig.conns[far].inbox_count = 0;
+    rig.bridges[US].bridge->ports[0].stats.from_link = (struct bridge_call_stats){ .in_flight = 0 };
     return (uint32_t)call.call.call_id - 100;
 }
 

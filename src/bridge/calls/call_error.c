@@ -57,6 +57,10 @@ call_error_encode(struct buf *out, const struct call_error *error, struct span c
     json_write_text(&writer, call_code_name(error->code));
     json_write_key(&writer, "rule");
     json_write_string(&writer, error->rule);
+    if (error->not_run) {
+        json_write_key(&writer, "executed");
+        json_write_bool(&writer, false);
+    }
     json_end_object(&writer);
     json_end_object(&writer);
 }

@@ -39,14 +39,24 @@ struct call_error {
     struct span text; /* what happened and what to do */
     struct span hop;  /* name of the bridge that refused */
     struct span rule; /* id of the policy rule, or empty */
+    bool
+        not_run; /* no function has seen the call, and no policy or limit refused it: it may go elsewhere */
 };
+
+/* The codes that mean that the way is closed, not that the call is refused. */
+static inline bool
+call_code_is_outage(enum call_code code)
+{
+    return code == CALL_LINK_DOWN || code == CALL_DRAINING || code == CALL_NOT_FOUND;
+}
 
 /* A code from a far bridge; one that we do not know is CALL_REMOTE_FAILED. */
 enum call_code call_code_from_wire(uint16_t code);
 
 /*
  * The error object of an rpc-response: {"error", "command", "error_type", "code", "details": {"hop",
- * "side", "reason", "rule"}}. A real server hands it to its client as it is (cluster-protocol.md 5.1).
+ * "side", "reason", "rule"}}, and "executed": false among the details if not_run.
+ * A real server hands it to its client as it is (cluster-protocol.md 5.1).
  */
 void call_error_encode(struct buf *out, const struct call_error *error, struct span command);
 

@@ -58,7 +58,7 @@ forward_destroy(struct forward *forward)
 size_t
 forward_count(const struct forward *forward)
 {
-    return forward->near.count + forward->far.count;
+    return forward->near.count + forward->far.count + forward->charged;
 }
 
 static bool
@@ -75,6 +75,26 @@ take_copy(struct forward *forward, uint32_t link, size_t size)
     const struct share_pool memory = { forward->mem->cap, forward->mem->used, forward->link_count };
     return share_allows(memory, forward->accounts[link].copied, size) ? mem_take(forward->mem, size)
                                                                       : NULL;
+}
+
+void *
+forward_charge(struct forward *forward, uint32_t link, size_t size)
+{
+    void *bytes = has_slot(forward, link) ? take_copy(forward, link, size) : NULL;
+    if (bytes != NULL) {
+        forward->charged++;
+        forward->accounts[link].calls++;
+        forward->accounts[link].copied += size;
+    }
+    return bytes;
+}
+
+void
+forward_refund(struct forward *forward, uint32_t link, size_t size)
+{
+    forward->charged--;
+    forward->accounts[link].calls--;
+    forward->accounts[link].copied -= size;
 }
 
 struct identity *
@@ -266,10 +286,47 @@ forward_find_far(const struct forward *forward, uint64_t ticket)
     return far_of(tickets_find(&forward->far, ticket));
 }
 
+static struct far_held *
+copy_far(struct forward *forward, struct far_call *call, const struct link_call *message)
+{
+    size_t size = sizeof(struct far_held) + message_size(message);
+    struct far_held *held = take_copy(forward, call->account, size);
+    if (held == NULL) {
+        return NULL;
+    }
+    struct packer packer = pack_into(held + 1, size - sizeof(*held));
+    held->message = message_pack(&packer, message);
+    pack_done(&packer);
+    held->size = size;
+    held->call = call;
+    list_init(&held->in_order);
+    forward->accounts[call->account].copied += size;
+    return held;
+}
+
+/* The copy lives until forward_free_spent(). `held` may be NULL. */
+static void
+spend(struct forward *forward, struct far_held *held)
+{
+    if (held != NULL) {
+        forward->accounts[held->call->account].copied -= held->size;
+        heap_remove(&forward->held_until, &held->until);
+        list_remove(&held->in_order);
+        list_push(&forward->spent, &held->in_order);
+    }
+}
+
+void
+forward_copy_far(struct forward *forward, struct far_call *call, const struct link_call *message)
+{
+    call->copy = copy_far(forward, call, message);
+}
+
 void
 forward_end_far(struct forward *forward, struct far_call *call)
 {
     forward_let_go_far(forward, call);
+    spend(forward, call->copy);
     list_remove(&call->gathered);
     identity_release(call->exported_as);
     identity_release(call->served_as);
@@ -284,23 +341,17 @@ bool
 forward_hold_far(struct forward *forward, struct far_call *call, const struct link_call *message,
     struct instant until)
 {
-    size_t size = sizeof(struct far_held) + message_size(message);
-    struct far_held *held = take_copy(forward, call->account, size);
+    struct far_held *held = copy_far(forward, call, message);
+    int64_t at = until.ns > INT64_MAX ? INT64_MAX : (int64_t)until.ns;
     if (held == NULL) {
         return false;
     }
-    int64_t at = until.ns > INT64_MAX ? INT64_MAX : (int64_t)until.ns;
     if (!heap_set(&forward->held_until, &held->until, at)) {
-        mem_give(forward->mem, held, size);
+        forward->accounts[call->account].copied -= held->size;
+        mem_give(forward->mem, held, held->size);
         return false;
     }
-    struct packer packer = pack_into(held + 1, size - sizeof(*held));
-    held->message = message_pack(&packer, message);
-    pack_done(&packer);
-    held->size = size;
-    held->call = call;
     call->held = held;
-    forward->accounts[call->account].copied += size;
     list_push(&forward->held, &held->in_order);
     return true;
 }
@@ -308,14 +359,8 @@ forward_hold_far(struct forward *forward, struct far_call *call, const struct li
 void
 forward_let_go_far(struct forward *forward, struct far_call *call)
 {
-    struct far_held *held = call->held;
-    if (held != NULL) {
-        call->held = NULL;
-        forward->accounts[call->account].copied -= held->size;
-        heap_remove(&forward->held_until, &held->until);
-        list_remove(&held->in_order);
-        list_push(&forward->spent, &held->in_order);
-    }
+    spend(forward, call->held);
+    call->held = NULL;
 }
 
 struct far_call *

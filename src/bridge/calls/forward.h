@@ -43,6 +43,31 @@ struct near_again {
     size_t size;
 };
 
+/* Kept of a call's messages for its record. */
+struct call_notes {
+    uint32_t args_size;
+    uint32_t result_size;
+    bool sampled;                 /* the caller asks for a trace */
+    char trace_id[TRACE_ID_SIZE]; /* all 0: none */
+};
+
+static inline void
+call_notes_take(struct call_notes *notes, const struct link_call *message)
+{
+    notes->args_size = (uint32_t)(message->args.size + message->kwargs.size);
+    struct traceparent trace = traceparent_read(message->trace);
+    if (trace.text.size > 0) {
+        notes->sampled = trace.sampled;
+        memcpy(notes->trace_id, trace.id.data, TRACE_ID_SIZE);
+    }
+}
+
+static inline struct span
+call_notes_trace_id(const struct call_notes *notes)
+{
+    return notes->trace_id[0] == '\0' ? SPAN_NONE : span_from(notes->trace_id, TRACE_ID_SIZE);
+}
+
 struct near_call {
     struct ticket in_table;
     uint64_t call_id;
@@ -53,11 +78,13 @@ struct near_call {
     uint32_t probe;                 /* one of the link's probes does: its number there */
     uint16_t tried[CALL_LINKS_MAX]; /* links that it went over */
     uint16_t tried_count;
+    bool may_have_run;        /* over an earlier link */
+    bool no_sibling;          /* it came from a sibling bridge, or has been offered to one */
     struct near_again *again; /* NULL: it is not sent again */
     struct call_limit *limit; /* held; NULL: its rule has none. Set by the caller, as is: */
     uint64_t rule_timeout_ns; /* it ends by its rule's timeout, which is this; 0: by another */
     struct instant started_at;
-    char trace_id[TRACE_ID_SIZE]; /* it is traced; all 0: it is not. Set by the caller, as is: */
+    struct call_notes notes; /* set by the caller, as is: */
     uint64_t route_id;
     struct heap_node deadline;
     struct list gathered;
@@ -89,12 +116,15 @@ struct far_call {
     struct repeat *repeat;    /* it is known by its id, too; or NULL */
     bool orphaned;            /* who asked is gone; it goes on for whoever asks again */
     struct far_held *held;    /* it was sent to nobody yet; or NULL */
+    struct far_held *copy;    /* for another node, if the first does not run it; or NULL */
     struct instant deadline;  /* set by the caller; whoever executes it keeps it */
     struct call_limit *limit; /* as above */
     uint64_t rule_timeout_ns;
     struct instant started_at;
     struct breaker_key provider; /* the node that it was sent to */
-    bool traced;
+    bool second_node;            /* the first one did not run it */
+    bool in_transit;             /* it was held for the next link */
+    struct call_notes notes;
     bool uncompressed;      /* its reply */
     struct instant sent_at; /* to whom executes it */
     struct list gathered;
@@ -117,6 +147,7 @@ struct forward {
     struct list held;         /* of struct far_held, the oldest first */
     struct heap held_until;   /* the same, the first that is due first */
     struct list spent;        /* what is held no longer: the actions of this step may point to it */
+    size_t charged;           /* calls that are kept elsewhere: forward_charge() */
     uint64_t next_call_id;
     uint64_t next_ticket;
     uint32_t link_count; /* parties of the shares; set by the owner */
@@ -157,6 +188,9 @@ void forward_end_far(struct forward *forward, struct far_call *call);
 /* It was sent to nobody, and may be until then; `message` borrows. false: no memory. */
 MUST_CHECK bool forward_hold_far(struct forward *forward, struct far_call *call,
     const struct link_call *message, struct instant until);
+/* Keep the message in call->copy, if memory allows. */
+void forward_copy_far(
+    struct forward *forward, struct far_call *call, const struct link_call *message);
 /* It is held no longer. The copy lives until forward_free_spent(). No effect when it is not held. */
 void forward_let_go_far(struct forward *forward, struct far_call *call);
 struct far_call *forward_due_held(const struct forward *forward, struct instant now);
@@ -166,6 +200,11 @@ void forward_free_spent(struct forward *forward);
 
 /* Link into `gathered` all calls of `link`; the caller ends each. */
 void forward_gather(struct forward *forward, uint32_t link, struct list *near, struct list *far);
+
+/* Take a call slot and `size` bytes from a link's share, for a call in another table. NULL: the share is used up. */
+MUST_CHECK void *forward_charge(struct forward *forward, uint32_t link, size_t size);
+/* Give the share back; the caller frees the bytes. */
+void forward_refund(struct forward *forward, uint32_t link, size_t size);
 
 size_t forward_count(const struct forward *forward);
 

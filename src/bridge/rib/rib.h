@@ -119,13 +119,24 @@ enum rib_offer_state {
     RIB_OFFER_NO_ROOM, /* the catalog is full */
 };
 
+/* How the owner of the RIB wants a chosen import to appear in the cluster. */
+enum rib_standing {
+    RIB_OFFERED = 0,
+    RIB_OFFERED_STALE, /* marked as having no working route */
+    RIB_WITHDRAWN,     /* left to other bridges; calls that still arrive are routed */
+};
+
 /* One function that links bring to our cluster. Open for reading. */
 struct rib_offer {
     struct kept key; /* its identity and resources: rib_offer_identity(), rib_offer_resources() */
     struct rib_import *chosen; /* NULL: no candidate is left, or `overlap` keeps all of them back */
     struct rib_import *made;   /* what is offered in the cluster now */
     enum rib_offer_state state;
-    bool fallback;               /* `made` is offered as a fallback: rib_offer_is_fallback() */
+    bool fallback;       /* `made` is offered as a fallback: rib_offer_is_fallback() */
+    bool lost_to_outage; /* its last import went with its link, last_link */
+    uint16_t last_link;
+    uint8_t standing;            /* enum rib_standing */
+    uint8_t made_standing;       /* private */
     uint32_t decided;            /* private; rib.decision of then */
     struct rib_service *transit; /* private; what of it other links may get, or NULL */
     struct list transit_change;  /* private */
@@ -165,6 +176,8 @@ struct rib_config {
     bool (*is_served)(void *owner, struct span name);
     /* Whether a node runs exactly the entry that a call names. Needed with rib_use_catalog(). */
     bool (*is_exact)(void *owner, struct span node_id);
+    /* Asked whenever an offer with a chosen import is reconsidered. NULL: always RIB_OFFERED. */
+    enum rib_standing (*standing)(void *owner, const struct rib_offer *offer);
 };
 
 /* NULL: no memory. */
@@ -305,6 +318,8 @@ MUST_CHECK bool rib_report(const struct rib *rib, uint32_t link, bool names, str
 /* Another number when the report may be another. */
 uint64_t rib_report_version(const struct rib *rib, uint32_t link);
 
+/* Keep an event of an earlier process, with its time. Counts and logs nothing. */
+void rib_restore_event(struct rib *rib, const struct rib_event *event);
 /* The number of the last one, also if there was no memory to keep it; 0: nothing happened so far. */
 uint64_t rib_last_event(const struct rib *rib);
 /* The number of an event of another kind, which is kept elsewhere. */
@@ -373,6 +388,9 @@ struct link_table rib_heard_table(const struct rib *rib, uint32_t link);
 /* Of the far side, for the decision: the bridge that is or was there, and how far away it is (0: nearest). */
 void rib_describe_link(struct rib *rib, uint32_t link, struct span bridge, uint32_t distance);
 
+/* Reconsider the offers of all its imports, bit by bit. */
+void rib_review_link(struct rib *rib, uint32_t link);
+
 /* The link flaps: what comes over it is less preferred than what is fresh, for as long as that is said of it. */
 void rib_damp_link(struct rib *rib, uint32_t link, bool damped);
 bool rib_link_is_damped(const struct rib *rib, uint32_t link);
@@ -430,7 +448,7 @@ struct rib_route_query {
     struct span
         origin; /* only to functions of this federation, whatever `overlap` hides; or empty */
     void *owner;
-    /* Whether it suits, and its link takes a call now. */
+    /* Whether it suits, and its link takes a call now. NULL: each does. */
     bool (*usable)(void *owner, const struct rib_import *import);
 };
 /* NULL: none. */
@@ -441,9 +459,15 @@ bool rib_export_leads_to(
     struct rib *rib, const struct rib_export *exported, const struct catalog_entry *entry);
 /* The import by which this link itself brings the name into our cluster; NULL: it does not. */
 const struct rib_import *rib_route_over(const struct rib *rib, struct span name, uint32_t link);
-/* The newest offer that fits the query's name, id, version and resources and has an import from `origin`; or NULL. */
+/*
+ * The newest offer that fits the query's name, id, version and resources; or NULL. With an `origin` it has an import from that
+ * federation; without, it is made or RIB_WITHDRAWN.
+ */
 const struct rib_offer *rib_find_offer_from(
     const struct rib *rib, const struct catalog_query *query, struct span origin);
+/* Whether some import of the offer passes the test. */
+bool rib_has_route(const struct rib_offer *offer,
+    bool (*passes)(void *owner, const struct rib_import *import), void *owner);
 /* Several imports bring it. */
 bool rib_has_choice(const struct rib_offer *offer);
 /* By these two an offer is found again that may be gone meanwhile. The mark is a hash. */
@@ -467,6 +491,10 @@ const struct rib_import *rib_find_import(const struct rib *rib, uint32_t link, u
  * In `arena`; count 0: no memory.
  */
 struct text_list rib_export_sources(const struct rib_export *exported, struct arena *arena);
+
+/* The first `max` services behind an export, as export policy sees them. Returns the number of all. */
+uint32_t rib_export_facts(
+    const struct rib_export *exported, struct advertisement *facts, uint32_t max);
 
 /* Some link may have it. */
 bool rib_is_exported(const struct rib *rib, const struct function_endpoint *endpoint);

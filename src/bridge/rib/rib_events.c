@@ -133,3 +133,11 @@ rib_note_dropped(struct rib *rib, uint32_t link, struct span function)
         LOG_U64("total", rib->counts.dropped),
         LOG_TEXT("advice", "memory is short; raise memory_max, or let fewer functions pass"));
 }
+
+void
+rib_restore_event(struct rib *rib, const struct rib_event *event)
+{
+    struct rib_event numbered = *event;
+    numbered.number = rib_take_event_number(rib);
+    keep(rib, &numbered);
+}

@@ -182,6 +182,13 @@ rib_describe_link(struct rib *rib, uint32_t link, struct span bridge, uint32_t d
     start_walk(&port->hearing, RIB_CHOOSES);
 }
 
+void
+rib_review_link(struct rib *rib, uint32_t link)
+{
+    rib->changes++;
+    start_walk(&rib->links[link].hearing, RIB_CHOOSES);
+}
+
 /* It is another choice than before. */
 static void
 set_mark(struct rib_link *port, bool *mark, bool is_set)

@@ -381,7 +381,7 @@ rib_choose_again(struct rib *rib, struct rib_import *import)
         if (candidates->next != candidates->prev) {
             rib_offer_decide(rib, import->offer);
         } else {
-            rib_transit_follow(rib, import->offer);
+            rib_offer_show(rib, import->offer);
         }
     }
 }
@@ -558,6 +558,11 @@ void
 rib_drop_import(struct rib *rib, struct rib_import *import, enum prune_reason reason)
 {
     rib_note_pruned(rib, import, reason);
+    if (import->state == RIB_IMPORT_CANDIDATE && !rib_has_choice(import->offer)) {
+        import->offer->last_link = import->link;
+        import->offer->lost_to_outage =
+            reason == PRUNE_LINK_DOWN || reason == PRUNE_STALE_TIMEOUT || reason == PRUNE_OPERATOR;
+    }
     if (reason == PRUNE_WITHDRAWN) {
         rib_note_withdrawal(rib, import);
     }

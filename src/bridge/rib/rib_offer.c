@@ -174,10 +174,18 @@ offer_waits(const struct rib_offer *offer)
 void
 rib_offer_show(struct rib *rib, struct rib_offer *offer)
 {
+    if (offer->chosen != NULL && rib->config.standing != NULL) {
+        offer->standing = (uint8_t)rib->config.standing(rib->config.owner, offer);
+    }
+    bool withdrawn = offer->standing == RIB_WITHDRAWN;
     bool waits = offer_waits(offer);
     bool stands = offer->made != NULL && offer->made == offer->chosen &&
+                  offer->standing == offer->made_standing &&
                   offer->fallback == rib_offer_is_fallback(rib, offer);
-    bool change = is_visible(offer) ? !stands : offer->chosen != NULL && !waits;
+    /* The port also sees the end of a withdrawn offer, for which calls may still arrive. */
+    bool change = is_visible(offer) ? !stands
+                  : withdrawn       ? list_empty(&offer->candidates)
+                                    : offer->chosen != NULL && !waits;
     rib_transit_follow(rib, offer);
     list_remove(&offer->change);
     if (change) {
@@ -202,6 +210,7 @@ void
 rib_offer_add(struct rib *rib, struct rib_offer *offer, struct rib_import *import)
 {
     list_push(&offer->candidates, &import->in_offer);
+    offer->lost_to_outage = false;
     /* Against the best so far only: a neighbour may announce one function under any number of routes. */
     if (is_eligible(rib, import, offer->name) && is_better(rib, import, offer->chosen)) {
         offer->chosen = import;
@@ -263,6 +272,7 @@ rib_offer_done(struct rib *rib, struct rib_offer *offer, enum rib_offer_state st
         rib_note_dropped(rib, RIB_LINKS_MAX, identity_name(offer->key.identity));
     }
     offer->state = state;
+    offer->made_standing = offer->standing;
     offer->made = is_visible(offer) ? offer->chosen : NULL;
     if (before != NULL && before != offer->made) {
         /* It is a candidate still, or it would not have been `made` until now. */

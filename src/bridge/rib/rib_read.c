@@ -193,3 +193,16 @@ rib_changes(const struct rib *rib)
 {
     return rib->changes;
 }
+
+uint32_t
+rib_export_facts(const struct rib_export *exported, struct advertisement *facts, uint32_t max)
+{
+    uint32_t count = 0;
+    LIST_EACH (at, &exported->slots) {
+        if (count < max) {
+            facts[count] = kept_view(&CONTAINER_OF(at, struct rib_slot, in_export)->service->facts);
+        }
+        count++;
+    }
+    return count;
+}

@@ -38,7 +38,7 @@ suits(const struct rib *rib, const struct rib_route_query *query, const struct r
     struct span federation = rib->config.link_federations[import->link];
     return !was_tried(query, import->link) &&
            (query->federation.size == 0 || span_equal(query->federation, federation)) &&
-           query->usable(query->owner, import);
+           (query->usable == NULL || query->usable(query->owner, import));
 }
 
 static const struct rib_import *
@@ -186,18 +186,33 @@ rib_route_over(const struct rib *rib, struct span name, uint32_t link)
     return NULL;
 }
 
-static bool
-has_origin(const struct rib_offer *offer, struct span origin)
+bool
+rib_has_route(const struct rib_offer *offer,
+    bool (*passes)(void *owner, const struct rib_import *import), void *owner)
 {
     const struct rib_import *import;
     const struct list *at = NULL;
     uint32_t looked_at = 0;
     while ((import = next_candidate(offer, &at, &looked_at)) != NULL) {
-        if (span_equal(kept_attributes(&import->in)->origin, origin)) {
+        if (passes(owner, import)) {
             return true;
         }
     }
     return false;
+}
+
+static bool
+has_origin(void *origin, const struct rib_import *import)
+{
+    return span_equal(kept_attributes(&import->in)->origin, *(const struct span *)origin);
+}
+
+static bool
+serves(const struct rib_offer *offer, struct span origin)
+{
+    return origin.size > 0 ? rib_has_route(offer, has_origin, &origin)
+                           : offer->chosen != NULL && (offer->state == RIB_OFFER_MADE ||
+                                                          offer->standing == RIB_WITHDRAWN);
 }
 
 const struct rib_offer *
@@ -214,7 +229,7 @@ rib_find_offer_from(const struct rib *rib, const struct catalog_query *query, st
         if ((query->function_id.size == 0 ||
                 span_equal(query->function_id, key.identity.function_id)) &&
             version_satisfies(key.identity.version, &query->constraint) &&
-            text_list_includes(&key.resources, &query->resources) && has_origin(offer, origin) &&
+            text_list_includes(&key.resources, &query->resources) && serves(offer, origin) &&
             (found == NULL ||
                 version_compare(key.identity.version, rib_offer_identity(found).version) > 0)) {
             found = offer;

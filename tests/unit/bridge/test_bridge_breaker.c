@@ -177,7 +177,7 @@ START_TEST(failing_node_is_avoided_unless_it_is_the_last)
     /* The nodes take turns again, until the trial call fails. */
     fail_at(other, far[0], true);
     fail_at(node, far[0], true);
-    fail_at(other, far[0], true);
+    ck_assert_uint_eq(bridge_open_breakers(rig.bridges[US].bridge, 0), 1);
     fail_at(other, far[0], true);
 }
 END_TEST

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* stopping.c - see stopping.h. */
+#include "bridge/stopping.h"
+
+#include "bridge/link_calls.h"
+#include "bridge/link_hear.h"
+#include "bridge/link_port.h"
+
+/* For the cluster to confirm that it sends no more calls; part of BRIDGE_DRAIN_NS. */
+#define CONFIRM_NS SEC_NS
+/* For the last frames and GOODBYE to leave. */
+#define FAREWELL_NS SEC_NS
+
+static void
+enter(struct bridge *bridge, enum stop_phase phase, struct instant until)
+{
+    bridge->stop.phase = phase;
+    bridge->stop.phase_ends = until;
+    bridge->looking.at_all = true;
+}
+
+static void
+drain_links(struct bridge *bridge)
+{
+    bridge->stopping = true;
+    enter(bridge, STOP_DRAINING, bridge->stop.calls_end);
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        if (bridge->stop.at_once) {
+            link_hear_forget(bridge, i, PRUNE_OPERATOR);
+        }
+        link_session_announce_restart(&bridge->ports[i].session, bridge->stop.grace_ns);
+        link_session_drain(&bridge->ports[i].session, &bridge->actions);
+    }
+}
+
+void
+stopping_begin(struct bridge *bridge, bool for_good, struct now now)
+{
+    const struct bridge_config *config = &bridge->config;
+    struct bridge_stop *stop = &bridge->stop;
+    if (stop->phase > (for_good ? STOP_WITHDRAWING : STOP_NONE)) {
+        return;
+    }
+    LOG_INFO(bridge->log, "bridge.draining", LOG_SPAN("bridge", config->name),
+        LOG_U64("calls", forward_count(&bridge->forward)));
+    stop->calls_end = instant_after(now.mono, BRIDGE_DRAIN_NS);
+    stop->grace_ns = for_good ? 0 : config->restart_grace_ns;
+    stop->at_once = for_good || (stop->grace_ns == 0 && config->leave_time_ns == 0 &&
+                                    bridge->siblings.offers == 0);
+    if (stop->at_once) {
+        drain_links(bridge);
+        return;
+    }
+    bool waits = bridge->siblings.offers > 0 && member_has_servers(bridge->member);
+    enter(bridge, STOP_WITHDRAWING, instant_after(now.mono, waits ? config->leave_time_ns : 0));
+    stop->calls_end = instant_after(stop->phase_ends,
+        waits || config->leave_time_ns < BRIDGE_DRAIN_NS ? BRIDGE_DRAIN_NS : config->leave_time_ns);
+    for (uint32_t i = 0; i < config->link_count; i++) {
+        rib_review_link(bridge->rib, i);
+    }
+}
+
+/* Whether some link has bytes under way; with `moving`, only links count whose far side answers. */
+static bool
+has_transfers(const struct bridge *bridge, bool moving)
+{
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        const struct link_session *session = &bridge->ports[i].session;
+        if (link_session_is_greeted(session) && !link_session_is_flushed(session) &&
+            !(moving && link_calls_is_silent(bridge, i))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A transfer that moves on a slow path may outlast the time for calls, by the time of one call at most. */
+static bool
+is_drained(struct bridge *bridge, struct now now)
+{
+    struct bridge_stop *stop = &bridge->stop;
+    if (forward_count(&bridge->forward) == 0 && !has_transfers(bridge, false)) {
+        return true;
+    }
+    if (instant_reached(stop->phase_ends, now.mono) && has_transfers(bridge, true)) {
+        stop->phase_ends = instant_earlier(instant_after(now.mono, BRIDGE_DRAIN_NS),
+            instant_after(stop->calls_end, bridge->config.call_timeout_ns));
+    }
+    return instant_reached(stop->phase_ends, now.mono);
+}
+
+static void
+leave(struct bridge *bridge, struct now now)
+{
+    bridge->left = true;
+    enter(bridge, STOP_LEAVING, instant_after(now.mono, FAREWELL_NS));
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        link_port_end_calls(bridge, i, now);
+        link_session_stop(&bridge->ports[i].session, LINK_ERROR_SHUTDOWN,
+            SPAN("the bridge is shutting down"), &bridge->actions);
+    }
+    member_leave(bridge->member, now, &bridge->actions);
+}
+
+static bool
+is_gone(const struct bridge *bridge)
+{
+    bool gone = member_gone(bridge->member);
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        gone = gone && bridge->ports[i].session.conn.v == 0;
+    }
+    return gone;
+}
+
+void
+stopping_step(struct bridge *bridge, struct now now)
+{
+    struct bridge_stop *stop = &bridge->stop;
+    if (stop->phase == STOP_WITHDRAWING &&
+        instant_reached(rib_has_work(bridge->rib) ? stop->calls_end : stop->phase_ends, now.mono)) {
+        bool keeps_offers = rib_counts(bridge->rib)->offers_made > 0;
+        member_announce_stop(
+            bridge->member, keeps_offers ? stop->grace_ns : 0, now, &bridge->actions);
+        enter(bridge, STOP_CONFIRMING, instant_after(now.mono, CONFIRM_NS));
+    }
+    if (stop->phase == STOP_CONFIRMING && (member_peers_stopped(bridge->member, now) ||
+                                              instant_reached(stop->phase_ends, now.mono))) {
+        drain_links(bridge);
+    }
+    if (stop->phase == STOP_DRAINING && is_drained(bridge, now)) {
+        leave(bridge, now);
+    }
+    if (stop->phase == STOP_LEAVING &&
+        (is_gone(bridge) || instant_reached(stop->phase_ends, now.mono))) {
+        enter(bridge, STOP_FINISHED, INSTANT_NEVER);
+        actions_add(&bridge->actions, ACTION_FINISHED);
+    }
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * stopping.h - the order in which a bridge leaves: enum stop_phase (docs/availability.md).
+ */
+#ifndef BRIDGE_STOPPING_H
+#define BRIDGE_STOPPING_H
+
+#include "bridge/bridge_state.h"
+
+/* EVENT_STOP. `for_good`: announce no restart, and do not wait for peers to stop sending. */
+void stopping_begin(struct bridge *bridge, bool for_good, struct now now);
+/* At the end of each step once a stop has begun. */
+void stopping_step(struct bridge *bridge, struct now now);
+
+#endif

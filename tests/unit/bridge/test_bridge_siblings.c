@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_siblings.c - a bridge without a working route leaves calls to a sibling, and repeats only what did not run. */
+#include <stdlib.h>
+
+#include "bridge/siblings.h"
+#include "tests/support/bridge_calls.h"
+#include "tests/support/check_failed.h"
+
+static const struct rib_facts fresh = { .name = "f",
+    .tags = LIST(T(ADVERTISEMENT_TAG_ORIGIN "eu")) };
+static const struct rib_facts stale = { .name = "f",
+    .tags = LIST(T(ADVERTISEMENT_TAG_ORIGIN "eu"), T(SIBLINGS_TAG_STALE)) };
+static struct rig_peer *sibling;
+
+static uint32_t
+add_sibling(uint32_t far)
+{
+    sibling = rig_peer_join(&rig, US, "ws://us-2:1");
+    const struct node_descriptor descriptor = {
+        .key = { .cluster_id = SPAN("us"), .node_id = sibling->url },
+        .scope = SPAN("zone"),
+        .capabilities = LIST(T(BRIDGE_CAPABILITY)),
+        .dial_url = sibling->url,
+        .advertised_at = wall_after(rig.now.wall, MS_NS),
+        .ttl_ns = 3600 * SEC_NS,
+    };
+    struct delta delta = { .nodes = &descriptor, .node_count = 1 };
+    rig_peer_gossip(&rig, sibling, &delta);
+    rig_peer_offer(&rig, sibling, fresh);
+    return far;
+}
+
+static void
+cut(uint32_t far)
+{
+    rig_disconnect(&rig, far, SPAN("reset"));
+    rig_run(&rig);
+}
+
+static void
+command(enum link_verb verb)
+{
+    ck_assert_int_eq(bridge_link_command(rig.bridges[US].bridge, 0, verb), LINK_VERB_TAKEN);
+    rig_pass(&rig, 2 * SEC_NS);
+}
+
+static bool
+is_marked(void)
+{
+    const struct catalog_entry *entry = rig_peer_sees(&rig, node, "f");
+    ck_assert_ptr_nonnull(entry);
+    return text_list_has(&entry->facts->tags, SPAN(SIBLINGS_TAG_STALE));
+}
+
+static void
+expect_handed_over(struct span call)
+{
+    const struct fabric_request *handed = rig_peer_called(&rig, sibling);
+    ck_assert_ptr_nonnull(handed);
+    ck_assert(span_is(handed->args, "[1]"));
+    rig_peer_answer(&rig, sibling, handed, true, SPAN("2"));
+    expect_result(call, "2");
+    ck_assert_uint_eq(link_stats().handed_over, 1);
+}
+
+START_TEST(stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh)
+{
+    cut(add_sibling(open_lasting()));
+    ck_assert(is_marked());
+    rig_pass(&rig, SIBLINGS_COVER_NS);
+    ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
+    expect_handed_over(rig_peer_call(&rig, node, "f", "[1]"));
+    rig_peer_offer(&rig, sibling, stale);
+    ck_assert(is_marked());
+    rig_far_announce(&rig, rig_far_join(&rig, US, "eu", "eu-1"), 2, "eu",
+        (struct rib_route){ .route_id = 1, .name = "f" });
+    ck_assert(!is_marked());
+}
+END_TEST
+
+START_TEST(call_of_a_sibling_is_not_handed_back)
+{
+    cut(add_sibling(open_lasting()));
+    rig_peer_call(&rig, sibling, "f", "[1]");
+    ck_assert_ptr_null(rig_peer_called(&rig, sibling));
+}
+END_TEST
+
+START_TEST(call_on_a_cached_route_is_handed_over_after_a_drain)
+{
+    add_sibling(open_lasting());
+    command(LINK_VERB_DRAIN);
+    rig_pass(&rig, 30 * SEC_NS);
+    expect_handed_over(rig_peer_call(&rig, node, "f", "[1]"));
+}
+END_TEST
+
+START_TEST(call_that_the_operator_or_the_policy_refuses_is_not_handed_over)
+{
+    add_sibling(open_lasting());
+    if (_i < 2) {
+        command(_i == 0 ? LINK_VERB_DISABLE : LINK_VERB_DRAIN);
+    }
+    if (_i > 0) {
+        ck_assert(rib_replace_policy(rig.bridges[US].bridge->rib, 0, NULL));
+        rig_run(&rig);
+    }
+    expect_near_error(
+        "refused", rig_peer_call(&rig, node, "f", "[1]"), CALL_NOT_FOUND, "us-1", "near");
+    ck_assert_ptr_null(rig_peer_called(&rig, sibling));
+}
+END_TEST
+
+static const enum call_code far_codes[] = { CALL_DRAINING, CALL_LINK_DOWN, CALL_RATE_LIMITED,
+    CALL_OVERLOADED };
+
+START_TEST(only_a_call_that_an_outage_kept_from_running_is_handed_over)
+{
+    uint32_t far = add_sibling(open_lasting());
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    far_replies(
+        far, far_called(far)->call_id, LINK_REPLY_ERROR, (uint16_t)far_codes[_i], SPAN("no"));
+    if (far_codes[_i] == CALL_DRAINING) {
+        expect_handed_over(call);
+    } else {
+        expect_near_error("far", call, far_codes[_i], "eu-1", "far");
+        ck_assert(!member_error_did_not_run(
+            rig.bridges[US].bridge->member, rig_peer_answered(&rig, node, call)->error));
+    }
+}
+END_TEST
+
+START_TEST(call_that_one_node_did_not_run_goes_to_another)
+{
+    uint32_t far = open_with_far_eu();
+    struct rig_peer *other = rig_peer_join(&rig, US, "ws://us-node:2");
+    rig_peer_offer(&rig, other, (struct rib_facts){ .name = "ours" });
+    far_calls(far, &plain_call);
+    rig_peer_answer(&rig, node, rig_peer_called(&rig, node), false,
+        SPAN("{\"error\":\"fabric_route_not_found\"}"));
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_REPLY, &frame), 0);
+    rig_peer_answer(&rig, other, rig_peer_called(&rig, other), true, SPAN("3"));
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_REPLY, &frame), 1);
+    ck_assert(span_is(frame.reply.body, "3"));
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("bridge_siblings");
+    TCase *tcase = tcase_create("bridge_siblings");
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_test(tcase, stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh);
+    tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
+    tcase_add_test(tcase, call_on_a_cached_route_is_handed_over_after_a_drain);
+    tcase_add_loop_test(
+        tcase, call_that_the_operator_or_the_policy_refuses_is_not_handed_over, 0, 3);
+    tcase_add_loop_test(
+        tcase, only_a_call_that_an_outage_kept_from_running_is_handed_over, 0, COUNT_OF(far_codes));
+    tcase_add_test(tcase, call_that_one_node_did_not_run_goes_to_another);
+    suite_add_tcase(suite, tcase);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
