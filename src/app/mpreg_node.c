@@ -88,6 +88,7 @@ run_node(struct daemon *daemon, const struct config_node *config, struct service
                               .text),
         LOG_TEXT("monitoring", daemon_url("http://", &config->monitoring.listen).text),
         LOG_U64("functions", config->function_count), LOG_U64("workers", config->worker_count));
+    runtime_set_leave_time(daemon->runtime, config->leave_time_ns);
     return runtime_run(daemon->runtime);
 }
 

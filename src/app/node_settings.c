@@ -165,6 +165,7 @@ apply(void *self, void *next)
     }
     settings->loaded = next;
     settings->config.daemon->mem.cap = settings->loaded->memory_max;
+    runtime_set_leave_time(settings->config.daemon->runtime, settings->loaded->leave_time_ns);
     runtime_follow_certificates(settings->config.daemon->runtime, NULL);
     daemon_change_log(settings->config.daemon, &settings->loaded->log);
     daemon_change_token(

@@ -276,7 +276,9 @@ START_TEST(a_stop_lets_what_is_open_end)
     expect("new request", rig_sent(&rig, CLIENT),
         ERROR(1003, "this node is shutting down", "\"ask another node of the cluster\"", "u2"));
     rig_call(&rig, PEER, FAR, "add", "[]");
-    expect_part("new call", rig_sent(&rig, PEER), "\"error\":\"fabric_route_not_found\"");
+    rig_result(&rig, rig_find(&rig, ACTION_EXECUTE, 0)->ticket, "5");
+    expect_part("call on its way", rig_sent(&rig, PEER), "\"result\":5");
+    rig_wait(&rig, SEC_NS);
     rig_result(&rig, first, "1");
     uint64_t second = rig_find(&rig, ACTION_EXECUTE, 0)->ticket;
     rig_result(&rig, second, "2");

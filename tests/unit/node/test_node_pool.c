@@ -212,6 +212,23 @@ START_TEST(server_gets_summaries_that_it_does_not_flood)
 }
 END_TEST
 
+START_TEST(large_table_is_refreshed_seldom_and_stays_alive)
+{
+    uint32_t refreshes = 0;
+    for (uint32_t i = 0; i < 200; i++) {
+        rig_say(&rig, 0, rig_json("{'register':[{'name':'g%u'}]}", i).text);
+    }
+    for (uint32_t second = 0; second < 450; second++) {
+        rig_status(&rig, SERVER, SERVER, "i", KIND_SERVER);
+        refreshes += rig_count_with(&rig, SERVER, "'identity':{'name':'g7'");
+        rig_wait(&rig, SEC_NS);
+        refreshes += rig_count_with(&rig, SERVER, "'identity':{'name':'g7'");
+        ck_assert_uint_gt(node_stats(rig.node).functions_local, 200);
+    }
+    ck_assert_uint_eq(refreshes, 3);
+}
+END_TEST
+
 START_TEST(oversized_answer_fails_its_call_only)
 {
     char id[64];
@@ -257,6 +274,7 @@ main(void)
     tcase_add_test(tests, idle_connection_is_closed_before_the_server_does);
     tcase_add_test(tests, server_that_refuses_connections_is_called_on_the_peer_connection);
     tcase_add_test(tests, server_gets_summaries_that_it_does_not_flood);
+    tcase_add_test(tests, large_table_is_refreshed_seldom_and_stays_alive);
     tcase_add_test(tests, oversized_answer_fails_its_call_only);
     tcase_add_test(tests, node_serves_cached_routes_for_its_leave_time);
     suite_add_tcase(suite, tests);

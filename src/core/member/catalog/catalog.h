@@ -36,7 +36,7 @@
 #include "core/wire/function.h"
 #include "core/wire/identity.h"
 
-/* Longer than any TTL in use (120 s): what was advertised before a death has expired by then. */
+/* Longer than any TTL in use (240 s): what was advertised before a death has expired by then. */
 #define CATALOG_TOMBSTONE_NS (UINT64_C(300) * SEC_NS)
 
 struct catalog;

@@ -120,3 +120,15 @@ catalog_select(const struct catalog *catalog, const struct catalog_query *query,
     }
     return selection.best.entry;
 }
+
+const struct catalog_entry *
+catalog_next_named(
+    const struct catalog *catalog, struct span name, const struct catalog_entry *entry)
+{
+    const struct list *entries = catalog_named(catalog, name);
+    if (entries == NULL) {
+        return NULL;
+    }
+    const struct list *link = entry == NULL ? entries->next : entry->in_name.next;
+    return link == entries ? NULL : CONTAINER_OF(link, const struct catalog_entry, in_name);
+}

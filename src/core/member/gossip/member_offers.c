@@ -12,6 +12,13 @@
 #include "core/json/json_write.h"
 #include "core/member/member_state.h"
 
+/*
+ * A reference server keeps each refresh in memory. Beside servers, a large table therefore lives longer and is refreshed
+ * later by this much. A small one keeps the short life, after which servers forget a member that has crashed.
+ */
+#define LARGE_TABLE_COUNT    200u
+#define LARGE_TABLE_EXTRA_NS (120 * SEC_NS)
+
 static struct function_key
 offer_key(const struct member *member, const struct function_identity *identity,
     const struct text_list *resources)
@@ -135,6 +142,7 @@ member_offer(struct member *member, const struct member_offer *from, struct now 
         return add_offer(member, from, &endpoint, now);
     }
     struct offer *offer = known->context;
+    endpoint.ttl_ns = known->ttl_ns; /* its next refresh was scheduled for this */
     const struct catalog_hearing hearing = member_own_hearing(now);
     enum catalog_result result = catalog_put(member->catalog, &endpoint, &hearing);
     if (result == CATALOG_OK || result == CATALOG_REFRESHED) {
@@ -240,15 +248,19 @@ member_refresh_due(struct member *member, struct now now)
 {
     const struct catalog_hearing hearing = member_own_hearing(now);
     struct offer *offer;
+    bool large = heap_count(&member->refreshes) >= LARGE_TABLE_COUNT &&
+                 next_to_refresh(member, 0, now.mono) != NULL && member_has_servers(member);
+    uint64_t extra_ns = large ? LARGE_TABLE_EXTRA_NS : 0;
     for (uint32_t count = 0; (offer = next_to_refresh(member, count, now.mono)) != NULL; count++) {
         struct function_key key = key_of(member, offer);
         const struct catalog_entry *entry = catalog_find(member->catalog, &key);
         CHECK(entry != NULL);
         struct function_endpoint endpoint = catalog_endpoint(entry);
         endpoint.advertised_at = member_advertising_time(member, now.wall);
+        endpoint.ttl_ns = MEMBER_TTL_NS + extra_ns;
         enum catalog_result result = catalog_put(member->catalog, &endpoint, &hearing);
         CHECK(result == CATALOG_REFRESHED);
-        bool scheduled = schedule_refresh(member, offer, now.mono);
+        bool scheduled = schedule_refresh(member, offer, instant_after(now.mono, extra_ns));
         CHECK(scheduled);
         mark_untold(member, offer);
     }

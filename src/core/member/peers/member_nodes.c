@@ -146,3 +146,14 @@ member_is_restarting(const struct member *member, struct span node_id)
     const struct roster_node *node = roster_find(&member->roster, node_id);
     return node != NULL && node->restart_grace_ns > 0;
 }
+
+bool
+member_has_servers(const struct member *member)
+{
+    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
+        if (peer_is_up(member->peers[slot]) && member->peers[slot]->serial) {
+            return true;
+        }
+    }
+    return false;
+}

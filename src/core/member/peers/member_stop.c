@@ -21,17 +21,6 @@
 /* More would block a server for longer than the restart takes. They keep their lifetime. */
 #define SHORTENED_MAX 2000u
 
-bool
-member_has_servers(const struct member *member)
-{
-    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
-        if (peer_is_up(member->peers[slot]) && member->peers[slot]->serial) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void
 member_stop_due(struct member *member, struct now now, struct actions *actions)
 {

@@ -284,7 +284,7 @@ START_TEST(a_node_that_stops_says_goodbye_on_it)
     request(borrowed);
     ck_assert_uint_eq(rig.call_count, 1);
     rig_run(&rig, MEMBER_DEPARTED_NS - SEC_NS);
-    ck_assert_ptr_null(rig_dial(&rig, B));
+    ck_assert_ptr_nonnull(rig_dial(&rig, B)); /* a seed: its next process cannot find us */
     struct conn_id again = rig_accept(&rig);
     rig_status(&rig, again, B, RIG_CLUSTER, B);
     ck_assert_uint_eq(rig_count(&rig, again, "Peer is marked departed"), 1);

@@ -140,9 +140,12 @@ START_TEST(who_is_dialed_and_when)
         { "who is lost", { .lost = true, .dial_at = { 10 } }, true, 10 },
         { "who is dialed already", { .seed = true, .dial_ticket = 9 }, false, UINT64_MAX },
         { "who is up", { .seed = true, .dialed = { 9 } }, false, UINT64_MAX },
-        { "departed", { .seed = true, .departed_until = { 20 }, .dial_at = { 5 } }, false, 20 },
-        { "departed before", { .seed = true, .departed_until = { 10 }, .dial_at = { 5 } }, true,
-            10 },
+        { "a departed seed, which may be restarting",
+            { .seed = true, .departed_until = { 20 }, .dial_at = { 5 } }, true, 5 },
+        { "departed", { .described = true, .departed_until = { 20 }, .dial_at = { 5 } }, false,
+            20 },
+        { "departed before", { .described = true, .departed_until = { 10 }, .dial_at = { 5 } },
+            true, 10 },
     };
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         const struct roster_node *node = &rows[i].with;
