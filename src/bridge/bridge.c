@@ -394,7 +394,8 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     }
     looking_look(bridge, event, link_command_step, now);
     looking_look(bridge, event, siblings_watch_link, now);
-    rib_work(bridge->rib, bridge->config.judgements_a_step);
+    /* Such a step visits every link, so a hub does more judgements in it. */
+    rib_work(bridge->rib, bridge->config.judgements_a_step * (1 + bridge->config.link_count / 16));
     reload_step(bridge, now);
     specs_step(bridge, now);
     cluster_port_settle(bridge, now);

@@ -43,7 +43,7 @@ class Topology(Federations):
         for name, peers in self.links.items():
             own = name[:2]
             self.make_certificate(own, name)
-            links = [f"{{name: {peer}, federation: {FAR[own]}, bridge: {peer}, keepalive: 5s, "
+            links = [f"{{name: {peer}, federation: {FAR[own]}, bridge: {peer}, "
                      + (f'connect: ["127.0.0.1:{ports[peer]}"]}}' if own == "us" else "accept: true}") for peer in peers]
             policy = self.write(f"{name}.policy", POLICY.format(own=own, far=FAR[own], links=", ".join(peers)))
             self.bridges[name] = self.bridge(name, own, free_port(), [self.nodes[own].url], links, ports[name], [policy],
@@ -152,18 +152,24 @@ class FullMesh(UnderLoad):
         self.assert_each_ran_once()
 
 
+class Spokes(ThreeFederations):
+    US = (*ThreeFederations.US, ("pay.charge", "public, worldwide"))
+
+    def await_whole(self):
+        self.ap_node.await_knows("us.pay.charge")
+
+
 class Transit(unittest.TestCase):
     def test_a_restart_of_the_hub_or_of_the_serving_spoke_fails_no_call(self):
-        self.world = world = ThreeFederations()
+        self.world = world = Spokes()
         self.addCleanup(world.close)
-        world.us_node.await_knows("ap.text.reverse")
-        load = Load(world.us_node, "ap.text.reverse", lambda text: text[::-1], clients=2, depth=2)
+        load = Load(world.ap_node, "us.pay.charge", clients=2, depth=2)
         world.helpers.append(load)
-        for bridge in (world.ap_bridge, world.eu_bridge):
+        for bridge in (world.us_bridge, world.eu_bridge):
             load.await_more(40)
             bridge.stop()
             bridge.start()
         load.await_more(40)
         load.stop()
         self.assertEqual(load.failed[:3], [])
-        self.assertEqual(len(world.executed(world.ap_node)), len(load.called))
+        self.assertEqual(len(world.executed(world.us_node)), len(load.called))

@@ -517,6 +517,7 @@ const struct advertisement *rib_each_attributes(const struct rib *rib, size_t *c
 struct rib_denied {
     struct function_identity identity;
     struct text_list tags;
+    struct text_list resources;
     enum prune_reason reason;
     struct span rule_id;
     struct span rule_reason;

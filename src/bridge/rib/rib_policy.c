@@ -279,6 +279,9 @@ static void
 keep_difference(struct rib_candidate *candidate, const struct rib_difference *found)
 {
     struct arena *arena = &candidate->arena;
+    if (candidate->items == NULL) {
+        candidate->items = arena_take(arena, RIB_DIFFERENCES_MAX * sizeof(*candidate->items));
+    }
     if (candidate->counted.item_count == RIB_DIFFERENCES_MAX || candidate->items == NULL) {
         return;
     }
@@ -391,7 +394,6 @@ rib_compare_policy(struct rib *rib, uint32_t link, struct policy *candidate)
     made->stamp++;
     rib_flag_set_all(port, RIB_UNCOMPARED);
     made->left = count_known(rib, port);
-    made->items = arena_take(&made->arena, RIB_DIFFERENCES_MAX * sizeof(*made->items));
     port->comparing = (struct rib_walk){ .cursor = 0 };
 }
 

@@ -188,9 +188,10 @@ rib_service_denial(const struct rib *rib, uint32_t link, const struct rib_servic
     const struct rib_link *port = &rib->links[link];
     const struct advertisement facts = kept_view(&service->facts);
     const struct rib_slot *slot = rib_slot_find(rib, link, service);
-    struct rib_denied denied = {
-        .identity = facts.identity, .tags = facts.tags, .reason = PRUNE_POLICY_REJECTED
-    };
+    struct rib_denied denied = { .identity = facts.identity,
+        .tags = facts.tags,
+        .resources = facts.resources,
+        .reason = PRUNE_POLICY_REJECTED };
     bool is_old = rib_flag_get(port, RIB_UNJUDGED, service);
     const struct policy *policy = is_old ? port->earlier : port->policy;
     if (slot != NULL) {
