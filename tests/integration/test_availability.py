@@ -153,17 +153,25 @@ class FullMesh(UnderLoad):
 
 
 class Spokes(ThreeFederations):
-    US = (*ThreeFederations.US, ("pay.charge", "public, worldwide"))
+    """Everything passes, without limits."""
+
+    US = (("pay.charge", "public"),)
+
+    def federation(self, name, functions, links, policies, link_port=None, more=""):
+        policy = self.write(f"{name}.policy", f"policy: {name}\nlinks: [{'us, ap' if name == 'eu' else 'eu'}]\n"
+                            "export: {rules: [{id: all, transit: true, action: accept}]}\n"
+                            "import: {rules: [{id: all, action: accept}]}\n")
+        return super().federation(name, functions, links, [policy], link_port, more)
 
     def await_whole(self):
-        self.ap_node.await_knows("us.pay.charge")
+        self.ap_node.await_knows("pay.charge")
 
 
 class Transit(unittest.TestCase):
     def test_a_restart_of_the_hub_or_of_the_serving_spoke_fails_no_call(self):
         self.world = world = Spokes()
         self.addCleanup(world.close)
-        load = Load(world.ap_node, "us.pay.charge", clients=2, depth=2)
+        load = Load(world.ap_node, "pay.charge", clients=2, depth=2)
         world.helpers.append(load)
         for bridge in (world.us_bridge, world.eu_bridge):
             load.await_more(40)
