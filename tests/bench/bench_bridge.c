@@ -2,8 +2,9 @@
 /*
  * bench_bridge.c - both ends of a measurement through bridges (script/bench).
  *
- *   bench_bridge serve OWN_PORT BRIDGE_PORT CLUSTER FUNCTION [RESULT_SIZE]
+ *   bench_bridge serve OWN_PORT BRIDGE_PORT CLUSTER FUNCTION [RESULT_SIZE [COUNT]]
  *       A node of CLUSTER that offers FUNCTION (tag public). It answers with its argument, or with so many bytes.
+ *       It also advertises COUNT further functions (tag later), once.
  *   bench_bridge load FIRST_PORT BRIDGE_PORT CLUSTER FUNCTION,... CONNECTIONS DEPTH SECONDS [EVERY_MS]
  *       CONNECTIONS nodes of CLUSTER, named by ports from FIRST_PORT on, each with DEPTH open calls of one of the functions.
  *       Waits until the bridge advertises them; ends when every call is answered. Exit 1 when one was lost or failed.
@@ -37,6 +38,7 @@ static const char *functions[FUNCTIONS_MAX];
 static uint32_t function_count;
 static uint64_t unseen; /* a bit for each function that the bridge has not advertised yet */
 static uint32_t up_count;
+static uint32_t further_count;
 static struct span big_result;
 static char own_url[32];
 
@@ -117,18 +119,18 @@ send_status(struct end *end)
 /* Serving. */
 
 static void
-send_offer(struct end *end)
+send_offer(struct end *end, const char *name, const char *tag)
 {
     char text[2048];
     double now = (double)ends_clock(CLOCK_REALTIME) / 1e9;
     snprintf(text, sizeof(text),
-        "{\"role\":\"fabric-gossip\",\"payload\":{\"message_id\":\"bench:%.6f\","
+        "{\"role\":\"fabric-gossip\",\"payload\":{\"message_id\":\"%s:%.6f\","
         "\"message_type\":\"catalog_update\",\"sender_id\":\"%s\",\"payload\":{"
         "\"functions\":[{\"identity\":{\"name\":\"%s\",\"function_id\":\"%s\","
         "\"version\":\"1.0.0\"},\"resources\":[],\"node_id\":\"%s\","
-        "\"cluster_id\":\"%s\",\"tags\":[\"public\"],\"advertised_at\":%.6f,"
+        "\"cluster_id\":\"%s\",\"tags\":[\"%s\"],\"advertised_at\":%.6f,"
         "\"ttl_seconds\":120.0}]},\"ttl\":0,\"max_hops\":0}}",
-        now, own_url, functions[0], functions[0], own_url, cluster, now);
+        name, now, own_url, name, name, own_url, cluster, tag, now);
     send_text(end, text);
 }
 
@@ -238,7 +240,12 @@ take_status(struct end *end)
         nodes[end->index].up = true;
         up_count++;
         if (serves) {
-            send_offer(end);
+            send_offer(end, functions[0], "public");
+        }
+        for (uint32_t i = 0; i < further_count; i++) {
+            char name[48];
+            snprintf(name, sizeof(name), "team%u.service%u.op%u", i % 1000, i % 37, i);
+            send_offer(end, name, "later");
         }
     }
 }
@@ -345,7 +352,7 @@ serve(int bridge_port, size_t result_size)
     for (uint64_t renewed_ns = ends.now_ns;; ends_turn(1000)) {
         if (ends.now_ns - renewed_ns > RENEW_NS) {
             renewed_ns = ends.now_ns;
-            send_offer(end);
+            send_offer(end, functions[0], "public");
             send_status(end);
             end_flush(end);
         }
@@ -367,6 +374,7 @@ main(int argc, char **argv)
     }
     ends_open(take);
     if (serves) {
+        further_count = argc > 7 ? (uint32_t)strtoul(argv[7], NULL, 10) : 0;
         serve(atoi(argv[3]), argc > 6 ? (size_t)atoi(argv[6]) : 0);
     }
     for (int i = 0; i < atoi(argv[6]); i++) {

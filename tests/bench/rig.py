@@ -105,8 +105,9 @@ class Rig:
             time.sleep(0.05)  # between two looks at the condition
 
     def start(self, core, *command, listens=None):
+        pin = [] if core is None else ["taskset", "-c", CORES[core]]
         with open(self.folder / "log", "ab") as log:
-            process = subprocess.Popen(list(map(str, ["taskset", "-c", CORES[core], *command])), cwd=self.folder,
+            process = subprocess.Popen(list(map(str, [*pin, *command])), cwd=self.folder,
                                        stdout=subprocess.PIPE, stderr=log, text=True)
         self.processes.append(process)
         if listens is not None:

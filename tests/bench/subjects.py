@@ -21,7 +21,9 @@ def build_yardstick():
 class Bridge:
     """`links` maps a far federation to the port to dial, or to None. `settings` are further keys of bridge.yaml."""
 
-    def __init__(self, rig, programs, core, federation, links, **settings):
+    def __init__(self, rig, programs, core, federation, links, link_host="127.0.0.1", far_host="127.0.0.1", link=None,
+                 prefix=None, **settings):
+        self.prefix, self.exported_tags = prefix or federation, ["public"]
         self.rig, self.federation, self.links = rig, federation, list(links)
         self.port, self.link_port, self.admin_port = rig.ports(), rig.ports(), rig.ports()
         self.callers = rig.ports(CALLERS_MAX + 1)
@@ -30,8 +32,9 @@ class Bridge:
             "bridge": {"name": f"{federation}-1", "federation": federation},
             "cluster": {"cluster_id": federation, "listen": f"ws://127.0.0.1:{self.port}", "seeds": []},
             "tls": {"cert_file": f"{federation}-1.pem", "key_file": f"{federation}-1.key", "ca_file": "ca/ca.pem"},
-            "link_listen": f"127.0.0.1:{self.link_port}",
-            "links": [{"name": far, "federation": far, **({"connect": [f"127.0.0.1:{port}"]} if port else {"accept": True})}
+            "link_listen": f"{link_host}:{self.link_port}",
+            "links": [{"name": far, "federation": far, **(link or {}),
+                       **({"connect": [f"{far_host}:{port}"]} if port else {"accept": True})}
                       for far, port in links.items()],
             "policies": [self.write_policy({}).name],
             "admin": {"listen": f"127.0.0.1:{self.admin_port}", "token_file": "token"},
@@ -39,16 +42,19 @@ class Bridge:
         self.process = rig.start(core, programs / "mpreg-bridge", "--config", config, listens=self.admin_port)
 
     def write_policy(self, more_of_import):
-        public = {"id": "public", "match": {"function": "{name**}", "tags": {"all": ["public"]}},
-                  "set": {"function": self.federation + ".{name}"}, "action": "accept"}
+        public = {"id": "public", "match": {"function": "{name**}", "tags": {"any": self.exported_tags}},
+                  "set": {"function": self.prefix + ".{name}"}, "action": "accept"}
         return self.rig.write(f"{self.port}-policy.yaml", {
             "policy": "bench", "links": self.links, "export": {"rules": [public]},
             "import": {**more_of_import, "rules": [{"id": "far", "match": {"function": "**"}, "action": "accept"}]}})
 
     def limit_imports(self, limits):
         self.write_policy({"limits": limits})
-        run(BUILD / "mpregctl", "--admin", f"http://127.0.0.1:{self.admin_port}", "policy", "reload",
-            "--token-file", self.rig.folder / "token")
+        run(*self.reload_command())
+
+    def reload_command(self):
+        return [BUILD / "mpregctl", "--admin", f"http://127.0.0.1:{self.admin_port}", "policy", "reload",
+                "--token-file", self.rig.folder / "token"]
 
     def page(self, path):
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -111,15 +117,19 @@ class RelayPair:
         return self.rig.measure(0, command, self.watched)
 
 
+def nats_tls(rig, address):
+    run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=nats",
+        "-addext", f"subjectAltName=IP:{address}", "-keyout", rig.folder / "nats.key", "-out", rig.folder / "nats.pem")
+    return 'cert_file: "nats.pem", key_file: "nats.key", ca_file: "nats.pem"'
+
+
 class NatsPair:
     """A server and its leaf node, with mTLS between them."""
 
     def __init__(self, rig, server):
         self.rig, self.port = rig, rig.ports()
         far, leaf = rig.ports(), rig.ports()
-        run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=nats",
-            "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", rig.folder / "nats.key", "-out", rig.folder / "nats.pem")
-        tls = 'cert_file: "nats.pem", key_file: "nats.key", ca_file: "nats.pem"'
+        tls = nats_tls(rig, "127.0.0.1")
         rig.write("far.conf", f'listen: "127.0.0.1:{far}"\n'
                               f'leafnodes {{ listen: "127.0.0.1:{leaf}", tls {{ {tls}, verify: true }} }}\n')
         rig.write("near.conf", f'listen: "127.0.0.1:{self.port}"\n'

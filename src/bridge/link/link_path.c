@@ -85,6 +85,8 @@ link_path_sample(struct link_path *path, const struct link_mark *echo, uint64_t 
     uint64_t queue_ns = (uint64_t)(forward_ns - base_ns(&path->forward));
     uint64_t allowed_ns = max_u64(path->round_trip_ns / 2, QUEUE_MIN_NS);
     uint64_t target_ns = path->round_trip_ns + allowed_ns;
+    /* A call and its reply meet the queues of both directions. */
+    allowed_ns -= min_u64(path->backward_queue_ns, allowed_ns) / 2;
     if (now_ns < path->lossy_until_ns) {
         allowed_ns = max_u64(allowed_ns, LOSSY_ROUND_TRIPS * path->round_trip_ns);
     }

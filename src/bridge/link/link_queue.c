@@ -10,6 +10,9 @@
 /* The small lane may save up this much of its share, so that occasional calls go first. */
 #define SMALL_CREDIT (4 * LINK_SMALL_SIZE_MAX)
 
+/* Time left for a transfer to cross the path and be answered. */
+#define TRANSIT_MS 500u
+
 void
 link_queue_init(struct link_queue *queue, struct mem *mem, uint64_t seed)
 {
@@ -60,14 +63,16 @@ link_queue_bytes_until(const struct link_queue *queue, uint8_t lane, size_t size
     return bytes;
 }
 
+/* Whether a message that ends after `size` bytes of its lane is in time now, but not beside another transfer. */
 static bool
-would_be_late(const struct link_queue *queue, const struct link_message *message, size_t other_size,
-    uint64_t rate, struct instant now)
+would_be_late(const struct link_queue *queue, const struct link_message *message, size_t size,
+    size_t other_size, uint64_t rate, struct instant now)
 {
-    uint64_t bytes = link_queue_bytes_until(queue, message->lane, message->backlog);
-    uint64_t shared = bytes + min_u64(other_size, message->backlog);
-    uint64_t left_ns = instant_between(now, message->deadline);
-    return bytes * SEC_NS / rate <= left_ns && (shared + shared / 4) * SEC_NS / rate > left_ns;
+    uint64_t bytes = link_queue_bytes_until(queue, message->lane, size);
+    uint64_t shared = bytes + min_u64(other_size, size);
+    uint64_t left_ms = instant_between(now, message->deadline) / MS_NS;
+    return bytes * 1000 / rate <= left_ms &&
+           (shared + shared / 4) * 1000 / rate + TRANSIT_MS > left_ms;
 }
 
 uint8_t
@@ -77,15 +82,22 @@ link_queue_choose_lane(
     if (size <= LINK_MEDIUM_SIZE_MAX) {
         return size <= LINK_SMALL_SIZE_MAX ? LINK_LANE_SMALL : LINK_LANE_MEDIUM;
     }
-    size_t best = LINK_LANE_LARGE;
+    size_t emptiest = LINK_LANE_LARGE;
+    size_t fullest = LINK_LANE_LARGE;
+    bool harms = false;
     for (size_t i = LINK_LANE_LARGE; i < LINK_LANES; i++) {
-        const struct link_message *first = first_of(&queue->lanes[i]);
-        if (first != NULL && rate > 0 && would_be_late(queue, first, size, rate, now)) {
-            return first->lane;
+        const struct link_lane *lane = &queue->lanes[i];
+        const struct link_message *first = first_of(lane);
+        if (first != NULL && rate > 0) {
+            const struct link_message *last =
+                CONTAINER_OF(lane->messages.prev, struct link_message, in_lane);
+            harms = harms || would_be_late(queue, first, first->backlog, size, rate, now) ||
+                    would_be_late(queue, last, lane->backlog, size, rate, now);
         }
-        best = queue->lanes[i].backlog < queue->lanes[best].backlog ? i : best;
+        emptiest = lane->backlog < queue->lanes[emptiest].backlog ? i : emptiest;
+        fullest = lane->backlog > queue->lanes[fullest].backlog ? i : fullest;
     }
-    return (uint8_t)best;
+    return (uint8_t)(harms ? fullest : emptiest);
 }
 
 static struct list *

@@ -75,7 +75,7 @@ void link_outgoing_copy(const struct link_outgoing *outgoing, uint8_t *to);
 
 /*
  * The lane for a call or reply of this size. A large one gets the emptiest lane. If sharing the link at `rate` bytes a second
- * (0: unknown) would make another transfer late, it waits behind that one.
+ * (0: unknown) would make another transfer late, it waits behind all of them.
  */
 uint8_t link_queue_choose_lane(
     const struct link_queue *queue, size_t size, uint64_t rate, struct instant now);

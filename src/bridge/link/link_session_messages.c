@@ -144,8 +144,10 @@ static bool
 admits(struct link_session *session, size_t size, uint64_t time_ns, struct instant now)
 {
     struct link_sender *sender = &session->sender;
-    return link_admission_allows(&sender->admission, &sender->queue, size,
-        time_ns - min_u64(time_ns, sender->path.round_trip_ns), now);
+    /* A busy path has a queue of its own. */
+    uint64_t transit_ns = 2 * sender->path.round_trip_ns;
+    return link_admission_allows(
+        &sender->admission, &sender->queue, size, time_ns - min_u64(time_ns, transit_ns), now);
 }
 
 bool

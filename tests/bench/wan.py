@@ -1,0 +1,168 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Calls over emulated wide-area paths. Each figure is one run with new processes on a new path."""
+import math
+import os
+import re
+import shutil
+import sys
+import time
+from collections.abc import Callable
+from functools import partial
+from typing import NamedTuple
+
+import chart
+from rig import BUILD, ENDS, Rig, print_table, run
+from wan_clients import Call, wait
+from wan_subjects import FAR, NEAR, Bridges, Network, Shape, Subject, bare_tcp, nats
+from wan_worker import all_records
+
+PATHS = {"A": Shape(80, 100), "B": Shape(200, 10), "C": Shape(300, 2), "L": Shape(80, 100, 10)}
+RESULT_SIZE = 16_000
+CALL_TIMEOUT = 30
+FUNCTION_COUNT = 100_000
+
+
+def latency(calls: list[Call]) -> str:
+    wait(calls, CALL_TIMEOUT)
+    times = sorted(call.took * 1000 for call in calls if call.ok) or [math.inf]
+    failed = sum(not call.ok for call in calls)
+    return (f"{times[len(times) // 2]:.0f}/{times[len(times) * 99 // 100]:.0f}"
+            + (f", {failed} of {len(calls)} failed" if failed else ""))
+
+
+def goodput(subject: Subject) -> str:
+    shape = subject.network.shape
+    in_path = shape.mbit * 125 * shape.round_trip_ms // RESULT_SIZE
+    for _ in range(in_path * (16 if shape.loss_per_mille else 8)):
+        subject.large.repeat(result=RESULT_SIZE)
+    time.sleep(16)  # 4 s to get up to speed, and the measurement
+    return f"{subject.large.mbit(12):.1f}"
+
+
+def beside(subject: Subject, argument: int = 0, result: int = 0) -> str:
+    subject.large.repeat(argument, result)
+    text = latency(subject.small.paced(50, 24))
+    failed = sum(call.ended < math.inf and not call.ok for call in list(subject.large.calls.values()) if call.then)
+    return text + (f", {failed} large failed" if failed else "")
+
+
+def lone_argument(subject: Subject) -> str:
+    call = subject.large.call(argument=2_000_000)
+    wait([call], CALL_TIMEOUT)
+    return f"{call.took:.1f}" if call.ok else "failed"
+
+
+def overload(subject: Subject) -> str:
+    """Goodput counts the results that arrive within the usual timeout of a call."""
+    client = subject.large
+    calls = [client.call(result=RESULT_SIZE) for _ in range(250)]
+    wait(calls, CALL_TIMEOUT)
+    ends = sorted(call.ended for call in calls if call.ok)
+    capacity = (len(ends) - 101) / (ends[-1] - ends[100])
+    calls = client.paced(2 * capacity, 75, result=RESULT_SIZE)
+    end = time.monotonic()
+    share = sum(call.took < CALL_TIMEOUT and call.ended > end - 15 for call in calls) / 15 / capacity
+    calls = client.paced(4, 10, result=RESULT_SIZE)
+    wait(calls, 2)
+    slow = [call.sent - end + 0.25 for call in calls if call.took > 2.5 * subject.network.shape.round_trip_ms / 1000]
+    recovery = max(slow, default=0)
+    return (f"{share:.2f}, " + (f"{recovery:.1f} s" if recovery < 9.9 else "over 10 s")
+            + (f", {subject.peak_megabytes():.0f} MB" if subject.gateways else ""))
+
+
+def blackout(subject: Subject) -> str:
+    calls = subject.large.paced(300, 2, argument=20_000)
+    subject.network.drop(-1)
+    calls += subject.large.paced(300, 8, argument=20_000)
+    subject.network.drop(0)
+    calls += subject.large.paced(300, 6, argument=20_000)
+    wait(calls, CALL_TIMEOUT)
+    return str(sum(call.took > CALL_TIMEOUT for call in calls))
+
+
+def sync(subject: Subject) -> str:
+    """The far bridge learns the functions first. Then a new policy exports them."""
+    assert isinstance(subject, Bridges)
+    far, rig = subject.far[0], subject.network.rig
+    with subject.network.at(FAR):
+        rig.start(None, ENDS / "bench_bridge", "serve", rig.ports(), far.port, far.federation, "catalog", 0, FUNCTION_COUNT)
+        rig.wait_for("the functions", lambda: far.page("/v1/links")["links"][0]["functions"]["denied"] >= FUNCTION_COUNT)
+        far.exported_tags.append("later")
+        far.write_policy({})
+        start, calls = time.monotonic(), []
+        rig.start(None, *far.reload_command(), "--force")
+    with subject.network.at(NEAR):
+        while subject.near.page("/v1/links")["links"][0]["functions"]["imported"] < FUNCTION_COUNT:
+            if time.monotonic() - start > 60:
+                return "over 60 s"
+            calls += subject.small.paced(50, 0.1)
+    took = time.monotonic() - start
+    return f"{latency(calls)}, {took:.1f} s"
+
+
+def silent_link(subject: Subject) -> str:
+    assert isinstance(subject, Bridges)
+    subject.small.paced(50, 5)
+    with subject.network.at(NEAR):
+        carried = [link["calls"]["to_link"]["results"].get("ok", 0) for link in subject.near.page("/v1/links")["links"]]
+    subject.network.drop(subject.far[carried.index(max(carried))].link_port)
+    calls = subject.small.paced(50, 8)
+    wait(calls, 1)
+    return f"{max((call.sent - calls[0].sent for call in calls if call.took > 0.4), default=0):.1f}"
+
+
+class Row(NamedTuple):
+    title: str
+    path: str
+    measure: Callable[[Subject], str]
+    far_bridges: int = 0  # above 0: only bridges are measured
+
+
+ROWS = [*(Row(f"goodput on {path}, Mbit/s", path, goodput) for path in PATHS),
+        Row("small calls beside 12 MB arguments, A", "A", partial(beside, argument=12_000_000)),
+        Row("small calls beside 4 MB arguments, B", "B", partial(beside, argument=4_000_000)),
+        Row("small calls beside 4 MB results, B", "B", partial(beside, result=4_000_000)),
+        Row("small calls while 100,000 functions sync, B", "B", sync, 1),
+        Row("one 2 MB argument, C, s", "C", lone_argument),
+        Row("overload, C: goodput, recovery, memory", "C", overload),
+        Row("8 s blackout, A: failed calls", "A", blackout),
+        Row("silent loss of one of two links, A: avoided after s", "A", silent_link, 2)]
+
+
+def subjects(rig: Rig, row: Row) -> dict[str, Callable[[Network], Subject]]:
+    bridges = partial(Bridges, far_count=row.far_bridges or 1)
+    chosen: dict[str, Callable[[Network], Subject]] = {
+        name: partial(bridges, programs=programs, link={}) for name, programs in rig.versions("bridge").items()}
+    chosen["uncompressed"] = partial(bridges, programs=BUILD, link={"compression": "off"})
+    if not row.far_bridges:
+        chosen["TCP"] = chosen["TCP, BBR"] = bare_tcp
+        installed = shutil.which("nats-server", path=os.environ["PATH"] + ":/usr/sbin")
+        for server in rig.options.nats or ([installed] if installed else []):
+            name = "NATS " + re.findall(r"\d+\.\d+", run(server, "--version"))[0]
+            chosen[name] = chosen[f"{name}, BBR"] = partial(nats, server=os.path.abspath(server))
+    return {name: start for name, start in chosen.items() if re.search(rig.options.subjects, name)}
+
+
+def show(rig: Rig) -> None:
+    if os.geteuid() != 0 or not os.path.exists("/dev/net/tun"):
+        sys.exit("bench: wan needs root and /dev/net/tun")
+    all_records()
+    table: dict[str, dict[str, str]] = {}
+    for row in (row for row in ROWS if re.search(rig.options.rows, row.title)):
+        for name, start in subjects(rig, row).items():
+            with Rig(rig.options) as own:
+                figure = row.measure(start(Network(own, PATHS[row.path], "bbr" if name.endswith("BBR") else "cubic")))
+            table.setdefault(row.title, {})[name] = figure
+            print(f"{row.title} | {name} | {figure}", file=sys.stderr, flush=True)
+    names = list(dict.fromkeys(name for figures in table.values() for name in figures))
+    print_table("calls over wide-area paths; durations are p50/p99 in ms", ["", *names],
+                [[title, *(figures.get(name, "") for name in names)] for title, figures in table.items()])
+    if rig.options.chart:
+        rig.options.chart.write_text(goodput_chart(table))
+
+
+def goodput_chart(table: dict[str, dict[str, str]]) -> str:
+    ratios = {row.path: {name: float(figure) / PATHS[row.path].mbit for name, figure in table[row.title].items()}
+              for row in ROWS if row.measure is goodput and row.title in table}
+    return str(chart.bars("Goodput of JSON results, relative to the path's rate", ratios,
+                          "A: 80 ms, 100 Mbit/s. B: 200 ms, 10 Mbit/s. C: 300 ms, 2 Mbit/s. L: A with 1 % loss"))

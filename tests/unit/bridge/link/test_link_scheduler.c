@@ -1,0 +1,372 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_link_scheduler.c - how a session shares, fills and spares a slow path. All times are virtual. */
+#include "tests/support/link_pair.h"
+
+/* A call whose payload is sent by this end. */
+static struct pair_call *
+transfer(int from, size_t size, uint32_t timeout_ms)
+{
+    return CALL(.args_size = from == NEAR ? size : 0, .result_size = from == FAR ? size : 0,
+        .timeout_ms = timeout_ms);
+}
+
+static void
+expect_done(const struct pair_call *call, uint64_t within_ms)
+{
+    ck_assert_msg(call->ok, "call %d: code %u", (int)(call - pair.calls), call->code);
+    ck_assert_uint_eq(call->runs, 1);
+    ck_assert_uint_le(call->took_ns / MS_NS, within_ms);
+}
+
+static void
+expect_small_calls(uint32_t seconds, uint64_t within_ms)
+{
+    for (uint32_t i = 0; i < seconds; i++) {
+        const struct pair_call *call = CALL(.args_size = 300);
+        pair_pass(1000);
+        expect_done(call, within_ms);
+    }
+}
+
+START_TEST(small_calls_pass_a_transfer_that_fills_the_path)
+{
+    pair_open(300, 2);
+    const struct pair_call *large = transfer(_i, 4 * MB, 0);
+    expect_small_calls(20, 550);
+    expect_done(large, 17500);
+}
+END_TEST
+
+START_TEST(both_directions_are_filled_at_once)
+{
+    pair_open(300, 2);
+    const struct pair_call *first = transfer(NEAR, 4 * MB, 0);
+    pair_pass(3000);
+    const struct pair_call *second = transfer(FAR, 3 * MB, 0);
+    expect_small_calls(20, 750);
+    expect_done(first, 18500);
+    expect_done(second, 14500);
+}
+END_TEST
+
+START_TEST(transfers_interleave)
+{
+    pair_open(200, 10);
+    const struct pair_call *large = transfer(_i, 4 * MB, 0);
+    pair_pass(1500);
+    const struct pair_call *other = transfer(_i, 100 * KB, 0);
+    pair_pass(4000);
+    expect_done(other, 550);
+    expect_done(large, 4400);
+}
+END_TEST
+
+START_TEST(small_calls_do_not_starve_a_transfer)
+{
+    pair_open(200, 10);
+    for (int i = 0; i < 4000; i++) {
+        CALL(.args_size = 2 * KB);
+    }
+    const struct pair_call *large = transfer(NEAR, MB, 0);
+    pair_pass(3000);
+    expect_done(large, 2800);
+}
+END_TEST
+
+START_TEST(window_follows_a_path_that_changes)
+{
+    pair_open(100, 10);
+    for (int i = 0; i < 10; i++) {
+        transfer(NEAR, 4 * MB, 300000);
+    }
+    pair_pass(3000);
+    pair.rate /= _i == 0 ? 5 : 1;
+    pair.round_trip_ns *= _i == 0 ? 1 : 3;
+    pair_pass(12000);
+    expect_small_calls(5, 2 * pair.round_trip_ns / MS_NS);
+    ck_assert_uint_gt(pair_session(NEAR)->stats.traffic.send_rate, pair.rate * 9 / 10);
+}
+END_TEST
+
+START_TEST(bandwidth_caps_the_rate)
+{
+    pair_open(20, 100);
+    pair_session(NEAR)->config.bandwidth = 500 * KB;
+    const struct pair_call *large = transfer(NEAR, 2 * MB, 0);
+    expect_small_calls(5, 70);
+    expect_done(large, 4200);
+    ck_assert_uint_gt(large->took_ns, 3950 * MS_NS);
+}
+END_TEST
+
+START_TEST(full_resume_buffer_holds_messages_back)
+{
+    pair_open(80, 100);
+    pair_session(NEAR)->config.resume_buffer_size = 64 * KB;
+    const struct pair_call *large = transfer(NEAR, 2 * MB, 0);
+    for (int i = 0; i < 400; i++) {
+        pair_pass(10);
+        ck_assert_uint_lt(pair_session(NEAR)->sender.outbox.size, 72 * KB);
+    }
+    expect_done(large, 4000);
+}
+END_TEST
+
+START_TEST(time_in_the_queue_and_in_transit_counts)
+{
+    pair_open(300, 2);
+    pair.blocked_until = instant_after(pair.now, 3 * SEC_NS);
+    const struct pair_call *early = transfer(NEAR, 100, 2000);
+    const struct pair_call *call = transfer(NEAR, _i == 0 ? 100 : MB, 10000);
+    pair_pass(10000);
+    ck_assert_uint_eq(early->runs, 0);
+    expect_done(call, 10000);
+    uint64_t allowed_ms = instant_between(call->sent_at, call->far_deadline) / MS_NS;
+    ck_assert_uint_ge(allowed_ms, 9990);
+    ck_assert_uint_le(allowed_ms, 10015);
+}
+END_TEST
+
+START_TEST(calls_recover_after_a_clock_has_jumped)
+{
+    pair_open(80, 10);
+    pair.ends[_i].clock_lead_ns = 3 * SEC_NS;
+    pair_pass(2200);
+    const struct pair_call *call = transfer(NEAR, 100, 200);
+    pair_pass(200);
+    expect_done(call, 100);
+}
+END_TEST
+
+START_TEST(expired_transfer_frees_the_path)
+{
+    pair_open(300, 2);
+    const struct pair_call *large = transfer(_i, 4 * MB, 2000);
+    pair_pass(20000);
+    ck_assert_uint_eq(large->runs, _i == FAR);
+    ck_assert_uint_eq(large->code, _i == FAR ? LINK_CODE_DEADLINE_EXCEEDED : 0);
+    ck_assert_uint_eq(pair_session(_i)->stats.traffic.messages_expired, 1);
+    ck_assert_uint_lt(pair_session(_i)->stats.traffic.bytes_sent, 600 * KB);
+    ck_assert_uint_eq(pair_session(1 - _i)->assembly.memory, 0);
+}
+END_TEST
+
+START_TEST(cancelled_transfer_frees_the_path)
+{
+    pair_open(300, 2);
+    const struct pair_call *large = transfer(_i, 4 * MB, 0);
+    pair_pass(1000);
+    ck_assert(pair_cancel(large) == (_i == NEAR));
+    pair_pass(20000);
+    ck_assert(large->cancelled == (_i == FAR));
+    ck_assert_uint_eq(large->runs, _i == FAR);
+    ck_assert_uint_lt(pair_session(_i)->stats.traffic.bytes_sent, 400 * KB);
+    ck_assert_uint_eq(pair_session(1 - _i)->assembly.memory, 0);
+}
+END_TEST
+
+START_TEST(overload_is_refused_unexecuted_and_goodput_stays)
+{
+    static const struct {
+        size_t size;
+        uint32_t timeout_ms;
+    } loads[] = { { 20 * KB, 30000 }, { 20 * KB, 1200 }, { 400 * KB, 5000 } };
+    size_t size = loads[_i / 2].size;
+    size_t delivered = 0;
+    pair_open(300, 2);
+    while (pair.call_count * size < 2 * pair.rate * 40) {
+        transfer(_i % 2, size, loads[_i / 2].timeout_ms);
+        pair_pass(size * 1000 / pair.rate / 2);
+    }
+    pair_pass(size < 100 * KB ? 2000 : 5000);
+    ck_assert_uint_eq(pair_session(_i % 2)->sender.queue.memory, 0);
+    for (uint32_t i = pair.call_count / 2; i < pair.call_count; i++) {
+        const struct pair_call *call = &pair.calls[i];
+        ck_assert(call->ok || (call->code == LINK_CODE_OVERLOADED && call->runs == 0));
+        delivered += call->ok && call->took_ns < call->timeout_ms * MS_NS ? size : 0;
+    }
+    ck_assert_uint_gt(delivered, pair.rate * 20 * 9 / 10);
+}
+END_TEST
+
+START_TEST(burst_that_can_be_answered_in_time_is_accepted)
+{
+    pair_open(300, 2);
+    for (int i = 0; i < 230; i++) {
+        transfer(_i, 20 * KB, 0);
+        pair_pass(i < 200 ? 1 : 300);
+    }
+    pair_pass(20000);
+    for (uint32_t i = 0; i < pair.call_count; i++) {
+        expect_done(&pair.calls[i], 20000);
+    }
+}
+END_TEST
+
+START_TEST(blackout_fails_no_call)
+{
+    pair_open(80, 100);
+    for (int i = 0; i < 4000; i++) {
+        if (i == 500) {
+            pair_cut();
+        } else if (i == 2500) {
+            pair_connect();
+        }
+        transfer(_i, 20 * KB, 0);
+        pair_pass(4);
+    }
+    pair_pass(10000);
+    for (uint32_t i = 0; i < pair.call_count; i++) {
+        expect_done(&pair.calls[i], 10000);
+    }
+}
+END_TEST
+
+START_TEST(silence_shows_within_a_second)
+{
+    pair_open(80, 100);
+    expect_small_calls(1, 90);
+    ck_assert(!link_session_is_silent(pair_session(NEAR), pair.now));
+    pair.blocked_until = instant_after(pair.now, 2 * SEC_NS);
+    pair_pass(1000);
+    ck_assert(link_session_is_silent(pair_session(NEAR), pair.now));
+    pair_pass(1100);
+    ck_assert(!link_session_is_silent(pair_session(NEAR), pair.now));
+}
+END_TEST
+
+START_TEST(bytes_of_an_incomplete_frame_keep_the_connection)
+{
+    const struct link_progress progress = { .retransmissions = 3 };
+    pair_open(80, 100);
+    pair.blocked_until = instant_after(pair.now, 100 * SEC_NS);
+    for (int i = 0; i < 20; i++) {
+        pair_step(FAR, (struct event){ .kind = EVENT_MESSAGE, .progress = &progress });
+        pair_pass(1000);
+    }
+    ck_assert(link_session_is_greeted(pair_session(FAR)));
+    ck_assert(!link_session_is_greeted(pair_session(NEAR)));
+    ck_assert_uint_eq(pair_session(FAR)->stats.traffic.retransmissions, 3);
+}
+END_TEST
+
+START_TEST(drain_waits_for_transfers_in_both_directions)
+{
+    pair_open(200, 10);
+    const struct pair_call *call = CALL(.args_size = MB, .result_size = MB);
+    link_session_drain(pair_session(FAR), &pair.ends[FAR].actions);
+    pair_perform(FAR);
+    for (int i = 0; i < 1000 && !link_session_is_flushed(pair_session(FAR)); i++) {
+        pair_pass(10);
+        if (_i == 1 && i == 50) {
+            pair_connect(); /* the session moves */
+        } else if (_i == 1 && i > 50) {
+            link_session_drain(pair_session(FAR), &pair.ends[FAR].actions);
+            pair_perform(FAR);
+        }
+    }
+    ck_assert(link_session_is_flushed(pair_session(FAR)));
+    expect_done(call, 5000);
+}
+END_TEST
+
+START_TEST(announced_restart_is_no_flap_and_is_dialed_promptly)
+{
+    const struct span address = SPAN("eu:1");
+    pair_open(80, 100);
+    pair_session(NEAR)->config.addresses = &address;
+    pair_session(NEAR)->config.address_count = 1;
+    pair_session(NEAR)->retry.last_ns = 60 * SEC_NS;
+    pair_session(NEAR)->retry.config.stable_ns = 60 * SEC_NS;
+    link_session_announce_restart(pair_session(FAR), _i == 0 ? UINT64_MAX : 0);
+    link_session_drain(pair_session(FAR), &pair.ends[FAR].actions);
+    pair_perform(FAR);
+    pair_pass(1000);
+    pair_cut();
+    ck_assert_uint_eq(pair_session(NEAR)->stats.flaps, _i == 1);
+    ck_assert_uint_eq(
+        pair_session(NEAR)->restart_until.ns, _i == 0 ? pair.now.ns + LINK_RESTART_MAX_NS : 0);
+    ck_assert_uint_le(instant_between(pair.now, pair_session(NEAR)->retry_at),
+        _i == 0 ? LINK_RESTART_PAUSE_NS : LINK_UPGRADE_PAUSE_NS);
+}
+END_TEST
+
+START_TEST(other_bridge_replaces_only_a_silent_one)
+{
+    pair_open(80, 100);
+    pair.blocked_until = instant_after(pair.now, _i == 1 ? 10 * SEC_NS : 0);
+    pair_pass(3000);
+    pair.conn.v++;
+    pair_step(NEAR, (struct event){ .kind = EVENT_ACCEPTED,
+                        .identity = { .federation = SPAN("eu"), .bridge = SPAN("eu-2") } });
+    ck_assert(conn_equal(pair_session(NEAR)->conn, pair.conn) == (_i == 1));
+}
+END_TEST
+
+START_TEST(any_mix_of_sizes_cuts_and_cancellations_arrives_once)
+{
+    struct prng prng = { .state = (uint64_t)_i };
+    pair_open(1 + prng_below(&prng, 200), 10 + prng_below(&prng, 100));
+    pair_fill(_i % 2 == 0 ? 2 : 8);
+    for (int i = 0; i < 150; i++) {
+        size_t args_size = prng_below(&prng, UINT64_C(1) << prng_below(&prng, 20));
+        CALL(.args_size = args_size,
+            .result_size = prng_below(&prng, UINT64_C(1) << prng_below(&prng, 20)));
+        pair_pass(prng_below(&prng, 100));
+        if (prng_chance(&prng, 50)) {
+            pair_cut();
+            pair_connect();
+        }
+        if (i % 7 == 1) {
+            pair_cancel(&pair.calls[i - 1]);
+        }
+        pair_session(i % 2)->config.compressor = prng_chance(&prng, 800) ? &link_zstd : NULL;
+    }
+    pair_pass(20000);
+    for (uint32_t i = 0; i < pair.call_count; i++) {
+        const struct pair_call *call = &pair.calls[i];
+        ck_assert(
+            i % 7 == 0 || call->ok || (call->code == LINK_CODE_OVERLOADED && call->runs == 0));
+        ck_assert_uint_le(call->runs, 1);
+    }
+    ck_assert_uint_eq(pair_session(NEAR)->stats.sessions, 1);
+    ck_assert(
+        link_session_is_flushed(pair_session(NEAR)) && link_session_is_flushed(pair_session(FAR)));
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("link_scheduler");
+    TCase *tcase = tcase_create("link_scheduler");
+    tcase_set_timeout(tcase, 60);
+    tcase_add_checked_fixture(tcase, NULL, pair_close);
+    tcase_add_loop_test(tcase, small_calls_pass_a_transfer_that_fills_the_path, 0, 2);
+    tcase_add_test(tcase, both_directions_are_filled_at_once);
+    tcase_add_loop_test(tcase, transfers_interleave, 0, 2);
+    tcase_add_test(tcase, small_calls_do_not_starve_a_transfer);
+    tcase_add_loop_test(tcase, window_follows_a_path_that_changes, 0, 2);
+    tcase_add_test(tcase, bandwidth_caps_the_rate);
+    tcase_add_test(tcase, full_resume_buffer_holds_messages_back);
+    tcase_add_loop_test(tcase, time_in_the_queue_and_in_transit_counts, 0, 2);
+    tcase_add_loop_test(tcase, calls_recover_after_a_clock_has_jumped, 0, 2);
+    tcase_add_loop_test(tcase, expired_transfer_frees_the_path, 0, 2);
+    tcase_add_loop_test(tcase, cancelled_transfer_frees_the_path, 0, 2);
+    tcase_add_loop_test(tcase, overload_is_refused_unexecuted_and_goodput_stays, 0, 6);
+    tcase_add_loop_test(tcase, burst_that_can_be_answered_in_time_is_accepted, 0, 2);
+    tcase_add_loop_test(tcase, blackout_fails_no_call, 0, 2);
+    tcase_add_test(tcase, silence_shows_within_a_second);
+    tcase_add_test(tcase, bytes_of_an_incomplete_frame_keep_the_connection);
+    tcase_add_loop_test(tcase, drain_waits_for_transfers_in_both_directions, 0, 2);
+    tcase_add_loop_test(tcase, announced_restart_is_no_flap_and_is_dialed_promptly, 0, 2);
+    tcase_add_loop_test(tcase, other_bridge_replaces_only_a_silent_one, 0, 2);
+    tcase_add_loop_test(tcase, any_mix_of_sizes_cuts_and_cancellations_arrives_once, 0, 12);
+    suite_add_tcase(suite, tcase);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

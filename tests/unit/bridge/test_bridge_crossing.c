@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_crossing.c - whatever a bridge accepts from its cluster, the next one decodes; bad content fails only its call. */
+#include <stdlib.h>
+
+#include "tests/support/bridge_calls.h"
+
+#define TRACE "-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
+
+static struct prng prng;
+
+/* Often only `prefix`; else with characters and lengths at the limits of a link. */
+static struct span
+odd(const char *prefix)
+{
+    static const char *const characters[] = { "a", ",", "=", " ", "\t", "\n", "\x01", "\x7f",
+        "\xc2\x85", "\xc3\xa9", "\"", "\\", "\xf0\x9f\x98\x80" };
+    static const size_t sizes[] = { 1, 70, 255, 505, 512, 513, 3000 };
+    char text[4096];
+    size_t size = (size_t)snprintf(text, sizeof(text), "%s", prefix);
+    if (prng_chance(&prng, 200)) {
+        const char *character = characters[prng_below(&prng, COUNT_OF(characters))];
+        size_t wanted = sizes[prng_below(&prng, COUNT_OF(sizes))];
+        size += (size_t)snprintf(&text[size], sizeof(text) - size, "%s", character);
+        while (size < wanted) {
+            text[size++] = 'x';
+        }
+    }
+    return rig_keep(&rig, span_from(text, size));
+}
+
+static void
+offer_odd_function(const struct rig_peer *server)
+{
+    struct span texts[LIST_COUNT_MAX + 2];
+    for (size_t i = 0; i < COUNT_OF(texts); i++) {
+        char name[8];
+        snprintf(name, sizeof(name), "t%zu", i);
+        texts[i] = i < 2 ? odd(name) : rig_keep(&rig, span_from_text(name));
+    }
+    struct function_endpoint endpoint =
+        rig_peer_endpoint(&rig, server, (struct rib_facts){ .name = "g" });
+    endpoint.key.identity.name = odd("g");
+    endpoint.key.identity.function_id = odd("id");
+    endpoint.key.identity.version_text = odd("1.0.0");
+    endpoint.scope = odd("zone");
+    endpoint.tags = (struct text_list){ texts, prng_chance(&prng, 800) ? 1 : LIST_COUNT_MAX + 1 };
+    endpoint.key.resources =
+        (struct text_list){ &texts[1], prng_chance(&prng, 800) ? 1 : LIST_COUNT_MAX + 1 };
+    rig_peer_gossip(&rig, server, &(struct delta){ .functions = &endpoint, .function_count = 1 });
+}
+
+static void
+call_with(struct span traceparent, struct span tracestate, struct span args)
+{
+    char id[32];
+    snprintf(id, sizeof(id), "call-%lu", (unsigned long)++rig.numbers);
+    const struct span cluster = odd("us");
+    const struct fabric_request request = {
+.headers = { .correlation_id = span_from_text(id), .routing_path = { &node->url, 1 }, .federation_path = { &cluster, 1 }, .traceparent = traceparent, .tracestate = tracestate, },
+.request_id = odd(id), .command = SPAN("f"), .args = args, .kwargs = SPAN("{\"\\u0000\":1}"), .target_node = rig.bridges[US].config.member.url, .reply_to = node->url, };
+    buf_reset(&rig.wire.out);
+    wire_join_request(&rig.wire.out, &rig.wire.mem, &request, rig.now.wall);
+    rig_peer_say(&rig, node);
+}
+
+START_TEST(next_bridge_decodes_whatever_a_cluster_says)
+{
+    const struct span values[] = { SPAN("[]"), SPAN("[\"\\u0000\x7f\\ud800\"]"),
+        SPAN("[1e999,\n{}]") };
+    const struct rig_link us[] = { { "eu", "eu", rig_policy(&rig, all, 1, all, 1) } };
+    const struct rig_link eu[] = { { "us", NULL, rig_policy(&rig, all, 1, all, 1) } };
+    prng.state = (uint64_t)_i;
+    rig_add_bridge(&rig, "us", us, 1);
+    rig_add_bridge(&rig, "eu", eu, 1);
+    rig_start(&rig);
+    node = rig_peer_join(&rig, US, "ws://us-node:1");
+    struct rig_peer *server = rig_peer_join(&rig, EU, "ws://eu-node:1");
+    rig_peer_offer(&rig, server, (struct rib_facts){ .name = "f" });
+    for (int i = 0; i < 20; i++) {
+        struct span value = values[prng_below(&prng, COUNT_OF(values))];
+        struct span traceparent = odd("01" TRACE "-");
+        offer_odd_function(server);
+        call_with(traceparent, odd("k=v"), value);
+        const struct fabric_request *call = rig_peer_called(&rig, server);
+        if (call != NULL) {
+            rig_peer_answer(&rig, server, call, i % 2 == 0, value);
+        }
+    }
+    ck_assert_uint_gt(server->call_count, 0);
+    ck_assert_uint_gt(link_stats().heard_announced, 1);
+    for (uint32_t i = US; i <= EU; i++) {
+        ck_assert_uint_eq(rig_link_stats(&rig, i, 0).session->frames_refused, 0);
+        ck_assert_uint_eq(rig_link_stats(&rig, i, 0).session->flaps, 0);
+    }
+}
+END_TEST
+
+START_TEST(tracestate_crosses_the_link)
+{
+    uint32_t far = open_with_far_eu();
+    prng.state = 1;
+    call_with(SPAN("00" TRACE), SPAN("a=1,b=2"), SPAN("[]"));
+    ck_assert(span_is(far_called(far)->tracestate, "a=1,b=2"));
+}
+END_TEST
+
+START_TEST(call_that_cannot_be_decoded_fails_alone)
+{
+    const struct span path = SPAN("e\x01u");
+    uint32_t far = open_with_far_eu();
+    rig_far_send(&rig, far,
+        &(struct link_frame){
+            .type = LINK_FRAME_CALL, .call = { .call_id = 7, .path = { &path, 1 } } });
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_REPLY, &frame), 1);
+    ck_assert_uint_eq(frame.reply.call_id, 7);
+    ck_assert_uint_eq(frame.reply.code, CALL_INVALID);
+    ck_assert_int_eq(link_stats().state, LINK_UP);
+    ck_assert_uint_eq(link_stats().session->sequence_received, 3);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("bridge_crossing");
+    TCase *tcase = tcase_create("bridge_crossing");
+    tcase_set_timeout(tcase, 60);
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_loop_test(tcase, next_bridge_decodes_whatever_a_cluster_says, 0, 60);
+    tcase_add_test(tcase, tracestate_crosses_the_link);
+    tcase_add_test(tcase, call_that_cannot_be_decoded_fails_alone);
+    suite_add_tcase(suite, tcase);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
