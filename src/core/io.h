@@ -52,7 +52,7 @@ enum event_kind {
     EVENT_TICK,      /* the engine's deadline has come */
     EVENT_ACCEPTED,  /* conn, port, address; on PORT_LINK also identity */
     EVENT_OPENED,    /* conn, port, ticket, address; on PORT_LINK also identity */
-    EVENT_REFUSED,   /* port, ticket, reason, retry_after_ns: the dial failed */
+    EVENT_REFUSED, /* port, ticket, reason, retry_after_ns: the dial failed; no reason: it was not needed */
     EVENT_MESSAGE,   /* conn, port, bytes: one whole message; or, on PORT_LINK, progress */
     EVENT_CLOSED,    /* conn, port, reason */
     EVENT_CONGESTED, /* conn, port: much is queued; the engine should hold back what can wait */

@@ -17,6 +17,7 @@ static void
 receive_opened(struct link_session *session, const struct link_turn *turn)
 {
     session->dial_ticket = 0;
+    session->spare = false;
     link_session_admit(session, turn);
 }
 
@@ -30,6 +31,11 @@ receive_refused(struct link_session *session, const struct link_turn *turn)
         count == 0 ? SPAN_NONE : config->addresses[(session->address_next + count - 1) % count];
     session->dial_ticket = 0;
     session->retry_asked_ns = turn->event->retry_after_ns;
+    session->spare = turn->event->reason.size == 0;
+    if (session->spare) {
+        link_session_arm_retry(session, turn->now.mono);
+        return;
+    }
     session->stats.dials_refused++;
     LOG_WARN(session->log, "link.refused", LOG_SPAN("link", config->name),
         LOG_SPAN("address", address), LOG_SPAN("reason", turn->event->reason));

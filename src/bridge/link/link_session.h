@@ -247,6 +247,7 @@ struct link_session {
     bool far_synced;                  /* its END_OF_SYNC was seen in this session */
     struct conn_id conn;              /* CONN_NONE in DOWN */
     uint64_t dial_ticket;             /* of the dial under way; 0: none */
+    bool spare; /* the last dial found no bridge that the link's group lacks */
     uint32_t address_next;
     uint64_t keepalive_next_ns; /* config.keepalive_ns from the next HELLO on */
     struct link_retry retry;

@@ -25,6 +25,9 @@ link_session_dial(struct link_session *session, struct instant now, struct actio
     session->retry_at = INSTANT_NEVER;
     session->dial_is_outdated = false;
     session->stats.dials++;
+    if (session->spare) {
+        return;
+    }
     LOG_INFO(session->log, "link.connecting", LOG_SPAN("link", config->name),
         LOG_SPAN("address", action->address), LOG_U64("dials", session->stats.dials));
 }

@@ -147,6 +147,9 @@ on_handshaken(struct link_conn *conn)
         link_conn_fail(conn, reason.text);
         return;
     }
+    if (!link_group_admit(conn)) {
+        return;
+    }
     conn->peer_expiry = tls_session_peer_expiry(conn->ssl);
     conn->state = LINK_CONN_ADMITTING;
     link_write_own(conn, LINK_FLAGS_READY, SPAN_NONE);
