@@ -2,6 +2,8 @@
 /* monitor_clusters.c - a cluster is as well as its connections are on the average. */
 #include "admin/monitor/monitor_clusters.h"
 
+#include <string.h>
+
 #define PPM 1000000u
 
 /* From these scores on, a cluster is healthy or degraded; all together are judged less strictly. */
@@ -72,21 +74,42 @@ monitor_clusters_find(const struct monitor_clusters *clusters, struct span id)
     return NULL;
 }
 
+uint32_t
+monitor_names_add(struct monitor_names *names, struct span id)
+{
+    uint32_t low = 0;
+    for (uint32_t high = names->count; low < high;) {
+        uint32_t middle = (low + high) / 2;
+        int order = span_compare(id, names->ids[names->sorted[middle]]);
+        if (order == 0) {
+            return names->sorted[middle];
+        }
+        low = order > 0 ? middle + 1 : low;
+        high = order < 0 ? middle : high;
+    }
+    if (names->count == MONITOR_CLUSTERS_MAX) {
+        return MONITOR_CLUSTERS_MAX;
+    }
+    memmove(names->sorted + low + 1, names->sorted + low,
+        (names->count - low) * sizeof(*names->sorted));
+    names->sorted[low] = (uint16_t)names->count;
+    names->ids[names->count] = id;
+    return names->count++;
+}
+
 /* NULL: there are too many. */
 static struct monitor_cluster *
 ensure(struct monitor_clusters *clusters, struct span id)
 {
-    for (uint32_t i = 0; i < clusters->count; i++) {
-        if (span_equal(clusters->list[i].id, id)) {
-            return &clusters->list[i];
-        }
-    }
-    if (clusters->count == MONITOR_CLUSTERS_MAX) {
+    uint32_t index = monitor_names_add(clusters->names, id);
+    if (index == MONITOR_CLUSTERS_MAX) {
         return NULL;
     }
-    struct monitor_cluster *cluster = &clusters->list[clusters->count++];
-    *cluster = (struct monitor_cluster){ .id = id, .is_retired = true };
-    return cluster;
+    if (index == clusters->count) {
+        clusters->list[clusters->count++] =
+            (struct monitor_cluster){ .id = id, .is_retired = true };
+    }
+    return &clusters->list[index];
 }
 
 /* Until all are in, score_ppm is a sum and `health` the worst excuse of a connection that is up. */
@@ -164,9 +187,10 @@ monitor_clusters_make(
 {
     uint64_t sums_ppm[MONITOR_CLUSTERS_MAX] = { PPM };
     *clusters = (struct monitor_clusters){
+        .names = arena_take(arena, sizeof(*clusters->names)),
         .list = arena_take(arena, MONITOR_CLUSTERS_MAX * sizeof(*clusters->list)),
     };
-    if (clusters->list == NULL) {
+    if (clusters->names == NULL || clusters->list == NULL) {
         return false;
     }
     struct monitor_cluster *own = ensure(clusters, view->cluster_id);

@@ -24,7 +24,18 @@ struct monitor_cluster {
     bool is_retired;                     /* the operator has taken all its connections away */
 };
 
+/* Numbers the names of clusters in the order of their arrival. Zeroed is empty. */
+struct monitor_names {
+    struct span ids[MONITOR_CLUSTERS_MAX];
+    uint16_t sorted[MONITOR_CLUSTERS_MAX]; /* their numbers, by name */
+    uint32_t count;
+};
+
+/* The number of this name, which is added if it is new. MONITOR_CLUSTERS_MAX: there are too many. */
+uint32_t monitor_names_add(struct monitor_names *names, struct span id);
+
 struct monitor_clusters {
+    struct monitor_names *names;  /* of `list` */
     struct monitor_cluster *list; /* the own one first */
     uint32_t count;
     uint32_t by_health[MONITOR_HEALTH_COUNT];

@@ -2,6 +2,8 @@
 /* monitor_graph.c - an adjacency matrix of bits, so that a search looks at 64 clusters at a time. */
 #include "admin/monitor/monitor_graph.h"
 
+#include <string.h>
+
 #define SET_WORDS ((MONITOR_CLUSTERS_MAX + 63u) / 64u)
 
 struct monitor_cluster_set {
@@ -26,24 +28,9 @@ set_count_common(const struct monitor_cluster_set *a, const struct monitor_clust
 
 struct builder {
     struct monitor_graph *graph;
-    struct span *ids;
+    struct monitor_names *names;
     struct monitor_cluster_set *neighbours;
 };
-
-/* MONITOR_CLUSTERS_MAX: there are too many. */
-static uint32_t
-ensure(struct builder *builder, struct span id)
-{
-    uint32_t index = 0;
-    while (index < builder->graph->count && !span_equal(builder->ids[index], id)) {
-        index++;
-    }
-    if (index == builder->graph->count && index < MONITOR_CLUSTERS_MAX) {
-        builder->ids[index] = id;
-        builder->graph->count++;
-    }
-    return index;
-}
 
 static void
 join(struct builder *builder, uint32_t a, uint32_t b)
@@ -59,26 +46,18 @@ add_path(struct builder *builder, const struct text_list *path)
 {
     uint32_t before = 0; /* ours */
     for (uint32_t i = path->count; i > 0; i--) {
-        uint32_t next = ensure(builder, path->items[i - 1]);
+        uint32_t next = monitor_names_add(builder->names, path->items[i - 1]);
         join(builder, before, next);
         before = next;
     }
-}
-
-static void
-keep_each_once(struct monitor_graph *graph)
-{
-    size_t kept = 0;
+    struct monitor_graph *graph = builder->graph;
     for (size_t i = 0; i < graph->path_count; i++) {
-        size_t same = 0;
-        while (same < kept && !text_list_equal(&graph->paths[same], &graph->paths[i])) {
-            same++;
-        }
-        if (same == kept) {
-            graph->paths[kept++] = graph->paths[i];
+        if (graph->origins[i] == before && text_list_equal(&graph->paths[i], path)) {
+            return;
         }
     }
-    graph->path_count = kept;
+    graph->origins[graph->path_count] = before;
+    graph->paths[graph->path_count++] = *path;
 }
 
 bool
@@ -87,35 +66,41 @@ monitor_graph_make(const struct monitor_clusters *clusters, struct text_list *pa
 {
     struct builder builder = {
         .graph = graph,
-        .ids = arena_take(arena, MONITOR_CLUSTERS_MAX * sizeof(struct span)),
+        .names = arena_take(arena, sizeof(struct monitor_names)),
         .neighbours = arena_take(arena, MONITOR_CLUSTERS_MAX * sizeof(struct monitor_cluster_set)),
     };
     *graph = (struct monitor_graph){
         .paths = paths,
-        .path_count = path_count,
-        .ids = builder.ids,
+        .origins = arena_take(arena, path_count * sizeof(*graph->origins)),
         .neighbours = builder.neighbours,
     };
-    if (builder.ids == NULL || builder.neighbours == NULL) {
+    if (builder.names == NULL || builder.neighbours == NULL || graph->origins == NULL) {
         return false;
     }
-    keep_each_once(graph);
+    *builder.names = *clusters->names;
     for (uint32_t i = 0; i < clusters->count; i++) {
-        uint32_t index = ensure(&builder, clusters->list[i].id);
         if (clusters->list[i].connected_count > 0) {
-            join(&builder, 0, index);
+            join(&builder, 0, i);
         }
     }
-    for (size_t i = 0; i < graph->path_count; i++) {
-        add_path(&builder, &graph->paths[i]);
+    for (size_t i = 0; i < path_count; i++) {
+        add_path(&builder, &paths[i]);
     }
+    graph->ids = builder.names->ids;
+    graph->count = builder.names->count;
     return true;
 }
 
-bool
-monitor_graph_joins(const struct monitor_graph *graph, uint32_t a, uint32_t b)
+uint32_t
+monitor_graph_next(const struct monitor_graph *graph, uint32_t a, uint32_t from)
 {
-    return (graph->neighbours[a].words[b / 64] >> (b % 64) & 1) != 0;
+    for (; from < graph->count; from = (from / 64 + 1) * 64) {
+        uint64_t rest = graph->neighbours[a].words[from / 64] >> (from % 64);
+        if (rest != 0) {
+            return from + (uint32_t)__builtin_ctzll(rest);
+        }
+    }
+    return graph->count;
 }
 
 void
@@ -146,8 +131,15 @@ uint32_t
 monitor_graph_diameter(const struct monitor_graph *graph)
 {
     uint32_t longest = 0;
+    struct monitor_cluster_set searched = { { 0 } };
     for (uint32_t from = 0; from < graph->count; from++) {
         uint32_t distances[MONITOR_CLUSTERS_MAX];
+        /* Clusters with the same neighbours, such as the spokes of a hub, are equally far from all others. */
+        if (monitor_graph_next(graph, from, 0) == graph->count ||
+            memcmp(&searched, &graph->neighbours[from], sizeof(searched)) == 0) {
+            continue;
+        }
+        searched = graph->neighbours[from];
         monitor_graph_distances(graph, from, distances);
         for (uint32_t i = 0; i < graph->count; i++) {
             if (distances[i] != MONITOR_FAR && distances[i] > longest) {
@@ -168,11 +160,9 @@ monitor_graph_clustering(const struct monitor_graph *graph)
     for (uint32_t i = 0; i < graph->count; i++) {
         uint64_t neighbours = 0;
         uint64_t joined = 0; /* ordered pairs of them */
-        for (uint32_t j = 0; j < graph->count; j++) {
-            if (monitor_graph_joins(graph, i, j)) {
-                neighbours++;
-                joined += set_count_common(&graph->neighbours[i], &graph->neighbours[j]);
-            }
+        for (uint32_t j = 0; (j = monitor_graph_next(graph, i, j)) < graph->count; j++) {
+            neighbours++;
+            joined += set_count_common(&graph->neighbours[i], &graph->neighbours[j]);
         }
         sum += monitor_share(joined, neighbours * (neighbours - (neighbours > 0)), 1).billionths;
     }

@@ -11,6 +11,7 @@ struct monitor_cluster_set;
 
 struct monitor_graph {
     struct text_list *paths; /* each way once, the origin first and our neighbour last */
+    uint32_t *origins;       /* of each path, in `ids`; MONITOR_CLUSTERS_MAX: not among them */
     size_t path_count;
     const struct span *ids; /* the own cluster first, then those of connections, then the others */
     uint32_t count;         /* <= MONITOR_CLUSTERS_MAX */
@@ -21,8 +22,8 @@ struct monitor_graph {
 MUST_CHECK bool monitor_graph_make(const struct monitor_clusters *clusters, struct text_list *paths,
     size_t path_count, struct arena *arena, struct monitor_graph *graph);
 
-/* Whether one cluster leads to the other; `a` and `b` are places in `ids`. */
-bool monitor_graph_joins(const struct monitor_graph *graph, uint32_t a, uint32_t b);
+/* The first neighbour of `a` from the place `from` on; graph->count: none. */
+uint32_t monitor_graph_next(const struct monitor_graph *graph, uint32_t a, uint32_t from);
 
 /* Edges from each cluster to the cluster `from`; MONITOR_FAR: there is no way. */
 #define MONITOR_FAR UINT32_MAX

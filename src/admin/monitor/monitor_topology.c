@@ -119,11 +119,12 @@ put_nodes(struct monitor_page *page, const char *key)
 
 /* ---- Edges ---- */
 
-/* Two clusters are joined, or we want to be joined to one that is not there. */
-static bool
-has_edge(const struct monitor_page *page, uint32_t a, uint32_t b)
+/* The next cluster after `b` that has an edge to `a`: they are joined, or ours wants to be. */
+static uint32_t
+next_edge(const struct monitor_page *page, uint32_t a, uint32_t b)
 {
-    return monitor_graph_joins(&page->graph, a, b) || (a == 0 && b < page->clusters.count);
+    return a == 0 && b + 1 < page->clusters.count ? b + 1
+                                                  : monitor_graph_next(&page->graph, a, b + 1);
 }
 
 static uint64_t
@@ -131,8 +132,8 @@ count_edges(const struct monitor_page *page)
 {
     uint64_t count = 0;
     for (uint32_t a = 0; a < page->graph.count; a++) {
-        for (uint32_t b = a + 1; b < page->graph.count; b++) {
-            count += has_edge(page, a, b);
+        for (uint32_t b = next_edge(page, a, a); b < page->graph.count; b = next_edge(page, a, b)) {
+            count++;
         }
     }
     return count;
@@ -158,10 +159,8 @@ put_edges(struct monitor_page *page)
 {
     monitor_begin_list(&page->json, "edges");
     for (uint32_t a = 0; a < page->graph.count; a++) {
-        for (uint32_t b = a + 1; b < page->graph.count; b++) {
-            if (has_edge(page, a, b)) {
-                put_edge(page, a, b);
-            }
+        for (uint32_t b = next_edge(page, a, a); b < page->graph.count; b = next_edge(page, a, b)) {
+            put_edge(page, a, b);
         }
     }
     json_end_array(&page->json);
@@ -236,9 +235,7 @@ count_ways(const struct monitor_page *page, uint32_t cluster)
     bool is_near = cluster < page->clusters.count;
     uint64_t ways = is_near ? page->clusters.list[cluster].connected_count : 0;
     for (size_t i = 0; i < graph->path_count; i++) {
-        const struct text_list *path = &graph->paths[i];
-        bool is_direct = is_near && path->count == 1;
-        ways += !is_direct && span_equal(path->items[0], graph->ids[cluster]);
+        ways += graph->origins[i] == cluster && !(is_near && graph->paths[i].count == 1);
     }
     return ways;
 }
@@ -271,12 +268,10 @@ efficiency(const struct monitor_graph *graph)
     uint64_t length = 0;
     monitor_graph_distances(graph, 0, distances);
     for (size_t i = 0; i < graph->path_count; i++) {
-        for (uint32_t j = 0; j < graph->count; j++) {
-            if (span_equal(graph->ids[j], graph->paths[i].items[0]) &&
-                distances[j] != MONITOR_FAR) {
-                shortest += distances[j];
-                length += graph->paths[i].count;
-            }
+        uint32_t origin = graph->origins[i];
+        if (origin < graph->count && distances[origin] != MONITOR_FAR) {
+            shortest += distances[origin];
+            length += graph->paths[i].count;
         }
     }
     return length == 0 ? monitor_count(100) : monitor_share(shortest, length, 100);

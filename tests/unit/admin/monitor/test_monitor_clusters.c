@@ -111,7 +111,7 @@ START_TEST(paths_show_what_joins_clusters_that_are_far_away)
     for (uint32_t i = 0; i < graph.count; i++) {
         uint32_t far = span_is(graph.ids[i], "sa") ? 3 : span_is(graph.ids[i], "ap") ? 2 : i > 0;
         ck_assert_uint_eq(distances[i], far);
-        ck_assert(monitor_graph_joins(&graph, 0, i) == (far == 1));
+        ck_assert((monitor_graph_next(&graph, 0, i) == i) == (far == 1));
     }
     ck_assert_int_eq(monitor_graph_clustering(&graph).billionths, 0);
 }
