@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Bridges drain, stop and restart between MPREG servers, real ones if REFERENCE is set: no call fails, and none runs twice."""
+import contextlib
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from servers import REFERENCE, ROUTE_SECONDS, Server, ServerFederations
+from world import NotYet, await_that
+
+RULES = """\
+export: {rules: [{id: jobs, match: {function: "job.{op}"}, set: {function: "OWN.{op}"}, action: accept}]}
+import: {rules: [{id: far, match: {function: "FAR.*"}, action: accept}]}
+"""
+
+
+class Pairs(ServerFederations):
+    def __init__(self, count, route_seconds=ROUTE_SECONDS, more=""):
+        self.count, self.route_seconds, self.more = count, route_seconds, more
+        super().__init__()
+
+    def _describe(self):
+        self.make_authority()
+        self.us, self.eu = (Server(self, name, name, ["job.same"], route_seconds=self.route_seconds) for name in ("us", "eu"))
+        self.pairs = [self.bridge_pair(number + 1, [self.us], [self.eu], RULES, self.more) for number in range(self.count)]
+
+    def await_whole(self):
+        for us_bridge, eu_bridge in self.pairs:
+            self.us.await_offers(us_bridge, "eu.same")
+            self.eu.await_offers(eu_bridge, "us.same")
+        for side in zip(*self.pairs):
+            for bridge in side:
+                bridge.await_connected(side)
+
+    def pair_in_use(self):
+        """The server of us has its route cached from now on."""
+        assert self.us.call("eu.same", None) is None
+        return next(pair for pair in self.pairs if pair[0].metric("mpreg_calls_total"))
+
+
+class ServersFailoverTest(unittest.TestCase):
+    def begin(self, *arguments):
+        self.world = Pairs(*arguments)
+        self.addCleanup(self.world.close)
+        return self.world.pair_in_use()
+
+    @contextlib.contextmanager
+    def calls_both_ways(self):
+        world, ending, answers = self.world, threading.Event(), ([], [])
+
+        def keep_calling(server, function, seen):
+            while not ending.wait(0.01):
+                seen.append(server.call(function, len(seen)))
+
+        def await_more():
+            goals = [len(seen) + 20 for seen in answers]
+            await_that("calls are answered", lambda: all(len(seen) >= goal for seen, goal in zip(answers, goals)), 45)
+        with ThreadPoolExecutor(2) as threads:
+            callers = threads.map(keep_calling, (world.us, world.eu), ("eu.same", "us.same"), answers)
+            try:
+                await_more()
+                yield
+                await_more()
+            finally:
+                ending.set()
+                list(callers)
+        for seen, server in zip(answers, (world.eu, world.us)):
+            self.assertEqual([(number, answer) for number, answer in enumerate(seen) if answer != number][:3], [])
+            self.assertEqual([number for _, (number,) in world.executed_calls(server) if number is not None], seen)
+
+    def test_the_twin_covers_for_a_killed_far_bridge(self):
+        near, far = self.begin(2)
+        far.kill()
+
+        def withdrawn():
+            if near.url in self.world.us.providers("eu.same"):
+                raise NotYet("it still offers the function")
+            return True
+        await_that("the near bridge has withdrawn", withdrawn)
+        self.assertEqual([self.world.us.call("eu.same", number) for number in range(20)], list(range(20)))
+
+    def test_a_link_drains_beside_its_twin(self):
+        near, _ = self.begin(2)
+        with self.calls_both_ways():
+            self.world.ctl_ok("--admin", near.admin_url, "--token-file", self.world.token_file, "link", "drain", "eu")
+            near.await_link("eu", "drained")
+
+    def test_one_of_two_bridges_stops(self):
+        route_seconds, leave_seconds = (ROUTE_SECONDS, 35) if REFERENCE else (1, 4)
+        near, _ = self.begin(2, route_seconds, f"leave_time: {leave_seconds}s\n")
+        with self.calls_both_ways():
+            near.popen.terminate()
+            self.assertEqual(near.popen.wait(leave_seconds + 30), 0)
+        for process in self.world.processes:
+            process.kill()
+
+    def test_the_only_bridge_restarts(self):
+        near, far = self.begin(1)
+        with self.calls_both_ways():
+            for bridge, link in ((near, "eu"), (far, "us")):
+                self.assertEqual(bridge.stop(), 0)
+                bridge.start().await_link(link)
