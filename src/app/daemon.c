@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "admin/admin.h"
+#include "app/daemon_service.h"
 #include "base/build_info.h"
 #include "host/loop/signals.h"
 #include "host/system/descriptors.h"
@@ -35,6 +36,10 @@ daemon_read_options(const struct command *command, int argc, char **argv,
         case DAEMON_OPTION_CHECK:
             options->check = true;
             break;
+        case DAEMON_OPTION_RELOAD:
+            signals_give_back();
+            *exit_code = daemon_service_reload(command->name, line.value);
+            return false;
         case DAEMON_OPTION_VERSION:
             (void)printf("%s %s (%s)\n", command->name, BUILD_INFO_VERSION, BUILD_INFO_COMPILER);
             return false;
@@ -129,6 +134,7 @@ daemon_init(struct daemon *daemon, const struct daemon_config *config)
                                      .put = put_line,
                                      .level = config->log->level,
                                      .format = config->log->format });
+    daemon->sink.for_journal = daemon_service_has_journal();
     mem_init(&daemon->mem, config->memory_max);
     (void)snprintf(daemon->instance_id, sizeof(daemon->instance_id), "%016" PRIx64 "%016" PRIx64,
         runtime_entropy(), runtime_entropy());
@@ -188,6 +194,7 @@ bool
 daemon_open_admin(struct daemon *daemon, const struct config_admin *admin, void *owner,
     void (*serve)(void *owner, const struct http_request *request, struct http_response *response))
 {
+    daemon->admin = owner;
     daemon_change_token(daemon, owner, admin);
     return open_http(daemon, &(struct http_config){ .address = admin->listen.host,
                                  .port = admin->listen.port,
@@ -226,6 +233,7 @@ daemon_notify(
     const struct runtime_notify_config config = {
         .notify = &daemon->notify, .owner = owner, .describe = describe
     };
+    reloader_observe(daemon->admin->reloader, daemon->admin->reloader, daemon_service_note_reload);
     bool done = runtime_notify(daemon->runtime, &config);
     if (!done) {
         daemon_complain(daemon->program, "no memory to tell the service manager");

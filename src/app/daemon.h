@@ -45,6 +45,7 @@ struct daemon {
     struct runtime *runtime;
     struct notify notify; /* the service manager, if one has started us */
     struct now started;
+    struct admin *admin;     /* from daemon_open_admin() on */
     struct ws_tls admin_tls; /* without files: plain HTTP */
     char instance_id[33];    /* hexadecimal, drawn for this start */
 };

@@ -3,7 +3,8 @@
 #include "app/daemon_commands.h"
 
 #define SIGNALS_AND_CODES                                                                          \
-    "TERM, INT\tstop; open calls get 5 s to end\n"                                                 \
+    "TERM\tleave the cluster in order, as for a restart; open calls get 5 s to end\n"              \
+    "INT\tstop for good, without leave_time\n"                                                     \
     "HUP\tread FILE again\n"                                                                       \
     "Exit codes: 0 stopped by a signal, 1 failed, 2 the configuration is wrong, 64 the command "   \
     "line is wrong."
@@ -12,6 +13,9 @@ static const struct command_option options[] = {
     { 'c', "config", "FILE", COMMAND_FILE, NULL, "configuration file; required" },
     { DAEMON_OPTION_CHECK, "check", NULL, COMMAND_TEXT, NULL,
         "check FILE, print the effective configuration and exit" },
+    { DAEMON_OPTION_RELOAD, "reload", "PID", COMMAND_TEXT, NULL,
+        "for systemd: make that process reload, and fail if it does not; both need the same "
+        "$RUNTIME_DIRECTORY" },
     { DAEMON_OPTION_VERSION, "version", NULL, COMMAND_TEXT, NULL, "print the version" },
     { 'h', "help", NULL, COMMAND_TEXT, NULL, "print this" },
     { .name = NULL },

@@ -9,6 +9,7 @@
 enum daemon_option {
     DAEMON_OPTION_CHECK = 256,
     DAEMON_OPTION_VERSION,
+    DAEMON_OPTION_RELOAD,
 };
 
 extern const struct command daemon_bridge_command;

@@ -103,10 +103,19 @@ static const struct yaml_key rule_keys[] = {
 };
 static const struct yaml_shape rule_shape = YAML_SHAPE(struct config_alert, rule_keys, "this rule");
 
+static const struct yaml_choice formats[] = {
+    { "webhook", CONFIG_WEBHOOK_PLAIN },
+    { "alertmanager", CONFIG_WEBHOOK_ALERTMANAGER },
+    { "slack", CONFIG_WEBHOOK_SLACK },
+    { NULL, 0 },
+};
+
 static const struct yaml_key webhook_keys[] = {
     YAML_TEXT(struct config_webhook, url, "url", .check = check_url, .free_text = true,
         .secret = true, .on_reload = YAML_LIVE),
     YAML_TEXT(struct config_webhook, ca_file, "ca_file", .on_reload = YAML_LIVE),
+    YAML_CHOICE(struct config_webhook, format, formats, "format", .fallback = "webhook",
+        .omit_absent = true, .on_reload = YAML_LIVE),
     YAML_DURATION(struct config_webhook, wait_ns, "wait", .fallback = "10s", .max = 600 * SEC_NS,
         .on_reload = YAML_LIVE),
 };

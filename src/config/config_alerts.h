@@ -37,10 +37,17 @@ struct config_alert {
     enum link_window window_value;
 };
 
+enum config_webhook_format {
+    CONFIG_WEBHOOK_PLAIN = 0,    /* what Alertmanager sends to its own webhooks */
+    CONFIG_WEBHOOK_ALERTMANAGER, /* what it takes at /api/v2/alerts */
+    CONFIG_WEBHOOK_SLACK,
+};
+
 struct config_webhook {
     const struct yaml_node *yaml;
     const char *url; /* NULL: nobody is told */
     const char *ca_file;
+    enum config_webhook_format format;
     uint64_t wait_ns;
 };
 

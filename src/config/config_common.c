@@ -287,9 +287,14 @@ check_listen(struct config_cluster *cluster, struct yaml_errors *errors)
     if (!config_is_numeric(listen->address.host)) {
         yaml_errors_add(errors, YAML_ERROR, place, "%s.listen: '%s' is not an IP address",
             yaml_path(node).text, listen->address.host);
-        yaml_errors_hint(errors,
-            "listen on an address, such as %s://0.0.0.0:%u, and give the name with advertise: %s",
-            listen->secure ? "wss" : "ws", (unsigned)listen->address.port, listen->text);
+        if (http_host_is_loopback(span_from_text(listen->address.host))) {
+            yaml_errors_hint(errors, "write %s://127.0.0.1:%u", listen->secure ? "wss" : "ws",
+                (unsigned)listen->address.port);
+        } else {
+            yaml_errors_hint(errors,
+                "listen on an IP address of this host, and give the name with advertise: %s",
+                listen->text);
+        }
     } else if (is_wildcard(listen->address.host) && yaml_find(node, "advertise") == NULL) {
         yaml_errors_add(errors, YAML_ERROR, place,
             "%s.listen: nobody can dial '%s', which would be this one's address in the cluster",

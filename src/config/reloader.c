@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "host/loop/log_sink.h"
+
 struct reloader {
     struct reloader_program program;
     struct beside beside;
@@ -23,8 +25,12 @@ struct reloader {
     void *next;
     struct yaml_errors errors;
     struct config_changes changes;
-    void *observer;
-    void (*ended)(void *observer);
+    struct {
+        void *owner;
+        void (*ended)(void *owner);
+    } observers[2];
+    size_t observer_count;
+    struct instant began_at;
     size_t restart_count;
     uint64_t counts[RELOADER_OUTCOMES];
 };
@@ -62,8 +68,9 @@ reloader_free(struct reloader *reloader)
 void
 reloader_observe(struct reloader *reloader, void *owner, void (*ended)(void *owner))
 {
-    reloader->observer = owner;
-    reloader->ended = ended;
+    CHECK(reloader->observer_count < COUNT_OF(reloader->observers));
+    reloader->observers[reloader->observer_count].owner = owner;
+    reloader->observers[reloader->observer_count++].ended = ended;
 }
 
 static void
@@ -142,8 +149,8 @@ end(struct reloader *reloader, enum reloader_outcome outcome)
         LOG_U64("changes", reloader->changes.count),
         LOG_U64("need_restart", count_restarts(&reloader->changes)),
         LOG_TEXT("reason", reloader->reason));
-    if (reloader->ended != NULL && !reloader->request.dry_run) {
-        reloader->ended(reloader->observer);
+    for (size_t i = 0; i < reloader->observer_count && !reloader->request.dry_run; i++) {
+        reloader->observers[i].ended(reloader->observers[i].owner);
     }
     announce(reloader, false);
     const char *again = reloader->again;
@@ -210,6 +217,7 @@ reloader_begin(struct reloader *reloader, const struct reloader_request *request
     yaml_errors_destroy(&reloader->errors);
     yaml_errors_init(&reloader->errors);
     config_changes_destroy(&reloader->changes);
+    reloader->began_at = log_sink_now().mono;
     reloader->state = RELOADER_LOADING;
     announce(reloader, true);
     if (!reloader->beside.run(reloader->beside.owner, reloader, load, loaded)) {
@@ -246,6 +254,12 @@ const char *
 reloader_author(const struct reloader *reloader)
 {
     return reloader->author;
+}
+
+struct instant
+reloader_began_at(const struct reloader *reloader)
+{
+    return reloader->began_at;
 }
 
 const char *

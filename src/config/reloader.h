@@ -13,6 +13,7 @@
 #ifndef CONFIG_RELOADER_H
 #define CONFIG_RELOADER_H
 
+#include "base/instant.h"
 #include "base/log.h"
 #include "config/beside.h"
 #include "config/config_diff.h"
@@ -65,7 +66,7 @@ MUST_CHECK struct reloader *reloader_create(
     const struct reloader_program *program, const struct beside *beside, struct log *log);
 void reloader_free(struct reloader *reloader);
 
-/* `ended` is called when a reload other than a dry run is over, while its outcome can be read. */
+/* `ended` is called when a reload other than a dry run is over, while its outcome can be read. At most two observers. */
 void reloader_observe(struct reloader *reloader, void *owner, void (*ended)(void *owner));
 
 /* false: one is under way. */
@@ -85,6 +86,7 @@ void reloader_prepared(struct reloader *reloader, const char *reason);
 enum reloader_state reloader_state(const struct reloader *reloader);
 enum reloader_outcome reloader_outcome(const struct reloader *reloader);
 const char *reloader_author(const struct reloader *reloader);
+struct instant reloader_began_at(const struct reloader *reloader);
 /* REFUSED; else empty. */
 const char *reloader_reason(const struct reloader *reloader);
 /* Of the last one that was loaded, also warnings. Not while LOADING. */

@@ -241,11 +241,19 @@ static const struct command cert_verbs[] = {
 
 /* ---- A first bridge ---- */
 
+static const struct command_option doctor_options[] = {
+    { 'U', "user", "NAME", COMMAND_TEXT, NULL,
+        "as root: check that this user can read the files (mpreg-bridge, for files under "
+        "/etc/mpreg)" },
+    END,
+};
+
 static const struct command_option init_options[] = {
     { CTL_OPTION_FEDERATION, "federation", "NAME", COMMAND_TEXT, NULL,
         "the local federation, such as us (prompted for)" },
     { CTL_OPTION_FAR, "far", "NAME", COMMAND_TEXT, NULL,
-        "the far federation, such as eu (prompted for)" },
+        "a first far federation, such as eu (prompted for); none: add partners with mpregctl "
+        "peer" },
     { CTL_OPTION_CONNECT, "connect", "HOST:PORT", COMMAND_TEXT, NULL,
         "address of the far bridge; without it, the far bridge connects to this one, on port "
         "9443" },
@@ -276,7 +284,8 @@ static const struct command verbs[] = {
             "Creates a folder with the files that a bridge needs: bridge.yaml, a reject-all policy "
             "with commented examples, a certificate, a token for changes, "
             "and the file for the operator of the far federation. Asks for the two federations, "
-            "unless options name them. Existing files are kept, unless --force is given.",
+            "unless options name them. Existing files are kept, unless --force is given. --force "
+            "keeps the authority, and a numbered copy of each file that it replaces.",
         .options = init_options,
         .run = ctl_init },
     { .name = "doctor",
@@ -290,6 +299,7 @@ static const struct command verbs[] = {
                 "Exit codes: 0 nothing is wrong, 2 only warnings, 1 something does not work.",
         .arguments = { { "FILE", COMMAND_FILE, NULL }, { "FUNCTION", COMMAND_FUNCTION, NULL },
             { "ARGUMENT", COMMAND_TEXT, NULL } },
+        .options = doctor_options,
         .run = ctl_doctor },
     { .name = "status",
         .usage = "",

@@ -108,6 +108,14 @@ class AdminHttpsTest(AdminCase):
             done = self.ctl("--admin-ca", self.world.path("ca.pem"), *verb)
             self.assertEqual(done.returncode, 0, done.stderr)
 
+    def test_a_renewed_certificate_is_served(self):
+        self.start(TLS % "")
+        before = ssl.get_server_certificate(("127.0.0.1", self.port))
+        for ending in (".pem", ".key"):
+            shutil.copy(self.world.path("client" + ending), self.world.path("web" + ending))
+        self.bridge.popen.send_signal(signal.SIGHUP)
+        await_that("another certificate", lambda: ssl.get_server_certificate(("127.0.0.1", self.port)) != before)
+
     def test_only_health_pages_do_without_a_client_certificate(self):
         self.start(f"{TOKENS}, {TLS % ', ca_file: ca.pem'}")
         self.assertEqual(self.status("GET", "/healthz", tls=self.context()), 200)
@@ -165,3 +173,33 @@ class AdminSecretTest(AdminCase):
                     self.assertNotIn(b"SECRET", answer.read())
         self.bridge.stop()
         self.assertNotIn("SECRET", self.bridge.text())
+
+
+class AdminServiceTest(AdminCase):
+    def test_the_reload_command_of_the_unit_reports_the_outcome(self):
+        environment = {**os.environ, "RUNTIME_DIRECTORY": self.world.folder}
+        self.configure(TOKENS)
+        self.bridge.start(env=environment).await_fact("bridge.ready")
+
+        def reload():
+            return subprocess.run([program("mpreg-bridge"), "--reload", str(self.bridge.popen.pid)], env=environment,
+                                  capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
+        self.assertEqual(reload().returncode, 0)
+        self.ctl("policy", "apply", "--confirm-within", "1h", self.world.write("b.yaml", POLICY % "b"))
+        refused = reload()
+        self.assertEqual(refused.returncode, 1)
+        self.assertRegex(refused.stderr, "reload refused: .*confirm")
+        self.ctl("policy", "confirm")
+        self.assertEqual(reload().returncode, 0)
+        self.configure("nonsense: 1")
+        self.assertIn("reload invalid", reload().stderr)
+
+    def test_only_the_journal_gets_priorities(self):
+        log = os.stat(self.world.write("us-1.log", ""))
+        self.bridge.start(env={**os.environ, "JOURNAL_STREAM": "1:1"}).await_fact("bridge.ready")
+        self.bridge.stop()
+        self.bridge.start(env={**os.environ, "JOURNAL_STREAM": f"{log.st_dev}:{log.st_ino}"})
+        await_that("an info line", lambda: re.search("(?m)^<6>.*bridge.ready", self.bridge.text()))
+        self.configure("allowed_hosts: a.example")
+        self.bridge.popen.send_signal(signal.SIGHUP)
+        await_that("a warning", lambda: re.search("(?m)^<4>.*config.needs_restart", self.bridge.text()))

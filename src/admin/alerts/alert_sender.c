@@ -2,23 +2,17 @@
 /* alert_sender.c - which alerts are news, and the message that tells of them. */
 #include "admin/alerts/alert_sender.h"
 
-#include <inttypes.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/hash.h"
-#include "config/value/value.h"
-#include "core/json/json_write.h"
+#include "admin/alerts/alert_format.h"
 
 /* More wait for the next message. */
-#define ALERTS_A_MESSAGE 500u
-#define MESSAGE_SIZE_MAX ((size_t)4 * 1024 * 1024)
-#define TIMEOUT_MS       10000u
-
-/* What Alertmanager writes for a time that has not come. */
-#define NO_TIME "0001-01-01T00:00:00Z"
+#define ALERTS_A_MESSAGE       500u
+#define ALERTS_A_SLACK_MESSAGE 50u
+#define MESSAGE_SIZE_MAX       ((size_t)4 * 1024 * 1024)
+#define TIMEOUT_MS             10000u
 
 struct alert_message {
     bool (*post)(const struct http_post *post, struct reason *reason);
@@ -29,6 +23,7 @@ struct alert_message {
     atomic_bool is_given_up;
     bool is_ended; /* on the loop: the thread has left it */
     bool is_sent;
+    uint64_t retry_after_s;
     struct reason reason;
 };
 
@@ -77,116 +72,25 @@ next_news(const struct alert_book *book, struct alert *alert)
 
 /* ---- The message ---- */
 
+/* Marks the alerts that it includes. */
 static void
-put(struct json_writer *json, const char *key, struct span text)
+write_body(const struct alert_sender *sender, struct wall now, struct buf *body)
 {
-    json_write_key(json, key);
-    json_write_string(json, text);
-}
-
-static void
-put_time(struct json_writer *json, const char *key, struct wall at)
-{
-    char text[sizeof(struct value_text) + 1];
-    (void)snprintf(text, sizeof(text), "%s", at.ns <= 0 ? NO_TIME : value_write_time(at).text);
-    put(json, key, span_from_text(text));
-}
-
-static void
-put_origin(const struct alert_sender *sender, struct json_writer *json)
-{
-    put(json, "bridge", sender->bridge);
-    put(json, "federation", sender->federation);
-}
-
-/* Of the labels, as Alertmanager has it: the same for the same rule and subject. */
-static void
-put_fingerprint(
-    const struct alert_sender *sender, const struct alert *alert, struct json_writer *json)
-{
-    static const struct hash_key key = { 0 };
-    char text[17];
-    uint64_t hash = hash_fold(&key, 0, sender->federation);
-    hash = hash_fold(&key, hash, sender->bridge);
-    hash = hash_fold(&key, hash, span_from_text(alert->rule));
-    hash = hash_fold(&key, hash, span_from_text(alert->subject));
-    (void)snprintf(text, sizeof(text), "%016" PRIx64, hash);
-    put(json, "fingerprint", span_from_text(text));
-}
-
-static void
-put_alert(const struct alert_sender *sender, const struct alert *alert, struct json_writer *json)
-{
-    json_begin_object(json);
-    put(json, "status", span_from_text(alert_state_name(alert->state)));
-    json_write_key(json, "labels");
-    json_begin_object(json);
-    put(json, "alertname", span_from_text(alert->rule));
-    put(json, "subject", span_from_text(alert->subject));
-    put(json, "condition", span_from_text(alert->condition));
-    put(json, "severity", span_from_text(alert->severity));
-    put_origin(sender, json);
-    json_end_object(json);
-    json_write_key(json, "annotations");
-    json_begin_object(json);
-    put(json, "summary", span_from_text(alert->message));
-    put(json, "alert_id", span_from_text(alert->id));
-    json_end_object(json);
-    put_time(json, "startsAt", alert->fired_at);
-    put_time(json, "endsAt", alert->resolved_at);
-    put(json, "generatorURL", SPAN(""));
-    put_fingerprint(sender, alert, json);
-    json_end_object(json);
-}
-
-/* Marks what it tells of. */
-static void
-write_alerts(const struct alert_sender *sender, struct json_writer *json, bool *any_fires)
-{
-    uint32_t count = 0;
+    const struct alert *alerts[ALERTS_A_MESSAGE];
+    struct alert_batch batch = { .sender = sender, .alerts = alerts, .now = now };
+    size_t count_max =
+        sender->target.format == CONFIG_WEBHOOK_SLACK ? ALERTS_A_SLACK_MESSAGE : ALERTS_A_MESSAGE;
     struct alert *alert = NULL;
-    json_write_key(json, "alerts");
-    json_begin_array(json);
-    while (count < ALERTS_A_MESSAGE && (alert = next_news(sender->book, alert)) != NULL) {
-        put_alert(sender, alert, json);
+    while (batch.count < count_max && (alert = next_news(sender->book, alert)) != NULL) {
         alert->message_state = alert->state;
-        *any_fires = *any_fires || alert->state == ALERT_FIRING;
-        count++;
+        alerts[batch.count++] = alert;
     }
-    json_end_array(json);
-}
-
-static void
-write_body(const struct alert_sender *sender, struct buf *body)
-{
-    bool any_fires = false;
-    struct json_writer json = json_write_into(body);
-    json_begin_object(&json);
-    put(&json, "version", SPAN("4"));
-    put(&json, "groupKey", sender->bridge);
-    put(&json, "receiver", SPAN("webhook"));
-    json_write_key(&json, "truncatedAlerts");
-    json_write_u64(&json, 0);
-    json_write_key(&json, "groupLabels");
-    json_begin_object(&json);
-    put_origin(sender, &json);
-    json_end_object(&json);
-    json_write_key(&json, "commonLabels");
-    json_begin_object(&json);
-    put_origin(sender, &json);
-    json_end_object(&json);
-    json_write_key(&json, "commonAnnotations");
-    json_begin_object(&json);
-    json_end_object(&json);
-    put(&json, "externalURL", SPAN(""));
-    write_alerts(sender, &json, &any_fires);
-    put(&json, "status", any_fires ? SPAN("firing") : SPAN("resolved"));
-    json_end_object(&json);
+    alert_format_write(&batch, body);
 }
 
 /* NULL: no memory. */
 static struct alert_message *
-make_message(const struct alert_sender *sender)
+make_message(const struct alert_sender *sender, struct wall now)
 {
     const struct alert_target *target = &sender->target;
     struct alert_message *message = calloc(1, sizeof(*message));
@@ -198,7 +102,7 @@ make_message(const struct alert_sender *sender)
     message->post = sender->post;
     message->url = strdup(target->url);
     message->ca_file = target->ca_file == NULL ? NULL : strdup(target->ca_file);
-    write_body(sender, &message->body);
+    write_body(sender, now, &message->body);
     if (message->url == NULL || message->body.overflowed ||
         (message->ca_file == NULL) != (target->ca_file == NULL)) {
         free_message(message);
@@ -219,6 +123,7 @@ work(void *self)
         .content_type = "application/json",
         .body = buf_span(&message->body),
         .timeout_ms = TIMEOUT_MS,
+        .retry_after_s = &message->retry_after_s,
         .is_given_up = &message->is_given_up,
     };
     message->is_sent = message->post(&post, &message->reason);
@@ -265,14 +170,18 @@ pause_ns(uint32_t failures)
 }
 
 static void
-fail(struct alert_sender *sender, const char *reason, struct now now)
+fail(struct alert_sender *sender, const char *reason, uint64_t retry_after_s, struct now now)
 {
-    sender->failures++;
+    uint64_t asked_ns =
+        SEC_NS *
+        (retry_after_s < ALERT_RETRY_AFTER_MAX_S ? retry_after_s : ALERT_RETRY_AFTER_MAX_S);
+    uint64_t wait_ns = pause_ns(++sender->failures);
+    wait_ns = asked_ns > wait_ns ? asked_ns : wait_ns;
     sender->failed_count++;
     reason_set(&sender->fault, "%s", reason);
-    sender->due = instant_after(now.mono, pause_ns(sender->failures));
+    sender->due = instant_after(now.mono, wait_ns);
     LOG_WARN(sender->log, "alert.not_sent", LOG_TEXT("reason", sender->fault.text),
-        LOG_MS("again_in_ms", pause_ns(sender->failures)));
+        LOG_MS("again_in_ms", wait_ns));
 }
 
 static void
@@ -288,7 +197,7 @@ conclude(struct alert_sender *sender, struct now now)
         sender->sent_at = now.wall;
         reason_set(&sender->fault, "%s", "");
     } else {
-        fail(sender, message->reason.text, now);
+        fail(sender, message->reason.text, message->retry_after_s, now);
     }
     free_message(message);
 }
@@ -296,11 +205,11 @@ conclude(struct alert_sender *sender, struct now now)
 static void
 begin(struct alert_sender *sender, struct now now)
 {
-    struct alert_message *message = make_message(sender);
+    struct alert_message *message = make_message(sender, now.wall);
     if (message == NULL || !sender->beside.run(sender->beside.owner, message, work, end)) {
         free_message(message);
         settle(sender->book, false);
-        fail(sender, "no memory for the message", now);
+        fail(sender, "no memory for the message", 0, now);
         return;
     }
     sender->message = message;
@@ -317,6 +226,17 @@ keep_quiet(struct alert_sender *sender)
     sender->due = (struct instant){ 0 };
 }
 
+/* Makes news of all that fires. It does not wait for more to group with. */
+static void
+repeat_firing(struct alert_sender *sender, struct now now)
+{
+    sender->repeat_at = instant_after(now.mono, ALERT_REPEAT_NS);
+    for (struct alert *alert = NULL; (alert = alert_next(&sender->book->now, alert)) != NULL;) {
+        sender->due = alert->is_sent && sender->failures == 0 ? now.mono : sender->due;
+        alert->is_sent = false;
+    }
+}
+
 void
 alert_sender_notice(struct alert_sender *sender, struct now now)
 {
@@ -329,6 +249,10 @@ alert_sender_notice(struct alert_sender *sender, struct now now)
     if (sender->target.url == NULL || sender->is_over) {
         keep_quiet(sender);
         return;
+    }
+    if (sender->target.format == CONFIG_WEBHOOK_ALERTMANAGER &&
+        instant_reached(sender->repeat_at, now.mono)) {
+        repeat_firing(sender, now);
     }
     if (next_news(sender->book, NULL) == NULL) {
         return;

@@ -2,8 +2,8 @@
 /*
  * alert_sender.h - tells a webhook of alerts: once when one fires, once when it is resolved.
  *
- * What happens within the waiting time goes out in one message, in the format of Prometheus' Alertmanager (webhook, version
- * 4). A message that does not arrive is sent again, after pauses that grow, with all that has happened meanwhile: so what
+ * What happens within the waiting time goes out in one message, in the target's format (alert_format.h).
+ * A message that does not arrive is sent again, after pauses that grow, with all that has happened meanwhile: so what
  * the server is told last is true. It may hear of an alert twice when its answer was lost.
  *
  * Messages are sent beside the loop, one at a time.
@@ -14,16 +14,24 @@
 #include "admin/alerts/alert_book.h"
 #include "base/reason.h"
 #include "config/beside.h"
+#include "config/config_alerts.h"
 #include "host/http/http_post.h"
 
 #define ALERT_RETRY_BASE_NS (UINT64_C(1) * SEC_NS)
 #define ALERT_RETRY_CAP_NS  (UINT64_C(300) * SEC_NS)
+
+/* A longer Retry-After is cut to this. */
+#define ALERT_RETRY_AFTER_MAX_S 3600u
+
+/* Alertmanager resolves an alert that is not repeated. */
+#define ALERT_REPEAT_NS (UINT64_C(60) * SEC_NS)
 
 /* Where to. Texts live until another target is given. */
 struct alert_target {
     const char *url;     /* NULL: nothing is sent */
     const char *ca_file; /* NULL: the system's authorities */
     uint64_t wait_ns;
+    enum config_webhook_format format;
 };
 
 struct alert_message;
@@ -39,6 +47,7 @@ struct alert_sender {
     struct alert_message *message; /* that is under way; or NULL */
     struct instant due;            /* .ns 0: there is nothing to send */
     uint32_t failures;             /* since the last message that arrived */
+    struct instant repeat_at;      /* Alertmanager is told again what fires */
     bool is_over;
     /* For reading. */
     uint64_t sent_count;

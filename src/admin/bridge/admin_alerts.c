@@ -3,15 +3,14 @@
 #include "admin/bridge/admin_alerts.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "admin/bridge/admin_bridge.h"
 
 #define PPM 1000000u
 
-/* Certificates change seldom, and reading them costs something. */
-#define ENDS_READ_NS (UINT64_C(60) * SEC_NS)
+/* How long an alert lasts after the last function was dropped. */
+#define DROPPED_ALERT_NS (UINT64_C(3600) * SEC_NS)
 
 /* One rule in one round. */
 struct round {
@@ -169,7 +168,7 @@ judge_links(const struct round *round,
     const struct bridge *bridge = round->admin->bridge;
     for (uint32_t i = 0; i < bridge_link_count(bridge); i++) {
         const struct bridge_link_stats link = bridge_link_stats(bridge, i);
-        if (bridge_link_is_there(bridge, i) && !link.disabled && !link.drained &&
+        if (bridge_link_is_there(bridge, i) && !link.disabled && !link.drained && !link.spare &&
             is_meant(round->rule, link.name)) {
             judge(round, &link);
         }
@@ -178,58 +177,70 @@ judge_links(const struct round *round,
 
 /* ---- Certificates ---- */
 
-static void
-note_end(void *owner, const struct tls_item *item)
-{
-    struct admin_alerts_end *ends = owner;
-    struct admin_alerts_end *end = &ends[item->kind];
-    if (item->end.ns < end->at.ns) {
-        end->at = item->end;
-        (void)snprintf(end->name, sizeof(end->name), "%s",
-            item->subject[0] == '\0' ? item->issuer : item->subject);
-    }
-}
+struct chain_round {
+    const struct round *round;
+    enum runtime_certificate_use use;
+};
 
 static void
-read_ends(struct admin_bridge *admin, struct now now)
+judge_expiry(void *owner, const struct tls_expiry *item)
 {
-    struct admin_alerts *alerts = &admin->alerts;
-    if (!instant_reached(alerts->ends_due, now.mono)) {
+    const struct chain_round *chains = owner;
+    const struct round *round = chains->round;
+    struct reason subject;
+    struct reason message;
+    if (item->end.ns == INT64_MAX ||
+        !tls_ends_soon(item->start, item->end, round->now.wall, round->rule->limit_value)) {
         return;
     }
-    alerts->ends_due = instant_after(now.mono, ENDS_READ_NS);
-    for (uint32_t use = 0; use < RUNTIME_CERTIFICATE_USE_COUNT; use++) {
-        for (uint32_t kind = 0; kind < COUNT_OF(alerts->ends[use]); kind++) {
-            alerts->ends[use][kind].at.ns = INT64_MAX;
-        }
-        if (admin->admin.runtime != NULL) {
-            runtime_list_certificates(admin->admin.runtime, (enum runtime_certificate_use)use,
-                note_end, alerts->ends[use]);
-        }
+    reason_set(&subject, "%s:%s", runtime_certificate_use_name(chains->use),
+        tls_item_kind_name(item->kind));
+    reason_set(&message, "%s expires at %s", item->name, value_write_time(item->end).text);
+    if (item->link != NULL) {
+        reason_add(&subject, ":%s%s", item->link, item->of_peer ? ":peer" : "");
+        reason_add(&message, " (%s side of link %s)", item->of_peer ? "far" : "this", item->link);
     }
+    tell(round, span_from_text(subject.text), item->end.ns - round->now.wall.ns,
+        (int64_t)round->rule->limit_value, &message);
 }
 
 static void
 judge_certificates(const struct round *round)
 {
-    const struct admin_alerts *alerts = &round->admin->alerts;
-    for (uint32_t use = 0; use < RUNTIME_CERTIFICATE_USE_COUNT; use++) {
-        for (uint32_t kind = 0; kind < COUNT_OF(alerts->ends[use]); kind++) {
-            const struct admin_alerts_end *end = &alerts->ends[use][kind];
-            struct reason subject;
-            struct reason message;
-            int64_t left_ns = end->at.ns - round->now.wall.ns;
-            if (end->at.ns == INT64_MAX || left_ns >= (int64_t)round->rule->limit_value) {
-                continue;
-            }
-            reason_set(&subject, "%s:%s",
-                runtime_certificate_use_name((enum runtime_certificate_use)use),
-                tls_item_kind_name((enum tls_item_kind)kind));
-            reason_set(&message, "%s expires at %s", end->name, value_write_time(end->at).text);
-            tell(round, span_from_text(subject.text), left_ns, (int64_t)round->rule->limit_value,
-                &message);
-        }
+    const struct runtime *runtime = round->admin->admin.runtime;
+    struct chain_round chains = { .round = round };
+    for (; runtime != NULL && chains.use < RUNTIME_CERTIFICATE_USE_COUNT; chains.use++) {
+        runtime_list_expiries(runtime, chains.use, judge_expiry, &chains);
     }
+}
+
+/* ---- Memory ---- */
+
+/* Built in, so that no set of rules misses it. */
+static void
+judge_memory(struct admin_bridge *admin, struct now now)
+{
+    struct admin_alerts *alerts = &admin->alerts;
+    struct reason message;
+    uint64_t dropped = bridge_stats(admin->bridge).functions_dropped;
+    if (dropped != alerts->functions_dropped) {
+        alerts->functions_dropped = dropped;
+        alerts->dropped_until = instant_after(now.mono, DROPPED_ALERT_NS);
+    }
+    if (instant_reached(alerts->dropped_until, now.mono)) {
+        return;
+    }
+    reason_set(
+        &message, "Functions dropped for lack of memory: %" PRIu64 "; raise memory_max", dropped);
+    const struct alert_fault fault = {
+        .rule = SPAN("functions-dropped"),
+        .subject = admin->name,
+        .condition = "memory",
+        .severity = "critical",
+        .value_billionths = (int64_t)(dropped * SEC_NS),
+        .message = message.text,
+    };
+    alert_book_tell(&alerts->book, &fault, now);
 }
 
 /* ---- Rounds ---- */
@@ -267,9 +278,11 @@ admin_alerts_notice(struct admin_bridge *admin, struct now now)
         return;
     }
     alerts->due = instant_after(now.mono, ADMIN_ALERTS_ROUND_NS);
-    read_ends(admin, now);
     for (size_t i = 0; alerts->config->enabled && i < alerts->config->rule_count; i++) {
         judge(&(struct round){ .admin = admin, .rule = &alerts->config->rules[i], .now = now });
+    }
+    if (alerts->config->enabled) {
+        judge_memory(admin, now);
     }
     alert_book_end_round(&alerts->book, now);
     alert_sender_notice(&alerts->sender, now);
@@ -283,6 +296,7 @@ admin_alerts_follow(struct admin_alerts *alerts, const struct config_alerts *con
     const struct alert_target target = {
         .url = config->webhook.url,
         .ca_file = config->webhook.ca_file,
+        .format = config->webhook.format,
         .wait_ns = config->webhook.wait_ns,
     };
     alerts->config = config;

@@ -11,25 +11,18 @@
 #include "admin/common/admin_metrics.h"
 #include "config/config_alerts.h"
 #include "host/loop/runtime_certificates.h"
-#include "host/tls/tls_list.h"
 
 struct admin_bridge;
 
 #define ADMIN_ALERTS_ROUND_NS (UINT64_C(1) * SEC_NS)
 
-/* Of one use and kind, what ends first. */
-struct admin_alerts_end {
-    struct wall at; /* .ns INT64_MAX: nothing does */
-    char name[TLS_ITEM_NAME_SIZE];
-};
-
 struct admin_alerts {
     struct alert_book book;
     struct alert_sender sender;
     const struct config_alerts *config;
-    struct instant due; /* of the next round */
-    struct admin_alerts_end ends[RUNTIME_CERTIFICATE_USE_COUNT][TLS_ITEM_REVOCATIONS + 1];
-    struct instant ends_due; /* they are read again then */
+    struct instant due;           /* of the next round */
+    uint64_t functions_dropped;   /* as of the last round */
+    struct instant dropped_until; /* their alert lasts so long */
 };
 
 /* `config` lives until admin_alerts_follow() is given another one; `admin` has its name and federation. */

@@ -73,6 +73,9 @@ enum {
     COLUMN_REJECTED,
     COLUMN_STALE,
     COLUMN_REJECTS,
+    COLUMN_CALL_TIME,
+    COLUMN_SENT,
+    COLUMN_RECEIVED,
     COLUMN_PRUNES,
     COLUMN_COUNT = COLUMN_PRUNES + PRUNE_REASON_COUNT,
 };
@@ -97,6 +100,9 @@ static const struct history_column link_list[] = {
     [COLUMN_REJECTED] = { "rejected", HISTORY_LAST },
     [COLUMN_STALE] = { "stale", HISTORY_MOST },
     [COLUMN_REJECTS] = { "rejects", HISTORY_GROWTH },
+    [COLUMN_CALL_TIME] = { "call_ms", HISTORY_GROWTH },
+    [COLUMN_SENT] = { "sent_kib", HISTORY_GROWTH },
+    [COLUMN_RECEIVED] = { "received_kib", HISTORY_GROWTH },
     [COLUMN_PRUNES] = ADMIN_HISTORY_PRUNES,
 };
 static const struct admin_columns link_columns = { link_list, COUNT_OF(link_list) };
@@ -135,6 +141,9 @@ note_link(struct admin_bridge *admin, uint32_t index, struct instant now)
         [COLUMN_REJECTED] = link.import_rejected,
         [COLUMN_STALE] = link.stale,
         [COLUMN_REJECTS] = sum(link.rejects, PRUNE_REASON_COUNT),
+        [COLUMN_CALL_TIME] = (link.to_link.sum_ns + link.from_link.sum_ns) / MS_NS,
+        [COLUMN_SENT] = link.session->traffic.bytes_sent / 1024,
+        [COLUMN_RECEIVED] = link.session->traffic.bytes_received / 1024,
     };
     memcpy(&values[COLUMN_PRUNES], link.prunes, PRUNE_REASON_COUNT * sizeof(*values));
     const struct admin_note note = {

@@ -8,15 +8,6 @@
 #include "admin/common/admin_reload.h"
 #include "config/policy_store.h"
 
-static void
-add_expiry(struct admin_metrics *metrics, const char *which, struct wall expiry, struct now now)
-{
-    if (expiry.ns != INT64_MAX) {
-        admin_metrics_seconds(
-            metrics, ADMIN_LABELS({ "which", span_from_text(which) }), expiry.ns - now.wall.ns);
-    }
-}
-
 /* The metrics that do not grow with the number of links. */
 static void
 add_bridge(struct admin_metrics *metrics, const struct admin_bridge *admin, struct now now)
@@ -50,13 +41,8 @@ add_bridge(struct admin_metrics *metrics, const struct admin_bridge *admin, stru
                 policy_store_counts(admin->policies)[i]);
         }
     }
-    if (admin->tls != NULL) {
-        admin_metrics_family(metrics, "mpreg_certificate_expiry_seconds", "gauge",
-            "Time until expiry; negative when expired.");
-        add_expiry(metrics, "certificate", tls_context_certificate_expiry(admin->tls), now);
-        add_expiry(metrics, "authority", tls_context_authority_expiry(admin->tls), now);
-        add_expiry(metrics, "crl", tls_context_crl_expiry(admin->tls), now);
-    }
+    admin_metrics_one(metrics, "mpreg_functions_dropped_total", "counter",
+        "Functions dropped for lack of memory; raise memory_max.", stats.functions_dropped);
     if (admin->alerts.config != NULL) {
         admin_alerts_add_metrics(metrics, &admin->alerts);
     }
@@ -64,6 +50,7 @@ add_bridge(struct admin_metrics *metrics, const struct admin_bridge *admin, stru
 
 struct scrape {
     struct admin_stream stream;
+    uint32_t expiry; /* the next admin_expiry_metric */
     size_t row;
     uint32_t link;
 };
@@ -76,6 +63,10 @@ step(void *state)
     const struct admin_bridge *admin = scrape->stream.admin;
     const struct admin_link_stat *stat = &admin_link_stats[scrape->row];
     struct admin_metrics metrics = { .out = scrape->stream.json.buf, .family = stat->metric };
+    if (scrape->expiry <= ADMIN_EXPIRY_LIFETIME) {
+        admin_metrics_expiry(&metrics, &admin->admin, scrape->expiry++, scrape->stream.now.wall);
+        return true;
+    }
     if (scrape->link == 0 && stat->help != NULL) {
         admin_metrics_family(&metrics, stat->metric, admin_link_stat_kind(stat), stat->help);
     }

@@ -77,4 +77,12 @@ void admin_metrics_clocks(
     struct admin_metrics *metrics, const struct member *member, struct now now);
 void admin_metrics_memory(struct admin_metrics *metrics, size_t used, size_t peak);
 
+enum admin_expiry_metric {
+    ADMIN_EXPIRY_FIRST = 0, /* over all links, what ends first of each kind */
+    ADMIN_EXPIRY_LEFT,
+    ADMIN_EXPIRY_LIFETIME,
+};
+void admin_metrics_expiry(struct admin_metrics *metrics, const struct admin *admin,
+    enum admin_expiry_metric metric, struct wall now);
+
 #endif

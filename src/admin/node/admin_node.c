@@ -156,6 +156,8 @@ admin_node_serve_metrics(void *self, const struct admin_call *call)
         &metrics, "mpreg_ready", "gauge", "1 when /readyz answers 200.", node_ready(admin->node));
     admin_metrics_member(&metrics, &stats.member);
     admin_metrics_clocks(&metrics, node_member(admin->node), call->now);
+    admin_metrics_expiry(&metrics, &admin->admin, ADMIN_EXPIRY_LEFT, call->now.wall);
+    admin_metrics_expiry(&metrics, &admin->admin, ADMIN_EXPIRY_LIFETIME, call->now.wall);
     add_functions(&metrics, &stats);
     add_topics(&metrics, &stats.topics);
     add_discovery(&metrics, &stats.discovery);

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/redact.h"
 #include "config/value/suggest.h"
@@ -121,6 +122,28 @@ usual_unit(enum value_kind kind)
                                    : "/s";
 }
 
+/* Whether `written` can only mean `unit`. A merely similar unit would change the quantity. */
+static bool
+means_unit(const char *written, const char *unit)
+{
+    static const char *const words[][2] = { { "msec", "ms" }, { "sec", "s" }, { "second", "s" },
+        { "min", "m" }, { "minute", "m" }, { "hr", "h" }, { "hour", "h" }, { "day", "d" },
+        { "byte", "B" } };
+    size_t slash = written[0] == '/' && unit[0] == '/';
+    for (size_t i = 0; i < COUNT_OF(words); i++) {
+        size_t size = strlen(words[i][0]);
+        if (strcmp(&unit[slash], words[i][1]) == 0 &&
+            strncasecmp(&written[slash], words[i][0], size) == 0 &&
+            (written[slash + size] == '\0' || strcasecmp(&written[slash + size], "s") == 0)) {
+            return true;
+        }
+    }
+    /* "Mb" may be megabits, and "M" months. */
+    bool is_ambiguous =
+        strcmp(written, "M") == 0 || (strspn(written, "KMG") == 1 && strcmp(&written[1], "b") == 0);
+    return !is_ambiguous && strcasecmp(written, unit) == 0;
+}
+
 /* Proposes the text's own number: with a unit near to what was written, or with the usual one. */
 static void
 explain_unit(enum value_kind kind, const char *text, struct value_words *words)
@@ -128,15 +151,15 @@ explain_unit(enum value_kind kind, const char *text, struct value_words *words)
     size_t number_size = strspn(text, "0123456789.");
     const char *name = text + number_size + strspn(text + number_size, " ");
     struct value_units units = value_units_of(kind);
-    struct suggest suggest;
-    suggest_init(&suggest, name);
+    const char *meant = NULL;
     for (size_t i = 0; i < units.count; i++) {
-        suggest_offer(&suggest, units.list[i].name);
+        meant = means_unit(name, units.list[i].name) ? units.list[i].name : meant;
     }
-    if (number_size <= VALUE_QUOTED_SIZE_MAX && suggest.best != NULL) {
-        add_hint(words, "did you mean '%.*s%s'?", (int)number_size, text, suggest.best);
+    if (number_size <= VALUE_QUOTED_SIZE_MAX && meant != NULL) {
+        add_hint(words, "did you mean '%.*s%s'?", (int)number_size, text, meant);
     } else if (number_size <= VALUE_QUOTED_SIZE_MAX && name[0] == '\0') {
-        add_hint(words, "add a unit, such as %s%s", text, usual_unit(kind));
+        add_hint(
+            words, "add a unit, such as %s%s", text, kind == VALUE_SIZE ? "B" : usual_unit(kind));
     }
     add_units(kind, words);
 }

@@ -168,7 +168,8 @@ on_refused(struct client *client, struct span why)
     if (client->reason->text[0] != '\0') {
         return;
     }
-    bool vague = why.size == 0 || span_starts_with(why, SPAN("Unable to connect")) ||
+    bool vague = why.size == 0 || span_starts_with(why, SPAN("conn fail")) ||
+                 span_starts_with(why, SPAN("Unable to connect")) ||
                  span_starts_with(why, SPAN("closed before established")) ||
                  span_starts_with(why, SPAN("Closed before conn"));
     struct reason_escaped text = reason_escape(why);

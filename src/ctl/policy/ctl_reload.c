@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_reload.c - `mpregctl reload`: a node or bridge reads its whole configuration again. */
+#include "ctl/policy/ctl_reload.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -30,6 +32,13 @@ await_end(const struct ctl *ctl)
         answer = ctl_get(ctl, "/v1/reload", NULL);
     }
     return answer;
+}
+
+json_t *
+ctl_reload_run(const struct ctl *ctl)
+{
+    json_t *body = json_pack("{s:s}", "author", ctl->program);
+    return ctl_policy_change_send(ctl, "/v1/reload", body) ? await_end(ctl) : NULL;
 }
 
 /* ---- Telling ---- */
@@ -64,6 +73,27 @@ end_of(const json_t *answer, const json_t *differences)
     return end;
 }
 
+static const json_t *
+warnings_of(const json_t *answer)
+{
+    return json_object_get(json_object_get(answer, "faults"), "warnings");
+}
+
+static void
+print_warnings(const json_t *answer)
+{
+    size_t index = 0;
+    const json_t *warning = NULL;
+    json_array_foreach(warnings_of(answer), index, warning)
+    {
+        const char *hint = ctl_text(warning, "hint");
+        (void)fprintf(stderr,
+            "%s:%" JSON_INTEGER_FORMAT ":%" JSON_INTEGER_FORMAT ": warning: %s%s%s\n",
+            ctl_text(warning, "file"), ctl_integer(warning, "line"), ctl_integer(warning, "column"),
+            ctl_text(warning, "message"), hint[0] == '\0' ? "" : "; ", hint);
+    }
+}
+
 static void
 describe(const struct end *end, char *text, size_t size)
 {
@@ -78,6 +108,8 @@ describe(const struct end *end, char *text, size_t size)
     } else if (end->restart_count > 0) {
         (void)snprintf(text, size, "reloaded; %zu key%s need%s a restart", end->restart_count,
             end->restart_count == 1 ? "" : "s", end->restart_count == 1 ? "s" : "");
+    } else if (json_array_size(warnings_of(end->answer)) > 0) {
+        (void)snprintf(text, size, "reloaded, with warnings");
     } else {
         (void)snprintf(text, size, "reloaded; everything is in use");
     }
@@ -136,6 +168,7 @@ tell(const struct ctl *ctl, const json_t *answer, const json_t *differences)
     if (!end.good) {
         return ctl_fail(ctl, "%s", text);
     }
+    print_warnings(answer);
     print_changes(json_object_get(answer, "changes"));
     if (differences != NULL && ctl_policy_differences_any(differences)) {
         ctl_policy_differences_print(differences, stdout);

@@ -58,6 +58,11 @@ print_state(const struct question *question, const json_t *explanation)
     (void)printf(", %s over link %s: %s%s%s%s\n", question->direction, question->link, state,
         reason[0] == '\0' ? "" : ": ", reason,
         accepted && !passes(state) ? ", although policy accepts it" : "");
+    if (accepted && ctl_text(explanation, "state_text")[0] != '\0') {
+        (void)fputs("  ", stdout);
+        ctl_print_text(ctl_text(explanation, "state_text"));
+        (void)putchar('\n');
+    }
 }
 
 /* "  choice       first of 2 by hops" */

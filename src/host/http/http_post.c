@@ -96,6 +96,11 @@ http_post(const struct http_post *post, struct reason *reason)
     } else {
         set_options(curl, post, headers);
         done = judge(curl, curl_easy_perform(curl), reason);
+        curl_off_t seconds = 0;
+        (void)curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &seconds);
+        if (post->retry_after_s != NULL) {
+            *post->retry_after_s = seconds < 0 ? 0 : (uint64_t)seconds;
+        }
     }
     curl_easy_cleanup(curl);
     curl_slist_free_all(headers);

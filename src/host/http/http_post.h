@@ -18,6 +18,7 @@ struct http_post {
     const char *content_type; /* of the body */
     struct span body;
     uint64_t timeout_ms;
+    uint64_t *retry_after_s;        /* gets the Retry-After of the answer, else 0; or NULL */
     const atomic_bool *is_given_up; /* once it is true, the request ends within a second */
 };
 

@@ -172,6 +172,13 @@ write_line(struct log_sink *sink, const struct log_sink_line *line)
     struct buf composed;
     mem_init(&mem, LINE_SIZE_MAX * 2);
     buf_init(&composed, &mem, LINE_SIZE_MAX);
+    if (sink->for_journal) {
+        static const char *const priorities[] = { [LOG_LEVEL_ERROR] = "<3>",
+            [LOG_LEVEL_WARN] = "<4>",
+            [LOG_LEVEL_INFO] = "<6>",
+            [LOG_LEVEL_DEBUG] = "<7>" };
+        buf_add_text(&composed, priorities[line->level]);
+    }
     log_sink_compose(&composed, sink->format, line);
     if (composed.overflowed) {
         /* No memory: the name alone says more than nothing. */

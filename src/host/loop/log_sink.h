@@ -48,6 +48,7 @@ struct log_sink {
     struct now (*clock)(void *owner);
     struct log_sink_name names[LOG_SINK_NAMES_MAX];
     uint32_t name_count;
+    bool for_journal;    /* lines begin with their syslog priority, as in "<4>" */
     bool has_suppressed; /* some name has */
 };
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_alerts.c - each condition finds what is wrong with a bridge, and whoever asks or waits is told. */
+#include "bridge/bridge_state.h"
 #include "tests/support/admin_world.h"
 
 static struct log quiet = { .level = LOG_LEVEL_ERROR };
@@ -221,6 +222,24 @@ START_TEST(somebody_who_cares_says_so_on_the_monitoring_pages)
 }
 END_TEST
 
+START_TEST(dropped_functions_alert_whatever_the_rules)
+{
+    begin(CONDITION_DIVERGENCE, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    struct mem *mem = &admin_us.bridge->mem;
+    size_t cap = mem->cap;
+    mem->cap = mem->used;
+    rig_peer_offer(rig, eu_node, (struct rib_facts){ .name = "eu.more", .tags = LIST(T("new")) });
+    rig_pass(rig, SEC_NS);
+    mem->cap = cap;
+    judge();
+    expect_state("firing", "dropped for lack of memory");
+    char *text = metrics_text();
+    ck_assert(has_line(text, "mpreg_functions_dropped_total 1"));
+    free(text);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -233,6 +252,7 @@ main(void)
     tcase_add_test(tests, a_certificate_is_told_of_before_it_ends);
     tcase_add_test(tests, links_that_no_rule_means_or_that_are_taken_away_are_not_missed);
     tcase_add_test(tests, somebody_who_cares_says_so_on_the_monitoring_pages);
+    tcase_add_test(tcase, dropped_functions_alert_whatever_the_rules);
     suite_add_tcase(suite, tests);
 
     SRunner *runner = srunner_create(suite);

@@ -187,10 +187,15 @@ static const char other_bridge[] =
     "tls: {cert_file: b.pem, key_file: b.pem, ca_file: b.pem, crl_file: b.pem,\n"
     "      identity: 'spiffe://prod/{federation}/*'}\n"
     "link_listen: 127.0.0.1:9444\n"
+    "proxy_protocol_from: 10.0.0.0/8\nleave_time: 1s\nrestart_grace: 1s\n"
+    "state_dir: s\nstate_max: 1GiB\naccess_log: {file: f, sample: 2, errors_only: true}\n"
     "link_handshakes: {rate: 20/m, burst: 3}\n"
     "links:\n"
     "  - {name: me, federation: me, connect: 'me.example:1'}\n"
     "  - {name: eu, federation: europe, bridge: eu-1, connect: 'eu.example:2', accept: true,\n"
+    "     ca_file: b.pem, crl_file: b.pem, cert_file: b.pem, key_file: b.pem,\n"
+    "     identity: eu.example, server_name: eu.example, proxy: 'http://proxy.example:1',\n"
+    "     bandwidth: 10Mbit/s, compression: off, congestion_control: cubic,\n"
     "     frame_max: 4MiB, probes: [{function: p, args: [1], every: 5s, timeout: 1s, fail_after: "
     "1,\n"
     "     ok_after: 1}]}\n"
@@ -203,7 +208,8 @@ static const char other_bridge[] =
     "breaker: {failures: 0, open_time: 1s}\n"
     "hold_down: 1s\nadvertisement_interval: 1s\npolicies: b.yaml\nwatch_policies: true\n"
     "watch_files: true\n"
-    "alerts: {enabled: false, webhook: {url: 'http://b.example/', ca_file: b.pem, wait: 1s},\n"
+    "alerts: {enabled: false, webhook: {url: 'http://b.example/', format: slack, ca_file: b.pem, "
+    "wait: 1s},\n"
     "         rules: [{name: a, when: divergence}, {name: b, when: prunes, limit: 2, window: 1h,\n"
     "                 reasons: damped, links: eu, for: 1s, severity: info}]}\n"
     "monitoring: {listen: '127.0.0.1:9190'}\n"
@@ -261,7 +267,7 @@ static const char other_node[] =
     "     spec: {doc: d, parameters: [{name: a, kind: positional_only, type: int, default: 1, doc: "
     "d},\n"
     "            {name: b, default: 2}], returns: {type: float, doc: d}, check_types: false}}\n"
-    "workers: [{exec: more}]\n"
+    "workers: [{exec: more}]\nleave_time: 1s\n"
     "monitoring: {listen: '127.0.0.1:9190'}\n"
     "admin: {listen: '127.0.0.1:9181', token_file: b.token, allowed_hosts: b.example,\n"
     "  require_token: true, tls: {cert_file: b.pem, key_file: b.pem, ca_file: b.pem},\n"
@@ -315,7 +321,9 @@ START_TEST(a_change_has_its_old_and_its_new_value)
     diff_bridges(before, after);
     ck_assert_uint_eq(changes.count, 3);
     expect_change(0, "links[ap]",
-        "{name: ap, federation: ap, connect: [ap:1], accept: false, frame_max: 16MiB}", NULL);
+        "{name: ap, federation: ap, connect: [ap:1], compression: auto, congestion_control: bbr, "
+        "frame_max: 16MiB}",
+        NULL);
     expect_change(1, "links[eu].frame_max", "16MiB", "2MiB");
     expect_change(2, "hold_down", "0s", "1m");
     config_bridge_free(before);

@@ -17,6 +17,7 @@ static struct now now;
 static json_t *heard;
 static uint32_t heard_count;
 static bool refuses;
+static uint64_t retry_after_s;
 
 /* The thread: what it was given, until the test lets it end. */
 static struct {
@@ -45,6 +46,7 @@ answer(const struct http_post *post, struct reason *reason)
     heard = json_loadb((const char *)post->body.data, post->body.size, 0, NULL);
     ck_assert_ptr_nonnull(heard);
     heard_count++;
+    *post->retry_after_s = retry_after_s;
     reason_set(reason, "%s", "it refuses");
     return !refuses && !atomic_load(post->is_given_up);
 }
@@ -77,6 +79,7 @@ tear_down(void)
     json_decref(heard);
     heard = NULL;
     heard_count = 0;
+    retry_after_s = 0;
     refuses = false;
     beside.self = NULL;
 }
@@ -242,6 +245,60 @@ START_TEST(the_end_of_the_program_gives_up_what_is_under_way)
 }
 END_TEST
 
+/* Returns the seconds until the next message. */
+static uint32_t
+await_message(const char *link, const char *other)
+{
+    uint32_t seconds = 0;
+    for (uint32_t before = heard_count; heard_count == before; seconds++) {
+        ck_assert_uint_lt(seconds, 4000);
+        judge(link, other);
+        let_it_end();
+    }
+    return seconds;
+}
+
+START_TEST(the_group_fires_while_one_alert_does)
+{
+    (void)await_message("eu", "ap");
+    (void)await_message("eu", NULL);
+    ck_assert_str_eq(text_of("status", 0, NULL), "resolved");
+    ck_assert_str_eq(json_string_value(json_object_get(heard, "status")), "firing");
+}
+END_TEST
+
+START_TEST(retry_after_is_obeyed_up_to_an_hour)
+{
+    refuses = true;
+    retry_after_s = 120;
+    (void)await_message("eu", NULL);
+    retry_after_s = UINT64_MAX;
+    ck_assert_uint_eq(await_message("eu", "ap"), 121);
+    ck_assert_uint_eq(await_message("eu", "ap"), 3601);
+}
+END_TEST
+
+START_TEST(alertmanager_is_told_again_each_minute)
+{
+    sender.target.format = CONFIG_WEBHOOK_ALERTMANAGER;
+    (void)await_message("eu", NULL);
+    (void)await_message("eu", NULL);
+    ck_assert_uint_eq(await_message("eu", NULL), 60);
+    ck_assert_uint_eq(json_array_size(heard), 1);
+}
+END_TEST
+
+START_TEST(slack_gets_escaped_text)
+{
+    sender.target.format = CONFIG_WEBHOOK_SLACK;
+    sender.bridge = SPAN("<!channel> & \"x\"");
+    (void)await_message("eu", NULL);
+    const char *text = json_string_value(json_object_get(heard, "text"));
+    ck_assert_ptr_eq(strstr(text, "*Firing* "), text);
+    ck_assert_ptr_nonnull(strstr(text, " on &lt;!channel&gt; &amp; \"x\" ("));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -255,6 +312,10 @@ main(void)
     tcase_add_test(tcase, who_is_named_later_hears_of_what_fires_alone);
     tcase_add_test(tcase, another_target_does_not_wait_for_the_pauses_of_the_last);
     tcase_add_test(tcase, the_end_of_the_program_gives_up_what_is_under_way);
+    tcase_add_test(tcase, the_group_fires_while_one_alert_does);
+    tcase_add_test(tcase, retry_after_is_obeyed_up_to_an_hour);
+    tcase_add_test(tcase, alertmanager_is_told_again_each_minute);
+    tcase_add_test(tcase, slack_gets_escaped_text);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* alert_format.c - Alertmanager's webhook (version 4), its API (v2), and Slack's incoming webhook. */
+#include "admin/alerts/alert_format.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/hash.h"
+#include "config/value/value.h"
+#include "core/json/json_write.h"
+
+/* What Alertmanager writes for a time that has not come. */
+#define NO_TIME "0001-01-01T00:00:00Z"
+
+/* As with Prometheus, an alert survives three lost repetitions. */
+#define VALID_NS (4 * ALERT_REPEAT_NS)
+
+static void
+put(struct json_writer *json, const char *key, struct span text)
+{
+    json_write_key(json, key);
+    json_write_string(json, text);
+}
+
+static void
+put_time(struct json_writer *json, const char *key, struct wall at)
+{
+    char text[sizeof(struct value_text) + 1];
+    (void)snprintf(text, sizeof(text), "%s", at.ns <= 0 ? NO_TIME : value_write_time(at).text);
+    put(json, key, span_from_text(text));
+}
+
+static void
+put_origin(const struct alert_sender *sender, struct json_writer *json)
+{
+    put(json, "bridge", sender->bridge);
+    put(json, "federation", sender->federation);
+}
+
+/* Of the labels, as Alertmanager has it: the same for the same rule and subject. */
+static void
+put_fingerprint(
+    const struct alert_sender *sender, const struct alert *alert, struct json_writer *json)
+{
+    static const struct hash_key key = { 0 };
+    char text[17];
+    uint64_t hash = hash_fold(&key, 0, sender->federation);
+    hash = hash_fold(&key, hash, sender->bridge);
+    hash = hash_fold(&key, hash, span_from_text(alert->rule));
+    hash = hash_fold(&key, hash, span_from_text(alert->subject));
+    (void)snprintf(text, sizeof(text), "%016" PRIx64, hash);
+    put(json, "fingerprint", span_from_text(text));
+}
+
+static void
+put_alert(const struct alert_batch *batch, const struct alert *alert, struct json_writer *json)
+{
+    const struct alert_sender *sender = batch->sender;
+    json_begin_object(json);
+    json_write_key(json, "labels");
+    json_begin_object(json);
+    put(json, "alertname", span_from_text(alert->rule));
+    put(json, "subject", span_from_text(alert->subject));
+    put(json, "condition", span_from_text(alert->condition));
+    put(json, "severity", span_from_text(alert->severity));
+    put_origin(sender, json);
+    json_end_object(json);
+    json_write_key(json, "annotations");
+    json_begin_object(json);
+    put(json, "summary", span_from_text(alert->message));
+    put(json, "alert_id", span_from_text(alert->id));
+    json_end_object(json);
+    put_time(json, "startsAt", alert->fired_at);
+    if (sender->target.format == CONFIG_WEBHOOK_ALERTMANAGER) {
+        put_time(json, "endsAt",
+            alert->state == ALERT_FIRING ? wall_after(batch->now, VALID_NS) : alert->resolved_at);
+    } else {
+        put_time(json, "endsAt", alert->resolved_at);
+        put(json, "status", span_from_text(alert_state_name(alert->state)));
+        put(json, "generatorURL", SPAN(""));
+        put_fingerprint(sender, alert, json);
+    }
+    json_end_object(json);
+}
+
+static void
+write_alerts(const struct alert_batch *batch, struct json_writer *json)
+{
+    json_begin_array(json);
+    for (size_t i = 0; i < batch->count; i++) {
+        put_alert(batch, batch->alerts[i], json);
+    }
+    json_end_array(json);
+}
+
+/* The group is the whole bridge, so alerts of earlier messages count too. */
+static bool
+group_fires(const struct alert_book *book)
+{
+    const struct alert *alert = alert_next(&book->now, NULL);
+    while (alert != NULL && alert->state != ALERT_FIRING) {
+        alert = alert_next(&book->now, alert);
+    }
+    return alert != NULL;
+}
+
+static void
+write_webhook(const struct alert_batch *batch, struct buf *body)
+{
+    const struct alert_sender *sender = batch->sender;
+    struct json_writer json = json_write_into(body);
+    json_begin_object(&json);
+    put(&json, "version", SPAN("4"));
+    put(&json, "groupKey", sender->bridge);
+    put(&json, "receiver", SPAN("webhook"));
+    json_write_key(&json, "truncatedAlerts");
+    json_write_u64(&json, 0);
+    json_write_key(&json, "groupLabels");
+    json_begin_object(&json);
+    put_origin(sender, &json);
+    json_end_object(&json);
+    json_write_key(&json, "commonLabels");
+    json_begin_object(&json);
+    put_origin(sender, &json);
+    json_end_object(&json);
+    json_write_key(&json, "commonAnnotations");
+    json_begin_object(&json);
+    json_end_object(&json);
+    put(&json, "externalURL", SPAN(""));
+    json_write_key(&json, "alerts");
+    write_alerts(batch, &json);
+    put(&json, "status", group_fires(sender->book) ? SPAN("firing") : SPAN("resolved"));
+    json_end_object(&json);
+}
+
+/* Peers choose parts of a message. Unescaped, "<!channel>" would notify everybody. */
+static void
+add_slack_text(struct buf *body, const char *text)
+{
+    while (*text != '\0') {
+        size_t size = strcspn(text, "&<>");
+        json_add_escaped(body, span_from(text, size));
+        text += size;
+        if (*text != '\0') {
+            buf_add_text(body, *text == '&' ? "&amp;" : *text == '<' ? "&lt;" : "&gt;");
+            text++;
+        }
+    }
+}
+
+static void
+write_slack(const struct alert_batch *batch, struct buf *body)
+{
+    buf_add_text(body, "{\"text\":\"");
+    for (size_t i = 0; i < batch->count; i++) {
+        const struct alert *alert = batch->alerts[i];
+        struct reason line;
+        reason_set(&line, "%s*%s* %s on %.*s (%s): %s", i == 0 ? "" : "\n",
+            alert->state == ALERT_FIRING ? "Firing" : "Resolved", alert->rule,
+            SPAN_ARGS(batch->sender->bridge), alert->severity, alert->message);
+        add_slack_text(body, line.text);
+    }
+    buf_add_text(body, "\"}");
+}
+
+void
+alert_format_write(const struct alert_batch *batch, struct buf *body)
+{
+    struct json_writer json = json_write_into(body);
+    switch (batch->sender->target.format) {
+    case CONFIG_WEBHOOK_PLAIN:
+        write_webhook(batch, body);
+        break;
+    case CONFIG_WEBHOOK_ALERTMANAGER:
+        write_alerts(batch, &json);
+        break;
+    case CONFIG_WEBHOOK_SLACK:
+        write_slack(batch, body);
+        break;
+    }
+}

@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Alerts on their way to a real Alertmanager, and to a receiver with TLS that asks for patience."""
+import http.server
+import json
+import os
+import shutil
+import ssl
+import subprocess
+import threading
+import urllib.request
+
+from test_admin_access import TOKENS, AdminCase
+from world import PATIENCE_SECONDS, ROOT, await_that, free_port
+
+ALERTMANAGER = shutil.which("prometheus-alertmanager") or os.path.join(ROOT, "build", "tools", "prometheus-alertmanager")
+ALERTS = "alerts: {webhook: {wait: 0s, %s}, rules: [{name: gone, when: link_down, for: 0s}]}\n"
+
+
+class Busy(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.send_response(429)
+        self.send_header("Retry-After", "120")
+        self.send_header("Content-Length", "0")
+        self.end_headers()
+
+    def log_message(self, *unused):
+        pass
+
+
+class AlertReceiverTest(AdminCase):
+    def test_alertmanager_shows_and_resolves_an_alert(self):
+        address = f"127.0.0.1:{free_port()}"
+        config = self.world.write("manager.yaml", "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n")
+        manager = subprocess.Popen([ALERTMANAGER, f"--config.file={config}", f"--storage.path={self.world.path('data')}",
+                                    f"--web.listen-address={address}", "--cluster.listen-address="])
+        self.addCleanup(manager.wait)
+        self.addCleanup(manager.kill)
+        url = f"http://{address}/api/v2/alerts"
+
+        def active():
+            with urllib.request.urlopen(url, timeout=PATIENCE_SECONDS) as answer:
+                return [[alert["labels"][key] for key in ("alertname", "subject", "bridge")] for alert in json.load(answer)]
+        await_that("Alertmanager answers", lambda: active() == [])
+        self.start(TOKENS, ALERTS % f"url: '{url}', format: alertmanager")
+        self.assertEqual(await_that("the alert arrives", active), [["gone", "eu", "us-1"]])
+        self.ctl("link", "disable", "eu")
+        await_that("it is resolved", lambda: active() == [])
+
+    def test_ca_file_and_retry_after(self):
+        server = http.server.HTTPServer(("127.0.0.1", 0), Busy)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(self.world.path("web.pem"), self.world.path("web.key"))
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        url = f"url: 'https://127.0.0.1:{server.server_port}/'"
+        self.start(TOKENS, ALERTS % f"{url}, ca_file: client.pem")
+        self.bridge.await_fact("alert.not_sent", reason="certificate")
+        self.configure(TOKENS, ALERTS % f"{url}, ca_file: ca.pem")
+        self.ctl("reload")
+        self.bridge.await_fact("alert.not_sent", reason="429", again_in_ms=120000)
