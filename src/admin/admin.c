@@ -26,10 +26,20 @@ runtime_counts(void *owner)
     return runtime_stats(owner);
 }
 
+static void
+runtime_expiries(
+    void *owner, enum runtime_certificate_use use, tls_visit_expiry visit, void *visitor)
+{
+    runtime_list_expiries(owner, use, visit, visitor);
+}
+
 struct admin_source
 admin_runtime_source(struct runtime *runtime)
 {
-    return (struct admin_source){ .owner = runtime, .now = runtime_clock, .stats = runtime_counts };
+    return (struct admin_source){ .owner = runtime,
+        .now = runtime_clock,
+        .stats = runtime_counts,
+        .list_expiries = runtime_expiries };
 }
 
 /* ---- Answers ---- */

@@ -23,12 +23,16 @@
 #include "core/member/member.h"
 #include "host/http/http.h"
 #include "host/loop/runtime.h"
+#include "host/loop/runtime_certificates.h"
 
 /* Where time and the runtime's counts come from: the runtime, or a test. */
 struct admin_source {
     void *owner;
     struct now (*now)(void *owner);
     struct runtime_stats (*stats)(void *owner);
+    /* As runtime_list_expiries(); NULL: there are no certificates. */
+    void (*list_expiries)(
+        void *owner, enum runtime_certificate_use use, tls_visit_expiry visit, void *visitor);
 };
 
 struct admin_call;

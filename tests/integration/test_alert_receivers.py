@@ -3,6 +3,7 @@
 import http.server
 import json
 import os
+import pathlib
 import shutil
 import ssl
 import subprocess
@@ -29,11 +30,22 @@ class Busy(http.server.BaseHTTPRequestHandler):
 
 
 class AlertReceiverTest(AdminCase):
+    def relocated_alertmanager(self):
+        """Debian's build reads its templates from a fixed folder, which an unpacked package lacks. This copy looks in its own."""
+        folder = "usr/share/prometheus/alertmanager"
+        os.makedirs(self.world.path(f".{folder}"))
+        for name in ("default.tmpl", "email.tmpl"):
+            self.world.write(f".{folder}/{name}", "")
+        copy = pathlib.Path(self.world.path("alertmanager"))
+        copy.write_bytes(pathlib.Path(ALERTMANAGER).read_bytes().replace(f"/{folder}".encode(), f".{folder}".encode()))
+        copy.chmod(0o755)
+        return copy
+
     def test_alertmanager_shows_and_resolves_an_alert(self):
         address = f"127.0.0.1:{free_port()}"
         config = self.world.write("manager.yaml", "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n")
-        manager = subprocess.Popen([ALERTMANAGER, f"--config.file={config}", f"--storage.path={self.world.path('data')}",
-                                    f"--web.listen-address={address}", "--cluster.listen-address="])
+        manager = subprocess.Popen([self.relocated_alertmanager(), f"--config.file={config}", "--storage.path=data", "--log.level=error",
+                                    f"--web.listen-address={address}", "--cluster.listen-address="], cwd=self.world.folder)
         self.addCleanup(manager.wait)
         self.addCleanup(manager.kill)
         url = f"http://{address}/api/v2/alerts"

@@ -111,7 +111,7 @@ class TerminalTest(SharedTest):
         self.assertRegex(picture, r"(?m)^us-1  ready")
         self.assertRegex(picture, r"(?m)^eu +up +[0-9.]+% ")
         self.assertRegex(picture, r"(?m)^eu\.text\.upper +eu +import +0 +[3-9]")
-        self.assertRegex(picture, r"(?m) link +eu up with eu-1$")
+        self.assertRegex(picture, r"(?m) link( x\d+)? +eu up with eu-1$")
 
     def test_top_of_a_node(self):
         text = Terminal(self.world.us_node_1, "top", "-n", "1", NO_COLOR="1").end()

@@ -207,10 +207,11 @@ judge_expiry(void *owner, const struct tls_expiry *item)
 static void
 judge_certificates(const struct round *round)
 {
-    const struct runtime *runtime = round->admin->admin.runtime;
+    const struct admin_source *source = &round->admin->admin.source;
     struct chain_round chains = { .round = round };
-    for (; runtime != NULL && chains.use < RUNTIME_CERTIFICATE_USE_COUNT; chains.use++) {
-        runtime_list_expiries(runtime, chains.use, judge_expiry, &chains);
+    for (; source->list_expiries != NULL && chains.use < RUNTIME_CERTIFICATE_USE_COUNT;
+         chains.use++) {
+        source->list_expiries(source->owner, chains.use, judge_expiry, &chains);
     }
 }
 

@@ -2,9 +2,10 @@
 /* admin_events.c - /v1/events: what became of functions, links, calls, policies and clocks, one by one, and why. */
 #include "admin/bridge/admin_bridge.h"
 
-#define EVENTS_DEFAULT 100u
-#define EVENTS_MAX     20000u
-#define EVENTS_A_STEP  128u
+#define EVENTS_DEFAULT    100u
+#define EVENTS_MAX        20000u
+#define EVENTS_A_STEP     128u
+#define EVENTS_FOLDED_MAX 100u
 
 /* Kinds of the RIB's events come first, then those of the bridge. */
 #define KIND_COUNT (RIB_EVENT_KIND_COUNT + BRIDGE_EVENT_KIND_COUNT)
@@ -176,6 +177,79 @@ newest(const struct question *question, int kind)
     return find_wanted(question, head);
 }
 
+static void
+begin_walk(const struct question *question, struct head heads[static KIND_COUNT])
+{
+    for (int kind = 0; kind < KIND_COUNT; kind++) {
+        heads[kind] =
+            question->kinds[kind] ? newest(question, kind) : (struct head){ .function = NULL };
+    }
+}
+
+/* The wanted events of all kinds, from new to old. false: none is left. */
+static bool
+walk(const struct question *question, struct head heads[static KIND_COUNT], struct head *event)
+{
+    struct head *next = &heads[0];
+    for (int kind = 1; kind < KIND_COUNT; kind++) {
+        next = number_of(&heads[kind]) > number_of(next) ? &heads[kind] : next;
+    }
+    *event = *next;
+    *next = find_wanted(question, older(next));
+    return number_of(event) != 0;
+}
+
+/* Equal for events of one kind, link, direction and reason. */
+static uint64_t
+fold_key(const struct head *head)
+{
+    static const struct hash_key key = { 0 };
+    const struct rib_event *function = head->function;
+    const struct bridge_event *other = head->other;
+    if (function != NULL) {
+        return (uint64_t)function->link << 32 | function->reason << 8 | function->kind << 1 |
+               function->direction;
+    }
+    return hash_fold(&key, (uint64_t)other->link << 32 | other->kind << 1 | other->direction,
+        span_from_text(other->reason));
+}
+
+/* ?fold=1: the newest event of each key, and how many more there are like it. One step. */
+static bool
+step_folded(void *state)
+{
+    struct question *question = state;
+    struct {
+        uint64_t key;
+        uint64_t similar;
+        struct head newest;
+    } groups[EVENTS_FOLDED_MAX];
+    struct head heads[KIND_COUNT];
+    struct head next;
+    size_t count = 0;
+    begin_walk(question, heads);
+    while (walk(question, heads, &next)) {
+        uint64_t key = fold_key(&next);
+        size_t at = 0;
+        while (at < count && groups[at].key != key) {
+            at++;
+        }
+        if (at < count) {
+            groups[at].similar++;
+        } else if (count < question->limit && count < EVENTS_FOLDED_MAX) {
+            groups[count].key = key;
+            groups[count].similar = 0;
+            groups[count++].newest = next;
+        }
+    }
+    while (count-- > 0) {
+        json_t *json = describe(question->admin, &groups[count].newest);
+        (void)json_object_set_new(json, "similar", admin_u64(groups[count].similar));
+        admin_stream_add(&question->stream, json);
+    }
+    return admin_stream_end_list(&question->stream, json_object());
+}
+
 /*
  * The answer has the newest `limit` events of all kinds, oldest first. Events are linked from new to old, so each step
  * walks down to the last one written and keeps the batch just above it.
@@ -186,22 +260,11 @@ step(void *state)
     struct question *question = state;
     struct head batch[EVENTS_A_STEP];
     uint64_t count = 0;
-    struct head heads[KIND_COUNT] = { { .function = NULL } };
-    for (int kind = 0; kind < KIND_COUNT; kind++) {
-        if (question->kinds[kind]) {
-            heads[kind] = newest(question, kind);
-        }
-    }
-    for (; count < question->limit; count++) {
-        struct head *next = &heads[0];
-        for (int kind = 1; kind < KIND_COUNT; kind++) {
-            next = number_of(&heads[kind]) > number_of(next) ? &heads[kind] : next;
-        }
-        if (number_of(next) == 0) {
-            break;
-        }
-        batch[count % EVENTS_A_STEP] = *next;
-        *next = find_wanted(question, older(next));
+    struct head heads[KIND_COUNT];
+    struct head next;
+    begin_walk(question, heads);
+    for (; count < question->limit && walk(question, heads, &next); count++) {
+        batch[count % EVENTS_A_STEP] = next;
     }
     for (uint32_t i = 0; i < EVENTS_A_STEP && count > 0; i++) {
         const struct head *head = &batch[--count % EVENTS_A_STEP];
@@ -247,7 +310,9 @@ void
 admin_bridge_serve_events(void *self, const struct admin_call *call)
 {
     struct question question = { .admin = self, .limit = EVENTS_DEFAULT };
-    if (!read_kind(&question, call) || !read_reason(&question, call) ||
+    uint64_t fold = 0;
+    if (!admin_query_number(call, "fold", 1, &fold) || !read_kind(&question, call) ||
+        !read_reason(&question, call) ||
         !admin_bridge_query_link(question.admin, call, &question.link) ||
         !admin_query_number(call, "after", UINT64_MAX, &question.after) ||
         !admin_query_number(call, "limit", EVENTS_MAX, &question.limit)) {
@@ -255,7 +320,8 @@ admin_bridge_serve_events(void *self, const struct admin_call *call)
     }
     (void)admin_query(call, "function", &question.function);
     question.last = rib_last_event(bridge_rib(question.admin->bridge));
-    struct question *state = admin_stream_create(self, call, sizeof(*state), step);
+    struct question *state =
+        admin_stream_create(self, call, sizeof(*state), fold == 1 ? step_folded : step);
     if (state != NULL) {
         question.stream = state->stream;
         *state = question;

@@ -141,6 +141,9 @@ list_exports(struct question *question, uint32_t link)
         json_t *json = describe_identity(question, link, SIDE_EXPORTED, &out.identity);
         describe_advertisement(json, &out);
         (void)json_object_set_new(json, "doubted", json_boolean(out.doubted));
+        struct advertisement source = out;
+        (void)rib_export_facts(exported, &source, 1);
+        (void)json_object_set_new(json, "source_scope", admin_text(source.scope));
         (void)json_object_set_new(
             json, "source_name", admin_text(rib_export_source_name(exported)));
         (void)json_object_set_new(json, "rule", admin_text(rib_export_rule_id(rib, exported)));
@@ -161,6 +164,7 @@ list_denied(struct question *question, uint32_t link)
         }
         json_t *json = describe_identity(question, link, SIDE_DENIED, &denied.identity);
         (void)json_object_set_new(json, "tags", admin_texts(&denied.tags));
+        (void)json_object_set_new(json, "resources", admin_texts(&denied.resources));
         describe_refusal(json, denied.reason, denied.rule_id, denied.rule_reason);
         admin_stream_add(&question->stream, json);
     }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_expiry.c - metrics of the certificate chains in use. */
 #include "admin/common/admin_metrics.h"
-#include "host/loop/runtime_certificates.h"
 
 struct listing {
     struct admin_metrics *metrics;
@@ -50,12 +49,12 @@ admin_metrics_expiry(struct admin_metrics *metrics, const struct admin *admin,
         .metric = metric,
         .now = now,
         .first_end_ns = { INT64_MAX, INT64_MAX, INT64_MAX } };
-    if (admin->runtime == NULL) {
+    if (admin->source.list_expiries == NULL) {
         return;
     }
     admin_metrics_family(metrics, families[metric][0], "gauge", families[metric][1]);
     for (; listing.use < RUNTIME_CERTIFICATE_USE_COUNT; listing.use++) {
-        runtime_list_expiries(admin->runtime, listing.use, visit, &listing);
+        admin->source.list_expiries(admin->source.owner, listing.use, visit, &listing);
     }
     for (size_t i = 0; i < COUNT_OF(kinds); i++) {
         if (listing.first_end_ns[i] != INT64_MAX) {

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/reason.h"
 #include "ctl/common/ctl.h"
 
 struct line {
@@ -96,7 +97,12 @@ void
 ctl_event_add_row(struct ctl_table *table, const json_t *event)
 {
     struct line line = describe(event);
-    const char *const row[] = { ctl_text(event, "at"), ctl_text(event, "kind"), line.text };
+    struct reason kind;
+    reason_set(&kind, "%s", ctl_text(event, "kind"));
+    if (ctl_integer(event, "similar") > 0) {
+        reason_add(&kind, " x%" JSON_INTEGER_FORMAT, ctl_integer(event, "similar") + 1);
+    }
+    const char *const row[] = { ctl_text(event, "at"), kind.text, line.text };
     ctl_table_add(table, row);
 }
 

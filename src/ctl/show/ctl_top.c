@@ -175,10 +175,10 @@ print_events(const struct ctl *ctl, size_t room)
 {
     static const char *const heads[] = { "TIME", "KIND", "EVENT" };
     struct ctl_table table;
-    char query[32];
+    char query[48];
     size_t index = 0;
     const json_t *event = NULL;
-    (void)snprintf(query, sizeof(query), "limit=%zu", room);
+    (void)snprintf(query, sizeof(query), "limit=%zu&fold=1", room);
     json_t *answer = ctl_get(ctl, "/v1/events", query);
     if (answer == NULL) {
         return APP_FAILED;

@@ -146,19 +146,53 @@ START_TEST(functions_that_vanish_are_counted_by_reason)
 }
 END_TEST
 
+static struct tls_expiry expiry;
+
+static void
+list_expiry(void *owner, enum runtime_certificate_use use, tls_visit_expiry visit, void *visitor)
+{
+    (void)owner;
+    if (use == RUNTIME_CERTIFICATE_LINKS) {
+        visit(visitor, &expiry);
+    }
+}
+
+START_TEST(a_short_certificate_of_a_peer_alerts_in_its_last_tenth)
+{
+    begin(CONDITION_CERTIFICATE, 7 * 24 * 3600 * SEC_NS, LINK_WINDOW_5_MINUTES);
+    join_both();
+    admin_us.admin.source.list_expiries = list_expiry;
+    expiry = (struct tls_expiry){ .link = "eu",
+        .of_peer = true,
+        .start = rig->now.wall,
+        .end = wall_after(rig->now.wall, 100 * SEC_NS) };
+    rig_pass(rig, 80 * SEC_NS);
+    judge();
+    expect_state("(none)", "");
+    rig_pass(rig, 10 * SEC_NS);
+    judge();
+    expect_state("firing", "far side of link eu");
+    char *text = metrics_text();
+    ck_assert(has_line(text, "mpreg_chain_expiry_seconds{use=\"links\",link=\"eu\",side=\"peer\","
+                             "kind=\"certificate\"} 8"));
+    ck_assert(has_line(text, "mpreg_chain_lifetime_seconds{use=\"links\",link=\"eu\",side=\"peer\","
+                             "kind=\"certificate\"} 100"));
+    free(text);
+}
+END_TEST
+
 START_TEST(a_certificate_is_told_of_before_it_ends)
 {
     begin(CONDITION_CERTIFICATE, 7 * 24 * 3600 * SEC_NS, LINK_WINDOW_5_MINUTES);
     join_both();
     judge();
     expect_state("(none)", "");
-    struct admin_alerts_end *end =
-        &admin_us.alerts.ends[RUNTIME_CERTIFICATE_LINKS][TLS_ITEM_AUTHORITY];
-    (void)snprintf(end->name, sizeof(end->name), "CN=ca");
-    end->at = wall_after(rig->now.wall, 8 * 24 * 3600 * SEC_NS);
+    admin_us.admin.source.list_expiries = list_expiry;
+    expiry = (struct tls_expiry){ .kind = TLS_ITEM_AUTHORITY, .name = "CN=ca" };
+    expiry.end = wall_after(rig->now.wall, 8 * 24 * 3600 * SEC_NS);
     judge();
     expect_state("(none)", "");
-    end->at = wall_after(rig->now.wall, 6 * 24 * 3600 * SEC_NS);
+    expiry.end = wall_after(rig->now.wall, 6 * 24 * 3600 * SEC_NS);
     judge();
     expect_state("firing", "CN=ca expires at ");
 }
@@ -252,7 +286,8 @@ main(void)
     tcase_add_test(tests, a_certificate_is_told_of_before_it_ends);
     tcase_add_test(tests, links_that_no_rule_means_or_that_are_taken_away_are_not_missed);
     tcase_add_test(tests, somebody_who_cares_says_so_on_the_monitoring_pages);
-    tcase_add_test(tcase, dropped_functions_alert_whatever_the_rules);
+    tcase_add_test(tests, dropped_functions_alert_whatever_the_rules);
+    tcase_add_test(tests, a_short_certificate_of_a_peer_alerts_in_its_last_tenth);
     suite_add_tcase(suite, tests);
 
     SRunner *runner = srunner_create(suite);
