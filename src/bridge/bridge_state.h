@@ -224,7 +224,7 @@ static inline bool
 bridge_port_carries(const struct link_port *port)
 {
     return port->session.state == LINK_UP || port->session.state == LINK_SYNCING ||
-           link_session_is_moving(&port->session);
+           (link_session_is_moving(&port->session) && !port->session.far_drains);
 }
 
 /* The first link of its group, or the link itself. */

@@ -338,9 +338,9 @@ call_routing_step(struct bridge *bridge, struct now now)
         return;
     }
     bridge->held_retry_at = instant_after(now.mono, HELD_RETRY_NS);
-    struct list end; /* calls that stay held go behind it */
-    list_push(held, &end);
-    for (uint32_t i = 0; i < HELD_BATCH && held->next != &end; i++) {
+    const struct list *last = held->prev; /* calls that stay held go behind it */
+    for (uint32_t i = 0; i < HELD_BATCH && last != NULL && !list_empty(held); i++) {
+        last = held->next == last ? NULL : last;
         const struct cluster_call *call = &CONTAINER_OF(held->next, struct detour, queued)->call;
         list_remove(held->next);
         if (instant_reached(call->deadline, now.mono)) {
@@ -351,7 +351,6 @@ call_routing_step(struct bridge *bridge, struct now now)
             route(bridge, call, find_offer(bridge, &call->request));
         }
     }
-    list_remove(&end);
 }
 
 struct instant
