@@ -252,6 +252,8 @@ use_foreign_ids(struct border *border)
             sim_partner_announce(partner, border->from_hub.route_id, "neighbour.work");
         } else if (sim_scenario_one_in(border->scenario, 4)) {
             sim_partner_withdraw(partner, border->from_hub.route_id);
+        } else if (sim_scenario_one_in(border->scenario, 4)) {
+            sim_partner_cancel(partner, border->from_neighbour.call_id);
         }
         run_turns(border, 1);
         if (partner->stream == NULL) {

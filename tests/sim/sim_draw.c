@@ -187,6 +187,7 @@ sim_world_add_bridge(struct sim_world *world, uint32_t federation)
     config->link_damping = world->link_damping;
     config->function_damping = world->function_damping;
     config->breaker = (struct breakers_config){ (uint32_t)(world->seed % 3), 5 * SEC_NS };
+    config->restart_grace_ns = world->scenario != NULL || world->seed % 5 < 3 ? 10 * SEC_NS : 0;
     config->hold_down_ns = world->hold_down_ns;
     config->advertisement_interval_ns = world->advertisement_interval_ns;
     return host;

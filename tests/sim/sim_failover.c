@@ -109,7 +109,7 @@ stop(struct failover *failover, struct sim_host *host, uint64_t within_ns)
     struct sim_world *world = failover->world;
     uint64_t end = world->now_ns + within_ns;
     failover->busy_until = world->now_ns + 2 * BUSY_NS;
-    sim_world_stop(world, host);
+    sim_world_stop(world, host, false);
     while (host->alive && !world->failed) {
         call_once(failover);
         if (host->alive && world->now_ns > end) {
@@ -221,12 +221,12 @@ add_side(struct failover *failover, uint32_t index)
     side->entry = sim_world_add_node(failover->world, index);
     side->entry->is_server = sim_scenario_one_in(failover->scenario, 3);
     side->replica = sim_world_add_node(failover->world, index);
+    side->replica->node_config.leave_time_ns = LEAVE_TIME_NS;
     sim_scenario_offer(side->entry, &(struct sim_offer){ .name = functions[index] });
     sim_scenario_offer(side->replica, &(struct sim_offer){ .name = functions[index] });
     for (uint32_t i = 0; i < failover->bridge_count; i++) {
         side->bridges[i] = sim_world_add_bridge(failover->world, index);
         side->bridges[i]->bridge_config.leave_time_ns = LEAVE_TIME_NS;
-        side->bridges[i]->bridge_config.restart_grace_ns = 10 * SEC_NS;
     }
 }
 

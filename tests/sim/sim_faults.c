@@ -133,7 +133,7 @@ sim_world_break_something(struct sim_world *world)
     host = any_host(world);
     if (prng_chance(prng, faults->stop_permille) && host->alive && host->stops_until == 0 &&
         host->frozen_until <= world->now_ns) {
-        sim_world_stop(world, host);
+        sim_world_stop(world, host, prng_chance(prng, 250));
     }
     host = any_host(world);
     if (prng_chance(prng, faults->clock_permille)) {

@@ -338,6 +338,28 @@ should_offer(const struct sim_host *host, struct span name, bool always)
     return false;
 }
 
+/* Its route does not work, and a connected sibling offers the name without the mark of a stale route. */
+static bool
+is_covered(const struct sim_host *host, const struct rib_import *import)
+{
+    struct member *member = bridge_member(host->bridge);
+    enum link_state state = bridge_link_stats(host->bridge, import->link).state;
+    const struct catalog_entry *entry = NULL;
+    if ((state == LINK_UP || state == LINK_SYNCING) &&
+        !rib_import_is_stale(bridge_rib(host->bridge), import)) {
+        return false;
+    }
+    while ((entry = catalog_next_named(
+                member_catalog(member), rib_import_out(import).identity.name, entry)) != NULL) {
+        const struct function_endpoint endpoint = catalog_endpoint(entry);
+        if (is_imported(&endpoint) && member_connected(member, endpoint.key.node_id) &&
+            !text_list_has(&endpoint.tags, SPAN("mpreg-bridge:stale"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 judge_offers(struct sim_world *world, const struct sim_host *host)
 {
@@ -359,7 +381,7 @@ judge_offers(struct sim_world *world, const struct sim_host *host)
         const struct rib_import *import;
         while ((import = rib_each_import(bridge_rib(host->bridge), link, &cursor)) != NULL) {
             if (import->state == RIB_IMPORT_CANDIDATE && leaves_room(host, import) &&
-                !offers(host, rib_import_out(import).identity.name)) {
+                !offers(host, rib_import_out(import).identity.name) && !is_covered(host, import)) {
                 sim_world_fail(world, "%s does not offer %.*s, which a link brings", host->name,
                     SPAN_ARGS(rib_import_out(import).identity.name));
             }

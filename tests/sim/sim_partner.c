@@ -144,6 +144,13 @@ sim_partner_call(struct sim_partner *partner, struct sim_request request, struct
 }
 
 void
+sim_partner_cancel(struct sim_partner *partner, uint64_t call_id)
+{
+    link_encode_cancel(&partner->out, call_id);
+    send_frame(partner);
+}
+
+void
 sim_partner_reply(struct sim_partner *partner, const struct link_reply *reply)
 {
     link_encode_reply_head(&partner->out, reply);

@@ -48,6 +48,7 @@ uint64_t sim_partner_route(const struct sim_partner *partner, const char *name);
 /* Fills in the arguments, and the fields of `call` that are 0. */
 const struct sim_request *sim_partner_call(
     struct sim_partner *partner, struct sim_request request, struct link_call call);
+void sim_partner_cancel(struct sim_partner *partner, uint64_t call_id);
 void sim_partner_reply(struct sim_partner *partner, const struct link_reply *reply);
 void sim_partner_announce(struct sim_partner *partner, uint64_t route_id, const char *name);
 void sim_partner_withdraw(struct sim_partner *partner, uint64_t route_id);

@@ -4,24 +4,14 @@
 
 #include <string.h>
 
+#include "base/minmax.h"
+
 /* Bytes arrive in bursts of BURST_NS, and of one TCP segment at least. */
 #define BURST_NS     (4 * MS_NS)
 #define SEGMENT_SIZE 1448u
 
 /* The default limit of Linux. */
 #define RECEIVE_WINDOW ((size_t)6 * 1024 * 1024)
-
-static uint64_t
-larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
-static size_t
-smaller(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
 
 static struct sim_message *
 message_of(struct list *link)
@@ -80,7 +70,7 @@ partition_end(const struct sim_world *world, const struct sim_stream *stream, ui
 static uint64_t
 blocked_until(const struct sim_world *world, const struct sim_pipe *pipe)
 {
-    return larger(
+    return max_u64(
         pipe->stream->stalled_until[pipe->to], partition_end(world, pipe->stream, pipe->to));
 }
 
@@ -100,7 +90,7 @@ launch(struct sim_world *world, struct sim_pipe *pipe, struct sim_message *messa
     uint64_t at)
 {
     uint64_t *last = &pipe->stream->last_due[pipe->to];
-    at = larger(at + sim_world_draw_delay(world), larger(*last, blocked_until(world, pipe)));
+    at = max_u64(at + sim_world_draw_delay(world), max_u64(*last, blocked_until(world, pipe)));
     *last = at + (at & 1); /* even, see sim_due */
     message->in_flight = size;
     pipe->flying_size += size;
@@ -112,15 +102,15 @@ static void
 transmit_burst(struct sim_world *world, struct sim_pipe *pipe)
 {
     const struct sim_path *path = &world->path;
-    size_t left = larger(SEGMENT_SIZE, path->rate * BURST_NS / SEC_NS);
+    size_t left = max_u64(SEGMENT_SIZE, path->rate * BURST_NS / SEC_NS);
     pipe->free_at = world->now_ns;
     while (left > 0 && !list_empty(&pipe->unsent)) {
         struct sim_message *message = message_of(pipe->unsent.next);
-        size_t size = smaller(left, message->unsent);
+        size_t size = min_u64(left, message->unsent);
         left -= size;
         message->unsent -= size;
         pipe->unsent_size -= size;
-        pipe->until_drained -= smaller(size, pipe->until_drained);
+        pipe->until_drained -= min_u64(size, pipe->until_drained);
         pipe->free_at += size * SEC_NS / path->rate;
         if (message->unsent > 0) {
             message = create_message(world, pipe, 0);
@@ -137,7 +127,7 @@ advance(struct sim_world *world, struct sim_pipe *pipe)
 {
     while (
         !pipe->transmitting && !list_empty(&pipe->unsent) && pipe->flying_size < RECEIVE_WINDOW) {
-        uint64_t at = larger(pipe->free_at, blocked_until(world, pipe));
+        uint64_t at = max_u64(pipe->free_at, blocked_until(world, pipe));
         if (at <= world->now_ns) {
             transmit_burst(world, pipe);
         } else {
@@ -162,7 +152,7 @@ static void
 enqueue(struct sim_world *world, struct sim_pipe *pipe, struct sim_message *message)
 {
     if (pipe->stream->port == PORT_CLUSTER) {
-        pipe->largest = larger(message->size, pipe->flying_size == 0 ? 0 : pipe->largest);
+        pipe->largest = max_u64(message->size, pipe->flying_size == 0 ? 0 : pipe->largest);
         launch(world, pipe, message, message->size, world->now_ns);
         return;
     }
@@ -224,7 +214,7 @@ sim_pipe_pause(struct sim_world *world, struct sim_pipe *pipe, uint64_t until)
             sim_world_schedule(world, &message->due, SIM_DUE_MESSAGE, until);
         }
     }
-    pipe->stream->last_due[pipe->to] = larger(pipe->stream->last_due[pipe->to], until);
+    pipe->stream->last_due[pipe->to] = max_u64(pipe->stream->last_due[pipe->to], until);
 }
 
 const struct sim_message *
@@ -248,5 +238,5 @@ sim_pipe_backlog(const struct sim_pipe *pipe)
     /* As in host/ws, the largest message does not count. */
     return pipe->stream->port == PORT_LINK
                ? pipe->unsent_size
-               : pipe->flying_size - smaller(pipe->largest, pipe->flying_size);
+               : pipe->flying_size - min_u64(pipe->largest, pipe->flying_size);
 }

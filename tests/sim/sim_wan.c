@@ -8,6 +8,7 @@
  *
  * Calls that the path can carry succeed, also across a cut or a renewal, and small calls do not wait for large ones.
  */
+#include "base/minmax.h"
 #include "tests/sim/sim_scenario.h"
 
 #define EPISODES 3u
@@ -40,12 +41,6 @@ struct wan {
     bool interrupted;        /* the episode has cut or moved the connection on purpose */
     uint64_t connections[2]; /* before the episode */
 };
-
-static uint64_t
-smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static uint64_t
 wire_time(const struct wan *wan, uint64_t size)
@@ -142,7 +137,7 @@ apply_load(const struct wan *wan, const struct sim_request *request, uint64_t pe
 {
     uint64_t size = request->args_size + request->result_size;
     uint64_t pause_ns = wire_time(wan, size) * 100 / percent;
-    uint64_t count = smaller(duration_ns / pause_ns + 1, smaller(EPISODE_BYTES_MAX / size, 3000));
+    uint64_t count = min_u64(duration_ns / pause_ns + 1, min_u64(EPISODE_BYTES_MAX / size, 3000));
     if (wan->world->trace) {
         printf("    %llu calls of %s, %zu + %zu bytes, at %llu %% of the rate\n",
             (unsigned long long)count, request->function, request->args_size, request->result_size,
@@ -173,7 +168,7 @@ check_recovery(const struct wan *wan)
 static void
 transfer_large(struct wan *wan)
 {
-    uint64_t most = smaller(PAYLOAD_MAX, wan->world->path.rate * 15);
+    uint64_t most = min_u64(PAYLOAD_MAX, wan->world->path.rate * 15);
     uint64_t total = sim_scenario_draw(wan->scenario, most / 9, most);
     uint64_t count = sim_scenario_draw(wan->scenario, 1, 3);
     sim_scenario_phase(wan->scenario, "large calls");
@@ -190,7 +185,7 @@ transfer_too_large(struct wan *wan)
 {
     uint64_t seconds = sim_scenario_draw(wan->scenario, 2, 64);
     struct sim_request request =
-        draw_request(wan, smaller(PAYLOAD_MAX, wan->world->path.rate * seconds));
+        draw_request(wan, min_u64(PAYLOAD_MAX, wan->world->path.rate * seconds));
     maybe_make_brief(wan, &request);
     sim_scenario_phase(wan->scenario, "a call that may not fit its deadline");
     const struct sim_request *made = sim_scenario_call(wan->scenario, &request);
@@ -245,7 +240,7 @@ interrupt(struct wan *wan)
     uint64_t how = prng_below(&wan->world->prng, COUNT_OF(phases));
     uint64_t duration_ns = how == 0 ? SEC_NS + prng_below(&wan->world->prng, 7 * SEC_NS) : SEC_NS;
     struct sim_request steady = draw_request(wan, sim_scenario_draw(wan->scenario, 2000, 32000));
-    struct sim_request large = draw_request(wan, smaller(wan->world->path.rate, 4000000));
+    struct sim_request large = draw_request(wan, min_u64(wan->world->path.rate, 4000000));
     struct sim_host *bridge = wan->bridges[prng_below(&wan->world->prng, 2)];
     steady.within_ns = SIM_CALL_TIMEOUT_NS;
     large.within_ns = SIM_CALL_TIMEOUT_NS;

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "tests/sim/sim_pipe.h"
 #include "tests/sim/sim_reload.h"
 #include "tests/sim/sim_server.h"
@@ -26,7 +27,8 @@
 /* A real host closes a connection that has more waiting. */
 #define SEND_QUEUE_MAX ((size_t)64 * 1024 * 1024)
 
-#define DIAL_TIMEOUT_NS (5 * SEC_NS)
+#define CLOSE_TIMEOUT_NS (2 * SEC_NS)
+#define DIAL_TIMEOUT_NS  (5 * SEC_NS)
 
 /* A key of the heap is a time with the order of arrival behind it. */
 #define DUE_ORDER_BITS  22
@@ -334,6 +336,9 @@ perform_close(struct sim_world *world, struct sim_host *host, const struct actio
     }
     stream->closing[end] = true;
     sim_pipe_close(world, &stream->pipes[1 - end], "closed by the peer");
+    /* A real host waits for the peer's end, which comes when the peer has read everything. */
+    uint64_t read_at = min_u64(stream->last_due[1 - end], world->now_ns + CLOSE_TIMEOUT_NS);
+    stream->last_due[end] = max_u64(stream->last_due[end], read_at + 2);
     sim_pipe_close(world, &stream->pipes[end], "closed here");
 }
 
@@ -825,9 +830,9 @@ sim_world_crash(struct sim_world *world, struct sim_host *host)
 }
 
 void
-sim_world_stop(struct sim_world *world, struct sim_host *host)
+sim_world_stop(struct sim_world *world, struct sim_host *host, bool for_good)
 {
-    struct event stop = { .kind = EVENT_STOP };
+    struct event stop = { .kind = EVENT_STOP, .for_good = for_good };
     host->stops_until = world->now_ns + STOPS_WITHIN_NS;
     step(world, host, &stop);
 }

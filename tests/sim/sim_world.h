@@ -399,8 +399,8 @@ void sim_world_print(const struct sim_world *world, FILE *out);
 /* Start (again) and kill without a word. */
 void sim_world_start(struct sim_world *world, struct sim_host *host);
 void sim_world_crash(struct sim_world *world, struct sim_host *host);
-/* Tell it to stop; it ends when it says so, and starts again. */
-void sim_world_stop(struct sim_world *world, struct sim_host *host);
+/* Tell it to stop; it ends when it says so, and starts again unless a scenario runs. */
+void sim_world_stop(struct sim_world *world, struct sim_host *host, bool for_good);
 
 /* A client opens a connection to a node, sends, closes. NULL: the node is not there. */
 struct sim_stream *sim_world_connect(
