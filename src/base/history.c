@@ -10,6 +10,7 @@ static const struct {
 } ranges[HISTORY_RANGE_COUNT] = {
     [HISTORY_HOUR] = { .step_ns = HISTORY_STEP_NS, .slot_count = 360 },
     [HISTORY_DAY] = { .step_ns = 300 * SEC_NS, .slot_count = 288 },
+    [HISTORY_MONTH] = { .step_ns = 10800 * SEC_NS, .slot_count = 240 },
 };
 
 struct history {
@@ -166,4 +167,27 @@ history_at(
     const uint32_t *cells = cells_of(history, range, slot);
     *told_ms = cells[0];
     return cells[0] == 0 ? NULL : cells + 1;
+}
+
+void
+history_restore(struct history *history, enum history_range range, uint64_t slot, uint32_t told_ms,
+    const uint32_t *columns)
+{
+    if (slot > history->newest[range] ||
+        history->newest[range] - slot >= ranges[range].slot_count) {
+        return;
+    }
+    uint32_t *cells = cells_of(history, range, slot);
+    cells[0] = told_ms;
+    memcpy(&cells[1], columns, history->column_count * sizeof(*columns));
+    if (slot < history->first[range]) {
+        history->first[range] = slot;
+    }
+}
+
+uint64_t
+history_last(const struct history *history, uint32_t column, struct instant *noted_at)
+{
+    *noted_at = history->told_at;
+    return history->before[column];
 }

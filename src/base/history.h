@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * history.h - a few numbers over the last hour and the last day, in memory that never grows.
+ * history.h - a few numbers over the last hour, day and 30 days, in memory that never grows.
  *
  * A history has columns. Whoever keeps it notes the present value of each, every HISTORY_STEP_NS: counters
  * as they stand since the start, gauges as they are. Each range is a ring of slots of time; slot n is the time from n
@@ -15,14 +15,15 @@
 #include "base/instant.h"
 #include "base/mem.h"
 
-/* How often to note: the slots of the shorter range. */
+/* How often to note: the slots of the shortest range. */
 #define HISTORY_STEP_NS (UINT64_C(10) * SEC_NS)
 
 enum history_range {
     HISTORY_HOUR = 0, /* 360 slots of 10 s */
     HISTORY_DAY,      /* 288 slots of 5 min */
+    HISTORY_MONTH,    /* 240 slots of 3 h */
 };
-#define HISTORY_RANGE_COUNT (HISTORY_DAY + 1)
+#define HISTORY_RANGE_COUNT (HISTORY_MONTH + 1)
 
 /* What a slot keeps of a column. Values above UINT32_MAX are kept as that. */
 enum history_kind {
@@ -64,5 +65,12 @@ struct history_slots history_slots(const struct history *history, enum history_r
 /* The columns of a slot; *told_ms is for how much of its time they speak. NULL: nothing was noted of it. */
 const uint32_t *history_at(
     const struct history *history, enum history_range range, uint64_t slot, uint32_t *told_ms);
+
+/* Put back what history_at() gave in an earlier process. Slots outside the ring are ignored. */
+void history_restore(struct history *history, enum history_range range, uint64_t slot,
+    uint32_t told_ms, const uint32_t *columns);
+
+/* The value of a column in the last note, and the time of that note. */
+uint64_t history_last(const struct history *history, uint32_t column, struct instant *noted_at);
 
 #endif

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/printable.h"
+#include "config/policy_digest.h"
 
 struct job {
     struct policy_change change; /* without its author, which is in the version */
@@ -18,6 +19,8 @@ struct job {
     struct policy_version version;
     const struct config_bridge *config; /* whose files are read, and whose links they are for */
     struct policy_set known;            /* what was in use when it began */
+    struct policy_set read;    /* the configuration's files; .bridge NULL: they were not read */
+    struct wall confirm_until; /* .ns 0: it has not begun to wait */
     struct list files;
     struct wall now;
 };
@@ -31,6 +34,10 @@ struct policy_store {
     struct policy_version versions[POLICY_STORE_VERSIONS_MAX]; /* the newest first */
     uint32_t version_count;
     uint32_t last_number;
+    struct policy_set configured; /* policy_store_files() */
+    bool keeps_applied;
+    void *observer;
+    void (*reported)(void *owner, const struct policy_store_report *report);
     struct job job;
     bool loading;
     bool handed_over; /* the engine is at the job */
@@ -92,6 +99,35 @@ policy_store_in_use(const struct policy_store *store)
     return unconfirmed ? &store->job.version : &store->versions[0];
 }
 
+const struct policy_version *
+policy_store_pending(const struct policy_store *store, struct wall *until)
+{
+    *until = store->job.confirm_until;
+    return until->ns == 0 ? NULL : &store->job.version;
+}
+
+const struct policy_set *
+policy_store_files(const struct policy_store *store)
+{
+    return &store->configured;
+}
+
+bool
+policy_store_is_applied(const struct policy_store *store, size_t link)
+{
+    bool is_pending = store->job.confirm_until.ns != 0;
+    return !policy_digest_same(
+        is_pending ? &store->job.version.set : &store->versions[0].set, &store->configured, link);
+}
+
+void
+policy_store_observe(struct policy_store *store, void *owner,
+    void (*reported)(void *owner, const struct policy_store_report *report))
+{
+    store->observer = owner;
+    store->reported = reported;
+}
+
 const char *
 policy_store_state(const struct policy_store *store)
 {
@@ -134,6 +170,7 @@ policy_store_create(struct bridge *bridge, const struct config_bridge *config,
     yaml_errors_init(&store->errors);
     struct policy_version first = { .origin = POLICY_ORIGIN_START };
     policy_set_copy(&first.set, &config->policy_set);
+    policy_set_copy(&store->configured, &config->policy_set);
     remember(store, &first, now);
     return store;
 }
@@ -149,13 +186,104 @@ policy_store_free(struct policy_store *store)
         policy_set_destroy(&store->versions[i].set);
     }
     policy_set_destroy(&store->job.version.set);
+    policy_set_destroy(&store->job.read);
+    policy_set_destroy(&store->configured);
     policy_files_sweep(&store->files);
     CHECK(list_empty(&store->files));
     yaml_errors_destroy(&store->errors);
     free(store);
 }
 
+/* ---- Applied policies ---- */
+
+/* The chosen links get the policy that they have in `other`. */
+static void
+replace_links(struct policy_set *set, const struct policy_set *other, const bool *chosen)
+{
+    struct policy_set before = *set;
+    policy_set_init(set, before.bridge);
+    for (size_t i = 0; i < set->bridge->link_count; i++) {
+        policy_set_assign(set, i, (chosen[i] ? other : &before)->of_link[i]);
+    }
+    policy_set_destroy(&before);
+}
+
+static void
+keep_applied(struct policy_store *store)
+{
+    struct job *job = &store->job;
+    bool kept[RIB_LINKS_MAX] = { false };
+    bool any = false;
+    for (size_t i = 0; i < job->read.bridge->link_count; i++) {
+        kept[i] = policy_store_is_applied(store, i) &&
+                  policy_digest_same(&job->read, &store->configured, i);
+        any = any || kept[i];
+    }
+    if (any) {
+        replace_links(&job->version.set, &store->versions[0].set, kept);
+    }
+}
+
+static void
+warn_of_dropped(const struct policy_store *store, size_t link, const char *reason)
+{
+    LOG_WARN(store->log, "policy.applied_dropped",
+        LOG_TEXT("link", store->configured.bridge->links[link].name), LOG_TEXT("reason", reason));
+}
+
+/* The job has come into use. */
+static void
+adopt_files(struct policy_store *store)
+{
+    struct job *job = &store->job;
+    if (job->read.bridge == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < store->configured.bridge->link_count; i++) {
+        if (policy_store_is_applied(store, i) &&
+            !policy_digest_same(&store->versions[0].set, &job->version.set, i)) {
+            warn_of_dropped(store, i,
+                job->change.drops_applied ? "an operator reloaded the policies"
+                : store->keeps_applied
+                    ? "its policy files changed"
+                    : "the files were read again; set state_dir to keep applied policies");
+        }
+    }
+    policy_set_destroy(&store->configured);
+    store->configured = job->read;
+    job->read = (struct policy_set){ .bridge = NULL };
+}
+
 /* ---- The end of a change ---- */
+
+static void
+tell_observer(const struct policy_store *store, const struct policy_store_report *report)
+{
+    if (store->reported != NULL) {
+        store->reported(store->observer, report);
+    }
+}
+
+/* POLICY_STORE_NONE: the job begins to wait for its confirmation. */
+static void
+report_job(const struct policy_store *store, enum policy_store_outcome outcome)
+{
+    const struct job *job = &store->job;
+    struct policy_store_report report = {
+        .outcome =
+            outcome == POLICY_STORE_NONE ? "unconfirmed" : policy_store_outcome_name(outcome),
+        .version = &job->version,
+        .before = &store->versions[0].set,
+        .after = outcome == POLICY_STORE_INVALID ? NULL : &job->version.set,
+    };
+    if (outcome == POLICY_STORE_REVERTED) {
+        report.before = &job->version.set;
+        report.after = &store->versions[0].set;
+    } else if (outcome == POLICY_STORE_APPLIED && job->confirm_until.ns != 0) {
+        report.outcome = "confirmed";
+    }
+    tell_observer(store, &report);
+}
 
 static void
 end(struct policy_store *store, enum policy_store_outcome outcome, struct wall now)
@@ -164,7 +292,11 @@ end(struct policy_store *store, enum policy_store_outcome outcome, struct wall n
     store->handed_over = false;
     store->outcome = outcome;
     store->counts[outcome]++;
+    if (job->change.mode == POLICY_STORE_APPLY) {
+        report_job(store, outcome);
+    }
     if (outcome == POLICY_STORE_APPLIED) {
+        adopt_files(store);
         store->config = job->config;
         remember(store, &job->version, now);
     } else {
@@ -178,6 +310,9 @@ end(struct policy_store *store, enum policy_store_outcome outcome, struct wall n
             span_from_text(job->version.author), now);
     }
     job->version = (struct policy_version){ .number = 0 };
+    job->confirm_until.ns = 0;
+    policy_set_destroy(&job->read);
+    job->read.bridge = NULL;
 }
 
 static enum policy_store_outcome
@@ -205,6 +340,11 @@ policy_store_notice(struct policy_store *store, struct wall now)
     const struct reload *reload = bridge_reload(store->bridge);
     if (store->handed_over && reload->state == RELOAD_IDLE) {
         end(store, outcome_of(reload->outcome), now);
+    } else if (store->handed_over && reload->state == RELOAD_CONFIRMING &&
+               store->job.confirm_until.ns == 0) {
+        adopt_files(store);
+        store->job.confirm_until = wall_after(now, store->job.change.confirm_within_ns);
+        report_job(store, POLICY_STORE_NONE);
     }
     if (!store->loading && !store->handed_over) {
         policy_files_sweep(&store->files);
@@ -254,12 +394,77 @@ hand_over(struct policy_store *store, struct wall now)
     store->handed_over = true;
 }
 
+/* ---- Restoring ---- */
+
+/* Links whose files changed while the bridge was stopped get those files, in a new version. */
+static void
+follow_changed_files(
+    struct policy_store *store, const struct policy_stored *stored, struct wall now)
+{
+    struct policy_version version = { .origin = POLICY_ORIGIN_START };
+    bool differs = false;
+    policy_set_copy(&version.set, &store->versions[0].set);
+    replace_links(&version.set, &store->configured, stored->files_changed);
+    for (size_t i = 0; i < version.set.bridge->link_count; i++) {
+        bool is_same = policy_digest_same(&version.set, &store->versions[0].set, i);
+        differs = differs || !is_same;
+        if (!is_same && stored->was_applied[i]) {
+            warn_of_dropped(store, i, "its policy files changed");
+        }
+    }
+    if (!differs) {
+        policy_set_destroy(&version.set);
+        return;
+    }
+    const struct policy_store_report report = { .outcome = "applied",
+        .version = &version,
+        .before = &store->versions[0].set,
+        .after = &version.set };
+    tell_observer(store, &report);
+    remember(store, &version, now);
+}
+
+bool
+policy_store_restore(struct policy_store *store, struct policy_stored *stored, struct now now)
+{
+    struct job *job = &store->job;
+    struct policy *policies[RIB_LINKS_MAX];
+    CHECK(store->version_count == 1);
+    store->keeps_applied = true;
+    LIST_EACH (at, &stored->files) {
+        list_remove(at);
+        list_push(&store->files, at);
+    }
+    if (stored->version_count > 0) {
+        policy_set_destroy(&store->versions[0].set);
+        memcpy(store->versions, stored->versions, sizeof(store->versions));
+        store->version_count = stored->version_count;
+        store->last_number = stored->versions[0].number;
+        follow_changed_files(store, stored, now.wall);
+    }
+    choose_policies(store, &store->versions[0].set, policies);
+    bool started = bridge_start_with_policies(store->bridge, policies, now);
+    if (stored->confirm_within_ns == 0) {
+        return started;
+    }
+    job->version = stored->pending;
+    job->config = store->config;
+    job->change = (struct policy_change){
+        .mode = POLICY_STORE_APPLY, .force = true, .confirm_within_ns = stored->confirm_within_ns
+    };
+    job->confirm_until = wall_after(now.wall, stored->confirm_within_ns);
+    replace_links(&job->version.set, &store->configured, stored->files_changed);
+    hand_over(store, now.wall);
+    return started && store->handed_over;
+}
+
 /* ---- Loading ---- */
 
 static void
 add(struct job *job, struct policy_file *file, struct yaml_errors *errors)
 {
     if (file != NULL) {
+        (void)policy_digest(file); /* here, so that the loop need not */
         policy_set_add(&job->version.set, file, errors);
     }
 }
@@ -326,6 +531,11 @@ loaded(void *self)
     }
     if (job->version.origin == POLICY_ORIGIN_APPLY) {
         policy_set_inherit(&job->version.set, &store->versions[0].set);
+    } else {
+        policy_set_copy(&job->read, &job->version.set);
+        if (store->keeps_applied && !job->change.drops_applied) {
+            keep_applied(store);
+        }
     }
     hand_over(store, job->now);
 }

@@ -8,8 +8,10 @@
  *                               +-- errors, failing tests, broken asserts: IDLE, POLICY_STORE_INVALID
  *
  * Reading, testing and proving take as long as they take; a worker does them beside the loop. What is wrong with
- * a change never touches what is in use. Versions live in memory: a bridge that is started again reads
- * the files of its configuration.
+ * a change never touches what is in use.
+ *
+ * A link has an *applied* policy if the one in use differs from the configuration's files, as last read. Reading the files
+ * again drops it with a warning. After policy_store_restore() it stays instead, until its files change.
  */
 #ifndef CONFIG_POLICY_STORE_H
 #define CONFIG_POLICY_STORE_H
@@ -67,6 +69,7 @@ struct policy_change {
     enum policy_store_mode mode;
     struct span author; /* cut to POLICY_STORE_AUTHOR_MAX; empty: not said */
     bool force;
+    bool drops_applied; /* reading the files: also for links whose files are unchanged */
     uint64_t confirm_within_ns;
 };
 
@@ -89,7 +92,40 @@ MUST_CHECK struct policy_store *policy_store_create(struct bridge *bridge,
     struct wall now);
 void policy_store_free(struct policy_store *store);
 
+/* What an earlier process has stored. The sets are for the links of the present configuration. */
+struct policy_stored {
+    struct list files;
+    struct policy_version versions[POLICY_STORE_VERSIONS_MAX]; /* the newest first */
+    uint32_t version_count;
+    struct policy_version pending;
+    uint64_t confirm_within_ns;        /* 0: there is no `pending` */
+    bool files_changed[RIB_LINKS_MAX]; /* since it was stored */
+    bool was_applied[RIB_LINKS_MAX];
+};
+
+/* Before the bridge's first step. Takes the files and sets. false: no memory; the bridge must not start. */
+MUST_CHECK bool policy_store_restore(
+    struct policy_store *store, struct policy_stored *stored, struct now now);
+
+/* A change, other than a comparison, has ended or begins to wait for its confirmation. */
+struct policy_store_report {
+    const char *outcome; /* policy_store_outcome_name(), "unconfirmed" or "confirmed" */
+    const struct policy_version *version; /* that was asked for */
+    const struct policy_set *before;
+    const struct policy_set *after; /* NULL: it could not be loaded */
+};
+void policy_store_observe(struct policy_store *store, void *owner,
+    void (*reported)(void *owner, const struct policy_store_report *report));
+
 /* ---- Looking at it ---- */
+
+/* The configuration's files, as they were when last put into use. */
+const struct policy_set *policy_store_files(const struct policy_store *store);
+bool policy_store_is_applied(const struct policy_store *store, size_t link);
+
+/* What waits for its confirmation, and until when; or NULL. */
+const struct policy_version *policy_store_pending(
+    const struct policy_store *store, struct wall *until);
 
 /* `back` 0: the newest that nobody has to confirm; NULL: there is none so far back. */
 const struct policy_version *policy_store_version(const struct policy_store *store, uint32_t back);

@@ -212,6 +212,7 @@ admin_policy_reload(void *self, const struct admin_call *call)
     }
     if (read_manner(change, call)) {
         change->change.mode = POLICY_STORE_APPLY;
+        change->change.drops_applied = true;
         reply(admin, call, policy_store_reload(admin->policies, &change->change, call->now.wall),
             202);
     }

@@ -23,7 +23,8 @@ admin_history_is_due(struct admin_history *history, struct instant now)
 {
     bool due = instant_reached(history->due, now);
     if (due) {
-        history->due.ns = (now.ns / HISTORY_STEP_NS + 1) * HISTORY_STEP_NS;
+        history->due.ns =
+            now.ns + HISTORY_STEP_NS - admin_history_clock(history, now).ns % HISTORY_STEP_NS;
     }
     return due;
 }
@@ -39,6 +40,7 @@ void
 admin_history_note(struct admin_history *history, struct admin_subject *subject,
     const struct admin_note *note, struct instant now)
 {
+    now = admin_history_clock(history, now);
     if (history->mem.cap == 0) {
         mem_init(&history->mem, SIZE_MAX);
     }
@@ -105,6 +107,8 @@ range_name(enum history_range range)
         return "hour";
     case HISTORY_DAY:
         return "day";
+    case HISTORY_MONTH:
+        return "month";
     }
     return "unknown";
 }
@@ -114,14 +118,16 @@ read_range(const struct admin_call *call, enum history_range *range)
 {
     struct span name;
     *range = HISTORY_DAY;
-    if (!admin_query(call, "range", &name) || span_is(name, range_name(HISTORY_DAY))) {
+    if (!admin_query(call, "range", &name)) {
         return true;
     }
-    *range = HISTORY_HOUR;
-    if (span_is(name, range_name(HISTORY_HOUR))) {
-        return true;
+    for (uint32_t i = 0; i < HISTORY_RANGE_COUNT; i++) {
+        *range = (enum history_range)i;
+        if (span_is(name, range_name(*range))) {
+            return true;
+        }
     }
-    admin_reply_error(call->response, 400, "range must be hour or day");
+    admin_reply_error(call->response, 400, "range must be hour, day or month");
     return false;
 }
 
@@ -142,7 +148,8 @@ admin_history_begin(const struct admin_history *history, const struct admin_call
     if (!read_range(call, &range)) {
         return false;
     }
-    uint64_t present = call->now.mono.ns / history_step_ns(range);
+    const struct now now = { admin_history_clock(history, call->now.mono), call->now.wall };
+    uint64_t present = now.mono.ns / history_step_ns(range);
     call->response->content_type = "application/json";
     *answer = (struct admin_history_answer){
         .writer = json_write_into(call->response->body),
@@ -153,7 +160,7 @@ admin_history_begin(const struct admin_history *history, const struct admin_call
         answer->slots = history_slots(cluster, range);
     }
     struct json_writer *writer = &answer->writer;
-    struct wall from = wall_of(answer->slots.first, range, call->now);
+    struct wall from = wall_of(answer->slots.first, range, now);
     json_begin_object(writer);
     json_write_key(writer, "range");
     json_write_text(writer, range_name(range));

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * admin_history.h - /v1/history: the last hour and the last day of the program's own numbers.
+ * admin_history.h - /v1/history: the last hour, day and 30 days of the program's own numbers.
  *
  * The program's steps feed it: when admin_history_is_due(), the program notes all of its subjects, the cluster and each
  * link. A subject costs history_size() of its columns from its first note on, and nothing after it is gone. Without
@@ -36,17 +36,26 @@ struct admin_subject {
     struct history *history; /* NULL: nothing is known */
     const struct admin_columns *columns;
     char name[CONFIG_NAME_SIZE_MAX + 1]; /* of the link that it belongs to */
+    bool is_restored;                    /* it has slots of an earlier process */
 };
 
 /* Zeroed is new. */
 struct admin_history {
     struct mem mem;
     struct instant due;
+    uint64_t offset_ns; /* admin_history_clock(); set before the first note */
     struct admin_subject cluster;
     struct admin_subject links[RIB_LINKS_MAX];
 };
 
 void admin_history_free(struct admin_history *history);
+
+/* The clock by which slots are numbered. A stored history needs Unix time, which outlasts a reboot. */
+static inline struct instant
+admin_history_clock(const struct admin_history *history, struct instant now)
+{
+    return (struct instant){ now.ns + history->offset_ns };
+}
 
 /* Whether to note now. If so, it is due again at the end of the next slot. */
 MUST_CHECK bool admin_history_is_due(struct admin_history *history, struct instant now);
@@ -73,7 +82,7 @@ MUST_CHECK bool admin_history_value(const struct admin_subject *subject, const c
     enum history_range range, uint64_t slot, double *value);
 
 /*
- * Begin the answer: {"range", "step_seconds", "from", "slots", "cluster": {…}}, of ?range=hour|day. The slots are those since
+ * Begin the answer: {"range", "step_seconds", "from", "slots", "cluster": {…}}, of ?range=hour|day|month. The slots are those since
  * the first note of the cluster. The caller adds subjects, and ends the object. false: answered with 400.
  */
 struct admin_history_answer {

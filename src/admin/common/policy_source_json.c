@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* policy_source_json.c - the path of an included file is as `include` writes it. */
+#include "admin/common/policy_source_json.h"
+
+#include "admin/common/admin_json.h"
+
+json_t *
+policy_source_json(const struct policy_yaml *loaded)
+{
+    const char *name = yaml_doc_name(loaded->doc);
+    const char *slash = strrchr(name, '/');
+    size_t folder_size = slash == NULL ? 0 : (size_t)(slash - name) + 1;
+    json_t *includes = json_array();
+    for (size_t i = 0; i < loaded->included_count; i++) {
+        (void)json_array_append_new(includes,
+            json_pack("{s:s,s:o}", "path", &yaml_doc_name(loaded->included[i])[folder_size], "text",
+                admin_text(yaml_doc_text(loaded->included[i]))));
+    }
+    return json_pack(
+        "{s:o,s:o}", "text", admin_text(yaml_doc_text(loaded->doc)), "includes", includes);
+}
+
+static const char *
+text_of(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text == NULL ? "" : text;
+}
+
+struct policy_yaml_sent
+policy_source_json_read(
+    const json_t *source, const char *name, struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX])
+{
+    const json_t *includes = json_object_get(source, "includes");
+    struct policy_yaml_sent sent = {
+        .name = name, .text = span_from_text(text_of(source, "text")), .includes = parts
+    };
+    for (size_t i = 0; i < json_array_size(includes) && i < POLICY_YAML_INCLUDES_MAX; i++) {
+        const json_t *part = json_array_get(includes, i);
+        parts[sent.include_count++] = (struct policy_yaml_part){ text_of(part, "path"),
+            span_from_text(text_of(part, "text")) };
+    }
+    return sent;
+}

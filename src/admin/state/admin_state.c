@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_state.c - start, rounds and stop. A round runs each second, and in the step after a change. */
+#include "admin/state/admin_state.h"
+
+#include <stdlib.h>
+
+#include "admin/state/admin_state_parts.h"
+#include "base/build_info.h"
+
+static void
+on_call(void *owner, const struct call_record *call, struct now now)
+{
+    struct admin_state *state = owner;
+    const struct usage_row *row =
+        usage_count(&state->usage, call, instant_between(call->started_at, now.mono));
+    if (state->access_log.path != NULL) {
+        access_log_write(&state->access_log, call, row, now);
+    }
+}
+
+static void
+log_applied(const struct admin_state *state)
+{
+    const struct policy_store *store = state->admin->policies;
+    const struct policy_set_bridge *bridge = policy_store_files(store)->bridge;
+    for (size_t i = 0; i < bridge->link_count; i++) {
+        if (policy_store_is_applied(store, i)) {
+            LOG_WARN(state->log, "policy.applied_kept", LOG_TEXT("link", bridge->links[i].name),
+                LOG_TEXT("advice", "the policy in use differs from the files; mpregctl policy "
+                                   "reload returns to them"));
+        }
+    }
+}
+
+static bool
+restore(struct admin_state *state, struct now now, struct reason *reason)
+{
+    const struct bridge *bridge = state->admin->bridge;
+    json_t *settings = stored_get(state->disk, STATE_GET_SETTINGS);
+    bool done = settings != NULL;
+    state->link_indexes = json_object();
+    for (uint32_t i = 0; done && admin_bridge_seek_link(state->admin, &i); i++) {
+        struct span name = bridge_link_stats(bridge, i).name;
+        done = json_object_setn_new(
+                   state->link_indexes, (const char *)name.data, name.size, json_integer(i)) == 0;
+    }
+    audit_init(&state->audit, state->disk, state->log);
+    audit_take(&state->audit,
+        json_pack("{s:s,s:s,s:s}", "action", "start", "subject", BUILD_INFO_VERSION, "outcome",
+            json_object_size(settings) == 0 ? "new" : "restored"),
+        now);
+    audit_sources_attach(state);
+    done = done && stored_policies_restore(state, settings, now);
+    if (done) {
+        stored_changes_restore(state, settings);
+        stored_events_restore(state);
+        stored_history_restore(state, now);
+        log_applied(state);
+    } else {
+        reason_set(reason, "%s/" STATE_FILE_NAME " is damaged, or there is no memory to load it",
+            state->directory);
+    }
+    json_decref(state->link_indexes);
+    state->link_indexes = NULL;
+    json_decref(settings);
+    return done;
+}
+
+bool
+admin_state_start(struct admin_bridge *admin, const struct config_bridge *config, struct log *log,
+    struct reason *reason)
+{
+    const struct admin_source *source = &admin->admin.source;
+    struct admin_state *state = calloc(1, sizeof(*state));
+    if (state == NULL) {
+        reason_set(reason, "no memory for the bridge's records");
+        return false;
+    }
+    admin->state = state;
+    state->admin = admin;
+    state->log = log;
+    mem_init(&state->mem, SIZE_MAX);
+    usage_init(&state->usage, admin, &state->mem, source->now(source->owner));
+    access_log_init(&state->access_log, admin, &state->mem);
+    access_log_follow(&state->access_log, &config->access_log);
+    bridge_observe_calls(admin->bridge, (struct call_observer){ state, on_call });
+    if (config->state_dir == NULL) {
+        return true;
+    }
+    state->directory = config->state_dir;
+    state->size_max = config->state_max;
+    state->disk = state_open(config->state_dir, config->state_max, reason);
+    admin->admin.on_answered = admin_state_on_answered;
+    return state->disk != NULL && restore(state, source->now(source->owner), reason) &&
+           state_start(state->disk, reason);
+}
+
+void
+admin_state_follow(struct admin_bridge *admin, const struct config_bridge *config)
+{
+    if (admin->state != NULL) {
+        access_log_follow(&admin->state->access_log, &config->access_log);
+        log_applied(admin->state);
+    }
+}
+
+static void
+store(struct admin_state *state, struct now now)
+{
+    bool was_failing = state->fault.text[0] != '\0';
+    audit_sources_flush(state, now);
+    audit_summarize(&state->audit, false, now);
+    stored_changes_scan(state, now);
+    /* The calls that led to a change are stored with it. */
+    if (state->due.ns == 0 || instant_reached(state->statistics_due, now.mono) ||
+        usage_is_due(&state->usage, now)) {
+        stored_statistics_submit(state, now);
+    }
+    state->due = now.mono;
+    (void)stored_changes_submit(state, &state->fault);
+    if (state->fault.text[0] != '\0' && !was_failing) {
+        LOG_ERROR(state->log, "state.not_stored", LOG_TEXT("reason", state->fault.text),
+            LOG_TEXT(
+                "advice", "calls and changes still work, but a restart would undo the changes"));
+    } else if (state->fault.text[0] == '\0' && was_failing) {
+        LOG_INFO(state->log, "state.stored_again", LOG_TEXT("directory", state->directory));
+    }
+}
+
+void
+admin_state_notice(struct admin_bridge *admin, struct now now)
+{
+    struct admin_state *state = admin->state;
+    if (state == NULL || !instant_reached(state->due, now.mono)) {
+        return;
+    }
+    if (state->disk != NULL) {
+        store(state, now);
+    }
+    usage_turn(&state->usage, now);
+    state->due = instant_after(now.mono, SEC_NS);
+}
+
+struct instant
+admin_state_deadline(const struct admin_bridge *admin)
+{
+    return admin->state == NULL ? INSTANT_NEVER : admin->state->due;
+}
+
+static void
+store_last(struct admin_state *state)
+{
+    struct admin_bridge *admin = state->admin;
+    const struct now now = admin->admin.source.now(admin->admin.source.owner);
+    stored_statistics_submit(state, now);
+    /* The slot that has begun. */
+    admin->history.due.ns = 0;
+    admin_bridge_note_history(admin, now.mono);
+    state->saved_history.ns = 0;
+    audit_summarize(&state->audit, true, now);
+    audit_take(&state->audit, json_pack("{s:s,s:s}", "action", "stop", "outcome", "applied"), now);
+    state_flush(state->disk);
+    state->due.ns = 0;
+    store(state, now);
+}
+
+void
+admin_state_stop(struct admin_bridge *admin)
+{
+    struct admin_state *state = admin->state;
+    if (state == NULL) {
+        return;
+    }
+    /* Before the first round the engine has not taken over what was restored, and must not replace it. */
+    if (state->changed > 0) {
+        store_last(state);
+    }
+    bridge_observe_calls(admin->bridge, (struct call_observer){ NULL, NULL });
+    policy_store_observe(admin->policies, NULL, NULL);
+    reloader_observe(admin->admin.reloader, NULL, NULL);
+    admin->admin.on_answered = NULL;
+    admin->state = NULL;
+    state_close(state->disk);
+    access_log_destroy(&state->access_log);
+    usage_destroy(&state->usage);
+    audit_destroy(&state->audit);
+    json_decref(state->disabled_links);
+    json_decref(state->acknowledged);
+    json_decref(state->awaited_alerts);
+    json_decref(state->event_reasons);
+    json_decref(state->policy_actor);
+    json_decref(state->reload_actor);
+    json_decref(state->policy_record);
+    free(state);
+}

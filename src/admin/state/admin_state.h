@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * admin_state.h - what a bridge remembers (docs/state.md) and records (docs/audit.md, docs/usage.md).
+ *
+ * A change takes effect in memory first. Only the answer to its request waits for the disk. All functions may be called
+ * without admin_state_start().
+ */
+#ifndef ADMIN_STATE_ADMIN_STATE_H
+#define ADMIN_STATE_ADMIN_STATE_H
+
+#include "admin/bridge/admin_bridge.h"
+#include "config/config_bridge.h"
+
+/* After the engine, its policies and the reloader exist, and before the first step. false: the bridge must not start. */
+MUST_CHECK bool admin_state_start(struct admin_bridge *admin, const struct config_bridge *config,
+    struct log *log, struct reason *reason);
+
+/* After the loop, while the engine and the alerts still exist. */
+void admin_state_stop(struct admin_bridge *admin);
+
+/* A reloaded configuration. Nothing is borrowed from it. */
+void admin_state_follow(struct admin_bridge *admin, const struct config_bridge *config);
+
+/* After each step of the bridge. Cheap. */
+void admin_state_notice(struct admin_bridge *admin, struct now now);
+struct instant admin_state_deadline(const struct admin_bridge *admin);
+
+/* In each round of alerts. */
+void admin_state_judge(struct admin_bridge *admin, struct now now);
+
+/* "state" of /v1/status. */
+json_t *admin_state_describe(const struct admin_bridge *admin);
+void admin_state_add_metrics(struct admin_metrics *metrics, const struct admin_bridge *admin);
+
+/* link_health_availability_ppm(), including what earlier processes stored. Time without a process does not count. */
+uint32_t admin_state_availability_ppm(const struct admin_bridge *admin,
+    const struct bridge_link_stats *link, enum link_window window, struct instant now);
+
+/* `self` is a struct admin_bridge. */
+void admin_state_serve_audit(void *self, const struct admin_call *call);
+void admin_state_serve_verify(void *self, const struct admin_call *call);
+void admin_state_serve_usage(void *self, const struct admin_call *call);
+void admin_state_serve_recent(void *self, const struct admin_call *call);
+void admin_state_serve_policy(void *self, const struct admin_call *call);
+
+/* clang-format off */
+#define ADMIN_STATE_PAGES \
+    { .path = "/v1/audit", .serve = admin_state_serve_audit }, \
+    { .path = "/v1/audit/verify", .serve = admin_state_serve_verify }, \
+    { .path = "/v1/usage", .serve = admin_state_serve_usage }, \
+    { .path = "/v1/usage/recent", .serve = admin_state_serve_recent }, \
+    { .path = "/v1/policy/source", .serve = admin_state_serve_policy }
+/* clang-format on */
+
+#endif

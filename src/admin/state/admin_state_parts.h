@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_state_parts.h - what the files of this folder share. */
+#ifndef ADMIN_STATE_ADMIN_STATE_PARTS_H
+#define ADMIN_STATE_ADMIN_STATE_PARTS_H
+
+#include "admin/state/access_log.h"
+#include "admin/state/admin_state.h"
+#include "admin/state/audit.h"
+#include "admin/state/usage.h"
+#include "config/policy_store.h"
+#include "state/state.h"
+
+struct admin_state {
+    struct admin_bridge *admin;
+    struct log *log;
+    struct mem mem;
+    struct usage usage;
+    struct access_log access_log;
+    struct state *disk; /* NULL: no state_dir; of the rest only `due` is used */
+    const char *directory;
+    uint64_t size_max;
+    struct reason fault; /* as of the last round; empty: the disk works */
+    struct instant due;  /* of the next round; .ns 0: after the next step */
+    struct instant statistics_due;
+    struct audit audit;
+    /* Changes are counted as they are made, handed to the disk, and known to be durable. */
+    uint64_t changed;
+    uint64_t submitted;
+    uint64_t stored;
+    json_t *disabled_links; /* {name: true} */
+    json_t *acknowledged;   /* {"RULE:SUBJECT": time} */
+    json_t
+        *awaited_alerts; /* those of them from before the start whose alert has not returned yet */
+    bool policies_changed;
+    uint32_t restored_version;
+    uint32_t saved_version;       /* the newest of the policies that was submitted */
+    uint64_t saved_event;         /* likewise */
+    struct instant saved_history; /* admin_history.due at that time */
+    json_t *link_indexes;         /* by name, while restoring */
+    json_t *event_reasons;        /* texts that restored events point to */
+    json_t *policy_actor;         /* who asked for the change that is under way; or NULL */
+    json_t *reload_actor;
+    json_t *policy_record; /* an audit record that lacks its actor; or NULL */
+};
+
+static inline int64_t
+stored_time(struct wall time)
+{
+    return time.ns / (int64_t)MS_NS;
+}
+
+static inline struct wall
+stored_wall(int64_t time_ms)
+{
+    bool fits = time_ms > 0 && time_ms < INT64_MAX / (int64_t)MS_NS;
+    return (struct wall){ fits ? time_ms * (int64_t)MS_NS : 0 };
+}
+
+/* ---- stored_json.c ---- */
+
+/* A member; "" or 0 if there is none of this type. */
+struct span stored_span(const json_t *object, const char *key);
+const char *stored_text(const json_t *object, const char *key);
+int64_t stored_number(const json_t *object, const char *key);
+
+/* While restoring: the index of the link with a stored name. false: it is not configured. */
+MUST_CHECK bool stored_link(const struct admin_state *state, struct span name, uint32_t *link);
+
+/* Add a statement with the parameters (name, JSON). Takes `json`. */
+void stored_put(
+    struct state_batch *batch, enum state_statement statement, const char *name, json_t *json);
+
+/* All rows (name, JSON) of a statement as one object. NULL: no memory, or one is not JSON. */
+json_t *stored_get(struct state *disk, enum state_statement statement);
+
+/* ---- stored_policies.c ---- */
+
+void stored_policies_save(const struct admin_state *state, struct state_batch *batch);
+MUST_CHECK bool stored_policies_restore(
+    struct admin_state *state, const json_t *settings, struct now now);
+
+/* ---- stored_events.c, stored_history.c: saving adds what is new ---- */
+
+void stored_events_save(struct admin_state *state, struct state_batch *batch);
+void stored_events_restore(struct admin_state *state);
+void stored_history_save(struct admin_state *state, struct state_batch *batch);
+void stored_history_restore(struct admin_state *state, struct now now);
+
+/* ---- stored_changes.c ---- */
+
+void stored_changes_restore(struct admin_state *state, const json_t *settings);
+
+/* Find out whether disabled links or acknowledged alerts have changed. */
+void stored_changes_scan(struct admin_state *state, struct now now);
+
+/* Hand all changes to the disk if it is free, and update `stored`. true: waiting is pointless; *fault says why. */
+bool stored_changes_submit(struct admin_state *state, struct reason *fault);
+void stored_statistics_submit(struct admin_state *state, struct now now);
+
+/* ---- audit_sources.c ---- */
+
+/* Observe the policy store and the reloader. */
+void audit_sources_attach(struct admin_state *state);
+
+/* Record a POST that was answered. true: it changes something. */
+bool audit_sources_note_request(struct admin_state *state, const struct admin_call *call);
+
+/* Record the change of policies that has ended, if there is one. */
+void audit_sources_flush(struct admin_state *state, struct now now);
+
+/* ---- admin_state_routes.c ---- */
+
+/* struct admin.on_answered */
+void admin_state_on_answered(struct admin *admin, const struct admin_call *call);
+
+#endif

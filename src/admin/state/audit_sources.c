@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * audit_sources.c - turns requests, changes of policies and reloads into audit records.
+ *
+ * A reload or a change of policies ends after its request was answered, so the actor of the request is kept until then.
+ */
+#include "admin/state/admin_state_parts.h"
+#include "admin/state/audit_difference.h"
+#include "base/printable.h"
+
+#define NAME_SHOWN_MAX 200u
+
+static json_t *
+text_or_null(struct span text)
+{
+    return admin_text_or_null(printable_cut(text, NAME_SHOWN_MAX));
+}
+
+static void
+replace(json_t **kept, json_t *fresh)
+{
+    json_decref(*kept);
+    *kept = fresh;
+}
+
+/* Takes the record. */
+static void
+add_record(struct admin_state *state, json_t *record, json_t *actor, struct now now)
+{
+    (void)json_object_update(record, actor);
+    audit_take(&state->audit, record, now);
+    state->due.ns = 0;
+}
+
+static struct now
+read_clock(const struct admin_state *state)
+{
+    return state->admin->admin.source.now(state->admin->admin.source.owner);
+}
+
+/* ---- Policies and reloads ---- */
+
+void
+audit_sources_flush(struct admin_state *state, struct now now)
+{
+    if (state->policy_record != NULL) {
+        add_record(state, state->policy_record, state->policy_actor, now);
+        state->policy_record = NULL;
+        replace(&state->policy_actor, NULL);
+    }
+}
+
+static const char *
+policy_action(enum policy_origin origin)
+{
+    switch (origin) {
+    case POLICY_ORIGIN_APPLY:
+        return "policy.apply";
+    case POLICY_ORIGIN_ROLLBACK:
+        return "policy.rollback";
+    case POLICY_ORIGIN_START:
+    case POLICY_ORIGIN_FILE:
+        break;
+    }
+    return "policy.reload";
+}
+
+/* The record waits, because this may be called from within the request whose actor it needs. */
+static void
+on_policies(void *owner, const struct policy_store_report *report)
+{
+    struct admin_state *state = owner;
+    bool is_confirmed = strcmp(report->outcome, "confirmed") == 0;
+    bool is_reverted = strcmp(report->outcome, "reverted") == 0;
+    bool is_answer = is_confirmed || is_reverted;
+    audit_sources_flush(state, read_clock(state));
+    state->policies_changed = true;
+    state->due.ns = 0;
+    json_t *lines = json_array();
+    json_t *links = report->after == NULL
+                        ? NULL
+                        : audit_difference_of_policies(lines, report->before, report->after);
+    bool is_of_reload =
+        !is_answer && state->policy_actor == NULL &&
+        reloader_state(state->admin->admin.reloader) == RELOADER_PREPARING &&
+        strcmp(report->version->author, reloader_author(state->admin->admin.reloader)) == 0;
+    if (is_of_reload && links == NULL) {
+        json_decref(lines);
+        return;
+    }
+    if (is_of_reload) {
+        state->policy_actor = json_incref(state->reload_actor);
+    }
+    state->policy_record = json_pack("{s:s,s:o?,s:s,s:o,s:o}", "action",
+        is_confirmed
+            ? "policy.confirm"
+            : policy_action(is_reverted ? POLICY_ORIGIN_ROLLBACK : report->version->origin),
+        "subject", links, "outcome", report->outcome, "author",
+        text_or_null(is_answer ? SPAN_NONE : span_from_text(report->version->author)), "difference",
+        lines);
+}
+
+static void
+on_reload(void *owner)
+{
+    struct admin_state *state = owner;
+    const struct reloader *reloader = state->admin->admin.reloader;
+    json_t *lines = json_array();
+    audit_sources_flush(state, read_clock(state));
+    audit_difference_of_keys(lines, reloader_changes(reloader));
+    add_record(state,
+        json_pack("{s:s,s:s,s:o,s:o,s:o}", "action", "reload", "outcome",
+            reloader_outcome_name(reloader_outcome(reloader)), "reason",
+            text_or_null(span_from_text(reloader_reason(reloader))), "author",
+            text_or_null(span_from_text(reloader_author(reloader))), "difference", lines),
+        state->reload_actor, read_clock(state));
+    replace(&state->reload_actor, NULL);
+}
+
+void
+audit_sources_attach(struct admin_state *state)
+{
+    policy_store_observe(state->admin->policies, state, on_policies);
+    reloader_observe(state->admin->admin.reloader, state, on_reload);
+}
+
+/* ---- Requests ---- */
+
+static json_t *
+describe_actor(const struct admin_call *call)
+{
+    return json_pack("{s:s?,s:o,s:s?}", "token", call->token == NULL ? NULL : call->token->name,
+        "certificate", text_or_null(call->request->client_name), "address", call->request->peer);
+}
+
+/* "/v1/links/eu/disable" is link.disable of eu, "/v1/policy/apply" is policy.apply. */
+static json_t *
+describe_action(const struct http_request *request)
+{
+    struct span path = printable_cut(request->path, NAME_SHOWN_MAX);
+    struct reason action;
+    json_t *subject = NULL;
+    path = span_after(path, span_starts_with(path, SPAN("/v1/")) ? 4 : 1);
+    reason_set(&action, "%.*s", SPAN_ARGS(path));
+    if (span_starts_with(path, SPAN("links/"))) {
+        path = span_after(path, SPAN("links/").size);
+        size_t size = span_find(path, '/');
+        subject = text_or_null(span_part(path, 0, size));
+        reason_set(&action, "link%.*s", SPAN_ARGS(span_after(path, size)));
+    } else if (span_is(path, "alerts/acknowledge")) {
+        json_t *body = json_loadb((const char *)request->body.data, request->body.size, 0, NULL);
+        subject = text_or_null(stored_span(body, "alert_id"));
+        json_decref(body);
+    }
+    for (char *slash = strchr(action.text, '/'); slash != NULL; slash = strchr(slash, '/')) {
+        *slash = '.';
+    }
+    return json_pack(
+        "{s:o,s:o?}", "action", admin_text(span_from_text(action.text)), "subject", subject);
+}
+
+/* A request that is complete with its answer. One that is told to try again is not yet an attempt. */
+static void
+add_request(struct admin_state *state, const struct admin_call *call, json_t *actor)
+{
+    const struct http_response *response = call->response;
+    json_t *answer = json_loadb((const char *)response->body->data, response->body->size, 0, NULL);
+    if (json_object_get(answer, "retry") == NULL) {
+        json_t *record = describe_action(call->request);
+        const char *before = stored_text(answer, "state_before");
+        (void)json_object_set_new(
+            record, "outcome", json_string(response->status < 300 ? "applied" : "refused"));
+        (void)json_object_set_new(record, "reason", text_or_null(stored_span(answer, "error")));
+        if (before[0] != '\0') {
+            (void)json_object_set_new(
+                record, "difference", json_pack("[s+]", "the link was ", before));
+        }
+        add_record(state, record, actor, call->now);
+    }
+    json_decref(answer);
+}
+
+static bool
+is_read_only(const struct admin_call *call)
+{
+    struct span path = call->request->path;
+    uint64_t dry_run = 0;
+    bool is_reload = span_is(path, "/v1/reload") && call->response->status < 300;
+    return span_is(path, "/v1/turn/end") || span_is(path, "/v1/policy/diff") ||
+           span_is(path, "/v1/policy/shadow") ||
+           (is_reload && admin_query_number(call, "dry_run", 1, &dry_run) && dry_run == 1);
+}
+
+bool
+audit_sources_note_request(struct admin_state *state, const struct admin_call *call)
+{
+    struct span path = call->request->path;
+    bool is_accepted = call->response->status < 300;
+    /* The monitoring port has no tokens, so its requests are limited too. */
+    bool has_right = call->token != NULL && call->token->role == CONFIG_ROLE_CHANGE;
+    if (is_read_only(call)) {
+        return false;
+    }
+    if (!has_right && !audit_admits_refusal(&state->audit, call->now.mono)) {
+        return is_accepted;
+    }
+    json_t *actor = describe_actor(call);
+    if (is_accepted && span_is(path, "/v1/reload")) {
+        replace(&state->reload_actor, actor);
+    } else if (is_accepted && span_starts_with(path, SPAN("/v1/policy/"))) {
+        replace(&state->policy_actor, actor);
+        audit_sources_flush(state, call->now);
+    } else {
+        add_request(state, call, actor);
+        json_decref(actor);
+    }
+    return is_accepted;
+}

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * stored_history.c - the slots of /v1/history in the database, and availability across restarts.
+ *
+ * A slot is stored as big-endian 32-bit numbers: the milliseconds that it covers, then its columns. The cluster has the
+ * empty link name.
+ */
+#include <arpa/inet.h>
+
+#include "admin/state/admin_state_parts.h"
+
+#define CELLS_MAX 64u
+
+/* Of a link: the milliseconds in which it was up. */
+#define COLUMN_UP 0u
+
+static void
+save_slot(struct state_batch *batch, const struct admin_subject *subject, enum history_range range)
+{
+    uint32_t cells[CELLS_MAX];
+    uint32_t told_ms = 0;
+    uint64_t step_ms = history_step_ns(range) / MS_NS;
+    uint64_t slot = history_slots(subject->history, range).last;
+    const uint32_t *columns = history_at(subject->history, range, slot, &told_ms);
+    size_t count = subject->columns->count;
+    CHECK(count < CELLS_MAX);
+    if (columns == NULL) {
+        return;
+    }
+    cells[0] = htonl(told_ms);
+    for (size_t i = 0; i < count; i++) {
+        cells[i + 1] = htonl(columns[i]);
+    }
+    STATE_ADD(batch, STATE_PUT_HISTORY, STATE_NUMBER(step_ms), STATE_NUMBER(slot * step_ms),
+        STATE_TEXT(subject->name), STATE_BLOB(span_from(cells, (count + 1) * sizeof(*cells))));
+}
+
+void
+stored_history_save(struct admin_state *state, struct state_batch *batch)
+{
+    const struct admin_history *history = &state->admin->history;
+    if (history->due.ns == state->saved_history.ns || history->cluster.history == NULL) {
+        return;
+    }
+    state->saved_history = history->due;
+    for (enum history_range range = 0; range < HISTORY_RANGE_COUNT; range++) {
+        uint64_t step_ms = history_step_ns(range) / MS_NS;
+        save_slot(batch, &history->cluster, range);
+        for (uint32_t i = 0; i < bridge_link_count(state->admin->bridge); i++) {
+            if (history->links[i].history != NULL) {
+                save_slot(batch, &history->links[i], range);
+            }
+        }
+        STATE_ADD(batch, STATE_TRIM_HISTORY, STATE_NUMBER(step_ms),
+            STATE_NUMBER(history_slots(history->cluster.history, range).first * step_ms));
+    }
+}
+
+static void
+restore_slot(void *owner, const struct state_value *columns)
+{
+    struct admin_state *state = owner;
+    struct admin_history *history = &state->admin->history;
+    struct span bytes = columns[3].bytes;
+    uint32_t cells[CELLS_MAX] = { 0 };
+    uint32_t link = 0;
+    if (columns[2].bytes.size > 0 && !stored_link(state, columns[2].bytes, &link)) {
+        return;
+    }
+    struct admin_subject *subject =
+        columns[2].bytes.size == 0 ? &history->cluster : &history->links[link];
+    if (subject->history == NULL || bytes.size > sizeof(cells) ||
+        bytes.size != (subject->columns->count + 1) * sizeof(*cells)) {
+        return;
+    }
+    memcpy(cells, bytes.data, bytes.size);
+    for (size_t i = 0; i <= subject->columns->count; i++) {
+        cells[i] = ntohl(cells[i]);
+    }
+    for (enum history_range range = 0; range < HISTORY_RANGE_COUNT; range++) {
+        uint64_t step_ms = history_step_ns(range) / MS_NS;
+        if (step_ms == (uint64_t)columns[0].number) {
+            history_restore(subject->history, range, (uint64_t)columns[1].number / step_ms,
+                cells[0], &cells[1]);
+            subject->is_restored = true;
+        }
+    }
+}
+
+void
+stored_history_restore(struct admin_state *state, struct now now)
+{
+    state->admin->history.offset_ns = (uint64_t)now.wall.ns - now.mono.ns;
+    admin_bridge_note_history(state->admin, now.mono);
+    state_read(state->disk, STATE_GET_HISTORY, restore_slot, state);
+    state->saved_history = state->admin->history.due;
+}
+
+uint32_t
+admin_state_availability_ppm(const struct admin_bridge *admin, const struct bridge_link_stats *link,
+    enum link_window window, struct instant now)
+{
+    const struct admin_subject *subject = &admin->history.links[link->index];
+    const struct link_health *health = &link->session->health;
+    if (!subject->is_restored || !span_is(link->name, subject->name) ||
+        instant_between(admin->admin.started.mono, now) >= link_window_ns(window)) {
+        return link_health_availability_ppm(health, window, now);
+    }
+    enum history_range range = window == LINK_WINDOW_24_HOURS ? HISTORY_DAY : HISTORY_HOUR;
+    struct instant clock = admin_history_clock(&admin->history, now);
+    struct instant noted_at;
+    uint64_t noted_ms = history_last(subject->history, COLUMN_UP, &noted_at);
+    uint64_t up_ms = link_health_up_ns(health, now) / MS_NS;
+    uint64_t known_ms = instant_between(noted_at, clock) / MS_NS;
+    up_ms -= noted_ms <= up_ms ? noted_ms : 0;
+    uint64_t last = clock.ns / history_step_ns(range);
+    for (uint64_t back = link_window_ns(window) / history_step_ns(range); back-- > 0;) {
+        uint32_t told_ms = 0;
+        const uint32_t *cells = history_at(subject->history, range, last - back, &told_ms);
+        up_ms += cells == NULL ? 0 : cells[COLUMN_UP];
+        known_ms += told_ms;
+    }
+    return known_ms == 0 ? 0
+                         : (uint32_t)((up_ms < known_ms ? up_ms : known_ms) * 1000000 / known_ms);
+}

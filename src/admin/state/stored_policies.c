@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * stored_policies.c - versions of the policies in the database.
+ *
+ * A version is a setting that maps link names to the digests of policy files, whose texts are stored once. "policy.0" to
+ * "policy.9" are a ring of versions, "policy.pending" waits for confirmation, and "configured" is policy_store_files().
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "admin/common/policy_source_json.h"
+#include "admin/state/admin_state_parts.h"
+#include "config/policy_digest.h"
+
+struct setting_name {
+    char text[24];
+};
+
+static struct setting_name
+version_name(uint32_t number)
+{
+    struct setting_name name;
+    (void)snprintf(name.text, sizeof(name.text), "policy.%u", number % POLICY_STORE_VERSIONS_MAX);
+    return name;
+}
+
+/* ---- Saving ---- */
+
+static json_t *
+describe_links(const struct policy_set *set)
+{
+    json_t *links = json_object();
+    for (size_t i = 0; i < set->bridge->link_count; i++) {
+        struct policy_file *file = set->of_link[i];
+        const char *link = set->bridge->links[i].name;
+        const char *name = file == NULL ? "" : yaml_doc_name(file->loaded->doc);
+        if (link != NULL && json_object_set_new(links, link,
+                                json_pack("{s:s,s:o}", "digest", policy_digest(file), "file",
+                                    admin_text(span_from_text(name)))) != 0) {
+            json_decref(links);
+            return NULL;
+        }
+    }
+    return links;
+}
+
+/* `known` has the digests of files that are stored, and gets those of the set. With no batch nothing is written. */
+static void
+save_files(struct state_batch *batch, const struct policy_set *set, json_t *known)
+{
+    for (size_t i = 0; i < set->file_count; i++) {
+        const char *digest = policy_digest(set->files[i]);
+        if (batch != NULL && json_object_get(known, digest) == NULL) {
+            stored_put(
+                batch, STATE_PUT_POLICY_FILE, digest, policy_source_json(set->files[i]->loaded));
+        }
+        (void)json_object_set_new(known, digest, json_true());
+    }
+}
+
+static json_t *
+describe_version(const struct policy_version *version, struct wall at)
+{
+    return json_pack("{s:I,s:I,s:s,s:o,s:o}", "number", (json_int_t)version->number, "at",
+        (json_int_t)stored_time(at), "origin", policy_origin_name(version->origin), "author",
+        admin_text(span_from_text(version->author)), "links", describe_links(&version->set));
+}
+
+void
+stored_policies_save(const struct admin_state *state, struct state_batch *batch)
+{
+    const struct policy_store *store = state->admin->policies;
+    json_t *known = json_object();
+    for (uint32_t back = POLICY_STORE_VERSIONS_MAX; back-- > 0;) {
+        const struct policy_version *version = policy_store_version(store, back);
+        if (version == NULL || version->number < state->saved_version) {
+            continue;
+        }
+        if (version->number == state->saved_version) {
+            /* A restored version may hold files of younger links, which the database lacks. */
+            if (version->number != state->restored_version) {
+                save_files(NULL, &version->set, known);
+            }
+        } else {
+            save_files(batch, &version->set, known);
+            stored_put(batch, STATE_PUT_SETTING, version_name(version->number).text,
+                describe_version(version, version->applied_at));
+        }
+    }
+    struct wall until;
+    const struct policy_version *pending = policy_store_pending(store, &until);
+    if (pending != NULL) {
+        save_files(batch, &pending->set, known);
+    }
+    stored_put(batch, STATE_PUT_SETTING, "policy.pending",
+        pending == NULL ? json_object() : describe_version(pending, until));
+    stored_put(batch, STATE_PUT_SETTING, "configured", describe_links(policy_store_files(store)));
+    state_batch_add(batch, STATE_SWEEP_POLICY_FILES, NULL, 0);
+    json_decref(known);
+}
+
+/* ---- Restoring ---- */
+
+struct restoring {
+    struct admin_state *state;
+    const struct policy_set *configured;
+    json_t *sources; /* by digest */
+    struct policy_stored stored;
+    struct reason fault; /* of the last file that could not be loaded */
+};
+
+static struct policy_file *
+load_file(struct restoring *restoring, const char *name, const char *digest)
+{
+    struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
+    const struct policy_yaml_sent sent =
+        policy_source_json_read(json_object_get(restoring->sources, digest), name, parts);
+    struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    struct policy_file *file =
+        policy_file_load_sent(&sent, &yaml_process_environment, &restoring->stored.files, &errors);
+    if (strcmp(policy_digest(file), digest) != 0) {
+        reason_set(&restoring->fault, "%s: %s", name,
+            file == NULL && errors.count > 0 ? errors.list[0].message
+                                             : "the stored text is damaged");
+        file = NULL;
+    }
+    yaml_errors_destroy(&errors);
+    return file;
+}
+
+/* A link that the version does not know is younger, and gets its configured policy. NULL: nothing passes. */
+static struct policy_file *
+find_file(struct restoring *restoring, const json_t *version, size_t link)
+{
+    const char *name = restoring->configured->bridge->links[link].name;
+    const json_t *entry = json_object_get(json_object_get(version, "links"), name);
+    const char *digest = stored_text(entry, "digest");
+    struct policy_file *file = restoring->configured->of_link[link];
+    if (entry == NULL || strcmp(policy_digest(file), digest) == 0) {
+        return file;
+    }
+    if (digest[0] == '\0') {
+        return NULL;
+    }
+    LIST_EACH (at, &restoring->stored.files) {
+        file = CONTAINER_OF(at, struct policy_file, link);
+        if (strcmp(policy_digest(file), digest) == 0) {
+            return file;
+        }
+    }
+    file = load_file(restoring, stored_text(entry, "file"), digest);
+    if (file == NULL) {
+        LOG_ERROR(restoring->state->log, "policy.not_restored", LOG_TEXT("link", name),
+            LOG_U64("version", (uint64_t)stored_number(version, "number")),
+            LOG_TEXT("reason", restoring->fault.text),
+            LOG_TEXT("advice", "in this version nothing passes on the link"));
+    }
+    return file;
+}
+
+static void
+read_version(struct restoring *restoring, const json_t *json, struct policy_version *version)
+{
+    version->number = (uint32_t)stored_number(json, "number");
+    version->applied_at = stored_wall(stored_number(json, "at"));
+    (void)snprintf(version->author, sizeof(version->author), "%s", stored_text(json, "author"));
+    for (enum policy_origin origin = POLICY_ORIGIN_START; origin <= POLICY_ORIGIN_ROLLBACK;
+         origin++) {
+        if (span_is(stored_span(json, "origin"), policy_origin_name(origin))) {
+            version->origin = origin;
+        }
+    }
+    policy_set_init(&version->set, restoring->configured->bridge);
+    for (size_t i = 0; i < version->set.bridge->link_count; i++) {
+        policy_set_assign(&version->set, i, find_file(restoring, json, i));
+    }
+}
+
+static void
+read_versions(struct restoring *restoring, const json_t *settings)
+{
+    struct policy_stored *stored = &restoring->stored;
+    uint32_t newest = 0;
+    for (uint32_t i = 0; i < POLICY_STORE_VERSIONS_MAX; i++) {
+        uint32_t number =
+            (uint32_t)stored_number(json_object_get(settings, version_name(i).text), "number");
+        newest = number > newest ? number : newest;
+    }
+    for (uint32_t back = 0; back < newest && back < POLICY_STORE_VERSIONS_MAX; back++) {
+        const json_t *json = json_object_get(settings, version_name(newest - back).text);
+        if (json != NULL) {
+            read_version(restoring, json, &stored->versions[stored->version_count++]);
+        }
+    }
+    restoring->state->saved_version = newest;
+    restoring->state->restored_version = newest;
+    for (size_t i = 0; i < restoring->configured->bridge->link_count; i++) {
+        const json_t *entry = json_object_get(
+            json_object_get(settings, "configured"), restoring->configured->bridge->links[i].name);
+        const char *digest = stored_text(entry, "digest");
+        stored->files_changed[i] =
+            entry == NULL || strcmp(digest, policy_digest(restoring->configured->of_link[i])) != 0;
+        stored->was_applied[i] =
+            strcmp(digest, policy_digest(stored->versions[0].set.of_link[i])) != 0;
+    }
+}
+
+static void
+read_pending(struct restoring *restoring, const json_t *json, struct now now)
+{
+    if (json_object_size(json) == 0) {
+        return;
+    }
+    restoring->stored.confirm_within_ns =
+        wall_between(now.wall, stored_wall(stored_number(json, "at")));
+    if (restoring->stored.confirm_within_ns > 0) {
+        read_version(restoring, json, &restoring->stored.pending);
+        return;
+    }
+    LOG_WARN(restoring->state->log, "policy.not_confirmed",
+        LOG_TEXT("advice", "the previous policies are in use again"));
+    audit_take(&restoring->state->audit,
+        json_pack("{s:s,s:s}", "action", "policy.rollback", "outcome", "reverted"), now);
+}
+
+bool
+stored_policies_restore(struct admin_state *state, const json_t *settings, struct now now)
+{
+    struct restoring *restoring = calloc(1, sizeof(*restoring));
+    json_t *sources = stored_get(state->disk, STATE_GET_POLICY_FILES);
+    bool done = restoring != NULL && sources != NULL;
+    if (done) {
+        restoring->state = state;
+        restoring->configured = policy_store_files(state->admin->policies);
+        restoring->sources = sources;
+        list_init(&restoring->stored.files);
+        read_versions(restoring, settings);
+        read_pending(restoring, json_object_get(settings, "policy.pending"), now);
+        done = policy_store_restore(state->admin->policies, &restoring->stored, now);
+    }
+    state->policies_changed = true;
+    json_decref(sources);
+    free(restoring);
+    return done;
+}

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* usage_key.c - facts have the keys of a policy's tests. */
+#include "admin/state/usage_key.h"
+
+#include "config/policy_store.h"
+#include "core/json/json_write.h"
+
+/* Of an export that merges several functions. */
+#define FACTS_MAX 16u
+
+struct route {
+    struct span function;
+    struct span link_function;
+    struct span rule;
+    uint32_t fact_count;
+};
+
+static struct route
+find_route(const struct rib *rib, const struct call_record *call, struct advertisement *facts)
+{
+    const struct rib_export *exported =
+        call->direction == POLICY_EXPORT ? rib_find_export(rib, call->link, call->route_id) : NULL;
+    const struct rib_import *import =
+        call->direction == POLICY_IMPORT ? rib_find_import(rib, call->link, call->route_id) : NULL;
+    if (exported != NULL) {
+        return (struct route){ rib_export_source_name(exported),
+            rib_export_out(exported).identity.name, rib_export_rule_id(rib, exported),
+            rib_export_facts(exported, facts, FACTS_MAX) };
+    }
+    if (import != NULL && import->state == RIB_IMPORT_CANDIDATE) {
+        facts[0] = rib_import_in(import);
+        return (struct route){ rib_import_out(import).identity.name, facts[0].identity.name,
+            rib_import_rule_id(rib, import), 1 };
+    }
+    return (struct route){ .function = call->function };
+}
+
+static void
+write_text(struct json_writer *json, const char *key, struct span text)
+{
+    json_write_key(json, key);
+    if (text.size == 0) {
+        json_write_null(json);
+    } else {
+        json_write_string(json, text);
+    }
+}
+
+static void
+write_list(struct json_writer *json, const char *key, const struct text_list *list)
+{
+    json_write_key(json, key);
+    json_begin_array(json);
+    for (uint32_t i = 0; i < list->count; i++) {
+        json_write_string(json, list->items[i]);
+    }
+    json_end_array(json);
+}
+
+static void
+write_facts(struct json_writer *json, const struct advertisement *facts)
+{
+    json_begin_object(json);
+    write_text(json, "function", facts->identity.name);
+    write_text(json, "function_id", facts->identity.function_id);
+    write_text(json, "version", facts->identity.version_text);
+    write_list(json, "tags", &facts->tags);
+    write_list(json, "resources", &facts->resources);
+    write_text(json, "scope", facts->scope);
+    write_text(json, "origin", facts->origin);
+    write_list(json, "path", &facts->path);
+    write_text(json, "spec_digest", facts->spec_digest);
+    json_end_object(json);
+}
+
+struct usage_key
+usage_key_write(struct buf *out, const struct admin_bridge *admin, const struct call_record *call,
+    bool is_named)
+{
+    struct advertisement facts[FACTS_MAX];
+    struct route route = { .function = is_named ? call->function : SPAN_NONE };
+    struct bridge_link_stats link = { .name = SPAN_NONE };
+    struct json_writer json = json_write_into(out);
+    if (call->link != BRIDGE_EVENT_NO_LINK) {
+        const char *group = policy_store_files(admin->policies)->bridge->links[call->link].group;
+        link = bridge_link_stats(admin->bridge, call->link);
+        link.name = group == NULL ? link.name : span_from_text(group);
+        route = is_named ? find_route(bridge_rib(admin->bridge), call, facts) : route;
+    }
+    buf_reset(out);
+    json_begin_object(&json);
+    write_text(&json, "link", link.name);
+    write_text(&json, "federation", link.federation);
+    write_text(
+        &json, "direction", call->direction == POLICY_EXPORT ? SPAN("export") : SPAN("import"));
+    write_text(&json, "function", route.function);
+    write_text(&json, "link_function", route.link_function);
+    write_text(&json, "rule", route.rule);
+    size_t names_size = out->size;
+    json_write_key(&json, "facts");
+    json_begin_array(&json);
+    size_t facts_at = out->size;
+    for (uint32_t i = 0;
+         route.fact_count <= FACTS_MAX && i < route.fact_count && out->size <= USAGE_KEY_SIZE_MAX;
+         i++) {
+        write_facts(&json, &facts[i]);
+    }
+    if (out->size > USAGE_KEY_SIZE_MAX) {
+        out->size = facts_at;
+    }
+    buf_add_text(out, "]}");
+    if (out->overflowed) {
+        return (struct usage_key){ .text = SPAN_NONE };
+    }
+    return (struct usage_key){
+        .text = buf_span(out), .names_size = names_size, .is_routed = route.fact_count > 0
+    };
+}

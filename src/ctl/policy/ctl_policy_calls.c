@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_policy_calls.c - recorded facts become advertisements again. */
+#include "ctl/policy/ctl_policy_calls.h"
+
+#include "host/loop/log_sink.h"
+
+bool
+ctl_policy_calls_fetch(
+    struct ctl_policy_calls *calls, const struct ctl *ctl, const char *since, const char *link)
+{
+    const struct ctl_records_query query = {
+        .since = since, .link = link, .limit = "50000", .details = "1"
+    };
+    mem_init(&calls->mem, CTL_POLICY_MEMORY_MAX);
+    arena_init(&calls->arena, &calls->mem);
+    calls->usage = ctl_records_get(ctl, "/v1/usage", &query);
+    calls->rows = json_object_get(calls->usage, "functions");
+    calls->incomplete = ctl_records_gaps(calls->usage);
+    return calls->usage != NULL;
+}
+
+void
+ctl_policy_calls_destroy(struct ctl_policy_calls *calls)
+{
+    json_decref(calls->usage);
+    json_decref(calls->incomplete);
+    arena_destroy(&calls->arena);
+}
+
+enum policy_direction
+ctl_policy_calls_direction(const json_t *row)
+{
+    return strcmp(ctl_text(row, "direction"), "export") == 0 ? POLICY_EXPORT : POLICY_IMPORT;
+}
+
+const char *
+ctl_policy_calls_called_name(const json_t *row)
+{
+    return ctl_text(
+        row, ctl_policy_calls_direction(row) == POLICY_EXPORT ? "link_function" : "function");
+}
+
+const json_t *
+ctl_policy_calls_facts(struct ctl_policy_calls *calls, const json_t *row)
+{
+    const json_t *facts = json_object_get(row, "facts");
+    const char *function = ctl_text(row, "function");
+    if (json_array_size(facts) == 0) {
+        (void)json_array_append_new(calls->incomplete,
+            json_sprintf("%" JSON_INTEGER_FORMAT
+                         " calls of %s (%s, link %s) were recorded without details",
+                ctl_integer(row, "calls"), function[0] == '\0' ? "other functions" : function,
+                ctl_text(row, "direction"), ctl_text(row, "link")));
+    }
+    return facts;
+}
+
+static struct span
+read_text(const json_t *facts, const char *key)
+{
+    return span_from_text(ctl_text(facts, key));
+}
+
+static struct text_list
+read_list(const json_t *facts, const char *key, struct span items[LIST_COUNT_MAX])
+{
+    const json_t *list = json_object_get(facts, key);
+    uint32_t count = 0;
+    for (; count < json_array_size(list) && count < LIST_COUNT_MAX; count++) {
+        const json_t *item = json_array_get(list, count);
+        items[count] = span_from(json_string_value(item), json_string_length(item));
+    }
+    return (struct text_list){ items, count };
+}
+
+bool
+ctl_policy_calls_judge(struct ctl_policy_calls *calls, const struct policy *policy,
+    const json_t *row, const json_t *facts, struct policy_verdict *verdict)
+{
+    struct advertisement in = {
+        .identity = { .name = read_text(facts, "function"),
+            .function_id = read_text(facts, "function_id"),
+            .version_text = read_text(facts, "version") },
+        .tags = read_list(facts, "tags", calls->lists[0]),
+        .resources = read_list(facts, "resources", calls->lists[1]),
+        .path = read_list(facts, "path", calls->lists[2]),
+        .scope = read_text(facts, "scope"),
+        .origin = read_text(facts, "origin"),
+        .spec_digest = read_text(facts, "spec_digest"),
+        .hops_left = ADVERTISEMENT_HOPS_DEFAULT,
+        .preference = ADVERTISEMENT_PREFERENCE_DEFAULT,
+    };
+    *verdict = (struct policy_verdict){
+        .action = POLICY_REJECT, .rule = POLICY_NO_RULE, .rule_id = SPAN("default")
+    };
+    arena_reset(&calls->arena);
+    return version_parse(in.identity.version_text, &in.identity.version) &&
+           policy_evaluate(policy, ctl_policy_calls_direction(row), &in, log_sink_now().wall,
+               &calls->arena, verdict) == POLICY_EVALUATED &&
+           verdict->action == POLICY_ACCEPT &&
+           span_is(verdict->out.identity.name, ctl_policy_calls_called_name(row));
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ctl_policy_narrow.h - narrows a policy to the functions that were called.
+ *
+ * Rejecting rules stay. An accepting rule keeps its conditions, rewrites and limits, and matches only what was called through it.
+ */
+#ifndef CTL_POLICY_CTL_POLICY_NARROW_H
+#define CTL_POLICY_CTL_POLICY_NARROW_H
+
+#include "ctl/policy/ctl_policy_calls.h"
+
+/*
+ * A tree (ctl_policy_tree.h) with a test for each function. What `loaded` no longer carries gets a rule at the front, and its name
+ * is added to the array `reopened`.
+ */
+json_t *ctl_policy_narrow(
+    const struct policy_yaml *loaded, struct ctl_policy_calls *calls, json_t *reopened);
+
+#endif

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_policy_suggest.c - the output is a policy file; everything else is in its comments. */
+#include "ctl/policy/ctl_policy_suggest.h"
+
+#include "admin/common/policy_source_json.h"
+#include "ctl/policy/ctl_policy_narrow.h"
+#include "ctl/policy/ctl_policy_tree.h"
+
+/* `policy` is the answer of /v1/policy/source. A link without a policy gets an empty one. NULL: reported. */
+static struct policy_yaml *
+load_source(const struct ctl *ctl, const json_t *policy, struct mem *mem)
+{
+    struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
+    struct policy_yaml_sent sent =
+        policy_source_json_read(json_object_get(policy, "source"), "the policy in use", parts);
+    struct yaml_errors errors;
+    if (sent.text.size == 0) {
+        sent.text = SPAN("{policy: suggested, links: none}");
+    }
+    yaml_errors_init(&errors);
+    struct policy_yaml *loaded =
+        policy_yaml_load_sent(&sent, &yaml_process_environment, mem, &errors);
+    if (loaded == NULL) {
+        (void)ctl_policy_refuse(ctl, &errors);
+    }
+    yaml_errors_destroy(&errors);
+    return loaded;
+}
+
+/* The local names of the link's exports without a call. NULL: reported. */
+static json_t *
+list_unused(const struct ctl *ctl, const char *link, const json_t *rows)
+{
+    const struct ctl_records_query query = { .link = link, .side = "exported", .limit = "1000000" };
+    json_t *answer = ctl_records_get(ctl, "/v1/functions", &query);
+    json_t *unused = answer == NULL ? NULL : json_array();
+    json_t *seen = json_object();
+    size_t index = 0;
+    const json_t *item = NULL;
+    json_array_foreach(rows, index, item)
+    {
+        if (ctl_policy_calls_direction(item) == POLICY_EXPORT) {
+            (void)json_object_set_new(seen, ctl_text(item, "function"), json_true());
+        }
+    }
+    json_array_foreach(json_object_get(answer, "functions"), index, item)
+    {
+        const char *name = ctl_text(item, "source_name");
+        if (json_object_get(seen, name) == NULL) {
+            (void)json_object_set_new(seen, name, json_true());
+            (void)json_array_append_new(unused, json_string(name));
+        }
+    }
+    json_decref(seen);
+    json_decref(answer);
+    return unused;
+}
+
+/* The policy in use may be shared; the suggestion is for one link. Takes `narrowed`. NULL: no memory. */
+static json_t *
+write_policy(json_t *narrowed, const json_t *policy, struct mem *mem)
+{
+    const char *link = ctl_text(policy, "link");
+    const char *far = ctl_text(policy, "link_federation");
+    json_t *tree = json_pack("{s:s,s:s,s:[s],s:o?}", "policy", ctl_text(narrowed, "policy"),
+        "federation", ctl_text(policy, "federation"), "links", link, "link_federations",
+        strcmp(link, far) == 0 ? NULL : json_pack("{s:s}", link, far));
+    struct buf text;
+    buf_init(&text, mem, CTL_HTTP_BODY_MAX);
+    (void)json_object_update_missing(tree, narrowed);
+    ctl_policy_tree_write(&text, tree);
+    json_t *written = text.overflowed ? NULL : ctl_policy_json(buf_span(&text));
+    buf_destroy(&text);
+    json_decref(tree);
+    json_decref(narrowed);
+    return written;
+}
+
+/* Takes the suggestion. */
+static int
+print_suggestion(const struct ctl *ctl, json_t *suggestion)
+{
+    if (suggestion == NULL) {
+        return ctl_fail(ctl, "no memory for the suggestion");
+    }
+    if (ctl->json) {
+        ctl_print_json(suggestion);
+        return APP_OK;
+    }
+    (void)fputs("# The narrowest policy for the calls since ", stdout);
+    ctl_print_text(ctl_text(suggestion, "from"));
+    (void)putchar('\n');
+    ctl_records_print_lines("# incomplete: ", json_object_get(suggestion, "incomplete"));
+    ctl_records_print_lines("# WARNING: this reopens what the policy in use refuses: ",
+        json_object_get(suggestion, "reopened"));
+    ctl_records_print_lines(
+        "# exported, but not called: ", json_object_get(suggestion, "unused_exports"));
+    (void)fputs(ctl_text(suggestion, "policy"), stdout);
+    json_decref(suggestion);
+    return APP_OK;
+}
+
+static int
+suggest(const struct ctl *ctl, const json_t *policy, struct ctl_policy_calls *calls)
+{
+    struct policy_yaml *loaded = load_source(ctl, policy, &calls->mem);
+    json_t *unused =
+        loaded == NULL ? NULL : list_unused(ctl, ctl_text(policy, "link"), calls->rows);
+    int code = APP_FAILED;
+    if (unused != NULL) {
+        json_t *reopened = json_array();
+        json_t *text =
+            write_policy(ctl_policy_narrow(loaded, calls, reopened), policy, &calls->mem);
+        code = print_suggestion(
+            ctl, json_pack("{s:s,s:s,s:o,s:o,s:o,s:O}", "link", ctl_text(policy, "link"), "from",
+                     ctl_text(calls->usage, "from"), "policy", text, "unused_exports", unused,
+                     "reopened", reopened, "incomplete", calls->incomplete));
+    }
+    policy_yaml_free(loaded);
+    return code;
+}
+
+int
+ctl_policy_suggest(struct ctl *ctl, int argc, char **argv)
+{
+    struct ctl_records_query query = { .since = "7d" };
+    struct ctl_policy_calls calls;
+    int code = APP_OK;
+    if (!ctl_records_read(ctl, argc, argv, &query, &code)) {
+        return code;
+    }
+    json_t *policy = ctl_records_get(ctl, "/v1/policy/source", &query);
+    if (policy == NULL) {
+        return APP_FAILED;
+    }
+    code = ctl_policy_calls_fetch(&calls, ctl, query.since, ctl_text(policy, "link"))
+               ? suggest(ctl, policy, &calls)
+               : APP_FAILED;
+    ctl_policy_calls_destroy(&calls);
+    json_decref(policy);
+    return code;
+}

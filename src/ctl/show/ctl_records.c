@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_records.c - options become query arguments of the same names. */
+#include "ctl/show/ctl_records.h"
+
+#define GAPS_SHOWN_MAX 10u
+
+static const char **
+value_of(struct ctl_records_query *query, int code)
+{
+    switch (code) {
+    case 'S':
+        return &query->since;
+    case 'l':
+        return &query->link;
+    case 'n':
+        return &query->limit;
+    case 'b':
+        return &query->before;
+    case 'H':
+        return &query->hash;
+    default:
+        return NULL;
+    }
+}
+
+bool
+ctl_records_read(
+    struct ctl *ctl, int argc, char **argv, struct ctl_records_query *query, int *exit_code)
+{
+    struct options line = ctl_read(ctl, argc, argv);
+    const char *word = ctl->command->arguments[0].words;
+    enum ctl_common common = CTL_COMMON_TAKEN;
+    int code = 0;
+    while (common == CTL_COMMON_TAKEN && (code = options_next(&line)) != OPTIONS_END) {
+        const char **value = value_of(query, code);
+        if (value != NULL) {
+            *value = line.value;
+        } else if (code != OPTIONS_ARGUMENT) {
+            common = ctl_take_common(ctl, &line, code);
+        } else if (word != NULL && strcmp(word, line.value) == 0) {
+            query->has_word = true;
+        } else {
+            (void)options_fault(&line, "unexpected argument '%s'", line.value);
+            common = CTL_COMMON_WRONG;
+        }
+    }
+    if (common == CTL_COMMON_TAKEN && query->hash != NULL &&
+        (!query->has_word || query->hash[0] == '\0')) {
+        (void)options_fault(&line, "--hash needs a hash and the argument verify");
+        common = CTL_COMMON_WRONG;
+    }
+    *exit_code = common == CTL_COMMON_WRONG ? APP_USAGE : APP_OK;
+    return common == CTL_COMMON_TAKEN;
+}
+
+json_t *
+ctl_records_get(const struct ctl *ctl, const char *path, const struct ctl_records_query *query)
+{
+    const char *const arguments[][2] = { { "since", query->since }, { "link", query->link },
+        { "limit", query->limit }, { "before", query->before }, { "hash", query->hash },
+        { "details", query->details }, { "side", query->side } };
+    struct mem mem;
+    struct buf text;
+    mem_init(&mem, SIZE_MAX);
+    buf_init(&text, &mem, 1024);
+    for (size_t i = 0; i < COUNT_OF(arguments); i++) {
+        if (arguments[i][1] != NULL) {
+            ctl_add_argument(&text, arguments[i][0], arguments[i][1]);
+        }
+    }
+    buf_add_u8(&text, '\0');
+    json_t *answer = text.overflowed ? json_pack("{s:s}", "error", "an option is too long")
+                                     : ctl_get(ctl, path, (const char *)text.data);
+    buf_destroy(&text);
+    if (json_object_get(answer, "error") != NULL) {
+        (void)ctl_fail(ctl, "%s", ctl_text(answer, "error"));
+        json_decref(answer);
+        return NULL;
+    }
+    return answer;
+}
+
+json_t *
+ctl_records_gaps(const json_t *usage)
+{
+    const json_t *gaps = json_object_get(usage, "gaps");
+    json_t *lines = json_array();
+    for (size_t i = 0; i < json_array_size(gaps) && i < GAPS_SHOWN_MAX; i++) {
+        const json_t *gap = json_array_get(gaps, i);
+        (void)json_array_append_new(lines,
+            json_sprintf("no record from %s to %s", ctl_text(gap, "from"), ctl_text(gap, "until")));
+    }
+    if (json_array_size(gaps) > GAPS_SHOWN_MAX) {
+        (void)json_array_append_new(lines, json_sprintf("%zu more gaps; see mpregctl -o json usage",
+                                               json_array_size(gaps) - GAPS_SHOWN_MAX));
+    }
+    if (json_is_true(json_object_get(usage, "more"))) {
+        (void)json_array_append_new(
+            lines, json_string("the functions with the fewest calls are left out"));
+    }
+    return lines;
+}
+
+void
+ctl_records_print_lines(const char *prefix, const json_t *lines)
+{
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        const char *line = json_string_value(json_array_get(lines, i));
+        (void)fputs(prefix, stdout);
+        ctl_print_text(line == NULL ? "" : line);
+        (void)putchar('\n');
+    }
+}

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_records.h - the verbs that read a bridge's audit and usage, and what they share. */
+#ifndef CTL_SHOW_CTL_RECORDS_H
+#define CTL_SHOW_CTL_RECORDS_H
+
+#include "ctl/common/ctl_http.h"
+
+/* The bridge checks the values. NULL: not given. */
+struct ctl_records_query {
+    const char *since;
+    const char *link;
+    const char *limit;
+    const char *before;
+    const char *hash;
+    const char *details;
+    const char *side;
+    bool has_word; /* the verb's optional argument */
+};
+
+/* Options replace what `query` has. true: go on. false: end with *exit_code. */
+MUST_CHECK bool ctl_records_read(
+    struct ctl *ctl, int argc, char **argv, struct ctl_records_query *query, int *exit_code);
+
+/* As ctl_get(). */
+MUST_CHECK json_t *ctl_records_get(
+    const struct ctl *ctl, const char *path, const struct ctl_records_query *query);
+
+/* Where an answer of /v1/usage is incomplete: an array of sentences. */
+json_t *ctl_records_gaps(const json_t *usage);
+
+/* Each text of an array on a line of its own. */
+void ctl_records_print_lines(const char *prefix, const json_t *lines);
+
+int ctl_audit(struct ctl *ctl, int argc, char **argv);
+int ctl_usage(struct ctl *ctl, int argc, char **argv);
+
+#endif

@@ -1,0 +1,394 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* state.c - the thread that writes, and one thread for each query. */
+#include "state/state.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/json/json_write.h"
+#include "state/state_sync.h"
+
+#define STATISTICS_SIZE_MAX ((size_t)32 * 1024 * 1024)
+#define RETRY_NS            SEC_NS
+#define FLUSH_NS            (3 * SEC_NS)
+#define EXPIRE_NS           (3600 * SEC_NS)
+
+struct state {
+    char directory[PATH_MAX - 32];
+    uint64_t size_max;
+    int lock; /* the directory */
+    /* The writer's, once it runs: */
+    struct state_db db;
+    bool exists;
+    struct instant expire_at;
+    /* Shared: */
+    struct state_sync sync;
+    struct state_batch *change;
+    struct instant change_due; /* .ns 0: it was not attempted yet */
+    struct list statistics;
+    size_t statistics_size;
+    struct instant slow_at; /* of the write under way; INSTANT_NEVER: there is none */
+    struct reason fault;
+    uint64_t size;
+    bool closing;
+};
+
+struct state_query {
+    struct state *state;
+    struct state_batch *batch;
+    struct buf result; /* the thread's until it lets go */
+    struct state_sync sync;
+};
+
+static void
+destroy(struct state *state)
+{
+    state_db_close(&state->db);
+    state_batch_free(state->change);
+    if (state->lock >= 0) {
+        (void)close(state->lock);
+    }
+    free(state);
+}
+
+/* ---- Writing ---- */
+
+static bool
+prepare_writing(struct state *state)
+{
+    struct state_db *db = &state->db;
+    state->exists = state->exists || state_db_create(db);
+    if (db->is_damaged || !state->exists ||
+        (db->handle == NULL && !state_db_open_writer(db, state->size_max))) {
+        return false;
+    }
+    if (!instant_reached(state->expire_at, state_sync_after(0))) {
+        return true;
+    }
+    state->expire_at = state_sync_after(EXPIRE_NS);
+    return state_db_expire(db, ((int64_t)time(NULL) - (int64_t)STATE_KEEP_DAYS * 86400) * 1000);
+}
+
+/* Called with the lock, which is released meanwhile. */
+static bool
+write_batch(struct state *state, const struct state_batch *batch, bool durable)
+{
+    int64_t size = (int64_t)state->size;
+    state->slow_at = state_sync_after(STATE_SLOW_NS);
+    state_sync_unlock(&state->sync);
+    bool done = prepare_writing(state) && state_db_make_room(&state->db, state->size_max, &size) &&
+                state_db_commit(&state->db, batch, durable);
+    if (!done) {
+        /* This rolls back, and the next attempt notices a disk that has become writable. */
+        state_db_close(&state->db);
+    }
+    state_sync_lock(&state->sync);
+    state->slow_at = INSTANT_NEVER;
+    state->size = (uint64_t)size;
+    if (!done) {
+        state->fault = state->db.fault;
+    } else if (durable || state->change == NULL) {
+        state->fault.text[0] = '\0';
+    }
+    state_sync_notify(&state->sync);
+    return done;
+}
+
+/* Those that wait now; later ones must not delay a change. */
+static void
+write_statistics(struct state *state)
+{
+    for (size_t left = state->statistics_size; left > 0;) {
+        struct state_batch *batch = CONTAINER_OF(state->statistics.next, struct state_batch, link);
+        (void)write_batch(state, batch, false);
+        left -= batch->bytes.size;
+        state->statistics_size -= batch->bytes.size;
+        list_remove(&batch->link);
+        state_batch_free(batch);
+    }
+}
+
+static void
+write_change(struct state *state)
+{
+    if (write_batch(state, state->change, true)) {
+        state_batch_free(state->change);
+        state->change = NULL;
+    }
+    state->change_due = state->change == NULL ? INSTANT_NEVER : state_sync_after(RETRY_NS);
+}
+
+static void *
+run_writer(void *self)
+{
+    struct state *state = self;
+    bool is_last_round = false;
+    state_sync_lock(&state->sync);
+    while (!is_last_round) {
+        while (!state->closing && state->statistics_size == 0 &&
+               state_sync_wait(&state->sync, state->change_due)) {
+        }
+        is_last_round = state->closing;
+        bool is_due = state->change != NULL &&
+                      (is_last_round || instant_reached(state->change_due, state_sync_after(0)));
+        write_statistics(state);
+        if (is_due) {
+            write_change(state);
+        }
+    }
+    if (state_sync_release(&state->sync)) {
+        destroy(state);
+    }
+    return NULL;
+}
+
+void
+state_take_change(struct state *state, struct state_batch *batch)
+{
+    state_sync_lock(&state->sync);
+    CHECK(state->change == NULL);
+    CHECK(!batch->bytes.overflowed);
+    state->change = batch;
+    state->change_due.ns = 0;
+    state_sync_notify(&state->sync);
+    state_sync_unlock(&state->sync);
+}
+
+void
+state_take_statistics(struct state *state, struct state_batch *batch)
+{
+    state_sync_lock(&state->sync);
+    if (batch->bytes.size > 0 && !batch->bytes.overflowed &&
+        state->statistics_size < STATISTICS_SIZE_MAX) {
+        list_push(&state->statistics, &batch->link);
+        state->statistics_size += batch->bytes.size;
+        state_sync_notify(&state->sync);
+    } else {
+        state_batch_free(batch);
+    }
+    state_sync_unlock(&state->sync);
+}
+
+void
+state_flush(struct state *state)
+{
+    const struct instant deadline = state_sync_after(FLUSH_NS);
+    state_sync_lock(&state->sync);
+    while ((state->statistics_size > 0 || state->change_due.ns == 0) &&
+           state_sync_wait(&state->sync, deadline)) {
+    }
+    state_sync_unlock(&state->sync);
+}
+
+struct state_status
+state_status(struct state *state)
+{
+    state_sync_lock(&state->sync);
+    bool is_slow = instant_reached(state->slow_at, state_sync_after(0));
+    struct state_status status = {
+        .has_change = state->change != NULL,
+        .change_failed = state->change != NULL && (is_slow || state->change_due.ns != 0),
+        .fault = state->fault,
+        .size = state->size,
+    };
+    state_sync_unlock(&state->sync);
+    if (is_slow) {
+        reason_set(&status.fault, "%s: a write has taken more than %d s", state->directory,
+            (int)(STATE_SLOW_NS / SEC_NS));
+    }
+    return status;
+}
+
+/* ---- Opening and closing ---- */
+
+/* The lock is on the directory, because a read-only disk takes no lock file. */
+static bool
+lock_directory(struct state *state, const char *directory, struct reason *reason)
+{
+    errno = ENAMETOOLONG;
+    if (strlen(directory) < sizeof(state->directory) &&
+        (mkdir(directory, 0700) == 0 || errno == EEXIST)) {
+        (void)snprintf(state->directory, sizeof(state->directory), "%s", directory);
+        state->lock = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    }
+    if (state->lock >= 0 && flock(state->lock, LOCK_EX | LOCK_NB) == 0) {
+        return true;
+    }
+    if (errno == EWOULDBLOCK) {
+        reason_set(reason, "state_dir %s is in use by another process; each bridge needs its own",
+            directory);
+    } else {
+        reason_set(reason, "cannot open state_dir %s: %s", directory, strerror(errno));
+    }
+    return false;
+}
+
+static void
+explain_refusal(const struct state *state, struct reason *reason)
+{
+    reason_set(reason,
+        "%s. The file was not changed. To start without it, move " STATE_FILE_NAME
+        "* away: that enables all disabled links and drops applied policies",
+        state->db.fault.text);
+}
+
+struct state *
+state_open(const char *directory, uint64_t size_max, struct reason *reason)
+{
+    struct state *state = calloc(1, sizeof(*state));
+    if (state == NULL) {
+        reason_set(reason, "no memory for state_dir");
+        return NULL;
+    }
+    state->size_max = size_max;
+    state->lock = -1;
+    state->db.directory = state->directory;
+    state->change_due = INSTANT_NEVER;
+    state->slow_at = INSTANT_NEVER;
+    list_init(&state->statistics);
+    if (!lock_directory(state, directory, reason)) {
+        destroy(state);
+        return NULL;
+    }
+    state->exists = state_db_exists(&state->db);
+    if (state->exists && (!state_db_open_reader(&state->db) || !state_db_check(&state->db))) {
+        explain_refusal(state, reason);
+        destroy(state);
+        return NULL;
+    }
+    state_sync_init(&state->sync);
+    return state;
+}
+
+void
+state_read(struct state *state, enum state_statement statement, state_row *row, void *owner)
+{
+    const struct state_command command = { .statement = statement };
+    if (state->exists && !state_db_run(&state->db, &command, row, owner)) {
+        state->fault = state->db.fault;
+    }
+}
+
+bool
+state_start(struct state *state, struct reason *reason)
+{
+    state_db_close(&state->db);
+    if (state->fault.text[0] != '\0') {
+        explain_refusal(state, reason);
+        return false;
+    }
+    state_sync_lock(&state->sync);
+    bool started = state_sync_spawn(&state->sync, run_writer, state);
+    state_sync_unlock(&state->sync);
+    if (!started) {
+        reason_set(reason, "cannot start the thread for state_dir");
+    }
+    return started;
+}
+
+void
+state_close(struct state *state)
+{
+    if (state == NULL) {
+        return;
+    }
+    state_sync_lock(&state->sync);
+    state->closing = true;
+    if (state_sync_release_last(&state->sync)) {
+        destroy(state);
+    }
+}
+
+/* ---- Queries ---- */
+
+void
+state_query_free(struct state_query *query)
+{
+    if (query == NULL) {
+        return;
+    }
+    state_sync_lock(&query->sync);
+    if (state_sync_release(&query->sync)) {
+        buf_destroy(&query->result);
+        state_batch_free(query->batch);
+        free(query);
+    }
+}
+
+static void
+keep_result(void *result, const struct state_value *columns)
+{
+    buf_add(result, columns[0].bytes);
+}
+
+static void *
+run_query(void *self)
+{
+    struct state_query *query = self;
+    struct state *state = query->state;
+    struct state_db db = { .directory = state->directory };
+    struct state_command command;
+    size_t offset = 0;
+    state_flush(state);
+    if (!state_batch_next(query->batch, &offset, &command) || !state_db_open_reader(&db) ||
+        !state_db_run(&db, &command, keep_result, &query->result)) {
+        buf_reset(&query->result);
+        buf_add_text(&query->result, "{\"error\":");
+        json_add_string(&query->result, span_from_text(db.fault.text));
+        buf_add_text(&query->result, "}");
+    }
+    buf_add_u8(&query->result, '\n');
+    state_db_close(&db);
+    state_query_free(query);
+    state_sync_lock(&state->sync);
+    if (state_sync_release(&state->sync)) {
+        destroy(state);
+    }
+    return NULL;
+}
+
+struct state_query *
+state_take_query(struct state *state, struct state_batch *batch)
+{
+    struct state_query *query = batch->bytes.overflowed ? NULL : malloc(sizeof(*query));
+    if (query == NULL) {
+        state_batch_free(batch);
+        return NULL;
+    }
+    *query = (struct state_query){ .state = state, .batch = batch };
+    buf_init(&query->result, &batch->mem, batch->bytes.size_max);
+    state_sync_init(&query->sync);
+    query->sync.holders++;
+    state_sync_lock(&state->sync);
+    /* The loop and the writer are holders too. */
+    bool started = state->sync.holders < 2 + STATE_QUERIES_MAX &&
+                   state_sync_spawn(&state->sync, run_query, query);
+    state_sync_unlock(&state->sync);
+    if (!started) {
+        query->sync.holders--;
+        state_query_free(query);
+        return NULL;
+    }
+    return query;
+}
+
+struct span
+state_query_result(struct state_query *query)
+{
+    state_sync_lock(&query->sync);
+    bool is_running = query->sync.holders > 1;
+    state_sync_unlock(&query->sync);
+    if (is_running) {
+        return SPAN_NONE;
+    }
+    return query->result.overflowed ? SPAN("{\"error\":\"the answer is too large\"}\n")
+                                    : buf_span(&query->result);
+}

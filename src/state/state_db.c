@@ -1,0 +1,376 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* state_db.c - opening, checking, writing and trimming the database. */
+#include "state/state_db.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <sqlite3.h>
+
+#include "base/sha256.h"
+
+#define BUSY_MS   1000
+#define HOUR_MS   3600000LL
+#define TRIMS_MAX 64
+
+struct path {
+    char text[PATH_MAX];
+};
+
+static struct path
+path_of(const struct state_db *db, const char *suffix)
+{
+    struct path path;
+    (void)snprintf(path.text, sizeof(path.text), "%s/" STATE_FILE_NAME "%s", db->directory, suffix);
+    return path;
+}
+
+static bool
+has_journal(const struct state_db *db)
+{
+    struct stat status;
+    return stat(path_of(db, "-wal").text, &status) == 0 ? status.st_size > 0 : errno != ENOENT;
+}
+
+bool
+state_db_exists(const struct state_db *db)
+{
+    struct stat status;
+    return lstat(path_of(db, "").text, &status) == 0 || errno != ENOENT || has_journal(db);
+}
+
+/* ---- Statements ---- */
+
+static bool
+fail(struct state_db *db, const char *what)
+{
+    reason_set(
+        &db->fault, "%s%s: %s", path_of(db, "").text, db->is_damaged ? " is damaged" : "", what);
+    return false;
+}
+
+static bool
+succeeded(struct state_db *db, int code)
+{
+    if (code == SQLITE_OK || code == SQLITE_ROW || code == SQLITE_DONE) {
+        return true;
+    }
+    db->is_damaged = db->is_damaged || code == SQLITE_CORRUPT || code == SQLITE_NOTADB;
+    (void)fail(db, sqlite3_errmsg(db->handle));
+    if ((code == SQLITE_IOERR || code == SQLITE_CANTOPEN) &&
+        sqlite3_system_errno(db->handle) != 0) {
+        reason_add(&db->fault, " (%s)", strerror(sqlite3_system_errno(db->handle)));
+    }
+    return false;
+}
+
+static bool execute(struct state_db *db, const char *format, ...) PRINTF(2);
+
+static bool
+execute(struct state_db *db, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    char *sql = sqlite3_vmprintf(format, arguments);
+    va_end(arguments);
+    bool done = sql == NULL ? fail(db, "no memory")
+                            : succeeded(db, sqlite3_exec(db->handle, sql, NULL, NULL, NULL));
+    sqlite3_free(sql);
+    return done;
+}
+
+static bool
+read_number(struct state_db *db, const char *sql, int64_t *number)
+{
+    sqlite3_stmt *statement = NULL;
+    bool done = succeeded(db, sqlite3_prepare_v2(db->handle, sql, -1, &statement, NULL)) &&
+                succeeded(db, sqlite3_step(statement));
+    *number = done ? sqlite3_column_int64(statement, 0) : 0;
+    (void)sqlite3_finalize(statement);
+    return done;
+}
+
+static int
+bind_value(sqlite3_stmt *statement, int position, const struct state_value *value)
+{
+    const char *bytes = value->bytes.size == 0 ? "" : (const char *)value->bytes.data;
+    switch (value->type) {
+    case STATE_TYPE_TEXT:
+        return sqlite3_bind_text(statement, position, bytes, (int)value->bytes.size, SQLITE_STATIC);
+    case STATE_TYPE_BLOB:
+        return sqlite3_bind_blob(statement, position, bytes, (int)value->bytes.size, SQLITE_STATIC);
+    case STATE_TYPE_NUMBER:
+        break;
+    }
+    return sqlite3_bind_int64(statement, position, value->number);
+}
+
+static void
+deliver_row(sqlite3_stmt *statement, state_row *row, void *owner)
+{
+    struct state_value columns[STATE_VALUES_MAX];
+    for (int i = 0; i < sqlite3_column_count(statement); i++) {
+        if (sqlite3_column_type(statement, i) == SQLITE_INTEGER) {
+            columns[i] = STATE_NUMBER(sqlite3_column_int64(statement, i));
+        } else {
+            const void *bytes = sqlite3_column_blob(statement, i);
+            columns[i] = STATE_BLOB(
+                bytes == NULL ? SPAN("")
+                              : span_from(bytes, (size_t)sqlite3_column_bytes(statement, i)));
+        }
+    }
+    row(owner, columns);
+}
+
+bool
+state_db_run(struct state_db *db, const struct state_command *command, state_row *row, void *owner)
+{
+    sqlite3_stmt **statement = &db->prepared[command->statement];
+    int code = SQLITE_OK;
+    if (*statement == NULL) {
+        code = sqlite3_prepare_v2(
+            db->handle, state_statements[command->statement], -1, statement, NULL);
+    }
+    for (int i = 0; code == SQLITE_OK && i < command->count; i++) {
+        code = bind_value(*statement, i + 1, &command->values[i]);
+    }
+    while (code == SQLITE_OK || code == SQLITE_ROW) {
+        code = sqlite3_step(*statement);
+        if (code == SQLITE_ROW && row != NULL) {
+            deliver_row(*statement, row, owner);
+        }
+    }
+    bool done = succeeded(db, code);
+    (void)sqlite3_reset(*statement);
+    return done;
+}
+
+/* ---- Opening ---- */
+
+static void
+sql_sha256(sqlite3_context *context, int count, sqlite3_value **arguments)
+{
+    (void)count;
+    char *digest = sqlite3_malloc(SHA256_TEXT_SIZE);
+    const void *bytes = sqlite3_value_blob(arguments[0]);
+    if (digest == NULL) {
+        sqlite3_result_error_nomem(context);
+        return;
+    }
+    sha256_write(span_from(bytes, (size_t)sqlite3_value_bytes(arguments[0])), digest);
+    sqlite3_result_text(context, digest, SHA256_TEXT_SIZE, sqlite3_free);
+}
+
+/* Closing writes nothing: it may follow the discovery of damage. */
+static bool
+open_file(struct state_db *db, const char *path, const char *parameters)
+{
+    sqlite3_str *text = sqlite3_str_new(NULL);
+    sqlite3_str_appendall(text, "file:");
+    for (size_t i = 0; path[i] != '\0'; i++) {
+        sqlite3_str_appendf(text, "%%%02x", (uint8_t)path[i]);
+    }
+    sqlite3_str_appendf(text, "?%s", parameters);
+    char *uri = sqlite3_str_finish(text);
+    if (uri == NULL) {
+        return fail(db, "no memory");
+    }
+    int code = sqlite3_open_v2(uri, &db->handle, SQLITE_OPEN_READWRITE | SQLITE_OPEN_URI, NULL);
+    sqlite3_free(uri);
+    return succeeded(db, code) && succeeded(db, sqlite3_busy_timeout(db->handle, BUSY_MS)) &&
+           succeeded(
+               db, sqlite3_db_config(db->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL)) &&
+           succeeded(db, sqlite3_create_function(db->handle, "sha256", 1,
+                             SQLITE_UTF8 | SQLITE_DETERMINISTIC, NULL, sql_sha256, NULL, NULL));
+}
+
+void
+state_db_close(struct state_db *db)
+{
+    for (size_t i = 0; i < STATE_STATEMENT_COUNT; i++) {
+        (void)sqlite3_finalize(db->prepared[i]);
+        db->prepared[i] = NULL;
+    }
+    (void)sqlite3_close(db->handle);
+    db->handle = NULL;
+}
+
+static bool
+sync_path(const char *path, int flags)
+{
+    int descriptor = open(path, flags | O_CLOEXEC, 0600);
+    if (descriptor < 0) {
+        return false;
+    }
+    bool done = fsync(descriptor) == 0;
+    return close(descriptor) == 0 && done;
+}
+
+bool
+state_db_create(struct state_db *db)
+{
+    const struct path fresh = path_of(db, ".new");
+    if (!sync_path(fresh.text, O_WRONLY | O_CREAT | O_TRUNC)) {
+        return fail(db, strerror(errno));
+    }
+    bool done = open_file(db, fresh.text, "mode=rw") &&
+                execute(db,
+                    "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; BEGIN; %s"
+                    "PRAGMA application_id = %d; PRAGMA user_version = %d; COMMIT;"
+                    "PRAGMA journal_mode = WAL",
+                    state_schema, STATE_APPLICATION_ID, STATE_SCHEMA_VERSION);
+    state_db_close(db);
+    if (done &&
+        (!sync_path(fresh.text, O_WRONLY) || rename(fresh.text, path_of(db, "").text) != 0 ||
+            !sync_path(db->directory, O_RDONLY))) {
+        return fail(db, strerror(errno));
+    }
+    return done;
+}
+
+bool
+state_db_open_reader(struct state_db *db)
+{
+    static const char first_read[] =
+        "PRAGMA temp_store = MEMORY; SELECT count(*) FROM sqlite_schema";
+    const struct path path = path_of(db, "");
+    if (open_file(db, path.text, "mode=ro") && execute(db, "%s", first_read)) {
+        return true;
+    }
+    if (db->is_damaged || sqlite3_errcode(db->handle) == SQLITE_BUSY) {
+        return false;
+    }
+    /* The disk has no room for the journal's index, or is read-only. Then nobody can write, and no lock is needed. */
+    state_db_close(db);
+    return open_file(
+               db, path.text, has_journal(db) ? "mode=ro&vfs=unix-none" : "mode=ro&immutable=1") &&
+           execute(db, "PRAGMA locking_mode = EXCLUSIVE; %s", first_read);
+}
+
+bool
+state_db_open_writer(struct state_db *db, uint64_t size_max)
+{
+    int64_t page_size = 0;
+    return open_file(db, path_of(db, "").text, "mode=rw") &&
+           execute(db, "PRAGMA journal_mode = WAL; PRAGMA journal_size_limit = 4194304;"
+                       "PRAGMA temp_store = MEMORY; PRAGMA secure_delete = OFF") &&
+           read_number(db, "PRAGMA page_size", &page_size) &&
+           execute(db, "PRAGMA max_page_count = %lld", (long long)size_max / page_size);
+}
+
+/* `sql` counts faults. */
+static bool
+expect_none(struct state_db *db, const char *sql, const char *what)
+{
+    int64_t count = 0;
+    if (!read_number(db, sql, &count)) {
+        return false;
+    }
+    db->is_damaged = count > 0;
+    return count == 0 || fail(db, what);
+}
+
+bool
+state_db_check(struct state_db *db)
+{
+    int64_t application = 0;
+    int64_t version = 0;
+    if (!read_number(db, "PRAGMA application_id", &application) ||
+        !read_number(db, "PRAGMA user_version", &version)) {
+        return false;
+    }
+    if (application != STATE_APPLICATION_ID || version < 1) {
+        db->is_damaged = true;
+        return fail(db, "it is empty, or not a database of mpreg-bridge");
+    }
+    if (version > STATE_SCHEMA_VERSION) {
+        reason_set(&db->fault,
+            "%s has schema version %lld and needs a newer mpreg-bridge; this one knows version %d",
+            path_of(db, "").text, (long long)version, STATE_SCHEMA_VERSION);
+        return false;
+    }
+    return expect_none(db, "SELECT count(*) FROM pragma_quick_check WHERE quick_check != 'ok'",
+               "it fails SQLite's integrity check") &&
+           expect_none(db, "SELECT count(*) FROM settings WHERE checksum != sha256(name || value)",
+               "a setting does not match its checksum");
+}
+
+/* ---- Writing ---- */
+
+bool
+state_db_commit(struct state_db *db, const struct state_batch *batch, bool durable)
+{
+    struct state_command command;
+    size_t offset = 0;
+    int moved = 0;
+    (void)sqlite3_file_control(db->handle, "main", SQLITE_FCNTL_HAS_MOVED, &moved);
+    if (moved != 0) {
+        db->is_damaged = true;
+        return fail(db, "it was removed or replaced while in use");
+    }
+    bool done =
+        execute(db, "PRAGMA synchronous = %s; BEGIN IMMEDIATE", durable ? "FULL" : "NORMAL");
+    while (done && state_batch_next(batch, &offset, &command)) {
+        done = state_db_run(db, &command, NULL, NULL);
+    }
+    done = done && execute(db, "COMMIT");
+    /* SQLite silently ignores a damaged or missing journal, so a durable change must not stay there. */
+    if (done && (durable || db->needs_checkpoint)) {
+        db->needs_checkpoint = sqlite3_wal_checkpoint_v2(db->handle, NULL,
+                                   SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL) != SQLITE_OK;
+    }
+    return done;
+}
+
+bool
+state_db_expire(struct state_db *db, int64_t before_ms)
+{
+    long long hour = before_ms / HOUR_MS * HOUR_MS;
+    return execute(db,
+        "BEGIN IMMEDIATE; DELETE FROM history WHERE at < %lld; DELETE FROM events WHERE at < %lld;"
+        "DELETE FROM usage WHERE at < %lld;"
+        "DELETE FROM usage_keys WHERE id NOT IN (SELECT id FROM usage);"
+        "DELETE FROM recorded WHERE until <= %lld;"
+        "UPDATE OR REPLACE recorded SET since = %lld WHERE since < %lld; COMMIT",
+        hour, hour, hour, hour, hour, hour);
+}
+
+/* Audit records give way only while they take more than a quarter of the space. */
+static bool
+trim_oldest(struct state_db *db, uint64_t size_max)
+{
+    int64_t audit_size = 0;
+    int64_t before_ms = 0;
+    if (!read_number(db, "SELECT total(length(record) + length(hash)) FROM audit", &audit_size)) {
+        return false;
+    }
+    if ((uint64_t)audit_size > size_max / 4) {
+        return execute(db,
+            "BEGIN IMMEDIATE; UPDATE audit_chain SET (base, base_hash) = (SELECT number, hash"
+            " FROM audit ORDER BY number LIMIT 1 OFFSET (SELECT count(*) / 16 FROM audit));"
+            "DELETE FROM audit WHERE number <= (SELECT base FROM audit_chain); COMMIT");
+    }
+    return read_number(db,
+               "SELECT min(at) + (max(at) - min(at)) / 16 FROM (SELECT at FROM usage"
+               " UNION ALL SELECT at FROM history UNION ALL SELECT at FROM events)",
+               &before_ms) &&
+           state_db_expire(db, before_ms + HOUR_MS);
+}
+
+bool
+state_db_make_room(struct state_db *db, uint64_t size_max, int64_t *size)
+{
+    static const char used[] = "SELECT (page_count - freelist_count) * page_size"
+                               " FROM pragma_page_count, pragma_freelist_count, pragma_page_size";
+    bool done = read_number(db, used, size);
+    for (int i = 0; done && (uint64_t)*size > size_max / 4 * 3 && i < TRIMS_MAX; i++) {
+        done = trim_oldest(db, size_max) && read_number(db, used, size);
+    }
+    return done;
+}

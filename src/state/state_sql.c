@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * state_sql.c - all SQL except the upkeep in state_db.c.
+ *
+ * A change of the schema or of a stored document needs a new STATE_SCHEMA_VERSION and a migration, which
+ * tests/integration/state_v1.sql then exercises.
+ */
+#include "state/state_sql.h"
+
+/* SQLite has no checksums, so the settings, which decide what may pass, carry their own. */
+const char state_schema[] =
+    "CREATE TABLE settings(name TEXT PRIMARY KEY, value TEXT NOT NULL, checksum TEXT NOT NULL);"
+    "CREATE TABLE policy_files(digest TEXT PRIMARY KEY, file TEXT NOT NULL);"
+    "CREATE TABLE audit(number INTEGER PRIMARY KEY, record TEXT NOT NULL, hash TEXT NOT NULL);"
+    /* One row. base: the last record that was deleted for space. head: the newest record. */
+    "CREATE TABLE audit_chain(base INTEGER, base_hash TEXT, head INTEGER, head_hash TEXT);"
+    "INSERT INTO audit_chain VALUES(0, '', 0, '');"
+    "CREATE TABLE events(id INTEGER PRIMARY KEY, kind TEXT, at INTEGER, event TEXT);"
+    "CREATE INDEX events_by_kind ON events(kind);"
+    "CREATE TABLE history(step INTEGER, at INTEGER, link TEXT, cells BLOB,"
+    " PRIMARY KEY(step, at, link)) WITHOUT ROWID;"
+    "CREATE TABLE usage_keys(id INTEGER PRIMARY KEY, key TEXT UNIQUE NOT NULL);"
+    "CREATE TABLE usage(at INTEGER, id INTEGER, calls INTEGER, failed INTEGER, refused INTEGER,"
+    " args INTEGER, results INTEGER, time_us INTEGER, args_max INTEGER, result_max INTEGER,"
+    " time_max_us INTEGER, PRIMARY KEY(at, id)) WITHOUT ROWID;"
+    /* The periods whose calls are all in `usage`. */
+    "CREATE TABLE recorded(since INTEGER PRIMARY KEY, until INTEGER);";
+
+static const char sweep_policy_files[] =
+    "DELETE FROM policy_files WHERE digest NOT IN (SELECT link.value->>'digest'"
+    " FROM settings, json_each(settings.value, '$.links') link WHERE name LIKE 'policy.%')";
+
+static const char trim_events[] =
+    "DELETE FROM events WHERE kind = ?1 AND id <="
+    " (SELECT id FROM events WHERE kind = ?1 ORDER BY id DESC LIMIT 1 OFFSET ?2)";
+
+static const char add_usage[] =
+    "INSERT INTO usage SELECT ?2, id, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11"
+    " FROM usage_keys WHERE key = ?1 ON CONFLICT DO UPDATE SET calls = calls + ?3,"
+    " failed = failed + ?4, refused = refused + ?5, args = args + ?6, results = results + ?7,"
+    " time_us = time_us + ?8, args_max = max(args_max, ?9), result_max = max(result_max, ?10),"
+    " time_max_us = max(time_max_us, ?11)";
+
+static const char add_recorded[] =
+    "INSERT INTO recorded VALUES(ifnull((SELECT since FROM recorded WHERE until = ?1), ?1), ?2)"
+    " ON CONFLICT DO UPDATE SET until = max(until, ?2)";
+
+static const char query_audit[] =
+    "WITH newest AS (SELECT * FROM audit WHERE number < ?2"
+    " AND iif(json_valid(record), record->>'at' >= ?1, 0) ORDER BY number DESC LIMIT ?3)"
+    "SELECT json_object('records', json_group_array(json_set(record, '$.hash', hash)))"
+    " FROM (SELECT * FROM newest ORDER BY number)";
+
+static const char query_verify[] =
+    "WITH chain AS (SELECT *, ifnull(lag(number) OVER w, base) + 1 AS expected,"
+    "  ifnull(lag(hash) OVER w, base_hash) AS previous"
+    "  FROM audit, audit_chain WINDOW w AS (ORDER BY number)),"
+    " verdict(problem) AS (SELECT coalesce("
+    "  (SELECT 'record ' || expected || iif(number = expected, ' was changed', ' is missing')"
+    "   FROM chain WHERE number != expected OR hash != sha256(previous || record)"
+    "   ORDER BY number),"
+    "  iif(EXISTS(SELECT 1 FROM audit, audit_chain WHERE hash = head_hash"
+    "    AND number = (SELECT max(number) FROM audit)), NULL,"
+    "   'records at the end are missing or were replaced'),"
+    "  iif(?1 = '' OR ?1 IN (SELECT hash FROM audit), NULL,"
+    "   'the last record that this process stored is missing or was replaced'),"
+    "  iif(?2 = '' OR ?2 IN (SELECT hash FROM audit), NULL, 'no record has the given hash')))"
+    "SELECT json_object('problem', (SELECT problem FROM verdict), 'records', count(*),"
+    " 'first', min(number), 'last', max(number),"
+    " 'hash', (SELECT hash FROM audit ORDER BY number DESC)) FROM audit";
+
+#define TIME_TEXT(ms_) "strftime('%Y-%m-%dT%H:%M:%fZ', " ms_ " / 1000.0, 'unixepoch')"
+
+/* clang-format off */
+static const char query_usage[] =
+    "WITH by_key AS (SELECT id, sum(calls) c, sum(failed) f, sum(refused) r, sum(args) a,"
+    "  sum(results) b, sum(time_us) t, max(args_max) am, max(result_max) bm, max(time_max_us) tm"
+    "  FROM usage WHERE at >= ?1 GROUP BY id),"
+    " named AS (SELECT *, iif(?5, key, json_object('link', key->>'link',"
+    "  'direction', key->>'direction', 'function', key->>'function')) AS name"
+    "  FROM by_key JOIN usage_keys USING(id) WHERE ?3 IN ('', key->>'link')),"
+    " sums AS MATERIALIZED (SELECT json_set(name, '$.calls', sum(c), '$.failed', sum(f),"
+    "  '$.refused', sum(r), '$.args_bytes', sum(a), '$.result_bytes', sum(b),"
+    "  '$.seconds', total(t) / 1e6, '$.max_args_bytes', max(am), '$.max_result_bytes', max(bm),"
+    "  '$.max_seconds', max(tm) / 1e6) AS item"
+    "  FROM named GROUP BY name ORDER BY sum(c) DESC, name LIMIT ?4 + 1),"
+    " periods AS (SELECT * FROM recorded WHERE until > ?1 AND since <= ?2 UNION SELECT ?2, ?2),"
+    " gaps AS (SELECT since AS ends, ifnull(max(until) OVER (ORDER BY since"
+    "  ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING), ?1) AS begins FROM periods)"
+    "SELECT json_object('from', " TIME_TEXT("?1") ", 'until', " TIME_TEXT("?2") ","
+    " 'gaps', json((SELECT json_group_array(json_object('from', " TIME_TEXT("begins") ","
+    "  'until', " TIME_TEXT("ends") ")) FROM gaps WHERE begins < ends)),"
+    " 'more', json(iif((SELECT count(*) FROM sums) > ?4, 'true', 'false')),"
+    " 'functions', json((SELECT json_group_array(json(item))"
+    "  FROM (SELECT item FROM sums LIMIT ?4))))";
+/* clang-format on */
+
+const char *const state_statements[STATE_STATEMENT_COUNT] = {
+    [STATE_PUT_SETTING] = "REPLACE INTO settings VALUES(?1, ?2, sha256(?1 || ?2))",
+    [STATE_GET_SETTINGS] = "SELECT name, value FROM settings",
+    [STATE_PUT_POLICY_FILE] = "REPLACE INTO policy_files VALUES(?, ?)",
+    [STATE_GET_POLICY_FILES] = "SELECT digest, file FROM policy_files",
+    [STATE_SWEEP_POLICY_FILES] = sweep_policy_files,
+    [STATE_PUT_AUDIT] = "REPLACE INTO audit VALUES(?, ?, ?)",
+    [STATE_PUT_AUDIT_HEAD] = "UPDATE audit_chain SET head = ?, head_hash = ?",
+    [STATE_GET_AUDIT_HEAD] = "SELECT head, head_hash FROM audit_chain",
+    [STATE_PUT_EVENT] = "INSERT INTO events(kind, at, event) VALUES(?, ?, ?)",
+    [STATE_TRIM_EVENTS] = trim_events,
+    [STATE_GET_EVENTS] = "SELECT kind, at, event FROM events ORDER BY at, id",
+    [STATE_PUT_HISTORY] = "REPLACE INTO history VALUES(?, ?, ?, ?)",
+    [STATE_TRIM_HISTORY] = "DELETE FROM history WHERE step = ? AND at < ?",
+    [STATE_GET_HISTORY] = "SELECT step, at, link, cells FROM history",
+    [STATE_PUT_USAGE_KEY] = "INSERT OR IGNORE INTO usage_keys(key) VALUES(?)",
+    [STATE_ADD_USAGE] = add_usage,
+    [STATE_ADD_RECORDED] = add_recorded,
+    [STATE_QUERY_AUDIT] = query_audit,
+    [STATE_QUERY_VERIFY] = query_verify,
+    [STATE_QUERY_USAGE] = query_usage,
+};

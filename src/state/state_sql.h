@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* state_sql.h - the schema of the database, and its statements by name. Times are Unix milliseconds. */
+#ifndef STATE_STATE_SQL_H
+#define STATE_STATE_SQL_H
+
+#define STATE_SCHEMA_VERSION 1
+#define STATE_APPLICATION_ID 0x4d505247 /* "MPRG" */
+
+/* Events of each kind that are stored. */
+#define STATE_EVENTS_MAX 1000
+
+/* Each comment lists the parameters, and after the arrow the columns. */
+enum state_statement {
+    STATE_PUT_SETTING = 0,    /* name, JSON */
+    STATE_GET_SETTINGS,       /* -> name, JSON */
+    STATE_PUT_POLICY_FILE,    /* digest, JSON */
+    STATE_GET_POLICY_FILES,   /* -> digest, JSON */
+    STATE_SWEEP_POLICY_FILES, /* deletes those that no version names */
+    STATE_PUT_AUDIT,          /* number, JSON, hash */
+    STATE_PUT_AUDIT_HEAD,     /* number, hash */
+    STATE_GET_AUDIT_HEAD,     /* -> number, hash */
+    STATE_PUT_EVENT,          /* kind, time, JSON */
+    STATE_TRIM_EVENTS,        /* kind, how many stay */
+    STATE_GET_EVENTS,         /* -> kind, time, JSON */
+    STATE_PUT_HISTORY,        /* length of the slot, its start, link, cells */
+    STATE_TRIM_HISTORY,       /* length of the slots, the oldest start that stays */
+    STATE_GET_HISTORY,        /* -> as STATE_PUT_HISTORY */
+    STATE_PUT_USAGE_KEY,      /* JSON */
+    STATE_ADD_USAGE,          /* that JSON, hour, and the sums in the order of the table */
+    STATE_ADD_RECORDED,       /* from, until */
+    /* These return one JSON text. */
+    STATE_QUERY_AUDIT,  /* since (RFC 3339), before this number, limit */
+    STATE_QUERY_VERIFY, /* two hashes that the chain must contain; each may be empty */
+    STATE_QUERY_USAGE,  /* from, until, link or empty, limit, with details? */
+};
+#define STATE_STATEMENT_COUNT (STATE_QUERY_USAGE + 1)
+
+extern const char state_schema[];
+extern const char *const state_statements[STATE_STATEMENT_COUNT];
+
+#endif

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * faulty_disk.c - preloaded into a bridge: writes below the folder MPREG_FAULTY_DISK fail or hang while a file exists that has
+ * the folder's name and the suffix .full, .readonly or .slow.
+ */
+#include <errno.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <fcntl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+static bool
+has_fault(const char *path, const char *fault)
+{
+    const char *folder = getenv("MPREG_FAULTY_DISK");
+    char marker[PATH_MAX];
+    if (folder == NULL || strncmp(path, folder, strlen(folder)) != 0) {
+        return false;
+    }
+    (void)snprintf(marker, sizeof(marker), "%s.%s", folder, fault);
+    return access(marker, F_OK) == 0;
+}
+
+static bool
+may_write(int descriptor)
+{
+    char link[64];
+    char path[PATH_MAX] = "";
+    (void)snprintf(link, sizeof(link), "/proc/self/fd/%d", descriptor);
+    if (readlink(link, path, sizeof(path) - 1) < 0) {
+        return true;
+    }
+    while (has_fault(path, "slow")) {
+        (void)usleep(10000);
+    }
+    bool is_full = has_fault(path, "full");
+    if (is_full || has_fault(path, "readonly")) {
+        errno = is_full ? ENOSPC : EROFS;
+        return false;
+    }
+    return true;
+}
+
+ssize_t faulty_write(int descriptor, const void *bytes, size_t size) __asm__("write");
+ssize_t faulty_pwrite(int descriptor, const void *bytes, size_t size, off_t offset) __asm__(
+    "pwrite64");
+int faulty_open(const char *path, int flags, mode_t mode) __asm__("open64");
+
+ssize_t
+faulty_write(int descriptor, const void *bytes, size_t size)
+{
+    return may_write(descriptor) ? syscall(SYS_write, descriptor, bytes, size) : -1;
+}
+
+ssize_t
+faulty_pwrite(int descriptor, const void *bytes, size_t size, off_t offset)
+{
+    return may_write(descriptor) ? syscall(SYS_pwrite64, descriptor, bytes, size, offset) : -1;
+}
+
+int
+faulty_open(const char *path, int flags, mode_t mode)
+{
+    if ((flags & O_ACCMODE) != O_RDONLY && has_fault(path, "readonly")) {
+        errno = EROFS;
+        return -1;
+    }
+    return (int)syscall(SYS_openat, AT_FDCWD, path, flags, mode);
+}
