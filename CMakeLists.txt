@@ -71,6 +71,7 @@ if(BUILD_TESTING)
     # Programs with a sanitizer let nobody else be loaded first.
     if(NOT MPREG_SANITIZE)
         house_add_preload(tests/integration/ordinary_events.c)
+        house_add_preload(tests/integration/faulty_disk.c)
     endif()
 endif()
 
