@@ -335,13 +335,17 @@ bridge_settings_watch(struct bridge_settings *settings)
     const struct config_bridge *config = settings->current;
     const struct runtime_hangup change = { .owner = settings,
         .handle = config->watch_files ? on_file_change : on_policy_change };
-    const char *const names[] = { settings->config.path, config->admin.token_file };
+    const char *const names[] = { settings->config.path, config->admin.token_file,
+        config->peers_dir };
     struct files files = { .count = 0 };
     for (size_t i = 0; config->watch_files && i < COUNT_OF(names); i++) {
         add_file(&files, names[i]);
     }
     for (size_t i = 0; config->watch_files && i < config->admin.token_count; i++) {
         add_file(&files, config->admin.tokens[i].file);
+    }
+    for (size_t i = 0; config->watch_files && i < config->peers.count; i++) {
+        add_file(&files, yaml_doc_name(config->peers.docs[i]));
     }
     if (config->watch_files || config->watch_policies) {
         add_policies(&files, &policy_store_version(settings->config.admin->policies, 0)->set);

@@ -76,7 +76,8 @@ describe(void *owner, struct reason *line)
     uint32_t count = 0;
     uint32_t up = 0;
     for (uint32_t i = 0; i < bridge_link_count(service->bridge); i++) {
-        bool is_there = bridge_link_is_there(service->bridge, i);
+        bool is_there = bridge_link_is_there(service->bridge, i) &&
+                        !bridge_link_stats(service->bridge, i).spare;
         count += is_there;
         up += is_there && bridge_link_stats(service->bridge, i).state == LINK_UP;
     }
@@ -106,7 +107,15 @@ read_certificates(const struct config_bridge *config, struct tls_context **tls)
 }
 
 static bool
-open_links(struct daemon *daemon, const struct config_bridge *config, struct tls_context *tls)
+may_hold(void *owner, const char *member, const char *bridge)
+{
+    const struct admin_bridge *admin = owner;
+    return bridge_group_may_hold(admin->bridge, span_from_text(member), span_from_text(bridge));
+}
+
+static bool
+open_links(struct daemon *daemon, const struct config_bridge *config, struct tls_context *tls,
+    struct admin_bridge *admin)
 {
     struct reason reason;
     struct runtime_link_port port;
@@ -117,6 +126,8 @@ open_links(struct daemon *daemon, const struct config_bridge *config, struct tls
         daemon_complain(PROGRAM, "no memory for links");
         return false;
     }
+    port.transport.may_hold = may_hold;
+    port.transport.may_hold_owner = admin;
     if (!runtime_open_links(daemon->runtime, tls, &port, &reason)) {
         daemon_complain(PROGRAM, reason.text);
         return false;
@@ -132,7 +143,8 @@ on_certificates_renewed(
     admin->tls = tls;
     for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
         if (bridge_link_is_there(admin->bridge, i) &&
-            !tls_context_same_own(tls, before, bridge_link_stats(admin->bridge, i).name)) {
+            !tls_context_same_own(
+                tls, before, link_name_of_member(bridge_link_stats(admin->bridge, i).name))) {
             bridge_move_link(admin->bridge, i);
         }
     }
@@ -144,7 +156,7 @@ on_peer_expired(void *owner, const char *link)
     struct admin_bridge *admin = owner;
     for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
         if (bridge_link_is_there(admin->bridge, i) &&
-            span_is(bridge_link_stats(admin->bridge, i).name, link)) {
+            span_is(link_name_of_member(bridge_link_stats(admin->bridge, i).name), link)) {
             bridge_move_link(admin->bridge, i);
         }
     }
@@ -250,7 +262,7 @@ open_and_run(struct daemon *daemon, const struct served *served)
         .admin = &admin,
     };
     if (!daemon_open_cluster(daemon, &config->cluster) ||
-        !open_links(daemon, config, served->tls) ||
+        !open_links(daemon, config, served->tls, &admin) ||
         !daemon_open_admin(daemon, &config->admin, &admin, admin_bridge_serve) ||
         !keep_certificates(daemon, config, served->tls, &admin) ||
         !daemon_open_monitoring(daemon, &config->monitoring, &admin, admin_bridge_serve_monitor)) {

@@ -115,6 +115,7 @@ static const struct yaml_key file_keys[] = {
         .max = 64, .check = check_network, .on_reload = YAML_RESTART),
     YAML_GROUPS(struct config_bridge, links, link_count, &config_link_shape, "links",
         .max = RIB_LINKS_MAX, .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_bridge, peers_dir, "peers_dir", .on_reload = YAML_LIVE),
     YAML_DURATION(struct config_bridge, keepalive_ns, "keepalive", .fallback = "2s",
         .min = LINK_KEEPALIVE_MIN_NS, .max = LINK_KEEPALIVE_MAX_NS, .on_reload = YAML_LIVE),
     YAML_DURATION(struct config_bridge, dial_timeout_ns, "dial_timeout", .fallback = "5s",
@@ -211,7 +212,9 @@ check_links(struct loader *loader)
     for (size_t i = 0; i < config->link_count; i++) {
         check_link(loader, &config->links[i]);
         check_trust(loader, &config->links[i]);
-        config_link_check(&config->links[i], loader->folder, loader->errors);
+        config_link_check(&config->links[i],
+            config->links[i].yaml->doc == config->doc ? loader->folder : config->peers_dir,
+            loader->errors);
         accepts = accepts || config->links[i].accept;
         for (size_t j = 0; j < i; j++) {
             config_link_check_pair(&config->links[j], &config->links[i], loader->errors);
@@ -220,11 +223,12 @@ check_links(struct loader *loader)
     const struct yaml_node *links = yaml_find(config->yaml, "links");
     const struct yaml_node *listen = yaml_find(config->yaml, "link_listen");
     if (config->link_count > 0 && yaml_find(config->yaml, "tls") == NULL) {
-        yaml_errors_add(
-            loader->errors, YAML_ERROR, yaml_place(links->key), "links need certificates");
+        yaml_errors_add(loader->errors, YAML_ERROR,
+            yaml_place(links == NULL ? config->yaml : links->key), "links need certificates");
         yaml_errors_hint(loader->errors, "add tls with cert_file, key_file and ca_file");
     }
-    if (config->link_count == 0 && (links == NULL || links->count == 0)) {
+    if (config->link_count == 0 && config->peers_dir == NULL &&
+        (links == NULL || links->count == 0)) {
         yaml_errors_add(loader->errors, YAML_WARNING,
             yaml_place(links == NULL ? yaml_doc_root(config->doc) : links->key),
             "there is no link: the bridge connects to no other federation");
@@ -235,9 +239,13 @@ check_links(struct loader *loader)
     if (!config_is_numeric(config->link_listen.host)) {
         yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(listen),
             "link_listen: '%s' is not an IP address", config->link_listen.host);
-        yaml_errors_hint(loader->errors, "write 0.0.0.0:%u", (unsigned)config->link_listen.port);
+        yaml_errors_hint(loader->errors,
+            strcmp(config->link_listen.host, "localhost") == 0
+                ? "write 127.0.0.1:%u"
+                : "write an IP address of this host, with port %u",
+            (unsigned)config->link_listen.port);
     }
-    if (!accepts) {
+    if (!accepts && config->peers_dir == NULL) {
         yaml_errors_add(loader->errors, YAML_WARNING, yaml_place(listen),
             "link_listen: no link has accept: true");
     }
@@ -296,17 +304,12 @@ report_memory(struct loader *loader)
 static void
 describe_bridge(const struct loader *loader, struct policy_set_bridge *bridge)
 {
-    const struct config_bridge *config = loader->config;
+    struct config_bridge *config = loader->config;
     bridge->file = yaml_doc_name(config->doc);
     bridge->federation = config->bridge.federation;
-    /* More of them were an error already. */
-    bridge->link_count = config->link_count < RIB_LINKS_MAX ? config->link_count : RIB_LINKS_MAX;
-    for (size_t i = 0; i < bridge->link_count; i++) {
-        config->links[i].index = (uint32_t)i;
-        bridge->links[i] = (struct policy_set_link){
-            .name = config->links[i].name,
-            .federation = config->links[i].federation,
-        };
+    if (!config_bridge_align(config, NULL, NULL)) {
+        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(config->yaml),
+            "there are more than %u links, with those of peers_dir and max_bridges", RIB_LINKS_MAX);
     }
 }
 
@@ -314,7 +317,7 @@ static void
 warn_of_links_without_policy(struct loader *loader)
 {
     const struct config_bridge *config = loader->config;
-    for (size_t i = 0; i < config->policy_bridge.link_count; i++) {
+    for (size_t i = 0; i < config->link_count && i < RIB_LINKS_MAX; i++) {
         if (config->policy_set.of_link[i] == NULL && config->links[i].name != NULL) {
             yaml_errors_add(loader->errors, YAML_WARNING, yaml_place(config->links[i].yaml),
                 "link '%s' has no policy: nothing passes", config->links[i].name);
@@ -324,11 +327,27 @@ warn_of_links_without_policy(struct loader *loader)
     }
 }
 
+/* A link's `policy` is one more item of `policies`. */
+static void
+add_link_policies(struct config_bridge *config, const char **paths)
+{
+    for (size_t i = 0; i < config->link_count; i++) {
+        const char *path = config->links[i].policy;
+        for (size_t j = 0; path != NULL && j < config->policy_count; j++) {
+            path = strcmp(paths[j], path) == 0 ? NULL : path;
+        }
+        if (path != NULL) {
+            paths[config->policy_count++] = path;
+        }
+    }
+}
+
 static void
 load_policies(struct loader *loader)
 {
     struct config_bridge *config = loader->config;
-    const char **paths = yaml_doc_take(config->doc, (config->policy_count + 1) * sizeof(*paths));
+    const char **paths = yaml_doc_take(
+        config->doc, (config->policy_count + config->link_count + 1) * sizeof(*paths));
     describe_bridge(loader, &config->policy_bridge);
     policy_set_init(&config->policy_set, &config->policy_bridge);
     list_init(&config->policy_files);
@@ -341,9 +360,9 @@ load_policies(struct loader *loader)
     bool whole = !loader->leaves_policies;
     for (size_t i = 0; i < config->policy_count; i++) {
         paths[i] = config_path(config->yaml, loader->folder, config->policies[i], loader->errors);
-        if (loader->leaves_policies) {
-            continue;
-        }
+    }
+    add_link_policies(config, paths);
+    for (size_t i = 0; !loader->leaves_policies && i < config->policy_count; i++) {
         struct policy_file *file =
             policy_file_load(paths[i], loader->environment, &config->policy_files, loader->errors);
         whole = whole && file != NULL;
@@ -359,6 +378,41 @@ load_policies(struct loader *loader)
 
 /* ---- Loading ---- */
 
+/* Keys that may be written without a value, as templates leave them. Not those whose absence opens something. */
+static const char *const may_be_empty[] = { "cluster.seeds", "cluster.resources", "cluster.tags",
+    "cluster.allowed_origins", "link_handshakes", "proxy_protocol_from", "links", "links.connect",
+    "links.probes", "links.probes.args", "retry", "damping", "breaker", "policies", "admin",
+    "admin.allowed_hosts", "monitoring", "alerts", "alerts.rules", "access_log", "log", NULL };
+static const char *const may_be_empty_in_peer[] = { "connect", "probes", "probes.args", NULL };
+
+static void
+add_peers(struct loader *loader)
+{
+    struct config_bridge *config = loader->config;
+    if (config->peers_dir == NULL) {
+        return;
+    }
+    config->peers_dir =
+        config_path(config->yaml, loader->folder, config->peers_dir, loader->errors);
+    config_peers_load(&config->peers, yaml_find(config->yaml, "peers_dir"), config->peers_dir,
+        loader->environment, loader->errors);
+    struct config_link *links =
+        yaml_doc_take(config->doc, (config->link_count + config->peers.count + 1) * sizeof(*links));
+    if (links == NULL) {
+        report_memory(loader);
+        return;
+    }
+    for (size_t i = 0; i < config->link_count; i++) {
+        links[i] = config->links[i];
+    }
+    config->links = links;
+    for (size_t i = 0; i < config->peers.count; i++) {
+        yaml_prune(config->peers.docs[i], may_be_empty_in_peer);
+        yaml_read_mapping(yaml_doc_root(config->peers.docs[i]), &config_link_shape, loader->errors,
+            &links[config->link_count++]);
+    }
+}
+
 /* Takes `doc`. `error_count` was the number of errors before it was read. */
 static struct config_bridge *
 load(struct yaml_doc *doc, struct loader *loader, size_t error_count)
@@ -370,10 +424,12 @@ load(struct yaml_doc *doc, struct loader *loader, size_t error_count)
         yaml_doc_free(doc);
         return NULL;
     }
+    yaml_prune(doc, may_be_empty);
     yaml_read_mapping(yaml_doc_root(doc), &config_bridge_shape, loader->errors, config);
     config->doc = doc;
     loader->config = config;
     config_cluster_check(&config->cluster, loader->folder, loader->errors);
+    add_peers(loader);
     check_tls(loader);
     check_links(loader);
     check_retry(loader);
@@ -435,57 +491,6 @@ config_bridge_load_text(const char *name, struct span text, const char *folder,
     return doc == NULL ? NULL : load(doc, &loader, error_count);
 }
 
-/* Another far bridge is another link: what came from the old one says nothing of the new one. */
-static bool
-is_same_link(const struct config_link *a, const struct config_link *b)
-{
-    bool same_bridge = a->bridge == NULL || b->bridge == NULL ? a->bridge == b->bridge
-                                                              : strcmp(a->bridge, b->bridge) == 0;
-    return same_bridge && strcmp(a->name, b->name) == 0 &&
-           strcmp(a->federation, b->federation) == 0;
-}
-
-/* RIB_LINKS_MAX: it is new. */
-static uint32_t
-index_in(const struct config_bridge *running, const struct config_link *link)
-{
-    for (size_t i = 0; i < running->link_count; i++) {
-        if (is_same_link(&running->links[i], link)) {
-            return running->links[i].index;
-        }
-    }
-    return RIB_LINKS_MAX;
-}
-
-bool
-config_bridge_align(
-    struct config_bridge *config, const struct config_bridge *running, const bool *used)
-{
-    struct policy_set_bridge *bridge = &config->policy_bridge;
-    uint32_t next = 0;
-    memset(bridge->links, 0, sizeof(bridge->links));
-    bridge->link_count = running->policy_bridge.link_count;
-    for (size_t i = 0; i < config->link_count; i++) {
-        struct config_link *link = &config->links[i];
-        link->index = index_in(running, link);
-        if (link->index == RIB_LINKS_MAX) {
-            while (next < RIB_LINKS_MAX && used[next]) {
-                next++;
-            }
-            link->index = next++;
-        }
-        if (link->index >= RIB_LINKS_MAX) {
-            return false;
-        }
-        bridge->links[link->index] =
-            (struct policy_set_link){ .name = link->name, .federation = link->federation };
-        if (link->index >= bridge->link_count) {
-            bridge->link_count = link->index + 1;
-        }
-    }
-    return true;
-}
-
 void
 config_bridge_free(struct config_bridge *config)
 {
@@ -495,13 +500,17 @@ config_bridge_free(struct config_bridge *config)
     policy_set_destroy(&config->policy_set);
     policy_files_sweep(&config->policy_files);
     CHECK(list_empty(&config->policy_files)); /* whoever was given a policy has let go of it */
+    config_peers_destroy(&config->peers);
     yaml_doc_free(config->doc);
 }
 
 void
 config_bridge_print(const struct config_bridge *config, FILE *out)
 {
-    config_write(out, &config_bridge_shape, config);
+    /* The links of peers_dir are written out, and would be there twice. */
+    struct config_bridge whole = *config;
+    whole.peers_dir = NULL;
+    config_write(out, &config_bridge_shape, &whole);
 }
 
 void

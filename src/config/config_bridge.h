@@ -13,6 +13,7 @@
 #include "config/config_common.h"
 #include "config/config_damping.h"
 #include "config/config_link.h"
+#include "config/config_peers.h"
 #include "config/policy/policy_set.h"
 #include "config/yaml/yaml.h"
 #include "config/yaml/yaml_errors.h"
@@ -77,6 +78,7 @@ struct config_bridge {
     size_t proxy_count;
     struct config_link *links;
     size_t link_count;
+    const char *peers_dir; /* each *.yaml in it is a further link; NULL: none */
     uint64_t keepalive_ns;
     uint64_t resume_window_ns;
     const char *resume_buffer; /* a size, or "auto" */
@@ -103,6 +105,7 @@ struct config_bridge {
     struct config_access_log access_log;
     /* Made by the loader. */
     struct yaml_doc *doc; /* what everything borrows from */
+    struct config_peers peers;
     struct policy_set_bridge policy_bridge;
     struct policy_set policy_set; /* what the files say */
     struct list policy_files;
@@ -124,7 +127,7 @@ MUST_CHECK struct config_bridge *config_bridge_load_settings(
 
 /*
  * Give each link the index that it has in the engine of `running`, if it leads to the same far side under the same name, and
- * to the others indexes that are not `used` there, of RIB_LINKS_MAX. false: there are not enough.
+ * to the others indexes that are not `used` there, of RIB_LINKS_MAX. Both are NULL at the start. false: there are not enough.
  */
 MUST_CHECK bool config_bridge_align(
     struct config_bridge *config, const struct config_bridge *running, const bool *used);

@@ -142,6 +142,8 @@ static const struct yaml_key link_keys[] = {
         .check = config_check_federation, .on_reload = YAML_LIVE),
     YAML_TEXT(
         struct config_link, bridge, "bridge", .check = config_check_name, .on_reload = YAML_LIVE),
+    YAML_NUMBER(struct config_link, bridge_max, "max_bridges", .fallback = "1", .min = 1,
+        .max = CONFIG_LINK_BRIDGES_MAX, .omit_absent = true, .on_reload = YAML_LIVE),
     YAML_ADDRESSES(struct config_link, connect, connect_count, "connect", .or_one = true,
         .max = LINK_ADDRESSES_MAX, .on_reload = YAML_LIVE),
     YAML_BOOLEAN(struct config_link, accept, "accept", .omit_absent = true, .on_reload = YAML_LIVE),
@@ -161,6 +163,7 @@ static const struct yaml_key link_keys[] = {
         .on_reload = YAML_LIVE),
     YAML_TEXT(struct config_link, congestion_control, "congestion_control", .fallback = "bbr",
         .check = check_algorithm, .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_link, policy, "policy", .on_reload = YAML_LIVE),
     YAML_GROUPS(struct config_link, probes, probe_count, &config_probe_shape, "probes",
         .max = PROBES_MAX, .on_reload = YAML_LIVE),
     YAML_SIZE(struct config_link, frame_size_max, "frame_max", .fallback = "16MiB",
@@ -188,6 +191,17 @@ config_link_check(struct config_link *link, const char *folder, struct yaml_erro
         yaml_errors_add(errors, YAML_ERROR, yaml_place(link->yaml),
             "%s needs both cert_file and key_file, or neither", yaml_path(link->yaml).text);
     }
+    if (link->bridge_max > 1 && link->bridge != NULL) {
+        yaml_errors_add(errors, YAML_ERROR, yaml_place(link->yaml),
+            "%s has both bridge and max_bridges", yaml_path(link->yaml).text);
+        yaml_errors_hint(errors, "remove bridge to take any bridges of the federation");
+    }
+    if (link->bridge_max > 1 && link->name != NULL &&
+        strlen(link->name) + strlen("~16") > CONFIG_NAME_SIZE_MAX) {
+        yaml_errors_add(errors, YAML_ERROR, yaml_place(link->yaml),
+            "%s: with max_bridges a name has at most 61 bytes", yaml_path(link->yaml).text);
+    }
+    link->policy = config_path(link->yaml, folder, link->policy, errors);
     /* Whether they can be read is not asked here: that must not keep other links from starting. */
     link->ca_file = config_path(link->yaml, folder, link->ca_file, errors);
     link->crl_file = config_path(link->yaml, folder, link->crl_file, errors);
@@ -216,16 +230,28 @@ check_identities(
     }
 }
 
+/* Where a key of the first link is, for a message about the second. */
+static struct reason
+place_of(const struct config_link *first, const struct config_link *second, const char *key)
+{
+    struct reason text;
+    struct yaml_place place = yaml_place(yaml_find(first->yaml, key));
+    reason_set(&text, "line %u, column %u", place.line, place.column);
+    if (first->yaml->doc != second->yaml->doc) {
+        reason_add(&text, " of %s", place.file);
+    }
+    return text;
+}
+
 /* Two links: their names differ, and their far sides, since an incoming one is known by its certificate alone. */
 void
 config_link_check_pair(
     const struct config_link *first, const struct config_link *second, struct yaml_errors *errors)
 {
     if (first->name != NULL && second->name != NULL && strcmp(first->name, second->name) == 0) {
-        struct yaml_place before = yaml_place(yaml_find(first->yaml, "name"));
+        struct reason before = place_of(first, second, "name");
         yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(second->yaml, "name")),
-            "link '%s' is defined twice; the first is in line %u, column %u", second->name,
-            before.line, before.column);
+            "link '%s' is defined twice; the first is in %s", second->name, before.text);
     }
     if (first->federation == NULL || second->federation == NULL) {
         return;
@@ -237,11 +263,11 @@ config_link_check_pair(
     bool told_apart = first->bridge != NULL && second->bridge != NULL &&
                       strcmp(first->bridge, second->bridge) != 0;
     if (!told_apart) {
-        struct yaml_place before = yaml_place(yaml_find(first->yaml, "federation"));
+        struct reason before = place_of(first, second, "federation");
         yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(second->yaml, "federation")),
-            "federation '%s' has a link already, in line %u, column %u, to the same bridge or to "
+            "federation '%s' has a link already, in %s, to the same bridge or to "
             "any",
-            second->federation, before.line, before.column);
+            second->federation, before.text);
         yaml_errors_hint(errors,
             "name another far bridge in each of them, such as bridge: %s-1 and bridge: %s-2, or "
             "give one link all addresses: connect: [host:port, host:port]",
@@ -254,6 +280,14 @@ config_link_check_pair(
 bool
 config_link_options(const struct config_link *link, struct link_options *options)
 {
+    struct link_address *addresses =
+        yaml_doc_take(link->yaml->doc, (link->connect_count + 1) * sizeof(*addresses));
+    if (addresses == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < link->connect_count; i++) {
+        addresses[i] = (struct link_address){ link->connect[i].host, link->connect[i].port };
+    }
     *options = (struct link_options){
         .name = link->name,
         .server_name = link->server_name,
@@ -261,6 +295,9 @@ config_link_options(const struct config_link *link, struct link_options *options
         .congestion_control =
             strcmp(link->congestion_control, "system") == 0 ? "" : link->congestion_control,
         .expects_dials = link->accept,
+        .is_group = link->bridge_max > 1,
+        .addresses = addresses,
+        .address_count = link->connect_count,
     };
     if (link->proxy == NULL) {
         return true;

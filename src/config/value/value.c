@@ -128,8 +128,10 @@ value_result_name(enum value_result result)
 enum value_result
 value_read_boolean(const char *text, bool *value)
 {
-    bool is_true = strcmp(text, "true") == 0;
-    if (!is_true && strcmp(text, "false") != 0) {
+    bool is_true =
+        strcmp(text, "true") == 0 || strcmp(text, "True") == 0 || strcmp(text, "TRUE") == 0;
+    if (!is_true && strcmp(text, "false") != 0 && strcmp(text, "False") != 0 &&
+        strcmp(text, "FALSE") != 0) {
         return VALUE_MALFORMED;
     }
     *value = is_true;
@@ -265,16 +267,48 @@ read_quantity(const char *text, struct value_units units, uint64_t *quantity)
     return VALUE_OK;
 }
 
+/* One quantity, or as Go writes them: 1h30m0s, 250µs. */
 enum value_result
 value_read_duration(const char *text, uint64_t *duration_ns)
 {
-    return read_quantity(text, value_units_of(VALUE_DURATION), duration_ns);
+    static const struct value_unit micro[] = { { "\u00b5s", US_NS } };
+    enum value_result whole = read_quantity(text, value_units_of(VALUE_DURATION), duration_ns);
+    uint64_t sum_ns = 0;
+    if (whole != VALUE_BAD_UNIT) {
+        return whole;
+    }
+    while (text[0] != '\0') {
+        char part[64] = "";
+        uint64_t part_ns = 0;
+        size_t size = strspn(text, "0123456789.");
+        size += strcspn(&text[size], "0123456789");
+        memcpy(part, text, size < sizeof(part) ? size : 0);
+        if (read_quantity(part, value_units_of(VALUE_DURATION), &part_ns) != VALUE_OK &&
+            read_quantity(part, (struct value_units){ micro, COUNT_OF(micro) }, &part_ns) !=
+                VALUE_OK) {
+            return whole;
+        }
+        if (part_ns > VALUE_QUANTITY_MAX - sum_ns) {
+            return VALUE_TOO_LARGE;
+        }
+        sum_ns += part_ns;
+        text += size;
+    }
+    *duration_ns = sum_ns;
+    return VALUE_OK;
 }
 
 enum value_result
 value_read_size(const char *text, uint64_t *size)
 {
-    return read_quantity(text, value_units_of(VALUE_SIZE), size);
+    static const struct value_unit kubernetes[] = { { "k", 1000 }, { "M", 1000000 },
+        { "G", 1000000000 }, { "Ki", UINT64_C(1) << 10 }, { "Mi", UINT64_C(1) << 20 },
+        { "Gi", UINT64_C(1) << 30 } };
+    enum value_result result = read_quantity(text, value_units_of(VALUE_SIZE), size);
+    return result != VALUE_BAD_UNIT
+               ? result
+               : read_quantity(
+                     text, (struct value_units){ kubernetes, COUNT_OF(kubernetes) }, size);
 }
 
 enum value_result

@@ -134,7 +134,7 @@ read_offset(const char *text, int64_t *seconds)
 
 /* "08:00:00", which has that shape, and what stands behind it. */
 static enum value_result
-read_clock(const char *text, int64_t *seconds, int64_t *ns)
+read_clock(const char *text, bool zone_is_optional, int64_t *seconds, int64_t *ns)
 {
     const char *rest = NULL;
     int64_t hours = digits(&text[0], 2);
@@ -142,7 +142,7 @@ read_clock(const char *text, int64_t *seconds, int64_t *ns)
     int64_t whole = digits(&text[6], 2);
     int64_t offset = 0;
     enum value_result result = read_fraction(&text[8], &rest, ns);
-    if (result == VALUE_OK) {
+    if (result == VALUE_OK && (rest[0] != '\0' || !zone_is_optional)) {
         result = read_offset(rest, &offset);
     }
     if (result == VALUE_OK && (hours > 23 || minutes > 59 || whole > 59)) {
@@ -159,10 +159,12 @@ value_read_time(const char *text, struct wall *time)
     int64_t clock = 0;
     int64_t ns = 0;
     bool is_date = has_shape(text, "0000-00-00") && text[10] == '\0';
-    if (!is_date && !has_shape(text, "0000-00-00T00:00:00")) {
+    /* As PyYAML writes it. Without a zone, YAML takes it for UTC. */
+    bool is_yaml = has_shape(text, "0000-00-00 00:00:00");
+    if (!is_date && !is_yaml && !has_shape(text, "0000-00-00T00:00:00")) {
         return VALUE_MALFORMED;
     }
-    enum value_result result = is_date ? VALUE_OK : read_clock(&text[11], &clock, &ns);
+    enum value_result result = is_date ? VALUE_OK : read_clock(&text[11], is_yaml, &clock, &ns);
     if (result == VALUE_OK) {
         result = read_date(text, &date);
     }

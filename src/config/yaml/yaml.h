@@ -3,8 +3,8 @@
  * yaml.h - a YAML file as a tree, in which every node knows its line and column.
  *
  * Only what a configuration needs: one document, mappings with text keys, sequences, scalars that keep
- * their text (what it means is up to its reader: config/yaml/yaml_read.h). Anchors, aliases, merge keys and
- * tags are refused: they make files that nobody can read, and small ones that fill the memory. Texts are
+ * their text (what it means is up to its reader: config/yaml/yaml_read.h). Aliases and merge keys are
+ * expanded to copies, within a limit; tags are refused. Texts are
  * UTF-8 without control characters other than line feed and tab.
  *
  * In scalars, not in keys, ${NAME} is replaced from the environment, ${NAME:-default} gives the default
@@ -35,6 +35,8 @@
 #define YAML_NODES_MAX ((size_t)2 * 1000 * 1000)
 /* One scalar, in bytes after replacement: stops a variable that is used a million times. */
 #define YAML_SCALAR_SIZE_MAX ((size_t)64 * 1024)
+/* What aliases and merge keys may add to a tree, nodes and texts. */
+#define YAML_EXPANSION_SIZE_MAX ((size_t)32 * 1024 * 1024)
 /* All nodes, their texts and what readers make of them: the largest tree is three quarters of it. */
 #define YAML_MEMORY_MAX ((size_t)256 * 1024 * 1024)
 
@@ -88,6 +90,12 @@ MUST_CHECK struct yaml_doc *yaml_load_text(const char *name, struct span text,
 
 /* All nodes and texts die, and what yaml_doc_take() gave. NULL is allowed. */
 void yaml_doc_free(struct yaml_doc *doc);
+
+/*
+ * Remove what generated files have and readers need not see: top-level keys that begin with "x-", which hold anchors, and the
+ * keys at `paths` that have no value. A path such as "links.probes" passes through lists; `paths` ends with NULL.
+ */
+void yaml_prune(struct yaml_doc *doc, const char *const *paths);
 
 /* Never NULL. */
 const struct yaml_node *yaml_doc_root(const struct yaml_doc *doc);

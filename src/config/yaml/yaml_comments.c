@@ -7,6 +7,7 @@
 #include "base/decode.h"
 #include "base/utf8.h"
 #include "config/yaml/yaml_format.h"
+#include "config/yaml/yaml_load.h"
 
 struct search {
     struct span rest; /* of the text, from the character `at` on */
@@ -84,9 +85,13 @@ yaml_find_comments(struct span text)
 {
     struct mem mem;
     struct buf decoded;
+    struct buf joined;
     mem_init(&mem, SIZE_MAX);
     buf_init(&decoded, &mem, DECODED_SIZE_MAX(text.size));
-    struct yaml_comments found = find_comments(decode_text(text, &decoded));
+    buf_init(&joined, &mem, YAML_MEMORY_MAX);
+    struct yaml_comments found =
+        find_comments(yaml_join_surrogates(decode_text(text, &decoded), &joined));
+    buf_destroy(&joined);
     buf_destroy(&decoded);
     return found;
 }

@@ -16,6 +16,7 @@
 #include "base/buf.h"
 #include "config/value/utf8.h"
 #include "config/value/value.h"
+#include "config/yaml/yaml_alias.h"
 #include "config/yaml/yaml_name.h"
 #include "config/yaml/yaml_replace.h"
 
@@ -39,6 +40,7 @@ struct loader {
     struct buf scratch; /* one scalar while it is put together */
     struct level levels[YAML_DEPTH_MAX];
     size_t depth;
+    struct yaml_aliases aliases;
     size_t node_count;
     bool ended; /* the whole stream was read */
 };
@@ -286,12 +288,11 @@ add_node(struct loader *loader, enum yaml_kind kind, yaml_mark_t mark)
 }
 
 static void
-report_decoration(struct loader *loader, const struct yaml_node *node, const yaml_char_t *anchor,
+take_decoration(struct loader *loader, const struct yaml_node *node, const yaml_char_t *anchor,
     const yaml_char_t *tag)
 {
-    if (anchor != NULL) {
-        report(
-            loader, node, "an anchor (&) is not allowed", "write each value out where it is used");
+    if (anchor != NULL && !yaml_aliases_add(&loader->aliases, (const char *)anchor, node)) {
+        report(loader, node, "the file needs too much memory", "make it smaller");
     }
     if (tag != NULL) {
         report(loader, node, "a tag (!) is not allowed", "quote the text if it begins with '!'");
@@ -356,12 +357,19 @@ report_duplicates(struct loader *loader, struct yaml_node **values, size_t count
 }
 
 static bool
+refuse_expansion(struct loader *loader, yaml_mark_t mark)
+{
+    return refuse(loader, mark, "aliases and merge keys expand to too much",
+        "32MiB and 64 levels are allowed");
+}
+
+static bool
 close_container(struct loader *loader, yaml_mark_t mark)
 {
     CHECK(loader->depth > 0);
     loader->depth--;
     struct yaml_node *node = loader->levels[loader->depth].node;
-    if (node->kind != YAML_MAPPING || node->count < 2) {
+    if (node->kind != YAML_MAPPING || node->count == 0) {
         return true;
     }
     size_t size = node->count * sizeof(node);
@@ -376,7 +384,12 @@ close_container(struct loader *loader, yaml_mark_t mark)
     CHECK(count == node->count);
     report_duplicates(loader, values, count);
     mem_give(&loader->doc->mem, values, size);
-    return true;
+    enum yaml_alias_result merged = yaml_aliases_merge(&loader->aliases, node, loader->depth);
+    if (merged == YAML_ALIAS_NO_MAPPING) {
+        report(loader, node, "a merge key (<<) takes a mapping or a list of mappings",
+            "write <<: *name");
+    }
+    return merged != YAML_ALIAS_TOO_LARGE || refuse_expansion(loader, mark);
 }
 
 static bool
@@ -436,7 +449,7 @@ add_scalar(struct loader *loader, const yaml_event_t *event)
     if (node == NULL) {
         return false;
     }
-    report_decoration(loader, node, event->data.scalar.anchor, event->data.scalar.tag);
+    take_decoration(loader, node, event->data.scalar.anchor, event->data.scalar.tag);
     node->quoted = event->data.scalar.style != YAML_PLAIN_SCALAR_STYLE;
     node->no_value = says_nothing(event);
     if (!compose_text(loader, node, raw, is_key)) {
@@ -457,13 +470,31 @@ add_scalar(struct loader *loader, const yaml_event_t *event)
 static bool
 add_alias(struct loader *loader, const yaml_event_t *event)
 {
+    const struct yaml_node *target =
+        yaml_aliases_find(&loader->aliases, (const char *)event->data.alias.anchor);
+    bool is_key = expects_key(loader);
+    bool is_inside = false;
     struct yaml_node *node = add_node(loader, YAML_SCALAR, event->start_mark);
     if (node == NULL) {
         return false;
     }
+    for (size_t i = 0; i < loader->depth; i++) {
+        is_inside = is_inside || loader->levels[i].node == target;
+    }
+    if (target == NULL) {
+        report(loader, node, "an alias (*) has no anchor",
+            "put one (&) before it, or quote a text that begins with '*'");
+    } else if (is_inside) {
+        report(loader, node, "an alias (*) is inside the value that it names",
+            "a value cannot contain itself");
+    } else if (is_key && target->kind != YAML_SCALAR) {
+        report(loader, node, "a key must be a text, not a list or a mapping",
+            "to merge a mapping, write <<: *name");
+    } else {
+        return yaml_aliases_copy(&loader->aliases, node, target, loader->depth) ||
+               refuse_expansion(loader, event->start_mark);
+    }
     node->faulty = true;
-    report(loader, node, "an alias (*) is not allowed",
-        "write each value out where it is used, and quote a text that begins with '*'");
     return true;
 }
 
@@ -480,14 +511,14 @@ take_event(struct loader *loader, const yaml_event_t *event)
         if (!open_container(loader, YAML_SEQUENCE, event->start_mark)) {
             return false;
         }
-        report_decoration(loader, loader->levels[loader->depth - 1].node,
+        take_decoration(loader, loader->levels[loader->depth - 1].node,
             event->data.sequence_start.anchor, event->data.sequence_start.tag);
         return true;
     case YAML_MAPPING_START_EVENT:
         if (!open_container(loader, YAML_MAPPING, event->start_mark)) {
             return false;
         }
-        report_decoration(loader, loader->levels[loader->depth - 1].node,
+        take_decoration(loader, loader->levels[loader->depth - 1].node,
             event->data.mapping_start.anchor, event->data.mapping_start.tag);
         return true;
     case YAML_SEQUENCE_END_EVENT:
@@ -538,7 +569,7 @@ yaml_load_tree(struct yaml_doc *doc, struct span input, const struct yaml_enviro
 {
     struct loader loader = {
         .doc = doc,
-        .input = input,
+        .aliases = { .doc = doc },
         .environment = environment,
         .errors = errors,
     };
@@ -548,7 +579,11 @@ yaml_load_tree(struct yaml_doc *doc, struct span input, const struct yaml_enviro
         return false;
     }
     buf_init(&loader.scratch, &doc->mem, YAML_SCALAR_SIZE_MAX);
+    struct buf joined;
+    buf_init(&joined, &doc->mem, YAML_MEMORY_MAX);
+    loader.input = yaml_join_surrogates(input, &joined);
     bool loaded = load(&loader);
+    buf_destroy(&joined);
     buf_destroy(&loader.scratch);
     yaml_parser_delete(&loader.parser);
     return loaded;

@@ -96,7 +96,9 @@ doctor_link(const struct doctor *doctor, const char *name)
     const json_t *link = NULL;
     json_array_foreach(doctor->links, index, link)
     {
-        if (strcmp(ctl_text(link, "name"), name) == 0) {
+        /* Of a group, a member that is up stands for all. */
+        if (span_is(link_name_of_member(span_from_text(ctl_text(link, "name"))), name) &&
+            !json_is_true(json_object_get(link, "spare"))) {
             return link;
         }
     }

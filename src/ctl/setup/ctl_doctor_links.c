@@ -136,7 +136,7 @@ doctor_look_at_policies(struct doctor *doctor)
         const char *name = doctor->config->links[i].name;
         look_at_file(doctor, i);
         if (doctor_link_is_up(doctor, name)) {
-            look_at_agreement(doctor, name);
+            look_at_agreement(doctor, ctl_text(doctor_link(doctor, name), "name"));
         }
     }
 }

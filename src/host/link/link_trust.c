@@ -80,15 +80,24 @@ link_host_end_expired(struct link_host *host, struct now now,
 void
 link_host_list_expiries(const struct link_host *host, tls_visit_expiry visit, void *owner)
 {
-    bool connected[LINK_LINKS_MAX] = { false };
-    CHECK(tls_context_settings(host->tls)->link_count <= LINK_LINKS_MAX);
-    /* The oldest connection of a link first: a newcomer counts once it has taken its place. */
+    const struct tls_settings *settings = tls_context_settings(host->tls);
+    const struct tls_expiries *first[LINK_LINKS_MAX] = { NULL };
+    bool connected[LINK_LINKS_MAX];
+    CHECK(settings->link_count <= LINK_LINKS_MAX);
+    /* Of a link's connections, the one that ends first. */
     LIST_EACH (item, &host->conns) {
         const struct link_conn *conn = CONTAINER_OF(item, struct link_conn, link);
         size_t link = conn->state == LINK_CONN_OPEN ? tls_session_link(conn->ssl) : SIZE_MAX;
-        if (link != SIZE_MAX && !connected[link]) {
-            connected[link] = true;
-            tls_expiries_list(link_conn_expiries(conn), link_conn_link(conn), true, visit, owner);
+        if (link != SIZE_MAX &&
+            (first[link] == NULL ||
+                tls_expiries_end(link_conn_expiries(conn)).ns < tls_expiries_end(first[link]).ns)) {
+            first[link] = link_conn_expiries(conn);
+        }
+    }
+    for (size_t link = 0; link < settings->link_count; link++) {
+        connected[link] = first[link] != NULL;
+        if (connected[link]) {
+            tls_expiries_list(first[link], settings->links[link].name, true, visit, owner);
         }
     }
     tls_context_list_expiries(host->tls, connected, visit, owner);

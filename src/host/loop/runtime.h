@@ -92,7 +92,7 @@ void runtime_retire_worker(struct runtime *runtime, uint32_t index);
  * Watch these files (NULL: none) and no others any more; one that is watched already misses no change. `change` is called
  * within a second or two after one changed, and also when it vanishes or comes back. false: *reason says which is not watched.
  */
-#define RUNTIME_WATCHES_MAX 1280u /* a policy for each link, and some more */
+#define RUNTIME_WATCHES_MAX 2304u /* a policy and a peer file for each link, and some more */
 MUST_CHECK bool runtime_watch_files(struct runtime *runtime, const char *const *paths,
     size_t path_count, const struct runtime_hangup *change, struct reason *reason);
 

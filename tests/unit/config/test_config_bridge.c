@@ -352,7 +352,7 @@ static const struct wrong {
         "link_listen: 0.0.0.0:9443\n" },
     { "listening on a name, for nobody",
         HEAD TLS LINK "policies: eu.yaml\nlink_listen: localhost:9443\n",
-        "b.yaml:6:14: link_listen: 'localhost' is not an IP address; write 0.0.0.0:9443\n"
+        "b.yaml:6:14: link_listen: 'localhost' is not an IP address; write 127.0.0.1:9443\n"
         "b.yaml:6:14: warning: link_listen: no link has accept: true\n" },
     { "a name and a federation twice",
         HEAD TLS "links: [{name: eu, federation: eu, connect: a:1}, {name: eu, federation: ap, "

@@ -50,7 +50,7 @@ START_TEST(without_an_address_of_the_far_bridge_links_are_accepted)
     struct ctl_init init = sample();
     const char *text = text_of(&init, CTL_INIT_CONFIG);
     expect(text, "\nlink_listen: '0.0.0.0:9443'\n");
-    expect(text, "{name: eu, federation: eu, accept: true}");
+    expect(text, "{name: eu, federation: eu, accept: true, ca_file: eu-to-us.pem}");
     expect(text, "listen: 'ws://127.0.0.1:9100'");
     expect(text, "seeds: ['ws://127.0.0.1:9101']");
     expect(text_of(&init, CTL_INIT_HANDOVER),
@@ -91,7 +91,7 @@ START_TEST(names_that_yaml_takes_for_something_else_are_quoted)
     init.cluster = "it's $HOME";
     const char *text = text_of(&init, CTL_INIT_CONFIG);
     expect(text, "federation: 'no'}");
-    expect(text, "{name: '1.0', federation: '1.0', accept: true}");
+    expect(text, "{name: '1.0', federation: '1.0', accept: true, ca_file: 1.0-to-no.pem}");
     expect(text, "cluster_id: 'it''s $$HOME'\n");
     text = text_of(&init, CTL_INIT_POLICY);
     expect(text, "policy: no-1.0\nfederation: 'no'\nlinks: '1.0'\n");

@@ -213,8 +213,7 @@ END_TEST
 #define LOOK  "check the indentation, and look for a quote or bracket that is not closed\n"
 #define QUOTE "if this is part of a text, put the text in quotes; otherwise check the indentation\n"
 #define ALIAS                                                                                      \
-    "an alias (*) is not allowed; write each value out where it is used, and quote a text that "   \
-    "begins with '*'\n"
+    "an alias (*) has no anchor; put one (&) before it, or quote a text that begins with '*'\n"
 #define CLEAN                                                                                      \
     "the text has control characters or is not UTF-8; only line feeds and tabs are allowed, in "   \
     "the "                                                                                         \
@@ -281,16 +280,6 @@ static const struct bad_case {
     { "second document", "a: 1\n---\nb: 2\n", false,
         "t.yaml:2:1: a second document begins here; a file has one document; remove the line "
         "'---'\n" },
-    { "anchor and aliases", "a: &x 1\nb: *x\nc: *x\n", true,
-        "t.yaml:1:4: an anchor (&) is not allowed; write each value out where it is used\n"
-        "t.yaml:2:4: " ALIAS "t.yaml:3:4: " ALIAS },
-    { "anchored containers", "a: &x [1]\nb: &y {c: 1}\n", true,
-        "t.yaml:1:4: an anchor (&) is not allowed; write each value out where it is used\n"
-        "t.yaml:2:4: an anchor (&) is not allowed; write each value out where it is used\n" },
-    { "laughs", "a: &a [x, x]\nb: &b [*a, *a]\nc: [*b, *b]\n", true,
-        "t.yaml:1:4: an anchor (&) is not allowed; write each value out where it is used\n"
-        "t.yaml:2:4: an anchor (&) is not allowed; write each value out where it is used\n"
-        "t.yaml:2:8: " ALIAS "t.yaml:2:12: " ALIAS "t.yaml:3:5: " ALIAS "t.yaml:3:9: " ALIAS },
     { "aliases as keys", "*x : 3\n*y : 4\n", true, "t.yaml:1:1: " ALIAS "t.yaml:2:1: " ALIAS },
     { "tags", "a: !!str 1\nb: !x [1]\nc: !y {d: 1}\n", true,
         "t.yaml:1:4: a tag (!) is not allowed; quote the text if it begins with '!'\n"

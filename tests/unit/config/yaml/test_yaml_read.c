@@ -195,7 +195,7 @@ static const struct bad_case {
         "hops, calls, timeout, size, share, until)\n"
         "t.yaml:4:28: unknown key 'node' in a bridge; did you mean 'nodes'? (allowed: cluster_id, "
         "nodes, limits)\n" },
-    { "merge key", GIVEN "<<: {mode: open}\n",
+    { "quoted merge key", GIVEN "'<<': {mode: open}\n",
         "t.yaml:3:1: unknown key '<<' in the sample; " ALL_KEYS },
     { "missing keys", "mode: open\n",
         "t.yaml:1:1: key 'cluster_id' is missing in the sample; give it a text\n"
@@ -278,8 +278,8 @@ static const struct bad_case {
         "t.yaml:3:19: limits.timeout: '5S' has an unknown unit; did you mean '5s'? " DURATIONS },
     { "size too small", GIVEN "limits: {size: 1023B}\n",
         "t.yaml:3:16: limits.size: '1023B' is out of range; (allowed: 1KiB or more)\n" },
-    { "size with a wrong unit", GIVEN "limits: {size: 4k}\n",
-        "t.yaml:3:16: limits.size: '4k' has an unknown unit; did you mean '4KB'? " SIZES },
+    { "size with a wrong unit", GIVEN "limits: {size: 4kB}\n",
+        "t.yaml:3:16: limits.size: '4kB' has an unknown unit; did you mean '4KB'? " SIZES },
     { "rates", GIVEN "limits: {rate: 500}\nbridges: [{cluster_id: a, limits: {rate: 0/s}}]\n",
         "t.yaml:3:16: limits.rate: '500' has no unit; add a unit, such as 500/s (allowed: /s, /m, "
         "/h)\n"
@@ -313,11 +313,11 @@ static const struct bad_case {
         "cluster_id: ${NONE}\nlisten: *x\ntags: [*x]\nlimits: *x\n? [a]\n: b\n",
         "t.yaml:1:13: 'NONE' is not defined in the environment; define it, or write "
         "${NONE:-default}\n"
-        "t.yaml:2:9: an alias (*) is not allowed; write each value out where it is used, and quote "
+        "t.yaml:2:9: an alias (*) has no anchor; put one (&) before it, or quote "
         "a text that begins with '*'\n"
-        "t.yaml:3:8: an alias (*) is not allowed; write each value out where it is used, and quote "
+        "t.yaml:3:8: an alias (*) has no anchor; put one (&) before it, or quote "
         "a text that begins with '*'\n"
-        "t.yaml:4:9: an alias (*) is not allowed; write each value out where it is used, and quote "
+        "t.yaml:4:9: an alias (*) has no anchor; put one (&) before it, or quote "
         "a text that begins with '*'\n"
         "t.yaml:5:3: a key must be a text, not a list or a mapping; put a text that begins with { "
         "or [ in quotes\n" },

@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: Apache-2.0
+"""max_bridges: one link to several bridges of a federation."""
+from partners import PartnersCase
+from world import await_that, free_port
+
+
+def held(bridge):
+    return sorted(link["far_bridge"] for link in bridge.get_json("/v1/links")["links"] if link["state"] == "up")
+
+
+class MaxBridges(PartnersCase):
+    def setUp(self):
+        super().setUp()
+        self.ca["eu"].issue("eu-2")
+        self.ca["eu"].issue("eu-3")
+
+    def test_bridges_that_dial_in_up_to_the_limit(self):
+        self.world.write("p.yaml", "{policy: p, links: eu, export: {rules: [{id: none, action: reject}]}}")
+        hub = self.hub(self.link("eu", max_bridges=2, policy="p.yaml"))
+        for name in ("eu-1", "eu-2"):
+            self.partner(name).await_link("us")
+        third = self.partner("eu-3")
+        await_that("the third is refused", lambda: third.link("us")["session"]["last_reason"])
+        self.assertEqual(held(hub), ["eu-1", "eu-2"])
+        third.stop()
+        hub.config["links"][0]["max_bridges"] = 3
+        self.reload(hub)
+        third.start().await_link("us")
+        self.assertEqual([link["policy"] for link in hub.get_json("/v1/links")["links"]], ["p"] * 3)
+        self.assert_undisturbed(hub, "eu~2")
+        self.world.ctl_ok("--admin", hub.admin_url, "--token-file", self.world.path("token"), "link", "disable", "eu")
+        await_that("all members are disabled", lambda: not held(hub))
+
+    def test_each_bridge_is_held_once_whatever_leads_to_it(self):
+        """eu-1 has two addresses, and eu-3 also dials."""
+        ports = {name: free_port() for name in ("eu-1", "eu-2", "eu-3")}
+        far = [self.bridge(name, [self.link("us", connect=f"127.0.0.1:{self.port}" if name == "eu-3" else None)],
+                           link_listen=f"127.0.0.1:{port}") for name, port in ports.items()]
+        hub = self.hub(self.link("eu", max_bridges=5, connect=[f"localhost:{ports['eu-1']}", *(f"127.0.0.1:{port}" for port in ports.values())]))
+        await_that("all three", lambda: held(hub) == list(ports))
+
+        def total(key):
+            return sum(link["session"][key] for link in hub.get_json("/v1/links")["links"])
+
+        dials, sessions = total("dials"), total("count")
+        await_that("spare members look again", lambda: total("dials") > dials + 8)
+        self.ca["us"].issue("us-1")
+        self.reload(hub)
+        await_that("each session moves", lambda: total("resumes") >= 3 and held(hub) == list(ports))
+        self.assertEqual(total("count"), sessions)
+        self.assert_undisturbed(far[0], "us")
