@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "admin/bridge/admin_bridge.h"
+#include "admin/state/admin_state.h"
 
 #define PPM 1000000u
 
@@ -54,13 +55,14 @@ heard_at(const struct bridge_link_stats *link, struct now now)
 }
 
 static struct monitor_connection
-describe_link(const struct bridge_link_stats *link, struct now now)
+describe_link(
+    const struct admin_bridge *admin, const struct bridge_link_stats *link, struct now now)
 {
     const struct link_session_stats *session = link->session;
     /* That it was not there before its first session says nothing about it. */
     uint32_t up_ppm = session->flaps == 0 ? PPM
-                                          : link_health_availability_ppm(
-                                                &session->health, LINK_WINDOW_5_MINUTES, now.mono);
+                                          : admin_state_availability_ppm(
+                                                admin, link, LINK_WINDOW_5_MINUTES, now.mono);
     return (struct monitor_connection){
         .endpoint = link->name,
         .node_id = link->far_bridge,
@@ -87,7 +89,7 @@ add_links(const struct admin_bridge *admin, struct monitor_view *view)
         if (!bridge_link_is_there(admin->bridge, i)) {
             continue;
         }
-        view->connections[view->connection_count++] = describe_link(&link, view->now);
+        view->connections[view->connection_count++] = describe_link(admin, &link, view->now);
         add_calls(&view->calls, &link.to_link);
         add_calls(&view->calls, &link.from_link);
         view->breakers_opened += link.breakers_opened;
@@ -149,7 +151,7 @@ begin_route(const struct admin_bridge *admin, const struct way *way,
 {
     const struct bridge_link_stats link = bridge_link_stats(admin->bridge, way->link);
     const struct monitor_connection connection =
-        describe_link(&link, admin->admin.source.now(admin->admin.source.owner));
+        describe_link(admin, &link, admin->admin.source.now(admin->admin.source.owner));
     struct span *items = arena_take(arena, way->path.count * sizeof(*items));
     for (uint32_t i = 0; items != NULL && i < way->path.count; i++) {
         items[i] = way->path.items[way->path.count - 1 - i];
@@ -303,10 +305,13 @@ admin_bridge_serve_monitor(
     void *owner, const struct http_request *request, struct http_response *response)
 {
     struct admin_bridge *admin = owner;
+    const struct admin_call call = {
+        .request = request, .response = response, .now = read_clock(owner)
+    };
     if (!monitor_serve_port(&admin->monitor.monitor, request, response)) {
-        const struct admin_call call = {
-            .request = request, .response = response, .now = read_clock(owner)
-        };
         admin_bridge_serve_metrics(admin, &call);
+    } else if (request->method == HTTP_POST && span_is(request->path, "/alerts/acknowledge") &&
+               admin->admin.on_answered != NULL) {
+        admin->admin.on_answered(&admin->admin, &call);
     }
 }

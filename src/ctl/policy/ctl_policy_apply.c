@@ -10,6 +10,7 @@
 #include "ctl/policy/ctl_policy.h"
 #include "ctl/policy/ctl_policy_candidate.h"
 #include "ctl/policy/ctl_policy_change.h"
+#include "ctl/policy/ctl_policy_replay.h"
 #include "host/loop/log_sink.h"
 
 /* ---- diff ---- */
@@ -56,7 +57,7 @@ compare(const struct ctl *ctl, const struct ctl_policy_change *change)
         return ctl_fail(
             ctl, "another change ended the comparison: %s; try again", outcome.text.text);
     }
-    return ctl_policy_change_compare(ctl);
+    return change->since != NULL ? ctl_policy_replay(ctl, change) : ctl_policy_change_compare(ctl);
 }
 
 int
