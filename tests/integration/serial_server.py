@@ -196,24 +196,26 @@ class Server:
         message = mpreg.request(self.url, self.cluster_id, command["fun"], command["args"], target_node=url)
         message["payload"]["payload"]["resources"] = command.get("locs", [])
         answers = self.waiting[message["payload"]["message_id"]] = queue.Queue()
-        for pause in (1, 2, 4, 8, 16):
-            try:
-                (self.dialed.get(url) or self.open_unread(url)).send(message)
-                return answers.get(timeout=CALL_SECONDS)
-            except (OSError, ws.Closed):
-                time.sleep(pause)
-        raise queue.Empty
+        connection = self.dialed.get(url) or self.open_unread(url)
+        try:
+            connection.send(message)
+        except OSError:
+            self.dialed.pop(url, None)
+            raise
+        return answers.get(timeout=CALL_SECONDS)
 
     def open_unread(self, url):
-        """A connection that is opened for a call: what the peer writes there is lost."""
-        connection = self.dialed[url] = ws.connect(url)
-
-        def discard():
+        """A connection that is opened for a call. What the peer writes there is lost, and only a later send finds it closed."""
+        def discard(connection):
             self.read_ahead(connection, url, queue.Queue())
-            if self.dialed.get(url) is connection:
-                del self.dialed[url]
-        spawn(discard)
-        return connection
+            connection.close()
+        for pause in (1, 2, 4, 8, 16):
+            with contextlib.suppress(OSError, ws.Closed):
+                connection = self.dialed[url] = ws.connect(url)
+                spawn(discard, connection)
+                return connection
+            time.sleep(pause)
+        raise queue.Empty
 
     def hear_client(self, connection, message):
         command, = message["cmds"]
@@ -227,6 +229,8 @@ class Server:
                 value = self.execute(name, command["args"])[1] if url == self.url else self.forward(url, command)
             except queue.Empty:
                 error = {"code": 1004, "message": "Timeout"}
+            except OSError:
+                error = {"code": 1003, "message": "RPC execution failed"}
         send(connection, {"u": message["u"], "r": None if error else {command["name"]: value}, "error": error})
 
 

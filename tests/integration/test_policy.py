@@ -169,6 +169,7 @@ class PolicyExplainTest(PolicyCase):
         answer = json.loads(self.ctl(0, "explain", "-o", "json", path, "export", *self.QUESTION, "at=2026-12-01").stdout)
         self.assertEqual(answer, {
             "action": "accept", "rule": "billing", "reason": "", "at": "2026-12-01T00:00:00Z", "merge": False,
+            "weight": None, "compression": "auto",
             "limits": None,
             "advertisement": {
                 "function": "us.billing.charge", "function_id": "us.billing.charge", "version": "2.1.0",
@@ -194,7 +195,7 @@ class PolicyExplainTest(PolicyCase):
         answer = json.loads(self.ctl(0, "explain", "-o", "json", path, "import", "function=a").stdout)
         self.assertRegex(answer.pop("at"), r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?Z$")
         self.assertEqual(answer, {"action": "reject", "rule": "default", "reason": "no rule matches it",
-                                  "advertisement": None, "merge": False, "limits": None, "trace": []})
+                                  "advertisement": None, "merge": False, "weight": None, "compression": None, "limits": None, "trace": []})
         self.assertEqual(self.ctl(0, "explain", path, "import", "function=a").stdout,
                          "reject by rule 'default': no rule matches it\n")
 
