@@ -55,6 +55,7 @@ services:
       - ./us/bridge.yaml:/etc/mpreg/bridge.yaml:ro
       - ../policies:/etc/mpreg/policies:ro
       - us-tls:/var/lib/mpreg/tls:ro
+      - us-state:/var/lib/mpreg/state
 
   eu-node-1:
     <<: *node
@@ -75,6 +76,7 @@ services:
       - ./eu/bridge.yaml:/etc/mpreg/bridge.yaml:ro
       - ../policies:/etc/mpreg/policies:ro
       - eu-tls:/var/lib/mpreg/tls:ro
+      - eu-state:/var/lib/mpreg/state
 
 networks:
   us: {}
@@ -85,3 +87,5 @@ volumes:
   authority: {}
   us-tls: {}
   eu-tls: {}
+  us-state: {}
+  eu-state: {}

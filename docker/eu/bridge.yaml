@@ -12,3 +12,4 @@ links:
   - {name: us, federation: us, accept: true, ca_file: /var/lib/mpreg/tls/us-ca.pem}
 policies: [/etc/mpreg/policies/eu-us.yaml]
 admin: {listen: 127.0.0.1:9280}
+state_dir: /var/lib/mpreg/state

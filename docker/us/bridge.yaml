@@ -12,3 +12,4 @@ links:
   - {name: eu, federation: eu, connect: [eu-bridge:9243], accept: true, ca_file: /var/lib/mpreg/tls/eu-ca.pem}
 policies: [/etc/mpreg/policies/us-eu.yaml]
 admin: {listen: 127.0.0.1:9180}
+state_dir: /var/lib/mpreg/state

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/state/admin_state.h"
+
 /* One a version of the policies, the one in use, the one before, and the next. */
 #define KEPT_MAX (POLICY_STORE_VERSIONS_MAX + 3)
 
@@ -348,7 +350,7 @@ bridge_settings_watch(struct bridge_settings *settings)
         add_file(&files, yaml_doc_name(config->peers.docs[i]));
     }
     if (config->watch_files || config->watch_policies) {
-        add_policies(&files, &policy_store_version(settings->config.admin->policies, 0)->set);
+        add_policies(&files, policy_store_files(settings->config.admin->policies));
     }
     return daemon_watch(settings->config.daemon, files.names, files.count, &change);
 }
@@ -367,6 +369,7 @@ apply(void *self, void *next)
     CHECK(settings->kept_count < KEPT_MAX);
     settings->kept[settings->kept_count++] = config;
     settings->current = config;
+    admin_state_follow(settings->config.admin, config);
     admin_alerts_follow(&settings->config.admin->alerts, &config->alerts);
     settings->config.daemon->mem.cap = config->memory_max;
     /* In the same turn as the engine's links, so that no peer is judged by the trust of other links. */

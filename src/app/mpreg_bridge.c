@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "admin/bridge/admin_bridge.h"
+#include "admin/state/admin_state.h"
 #include "app/bridge_settings.h"
 #include "app/daemon.h"
 #include "bridge/link_command.h"
@@ -43,6 +44,7 @@ step(void *self, const struct event *event, struct now now)
     admin_bridge_note_history(service->admin, now.mono);
     admin_monitor_notice(&service->admin->monitor, &service->admin->admin, now);
     admin_alerts_notice(service->admin, now);
+    admin_state_notice(service->admin, now);
     return actions;
 }
 
@@ -52,6 +54,8 @@ deadline(void *self, struct now now)
     const struct service *service = self;
     struct instant due =
         instant_earlier(service->admin->history.due, service->admin->monitor.monitor.past.due);
+    due = instant_earlier(due, service->admin->alerts.due);
+    due = instant_earlier(due, admin_state_deadline(service->admin));
     return instant_earlier(bridge_deadline(service->bridge, now), due);
 }
 
@@ -232,8 +236,14 @@ create_service(const struct bridge_settings_config *config, struct service *serv
     }
     if (service->settings == NULL) {
         daemon_complain(PROGRAM, "no memory for the bridge");
+        return false;
     }
-    return service->settings != NULL;
+    struct reason reason;
+    if (!admin_state_start(config->admin, config->started, log, &reason)) {
+        daemon_complain(PROGRAM, reason.text);
+        return false;
+    }
+    return true;
 }
 
 /* The ports are opened before the engine is made: it begins to work as soon as it exists. */
@@ -272,6 +282,7 @@ open_and_run(struct daemon *daemon, const struct served *served)
     admin_alerts_begin(&admin, &config->alerts, &beside, &daemon->sink.log);
     int code =
         create_service(&settings, &service) ? run_bridge(daemon, config, &service) : APP_FAILED;
+    admin_state_stop(&admin);
     admin_alerts_end(&admin.alerts);
     admin_history_free(&admin.history);
     admin_monitor_free(&admin.monitor);

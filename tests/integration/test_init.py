@@ -84,6 +84,25 @@ class InitTest(unittest.TestCase):
         self.assertNotEqual(self.read("us", "token"), before[os.path.join(self.folder, "us", "token")])
         self.expect_good("us", "eu")
 
+    def test_no_command_destroys_a_key(self):
+        self.init("--federation", "us", "--far", "eu")
+        self.assertIn("mpregctl peer invite", self.init("--federation", "us", "--far", "ap", code=1).stderr)
+        key = self.read("us", "authority", "ca.key")
+        for command in ("init --federation us --far ap", "cert issue --ca us/authority --name x --out us/us-1", "cert ca --out us/authority"):
+            self.assertEqual(self.read("us", "authority", "ca.key"), key)
+            before = set(self.contents().values())
+            self.run_program("mpregctl", *command.split(), "--force")
+            self.assertLess(before, set(self.contents().values()))
+        self.assertEqual(os.stat(os.path.join(self.folder, "us", "authority", "ca.key.~1~")).st_mode & 0o777, 0o600)
+
+    def test_doctor_reads_as_the_user_of_the_service(self):
+        self.init("--federation", "us", "--address", "127.77.77.78")
+        os.chmod(self.folder, 0o755)
+        can_switch = subprocess.run(["setpriv", "--reuid=nobody", "--clear-groups", "true"], capture_output=True, check=False).returncode == 0
+        said = self.run_program("mpregctl", "doctor", "--user", "nobody", "us/bridge.yaml", code=1 if can_switch else 2).stdout
+        self.assertRegex(said, r"failed +the user nobody cannot read \S+us-1.key" if can_switch else "skipped +whether the user nobody")
+        self.assertNotIn("us-1.pem", said)
+
     def test_a_companys_authority_gets_a_request(self):
         self.run_program("mpregctl", "cert", "ca", "--out", "company")
         made = json.loads(self.init("-o", "json", "--federation", "us", "--far", "eu", "--authority", "company/ca.pem",
@@ -122,7 +141,7 @@ class InitTest(unittest.TestCase):
     def test_answers_that_make_no_sense(self):
         for arguments, answers, why in (
                 ((), "", "the local federation is missing"),
-                (("--federation", "us"), "\n", "the far federation is missing"),
+                (("--federation", "us", "--connect", "eu.example:9443"), "\n", "the far federation is missing"),
                 ((), "us\nus\n", "both federations are called 'us'"),
                 ((), "u/s\neu\n", "the own federation 'u/s' has characters other than"),
                 ((), "us\n-eu\n", "'-eu' does not begin with a letter"),

@@ -15,7 +15,7 @@ class MaxBridges(PartnersCase):
         self.ca["eu"].issue("eu-3")
 
     def test_bridges_that_dial_in_up_to_the_limit(self):
-        self.world.write("p.yaml", "{policy: p, links: eu, export: {rules: [{id: none, action: reject}]}}")
+        self.world.write("p.yaml", "{policy: p, links: eu, export: {rules: [{id: shared-rule, action: reject}]}}")
         hub = self.hub(self.link("eu", max_bridges=2, policy="p.yaml"))
         for name in ("eu-1", "eu-2"):
             self.partner(name).await_link("us")
@@ -26,7 +26,7 @@ class MaxBridges(PartnersCase):
         hub.config["links"][0]["max_bridges"] = 3
         self.reload(hub)
         third.start().await_link("us")
-        self.assertEqual([link["policy"] for link in hub.get_json("/v1/links")["links"]], ["p"] * 3)
+        self.assertIn("shared-rule", self.world.ctl_ok("--admin", hub.admin_url, "policy", "show", "eu~3"))
         self.assert_undisturbed(hub, "eu~2")
         self.world.ctl_ok("--admin", hub.admin_url, "--token-file", self.world.path("token"), "link", "disable", "eu")
         await_that("all members are disabled", lambda: not held(hub))

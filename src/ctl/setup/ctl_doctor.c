@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "ctl/setup/ctl_doctor_exports.h"
+#include "ctl/setup/ctl_doctor_state.h"
 
 static int
 conclude(struct doctor *doctor)
@@ -28,12 +29,14 @@ examine(struct doctor *doctor)
 {
     doctor->findings = doctor->ctl->json ? json_array() : NULL;
     if (doctor_look_at_files(doctor)) {
+        doctor_look_at_access(doctor);
         doctor_look_at_ports(doctor);
         doctor_look_at_names(doctor);
         doctor_look_at_clocks(doctor);
         doctor_look_at_certificates(doctor);
         doctor_look_at_policies(doctor);
         doctor_look_at_exports(doctor);
+        doctor_look_at_state(doctor);
         doctor_look_at_paths(doctor);
         doctor_look_at_webhook(doctor);
         doctor_look_at_calls(doctor);
@@ -56,7 +59,9 @@ ctl_doctor(struct ctl *ctl, int argc, char **argv)
     int code = 0;
     line.takes_numbers = true;
     while ((code = options_next(&line)) != OPTIONS_END) {
-        if (code != OPTIONS_ARGUMENT) {
+        if (code == 'U') {
+            doctor.user = line.value;
+        } else if (code != OPTIONS_ARGUMENT) {
             enum ctl_common common = ctl_take_common(ctl, &line, code);
             if (common != CTL_COMMON_TAKEN) {
                 return common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;

@@ -28,6 +28,7 @@ struct doctor {
     const char *path;  /* of bridge.yaml */
     char *const *call; /* a function and its arguments; NULL: none */
     size_t call_size;
+    const char *user; /* as whom the bridge runs; NULL: the packaged service's, if these are its files */
     struct config_bridge *config;
     struct tls_context *tls; /* of the links; NULL: there are none, or their files are wrong */
     json_t *status;          /* of the running bridge; NULL: it does not run */
@@ -63,6 +64,9 @@ bool doctor_link_is_up(const struct doctor *doctor, const char *name);
 
 /* Reads the configuration. false: there is none to go on with. */
 MUST_CHECK bool doctor_look_at_files(struct doctor *doctor);
+
+/* Whether the bridge's user can read its files. */
+void doctor_look_at_access(struct doctor *doctor);
 
 /* Finds out whether the bridge runs. */
 void doctor_look_at_ports(struct doctor *doctor);

@@ -92,17 +92,7 @@ doctor_ask(const struct doctor *doctor, const char *page)
 const json_t *
 doctor_link(const struct doctor *doctor, const char *name)
 {
-    size_t index = 0;
-    const json_t *link = NULL;
-    json_array_foreach(doctor->links, index, link)
-    {
-        /* Of a group, a member that is up stands for all. */
-        if (span_is(link_name_of_member(span_from_text(ctl_text(link, "name"))), name) &&
-            !json_is_true(json_object_get(link, "spare"))) {
-            return link;
-        }
-    }
-    return NULL;
+    return ctl_local_link(doctor->links, name);
 }
 
 bool

@@ -122,30 +122,22 @@ ask_questions(struct asking *asking, const struct options *line)
         }
         init->own = asking->own;
     }
-    if (init->far == NULL) {
-        if (!ask(
-                "The far federation, such as eu. If your bridge is the one that connects, add the\n"
-                "far bridge's address, such as eu eu.example:9443: ",
-                asking->far)) {
-            return options_fault(
-                line, "the far federation is missing: answer, or write --far NAME");
-        }
+    if (init->far == NULL && ask("A first far federation, such as eu, or eu eu.example:9443 if this bridge connects to it.\n"
+        "Press Enter to add partners later, with mpregctl peer: ", asking->far)) {
         split_far(asking);
+    }
+    if (init->far == NULL && init->connect != NULL) {
+        return options_fault(line, "the far federation is missing: answer, or write --far NAME");
     }
     return APP_OK;
 }
 
 /* ---- Answers ---- */
 
-/* The names become those of links, files and certificates. */
 static int
 check_name(const struct options *line, const char *what, const char *name)
 {
-    const char *fault =
-        strlen(name) > CTL_INIT_NAME_MAX ? "is longer than 48 bytes" : config_check_name(name);
-    if (fault == NULL && !isalnum((unsigned char)name[0])) {
-        fault = "does not begin with a letter or digit";
-    }
+    const char *fault = ctl_init_check_name(name);
     return fault == NULL ? APP_OK
                          : options_fault(line, "%s %s %s", what, value_quote(name).text, fault);
 }
@@ -182,11 +174,11 @@ complete(struct asking *asking, const struct options *line)
 {
     struct ctl_init *init = &asking->init;
     int code = check_name(line, "the own federation", init->own);
-    code = code == APP_OK ? check_name(line, "the far federation", init->far) : code;
+    code = code == APP_OK && init->far != NULL ? check_name(line, "the far federation", init->far) : code;
     if (code != APP_OK) {
         return code;
     }
-    if (strcmp(init->own, init->far) == 0) {
+    if (init->far != NULL && strcmp(init->own, init->far) == 0) {
         return options_fault(
             line, "both federations are called '%s'; a link leads to another one", init->own);
     }

@@ -20,7 +20,7 @@
 
 struct ctl_init {
     const char *own; /* federations; names as config_check_name() has them */
-    const char *far;
+    const char *far; /* NULL: no link yet */
     const char *bridge;  /* its name */
     const char *cluster; /* the id */
     const char
@@ -30,6 +30,7 @@ struct ctl_init {
     const char *authority; /* file of the company's; NULL: an own one is made */
     const char *folder;
     bool force; /* replace files */
+    bool is_packaged; /* the packaged service will run it */
 };
 
 enum ctl_init_text {
@@ -38,6 +39,12 @@ enum ctl_init_text {
     CTL_INIT_HANDOVER, /* the head of the file for the far operator; a certificate follows */
     CTL_INIT_AWAITED,  /* the head of the one that is to come from there; likewise */
 };
+
+/* What is wrong with the name of a federation, which becomes that of links, files and certificates. NULL: nothing. */
+const char *ctl_init_check_name(const char *name);
+
+/* Append a YAML scalar that reads as exactly this text, which has no control characters. */
+void ctl_init_write_scalar(const char *text, struct buf *out);
 
 /* Append a text. */
 void ctl_init_write(const struct ctl_init *init, enum ctl_init_text text, struct buf *out);

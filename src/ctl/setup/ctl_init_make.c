@@ -5,12 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "ctl/common/ctl_file.h"
 #include "ctl/common/ctl_json.h"
 #include "ctl/setup/ctl_init.h"
+#include "ctl/setup/ctl_local.h"
 #include "host/loop/log_sink.h"
 #include "host/loop/runtime.h"
 #include "host/tls/tls_issue.h"
@@ -32,8 +34,9 @@ enum file {
     FILE_CA_CERT, /* only with an own one */
     FILE_CA_KEY,
     FILE_HANDOVER,
+    FILE_COMPANY, /* a copy of --authority, for `mpregctl peer` */
 };
-#define FILE_COUNT 10
+#define FILE_COUNT 11
 
 /* The one folder in the folder; the second one is gone when the certificate is made, and never one that was there. */
 #define AUTHORITY_FOLDER   "authority"
@@ -59,18 +62,20 @@ static bool
 is_made(const struct ctl_init *init, enum file file)
 {
     switch (file) {
+    case FILE_POLICY:
+    case FILE_AWAITED:
+    case FILE_HANDOVER:
+        return init->far != NULL;
+    case FILE_COMPANY:
     case FILE_REQUEST:
         return init->authority != NULL;
     case FILE_CA_CERT:
     case FILE_CA_KEY:
         return init->authority == NULL;
     case FILE_CONFIG:
-    case FILE_POLICY:
     case FILE_CERT:
     case FILE_KEY:
-    case FILE_AWAITED:
     case FILE_TOKEN:
-    case FILE_HANDOVER:
         return true;
     }
     return false;
@@ -90,10 +95,11 @@ static bool
 name_files(struct making *making)
 {
     const struct ctl_init *init = making->init;
+    const char *far = init->far == NULL ? "" : init->far;
     char pair[4][2 * CTL_INIT_NAME_MAX + 16];
-    (void)snprintf(pair[0], sizeof(pair[0]), "%s-%s", init->own, init->far);
-    (void)snprintf(pair[1], sizeof(pair[1]), "%s-to-%s", init->own, init->far);
-    (void)snprintf(pair[2], sizeof(pair[2]), "%s-to-%s", init->far, init->own);
+    (void)snprintf(pair[0], sizeof(pair[0]), "%s-%s", init->own, far);
+    (void)snprintf(pair[1], sizeof(pair[1]), "%s-to-%s", init->own, far);
+    (void)snprintf(pair[2], sizeof(pair[2]), "%s-to-%s", far, init->own);
     const char *authority = init->authority == NULL ? AUTHORITY_FOLDER : PROVISIONAL_FOLDER;
     int size = snprintf(
         making->authority.text, sizeof(making->authority.text), "%s/%s", init->folder, authority);
@@ -105,6 +111,7 @@ name_files(struct making *making)
            name_file(making, FILE_CERT, init->bridge, ".pem") &&
            name_file(making, FILE_KEY, init->bridge, ".key") &&
            name_file(making, FILE_REQUEST, init->bridge, ".csr") &&
+           name_file(making, FILE_COMPANY, "own-authority", ".pem") &&
            name_file(making, FILE_TOKEN, "token", "") &&
            name_file(making, FILE_CA_CERT, authority, "/ca.pem") &&
            name_file(making, FILE_CA_KEY, authority, "/ca.key");
@@ -119,9 +126,10 @@ look_at_names(const struct making *making)
         if (!making->init->force && is_made(making->init, (enum file)file) &&
             lstat(making->files[file].text, &status) == 0) {
             (void)ctl_fail(making->ctl,
-                "'%s' exists already, so nothing was written; choose another folder with --out, or "
-                "replace the files with --force",
-                making->files[file].text);
+                "'%s' exists already, so nothing was written; %s", making->files[file].text,
+                file == FILE_CONFIG && lstat(making->files[FILE_TOKEN].text, &status) == 0
+                ? "add a partner to that bridge with mpregctl peer invite, or choose another folder with --out"
+                : "choose another folder with --out, or replace the files with --force");
             return false;
         }
     }
@@ -131,7 +139,8 @@ look_at_names(const struct making *making)
 static bool
 make_folder(const struct making *making, const char *path, mode_t mode)
 {
-    if (mkdir(path, mode) == 0 || errno == EEXIST) {
+    /* Whatever the umask: the service is another user. */
+ if (mkdir(path, mode) == 0 ? chmod(path, mode) == 0 : errno == EEXIST) {
         return true;
     }
     (void)ctl_fail(making->ctl, "cannot make the folder '%s': %s", path, strerror(errno));
@@ -144,6 +153,11 @@ write_file(const struct making *making, enum file file, mode_t mode)
     const char *path = making->files[file].text;
     if (making->text.overflowed) {
         (void)ctl_fail(making->ctl, "no memory for '%s'", path);
+        return false;
+    }
+    struct reason reason;
+    if (!tls_issue_keep_copy(path, &reason)) {
+        (void)ctl_fail(making->ctl, "%s", reason.text);
         return false;
     }
     if (!ctl_file_write(path, buf_span(&making->text), mode, making->init->force)) {
@@ -213,7 +227,9 @@ issue(const struct making *making)
     };
     (void)snprintf(
         uri, sizeof(uri), "spiffe://mpreg/federation/%s/bridge/%s", init->own, init->bridge);
-    if (!tls_issue_create_ca(&ca, &reason) || !tls_issue_create_certificate(&request, &reason)) {
+    /* Partners trust the one that is there, also if its key is kept elsewhere. */
+    bool has_authority = init->authority == NULL && access(ca.files.cert_file, F_OK) == 0;
+    if ((!has_authority && !tls_issue_create_ca(&ca, &reason)) || !tls_issue_create_certificate(&request, &reason)) {
         (void)ctl_fail(making->ctl, "%s", reason.text);
         return false;
     }
@@ -244,7 +260,9 @@ make_certificates(struct making *making)
         return false;
     }
     if (making->init->authority != NULL) {
-        return make_request(making);
+        buf_reset(&making->text);
+        buf_add(&making->text, buf_span(&making->ca));
+        return write_file(making, FILE_COMPANY, MODE_PUBLIC) && make_request(making);
     }
     if (!ctl_file_read(making->files[FILE_CA_CERT].text, &making->ca)) {
         (void)ctl_fail(
@@ -259,8 +277,13 @@ make_certificates(struct making *making)
 static bool
 make_text(struct making *making, enum file file, enum ctl_init_text text)
 {
+    struct ctl_init init = *making->init;
+    if (!is_made(&init, file)) {
+        return true;
+    }
+    init.is_packaged = ctl_local_service_user(init.folder) != NULL;
     buf_reset(&making->text);
-    ctl_init_write(making->init, text, &making->text);
+    ctl_init_write(&init, text, &making->text);
     if (file == FILE_HANDOVER || file == FILE_AWAITED) {
         buf_add(&making->text, buf_span(&making->ca));
     }
@@ -279,6 +302,23 @@ make_token(struct making *making)
     return write_file(making, FILE_TOKEN, MODE_SECRET);
 }
 
+static bool
+prepare_for_service(const struct making *making)
+{
+    static const enum file secrets[] = { FILE_KEY, FILE_TOKEN };
+    struct path peers;
+    const struct passwd *user = geteuid() == 0 ? ctl_local_service_user(making->init->folder) : NULL;
+    for (size_t i = 0; user != NULL && i < COUNT_OF(secrets); i++) {
+        const char *path = making->files[secrets[i]].text;
+        if (lchown(path, user->pw_uid, user->pw_gid) != 0) {
+            (void)ctl_fail(making->ctl, "cannot give '%s' to the user %s: %s", path, user->pw_name, strerror(errno));
+            return false;
+        }
+    }
+    (void)snprintf(peers.text, sizeof(peers.text), "%s/peers", making->init->folder);
+    return make_folder(making, peers.text, 0755);
+}
+
 /* ---- What was made ---- */
 
 static void
@@ -290,9 +330,9 @@ print_json(const struct making *making)
             (void)json_array_append_new(files, json_string(making->files[file].text));
         }
     }
-    ctl_print_json(json_pack("{s:b,s:s,s:s,s:s,s:o}", "ok", 1, "config",
-        making->files[FILE_CONFIG].text, "hand_over", making->files[FILE_HANDOVER].text, "awaited",
-        making->files[FILE_AWAITED].text, "files", files));
+    ctl_print_json(json_pack("{s:b,s:s,s:s?,s:s?,s:o}", "ok", 1, "config",
+        making->files[FILE_CONFIG].text, "hand_over", making->init->far == NULL ? NULL : making->files[FILE_HANDOVER].text, "awaited",
+        making->init->far == NULL ? NULL : making->files[FILE_AWAITED].text, "files", files));
 }
 
 static void
@@ -301,11 +341,18 @@ print_steps(const struct making *making)
     const struct ctl_init *init = making->init;
     const struct path *files = making->files;
     int step = 1;
-    (void)printf("%s is the configuration of bridge %s, %s its policy. What is left to do:\n\n",
-        files[FILE_CONFIG].text, init->bridge, files[FILE_POLICY].text);
+    if (init->force) {
+        (void)printf("Files that were replaced are kept as NAME.~N~.\n");
+    }
+    (void)printf("%s is the configuration of bridge %s. What is left to do:\n\n", files[FILE_CONFIG].text, init->bridge);
     if (init->authority != NULL) {
         (void)printf("%d. Let your authority sign %s, and write its certificate to %s.\n", step++,
             files[FILE_REQUEST].text, files[FILE_CERT].text);
+    }
+    if (init->far == NULL) {
+        (void)printf("%d. Start or restart the bridge.\n%d. mpregctl peer invite NAME --config %s, or peer accept with an invitation.\n",
+            step, step + 1, files[FILE_CONFIG].text);
+        return;
     }
     (void)printf("%d. Give %s to the operator of %s, and put the file that you get from there in "
                  "the place of %s.\n",
@@ -322,7 +369,7 @@ make(struct making *making)
     }
     if ((making->init->authority != NULL && !read_company_authority(making)) ||
         !look_at_names(making) || !make_folder(making, making->init->folder, 0755) ||
-        !make_certificates(making) || !make_token(making) ||
+        !make_certificates(making) || !make_token(making) || !prepare_for_service(making) ||
         !make_text(making, FILE_HANDOVER, CTL_INIT_HANDOVER) ||
         !make_text(making, FILE_AWAITED, CTL_INIT_AWAITED) ||
         !make_text(making, FILE_POLICY, CTL_INIT_POLICY) ||

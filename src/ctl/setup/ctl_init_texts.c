@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_init_texts.c - the files of a first bridge as templates: <own> stands for the name of the own federation, and so on. */
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "config/yaml/yaml_plain.h"
 #include "ctl/setup/ctl_init.h"
+#include "ctl/setup/ctl_local.h"
 
 static const char config_text[] =
-    "# Bridge <bridge.> of the federation <own.>, with a link to <far.>.\n"
+    "# Bridge <bridge.> of the federation <own.>.\n"
     "#\n"
     "#     mpregctl doctor bridge.yaml     what is missing or wrong, and what to do\n"
     "\n"
@@ -24,8 +26,14 @@ static const char config_text[] =
     "\n"
     "<link>"
     "\n"
-    "# What may pass over it.\n"
-    "policies: [<own.>-<far.>.yaml]\n"
+    "# Partners of `mpregctl peer`, a file for each.\n"
+    "peers_dir: peers\n"
+    "\n"
+    "# What survives a restart: disabled links, applied policies, audit records, history.\n"
+    "state_dir: <state>\n"
+    "\n"
+    "# MPREG servers keep a route for 30 s, so a bridge that leaves them serves for longer.\n"
+    "leave_time: 35s\n"
     "\n"
     "# For mpregctl on this host; changes need the token.\n"
     "admin: {listen: '<admin.>:9180', token_file: token}\n";
@@ -33,13 +41,18 @@ static const char config_text[] =
 static const char dial_text[] =
     "# This bridge connects to that of <far.>.\n"
     "links:\n"
-    "  - {name: <far>, federation: <far>, connect: [<connect>], ca_file: <far.>-to-<own.>.pem}\n";
+    "  - {name: <far>, federation: <far>, connect: [<connect>], ca_file: <far.>-to-<own.>.pem}\n"
+ "policies: [<own.>-<far.>.yaml]\n";
 
 static const char accept_text[] =
     "# The bridge of <far.> connects to this port, and must be able to reach it.\n"
     "link_listen: '<listen.>:9443'\n"
     "links:\n"
-    "  - {name: <far>, federation: <far>, accept: true, ca_file: <far.>-to-<own.>.pem}\n";
+    "  - {name: <far>, federation: <far>, accept: true, ca_file: <far.>-to-<own.>.pem}\n"
+ "policies: [<own.>-<far.>.yaml]\n";
+
+static const char listen_text[] = "# Partners connect to this port.\n"
+    "link_listen: '<listen.>:9443'\n";
 
 static const char policy_text[] =
     "# What may pass between the federations <own.> and <far.>. So far nothing does: remove the # "
@@ -106,6 +119,8 @@ static const char handover_text[] =
     "\n"
     "    mpregctl init --federation <far.> --far <own.><how>\n"
     "\n"
+    "If you have a bridge already, do not run that. Add a link to <own.> to it, with this file as its ca_file.\n"
+    "\n"
     "It has no secret. But whoever exchanges it on its way can pretend to be us: compare what we "
     "both see by\n"
     "\n"
@@ -119,9 +134,16 @@ static const char awaited_text[] = CTL_INIT_PLACEHOLDER
 
 /* ---- Names in templates ---- */
 
+const char *
+ctl_init_check_name(const char *name)
+{
+    const char *fault = strlen(name) > CTL_INIT_NAME_MAX ? "is longer than 48 bytes" : config_check_name(name);
+    return fault == NULL && !isalnum((unsigned char)name[0]) ? "does not begin with a letter or digit" : fault;
+}
+
 /* A text of YAML: between quotes, when it could be taken for something else. `$` would begin the name of a variable. */
-static void
-add_scalar(const char *text, struct buf *out)
+void
+ctl_init_write_scalar(const char *text, struct buf *out)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
     if (text[strspn(text, plain)] == '\0' && yaml_is_text_when_plain(span_from_text(text))) {
@@ -168,6 +190,7 @@ add_named(const struct ctl_init *init, struct span name, struct buf *out)
     const struct address seed = bracketed(host, "ws://", ":9101");
     const struct address listen =
         bracketed(init->address == NULL ? "0.0.0.0" : init->address, "", "");
+    const struct address state = bracketed(init->bridge, CTL_LOCAL_STATE_FOLDER "/", "");
     const struct {
         const char *name;
         const char *value;
@@ -178,6 +201,7 @@ add_named(const struct ctl_init *init, struct span name, struct buf *out)
         { "cluster", init->cluster },
         { "connect", init->connect },
         { "seed", init->seed == NULL ? seed.text : init->seed },
+        { "state", init->is_packaged ? state.text : "state" },
         { "address", address.text },
         { "listen", listen.text },
         { "admin", is_loopback(host) ? address.text : "127.0.0.1" },
@@ -189,7 +213,7 @@ add_named(const struct ctl_init *init, struct span name, struct buf *out)
             if (as_it_is) {
                 buf_add_text(out, known[i].value);
             } else {
-                add_scalar(known[i].value, out);
+                ctl_init_write_scalar(known[i].value, out);
             }
             return true;
         }
@@ -208,7 +232,7 @@ add_filled(const struct ctl_init *init, const char *text, struct buf *out)
             size_t name_size = strcspn(&text[1], ">");
             struct span name = span_from(&text[1], name_size);
             if (span_is(name, "link")) {
-                add_filled(init, init->connect == NULL ? accept_text : dial_text, out);
+                add_filled(init, init->far == NULL ? listen_text : init->connect == NULL ? accept_text : dial_text, out);
             } else if (span_is(name, "how")) {
                 buf_add_text(out, init->connect == NULL ? " --connect OUR-HOST:9443" : "");
             } else {

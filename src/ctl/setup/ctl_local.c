@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <pwd.h>
+
 /* One that allows changes, if there is one. */
 static const char *
 find_token_file(const struct config_admin *admin)
@@ -44,4 +46,30 @@ ctl_local_init(struct ctl_local *local, const struct ctl *given, const struct co
         ctl->token_file = find_token_file(admin);
     }
     return listen->port != 0;
+}
+
+const struct passwd *
+ctl_local_service_user(const char *path)
+{
+    char *real = realpath(path, NULL);
+    size_t size = strlen(CTL_LOCAL_CONFIG_FOLDER);
+    bool is_inside = real != NULL && strncmp(real, CTL_LOCAL_CONFIG_FOLDER, size) == 0 && (real[size] == '\0' || real[size] == '/');
+    free(real);
+    return is_inside ? getpwnam(CTL_LOCAL_USER) : NULL;
+}
+
+const json_t *
+ctl_local_link(const json_t *links, const char *name)
+{
+    size_t index = 0;
+    const json_t *link = NULL;
+    json_array_foreach(links, index, link)
+    {
+        /* Of a group, a member that is up stands for all. */
+        if (span_is(link_name_of_member(span_from_text(ctl_text(link, "name"))), name) &&
+            !json_is_true(json_object_get(link, "spare"))) {
+            return link;
+        }
+    }
+    return NULL;
 }

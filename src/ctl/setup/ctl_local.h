@@ -5,6 +5,7 @@
 
 #include "config/config_common.h"
 #include "ctl/common/ctl.h"
+#include "ctl/common/ctl_json.h"
 
 /* Must not be copied: `ctl` may point to `address`. */
 struct ctl_local {
@@ -18,5 +19,18 @@ struct ctl_local {
  */
 MUST_CHECK bool ctl_local_init(
     struct ctl_local *local, const struct ctl *given, const struct config_admin *admin);
+
+/* A configured link in the array of /v1/links. NULL: it is not there. */
+const json_t *ctl_local_link(const json_t *links, const char *name);
+
+/* Where the packages keep configurations and state, and as whom they run a bridge. */
+#define CTL_LOCAL_CONFIG_FOLDER "/etc/mpreg"
+#define CTL_LOCAL_STATE_FOLDER  "/var/lib/mpreg-bridge"
+#define CTL_LOCAL_USER          "mpreg-bridge"
+
+struct passwd;
+
+/* The user of the packaged service, if there is one and `path` is in its folder; else NULL. */
+const struct passwd *ctl_local_service_user(const char *path);
 
 #endif

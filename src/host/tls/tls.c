@@ -129,27 +129,6 @@ tls_context_names_itself(const struct tls_context *context)
 
 /* ---- Contents ---- */
 
-struct wall
-tls_context_certificate_expiry(const struct tls_context *context)
-{
-    return context->own.expiries.of[TLS_ITEM_CERTIFICATE].end;
-}
-
-struct wall
-tls_context_authority_expiry(const struct tls_context *context)
-{
-    return context->bundle == NULL ? (struct wall){ INT64_MAX }
-                                   : context->bundle->last.of[TLS_ITEM_AUTHORITY].end;
-}
-
-struct wall
-tls_context_crl_expiry(const struct tls_context *context)
-{
-    return context->bundle == NULL || context->bundle->crls == NULL
-               ? (struct wall){ INT64_MAX }
-               : context->bundle->last.of[TLS_ITEM_REVOCATIONS].end;
-}
-
 static void
 list_files(const struct tls_own *own, const struct tls_bundle *bundle, tls_visit visit, void *owner)
 {

@@ -86,15 +86,6 @@ struct tls_context *tls_context_ref(struct tls_context *context);
 /* NULL is allowed. */
 void tls_context_unref(struct tls_context *context);
 
-/*
- * When something runs out, for metrics and warnings: the own certificate; the first of the
- * authorities that were still good at `now`; the first CRL (.ns == INT64_MAX: there is none, or it
- * does not say).
- */
-struct wall tls_context_certificate_expiry(const struct tls_context *context);
-struct wall tls_context_authority_expiry(const struct tls_context *context);
-struct wall tls_context_crl_expiry(const struct tls_context *context);
-
 /* The context's own copy. Links are sorted by name; `link` below is an index into them. */
 const struct tls_settings *tls_context_settings(const struct tls_context *context);
 

@@ -361,6 +361,30 @@ content_of(BIO *pem)
     return span_from(data, (size_t)size);
 }
 
+bool
+tls_issue_keep_copy(const char *path, struct reason *reason)
+{
+    char copy[PATH_SIZE_MAX + 16];
+    struct stat status;
+    unsigned number = 0;
+    do {
+        (void)snprintf(copy, sizeof(copy), "%.*s.~%u~", (int)PATH_SIZE_MAX, path, ++number);
+    } while (lstat(copy, &status) == 0);
+    if (link(path, copy) == 0 || errno == ENOENT || (errno != EEXIST && rename(path, copy) == 0)) {
+        return true;
+    }
+    reason_set(reason, "%s cannot be kept as %s: %s", path, copy, strerror(errno));
+    return false;
+}
+
+/* A folder in its place is left for put_in_place() to refuse. */
+static bool
+keep_file(const char *path, struct reason *reason)
+{
+    struct stat status;
+    return lstat(path, &status) != 0 || S_ISDIR(status.st_mode) || tls_issue_keep_copy(path, reason);
+}
+
 static bool
 write_pair(const struct tls_issue_files *files, BIO *key, BIO *certificate, struct reason *reason)
 {
@@ -374,7 +398,8 @@ write_pair(const struct tls_issue_files *files, BIO *key, BIO *certificate, stru
         (void)unlink(key_aside);
         return false;
     }
-    if (!put_in_place(key_aside, files->key_file, reason)) {
+    if (!keep_file(files->key_file, reason) || !keep_file(files->cert_file, reason) || !put_in_place(key_aside, files->key_file, reason)) {
+        (void)unlink(key_aside);
         (void)unlink(cert_aside);
         return false;
     }

@@ -60,4 +60,10 @@ MUST_CHECK bool tls_issue_create_ca(const struct tls_issue_ca *ca, struct reason
 MUST_CHECK bool tls_issue_create_certificate(
     const struct tls_issue_request *request, struct reason *reason);
 
+/*
+ * Before `path` is replaced or removed, keep it as PATH.~1~, or with the next free number; the two functions above do so. A
+ * file gets a second name if the file system allows it; anything else is renamed. true also if there is none.
+ */
+MUST_CHECK bool tls_issue_keep_copy(const char *path, struct reason *reason);
+
 #endif

@@ -376,7 +376,7 @@ static const struct explain_case {
         "write a number and a unit: a size such as 256KiB (allowed: B, KB, KiB, MB, MiB, GB, "
         "GiB)" },
     { VALUE_SIZE, VALUE_NO_UNIT, "256", "'256' has no unit",
-        "add a unit, such as 256KiB (allowed: B, KB, KiB, MB, MiB, GB, GiB)" },
+        "add a unit, such as 256B (allowed: B, KB, KiB, MB, MiB, GB, GiB)" },
     { VALUE_SIZE, VALUE_BAD_UNIT, "1mib", "'1mib' has an unknown unit",
         "did you mean '1MiB'? (allowed: B, KB, KiB, MB, MiB, GB, GiB)" },
     { VALUE_SIZE, VALUE_TOO_LARGE, "8589934592GiB", "'8589934592GiB' is too large",

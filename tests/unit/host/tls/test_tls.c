@@ -72,6 +72,20 @@ expect_refused(const struct draft *draft, const char *part_a, const char *part_b
         "got \"%s\", want \"%s\" and \"%s\"", reason.text, part_a, part_b);
 }
 
+static void
+note_end(void *ends, const struct tls_expiry *expiry)
+{
+    ((struct wall *)ends)[expiry->kind] = expiry->end;
+}
+
+static struct wall
+end_of(enum tls_item_kind kind, const struct tls_context *context)
+{
+    struct wall ends[] = { { 0 }, { 0 }, [TLS_ITEM_REVOCATIONS] = { INT64_MAX } };
+    tls_context_list_expiries(context, NULL, note_end, ends);
+    return ends[kind];
+}
+
 START_TEST(good_files_give_context_with_expiry)
 {
     struct draft draft;
@@ -80,11 +94,11 @@ START_TEST(good_files_give_context_with_expiry)
     draft.settings.federation = "us";
     struct tls_context *context = tls_context_create(&draft.settings, pki_now(), &reason);
     ck_assert_ptr_nonnull(context);
-    int64_t left_ns = tls_context_certificate_expiry(context).ns - pki_now().ns;
+    int64_t left_ns = end_of(TLS_ITEM_CERTIFICATE, context).ns - pki_now().ns;
     ck_assert_int_gt(left_ns, (int64_t)(364 * 86400 * SEC_NS));
     ck_assert_int_le(left_ns, (int64_t)(365 * 86400 * SEC_NS));
-    ck_assert_int_gt(tls_context_authority_expiry(context).ns, pki_now().ns);
-    ck_assert_int_eq(tls_context_crl_expiry(context).ns, INT64_MAX);
+    ck_assert_int_gt(end_of(TLS_ITEM_AUTHORITY, context).ns, pki_now().ns);
+    ck_assert_int_eq(end_of(TLS_ITEM_REVOCATIONS, context).ns, INT64_MAX);
     tls_context_unref(tls_context_ref(context));
     tls_context_unref(context);
 }
@@ -247,7 +261,7 @@ START_TEST(revocation_list_must_be_alive)
     pki_make_crl(&pki, "ca", "list", NULL, end);
     struct tls_context *context = tls_context_create(&draft.settings, pki_now(), &reason);
     ck_assert_ptr_nonnull(context);
-    ck_assert_int_eq(tls_context_crl_expiry(context).ns, end.ns);
+    ck_assert_int_eq(end_of(TLS_ITEM_REVOCATIONS, context).ns, end.ns);
     tls_context_unref(context);
 }
 END_TEST
@@ -521,7 +535,7 @@ START_TEST(sessions_identify_each_other)
         !tls_session_identify(pair.contexts[1], pair.sessions[1], SPAN("ap"), &identity, &reason));
     ck_assert_str_eq(reason.text, "certificate names federation us, expected ap");
     ck_assert_int_eq(tls_session_peer_expiry(pair.sessions[0]).ns,
-        tls_context_certificate_expiry(pair.contexts[1]).ns);
+        end_of(TLS_ITEM_CERTIFICATE, pair.contexts[1]).ns);
     pair_destroy(&pair);
 }
 END_TEST

@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_peer.c - `mpregctl peer`: its part of the table of commands, and its command line. */
+#include "ctl/setup/ctl_peer.h"
+
+#include <string.h>
+
+#include <unistd.h>
+
+#include "ctl/setup/ctl_init.h"
+#include "ctl/setup/ctl_local.h"
+
+/* Longer than the default retry.cap, after which the far bridge dials again. */
+#define WAIT_NS (15 * SEC_NS)
+/* With captures for its wildcards, a pattern still fits a policy. */
+#define PATTERN_TEXT_MAX 200u
+
+enum option_code {
+    OPTION_CONFIG = 512,
+    OPTION_ADDRESS,
+    OPTION_AUTHORITY,
+    OPTION_CODE,
+    OPTION_DIAL,
+    OPTION_EXPORT,
+    OPTION_IMPORT,
+    OPTION_OUT,
+    OPTION_PREFIX,
+    OPTION_WAIT,
+};
+
+static int
+take_term(struct peering *peer, const struct options *line, const char *key)
+{
+    const char *text = line->value;
+    bool is_prefix = strcmp(key, "prefix") == 0;
+    json_t *value = json_string(text);
+    if (value == NULL || text[0] == '\0' || strlen(text) > PATTERN_TEXT_MAX ||
+        config_check_label(text) != NULL || strpbrk(text, is_prefix ? "{}, *" : "{}, ") != NULL ||
+        strstr(text, "***") != NULL) {
+        json_decref(value);
+        return options_fault(line, "--%s takes %s", key,
+            is_prefix ? "the start of a name, such as eu."
+                      : "one name or pattern, such as 'math.*'; repeat it for more");
+    }
+    (void)(is_prefix ? json_object_set_new(peer->terms, key, value)
+                     : json_array_append_new(json_object_get(peer->terms, key), value));
+    return APP_OK;
+}
+
+/* APP_OK, or the exit code. */
+static int
+take_option(struct peering *peer, const struct options *line, enum option_code code)
+{
+    struct value_address address;
+    enum value_result result = VALUE_OK;
+    switch (code) {
+    case OPTION_CONFIG:
+        peer->config_file = line->value;
+        break;
+    case OPTION_ADDRESS:
+        result = value_read_address(line->value, &address);
+        (void)json_array_append_new(peer->addresses, json_string(line->value));
+        break;
+    case OPTION_AUTHORITY:
+        peer->authority = line->value;
+        break;
+    case OPTION_CODE:
+        peer->code = line->value;
+        break;
+    case OPTION_DIAL:
+        peer->only_dials = true;
+        break;
+    case OPTION_EXPORT:
+        return take_term(peer, line, "export");
+    case OPTION_IMPORT:
+        return take_term(peer, line, "import");
+    case OPTION_PREFIX:
+        return take_term(peer, line, "prefix");
+    case OPTION_OUT:
+        peer->out = line->value;
+        break;
+    case OPTION_WAIT:
+        result = value_read_duration(line->value, &peer->wait_ns);
+        break;
+    }
+    return result == VALUE_OK
+               ? APP_OK
+               : ctl_value_fault(line, code == OPTION_WAIT ? VALUE_DURATION : VALUE_ADDRESS, result,
+                     line->value);
+}
+
+/* false: end with *exit_code. */
+static bool
+read_options(struct peering *peer, struct options *line, int *exit_code)
+{
+    const struct command_argument *wanted = &peer->ctl->command->arguments[0];
+    int code = 0;
+    while (*exit_code == APP_OK && (code = options_next(line)) != OPTIONS_END) {
+        if (code >= OPTION_CONFIG && code <= OPTION_WAIT) {
+            *exit_code = take_option(peer, line, (enum option_code)code);
+        } else if (code == OPTIONS_ARGUMENT && (wanted->name == NULL || peer->argument != NULL)) {
+            *exit_code = options_fault(line, "unexpected argument '%s'", line->value);
+        } else if (code == OPTIONS_ARGUMENT) {
+            const char *fault =
+                wanted->kind == COMMAND_FILE ? NULL : ctl_init_check_name(line->value);
+            peer->argument = line->value;
+            *exit_code = fault == NULL
+                             ? APP_OK
+                             : options_fault(line, "%s %s", value_quote(line->value).text, fault);
+        } else {
+            enum ctl_common common = ctl_take_common(peer->ctl, line, code);
+            if (common != CTL_COMMON_TAKEN) {
+                *exit_code = common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;
+                return false;
+            }
+        }
+    }
+    if (*exit_code == APP_OK && wanted->name != NULL && peer->argument == NULL) {
+        *exit_code = options_fault(line, "%s is missing", wanted->name);
+    }
+    return *exit_code == APP_OK;
+}
+
+static int
+run_verb(struct peering *peer)
+{
+    const char *verb = peer->ctl->command->name;
+    peer->config = peering_load_config(peer);
+    if (peer->config == NULL) {
+        return APP_FAILED;
+    }
+    if (strcmp(verb, "list") == 0) {
+        return peering_list(peer);
+    }
+    if (peer->config->tls.yaml == NULL) {
+        return ctl_fail(peer->ctl,
+            "%s has no certificate; make a bridge with mpregctl init, or name one with --config",
+            peer->config_file);
+    }
+    if (peer->config->peers_dir == NULL) {
+        return ctl_fail(peer->ctl,
+            "%s has no folder for partners; add the line 'peers_dir: peers' to it",
+            peer->config_file);
+    }
+    return strcmp(verb, "invite") == 0   ? peering_invite(peer)
+           : strcmp(verb, "accept") == 0 ? peering_accept(peer)
+                                         : peering_remove(peer);
+}
+
+static int
+run(struct ctl *ctl, int argc, char **argv)
+{
+    struct options line = ctl_read(ctl, argc, argv);
+    struct peering peer = { .ctl = ctl,
+        .config_file = access("bridge.yaml", F_OK) == 0 ? "bridge.yaml"
+                                                        : CTL_LOCAL_CONFIG_FOLDER "/bridge.yaml",
+        .wait_ns = WAIT_NS,
+        .addresses = json_array(),
+        .terms = json_pack("{s:[],s:[]}", "export", "import") };
+    int code = APP_OK;
+    mem_init(&peer.mem, 8 * PEERING_TEXT_SIZE_MAX);
+    buf_init(&peer.text, &peer.mem, PEERING_TEXT_SIZE_MAX);
+    if (read_options(&peer, &line, &code)) {
+        code = run_verb(&peer);
+    }
+    buf_destroy(&peer.text);
+    json_decref(peer.addresses);
+    json_decref(peer.terms);
+    json_decref(peer.own);
+    json_decref(peer.far);
+    config_bridge_free(peer.config);
+    return code;
+}
+
+/* clang-format off */
+#define CONFIG_OPTION \
+    { OPTION_CONFIG, "config", "FILE", COMMAND_FILE, NULL, \
+        "the bridge (bridge.yaml in this folder, else in " CTL_LOCAL_CONFIG_FOLDER ")" }
+#define EXCHANGE_OPTIONS \
+    { OPTION_EXPORT, "export", "PATTERN", COMMAND_TEXT, NULL, \
+        "functions that the partner may call; repeatable (none)" }, \
+    { OPTION_IMPORT, "import", "PATTERN", COMMAND_TEXT, NULL, \
+        "functions to take from the partner; repeatable (none)" }, \
+    { OPTION_PREFIX, "prefix", "TEXT", COMMAND_TEXT, NULL, \
+        "put this before the names of imported functions, such as eu." }, \
+    { OPTION_ADDRESS, "address", "HOST:PORT", COMMAND_TEXT, NULL, \
+        "where the partner dials this bridge; repeatable" }, \
+    { OPTION_AUTHORITY, "authority", "FILE", COMMAND_FILE, NULL, \
+        "the authority that has issued this bridge's certificate (that of init)" }, \
+    { OPTION_OUT, "out", "FILE", COMMAND_FILE, NULL, \
+        "the file for the partner (OWN-to-FAR.invitation or .reply)" }
+/* clang-format on */
+
+static const struct command_option invite_options[] = {
+    EXCHANGE_OPTIONS,
+    { OPTION_DIAL, "dial", NULL, COMMAND_TEXT, NULL,
+        "this bridge dials the partner, and cannot be dialed" },
+    CONFIG_OPTION,
+    { .name = NULL },
+};
+
+static const struct command_option accept_options[] = {
+    EXCHANGE_OPTIONS,
+    { OPTION_CODE, "code", "CODE", COMMAND_TEXT, NULL,
+        "change nothing unless this is the code that the partner sees" },
+    { OPTION_WAIT, "wait", "TIME", COMMAND_TEXT, NULL,
+        "how long to wait for the link after a reply (15s)" },
+    CONFIG_OPTION,
+    { .name = NULL },
+};
+
+static const struct command_option config_options[] = {
+    CONFIG_OPTION,
+    { .name = NULL },
+};
+
+const struct command ctl_peer_verbs[] = {
+    { .name = "invite",
+        .usage = "[OPTION]... FEDERATION",
+        .summary = "write an invitation for another federation",
+        .text = "Writes a file with the name, address and authority of this federation, and no "
+                "secret. Its operator answers "
+                "with mpregctl peer accept. Nothing is trusted until you accept that reply.",
+        .options = invite_options,
+        .arguments = { { "FEDERATION", COMMAND_TEXT, NULL } },
+        .run = run },
+    { .name = "accept",
+        .usage = "[OPTION]... FILE",
+        .summary = "accept an invitation, or the reply to one",
+        .text = "Writes the link with its own authority and policy into peers_dir, reloads the "
+                "bridge, and prints a code to "
+                "compare with the partner. For an invitation it also writes the reply.\n"
+                "Exit codes: 0 done, 2 written, but the bridge does not answer or the link has not "
+                "come up, 1 not accepted.",
+        .options = accept_options,
+        .arguments = { { "FILE", COMMAND_FILE, NULL } },
+        .run = run },
+    { .name = "list",
+        .usage = "[OPTION]...",
+        .summary = "partners and open invitations",
+        .text = "Shows each link with its state and its file, and the invitations that wait for a "
+                "reply.",
+        .options = config_options,
+        .run = run },
+    { .name = "remove",
+        .usage = "[OPTION]... NAME",
+        .summary = "end a partnership, or withdraw an invitation",
+        .text =
+            "Takes the link out of peers_dir and reloads the bridge. Its files are kept in NAME.d.",
+        .options = config_options,
+        .arguments = { { "NAME", COMMAND_LINK, NULL } },
+        .run = run },
+    { .name = NULL },
+};

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_peer_bridge.c - the bridge that gets a partner: its configuration, and the running program. */
+#include <string.h>
+
+#include "ctl/common/ctl_http.h"
+#include "ctl/policy/ctl_policy_change.h"
+#include "ctl/policy/ctl_reload.h"
+#include "ctl/setup/ctl_local.h"
+#include "ctl/setup/ctl_peer.h"
+
+struct config_bridge *
+peering_load_config(const struct peering *peer)
+{
+    static struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    struct config_bridge *config =
+        config_bridge_load_file(peer->config_file, &yaml_process_environment, &errors);
+    if (config == NULL) {
+        yaml_errors_print(&errors, stderr);
+        (void)ctl_fail(peer->ctl, "nothing was changed: the configuration has errors");
+    }
+    yaml_errors_destroy(&errors);
+    return config;
+}
+
+json_t *
+peering_get_links(const struct peering *peer)
+{
+    struct ctl_local local;
+    if (!ctl_local_init(&local, peer->ctl, &peer->config->admin)) {
+        return NULL;
+    }
+    local.ctl.quiet = true;
+    json_t *status = ctl_get(&local.ctl, "/v1/status", NULL);
+    bool is_ours = strcmp(ctl_text(status, "bridge"), peer->config->bridge.name) == 0 &&
+                   strcmp(ctl_text(status, "federation"), peer->config->bridge.federation) == 0;
+    json_t *answer = is_ours ? ctl_get(&local.ctl, "/v1/links", NULL) : NULL;
+    json_t *links = json_incref(json_object_get(answer, "links"));
+    json_decref(answer);
+    json_decref(status);
+    return links;
+}
+
+enum peering_reload
+peering_reload(const struct peering *peer)
+{
+    struct ctl_local local;
+    struct config_bridge *changed = peering_load_config(peer);
+    if (changed == NULL) {
+        return PEERING_REFUSED;
+    }
+    config_bridge_free(changed);
+    json_t *links = peering_get_links(peer);
+    bool runs = links != NULL && ctl_local_init(&local, peer->ctl, &peer->config->admin);
+    json_decref(links);
+    if (!runs) {
+        return PEERING_NOT_RUNNING;
+    }
+    json_t *answer = ctl_reload_run(&local.ctl);
+    bool applied = strcmp(ctl_text(answer, "outcome"), "applied") == 0;
+    (void)ctl_end_change(&local.ctl, applied ? APP_OK : APP_FAILED);
+    if (answer != NULL && !applied) {
+        const char *reason = ctl_text(answer, "reason");
+        ctl_policy_change_print_faults(json_object_get(answer, "faults"));
+        (void)ctl_fail(peer->ctl, "nothing was changed: the bridge refuses to reload: %s",
+            reason[0] == '\0' ? "its files have errors" : reason);
+    }
+    json_decref(answer);
+    return applied ? PEERING_RELOADED : PEERING_REFUSED;
+}

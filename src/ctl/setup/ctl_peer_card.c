@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_peer_card.c - invitations and replies. A partner's file is untrusted input until peering_card_read() has passed it. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <unistd.h>
+
+#include "base/decode.h"
+#include "base/sha256.h"
+#include "ctl/common/ctl_file.h"
+#include "ctl/setup/ctl_init.h"
+#include "ctl/setup/ctl_peer.h"
+#include "host/tls/tls_export.h"
+
+#define FORMAT "mpreg-peer/1"
+
+/*
+ * The code of a partnership is that of each card in turn. One short digest of both would be too weak: whoever replaces both
+ * files could search for a collision.
+ */
+struct peering_code
+peering_card_code(const json_t *card)
+{
+    static const char letters[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+    char digest[SHA256_TEXT_SIZE];
+    struct peering_code code = { "XXXX-XXXX-XXXX" };
+    char *text = json_dumps(card, JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY);
+    CHECK(text != NULL);
+    sha256_write(span_from_text(text), digest);
+    free(text);
+    digest[15] = '\0';
+    uint64_t bits = strtoull(digest, NULL, 16);
+    for (char *at = code.text; *at != '\0'; at++) {
+        if (*at != '-') {
+            *at = letters[bits % 32];
+            bits /= 32;
+        }
+    }
+    return code;
+}
+
+/* Into peer->text. Without --authority it is where `init` has put it, or in tls.ca_file. */
+static bool
+find_authority(struct peering *peer, struct reason *name)
+{
+    static const char *const beside[] = { "authority/ca.pem", "own-authority.pem" };
+    const struct config_bridge_tls *tls = &peer->config->tls;
+    const char *given = peer->authority != NULL ? peer->authority : tls->ca_file;
+    struct reason reason;
+    struct peering_path path;
+    buf_reset(&peer->text);
+    bool found = given != NULL && tls_export_own(tls->cert_file, given, &peer->text, name, &reason);
+    for (size_t i = 0; !found && peer->authority == NULL && i < COUNT_OF(beside); i++) {
+        (void)snprintf(path.text, sizeof(path.text), "%s/%s",
+            config_folder(peer->config->doc, peer->config_file), beside[i]);
+        found = tls_export_own(tls->cert_file, path.text, &peer->text, name, &reason);
+    }
+    if (!found && peer->authority == NULL) {
+        reason_set(&reason,
+            "the authority that has issued %s was not found; name its certificate with --authority",
+            tls->cert_file);
+    }
+    if (!found) {
+        (void)ctl_fail(peer->ctl, "%s", reason.text);
+    }
+    return found;
+}
+
+/* We listen if the far side does not, or if --address says so. */
+static bool
+choose_addresses(struct peering *peer)
+{
+    const struct value_address *listen = &peer->config->link_listen;
+    bool far_listens = json_array_size(json_object_get(peer->far, "addresses")) > 0;
+    bool can_listen = listen->port != 0 && !peer->only_dials;
+    char host[VALUE_HOST_SIZE_MAX + 1] = "";
+    if (!can_listen && json_array_size(peer->addresses) > 0) {
+        (void)ctl_fail(
+            peer->ctl, "--address needs link_listen in the configuration, and no --dial");
+        return false;
+    }
+    if (!can_listen && peer->far != NULL && !far_listens) {
+        (void)ctl_fail(peer->ctl, "the far bridge only dials, so this one needs link_listen");
+        return false;
+    }
+    if (can_listen && !far_listens && json_array_size(peer->addresses) == 0) {
+        bool is_any = strcmp(listen->host, "0.0.0.0") == 0 || strcmp(listen->host, "::") == 0;
+        (void)gethostname(host, sizeof(host) - 1);
+        (void)json_array_append_new(
+            peer->addresses, json_sprintf(listen->is_ipv6 && !is_any ? "[%s]:%u" : "%s:%u",
+                                 is_any ? host : listen->host, (unsigned)listen->port));
+    }
+    return true;
+}
+
+/* Takes the card. */
+static json_t *
+check(struct peering *peer, json_t *card, const char *what)
+{
+    const json_t *addresses = json_object_get(card, "addresses");
+    struct value_address address;
+    struct reason fault = { "" };
+    const struct {
+        const char *key;
+        yaml_check check;
+    } texts[] = { { "from", ctl_init_check_name }, { "to", ctl_init_check_name },
+        { "identity", config_check_identity } };
+    for (size_t i = 0; i < json_array_size(addresses); i++) {
+        const char *text = json_string_value(json_array_get(addresses, i));
+        if (text == NULL || i >= LINK_ADDRESSES_MAX ||
+            value_read_address(text, &address) != VALUE_OK) {
+            reason_set(
+                &fault, "it may have up to %u addresses, each as HOST:PORT", LINK_ADDRESSES_MAX);
+        }
+    }
+    for (size_t i = 0; i < COUNT_OF(texts); i++) {
+        const char *text = ctl_text(card, texts[i].key);
+        if (texts[i].check(text) != NULL) {
+            reason_set(&fault, "%s: '%s' %s", texts[i].key,
+                reason_escape(span_from_text(text)).text, texts[i].check(text));
+        }
+    }
+    buf_reset(&peer->text);
+    if (!tls_export_far(
+            span_from_text(ctl_text(card, "authority")), log_sink_now().wall, &peer->text)) {
+        reason_set(&fault, "its authority is damaged or has expired");
+    }
+    if (strcmp(ctl_text(card, "format"), FORMAT) != 0 || !json_is_array(addresses)) {
+        reason_set(&fault, "it is not a whole invitation or reply of the format " FORMAT);
+    }
+    if (fault.text[0] == '\0') {
+        return card;
+    }
+    (void)ctl_fail(peer->ctl, "%s cannot be used: %s", what, fault.text);
+    json_decref(card);
+    return NULL;
+}
+
+json_t *
+peering_card_make(struct peering *peer, const char *far)
+{
+    struct reason name;
+    if (!choose_addresses(peer) || !find_authority(peer, &name)) {
+        return NULL;
+    }
+    json_t *card = json_pack("{s:s,s:s,s:s,s:s,s:O,s:s,s:s%}", "format", FORMAT, "use",
+        "mpregctl peer accept FILE", "from", peer->config->bridge.federation, "to", far,
+        "addresses", peer->addresses, "identity", name.text, "authority",
+        (const char *)peer->text.data, peer->text.size);
+    if (peer->far != NULL) {
+        (void)json_object_set_new(card, "reply_to", json_string(peering_card_code(peer->far).text));
+    }
+    return check(peer, card, "the file for the far side");
+}
+
+json_t *
+peering_card_read(struct peering *peer, const char *path)
+{
+    struct buf decoded;
+    buf_reset(&peer->text);
+    if (!ctl_file_read(path, &peer->text)) {
+        (void)ctl_fail(peer->ctl, "cannot read '%s': %s", path, strerror(errno));
+        return NULL;
+    }
+    buf_init(&decoded, &peer->mem, DECODED_SIZE_MAX(peer->text.size));
+    struct span text = decode_text(buf_span(&peer->text), &decoded);
+    json_t *card = json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES, NULL);
+    buf_destroy(&decoded);
+    return check(peer, card, path);
+}
