@@ -6,7 +6,7 @@ metadata:
 spec:
   replicas: 2
   serviceName: mpreg-bridge
-  # Both start at once; an update restarts the second one when the links of the first are up.
+  # Both start at once; an update restarts the second one when the first has tried its links.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app.kubernetes.io/name: mpreg-bridge}
@@ -15,8 +15,8 @@ spec:
       labels: {app.kubernetes.io/name: mpreg-bridge, app.kubernetes.io/part-of: mpreg}
     spec:
       automountServiceAccountToken: false
-      # A stop takes 20 s at most.
-      terminationGracePeriodSeconds: 30
+      # A stop takes leave_time and at most 20 s more.
+      terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -38,16 +38,19 @@ spec:
           env:
             - name: NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            # For mpregctl in the pod.
+            - {name: MPREG_ADMIN, value: "https://127.0.0.1:9180"}
+            - {name: MPREG_ADMIN_CA, value: /etc/mpreg/admin-ca.pem}
           ports:
             - {name: cluster, containerPort: 9100}
             - {name: link, containerPort: 9443}
             - {name: admin, containerPort: 9180}
-          # Ready: the cluster is there, and all links are up. Calls reach a bridge that is not ready, too.
+          # Ready: the cluster is joined, and each link was tried. Calls reach a bridge that is not ready, too.
           readinessProbe:
-            httpGet: {path: /readyz, port: admin}
+            httpGet: {path: /readyz/rollout, port: admin, scheme: HTTPS}
             periodSeconds: 5
           livenessProbe:
-            httpGet: {path: /healthz, port: admin}
+            httpGet: {path: /healthz, port: admin, scheme: HTTPS}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -60,6 +63,7 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: files, mountPath: /etc/mpreg, readOnly: true}
+            - {name: state, mountPath: /var/lib/mpreg-bridge}
       volumes:
         - name: files
           projected:
@@ -67,3 +71,8 @@ spec:
             sources:
               - configMap: {name: mpreg-bridge}
               - secret: {name: mpreg-bridge}
+  volumeClaimTemplates:
+    - metadata: {name: state}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: 1Gi}}

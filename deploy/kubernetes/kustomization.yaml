@@ -20,6 +20,10 @@ secretGenerator:
       - secret/mpreg-bridge-1.pem
       - secret/mpreg-bridge-1.key
       - secret/token
+      - secret/read-token
+      - secret/admin.pem
+      - secret/admin.key
+      - secret/admin-ca.pem
 
 # The bridges see changed files themselves. With other names for changed ones they would be restarted.
 generatorOptions:

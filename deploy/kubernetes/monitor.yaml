@@ -11,4 +11,8 @@ spec:
     - port: admin
       path: /metrics
       authorization:
-        credentials: {name: mpreg-bridge, key: token}
+        credentials: {name: mpreg-bridge, key: read-token}
+      scheme: https
+      tlsConfig:
+        serverName: mpreg-bridge
+        ca: {secret: {name: mpreg-bridge, key: admin-ca.pem}}

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus: what is worth a look at mpreg-bridge and mpreg-node. docs/monitoring.md says how to load them,
+# Alert rules for Prometheus: what is worth a look at mpreg-bridge and mpreg-node. docs/alerts.md says how to load them,
 # docs/metrics.md what the metrics mean. alerts_test.yaml has their tests: promtool test rules alerts_test.yaml
 
 groups:
@@ -6,7 +6,7 @@ groups:
     rules:
       - alert: MpregLinkDown
         # Not those that an operator has disabled or drained.
-        expr: mpreg_link_up == 0 unless mpreg_link_state >= 7
+        expr: mpreg_link_up == 0 unless mpreg_link_state >= 7 unless mpreg_link_spare == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -19,10 +19,11 @@ groups:
           summary: Link {{ $labels.link }} of {{ $labels.instance }} comes and goes
           action: mpregctl events --link {{ $labels.link }} shows why
       - alert: MpregLinkUnavailable
-        expr: mpreg_link_availability_ratio{window="24h"} < 0.999
+        # Time down, not a share: after a restart a few seconds are a large share of the little that is known.
+        expr: count_over_time((mpreg_link_up == 0 unless mpreg_link_state >= 7 unless mpreg_link_spare == 1)[24h:30s]) * 30 > 90
         labels: {severity: warning}
         annotations:
-          summary: Link {{ $labels.link }} of {{ $labels.instance }} was down for more than 86 s of the day
+          summary: Link {{ $labels.link }} of {{ $labels.instance }} was down for more than 90 s of the day
           action: mpregctl events --link {{ $labels.link }} shows when and why
       - alert: MpregLinkDiverged
         expr: mpreg_link_divergence_seconds > 60
@@ -37,18 +38,18 @@ groups:
           summary: The clocks of {{ $labels.instance }} and of the far side of link {{ $labels.link }} differ
           action: check the time service of both machines
       - alert: MpregProbeFails
-        expr: mpreg_probe_success == 0
+        expr: mpreg_probe_success == 0 unless on (job, instance, link) mpreg_link_spare == 1
         for: 1m
         labels: {severity: error}
         annotations:
           summary: "{{ $labels.function }} does not answer over link {{ $labels.link }} of {{ $labels.instance }}"
           action: the link may be up; ask whoever runs the function
       - alert: MpregCertificateEnds
-        expr: mpreg_certificate_expiry_seconds < 7 * 86400
+        expr: mpreg_chain_expiry_seconds < clamp_max(mpreg_chain_lifetime_seconds / 10, 7 * 86400)
         labels: {severity: error}
         annotations:
-          summary: A certificate of {{ $labels.instance }} ({{ $labels.which }}) expires in less than 7 days
-          action: put a new one into its file; it is used at once
+          summary: A certificate of {{ $labels.instance }} ({{ $labels.use }} {{ $labels.link }}, {{ $labels.side }} {{ $labels.kind }}) expires soon
+          action: put a new one into its file; it is used at once. For side peer, tell the partner
       - alert: MpregCallsNotDelivered
         expr: >-
           sum by (job, instance, port) (rate(mpreg_calls_total{result!~"ok|failed"}[5m]))
@@ -58,6 +59,26 @@ groups:
         annotations:
           summary: More than 5% of the calls over link {{ $labels.port }} of {{ $labels.instance }} reach no function
           action: mpregctl events --kind call names the errors
+      - alert: MpregBreakersOpen
+        expr: max_over_time(mpreg_breakers_open[1m]) > 0
+        for: 2m
+        labels: {severity: error}
+        annotations:
+          summary: Calls over link {{ $labels.port }} of {{ $labels.instance }} avoid a provider that keeps failing
+          action: mpregctl events --kind call names the functions
+      - alert: MpregLinkOverloaded
+        expr: increase(mpreg_link_calls_refused_total[5m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Link {{ $labels.link }} of {{ $labels.instance }} refuses calls that it cannot carry in time
+          action: mpregctl links shows its throughput, mpregctl doctor what limits it
+      - alert: MpregFunctionsDropped
+        expr: increase(mpreg_functions_dropped_total[1h]) > 0 or (mpreg_functions_dropped_total > 0 and time() - process_start_time_seconds < 3600)
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped functions for lack of memory"
+          action: raise memory_max
       - alert: MpregHandshakesFail
         expr: increase(mpreg_link_handshakes_total{result="failed"}[5m]) > 0
         labels: {severity: warning}
@@ -79,6 +100,20 @@ groups:
 
   - name: mpreg-programs
     rules:
+      - alert: MpregDown
+        expr: up{job=~".*mpreg.*"} == 0 or (up == 0 and on (job, instance) last_over_time(mpreg_build_info[7d]))
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer"
+          action: systemctl status and the log say why
+      - alert: MpregAbsent
+        expr: absent(mpreg_build_info)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Prometheus sees no bridge and no node
+          action: check the targets and their service discovery
       - alert: MpregNotReady
         expr: mpreg_ready == 0
         for: 5m

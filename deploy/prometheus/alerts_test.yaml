@@ -14,7 +14,12 @@ tests:
       - {series: 'mpreg_link_divergence_seconds{instance="us-1", link="eu"}', values: "0+60x20"}
       - {series: 'mpreg_link_clock_offset_seconds{instance="us-1", link="eu"}', values: "-6x20"}
       - {series: 'mpreg_probe_success{instance="us-1", link="eu", function="eu.text.upper"}', values: "0x20"}
-      - {series: 'mpreg_certificate_expiry_seconds{instance="us-1", which="certificate"}', values: "600000x20"}
+      - {series: 'mpreg_chain_expiry_seconds{instance="us-1", kind="certificate"}', values: "600000x20"}
+      - {series: 'mpreg_chain_lifetime_seconds{instance="us-1", kind="certificate"}', values: "31536000x20"}
+      - {series: 'mpreg_breakers_open{instance="us-1", port="eu"}', values: "1x20"}
+      - {series: 'mpreg_link_calls_refused_total{instance="us-1", link="eu"}', values: "0+1x20"}
+      - {series: 'mpreg_functions_dropped_total{instance="us-1"}', values: "5x20"}
+      - {series: 'process_start_time_seconds{instance="us-1"}', values: "0x20"}
       - {series: 'mpreg_calls_total{instance="us-1", port="eu", direction="out", result="ok"}', values: "0+90x20"}
       - {series: 'mpreg_calls_total{instance="us-1", port="eu", direction="out", result="link_down"}', values: "0+10x20"}
       - {series: 'mpreg_link_handshakes_total{instance="us-1", result="failed"}', values: "0+1x20"}
@@ -35,6 +40,10 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 15m
         exp_samples:
+          - {labels: '{alertname="MpregBreakersOpen"}', value: 1}
+          - {labels: '{alertname="MpregLinkOverloaded"}', value: 1}
+          - {labels: '{alertname="MpregFunctionsDropped"}', value: 1}
+          - {labels: '{alertname="MpregAbsent"}', value: 1}
           - {labels: '{alertname="MpregLinkDown"}', value: 1}
           - {labels: '{alertname="MpregLinkFlaps"}', value: 1}
           - {labels: '{alertname="MpregLinkUnavailable"}', value: 1}
@@ -70,7 +79,16 @@ tests:
       - {series: 'mpreg_link_divergence_seconds{instance="us-1", link="eu"}', values: "0x20"}
       - {series: 'mpreg_link_clock_offset_seconds{instance="us-1", link="eu"}', values: "0.01x20"}
       - {series: 'mpreg_probe_success{instance="us-1", link="eu", function="eu.text.upper"}', values: "1x20"}
-      - {series: 'mpreg_certificate_expiry_seconds{instance="us-1", which="certificate"}', values: "700000x20"}
+      - {series: 'mpreg_chain_expiry_seconds{instance="us-1", kind="certificate"}', values: "700000x20"}
+      - {series: 'mpreg_chain_lifetime_seconds{instance="us-1", kind="certificate"}', values: "31536000x20"}
+      - {series: 'mpreg_chain_expiry_seconds{instance="us-1", kind="authority"}', values: "1200x20"}
+      - {series: 'mpreg_chain_lifetime_seconds{instance="us-1", kind="authority"}', values: "3600x20"}
+      - {series: 'mpreg_build_info{instance="us-1"}', values: "1x20"}
+      - {series: 'mpreg_link_up{instance="us-1", link="spare"}', values: "0x20"}
+      - {series: 'mpreg_link_spare{instance="us-1", link="spare"}', values: "1x20"}
+      # Restarted: down at one scrape.
+      - {series: 'mpreg_link_up{instance="us-1", link="sa"}', values: "1 1 0 1x17"}
+      - {series: 'mpreg_link_availability_ratio{instance="us-1", link="sa", window="24h"}', values: "0.9x20"}
       - {series: 'mpreg_calls_total{instance="us-1", port="eu", direction="out", result="ok"}', values: "0+90x20"}
       - {series: 'mpreg_calls_total{instance="us-1", port="eu", direction="out", result="failed"}', values: "0+90x20"}
       - {series: 'mpreg_link_handshakes_total{instance="us-1", result="opened"}', values: "0+1x20"}
@@ -83,3 +101,14 @@ tests:
       - expr: ALERTS
         eval_time: 15m
         exp_samples: []
+
+  - name: a bridge dies, and so does an unrelated target
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="us-1", job="a"}', values: "1 1 0x18"}
+      - {series: 'mpreg_build_info{instance="us-1", job="a"}', values: "1 1 stale"}
+      - {series: 'up{instance="us-1", job="b"}', values: "0x20"}
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="MpregDown", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{job="a"}', value: 1}]

@@ -5,8 +5,11 @@ from __future__ import annotations
 import os
 import re
 import shutil
+import ssl
 import subprocess
+import tempfile
 import unittest
+import urllib.request
 from typing import Any
 
 import yaml
@@ -69,8 +72,7 @@ class KubernetesTest(unittest.TestCase):
 
     def mount(self, pod: str) -> tuple[str, dict[str, str]]:
         """The folder that a pod sees at its mount path, and its environment."""
-        folder = self.world.path(pod)
-        os.mkdir(folder)
+        folder = tempfile.mkdtemp(dir=self.world.folder)
         volume = next(item for item in self.pod["spec"]["volumes"] if item["name"] == self.container["volumeMounts"][0]["name"])
         for source in volume["projected"]["sources"]:
             (kind, reference), = source.items()
@@ -80,7 +82,8 @@ class KubernetesTest(unittest.TestCase):
                 shutil.copy(file, os.path.join(folder, key))
                 os.chmod(os.path.join(folder, key), volume["projected"]["defaultMode"])
         fields = {"metadata.name": pod}
-        return folder, {item["name"]: fields[item["valueFrom"]["fieldRef"]["fieldPath"]] for item in self.container["env"]}
+        return folder, {item["name"]: item.get("value") or fields[item["valueFrom"]["fieldRef"]["fieldPath"]]
+                        for item in self.container["env"]}
 
     def test_every_file_has_its_place(self) -> None:
         listed = {*self.kustomization["resources"], "kustomization.yaml", "README.md", ".gitignore"}
@@ -162,16 +165,39 @@ class KubernetesTest(unittest.TestCase):
             self.assertIn(secret["key"], self.generated("secretGenerator")[secret["name"]])
 
     def test_probes_and_monitor_ask_for_pages_that_are_there(self) -> None:
-        bridge = self.world.bridge("mpreg-bridge-0", "us", free_port(), [], ["{name: eu, federation: eu, accept: true}"],
-                                   link_port=free_port(), certificate="kubernetes/secret/mpreg-bridge-0")
+        """With the manifests' admin section, and a partner that is down."""
+        folder, environment = self.mount(self.pods[0])
+        bridge = self.world.bridge(self.pods[0], "us", free_port(), [], [])
+        config = self.read("bridge.yaml")[0]
+        address = f"127.0.0.1:{free_port()}"
+        config.update(cluster={"cluster_id": "us", "listen": bridge.url}, link_listen=f"127.0.0.1:{free_port()}", state_dir="state")
+        config["links"][0]["connect"] = [f"127.0.0.1:{free_port()}"]
+        config["admin"].update(listen=address, require_token=True)
+        bridge.config_file = self.world.write(f"{folder}/test.yaml", yaml.safe_dump(config))
+        bridge.start(env={**os.environ, **environment}).await_fact("bridge.ready")
+        endpoint, = self.find("ServiceMonitor", "mpreg-bridge")["spec"]["endpoints"]
+        context = ssl.create_default_context(cafile=f"{folder}/{endpoint['tlsConfig']['ca']['secret']['key']}")
+
+        def get(page: Object, **headers: str) -> str:
+            self.assertEqual(page["port"], "admin")
+            request = urllib.request.Request(f"{page['scheme'].lower()}://{address}{page['path']}", headers=headers)
+            with urllib.request.urlopen(request, context=context, timeout=PATIENCE_SECONDS) as answer:
+                return answer.read().decode()
+        await_that("the rollout may go on", lambda: get(self.container["readinessProbe"]["httpGet"]))
+        with self.assertRaisesRegex(OSError, "503"):
+            get({**endpoint, "path": "/readyz"})
+        self.assertEqual(get(self.container["livenessProbe"]["httpGet"]), "ok\n")
+        with open(f"{folder}/{endpoint['authorization']['credentials']['key']}", encoding="ascii") as token:
+            self.assertIn("mpreg_ready 0", get(endpoint, Authorization=f"Bearer {token.read().strip()}"))
+
+    def test_a_bridge_outside_its_cluster_stops_a_rollout(self) -> None:
+        bridge = self.world.bridge("mpreg-bridge-1", "us", free_port(), [f"ws://127.0.0.1:{free_port()}"],
+                                   ["{name: eu, federation: eu, accept: true}"], link_port=free_port(),
+                                   certificate="kubernetes/secret/mpreg-bridge-1")
         shutil.copy(os.path.join(self.folder, "secret", "ca.pem"), self.world.folder)
         bridge.start().await_fact("bridge.ready")
-        self.assertEqual(self.container["readinessProbe"]["httpGet"], {"path": "/readyz", "port": "admin"})
-        self.assertFalse(bridge.is_ready())  # the link is down
-        self.assertEqual(self.container["livenessProbe"]["httpGet"]["port"], "admin")
-        self.assertEqual(bridge.get(self.container["livenessProbe"]["httpGet"]["path"]), "ok\n")
-        for endpoint in self.find("ServiceMonitor", "mpreg-bridge")["spec"]["endpoints"]:
-            self.assertIn("mpreg_ready 0", bridge.get(endpoint["path"]))
+        with self.assertRaisesRegex(OSError, "503"):
+            bridge.get(self.container["readinessProbe"]["httpGet"]["path"])
 
 
 class VolumeTest(unittest.TestCase):

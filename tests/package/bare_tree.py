@@ -112,10 +112,10 @@ class BareTree:
         name, at, instance = unit.partition("@")
         text = self.read(f"lib/systemd/system/{name}{at}.service")
         user = re.search(r"^User=(.*)$", text, re.MULTILINE)[1]
-        ids = re.search(rf"^{user}:[^:]*:(\d+:\d+):", self.read("etc/passwd"), re.MULTILINE)[1]
         command = re.search(r"^ExecStart=(.*)$", text, re.MULTILINE)[1].replace("%i", instance)
         with open(self.path(f"var/log/{unit}"), "ab") as log:
-            return subprocess.Popen([*self.enter, "chroot", f"--userspec={ids}", "--groups=", self.folder, *command.split()],
+            return subprocess.Popen([*self.enter, "chroot", self.folder, "setpriv", f"--reuid={user}", f"--regid={user}", "--init-groups",
+                                     *command.split()],
                                     stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def dpkg(self, *arguments: str) -> str:
