@@ -170,6 +170,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} did not take its new configuration"
           action: mpregctl reload --dry-run names the errors
+      - alert: MpregStateNotStored
+        expr: mpreg_state_failing == 1
+        for: 1m
+        labels: {severity: error}
+        annotations:
+          summary: A restart of {{ $labels.instance }} would undo its latest changes
+          action: mpregctl status says what is wrong with state_dir
       - alert: MpregLogHasGaps
         expr: increase(mpreg_log_lines_dropped_total[5m]) > 0
         labels: {severity: warning}

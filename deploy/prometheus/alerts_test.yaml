@@ -15,6 +15,7 @@ tests:
       - {series: 'mpreg_link_clock_offset_seconds{instance="us-1", link="eu"}', values: "-6x20"}
       - {series: 'mpreg_probe_success{instance="us-1", link="eu", function="eu.text.upper"}', values: "0x20"}
       - {series: 'mpreg_chain_expiry_seconds{instance="us-1", kind="certificate"}', values: "600000x20"}
+      - {series: 'mpreg_state_failing{instance="us-1"}', values: "1x20"}
       - {series: 'mpreg_chain_lifetime_seconds{instance="us-1", kind="certificate"}', values: "31536000x20"}
       - {series: 'mpreg_breakers_open{instance="us-1", port="eu"}', values: "1x20"}
       - {series: 'mpreg_link_calls_refused_total{instance="us-1", link="eu"}', values: "0+1x20"}
@@ -40,6 +41,7 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 15m
         exp_samples:
+          - {labels: '{alertname="MpregStateNotStored"}', value: 1}
           - {labels: '{alertname="MpregBreakersOpen"}', value: 1}
           - {labels: '{alertname="MpregLinkOverloaded"}', value: 1}
           - {labels: '{alertname="MpregFunctionsDropped"}', value: 1}

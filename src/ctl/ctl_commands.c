@@ -3,7 +3,9 @@
 #include "ctl/ctl_commands.h"
 
 #include "ctl/common/ctl.h"
+#include "ctl/ctl_commands_records.h"
 #include "ctl/setup/ctl_cert_show.h"
+#include "ctl/setup/ctl_peer.h"
 
 #define END                                                                                        \
     {                                                                                              \
@@ -65,7 +67,8 @@ static const struct command_option program_options[] = { ADMIN_OPTION, ADMIN_TLS
         .arguments = { { "NAME", COMMAND_LINK, NULL } }, .run = ctl_link_change                    \
     }
 #define UNTIL_RESTART                                                                              \
-    "\nNAME is a link of mpregctl links. The change lasts until the bridge restarts."
+    "\nNAME is a link of mpregctl links. With state_dir, a disabled link stays so after a "        \
+    "restart; other changes end with it."
 
 static const struct command link_verbs[] = {
     LINK_VERB("enable", "start the link again",
@@ -288,6 +291,11 @@ static const struct command verbs[] = {
             "keeps the authority, and a numbered copy of each file that it replaces.",
         .options = init_options,
         .run = ctl_init },
+    { .name = "peer",
+        .usage = "VERB [OPTION]...",
+        .summary = "add and remove partners",
+        .text = "Links this federation with another in three commands (docs/peers.md).",
+        .verbs = ctl_peer_verbs },
     { .name = "doctor",
         .usage = "[FILE [FUNCTION [ARGUMENT]...]]",
         .summary = "diagnose a bridge and suggest fixes",
@@ -370,6 +378,8 @@ static const struct command verbs[] = {
                 "Exit codes: 2 an unacknowledged alert is firing, 1 failed, 0 otherwise.",
         .options = alerts_options,
         .run = ctl_alerts },
+    CTL_AUDIT_VERB,
+    CTL_USAGE_VERB,
     { .name = "explain",
         .usage = "FUNCTION --export LINK|--import LINK",
         .summary = "why a function passes or does not",

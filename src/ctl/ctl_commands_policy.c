@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_commands_policy.c - the part of the table (ctl_commands.h) that is `mpregctl policy`. */
 #include "ctl/ctl_commands.h"
+#include "ctl/ctl_commands_records.h"
 #include "ctl/policy/ctl_policy.h"
 
 #define END                                                                                        \
@@ -152,7 +153,9 @@ const struct command ctl_policy_verbs[] = {
             "name. Nothing is changed.\n"
             "Exit codes: 0 no difference, 2 differences, 1 failed.",
         .arguments = FILES,
+        .options = ctl_policy_diff_options,
         .run = ctl_policy_diff },
+    CTL_POLICY_SUGGEST_VERB,
     { .name = "shadow",
         .usage = "[FILE...|--stop]",
         .summary = "evaluate candidate files without applying them",

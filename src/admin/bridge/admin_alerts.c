@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "admin/bridge/admin_bridge.h"
+#include "admin/state/admin_state.h"
+#include "host/link/link.h"
 
 #define PPM 1000000u
 
@@ -76,8 +78,8 @@ static void
 judge_availability(const struct round *round, const struct bridge_link_stats *link)
 {
     struct reason message;
-    uint32_t up_ppm = link_health_availability_ppm(
-        &link->session->health, round->rule->window_value, round->now.mono);
+    uint32_t up_ppm = admin_state_availability_ppm(
+        round->admin, link, round->rule->window_value, round->now.mono);
     if (up_ppm >= round->rule->limit_value) {
         return;
     }
@@ -169,7 +171,7 @@ judge_links(const struct round *round,
     for (uint32_t i = 0; i < bridge_link_count(bridge); i++) {
         const struct bridge_link_stats link = bridge_link_stats(bridge, i);
         if (bridge_link_is_there(bridge, i) && !link.disabled && !link.drained && !link.spare &&
-            is_meant(round->rule, link.name)) {
+            is_meant(round->rule, link_name_of_member(link.name))) {
             judge(round, &link);
         }
     }
@@ -284,6 +286,7 @@ admin_alerts_notice(struct admin_bridge *admin, struct now now)
     }
     if (alerts->config->enabled) {
         judge_memory(admin, now);
+        admin_state_judge(admin, now);
     }
     alert_book_end_round(&alerts->book, now);
     alert_sender_notice(&alerts->sender, now);

@@ -192,7 +192,7 @@ admin_bridge_link_past(
     const struct history *history = admin->history.links[link].history;
     enum history_range range = window == LINK_WINDOW_24_HOURS ? HISTORY_DAY : HISTORY_HOUR;
     struct admin_link_past past = { .calls = 0 };
-    uint64_t last = now.ns / history_step_ns(range);
+    uint64_t last = admin_history_clock(&admin->history, now).ns / history_step_ns(range);
     uint64_t count = minutes[window] * 60 * SEC_NS / history_step_ns(range);
     for (uint64_t slot = last >= count ? last - count + 1 : 0; history != NULL && slot <= last;
          slot++) {

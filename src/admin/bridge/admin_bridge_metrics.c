@@ -6,6 +6,7 @@
 #include "admin/bridge/admin_bridge.h"
 #include "admin/bridge/admin_link_stats.h"
 #include "admin/common/admin_reload.h"
+#include "admin/state/admin_state.h"
 #include "config/policy_store.h"
 
 /* The metrics that do not grow with the number of links. */
@@ -43,6 +44,7 @@ add_bridge(struct admin_metrics *metrics, const struct admin_bridge *admin, stru
     }
     admin_metrics_one(metrics, "mpreg_functions_dropped_total", "counter",
         "Functions dropped for lack of memory; raise memory_max.", stats.functions_dropped);
+    admin_state_add_metrics(metrics, admin);
     if (admin->alerts.config != NULL) {
         admin_alerts_add_metrics(metrics, &admin->alerts);
     }
@@ -77,8 +79,7 @@ step(void *state)
         scrape->link = 0;
         return ++scrape->row < admin_link_stat_count;
     }
-    const struct admin_link link =
-        admin_link_read(admin->bridge, scrape->link++, scrape->stream.now);
+    const struct admin_link link = admin_link_read(admin, scrape->link++, scrape->stream.now);
     admin_link_add_samples(&metrics, stat, &link);
     return true;
 }

@@ -2,6 +2,7 @@
 /* admin_bridge_routes.c - the routes of a bridge's admin interface. */
 #include "admin/bridge/admin_policy.h"
 #include "admin/common/admin_reload.h"
+#include "admin/state/admin_state.h"
 
 static const struct admin_page pages[] = {
     { .path = "/healthz", .serve = admin_serve_health, .is_open = true },
@@ -32,6 +33,7 @@ static const struct admin_page pages[] = {
     { .path = "/v1/policy/confirm", .change = admin_policy_confirm },
     { .path = "/v1/policy/rollback", .change = admin_policy_rollback, .takes_turn = true },
     { .path = "/v1/turn/end", .change = admin_end_turn },
+    ADMIN_STATE_PAGES,
     ADMIN_PAGE_FILES,
 };
 

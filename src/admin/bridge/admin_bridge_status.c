@@ -2,6 +2,7 @@
 /* admin_bridge_status.c - /readyz, /v1/status and /v1/links. */
 #include "admin/bridge/admin_bridge.h"
 #include "admin/bridge/admin_link_stats.h"
+#include "admin/state/admin_state.h"
 
 /* ---- Readiness ---- */
 
@@ -85,6 +86,7 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
     (void)json_object_set_new(status, "functions_offered", admin_u64(stats.functions_offered));
     (void)json_object_set_new(status, "functions_stale", admin_u64(stale));
     (void)json_object_set_new(status, "memory", admin_memory(stats.memory_used, stats.memory_peak));
+    (void)json_object_set_new(status, "state", admin_state_describe(admin));
     admin_reply_json(call->response, status);
 }
 
@@ -98,7 +100,7 @@ list_link(void *state)
     if (!admin_bridge_seek_link(admin, &links->link)) {
         return admin_stream_end_list(&links->stream, json_object());
     }
-    const struct admin_link link = admin_link_read(admin->bridge, links->link++, links->stream.now);
+    const struct admin_link link = admin_link_read(admin, links->link++, links->stream.now);
     admin_stream_add(&links->stream, admin_link_describe(&link));
     return true;
 }

@@ -9,15 +9,15 @@ known_if(bool is_known, uint64_t value)
 }
 
 struct admin_link
-admin_link_read(const struct bridge *bridge, uint32_t link, struct now now)
+admin_link_read(const struct admin_bridge *admin, uint32_t link, struct now now)
 {
-    const struct bridge_link_stats stats = bridge_link_stats(bridge, link);
+    const struct bridge_link_stats stats = bridge_link_stats(admin->bridge, link);
     const struct link_session_stats *session = stats.session;
     int64_t offset_ns = 0;
     bool has_clock = link_health_clock_offset(&session->health, &offset_ns);
     bool greeted = stats.state != LINK_DOWN && stats.state != LINK_GREETING;
     return (struct admin_link){
-        .bridge = bridge,
+        .admin = admin,
         .now = now,
         .stats = stats,
         .is_up = stats.state == LINK_UP,

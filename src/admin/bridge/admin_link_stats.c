@@ -2,8 +2,8 @@
 /* admin_link_stats.c - the table, after the readers of values that are more than one number. */
 #include "admin/bridge/admin_link_stats.h"
 
-#include "admin/bridge/admin_bridge.h"
 #include "admin/bridge/admin_probe.h"
+#include "admin/state/admin_state.h"
 
 /* ---- Health ---- */
 
@@ -13,7 +13,7 @@ describe_availability(const struct admin_link *link)
     json_t *json = json_object();
     for (enum link_window window = 0; window < LINK_WINDOW_COUNT; window++) {
         uint32_t ppm =
-            link_health_availability_ppm(&link->stats.session->health, window, link->now.mono);
+            admin_state_availability_ppm(link->admin, &link->stats, window, link->now.mono);
         (void)json_object_set_new(json, link_window_name(window), json_real(ppm / 1e6));
     }
     return json;
@@ -26,7 +26,7 @@ add_availability(struct admin_metrics *metrics, const struct admin_link *link)
         admin_metrics_ratio(metrics,
             ADMIN_LABELS({ "link", link->stats.name },
                 { "window", span_from_text(link_window_name(window)) }),
-            link_health_availability_ppm(&link->stats.session->health, window, link->now.mono));
+            admin_state_availability_ppm(link->admin, &link->stats, window, link->now.mono));
     }
 }
 
@@ -138,7 +138,7 @@ add_cluster_rejects(struct admin_metrics *metrics, struct bridge *bridge)
 static void
 add_hits(struct admin_metrics *metrics, const struct admin_link *link)
 {
-    const struct rib *rib = bridge_rib(link->bridge);
+    const struct rib *rib = bridge_rib(link->admin->bridge);
     struct policy *policy = rib_policy(rib, link->stats.index);
     for (enum policy_direction direction = POLICY_EXPORT;
          policy != NULL && direction <= POLICY_IMPORT; direction++) {
@@ -205,7 +205,7 @@ static void
 add_open_breakers(struct admin_metrics *metrics, const struct admin_link *link)
 {
     admin_metrics_sample(metrics, ADMIN_LABELS({ "port", link->stats.name }),
-        bridge_open_breakers(link->bridge, link->stats.index));
+        bridge_open_breakers(link->admin->bridge, link->stats.index));
 }
 
 /* ---- The table ---- */

@@ -8,15 +8,15 @@
 #ifndef ADMIN_BRIDGE_ADMIN_LINK_STATS_H
 #define ADMIN_BRIDGE_ADMIN_LINK_STATS_H
 
+#include "admin/bridge/admin_bridge.h"
 #include "admin/common/admin_metrics.h"
-#include "bridge/bridge.h"
 
 /* Of a duration: null in JSON, and no sample. */
 #define ADMIN_STAT_UNKNOWN INT64_MIN
 
 /* One link at one moment: the engine's numbers, and those derived from them. */
 struct admin_link {
-    const struct bridge *bridge;
+    const struct admin_bridge *admin;
     struct now now;
     struct bridge_link_stats stats;
     bool is_up;
@@ -35,7 +35,7 @@ struct admin_link {
     int64_t queue_delay_ns;
 };
 
-struct admin_link admin_link_read(const struct bridge *bridge, uint32_t link, struct now now);
+struct admin_link admin_link_read(const struct admin_bridge *admin, uint32_t link, struct now now);
 
 enum admin_stat_type {
     ADMIN_STAT_CUSTOM = 0, /* `describe` and `add_samples` read the value */

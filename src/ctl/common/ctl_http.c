@@ -358,6 +358,8 @@ ctl_end_change(const struct ctl *ctl, int code)
     if (has_turn) {
         json_decref(ctl_post(&quiet, "/v1/turn/end", json_object()));
     }
+    has_turn = false;
+    not_stored.text[0] = '\0';
     return code;
 }
 

@@ -8,6 +8,7 @@
 #include "ctl/common/ctl_http.h"
 #include "ctl/common/ctl_table.h"
 #include "ctl/common/ctl_watch.h"
+#include "ctl/show/ctl_state.h"
 
 /* A line of words that may come from anybody. */
 static void
@@ -145,6 +146,7 @@ show(struct ctl *ctl, void *owner)
     print_identity(status);
     print_ready(status);
     print_cluster(status);
+    ctl_state_print(status);
     print_nodes(status);
     json_decref(status);
     return APP_OK;

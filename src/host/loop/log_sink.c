@@ -273,7 +273,8 @@ write_fact(void *host, enum log_level level, const char *name, const struct log_
     if (sink->has_suppressed) {
         tell_suppressed(sink, now, false);
     }
-    if (admit(sink, name, now.mono)) {
+    /* The audit trail must be complete; its writer limits what strangers can cause. */
+    if (strcmp(name, "audit.record") == 0 || admit(sink, name, now.mono)) {
         const struct log_sink_line line = {
             .time = now.wall,
             .level = level,

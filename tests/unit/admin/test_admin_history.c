@@ -136,7 +136,7 @@ START_TEST(wrong_questions_are_refused)
 {
     ask("/v1/history", "range=week");
     json_t *json = answer(400);
-    ck_assert_str_eq(text_at(json, "error"), "range must be hour or day");
+    ck_assert_str_eq(text_at(json, "error"), "range must be hour, day or month");
     json_decref(json);
     static const char *const pages[] = { "limit=1", "limit=0", "offset=1000" };
     for (size_t i = 0; i < COUNT_OF(pages); i++) {

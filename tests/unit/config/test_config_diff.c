@@ -26,6 +26,7 @@ static const char *const files[][2] = {
     { "b.token", "fedcba9876543210\n" },
     { "c.token", "cccccccccccccccc\n" },
     { "d.token", "dddddddddddddddd\n" },
+    { "c.yaml", "policy: c\nlinks: [sa]\n" },
     { "a.yaml", "policy: a\nlinks: [eu]\n" },
     { "b.yaml", "policy: b\nlinks: [eu]\n" },
 };
@@ -171,6 +172,7 @@ static const char first_bridge[] =
     "  - {name: eu, federation: eu, connect: 'eu.example:1', probes: [{function: p}, {function: "
     "q}]}\n"
     "  - {name: ap, federation: ap, connect: 'ap.example:1'}\n"
+    "  - {name: sa, federation: sa, connect: 'sa.example:1'}\n"
     "policies: a.yaml\n"
     "alerts: {rules: [{name: a, when: link_down}, {name: b, when: prunes, limit: 1},\n"
     "                 {name: c, when: divergence}]}\n"
@@ -188,10 +190,12 @@ static const char other_bridge[] =
     "      identity: 'spiffe://prod/{federation}/*'}\n"
     "link_listen: 127.0.0.1:9444\n"
     "proxy_protocol_from: 10.0.0.0/8\nleave_time: 1s\nrestart_grace: 1s\n"
-    "state_dir: s\nstate_max: 1GiB\naccess_log: {file: f, sample: 2, errors_only: true}\n"
+    "state_dir: s\npeers_dir: peers\nstate_max: 1GiB\naccess_log: {file: f, sample: 2, "
+    "errors_only: true}\n"
     "link_handshakes: {rate: 20/m, burst: 3}\n"
     "links:\n"
     "  - {name: me, federation: me, connect: 'me.example:1'}\n"
+    "  - {name: sa, federation: sa, connect: 'sa.example:1', max_bridges: 2, policy: c.yaml}\n"
     "  - {name: eu, federation: europe, bridge: eu-1, connect: 'eu.example:2', accept: true,\n"
     "     ca_file: b.pem, crl_file: b.pem, cert_file: b.pem, key_file: b.pem,\n"
     "     identity: eu.example, server_name: eu.example, proxy: 'http://proxy.example:1',\n"
