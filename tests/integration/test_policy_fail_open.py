@@ -31,6 +31,17 @@ class SpellingTest(PolicyCase):
             with self.subTest(match):
                 self.ctl(0, "check", self.write(HEAD + match + "\n"))
 
+    def test_sections_may_be_empty_unless_more_would_pass(self):
+        head = "policy: p\nlinks: eu\nx-rule: &rule {id: r, match: {function: a}, action: accept}\n"
+        path = self.write(head + "export: {rules: [*rule]}\nimport:\n  rules:\ntests:\nassert:\n")
+        self.ctl(0, "check", path)
+        formatted = self.write(self.ctl(0, "fmt", path).stdout)
+        self.assertIn("accept by rule 'r'", self.ctl(0, "explain", formatted, "export", "function=a").stdout)
+        self.write("export:\n  rules:\n", "never.yaml")
+        for text in ("include:\n", "include: never.yaml\n", "import:\n  limits:\n", "export: {rules: [{<<: *rule, match: }]}\n"):
+            with self.subTest(text):
+                self.ctl(1, "check", self.write(head + text))
+
 
 POLICY = """\
 policy: p

@@ -14,6 +14,7 @@ format_once(const char *name, struct span text, struct buf *out, struct yaml_err
     struct yaml_doc *doc = yaml_load_text(name, text, NULL, errors);
     bool loaded = doc != NULL && yaml_doc_root(doc)->kind == YAML_MAPPING;
     if (loaded) {
+        yaml_prune(doc, policy_yaml_may_be_empty);
         yaml_format(yaml_doc_root(doc), &policy_yaml_file_shape, out);
     }
     yaml_doc_free(doc);

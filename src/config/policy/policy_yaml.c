@@ -49,7 +49,13 @@ static void
 read_all(struct policy_yaml_loader *loader)
 {
     const struct yaml_node *root = yaml_doc_root(loader->doc);
+    /* An included file often holds the rejecting rules, so its sections must not vanish silently. */
+    static const char *const empty_in_included[] = { "define", "tests", "assert", NULL };
+    yaml_prune(loader->doc, policy_yaml_may_be_empty);
     policy_yaml_load_included(loader);
+    for (size_t i = 0; i < loader->included_count; i++) {
+        yaml_prune(loader->included[i], empty_in_included);
+    }
     policy_yaml_check_definitions(loader);
     policy_yaml_put_definitions(loader, loader->doc);
     for (size_t i = 0; i < loader->included_count; i++) {

@@ -484,3 +484,6 @@ const struct yaml_shape policy_yaml_file_shape =
 static const struct yaml_key included_keys[] = { SHARED_KEYS(&included_import_shape) };
 const struct yaml_shape policy_yaml_included_shape =
     YAML_SHAPE(struct policy_yaml_file, included_keys, "this included file");
+
+const char *const policy_yaml_may_be_empty[] = { "define", "link_federations", "export",
+    "export.rules", "import", "import.rules", "tests", "assert", NULL };

@@ -248,4 +248,7 @@ extern const struct yaml_shape policy_yaml_assert_shape;
 /* Of all keys only `include`. */
 extern const struct yaml_shape policy_yaml_includes_shape;
 
+/* For yaml_prune(): keys that may be written without a value, since their absence lets nothing more pass. */
+extern const char *const policy_yaml_may_be_empty[];
+
 #endif

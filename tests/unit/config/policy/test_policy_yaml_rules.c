@@ -284,7 +284,7 @@ static const struct fault_case {
     { "other units", EXPORT "    - {id: a, limits: {timeout: 5, args: 4096}, action: accept}\n",
         "p.yaml:5:33: export.rules[0].limits.timeout: '5' has no unit; add a unit, such as "
         "5s " UNITS
-        "p.yaml:5:42: export.rules[0].limits.args: '4096' has no unit; add a unit, such as 4096KiB "
+        "p.yaml:5:42: export.rules[0].limits.args: '4096' has no unit; add a unit, such as 4096B "
         "(allowed: B, KB, KiB, MB, MiB, GB, GiB)\n" },
     { "a burst alone", EXPORT "    - {id: a, limits: {burst: 5}, action: accept}\n",
         "p.yaml:5:24: burst needs a rate; add a rate, such as rate: 500/s, or remove 'burst'\n" },
@@ -316,7 +316,7 @@ static const struct fault_case {
         "p.yaml:3:10: import.limits is empty; add a limit, such as functions: {max: 10000}, or "
         "remove it\n" },
     { "bytes without a unit", HEAD "import: {limits: {bytes: {max: 64, action: block}}}\n",
-        "p.yaml:3:32: import.limits.bytes.max: '64' has no unit; add a unit, such as 64KiB "
+        "p.yaml:3:32: import.limits.bytes.max: '64' has no unit; add a unit, such as 64B "
         "(allowed: B, KB, KiB, MB, MiB, GB, GiB)\n" },
     { "a burst of updates alone", HEAD "import: {limits: {updates: {burst: 5}}}\n",
         "p.yaml:3:28: key 'rate' is missing in import.limits.updates; give it a rate such as "
