@@ -221,6 +221,23 @@ has_occurred(
     return false;
 }
 
+/* How much of each slot is known: less than its length at a start, a stop and the present. */
+static void
+write_known_time(struct admin_history_answer *answer, const struct admin_subject *subject)
+{
+    json_write_key(&answer->writer, "seconds");
+    json_begin_array(&answer->writer);
+    for (uint64_t slot = answer->slots.first; slot <= answer->slots.last; slot++) {
+        uint32_t told_ms = 0;
+        if (history_at(subject->history, answer->range, slot, &told_ms) == NULL) {
+            json_write_null(&answer->writer);
+        } else {
+            json_write_seconds(&answer->writer, (int64_t)(told_ms * MS_NS));
+        }
+    }
+    json_end_array(&answer->writer);
+}
+
 void
 admin_history_write(struct admin_history_answer *answer, const struct admin_subject *subject)
 {
@@ -233,6 +250,9 @@ admin_history_write(struct admin_history_answer *answer, const struct admin_subj
                 json_write_key(writer, subject->columns->list[i].name);
                 write_column(answer, subject, i);
             }
+        }
+        if (subject->name[0] == '\0') {
+            write_known_time(answer, subject);
         }
         json_write_key(writer, "prunes");
         json_begin_object(writer);

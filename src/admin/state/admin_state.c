@@ -176,8 +176,6 @@ admin_state_stop(struct admin_bridge *admin)
         store_last(state);
     }
     bridge_observe_calls(admin->bridge, (struct call_observer){ NULL, NULL });
-    policy_store_observe(admin->policies, NULL, NULL);
-    reloader_observe(admin->admin.reloader, NULL, NULL);
     admin->admin.on_answered = NULL;
     admin->state = NULL;
     state_close(state->disk);

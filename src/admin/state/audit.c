@@ -66,7 +66,7 @@ audit_take(struct audit *audit, json_t *members, struct now now)
         "reason", "token", "certificate", "address", "author", "difference");
     bool is_chained = json_object_update(record, members) == 0 && append(audit, record);
     audit->lost += !is_chained;
-    LOG_INFO(audit->log, "audit.record", LOG_U64("number", is_chained ? audit->number : 0),
+    const struct log_field fields[] = { LOG_U64("number", is_chained ? audit->number : 0),
         LOG_TEXT("action", stored_text(members, "action")),
         LOG_TEXT("subject", stored_text(members, "subject")),
         LOG_TEXT("outcome", stored_text(members, "outcome")),
@@ -74,7 +74,9 @@ audit_take(struct audit *audit, json_t *members, struct now now)
         LOG_TEXT("certificate", stored_text(members, "certificate")),
         LOG_TEXT("address", stored_text(members, "address")),
         LOG_TEXT("author", stored_text(members, "author")),
-        LOG_TEXT("hash", is_chained ? audit->newest.text : ""));
+        LOG_TEXT("hash", is_chained ? audit->newest.text : "") };
+    /* Whatever log.level says, or a reload could hide what follows it. */
+    audit->log->write(audit->log->host, LOG_LEVEL_INFO, "audit.record", fields, COUNT_OF(fields));
     json_decref(record);
     json_decref(members);
 }

@@ -82,7 +82,10 @@ usage_key_write(struct buf *out, const struct admin_bridge *admin, const struct 
     struct bridge_link_stats link = { .name = SPAN_NONE };
     struct json_writer json = json_write_into(out);
     if (call->link != BRIDGE_EVENT_NO_LINK) {
-        const char *group = policy_store_files(admin->policies)->bridge->links[call->link].group;
+        const char *group =
+            admin->policies == NULL
+                ? NULL
+                : policy_store_files(admin->policies)->bridge->links[call->link].group;
         link = bridge_link_stats(admin->bridge, call->link);
         link.name = group == NULL ? link.name : span_from_text(group);
         route = is_named ? find_route(bridge_rib(admin->bridge), call, facts) : route;
