@@ -13,11 +13,14 @@ struct narrowing {
     struct ctl_policy_calls *calls;
     json_t *reopened;
     json_t *tests;
-    json_t *seen; /* functions that have a test, and those that have a rule at the front */
+    json_t *seen; /* functions that have a test, and those that have a new rule */
     /* Of one direction: */
     enum policy_direction direction;
     json_t *old_rules;
     json_t *rules;
+    json_t *
+        inserted; /* {id of a rejecting rule, or "default": {id: a new rule that goes before it}} */
+    size_t id_count;
     json_t *ids; /* of both */
 };
 
@@ -44,8 +47,8 @@ add_new(json_t *set, json_t *text)
 static json_t *
 new_id(struct narrowing *narrowing, const char *stem)
 {
-    for (size_t number = json_array_size(narrowing->rules) + 1;; number++) {
-        json_t *id = json_sprintf("%.50s-%zu", stem, number);
+    for (;;) {
+        json_t *id = json_sprintf("%.50s-%zu", stem, ++narrowing->id_count);
         if (add_new(narrowing->ids, json_incref(id))) {
             return id;
         }
@@ -63,7 +66,7 @@ is_literal(const char *name)
 /* ---- Calls ---- */
 
 static void
-reopen(struct narrowing *narrowing, const json_t *row, const json_t *facts)
+reopen(struct narrowing *narrowing, const json_t *row, const json_t *facts, uint32_t rejected_by)
 {
     const char *name = ctl_text(facts, "function");
     const char *called = ctl_policy_calls_called_name(row);
@@ -76,11 +79,16 @@ reopen(struct narrowing *narrowing, const json_t *row, const json_t *facts)
     if (json_array_size(json_object_get(facts, "tags")) > 0) {
         (void)json_object_set(member_of(match, "tags"), "all", json_object_get(facts, "tags"));
     }
-    (void)json_array_append_new(narrowing->rules,
-        json_pack("{s:o,s:o,s:s*,s:o*,s:s}", "id", new_id(narrowing, "reopened"), "match", match,
-            "transit", is_transit ? "true" : NULL, "set",
+    const char *before = rejected_by == POLICY_NO_RULE
+                             ? "default"
+                             : ctl_text(json_array_get(narrowing->old_rules, rejected_by), "id");
+    json_t *id = new_id(narrowing, "reopened");
+    (void)json_object_set_new(member_of(narrowing->inserted, before), json_string_value(id),
+        json_pack("{s:O,s:o,s:s*,s:o*,s:s}", "id", id, "match", match, "transit",
+            is_transit ? "true" : NULL, "set",
             strcmp(name, called) == 0 ? NULL : json_pack("{s:s}", "function", called), "action",
             "accept"));
+    json_decref(id);
     (void)json_array_append_new(
         narrowing->reopened, json_sprintf("%s %s", ctl_text(row, "direction"), name));
 }
@@ -116,7 +124,7 @@ note_function(struct narrowing *narrowing, const json_t *row, json_t *facts, boo
         json_decref(title);
         return;
     } else if (add_new(narrowing->seen, json_sprintf("rule %s", json_string_value(title)))) {
-        reopen(narrowing, row, facts);
+        reopen(narrowing, row, facts, verdict.rule);
     }
     if (add_new(narrowing->seen, json_incref(title))) {
         (void)json_array_append_new(
@@ -208,6 +216,18 @@ narrow_rule(struct narrowing *narrowing, json_t *rule, json_t *used)
 }
 
 static void
+add_inserted(struct narrowing *narrowing, const char *before)
+{
+    json_t *rules = json_object_get(narrowing->inserted, before);
+    const char *id = NULL;
+    json_t *rule = NULL;
+    json_object_foreach(rules, id, rule)
+    {
+        (void)json_array_append(narrowing->rules, rule);
+    }
+}
+
+static void
 narrow_section(struct narrowing *narrowing, json_t *section)
 {
     size_t index = 0;
@@ -215,6 +235,7 @@ narrow_section(struct narrowing *narrowing, json_t *section)
     narrowing->old_rules = json_object_get(section, "rules");
     narrowing->rules = json_array();
     narrowing->ids = json_object();
+    narrowing->inserted = json_object();
     json_array_foreach(narrowing->old_rules, index, item)
     {
         (void)json_object_set_new(narrowing->ids, ctl_text(item, "id"), json_true());
@@ -229,6 +250,7 @@ narrow_section(struct narrowing *narrowing, json_t *section)
     {
         json_t *used = json_incref(json_object_get(item, USED));
         (void)json_object_del(item, USED);
+        add_inserted(narrowing, ctl_text(item, "id"));
         if (used != NULL) {
             narrow_rule(narrowing, item, used);
         } else if (strcmp(ctl_text(item, "action"), "reject") == 0) {
@@ -236,6 +258,8 @@ narrow_section(struct narrowing *narrowing, json_t *section)
         }
         json_decref(used);
     }
+    add_inserted(narrowing, "default");
+    json_decref(narrowing->inserted);
     (void)json_object_set_new(section, "rules", narrowing->rules);
     json_decref(narrowing->ids);
 }

@@ -10,7 +10,7 @@
 #include "ctl/policy/ctl_policy_calls.h"
 
 /*
- * A tree (ctl_policy_tree.h) with a test for each function. What `loaded` no longer carries gets a rule at the front, and its name
+ * A tree (ctl_policy_tree.h) with a test for each function. What `loaded` no longer carries gets a new rule, and its name
  * is added to the array `reopened`.
  */
 json_t *ctl_policy_narrow(

@@ -1,0 +1,203 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The audit, the access log, usage, and policies judged by the recorded calls."""
+import contextlib
+import hashlib
+import json
+import os
+from pathlib import Path
+
+from mpreg import CallError
+from state_world import BLOCK, BLOCK_RULE, POLICY, StateTest
+from world import await_that
+
+
+class AuditTest(StateTest):
+    def test_each_change_and_refusal_is_recorded_with_its_actor_and_difference(self):
+        self.start()
+        self.ctl("link", "disable", "ap")
+        self.ctl("link", "enable", "ap", token="viewer", code=1)
+        self.post("/v1/links/ap/enable", token="nobody")
+        self.ctl("reload", "--dry-run")
+        self.apply(BLOCK, "--confirm-within", "1h", "--author", "night shift")
+        self.ctl("policy", "confirm")
+        self.apply(BLOCK.replace("[eu]", "[nowhere]"), code=1)
+        self.world.write("us.yaml", POLICY + "# changed\n")
+        self.configure("hold_down: 1s\n")
+        self.ctl("reload")
+        logged = await_that("all are logged", lambda: self.bridge.facts("audit.record", number=9) and self.bridge.facts("audit.record"))
+        self.crash()
+        records = self.ask("audit")["records"]
+        self.assertEqual([(r["action"], r["subject"], r["outcome"], r["token"], r["difference"]) for r in records[1:-1]], [
+            ("link.disable", "ap", "applied", "ada", ["the link was down"]),
+            ("link.enable", "ap", "refused", "viewer", []),
+            ("link.enable", "ap", "refused", None, []),
+            ("policy.apply", "eu", "unconfirmed", "ada", ["policy of link eu", "+" + BLOCK_RULE]),
+            ("policy.confirm", "eu", "confirmed", "ada", ["policy of link eu", "+" + BLOCK_RULE]),
+            ("policy.apply", None, "invalid", "ada", []),
+            ("policy.reload", "eu", "applied", "ada", ["policy of link eu", "-" + BLOCK_RULE, "+# changed"]),
+            ("reload", None, "applied", "ada", ["-hold_down: 0s", "+hold_down: 1s"])])
+        self.assertEqual({record["address"].split(":")[0] for record in records[1:-1]}, {"127.0.0.1"})
+        self.assertEqual(records[4]["author"], "night shift")
+        self.assertEqual([fact["hash"] for fact in logged], [record["hash"] for record in records[:-1]])
+        self.assertNotIn(b"secret-of", Path(self.database).read_bytes())
+        self.assertEqual(self.ask("audit", "--limit", "2", "--before", "5")["records"], records[2:4])
+        self.assertEqual(self.ask("audit", "--since", records[-1]["at"])["records"], records[-1:])
+
+    def test_the_name_in_a_client_certificate_is_recorded(self):
+        world = self.world
+        world.write("us-1.yaml", world.config.replace("admin: {", "admin: {tls: {cert_file: us-1.pem, key_file: us-1.key, ca_file: ca.pem}, "))
+        self.start()
+        https = ("--admin", self.bridge.admin_url.replace("http", "https"), "--admin-ca", world.path("ca.pem"),
+                 "--admin-cert", world.path("eu-1.pem"), "--admin-key", world.path("eu-1.key"))
+        self.ctl(*https, "link", "disable", "ap")
+        self.assertIn("eu-1", self.ask(*https, "audit")["records"][-1]["certificate"])
+
+    def test_verify_finds_each_kind_of_edit(self):
+        self.start()
+        for verb in ("disable", "enable", "disable"):
+            self.ctl("link", verb, "ap")
+        last = self.ask("audit", "verify")["hash"]
+        self.ctl("audit", "verify", "--hash", last)
+        previous = ""
+        for record, stored in self.sql("CREATE TABLE copy AS SELECT * FROM audit", "SELECT record, hash FROM audit"):
+            previous = hashlib.sha256((previous + record).encode()).hexdigest()
+            self.assertEqual(stored, previous)
+        for edit, words in (("UPDATE audit SET record = replace(record, 'ada', 'bob') WHERE number = 3", "record 3 was changed"),
+                            ("DELETE FROM audit WHERE number = 1", "record 1 is missing"),
+                            ("DELETE FROM audit WHERE number = 2", "record 2 is missing"),
+                            ("DELETE FROM audit", "at the end are missing"),
+                            ("DELETE FROM audit WHERE number = 4", "at the end are missing")):
+            self.sql("REPLACE INTO audit SELECT * FROM copy", edit)
+            self.assertIn(words, self.ctl("audit", "verify", code=2))
+        self.sql("UPDATE audit_chain SET (head, head_hash) = (SELECT number, hash FROM audit WHERE number = 3)")
+        self.assertIn("this process stored", self.ctl("audit", "verify", code=2))
+        self.crash()
+        self.assertIn("no record has the given hash", self.ctl("audit", "verify", "--hash", last, code=2))
+
+    def test_a_flood_of_refusals_is_counted_and_hides_no_change(self):
+        self.start()
+        for _ in range(100):
+            self.post("/v1/links/ap/disable", token="nobody")
+        self.ctl("link", "disable", "ap")
+        self.bridge.await_fact("audit.record", token="ada")
+        self.bridge.stop()
+        self.start()
+        records = self.audit()
+        self.assertEqual([record["outcome"] for record in records[1:32]], ["refused"] * 30 + ["applied"])
+        self.assertEqual(records[32]["reason"], "70 more requests lacked the right to change")
+
+
+class UsageTest(StateTest):
+    def fail_call(self, *call):
+        with contextlib.suppress(CallError):
+            self.assertIn("error", self.world.eu_node.call(*call))
+
+    def make_calls(self):
+        self.start()
+        self.await_whole()
+        for _ in range(3):
+            self.assertEqual(self.world.eu_node.call("us.math.add", 12345), 12345)
+        for _ in range(2):
+            self.assertEqual(self.world.us_node.call("eu.text.upper", "private"), "PRIVATE")
+        self.fail_call("us.fail.now", "private")
+
+    def lines(self, count, name="disk/access.log"):
+        await_that(f"{count} lines are written", lambda: self.state()["access_log"]["written"] >= count)
+        return [json.loads(line) for line in Path(self.world.path(name)).read_text(encoding="utf-8").splitlines()]
+
+    def test_usage_adds_up_across_a_restart_and_names_the_gap(self):
+        self.make_calls()
+        self.bridge.stop()
+        self.make_calls()
+        usage = self.ask("usage", "--since", "7d")
+        rows = usage["functions"]
+        self.assertEqual([(row["link"], row["direction"], row["function"], row["calls"], row["failed"]) for row in rows], [
+            ("eu", "export", "math.add", 6, 0), ("eu", "import", "eu.text.upper", 4, 0), ("eu", "export", "fail.now", 2, 2)])
+        self.assertEqual((rows[0]["args_bytes"], rows[0]["result_bytes"]), (6 * len("[12345]{}"), 6 * len("12345")))
+        self.assertTrue(0 < rows[0]["max_seconds"] < rows[0]["seconds"])
+        self.assertEqual(len(usage["gaps"]), 2, "before the first start, and between the two")
+        self.assertRegex(self.ctl("usage", "--limit", "1"), r"(?s)eu +export +math.add +6 +0 +0 +54B +30B.*fewest calls are left out")
+        self.assertIn("no call", self.ctl("usage", "--link", "ap"))
+        self.assertIn("since must be", self.ctl("usage", "--since", "soon", code=1))
+        self.assertEqual(sum(row["calls"] for row in self.bridge.get_json("/v1/usage/recent")["functions"]), 6)
+        self.assertNotIn(b"private", Path(self.database).read_bytes().lower())
+
+    def test_the_access_log_has_each_call_without_its_payload_and_follows_rotation(self):
+        self.configure("access_log: disk/access.log\n")
+        self.make_calls()
+        lines = self.lines(6)
+        self.assertEqual({**lines[3], "time": 0, "seconds": 0, "trace_id": 0}, {
+            "link": "eu", "federation": "eu", "direction": "import", "function": "eu.text.upper", "link_function": "text.upper",
+            "rule": "all", "result": "ok", "args_bytes": 13, "result_bytes": 9, "sample": 1, "time": 0, "seconds": 0, "trace_id": 0})
+        self.assertEqual([line["link_function"] for line in lines], ["us.math.add"] * 3 + ["text.upper"] * 2 + ["us.fail.now"])
+        self.assertNotIn("private", json.dumps(lines).lower())
+        os.rename(self.world.path("disk/access.log"), self.world.path("disk/access.log.1"))
+        self.ctl("trace", "--url", self.world.us_node.url, "eu.text.upper", "a")
+        [line] = self.lines(7)
+        self.assertIn(line["trace_id"], self.bridge.get("/v1/traces"))
+
+    def test_sampling_and_errors_only_leave_out_only_successful_calls(self):
+        self.configure("access_log: {file: disk/access.log, errors_only: true}\n")
+        self.make_calls()
+        self.assertEqual([line["function"] for line in self.lines(1)], ["fail.now"])
+        self.configure("access_log: {file: disk/sampled.log, sample: 4}\n")
+        self.ctl("reload")
+        with self.world.eu_node.client() as client:
+            for _ in range(200):
+                client.call("us.math.add", 1)
+        for _ in range(5):
+            self.fail_call("us.fail.now", "x")
+        self.bridge.stop()
+        text = Path(self.world.path("disk/sampled.log")).read_text(encoding="utf-8")
+        self.assertTrue(10 < text.count('"sample":4') < 100)
+        self.assertEqual(text.count('"sample":1'), 5)
+
+    def test_diff_tells_whose_recorded_calls_a_policy_would_have_refused(self):
+        def refused(text, code=2):
+            usage = self.ask("policy", "diff", self.world.write("sent.yaml", text), "--since", "7d", code=code)["usage"]
+            self.assertEqual(usage["calls"], 6)
+            self.assertIn("no record from", usage["incomplete"][0])
+            return [(row["caller"], row["function"], row["calls"], row["rule"], row["why"]) for row in usage["refused"]]
+        self.make_calls()
+        self.ctl("link", "disable", "eu")
+        self.crash()
+        self.assertEqual(refused(POLICY, code=0), [])
+        self.assertEqual(refused(POLICY.replace("eu.{name}", "far.{name}")), [(None, "eu.text.upper", 2, "all", "renamed to far.text.upper")])
+        self.assertEqual(refused(POLICY.replace("id: all,", "id: all, limits: {args: 12B},")),
+                         [(None, "eu.text.upper", 2, "all", "some exceed limits.args")])
+        self.assertEqual([row[1] for row in refused(POLICY.replace("any: public", "any: other"))], ["math.add", "fail.now"])
+        self.assertEqual(refused(BLOCK), [("eu", "math.add", 3, "block", "denied")])
+        self.assertIn("3 of 6 calls", self.ctl("policy", "diff", self.world.path("sent.yaml"), "--since", "7d", code=2))
+
+    def apply_suggestion(self):
+        text = self.ctl("policy", "suggest", "--link", "eu")
+        self.apply(text)
+        self.assertIn("3 passed, 0 failed", self.ctl("policy", "test", self.world.path("sent.yaml")))
+        self.assertEqual(self.exports(), {"math.add", "fail.now"})
+        self.assertEqual(self.bridge.link("eu")["functions"]["imported"], 1)
+        return text
+
+    def test_the_suggested_policy_carries_exactly_what_was_called(self):
+        self.make_calls()
+        self.assertIn("--link", self.ctl("policy", "suggest", code=1))
+        text = self.apply_suggestion()
+        for words in ("# exported, but not called: math.square\n", "# incomplete: no record from", "id: internal"):
+            self.assertIn(words, text)
+        self.assertEqual(self.world.eu_node.call("us.math.add", 1, 2), 3)
+        self.assertEqual(self.world.us_node.call("eu.text.upper", "a"), "A")
+        self.apply(POLICY.replace("id: public,", "id: public, limits: {rate: 100/s},"))
+        self.assertEqual(self.apply_suggestion().count("rate: 100/s"), 1, "a shared limit is not multiplied")
+        self.apply(BLOCK)
+        self.assertRegex(self.apply_suggestion(), "(?s)WARNING: this reopens .*: export math.add.*id: internal.*id: reopened.*id: block")
+
+    def test_a_suggestion_takes_a_partners_names_literally(self):
+        self.make_calls()
+        self.ctl("usage")
+        name = "text.upper"
+        for odd in ("$HOME", "@x", "a:#[b]", "null", "größe😀", "**"):
+            self.sql(f"UPDATE usage_keys SET key = replace(key, '{name}\"', '{odd}\"')")
+            name = odd
+            suggestion = self.ask("policy", "suggest", "--link", "eu")
+            file = self.world.write("sent.yaml", suggestion["policy"])
+            self.assertIn(f"{2 if odd == '**' else 3} passed, 0 failed", self.ctl("policy", "test", file))
+        self.assertIn("import ** is left out: no pattern matches it alone", suggestion["incomplete"])

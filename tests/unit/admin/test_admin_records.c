@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_admin_records.c - the bounds of the usage table, and the line diff of audit records. */
+#include "admin/state/audit_difference.h"
+#include "admin/state/usage.h"
+#include "tests/support/admin_world.h"
+
+static struct mem mem;
+static struct usage usage;
+static struct now now;
+
+static void
+open_usage(void)
+{
+    open_bridges(0, 0);
+    mem_init(&mem, SIZE_MAX);
+    now = (struct now){ .wall = { 1000 * USAGE_HOUR_MS * (int64_t)MS_NS } };
+    usage_init(&usage, &admin_us, &mem, now);
+}
+
+static void
+close_usage(void)
+{
+    usage_destroy(&usage);
+    ck_assert_uint_eq(mem.used, 0);
+    tear_down();
+}
+
+static const struct usage_row *
+count_call(uint32_t function)
+{
+    char name[NAME_SIZE_MAX];
+    (void)snprintf(name, sizeof(name), "%0400u", function);
+    const struct call_record call = {
+        .direction = POLICY_IMPORT, .function = span_from_text(name), .route_id = function
+    };
+    return usage_count(&usage, &call, MS_NS);
+}
+
+static void
+pass_periods(uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        now.mono.ns += USAGE_PERIOD_NS;
+        now.wall.ns += (int64_t)USAGE_PERIOD_NS;
+        usage_turn(&usage, now);
+    }
+}
+
+static int64_t
+save_calls(void)
+{
+    struct state_batch *batch = state_batch_create();
+    struct state_command command;
+    size_t offset = 0;
+    int64_t calls = 0;
+    usage_save(&usage, batch, now.wall);
+    while (state_batch_next(batch, &offset, &command)) {
+        calls += command.statement == STATE_ADD_USAGE ? command.values[2].number : 0;
+    }
+    state_batch_free(batch);
+    return calls;
+}
+
+START_TEST(functions_beyond_the_limit_share_one_row_until_the_hour_ends)
+{
+    for (uint32_t i = 0; i < 40000; i++) {
+        (void)count_call(i);
+    }
+    ck_assert_uint_le(usage.size, USAGE_SIZE_MAX + 1024);
+    ck_assert_int_eq(save_calls(), 40000);
+    ck_assert_int_eq(save_calls(), 0);
+    pass_periods(3);
+    ck_assert_ptr_eq(count_call(40000), count_call(40001));
+    ck_assert_ptr_ne(count_call(0), count_call(1));
+    pass_periods(21);
+    ck_assert_uint_eq(usage.size, 0);
+    ck_assert_ptr_ne(count_call(40000), count_call(40001));
+}
+END_TEST
+
+START_TEST(recent_calls_are_those_of_two_periods)
+{
+    const struct usage_row *row = count_call(1);
+    pass_periods(1);
+    ck_assert_uint_eq(usage_recent(count_call(1)).calls, 2);
+    pass_periods(1);
+    ck_assert_uint_eq(usage_recent(row).time_ns, MS_NS);
+    pass_periods(1);
+    ck_assert_uint_eq(usage_recent(row).calls, 0);
+}
+END_TEST
+
+static const struct {
+    const char *name, *before, *after, *lines;
+} differences[] = {
+    { "equal", "a\nb\n", "a\nb\n", "[]" },
+    { "new", "", "a\n\nb", "[\"+a\",\"+\",\"+b\"]" },
+    { "gone", "a\n", "", "[\"-a\"]" },
+    { "two places", "a\nb\nc\nd\n", "x\nb\nc\ny\nd\n", "[\"-a\",\"+x\",\"+y\"]" },
+    { "reordered", "a\nb\nc\n", "b\na\nc\n", "[\"+b\",\"-b\"]" },
+};
+
+START_TEST(a_difference_has_the_changed_lines)
+{
+    json_t *lines = json_array();
+    audit_difference_of_texts(
+        lines, span_from_text(differences[_i].before), span_from_text(differences[_i].after));
+    char *text = json_dumps(lines, JSON_COMPACT);
+    ck_assert_msg(
+        strcmp(text, differences[_i].lines) == 0, "%s: got %s", differences[_i].name, text);
+    free(text);
+    json_decref(lines);
+}
+END_TEST
+
+START_TEST(a_long_difference_says_that_it_is_cut)
+{
+    char text[1000];
+    json_t *lines = json_array();
+    memset(text, '\n', sizeof(text));
+    audit_difference_of_texts(lines, SPAN("a"), span_from(text, sizeof(text)));
+    ck_assert_uint_eq(json_array_size(lines), AUDIT_LINES_MAX + 1);
+    ck_assert_str_eq(
+        json_string_value(json_array_get(lines, AUDIT_LINES_MAX)), "(the rest is left out)");
+    json_decref(lines);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("admin_records");
+    TCase *tcase = tcase_create("admin_records");
+    tcase_set_timeout(tcase, 60);
+    tcase_add_checked_fixture(tcase, open_usage, close_usage);
+    tcase_add_test(tcase, functions_beyond_the_limit_share_one_row_until_the_hour_ends);
+    tcase_add_test(tcase, recent_calls_are_those_of_two_periods);
+    tcase_add_loop_test(tcase, a_difference_has_the_changed_lines, 0, COUNT_OF(differences));
+    tcase_add_test(tcase, a_long_difference_says_that_it_is_cut);
+    suite_add_tcase(suite, tcase);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
