@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""soak.py SECONDS - ordinary events, again and again, while two federations call each other. For people: script/soak.
+"""soak.py SECONDS - ordinary events, again and again, while two federations call each other. For people: script/soak ordinary.
 
 Each kind of event has a thread, which brings one about, waits until the program that it meets has dealt with it, and rests.
 With 0 seconds each happens as often as it takes to meet everybody. Why a name is never found, and how a clock is set, is in
