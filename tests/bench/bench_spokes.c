@@ -5,6 +5,8 @@
  *   bench_spokes PORT FOLDER COUNT
  *       Dials the link port as the federations f0, f1, ..., with the certificates FOLDER/fN-1.pem. Each announces fN.echo,
  *       answers calls with their arguments, and pings as often as the hub does.
+ *   bench_spokes PORT FOLDER COUNT FUNCTION DEPTH ARGUMENT_SIZE
+ *       Each also keeps DEPTH calls of the hub's FUNCTION open: any reply, also a refusal, is followed by a new call.
  */
 #include "bridge/link/link_codec.h"
 #include "host/link/link_piece.h"
@@ -15,10 +17,15 @@
 struct spoke {
     struct link_table table;
     uint64_t received;
+    uint64_t route_id; /* of the function that it calls */
+    uint64_t calls;
 };
 
 static struct spoke spokes[ENDS_MAX];
 static struct arena arena;
+static const char *called; /* or NULL */
+static int depth;
+static struct buf arguments;
 
 static void
 greet(struct end *end, uint64_t keepalive_ns)
@@ -60,6 +67,41 @@ greet(struct end *end, uint64_t keepalive_ns)
 }
 
 static void
+call(struct end *end)
+{
+    struct spoke *spoke = &spokes[end->index];
+    char name[32];
+    snprintf(name, sizeof(name), "f%u", end->index);
+    const struct span federation = span_from_text(name);
+    const struct link_call head = {
+        .call_id = ++spoke->calls,
+        .route_id = spoke->route_id,
+        .timeout_ms = 30000,
+        .hops_left = ADVERTISEMENT_HOPS_DEFAULT,
+        .path = { .items = &federation, .count = 1 },
+        .args = buf_span(&arguments),
+        .kwargs = SPAN("{}"),
+    };
+    link_encode_call_head(&end->out, &head);
+    buf_add(&end->out, head.args);
+    buf_add(&end->out, head.kwargs);
+}
+
+static void
+begin_calls(struct end *end, const struct link_announce *announce)
+{
+    struct spoke *spoke = &spokes[end->index];
+    for (uint32_t i = 0; i < announce->route_count && spoke->calls == 0; i++) {
+        if (span_is(announce->routes[i].advertisement.identity.name, called)) {
+            spoke->route_id = announce->routes[i].route_id;
+            for (int open = 0; open < depth; open++) {
+                call(end);
+            }
+        }
+    }
+}
+
+static void
 take_frame(struct end *end, const struct link_frame *frame)
 {
     struct spoke *spoke = &spokes[end->index];
@@ -71,6 +113,10 @@ take_frame(struct end *end, const struct link_frame *frame)
             .body = frame->call.args };
         link_encode_reply_head(&end->out, &reply);
         buf_add(&end->out, reply.body);
+    } else if (frame->type == LINK_FRAME_REPLY) {
+        call(end);
+    } else if (frame->type == LINK_FRAME_ANNOUNCE && called != NULL) {
+        begin_calls(end, &frame->announce);
     } else if (frame->type == LINK_FRAME_HELLO) {
         greet(end, frame->hello.keepalive_ns);
     } else if (frame->type == LINK_FRAME_PING) {
@@ -123,12 +169,22 @@ dial(SSL_CTX *context, int port, const char *folder)
 int
 main(int argc, char **argv)
 {
-    if (argc != 4) {
-        die("usage: PORT FOLDER COUNT");
+    if (argc != 4 && argc != 7) {
+        die("usage: PORT FOLDER COUNT [FUNCTION DEPTH ARGUMENT_SIZE]");
     }
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
     ends_open(take);
     arena_init(&arena, &ends.mem);
+    if (argc == 7) {
+        called = argv[4];
+        depth = atoi(argv[5]);
+        buf_init(&arguments, &ends.mem, SIZE_MAX);
+        buf_add_text(&arguments, "[\"");
+        for (int i = atoi(argv[6]); i > 0; i--) {
+            buf_add_u8(&arguments, 'x');
+        }
+        buf_add_text(&arguments, "\"]");
+    }
     for (int i = 0; i < atoi(argv[3]); i++) {
         dial(context, atoi(argv[1]), argv[2]);
         ends_turn(0);
