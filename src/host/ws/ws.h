@@ -227,6 +227,9 @@ void ws_send(struct ws_conn *conn, const struct span *parts, size_t part_count);
  */
 void ws_close(struct ws_conn *conn, uint16_t code, const char *reason);
 
+/* As ws_close(), but on_message still comes for what the peer sends before its own close frame. */
+void ws_close_reading(struct ws_conn *conn, uint16_t code, const char *reason);
+
 /* Raise message_size_max for this connection alone. A lower value is ignored. */
 void ws_conn_set_message_max(struct ws_conn *conn, size_t size_max);
 

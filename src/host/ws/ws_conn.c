@@ -81,12 +81,22 @@ ws_conn_give_up(struct ws_conn *conn)
 void
 ws_close(struct ws_conn *conn, uint16_t code, const char *reason)
 {
+    conn->keeps_reading = false;
     if (conn->state != WS_CONN_OPEN) {
         return;
     }
     ws_conn_note_close(conn, code, span_from_text(reason));
     conn->state = WS_CONN_CLOSING;
     ws_conn_touch(conn);
+}
+
+void
+ws_close_reading(struct ws_conn *conn, uint16_t code, const char *reason)
+{
+    if (conn->state == WS_CONN_OPEN) {
+        ws_close(conn, code, reason);
+        conn->keeps_reading = true;
+    }
 }
 
 void

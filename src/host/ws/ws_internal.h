@@ -187,6 +187,7 @@ struct ws_conn {
     bool dialed;
     bool was_open; /* on_opened was called */
     bool congested;
+    bool keeps_reading; /* ws_close_reading() */
     bool is_deaf;    /* what comes cannot be read any more, or means nothing: it is thrown away */
     bool has_heard;  /* the peer's close frame */
     bool has_ended;  /* our side of the stream: the peer knows that nothing follows */

@@ -129,7 +129,7 @@ hear(struct ws_conn *conn, struct ws_bytes bytes)
         bytes = ws_upgrade_hear(conn, bytes);
     }
     while (more && conn->state >= WS_CONN_OPEN && conn->state < WS_CONN_KILLED && !conn->is_deaf) {
-        if (conn->state != WS_CONN_OPEN && !conn->reader.skips) {
+        if (conn->state != WS_CONN_OPEN && !conn->keeps_reading && !conn->reader.skips) {
             ws_reader_skip(&conn->reader);
         }
         more = take_frame(conn, &bytes);

@@ -286,6 +286,47 @@ START_TEST(one_large_message_is_not_congestion_but_two_are)
 }
 END_TEST
 
+START_TEST(messages_that_cross_the_close_frame_can_be_read)
+{
+    struct world world;
+    struct end server = { .echoes = false };
+    struct raw raw;
+    world_init(&world);
+    struct ws_listener *listener = world_listen(&world, &server, no_limits);
+    raw_upgrade(&world, &raw, ws_listener_port(listener));
+    WORLD_WAIT(&world, server.opened_count == 1);
+    ws_close_reading(server.conn, WS_CODE_GOING_AWAY, "restart");
+    WORLD_WAIT(&world, raw_has_frame(&raw));
+    raw_send_frame(&raw, 0x82, SPAN("late"));
+    WORLD_WAIT(&world, server.message_count == 1);
+    raw_close(&raw);
+    world_destroy(&world);
+    end_destroy(&server);
+}
+END_TEST
+
+START_TEST(one_connection_can_take_larger_messages)
+{
+    struct world world;
+    struct end server = { .echoes = false };
+    struct raw raw;
+    world_init(&world);
+    struct ws_listener *listener =
+        world_listen(&world, &server, (struct ws_limits){ .message_size_max = 4 });
+    raw_upgrade(&world, &raw, ws_listener_port(listener));
+    WORLD_WAIT(&world, server.opened_count == 1);
+    ws_conn_set_message_max(server.conn, 8);
+    raw_send_frame(&raw, 0x02, SPAN("1234"));
+    raw_send_frame(&raw, 0x80, SPAN("5678"));
+    raw_send_frame(&raw, 0x82, SPAN("123456789"));
+    WORLD_WAIT(&world, raw_has_frame(&raw));
+    ck_assert_uint_eq(server.byte_count, 8);
+    raw_close(&raw);
+    world_destroy(&world);
+    end_destroy(&server);
+}
+END_TEST
+
 START_TEST(ping_is_answered_with_its_payload)
 {
     struct world world;
@@ -537,6 +578,8 @@ main(void)
     tcase_add_test(tcase, fragments_are_one_message);
     tcase_add_test(tcase, fragments_over_the_limit_close_with_1009);
     tcase_add_test(tcase, slow_reader_is_closed);
+    tcase_add_test(tcase, one_connection_can_take_larger_messages);
+    tcase_add_test(tcase, messages_that_cross_the_close_frame_can_be_read);
     tcase_add_test(tcase, one_large_message_is_not_congestion_but_two_are);
     tcase_add_test(tcase, ping_is_answered_with_its_payload);
     tcase_add_test(tcase, each_ping_is_answered);
