@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """The web page of the admin interface, in a browser, with real bridges behind it."""
+import contextlib
+import http.server
 import os
 import re
+import threading
 import urllib.request
 
+import mpreg
 from browser import Browser
 from case import SharedTest
 from test_link_command import TOKEN, OperatedWorld
@@ -72,7 +76,7 @@ class PageTest(SharedTest):
         bridge = self.start_another_bridge("lonely-1", [f"ws://127.0.0.1:{free_port()}"], ["{name: ap, federation: ap, accept: true}"])
         self.world.ctl_ok("--admin", bridge.admin_url, "--token-file", self.world.token_file, "link", "disable", "ap")
         self.show(member=bridge)
-        self.browser.await_text("Last 24 h")
+        self.browser.await_text("Availability")
         self.assertRegex(self.browser.text("main [role=status]"), r"Needs attention\s+Not ready: .*cluster")
 
     def test_a_policy_is_compared_applied_and_confirmed(self):
@@ -93,6 +97,58 @@ class PageTest(SharedTest):
         self.click("Events")
         self.browser.await_text("math.add\trenamed to us.sum (rule a)")
 
+    def test_a_failing_function_needs_attention_and_sorts_first(self):
+        bridge = self.world.eu_bridge
+        self.addCleanup(self.world.await_whole)
+        for member in (self.world.us_bridge, bridge):
+            self.addCleanup(lambda member=member: (member.stop(), member.start()))  # they forget the failures
+        self.addCleanup(self.browser.open, "about:blank")
+        for _ in range(6):
+            with contextlib.suppress(mpreg.CallError):
+                self.world.eu_node_1.call("us.fail.now")
+        for _ in range(9):
+            self.world.eu_node_1.call("us.math.add", 1, 2)
+        self.show(member=bridge)
+        self.browser.await_text("us.fail.now: 6 of 6 calls over link us failed", "main .worries")
+        self.click("Usage")
+        self.browser.await_text("us.math.add", "main tbody tr")
+        self.click("Failures")
+        self.browser.await_text("us.fail.now", "main tbody tr")
+        self.assertRegex(self.browser.text("main tbody tr"), r"(?s)/s.*100 %.*6 failed.* m?s")
+
+    def test_audit_and_stored_usage(self):
+        bridge = self.start_another_bridge("us-3", [], ["{name: ap, federation: ap, accept: true}"], more="state_dir: us-3.state\n")
+        self.world.ctl_ok("--admin", bridge.admin_url, "--token-file", self.world.token_file, "link", "disable", "ap")
+        self.show("usage", bridge)
+        self.sign_in()
+        self.click("7 days")
+        self.browser.await_text("The record has 1 gap")
+        self.click("Audit")
+        self.browser.await_text("link.disable")
+
+    def test_below_a_path_of_a_proxy_and_with_a_space_in_the_search(self):
+        admin_url, asked = self.world.us_bridge.admin_url, []
+
+        class Proxy(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                asked.append(self.path)
+                with urllib.request.urlopen(admin_url + self.path.removeprefix("/us"), timeout=PATIENCE_SECONDS) as answer:
+                    self.send_response_only(200)
+                    self.send_header("Content-Type", answer.headers["content-type"])
+                    self.end_headers()
+                    self.wfile.write(answer.read())
+        proxy = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Proxy)
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        self.addCleanup(proxy.server_close)
+        self.addCleanup(proxy.shutdown)
+        self.addCleanup(self.browser.open, "about:blank")
+        self.browser.open(f"http://127.0.0.1:{proxy.server_port}/us/#/functions")
+        self.browser.await_text("vault.open")
+        self.browser.run("const input = document.querySelector('[name=search]'); input.value = 'a b+c';"
+                         "input.dispatchEvent(new Event('change'))")
+        await_that("the search", lambda: any("search=a%20b%2Bc" in path for path in asked))
+        self.assertEqual([path for path in asked if not path.startswith("/us/")], [])
+
     def test_a_chart_names_its_only_series(self):
         self.show()
         legend = self.browser.run("""
@@ -111,6 +167,8 @@ class PageTest(SharedTest):
         self.show()
         self.browser.await_text("Needs attention")
         self.browser.await_text("eu is suspended")
+        self.show("cluster")
+        await_that("the map marks it", lambda: "eu: down" in self.browser.run("return document.querySelector('.map')?.textContent ?? ''"))
 
     def test_with_many_links_those_with_trouble_come_first(self):
         links = ["{name: fine, federation: fine, accept: true}",
@@ -158,8 +216,8 @@ class PageTest(SharedTest):
         self.browser.await_text("Sign in with the admin token")
 
     def test_every_view_fits_every_screen(self):
-        views = ("links", "link/eu", "functions", "events", "policy", "cluster", "certificates")
-        headings = ("Links", "Link eu", "Functions", "Events", "Policy", "Cluster us", "Certificates")
+        views = ("links", "link/eu", "functions", "events", "policy", "cluster", "certificates", "usage", "audit")
+        headings = ("Links", "Link eu", "Functions", "Events", "Policy", "Cluster us", "Certificates", "Usage", "Audit")
         for width, height, scheme in ((360, 740, "dark"), (3840, 2160, "light")):
             self.browser.resize(width, height)
             self.browser.prefer(scheme)

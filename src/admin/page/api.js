@@ -32,7 +32,8 @@ async function request(path, options) {
   if (secret !== null) {
     headers.authorization = `Bearer ${secret}`;
   }
-  const response = await fetch(path, { ...options, headers, cache: "no-store", redirect: "error" }).catch(() => {
+  // Relative, so that a reverse proxy can serve the page below a path.
+  const response = await fetch(`.${path}`, { ...options, headers, cache: "no-store", redirect: "error" }).catch(() => {
     throw new Unreachable("The program does not answer. What is shown is old.");
   });
   const text = await response.text();
@@ -42,7 +43,7 @@ async function request(path, options) {
   } catch {
     throw new Refused(response.status, text.slice(0, 200) || response.statusText, null);
   }
-  if (!response.ok) {
+  if (!response.ok || typeof answer.error === "string") {
     throw new Refused(response.status, answer.error ?? response.statusText, answer);
   }
   return answer;
@@ -59,7 +60,8 @@ export function get(path, query = {}) {
       search.set(name, String(value));
     }
   }
-  const text = search.toString();
+  // The interface reads "+" as a plus sign.
+  const text = search.toString().replaceAll("+", "%20");
   return request(text === "" ? path : `${path}?${text}`, {});
 }
 

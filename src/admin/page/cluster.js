@@ -1,14 +1,23 @@
 // cluster.js - the own cluster, and which federations functions come from, and through which.
 import { get } from "./api.js";
-import { chart } from "./chart.js";
+import { chart, perSecond } from "./chart.js";
 import { h, row, svg, table } from "./dom.js";
-import { count, duration, time } from "./format.js";
+import { count, duration, rate, time } from "./format.js";
 import { history } from "./overview.js";
 import { badge } from "./parts.js";
 
+/** Paths of imports and of links. A federation is alive if a path to it begins with a link that is up. */
+async function federations() {
+  const [{ federation, paths }, { links }] = await Promise.all([get("/v1/paths"), get("/v1/links")]);
+  const up = new Set(links.filter((/** @type {any} */ link) => link.state === "up").map((/** @type {any} */ link) => link.federation));
+  /** @type {string[][]} */
+  const all = [...paths, ...links.map((/** @type {any} */ link) => [link.federation])];
+  return { federation, paths: all, live: all.filter((path) => up.has(path.at(-1))) };
+}
+
 /** @param {string[]} _ @param {any} status */
 export async function load(_, status) {
-  const [past, paths] = await Promise.all([history("day"), status.bridge === undefined ? null : get("/v1/paths")]);
+  const [past, paths] = await Promise.all([history(""), status.bridge === undefined ? null : federations()]);
   return { past, paths, cluster: status.cluster };
 }
 
@@ -33,8 +42,10 @@ function arrange({ federation, paths }) {
   return { columns, edges: [...edges].map((edge) => /** @type {[string, string]} */ (JSON.parse(edge))) };
 }
 
-/** @param {{ federation: string, paths: string[][] }} ways */
+/** @param {{ federation: string, paths: string[][], live: string[][] }} ways */
 function map(ways) {
+  const live = arrange({ ...ways, paths: ways.live });
+  const alive = new Set([...live.columns.flat(), ...live.edges.map(String)]);
   const { columns, edges } = arrange(ways);
   const height = Math.max(...columns.map((column) => column.length)) * 56;
   /** @type {Map<string, [number, number]>} */
@@ -43,11 +54,12 @@ function map(ways) {
     place.set(name, [90 + x * 220, ((y + 0.5) * height) / column.length])));
   const lines = edges.map(([a, b]) => {
     const [[x1, y1], [x2, y2]] = [place.get(a) ?? [0, 0], place.get(b) ?? [0, 0]];
-    return svg("line", { x1, y1, x2, y2 });
+    return svg("line", { x1, y1, x2, y2, class: !alive.has(String([a, b])) && "dead" });
   });
   const nodes = [...place].map(([name, [x, y]]) => svg("g", {},
-    svg("title", {}, name), svg("rect", { x: x - 75, y: y - 17, width: 150, height: 34, rx: 8, class: x === 90 ? "own" : "far" }),
-    svg("text", { x, y: y + 5, "text-anchor": "middle" }, name.length > 18 ? `${name.slice(0, 17)}…` : name)));
+    svg("title", {}, name), svg("rect", { x: x - 75, y: y - 17, width: 150, height: 34, rx: 8,
+      class: x === 90 ? "own" : alive.has(name) ? "far" : "dead" }),
+    svg("text", { x, y: y + 5, "text-anchor": "middle" }, name.length > 12 ? `${name.slice(0, 11)}…` : name, !alive.has(name) && ": down")));
   const width = columns.length * 220 - 40;
   return h("div", { class: "scroll" }, svg("svg", { class: "map", viewBox: `0 0 ${width} ${height}`, width, height, role: "img",
     "aria-label": `Federations: ${ways.paths.map((path) => path.join(" through ")).join("; ")}` }, lines, nodes));
@@ -58,10 +70,10 @@ function charts(past) {
   const series = past.cluster;
   const requests = series.requests === undefined ? [] : [
     chart("Requests of clients", past, [
-      { name: "succeeded", tone: "good", values: series.requests.map((/** @type {number | null} */ all, /** @type {number} */ slot) =>
-        all === null ? null : all - (series.requests_failed[slot] ?? 0)) },
-      { name: "failed", tone: "bad", values: series.requests_failed }], count),
-    chart("Calls run for other nodes", past, [{ name: "", tone: "one", values: series.calls_served }], count)];
+      { name: "succeeded", tone: "good", values: perSecond(past, series.requests.map((/** @type {number | null} */ all, /** @type {number} */ slot) =>
+        all === null ? null : all - (series.requests_failed[slot] ?? 0))) },
+      { name: "failed", tone: "bad", values: perSecond(past, series.requests_failed) }], rate),
+    chart("Calls run for other nodes", past, [{ name: "", tone: "one", values: perSecond(past, series.calls_served) }], rate)];
   return h("div", { class: "charts" }, requests,
     chart("Functions known", past, [{ name: "", tone: "one", values: series.functions_known ?? [] }], count),
     chart("Nodes known", past, [{ name: "", tone: "one", values: series.nodes ?? [] }], count));
@@ -78,6 +90,6 @@ export function draw({ past, paths, cluster }) {
     table("Nodes", ["Node", "State", "Last status (UTC)", "Clock differs by"], [...nodes, ...missing], "No other node is known."),
     charts(past),
     paths !== null && [h("h3", {}, "Federations"), paths.paths.length > 0 ? map(paths)
-      : h("p", { class: "empty" }, "No function of another federation has come yet.")],
+      : h("p", { class: "empty" }, "No link is configured.")],
   ];
 }

@@ -1,13 +1,14 @@
 // events.js - events as they come.
 import { get } from "./api.js";
 import { h } from "./dom.js";
-import { eventTable } from "./parts.js";
+import { choices, eventTable } from "./parts.js";
 
 const kinds = ["rejected", "pruned", "link", "call", "reload", "clock"];
 let kind = "";
+let fold = "1";
 
 export async function load() {
-  return get("/v1/events", { kind, limit: 200 });
+  return get("/v1/events", { kind, fold, limit: 200 });
 }
 
 /** @param {any} data @param {import("./main.js").Page} page */
@@ -16,6 +17,7 @@ export function draw({ events }, page) {
     h("h2", {}, "Events"),
     h("p", { class: "actions" }, ["", ...kinds].map((one) => h("button", { type: "button", "aria-pressed": String(one === kind),
       onclick: () => { kind = one; page.refresh(); } }, one === "" ? "all" : one))),
+    choices({ 1: "fold similar", "": "show each" }, fold, (one) => { fold = one; page.refresh(); }),
     eventTable(events, "Nothing of this kind has happened since the start."),
   ];
 }

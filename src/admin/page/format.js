@@ -45,3 +45,12 @@ export function time(at) {
 export function some(amount, one, many = `${one}s`) {
   return `${count(amount)} ${amount === 1 ? one : many}`;
 }
+
+/** @param {number} value a second */
+export const rate = (value) => `${value < 100 ? Number(value.toPrecision(2)) : count(Math.round(value))}/s`;
+
+/** @param {number} bytes a second */
+export function bitRate(bytes) {
+  const [size, unit] = bytes >= 125e6 ? [125e6, "Gbit/s"] : bytes >= 125e3 ? [125e3, "Mbit/s"] : [125, "kbit/s"];
+  return `${Number((bytes / size).toPrecision(3))} ${unit}`;
+}

@@ -8,7 +8,7 @@ const PAGE = 100;
 const PATIENCE = 40;
 
 /** @type {Record<string, string>} */
-const sides = { exported: "exported", denied: "held back", imported: "imported", rejected: "rejected" };
+const sides = { exported: "exported", denied: "denied", imported: "imported", rejected: "rejected" };
 
 const wanted = { link: "", side: "", search: "" };
 /** @type {{ list: any[], next: string | null, asked: string }} */

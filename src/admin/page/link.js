@@ -1,20 +1,19 @@
 // link.js - one link: its past, both sides' policies, and what an operator can do with it.
 import { get, post, token } from "./api.js";
-import { chart, strip } from "./chart.js";
+import { chart, perSecond, strip } from "./chart.js";
 import { h, row, table } from "./dom.js";
-import { count, duration, percent } from "./format.js";
+import { bitRate, count, duration, percent, rate } from "./format.js";
 import { history } from "./overview.js";
-import { badge, eventTable, remarks } from "./parts.js";
+import { badge, choices, eventTable, remarks } from "./parts.js";
 
-/** Of a young program the hour says more. */
+/** Empty: what fits the time that is known. */
 let range = "";
 
-/** @param {string[]} names @param {any} status */
-export async function load([name = ""], status) {
-  range ||= status.uptime_seconds < 7200 ? "hour" : "day";
+/** @param {string[]} names */
+export async function load([name = ""]) {
   const [links, past, agreement, events] = await Promise.all([
     get("/v1/links"), history(range, name), get(`/v1/links/${encodeURIComponent(name)}/agreement`),
-    get("/v1/events", { link: name, limit: 20 }),
+    get("/v1/events", { link: name, limit: 20, fold: 1 }),
   ]);
   const link = links.links.find((/** @type {any} */ one) => one.name === name);
   return { link, past, agreement, events: events.events };
@@ -55,15 +54,23 @@ function agreementOf(who, whose, side) {
 function charts(past, series) {
   /** @param {string} side */
   const calls = (side) => [
-    { name: "succeeded", values: series[`${side}_ok`] ?? [], tone: "good" },
-    { name: "function failed", values: series[`${side}_failed`] ?? [], tone: "part" },
-    { name: "not delivered", values: series[`${side}_refused`] ?? [], tone: "bad" },
+    { name: "succeeded", values: perSecond(past, series[`${side}_ok`]), tone: "good" },
+    { name: "function failed", values: perSecond(past, series[`${side}_failed`]), tone: "part" },
+    { name: "not delivered", values: perSecond(past, series[`${side}_refused`]), tone: "bad" },
   ];
+  const latency = (series.call_ms ?? []).map((ms, slot) => {
+    const ended = Object.keys(series).filter((name) => name.includes("_link_")).reduce((sum, name) => sum + (series[name]?.[slot] ?? 0), 0);
+    return ms === null || ended === 0 ? null : ms / 1000 / ended;
+  });
   const prunes = Object.entries(/** @type {any} */ (series).prunes ?? {});
   return [
     chart("Round trip", past, [{ name: "", values: series.rtt_seconds ?? [], tone: "one" }], duration),
-    chart("Calls to the far side", past, calls("to_link"), count),
-    chart("Calls from the far side", past, calls("from_link"), count),
+    chart("Calls to the far side", past, calls("to_link"), rate),
+    chart("Calls from the far side", past, calls("from_link"), rate),
+    chart("Mean latency of calls", past, [{ name: "", values: latency, tone: "one" }], duration),
+    chart("Throughput", past, [
+      { name: "out", values: perSecond(past, series.sent_kib, 8192), tone: "one" },
+      { name: "in", values: perSecond(past, series.received_kib, 8192), tone: "good" }], (bits) => bitRate(bits / 8)),
     chart("Functions removed", past, prunes.map(([name, values], index) =>
       ({ name: name.replaceAll("_", " "), values: /** @type {(number | null)[]} */ (values), tone: `series-${index % 6}` })), count),
     chart("Functions", past, [
@@ -83,6 +90,11 @@ function facts(link) {
     ["Round trip", `${duration(link.health.rtt_smoothed_seconds)}, ${link.health.rtt_band}`],
     ["Clock of the far side", link.health.clock_offset_seconds === null ? "unknown"
       : `${duration(Math.abs(link.health.clock_offset_seconds))} ${link.health.clock_offset_seconds < 0 ? "behind" : "ahead"}`],
+    ["Throughput", `${bitRate(link.traffic.send_bytes_per_second)} out, ${bitRate(link.traffic.receive_bytes_per_second)} in`],
+    ["Queue delay", duration(link.traffic.queue_delay_seconds)],
+    ["Compression ratio", link.traffic.compression_ratio.toFixed(1)],
+    ["Retransmissions", count(link.traffic.retransmissions)],
+    ["Calls refused for overload", count(link.traffic.calls_refused)],
     ["Connections that broke", count(link.session.flaps)],
     ["Last end", link.session.last_reason ?? "none"],
   ];
@@ -105,8 +117,7 @@ export function draw({ link, past, agreement, events }, page) {
     actions(link, page),
     facts(link),
     h("h3", {}, "Past"),
-    h("p", { class: "actions" }, ["day", "hour"].map((one) => h("button", { type: "button", "aria-pressed": String(range === one),
-      onclick: () => { range = one; page.refresh(); } }, one === "day" ? "24 hours" : "1 hour"))),
+    choices({ hour: "1 hour", day: "24 hours", month: "30 days" }, past.range, (one) => { range = one; page.refresh(); }),
     strip(past, series, `When link ${link.name} was up`),
     h("div", { class: "charts" }, charts(past, series)),
     h("h3", {}, "Agreement"),

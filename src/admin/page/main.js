@@ -1,5 +1,6 @@
 // main.js - the views, what is asked for them and when.
 import { get, Refused, token, Unreachable } from "./api.js";
+import * as audit from "./audit.js";
 import * as certificates from "./certificates.js";
 import * as cluster from "./cluster.js";
 import { h, morph } from "./dom.js";
@@ -10,6 +11,7 @@ import * as link from "./link.js";
 import * as overview from "./overview.js";
 import { badge } from "./parts.js";
 import * as policy from "./policy.js";
+import * as usage from "./usage.js";
 
 /**
  * What views may ask of the page.
@@ -24,8 +26,10 @@ const EVERY_MS = 2000;
 const views = {
   links: { title: "Links", view: overview, of: ["mpreg-bridge"] },
   functions: { title: "Functions", view: functions, of: ["mpreg-bridge"] },
+  usage: { title: "Usage", view: usage, of: ["mpreg-bridge"] },
   events: { title: "Events", view: events, of: ["mpreg-bridge"] },
   policy: { title: "Policy", view: policy, of: ["mpreg-bridge"] },
+  audit: { title: "Audit", view: audit, of: ["mpreg-bridge"] },
   cluster: { title: "Cluster", view: cluster, of: ["mpreg-bridge", "mpreg-node"] },
   certificates: { title: "Certificates", view: certificates, of: ["mpreg-bridge", "mpreg-node"] },
 };
@@ -98,7 +102,7 @@ function tell(error) {
   unreachable = error instanceof Unreachable;
   if (error instanceof Refused && error.status === 401) {
     signing = true;
-    trouble = token.get() === null ? "Reading from another machine needs the admin token." : "The token is wrong.";
+    trouble = token.get() === null ? "This page needs a token." : "The token is wrong.";
     token.set("");
   } else {
     trouble = error instanceof Error ? error.message : String(error);

@@ -1,18 +1,16 @@
 // overview.js - how the links are, and what has happened lately.
 import { get } from "./api.js";
-import { strip } from "./chart.js";
+import { spanOf, strip } from "./chart.js";
 import { h, row, table } from "./dom.js";
-import { count, duration, percent, some } from "./format.js";
-import { badge, eventTable, linkTo, remarks } from "./parts.js";
-
-/** Certificates that end sooner are a concern. */
-const DAYS_LEFT = 30;
+import { bitRate, count, duration, percent, some, time } from "./format.js";
+import { badge, eventTable, linkTo, policyDiffers, remarks } from "./parts.js";
+import { byFunction, isFailing } from "./usage.js";
 
 /** Of the links that need attention, so many are named above the table. */
 const NAMED_LINKS = 5;
 
-/** Calls wait while the bridge writes an answer. */
-const LINKS_A_REQUEST = 32;
+/** The hour of so many links is small enough to be fetched often. */
+const FEW_LINKS = 32;
 
 /** What links and certificates say by themselves needs no second line. */
 const SHOWN_ANYWAY = ["link_down", "divergence", "certificate"];
@@ -21,39 +19,22 @@ const SHOWN_ANYWAY = ["link_down", "divergence", "certificate"];
 let kept = [];
 
 /**
- * The answer begins with the program; drawings always show the whole time, and what is not known of it is empty.
- * @param {any} answer
- */
-function widen(answer) {
-  const missing = Math.max(0, (answer.range === "hour" ? 3600 : 86400) / answer.step_seconds - answer.slots);
-  /** @param {any} series @returns {any} */
-  const pad = (series) => Array.isArray(series) ? [...Array(missing).fill(null), ...series]
-    : Object.fromEntries(Object.entries(series).map(([name, one]) => [name, pad(one)]));
-  return {
-    ...answer,
-    from: new Date(Date.parse(answer.from) - missing * answer.step_seconds * 1000).toISOString(),
-    slots: answer.slots + missing,
-    cluster: pad(answer.cluster),
-    links: (answer.links ?? []).map((/** @type {any} */ one) => ({ ...one, series: pad(one.series) })),
-  };
-}
-
-/**
  * The past, which is long and changes slowly: asked again after half a minute.
- * @param {string} range "hour" or "day" @param {string} link empty: all
+ * @param {string} range "hour", "day", "month", or empty: the day, or the hour if no more is known
+ * @param {string} link empty: all
+ * @returns {Promise<any>}
  */
 export async function history(range, link = "") {
+  if (range === "") {
+    const day = await history("day", link);
+    return day.slots * day.step_seconds > 3600 ? day : history("hour", link);
+  }
   const now = Date.now();
-  kept = kept.filter((one) => now - one.at < (one.range === "hour" ? 5000 : 30000));
+  kept = kept.filter((one) => now - one.at < (one.range === "hour" && (one.answer.links?.length ?? 0) <= FEW_LINKS ? 5000 : 30000));
   let found = kept.find((one) => one.range === range && one.link === link);
   if (found === undefined) {
-    const ask = async (/** @type {number} */ offset) =>
-      widen(await get("/v1/history", { range: range === "hour" ? range : null, link, offset, limit: LINKS_A_REQUEST }));
-    const answer = await ask(0);
-    for (let offset = LINKS_A_REQUEST; answer.links.length === offset; offset += LINKS_A_REQUEST) {
-      answer.links.push(...(await ask(offset)).links);
-    }
-    found = { at: now, range, link, answer };
+    const answer = await get("/v1/history", { range, link });
+    found = { at: now, range, link, answer: { ...answer, known: answer.cluster.seconds } };
     kept.push(found);
   }
   return found.answer;
@@ -61,19 +42,20 @@ export async function history(range, link = "") {
 
 /** @param {string[]} _names @param {any} status */
 export async function load(_names, status) {
-  const [links, past, events, certificates, alerts] = await Promise.all([
-    get("/v1/links"), history("day"), get("/v1/events", { limit: 12 }), get("/v1/certificates"), get("/v1/alerts"),
+  const [links, past, events, certificates, alerts, usage] = await Promise.all([
+    get("/v1/links"), history(""), get("/v1/events", { limit: 12, fold: 1 }), get("/v1/certificates"), get("/v1/alerts"),
+    get("/v1/usage/recent"),
   ]);
-  return { links: links.links, past, events: events.events, certificates, alerts, status };
+  return { links: links.links.filter((/** @type {any} */ link) => !link.spare),
+    past, events: events.events, certificates, alerts, usage, status };
 }
 
 /** @param {any} certificates */
 function certificateWorries(certificates) {
   return [
     ...certificates.refused.map((/** @type {any} */ one) => `New certificate files are refused: ${one.reason}`),
-    ...certificates.certificates.filter((/** @type {any} */ one) => one.days_left !== null && one.days_left < DAYS_LEFT)
-      .map((/** @type {any} */ one) => one.days_left < 0 ? `${one.subject} has expired`
-        : `${one.subject} expires in ${some(one.days_left, "day")}`),
+    ...certificates.ending.map((/** @type {any} */ one) => `${one.name}${one.link ? ` (link ${one.link})` : ""} ${
+      Date.parse(one.not_after) < Date.now() ? "expired" : "expires"} at ${time(one.not_after)} UTC`),
   ];
 }
 
@@ -100,20 +82,30 @@ function linkWorries(links) {
   return more <= 1 ? list : [...list.slice(0, NAMED_LINKS), h("li", {}, `${more} more links, first in the table`)];
 }
 
+/** @param {any} usage */
+function functionWorries(usage) {
+  const failing = byFunction(usage).filter(isFailing).sort((a, b) => b.failed + b.refused - a.failed - a.refused);
+  return failing.slice(0, NAMED_LINKS).map((use) => h("li", {}, h("a", { href: "#/usage" }, use.name),
+    `: ${count(use.failed + use.refused)} of ${some(use.calls, "call")}${use.link && ` over link ${use.link}`} failed in the last ${
+      duration(usage.seconds)}`));
+}
+
 /** Why the bridge is not ready, apart from its links, which have lines of their own. @param {any} status @returns {string[]} */
 const readinessWorries = (status) => status.reasons.filter((/** @type {string} */ reason) => !reason.startsWith("link '"));
 
 /** @param {any} data */
-function worries({ links, certificates, alerts, status }) {
+function worries({ links, certificates, alerts, usage, status }) {
   const list = [
     ...readinessWorries(status).map((reason) => h("li", {}, `Not ready: ${reason}`)),
     ...linkWorries(links),
+    ...functionWorries(usage),
+    ...(policyDiffers(status) ? [h("li", {}, policyDiffers(status))] : []),
     ...certificateWorries(certificates).map((text) => h("li", {}, h("a", { href: "#/certificates" }, "Certificate"), `: ${text}`)),
     ...alertWorries(alerts).map((text) => h("li", {}, text)),
   ];
   const up = links.filter((/** @type {any} */ link) => link.state === "up").length;
   return list.length > 0 ? h("section", { class: "worries", role: "status" }, h("h2", {}, "Needs attention"), h("ul", {}, list))
-    : h("p", { class: "fine", role: "status" }, links.length === 0 ? "No link is configured: add one to bridge.yaml."
+    : h("p", { class: "fine", role: "status" }, links.length === 0 ? "No link is configured: see mpregctl peer."
       : `All is well: ${up} of ${some(links.length, "link")} up.`);
 }
 
@@ -124,16 +116,19 @@ const sum = (values) => (values ?? []).reduce((/** @type {number} */ total, valu
 function linkRow(link, past) {
   const series = past.links.find((/** @type {any} */ one) => one.link === link.name)?.series ?? {};
   const calls = sum(series.to_link_ok) + sum(series.to_link_failed) + sum(series.from_link_ok) + sum(series.from_link_failed);
+  const failed = sum(series.to_link_failed) + sum(series.from_link_failed);
   const refused = sum(series.to_link_refused) + sum(series.from_link_refused);
   const up = percent(link.health.availability["24h"]);
   const { exported, denied, imported, rejected } = link.functions;
   return row(link.name, [
     [linkTo(link.name), h("small", {}, `${link.federation}${link.far_bridge === null ? "" : `, ${link.far_bridge}`}`)],
     badge(link.state),
-    [strip(past, series, `${link.name} was up for ${up} of the last 24 h`), h("small", {}, up)],
+    [strip(past, series, `${link.name} was up for ${up} of the ${spanOf(past)}`), h("small", {}, up)],
     duration(link.health.rtt_smoothed_seconds),
-    [count(calls + refused), refused > 0 && h("small", { class: "mark-bad" }, `${count(refused)} not delivered`)],
-    [count(exported), denied > 0 && h("small", {}, `${count(denied)} held back`)],
+    [`${bitRate(link.traffic.send_bytes_per_second)} out`, h("small", {}, `${bitRate(link.traffic.receive_bytes_per_second)} in`)],
+    [count(calls + refused), failed > 0 && h("small", { class: "mark-part" }, `${count(failed)} failed`),
+      refused > 0 && h("small", { class: "mark-bad" }, `${count(refused)} not delivered`)],
+    [count(exported), denied > 0 && h("small", {}, `${count(denied)} denied`)],
     [count(imported), rejected > 0 && h("small", {}, `${count(rejected)} rejected`)],
   ]);
 }
@@ -143,7 +138,8 @@ export function draw(data) {
   const links = [...data.links.filter(needsAttention), ...data.links.filter((/** @type {any} */ link) => !needsAttention(link))];
   return [
     worries(data),
-    data.links.length > 0 && table("Links", ["Link", "State", "Last 24 h", "Round trip", "Calls in 24 h", "Exported", "Imported"],
+    data.links.length > 0 && table(`Links, ${spanOf(data.past)}`,
+      ["Link", "State", "Availability", "Round trip", "Throughput", "Calls", "Exported", "Imported"],
       links.map((link) => linkRow(link, data.past)), ""),
     eventTable(data.events, "Nothing has happened since the start."),
     h("p", {}, h("a", { href: "#/events" }, "All events")),

@@ -1,6 +1,6 @@
 // parts.js - what several views show alike.
 import { h, row, table } from "./dom.js";
-import { duration, some, time } from "./format.js";
+import { count, duration, some, time } from "./format.js";
 
 /** @type {Record<string, string>} */
 const tones = {
@@ -50,7 +50,7 @@ export function eventTable(events, empty) {
   return table("Events, the newest first", ["Time (UTC)", "Kind", "Link", "What", "Why"], [...events].reverse().map((event) =>
     row(String(event.number), [
       time(event.at),
-      event.kind,
+      [event.kind, event.similar > 0 && h("small", {}, `and ${count(event.similar)} similar`)],
       event.link ?? "–",
       ...describe(event),
     ])), empty);
@@ -58,3 +58,11 @@ export function eventTable(events, empty) {
 
 /** @param {string} name */
 export const linkTo = (name) => h("a", { href: `#/link/${encodeURIComponent(name)}` }, name);
+
+/** Buttons of which one is pressed. @param {Record<string, string>} labels @param {string} chosen @param {(value: string) => void} choose */
+export const choices = (labels, chosen, choose) => h("p", { class: "actions" }, Object.entries(labels).map(([value, label]) =>
+  h("button", { type: "button", "aria-pressed": String(value === chosen), onclick: () => choose(value) }, label)));
+
+/** @param {any} status @returns {string | false} */
+export const policyDiffers = ({ state }) => state?.policy_differs.length > 0 &&
+  `The policy in use differs from the files for ${state.policy_differs.join(", ")}.`;

@@ -2,7 +2,7 @@
 import { get, post, token } from "./api.js";
 import { h, row, table } from "./dom.js";
 import { count, duration, time } from "./format.js";
-import { badge } from "./parts.js";
+import { badge, policyDiffers } from "./parts.js";
 
 /** How long an applied change waits to be confirmed. */
 const CONFIRM_SECONDS = 120;
@@ -12,10 +12,11 @@ let files = [];
 /** @type {any} */
 let differences = null;
 
-export async function load() {
+/** @param {string[]} _names @param {any} status */
+export async function load(_names, status) {
   const [policy, versions, stats] = await Promise.all([
     get("/v1/policy"), get("/v1/policy/versions"), get("/v1/policy/stats")]);
-  return { policy, versions: versions.versions, stats };
+  return { policy, versions: versions.versions, stats, status };
 }
 
 /** Until the change has ended, or waits. */
@@ -86,10 +87,11 @@ function waiting(policy, page) {
 }
 
 /** @param {any} data @param {import("./main.js").Page} page */
-export function draw({ policy, versions, stats }, page) {
+export function draw({ policy, versions, stats, status }, page) {
   return [
     h("h2", {}, "Policy"),
     waiting(policy, page),
+    policyDiffers(status) && h("p", { class: "worries" }, policyDiffers(status)),
     table("In use", ["Policy", "File", "Links", "Rules"], policy.policies.map((/** @type {any} */ one) => row(one.policy, [
       one.policy, one.file ?? "–", one.links.join(", "), `${one.rules.export} export, ${one.rules.import} import`])),
     "No link has a policy: nothing passes."),

@@ -118,7 +118,8 @@ END_TEST
 START_TEST(places_beyond_the_end_are_the_end)
 {
     join_both();
-    static const char *const places[] = { "after=0.2.4000000000", "after=0.9.0", "after=77.0.0" };
+    static const char *const places[] = { "after=0.2.18446744073709551615", "after=0.9.0",
+        "after=77.0.0" };
     for (size_t i = 0; i < COUNT_OF(places); i++) {
         json_t *json = asked("/v1/functions", places[i]);
         ck_assert_uint_eq(json_array_size(at(json, "functions")), 0);

@@ -1,0 +1,101 @@
+// usage.js - rate, failures and latency of each function that is called over a link.
+import { get } from "./api.js";
+import { h, row, table } from "./dom.js";
+import { count, duration, percent, rate, some, time } from "./format.js";
+import { choices, linkTo } from "./parts.js";
+
+/** @typedef {{ link: string, direction: string, name: string, calls: number, failed: number, refused: number, seconds: number }} Use */
+
+const ROWS_MAX = 200;
+
+/** A function needs attention above this share of failures, unless there were only a few. */
+const FAILING_SHARE = 0.05;
+const FAILING_COUNT = 5;
+
+/** Empty: the last minutes, which need no state_dir. */
+let since = "";
+let order = { head: "Calls", sign: -1 };
+
+/** @param {Use} use */
+const failureShare = (use) => (use.failed + use.refused) / use.calls;
+
+/** @param {Use} use */
+export const isFailing = (use) => use.failed + use.refused >= FAILING_COUNT && failureShare(use) > FAILING_SHARE;
+
+/** What each column sorts by. @type {Record<string, (use: Use) => string | number>} */
+const columns = {
+  Function: (use) => use.name,
+  Link: (use) => use.link,
+  Direction: (use) => use.direction,
+  Calls: (use) => use.calls,
+  Rate: (use) => use.calls,
+  Failures: failureShare,
+  "Mean latency": (use) => use.seconds / use.calls,
+};
+
+/** An answer may have several rows for one name. @param {any} answer @returns {Use[]} */
+export function byFunction(answer) {
+  /** @type {Map<string, Use>} */
+  const uses = new Map();
+  for (const one of answer.functions) {
+    const key = JSON.stringify([one.link, one.direction, one.function]);
+    const use = uses.get(key) ?? { link: one.link ?? "", direction: one.direction, name: one.function ?? "(other functions)",
+      calls: 0, failed: 0, refused: 0, seconds: 0 };
+    uses.set(key, { ...use, calls: use.calls + one.calls, failed: use.failed + one.failed, refused: use.refused + one.refused,
+      seconds: use.seconds + one.seconds });
+  }
+  return [...uses.values()].filter((use) => use.calls > 0);
+}
+
+/** @param {string[]} _names @param {any} status */
+export async function load(_names, status) {
+  const is_stored = Boolean(status.state?.directory);
+  return { is_stored, answer: await (since !== "" && is_stored ? get("/v1/usage", { since }) : get("/v1/usage/recent")) };
+}
+
+/** @param {Use} use @param {number} seconds */
+function useRow(use, seconds) {
+  return row(`${use.link} ${use.direction} ${use.name}`, [
+    use.name, use.link === "" ? "–" : linkTo(use.link), use.direction, count(use.calls), rate(use.calls / Math.max(seconds, 1)),
+    [h("span", { class: isFailing(use) && "mark-bad" }, percent(failureShare(use))),
+      use.failed > 0 && h("small", {}, `${count(use.failed)} failed`),
+      use.refused > 0 && h("small", {}, `${count(use.refused)} not delivered`)],
+    duration(use.seconds / use.calls)]);
+}
+
+/** @param {HTMLElement} element a table @param {import("./main.js").Page} page */
+function sortable(element, page) {
+  for (const cell of element.querySelectorAll("thead th")) {
+    const head = cell.textContent ?? "";
+    if (head === order.head) {
+      cell.setAttribute("aria-sort", order.sign > 0 ? "ascending" : "descending");
+    }
+    cell.replaceChildren(h("button", { type: "button", class: "text", onclick: () => {
+      order = { head, sign: head === order.head ? -order.sign : ["Function", "Link", "Direction"].includes(head) ? 1 : -1 };
+      page.refresh();
+    } }, head));
+  }
+  element.classList.add("sortable");
+  return element;
+}
+
+/** @param {any} data @param {import("./main.js").Page} page */
+export function draw({ is_stored, answer }, page) {
+  const value = columns[order.head] ?? failureShare;
+  const uses = byFunction(answer).sort((a, b) => order.sign * (Number(value(a) > value(b)) - Number(value(a) < value(b))));
+  /** @param {any} span */
+  const length = (span) => (Date.parse(span.until) - Date.parse(span.from)) / 1000;
+  /** @type {any[]} */
+  const gaps = answer.gaps ?? [];
+  const seconds = answer.seconds ?? gaps.reduce((left, gap) => left - length(gap), length(answer));
+  return [
+    h("h2", {}, "Usage"),
+    is_stored ? choices({ "": "5 minutes", "24h": "24 hours", "7d": "7 days", "30d": "30 days" }, since, (one) => { since = one; page.refresh(); })
+      : h("p", { class: "hint" }, "Longer times need state_dir in bridge.yaml."),
+    gaps.length > 0 && h("p", { class: "hint" },
+      `The record has ${some(gaps.length, "gap")}, the last from ${time(gaps.at(-1).from)} to ${time(gaps.at(-1).until)} UTC.`),
+    sortable(table(`Calls in ${duration(seconds)}`, Object.keys(columns), uses.slice(0, ROWS_MAX).map((use) => useRow(use, seconds)),
+      "No function was called over a link in this time."), page),
+    (uses.length > ROWS_MAX || answer.more) && h("p", { class: "hint" }, "More functions were called: see mpregctl usage."),
+  ];
+}
