@@ -18,8 +18,8 @@ link_name(const struct bridge *bridge, uint32_t link)
     return bridge->config.links[link].session.name;
 }
 
-enum link_verb_result
-bridge_link_command(struct bridge *bridge, uint32_t link, enum link_verb verb)
+static enum link_verb_result
+queue_verb(struct bridge *bridge, uint32_t link, enum link_verb verb)
 {
     CHECK(link < bridge->config.link_count);
     struct link_port *port = &bridge->ports[link];
@@ -35,6 +35,21 @@ bridge_link_command(struct bridge *bridge, uint32_t link, enum link_verb verb)
     port->verbs[port->verb_count++] = verb;
     bridge->looking.at_all = true;
     return LINK_VERB_TAKEN;
+}
+
+/* The first link of a group stands for all its members. The verb is taken if one of them takes it. */
+enum link_verb_result
+bridge_link_command(struct bridge *bridge, uint32_t link, enum link_verb verb)
+{
+    enum link_verb_result result = queue_verb(bridge, link, verb);
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        if (i != link && bridge->links[i].group == link + 1 &&
+            bridge->ports[i].wish != LINK_WISH_GONE &&
+            queue_verb(bridge, i, verb) == LINK_VERB_TAKEN) {
+            result = LINK_VERB_TAKEN;
+        }
+    }
+    return result;
 }
 
 void

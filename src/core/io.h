@@ -75,7 +75,8 @@ struct link_progress {
     char congestion_control[16]; /* NUL-terminated */
     uint64_t segments_sent;
     uint64_t retransmissions;
-    uint64_t busy_us; /* time with unacknowledged data, which includes: */
+    uint64_t queue_us; /* TCP's smoothed round trip, less its minimum */
+    uint64_t busy_us;  /* time with unacknowledged data, which includes: */
     uint64_t send_buffer_limited_us;
     uint64_t receive_window_limited_us;
 };
@@ -115,6 +116,8 @@ struct action {
     const struct span *parts; /* ACTION_SEND: the message is their concatenation */
     uint32_t part_count;
     bool tell_drained; /* ACTION_SEND on a link: EVENT_DRAINED follows when it has left */
+    /* ACTION_CLOSE on PORT_CLUSTER: messages still come until the peer has seen the close */
+    bool keep_reading;
     uint16_t code;
     uint32_t worker; /* ACTION_EXECUTE: index of the worker in the configuration */
     uint64_t ticket;
@@ -140,6 +143,7 @@ struct actions {
     uint32_t room;
     uint64_t lost; /* actions that memory did not allow; the engine counts and logs them */
     const struct cancellation *cancellations; /* performed after the list */
+    bool stop_listening; /* close the cluster port's listener, before the list */
 };
 
 /* Start an empty list in `arena`, which the caller has reset. */

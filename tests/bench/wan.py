@@ -71,11 +71,10 @@ def overload(subject: Subject) -> str:
 
 
 def blackout(subject: Subject) -> str:
-    calls = subject.large.paced(300, 2, argument=20_000)
-    subject.network.drop(-1)
-    calls += subject.large.paced(300, 8, argument=20_000)
-    subject.network.drop(0)
-    calls += subject.large.paced(300, 6, argument=20_000)
+    calls = []
+    for second in range(16):
+        subject.network.drop(-1 if 2 <= second < 10 else 0)
+        calls += subject.crowd[second % len(subject.crowd)].paced(300, 1, argument=20_000)
     wait(calls, CALL_TIMEOUT)
     return str(sum(call.took > CALL_TIMEOUT for call in calls))
 

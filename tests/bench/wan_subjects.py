@@ -70,7 +70,8 @@ class Subject:
 
     def __init__(self, network: Network, clients: list[Client], gateways: list[Any]) -> None:
         self.network, self.gateways = network, gateways
-        self.small, self.large = clients
+        self.small, self.large = clients[:2]
+        self.crowd = clients[1:]  # for many open calls, since a node limits those of one client
         network.rig.wait_for("the first calls", self.answers)
 
     def answers(self) -> bool:
@@ -98,7 +99,7 @@ class Bridges(Subject):
             self.near = Bridge(rig, programs, None, "us", {it.federation: it.link_port for it in self.far},
                                far_host=ADDRESSES[FAR], link=link)
             port = self.start_node(programs, self.near, [])
-            super().__init__(network, [MpregClient("127.0.0.1", port, name) for name in FUNCTIONS],
+            super().__init__(network, [MpregClient("127.0.0.1", port, name) for name in FUNCTIONS + ["large"] * 4],
                              [it.process for it in [self.near, *self.far]])
 
     @staticmethod

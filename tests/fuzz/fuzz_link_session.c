@@ -463,6 +463,7 @@ draw_mark(struct world *world)
                                  : world->session.stats.sequence_acked + pick % 2;
     mark.clock_ns = UINT64_C(1) << next_byte(world) % 64;
     mark.echoed_ns = (UINT64_C(1) << next_byte(world) % 40) - 1;
+    mark.flight_us = UINT32_MAX >> next_byte(world) % 32;
     mark.in_flight = UINT32_MAX >> next_byte(world) % 32;
     return (struct link_frame){ .type = LINK_FRAME_MARK, .mark = mark };
 }

@@ -252,6 +252,7 @@ draw_mark(struct world *world, struct link_mark *mark)
     mark->clock_ns = draw_number(world) % LINK_CLOCK_MAX;
     mark->echoed_ns = draw_number(world) % LINK_CLOCK_MAX;
     mark->in_flight = (uint32_t)draw_number(world);
+    mark->flight_us = (uint32_t)draw_number(world);
     mark->features = (uint8_t)draw_number(world);
     mark->is_echo = prng_chance(&world->prng, 500);
     mark->calls_done = prng_chance(&world->prng, 500);

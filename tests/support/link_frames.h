@@ -208,8 +208,8 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
     case LINK_FRAME_MARK:
         return a->mark.received == b->mark.received && a->mark.clock_ns == b->mark.clock_ns &&
                a->mark.echoed_ns == b->mark.echoed_ns && a->mark.in_flight == b->mark.in_flight &&
-               a->mark.features == b->mark.features && a->mark.is_echo == b->mark.is_echo &&
-               a->mark.calls_done == b->mark.calls_done;
+               a->mark.flight_us == b->mark.flight_us && a->mark.features == b->mark.features &&
+               a->mark.is_echo == b->mark.is_echo && a->mark.calls_done == b->mark.calls_done;
     case LINK_FRAME_CANCEL:
         return a->cancel == b->cancel;
     case LINK_FRAME_ACK:

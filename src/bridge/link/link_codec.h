@@ -248,7 +248,7 @@ struct link_segment {
     struct span data;    /* empty only in LINK_SEGMENT_ABORT */
 };
 
-#define LINK_MARK_SIZE (LINK_FRAME_HEADER_SIZE + 30u)
+#define LINK_MARK_SIZE (LINK_FRAME_HEADER_SIZE + 34u)
 /* Sums and differences of such clocks fit in int64_t. */
 #define LINK_CLOCK_MAX (UINT64_C(1) << 60)
 
@@ -258,6 +258,7 @@ struct link_mark {
     uint64_t clock_ns;  /* since the sender began the session */
     uint64_t echoed_ns; /* in an echo: clock_ns of the MARK that it answers */
     uint32_t in_flight; /* unacknowledged bytes of the sender; an echo repeats the value */
+    uint32_t flight_us; /* the time over which they were sent; likewise */
     uint8_t features;   /* the current LINK_FEATURE_ bits of the sender */
     bool is_echo;
     bool calls_done; /* the sender has received DRAIN, and has sent its last call */

@@ -741,6 +741,7 @@ decode_mark(struct span payload, struct link_mark *mark)
     mark->clock_ns = cursor_u64(&cursor);
     mark->echoed_ns = cursor_u64(&cursor);
     mark->in_flight = cursor_u32(&cursor);
+    mark->flight_us = cursor_u32(&cursor);
     mark->features = cursor_u8(&cursor);
     uint8_t flags = cursor_u8(&cursor);
     mark->is_echo = (flags & LINK_MARK_ECHO) != 0;

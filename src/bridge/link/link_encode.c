@@ -450,6 +450,7 @@ link_encode_mark(uint8_t frame[LINK_MARK_SIZE], const struct link_mark *mark)
     at = put(at, mark->clock_ns, 8);
     at = put(at, mark->echoed_ns, 8);
     at = put(at, mark->in_flight, 4);
+    at = put(at, mark->flight_us, 4);
     at = put(at, mark->features, 1);
     put(at, (mark->is_echo ? LINK_MARK_ECHO : 0) | (mark->calls_done ? LINK_MARK_CALLS_DONE : 0),
         1);

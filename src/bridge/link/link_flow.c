@@ -18,8 +18,8 @@
 #define WATCH_INTERVAL_NS (250 * MS_NS)
 #define OVERDUE_MIN_NS    (400 * MS_NS)
 
-/* Timers are late, so `bandwidth` allows a burst of this duration. */
-#define BANDWIDTH_BURST_NS (20 * MS_NS)
+/* Timers are late, so pacing allows a burst of this duration. */
+#define PACING_BURST_NS (10 * MS_NS)
 
 /* The window for a far side without MARK. It acknowledges only every LINK_ACK_EVERY_SIZE bytes. */
 #define UNMEASURED_WINDOW_MIN (2 * LINK_ACK_EVERY_SIZE)
@@ -89,6 +89,16 @@ burst_size(const struct link_session *session)
                      BURST_SIZE_MAX);
 }
 
+/* Bytes a second; 0: no limit. */
+static uint64_t
+pace_of(const struct link_session *session)
+{
+    uint64_t bandwidth = session->config.bandwidth;
+    const struct link_sender *sender = &session->sender;
+    uint64_t pace = sender->outbox.in_flight > sender->path.unpaced ? sender->path.pace : 0;
+    return bandwidth > 0 && pace > 0 ? min_u64(bandwidth, pace) : bandwidth + pace;
+}
+
 size_t
 link_flow_room(struct link_session *session, bool urgent, struct instant now)
 {
@@ -102,12 +112,13 @@ link_flow_room(struct link_session *session, bool urgent, struct instant now)
         return 0;
     }
     size_t room = min_u64(window - sender->outbox.in_flight, burst);
-    if (session->config.bandwidth > 0) {
-        if (instant_between(now, sender->paid_until) > BANDWIDTH_BURST_NS) {
-            sender->flow.release_at.ns = sender->paid_until.ns - BANDWIDTH_BURST_NS / 2;
+    uint64_t pace = urgent ? session->config.bandwidth : pace_of(session);
+    if (pace > 0) {
+        if (instant_between(now, sender->paid_until) > PACING_BURST_NS) {
+            sender->flow.release_at.ns = sender->paid_until.ns - PACING_BURST_NS / 2;
             return 0;
         }
-        room = min_u64(room, session->config.bandwidth / (SEC_NS / BANDWIDTH_BURST_NS));
+        room = min_u64(room, pace / (SEC_NS / PACING_BURST_NS));
     }
     return max_u64(room, PIECE_SIZE_MIN);
 }
@@ -148,7 +159,7 @@ link_flow_mark(struct link_session *session, struct instant now, struct actions 
         sender->path.probing && sender->outbox.in_flight >= sender->path.probe_window;
 }
 
-/* Count the frame of the last action against the socket and `bandwidth`. */
+/* Count the frame of the last action against the socket and the pace. */
 static void
 count_sent(struct link_session *session, size_t size, struct instant now, struct actions *actions)
 {
@@ -162,9 +173,9 @@ count_sent(struct link_session *session, size_t size, struct instant now, struct
         actions->list[actions->count - 1].tell_drained = true;
         flow->awaited = flow->unwritten;
     }
-    if (session->config.bandwidth > 0) {
-        sender->paid_until.ns =
-            max_u64(sender->paid_until.ns, now.ns) + size * SEC_NS / session->config.bandwidth;
+    uint64_t pace = pace_of(session);
+    if (pace > 0) {
+        sender->paid_until.ns = max_u64(sender->paid_until.ns, now.ns) + size * SEC_NS / pace;
     }
 }
 
@@ -181,7 +192,7 @@ link_flow_transmit(struct link_session *session, struct instant now, struct acti
         (sender->path.probing && sender->outbox.in_flight < sender->path.probe_window)) {
         link_flow_mark(session, now, actions);
     }
-    link_outbox_take(&sender->outbox);
+    link_outbox_take(&sender->outbox)->sent_at = now;
     /* A frame that has a number must be sent, but need not take the path's time. */
     size_t size = kept->size > LINK_SMALL_SIZE_MAX && instant_reached(kept->deadline, now)
                       ? link_frame_expire(kept->frame)
@@ -239,6 +250,7 @@ link_flow_receive_mark(struct link_session *session, const struct link_mark *mar
             .is_echo = true,
             .echoed_ns = mark->clock_ns,
             .in_flight = mark->in_flight,
+            .flight_us = mark->flight_us,
         };
         send_mark(session, echo, now, actions);
         return true;
@@ -251,14 +263,14 @@ link_flow_receive_mark(struct link_session *session, const struct link_mark *mar
 }
 
 void
-link_flow_receive_progress(
-    struct link_session *session, const struct link_progress *progress, struct instant now)
+link_flow_receive_progress(struct link_session *session, const struct link_progress *progress)
 {
     struct link_session_stats *stats = &session->stats;
     if (progress->retransmissions > stats->socket.retransmissions) {
         stats->traffic.retransmissions += progress->retransmissions - stats->socket.retransmissions;
-        link_path_note_loss(&session->sender.path, clock_ns(session, now));
     }
+    link_path_note_socket(&session->sender.path,
+        progress->retransmissions > stats->socket.retransmissions, progress->queue_us * US_NS);
     stats->socket = *progress;
 }
 

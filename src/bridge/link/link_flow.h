@@ -2,7 +2,8 @@
 /*
  * link_flow.h - how much a session may send now, and the MARK frames that find it out. Private to the session.
  *
- * Three things hold frames back: the path's window, a socket that has not taken the previous frames, and `bandwidth`.
+ * Three things hold frames back: the path's window, a socket that has not taken the previous frames, and pacing to the
+ * path's rate or `bandwidth`.
  * Control frames are subject to none of them.
  */
 #ifndef BRIDGE_LINK_LINK_FLOW_H
@@ -37,8 +38,7 @@ void link_flow_finish(struct link_session *session, struct instant now, struct a
 /* false: it echoes a time that has not come yet. */
 MUST_CHECK bool link_flow_receive_mark(struct link_session *session, const struct link_mark *mark,
     struct instant now, struct actions *actions);
-void link_flow_receive_progress(
-    struct link_session *session, const struct link_progress *progress, struct instant now);
+void link_flow_receive_progress(struct link_session *session, const struct link_progress *progress);
 void link_flow_receive_drained(struct link_session *session);
 
 /* The timeout of a call that arrives now, less its time in transit. */

@@ -14,6 +14,7 @@
 
 struct link_kept {
     struct link_kept *next;
+    struct instant sent_at;
     struct instant deadline;
     size_t size;
     uint8_t frame[];

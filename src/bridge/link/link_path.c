@@ -27,6 +27,9 @@ void
 link_path_restart(struct link_path *path)
 {
     path->rate = 0;
+    path->full_rate = 0;
+    path->repair_ns = 0;
+    path->pace = 0;
     path->round_rate = 0;
     path->window = LINK_WINDOW_MIN;
     path->probing = false;
@@ -76,52 +79,86 @@ window_for(const struct link_path *path, uint64_t duration_ns)
         WINDOW_MAX);
 }
 
+/* The queue that the window aims at on a full path. A call and its reply meet the queues of both directions. */
+static uint64_t
+allowed_queue_ns(const struct link_path *path)
+{
+    uint64_t allowed_ns = max_u64(path->round_trip_ns * 2 / 5, QUEUE_MIN_NS);
+    return allowed_ns - min_u64(path->backward_queue_ns, allowed_ns) / 4 + path->repair_ns;
+}
+
+static void
+update_rate(
+    struct link_path *path, const struct link_mark *echo, uint64_t queue_ns, uint64_t now_ns)
+{
+    uint64_t allowed_ns = allowed_queue_ns(path);
+    /* The bytes arrived no faster than they were sent, and a burst through a traffic shaper proves little. */
+    uint64_t took_ns =
+        max_u64(max_u64(now_ns - echo->echoed_ns, echo->flight_us * US_NS), QUEUE_MIN_NS / 2);
+    uint64_t rate = min_u64(echo->in_flight, WINDOW_MAX) * SEC_NS / took_ns;
+    if (queue_ns <= 2 * allowed_ns) {
+        path->rate = max_u64(path->rate, rate);
+    }
+    if (queue_ns > allowed_ns * 3 / 4 && echo->in_flight > 2 * LINK_WINDOW_MIN &&
+        rate > path->rate / 2) {
+        path->full_rate = path->rate;
+    }
+    path->round_rate = max_u64(path->round_rate, rate);
+    path->round_queue_ns = min_u64(path->round_queue_ns, queue_ns);
+    if (now_ns < path->round_end_ns) {
+        return;
+    }
+    /* A low rate may only mean that there was little to send. A queue that never got short means a slower path. */
+    if (path->round_queue_ns > allowed_ns) {
+        path->rate = min_u64(path->rate, max_u64(path->round_rate, path->rate / 2));
+    }
+    path->round_end_ns = now_ns + path->round_trip_ns + allowed_ns;
+    path->round_rate = rate;
+    path->round_queue_ns = queue_ns;
+}
+
+/* Until the path has been seen full at about this rate, window and pace leave more room to grow. */
+static void
+update_limits(struct link_path *path)
+{
+    bool is_full = path->rate < path->full_rate + path->full_rate / 8;
+    uint64_t empty_ns = path->round_trip_ns + path->backward_queue_ns;
+    path->window =
+        window_for(path, empty_ns + allowed_queue_ns(path) + (is_full ? 0 : empty_ns * 2 / 5));
+    path->probe_window = window_for(path, empty_ns - empty_ns / 16 + path->repair_ns);
+    /* A whole window at once would overflow the queue of the bottleneck. */
+    path->pace = link_path_is_short(path) || path->window == LINK_WINDOW_MIN
+                     ? 0
+                     : path->rate + (is_full ? path->rate / 4 : path->rate);
+    path->unpaced = max_u64(path->window / 8, LINK_WINDOW_MIN);
+}
+
 void
 link_path_sample(struct link_path *path, const struct link_mark *echo, uint64_t now_ns)
 {
     int64_t forward_ns = (int64_t)echo->clock_ns - (int64_t)echo->echoed_ns;
     int64_t backward_ns = (int64_t)now_ns - (int64_t)echo->clock_ns;
     update_base_delays(path, forward_ns, backward_ns, now_ns);
-    uint64_t queue_ns = (uint64_t)(forward_ns - base_ns(&path->forward));
-    uint64_t allowed_ns = max_u64(path->round_trip_ns / 2, QUEUE_MIN_NS);
-    uint64_t target_ns = path->round_trip_ns + allowed_ns;
-    /* A call and its reply meet the queues of both directions. */
-    allowed_ns -= min_u64(path->backward_queue_ns, allowed_ns) / 2;
-    if (now_ns < path->lossy_until_ns) {
-        allowed_ns = max_u64(allowed_ns, LOSSY_ROUND_TRIPS * path->round_trip_ns);
-    }
-
-    /* The lower bound on the time keeps a burst through a traffic shaper from more than doubling the window. */
-    uint64_t rate = min_u64(echo->in_flight, WINDOW_MAX) * SEC_NS /
-                    max_u64(now_ns - echo->echoed_ns, target_ns / 2);
-    if (queue_ns <= allowed_ns) {
-        path->rate = max_u64(path->rate, rate);
-    }
-    path->round_rate = max_u64(path->round_rate, rate);
-    path->round_queue_ns = min_u64(path->round_queue_ns, queue_ns);
-    if (now_ns >= path->round_end_ns) {
-        /* A low rate may only mean that there was little to send. A queue that never got short means a slower path. */
-        if (path->round_queue_ns > allowed_ns) {
-            path->rate = min_u64(path->rate, max_u64(path->round_rate, path->rate / 2));
-        }
-        path->round_end_ns = now_ns + target_ns;
-        path->round_rate = rate;
-        path->round_queue_ns = queue_ns;
-    }
-
     /* Echoes wait behind the far side's data. That must not slow this direction. */
-    uint64_t backward_queue_ns =
-        min_u64((uint64_t)(backward_ns - base_ns(&path->backward)), 2 * target_ns);
+    uint64_t backward_queue_ns = min_u64((uint64_t)(backward_ns - base_ns(&path->backward)),
+        2 * (path->round_trip_ns + QUEUE_MIN_NS));
     path->backward_queue_ns = (7 * path->backward_queue_ns + backward_queue_ns) / 8;
-    uint64_t empty_ns = path->round_trip_ns + path->backward_queue_ns;
-    path->window = window_for(path, empty_ns + allowed_ns);
-    path->probe_window = window_for(path, empty_ns - empty_ns / 8);
+    update_rate(path, echo, (uint64_t)(forward_ns - base_ns(&path->forward)), now_ns);
+    update_limits(path);
 }
 
+/* Loss with a long queue is congestion, and a larger window would add to it. */
 void
-link_path_note_loss(struct link_path *path, uint64_t now_ns)
+link_path_note_socket(struct link_path *path, bool retransmitted, uint64_t queue_ns)
 {
-    path->lossy_until_ns = now_ns + 200 * MS_NS + 2 * path->round_trip_ns;
+    if (queue_ns > path->round_trip_ns / 2) {
+        path->repair_ns -= path->repair_ns / 4;
+    } else if (!retransmitted) {
+        path->repair_ns -= path->repair_ns / 16;
+    } else if (queue_ns < path->round_trip_ns / 4) {
+        path->repair_ns = min_u64(
+            path->repair_ns + path->round_trip_ns / 2, LOSSY_ROUND_TRIPS * path->round_trip_ns);
+    }
 }
 
 uint64_t

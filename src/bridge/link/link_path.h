@@ -34,7 +34,10 @@ struct link_path {
     uint64_t round_end_ns;      /* in a round of samples: */
     uint64_t round_rate;        /* the highest rate */
     uint64_t round_queue_ns;    /* the shortest forward queue */
-    uint64_t lossy_until_ns;
+    uint64_t full_rate;         /* `rate` when the path was last seen full; 0: never */
+    uint64_t repair_ns;         /* delay that is put down to retransmissions, not to a queue */
+    uint64_t pace;              /* bytes a second to send at most; 0: no limit */
+    size_t unpaced;             /* bytes in flight up to which `pace` does not apply */
     size_t window;
     size_t probe_window; /* replaces it while `probing` */
 };
@@ -47,8 +50,8 @@ void link_path_restart(struct link_path *path);
 /* An echo has arrived. echo->echoed_ns <= now_ns. */
 void link_path_sample(struct link_path *path, const struct link_mark *echo, uint64_t now_ns);
 
-/* TCP has retransmitted. */
-void link_path_note_loss(struct link_path *path, uint64_t now_ns);
+/* A report of the socket: whether TCP has retransmitted since the last one, and the queue that it sees. */
+void link_path_note_socket(struct link_path *path, bool retransmitted, uint64_t queue_ns);
 
 /* How long ago the far side's clock showed `far_ns`; 0: unknown. */
 uint64_t link_path_age_ns(const struct link_path *path, uint64_t far_ns, uint64_t now_ns);

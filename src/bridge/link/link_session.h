@@ -212,10 +212,9 @@ struct link_flow {
     struct instant
         asked_at; /* the first MARK or PING since anything arrived; INSTANT_NEVER: none */
     struct instant watch_until; /* MARKs are sent often until then, since calls use the link */
-    struct instant
-        release_at; /* `bandwidth` holds frames back until then; INSTANT_NEVER: it does not */
-    uint64_t far_clock_ns; /* of the last MARK received */
-    bool calls_done;       /* as we have said in a MARK */
+    struct instant release_at; /* pacing holds frames back until then; INSTANT_NEVER: it does not */
+    uint64_t far_clock_ns;     /* of the last MARK received */
+    bool calls_done;           /* as we have said in a MARK */
     bool far_calls_done;
 };
 
@@ -229,7 +228,7 @@ struct link_sender {
     uint64_t features;         /* LINK_FEATURE_ bits that the far side accepts */
     struct instant began_at;   /* zero of the session's clock */
     struct instant sample_at;  /* of the queue; INSTANT_NEVER: it is idle */
-    struct instant paid_until; /* when the bytes sent so far would have left at `bandwidth` */
+    struct instant paid_until; /* when the bytes sent so far would have left at the current pace */
     bool
         overflowed; /* a reply or table update was lost for lack of memory, so the session must end */
 };
@@ -279,6 +278,7 @@ struct link_session {
     struct link_table table;
     struct link_hello far; /* bridge is copied into far_bridge, from the certificate on */
     char far_bridge[LINK_BRIDGE_NAME_MAX];
+    struct span last_bridge; /* as far.bridge, but it stays when the connection ends */
     uint32_t
         far_frame_size_max; /* what the far side takes, by its last HELLO; 0: LINK_FRAME_SIZE_MAX */
     uint32_t told_frame_size_max; /* likewise, what we take */

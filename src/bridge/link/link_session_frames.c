@@ -511,7 +511,7 @@ link_session_receive(struct link_session *session, const struct link_turn *turn)
     struct span bytes = turn->event->bytes;
     hear(session, turn->now.mono);
     if (turn->event->progress != NULL) {
-        link_flow_receive_progress(session, turn->event->progress, turn->now.mono);
+        link_flow_receive_progress(session, turn->event->progress);
         return;
     }
     session->stats.frames_received++;

@@ -55,6 +55,7 @@ greet_newcomer(struct link_session *session, const struct link_turn *turn)
     session->dialed = event->kind == EVENT_OPENED;
     memcpy(session->far_bridge, bridge.data, bridge.size);
     session->far.bridge = span_from(session->far_bridge, bridge.size);
+    session->last_bridge = session->far.bridge;
     session->far.federation = session->config.federation;
     link_session_choose_number(session, bridge);
     session->retry_at = INSTANT_NEVER;

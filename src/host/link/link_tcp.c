@@ -11,7 +11,8 @@
 /* Seconds of silence before the system probes; the bridge's own pings come much earlier. */
 #define KEEPALIVE_SECONDS 60
 
-#define REPORT_INTERVAL_MS 100u
+#define REPORT_INTERVAL_MS  100u
+#define RESTART_INTERVAL_MS 5000u
 
 /* What the socket holds but has not sent yet is ahead of every later call. It need only last until the loop's next turn. */
 #define UNSENT_MS  5u
@@ -47,6 +48,29 @@ link_tcp_start(struct link_conn *conn)
     (void)uv_tcp_keepalive(&conn->socket->tcp, 1, KEEPALIVE_SECONDS);
 }
 
+static bool
+set_algorithm(const struct link_conn *conn, const char *name)
+{
+    return setsockopt(descriptor_of(conn), IPPROTO_TCP, TCP_CONGESTION, name,
+               (socklen_t)strlen(name)) == 0;
+}
+
+/*
+ * Every 10 s BBR nearly stops sending for 200 ms and a round trip, to empty the queue that it has built. Every call would wait.
+ * While the link's own window limits the rate, BBR stays in start-up, and the link empties the queue itself. Selecting BBR
+ * anew then only resets that timer (docs/adr/0035-the-link-schedules-its-sending.md).
+ */
+static void
+postpone_bbr_pause(struct link_conn *conn, uint64_t now_ms)
+{
+    if (conn->tcp.chose_bbr && now_ms >= conn->tcp.restart_at_ms) {
+        conn->tcp.restart_at_ms = now_ms + RESTART_INTERVAL_MS;
+        if (link_tcp_info_bbr_is_starting(descriptor_of(conn)) && set_algorithm(conn, "reno")) {
+            conn->tcp.chose_bbr = set_algorithm(conn, "bbr");
+        }
+    }
+}
+
 void
 link_tcp_report(struct link_conn *conn)
 {
@@ -59,14 +83,12 @@ link_tcp_report(struct link_conn *conn)
     struct link_progress progress;
     conn->tcp.report_at_ms = now_ms + REPORT_INTERVAL_MS;
     limit_unsent(conn, link_tcp_info_read(descriptor_of(conn), &progress) / 1000 * UNSENT_MS);
+    postpone_bbr_pause(conn, now_ms);
     callbacks->on_progress(callbacks->owner, conn, &progress);
 }
 
 void
 link_conn_set_congestion(struct link_conn *conn, const char *name)
 {
-    if (name[0] != '\0') {
-        (void)setsockopt(
-            descriptor_of(conn), IPPROTO_TCP, TCP_CONGESTION, name, (socklen_t)strlen(name));
-    }
+    conn->tcp.chose_bbr = name[0] != '\0' && set_algorithm(conn, name) && strcmp(name, "bbr") == 0;
 }

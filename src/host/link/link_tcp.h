@@ -3,12 +3,15 @@
 #ifndef HOST_LINK_LINK_TCP_H
 #define HOST_LINK_LINK_TCP_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct link_conn;
 
 struct link_tcp {
-    uint64_t report_at_ms; /* by the loop's clock */
+    uint64_t report_at_ms;  /* by the loop's clock */
+    uint64_t restart_at_ms; /* of BBR */
+    bool chose_bbr;
     int unsent_max;
 };
 

@@ -12,4 +12,7 @@
 /* Returns the socket's pacing rate in bytes a second. What the kernel does not report is 0. */
 uint64_t link_tcp_info_read(int descriptor, struct link_progress *progress);
 
+/* For a socket with BBR: it is in its start-up phase, so the application has limited the rate so far. */
+bool link_tcp_info_bbr_is_starting(int descriptor);
+
 #endif

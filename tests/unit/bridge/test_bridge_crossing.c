@@ -7,6 +7,7 @@
 #define TRACE "-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 
 static struct prng prng;
+static uint32_t odd_per_mille;
 
 /* Often only `prefix`; else with characters and lengths at the limits of a link. */
 static struct span
@@ -17,7 +18,7 @@ odd(const char *prefix)
     static const size_t sizes[] = { 1, 70, 255, 505, 512, 513, 3000 };
     char text[4096];
     size_t size = (size_t)snprintf(text, sizeof(text), "%s", prefix);
-    if (prng_chance(&prng, 200)) {
+    if (prng_chance(&prng, odd_per_mille)) {
         const char *character = characters[prng_below(&prng, COUNT_OF(characters))];
         size_t wanted = sizes[prng_below(&prng, COUNT_OF(sizes))];
         size += (size_t)snprintf(&text[size], sizeof(text) - size, "%s", character);
@@ -43,9 +44,10 @@ offer_odd_function(const struct rig_peer *server)
     endpoint.key.identity.function_id = odd("id");
     endpoint.key.identity.version_text = odd("1.0.0");
     endpoint.scope = odd("zone");
-    endpoint.tags = (struct text_list){ texts, prng_chance(&prng, 800) ? 1 : LIST_COUNT_MAX + 1 };
-    endpoint.key.resources =
-        (struct text_list){ &texts[1], prng_chance(&prng, 800) ? 1 : LIST_COUNT_MAX + 1 };
+    endpoint.tags =
+        (struct text_list){ texts, !prng_chance(&prng, odd_per_mille) ? 1 : LIST_COUNT_MAX + 1 };
+    endpoint.key.resources = (struct text_list){ &texts[1],
+        !prng_chance(&prng, odd_per_mille) ? 1 : LIST_COUNT_MAX + 1 };
     rig_peer_gossip(&rig, server, &(struct delta){ .functions = &endpoint, .function_count = 1 });
 }
 
@@ -75,15 +77,19 @@ START_TEST(next_bridge_decodes_whatever_a_cluster_says)
     rig_start(&rig);
     node = rig_peer_join(&rig, US, "ws://us-node:1");
     struct rig_peer *server = rig_peer_join(&rig, EU, "ws://eu-node:1");
+    struct rig_peer *advertiser = rig_peer_join(&rig, EU, "ws://eu-node:2");
     rig_peer_offer(&rig, server, (struct rib_facts){ .name = "f" });
+    /* A peer that goes beyond the limits of a cluster is disconnected, so the first round is ordinary. */
     for (int i = 0; i < 20; i++) {
-        struct span value = values[prng_below(&prng, COUNT_OF(values))];
+        odd_per_mille = i == 0 ? 0 : 150;
+        struct span value = values[prng_below(&prng, i == 0 ? 1 : COUNT_OF(values))];
         struct span traceparent = odd("01" TRACE "-");
-        offer_odd_function(server);
-        call_with(traceparent, odd("k=v"), value);
-        const struct fabric_request *call = rig_peer_called(&rig, server);
-        if (call != NULL) {
-            rig_peer_answer(&rig, server, call, i % 2 == 0, value);
+        if (!rig.conns[advertiser->conn].closing) {
+            offer_odd_function(advertiser);
+        }
+        if (!rig.conns[node->conn].closing) {
+            call_with(traceparent, odd("k=v"), value);
+            rig_peer_answer(&rig, server, rig_peer_called(&rig, server), i % 2 == 0, value);
         }
     }
     ck_assert_uint_gt(server->call_count, 0);
@@ -98,7 +104,7 @@ END_TEST
 START_TEST(tracestate_crosses_the_link)
 {
     uint32_t far = open_with_far_eu();
-    prng.state = 1;
+    odd_per_mille = 0;
     call_with(SPAN("00" TRACE), SPAN("a=1,b=2"), SPAN("[]"));
     ck_assert(span_is(far_called(far)->tracestate, "a=1,b=2"));
 }
@@ -126,7 +132,7 @@ main(void)
     TCase *tcase = tcase_create("bridge_crossing");
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, next_bridge_decodes_whatever_a_cluster_says, 0, 60);
+    tcase_add_loop_test(tcase, next_bridge_decodes_whatever_a_cluster_says, 0, 150);
     tcase_add_test(tcase, tracestate_crosses_the_link);
     tcase_add_test(tcase, call_that_cannot_be_decoded_fails_alone);
     suite_add_tcase(suite, tcase);
