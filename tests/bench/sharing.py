@@ -162,7 +162,7 @@ class Group:
         request = self.rig.write("request.json", json.dumps(
             {"role": "rpc", "cmds": [{"name": "a", "fun": "eu.bench.echo", "args": ["x" * 500]}], "u": "@" * 16}, separators=(",", ":")))
         shape = len(self.bridges), CALLS_A_BRIDGE
-        command = (loadgen(self.rig, self.node_port, *shape, "--payload", request, "--find", '"u":"') if outbound
+        command = (loadgen(self.rig, self.node_port, shape[0] * shape[1], 1, "--payload", request, "--find", '"u":"') if outbound
                    else self.far.load("us.bench.echo", *shape, self.rig.options.seconds))
         before = [calls_ended(bridge, 'result="ok"') for bridge in self.bridges]
         figures = self.rig.measure(1, command, {bridge.port: bridge.process for bridge in self.bridges})

@@ -4,7 +4,7 @@
  *
  *   mpreg-sim --seed N [--trace]      one world; --trace prints what its engines log
  *   mpreg-sim --seed N --hash         print only the hash of its trace
- *   mpreg-sim --seconds S [--seed N]  as many worlds as fit, from seed N (1) on
+ *   mpreg-sim --seconds S [--seed N]  as many worlds as fit, from seed N (1) on: drawn ones and all scenarios
  *   mpreg-sim --seeds FILE            the worlds of a file: one seed a line, `#` comments
  *   mpreg-sim --scenario NAME …       only this scenario (sim_scenario.h); in a file, NAME stands before the seed
  *
@@ -40,6 +40,7 @@
 #define TABLES_WITHIN_NS (150 * SEC_NS)
 
 static const struct sim_scenario_kind scenarios[] = {
+    { "drawn", NULL },
     { "wan", sim_wan_run },
     { "border", sim_border_run },
     { "servers", sim_servers_run },
@@ -164,7 +165,7 @@ find_scenario(struct span name)
 static struct outcome
 run_seed(const struct sim_scenario_kind *kind, uint64_t seed, bool trace, bool print)
 {
-    if (kind == NULL) {
+    if (kind == NULL || kind->run == NULL) {
         return run_drawn(seed, trace, print);
     }
     struct sim_scenario *scenario = sim_scenario_create(kind->name, seed, trace);
@@ -236,16 +237,24 @@ conclude(const struct tally *tally)
     return tally->failed == 0 && tally->passed > 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
+/* Without `only`, drawn worlds get half of the time, and the scenarios share the rest. */
 static int
-run_for(const struct sim_scenario_kind *kind, uint64_t first, double seconds, bool fail_fast)
+run_for(const struct sim_scenario_kind *only, uint64_t first, double seconds, bool fail_fast)
 {
+    const size_t scenario_count = COUNT_OF(scenarios) - 1;
     struct tally tally = { .passed = 0 };
+    double spent[COUNT_OF(scenarios)] = { 0 };
+    uint64_t runs[COUNT_OF(scenarios)] = { 0 };
     double end = wall_seconds() + seconds;
-    bool go_on = true;
-    for (uint64_t seed = first; go_on && wall_seconds() < end; seed++) {
-        struct outcome outcome = run_seed(kind, seed, false, false);
+    while (wall_seconds() < end && (tally.failed == 0 || !fail_fast)) {
+        size_t next = only == NULL ? 0 : (size_t)(only - scenarios);
+        for (size_t i = 1; only == NULL && i < COUNT_OF(scenarios); i++) {
+            next = spent[i] < spent[next] ? i : next;
+        }
+        double began = wall_seconds();
+        struct outcome outcome = run_seed(&scenarios[next], first + runs[next]++, false, false);
+        spent[next] += (wall_seconds() - began) * (next == 0 ? 1 : (double)scenario_count);
         count(&tally, &outcome);
-        go_on = outcome.passed || !fail_fast;
     }
     return conclude(&tally);
 }
