@@ -210,7 +210,7 @@ find_member(const struct bridge *bridge, const struct link_identity *identity, u
         const struct link_session *session = &bridge->ports[i].session;
         bool suspended = link_session_is_suspended(session);
         bool idle = session->conn.v == 0;
-        bool known = span_equal(session->far.bridge, identity->bridge);
+        bool known = span_equal(session->last_bridge, identity->bridge);
         int rank = known ? 3 : idle ? 2 - suspended : 0;
         if (bridge->links[i].group == group && rank > best) {
             best = rank;

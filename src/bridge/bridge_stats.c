@@ -239,7 +239,7 @@ bridge_group_may_hold(const struct bridge *bridge, struct span member_name, stru
         bool holds = session->conn.v != 0 || link_session_is_suspended(session) ||
                      session->restart_until.ns > bridge->now.mono.ns;
         if (i != member && bridge->links[i].group == group && holds &&
-            span_equal(session->far.bridge, far_bridge)) {
+            span_equal(session->last_bridge, far_bridge)) {
             return false;
         }
     }
