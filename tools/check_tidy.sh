@@ -6,7 +6,8 @@
 set -u -o pipefail
 cd "$(dirname "$0")/.." || exit 1
 since=f108ab8
-flags=(-xc -std=c17 -D_GNU_SOURCE -Isrc -I. -Ibuild/tidy)
+# The analyzer's default of 225,000 steps for each function takes six times as long, which CI cannot afford.
+flags=(-xc -std=c17 -D_GNU_SOURCE -Isrc -I. -Ibuild/tidy -Xclang -analyzer-config -Xclang max-nodes=30000)
 cache=${XDG_CACHE_HOME:-${HOME:-$PWD/build}/.cache}/mpreg-bridge/tidy
 
 check_file() {
