@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """docs/getting-started.md, typed: its commands, its files, and what it says that they print.
 
-Two loopback addresses and two folders are the hosts. What would change this machine has a stand-in of the same name here
+Three loopback addresses and three folders are the hosts. What would change this machine has a stand-in of the same name here
 (Host.apt and so on); tests of the packages install them.
 """
 import os
@@ -20,20 +20,20 @@ from world import PATIENCE_SECONDS, ROOT, NotYet, await_that, program, programs_
 PAGE = os.path.join(ROOT, "docs", "getting-started.md")
 PORTS = (9100, 9101, 9180, 9181, 9443)
 # Asked again until they say what the page says: a link takes its time to come up.
-QUESTIONS = re.compile(r"mpregctl (links|call|functions|doctor|--admin \S+ links)\b")
-PROMPT = re.compile(r"(us|eu|both)# (.*)")
+QUESTIONS = re.compile(r"mpregctl (links|call|functions|doctor)\b")
+PROMPT = re.compile(r"(us|eu|ap|all)# (.*)")
 
 
 def free_addresses():
-    """Two, whose ports of the page nobody uses."""
+    """Three, whose ports of the page nobody uses."""
     while True:
         net = f"127.{random.randrange(1, 255)}.{random.randrange(255)}"
         try:
-            for last in (1, 2):
+            for last in (1, 2, 3):
                 for port in PORTS:
                     with socket.socket() as probe:
                         probe.bind((f"{net}.{last}", port))
-            return f"{net}.1", f"{net}.2"
+            return f"{net}.1", f"{net}.2", f"{net}.3"
         except OSError:
             pass
 
@@ -60,20 +60,19 @@ def matches(expected, text):
     """… stands for anything, on a line of its own for any lines."""
     pattern = "\n".join(re.escape(line).replace("…", ".*") for line in expected)
     pattern = re.sub(r"(?m)^\.\*$\n?", r"(?:.*\\n)*?", pattern)
-    return re.fullmatch(pattern, text.rstrip("\n"))
+    return re.fullmatch(pattern, text if expected[-1] == "…" else text.rstrip("\n"))
 
 
 class Host:
     def __init__(self, name, folder, address):
         self.name, self.folder, self.address = name, folder, address
         self.services = {}
-        self.examples = set()  # services that come with the packages and have the ports of the page
         os.mkdir(folder)
 
-    def run(self, command, folder=None):
+    def run(self, command):
         environment = {**os.environ, "LC_ALL": "C.UTF-8", "PATH": f"{programs_folder()}:{os.environ['PATH']}",
                        "MPREG_ADMIN": f"http://{self.address}:9180", "MPREG_URL": f"ws://{self.address}:9101"}
-        return subprocess.run(["bash", "-c", command], cwd=folder or self.folder, env=environment, capture_output=True,
+        return subprocess.run(["bash", "-c", command], cwd=self.folder, stdin=subprocess.DEVNULL, env=environment, capture_output=True,
                               text=True, timeout=PATIENCE_SECONDS * 2, check=False)
 
     # ---- stand-ins
@@ -81,30 +80,25 @@ class Host:
     def apt(self, install, *packages):
         """A package starts an example of its service; a newer one restarts what runs."""
         assert install == "install"
-        if not self.services:
-            self.examples = {"mpreg-bridge", "mpreg-node"}
         assert list(packages) == [f"./{name}_*.deb" for name in ("mpreg-bridge", "mpreg-node", "mpregctl")]
-        for unit in list(self.services):
-            self.systemctl("restart", unit)
+        for name in ("node", "bridge"):
+            if f"mpreg-{name}" in self.services:
+                self.stop(f"mpreg-{name}")
+            else:
+                with open(os.path.join(ROOT, "deploy", "examples", f"{name}.yaml"), encoding="utf-8") as example:
+                    self.write(f"{name}.yaml", example.read())
+            self.start(f"mpreg-{name}")
 
-    def chown(self, user, *files):
-        assert user == "mpreg"
-        for file in files:
-            assert os.stat(os.path.join(self.folder, file)).st_mode & 0o777 == 0o600, file
+    def write(self, name, text):
+        with open(os.path.join(self.folder, name), "w", encoding="utf-8") as file:
+            file.write(text.replace("127.0.0.1", self.address).replace("/var/lib", self.folder).replace("/mpreg-bridge/", "/"))
 
-    def systemctl(self, verb, *units):
-        for unit in units:
-            if verb == "reload":
-                self.services[unit].send_signal(signal.SIGHUP)
-            elif verb == "restart":
-                self.stop(unit)
-                self.start(unit)
-            elif verb == "disable":
-                self.examples.discard(unit)
-            elif unit != "--now":
-                assert verb == "enable"
-                assert not self.examples, f"{self.examples} have the ports of {unit}"
-                self.start(unit)
+    def systemctl(self, verb, *arguments):
+        unit = arguments[-1]
+        self.services[unit].send_signal({"reload": signal.SIGHUP, "restart": signal.SIGTERM, "kill": signal.SIGKILL}[verb])
+        if verb != "reload":
+            self.services[unit].wait(PATIENCE_SECONDS)
+            self.start(unit)
 
     # ---- services
 
@@ -112,10 +106,9 @@ class Host:
         return os.path.join(self.folder, f"{unit}.log")
 
     def start(self, unit):
-        name, instance = unit.split("@")
-        config = os.path.join(self.folder, instance, f"{name.removeprefix('mpreg-')}.yaml")
+        config = os.path.join(self.folder, f"{unit.removeprefix('mpreg-')}.yaml")
         with open(self.log(unit), "wb") as log:
-            process = subprocess.Popen([program(name), "--config", config], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            process = subprocess.Popen([program(unit), "--config", config], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.services[unit] = process
 
         def is_ready():
@@ -137,9 +130,8 @@ class GettingStartedTest(unittest.TestCase):
     def setUp(self):
         self.folder = tempfile.mkdtemp(prefix="mpreg-test.")
         self.addCleanup(shutil.rmtree, self.folder)
-        us, eu = free_addresses()
         self.hosts = {name: Host(name, os.path.join(self.folder, name), address)
-                      for name, address in (("us", us), ("eu", eu))}
+                      for name, address in zip(("us", "eu", "ap"), free_addresses())}
         self.addCleanup(self.end)
         with open(PAGE, encoding="utf-8") as file:
             self.blocks = blocks_of(file.read())
@@ -153,13 +145,14 @@ class GettingStartedTest(unittest.TestCase):
 
     def here(self, text, host):
         """What is meant on this machine."""
-        text = text.replace("127.0.0.2", self.hosts["eu"].address).replace("127.0.0.1", host.address)
+        if text.startswith("mpregctl init"):
+            text += f" --address {host.address}"
         for other in self.hosts.values():
-            text = text.replace(f"{other.name}.example:/etc/mpreg", other.folder)
+            text = text.replace(f"{other.name}.example:9443", f"{other.address}:9443").replace(f"{other.name}.example:", other.folder)
         return text.replace("/etc/mpreg", host.folder)
 
     def do(self, host, command, expected):
-        self.commands += 1
+        self.commands += not command.startswith(("apt", "scp"))
         words = shlex.split(command, comments=True)
         if words[0] == "scp":
             words[0] = "cp"
@@ -178,7 +171,7 @@ class GettingStartedTest(unittest.TestCase):
             self.fail(seen)
         await_that(command, probe)
 
-    def type(self, lines, heading):
+    def type(self, lines):
         """The commands of a block, with what each prints."""
         typed = []
         for line in lines:
@@ -187,38 +180,20 @@ class GettingStartedTest(unittest.TestCase):
             else:
                 typed[-1][2].append(line)
         for name, command, expected in typed:
-            for host in self.hosts.values() if name == "both" else [self.hosts[name]]:
-                if command.startswith("mpregctl init") and heading != "On one machine":
-                    # Its files have the addresses of two machines.
-                    aside = tempfile.mkdtemp(dir=self.folder)
-                    self.assertEqual(host.run(command, aside).returncode, 0)
-                else:
-                    self.do(host, self.here(command, host), expected)
-
-    def write_file(self, name, lines):
-        path = re.fullmatch(r"/etc/mpreg/(us|eu)/(\S+)", name)
-        for host in [self.hosts[path[1]]] if path else self.hosts.values():
-            with open(os.path.join(host.folder, host.name, path[2] if path else name), "w", encoding="utf-8") as file:
-                file.write(self.here("\n".join(lines) + "\n", host))
-
-    def init_on_one_machine(self):
-        """us gets an address of its own too, so that other tests may use 127.0.0.1."""
-        heading, _, lines = next(block for block in self.blocks if block[0] == "On one machine")
-        own = f" --address {self.hosts['us'].address}"
-        self.type([line + own if "--federation us" in line else line for line in lines], heading)
+            for host in self.hosts.values() if name == "all" else [self.hosts[name]]:
+                self.do(host, self.here(command, host), expected)
 
     def test_every_command_and_file(self):
         for index, (heading, before, lines) in enumerate(self.blocks):
-            file = re.search(r"`([\w./-]+\.(?:yaml|py))`[^`]*(?:\([^)]*\))?[^`]*:$", before)
+            file = re.match(r"On the host of (\w+), `/etc/mpreg/(\S+)`", before)
             if PROMPT.fullmatch(lines[0]):
-                if not lines[0].startswith("us# mpregctl init"):
-                    self.type(lines, heading)
-                if heading.startswith("2. "):
-                    self.init_on_one_machine()
+                self.type(lines)
+                if heading == "4. Call":
+                    self.assertEqual(self.commands, 8)
                 if heading.startswith("When a call"):
                     self.run_inline()
             elif file:
-                self.write_file(file[1], lines)
+                self.hosts[file[1]].write(file[2], "\n".join(lines) + "\n")
             else:
                 self.assertEqual(index, 0, f"neither commands nor a file: {lines}")
         self.assertGreater(self.commands, 30)
@@ -230,4 +205,4 @@ class GettingStartedTest(unittest.TestCase):
         self.assertGreater(len(commands), 4)
         for command in commands:
             if "policy`" not in command:
-                self.do(self.hosts["us"], command, [])
+                self.do(self.hosts["eu"], command, [])

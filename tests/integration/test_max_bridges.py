@@ -16,7 +16,9 @@ class MaxBridges(PartnersCase):
 
     def test_bridges_that_dial_in_up_to_the_limit(self):
         self.world.write("p.yaml", "{policy: p, links: eu, export: {rules: [{id: shared-rule, action: reject}]}}")
-        hub = self.hub(self.link("eu", max_bridges=2, policy="p.yaml"))
+        node = self.world.node("node", "us", free_port(), [], [("math.add", "")]).start()
+        hub = self.hub(self.link("eu", max_bridges=2, policy="p.yaml"),
+                       cluster={"cluster_id": "us", "listen": f"ws://127.0.0.1:{free_port()}", "seeds": node.url})
         for name in ("eu-1", "eu-2"):
             self.partner(name).await_link("us")
         third = self.partner("eu-3")
@@ -26,7 +28,7 @@ class MaxBridges(PartnersCase):
         hub.config["links"][0]["max_bridges"] = 3
         self.reload(hub)
         third.start().await_link("us")
-        self.assertIn("shared-rule", self.world.ctl_ok("--admin", hub.admin_url, "policy", "show", "eu~3"))
+        await_that("the new member has the policy", lambda: "shared-rule" in self.world.ctl("--admin", hub.admin_url, "explain", "math.add", "--export", "eu~3").stdout)
         self.assert_undisturbed(hub, "eu~2")
         self.world.ctl_ok("--admin", hub.admin_url, "--token-file", self.world.path("token"), "link", "disable", "eu")
         await_that("all members are disabled", lambda: not held(hub))

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""guide.py - follows docs/getting-started.md, on two hosts that have only a network cable in common.
+"""guide.py - follows docs/getting-started.md, on three hosts that have only network cables in common.
 
 A host is a small Debian in a folder and a network namespace. The commands, files and outputs come from the document; what is
-not the product's is done by hand: apt, scp, systemctl and openssl.
+not the product's is done by hand: apt, scp and systemctl.
 """
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from collections.abc import Iterator
 from bare_tree import BareTree, run
 from world import PATIENCE_SECONDS, NotYet, await_that
 
-NAMES = ("us", "eu")
-ADDRESSES = {"us": "10.77.0.1", "eu": "10.77.0.2"}
-FOLDER = "/etc/mpreg"
-COMMAND = re.compile(r"    (us|eu|both)# (.*)")
+NAMES = ("us", "eu", "ap")
+ADDRESSES = {"us": "10.77.0.1", "eu": "10.77.0.2", "ap": "10.77.0.3"}
+FOLDER = "/root"
+COMMAND = re.compile(r"    (us|eu|ap|all)# (.*)")
 QUESTION = re.compile(r"^\|[^|]*\? \| `([^`]+)`", re.MULTILINE)
-FILE = re.compile(r"^[^\n]*`([\w./]+\.\w+)`[^\n]*(?:\n[^\n]+)*:\n\n((?:    [^\n]*\n)+)", re.MULTILINE)
+FILE = re.compile(r"^On the host of (\w+), `(\S+)`.*\n\n((?:    .*\n)+)", re.MULTILINE)
 
 
 class Host:
@@ -36,6 +36,7 @@ class Host:
         self.enter = ("nsenter", "--net", f"--target={self.keeper.pid}")
         self.tree = BareTree(packages, "python3", enter=self.enter)
         self.tree.dpkg("--install", *packages)
+        self.tree.run("install", "-d", "-o", "mpreg-bridge", "/var/lib/mpreg-bridge")  # the unit's StateDirectory
         self.tree.write("etc/hosts", "127.0.0.1 localhost\n" + "".join(f"{ADDRESSES[of]} {of}.example\n" for of in NAMES))
 
     def close(self) -> None:
@@ -47,28 +48,29 @@ class Host:
         self.tree.close()
 
     def connect(self, other: Host) -> None:
-        run(*self.enter, "ip", "link", "add", "cable", "type", "veth", "peer", "name", "cable", "netns", str(other.keeper.pid))
-        for host in (self, other):
-            run(*host.enter, "ip", "address", "add", f"{ADDRESSES[host.name]}/24", "dev", "cable")
-            run(*host.enter, "ip", "link", "set", "cable", "up")
+        run(*self.enter, "ip", "link", "add", other.name, "type", "veth", "peer", "name", self.name, "netns", str(other.keeper.pid))
+        for host, far in ((self, other), (other, self)):
+            run(*host.enter, "ip", "address", "add", ADDRESSES[host.name], "peer", ADDRESSES[far.name], "dev", far.name)
+            run(*host.enter, "ip", "link", "set", far.name, "up")
 
     def shell(self, command: str) -> str:
         return self.tree.run("sh", "-c", f"cd {FOLDER} && {command}")
 
     def systemctl(self, verb: str, *arguments: str) -> None:
-        """The document disables only the examples, which nobody has started here."""
-        for unit in arguments:
-            if verb == "enable" and unit != "--now":
-                self.services[unit] = self.tree.start(unit)
-            elif verb == "reload":
-                self.services[unit].send_signal(signal.SIGHUP)
+        unit = arguments[-1]
+        if unit in self.services:
+            self.services[unit].send_signal({"reload": signal.SIGHUP, "restart": signal.SIGTERM, "kill": signal.SIGKILL}[verb])
+            if verb == "reload":
+                return
+            self.services[unit].wait(PATIENCE_SECONDS)
+        self.tree.write(f"var/log/{unit}", "")
+        self.services[unit] = self.tree.start(unit)
+        await_that(f"{unit} is ready", lambda: ".ready" in self.tree.read(f"var/log/{unit}"))
 
     def upgrade(self) -> None:
-        """The packages restart what runs."""
-        for unit, service in self.services.items():
-            service.terminate()
-            service.wait(PATIENCE_SECONDS)
-            self.services[unit] = self.tree.start(unit)
+        """The packages start their services, or restart them."""
+        for unit in ("mpreg-node", "mpreg-bridge"):
+            self.systemctl("restart", unit)
 
 
 def blocks(section: str) -> Iterator[tuple[str, str, list[str]]]:
@@ -87,25 +89,20 @@ def blocks(section: str) -> Iterator[tuple[str, str, list[str]]]:
 
 
 def write_files(section: str, hosts: dict[str, Host]) -> None:
-    for name, text in FILE.findall(section):
-        content = re.sub("^    ", "", text, flags=re.MULTILINE)
-        if name.startswith("/"):
-            hosts[name.split("/")[3]].tree.write(name, content)
-        else:
-            for of, host in hosts.items():
-                host.tree.write(f"{FOLDER}/{of}/{name}", content)
+    for host, name, text in FILE.findall(section):
+        hosts[host].tree.write(name, re.sub("^    ", "", text, flags=re.MULTILINE))
 
 
 def follow(document: str, hosts: dict[str, Host]) -> int:
-    """Do what it says for two hosts. Returns how many lines of output were as it shows them."""
+    """Do what it says. Returns how many lines of output were as it shows them."""
     seen = 0
     document = document[:document.index("## On one machine")]
     for section in re.split(r"^(?=## )", document, flags=re.MULTILINE):
         write_files(section, hosts)
         for command in QUESTION.findall(section):
-            hosts["us"].shell(command)
+            hosts["eu"].shell(command)
         for names, command, expected in blocks(section):
-            for name in NAMES if names == "both" else (names,):
+            for name in NAMES if names == "all" else (names,):
                 seen += do(hosts, name, command, expected)
     return seen
 
@@ -113,8 +110,6 @@ def follow(document: str, hosts: dict[str, Host]) -> int:
 def do(hosts: dict[str, Host], name: str, command: str, expected: list[str]) -> int:
     host = hosts[name]
     words = command.split()
-    if words[0] in ("openssl", "cd"):
-        return 0
     if words[0] == "apt":
         host.upgrade()
         return 0
@@ -122,14 +117,13 @@ def do(hosts: dict[str, Host], name: str, command: str, expected: list[str]) -> 
         host.systemctl(*words[1:])
         return 0
     if words[0] == "scp":
-        far, path = words[2].split(":")
-        shutil.copy(host.tree.path(f"{FOLDER}/{words[1]}"), hosts[far.partition(".")[0]].tree.path(path))
+        shutil.copy(host.tree.path(f"{FOLDER}/{words[1]}"), hosts[words[2].partition(".")[0]].tree.path(FOLDER))
         return 0
     wanted = [line for line in expected if line != "…"]
 
     def probe() -> bool:
         output = host.shell(command)
-        missing = [line for line in wanted if line not in output.splitlines()]
+        missing = [line for line in wanted if not re.search(f"^{re.escape(line).replace('…', '.*')}$", output, re.MULTILINE)]
         if missing:
             raise AssertionError(f"{command}: no line {missing[0]!r} in {output}")
         return True

@@ -446,6 +446,7 @@ runtime_open_cluster(
     if (listener == NULL) {
         return false;
     }
+    runtime->listener = listener;
     runtime->tls_listener = config->tls == NULL ? NULL : listener;
     runtime->dialer = ws_dialer_open(runtime->ws, &dialer, reason);
     if (runtime->dialer == NULL || config->dial_tls == NULL) {
@@ -454,6 +455,16 @@ runtime_open_cluster(
     dialer.tls = config->dial_tls;
     runtime->tls_dialer = ws_dialer_open(runtime->ws, &dialer, reason);
     return runtime->tls_dialer != NULL;
+}
+
+void
+runtime_close_cluster_listener(struct runtime *runtime)
+{
+    if (runtime->listener != NULL && !runtime->finished) {
+        ws_listener_close(runtime->listener);
+    }
+    runtime->listener = NULL;
+    runtime->tls_listener = NULL;
 }
 
 bool

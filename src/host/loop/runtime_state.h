@@ -51,6 +51,7 @@ struct runtime {
     struct file_watch watched[RUNTIME_WATCHES_MAX];
     struct runtime_hangup file_change;
     struct ws_host *ws;
+    struct ws_listener *listener;     /* of the cluster; NULL: closed */
     struct ws_listener *tls_listener; /* of the cluster; NULL: it is plain */
     struct ws_dialer *dialer;         /* ws:// */
     struct ws_dialer *tls_dialer;     /* wss:// or NULL */
@@ -76,6 +77,9 @@ struct runtime {
 
 /* Step the engine with one event, now, and do what it asks for. Nothing once it has finished. */
 void runtime_run_event(struct runtime *runtime, const struct event *event);
+
+/* Accept no more connections of the cluster. A second call has no effect. */
+void runtime_close_cluster_listener(struct runtime *runtime);
 
 /* Let go of everything on the loop, which then runs empty. */
 void runtime_shut_down(struct runtime *runtime);

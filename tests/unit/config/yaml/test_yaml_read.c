@@ -216,7 +216,7 @@ static const struct bad_case {
         "t.yaml:5:7: mode cannot be 'strct'; did you mean 'strict'? (allowed: strict, bridging, "
         "open)\n"
         "t.yaml:6:19: limits.timeout: '30' has no unit; add a unit, such as 30s " DURATIONS
-        "t.yaml:6:29: limits.size: '4' has no unit; add a unit, such as 4KiB " SIZES
+        "t.yaml:6:29: limits.size: '4' has no unit; add a unit, such as 4B " SIZES
         "t.yaml:7:1: unknown key 'zebra' in the sample; " ALL_KEYS },
 
     { "no value", "cluster_id:\nlisten: ~\nmode: null\ntags:\nlimits:\nfunction:\n",
