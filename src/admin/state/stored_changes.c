@@ -25,11 +25,11 @@ stored_changes_restore(struct admin_state *state, const json_t *settings)
         if (stored_link(state, span_from_text(name), &link)) {
             CHECK(bridge_link_command(state->admin->bridge, link, LINK_VERB_DISABLE) ==
                   LINK_VERB_TAKEN);
-        } else {
-            LOG_WARN(state->log, "state.link_forgotten", LOG_TEXT("link", name),
-                LOG_TEXT("reason",
-                    "it was disabled and is no longer configured; if it returns, it is enabled"));
+            continue;
         }
+        LOG_WARN(state->log, "state.link_forgotten", LOG_TEXT("link", name),
+            LOG_TEXT("reason",
+                "it was disabled and is no longer configured; if it returns, it is enabled"));
     }
 }
 

@@ -2,22 +2,48 @@
 /*
  * stored_history.c - the slots of /v1/history in the database, and availability across restarts.
  *
- * A slot is stored as big-endian 32-bit numbers: the milliseconds that it covers, then its columns. The cluster has the
+ * A slot is stored as LEB128 numbers, since most are 0: the milliseconds that it covers, then its columns. The cluster has the
  * empty link name.
  */
-#include <arpa/inet.h>
-
 #include "admin/state/admin_state_parts.h"
 
-#define CELLS_MAX 64u
+#define CELLS_MAX     64u
+#define CELL_SIZE_MAX 5u
 
 /* Of a link: the milliseconds in which it was up. */
 #define COLUMN_UP 0u
 
+/* Returns its size, at most CELL_SIZE_MAX. */
+static size_t
+encode_cell(uint8_t *out, uint32_t cell)
+{
+    size_t size = 0;
+    for (; cell >= 0x80; cell >>= 7) {
+        out[size++] = (uint8_t)(cell | 0x80);
+    }
+    out[size++] = (uint8_t)cell;
+    return size;
+}
+
+/* `cells` are zeroed. Returns how many are complete. */
+static size_t
+decode_cells(struct span bytes, uint32_t cells[CELLS_MAX])
+{
+    size_t count = 0;
+    uint32_t shift = 0;
+    for (size_t i = 0; i < bytes.size && count < CELLS_MAX && shift < 32; i++) {
+        bool is_last = bytes.data[i] < 0x80;
+        cells[count] |= (bytes.data[i] & 0x7fu) << shift;
+        count += is_last;
+        shift = is_last ? 0 : shift + 7;
+    }
+    return count;
+}
+
 static void
 save_slot(struct state_batch *batch, const struct admin_subject *subject, enum history_range range)
 {
-    uint32_t cells[CELLS_MAX];
+    uint8_t bytes[CELLS_MAX * CELL_SIZE_MAX];
     uint32_t told_ms = 0;
     uint64_t step_ms = history_step_ns(range) / MS_NS;
     uint64_t slot = history_slots(subject->history, range).last;
@@ -27,12 +53,12 @@ save_slot(struct state_batch *batch, const struct admin_subject *subject, enum h
     if (columns == NULL) {
         return;
     }
-    cells[0] = htonl(told_ms);
+    size_t size = encode_cell(bytes, told_ms);
     for (size_t i = 0; i < count; i++) {
-        cells[i + 1] = htonl(columns[i]);
+        size += encode_cell(&bytes[size], columns[i]);
     }
     STATE_ADD(batch, STATE_PUT_HISTORY, STATE_NUMBER(step_ms), STATE_NUMBER(slot * step_ms),
-        STATE_TEXT(subject->name), STATE_BLOB(span_from(cells, (count + 1) * sizeof(*cells))));
+        STATE_TEXT(subject->name), STATE_BLOB(span_from(bytes, size)));
 }
 
 void
@@ -61,7 +87,6 @@ restore_slot(void *owner, const struct state_value *columns)
 {
     struct admin_state *state = owner;
     struct admin_history *history = &state->admin->history;
-    struct span bytes = columns[3].bytes;
     uint32_t cells[CELLS_MAX] = { 0 };
     uint32_t link = 0;
     if (columns[2].bytes.size > 0 && !stored_link(state, columns[2].bytes, &link)) {
@@ -69,13 +94,9 @@ restore_slot(void *owner, const struct state_value *columns)
     }
     struct admin_subject *subject =
         columns[2].bytes.size == 0 ? &history->cluster : &history->links[link];
-    if (subject->history == NULL || bytes.size > sizeof(cells) ||
-        bytes.size != (subject->columns->count + 1) * sizeof(*cells)) {
+    if (subject->history == NULL ||
+        decode_cells(columns[3].bytes, cells) != subject->columns->count + 1) {
         return;
-    }
-    memcpy(cells, bytes.data, bytes.size);
-    for (size_t i = 0; i <= subject->columns->count; i++) {
-        cells[i] = ntohl(cells[i]);
     }
     for (enum history_range range = 0; range < HISTORY_RANGE_COUNT; range++) {
         uint64_t step_ms = history_step_ns(range) / MS_NS;
