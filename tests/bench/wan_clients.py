@@ -2,6 +2,7 @@
 """Callers of the wide-area benchmarks. A call never blocks, so a slow transport does not lower the offered load."""
 import abc
 import contextlib
+import functools
 import itertools
 import math
 import queue
@@ -16,6 +17,9 @@ from dataclasses import dataclass
 from wan_worker import records
 
 NUMBERS = itertools.count()
+
+# Copying megabytes would hold the interpreter's lock, and so add to the duration of small calls.
+large_argument = functools.cache(records)
 
 
 @dataclass
@@ -43,7 +47,7 @@ class Client(abc.ABC):
     def __init__(self, host: str, port: int, function: str) -> None:
         self.function = function.encode()
         self.calls: dict[int, Call] = {}
-        self.outgoing: queue.SimpleQueue[bytes] = queue.SimpleQueue()
+        self.outgoing: queue.SimpleQueue[list[bytes]] = queue.SimpleQueue()
         self.socket = socket.create_connection((host, port))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.incoming = self.socket.makefile("rb", 1 << 18)
@@ -55,7 +59,7 @@ class Client(abc.ABC):
     def greet(self) -> None: ...
 
     @abc.abstractmethod
-    def request(self, number: int, result: int, argument: bytes) -> bytes: ...
+    def request(self, number: int, result: int, argument: bytes) -> list[bytes]: ...
 
     @abc.abstractmethod
     def answers(self) -> Iterator[tuple[int, bool, int]]:
@@ -64,7 +68,7 @@ class Client(abc.ABC):
     def write(self) -> None:
         with contextlib.suppress(OSError):
             while data := self.outgoing.get():
-                self.socket.sendall(data)
+                self.socket.sendmsg(data)  # a blocking socket takes all of it
 
     def read(self) -> None:
         with contextlib.suppress(OSError):
@@ -73,11 +77,11 @@ class Client(abc.ABC):
                 call.ok, call.size, call.ended = ok, size, time.monotonic()
                 if call.then is not None:
                     call.then()
-        self.outgoing.put(b"")
+        self.outgoing.put([])
 
     def call(self, argument: int = 0, result: int = 0, then: Callable[[], object] | None = None) -> Call:
         number = next(NUMBERS)
-        data = self.request(number, result, records(argument))
+        data = self.request(number, result, large_argument(argument) if argument > 1_000_000 else records(argument))
         call = self.calls[number] = Call(time.monotonic(), then)
         self.outgoing.put(data)
         return call
@@ -106,19 +110,19 @@ class MpregClient(Client):
         while self.incoming.readline().strip():
             pass
 
-    def request(self, number: int, result: int, argument: bytes) -> bytes:
+    def request(self, number: int, result: int, argument: bytes) -> list[bytes]:
         head = (b'{"role":"rpc","u":"call-%d","cmds":[{"name":"orders","fun":"eu.%b","kwargs":{},"args":["want %d",'
                 % (number, self.function, result)).ljust(126)
         size = len(head) + len(argument) + 4
         length = struct.pack(">BH", 254, size) if size < 65536 else struct.pack(">BQ", 255, size)
-        return b"".join([b"\x82", length, bytes(4), head, argument, b"]}]}"])
+        return [b"\x82" + length + bytes(4) + head, argument, b"]}]}"]
 
     def answers(self) -> Iterator[tuple[int, bool, int]]:
         while head := self.incoming.read(2):
             size = head[1] if head[1] < 126 else int.from_bytes(self.incoming.read(2 if head[1] == 126 else 8), "big")
             data = self.incoming.read(size)
             if head[0] == 0x89:
-                self.outgoing.put(bytes([0x8A, 0x80 | size]) + bytes(4) + data)
+                self.outgoing.put([bytes([0x8A, 0x80 | size]), bytes(4), data])
             elif found := re.search(rb'"u":"call-(\d+)"', data[:300] + data[-300:]):
                 begin = data.find(b'"orders":[')
                 yield int(found[1]), begin >= 0, data.rfind(b'"}]') - begin
@@ -128,13 +132,14 @@ class NatsClient(Client):
     def greet(self) -> None:
         self.socket.sendall(b'CONNECT {"verbose":false}\r\nSUB to-%b.* 1\r\n' % self.function)
 
-    def request(self, number: int, result: int, argument: bytes) -> bytes:
+    def request(self, number: int, result: int, argument: bytes) -> list[bytes]:
         want = b"want %d " % result
-        return b"PUB %b to-%b.%d %d\r\n%b%b\r\n" % (self.function, self.function, number, len(want) + len(argument), want, argument)
+        head = b"PUB %b to-%b.%d %d\r\n" % (self.function, self.function, number, len(want) + len(argument))
+        return [head + want, argument, b"\r\n"]
 
     def answers(self) -> Iterator[tuple[int, bool, int]]:
         while words := self.incoming.readline().split():
             if words[0] == b"PING":
-                self.outgoing.put(b"PONG\r\n")
+                self.outgoing.put([b"PONG\r\n"])
             elif words[0] in (b"MSG", b"PUB"):
                 yield int(words[1].rpartition(b".")[2]), True, len(self.incoming.read(int(words[-1]) + 2)) - 2

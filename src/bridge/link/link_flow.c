@@ -150,8 +150,12 @@ link_flow_mark(struct link_session *session, struct instant now, struct actions 
     if (!link_flow_has_segments(session)) {
         return;
     }
-    send_mark(session, (struct link_mark){ .in_flight = (uint32_t)sender->outbox.in_flight }, now,
-        actions);
+    struct link_mark mark = { .in_flight = (uint32_t)sender->outbox.in_flight };
+    if (mark.in_flight > 0) {
+        mark.flight_us = (uint32_t)min_u64(
+            instant_between(sender->outbox.oldest->sent_at, now) / US_NS, UINT32_MAX);
+    }
+    send_mark(session, mark, now, actions);
     sender->flow.unmarked = 0;
     sender->flow.marked_at = now;
     sender->flow.asked_at = instant_earlier(sender->flow.asked_at, now);

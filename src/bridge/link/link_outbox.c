@@ -5,6 +5,8 @@
 #include "bridge/link/link_outbox.h"
 
 #define CHUNK_SIZE ((size_t)64 * 1024)
+/* With its headers, the smallest block of an arena. Larger frames get a chunk each. */
+#define FIRST_CHUNK_SIZE (ARENA_BLOCK_SIZE - 256)
 
 struct chunk {
     struct list in_chunks;
@@ -45,6 +47,14 @@ free_chunk(struct chunk *chunk)
     arena_destroy(&arena);
 }
 
+void
+link_outbox_trim(struct link_outbox *outbox)
+{
+    if (outbox->oldest == NULL && !list_empty(&outbox->chunks)) {
+        free_chunk(chunk_of(outbox->chunks.next));
+    }
+}
+
 static struct chunk *
 chunk_for(struct link_outbox *outbox, size_t size)
 {
@@ -52,7 +62,7 @@ chunk_for(struct link_outbox *outbox, size_t size)
     if (last != NULL && size <= last->room - last->used) {
         return last;
     }
-    size_t room = size > CHUNK_SIZE / 4 ? size : CHUNK_SIZE;
+    size_t room = size > FIRST_CHUNK_SIZE ? size : last == NULL ? FIRST_CHUNK_SIZE : CHUNK_SIZE;
     struct arena arena;
     arena_init(&arena, outbox->mem);
     struct chunk *chunk = arena_take_raw(&arena, sizeof(*chunk) + room);

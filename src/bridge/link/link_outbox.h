@@ -37,6 +37,9 @@ void link_outbox_init(struct link_outbox *outbox, struct mem *mem);
 /* Forget everything; the next frame is number 1. Actions may point to frames, so their memory moves to `step`. */
 void link_outbox_reset(struct link_outbox *outbox, struct arena *step);
 
+/* If it is empty, give its memory back. */
+void link_outbox_trim(struct link_outbox *outbox);
+
 /* Append the next frame, whose bytes the caller writes. NULL: no memory, and nothing changed. */
 MUST_CHECK uint8_t *link_outbox_add(
     struct link_outbox *outbox, size_t size, struct instant deadline);

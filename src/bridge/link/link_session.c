@@ -136,6 +136,10 @@ keep_alive(struct link_session *session, const struct link_turn *turn)
         return;
     }
     if (instant_reached(session->ping_at, turn->now.mono)) {
+        link_outbox_trim(&session->sender.outbox);
+        if (session->sender.queue.memory == 0) {
+            link_queue_clear(&session->sender.queue);
+        }
         link_flow_mark(session, turn->now.mono, turn->actions);
         link_session_send_ack(session, turn->actions);
         link_session_send_ping(session, turn);

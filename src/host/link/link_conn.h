@@ -180,6 +180,8 @@ struct link_conn {
     struct buf flying;    /* ciphertext that uv_write() is reading */
     size_t flying_used;   /* bytes of `flying` that were sent before uv_write() got it */
     struct link_stats stats;
+    uint64_t read_at_ms;  /* by the loop's clock */
+    uint64_t recent_size; /* bytes read since the connection was last idle */
     struct link_tcp tcp;
 };
 

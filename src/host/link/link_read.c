@@ -9,6 +9,8 @@
 
 #include "host/link/link_conn.h"
 
+#define IDLE_MS 100u
+
 static void
 open_up(struct link_conn *conn)
 {
@@ -17,8 +19,6 @@ open_up(struct link_conn *conn)
     (void)uv_timer_stop(&conn->timer);
     conn->state = LINK_CONN_OPEN;
     conn->was_open = true;
-    /* 34 KB for each link, instead of an allocation for each record. */
-    (void)SSL_clear_mode(conn->ssl, SSL_MODE_RELEASE_BUFFERS);
     conn->host->handshakes[LINK_HANDSHAKE_OPENED] += conn->dialed ? 0 : 1;
     struct link_peer peer = link_conn_peer(conn);
     callbacks->on_opened(callbacks->owner, conn, &peer);
@@ -254,6 +254,23 @@ lend_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *place)
     *place = uv_buf_init((char *)conn->host->read_buffer, enough ? 0 : (unsigned)LINK_READ_SIZE);
 }
 
+/* A busy connection keeps 50 kB of buffers, to save allocations. One that only exchanges pings gives them back. */
+static void
+fit_buffers(struct link_conn *conn, size_t count)
+{
+    uint64_t now_ms = uv_now(conn->host->loop);
+    conn->recent_size = count + (now_ms - conn->read_at_ms < IDLE_MS ? conn->recent_size : 0);
+    conn->read_at_ms = now_ms;
+    if (conn->recent_size > LINK_RECORD_SIZE) {
+        (void)SSL_clear_mode(conn->ssl, SSL_MODE_RELEASE_BUFFERS);
+        return;
+    }
+    (void)SSL_set_mode(conn->ssl, SSL_MODE_RELEASE_BUFFERS);
+    if (conn->in.size == 0) {
+        buf_destroy(&conn->in);
+    }
+}
+
 static void
 on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *place)
 {
@@ -289,6 +306,7 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *place)
     if (conn->later.overflowed) {
         link_conn_fail(conn, "out of memory for what the peer sent");
     }
+    fit_buffers(conn, (size_t)count);
     link_tcp_report(conn);
 }
 

@@ -145,7 +145,9 @@ perform_close(struct runtime *runtime, const struct action *action)
         return;
     }
     snprintf(reason, sizeof(reason), "%.*s", SPAN_ARGS(action->reason));
-    if (conn->port == PORT_CLUSTER) {
+    if (conn->port == PORT_CLUSTER && action->keep_reading) {
+        ws_close_reading(conn->ws, action->code, reason);
+    } else if (conn->port == PORT_CLUSTER) {
         ws_close(conn->ws, action->code, reason);
     } else {
         link_close(conn->link, reason);
