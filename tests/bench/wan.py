@@ -39,6 +39,17 @@ def goodput(subject: Subject) -> str:
     return f"{subject.large.mbit(12):.1f}"
 
 
+def shared(subject: Subject) -> str:
+    """Another TCP connection fills the same path."""
+    other = bare_tcp(subject.network).large
+    for _ in range(200):
+        other.repeat(result=RESULT_SIZE)
+    for _ in range(100):
+        subject.large.repeat(result=RESULT_SIZE)
+    time.sleep(40)  # 10 s to settle, and the measurement
+    return f"{subject.large.mbit(30):.1f}, {other.mbit(30):.1f}"
+
+
 def beside(subject: Subject, argument: int = 0, result: int = 0) -> str:
     subject.large.repeat(argument, result)
     text = latency(subject.small.paced(50, 24))
@@ -118,6 +129,7 @@ class Row(NamedTuple):
 
 
 ROWS = [*(Row(f"goodput on {path}, Mbit/s", path, goodput) for path in PATHS),
+        Row("sharing B with a download: own and its Mbit/s", "B", shared),
         Row("small calls beside 12 MB arguments, A", "A", partial(beside, argument=12_000_000)),
         Row("small calls beside 4 MB arguments, B", "B", partial(beside, argument=4_000_000)),
         Row("small calls beside 4 MB results, B", "B", partial(beside, result=4_000_000)),

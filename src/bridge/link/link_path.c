@@ -111,6 +111,7 @@ update_rate(
     /* A low rate may only mean that there was little to send. A queue that never got short means a slower path. */
     if (path->round_queue_ns > allowed_ns) {
         path->rate = min_u64(path->rate, max_u64(path->round_rate, path->rate / 2));
+        path->full_rate = path->rate;
     }
     path->round_end_ns = now_ns + path->round_trip_ns + allowed_ns;
     path->round_rate = rate;

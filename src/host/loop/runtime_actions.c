@@ -179,6 +179,9 @@ execute(struct runtime *runtime, const struct action *action)
 void
 runtime_perform(struct runtime *runtime, const struct actions *actions)
 {
+    if (actions->stop_listening) {
+        runtime_close_cluster_listener(runtime);
+    }
     for (uint32_t i = 0; i < actions->count; i++) {
         const struct action *action = &actions->list[i];
         switch (action->kind) {
