@@ -348,6 +348,12 @@ find_workers(struct config_node *config, struct yaml_errors *errors)
 
 /* ---- Loading ---- */
 
+/* Keys that may stand without a value, as templates leave them: their absence opens nothing. */
+static const char *const may_be_empty[] = { "node.seeds", "node.resources", "node.tags",
+    "node.allowed_origins", "federation", "federation.allowed_foreign_cluster_ids",
+    "federation.bridges", "functions", "functions.tags", "functions.resources", "workers", "admin",
+    "admin.allowed_hosts", "monitoring", "log", NULL };
+
 /* Takes `doc`. `error_count` was the number of errors before it was read. */
 static struct config_node *
 load(struct yaml_doc *doc, const char *folder, size_t error_count, struct yaml_errors *errors)
@@ -359,6 +365,7 @@ load(struct yaml_doc *doc, const char *folder, size_t error_count, struct yaml_e
         yaml_doc_free(doc);
         return NULL;
     }
+    yaml_prune(doc, may_be_empty);
     yaml_read_mapping(yaml_doc_root(doc), &config_node_shape, errors, config);
     config->doc = doc;
     config_cluster_check(&config->node, folder, errors);

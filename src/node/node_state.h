@@ -13,7 +13,7 @@
 #include "node/node.h"
 
 /* Requests under way; what is above is refused with a name. */
-#define NODE_REQUESTS_PER_CLIENT_MAX 1024u
+#define NODE_REQUESTS_PER_CLIENT_MAX 4096u
 #define NODE_REQUESTS_MAX            65536u
 
 /* Subscriptions of clients: each is an item in the catalog of every node. */

@@ -2,11 +2,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Two reference servers, joined by bridges or by the reference's own federation.
 
-    REFERENCE=… REFERENCE_PYTHON=… tests/bench/servers.py PROGRAMS calls|memory|join [--functions N] [--minutes M]
+    REFERENCE=… REFERENCE_PYTHON=… tests/bench/servers.py PROGRAMS calls|memory|join|replicas|restart [--functions N] [--minutes M]
 """
 import argparse
 import concurrent.futures
 import contextlib
+import itertools
 import json
 import os
 import re
@@ -14,11 +15,12 @@ import shlex
 import statistics
 import subprocess
 import sys
+import threading
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-import mpreg  # noqa: E402
-from world import World, await_that, free_port  # noqa: E402
+import mpreg
+from world import World, await_that, free_port, is_free
 
 SERVER = '''
 import asyncio, json, sys
@@ -46,12 +48,20 @@ if count is not None:
         server.register_command(f"{own}.f{number}", add, [])
 asyncio.run(server.server())
 '''
+WORKER = """
+import json, sys, time
+spec = {"doc": "Sleep.", "parameters": [{"name": "seconds", "type": "float"}], "returns": "float"}
+print(json.dumps({"register": [{"name": f"eu.f{number}", "spec": spec} for number in range(int(sys.argv[1]))]}), flush=True)
+for call in map(json.loads, sys.stdin):
+    time.sleep(call["args"][0])
+    print(json.dumps({"id": call["id"], "result": call["args"][0]}), flush=True)
+"""
 PATIENCE_SECONDS = 300
 
 
 class Server:
     def __init__(self, world, own, far, peers, native, count):
-        port = free_port()
+        self.port = port = free_port()
         self.url = f"ws://127.0.0.1:{port}"
         environment = {**os.environ, "PYTHONPATH": os.environ["REFERENCE"], "LOGURU_DIAGNOSE": "NO"}
         command = [*shlex.split(os.environ["REFERENCE_PYTHON"]), "-c", SERVER, json.dumps([own, far, port, peers, native, count])]
@@ -85,6 +95,11 @@ class Server:
             return int(re.search(r"VmRSS:\s*(\d+)", status.read())[1]) // 1000
 
 
+def start_node(world, name, seeds, count):
+    worker = json.dumps({"exec": [sys.executable, world.write(f"{name}.py", WORKER), str(count)]})
+    return world.node(name, "eu", free_port(), seeds, more=f"workers: [{worker}]\n").start()
+
+
 def start_bridges(world, us, eu):
     world.make_authority()
     port, rules, bridges = free_port(), {"rules": [{"id": "all", "action": "accept"}]}, []
@@ -98,17 +113,18 @@ def start_bridges(world, us, eu):
 
 @contextlib.contextmanager
 def federation(native, count=0):
-    """The world, and the server that imports `count` further functions. Without bridges, world.us_bridge is None."""
+    """The server that imports `count` further functions."""
     with contextlib.closing(World()) as world:
         eu = Server(world, "eu", "us", [], native, count)
         eu.await_knows("eu.add")
         us = Server(world, "us", "eu", [eu.url] * native, native, 0)
         us.await_knows("us.add")
-        world.us_bridge = None if native else start_bridges(world, us, eu)
+        if not native:
+            us.bridge = start_bridges(world, us, eu)
         us.await_knows(f"eu.f{count - 1}" if count else "eu.nest")
         eu.await_knows("us.nest")
         time.sleep(6)  # a server dials its peers every 5 s
-        yield world, us
+        yield us
 
 
 def latencies(server, seconds=3):
@@ -117,12 +133,12 @@ def latencies(server, seconds=3):
         while times[-1] < times[0] + seconds:
             assert client.call("eu.add", 1) == 2
             times.append(time.monotonic())
-    return [after - before for before, after in zip(times, times[1:])]
+    return [after - before for before, after in itertools.pairwise(times)]
 
 
 def calls(_):
     for native in False, True:
-        with federation(native) as (_, us), concurrent.futures.ThreadPoolExecutor(32) as pool:
+        with federation(native) as us, concurrent.futures.ThreadPoolExecutor(32) as pool:
             print("native" if native else "bridged")
             print(f"  median latency: {statistics.median(latencies(us)) * 1000:.2f} ms")
             print(f"  8 callers: {sum(map(len, pool.map(latencies, [us] * 8))) / 3:.0f} calls/s")
@@ -133,45 +149,91 @@ def calls(_):
             slow.result()
             for count in 4, 32:
                 print(f"  {count} callers of 2 s: {max(pool.map(us.seconds, ['eu.wait'] * count, [2] * count, [2] * count)):.2f} s")
-        with federation(native) as (_, us):
+        with federation(native) as us:
             print(f"  8 deep, back and forth: {us.seconds('eu.nest', 8, 8):.3f} s")
 
 
 def memory(options):
-    with federation(False, options.functions) as (_, bridged), federation(True, options.functions) as (_, native):
+    with federation(False, options.functions) as bridged, federation(True, options.functions) as native:
         for minute in range(1, options.minutes + 1):
             time.sleep(60)
             print(f"minute {minute}: bridged {bridged.megabytes()} MB, native {native.megabytes()} MB")
 
 
 def join(options):
-    with federation(False, options.functions) as (world, us):
-        time.sleep(20)  # specs follow the functions
+    """The functions come from an mpreg-node: a server takes minutes to register thousands."""
+    with contextlib.closing(World()) as world:
+        eu = start_node(world, "eu-node", [], options.functions)
+        us = Server(world, "us", "eu", [], False, 0)
+        us.await_knows("us.add")
+        bridge = start_bridges(world, us, eu)
+        for number in range(0, options.functions, options.functions // 10):
+            us.await_knows(f"eu.f{number}")
+        time.sleep(10)
+        print(f"{len(bridge.facts('catalog.large'))} warnings of the bridge")
         joined = Server(world, "us", "eu", [us.url], False, None)
+        await_that("the new server", lambda: not is_free(joined.port), PATIENCE_SECONDS)
         times = []
         for _ in range(40):
             time.sleep(0.75)
             times.append(us.seconds("us.add", 1, 2))
         print(f"while a server joins: {times.count(float('inf'))} of 40 local calls fail, the slowest takes {max(times):.1f} s")
-        joined.await_knows("eu.add")
-        print(f"the new server calls an import in {joined.seconds('eu.add', 1, 2):.2f} s; the old one has {us.megabytes()} MB")
-        world.us_bridge.kill()
+        joined.await_knows("eu.f0")
+        print(f"the new server calls an import in {joined.seconds('eu.f0', 0, 0):.2f} s; the old one has {us.megabytes()} MB")
+        bridge.kill()
         began = time.monotonic()
-        world.us_bridge.start()
-        await_that("the snapshot", lambda: world.us_bridge.get_json("/v1/functions?search=us.add")["functions"], PATIENCE_SECONDS)
+        bridge.start()
+        await_that("the snapshot", lambda: bridge.get_json("/v1/functions?search=us.add")["functions"], PATIENCE_SECONDS)
         print(f"a restarted bridge knows the cluster after {time.monotonic() - began:.1f} s")
+
+
+def restart(_):
+    """The only bridge beside a server gets TERM three times, and is started again after 1 s."""
+    with federation(False) as us, concurrent.futures.ThreadPoolExecutor(8) as pool:
+        times, done = [], threading.Event()
+
+        def caller(seconds):
+            while not done.is_set():
+                times.append(us.seconds("eu.wait", seconds, seconds))
+        try:
+            pool.map(caller, [0.01] * 7 + [1])
+            for _ in range(3):
+                us.bridge.stop()
+                time.sleep(1)
+                us.bridge.start()
+                time.sleep(10)
+        finally:
+            done.set()
+    print(f"{times.count(float('inf'))} of {len(times)} calls fail, the slowest takes {max(times):.1f} s")
+
+
+def replicas(_):
+    """Needs no reference: nodes whose workers take 20 ms a call, behind bridges."""
+    for count in 1, 3:
+        with contextlib.closing(World()) as world:
+            us, first = world.node("us-node", "us", free_port(), []).start(), start_node(world, "eu-0", [], 1)
+            for number in range(1, count):
+                start_node(world, f"eu-{number}", [first.url], 1)
+            start_bridges(world, us, first)
+            us.await_knows("eu.f0")
+            time.sleep(2)
+            with us.client() as client:
+                began = time.monotonic()
+                for u in [client.begin_call("eu.f0", 0.02) for _ in range(240)]:
+                    assert client.finish(u)["r"] == {"result_of_call": 0.02}
+                print(f"{count} nodes: {240 / (time.monotonic() - began):.0f} calls/s")
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs")
-    parser.add_argument("what", choices=("calls", "memory", "join"))
+    parser.add_argument("what", choices=("calls", "memory", "join", "replicas", "restart"))
     parser.add_argument("--functions", type=int, default=1000)
     parser.add_argument("--minutes", type=int, default=12)
     options = parser.parse_args()
     os.environ["INTEGRATION_PROGRAMS"] = os.path.abspath(options.programs)
     sys.stdout.reconfigure(line_buffering=True)
-    {"calls": calls, "memory": memory, "join": join}[options.what](options)
+    {"calls": calls, "memory": memory, "join": join, "replicas": replicas, "restart": restart}[options.what](options)
 
 
 if __name__ == "__main__":

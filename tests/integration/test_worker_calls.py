@@ -92,10 +92,12 @@ class WorkerCallsTest(unittest.TestCase):
             await_that("the other provider", lambda node=node: len(node.call("rpc_list", function_name="f")["items"]) == 2)
             self.assertEqual(node.call("f", 1)["args"], [1])
 
-    def test_snapshot_of_a_server_may_exceed_20_mib(self):
+    def test_snapshot_of_a_server_may_exceed_20_mib_and_a_large_catalog_warns(self):
         url = f"ws://127.0.0.1:{free_port()}"
         connection = ws.connect(self.entry.url)
         self.addCleanup(connection.close)
         connection.send(mpreg.status(url, "us", "i", metrics={"route_metrics": {}}))
-        connection.send(mpreg.gossip(url, "us", functions=[mpreg.endpoint("late", url, "us")], padding="x" * (21 << 20)))
-        self.entry.await_knows("late")
+        functions = [mpreg.endpoint(f"a{number}", url, "us") for number in range(1400)]
+        connection.send(mpreg.gossip(url, "us", functions=functions, padding="x" * (21 << 20)))
+        self.entry.await_knows("a0")
+        self.entry.await_fact("catalog.large")

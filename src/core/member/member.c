@@ -7,6 +7,9 @@
 /* What we compose: a batch of gossip, a STATUS, the envelope of an answer. */
 #define MEMBER_COMPOSE_MAX (DIALED_MESSAGE_SIZE_MAX * 2)
 
+/* About this many functions fill the 1 MiB that one reference server accepts as another's snapshot. */
+#define SERVER_CATALOG_COUNT 1400u
+
 /* An id, a function, a cluster and three URLs. */
 #define BACK_TEXTS_USUAL ((size_t)256)
 
@@ -146,6 +149,22 @@ member_change_seeds(struct member *member, const struct text_list *seeds, struct
 /* Timers. */
 
 static void
+watch_catalog_size(struct member *member)
+{
+    uint32_t count = catalog_count(member->catalog);
+    if (count < SERVER_CATALOG_COUNT / 2) {
+        member->warned_large = false;
+    } else if (count >= SERVER_CATALOG_COUNT && !member->warned_large &&
+               member_has_servers(member)) {
+        member->warned_large = true;
+        LOG_WARN(member->log, "catalog.large", LOG_U64("functions", count),
+            LOG_TEXT("advice",
+                "with this many functions, reference servers pause for seconds when a "
+                "server joins, and above 3000 calls may fail; import fewer functions"));
+    }
+}
+
+static void
 statuses_due(struct member *member, struct now now, struct actions *actions)
 {
     if (!instant_reached(member->status_at, now.mono)) {
@@ -162,6 +181,7 @@ statuses_due(struct member *member, struct now now, struct actions *actions)
     server_pool_sweep(member, now, actions);
     member_watch_silence(member, now, actions);
     member_sync_roster(member, now);
+    watch_catalog_size(member);
 }
 
 static struct instant

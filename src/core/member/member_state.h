@@ -99,6 +99,7 @@ struct member {
     struct instant dial_at; /* of the node that is dialed next, if `dial_at_known` */
     bool dial_at_known;
     struct instant warn_full_at;
+    bool warned_large;
     struct instant status_at;
     struct instant describe_at;
     int64_t sequence_number;
@@ -110,6 +111,7 @@ struct member {
     uint64_t restart_grace_ns;
     struct instant confirm_until; /* of the stop; .ns 0: withdrawals are still being sent */
     struct instant plain_call_at; /* the last call of a peer without our extensions */
+    uint32_t hung_up_count;       /* of peers */
     struct wall started_wall;
     struct list former; /* offers of our previous process */
     uint32_t former_count;
@@ -297,6 +299,10 @@ void member_caller_lost(
 void member_free_owed(struct member *member);
 
 /* member_stop.c */
+void member_close_deferred(struct member *member, struct actions *actions);
+/* The connection of a peer with `hung_up` has closed. */
+void member_hung_up(
+    struct member *member, const struct peer *peer, struct now now, struct actions *actions);
 void member_stop_due(struct member *member, struct now now, struct actions *actions);
 struct instant member_stop_deadline(const struct member *member, struct now now);
 void member_take_stop_notice(struct member *member, const struct peer *peer,

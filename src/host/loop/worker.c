@@ -316,14 +316,16 @@ take_line(struct worker *worker, struct span line)
     worker->config.on_result(worker->config.owner, &result);
 }
 
+/* The first `searched` bytes have no line end. */
 static void
-take_lines(struct worker *worker)
+take_lines(struct worker *worker, size_t searched)
 {
     size_t start_at = 0;
     struct span text = buf_span(&worker->line);
     for (;;) {
         struct span rest = span_after(text, start_at);
-        size_t end = span_find(rest, '\n');
+        size_t end = searched + span_find(span_after(rest, searched), '\n');
+        searched = 0;
         if (end == rest.size) {
             break;
         }
@@ -376,7 +378,7 @@ on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
         dismiss(worker, SIGKILL);
         return;
     }
-    take_lines(worker);
+    take_lines(worker, worker->line.size - (size_t)size);
 }
 
 /* Its life. */
@@ -577,7 +579,7 @@ worker_create(const struct worker_config *config)
 static void
 add_on_one_line(struct buf *buf, struct span json)
 {
-    size_t from = buf->size;
+    size_t from = buf->size + span_find(span_part(json, 0, span_find(json, '\n')), '\r');
     buf_add(buf, json);
     for (size_t at = from; at < buf->size; at++) {
         if (buf->data[at] == '\n' || buf->data[at] == '\r') {

@@ -4,6 +4,7 @@
  */
 #include "node/request/plan.h"
 
+#include "core/json/json_plain.h"
 #include "core/limits.h"
 #include "node/request/order.h"
 #include "node/request/plan_strings.h"
@@ -261,6 +262,21 @@ name_cycle(const struct maker *maker, struct plan *plan)
     return PLAN_CYCLE;
 }
 
+/* Whether a string that could be `name`, which is not empty, opens within the block at `at`. */
+static bool
+block_may_name(const uint8_t *at, struct span name)
+{
+    json_block quotes;
+    json_block firsts;
+    json_block lasts;
+    memcpy(&quotes, at, sizeof(quotes));
+    memcpy(&firsts, at + 1, sizeof(firsts));
+    memcpy(&lasts, at + name.size, sizeof(lasts));
+    json_block hits = (quotes == '"') & (firsts == (int8_t)name.data[0]) &
+                      (lasts == (int8_t)name.data[name.size - 1]);
+    return json_block_run(~hits) < JSON_BLOCK_SIZE;
+}
+
 /* false: no string of `json` is `name` or a path that begins with it. */
 static bool
 may_name(struct span json, struct span name)
@@ -268,13 +284,18 @@ may_name(struct span json, struct span name)
     if (json.size < name.size + 2) {
         return false;
     }
-    for (struct span rest = json; rest.size > name.size + 1;) {
-        size_t quote = span_find(rest, '"');
-        rest = span_after(rest, quote + (quote < rest.size));
-        bool ends =
-            rest.size > name.size && (rest.data[name.size] == '"' || rest.data[name.size] == '.');
-        if (ends && span_starts_with(rest, name)) {
-            return true;
+    size_t end = json.size - name.size - 1; /* of opening quotes */
+    for (size_t block = 0; block < end; block += JSON_BLOCK_SIZE) {
+        bool whole = end - block >= JSON_BLOCK_SIZE;
+        if (whole && name.size > 0 && !block_may_name(&json.data[block], name)) {
+            continue;
+        }
+        for (size_t at = block; at < (whole ? block + JSON_BLOCK_SIZE : end); at++) {
+            uint8_t after = json.data[at + 1 + name.size];
+            if (json.data[at] == '"' && (after == '"' || after == '.') &&
+                span_starts_with(span_after(json, at + 1), name)) {
+                return true;
+            }
         }
     }
     return span_find(json, '\\') < json.size;

@@ -374,17 +374,17 @@ static const struct wrong {
         "n.yaml:2:1: unknown key 'fuctions' in this file; did you mean 'functions'? (allowed: "
         "node, "
         "federation, discovery, functions, workers, admin, monitoring, log, memory_max, "
-        "watch_files)\n"
+        "leave_time, watch_files)\n"
         "n.yaml:3:1: unknown key 'note' in this file; did you mean 'node'? (allowed: node, "
         "federation, discovery, functions, workers, admin, monitoring, log, memory_max, "
-        "watch_files)\n" },
+        "leave_time, watch_files)\n" },
     { "missing keys", "node: {region: x}",
         "n.yaml:1:7: key 'cluster_id' is missing in node; give it a text\n"
         "n.yaml:1:7: key 'listen' is missing in node; give it a URL such as "
         "ws://127.0.0.1:9101\n" },
     { "listen on a name", "node: {cluster_id: us, listen: ws://node-1:9101}",
-        "n.yaml:1:32: node.listen: 'node-1' is not an IP address; listen on an address, such as "
-        "ws://0.0.0.0:9101, and give the name with advertise: ws://node-1:9101\n" },
+        "n.yaml:1:32: node.listen: 'node-1' is not an IP address; listen on an IP address of "
+        "this host, and give the name with advertise: ws://node-1:9101\n" },
     { "listen on every address", "node: {cluster_id: us, listen: ws://0.0.0.0:9101}",
         "n.yaml:1:32: node.listen: nobody can dial 'ws://0.0.0.0:9101', which would be this one's "
         "address in the cluster; add advertise: ws://NAME:9101 with the name or address that other "

@@ -226,6 +226,15 @@ START_TEST(bridges_are_asked_in_turn_for_a_target_federation)
 }
 END_TEST
 
+START_TEST(reference_to_itself_is_found_at_each_offset)
+{
+    for (int offset = 0; offset < 40; offset++) {
+        rig_command(&rig, CLIENT, "echo", rig_json("%*s'r'%*s", offset, "", 39 - offset, "").text);
+        ASSERT_SENT(CLIENT, "CycleError");
+    }
+}
+END_TEST
+
 START_TEST(cluster_map_sends_no_client_to_a_bridge)
 {
     make_bridge(1);
@@ -256,6 +265,20 @@ START_TEST(node_leaves_when_its_peers_have_confirmed)
         rig_wait(&rig, SEC_NS);
     }
     ASSERT_SENT(1, "GOODBYE");
+}
+END_TEST
+
+START_TEST(close_does_not_overtake_the_last_answers)
+{
+    rig_wait(&rig, 0);
+    rig_dialed(&rig, rig_dial_ticket(&rig), 2, "a");
+    rig_status(&rig, 2, 1, "i", KIND_CURRENT);
+    rig_event(&rig, EVENT_STOP, 0);
+    rig_wait(&rig, SEC_NS);
+    ck_assert_uint_eq(rig_count(&rig, ACTION_CLOSE, 2), 1);
+    ck_assert_uint_eq(rig_count(&rig, ACTION_CLOSE, 1), 0);
+    rig_event(&rig, EVENT_CLOSED, 2);
+    ck_assert_uint_eq(rig_count(&rig, ACTION_CLOSE, 1), 1);
 }
 END_TEST
 
@@ -338,9 +361,11 @@ main(void)
     tcase_add_test(tests, node_whose_worker_is_down_is_the_last_choice);
     tcase_add_test(tests, fallback_offer_gets_only_calls_for_its_federation);
     tcase_add_test(tests, bridges_are_asked_in_turn_for_a_target_federation);
+    tcase_add_test(tests, reference_to_itself_is_found_at_each_offset);
     tcase_add_test(tests, cluster_map_sends_no_client_to_a_bridge);
     tcase_add_loop_test(tests, only_a_call_that_did_not_run_goes_elsewhere, 0, COUNT_OF(errors));
     tcase_add_loop_test(tests, node_leaves_when_its_peers_have_confirmed, 0, 2);
+    tcase_add_test(tests, close_does_not_overtake_the_last_answers);
     tcase_add_loop_test(tests, calls_wait_for_an_announced_restart, 0, 2);
     tcase_add_loop_test(tests, only_who_answers_at_its_url_replaces_a_silent_node, 0, 2);
     tcase_add_test(tests, node_that_its_seed_names_dials_all_other_addresses);

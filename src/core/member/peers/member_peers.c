@@ -570,6 +570,13 @@ member_closed(
     member->peers[conn_slot(event->conn)] = NULL;
     member->peer_count--;
     member->inbound_count -= !peer->dialed;
+    if (peer->hung_up) {
+        member_hung_up(member, peer, now, actions);
+    }
+
+    if (member->leaving && peer->dialed) {
+        member_close_deferred(member, actions);
+    }
     bool extended = peer->extended;
     member_free_peer(member, peer, actions);
     member_calls_lost(member, event->conn, now, actions);

@@ -47,12 +47,78 @@ member_stop_due(struct member *member, struct now now, struct actions *actions)
     }
 }
 
+/* An accepted connection of a node whose answers leave on another one, which this returns; else NULL. */
+static const struct peer *
+answer_connection(const struct member *member, const struct peer *peer)
+{
+    const struct roster_node *node = peer->dialed || peer->url.size == 0
+                                         ? NULL
+                                         : roster_find(&member->roster, peer_text_span(&peer->url));
+    return node == NULL ? NULL : member_peer(member, node->dialed);
+}
+
+/* A server calls only on connections that it has dialed, and retries a refused dial. So its calls wait for our next process. */
+static void
+hang_up_on_servers(struct member *member, struct actions *actions)
+{
+    actions->stop_listening = true;
+    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
+        struct peer *peer = member->peers[slot];
+        const struct peer *other =
+            peer == NULL || peer->state == PEER_CLOSING ? NULL : answer_connection(member, peer);
+        struct action *close =
+            peer_is_up(other) && other->serial ? actions_add(actions, ACTION_CLOSE) : NULL;
+        if (close != NULL) {
+            close->conn = peer->conn;
+            close->code = CLOSE_GOING_AWAY;
+            close->reason = SPAN("restarting");
+            close->keep_reading = true;
+            peer->hung_up = true;
+            member->hung_up_count++;
+        }
+    }
+}
+
+/*
+ * A server does not read a borrowed connection, and notices its end only when a send fails. Asking for an echo makes that
+ * send an answer that nobody needs, and not a client's call.
+ */
+void
+member_hung_up(
+    struct member *member, const struct peer *peer, struct now now, struct actions *actions)
+{
+    const struct peer *other = answer_connection(member, peer);
+    member->hung_up_count--;
+    if (peer->state != PEER_BORROWED || !peer_is_up(other)) {
+        return;
+    }
+    const struct fabric_request request = {
+        .headers = { .correlation_id = SPAN("stop"), .source_cluster = member->config.cluster_id },
+        .request_id = SPAN("stop"),
+        .command = SPAN("echos"),
+        .reply_to = member->config.url,
+    };
+    struct fabric_request_split split;
+    buf_reset(&member->out);
+    fabric_request_encode(&member->out, &request, now.wall, &split);
+    struct span text = member_composed(member, actions);
+    if (text.size > 0) {
+        const struct span parts[] = { span_part(text, 0, split.head_size), SPAN("[]"),
+            span_part(text, split.head_size, split.middle_size), SPAN("{}"),
+            span_after(text, split.head_size + split.middle_size) };
+        actions_send_parts(actions, other->conn, parts, COUNT_OF(parts));
+    }
+}
+
 void
 member_announce_stop(
     struct member *member, uint64_t grace_ns, struct now now, struct actions *actions)
 {
     member->stopping = true;
     member->restart_grace_ns = grace_ns < GRACE_MAX_NS ? grace_ns : GRACE_MAX_NS;
+    if (grace_ns > 0 && member_has_servers(member)) {
+        hang_up_on_servers(member, actions);
+    }
     member_flush(member, now, actions);
     member_stop_due(member, now, actions);
 }
@@ -83,17 +149,15 @@ member_take_stop_notice(struct member *member, const struct peer *peer, const st
 static struct instant
 stopped_at(const struct member *member)
 {
-    struct instant at = member->plain_call_at.ns == 0
-                            ? member->plain_call_at
-                            : instant_after(member->plain_call_at, QUIET_NS);
+    struct instant quiet_at =
+        instant_after(member->plain_call_at, member->plain_call_at.ns == 0 ? 0 : QUIET_NS);
+    bool unconfirmed = member->hung_up_count > 0;
     LIST_EACH (link, &member->roster.nodes) {
         const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
-        if (node->told_stop && !node->confirmed_stop && member_connection(member, node).v != 0 &&
-            member->confirm_until.ns > at.ns) {
-            at = member->confirm_until;
-        }
+        unconfirmed |=
+            node->told_stop && !node->confirmed_stop && member_connection(member, node).v != 0;
     }
-    return at;
+    return unconfirmed && member->confirm_until.ns > quiet_at.ns ? member->confirm_until : quiet_at;
 }
 
 bool
@@ -162,6 +226,19 @@ say_goodbye(struct member *member, struct now now, struct actions *actions)
     member_broadcast(member, member_composed(member, actions), false, actions);
 }
 
+/* A caller gives up its calls when their connection closes, so that close must not overtake the last answers. */
+void
+member_close_deferred(struct member *member, struct actions *actions)
+{
+    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
+        struct peer *peer = member->peers[slot];
+        if (peer != NULL && peer->close_deferred && answer_connection(member, peer) == NULL) {
+            peer->close_deferred = false;
+            actions_close(actions, peer->conn, CLOSE_GOING_AWAY, SPAN("shutting down"));
+        }
+    }
+}
+
 void
 member_leave(struct member *member, struct now now, struct actions *actions)
 {
@@ -175,7 +252,8 @@ member_leave(struct member *member, struct now now, struct actions *actions)
         struct peer *peer = member->peers[slot];
         if (peer != NULL && peer->state != PEER_CLOSING) {
             peer->state = PEER_CLOSING;
-            actions_close(actions, peer->conn, CLOSE_GOING_AWAY, SPAN("shutting down"));
+            peer->close_deferred = true;
         }
     }
+    member_close_deferred(member, actions);
 }

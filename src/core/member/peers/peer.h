@@ -73,6 +73,9 @@ struct peer {
     struct peer_load load;
     struct server_pool *pool;      /* of a dialed, serial peer that has been called; or NULL */
     struct congestion *congestion; /* calls sent while `congested`; or NULL */
+    bool hung_up;                  /* we have sent a close, but serve the calls that crossed it */
+    bool
+        close_deferred; /* CLOSING, but left open until our own connection to its node has closed */
     bool congested;
     bool behind;                  /* it was not told of some functions: another snapshot is due */
     struct catalog_walk snapshot; /* of what it is told of the catalog; until it is over, it is */
