@@ -56,10 +56,14 @@ class Dialer:
         pause = 0.1
         while True:
             asked = 0.0
+            began = self.storm.loop.time()
             try:
                 asked = await self._session()
             except (OSError, ssl.SSLError, asyncio.IncompleteReadError):
                 self.storm.broken += 1
+                # All dialers share one thread. When it falls behind, their redials would starve the handshakes under way.
+                if self.state != "up":
+                    asked = min(10.0, 4 * (self.storm.loop.time() - began))
             # A refusal stands until the next answer: on a slow machine the first redial before the last are refused.
             if self.state == "up":
                 self.state = "dialing"
