@@ -35,7 +35,7 @@ WRONG_NODES = (
     ("no port", "node: {cluster_id: us, listen: ws://127.0.0.1}\n",
      ["1:32: node.listen: 'ws://127.0.0.1' has no port; write a URL such as ws://127.0.0.1:9101"]),
     ("listening on a name", "node: {cluster_id: us, listen: ws://node-1:9101}\n",
-     ["1:32: node.listen: 'node-1' is not an IP address; listen on an address, such as ws://0.0.0.0:9101, and give the "
+     ["1:32: node.listen: 'node-1' is not an IP address; listen on an IP address of this host, and give the "
       "name with advertise: ws://node-1:9101"]),
     ("a name that nobody can dial", "node: {cluster_id: us, listen: ws://0.0.0.0:9101}\n",
      ["1:32: node.listen: nobody can dial 'ws://0.0.0.0:9101', which would be this one's address in the cluster; add "
@@ -56,7 +56,7 @@ WRONG_NODES = (
     ("no version", NODE + "functions:\n  - {name: a, version: 1.x, exec: [x]}\n",
      ["3:24: functions[0].version: '1.x' is not a version; write 1.2.3"]),
     ("a size without a unit", NODE + "memory_max: 512\n",
-     ["2:13: memory_max: '512' has no unit; add a unit, such as 512KiB (allowed: B, KB, KiB, MB, MiB, GB, GiB)"]),
+     ["2:13: memory_max: '512' has no unit; add a unit, such as 512B (allowed: B, KB, KiB, MB, MiB, GB, GiB)"]),
     ("three errors in one run", NODE + "admin: {listen: 9181}\nlog: {level: loud}\nmemory_max: 1MiB\n",
      ["2:17: admin.listen: '9181' has no valid host; a host is a name, an IPv4 address, or an IPv6 address in "
       "brackets: [::1]:9101",

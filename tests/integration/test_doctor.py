@@ -41,7 +41,7 @@ class DoctorTest(SharedTest):
         code, found = self.doctor(self.world.us_bridge.config_file, "eu.text.upper", "hello")
         self.assertEqual(code, 0)
         groups = list(dict.fromkeys(group for group, _, _ in found))
-        self.assertEqual(groups, ["files", "ports", "clocks", "certificates", "policies", "calls"])
+        self.assertEqual(groups, ["files", "ports", "clocks", "certificates", "policies", "network", "calls"])
         self.expect(found, "ports", "ok", "bridge us-1 is running")
         self.expect(found, "clocks", "ok", "the clock of node .* agrees")
         self.expect(found, "certificates", "ok", "bridge eu-1 and this one accept each other")

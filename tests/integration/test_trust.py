@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Trust belongs to a link: its authorities, revocations and identity, also while files change and time passes."""
 import os
+import socket
+import subprocess
 
 import tls_peer
 from authority import DAY, Authority
 from partners import PartnersCase
-from world import await_that, free_port
+from world import await_that, free_port, program
 
 UNKNOWN = "does not trust the authority of our certificate"
 ISTIO = "spiffe://cluster.local/ns/mpreg/sa/bridge"
@@ -114,6 +116,30 @@ class TrustOfLinks(PartnersCase):
         self.await_reason(eu, "us", "accept: false")
         self.assertNotEqual(hub.link("eu")["state"], "up")
 
+    def test_frame_max_is_that_of_the_own_link(self):
+        self.ca["eu"].issue("eu-2")
+        hub = self.hub(self.link("eu-1", bridge="eu-1"), self.link("eu-2", bridge="eu-2", frame_max="2MiB"))
+        for name, allowed in (("eu-1", 16 << 20), ("eu-2", 2 << 20)):
+            with tls_peer.context(self.world, name, False).wrap_socket(socket.create_connection(("127.0.0.1", self.port), 30)) as secure:
+                secure.sendall(bytes(8) + (17 << 20).to_bytes(4, "big") + b"\1\0\0\0")  # READY, and the header of a large frame
+                while secure.recv(4096):
+                    pass
+            self.await_reason(hub, name, f"at most {allowed} are allowed")
+
+    def test_wrong_keys_are_explained(self):
+        for keys, words in (({"ca_file": None}, "has no ca_file"), ({"cert_file": "us-1.pem"}, "both cert_file and key_file"),
+                            ({"identity": "spiffe://*/x"}, "without wildcards"), ({"identity": "DNS:a.example"}, "the name alone"),
+                            ({"identity": ISTIO, "ca_file": "ap-ca.pem"}, "each could act as the other"),
+                            ({"server_name": "192.0.2.1"}, "not a DNS name"), ({"proxy": "https://u:sesame@p:1"}, "http://"),
+                            ({"proxy": "http://u:sesame@p"}, "a host and a port"), ({"proxy": "http://u:a/sesame%@p:1"}, "%25"),
+                            ({"bandwidth": "10MB"}, "not a bandwidth"), ({"max_bridges": 2, "bridge": "eu-1"}, "both bridge and max_bridges")):
+            with self.subTest(keys):
+                hub = self.hub(self.link("eu", **keys), self.link("ap", identity=ISTIO), starts=False)
+                done = subprocess.run([program("mpreg-bridge"), "--check", "--config", hub.config_file], capture_output=True, text=True, check=False)
+                self.assertEqual(done.returncode, 2)
+                self.assertIn(words, done.stderr)
+                self.assertNotIn("sesame", done.stderr)
+
 
 class TrustOverTime(PartnersCase):
     def test_what_is_not_valid_yet_comes_into_use_by_itself(self):
@@ -140,7 +166,7 @@ class TrustOverTime(PartnersCase):
         self.partner("ap-1").await_link("us")
         self.assertEqual(hub.get_json("/v1/certificates")["ending"], [])
         self.assertEqual(self.world.ctl("--admin", hub.admin_url, "cert", "show").returncode, 0)
-        Authority(self.world, "brief", self.ca["eu"], end=5).issue("eu-1")
+        Authority(self.world, "brief", self.ca["eu"], end=8).issue("eu-1")
         self.partner("eu-1")
         hub.await_fact("certificate.expires", link="^eu$", kind="^authority$", name="brief")
         self.assertEqual([(one["link"], one["name"]) for one in hub.get_json("/v1/certificates")["ending"]], [("eu", "CN=brief")])

@@ -19,9 +19,9 @@ export function draw({ certificates, refused }) {
   return [
     h("h2", {}, "Certificates"),
     refused.length > 0 && h("section", { class: "worries" }, h("h3", {}, "Newer files that are refused"),
-      h("ul", {}, refused.map((/** @type {any} */ one) => h("li", {}, `${one.use}: ${one.reason}`)))),
+      h("ul", {}, refused.map((/** @type {any} */ one) => h("li", {}, `${one.link ?? one.use}: ${one.reason}`)))),
     table("In use", ["Subject", "For", "Kind", "Left", "Expires (UTC)", "Issuer", "Names"], certificates.map((/** @type {any} */ one) =>
-      row(`${one.use} ${one.fingerprint}`, [one.subject, one.link ? `link ${one.link}` : one.use, one.kind, left(one), time(one.not_after), one.issuer,
+      row(`${one.use} ${one.link} ${one.fingerprint}`, [one.subject, one.link ? `link ${one.link}` : one.use, one.kind, left(one), time(one.not_after), one.issuer,
         one.names])), "No certificate is in use."),
   ];
 }
