@@ -319,12 +319,15 @@ static void
 exhaust_node_queue(struct border *border)
 {
     struct sim_request request = draw_request(border);
-    request.args_size = sim_scenario_draw(border->scenario, 32000, 900000);
+    request.args_size = sim_scenario_draw(border->scenario, 16000, 128000);
     sim_scenario_phase(border->scenario, "the queue to a node");
     /* Messages within a cluster have no rate, so a low threshold stands for a slow node. */
-    border->world->congested_above[PORT_CLUSTER] = 1000000;
+    border->world->congested_above[PORT_CLUSTER] = 250000;
     border->world->faults.delay_max_ns = 25 * MS_NS;
-    flood(border, &request, 0, 24000000 / request.args_size);
+    for (size_t sent = 0; sent < 32000000; sent += request.args_size) {
+        sim_partner_call(&border->partner, request, (struct link_call){ .call_id = 0 });
+    }
+    run_turns(border, 20);
 }
 
 static void

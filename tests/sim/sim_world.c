@@ -134,8 +134,8 @@ deadline_of(struct sim_world *world, struct sim_host *host, struct now now)
     return due;
 }
 
-static void
-step(struct sim_world *world, struct sim_host *host, const struct event *event)
+void
+sim_world_step(struct sim_world *world, struct sim_host *host, const struct event *event)
 {
     struct now now = sim_world_now(world, host);
     world->steps++;
@@ -168,7 +168,7 @@ void
 sim_world_wake(struct sim_world *world, struct sim_host *host)
 {
     struct event tick = { .kind = EVENT_TICK };
-    step(world, host, &tick);
+    sim_world_step(world, host, &tick);
 }
 
 uint32_t
@@ -264,7 +264,7 @@ tell_congestion(struct sim_world *world, struct sim_stream *stream, uint32_t to,
             .port = stream->port,
             .conn = sender->conn,
         };
-        step(world, &world->hosts[sender->host], &event);
+        sim_world_step(world, &world->hosts[sender->host], &event);
     }
 }
 
@@ -336,6 +336,10 @@ perform_close(struct sim_world *world, struct sim_host *host, const struct actio
     }
     stream->closing[end] = true;
     sim_pipe_close(world, &stream->pipes[1 - end], "closed by the peer");
+    stream->lingering[end] = action->keep_reading;
+    if (action->keep_reading) {
+        return;
+    }
     /* A real host waits for the peer's end, which comes when the peer has read everything. */
     uint64_t read_at = min_u64(stream->last_due[1 - end], world->now_ns + CLOSE_TIMEOUT_NS);
     stream->last_due[end] = max_u64(stream->last_due[end], read_at + 2);
@@ -353,32 +357,6 @@ perform_pause(struct sim_world *world, const struct sim_host *host, const struct
 }
 
 static void
-perform_execute(struct sim_world *world, struct sim_host *host, const struct action *action)
-{
-    const struct sim_client_events *clients = &world->clients;
-    char text[SIM_TEXT_MAX * 3];
-    struct sim_result result;
-    if (clients->works != NULL) {
-        result = clients->works(clients->owner, host, action);
-    } else {
-        snprintf(text, sizeof(text), "{\"by\":\"%s\",\"function\":\"%.*s\"}", host->name,
-            SPAN_ARGS(action->function));
-        result.json = span_from_text(text);
-        result.fails = !clients->executes(clients->owner, host, action->function, action->args);
-        result.takes_ns = prng_below(&world->prng, 200 * MS_NS);
-    }
-    struct sim_work *work = sim_world_take(world, sizeof(*work) + result.json.size);
-    work->host = host->index;
-    work->life = host->life;
-    work->ticket = action->ticket;
-    work->fails = result.fails;
-    work->size = result.json.size;
-    memcpy(work->result, result.json.data, result.json.size);
-    list_push(&world->works, &work->link);
-    sim_world_schedule(world, &work->due, SIM_DUE_WORK, world->now_ns + result.takes_ns);
-}
-
-static void
 perform_send(struct sim_world *world, struct sim_host *host, const struct action *action)
 {
     uint32_t end;
@@ -392,6 +370,7 @@ perform_send(struct sim_world *world, struct sim_host *host, const struct action
 static void
 perform(struct sim_world *world, struct sim_host *host, const struct actions *actions)
 {
+    host->listens = host->listens && !actions->stop_listening;
     for (uint32_t i = 0; i < actions->count; i++) {
         const struct action *action = &actions->list[i];
         switch (action->kind) {
@@ -408,7 +387,7 @@ perform(struct sim_world *world, struct sim_host *host, const struct actions *ac
             perform_dial(world, host, action);
             break;
         case ACTION_EXECUTE:
-            perform_execute(world, host, action);
+            sim_work_begin(world, host, action);
             break;
         case ACTION_FINISHED:
             host->finished = true;
@@ -457,7 +436,8 @@ give_message(struct sim_world *world, struct sim_stream *stream, struct sim_mess
         return;
     }
     if (bytes.size > stream->pipes[message->to].receive_max) {
-        sim_world_reset(world, stream);
+        sim_world_fail(world, "%s does not accept a message of %zu bytes",
+            world->hosts[end->host].name, bytes.size);
         return;
     }
     hide_extensions(world, message);
@@ -468,7 +448,7 @@ give_message(struct sim_world *world, struct sim_stream *stream, struct sim_mess
         .bytes = bytes,
         .progress = message->partial ? &progress : NULL,
     };
-    step(world, &world->hosts[end->host], &event);
+    sim_world_step(world, &world->hosts[end->host], &event);
 }
 
 static void
@@ -486,7 +466,7 @@ give_close(struct sim_world *world, struct sim_stream *stream, const struct sim_
             .reason = span_from_text(message->reason),
         };
         host->conn_stream[conn_slot(end->conn)] = NULL;
-        step(world, host, &event);
+        sim_world_step(world, host, &event);
         end->conn = CONN_NONE;
     }
     end->life = UINT64_MAX; /* nothing more comes to this end */
@@ -509,8 +489,11 @@ deliver(struct sim_world *world, struct sim_message *message)
     bool heard = end->life != UINT64_MAX && end_is_live(world, end);
     if (message->closes) {
         stream->closing[to] = true;
+        if (stream->lingering[1 - to] && end->life != UINT64_MAX) {
+            sim_pipe_close(world, &stream->pipes[1 - to], "closed here");
+        }
         give_close(world, stream, message);
-    } else if (heard && !stream->closing[to]) {
+    } else if (heard && (!stream->closing[to] || stream->lingering[to])) {
         give_message(world, stream, message);
     }
 
@@ -538,7 +521,7 @@ refuse_dial(struct sim_world *world, const struct sim_dial *dial, const char *re
             .ticket = dial->ticket,
             .reason = span_from_text(reason),
         };
-        step(world, host, &event);
+        sim_world_step(world, host, &event);
     }
 }
 
@@ -562,7 +545,7 @@ tell_opened(struct sim_world *world, struct sim_stream *stream, uint32_t end, ui
         event.identity.federation = span_from_text(world->federations[other->federation].name);
         event.identity.bridge = span_from_text(other->name);
     }
-    step(world, host, &event);
+    sim_world_step(world, host, &event);
 }
 
 static void
@@ -594,7 +577,8 @@ finish_dial(struct sim_world *world, struct sim_dial *dial)
     list_remove(&dial->link);
     if (!ours) {
         /* whoever dialed is gone */
-    } else if (target == NULL || !target->alive) {
+    } else if (target == NULL || !target->alive ||
+               (dial->port == PORT_CLUSTER && !target->listens)) {
         refuse_dial(world, dial, "connection refused");
     } else if (silent) {
         refuse_dial(world, dial, "timed out");
@@ -602,25 +586,6 @@ finish_dial(struct sim_world *world, struct sim_dial *dial)
         connect_hosts(world, dial, target);
     }
     mem_give(&world->mem, dial, sizeof(*dial));
-}
-
-static void
-finish_work(struct sim_world *world, struct sim_work *work)
-{
-    struct sim_host *host = &world->hosts[work->host];
-    list_remove(&work->link);
-    if (host->alive && host->life == work->life) {
-        struct event event = {
-            .kind = EVENT_RESULT,
-            .ticket = work->ticket,
-            .success = !work->fails,
-            .bytes = span_from(work->result, work->size),
-            .error_type = SPAN("ValueError"),
-            .reason = SPAN("the simulated function failed"),
-        };
-        step(world, host, &event);
-    }
-    mem_give(&world->mem, work, sizeof(*work) + work->size);
 }
 
 /* Which host it is for; NULL: a client, or nobody any more. */
@@ -675,7 +640,7 @@ happen(struct sim_world *world, struct sim_due *due)
         finish_dial(world, (struct sim_dial *)(void *)due);
         break;
     case SIM_DUE_WORK:
-        finish_work(world, (struct sim_work *)(void *)due);
+        sim_work_finish(world, (struct sim_work *)(void *)due);
         break;
     case SIM_DUE_TRANSMIT:
         sim_pipe_transmit(world, CONTAINER_OF(due, struct sim_pipe, transmit));
@@ -757,7 +722,7 @@ sim_world_run(struct sim_world *world, uint64_t until_ns)
 struct sim_stream *
 sim_world_connect(struct sim_world *world, uint32_t client, struct sim_host *host)
 {
-    if (!host->alive) {
+    if (!host->alive || !host->listens) {
         return NULL;
     }
     struct sim_stream *stream = open_stream(world, PORT_CLUSTER);
@@ -770,7 +735,7 @@ sim_world_connect(struct sim_world *world, uint32_t client, struct sim_host *hos
         .conn = stream->ends[1].conn,
         .address = SPAN("client"),
     };
-    step(world, host, &event);
+    sim_world_step(world, host, &event);
     return stream;
 }
 
@@ -834,7 +799,7 @@ sim_world_stop(struct sim_world *world, struct sim_host *host, bool for_good)
 {
     struct event stop = { .kind = EVENT_STOP, .for_good = for_good };
     host->stops_until = world->now_ns + STOPS_WITHIN_NS;
-    step(world, host, &stop);
+    sim_world_step(world, host, &stop);
 }
 
 void
@@ -842,6 +807,7 @@ sim_world_start(struct sim_world *world, struct sim_host *host)
 {
     CHECK(!host->alive);
     host->alive = true;
+    host->listens = true;
     host->life++;
     memset(host->asked, 0, sizeof(host->asked));
     memset(host->gone, 0, sizeof(host->gone));
@@ -871,7 +837,7 @@ sim_world_start(struct sim_world *world, struct sim_host *host)
         CHECK(host->node != NULL);
     }
     struct event start = { .kind = EVENT_START };
-    step(world, host, &start);
+    sim_world_step(world, host, &start);
 }
 
 void

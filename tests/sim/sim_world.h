@@ -119,6 +119,7 @@ struct sim_stream {
     uint64_t opened_at;
     struct sim_end ends[2];
     bool closing[2];   /* this end has closed or was told of the close */
+    bool lingering[2]; /* this end has closed, and reads until the other one does */
     bool congested[2]; /* this end was told to hold back */
 
     uint64_t last_due[2];      /* order: nothing is due before what was sent earlier */
@@ -201,6 +202,7 @@ struct sim_host {
     bool is_released;  /* a node that negotiates no extensions, like those before 0.3.0 */
     bool calls_unread; /* has the habit of real servers, see sim_unread.c */
     bool alive;
+    bool listens;      /* on its cluster port */
     uint64_t life;     /* counts starts */
     int64_t skew_ns;   /* of its wall clock */
     int64_t drift_ppm; /* likewise */
@@ -378,6 +380,13 @@ uint64_t sim_due_at(const struct sim_due *due);
 uint64_t sim_world_draw_delay(struct sim_world *world);
 /* Zeroed memory of world->mem. */
 void *sim_world_take(struct sim_world *world, size_t size);
+
+/* Give an event to the host's engine, and perform its actions. */
+void sim_world_step(struct sim_world *world, struct sim_host *host, const struct event *event);
+
+/* ACTION_EXECUTE, and its SIM_DUE_WORK. */
+void sim_work_begin(struct sim_world *world, struct sim_host *host, const struct action *action);
+void sim_work_finish(struct sim_world *world, struct sim_work *work);
 
 /* Let everything happen up to and with `until_ns`. */
 void sim_world_run(struct sim_world *world, uint64_t until_ns);
