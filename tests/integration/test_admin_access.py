@@ -174,6 +174,18 @@ class AdminSecretTest(AdminCase):
         self.bridge.stop()
         self.assertNotIn("SECRET", self.bridge.text())
 
+    def test_no_output_has_the_password_of_a_proxy(self):
+        self.start(TOKENS)
+        link = f"{{name: ap, federation: ap, connect: '127.0.0.1:{free_port()}', proxy: 'http://me:SECRET@127.0.0.1:{free_port()}'}}"
+        self.config = self.config.replace("links:\n", f"links:\n  - {link}\n")
+        self.configure(TOKENS)
+        outputs = [self.ctl("reload"), self.check()]
+        self.assertIn("http://***@127.0.0.1", outputs[0].stdout)
+        await_that("a dial fails", lambda: self.bridge.link("ap")["session"]["last_reason"])
+        outputs += [self.ctl("links"), self.ctl("events"), self.ctl("doctor", self.bridge.config_file)]
+        self.bridge.stop()
+        self.assertNotIn("SECRET", self.bridge.text() + "".join(done.stdout + done.stderr for done in outputs))
+
 
 class AdminServiceTest(AdminCase):
     def test_the_reload_command_of_the_unit_reports_the_outcome(self):

@@ -131,6 +131,7 @@ admin_end_turn(void *self, const struct admin_call *call)
 {
     struct admin *admin = self;
     if (turn_of(call->request) == admin->turn) {
+        admin->turn = 0;
         admin->turn_ends = call->now.mono;
     }
     admin_reply_json(call->response, json_object());
