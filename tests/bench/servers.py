@@ -85,9 +85,13 @@ class Server:
     def seconds(self, function, argument, expected):
         """How long a call takes; infinite if it fails."""
         began = time.monotonic()
-        with contextlib.suppress(mpreg.CallError, OSError):
-            if self.call(function, argument) == expected:
-                return time.monotonic() - began
+        try:
+            result = self.call(function, argument)
+        except (mpreg.CallError, OSError) as error:
+            result = error
+        if result == expected:
+            return time.monotonic() - began
+        print(f"  {function} failed after {time.monotonic() - began:.1f} s: {str(result)[-500:]}", file=sys.stderr)
         return float("inf")
 
     def megabytes(self):

@@ -251,7 +251,7 @@ json_write_null(struct json_writer *writer)
 
 /* Writes the last `count` digits of `value` before `end`, an even number of them. */
 static ALWAYS_INLINE void
-put_digits(uint8_t *end, uint64_t value, size_t count)
+put_digits(uint8_t *end, uint32_t value, size_t count)
 {
     static const char pairs[] = "00010203040506070809101112131415161718192021222324"
                                 "25262728293031323334353637383940414243444546474849"
@@ -269,8 +269,11 @@ json_write_seconds(struct json_writer *writer, int64_t ns)
     separate(writer);
     uint64_t total_ns = add_sign(writer->buf, ns);
     uint8_t text[WHOLE_DIGITS + 1 + FRACTION_DIGITS];
-    put_digits(&text[WHOLE_DIGITS], total_ns / SECOND_NS, WHOLE_DIGITS);
-    put_digits(&text[sizeof(text)], total_ns % SECOND_NS, 1 + FRACTION_DIGITS);
+    uint64_t whole = total_ns / SECOND_NS;
+    /* Division is cheaper in 32 bits, which hold all but the last two digits. */
+    put_digits(&text[WHOLE_DIGITS - 2], (uint32_t)(whole / 100), WHOLE_DIGITS - 2);
+    put_digits(&text[WHOLE_DIGITS], (uint32_t)(whole % 100), 2);
+    put_digits(&text[sizeof(text)], (uint32_t)(total_ns % SECOND_NS), 1 + FRACTION_DIGITS);
     text[WHOLE_DIGITS] = '.';
     size_t start = 0;
     size_t end = sizeof(text);

@@ -295,15 +295,10 @@ add_metadata(struct json_writer *writer, struct span key, struct span text)
     }
 }
 
-/* From the end of the payload on. */
+/* From hop_budget to the key of the timestamp. */
 static void
-end_message(struct json_writer *writer, const struct fabric_headers *headers, struct wall now)
+add_last_headers(struct json_writer *writer, const struct fabric_headers *headers)
 {
-    add_text(writer, SPAN("},\"headers\":{\"correlation_id\":"), headers->correlation_id);
-    add_optional(writer, SPAN(",\"source_cluster\":"), headers->source_cluster);
-    add_optional(writer, SPAN(",\"target_cluster\":"), headers->target_cluster);
-    add_list(writer, SPAN(",\"routing_path\":"), &headers->routing_path);
-    add_list(writer, SPAN(",\"federation_path\":"), &headers->federation_path);
     json_write_part(writer, SPAN(",\"hop_budget\":"), false);
     if (headers->has_hop_budget) {
         json_write_i64(writer, headers->hop_budget);
@@ -320,6 +315,27 @@ end_message(struct json_writer *writer, const struct fabric_headers *headers, st
         json_write_u64(writer, headers->timeout_ms);
     }
     json_write_part(writer, SPAN("}},\"timestamp\":"), false);
+}
+
+/* From the end of the payload on. */
+static void
+end_message(struct json_writer *writer, const struct fabric_headers *headers, struct wall now)
+{
+    add_text(writer, SPAN("},\"headers\":{\"correlation_id\":"), headers->correlation_id);
+    add_optional(writer, SPAN(",\"source_cluster\":"), headers->source_cluster);
+    add_optional(writer, SPAN(",\"target_cluster\":"), headers->target_cluster);
+    add_list(writer, SPAN(",\"routing_path\":"), &headers->routing_path);
+    add_list(writer, SPAN(",\"federation_path\":"), &headers->federation_path);
+    size_t metadata = headers->traceparent.size | headers->tracestate.size |
+                      headers->federation.size | headers->target_federation.size |
+                      headers->timeout_ms;
+    if (metadata == 0 && headers->has_hop_budget && headers->hop_budget == 5) {
+        json_write_part(writer,
+            SPAN(",\"hop_budget\":5,\"priority\":\"normal\",\"metadata\":{}},\"timestamp\":"),
+            false);
+    } else {
+        add_last_headers(writer, headers);
+    }
     json_write_seconds(writer, now.ns);
     json_write_part(writer, SPAN("}}"), true);
 }
@@ -355,8 +371,12 @@ fabric_request_encode(struct buf *out, const struct fabric_request *request, str
     add_optional(&writer, SPAN(",\"target_cluster\":"), request->target_cluster);
     add_optional(&writer, SPAN(",\"target_node\":"), request->target_node);
     add_text(&writer, SPAN(",\"reply_to\":"), request->reply_to);
-    add_list(&writer, SPAN(",\"federation_path\":"), &request->headers.federation_path);
-    json_write_part(&writer, SPAN(",\"federation_remaining_hops\":null"), true);
+    if (request->headers.federation_path.count == 0) {
+        buf_add_inline(out, SPAN(",\"federation_path\":[],\"federation_remaining_hops\":null"));
+    } else {
+        add_list(&writer, SPAN(",\"federation_path\":"), &request->headers.federation_path);
+        json_write_part(&writer, SPAN(",\"federation_remaining_hops\":null"), true);
+    }
     end_message(&writer, &request->headers, now);
     split->tail_size = piece_size(out, start);
 }
@@ -389,9 +409,10 @@ fabric_response_encode(struct buf *out, const struct fabric_response *response, 
     start = out->size;
     /* Behind the result. */
     if (response->success) {
-        buf_add_inline(out, SPAN(",\"error\":null"));
+        add_text(&writer, SPAN(",\"error\":null,\"responder\":"), response->responder);
+    } else {
+        add_text(&writer, SPAN(",\"responder\":"), response->responder);
     }
-    add_text(&writer, SPAN(",\"responder\":"), response->responder);
     add_text(&writer, SPAN(",\"reply_to\":"), response->reply_to);
     add_optional(&writer, SPAN(",\"reply_cluster\":"), response->reply_cluster);
     add_list(&writer, SPAN(",\"routing_path\":"), &response->routing_path);

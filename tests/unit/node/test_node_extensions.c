@@ -27,12 +27,14 @@ set_up(void)
 static void
 call_twin(uint32_t conn, const char *metadata)
 {
-    RIG_SEND(&rig, conn,
+    static struct rig_json message; /* the actions borrow from it */
+    message = rig_json(
         "{'role':'fabric-message','payload':{'message_id':'m','topic':'t','message_type':'rpc',"
         "'payload':{'kind':'rpc-request','request_id':'" ID "','command':'q','resources':['db'],"
         "'version_constraint':'==1.0.0','reply_to':'" PEER_URL "'},"
         "'headers':{'correlation_id':'m','routing_path':['" PEER_URL "'],'metadata':{%s}}}}",
         conn, conn, metadata);
+    rig_message(&rig, conn, message.text);
 }
 
 static const struct action *

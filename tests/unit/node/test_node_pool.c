@@ -177,6 +177,7 @@ START_TEST(broken_connection_fails_its_own_call)
     rig_command(&rig, CLIENT, "f", "3");
     rig_event(&rig, EVENT_CLOSED, SERVER);
     ck_assert_uint_eq(rig_count_with(&rig, CLIENT, "broke"), 2);
+    ASSERT_SENT(CLIENT, "'executed':false");
     ck_assert_uint_eq(rig_count(&rig, ACTION_CLOSE, POOLED + 1), 1);
     ck_assert_uint_eq(stats().pool_connections, 0);
 }

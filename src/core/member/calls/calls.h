@@ -31,6 +31,7 @@ struct waiting_call {
     bool again;           /* it was sent elsewhere before, under the same id */
     bool from_any_peer;   /* its answer may return by another path; it has an alias */
     bool outlives_conn;   /* and there is such a path */
+    bool unsent;          /* it has waited in a pool, and has not left it */
     uint32_t alias_size;
     uint8_t *alias;           /* or NULL */
     struct pool_call *queued; /* while it waits for a connection (server_pool.h); else NULL */

@@ -417,7 +417,14 @@ void
 member_call_lost(
     struct member *member, struct waiting_call *call, struct now now, struct actions *actions)
 {
-    end_call(member, call, MEMBER_LOST, SPAN_NONE, now, actions);
+    if (call->unsent) {
+        end_call(member, call, MEMBER_FAILED,
+            SPAN("{\"error\":\"the connection broke before the call was sent\","
+                 "\"error_type\":\"ConnectionLost\",\"details\":{\"executed\":false}}"),
+            now, actions);
+    } else {
+        end_call(member, call, MEMBER_LOST, SPAN_NONE, now, actions);
+    }
 }
 
 void
@@ -429,7 +436,7 @@ member_calls_lost(
     calls_gather(&member->calls, conn, &gathered);
     while (!list_empty(&gathered)) {
         struct waiting_call *call = CONTAINER_OF(gathered.next, struct waiting_call, gathered);
-        end_call(member, call, MEMBER_LOST, SPAN_NONE, now, actions);
+        member_call_lost(member, call, now, actions);
     }
 }
 

@@ -221,6 +221,7 @@ dispatch(struct member *member, struct server_pool *pool, struct now now, struct
         if (message.data == NULL) {
             return;
         }
+        queued->call->unsent = false;
         calls_move_deadline(&member->calls, queued->call, queued->deadline);
         actions_send(actions, take_connection(member, queued->share, queued->call), message);
         server_pool_unqueue(member, queued);
@@ -289,6 +290,7 @@ enqueue(struct member *member, struct pool_share *share, struct waiting_call *ca
     share->pool->queued_size += size;
     member->stats.pool_waiting++;
     call->queued = queued;
+    call->unsent = true;
     calls_move_deadline(&member->calls, call,
         instant_after(now.mono, instant_between(now.mono, queued->deadline) / 2));
     return MEMBER_CALL_OK;

@@ -512,14 +512,17 @@ START_TEST(who_leaves_takes_back_says_goodbye_and_closes)
         ck_assert_ptr_nonnull(strstr(last->text, "\"departing_node_url\":\"" RIG_URL "\""));
         ck_assert_ptr_nonnull(strstr(last->text, "\"instance_id\":\"" RIG_INSTANCE "\""));
     }
-    const struct conn_id all[] = { a, b, b_out, client };
+    const struct conn_id all[] = { a, b_out, client };
     for (size_t i = 0; i < COUNT_OF(all); i++) {
         ck_assert(rig_conn(&rig, all[i])->closing);
         ck_assert_uint_eq(rig_conn(&rig, all[i])->code, 1001);
     }
     /* Gone it is when the last peer has heard it, whoever dialed. */
     ck_assert(!member_gone(rig.member));
+    ck_assert(!rig_conn(&rig, b)->closing);
     rig_end(&rig, b_out);
+    ck_assert(rig_conn(&rig, b)->closing);
+    ck_assert_uint_eq(rig_conn(&rig, b)->code, 1001);
     rig_end(&rig, b);
     ck_assert(!member_gone(rig.member));
     rig_end(&rig, a);
