@@ -158,6 +158,7 @@ json_t *
 peering_card_read(struct peering *peer, const char *path)
 {
     struct buf decoded;
+    json_error_t error;
     buf_reset(&peer->text);
     if (!ctl_file_read(path, &peer->text)) {
         (void)ctl_fail(peer->ctl, "cannot read '%s': %s", path, strerror(errno));
@@ -165,7 +166,13 @@ peering_card_read(struct peering *peer, const char *path)
     }
     buf_init(&decoded, &peer->mem, DECODED_SIZE_MAX(peer->text.size));
     struct span text = decode_text(buf_span(&peer->text), &decoded);
-    json_t *card = json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES, NULL);
+    json_t *card = json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES, &error);
     buf_destroy(&decoded);
+    if (card == NULL) {
+        (void)ctl_fail(peer->ctl,
+            "%s is not JSON as mpregctl peer writes it, in line %d: %s; ask for the unchanged file",
+            path, error.line < 1 ? 1 : error.line, reason_escape(span_from_text(error.text)).text);
+        return NULL;
+    }
     return check(peer, card, path);
 }

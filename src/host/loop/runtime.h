@@ -24,8 +24,8 @@
 #include "host/link/link.h"
 #include "host/ws/ws.h"
 
-/* Longer than any engine's drain. */
-#define RUNTIME_STOP_MAX_NS (UINT64_C(10) * SEC_NS)
+/* Longer than any engine's drain: 5 s for calls, 30 s more for a transfer that still moves, 1 s to leave. */
+#define RUNTIME_STOP_MAX_NS (UINT64_C(40) * SEC_NS)
 /* Longer than any connection or worker takes to end. */
 #define RUNTIME_CLOSE_MAX_NS (UINT64_C(10) * SEC_NS)
 
