@@ -408,7 +408,7 @@ follow_changed_files(
     for (size_t i = 0; i < version.set.bridge->link_count; i++) {
         bool is_same = policy_digest_same(&version.set, &store->versions[0].set, i);
         differs = differs || !is_same;
-        if (!is_same && stored->was_applied[i]) {
+        if (!is_same && stored->was_applied[i] && version.set.bridge->links[i].group == NULL) {
             warn_of_dropped(store, i, "its policy files changed");
         }
     }

@@ -48,7 +48,9 @@ static const char add_recorded[] =
 static const char query_audit[] =
     "WITH newest AS (SELECT * FROM audit WHERE number < ?2"
     " AND iif(json_valid(record), record->>'at' >= ?1, 0) ORDER BY number DESC LIMIT ?3)"
-    "SELECT json_object('records', json_group_array(json_set(record, '$.hash', hash)))"
+    "SELECT json_object('records', json_group_array(json_set(iif(?4 OR record->>'action' != "
+    "'reload',"
+    " record, json_set(record, '$.difference', json_array(), '$.reason', NULL)), '$.hash', hash)))"
     " FROM (SELECT * FROM newest ORDER BY number)";
 
 static const char query_verify[] =

@@ -29,7 +29,7 @@ enum state_statement {
     STATE_ADD_USAGE,          /* that JSON, hour, and the sums in the order of the table */
     STATE_ADD_RECORDED,       /* from, until */
     /* These return one JSON text. */
-    STATE_QUERY_AUDIT,  /* since (RFC 3339), before this number, limit */
+    STATE_QUERY_AUDIT,  /* since (RFC 3339), before this number, limit, with configuration? */
     STATE_QUERY_VERIFY, /* two hashes that the chain must contain; each may be empty */
     STATE_QUERY_USAGE,  /* from, until, link or empty, limit, with details? */
 };

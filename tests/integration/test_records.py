@@ -37,6 +37,7 @@ class AuditTest(StateTest):
             ("policy.reload", "eu", "applied", "ada", ["policy of link eu", "-" + BLOCK_RULE, "+# changed"]),
             ("reload", None, "applied", "ada", ["-hold_down: 0s", "+hold_down: 1s"])])
         self.assertEqual({record["address"].split(":")[0] for record in records[1:-1]}, {"127.0.0.1"})
+        self.assertEqual(self.ask("audit", token="viewer")["records"][-2], {**records[-2], "difference": []})
         self.assertEqual(records[4]["author"], "night shift")
         self.assertEqual([fact["hash"] for fact in logged], [record["hash"] for record in records[:-1]])
         self.assertNotIn(b"secret-of", Path(self.database).read_bytes())

@@ -46,6 +46,22 @@ class StateKeptTest(StateTest):
         self.crash()
         self.bridge.await_link("eu")
 
+    def test_a_block_outlasts_a_start_without_its_link(self):
+        self.start()
+        self.apply(BLOCK)
+        self.ctl("link", "disable", "ap")
+        self.world.write("us-1.yaml", re.sub(r"(?m)^(policies|alerts):.*", "", self.world.config.replace("- {name: ", "- {name: x")))
+        for _ in range(2):
+            self.crash()
+            self.audit()
+        self.configure()
+        self.ctl("reload")
+        self.assertEqual([self.bridge.link(name)["state"] for name in ("eu", "ap")], ["disabled"] * 2)
+        self.assertEqual(self.bridge.facts("link.up", link="^eu"), [])
+        self.ctl("link", "enable", "eu")
+        self.crash()
+        self.bridge.await_link("eu")
+
     def test_further_bridges_of_a_partner_stay_disabled_and_blocked_too(self):
         def configure(count):
             self.world.write("us-1.yaml", self.world.config.replace("{name: eu,", f"{{name: eu, max_bridges: {count},"))

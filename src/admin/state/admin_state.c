@@ -38,7 +38,8 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
 {
     const struct bridge *bridge = state->admin->bridge;
     json_t *settings = stored_get(state->disk, STATE_GET_SETTINGS);
-    bool done = settings != NULL;
+    state->absent_links = json_object();
+    bool done = settings != NULL && state->absent_links != NULL;
     state->link_indexes = json_object();
     for (uint32_t i = 0; done && admin_bridge_seek_link(state->admin, &i); i++) {
         struct span name = bridge_link_stats(bridge, i).name;
@@ -102,6 +103,7 @@ admin_state_follow(struct admin_bridge *admin, const struct config_bridge *confi
     if (admin->state != NULL) {
         access_log_follow(&admin->state->access_log, &config->access_log);
         log_applied(admin->state);
+        admin->state->was_reloaded = true;
     }
 }
 
@@ -139,7 +141,8 @@ admin_state_notice(struct admin_bridge *admin, struct now now)
         store(state, now);
     }
     usage_turn(&state->usage, now);
-    state->due = instant_after(now.mono, SEC_NS);
+    state->due = instant_after(now.mono, state->was_reloaded ? 0 : SEC_NS);
+    state->was_reloaded = false;
 }
 
 struct instant
@@ -184,6 +187,7 @@ admin_state_stop(struct admin_bridge *admin)
     usage_destroy(&state->usage);
     audit_destroy(&state->audit);
     json_decref(state->disabled_links);
+    json_decref(state->absent_links);
     json_decref(state->acknowledged);
     json_decref(state->awaited_alerts);
     json_decref(state->event_reasons);

@@ -28,9 +28,11 @@ struct admin_state {
     uint64_t submitted;
     uint64_t stored;
     json_t *disabled_links; /* {name: true} */
+    json_t *absent_links;   /* those of them that have not been configured since the start */
     json_t *acknowledged;   /* {"RULE:SUBJECT": time} */
     json_t
         *awaited_alerts; /* those of them from before the start whose alert has not returned yet */
+    bool was_reloaded;   /* the engine gets the new links in its next step */
     bool policies_changed;
     uint32_t restored_version;
     uint32_t saved_version;       /* the newest of the policies that was submitted */
@@ -89,6 +91,9 @@ void stored_history_restore(struct admin_state *state, struct now now);
 /* ---- stored_changes.c ---- */
 
 void stored_changes_restore(struct admin_state *state, const json_t *settings);
+
+/* A block must outlast a start without its link, as when peers_dir was not mounted. */
+void stored_changes_hold_absent(struct admin_state *state, const char *link);
 
 /* Find out whether disabled links or acknowledged alerts have changed. */
 void stored_changes_scan(struct admin_state *state, struct now now);

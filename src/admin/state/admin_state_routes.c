@@ -187,7 +187,8 @@ admin_state_serve_audit(void *self, const struct admin_call *call)
     if (batch != NULL) {
         const struct log_sink_time since = log_sink_time(from);
         STATE_ADD(batch, STATE_QUERY_AUDIT, STATE_TEXT(since.text), STATE_NUMBER(before),
-            STATE_NUMBER(limit));
+            STATE_NUMBER(limit),
+            STATE_NUMBER(call->token != NULL && call->token->role == CONFIG_ROLE_CHANGE));
     }
 }
 

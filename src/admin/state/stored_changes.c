@@ -13,6 +13,15 @@
 #define STATISTICS_NS (5 * SEC_NS)
 
 void
+stored_changes_hold_absent(struct admin_state *state, const char *link)
+{
+    (void)json_object_set_new(state->absent_links, link, json_true());
+    LOG_WARN(state->log, "state.link_absent", LOG_TEXT("link", link),
+        LOG_TEXT("reason", "it was disabled or had an applied policy, and is not configured; if it "
+                           "returns, it is disabled"));
+}
+
+void
 stored_changes_restore(struct admin_state *state, const json_t *settings)
 {
     const char *name = NULL;
@@ -25,24 +34,27 @@ stored_changes_restore(struct admin_state *state, const json_t *settings)
         if (stored_link(state, span_from_text(name), &link)) {
             CHECK(bridge_link_command(state->admin->bridge, link, LINK_VERB_DISABLE) ==
                   LINK_VERB_TAKEN);
-            continue;
+        } else if (span_is(link_name_of_member(span_from_text(name)), name)) {
+            /* Further members of a group follow their link when it returns. */
+            stored_changes_hold_absent(state, name);
         }
-        LOG_WARN(state->log, "state.link_forgotten", LOG_TEXT("link", name),
-            LOG_TEXT("reason",
-                "it was disabled and is no longer configured; if it returns, it is enabled"));
     }
 }
 
-/* These two return NULL without memory. */
+/* Absent links that have returned are disabled. NULL: no memory. */
 static json_t *
-list_disabled(const struct bridge *bridge)
+list_disabled(struct admin_state *state)
 {
-    json_t *links = json_object();
-    for (uint32_t i = 0; i < bridge_link_count(bridge); i++) {
+    struct bridge *bridge = state->admin->bridge;
+    json_t *links = json_copy(state->absent_links);
+    for (uint32_t i = 0; admin_bridge_seek_link(state->admin, &i); i++) {
         const struct bridge_link_stats link = bridge_link_stats(bridge, i);
-        if (bridge_link_is_there(bridge, i) && link.disabled &&
-            json_object_setn_new(
-                links, (const char *)link.name.data, link.name.size, json_true()) != 0) {
+        const char *name = (const char *)link.name.data;
+        if (json_object_getn(state->absent_links, name, link.name.size) != NULL &&
+            bridge_link_command(bridge, i, LINK_VERB_DISABLE) == LINK_VERB_TAKEN) {
+            (void)json_object_deln(state->absent_links, name, link.name.size);
+        }
+        if (link.disabled && json_object_setn_new(links, name, link.name.size, json_true()) != 0) {
             json_decref(links);
             return NULL;
         }
@@ -86,7 +98,7 @@ stored_changes_scan(struct admin_state *state, struct now now)
     if (instant_between(state->admin->admin.started.mono, now.mono) > ALERT_RETURN_NS) {
         (void)json_object_clear(state->awaited_alerts);
     }
-    update(state, &state->disabled_links, list_disabled(state->admin->bridge));
+    update(state, &state->disabled_links, list_disabled(state));
     update(state, &state->acknowledged, list_acknowledged(state));
     state->changed += state->policies_changed || json_array_size(state->audit.unsaved) > 0;
 }

@@ -34,9 +34,10 @@ describe_links(const struct policy_set *set)
         struct policy_file *file = set->of_link[i];
         const char *link = set->bridge->links[i].name;
         const char *name = file == NULL ? "" : yaml_doc_name(file->loaded->doc);
-        if (link != NULL && json_object_set_new(links, link,
-                                json_pack("{s:s,s:o}", "digest", policy_digest(file), "file",
-                                    admin_text(span_from_text(name)))) != 0) {
+        if (link != NULL && set->bridge->links[i].group == NULL &&
+            json_object_set_new(links, link,
+                json_pack("{s:s,s:o}", "digest", policy_digest(file), "file",
+                    admin_text(span_from_text(name)))) != 0) {
             json_decref(links);
             return NULL;
         }
@@ -177,6 +178,24 @@ read_version(struct restoring *restoring, const json_t *json, struct policy_vers
     }
 }
 
+/* `version` was in use. "configured" is rewritten at each start, so a link is found only once. */
+static void
+hold_absent_links(struct admin_state *state, const json_t *settings, const json_t *version)
+{
+    json_t *configured = json_object_get(settings, "configured");
+    const char *name = NULL;
+    const json_t *files = NULL;
+    json_object_foreach(configured, name, files)
+    {
+        const json_t *used = json_object_get(json_object_get(version, "links"), name);
+        uint32_t link = 0;
+        if (used != NULL && !stored_link(state, span_from_text(name), &link) &&
+            strcmp(stored_text(used, "digest"), stored_text(files, "digest")) != 0) {
+            stored_changes_hold_absent(state, name);
+        }
+    }
+}
+
 static void
 read_versions(struct restoring *restoring, const json_t *settings)
 {
@@ -193,6 +212,9 @@ read_versions(struct restoring *restoring, const json_t *settings)
             read_version(restoring, json, &stored->versions[stored->version_count++]);
         }
     }
+    hold_absent_links(
+        restoring->state, settings, json_object_get(settings, version_name(newest).text));
+    hold_absent_links(restoring->state, settings, json_object_get(settings, "policy.pending"));
     restoring->state->saved_version = newest;
     restoring->state->restored_version = newest;
     for (size_t i = 0; i < restoring->configured->bridge->link_count; i++) {

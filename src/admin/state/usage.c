@@ -122,7 +122,9 @@ static struct usage_row *
 look_up_row(struct usage *usage, const struct call_record *call, struct usage_row *known)
 {
     struct usage_key key = usage_key_write(&usage->scratch, usage->admin, call, true);
-    if (!key.is_routed && known != NULL) {
+    /* A key begins with the link's name. Another link may have got its index. */
+    struct span link = span_part(key.text, 0, span_find(key.text, ','));
+    if (!key.is_routed && known != NULL && span_starts_with(known->key.text, link)) {
         return known;
     }
     struct usage_row *row = row_of(usage, call->link, &key, true);
