@@ -102,6 +102,9 @@ place_links(const struct bridge_settings *settings, struct config_bridge *next)
     if (next->link_count > 0 && settings->config.admin->tls == NULL) {
         return "the first link needs a restart, since the bridge was started without certificates";
     }
+    if (next->peers.is_missing && settings->current->peers.count > 0) {
+        return "the folder of peers_dir is missing; to remove all partners, leave it empty";
+    }
     if (!config_bridge_align(next, settings->current, used)) {
         return "the removed and the added links together exceed the limit; remove the old ones "
                "first, then add the new ones";

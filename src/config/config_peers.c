@@ -27,7 +27,8 @@ config_peers_load(struct config_peers *peers, const struct yaml_node *key, const
     struct dirent **entries = NULL;
     int count = scandir(folder, &entries, is_peer_file, alphasort);
     if (count < 0) {
-        yaml_errors_add(errors, errno == ENOENT ? YAML_WARNING : YAML_ERROR, yaml_place(key),
+        peers->is_missing = errno == ENOENT;
+        yaml_errors_add(errors, peers->is_missing ? YAML_WARNING : YAML_ERROR, yaml_place(key),
             "peers_dir: cannot read '%s': %s", folder, strerror(errno));
         return;
     }

@@ -8,6 +8,7 @@
 struct config_peers {
     struct yaml_doc **docs; /* in the order of their file names */
     size_t count;
+    bool is_missing; /* the folder */
 };
 
 /* A folder that is missing is a warning at `key`, since git keeps no empty ones. */

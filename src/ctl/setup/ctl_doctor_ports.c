@@ -5,93 +5,10 @@
 #include <string.h>
 
 #include <netdb.h>
-#include <poll.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "ctl/setup/ctl_doctor.h"
-
-#define PATIENCE_MS 3000
-
-/* ---- Sockets ---- */
-
-/* NULL: *fault says why. For freeaddrinfo(). */
-static struct addrinfo *
-find_addresses(const struct value_address *address, int flags, const char **fault)
-{
-    char port[8];
-    struct addrinfo *found = NULL;
-    const struct addrinfo wanted = { .ai_socktype = SOCK_STREAM, .ai_flags = flags };
-    (void)snprintf(port, sizeof(port), "%u", (unsigned)address->port);
-    int result = getaddrinfo(address->host, port, &wanted, &found);
-    *fault = result == 0 ? "" : result == EAI_SYSTEM ? strerror(errno) : gai_strerror(result);
-    return result == 0 ? found : NULL;
-}
-
-/* 0, or errno. */
-static int
-try_to_listen(const struct value_address *address)
-{
-    const char *fault = NULL;
-    const int yes = 1;
-    struct addrinfo *found = find_addresses(address, AI_PASSIVE | AI_NUMERICHOST, &fault);
-    if (found == NULL) {
-        return EADDRNOTAVAIL;
-    }
-    int result = 0;
-    int descriptor = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (descriptor < 0 ||
-        setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof(yes)) != 0 ||
-        bind(descriptor, found->ai_addr, found->ai_addrlen) != 0 || listen(descriptor, 1) != 0) {
-        result = errno;
-    }
-    if (descriptor >= 0) {
-        (void)close(descriptor);
-    }
-    freeaddrinfo(found);
-    return result;
-}
-
-/* 0, or errno. */
-static int
-try_one(const struct addrinfo *one)
-{
-    int result = 0;
-    socklen_t size = sizeof(result);
-    int descriptor = socket(one->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (descriptor < 0) {
-        return errno;
-    }
-    if (connect(descriptor, one->ai_addr, one->ai_addrlen) != 0) {
-        struct pollfd wait = { .fd = descriptor, .events = POLLOUT };
-        result = errno;
-        if (result == EINPROGRESS) {
-            result = poll(&wait, 1, PATIENCE_MS) != 1 ? ETIMEDOUT : 0;
-        }
-        if (result == 0 && getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &result, &size) != 0) {
-            result = errno;
-        }
-    }
-    (void)close(descriptor);
-    return result;
-}
-
-/* NULL: somebody listens there; else why not. */
-static const char *
-try_to_connect(const struct value_address *address)
-{
-    const char *fault = NULL;
-    struct addrinfo *found = find_addresses(address, 0, &fault);
-    int result = ETIMEDOUT;
-    if (found == NULL) {
-        return fault;
-    }
-    for (const struct addrinfo *one = found; one != NULL && result != 0; one = one->ai_next) {
-        result = try_one(one);
-    }
-    freeaddrinfo(found);
-    return result == 0 ? NULL : strerror(result);
-}
+#include "ctl/setup/ctl_socket.h"
 
 /* ---- The own ports ---- */
 
@@ -103,7 +20,7 @@ look_at_listener(struct doctor *doctor, const char *key, const struct value_addr
     if (address->port == 0) {
         return true;
     }
-    int result = try_to_listen(address);
+    int result = ctl_socket_try_listen(address);
     (void)snprintf(help, sizeof(help),
         result == EADDRINUSE      ? "which program has it: ss -ltnp 'sport = :%u'"
         : result == EADDRNOTAVAIL ? "write an address of this host: ip address (port %u)"
@@ -154,7 +71,7 @@ look_at_seeds(struct doctor *doctor)
             "the bridge connects to no node of its cluster");
     }
     for (size_t i = 0; i < cluster->seed_count; i++) {
-        const char *fault = try_to_connect(&cluster->seeds[i].address);
+        const char *fault = ctl_socket_try_connect(&cluster->seeds[i].address);
         if (fault == NULL) {
             doctor_find(doctor, DOCTOR_OK, NULL, "the node %s answers", cluster->seeds[i].text);
         } else {
@@ -208,7 +125,7 @@ look_at_address(struct doctor *doctor, const struct config_link *link, size_t in
     char text[NI_MAXHOST] = "";
     const char *fault = NULL;
     const struct value_address *address = &link->connect[index];
-    struct addrinfo *found = find_addresses(address, 0, &fault);
+    struct addrinfo *found = ctl_socket_resolve(address, 0, &fault);
     if (found == NULL) {
         doctor_find(doctor, DOCTOR_FAULT,
             "correct `connect`, or add the name to the DNS or to /etc/hosts",

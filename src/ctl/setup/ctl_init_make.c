@@ -125,11 +125,12 @@ look_at_names(const struct making *making)
         struct stat status;
         if (!making->init->force && is_made(making->init, (enum file)file) &&
             lstat(making->files[file].text, &status) == 0) {
-            (void)ctl_fail(making->ctl,
-                "'%s' exists already, so nothing was written; %s", making->files[file].text,
+            (void)ctl_fail(making->ctl, "'%s' exists already, so nothing was written; %s",
+                making->files[file].text,
                 file == FILE_CONFIG && lstat(making->files[FILE_TOKEN].text, &status) == 0
-                ? "add a partner to that bridge with mpregctl peer invite, or choose another folder with --out"
-                : "choose another folder with --out, or replace the files with --force");
+                    ? "add a partner to that bridge with mpregctl peer invite, or choose another "
+                      "folder with --out"
+                    : "choose another folder with --out, or replace the files with --force");
             return false;
         }
     }
@@ -140,7 +141,7 @@ static bool
 make_folder(const struct making *making, const char *path, mode_t mode)
 {
     /* Whatever the umask: the service is another user. */
- if (mkdir(path, mode) == 0 ? chmod(path, mode) == 0 : errno == EEXIST) {
+    if (mkdir(path, mode) == 0 ? chmod(path, mode) == 0 : errno == EEXIST) {
         return true;
     }
     (void)ctl_fail(making->ctl, "cannot make the folder '%s': %s", path, strerror(errno));
@@ -229,7 +230,8 @@ issue(const struct making *making)
         uri, sizeof(uri), "spiffe://mpreg/federation/%s/bridge/%s", init->own, init->bridge);
     /* Partners trust the one that is there, also if its key is kept elsewhere. */
     bool has_authority = init->authority == NULL && access(ca.files.cert_file, F_OK) == 0;
-    if ((!has_authority && !tls_issue_create_ca(&ca, &reason)) || !tls_issue_create_certificate(&request, &reason)) {
+    if ((!has_authority && !tls_issue_create_ca(&ca, &reason)) ||
+        !tls_issue_create_certificate(&request, &reason)) {
         (void)ctl_fail(making->ctl, "%s", reason.text);
         return false;
     }
@@ -307,11 +309,13 @@ prepare_for_service(const struct making *making)
 {
     static const enum file secrets[] = { FILE_KEY, FILE_TOKEN };
     struct path peers;
-    const struct passwd *user = geteuid() == 0 ? ctl_local_service_user(making->init->folder) : NULL;
+    const struct passwd *user =
+        geteuid() == 0 ? ctl_local_service_user(making->init->folder) : NULL;
     for (size_t i = 0; user != NULL && i < COUNT_OF(secrets); i++) {
         const char *path = making->files[secrets[i]].text;
         if (lchown(path, user->pw_uid, user->pw_gid) != 0) {
-            (void)ctl_fail(making->ctl, "cannot give '%s' to the user %s: %s", path, user->pw_name, strerror(errno));
+            (void)ctl_fail(making->ctl, "cannot give '%s' to the user %s: %s", path, user->pw_name,
+                strerror(errno));
             return false;
         }
     }
@@ -331,7 +335,8 @@ print_json(const struct making *making)
         }
     }
     ctl_print_json(json_pack("{s:b,s:s,s:s?,s:s?,s:o}", "ok", 1, "config",
-        making->files[FILE_CONFIG].text, "hand_over", making->init->far == NULL ? NULL : making->files[FILE_HANDOVER].text, "awaited",
+        making->files[FILE_CONFIG].text, "hand_over",
+        making->init->far == NULL ? NULL : making->files[FILE_HANDOVER].text, "awaited",
         making->init->far == NULL ? NULL : making->files[FILE_AWAITED].text, "files", files));
 }
 
@@ -342,15 +347,18 @@ print_steps(const struct making *making)
     const struct path *files = making->files;
     int step = 1;
     if (init->force) {
-        (void)printf("Files that were replaced are kept as NAME.~N~.\n");
+        (void)printf("Files that were replaced are kept as NAME.~N~. The token is new: restart a "
+                     "bridge that runs.\n");
     }
-    (void)printf("%s is the configuration of bridge %s. What is left to do:\n\n", files[FILE_CONFIG].text, init->bridge);
+    (void)printf("%s is the configuration of bridge %s. What is left to do:\n\n",
+        files[FILE_CONFIG].text, init->bridge);
     if (init->authority != NULL) {
         (void)printf("%d. Let your authority sign %s, and write its certificate to %s.\n", step++,
             files[FILE_REQUEST].text, files[FILE_CERT].text);
     }
     if (init->far == NULL) {
-        (void)printf("%d. Start or restart the bridge.\n%d. mpregctl peer invite NAME --config %s, or peer accept with an invitation.\n",
+        (void)printf("%d. Start or restart the bridge.\n%d. mpregctl peer invite NAME --config %s, "
+                     "or peer accept with an invitation.\n",
             step, step + 1, files[FILE_CONFIG].text);
         return;
     }

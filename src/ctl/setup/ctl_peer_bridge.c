@@ -7,6 +7,7 @@
 #include "ctl/policy/ctl_reload.h"
 #include "ctl/setup/ctl_local.h"
 #include "ctl/setup/ctl_peer.h"
+#include "ctl/setup/ctl_socket.h"
 
 struct config_bridge *
 peering_load_config(const struct peering *peer)
@@ -23,6 +24,13 @@ peering_load_config(const struct peering *peer)
     return config;
 }
 
+static bool
+is_ours(const struct peering *peer, const json_t *status)
+{
+    return strcmp(ctl_text(status, "bridge"), peer->config->bridge.name) == 0 &&
+           strcmp(ctl_text(status, "federation"), peer->config->bridge.federation) == 0;
+}
+
 json_t *
 peering_get_links(const struct peering *peer)
 {
@@ -32,9 +40,7 @@ peering_get_links(const struct peering *peer)
     }
     local.ctl.quiet = true;
     json_t *status = ctl_get(&local.ctl, "/v1/status", NULL);
-    bool is_ours = strcmp(ctl_text(status, "bridge"), peer->config->bridge.name) == 0 &&
-                   strcmp(ctl_text(status, "federation"), peer->config->bridge.federation) == 0;
-    json_t *answer = is_ours ? ctl_get(&local.ctl, "/v1/links", NULL) : NULL;
+    json_t *answer = is_ours(peer, status) ? ctl_get(&local.ctl, "/v1/links", NULL) : NULL;
     json_t *links = json_incref(json_object_get(answer, "links"));
     json_decref(answer);
     json_decref(status);
@@ -50,16 +56,29 @@ peering_reload(const struct peering *peer)
         return PEERING_REFUSED;
     }
     config_bridge_free(changed);
-    json_t *links = peering_get_links(peer);
-    bool runs = links != NULL && ctl_local_init(&local, peer->ctl, &peer->config->admin);
-    json_decref(links);
+    if (!ctl_local_init(&local, peer->ctl, &peer->config->admin) ||
+        (peer->ctl->admin == NULL && ctl_socket_try_connect(&peer->config->admin.listen) != NULL)) {
+        return PEERING_NOT_RUNNING;
+    }
+    /* A bridge that refuses our token or certificate is running all the same. */
+    json_t *status = ctl_get(&local.ctl, "/v1/status", NULL);
+    if (status == NULL) {
+        return PEERING_REFUSED;
+    }
+    bool runs = is_ours(peer, status);
+    json_decref(status);
     if (!runs) {
         return PEERING_NOT_RUNNING;
     }
     json_t *answer = ctl_reload_run(&local.ctl);
     bool applied = strcmp(ctl_text(answer, "outcome"), "applied") == 0;
     (void)ctl_end_change(&local.ctl, applied ? APP_OK : APP_FAILED);
-    if (answer != NULL && !applied) {
+    if (answer == NULL) {
+        (void)fprintf(stderr,
+            "%s: the files are as before; if the bridge has read the change, mpregctl reload "
+            "undoes it\n",
+            peer->ctl->program);
+    } else if (!applied) {
         const char *reason = ctl_text(answer, "reason");
         ctl_policy_change_print_faults(json_object_get(answer, "faults"));
         (void)ctl_fail(peer->ctl, "nothing was changed: the bridge refuses to reload: %s",

@@ -12,6 +12,7 @@
 #include "ctl/common/ctl_table.h"
 #include "ctl/setup/ctl_local.h"
 #include "ctl/setup/ctl_peer.h"
+#include "host/tls/tls_issue.h"
 
 #define POLL_NS (100 * MS_NS)
 #define NOT_RUNNING                                                                                \
@@ -228,8 +229,13 @@ peering_accept(struct peering *peer)
     }
     const char *name = ctl_text(peer->far, "from");
     const struct peering_path reply = name_card(peer, "reply");
-    if ((!is_reply(peer) && !peering_write_json(peer, reply.text, peer->own)) ||
-        !peering_write_link(peer) || peering_reload(peer) == PEERING_REFUSED) {
+    if (!is_reply(peer) && !peering_write_json(peer, reply.text, peer->own)) {
+        return APP_FAILED;
+    }
+    if (!peering_write_link(peer) || peering_reload(peer) == PEERING_REFUSED) {
+        if (!is_reply(peer)) {
+            (void)unlink(reply.text);
+        }
         (void)unlink(peering_path(peer, name, ".yaml").text);
         return APP_FAILED;
     }
@@ -316,6 +322,11 @@ remove_link(const struct peering *peer, const struct config_link *link)
     if (!peering_make_folders(peer, link->name)) {
         return PEERING_REFUSED;
     }
+    struct reason reason;
+    if (!tls_issue_keep_copy(aside.text, &reason)) {
+        (void)ctl_fail(peer->ctl, "%s", reason.text);
+        return PEERING_REFUSED;
+    }
     if (rename(file, aside.text) != 0) {
         (void)ctl_fail(peer->ctl, "cannot move '%s': %s", file, strerror(errno));
         return PEERING_REFUSED;
@@ -341,6 +352,8 @@ peering_remove(struct peering *peer)
     }
     enum peering_reload result = link == NULL ? PEERING_RELOADED : remove_link(peer, link);
     if (result == PEERING_REFUSED) {
+        (void)fprintf(stderr, "%s: to block it at once: mpregctl link disable %s\n",
+            peer->ctl->program, name);
         return APP_FAILED;
     }
     (void)unlink(peering_path(peer, name, PEERING_PENDING).text);
