@@ -76,8 +76,8 @@ add_block(struct arena *arena, size_t size)
     return true;
 }
 
-void *
-arena_take_raw(struct arena *arena, size_t size)
+__attribute__((noinline)) static void *
+take_slowly(struct arena *arena, size_t size)
 {
     /* An address of its own also for nothing. */
     size_t whole = size > 0 ? size : 1;
@@ -97,6 +97,18 @@ arena_take_raw(struct arena *arena, size_t size)
     block->used += whole;
     CHECK(block->used <= block->size);
     return taken;
+}
+
+void *
+arena_take_raw(struct arena *arena, size_t size)
+{
+    struct arena_block *block = arena->block;
+    size_t whole = (size + ARENA_ALIGN - 1) / ARENA_ALIGN * ARENA_ALIGN; /* 0 if it overflows */
+    if (block == NULL || whole == 0 || whole > block->size - block->used) {
+        return take_slowly(arena, size);
+    }
+    block->used += whole;
+    return &block->data[block->used - whole];
 }
 
 void *

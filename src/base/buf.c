@@ -112,15 +112,27 @@ store_big_endian(uint8_t *place, uint64_t value, size_t size)
     }
 }
 
+__attribute__((noinline)) static void
+grow_and_add_big_endian(struct buf *buf, uint64_t value, size_t size)
+{
+    uint8_t *place = make_room(buf, size);
+    if (place != NULL) {
+        store_big_endian(place, value, size);
+        buf->size += size;
+    }
+}
+
+/* The slow path is a tail call, so the fast one saves no registers. */
 static ALWAYS_INLINE void
 add_big_endian(struct buf *buf, uint64_t value, size_t size)
 {
-    uint8_t *place = buf_reserve(buf, size);
-    if (place == NULL) {
+    if (!buf_has_room(buf, size)) {
+        grow_and_add_big_endian(buf, value, size);
         return;
     }
-    store_big_endian(place, value, size);
+    uint8_t *place = &buf->data[buf->size];
     buf->size += size;
+    store_big_endian(place, value, size);
 }
 
 void
@@ -147,13 +159,9 @@ buf_add_u64(struct buf *buf, uint64_t value)
     add_big_endian(buf, value, 8);
 }
 
-void
-buf_add_decimal(struct buf *buf, uint64_t value)
+__attribute__((noinline)) static void
+add_digits(struct buf *buf, uint64_t value)
 {
-    if (value < 10) {
-        buf_add_u8(buf, (uint8_t)('0' + value));
-        return;
-    }
     uint8_t digits[DECIMAL_DIGITS_MAX];
     size_t at = sizeof(digits);
     do {
@@ -161,6 +169,16 @@ buf_add_decimal(struct buf *buf, uint64_t value)
         value /= 10;
     } while (value > 0);
     buf_add(buf, span_from(&digits[at], sizeof(digits) - at));
+}
+
+void
+buf_add_decimal(struct buf *buf, uint64_t value)
+{
+    if (value < 10) {
+        add_big_endian(buf, '0' + value, 1);
+    } else {
+        add_digits(buf, value);
+    }
 }
 
 void

@@ -368,6 +368,21 @@ tells_later(const struct event *event)
     return event->kind == EVENT_MESSAGE && event->port == PORT_LINK;
 }
 
+/* Free what earlier steps have left. Most steps find nothing, and make no call. */
+static void
+tidy_up(struct bridge *bridge, struct now now)
+{
+    if (bridge->repeats.answer_count > 0) {
+        repeats_expire(&bridge->repeats, now.mono);
+    }
+    if (!list_empty(&bridge->forward.spent)) {
+        forward_free_spent(&bridge->forward);
+    }
+    if (!list_empty(&bridge->detours.spent)) {
+        detours_free_spent(&bridge->detours);
+    }
+}
+
 const struct actions *
 bridge_step(struct bridge *bridge, const struct event *event, struct now now)
 {
@@ -378,9 +393,7 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     bridge->now = now;
     looking_begin(bridge);
     rib_set_time(bridge->rib, now);
-    repeats_expire(&bridge->repeats, now.mono);
-    forward_free_spent(&bridge->forward);
-    detours_free_spent(&bridge->detours);
+    tidy_up(bridge, now);
     dispatch(bridge, event, now);
     if (looking_is_done(bridge, event)) {
         return &bridge->actions;

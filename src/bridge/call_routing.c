@@ -33,7 +33,7 @@ fail(struct bridge *bridge, const struct cluster_call *call, const struct rib_im
         .trace_id = traceparent_read(call->request.headers.traceparent).id,
         .direction = POLICY_IMPORT,
         .function = call->request.command,
-        .started_at = bridge->now.mono,
+        .started_at = call->started_at,
         .result = call_result_index(error->code),
         .error = error,
     };
@@ -91,7 +91,7 @@ send_over_link(
             },
             .origin = asked->headers.target_federation,
             .deadline = call->deadline,
-            .no_sibling = call->no_sibling,
+            .no_sibling = call->no_sibling, .waited_ns = instant_between(call->started_at, bridge->now.mono),
         };
         if (near_calls_send(bridge, &request, bridge->now, &error)) {
             detours_end(&bridge->detours, call->detour);
@@ -106,12 +106,14 @@ send_over_link(
     fail(bridge, call, import, &error);
 }
 
+/* `idempotent`: we advertised the function so, and the caller may repeat the call. */
 static bool
-hand_over(struct bridge *bridge, const struct cluster_call *call, uint32_t link)
+hand_over(struct bridge *bridge, const struct cluster_call *call, uint32_t link, bool idempotent)
 {
-    const struct catalog_entry *entry = call->no_sibling || bridge->siblings.offers == 0
-                                            ? NULL
-                                            : siblings_choose(bridge, query_of(&call->request));
+    const struct catalog_entry *entry =
+        call->no_sibling || bridge->siblings.offers == 0
+            ? NULL
+            : siblings_choose(bridge, query_of(&call->request), idempotent);
     struct detour *detour = entry == NULL ? NULL : detours_keep(&bridge->detours, link, call);
     if (detour == NULL) {
         return false;
@@ -179,14 +181,14 @@ take_detour(struct bridge *bridge, const struct cluster_call *call, const struct
     if (import == NULL) {
         uint32_t link;
         return (siblings_was_lost(bridge, call->request.command, &link) &&
-                   hand_over(bridge, call, link)) ||
+                   hand_over(bridge, call, link, false)) ||
                (!bridge->has_tables && hold(bridge, call, 0));
     }
     bool works = near_calls_route_works(bridge, import);
     if (works && (bridge->siblings.offers == 0 || !link_calls_is_silent(bridge, import->link))) {
         return false;
     }
-    return hand_over(bridge, call, import->link) ||
+    return hand_over(bridge, call, import->link, near_calls_idempotent(import)) ||
            (!works && rib_has_route(import->offer, is_restarting, bridge) &&
                hold(bridge, call, import->link));
 }
@@ -227,6 +229,7 @@ call_routing_called(void *owner, const struct member_incoming *incoming, struct 
     const struct cluster_call call = {
         .request = *request,
         .back = back,
+        .started_at = now.mono,
         .deadline = request->headers.timeout_ms > 0 ? incoming->deadline
                                                     : instant_earlier(incoming->deadline, usual),
         .no_sibling =
@@ -263,12 +266,12 @@ call_routing_rescue(struct bridge *bridge, const struct near_call *near)
             .kwargs = again->message.kwargs,
         },
         .id = again->message.id,
-        .back = near->back,
+        .back = near->back, .started_at = near->started_at,
         .deadline = forward_near_deadline(near),
         .no_sibling = near->no_sibling,
     };
     return call.request.version_constraint.size > 0 &&
-           (hand_over(bridge, &call, near->link) ||
+           (hand_over(bridge, &call, near->link, near_calls_idempotent(offer->chosen)) ||
                (near_calls_awaits_restart(bridge, offer->chosen) &&
                    hold(bridge, &call, near->link)));
 }

@@ -134,7 +134,9 @@ calls_again_go(struct bridge *bridge, struct near_call *call, bool executed, str
     }
     struct call_limit *limit;
     size_t args_size = again->message.args.size + again->message.kwargs.size;
-    if (import == NULL || near_calls_admit(bridge, import, args_size, &limit) != CALL_LIMIT_OK) {
+    struct call_error refusal;
+    if (import == NULL || !link_calls_accepts(bridge, import->link, args_size, &refusal) ||
+        near_calls_admit(bridge, import, args_size, &limit) != CALL_LIMIT_OK) {
         return false;
     }
     /* A call that may run twice is not cancelled: the repeat may join the execution that is under way. */
@@ -156,7 +158,7 @@ calls_again_go(struct bridge *bridge, struct near_call *call, bool executed, str
     struct far_call *far =
         call->far_ticket == 0 ? NULL : forward_find_far(&bridge->forward, call->far_ticket);
     if (far != NULL) {
-        far_calls_note_server(bridge, far, import->in.identity);
+        far_calls_note_server(far, import->in.identity);
     }
     if (executed) {
         retry_budget_note_repeat(budget);
@@ -227,9 +229,7 @@ calls_again_recognise(struct bridge *bridge, const struct rib_export *exported,
 {
     uint8_t key[LINK_CALL_ID_SIZE];
     struct repeat *repeat =
-        call->id.size == 0
-            ? NULL
-            : repeats_find(&bridge->repeats, calls_again_key(bridge, exported, call->id, key));
+        repeats_find(&bridge->repeats, calls_again_key(bridge, exported, call->id, key));
     if (repeat == NULL) {
         return false;
     }

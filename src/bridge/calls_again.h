@@ -26,7 +26,7 @@ void calls_again_leave(struct bridge *bridge, uint32_t link, struct now now);
  */
 struct span calls_again_key(const struct bridge *bridge, const struct rib_export *exported,
     struct span id, uint8_t room[static LINK_CALL_ID_SIZE]);
-/* true: the call has come before, and gets the answer of then, or of that one when it is there. */
+/* For a call with an id. true: it has come before, and gets the answer of then, or of that one when it is there. */
 bool calls_again_recognise(struct bridge *bridge, const struct rib_export *exported,
     const struct link_call *call, struct now now);
 

@@ -90,7 +90,7 @@ begin_far(struct bridge *bridge, const struct rib_export *exported, const struct
         return NULL;
     }
     waiting->route_id = call->route_id;
-    waiting->exported_as = forward_share_identity(&bridge->forward, exported->out.identity);
+    waiting->exported_as = identity_retain(exported->out.identity);
     call_notes_take(&waiting->notes, call);
     waiting->sent_at = now.mono;
     waiting->limit = limit;
@@ -137,7 +137,7 @@ calls_in_serve(struct bridge *bridge, uint32_t link, const struct link_call *cal
 {
     const struct rib_export *exported = rib_find_export(bridge->rib, link, call->route_id);
     if (!may_enter(bridge, link, call, exported) ||
-        calls_again_recognise(bridge, exported, call, now)) {
+        (call->id.size > 0 && calls_again_recognise(bridge, exported, call, now))) {
         return;
     }
     size_t size = call->args.size + call->kwargs.size;
@@ -166,6 +166,12 @@ calls_in_cancel(struct bridge *bridge, uint32_t link, uint64_t call_id, struct n
         return;
     }
     bridge->ports[link].stats.calls_cancelled++;
+    if (call->runs_on) {
+        /* It counts against limits.in_flight until the node is done. */
+        call->orphaned = true;
+        bridge->ports[link].stats.from_link.in_flight--;
+        return;
+    }
     far_calls_record(bridge, call, call_result_index(CALL_TIMED_OUT), NULL);
     if (call->near_call_id != 0) {
         transit_calls_forget(bridge, call, now);

@@ -149,11 +149,10 @@ send_to_node(struct bridge *bridge, const struct catalog_entry *entry, struct fa
 }
 
 void
-far_calls_note_server(struct bridge *bridge, struct far_call *call, struct identity *function)
+far_calls_note_server(struct far_call *call, struct identity *function)
 {
     identity_release(call->served_as);
-    call->served_as =
-        function == call->exported_as ? NULL : forward_share_identity(&bridge->forward, function);
+    call->served_as = function == call->exported_as ? NULL : identity_retain(function);
 }
 
 enum far_sending
@@ -171,7 +170,9 @@ far_calls_send(struct bridge *bridge, const struct rib_export *exported, struct 
     }
     if (send_to_node(bridge, entry, waiting, call, now, error)) {
         waiting->provider = provider_of(exported, entry);
-        far_calls_note_server(bridge, waiting, entry->identity);
+        far_calls_note_server(waiting, entry->identity);
+        waiting->runs_on = waiting->limit != NULL && !member_runs_exactly(bridge->member,
+                                                         entry->node->descriptor.key.node_id);
         bool has_other = exported->merge || entry->in_name.next != entry->in_name.prev;
         if (has_other && !waiting->second_node) {
             forward_copy_far(&bridge->forward, waiting, call);

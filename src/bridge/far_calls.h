@@ -17,7 +17,7 @@ enum far_sending far_calls_send(struct bridge *bridge, const struct rib_export *
     struct call_error *error);
 
 /* The call goes to a provider that knows the function under this name. */
-void far_calls_note_server(struct bridge *bridge, struct far_call *call, struct identity *function);
+void far_calls_note_server(struct far_call *call, struct identity *function);
 
 /* Of the member's events: a node has answered, or will not. */
 void far_calls_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body,

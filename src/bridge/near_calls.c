@@ -125,6 +125,7 @@ begin_near(struct bridge *bridge, const struct near_request *request, struct now
         return NULL;
     }
     call->link = import->link;
+    call->started_at.ns -= request->waited_ns;
     call->limit = limit;
     call->rule_timeout_ns = rule_timeout_ns;
     call->far_ticket = request->far_ticket;

@@ -20,7 +20,8 @@ struct near_request {
         federation; /* the only one that it may go to if it has to go over another link; or empty */
     struct span origin; /* the federation that the caller chose, or empty */
     struct instant deadline;
-    bool no_sibling; /* as in struct near_call */
+    uint64_t waited_ns; /* in this bridge so far */
+    bool no_sibling;    /* as in struct near_call */
 };
 
 /* It is under way from now on, within what its rule allows. false: it is not, *error says why. */

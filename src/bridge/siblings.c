@@ -63,13 +63,20 @@ is_fresh(void *owner, const struct catalog_entry *entry)
            member_connected(bridge->member, node_id);
 }
 
+static bool
+is_fresh_and_idempotent(void *owner, const struct catalog_entry *entry)
+{
+    return is_fresh(owner, entry) &&
+           text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT));
+}
+
 const struct catalog_entry *
-siblings_choose(struct bridge *bridge, struct catalog_query query)
+siblings_choose(struct bridge *bridge, struct catalog_query query, bool idempotent)
 {
     query.local_cluster = query.target_cluster = bridge->config.member.cluster_id;
     query.except_node = bridge->config.member.url;
     query.filter_owner = bridge;
-    query.filter = is_fresh;
+    query.filter = idempotent ? is_fresh_and_idempotent : is_fresh;
     return member_select(bridge->member, &query, bridge->now);
 }
 
@@ -185,7 +192,7 @@ siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer)
     if (lost == NULL) {
         return;
     }
-    lost->identity = forward_share_identity(&bridge->forward, offer->key.identity);
+    lost->identity = identity_retain(offer->key.identity);
     lost->until = instant_after(bridge->now.mono, LOST_KEEP_NS);
     lost->link = offer->last_link;
     lost->policy_number = rib_policy_number(bridge->rib, lost->link);

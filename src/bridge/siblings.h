@@ -31,7 +31,8 @@ bool siblings_was_lost(const struct bridge *bridge, struct span name, uint32_t *
 /* Forget the names whose time is over by then. */
 void siblings_expire(struct bridge *bridge, struct instant now);
 
-/* A connected sibling's fresh offer that fits the query, or NULL. */
-const struct catalog_entry *siblings_choose(struct bridge *bridge, struct catalog_query query);
+/* A connected sibling's fresh offer that fits the query, or NULL. With `idempotent` it must have that tag. */
+const struct catalog_entry *siblings_choose(
+    struct bridge *bridge, struct catalog_query query, bool idempotent);
 
 #endif

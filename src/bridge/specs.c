@@ -176,6 +176,9 @@ specs_answered(
     struct bridge *bridge, uint64_t ticket, enum member_outcome outcome, struct span body)
 {
     struct bridge_specs *specs = &bridge->specs;
+    if ((ticket & TICKET_BIT) == 0) {
+        return false;
+    }
     for (size_t i = 0; i < COUNT_OF(specs->asks); i++) {
         struct specs_ask *ask = &specs->asks[i];
         if (ask->ticket == ticket) {
@@ -189,7 +192,7 @@ specs_answered(
             end_ask(bridge, ask);
         }
     }
-    return (ticket & TICKET_BIT) != 0;
+    return true;
 }
 
 void

@@ -73,7 +73,7 @@ transit_calls_send(struct bridge *bridge, const struct rib_import *import, struc
             bridge, CALL_LINK_DOWN, "the next bridge announced a restart and has not returned");
         return FAR_EXPECTED;
     }
-    far_calls_note_server(bridge, waiting, import->in.identity);
+    far_calls_note_server(waiting, import->in.identity);
     struct text_list path = longer_path(bridge, &call->path);
     if (path.items == NULL) {
         *error = near_calls_error(bridge, CALL_OVERLOADED, "no memory for the call's path");

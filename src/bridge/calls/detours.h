@@ -17,6 +17,7 @@ struct cluster_call {
     struct fabric_request request;
     struct span id; /* link_call.id if it is known already, else empty */
     struct member_back *back;
+    struct instant started_at;
     struct instant deadline;
     bool no_sibling;       /* it came from a sibling bridge, or has been offered to one */
     struct detour *detour; /* that holds this struct; NULL: the texts are borrowed for this step */

@@ -97,13 +97,6 @@ forward_refund(struct forward *forward, uint32_t link, size_t size)
     forward->accounts[link].copied -= size;
 }
 
-struct identity *
-forward_share_identity(struct forward *forward, struct identity *identity)
-{
-    const struct function_identity view = identity_view(identity);
-    return identity_hold(forward->mem, &view);
-}
-
 struct near_call *
 forward_add_near(struct forward *forward, uint32_t link, struct member_back *back,
     struct span command, struct instant deadline, struct instant now)

@@ -122,6 +122,7 @@ struct far_call {
     uint64_t rule_timeout_ns;
     struct instant started_at;
     struct breaker_key provider; /* the node that it was sent to */
+    bool runs_on;                /* it has a limit, and its node does not support cancellation */
     bool second_node;            /* the first one did not run it */
     bool in_transit;             /* it was held for the next link */
     struct call_notes notes;
@@ -170,9 +171,6 @@ struct near_call *forward_due_near(const struct forward *forward, struct instant
 struct instant forward_deadline(const struct forward *forward);
 /* Takes it out and frees it; the caller has used up `back`. */
 void forward_end_near(struct forward *forward, struct near_call *call);
-
-/* Another hold of an identity that the tables keep, for far_call.exported_as and .served_as. */
-struct identity *forward_share_identity(struct forward *forward, struct identity *identity);
 
 /* NULL: as above. */
 MUST_CHECK struct far_call *forward_add_far(

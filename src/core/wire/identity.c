@@ -89,13 +89,19 @@ identity_copy(struct mem *mem, const struct function_identity *from)
 }
 
 struct identity *
+identity_retain(struct identity *identity)
+{
+    CHECK(identity->holders < UINT32_MAX);
+    identity->holders++;
+    return identity;
+}
+
+struct identity *
 identity_hold(struct mem *mem, const struct function_identity *from)
 {
     struct identity *kept = from->kept;
     if (kept != NULL && kept->mem == mem && is_view_of(from, kept)) {
-        CHECK(kept->holders < UINT32_MAX);
-        kept->holders++;
-        return kept;
+        return identity_retain(kept);
     }
     return identity_copy(mem, from);
 }

@@ -26,6 +26,9 @@ struct identity;
  */
 MUST_CHECK struct identity *identity_hold(struct mem *mem, const struct function_identity *from);
 
+/* One more holder. Returns `identity`. */
+struct identity *identity_retain(struct identity *identity);
+
 /* One less; the last one frees it. NULL is allowed. */
 void identity_release(struct identity *identity);
 

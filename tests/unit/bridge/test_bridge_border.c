@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "bridge/bridge_state.h"
+#include "bridge/calls_in.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
 
@@ -170,6 +171,41 @@ START_TEST(link_with_all_its_call_slots_taken_leaves_some_for_another)
 }
 END_TEST
 
+START_TEST(cancelled_call_holds_its_limit_while_its_node_runs_it)
+{
+    const struct policy_rule_source one[] = {
+        { .id = T("one"), .limits = { .in_flight = 1 }, .action = POLICY_ACCEPT }
+    };
+    uint32_t far = open_with_policy(rig_policy(&rig, one, 1, all, 1));
+    far_calls(far, &plain_call);
+    calls_in_cancel(rig.bridges[US].bridge, 1, plain_call.call_id, rig.now);
+    ck_assert_uint_eq(link_stats().from_link.in_flight, 1);
+    calls_in_cancel(rig.bridges[US].bridge, 0, plain_call.call_id, rig.now);
+    ck_assert_uint_eq(link_stats().from_link.in_flight, 0);
+    far_calls(far, &plain_call);
+    rig_peer_answer(&rig, node, rig_peer_called(&rig, node), true, SPAN("1"));
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_REPLY, &frame), 1);
+    ck_assert_uint_eq(frame.reply.code, CALL_OVERLOADED);
+    far_calls(far, &plain_call);
+    ck_assert_uint_eq(link_stats().from_link.in_flight, 1);
+}
+END_TEST
+
+START_TEST(call_is_not_repeated_over_a_link_that_it_is_too_large_for)
+{
+    uint32_t eu = open_with_far_eu();
+    rig.far_frame_size_max = LINK_FRAME_SIZE_MIN;
+    uint32_t ap = rig_far_join(&rig, US, "ap", "ap-1");
+    rig_far_announce(
+        &rig, ap, 2, "ap", (struct rib_route){ .route_id = 1, .name = "f", .cost = 9 });
+    static char args[LINK_FRAME_SIZE_MIN + 1];
+    memcpy(args, long_json('[', ']', LINK_FRAME_SIZE_MIN).data, LINK_FRAME_SIZE_MIN);
+    struct span call = rig_peer_call(&rig, node, "f", args);
+    far_replies(eu, far_called(eu)->call_id, LINK_REPLY_ERROR, CALL_DRAINING, SPAN("no"));
+    expect_near_error("too large", call, CALL_DRAINING, "eu-1", "far");
+}
+END_TEST
+
 START_TEST(table_that_fills_the_memory_leaves_some_for_another_link)
 {
     rig.memory_max = (size_t)8 * 1024 * 1024;
@@ -254,6 +290,8 @@ main(void)
     tcase_add_test(tcase, table_that_fills_the_memory_leaves_some_for_another_link);
     tcase_add_test(tcase, failed_calls_of_one_link_do_not_hide_those_of_another);
     tcase_add_test(tcase, rejected_function_costs_a_link_less_than_a_byte);
+    tcase_add_test(tcase, cancelled_call_holds_its_limit_while_its_node_runs_it);
+    tcase_add_test(tcase, call_is_not_repeated_over_a_link_that_it_is_too_large_for);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);
