@@ -49,7 +49,8 @@ class SendingTest(SharedTest):
             self.assertEqual(client.next_answer()["u"], small)
             self.assertEqual(self.world.us_bridge.stop(), 0)
             self.world.us_bridge.start()
-            self.assertEqual(client.finish(large)["r"], {"result_of_call": text.upper()})
+            answer = client.finish(large)
+            self.assertEqual(answer["r"], {"result_of_call": text.upper()}, answer["error"])
 
     def test_sockets_use_bbr_where_the_kernel_allows_it(self):
         with socket.socket() as probe:
