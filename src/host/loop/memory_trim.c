@@ -4,9 +4,29 @@
 
 #include <malloc.h>
 
+#define LARGE_SIZE ((size_t)1024 * 1024)
+#define KEEP_NS    (2 * SEC_NS)
+
+/* From now on free() leaves large blocks to memory_trim(). */
+static void
+keep_large_blocks(void)
+{
+#ifdef __GLIBC__
+    (void)mallopt(M_MMAP_THRESHOLD, 32 * LARGE_SIZE);
+    (void)mallopt(M_TRIM_THRESHOLD, 128 * LARGE_SIZE);
+#endif
+}
+
 bool
 memory_trim_is_due(struct memory_trim *trim, size_t used, struct instant now)
 {
+    if (used >= trim->used + LARGE_SIZE && !instant_reached(trim->watch_until, now)) {
+        if (trim->keep_until.ns == 0) {
+            keep_large_blocks();
+        }
+        trim->keep_until = trim->watch_until = instant_after(now, KEEP_NS);
+    }
+    trim->used = used;
     if (used >= trim->most) {
         trim->most = used;
         return false;
@@ -15,11 +35,12 @@ memory_trim_is_due(struct memory_trim *trim, size_t used, struct instant now)
     bool much = gone >= MEMORY_TRIM_MIN && gone >= trim->most / 2;
     bool enough = gone >= MEMORY_TRIM_LITTLE && gone >= trim->most / 8 &&
                   instant_between(trim->last, now) >= MEMORY_TRIM_PAUSE_NS;
-    if (!much && !enough) {
+    if ((!much && !enough) || !instant_reached(trim->keep_until, now)) {
         return false;
     }
     trim->most = used;
     trim->last = now;
+    trim->watch_until = instant_after(now, KEEP_NS);
     return true;
 }
 

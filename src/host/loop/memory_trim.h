@@ -7,6 +7,9 @@
  * at once only when much has gone: half of the most that there was, and MEMORY_TRIM_MIN at least. What is left then
  * may lie scattered, so that little comes back. When less has gone, an eighth and MEMORY_TRIM_LITTLE, it is done a while
  * after the last time.
+ *
+ * While large messages follow each other, nothing is given back: faulting the pages in again would hold the loop longer than
+ * handling the message.
  */
 #ifndef HOST_LOOP_MEMORY_TRIM_H
 #define HOST_LOOP_MEMORY_TRIM_H
@@ -23,6 +26,10 @@
 struct memory_trim {
     size_t most;         /* that was in use since the last time */
     struct instant last; /* time */
+    size_t used;         /* at the previous call */
+    struct instant
+        watch_until; /* a large allocation before then shows that freed memory is needed again */
+    struct instant keep_until;
 };
 
 /* Whether it is worth while, now that `used` bytes are in use. If so, what was before is forgotten. */

@@ -60,6 +60,19 @@ START_TEST(slow_shrinking_is_due_at_each_half)
 }
 END_TEST
 
+START_TEST(memory_is_kept_while_large_messages_follow_each_other)
+{
+    struct memory_trim trim = { .most = 0 };
+    struct instant now = { .ns = NOW };
+    for (int i = 0; i < 20; i++) {
+        now = instant_after(now, SEC_NS);
+        ck_assert(!memory_trim_is_due(&trim, 25 * MIB, now));
+        ck_assert(memory_trim_is_due(&trim, MIB, now) == (i == 0));
+    }
+    ck_assert(memory_trim_is_due(&trim, MIB, instant_after(now, MEMORY_TRIM_PAUSE_NS)));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -68,6 +81,7 @@ main(void)
 
     tcase_add_loop_test(tcase, it_is_due_when_much_has_gone, 0, (int)COUNT_OF(trim_cases));
     tcase_add_test(tcase, slow_shrinking_is_due_at_each_half);
+    tcase_add_test(tcase, memory_is_kept_while_large_messages_follow_each_other);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);
