@@ -42,8 +42,11 @@ cursor_number(struct cursor *cursor, size_t size)
 {
     struct span bytes = cursor_bytes(cursor, size);
     uint64_t value = 0;
-    for (size_t i = 0; i < bytes.size; i++) {
-        value = value << 8 | bytes.data[i];
+    if (bytes.size == size) {
+#pragma GCC unroll 8
+        for (size_t i = 0; i < size; i++) {
+            value = value << 8 | bytes.data[i];
+        }
     }
     return value;
 }

@@ -3,11 +3,11 @@
  * link_command.c - what an operator does to a link: take it away, at once or after its calls, bring it back, ask for
  * its table again, forget it.
  *
- * Verbs wait for the next step, in the order in which they came. What was wished stays in memory only: a bridge that
- * starts has all its links.
+ * Verbs wait for the next step, in the order in which they came.
  */
 #include "bridge/link_command.h"
 #include "base/check.h"
+#include "base/minmax.h"
 
 #include "bridge/link_hear.h"
 #include "bridge/link_port.h"
@@ -121,7 +121,29 @@ disable(struct bridge *bridge, uint32_t link, struct now now)
     }
 }
 
-/* Our cluster looks elsewhere from now on; calls under way may end. No call takes longer than call_timeout. */
+/* Of the link's open calls, which a rule may give more than call_timeout, and of those still on their way. */
+static struct instant
+last_deadline(struct bridge *bridge, uint32_t link, struct now now)
+{
+    struct instant last = instant_after(now.mono, bridge->config.call_timeout_ns);
+    struct list near;
+    struct list far;
+    list_init(&near);
+    list_init(&far);
+    forward_gather(&bridge->forward, link, &near, &far);
+    LIST_EACH (at, &near) {
+        last.ns = max_u64(
+            last.ns, forward_near_deadline(CONTAINER_OF(at, struct near_call, gathered)).ns);
+        list_remove(at);
+    }
+    LIST_EACH (at, &far) {
+        last.ns = max_u64(last.ns, CONTAINER_OF(at, struct far_call, gathered)->deadline.ns);
+        list_remove(at);
+    }
+    return last;
+}
+
+/* Our cluster looks elsewhere from now on; calls under way may end. */
 static void
 drain(struct bridge *bridge, uint32_t link, struct now now)
 {
@@ -130,7 +152,7 @@ drain(struct bridge *bridge, uint32_t link, struct now now)
         return;
     }
     port->wish = LINK_WISH_DRAIN;
-    port->drain_by = instant_after(now.mono, bridge->config.call_timeout_ns);
+    port->drain_by = last_deadline(bridge, link, now);
     link_session_drain(&port->session, &bridge->actions);
     link_hear_forget(bridge, link, PRUNE_OPERATOR);
 }

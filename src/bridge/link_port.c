@@ -6,6 +6,7 @@
  */
 #include "bridge/link_port.h"
 
+#include "base/cursor.h"
 #include "bridge/calls_again.h"
 #include "bridge/calls_in.h"
 #include "bridge/calls_out.h"
@@ -64,16 +65,17 @@ slow_down(struct bridge *bridge, uint32_t link, uint32_t count, struct now now)
 }
 
 static void
-refuse_call(struct bridge *bridge, uint32_t link, uint64_t call_id, uint64_t route_id,
+refuse_call(struct bridge *bridge, uint32_t link, const struct link_call *call,
     const struct call_error *error)
 {
-    const struct far_call refused = {
+    struct far_call refused = {
         .link = link,
-        .call_id = call_id,
-        .route_id = route_id,
+        .call_id = call->call_id,
+        .route_id = call->route_id,
         .started_at = bridge->now.mono,
     };
-    far_calls_tell_error(bridge, &refused, error);
+    call_notes_take(&refused.notes, call);
+    far_calls_tell_unsent(bridge, &refused, error);
 }
 
 static void
@@ -84,7 +86,7 @@ take_call(struct bridge *bridge, uint32_t link, const struct link_call *call, st
     if (link_calls_can_reply(bridge, link, call, &error)) {
         calls_in_serve(bridge, link, call, now);
     } else {
-        refuse_call(bridge, link, call->call_id, call->route_id, &error);
+        refuse_call(bridge, link, call, &error);
     }
 }
 
@@ -97,7 +99,7 @@ take_bad_call(struct bridge *bridge, uint32_t link, const struct link_reply *rep
         .text = reply->body,
         .hop = bridge->config.name,
     };
-    refuse_call(bridge, link, reply->call_id, 0, &error);
+    refuse_call(bridge, link, &(struct link_call){ .call_id = reply->call_id }, &error);
 }
 
 static void
@@ -131,6 +133,28 @@ end_far(struct bridge *bridge, struct far_call *call, struct now now)
     far_calls_forget(bridge, call);
 }
 
+/* Calls that never left the queue may take another link, whatever their function does. */
+static void
+end_unsent_calls(struct bridge *bridge, uint32_t link, struct now now)
+{
+    struct buf *ids = &bridge->ports[link].session.unsent_calls;
+    for (struct cursor cursor = cursor_over(buf_span(ids)); cursor.rest.size > 0;) {
+        struct near_call *call = forward_find_near(&bridge->forward, cursor_u64(&cursor));
+        struct call_error error = {
+            .code = CALL_LINK_DOWN,
+            .side = CALL_NEAR,
+            .text = SPAN("the link went down before the call was sent"),
+            .hop = bridge->config.name,
+        };
+        if (call != NULL && call->link == link && !call->may_have_run &&
+            !calls_again_go(bridge, call, false, now, &error)) {
+            error.not_run = true;
+            calls_out_fail(bridge, call, &error, now);
+        }
+    }
+    buf_destroy(ids);
+}
+
 /* The session is over: what came over it goes, and nobody waits for its answers. */
 void
 link_port_end_calls(struct bridge *bridge, uint32_t link, struct now now)
@@ -140,6 +164,7 @@ link_port_end_calls(struct bridge *bridge, uint32_t link, struct now now)
     list_init(&near);
     list_init(&far);
     forward_gather(&bridge->forward, link, &near, &far);
+    end_unsent_calls(bridge, link, now);
     const struct call_error link_down = {
         .code = CALL_LINK_DOWN,
         .side = CALL_NEAR,

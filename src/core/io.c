@@ -52,7 +52,10 @@ actions_send_parts(
         actions->lost += copy == NULL;
         return;
     }
-    memcpy(copy, parts, part_count * sizeof(*copy));
+    copy[0] = parts[0];
+    if (part_count > 1) {
+        memcpy(&copy[1], &parts[1], (part_count - 1) * sizeof(*copy));
+    }
     action->conn = conn;
     action->parts = copy;
     action->part_count = part_count;

@@ -12,9 +12,7 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
 {
     switch (frame->type) {
     case LINK_FRAME_READY:
-        for (size_t i = 0; i < LINK_FRAME_HEADER_SIZE; i++) {
-            buf_add_u8(out, 0);
-        }
+        buf_add_u64(out, 0);
         break;
     case LINK_FRAME_HELLO:
         link_encode_hello(out, &frame->hello);

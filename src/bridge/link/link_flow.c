@@ -181,6 +181,11 @@ count_sent(struct link_session *session, size_t size, struct instant now, struct
     if (pace > 0) {
         sender->paid_until.ns = max_u64(sender->paid_until.ns, now.ns) + size * SEC_NS / pace;
     }
+    struct instant *shared = session->shared_paid_until;
+    if (shared != NULL && session->config.bandwidth > 0) {
+        shared->ns = max_u64(shared->ns, now.ns) + size * SEC_NS / session->config.bandwidth;
+        sender->paid_until.ns = max_u64(sender->paid_until.ns, shared->ns);
+    }
 }
 
 void

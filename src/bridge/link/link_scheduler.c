@@ -20,6 +20,15 @@ void
 link_scheduler_reset(struct link_session *session, struct arena *step)
 {
     struct link_sender *sender = &session->sender;
+    buf_reset(&session->unsent_calls);
+    for (size_t i = 0; i < LINK_LANES; i++) {
+        LIST_EACH (at, &sender->queue.lanes[i].messages) {
+            const struct link_message *message = CONTAINER_OF(at, struct link_message, in_lane);
+            if (message->type == LINK_FRAME_CALL) {
+                buf_add_u64(&session->unsent_calls, message->call_id);
+            }
+        }
+    }
     link_queue_clear(&sender->queue);
     link_outbox_reset(&sender->outbox, step);
     link_path_init(&sender->path);

@@ -210,6 +210,7 @@ link_session_init(struct link_session *session, const struct link_session_config
     buf_init(&session->scratch, mem, SCRATCH_SIZE_MAX);
     link_queue_init(
         &session->sender.queue, mem, prng_next(&(struct prng){ .state = ~prng->state }));
+    buf_init(&session->unsent_calls, mem, CALLS_IN_FLIGHT_MAX * sizeof(uint64_t));
     link_outbox_init(&session->sender.outbox, mem);
     link_assembly_init(&session->assembly, mem);
     forget_messages(session);
@@ -262,6 +263,7 @@ void
 link_session_destroy(struct link_session *session)
 {
     forget_messages(session);
+    buf_destroy(&session->unsent_calls);
     buf_destroy(&session->scratch);
 }
 

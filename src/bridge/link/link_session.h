@@ -269,6 +269,9 @@ struct link_session {
     bool offers; /* GREETING: our HELLO has offered to go on with the suspended one */
     struct link_suspension suspension;
     struct link_sender sender;
+    struct buf
+        unsent_calls; /* u64 ids of the calls that were still queued when the session ended */
+    struct instant *shared_paid_until; /* of a group of links with one `bandwidth`; NULL: none */
     struct link_assembly assembly;
     struct link_traffic_sample traffic_sample;
     uint32_t link_count;   /* links that share the memory; set by link_port */

@@ -182,7 +182,7 @@ link_session_is_flushed(const struct link_session *session)
         return !link_session_is_moving(session) &&
                sender->queue.backlog == sender->queue.lanes[LINK_LANE_TABLE].backlog;
     }
-    if (sender->queue.memory > 0 || sender->outbox.unsent != NULL) {
+    if (sender->queue.memory > 0 || sender->outbox.unsent != NULL || session->assembly.memory > 0) {
         return false;
     }
     if (!link_flow_has_segments(session)) {

@@ -2,6 +2,7 @@
 /* test_bridge_crossing.c - whatever a bridge accepts from its cluster, the next one decodes; bad content fails only its call. */
 #include <stdlib.h>
 
+#include "bridge/bridge_state.h"
 #include "tests/support/bridge_calls.h"
 
 #define TRACE "-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
@@ -125,6 +126,34 @@ START_TEST(call_that_cannot_be_decoded_fails_alone)
 }
 END_TEST
 
+START_TEST(call_that_never_left_is_reported_as_not_executed)
+{
+    rig_disconnect(&rig, open_lasting(), SPAN("reset"));
+    rig_run(&rig);
+    struct span id = rig_peer_call(&rig, node, "f", "[]");
+    rig_pass(&rig, WINDOW_NS + SEC_NS);
+    expect_near_error("unsent", id, CALL_LINK_DOWN, "us-1", "near");
+    struct span error = rig_peer_answered(&rig, node, id)->error;
+    ck_assert_ptr_nonnull(memmem(error.data, error.size, "\"executed\":false", 16));
+}
+END_TEST
+
+START_TEST(drain_waits_for_a_call_with_a_long_timeout)
+{
+    struct policy_rule_source slow = RULE_ALL;
+    slow.limits.timeout_ns = 120 * SEC_NS;
+    uint32_t far = open_with_policy(rig_policy(&rig, &slow, 1, &slow, 1));
+    struct rig_far_call call = plain_call;
+    call.timeout_ms = 120000;
+    far_calls(far, &call);
+    ck_assert_int_eq(
+        bridge_link_command(rig.bridges[US].bridge, 0, LINK_VERB_DRAIN), LINK_VERB_TAKEN);
+    rig_run(&rig);
+    ck_assert_uint_eq(
+        instant_between(rig.now.mono, rig.bridges[US].bridge->ports[0].drain_by), 120 * SEC_NS);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -135,6 +164,8 @@ main(void)
     tcase_add_loop_test(tcase, next_bridge_decodes_whatever_a_cluster_says, 0, 150);
     tcase_add_test(tcase, tracestate_crosses_the_link);
     tcase_add_test(tcase, call_that_cannot_be_decoded_fails_alone);
+    tcase_add_test(tcase, call_that_never_left_is_reported_as_not_executed);
+    tcase_add_test(tcase, drain_waits_for_a_call_with_a_long_timeout);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);

@@ -83,8 +83,10 @@ START_TEST(window_follows_a_path_that_changes)
     pair.rate /= _i == 0 ? 5 : 1;
     pair.round_trip_ns *= _i == 0 ? 1 : 3;
     pair_pass(12000);
+    uint64_t before = pair_session(NEAR)->stats.traffic.message_bytes;
     expect_small_calls(5, 2 * pair.round_trip_ns / MS_NS);
-    ck_assert_uint_gt(pair_session(NEAR)->stats.traffic.send_rate, pair.rate * 9 / 10);
+    ck_assert_uint_gt(
+        pair_session(NEAR)->stats.traffic.message_bytes - before, 5 * pair.rate * 9 / 10);
 }
 END_TEST
 
@@ -96,6 +98,23 @@ START_TEST(bandwidth_caps_the_rate)
     expect_small_calls(5, 70);
     expect_done(large, 4200);
     ck_assert_uint_gt(large->took_ns, 3950 * MS_NS);
+}
+END_TEST
+
+START_TEST(two_sessions_can_share_one_bandwidth)
+{
+    static struct instant shared;
+    pair_open(20, 100);
+    for (int end = NEAR; end <= FAR; end++) {
+        pair_session(end)->config.bandwidth = 500 * KB;
+        pair_session(end)->shared_paid_until = &shared;
+        transfer(end, MB, 0);
+    }
+    pair_pass(5000);
+    for (int end = NEAR; end <= FAR; end++) {
+        expect_done(&pair.calls[end], 4200);
+        ck_assert_uint_gt(pair.calls[end].took_ns, 3500 * MS_NS);
+    }
 }
 END_TEST
 
@@ -362,6 +381,7 @@ main(void)
     tcase_add_loop_test(tcase, announced_restart_is_no_flap_and_is_dialed_promptly, 0, 2);
     tcase_add_loop_test(tcase, other_bridge_replaces_only_a_silent_one, 0, 2);
     tcase_add_loop_test(tcase, any_mix_of_sizes_cuts_and_cancellations_arrives_once, 0, 12);
+    tcase_add_test(tcase, two_sessions_can_share_one_bandwidth);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);
