@@ -186,7 +186,14 @@ kill_bridge(struct failover *failover, struct sim_host *bridge)
     sim_world_crash(failover->world, bridge);
     call_for(failover, sim_scenario_draw(failover->scenario, 1, 64) * SEC_NS);
     start(failover, bridge);
-    side->excused_until = failover->world->now_ns + (side->entry->is_server ? 2 * SEC_NS : 0);
+    side->excused_until = 0;
+    if (side->entry->is_server) {
+        /* Its cached route may lead to the new process, which holds calls until the far side has dialed it. */
+        uint64_t redial_ns = bridge->links[0].session.retry.cap_ns;
+        failover->within_ns += redial_ns;
+        call_for(failover, redial_ns);
+        failover->within_ns = PROMPT_NS;
+    }
 }
 
 static void
