@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Two reference servers, joined by bridges or by the reference's own federation.
 
-    REFERENCE=… REFERENCE_PYTHON=… tests/bench/servers.py PROGRAMS calls|memory|join|replicas|restart [--functions N] [--minutes M]
+    REFERENCE=… REFERENCE_PYTHON=… tests/bench/servers.py PROGRAMS rates|calls|memory|join|replicas|restart [--functions N] [--minutes M]
 """
 import argparse
 import concurrent.futures
@@ -140,12 +140,20 @@ def latencies(server, seconds=3):
     return [after - before for before, after in itertools.pairwise(times)]
 
 
+def rates(_):
+    """Medians of rounds that alternate, so that other work on the machine hits both alike."""
+    with federation(False) as bridged, federation(True) as native, concurrent.futures.ThreadPoolExecutor(8) as pool:
+        rounds = [[(statistics.median(latencies(us)), sum(map(len, pool.map(latencies, [us] * 8))) / 3) for us in (bridged, native)]
+                  for _ in range(5)]
+    for index, name in enumerate(("bridged", "native")):
+        latency, rate = (statistics.median(each[index][column] for each in rounds) for column in (0, 1))
+        print(f"{name}: one caller {latency * 1000:.2f} ms, 8 callers {rate:.0f} calls/s")
+
+
 def calls(_):
     for native in False, True:
         with federation(native) as us, concurrent.futures.ThreadPoolExecutor(32) as pool:
             print("native" if native else "bridged")
-            print(f"  median latency: {statistics.median(latencies(us)) * 1000:.2f} ms")
-            print(f"  8 callers: {sum(map(len, pool.map(latencies, [us] * 8))) / 3:.0f} calls/s")
             print(f"  a call that calls back: {us.seconds('eu.nest', 1, 1):.3f} s")
             slow = pool.submit(us.call, "eu.wait", 25)
             time.sleep(1)
@@ -231,13 +239,13 @@ def replicas(_):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs")
-    parser.add_argument("what", choices=("calls", "memory", "join", "replicas", "restart"))
+    parser.add_argument("what", choices=("rates", "calls", "memory", "join", "replicas", "restart"))
     parser.add_argument("--functions", type=int, default=1000)
     parser.add_argument("--minutes", type=int, default=12)
     options = parser.parse_args()
     os.environ["INTEGRATION_PROGRAMS"] = os.path.abspath(options.programs)
     sys.stdout.reconfigure(line_buffering=True)
-    {"calls": calls, "memory": memory, "join": join, "replicas": replicas, "restart": restart}[options.what](options)
+    {"rates": rates, "calls": calls, "memory": memory, "join": join, "replicas": replicas, "restart": restart}[options.what](options)
 
 
 if __name__ == "__main__":
