@@ -15,8 +15,8 @@ spec:
       labels: {app.kubernetes.io/name: mpreg-bridge, app.kubernetes.io/part-of: mpreg}
     spec:
       automountServiceAccountToken: false
-      # A stop takes leave_time and at most 20 s more.
-      terminationGracePeriodSeconds: 60
+      # A stop takes leave_time and at most 50 s more.
+      terminationGracePeriodSeconds: 90
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
