@@ -619,7 +619,29 @@ new_name(const struct rib_export *exported, const struct policy_verdict *verdict
     return renamed ? span_from(memcpy(room, name.data, name.size), name.size) : SPAN_NONE;
 }
 
-void
+/* The service stays rejected on `link`. Returns on how many following links the same holds. */
+static uint32_t
+share_reject(struct rib *rib, const struct rib_service *service, uint32_t link,
+    const struct policy_verdict *verdict)
+{
+    const struct rib_link *first = &rib->links[link];
+    const struct advertisement facts = kept_view(&service->facts);
+    uint32_t next = link + 1;
+    for (; next < rib->config.link_count; next++) {
+        const struct rib_link *port = &rib->links[next];
+        if (port->policy != first->policy || port->earlier != first->earlier ||
+            port->earlier_at.ns != first->earlier_at.ns ||
+            !rib_flag_get(port, RIB_UNJUDGED, service) ||
+            !rib_flag_get(port, RIB_DENIED, service) || rib_slot_find(rib, next, service) != NULL) {
+            break;
+        }
+        rib_count_verdict(rib, next, POLICY_EXPORT, &facts, verdict);
+        rib_service_judged(rib, next, service);
+    }
+    return next - link - 1;
+}
+
+uint32_t
 rib_rejudge_service(struct rib *rib, struct rib_service *service, uint32_t link)
 {
     struct rib_slot *slot = rib_slot_find(rib, link, service);
@@ -634,7 +656,7 @@ rib_rejudge_service(struct rib *rib, struct rib_service *service, uint32_t link)
         remove_service(
             rib, service, link, PRUNE_POLICY_REJECTED, new_name(exported, &verdict, room));
         place_again(rib, service, link);
-        return;
+        return 1;
     }
     rib_count_verdict(rib, link, POLICY_EXPORT, &facts, &verdict);
     if (exported != NULL) {
@@ -643,7 +665,9 @@ rib_rejudge_service(struct rib *rib, struct rib_service *service, uint32_t link)
             export_rewrite(rib, exported, &verdict);
         }
     }
+    uint32_t shared = exported == NULL ? share_reject(rib, service, link, &verdict) : 0;
     rib_service_judged(rib, link, service);
+    return 1 + shared;
 }
 
 /* Services. */

@@ -321,26 +321,56 @@ differ(const struct policy_verdict *today, const struct policy_verdict *then,
 }
 
 static void
-compare(struct rib *rib, struct rib_link *port, enum policy_direction direction,
-    const struct advertisement *facts, const struct policy_verdict *today)
+count_difference(struct rib_candidate *candidate, enum policy_direction direction,
+    const struct advertisement *facts, const struct policy_verdict *today,
+    const struct policy_verdict *then)
 {
-    struct rib_candidate *candidate = &port->candidate;
-    struct policy_verdict then;
-    (void)evaluate(rib, candidate->policy, direction, facts, &rib->candidate_scratch, &then);
     candidate->counted.compared++;
     candidate->counted.accepted += today->action == POLICY_ACCEPT;
     struct rib_difference found = {
         .direction = direction,
         .function = facts->identity.name,
         .before = today->action == POLICY_ACCEPT ? today->out.identity.name : SPAN_NONE,
-        .after = then.action == POLICY_ACCEPT ? then.out.identity.name : SPAN_NONE,
+        .after = then->action == POLICY_ACCEPT ? then->out.identity.name : SPAN_NONE,
         .rule_before = today->rule_id,
-        .rule_after = then.rule_id,
+        .rule_after = then->rule_id,
     };
-    if (differ(today, &then, &found.kind)) {
+    if (differ(today, then, &found.kind)) {
         candidate->counted.counts[found.kind]++;
         keep_difference(candidate, &found);
     }
+}
+
+static void
+compare(struct rib *rib, struct rib_link *port, enum policy_direction direction,
+    const struct advertisement *facts, const struct policy_verdict *today)
+{
+    struct policy_verdict then;
+    (void)evaluate(rib, port->candidate.policy, direction, facts, &rib->candidate_scratch, &then);
+    count_difference(&port->candidate, direction, facts, today, &then);
+}
+
+uint32_t
+rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *service)
+{
+    const struct rib_link *first = &rib->links[link];
+    const struct advertisement facts = kept_view(&service->facts);
+    struct policy_verdict today;
+    struct policy_verdict then;
+    (void)evaluate(rib, first->policy, POLICY_EXPORT, &facts, &rib->scratch, &today);
+    (void)evaluate(
+        rib, first->candidate.policy, POLICY_EXPORT, &facts, &rib->candidate_scratch, &then);
+    uint32_t next = link;
+    for (; next < rib->config.link_count; next++) {
+        struct rib_link *port = &rib->links[next];
+        if (port->policy != first->policy || port->candidate.policy != first->candidate.policy ||
+            !is_comparing(&port->candidate) || !rib_flag_get(port, RIB_UNCOMPARED, service)) {
+            break;
+        }
+        count_difference(&port->candidate, POLICY_EXPORT, &facts, &today, &then);
+        rib_service_compared(rib, next, service);
+    }
+    return next - link;
 }
 
 enum prune_reason

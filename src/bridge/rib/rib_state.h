@@ -296,6 +296,8 @@ void rib_mark_gone(struct rib *rib, uint32_t link, uint32_t judged, uint32_t com
 /* The same for a service. */
 void rib_service_judged(struct rib *rib, uint32_t link, const struct rib_service *service);
 void rib_service_compared(struct rib *rib, uint32_t link, const struct rib_service *service);
+/* Compare a service for this link, and for the following ones that have the same policy and candidate. Returns for how many. */
+uint32_t rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *service);
 /* Everything of the link is to be judged again. */
 void rib_judge_again(struct rib *rib, uint32_t link);
 
@@ -354,8 +356,11 @@ void rib_twins_remove(struct rib_service *service);
 /* Whether each node that provides the service could run an entry that the link's policy rejects instead. */
 bool rib_twins_withhold(const struct rib *rib, uint32_t link, const struct rib_service *service);
 
-/* rib_export.c: judge one service again for one link. */
-void rib_rejudge_service(struct rib *rib, struct rib_service *service, uint32_t link);
+/*
+ * rib_export.c: judge one service again for one link. If it stays rejected, the following links with the same policies share
+ * that verdict. Returns for how many links it was judged.
+ */
+uint32_t rib_rejudge_service(struct rib *rib, struct rib_service *service, uint32_t link);
 /* rib_announce.c. The link has gone: what waits is not told, and what was withdrawn is not kept. */
 void rib_retire_announcing(struct rib *rib, uint32_t link);
 /* rib_export.c. After its name was given up: the route id goes too. */

@@ -10,6 +10,8 @@
 
 /* What was done already is passed over, which costs about so much less. */
 #define VISITS_PER_JUDGEMENT 32u
+/* Likewise a verdict that another link shares. */
+#define SHARED_PER_JUDGEMENT 8u
 
 /* One kind of walk over one link. */
 struct walker {
@@ -17,6 +19,7 @@ struct walker {
     uint32_t link;
     struct rib_walk *walk;
     const uint64_t *left;
+    uint32_t shared; /* further links that shared the last verdict */
     /* Do what is due with a service or an import; false: nothing was. The import may be freed. */
     bool (*visit_service)(struct walker *walker, struct rib_service *service);
     bool (*visit_import)(struct walker *walker, struct rib_import *import);
@@ -27,7 +30,7 @@ judge_service(struct walker *walker, struct rib_service *service)
 {
     bool due = rib_flag_get(&walker->rib->links[walker->link], RIB_UNJUDGED, service);
     if (due) {
-        rib_rejudge_service(walker->rib, service, walker->link);
+        walker->shared += rib_rejudge_service(walker->rib, service, walker->link) - 1;
     }
     return due;
 }
@@ -47,9 +50,7 @@ compare_service(struct walker *walker, struct rib_service *service)
 {
     bool due = rib_flag_get(&walker->rib->links[walker->link], RIB_UNCOMPARED, service);
     if (due) {
-        const struct advertisement facts = kept_view(&service->facts);
-        rib_compare(walker->rib, walker->link, POLICY_EXPORT, &facts);
-        rib_service_compared(walker->rib, walker->link, service);
+        walker->shared += rib_compare_service(walker->rib, walker->link, service) - 1;
     }
     return due;
 }
@@ -97,9 +98,10 @@ walk(struct walker *walker, uint32_t budget)
         if (!visit_next(walker, &did)) {
             *walk = (struct rib_walk){ .in_imports = !walk->in_imports };
         }
-        done += did;
+        done += did + walker->shared / SHARED_PER_JUDGEMENT;
+        walker->shared = 0;
     }
-    return done;
+    return done < budget ? done : budget;
 }
 
 bool

@@ -240,6 +240,30 @@ START_TEST(failed_calls_of_one_link_do_not_hide_those_of_another)
 }
 END_TEST
 
+START_TEST(links_with_one_policy_share_the_verdicts_of_a_change)
+{
+    open_border();
+    rig_peer_offer(&rig, node, twin);
+    struct rib *rib = rig.bridges[US].bridge->rib;
+    struct policy *next = rig_policy(&rig, only_public, 1, all, 1);
+    rib_compare_policy(rib, 0, next);
+    rib_compare_policy(rib, 1, next);
+    while (!rib_comparison(rib, 0).whole) {
+        rib_work(rib, 1);
+    }
+    ck_assert(rib_comparison(rib, 1).whole);
+    ck_assert_uint_eq(rib_comparison(rib, 1).counts[RIB_VANISHES], 2);
+    ck_assert(rib_replace_policy(rib, 0, next) && rib_replace_policy(rib, 1, next));
+    while (rib_rule_use(rib, 0, POLICY_EXPORT, 0).hits == 0) {
+        rib_work(rib, 1);
+    }
+    ck_assert_uint_eq(rib_rule_use(rib, 1, POLICY_EXPORT, 0).hits, 1);
+    rig_run(&rig);
+    ck_assert_uint_eq(rib_link_counts(rib, 1)->denied, 2);
+    ck_assert_uint_eq(rib_link_counts(rib, 1)->exports, 0);
+}
+END_TEST
+
 START_TEST(rejected_function_costs_a_link_less_than_a_byte)
 {
     static struct policy *policies[100];
@@ -292,6 +316,7 @@ main(void)
     tcase_add_test(tcase, rejected_function_costs_a_link_less_than_a_byte);
     tcase_add_test(tcase, cancelled_call_holds_its_limit_while_its_node_runs_it);
     tcase_add_test(tcase, call_is_not_repeated_over_a_link_that_it_is_too_large_for);
+    tcase_add_test(tcase, links_with_one_policy_share_the_verdicts_of_a_change);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);
