@@ -15,6 +15,15 @@ bridge_port_init(struct bridge *bridge, uint32_t link)
         &port->session, &bridge->links[link].session, &bridge->mem, bridge->log, &bridge->prng);
     arena_init(&port->reporting.heard_arena, &bridge->mem);
     call_limits_init(&port->limits, &bridge->mem, bridge->hash_key);
+    bridge_port_join_group(bridge, link);
+}
+
+void
+bridge_port_join_group(struct bridge *bridge, uint32_t link)
+{
+    struct link_port *leader = &bridge->ports[bridge_group_leader(bridge, link)];
+    bridge->ports[link].session.shared_paid_until =
+        bridge->links[link].group == 0 ? NULL : &leader->group_paid_until;
 }
 
 void

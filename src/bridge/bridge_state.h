@@ -83,6 +83,8 @@ struct link_port {
     bool carries;     /* bridge_port_carries(), when siblings.c looked last */
     struct instant
         cover_at; /* its offers may be left to siblings from then on; INSTANT_NEVER: no timer */
+    struct instant
+        group_paid_until; /* of the first link of a group: the clock of their common bandwidth */
     struct damping damping;
     bool over_limit
         [POLICY_LIMIT_KIND_COUNT];   /* more came than import.limits allows, and it was said */
@@ -211,6 +213,8 @@ struct bridge {
 /* A link's port as it begins, with nothing but its configuration; and its end. */
 void bridge_port_init(struct bridge *bridge, uint32_t link);
 void bridge_port_destroy(struct bridge *bridge, uint32_t link);
+/* After its configuration has changed: pace the link together with its group, if it has one. */
+void bridge_port_join_group(struct bridge *bridge, uint32_t link);
 
 /* One of its timers may have run out. */
 static inline bool

@@ -119,6 +119,7 @@ change_link(struct bridge *bridge, uint32_t link, const struct bridge_link_confi
     link_session_reconfigure(&port->session, &config->session);
     probe_calls_reconfigure(bridge, link, config);
     bridge->links[link] = *config;
+    bridge_port_join_group(bridge, link);
     bridge->link_federations[link] = config->session.federation;
 }
 
