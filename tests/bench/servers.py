@@ -10,6 +10,7 @@ import contextlib
 import itertools
 import json
 import os
+import pathlib
 import re
 import shlex
 import statistics
@@ -111,7 +112,10 @@ def start_bridges(world, us, eu):
         world.make_certificate(own, own)
         policy = world.write(f"{own}.policy", json.dumps({"policy": own, "links": [far], "export": rules, "import": rules}))
         bridges.append(world.bridge(own, own, free_port(), [server.url], [json.dumps({"name": far, "federation": far, **way})],
-                                    link_port=port if own == "eu" else None, policies=[policy]).start())
+                                    link_port=port if own == "eu" else None, policies=[policy]))
+        config = pathlib.Path(bridges[-1].config_file)
+        config.write_text(config.read_text().replace("level: debug", "level: info"))
+        bridges[-1].start()
     return bridges[1]
 
 
