@@ -120,6 +120,17 @@ apply_node_removals(
 }
 
 static void
+warn_full(struct member *member, const struct function_key *key)
+{
+    if (instant_reached(member->warn_full_at, member->before.mono)) {
+        member->warn_full_at = instant_after(member->before.mono, MEMBER_WARN_NS);
+        LOG_WARN(member->log, "catalog.full", LOG_SPAN("function", key->identity.name),
+            LOG_SPAN("node", key->node_id), LOG_U64("functions", catalog_count(member->catalog)),
+            LOG_TEXT("advice", "functions of the cluster are dropped; raise memory_max"));
+    }
+}
+
+static void
 count_rejected(struct member *member, enum catalog_result result, const struct peer *peer,
     const struct function_key *key)
 {
@@ -137,13 +148,7 @@ count_rejected(struct member *member, enum catalog_result result, const struct p
         break;
     case CATALOG_FULL:
         reject(member, PRUNE_LIMIT_EXCEEDED, peer, key);
-        if (instant_reached(member->warn_full_at, member->before.mono)) {
-            member->warn_full_at = instant_after(member->before.mono, MEMBER_WARN_NS);
-            LOG_WARN(member->log, "catalog.full", LOG_SPAN("function", key->identity.name),
-                LOG_SPAN("node", key->node_id),
-                LOG_U64("functions", catalog_count(member->catalog)),
-                LOG_TEXT("advice", "functions of the cluster are dropped; raise memory_max"));
-        }
+        warn_full(member, key);
         break;
     }
 }
