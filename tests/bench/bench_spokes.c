@@ -177,16 +177,16 @@ main(int argc, char **argv)
     arena_init(&arena, &ends.mem);
     if (argc == 7) {
         called = argv[4];
-        depth = atoi(argv[5]);
+        depth = (int)strtol(argv[5], NULL, 10);
         buf_init(&arguments, &ends.mem, SIZE_MAX);
         buf_add_text(&arguments, "[\"");
-        for (int i = atoi(argv[6]); i > 0; i--) {
+        for (int i = (int)strtol(argv[6], NULL, 10); i > 0; i--) {
             buf_add_u8(&arguments, 'x');
         }
         buf_add_text(&arguments, "\"]");
     }
-    for (int i = 0; i < atoi(argv[3]); i++) {
-        dial(context, atoi(argv[1]), argv[2]);
+    for (int i = 0; i < (int)strtol(argv[3], NULL, 10); i++) {
+        dial(context, (int)strtol(argv[1], NULL, 10), argv[2]);
         ends_turn(0);
     }
     for (;;) {
