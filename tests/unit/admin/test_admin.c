@@ -400,9 +400,8 @@ END_TEST
 
 /* ---- Metrics ---- */
 
-/* The metrics page as a text, to be freed. */
 static const char *const bridge_lines[] = {
-    "mpreg_build_info{program=\"mpreg-bridge\",version=\"" BUILD_INFO_VERSION "\"} 1",
+    ("mpreg_build_info{program=\"mpreg-bridge\",version=\"" BUILD_INFO_VERSION "\"} 1"),
     "process_start_time_seconds 1795335555",
     "mpreg_ready 1",
     "mpreg_events_total 5",

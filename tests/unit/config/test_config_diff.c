@@ -45,7 +45,7 @@ write_file(const char *name, const char *text)
 static void
 set_up(void)
 {
-    (void)strcpy(strrchr(folder, '.'), ".XXXXXX");
+    memcpy(strrchr(folder, '.'), ".XXXXXX", sizeof(".XXXXXX"));
     ck_assert_ptr_nonnull(mkdtemp(folder));
     for (size_t i = 0; i < COUNT_OF(files); i++) {
         write_file(files[i][0], files[i][1]);
