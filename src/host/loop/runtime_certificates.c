@@ -208,6 +208,18 @@ report(struct runtime_keeper *keeper, enum runtime_certificate_use use, bool ren
     }
 }
 
+static void
+report_link(const struct runtime_keeper *keeper, const struct tls_context *before, struct span name)
+{
+    const char *fault = tls_context_link_fault(keeper->links, name);
+    const char *known = before == NULL ? NULL : tls_context_link_fault(before, name);
+    if (fault != NULL && (known == NULL || strcmp(fault, known) != 0)) {
+        LOG_WARN(keeper->runtime->config.log, "certificate.refused", LOG_TEXT("use", "links"),
+            LOG_SPAN("link", name), LOG_TEXT("reason", fault),
+            LOG_TEXT("advice", "correct the file; other links are not affected"));
+    }
+}
+
 /* What is new since `before`, which is NULL at the start. */
 static void
 report_links(const struct runtime_keeper *keeper, const struct tls_context *before)
@@ -216,14 +228,7 @@ report_links(const struct runtime_keeper *keeper, const struct tls_context *befo
     const struct tls_settings *settings = tls_context_settings(keeper->links);
     struct reason warning;
     for (size_t i = 0; i < settings->link_count; i++) {
-        struct span name = span_from_text(settings->links[i].name);
-        const char *fault = tls_context_link_fault(keeper->links, name);
-        const char *known = before == NULL ? NULL : tls_context_link_fault(before, name);
-        if (fault != NULL && (known == NULL || strcmp(fault, known) != 0)) {
-            LOG_WARN(log, "certificate.refused", LOG_TEXT("use", "links"), LOG_SPAN("link", name),
-                LOG_TEXT("reason", fault),
-                LOG_TEXT("advice", "correct the file; other links are not affected"));
-        }
+        report_link(keeper, before, span_from_text(settings->links[i].name));
     }
     if ((before == NULL || !tls_context_mixes_trust(before, &warning)) &&
         tls_context_mixes_trust(keeper->links, &warning)) {

@@ -283,6 +283,7 @@ verify_peer(X509_STORE_CTX *check, void *unused)
     return session->is_verified;
 }
 
+/* NOLINTBEGIN(readability-function-size) */
 /* The signature is OpenSSL's. */
 static int
 write_claim(SSL *ssl, unsigned type, unsigned message, const unsigned char **data, size_t *size,
@@ -294,6 +295,7 @@ write_claim(SSL *ssl, unsigned type, unsigned message, const unsigned char **dat
     *size = strlen(session->own_claim);
     return *size > 0;
 }
+/* NOLINTEND(readability-function-size) */
 
 /* A malformed claim counts as none. */
 static void
@@ -304,6 +306,7 @@ read_claim(struct session *session, struct span text)
     }
 }
 
+/* NOLINTBEGIN(readability-function-size) */
 /* The signature is OpenSSL's. */
 static int
 parse_claim(SSL *ssl, unsigned type, unsigned message, const unsigned char *data, size_t size,
@@ -313,6 +316,7 @@ parse_claim(SSL *ssl, unsigned type, unsigned message, const unsigned char *data
     read_claim(session_of(ssl), span_from(data, size));
     return 1;
 }
+/* NOLINTEND(readability-function-size) */
 
 static int
 on_client_hello(SSL *ssl, int *alert, void *unused)

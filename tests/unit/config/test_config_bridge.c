@@ -48,7 +48,7 @@ static void
 set_up(void)
 {
     char path[128];
-    (void)strcpy(strrchr(folder, '.'), ".XXXXXX");
+    memcpy(strrchr(folder, '.'), ".XXXXXX", sizeof(".XXXXXX"));
     ck_assert_ptr_nonnull(mkdtemp(folder));
     (void)umask(0077);
     for (size_t i = 0; i < COUNT_OF(files); i++) {

@@ -346,7 +346,7 @@ repeat(const char *head, const char *part, size_t count, const char *tail)
     for (size_t i = 0; i < count; i++) {
         memcpy(&text[head_size + i * part_size], part, part_size);
     }
-    strcpy(&text[head_size + part_size * count], tail);
+    memcpy(&text[head_size + part_size * count], tail, strlen(tail) + 1);
     return text;
 }
 

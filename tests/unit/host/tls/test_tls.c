@@ -335,7 +335,7 @@ have_many_names(X509 *certificate)
 {
     char names[2048] = "URI:spiffe://a/federation/us/bridge/b";
     for (size_t i = 0; i < 32; i++) {
-        strcat(names, ",URI:https://a");
+        (void)snprintf(&names[strlen(names)], sizeof(names) - strlen(names), ",URI:https://a");
     }
     pki_set_extension(certificate, NID_subject_alt_name, names);
 }
