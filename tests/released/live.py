@@ -181,6 +181,8 @@ class Story:
         bridge, node = self.place.us_bridge, self.place.us_node
         alert = await_that("the alert of link ap", lambda: [alert["id"] for alert in bridge.get_json("/v1/alerts")["alerts"]
                                                             if alert["state"] == "firing"])[0]
+        for member, path in ((bridge, "links[].series.rtt_seconds[]"), (node, "cluster.nodes[]")):
+            await_that("the history has a sample", lambda member=member, path=path: any(words_at(member.get_json("/v1/history"), path)), 30)
         self.ctl(2, "alerts", when="one fires")
         self.look_at_monitoring(bridge)
         self.look_at_monitoring(node)
@@ -376,6 +378,13 @@ class Story:
     def step_far_bridge_that_leaves(self):
         bridge = self.place.us_bridge
         self.daemons.see("mpreg-bridge, stopped by TERM: exit code", self.place.eu_bridge.stop())
+        # Since 0.3.0 TERM announces a restart, which is no flap. INT stops for good.
+        self.place.eu_bridge.start().await_link("us")
+        bridge.await_link("eu")
+        self.place.eu_bridge.await_connected((self.place.eu_node,))
+        await_that("the function is back", lambda: "error_type" not in str(answer := self.call("eu.a.b")) and not answer["error"])
+        self.place.eu_bridge.popen.send_signal(signal.SIGINT)
+        self.place.eu_bridge.popen.wait(PATIENCE_SECONDS)
         await_that("the link is damped", lambda: any(words_at(bridge.get_json("/v1/links"), "links[].damping.damped")))
         self.look(bridge, *BRIDGE_PAGES)
         answer = self.call("eu.a.b")
