@@ -11,7 +11,7 @@
 void calls_out_answer(
     struct bridge *bridge, struct near_call *call, const struct link_reply *reply, struct now now);
 void calls_out_fail(
-    struct bridge *bridge, struct near_call *call, const struct call_error *error, struct now now);
+    struct bridge *bridge, struct near_call *call, const struct call_error *cause, struct now now);
 /* Its deadline has come. */
 void calls_out_expire(struct bridge *bridge, struct near_call *call, struct now now);
 

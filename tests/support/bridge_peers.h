@@ -66,8 +66,10 @@ rig_peer_status(struct rig *rig, const struct rig_peer *peer)
 }
 
 static inline void
-rig_peer_gossip(struct rig *rig, const struct rig_peer *peer, struct delta *delta)
+rig_peer_gossip(struct rig *rig, const struct rig_peer *peer, const struct delta *entries)
 {
+    struct delta copy = *entries;
+    struct delta *delta = &copy;
     char id[32];
     int size = snprintf(id, sizeof(id), "gossip-%lu", (unsigned long)++rig->numbers);
     const struct gossip_header header = {
