@@ -376,33 +376,3 @@ odd_kind_is_mistake(enum odd_kind kind)
     }
     return false;
 }
-
-const char *
-odd_kind_name(enum odd_kind kind)
-{
-    switch (kind) {
-    case ODD_NONE:
-        return "none";
-    case ODD_INVISIBLE:
-        return "invisible";
-    case ODD_SPACE:
-        return "space";
-    case ODD_OUTER_SPACE:
-        return "outer_space";
-    case ODD_OUTER_QUOTE:
-        return "outer_quote";
-    case ODD_PUNCTUATION:
-        return "punctuation";
-    case ODD_JOINER:
-        return "joiner";
-    case ODD_LETTER:
-        return "letter";
-    case ODD_ACCENT:
-        return "accent";
-    case ODD_INNER_QUOTE:
-        return "inner_quote";
-    case ODD_STRAIGHT_QUOTES:
-        return "straight_quotes";
-    }
-    return "unknown";
-}

@@ -43,8 +43,6 @@ struct odd_character odd_character_find(struct span text);
 
 bool odd_kind_is_mistake(enum odd_kind kind);
 
-const char *odd_kind_name(enum odd_kind kind);
-
 /* It leaves no trace on paper, or that of a space: messages write its code point in its place. Not so a space. */
 bool odd_is_unseen(uint32_t code_point);
 

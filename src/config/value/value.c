@@ -87,44 +87,6 @@ find_unit(struct value_units units, const char *name)
     return NULL;
 }
 
-const char *
-value_result_name(enum value_result result)
-{
-    switch (result) {
-    case VALUE_OK:
-        return "ok";
-    case VALUE_MALFORMED:
-        return "malformed";
-    case VALUE_NO_UNIT:
-        return "no_unit";
-    case VALUE_BAD_UNIT:
-        return "bad_unit";
-    case VALUE_TOO_FINE:
-        return "too_fine";
-    case VALUE_TOO_LARGE:
-        return "too_large";
-    case VALUE_NO_OFFSET:
-        return "no_offset";
-    case VALUE_BAD_DATE:
-        return "bad_date";
-    case VALUE_BAD_CLOCK:
-        return "bad_clock";
-    case VALUE_NO_PORT:
-        return "no_port";
-    case VALUE_BAD_PORT:
-        return "bad_port";
-    case VALUE_BAD_HOST:
-        return "bad_host";
-    case VALUE_NO_BRACKETS:
-        return "no_brackets";
-    case VALUE_BAD_SCHEME:
-        return "bad_scheme";
-    case VALUE_NOT_BARE:
-        return "not_bare";
-    }
-    return "unknown";
-}
-
 enum value_result
 value_read_boolean(const char *text, bool *value)
 {

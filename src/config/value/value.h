@@ -53,8 +53,6 @@ enum value_result {
     VALUE_NOT_BARE,    /* a URL with a path, query, fragment or user: MPREG's have none */
 };
 
-const char *value_result_name(enum value_result result);
-
 /* Of times in UTC: these fit into a struct wall. */
 #define VALUE_YEAR_MIN 1970
 #define VALUE_YEAR_MAX 2261

@@ -38,14 +38,6 @@ on_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns)
 }
 
 static void
-on_rejected(void *owner, const char *address, const char *reason)
-{
-    (void)owner;
-    (void)address;
-    (void)reason;
-}
-
-static void
 on_frame(void *owner, struct link_conn *conn, struct span frame)
 {
     (void)owner;
@@ -84,7 +76,6 @@ run(uv_loop_t *loop, struct tls_context *tls, const struct link_target *target, 
         .owner = visit,
         .on_opened = on_opened,
         .on_refused = on_refused,
-        .on_rejected = on_rejected,
         .on_frame = on_frame,
         .on_congested = on_congested,
         .on_closed = on_closed,

@@ -219,19 +219,3 @@ tls_identity_choose(struct span pattern, struct span expected, const struct span
     }
     return TLS_IDENTITY_NONE;
 }
-
-const char *
-tls_identity_result_name(enum tls_identity_result result)
-{
-    switch (result) {
-    case TLS_IDENTITY_OK:
-        return "ok";
-    case TLS_IDENTITY_NONE:
-        return "none";
-    case TLS_IDENTITY_OTHER:
-        return "other";
-    case TLS_IDENTITY_AMBIGUOUS:
-        return "ambiguous";
-    }
-    return "?";
-}

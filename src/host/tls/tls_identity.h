@@ -57,6 +57,4 @@ MUST_CHECK bool tls_identity_matches(struct span pattern, struct span federation
 MUST_CHECK enum tls_identity_result tls_identity_choose(struct span pattern, struct span expected,
     const struct span *uris, size_t uri_count, struct tls_identity *out);
 
-const char *tls_identity_result_name(enum tls_identity_result result);
-
 #endif

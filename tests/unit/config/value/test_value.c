@@ -8,6 +8,7 @@
 #include "base/instant.h"
 #include "config/value/value.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/value_names.h"
 
 #define LABEL_63 "a23456789-b23456789-c23456789-d23456789-e23456789-f23456789-g23"
 #define NAME_253                                                                                   \

@@ -7,6 +7,7 @@
 
 #include "config/value/value.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/value_names.h"
 
 #define SECONDS(seconds_) (INT64_C(seconds_) * (int64_t)SEC_NS)
 

@@ -9,6 +9,22 @@
 #include "host/tls/tls_identity.h"
 #include "tests/support/check_failed.h"
 
+static const char *
+tls_identity_result_name(enum tls_identity_result result)
+{
+    switch (result) {
+    case TLS_IDENTITY_OK:
+        return "ok";
+    case TLS_IDENTITY_NONE:
+        return "none";
+    case TLS_IDENTITY_OTHER:
+        return "other";
+    case TLS_IDENTITY_AMBIGUOUS:
+        return "ambiguous";
+    }
+    return "?";
+}
+
 #define DEFAULT TLS_IDENTITY_DEFAULT
 
 static const struct pattern_case {
