@@ -359,6 +359,12 @@ serve(int bridge_port, size_t result_size)
     }
 }
 
+static int
+number(const char *text)
+{
+    return (int)strtol(text, NULL, 10);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -366,7 +372,7 @@ main(int argc, char **argv)
     if (!serves && (argc < 9 || strcmp(argv[1], "load") != 0)) {
         die("usage: see the head of tests/bench/bench_bridge.c");
     }
-    own_port = atoi(argv[2]);
+    own_port = number(argv[2]);
     cluster = argv[4];
     while (argv[5] != NULL && function_count < FUNCTIONS_MAX) {
         unseen |= (uint64_t)!serves << function_count;
@@ -374,11 +380,11 @@ main(int argc, char **argv)
     }
     ends_open(take);
     if (serves) {
-        further_count = argc > 7 ? (uint32_t)strtoul(argv[7], NULL, 10) : 0;
-        serve(atoi(argv[3]), argc > 6 ? (size_t)atoi(argv[6]) : 0);
+        further_count = argc > 7 ? (uint32_t)number(argv[7]) : 0;
+        serve(number(argv[3]), argc > 6 ? (size_t)number(argv[6]) : 0);
     }
-    for (int i = 0; i < atoi(argv[6]); i++) {
-        prepare_call(join(atoi(argv[3])));
+    for (int i = 0; i < number(argv[6]); i++) {
+        prepare_call(join(number(argv[3])));
     }
     uint64_t end_ns = ends.now_ns + LOAD_WAIT_NS;
     for (; unseen != 0 || up_count < ends.count; ends_turn(100)) {
@@ -386,8 +392,8 @@ main(int argc, char **argv)
             die("the bridge does not advertise the function");
         }
     }
-    load.depth = (uint32_t)atoi(argv[7]);
-    load.every_ns = argc > 9 ? (uint64_t)atoi(argv[9]) * MS_NS : 0;
+    load.depth = (uint32_t)number(argv[7]);
+    load.every_ns = argc > 9 ? (uint64_t)number(argv[9]) * MS_NS : 0;
     load.call = call;
-    return load_run(atof(argv[8]));
+    return load_run(strtod(argv[8], NULL));
 }

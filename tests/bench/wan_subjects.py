@@ -47,6 +47,7 @@ class Network:
         for side in NEAR, FAR:
             with self.at(side):
                 run("ip", "-batch", rig.write("ip", "link set lo up\nlink set wan0 up txqueuelen 10000\n"
+                                                    f"route replace local 127.0.0.1 dev lo table local congctl {algorithm}\n"
                                                     f"address add {ADDRESSES[side]} dev wan0\n"
                                                     f"route add {ADDRESSES[1 - side]} dev wan0 congctl {algorithm}\n"))
 

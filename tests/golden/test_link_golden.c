@@ -320,12 +320,11 @@ undump(const char *text, uint8_t *bytes, size_t room)
     for (const char *line = strchr(text, '\n'); line != NULL && line[1] != '\0';
          line = strchr(line + 1, '\n')) {
         const char *at = line + 6;
-        unsigned byte;
-        int used;
-        while (sscanf(at, " %2x%n", &byte, &used) == 1) {
+        char *end;
+        for (unsigned long byte = strtoul(at, &end, 16); end != at; byte = strtoul(at, &end, 16)) {
             ck_assert_uint_lt(size, room);
             bytes[size++] = (uint8_t)byte;
-            at += used;
+            at = end;
         }
     }
     return size;

@@ -84,7 +84,7 @@ burst_size(const struct link_session *session)
         return session->config.fragment_size;
     }
     return link_path_is_short(path)
-               ? BURST_SIZE_MAX
+               ? BURST_SIZE_MAX / 2
                : min_u64(max_u64(path->window / (2 * MARKS_PER_WINDOW), PIECE_SIZE_MIN),
                      BURST_SIZE_MAX);
 }
@@ -107,8 +107,7 @@ link_flow_room(struct link_session *session, bool urgent, struct instant now)
     size_t burst = burst_size(session);
     sender->flow.release_at = INSTANT_NEVER;
     if (!link_session_is_greeted(session) || sender->outbox.in_flight >= window ||
-        (sender->flow.awaited > 0 &&
-            sender->flow.unwritten >= burst + (urgent ? LINK_MEDIUM_SIZE_MAX : 0))) {
+        (sender->flow.awaited > 0 && sender->flow.unwritten >= burst + (urgent ? window : 0))) {
         return 0;
     }
     size_t room = min_u64(window - sender->outbox.in_flight, burst);
@@ -170,8 +169,9 @@ count_sent(struct link_session *session, size_t size, struct instant now, struct
     struct link_sender *sender = &session->sender;
     struct link_flow *flow = &sender->flow;
     session->stats.traffic.bytes_sent += size;
-    flow->unmarked += size;
-    flow->unwritten += size;
+    /* Acknowledged bytes need neither a MARK nor the socket's confirmation. */
+    flow->unmarked = min_u64(flow->unmarked + size, sender->outbox.in_flight);
+    flow->unwritten = min_u64(flow->unwritten + size, flow->awaited + sender->outbox.in_flight);
     if (flow->awaited == 0 && flow->unwritten >= burst_size(session) &&
         session->config.fragment_size > 0) {
         actions->list[actions->count - 1].tell_drained = true;
@@ -217,7 +217,7 @@ link_flow_transmit(struct link_session *session, struct instant now, struct acti
     }
     count_sent(session, size, now, actions);
     size_t window = window_size(session, false);
-    size_t step = link_path_is_short(&sender->path) ? window / 4 : window / MARKS_PER_WINDOW;
+    size_t step = link_path_is_short(&sender->path) ? window / 2 : window / MARKS_PER_WINDOW;
     if (sender->flow.unmarked >= min_u64(step, BURST_SIZE_MAX) || session->state == LINK_DRAINING) {
         link_flow_mark(session, now, actions);
     }

@@ -14,6 +14,7 @@ struct chunk {
     size_t room;        /* of data */
     size_t used;
     size_t frame_count;
+    size_t frames_size;
     uint64_t data[];
 };
 
@@ -90,6 +91,7 @@ link_outbox_add(struct link_outbox *outbox, size_t size, struct instant deadline
     *kept = (struct link_kept){ .deadline = deadline, .size = size };
     chunk->used += needed;
     chunk->frame_count++;
+    chunk->frames_size += size;
     if (outbox->oldest == NULL) {
         outbox->oldest = kept;
     } else {
@@ -131,6 +133,7 @@ drop_oldest(struct link_outbox *outbox)
     }
     outbox->oldest = kept->next;
     outbox->size -= kept->size;
+    chunk->frames_size -= kept->size;
     if (--chunk->frame_count > 0) {
         return;
     }
@@ -146,6 +149,16 @@ link_outbox_acknowledge(struct link_outbox *outbox, uint64_t number)
 {
     CHECK(number >= outbox->acked);
     CHECK(number <= outbox->added);
+    /* Whole chunks go without a look at their frames, which have left the cache by now. */
+    while (outbox->unsent == NULL && outbox->chunks.next != outbox->chunks.prev &&
+           chunk_of(outbox->chunks.next)->frame_count <= number - outbox->acked) {
+        struct chunk *chunk = chunk_of(outbox->chunks.next);
+        outbox->acked += chunk->frame_count;
+        outbox->size -= chunk->frames_size;
+        outbox->in_flight -= chunk->frames_size;
+        outbox->oldest = (struct link_kept *)chunk_of(chunk->in_chunks.next)->data;
+        free_chunk(chunk);
+    }
     for (; outbox->acked < number; outbox->acked++) {
         drop_oldest(outbox);
     }

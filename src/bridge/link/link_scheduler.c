@@ -11,6 +11,9 @@
 /* On a path of so many bytes a second, the compressor would be the bottleneck. */
 #define COMPRESS_RATE_MAX (UINT64_C(60) * 1000 * 1000)
 
+/* Checking and forwarding a message of this size holds the far side for tens of milliseconds. */
+#define HEAVY_SIZE ((size_t)4 * 1024 * 1024)
+
 #define SAMPLE_INTERVAL_NS (500 * MS_NS)
 
 /* Small messages may exceed the link's share by this much, so that calls can still be refused. */
@@ -309,6 +312,11 @@ send_next(struct link_session *session, struct instant now, struct actions *acti
     if (message == NULL) {
         return false;
     }
+    /* Calls behind its last byte wait for that, so they shall not also meet a queue on the path. */
+    if (message->size >= HEAVY_SIZE && message->backlog <= LINK_BLOCK_SIZE &&
+        sender->path.pace > 0) {
+        sender->path.probing = true;
+    }
     bool urgent = message->lane == LINK_LANE_SMALL &&
                   sender->queue.lanes[LINK_LANE_SMALL].backlog <= LINK_SMALL_SIZE_MAX;
     size_t room = link_flow_room(session, urgent, now);
@@ -353,7 +361,8 @@ send_directly(struct link_session *session, const struct link_outgoing *outgoing
             link_scheduler_compresses(session, now))) {
         return false;
     }
-    size_t room = link_flow_room(session, false, now);
+    /* On a short path, the copy into the queue would cost more than a place further ahead gains. */
+    size_t room = link_flow_room(session, link_path_is_short(&sender->path), now);
     if (room == 0 || !fits_whole(session, outgoing->type, outgoing->size, room) ||
         !add_whole(session, outgoing)) {
         return false;

@@ -153,6 +153,9 @@ START_TEST(any_order_of_sending_and_acknowledging_keeps_the_rest)
     for (int i = 0; i < 300; i++) {
         bool large = prng_below(&prng, 20) == 0;
         add((size_t)prng_below(&prng, large ? 160 * 1024 : 2000));
+        if (_i % 2 == 0) {
+            link_outbox_take(&outbox);
+        }
         if (prng_below(&prng, 4) == 0) {
             uint64_t open = outbox.added - outbox.acked;
             link_outbox_acknowledge(&outbox, outbox.acked + prng_below(&prng, open + 1));
