@@ -163,13 +163,6 @@ compile_version(struct compiler *compiler, struct span text, struct version_cons
     return fine ? POLICY_OK : fail(compiler, POLICY_BAD_VERSION, text);
 }
 
-/* What a rule puts on a function must be something that a link and a cluster can carry. */
-static bool
-is_label(struct span text)
-{
-    return text.size > 0 && text.size <= NAME_SIZE_MAX && pattern_is_plain(text);
-}
-
 static enum policy_result
 check_tags(struct compiler *compiler, const struct text_list *tags)
 {
@@ -178,7 +171,7 @@ check_tags(struct compiler *compiler, const struct text_list *tags)
         if (span_starts_with(tag, SPAN(ADVERTISEMENT_TAG_RESERVED))) {
             return fail(compiler, POLICY_RESERVED_TAG, tag);
         }
-        if (!is_label(tag)) {
+        if (!policy_is_name(tag)) {
             return fail(compiler, POLICY_BAD_TEMPLATE, tag);
         }
     }
@@ -200,7 +193,7 @@ compile_renames(struct compiler *compiler, const struct policy_rule_source *sour
     enum policy_result result = POLICY_OK;
     for (uint32_t i = 0; result == POLICY_OK && i < count; i++) {
         const struct policy_rename *from = &source->rename_resources[i];
-        if (!is_label(from->to)) {
+        if (!policy_is_name(from->to)) {
             return fail(compiler, POLICY_BAD_TEMPLATE, from->to);
         }
         result = copy_text(compiler, from->from, &renames[i].from);
@@ -220,7 +213,7 @@ compile_added_resources(struct compiler *compiler, const struct policy_rule_sour
     const struct text_list *added = &source->add_resources;
     struct text_list *copy = &rewrites->add_resources;
     for (uint32_t i = 0; i < added->count; i++) {
-        if (!is_label(added->items[i])) {
+        if (!policy_is_name(added->items[i])) {
             return fail(compiler, POLICY_BAD_TEMPLATE, added->items[i]);
         }
     }
@@ -287,7 +280,7 @@ compile_rewrites(struct compiler *compiler, const struct policy_rule_source *sou
         result = compile_template(compiler, source->set_function_id, &rule->functions,
             &rule->function_ids, &rewrites->function_id);
     }
-    if (result == POLICY_OK && source->set_scope.size > 0 && !is_label(source->set_scope)) {
+    if (result == POLICY_OK && source->set_scope.size > 0 && !policy_is_name(source->set_scope)) {
         result = fail(compiler, POLICY_BAD_TEMPLATE, source->set_scope);
     }
     if (result == POLICY_OK) {
@@ -621,20 +614,6 @@ policy_rule_limits(const struct policy *policy, enum policy_direction direction,
 {
     CHECK(rule < policy->rules[direction].count);
     return policy->rules[direction].items[rule]->limits;
-}
-
-bool
-policy_rule_compresses(const struct policy *policy, enum policy_direction direction, uint32_t rule)
-{
-    CHECK(rule < policy->rules[direction].count);
-    return !policy->rules[direction].items[rule]->uncompressed;
-}
-
-uint32_t
-policy_rule_weight(const struct policy *policy, enum policy_direction direction, uint32_t rule)
-{
-    CHECK(rule < policy->rules[direction].count);
-    return policy->rules[direction].items[rule]->weight;
 }
 
 const struct policy_import_limits *

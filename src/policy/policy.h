@@ -216,11 +216,6 @@ struct span policy_rule_id(
 /* NULL: none. Lives as long as the policy. */
 const struct policy_call_limits *policy_rule_limits(
     const struct policy *policy, enum policy_direction direction, uint32_t rule);
-/* false: the rule has `compression: off`. */
-bool policy_rule_compresses(
-    const struct policy *policy, enum policy_direction direction, uint32_t rule);
-uint32_t policy_rule_weight(
-    const struct policy *policy, enum policy_direction direction, uint32_t rule);
 /* Lives as long as the policy. */
 const struct policy_import_limits *policy_import_limits(const struct policy *policy);
 enum policy_overlap policy_overlap(const struct policy *policy);

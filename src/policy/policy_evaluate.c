@@ -16,22 +16,11 @@
 #define REASON_TOO_LONG  SPAN("the rule would make a name or id that is too long")
 
 static bool
-any_item_in(const struct text_list *list, const struct text_list *set)
-{
-    for (uint32_t i = 0; i < list->count; i++) {
-        if (text_list_has(set, list->items[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool
 set_matches(const struct policy_set_match *match, const struct text_list *set)
 {
     return text_list_includes(set, &match->all) &&
-           (match->any.count == 0 || any_item_in(&match->any, set)) &&
-           !any_item_in(&match->none, set);
+           (match->any.count == 0 || policy_lists_meet(&match->any, set)) &&
+           !policy_lists_meet(&match->none, set);
 }
 
 /* The first pattern that matches gives the captures (NULL: not wanted). */
@@ -71,7 +60,7 @@ more_matches(
            text_matches(&more->spec_digests, advertisement->spec_digest) &&
            advertisement->path.count <= more->hops_max &&
            text_list_includes(&advertisement->path, &more->path_includes) &&
-           !any_item_in(&more->path_excludes, &advertisement->path) &&
+           !policy_lists_meet(&more->path_excludes, &advertisement->path) &&
            at.ns >= more->valid_from.ns && at.ns < more->valid_until.ns;
 }
 
@@ -302,12 +291,6 @@ accept(struct judge *judge, struct policy_verdict *verdict)
     return POLICY_EVALUATED;
 }
 
-static bool
-is_sound(struct span name)
-{
-    return name.size > 0 && name.size <= NAME_SIZE_MAX && pattern_is_plain(name);
-}
-
 enum policy_evaluation
 policy_evaluate(const struct policy *policy, enum policy_direction direction,
     const struct advertisement *advertisement, struct wall at, struct arena *arena,
@@ -324,7 +307,7 @@ policy_evaluate(const struct policy *policy, enum policy_direction direction,
     struct policy_search search;
     policy_index_begin(&search, rules, advertisement);
     const struct function_identity *identity = &advertisement->identity;
-    if (!is_sound(identity->name) || !is_sound(identity->function_id)) {
+    if (!policy_is_name(identity->name) || !policy_is_name(identity->function_id)) {
         verdict->reason = REASON_MALFORMED;
         return POLICY_EVALUATED;
     }

@@ -6,6 +6,7 @@
 
 #include "core/wire/version_range.h"
 #include "policy/pattern_include.h"
+#include "policy/policy_rules.h"
 
 /* ---- Views ---- */
 
@@ -117,17 +118,6 @@ version_includes(const struct version_constraint *whole, const struct version_co
     return version_range_includes(&outer, &inner);
 }
 
-static bool
-shares_item(const struct text_list *a, const struct text_list *b)
-{
-    for (uint32_t i = 0; i < a->count; i++) {
-        if (text_list_has(b, a->items[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Whoever is one of `part` is one of `whole`; an empty list is no condition. */
 static bool
 choice_includes(const struct text_list *whole, const struct text_list *part)
@@ -139,7 +129,7 @@ static bool
 set_includes(const struct policy_set_match *whole, const struct policy_set_match *part)
 {
     bool any_holds =
-        shares_item(&part->all, &whole->any) || choice_includes(&whole->any, &part->any);
+        policy_lists_meet(&part->all, &whole->any) || choice_includes(&whole->any, &part->any);
     return text_list_includes(&part->all, &whole->all) && any_holds &&
            text_list_includes(&part->none, &whole->none);
 }
@@ -243,7 +233,7 @@ policy_rule_includes(const struct policy_rule_view *earlier, const struct policy
 static bool
 set_contradicts(const struct policy_set_match *match)
 {
-    return shares_item(&match->all, &match->none) ||
+    return policy_lists_meet(&match->all, &match->none) ||
            (match->any.count > 0 && text_list_includes(&match->none, &match->any));
 }
 
@@ -261,5 +251,5 @@ policy_rule_contradiction(const struct policy_rule_view *view)
     if (set_contradicts(&source->resources)) {
         return "resources";
     }
-    return shares_item(&source->path_includes, &source->path_excludes) ? "path" : NULL;
+    return policy_lists_meet(&source->path_includes, &source->path_excludes) ? "path" : NULL;
 }

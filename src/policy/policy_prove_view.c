@@ -241,25 +241,15 @@ require_scope(struct prover *prover, struct prove_case *proven, const struct pro
 }
 
 static bool
-shares_text(const struct text_list *a, const struct text_list *b)
-{
-    bool found = false;
-    for (uint32_t i = 0; i < a->count && !found; i++) {
-        found = text_list_has(b, a->items[i]);
-    }
-    return found;
-}
-
-static bool
 path_fulfils(const struct text_list *path, const struct prove_demand *demand)
 {
     switch (demand->kind) {
     case PROVE_HAS_ALL:
         return text_list_includes(path, &demand->texts);
     case PROVE_HAS_ANY:
-        return shares_text(path, &demand->texts);
+        return policy_lists_meet(path, &demand->texts);
     case PROVE_HAS_NONE:
-        return !shares_text(path, &demand->texts);
+        return !policy_lists_meet(path, &demand->texts);
     case PROVE_IS_ONE:
         return text_list_has(&demand->texts, path->items[0]);
     case PROVE_IS_NONE:

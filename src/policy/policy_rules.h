@@ -3,11 +3,12 @@
  * policy_rules.h - a policy as it is evaluated: policy.c compiles it, policy_index.c finds the rules that
  * could match, policy_evaluate.c judges by them.
  *
- * Private to those files. Everything here lives in the policy's arena, which is one block, and never changes.
+ * Private to this room. Everything here lives in the policy's arena, which is one block, and never changes.
  */
 #ifndef POLICY_POLICY_RULES_H
 #define POLICY_POLICY_RULES_H
 
+#include "core/limits.h"
 #include "policy/pattern.h"
 #include "policy/policy.h"
 
@@ -143,5 +144,22 @@ struct policy {
     const struct wall *changes; /* when a rule begins or ceases to be valid, in no order */
     uint32_t change_count;
 };
+
+/* Whether a link and a cluster can carry this name, tag or resource. */
+static inline bool
+policy_is_name(struct span text)
+{
+    return text.size > 0 && text.size <= NAME_SIZE_MAX && pattern_is_plain(text);
+}
+
+static inline bool
+policy_lists_meet(const struct text_list *a, const struct text_list *b)
+{
+    bool found = false;
+    for (uint32_t i = 0; i < a->count && !found; i++) {
+        found = text_list_has(b, a->items[i]);
+    }
+    return found;
+}
 
 #endif

@@ -149,15 +149,6 @@ put_items(struct yaml_node *node, const struct yaml_node *list)
     return last;
 }
 
-static void
-number(struct yaml_node *container)
-{
-    container->count = 0;
-    for (struct yaml_node *node = container->first; node != NULL; node = node->next) {
-        node->position = container->count++;
-    }
-}
-
 /* The list itself, in place of a value. false: no memory. */
 static bool
 put_list(struct yaml_node *node, const struct yaml_node *list)
@@ -174,7 +165,7 @@ put_list(struct yaml_node *node, const struct yaml_node *list)
     node->text = "";
     node->first = first;
     bool whole = put_items(first, list) != NULL;
-    number(node);
+    yaml_renumber(node);
     return whole;
 }
 
@@ -236,7 +227,7 @@ put_below(struct policy_yaml_loader *loader, struct yaml_node *container)
             put_below(loader, node);
         }
     }
-    number(container);
+    yaml_renumber(container);
 }
 
 void
