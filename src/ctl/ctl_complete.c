@@ -76,13 +76,7 @@ ctl_complete(struct ctl *ctl, int argc, char **argv)
     int code = 0;
     ctl->quiet = true;
     ctl->timeout_ms = TIMEOUT_MS;
-    while ((code = options_next(&line)) != OPTIONS_END) {
-        if (code != OPTIONS_ARGUMENT) {
-            if (ctl_take_common(ctl, &line, code) != CTL_COMMON_TAKEN) {
-                return APP_OK;
-            }
-            continue;
-        }
+    while (ctl_next_option(ctl, &line, &code)) {
         for (size_t i = 0; i < COUNT_OF(questions); i++) {
             const struct question *question = &questions[i];
             if (strcmp(question->what, line.value) == 0) {

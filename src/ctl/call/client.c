@@ -40,24 +40,6 @@ struct client {
     lws_sorted_usec_list_t timer;
 };
 
-const char *
-client_result_name(enum client_result result)
-{
-    switch (result) {
-    case CLIENT_OK:
-        return "ok";
-    case CLIENT_NOT_CONNECTED:
-        return "not_connected";
-    case CLIENT_CLOSED:
-        return "closed";
-    case CLIENT_TIMED_OUT:
-        return "timed_out";
-    case CLIENT_FAILED:
-        return "failed";
-    }
-    return "unknown";
-}
-
 /* The first result stands. */
 static void
 finish(struct client *client, enum client_result result)

@@ -33,6 +33,4 @@ struct client_question {
 MUST_CHECK enum client_result client_ask(
     const struct client_question *question, struct buf *answer, struct reason *reason);
 
-const char *client_result_name(enum client_result result);
-
 #endif

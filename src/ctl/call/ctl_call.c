@@ -64,7 +64,7 @@ take_timeout(struct call *call, const struct options *line)
 
 /* An option of this verb. APP_OK, or the exit code. *common says what a common option did. */
 static int
-take_option(struct call *call, const struct options *line, int code, enum ctl_common *common)
+take_option(struct call *call, const struct options *line, int code)
 {
     switch (code) {
     case 'u':
@@ -92,8 +92,7 @@ take_option(struct call *call, const struct options *line, int code, enum ctl_co
         call->ask.tls.key_file = line->value;
         return APP_OK;
     default:
-        *common = ctl_take_common(call->ctl, line, code);
-        return *common == CTL_COMMON_WRONG ? APP_USAGE : APP_OK;
+        return APP_USAGE;
     }
 }
 
@@ -130,15 +129,13 @@ read_options(struct call *call, int argc, char **argv, int *exit_code)
 {
     struct options line = ctl_read(call->ctl, argc, argv);
     struct json_writer args = json_write_into(&call->ask.args);
-    enum ctl_common common = CTL_COMMON_TAKEN;
     int code = 0;
     *exit_code = APP_OK;
     line.takes_numbers = true;
     json_begin_array(&args);
-    while (*exit_code == APP_OK && common == CTL_COMMON_TAKEN &&
-           (code = options_next(&line)) != OPTIONS_END) {
+    while (*exit_code == APP_OK && ctl_next_option(call->ctl, &line, &code)) {
         if (code != OPTIONS_ARGUMENT) {
-            *exit_code = take_option(call, &line, code, &common);
+            *exit_code = take_option(call, &line, code);
         } else if (call->ask.function == NULL) {
             call->ask.function = line.value;
         } else {
@@ -146,10 +143,10 @@ read_options(struct call *call, int argc, char **argv, int *exit_code)
         }
     }
     json_end_array(&args);
-    if (common == CTL_COMMON_TAKEN && *exit_code == APP_OK) {
-        *exit_code = check_options(call, &line);
+    if (*exit_code == APP_OK) {
+        *exit_code = code == OPTIONS_END ? check_options(call, &line) : code;
     }
-    return common == CTL_COMMON_TAKEN && *exit_code == APP_OK;
+    return code == OPTIONS_END && *exit_code == APP_OK;
 }
 
 /* ---- What is printed ---- */

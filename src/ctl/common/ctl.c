@@ -86,27 +86,33 @@ ctl_take_common(struct ctl *ctl, const struct options *options, int code)
         (void)printf("%s %s (%s)\n", ctl->program, BUILD_INFO_VERSION, BUILD_INFO_COMPILER);
         return CTL_COMMON_HELP;
     default:
-        return CTL_COMMON_WRONG;
+        return code == OPTIONS_BAD ? CTL_COMMON_WRONG : CTL_COMMON_OTHER;
     }
+}
+
+bool
+ctl_next_option(struct ctl *ctl, struct options *line, int *code)
+{
+    enum ctl_common common = CTL_COMMON_TAKEN;
+    while (common == CTL_COMMON_TAKEN && (*code = options_next(line)) != OPTIONS_END) {
+        if (*code == OPTIONS_ARGUMENT && ctl->command->run != NULL &&
+            ctl->command->arguments[0].name == NULL) {
+            *code = options_fault(line, "unexpected argument '%s'", line->value);
+            return false;
+        }
+        common = ctl_take_common(ctl, line, *code);
+    }
+    if (common == CTL_COMMON_HELP || common == CTL_COMMON_WRONG) {
+        *code = common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;
+    }
+    return common == CTL_COMMON_OTHER;
 }
 
 bool
 ctl_read_no_arguments(struct ctl *ctl, int argc, char **argv, int *exit_code)
 {
     struct options line = ctl_read(ctl, argc, argv);
-    int code = 0;
-    while ((code = options_next(&line)) != OPTIONS_END) {
-        if (code == OPTIONS_ARGUMENT) {
-            *exit_code = options_fault(&line, "unexpected argument '%s'", line.value);
-            return false;
-        }
-        enum ctl_common common = ctl_take_common(ctl, &line, code);
-        if (common != CTL_COMMON_TAKEN) {
-            *exit_code = common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;
-            return false;
-        }
-    }
-    return true;
+    return !ctl_next_option(ctl, &line, exit_code) && *exit_code == OPTIONS_END;
 }
 
 int
@@ -259,15 +265,12 @@ ctl_run(struct ctl *ctl, int argc, char **argv)
         return ctl->command->run(ctl, argc, argv);
     }
     struct options line = ctl_read(ctl, argc, argv);
-    while ((code = options_next(&line)) != OPTIONS_END) {
-        if (code == OPTIONS_ARGUMENT) {
-            int used = options_used(&line) - 1;
-            return dispatch(ctl, argc - used, &argv[used]);
-        }
-        enum ctl_common common = ctl_take_common(ctl, &line, code);
-        if (common != CTL_COMMON_TAKEN) {
-            return common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;
-        }
+    if (ctl_next_option(ctl, &line, &code)) {
+        int used = options_used(&line) - 1;
+        return dispatch(ctl, argc - used, &argv[used]);
+    }
+    if (code != OPTIONS_END) {
+        return code;
     }
     print_help(ctl, stderr);
     return APP_USAGE;

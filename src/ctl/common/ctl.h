@@ -45,8 +45,15 @@ enum ctl_common {
     CTL_COMMON_TAKEN = 0,
     CTL_COMMON_HELP,  /* the help of the verb was printed: end with APP_OK */
     CTL_COMMON_WRONG, /* reported: end with APP_USAGE */
+    CTL_COMMON_OTHER, /* it is an option of the verb */
 };
 enum ctl_common ctl_take_common(struct ctl *ctl, const struct options *options, int code);
+
+/*
+ * Takes the common options, and refuses arguments if the verb declares none. true: *code is an option of the verb, or
+ * OPTIONS_ARGUMENT. false: it is OPTIONS_END, or the exit code to end with.
+ */
+MUST_CHECK bool ctl_next_option(struct ctl *ctl, struct options *line, int *code);
 
 /*
  * For verbs that have only the common options and no argument. true: go on. false: end with *exit_code.

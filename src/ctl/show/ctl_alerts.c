@@ -87,19 +87,12 @@ ctl_alerts(struct ctl *ctl, int argc, char **argv)
     const char *acknowledged = NULL;
     bool all = false;
     int code = 0;
-    while ((code = options_next(&line)) != OPTIONS_END) {
-        if (code == 'A') {
-            acknowledged = line.value;
-        } else if (code == 'r') {
-            all = true;
-        } else if (code == OPTIONS_ARGUMENT) {
-            return options_fault(&line, "unexpected argument '%s'", line.value);
-        } else {
-            enum ctl_common common = ctl_take_common(ctl, &line, code);
-            if (common != CTL_COMMON_TAKEN) {
-                return common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;
-            }
-        }
+    while (ctl_next_option(ctl, &line, &code)) {
+        acknowledged = code == 'A' ? line.value : acknowledged;
+        all = all || code == 'r';
+    }
+    if (code != OPTIONS_END) {
+        return code;
     }
     return acknowledged != NULL ? acknowledge(ctl, acknowledged) : ctl_show(ctl, show, &all);
 }

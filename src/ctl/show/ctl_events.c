@@ -26,7 +26,6 @@ struct question {
     const char *link;     /* NULL: any */
     const char *function; /* NULL: any */
     uint64_t limit;
-    bool watch;
 };
 
 /* ---- The command line ---- */
@@ -78,13 +77,9 @@ take_limit(struct question *question, const struct options *line)
 }
 
 static bool
-take_option(struct ctl *ctl, struct question *question, const struct options *line, int code,
-    enum ctl_common *common)
+take_option(struct question *question, const struct options *line, int code)
 {
     switch (code) {
-    case 'w':
-        question->watch = true;
-        return true;
     case 'n':
         return take_limit(question, line);
     case 'k':
@@ -97,12 +92,8 @@ take_option(struct ctl *ctl, struct question *question, const struct options *li
     case 'f':
         question->function = line->value;
         return true;
-    case OPTIONS_ARGUMENT:
-        (void)options_fault(line, "unexpected argument '%s'", line->value);
-        return false;
     default:
-        *common = ctl_take_common(ctl, line, code);
-        return *common == CTL_COMMON_TAKEN;
+        return false;
     }
 }
 
@@ -203,17 +194,14 @@ ctl_events(struct ctl *ctl, int argc, char **argv)
 {
     struct options line = ctl_read(ctl, argc, argv);
     struct question question = { .limit = LIMIT_DEFAULT };
-    enum ctl_common common = CTL_COMMON_TAKEN;
     int code = 0;
-    bool good = true;
-    while (good && (code = options_next(&line)) != OPTIONS_END) {
-        good = take_option(ctl, &question, &line, code, &common);
+    while (ctl_next_option(ctl, &line, &code)) {
+        if (!take_option(&question, &line, code)) {
+            return APP_USAGE;
+        }
     }
-    if (common == CTL_COMMON_HELP) {
-        return APP_OK;
+    if (code != OPTIONS_END) {
+        return code;
     }
-    if (!good) {
-        return APP_USAGE;
-    }
-    return question.watch ? watch(ctl, &question) : show(ctl, &question);
+    return ctl->watch ? watch(ctl, &question) : show(ctl, &question);
 }

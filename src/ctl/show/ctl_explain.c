@@ -16,29 +16,6 @@ struct question {
 };
 
 static bool
-take_link(struct question *question, const struct options *line, const char *direction)
-{
-    if (question->link != NULL) {
-        (void)options_fault(line, "give either --export or --import, and only once");
-        return false;
-    }
-    question->link = line->value;
-    question->direction = direction;
-    return true;
-}
-
-static bool
-take_function(struct question *question, const struct options *line)
-{
-    if (question->function != NULL) {
-        (void)options_fault(line, "unexpected argument '%s'", line->value);
-        return false;
-    }
-    question->function = line->value;
-    return true;
-}
-
-static bool
 passes(const char *state)
 {
     return strcmp(state, "exported") == 0 || strcmp(state, "imported") == 0;
@@ -116,39 +93,26 @@ explain(const struct ctl *ctl, const struct question *question)
     return APP_OK;
 }
 
-static bool
-take(struct ctl *ctl, struct question *question, const struct options *line, int code,
-    enum ctl_common *common)
-{
-    switch (code) {
-    case 'e':
-        return take_link(question, line, "export");
-    case 'i':
-        return take_link(question, line, "import");
-    case OPTIONS_ARGUMENT:
-        return take_function(question, line);
-    default:
-        *common = ctl_take_common(ctl, line, code);
-        return *common == CTL_COMMON_TAKEN;
-    }
-}
-
 int
 ctl_explain(struct ctl *ctl, int argc, char **argv)
 {
     struct options line = ctl_read(ctl, argc, argv);
     struct question question = { .function = NULL };
-    enum ctl_common common = CTL_COMMON_TAKEN;
     int code = 0;
-    bool good = true;
-    while (good && (code = options_next(&line)) != OPTIONS_END) {
-        good = take(ctl, &question, &line, code, &common);
+    while (ctl_next_option(ctl, &line, &code)) {
+        if (code == OPTIONS_ARGUMENT && question.function == NULL) {
+            question.function = line.value;
+        } else if (code == OPTIONS_ARGUMENT) {
+            return options_fault(&line, "unexpected argument '%s'", line.value);
+        } else if (question.link == NULL) {
+            question.link = line.value;
+            question.direction = code == 'e' ? "export" : "import";
+        } else {
+            return options_fault(&line, "give either --export or --import, and only once");
+        }
     }
-    if (common == CTL_COMMON_HELP) {
-        return APP_OK;
-    }
-    if (!good) {
-        return APP_USAGE;
+    if (code != OPTIONS_END) {
+        return code;
     }
     if (question.function == NULL) {
         return options_fault(&line, "FUNCTION is missing");

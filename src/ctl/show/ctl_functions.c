@@ -103,40 +103,6 @@ print_table(const json_t *answer)
     ctl_table_destroy(&table);
 }
 
-/* false: end with *exit_code. */
-static bool
-read_options(struct ctl *ctl, int argc, char **argv, struct buf *query, int *exit_code)
-{
-    struct options line = ctl_read(ctl, argc, argv);
-    int code = 0;
-    enum ctl_common common = CTL_COMMON_TAKEN;
-    while (common == CTL_COMMON_TAKEN && (code = options_next(&line)) != OPTIONS_END) {
-        switch (code) {
-        case 'l':
-            ctl_add_argument(query, "link", line.value);
-            break;
-        case 's':
-            ctl_add_argument(query, "side", line.value);
-            break;
-        case 'n':
-            ctl_add_argument(query, "limit", line.value);
-            break;
-        case 'S':
-            ctl_add_argument(query, "search", line.value);
-            break;
-        case OPTIONS_ARGUMENT:
-            (void)options_fault(&line, "unexpected argument '%s'", line.value);
-            common = CTL_COMMON_WRONG;
-            break;
-        default:
-            common = ctl_take_common(ctl, &line, code);
-            break;
-        }
-    }
-    *exit_code = common == CTL_COMMON_WRONG ? APP_USAGE : APP_OK;
-    return common == CTL_COMMON_TAKEN;
-}
-
 static int
 show(struct ctl *ctl, void *owner)
 {
@@ -162,7 +128,15 @@ ctl_functions(struct ctl *ctl, int argc, char **argv)
     int code = APP_OK;
     mem_init(&mem, (size_t)64 * 1024);
     buf_init(&query, &mem, 1024);
-    if (read_options(ctl, argc, argv, &query, &code)) {
+    struct options line = ctl_read(ctl, argc, argv);
+    while (ctl_next_option(ctl, &line, &code)) {
+        const char *name = code == 'l'   ? "link"
+                           : code == 's' ? "side"
+                           : code == 'n' ? "limit"
+                                         : "search";
+        ctl_add_argument(&query, name, line.value);
+    }
+    if (code == OPTIONS_END) {
         buf_add_u8(&query, '\0');
         code = query.overflowed ? ctl_fail(ctl, "the options are too long")
                                 : ctl_show(ctl, show, &query);

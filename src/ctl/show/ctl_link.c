@@ -13,21 +13,15 @@ read_name(struct ctl *ctl, int argc, char **argv, int *exit_code)
 {
     struct options line = ctl_read(ctl, argc, argv);
     const char *name = NULL;
-    int code = 0;
-    while ((code = options_next(&line)) != OPTIONS_END) {
-        if (code == OPTIONS_ARGUMENT && name != NULL) {
+    while (ctl_next_option(ctl, &line, exit_code)) {
+        if (name != NULL) {
             *exit_code = options_fault(&line, "unexpected argument '%s'", line.value);
             return NULL;
         }
-        if (code == OPTIONS_ARGUMENT) {
-            name = line.value;
-            continue;
-        }
-        enum ctl_common common = ctl_take_common(ctl, &line, code);
-        if (common != CTL_COMMON_TAKEN) {
-            *exit_code = common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;
-            return NULL;
-        }
+        name = line.value;
+    }
+    if (*exit_code != OPTIONS_END) {
+        return NULL;
     }
     const char *fault = name == NULL ? "is missing; see mpregctl links" : config_check_name(name);
     if (fault != NULL) {

@@ -303,19 +303,13 @@ ctl_top(struct ctl *ctl, int argc, char **argv)
     struct top before = { .status = NULL };
     struct ctl_view view = { .owner = &before, .show = show };
     int code = 0;
-    while ((code = options_next(&line)) != OPTIONS_END) {
-        if (code == 'n') {
-            if (value_read_number(line.value, &view.times) != VALUE_OK || view.times == 0) {
-                return options_fault(&line, "--times must be a number from 1 on");
-            }
-        } else if (code == OPTIONS_ARGUMENT) {
-            return options_fault(&line, "unexpected argument '%s'", line.value);
-        } else {
-            enum ctl_common common = ctl_take_common(ctl, &line, code);
-            if (common != CTL_COMMON_TAKEN) {
-                return common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;
-            }
+    while (ctl_next_option(ctl, &line, &code)) {
+        if (value_read_number(line.value, &view.times) != VALUE_OK || view.times == 0) {
+            return options_fault(&line, "--times must be a number from 1 on");
         }
+    }
+    if (code != OPTIONS_END) {
+        return code;
     }
     if (ctl->json) {
         return ctl_fail(ctl, "top has no JSON output; see status, links and events for JSON");

@@ -202,16 +202,6 @@ START_TEST(an_answer_without_room_is_our_own_failure)
 }
 END_TEST
 
-START_TEST(results_have_names)
-{
-    ck_assert_str_eq(client_result_name(CLIENT_OK), "ok");
-    ck_assert_str_eq(client_result_name(CLIENT_NOT_CONNECTED), "not_connected");
-    ck_assert_str_eq(client_result_name(CLIENT_CLOSED), "closed");
-    ck_assert_str_eq(client_result_name(CLIENT_TIMED_OUT), "timed_out");
-    ck_assert_str_eq(client_result_name(CLIENT_FAILED), "failed");
-}
-END_TEST
-
 int
 main(void)
 {
@@ -226,7 +216,6 @@ main(void)
     tcase_add_test(tests, nobody_is_there);
     tcase_add_test(tests, a_missing_authority_is_our_own_failure);
     tcase_add_test(tests, an_answer_without_room_is_our_own_failure);
-    tcase_add_test(tests, results_have_names);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
