@@ -14,7 +14,8 @@ from subjects import Bridge, build_yardstick, loadgen
 
 Figures = dict[str, float]
 SILENT_WORKER = ["sed", "d"]
-CALLS_A_BRIDGE = 64
+# The CPU time of a call depends on how many arrive together, so each bridge gets the same load, whatever their number.
+RATE_A_BRIDGE = 4000
 HUB_LINKS = 1000
 HUB_FUNCTIONS = 10_000
 
@@ -161,9 +162,9 @@ class Group:
     def measure(self, outbound: bool) -> Figures:
         request = self.rig.write("request.json", json.dumps(
             {"role": "rpc", "cmds": [{"name": "a", "fun": "eu.bench.echo", "args": ["x" * 500]}], "u": "@" * 16}, separators=(",", ":")))
-        shape = len(self.bridges), CALLS_A_BRIDGE
-        command = (loadgen(self.rig, self.node_port, shape[0] * shape[1], 1, "--payload", request, "--find", '"u":"') if outbound
-                   else self.far.load("us.bench.echo", *shape, self.rig.options.seconds))
+        rate = len(self.bridges) * RATE_A_BRIDGE
+        command = (loadgen(self.rig, self.node_port, rate // 8, 1, "--rate", rate, "--payload", request, "--find", '"u":"') if outbound
+                   else self.far.load("us.bench.echo", 1, rate // 500, self.rig.options.seconds, 2))
         before = [calls_ended(bridge, 'result="ok"') for bridge in self.bridges]
         figures = self.rig.measure(1, command, {bridge.port: bridge.process for bridge in self.bridges})
         calls = [calls_ended(bridge, 'result="ok"') - earlier for bridge, earlier in zip(self.bridges, before)]
@@ -181,5 +182,5 @@ def spread(rig: Rig) -> None:
         rounds = rig.alternate(groups, lambda group, outbound=outbound: group.measure(outbound))
         rows += [[chooser, count, f"{median(own, 'rate'):,.0f}", f"{median(own, 'least'):.1%} to {median(own, 'most'):.1%}",
                   f"{median(own, 'cpu'):.2f}", f"{ratio(own, rounds[1], 'cpu'):.2f}"] for count, own in rounds.items()]
-    print_table(f"calls through the bridges of one federation, {CALLS_A_BRIDGE} open calls for each; {rig.method()}",
+    print_table(f"calls through the bridges of one federation, {RATE_A_BRIDGE:,} a second for each; {rig.method()}",
                 ["calls come from", "bridges", "calls/s", "shares", "CPU µs a call", "ratio"], rows)
