@@ -73,6 +73,9 @@ struct link_host {
     struct names names;
     size_t open_handles; /* of the four above */
     uint64_t turn;       /* counts how often the loop has polled */
+    const struct link_conn
+        *light_reader;           /* the last that read only a call or a few; only compared */
+    uint64_t contended_until_ms; /* until then, the others get short turns */
     BIO_METHOD *bio_method;
     uint8_t *read_buffer;
     struct list listeners;
@@ -182,6 +185,7 @@ struct link_conn {
     struct link_stats stats;
     uint64_t read_at_ms;  /* by the loop's clock */
     uint64_t recent_size; /* bytes read since the connection was last idle */
+    size_t read_size;     /* smoothed */
     struct link_tcp tcp;
 };
 

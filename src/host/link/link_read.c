@@ -11,6 +11,13 @@
 
 #define IDLE_MS 100u
 
+/* While a link carries single calls, one that floods is read in small pieces. Less than LIGHT_SIZE_MIN is a ping or a mark. */
+#define LIGHT_SIZE_MIN      ((size_t)200)
+#define LIGHT_SIZE_MAX      ((size_t)4 * 1024)
+#define CONTENDED_MS        5u
+#define CONTENDED_READ_SIZE ((size_t)8 * 1024)
+#define CONTENDED_TURN_NS   (40 * US_NS)
+
 static void
 open_up(struct link_conn *conn)
 {
@@ -243,6 +250,13 @@ end_meaning(enum link_conn_state state, ssize_t status)
                                    : "the peer closed the connection during the handshake";
 }
 
+static bool
+is_contended(const struct link_conn *conn)
+{
+    return conn != conn->host->light_reader &&
+           uv_now(conn->host->loop) < conn->host->contended_until_ms;
+}
+
 static void
 lend_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *place)
 {
@@ -251,7 +265,8 @@ lend_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *place)
     (void)suggested;
     /* uv would read 32 times in a row; without a buffer it stops, and says UV_ENOBUFS to on_read(). */
     bool enough = conn->turn == conn->host->turn;
-    *place = uv_buf_init((char *)conn->host->read_buffer, enough ? 0 : (unsigned)LINK_READ_SIZE);
+    size_t size = is_contended(conn) ? CONTENDED_READ_SIZE : LINK_READ_SIZE;
+    *place = uv_buf_init((char *)conn->host->read_buffer, enough ? 0 : (unsigned)size);
 }
 
 /* A busy connection keeps 50 kB of buffers, to save allocations. One that only exchanges pings gives them back. */
@@ -289,13 +304,18 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *place)
     if (conn->state == LINK_CONN_CLOSING) {
         return;
     }
+    conn->read_size = (15 * conn->read_size + (size_t)count) / 16;
+    if ((size_t)count >= LIGHT_SIZE_MIN && conn->read_size < LIGHT_SIZE_MAX) {
+        conn->host->light_reader = conn;
+        conn->host->contended_until_ms = uv_now(conn->host->loop) + CONTENDED_MS;
+    }
     conn->stats.bytes_in += (uint64_t)count;
     conn->arriving = span_from(place->base, (size_t)count);
     if (conn->state == LINK_CONN_HANDSHAKING) {
         /* A handshake step takes milliseconds, and hundreds can be ready at once: open links go first. */
         conn->waits = conn->patient = true;
     } else {
-        struct yield yield = yield_after(LINK_TURN_NS);
+        struct yield yield = yield_after(is_contended(conn) ? CONTENDED_TURN_NS : LINK_TURN_NS);
         link_read_step(conn, &yield);
     }
     if (conn->waits) {
@@ -316,7 +336,12 @@ link_read_rest(struct link_conn *conn, bool at_leisure, struct yield *yield)
     conn->waits = conn->patient = false;
     conn->at_leisure = at_leisure;
     conn->arriving = buf_span(&conn->later);
-    link_read_step(conn, yield);
+    struct yield brief = yield_after(CONTENDED_TURN_NS);
+    bool is_brief = !at_leisure && is_contended(conn);
+    link_read_step(conn, is_brief ? &brief : yield);
+    if (is_brief) {
+        *yield = brief; /* else the caller would come back at once */
+    }
     conn->at_leisure = false;
     buf_drop(&conn->later, conn->later.size - (conn->waits ? conn->arriving.size : 0));
     conn->arriving = SPAN_NONE;
