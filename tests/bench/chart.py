@@ -3,7 +3,7 @@
 from html import escape
 
 COLOURS = {"bridge": "#1f6feb", "against": "#9ec5fe", "relay": "#8c959f", "TCP": "#8c959f", "uncompressed": "#6ea8fe", "NATS": "#d97706"}
-WIDTH, LEFT, RIGHT, TOP, BAR, GAP = 640, 140, 50, 58, 18, 14
+WIDTH, LEFT, RIGHT, TOP, BAR, GAP = 640, 170, 50, 58, 18, 14
 
 
 def bars(title, groups, legend="connections x open calls on each"):

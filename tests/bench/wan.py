@@ -151,6 +151,8 @@ def subjects(rig: Rig, row: Row) -> dict[str, Callable[[Network], Subject]]:
         for server in rig.options.nats or ([installed] if installed else []):
             name = "NATS " + re.findall(r"\d+\.\d+", run(server, "--version"))[0]
             chosen[name] = chosen[f"{name}, BBR"] = partial(nats, server=os.path.abspath(server))
+            if int(name.split(".")[1]) >= 10:
+                chosen[f"{name} fast, BBR"] = partial(nats, server=os.path.abspath(server), mode="s2_fast")
     return {name: start for name, start in chosen.items() if re.search(rig.options.subjects, name)}
 
 

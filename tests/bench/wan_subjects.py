@@ -121,13 +121,14 @@ def bare_tcp(network: Network) -> Subject:
         return Subject(network, [NatsClient(ADDRESSES[FAR], port, "all")] * 2, [])
 
 
-def nats(network: Network, server: str) -> Subject:
+def nats(network: Network, server: str, mode: str = "") -> Subject:
     """A server and its leaf node with mTLS. From version 2.10 on they compress by default."""
     rig = network.rig
     port, leaf, tls = rig.ports(), f"{ADDRESSES[FAR]}:{rig.ports()}", nats_tls(rig, ADDRESSES[FAR])
+    more = f", compression: {mode}" if mode else ""
     common = f'listen: "127.0.0.1:{port}"\nmax_payload: 16MB\n'
-    rig.write("far.conf", common + f'leafnodes {{ listen: "{leaf}", tls {{ {tls}, verify: true }} }}\n')
-    rig.write("near.conf", common + f'leafnodes {{ remotes: [{{ url: "tls://{leaf}", tls {{ {tls} }} }}] }}\n')
+    rig.write("far.conf", common + f'leafnodes {{ listen: "{leaf}", tls {{ {tls}, verify: true }}{more} }}\n')
+    rig.write("near.conf", common + f'leafnodes {{ remotes: [{{ url: "tls://{leaf}", tls {{ {tls} }}{more} }}] }}\n')
     with network.at(FAR):
         far = rig.start(None, server, "-c", "far.conf", listens=port)
         for name in FUNCTIONS:

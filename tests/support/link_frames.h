@@ -8,6 +8,24 @@
 #include "bridge/link/link_codec.h"
 
 static inline void
+link_frames_encode_fixed(struct buf *out, const struct link_frame *frame)
+{
+    uint8_t head[LINK_MARK_SIZE];
+    if (frame->type == LINK_FRAME_MARK) {
+        link_encode_mark(head, &frame->mark);
+        buf_add(out, span_from(head, LINK_MARK_SIZE));
+    } else if (frame->type == LINK_FRAME_SEGMENT) {
+        link_encode_segment_head(head, &frame->segment);
+        buf_add(out, span_from(head, LINK_SEGMENT_HEAD_SIZE));
+        buf_add(out, frame->segment.data);
+    } else {
+        link_encode_fragment_head(head, frame->fragment.size);
+        buf_add(out, span_from(head, LINK_FRAME_HEADER_SIZE));
+        buf_add(out, frame->fragment);
+    }
+}
+
+static inline void
 link_frames_encode(struct buf *out, const struct link_frame *frame)
 {
     switch (frame->type) {
@@ -56,29 +74,14 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
     case LINK_FRAME_REPORT:
         link_encode_report(out, &frame->report);
         break;
-    case LINK_FRAME_SEGMENT: {
-        uint8_t head[LINK_SEGMENT_HEAD_SIZE];
-        link_encode_segment_head(head, &frame->segment);
-        buf_add(out, span_from(head, sizeof(head)));
-        buf_add(out, frame->segment.data);
-        break;
-    }
-    case LINK_FRAME_MARK: {
-        uint8_t bytes[LINK_MARK_SIZE];
-        link_encode_mark(bytes, &frame->mark);
-        buf_add(out, span_from(bytes, sizeof(bytes)));
-        break;
-    }
     case LINK_FRAME_CANCEL:
         link_encode_cancel(out, frame->cancel);
         break;
-    case LINK_FRAME_FRAGMENT: {
-        uint8_t head[LINK_FRAME_HEADER_SIZE];
-        link_encode_fragment_head(head, frame->fragment.size);
-        buf_add(out, span_from(head, sizeof(head)));
-        buf_add(out, frame->fragment);
+    case LINK_FRAME_SEGMENT:
+    case LINK_FRAME_MARK:
+    case LINK_FRAME_FRAGMENT:
+        link_frames_encode_fixed(out, frame);
         break;
-    }
     }
 }
 
