@@ -105,9 +105,10 @@ link_flow_room(struct link_session *session, bool urgent, struct instant now)
     struct link_sender *sender = &session->sender;
     size_t window = window_size(session, urgent);
     size_t burst = burst_size(session);
+    size_t excess = link_path_is_short(&sender->path) ? window : LINK_MEDIUM_SIZE_MAX;
     sender->flow.release_at = INSTANT_NEVER;
     if (!link_session_is_greeted(session) || sender->outbox.in_flight >= window ||
-        (sender->flow.awaited > 0 && sender->flow.unwritten >= burst + (urgent ? window : 0))) {
+        (sender->flow.awaited > 0 && sender->flow.unwritten >= burst + (urgent ? excess : 0))) {
         return 0;
     }
     size_t room = min_u64(window - sender->outbox.in_flight, burst);

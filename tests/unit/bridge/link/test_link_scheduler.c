@@ -118,6 +118,19 @@ START_TEST(two_sessions_can_share_one_bandwidth)
 }
 END_TEST
 
+START_TEST(small_calls_to_a_released_bridge_wait_for_the_socket)
+{
+    pair_open(80, 100);
+    pair_session(NEAR)->sender.features = LINK_FEATURE_FRAGMENTS;
+    for (int i = 0; i < 1000; i++) {
+        transfer(NEAR, KB, 0);
+    }
+    ck_assert_uint_gt(pair_session(NEAR)->sender.queue.backlog, 900 * KB);
+    pair_pass(1000);
+    expect_done(&pair.calls[999], 1000);
+}
+END_TEST
+
 START_TEST(full_resume_buffer_holds_messages_back)
 {
     pair_open(80, 100);
@@ -382,6 +395,7 @@ main(void)
     tcase_add_loop_test(tcase, other_bridge_replaces_only_a_silent_one, 0, 2);
     tcase_add_loop_test(tcase, any_mix_of_sizes_cuts_and_cancellations_arrives_once, 0, 12);
     tcase_add_test(tcase, two_sessions_can_share_one_bandwidth);
+    tcase_add_test(tcase, small_calls_to_a_released_bridge_wait_for_the_socket);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);
