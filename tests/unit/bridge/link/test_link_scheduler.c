@@ -122,6 +122,7 @@ START_TEST(small_calls_to_a_released_bridge_wait_for_the_socket)
 {
     pair_open(80, 100);
     pair_session(NEAR)->sender.features = LINK_FEATURE_FRAGMENTS;
+    pair_session(FAR)->sender.features = LINK_FEATURE_FRAGMENTS;
     for (int i = 0; i < 1000; i++) {
         transfer(NEAR, KB, 0);
     }
