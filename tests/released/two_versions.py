@@ -93,6 +93,11 @@ class Tests:
     def test_configurations_of_released_programs_mean_the_same(self):
         for process in self.world.released_processes():
             then, now = (self.load(process, folder) for folder in (process.programs, None))
+            # The two defaults that changed on purpose (README.md). These files set neither resume_buffer nor accept: false.
+            if then.get(f"{process.name}: resume_buffer") == "8MiB":
+                then[f"{process.name}: resume_buffer"] = "auto"
+            if then.get(f"{process.name}: links[0].accept") == "false":
+                del then[f"{process.name}: links[0].accept"]
             self.assertEqual(compare(then, now), {}, process.name)
 
     def load(self, process, folder):
