@@ -83,7 +83,7 @@ is_drained(struct bridge *bridge, struct now now)
         return true;
     }
     if (instant_reached(stop->phase_ends, now.mono) && has_transfers(bridge, true)) {
-        stop->phase_ends = instant_earlier(instant_after(now.mono, BRIDGE_DRAIN_NS),
+        stop->phase_ends = instant_earlier(instant_after(now.mono, SEC_NS),
             instant_after(stop->calls_end, bridge->config.call_timeout_ns));
     }
     return instant_reached(stop->phase_ends, now.mono);
