@@ -23,13 +23,16 @@ link_admission_sample(struct link_admission *admission, const struct link_queue 
     uint64_t rate = admission->busy ? bytes * 1000 / elapsed_ms : 0;
     /* While the rate still rises, as in TCP's slow start, it says little about the time to come. */
     bool rising = rate > admission->sampled_rate + admission->sampled_rate / 2;
-    if (rate > 0 && !rising) {
+    /* Nor does a sharp fall, as when one direction stalls. A lasting one shows in the next sample. */
+    bool falling = rate < admission->sampled_rate - admission->sampled_rate / 3;
+    if (rate > 0 && !rising && !falling) {
         admission->rate = (rate + admission->sampled_rate) / 2;
         admission->rate_until = instant_after(now, RATE_LIFETIME_NS);
     } else {
         admission->rate = max_u64(admission->rate, rate);
     }
-    bool grew = admission->busy && queue->backlog > admission->sampled_backlog + bytes / 16;
+    bool grew =
+        admission->busy && !falling && queue->backlog > admission->sampled_backlog + bytes / 16;
     admission->growing = grew ? admission->growing + 1 : 0;
     if (admission->growing >= OVERLOAD_SAMPLES) {
         admission->overloaded_until = instant_after(now, OVERLOAD_HOLD_NS);
