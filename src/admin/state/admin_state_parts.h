@@ -68,6 +68,9 @@ int64_t stored_number(const json_t *object, const char *key);
 /* While restoring: the index of the link with a stored name. false: it is not configured. */
 MUST_CHECK bool stored_link(const struct admin_state *state, struct span name, uint32_t *link);
 
+/* A block must outlast a start without its link, as when peers_dir was not mounted. */
+void stored_hold_absent_link(struct admin_state *state, const char *link);
+
 /* Add a statement with the parameters (name, JSON). Takes `json`. */
 void stored_put(
     struct state_batch *batch, enum state_statement statement, const char *name, json_t *json);
@@ -91,9 +94,6 @@ void stored_history_restore(struct admin_state *state, struct now now);
 /* ---- stored_changes.c ---- */
 
 void stored_changes_restore(struct admin_state *state, const json_t *settings);
-
-/* A block must outlast a start without its link, as when peers_dir was not mounted. */
-void stored_changes_hold_absent(struct admin_state *state, const char *link);
 
 /* Find out whether disabled links or acknowledged alerts have changed. */
 void stored_changes_scan(struct admin_state *state, struct now now);

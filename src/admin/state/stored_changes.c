@@ -13,15 +13,6 @@
 #define STATISTICS_NS (5 * SEC_NS)
 
 void
-stored_changes_hold_absent(struct admin_state *state, const char *link)
-{
-    (void)json_object_set_new(state->absent_links, link, json_true());
-    LOG_WARN(state->log, "state.link_absent", LOG_TEXT("link", link),
-        LOG_TEXT("reason", "it was disabled or had an applied policy, and is not configured; if it "
-                           "returns, it is disabled"));
-}
-
-void
 stored_changes_restore(struct admin_state *state, const json_t *settings)
 {
     const char *name = NULL;
@@ -36,7 +27,7 @@ stored_changes_restore(struct admin_state *state, const json_t *settings)
                   LINK_VERB_TAKEN);
         } else if (span_is(link_name_of_member(span_from_text(name)), name)) {
             /* Further members of a group follow their link when it returns. */
-            stored_changes_hold_absent(state, name);
+            stored_hold_absent_link(state, name);
         }
     }
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stored_json.c - JSON documents on their way to and from the database. */
+/* stored_json.c - JSON documents on their way to and from the database, and the links that they name. */
 #include <stdlib.h>
 
 #include "admin/state/admin_state_parts.h"
@@ -29,6 +29,15 @@ stored_link(const struct admin_state *state, struct span name, uint32_t *link)
     const json_t *index = json_object_getn(state->link_indexes, (const char *)name.data, name.size);
     *link = (uint32_t)json_integer_value(index);
     return index != NULL;
+}
+
+void
+stored_hold_absent_link(struct admin_state *state, const char *link)
+{
+    (void)json_object_set_new(state->absent_links, link, json_true());
+    LOG_WARN(state->log, "state.link_absent", LOG_TEXT("link", link),
+        LOG_TEXT("reason", "it was disabled or had an applied policy, and is not configured; if it "
+                           "returns, it is disabled"));
 }
 
 void

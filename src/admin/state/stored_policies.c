@@ -191,7 +191,7 @@ hold_absent_links(struct admin_state *state, const json_t *settings, const json_
         uint32_t link = 0;
         if (used != NULL && !stored_link(state, span_from_text(name), &link) &&
             strcmp(stored_text(used, "digest"), stored_text(files, "digest")) != 0) {
-            stored_changes_hold_absent(state, name);
+            stored_hold_absent_link(state, name);
         }
     }
 }
