@@ -39,7 +39,7 @@ remove_file(const char *name)
 static void
 set_up(void)
 {
-    (void)strcpy(strrchr(folder, '.'), ".XXXXXX");
+    memcpy(strrchr(folder, '.'), ".XXXXXX", sizeof(".XXXXXX"));
     ck_assert_ptr_nonnull(mkdtemp(folder));
     (void)umask(0077);
     write_file("n.pem");
@@ -309,8 +309,9 @@ static const char *const good_files[] = {
     typed,
     "node: {cluster_id: us, listen: 'ws://127.0.0.1:1'}",
     "node: {cluster_id: 'null', listen: 'ws://[::1]:1', region: \"a \\\"b\\\" \\\\ c: d #e\"}",
-    "node: {cluster_id: '~', listen: 'ws://127.0.0.1:1', tags: ['- x', '{a}', 'x:', '$$$$', 'ü']}\n"
-    "functions: [{name: x, exec: ['/bin/sh', '-c', 'cat; echo \"$${HOME}\"']}]",
+    ("node: {cluster_id: '~', listen: 'ws://127.0.0.1:1', tags: ['- x', '{a}', 'x:', '$$$$', "
+     "'ü']}\n"
+     "functions: [{name: x, exec: ['/bin/sh', '-c', 'cat; echo \"$${HOME}\"']}]"),
 };
 
 START_TEST(what_is_printed_loads_to_the_same)
