@@ -28,7 +28,8 @@ struct doctor {
     const char *path;  /* of bridge.yaml */
     char *const *call; /* a function and its arguments; NULL: none */
     size_t call_size;
-    const char *user; /* as whom the bridge runs; NULL: the packaged service's, if these are its files */
+    const char
+        *user; /* as whom the bridge runs; NULL: the packaged service's, if these are its files */
     struct config_bridge *config;
     struct tls_context *tls; /* of the links; NULL: there are none, or their files are wrong */
     json_t *status;          /* of the running bridge; NULL: it does not run */

@@ -33,10 +33,11 @@ static void
 try_all(struct doctor *doctor, const char *user, const char *config_file)
 {
     const struct config_bridge *config = doctor->config;
-    const char *const paths[] = { config_file, config->peers_dir, config->tls.cert_file, config->tls.key_file, config->tls.ca_file,
-        config->tls.crl_file, config->cluster.tls.cert_file, config->cluster.tls.key_file, config->cluster.tls.ca_file,
-        config->admin.token_file, config->admin.tls.cert_file, config->admin.tls.key_file, config->admin.tls.ca_file,
-        config->alerts.webhook.ca_file };
+    const char *const paths[] = { config_file, config->peers_dir, config->tls.cert_file,
+        config->tls.key_file, config->tls.ca_file, config->tls.crl_file,
+        config->cluster.tls.cert_file, config->cluster.tls.key_file, config->cluster.tls.ca_file,
+        config->admin.token_file, config->admin.tls.cert_file, config->admin.tls.key_file,
+        config->admin.tls.ca_file, config->alerts.webhook.ca_file };
     try_files(doctor, user, paths, COUNT_OF(paths));
     for (size_t i = 0; i < config->policy_set.file_count; i++) {
         const struct policy_yaml *policy = config->policy_set.files[i]->loaded;
@@ -53,7 +54,8 @@ try_all(struct doctor *doctor, const char *user, const char *config_file)
     }
     for (size_t i = 0; i < config->link_count; i++) {
         const struct config_link *link = &config->links[i];
-        const char *const of_link[] = { link->ca_file, link->crl_file, link->cert_file, link->key_file };
+        const char *const of_link[] = { link->ca_file, link->crl_file, link->cert_file,
+            link->key_file };
         try_files(doctor, user, of_link, COUNT_OF(of_link));
     }
 }
@@ -62,7 +64,8 @@ void
 doctor_look_at_access(struct doctor *doctor)
 {
     const char *name = doctor->user == NULL ? CTL_LOCAL_USER : doctor->user;
-    const struct passwd *found = doctor->user == NULL ? ctl_local_service_user(doctor->path) : getpwnam(name);
+    const struct passwd *found =
+        doctor->user == NULL ? ctl_local_service_user(doctor->path) : getpwnam(name);
     if (found == NULL && doctor->user != NULL) {
         doctor_find(doctor, DOCTOR_FAULT, NULL, "there is no user %s", name);
     }
@@ -74,8 +77,10 @@ doctor_look_at_access(struct doctor *doctor)
     const gid_t own_group = getegid();
     size_t faults = doctor->faults;
     char *config_file = realpath(doctor->path, NULL);
-    if (initgroups(name, user.pw_gid) != 0 || setegid(user.pw_gid) != 0 || seteuid(user.pw_uid) != 0) {
-        doctor_find(doctor, DOCTOR_SKIPPED, "run this as root", "whether the user %s can read the files is not known", name);
+    if (initgroups(name, user.pw_gid) != 0 || setegid(user.pw_gid) != 0 ||
+        seteuid(user.pw_uid) != 0) {
+        doctor_find(doctor, DOCTOR_SKIPPED, "run this as root",
+            "whether the user %s can read the files is not known", name);
     } else {
         try_all(doctor, name, config_file);
         if (doctor->faults == faults) {

@@ -51,7 +51,8 @@ look_at_certificate_files(struct doctor *doctor)
     const struct config_bridge *config = doctor->config;
     size_t faults = doctor->faults;
     if (config->link_count == 0) {
-        doctor_find(doctor, DOCTOR_WARNING, "mpregctl peer invite NAME, or name the far bridge under `links`",
+        doctor_find(doctor, DOCTOR_WARNING,
+            "mpregctl peer invite NAME, or name the far bridge under `links`",
             "there is no link to another federation");
         return;
     }

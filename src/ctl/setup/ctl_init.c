@@ -122,8 +122,10 @@ ask_questions(struct asking *asking, const struct options *line)
         }
         init->own = asking->own;
     }
-    if (init->far == NULL && ask("A first far federation, such as eu, or eu eu.example:9443 if this bridge connects to it.\n"
-        "Press Enter to add partners later, with mpregctl peer: ", asking->far)) {
+    if (init->far == NULL && ask("A first far federation, such as eu, or eu eu.example:9443 if "
+                                 "this bridge connects to it.\n"
+                                 "Press Enter to add partners later, with mpregctl peer: ",
+                                 asking->far)) {
         split_far(asking);
     }
     if (init->far == NULL && init->connect != NULL) {
@@ -174,7 +176,8 @@ complete(struct asking *asking, const struct options *line)
 {
     struct ctl_init *init = &asking->init;
     int code = check_name(line, "the own federation", init->own);
-    code = code == APP_OK && init->far != NULL ? check_name(line, "the far federation", init->far) : code;
+    code = code == APP_OK && init->far != NULL ? check_name(line, "the far federation", init->far)
+                                               : code;
     if (code != APP_OK) {
         return code;
     }

@@ -19,8 +19,8 @@
 #define CTL_INIT_NAME_MAX 48
 
 struct ctl_init {
-    const char *own; /* federations; names as config_check_name() has them */
-    const char *far; /* NULL: no link yet */
+    const char *own;     /* federations; names as config_check_name() has them */
+    const char *far;     /* NULL: no link yet */
     const char *bridge;  /* its name */
     const char *cluster; /* the id */
     const char
@@ -29,7 +29,7 @@ struct ctl_init {
     const char *connect;   /* HOST:PORT of the far bridge; NULL: it connects to this one */
     const char *authority; /* file of the company's; NULL: an own one is made */
     const char *folder;
-    bool force; /* replace files */
+    bool force;       /* replace files */
     bool is_packaged; /* the packaged service will run it */
 };
 

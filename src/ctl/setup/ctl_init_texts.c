@@ -42,17 +42,17 @@ static const char dial_text[] =
     "# This bridge connects to that of <far.>.\n"
     "links:\n"
     "  - {name: <far>, federation: <far>, connect: [<connect>], ca_file: <far.>-to-<own.>.pem}\n"
- "policies: [<own.>-<far.>.yaml]\n";
+    "policies: [<own.>-<far.>.yaml]\n";
 
 static const char accept_text[] =
     "# The bridge of <far.> connects to this port, and must be able to reach it.\n"
     "link_listen: '<listen.>:9443'\n"
     "links:\n"
     "  - {name: <far>, federation: <far>, accept: true, ca_file: <far.>-to-<own.>.pem}\n"
- "policies: [<own.>-<far.>.yaml]\n";
+    "policies: [<own.>-<far.>.yaml]\n";
 
 static const char listen_text[] = "# Partners connect to this port.\n"
-    "link_listen: '<listen.>:9443'\n";
+                                  "link_listen: '<listen.>:9443'\n";
 
 static const char policy_text[] =
     "# What may pass between the federations <own.> and <far.>. So far nothing does: remove the # "
@@ -119,7 +119,8 @@ static const char handover_text[] =
     "\n"
     "    mpregctl init --federation <far.> --far <own.><how>\n"
     "\n"
-    "If you have a bridge already, do not run that. Add a link to <own.> to it, with this file as its ca_file.\n"
+    "If you have a bridge already, do not run that. Add a link to <own.> to it, with this file as "
+    "its ca_file.\n"
     "\n"
     "It has no secret. But whoever exchanges it on its way can pretend to be us: compare what we "
     "both see by\n"
@@ -137,8 +138,11 @@ static const char awaited_text[] = CTL_INIT_PLACEHOLDER
 const char *
 ctl_init_check_name(const char *name)
 {
-    const char *fault = strlen(name) > CTL_INIT_NAME_MAX ? "is longer than 48 bytes" : config_check_name(name);
-    return fault == NULL && !isalnum((unsigned char)name[0]) ? "does not begin with a letter or digit" : fault;
+    const char *fault =
+        strlen(name) > CTL_INIT_NAME_MAX ? "is longer than 48 bytes" : config_check_name(name);
+    return fault == NULL && !isalnum((unsigned char)name[0])
+               ? "does not begin with a letter or digit"
+               : fault;
 }
 
 /* A text of YAML: between quotes, when it could be taken for something else. `$` would begin the name of a variable. */
@@ -232,7 +236,11 @@ add_filled(const struct ctl_init *init, const char *text, struct buf *out)
             size_t name_size = strcspn(&text[1], ">");
             struct span name = span_from(&text[1], name_size);
             if (span_is(name, "link")) {
-                add_filled(init, init->far == NULL ? listen_text : init->connect == NULL ? accept_text : dial_text, out);
+                add_filled(init,
+                    init->far == NULL       ? listen_text
+                    : init->connect == NULL ? accept_text
+                                            : dial_text,
+                    out);
             } else if (span_is(name, "how")) {
                 buf_add_text(out, init->connect == NULL ? " --connect OUR-HOST:9443" : "");
             } else {

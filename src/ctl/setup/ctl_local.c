@@ -53,7 +53,8 @@ ctl_local_service_user(const char *path)
 {
     char *real = realpath(path, NULL);
     size_t size = strlen(CTL_LOCAL_CONFIG_FOLDER);
-    bool is_inside = real != NULL && strncmp(real, CTL_LOCAL_CONFIG_FOLDER, size) == 0 && (real[size] == '\0' || real[size] == '/');
+    bool is_inside = real != NULL && strncmp(real, CTL_LOCAL_CONFIG_FOLDER, size) == 0 &&
+                     (real[size] == '\0' || real[size] == '/');
     free(real);
     return is_inside ? getpwnam(CTL_LOCAL_USER) : NULL;
 }

@@ -33,8 +33,10 @@ choose_name(const X509 *certificate, struct reason *chosen)
         if (name->type != GEN_URI && name->type != GEN_DNS) {
             continue;
         }
-        struct span text = span_from(ASN1_STRING_get0_data(name->d.ia5), (size_t)ASN1_STRING_length(name->d.ia5));
-        if (chosen->text[0] == '\0' || tls_identity_federation(SPAN(TLS_IDENTITY_DEFAULT), text, &identity)) {
+        struct span text =
+            span_from(ASN1_STRING_get0_data(name->d.ia5), (size_t)ASN1_STRING_length(name->d.ia5));
+        if (chosen->text[0] == '\0' ||
+            tls_identity_federation(SPAN(TLS_IDENTITY_DEFAULT), text, &identity)) {
             reason_set(chosen, "%.*s", SPAN_ARGS(text));
         }
     }
@@ -58,10 +60,12 @@ find_anchor(STACK_OF(X509) * own, STACK_OF(X509) * authorities)
 }
 
 bool
-tls_export_own(const char *cert_file, const char *ca_file, struct buf *authority, struct reason *name, struct reason *reason)
+tls_export_own(const char *cert_file, const char *ca_file, struct buf *authority,
+    struct reason *name, struct reason *reason)
 {
     STACK_OF(X509) *own = tls_files_read_certificates(cert_file, "certificate", reason);
-    STACK_OF(X509) *authorities = own == NULL ? NULL : tls_files_read_certificates(ca_file, "authority file", reason);
+    STACK_OF(X509) *authorities =
+        own == NULL ? NULL : tls_files_read_certificates(ca_file, "authority file", reason);
     const X509 *anchor = find_anchor(own, authorities);
     bool done = anchor != NULL && add_pem(anchor, authority);
     if (done) {
@@ -82,7 +86,8 @@ tls_export_far(struct span pem, struct wall now, struct buf *authority)
     BIO *text = BIO_new_mem_buf(pem.data, (int)pem.size);
     X509 *certificate = text == NULL ? NULL : PEM_read_bio_X509(text, NULL, NULL, no_password);
     bool done = certificate != NULL && X509_check_ca(certificate) != 0 &&
-                tls_files_time(X509_get0_notAfter(certificate)).ns > now.ns && add_pem(certificate, authority);
+                tls_files_time(X509_get0_notAfter(certificate)).ns > now.ns &&
+                add_pem(certificate, authority);
     X509_free(certificate);
     BIO_free(text);
     ERR_clear_error();

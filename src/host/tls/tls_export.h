@@ -12,7 +12,8 @@
  * what a partner can expect: the certificate's URI of the default pattern, else its first URI or DNS name.
  * false: *reason says why.
  */
-MUST_CHECK bool tls_export_own(const char *cert_file, const char *ca_file, struct buf *authority, struct reason *name, struct reason *reason);
+MUST_CHECK bool tls_export_own(const char *cert_file, const char *ca_file, struct buf *authority,
+    struct reason *name, struct reason *reason);
 
 /* Append the first certificate of a partner's PEM text, encoded anew. false: it is not an authority's, or has expired. */
 MUST_CHECK bool tls_export_far(struct span pem, struct wall now, struct buf *authority);

@@ -382,7 +382,8 @@ static bool
 keep_file(const char *path, struct reason *reason)
 {
     struct stat status;
-    return lstat(path, &status) != 0 || S_ISDIR(status.st_mode) || tls_issue_keep_copy(path, reason);
+    return lstat(path, &status) != 0 || S_ISDIR(status.st_mode) ||
+           tls_issue_keep_copy(path, reason);
 }
 
 static bool
@@ -398,7 +399,8 @@ write_pair(const struct tls_issue_files *files, BIO *key, BIO *certificate, stru
         (void)unlink(key_aside);
         return false;
     }
-    if (!keep_file(files->key_file, reason) || !keep_file(files->cert_file, reason) || !put_in_place(key_aside, files->key_file, reason)) {
+    if (!keep_file(files->key_file, reason) || !keep_file(files->cert_file, reason) ||
+        !put_in_place(key_aside, files->key_file, reason)) {
         (void)unlink(key_aside);
         (void)unlink(cert_aside);
         return false;
