@@ -84,12 +84,12 @@ list_alerts(void *owner, bool past, struct arena *arena, struct monitor_alerts *
     return alerts->list != NULL;
 }
 
-static enum monitor_acknowledged
+static bool
 acknowledge(void *owner, struct span alert_id)
 {
     (void)owner;
     CHECK(alert_id.size > 0);
-    return span_is(alert_id, "a") ? MONITOR_ACKNOWLEDGED : MONITOR_NO_SUCH_ALERT;
+    return span_is(alert_id, "a");
 }
 
 static struct monitor monitor = {
