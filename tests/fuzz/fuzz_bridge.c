@@ -125,6 +125,9 @@ check_offers(struct bridge *bridge)
         CHECK(!text_list_has(&endpoint.tags, SPAN("internal")));
         CHECK(has_tag_under(&endpoint.tags, SPAN(ADVERTISEMENT_TAG_RESERVED), &reserved));
         CHECK(has_tag_under(&endpoint.tags, SPAN(ADVERTISEMENT_TAG_ORIGIN), &origins));
+        /* The bridge sets these two itself; no entry of tag_sets has them. */
+        reserved -= text_list_has(&endpoint.tags, SPAN(FUNCTION_TAG_FALLBACK));
+        reserved -= text_list_has(&endpoint.tags, SPAN(ADVERTISEMENT_TAG_RESERVED "stale"));
         CHECK(reserved == 1);
         CHECK(origins == 1);
         CHECK(!text_list_has(&endpoint.tags, SPAN("mpreg-bridge:origin=us")));
