@@ -35,7 +35,8 @@ class Browser:
             self._ask("DELETE", self.session)
         self.driver.terminate()
         self.driver.wait(timeout=30)
-        self.home.cleanup()
+        # Chromium's child processes outlive the driver for a moment, and may still write to the profile.
+        await_that("the browser's folder is removed", lambda: self.home.cleanup() or not os.path.exists(self.home.name))
 
     def _ask(self, method, path, body=None):
         data = None if body is None else json.dumps(body).encode()
