@@ -154,6 +154,7 @@ class StateKeptTest(StateTest):
     def test_acknowledgements_events_and_history_span_a_restart(self):
         self.start()
         self.await_whole()
+        self.assertIn("no alert of this id fires", self.ctl("alerts", "--acknowledge", "no-such-id", code=1))
         self.ctl("alerts", "--acknowledge", await_that("ap is missed", self.firing)["gone"]["id"])
         acknowledged = self.firing()["gone"]["acknowledged_at"]
         self.ctl("link", "disable", "eu")

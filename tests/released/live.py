@@ -179,8 +179,9 @@ class Story:
         if not knows(["mpregctl", "doctor"]):
             return
         bridge, node = self.place.us_bridge, self.place.us_node
+        # The alert of link eu fires too, from the start until the first evaluation after that link is up.
         alert = await_that("the alert of link ap", lambda: [alert["id"] for alert in bridge.get_json("/v1/alerts")["alerts"]
-                                                            if alert["state"] == "firing"])[0]
+                                                            if alert["state"] == "firing" and alert["subject"] == "ap"])[0]
         for member, path in ((bridge, "links[].series.rtt_seconds[]"), (node, "cluster.nodes[]")):
             await_that("the history has a sample", lambda member=member, path=path: any(words_at(member.get_json("/v1/history"), path)), 30)
         self.ctl(2, "alerts", when="one fires")

@@ -266,7 +266,9 @@ read_answer(struct ask *ask)
         return NULL;
     }
     if (ask->status >= 400) {
-        (void)ctl_fail(ask->ctl, "%s says: %s (HTTP %ld)%s", ask->base, ctl_text(json, "error"),
+        /* The monitoring pages give their reason in "message". */
+        const char *key = json_object_get(json, "error") != NULL ? "error" : "message";
+        (void)ctl_fail(ask->ctl, "%s says: %s (HTTP %ld)%s", ask->base, ctl_text(json, key),
             ask->status, advise(ask, json).text);
         json_decref(json);
         return NULL;
