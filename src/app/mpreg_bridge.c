@@ -7,6 +7,7 @@
 
 #include "admin/bridge/admin_bridge.h"
 #include "admin/state/admin_state.h"
+#include "app/bridge_handover.h"
 #include "app/bridge_settings.h"
 #include "app/daemon.h"
 #include "bridge/link_command.h"
@@ -305,8 +306,11 @@ serve(const struct served *served)
     if (!daemon_init(&daemon, &begin)) {
         return APP_FAILED;
     }
+    struct handover handover;
+    bridge_handover_begin(&handover, &daemon, config);
     int code = open_and_run(&daemon, served);
     daemon_destroy(&daemon);
+    bridge_handover_end(&handover, config);
     return code;
 }
 

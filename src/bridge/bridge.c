@@ -343,6 +343,9 @@ dispatch(struct bridge *bridge, const struct event *event, struct now now)
         }
         break;
     case EVENT_STOP:
+        if (event->can_hand_over) {
+            member_allow_handover(bridge->member);
+        }
         stopping_begin(bridge, event->for_good, now);
         break;
     case EVENT_RESULT:

@@ -18,6 +18,7 @@
  *   far_calls.c      a far call at a node, and its reply          near_calls.c    a call over a link, and its end
  *   link_calls.c     frames of calls                              providers.c     links and nodes whose calls fail
  *   specs.c          what functions of servers take, asked for
+ *   unclaimed.c      an engine of its own: calls that waited for a restart in vain
  *   bridge_events.c  the last events            bridge_state.c  ports and composing
  */
 #ifndef BRIDGE_BRIDGE_STATE_H

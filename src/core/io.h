@@ -10,6 +10,9 @@
  * Connections are named by the host (struct conn_id), also dialed ones: ACTION_DIAL carries the engine's ticket and is
  * answered by exactly one EVENT_OPENED or EVENT_REFUSED with that ticket. For each connection that was ACCEPTED or OPENED
  * exactly one EVENT_CLOSED comes, also after ACTION_CLOSE; no MESSAGE follows it.
+ *
+ * If EVENT_STOP says `can_hand_over`, ACTION_HAND_OVER may take the place of ACTION_CLOSE for an accepted connection of the
+ * cluster. The engine of the next process gets it as EVENT_ACCEPTED with the note in `bytes`, and no MESSAGE before ACTION_RESUME.
  */
 #ifndef CORE_IO_H
 #define CORE_IO_H
@@ -95,6 +98,7 @@ struct event {
     struct span address; /* the far end's network address, for logs */
     struct link_identity identity;
     bool for_good;           /* EVENT_STOP: no restart follows */
+    bool can_hand_over;      /* EVENT_STOP */
     bool success;            /* EVENT_RESULT */
     uint64_t retry_after_ns; /* EVENT_REFUSED: the far side asks for this pause; 0: for none */
 };
@@ -106,6 +110,8 @@ enum action_kind {
     ACTION_PAUSE, /* conn of PORT_LINK, timeout_ns: no MESSAGE comes from it for so long; what waits comes then */
     ACTION_DIAL,    /* ticket, port, address, timeout_ns */
     ACTION_EXECUTE, /* ticket, worker, function, args, kwargs, traceparent: run an exec function; answered by EVENT_RESULT */
+    ACTION_HAND_OVER, /* conn, note, parts: messages to be received again, timeout_ns: to wait for the next process */
+    ACTION_RESUME,   /* conn, receive_max: read a connection that was handed over */
     ACTION_FINISHED, /* after EVENT_STOP: nothing is left to do */
 };
 
@@ -125,6 +131,7 @@ struct action {
     struct span address; /* ACTION_DIAL: ws://host:port, wss://host:port, or host:port for a link */
     struct span link;    /* ACTION_DIAL on PORT_LINK: the link's name */
     struct span after;   /* ACTION_DIAL on PORT_CLUSTER: see ws_dial_config */
+    struct span note;    /* ACTION_HAND_OVER */
     struct span reason;
     struct span function;
     struct span args;                  /* a JSON array */

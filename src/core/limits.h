@@ -70,6 +70,9 @@
 /* Calls that wait for an answer in one engine. */
 #define CALLS_IN_FLIGHT_MAX 65536u
 
+/* Calls of servers that a bridge sets aside for its next process. Further calls are served or refused at once. */
+#define DEFERRED_SIZE_MAX ((size_t)64 * 1024 * 1024)
+
 /* Message ids remembered so that gossip is passed on once (the reference keeps 10000). */
 #define GOSSIP_SEEN_MAX 8192u
 

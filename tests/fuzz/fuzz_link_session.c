@@ -117,6 +117,8 @@ perform(struct world *world, const struct action *action)
         world->ticket = action->ticket;
         break;
     case ACTION_PAUSE:
+    case ACTION_HAND_OVER:
+    case ACTION_RESUME:
     case ACTION_EXECUTE:
     case ACTION_FINISHED:
         CHECK(action->kind == ACTION_DIAL);

@@ -211,6 +211,8 @@ perform(struct world *world)
             world->dials[world->dial_count++] = action->ticket;
             break;
         case ACTION_PAUSE:
+        case ACTION_HAND_OVER:
+        case ACTION_RESUME:
         case ACTION_EXECUTE:
         case ACTION_FINISHED:
             /* A member does no such thing. */

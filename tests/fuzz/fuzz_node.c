@@ -157,8 +157,10 @@ note_actions(void)
         case ACTION_FINISHED:
             CHECK(world.stopped);
             break;
-        case ACTION_PAUSE: /* a node has no links */
-            CHECK(action->kind != ACTION_PAUSE);
+        case ACTION_PAUSE: /* a node has no links, and hands nothing over */
+        case ACTION_HAND_OVER:
+        case ACTION_RESUME:
+            CHECK(action->kind == ACTION_SEND);
             break;
         case ACTION_CLOSE:
             break;

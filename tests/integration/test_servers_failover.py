@@ -1,6 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Bridges drain, stop and restart between MPREG servers, real ones if REFERENCE is set: no call fails, and none runs twice."""
 import contextlib
+import os
+import pathlib
+import re
+import signal
+import socket
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -42,21 +47,21 @@ class Pairs(ServerFederations):
         return next(pair for pair in self.pairs if pair[0].metric("mpreg_calls_total"))
 
 
-class ServersFailoverTest(unittest.TestCase):
+class BetweenServers(unittest.TestCase):
     def begin(self, *arguments):
         self.world = Pairs(*arguments)
         self.addCleanup(self.world.close)
         return self.world.pair_in_use()
 
     @contextlib.contextmanager
-    def calls_from(self, *names):
+    def calls_from(self, *names, padding=""):
         world, ending, answers = self.world, threading.Event(), [[] for _ in names]
         near = [getattr(world, name) for name in names]
         far = [world.eu if name == "us" else world.us for name in names]
 
         def keep_calling(server, function, seen):
             while not ending.wait(0.01):
-                seen.append(server.call(function, len(seen)))
+                seen.append(server.call(function, len(seen), padding))
 
         def await_more():
             goals = [len(seen) + 20 for seen in answers]
@@ -72,8 +77,10 @@ class ServersFailoverTest(unittest.TestCase):
                 list(callers)
         for seen, server in zip(answers, far):
             self.assertEqual([(number, answer) for number, answer in enumerate(seen) if answer != number][:3], [])
-            self.assertEqual([number for _, (number,) in world.executed_calls(server) if number is not None], seen)
+            self.assertEqual([number for _, (number, *_) in world.executed_calls(server) if number is not None], seen)
 
+
+class ServersFailoverTest(BetweenServers):
     def test_the_twin_covers_for_a_killed_far_bridge(self):
         near, far = self.begin(2)
         far.kill()
@@ -107,15 +114,91 @@ class ServersFailoverTest(unittest.TestCase):
                 self.assertEqual(far.stop(), 0)
                 far.start().await_link("us")
 
+
+class OnlyBridgeTest(BetweenServers):
+    """The server's connection goes from one process of its only bridge to the next."""
+
+    def restart(self, bridge, state):
+        self.assertEqual(bridge.stop(), 0)
+        bridge.start().await_fact("peer.inherited", state=state)
+        bridge.await_link("eu")
+
+    @contextlib.contextmanager
+    def call_while_absent(self, bridge, answers):
+        """Afterwards `answers` has the value or the error."""
+        with mpreg.Client(self.world.us.url) as client:
+            self.assertIn(bridge.url, self.world.us.providers("eu.same"))
+            call = client.begin_call("eu.same", None)
+            self.assertIn(bridge.url, self.world.us.providers("eu.same"))
+            yield
+            answer = client.finish(call)
+            answers.append(answer["error"] or answer["r"]["result_of_call"])
+
+    def assert_call_waits_for_start(self, bridge):
+        answers, executed = [], len(self.world.executed(self.world.eu))
+        with self.call_while_absent(bridge, answers):
+            bridge.start()
+        self.assertEqual((answers, len(self.world.executed(self.world.eu))), ([None], executed + 1))
+
+    def assert_call_is_refused(self, bridge, meanwhile):
+        answers, executed = [], self.world.executed(self.world.eu)
+        with self.call_while_absent(bridge, answers):
+            meanwhile()
+        self.assertIn("has not returned", answers[0]["error"])
+        self.assertIs(answers[0]["details"]["executed"], False)
+        self.assertEqual(self.world.executed(self.world.eu), executed)
+        await_that("the child ends", lambda: not bridge.children_left())
+
+    def test_restarts_under_load_fail_no_call(self):
+        near, _ = self.begin(1)
+        with self.calls_from("us", "eu", padding="x" * 200_000):
+            for _ in range(5):
+                self.restart(near, "up")
+
+    def test_the_same_on_a_connection_that_the_server_does_not_read(self):
+        near, _ = self.begin(1)
+        near.kill()
+        self.assert_call_waits_for_start(near)
+        near.await_link("eu")
+        self.world.us.await_offers(near, "eu.same")
+        self.world.eu.await_offers(self.world.pairs[0][1], "us.same")
+        with self.calls_from("us", "eu"):
+            for _ in range(3):
+                self.restart(near, "borrowed")
+
     def test_a_call_waits_for_the_only_near_bridge(self):
-        """Not under load: a server fails a call that it sends just as the connection closes (docs/availability.md)."""
         near, _ = self.begin(1)
         self.assertEqual(near.stop(), 0)
-        self.assertIn(near.url, self.world.us.providers("eu.same"))
-        with mpreg.Client(self.world.us.url) as client:
-            call = client.begin_call("eu.same", 7)
-            self.assertIn(near.url, self.world.us.providers("eu.same"))
-            near.start()
-            answer = client.finish(call)
-            self.assertEqual(answer["r"], {"result_of_call": 7}, answer["error"])
-        self.assertEqual(self.world.executed_calls(self.world.eu).count(("job.same", [7])), 1)
+        self.assert_call_waits_for_start(near)
+        await_that("the child ends", lambda: not near.children_left())
+
+    def test_a_call_fails_when_the_grace_ends(self):
+        near, _ = self.begin(1, ROUTE_SECONDS, "restart_grace: 3s\n")
+        self.assertEqual(near.stop(), 0)
+        self.assert_call_is_refused(near, lambda: None)
+
+    def test_a_call_fails_when_the_child_is_told_to_stop(self):
+        near, _ = self.begin(1, ROUTE_SECONDS, "restart_grace: 60s\n")
+        self.assertEqual(near.stop(), 0)
+        child, = near.children_left()
+        self.assert_call_is_refused(near, lambda: os.kill(child, signal.SIGTERM))
+
+    def test_int_leaves_no_process(self):
+        near, _ = self.begin(1)
+        near.popen.send_signal(signal.SIGINT)
+        self.assertEqual((near.popen.wait(30), near.children_left()), (0, []))
+
+    def test_without_a_handover_a_call_waits_for_the_servers_redial(self):
+        """As in a container. Not under load: a server fails a call that it sends just as the connection closes."""
+        near, _ = self.begin(1)
+        self.assertEqual(near.stop(), 0)
+        child, = near.children_left()
+        inodes = {os.stat(path).st_ino for path in pathlib.Path(f"/proc/{child}/fd").iterdir()}
+        name, = (name for inode, name in re.findall(r"(\d+) @(\S+)", pathlib.Path("/proc/net/unix").read_text()) if int(inode) in inodes)
+        near.start().await_fact("peer.inherited")
+        self.assertIsNone(self.world.us.call("eu.same", None))
+        await_that("the child ends", lambda: not near.children_left())
+        with socket.socket(socket.AF_UNIX) as occupant:
+            occupant.bind("\0" + name)
+            self.assertEqual((near.stop(), near.children_left()), (0, []))
+            self.assert_call_waits_for_start(near)

@@ -4,6 +4,8 @@
 A World ends every process that it started, whatever happens to the test. Nothing here sleeps for a fixed time: every
 wait names what it waits for and how long at most.
 """
+import contextlib
+import glob
 import json
 import os
 import random
@@ -140,6 +142,15 @@ class Process:
                 self.popen.wait(PATIENCE_SECONDS)
             except subprocess.TimeoutExpired:
                 self.kill()
+
+    def children_left(self):
+        """The processes that earlier runs have forked to keep their connections."""
+        found = []
+        for path in glob.glob("/proc/[0-9]*/cmdline"):
+            with contextlib.suppress(OSError), open(path, "rb") as file:
+                if file.read().endswith(b"\0--config\0" + os.fsencode(self.config_file) + b"\0"):
+                    found.append(int(path.split("/")[2]))
+        return [pid for pid in found if pid != self.popen.pid]
 
     def text(self):
         """What it printed since its last start."""

@@ -186,6 +186,8 @@ perform(struct world *world, uint32_t from, const struct actions *actions)
             perform_dial(world, from, action->ticket);
             break;
         case ACTION_PAUSE:
+        case ACTION_HAND_OVER:
+        case ACTION_RESUME:
         case ACTION_EXECUTE:
         case ACTION_FINISHED:
             CHECK(action->kind == ACTION_DIAL);

@@ -148,8 +148,10 @@ restart_only_bridge(struct failover *failover, struct sim_host *bridge)
 {
     uint64_t absence_ns = prng_below(&failover->world->prng, 3 * SEC_NS);
     bool has_server = failover->sides[bridge->federation].entry->is_server;
-    /* The old process finishes its calls first. A server dials once a second, and does not say when it has stopped calling. */
-    uint64_t stop_ns = has_server ? BRIDGE_DRAIN_NS + 2 * SEC_NS : SEC_NS;
+    /* Without a handover, a server dials once a second, and does not say when it has stopped calling. */
+    bridge->can_hand_over = absence_ns % 3 != 0;
+    uint64_t stop_ns = has_server && !bridge->can_hand_over ? BRIDGE_DRAIN_NS + 2 * SEC_NS : SEC_NS;
+    /* The old process finishes its calls first. */
     failover->within_ns += stop_ns + absence_ns + CALM_PAUSE_NS;
     begin(failover, "the only bridge restarts");
     stop(failover, bridge, stop_ns);

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base/minmax.h"
+#include "tests/sim/sim_handover.h"
 #include "tests/sim/sim_pipe.h"
 #include "tests/sim/sim_reload.h"
 #include "tests/sim/sim_server.h"
@@ -155,6 +156,9 @@ sim_world_step(struct sim_world *world, struct sim_host *host, const struct even
     if (host->is_bridge && world->scenario == NULL) {
         sim_reload_stepped(world, host);
     }
+    if (host->handover_due) {
+        sim_handover_stepped(world, host);
+    }
 }
 
 bool
@@ -208,8 +212,8 @@ find_stream(const struct sim_host *host, struct conn_id conn, uint32_t *end)
     return NULL;
 }
 
-static struct conn_id
-name_end(struct sim_host *host, struct sim_stream *stream)
+struct conn_id
+sim_world_name_end(struct sim_host *host, struct sim_stream *stream)
 {
     uint32_t slot = 0;
     while (slot < SIM_STREAMS_MAX && host->conn_stream[slot] != NULL) {
@@ -230,6 +234,8 @@ open_stream(struct sim_world *world, enum port_kind port)
     stream->port = port;
     stream->opened_at = world->now_ns;
     sim_pipes_init(stream);
+    buf_init(&stream->note, &world->mem, SIZE_MAX);
+    buf_init(&stream->unread, &world->mem, SIZE_MAX);
     list_push(&world->streams, &stream->link);
     world->stream_count++;
     return stream;
@@ -239,6 +245,8 @@ static void
 free_stream(struct sim_world *world, struct sim_stream *stream)
 {
     sim_pipes_destroy(world, stream);
+    buf_destroy(&stream->note);
+    buf_destroy(&stream->unread);
     for (uint32_t i = 0; i < 2; i++) {
         const struct sim_end *end = &stream->ends[i];
         if (end->kind == SIM_END_HOST && end->conn.v != 0) {
@@ -373,6 +381,7 @@ perform(struct sim_world *world, struct sim_host *host, const struct actions *ac
     host->listens = host->listens && !actions->stop_listening;
     for (uint32_t i = 0; i < actions->count; i++) {
         const struct action *action = &actions->list[i];
+        uint32_t end;
         switch (action->kind) {
         case ACTION_SEND:
             perform_send(world, host, action);
@@ -388,6 +397,10 @@ perform(struct sim_world *world, struct sim_host *host, const struct actions *ac
             break;
         case ACTION_EXECUTE:
             sim_work_begin(world, host, action);
+            break;
+        case ACTION_HAND_OVER:
+        case ACTION_RESUME:
+            sim_handover_perform(world, host, find_stream(host, action->conn, &end), action);
             break;
         case ACTION_FINISHED:
             host->finished = true;
@@ -493,6 +506,8 @@ deliver(struct sim_world *world, struct sim_message *message)
             sim_pipe_close(world, &stream->pipes[1 - to], "closed here");
         }
         give_close(world, stream, message);
+    } else if (to == 1 && stream->handover != SIM_HANDOVER_NONE) {
+        sim_handover_keep(stream, span_from(message->bytes, message->size));
     } else if (heard && (!stream->closing[to] || stream->lingering[to])) {
         give_message(world, stream, message);
     }
@@ -555,8 +570,8 @@ connect_hosts(struct sim_world *world, const struct sim_dial *dial, struct sim_h
     struct sim_stream *stream = open_stream(world, dial->port);
     stream->ends[0] = (struct sim_end){ .host = host->index, .life = host->life };
     stream->ends[1] = (struct sim_end){ .host = target->index, .life = target->life };
-    stream->ends[0].conn = name_end(host, stream);
-    stream->ends[1].conn = name_end(target, stream);
+    stream->ends[0].conn = sim_world_name_end(host, stream);
+    stream->ends[1].conn = sim_world_name_end(target, stream);
     tell_opened(world, stream, 1, 0);
     tell_opened(world, stream, 0, dial->ticket);
 }
@@ -728,7 +743,7 @@ sim_world_connect(struct sim_world *world, uint32_t client, struct sim_host *hos
     struct sim_stream *stream = open_stream(world, PORT_CLUSTER);
     stream->ends[0] = (struct sim_end){ .kind = SIM_END_CLIENT, .client = client };
     stream->ends[1] = (struct sim_end){ .host = host->index, .life = host->life };
-    stream->ends[1].conn = name_end(host, stream);
+    stream->ends[1].conn = sim_world_name_end(host, stream);
     struct event event = {
         .kind = EVENT_ACCEPTED,
         .port = PORT_CLUSTER,
@@ -747,7 +762,7 @@ sim_world_connect_link(
     stream->ends[0] =
         (struct sim_end){ .kind = SIM_END_CLIENT, .host = owner->index, .client = client };
     stream->ends[1] = (struct sim_end){ .host = host->index, .life = host->life };
-    stream->ends[1].conn = name_end(host, stream);
+    stream->ends[1].conn = sim_world_name_end(host, stream);
     tell_opened(world, stream, 1, 0);
     return stream;
 }
@@ -798,6 +813,7 @@ void
 sim_world_stop(struct sim_world *world, struct sim_host *host, bool for_good)
 {
     struct event stop = { .kind = EVENT_STOP, .for_good = for_good };
+    stop.can_hand_over = host->can_hand_over;
     host->stops_until = world->now_ns + STOPS_WITHIN_NS;
     sim_world_step(world, host, &stop);
 }
@@ -815,6 +831,7 @@ sim_world_start(struct sim_world *world, struct sim_host *host)
     host->frozen_until = 0;
     host->stops_until = 0;
     host->finished = false;
+    host->handover_due = host->can_hand_over;
     snprintf(host->instance, sizeof(host->instance), "%.64s-%llu", host->name,
         (unsigned long long)host->life);
     struct hash_key key = { prng_next(&world->prng), prng_next(&world->prng) };

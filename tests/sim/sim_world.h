@@ -112,6 +112,15 @@ struct sim_pipe {
     size_t receive_max; /* of one message within a cluster */
 };
 
+/* Of the accepted end of a stream; see sim_handover.h. */
+enum sim_handover {
+    SIM_HANDOVER_NONE = 0,
+    SIM_HANDOVER_LEAVING, /* the old engine is still to get EVENT_CLOSED */
+    SIM_HANDOVER_KEPT,
+    SIM_HANDOVER_PAUSED, /* the new engine has it */
+    SIM_HANDOVER_RESUMING,
+};
+
 /* ends[0] is who dialed. */
 struct sim_stream {
     struct list link;
@@ -127,6 +136,9 @@ struct sim_stream {
     uint64_t asked[2][SIM_WIRE_CALLS_MAX / 64]; /* by who calls; see sim_wire.c */
     uint64_t replied[2][SIM_WIRE_CALLS_MAX / 64];
     struct sim_pipe pipes[2]; /* to this end */
+    enum sim_handover handover;
+    struct buf note;
+    struct buf unread; /* messages, each behind its size */
 };
 
 struct sim_dial {
@@ -198,9 +210,11 @@ struct sim_host {
     uint32_t index;
     uint32_t federation;
     bool is_bridge;
-    bool is_server;    /* a node that runs sim_server.h instead of our engine */
-    bool is_released;  /* a node that negotiates no extensions, like those before 0.3.0 */
-    bool calls_unread; /* has the habit of real servers, see sim_unread.c */
+    bool is_server;     /* a node that runs sim_server.h instead of our engine */
+    bool is_released;   /* a node that negotiates no extensions, like those before 0.3.0 */
+    bool calls_unread;  /* has the habit of real servers, see sim_unread.c */
+    bool can_hand_over; /* at its next stop */
+    bool handover_due;  /* sim_handover_stepped() has work */
     bool alive;
     bool listens;      /* on its cluster port */
     uint64_t life;     /* counts starts */
@@ -439,5 +453,8 @@ void sim_world_heal(struct sim_world *world);
 
 /* A checker found what must not be: printed with seed and time; the run goes on to the end. */
 void sim_world_fail(struct sim_world *world, const char *format, ...) PRINTF(2);
+
+/* Give the stream a new connection id at this host. */
+struct conn_id sim_world_name_end(struct sim_host *host, struct sim_stream *stream);
 
 #endif

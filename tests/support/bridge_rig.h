@@ -336,7 +336,9 @@ rig_act(struct rig *rig, uint32_t from, const struct action *action)
         rig->bridges[from].finished = true;
         break;
     case ACTION_EXECUTE:
-        CHECK(action->kind != ACTION_EXECUTE);
+    case ACTION_HAND_OVER: /* the rig does not offer it */
+    case ACTION_RESUME:
+        CHECK(action->kind == ACTION_SEND);
         break;
     }
 }

@@ -41,6 +41,7 @@ struct rig_conn {
     struct conn_id conn;
     bool open;
     bool closing; /* the member asked for its end */
+    bool resumed;
     uint16_t code;
     char reason[124];
 };
@@ -268,6 +269,12 @@ rig_perform(struct rig *rig)
             break;
         case ACTION_DIAL:
             rig_note_dial(rig, action);
+            break;
+        case ACTION_RESUME:
+            rig->conns[conn_slot(action->conn)].resumed = true;
+            break;
+        case ACTION_HAND_OVER:
+            rig->conns[conn_slot(action->conn)].closing = true;
             break;
         case ACTION_PAUSE:
         case ACTION_EXECUTE:

@@ -132,6 +132,8 @@ rig_keep(struct rig *rig, const struct action *action)
         kept->function = rig_text(action->function);
         break;
     case ACTION_PAUSE:
+    case ACTION_HAND_OVER:
+    case ACTION_RESUME:
     case ACTION_FINISHED:
         break;
     }

@@ -70,6 +70,7 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
     list_init(&member->snapshots);
     list_init(&member->pools);
     list_init(&member->former);
+    list_init(&member->deferred);
     arena_init(&member->unavailable_memory, mem);
     member_init_owed(member);
     return member;
@@ -91,6 +92,7 @@ member_free(struct member *member)
     member_free_offers(member);
     member_free_items(member);
     member_free_owed(member);
+    member_free_deferred(member);
     pool_destroy(&member->backs);
     arena_destroy(&member->unavailable_memory);
     heap_destroy(&member->refreshes);

@@ -176,7 +176,10 @@ void member_retire(struct member *member, struct now now, struct actions *action
 void member_announce_stop(
     struct member *member, uint64_t grace_ns, struct now now, struct actions *actions);
 
-/* After that: no call is on its way to us, as far as can be known. member_deadline() covers the change. */
+/* Before that, on an EVENT_STOP with `can_hand_over`: in a restart, servers' connections and new calls go to the next process. */
+void member_allow_handover(struct member *member);
+
+/* After the announcement: no call is on its way to us, as far as can be known. member_deadline() covers the change. */
 bool member_peers_stopped(const struct member *member, struct now now);
 
 /* A reference server is connected; it may use a cached route for 30 s after a withdrawal. */

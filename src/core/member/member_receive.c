@@ -13,6 +13,7 @@
 #define WS_CLOSE_BAD_MESSAGE 1007
 
 struct received {
+    struct span message;
     struct envelope envelope;
     struct message_fault fault; /* what is wrong with it, if something is */
     struct status status;
@@ -217,6 +218,16 @@ note_answer(struct member *member, struct peer *peer, const struct envelope *env
 }
 
 static void
+take_fabric(struct member *member, struct peer *peer, const struct fabric *fabric,
+    struct span message, struct now now, struct actions *actions)
+{
+    if (!member->stopping || fabric->kind != FABRIC_REQUEST ||
+        !member_defer_call(member, peer, message, now)) {
+        member_fabric(member, peer, fabric, now, actions);
+    }
+}
+
+static void
 handle(struct member *member, struct peer *peer, const struct received *received, struct now now,
     struct actions *actions)
 {
@@ -253,7 +264,7 @@ handle(struct member *member, struct peer *peer, const struct received *received
         member_gossip(member, peer, &received->envelope, &received->gossip, now, actions);
         break;
     case PEER_CALLS:
-        member_fabric(member, peer, &received->fabric, now, actions);
+        take_fabric(member, peer, &received->fabric, received->message, now, actions);
         break;
     case PEER_ASKS:
         ask(member, peer, received, now, actions);
@@ -355,7 +366,7 @@ receive_call(struct member *member, struct peer *peer, struct span message, stru
         peer->state = before; /* it is judged again, and refused there */
         return false;
     }
-    member_fabric(member, peer, &fabric, now, actions);
+    take_fabric(member, peer, &fabric, message, now, actions);
     return true;
 }
 
@@ -373,7 +384,8 @@ member_receive(
         return true;
     }
     struct message_scratch scratch = { .tape = &member->tape, .arena = actions->arena };
-    struct received received = { .envelope = { .kind = ENVELOPE_OTHER_ROLE } };
+    struct received received = { .message = event->bytes,
+        .envelope = { .kind = ENVELOPE_OTHER_ROLE } };
     struct message_fault *fault = &received.fault;
     enum message_result result = envelope_scan(event->bytes, &scratch, &received.envelope, fault);
     bool known =

@@ -22,6 +22,22 @@ member_connection(const struct member *member, const struct roster_node *node)
     return peer_is_up(member_peer(member, node->inbound)) ? node->inbound : CONN_NONE;
 }
 
+const struct peer *
+member_answer_connection(const struct member *member, const struct peer *peer)
+{
+    const struct roster_node *node = peer->dialed || peer->url.size == 0
+                                         ? NULL
+                                         : roster_find(&member->roster, peer_text_span(&peer->url));
+    return node == NULL ? NULL : member_peer(member, node->dialed);
+}
+
+bool
+member_is_server_connection(const struct member *member, const struct peer *peer)
+{
+    const struct peer *own = member_answer_connection(member, peer);
+    return peer->state != PEER_CLOSING && peer_is_up(own) && own->serial;
+}
+
 size_t
 member_size_limit(const struct member *member, struct conn_id conn)
 {

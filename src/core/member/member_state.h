@@ -112,6 +112,10 @@ struct member {
     struct instant confirm_until; /* of the stop; .ns 0: withdrawals are still being sent */
     struct instant plain_call_at; /* the last call of a peer without our extensions */
     uint32_t hung_up_count;       /* of peers */
+    bool may_hand_over;
+    struct list deferred; /* calls for our next process (member_handover.c) */
+    uint32_t deferred_count;
+    size_t deferred_size;
     struct wall started_wall;
     struct list former; /* offers of our previous process */
     uint32_t former_count;
@@ -145,6 +149,12 @@ struct peer *member_peer(const struct member *member, struct conn_id conn);
 
 /* The connection to send by: our own if it is up, else theirs. One that is being closed is none. */
 struct conn_id member_connection(const struct member *member, const struct roster_node *node);
+
+/* For an accepted connection of a node whose answers leave on our own connection: that one. Else NULL. */
+const struct peer *member_answer_connection(const struct member *member, const struct peer *peer);
+
+/* A reference server has opened it for its calls, and gets the answers on our own connection. */
+bool member_is_server_connection(const struct member *member, const struct peer *peer);
 
 /* The largest message that the far side takes on this connection. */
 size_t member_size_limit(const struct member *member, struct conn_id conn);
@@ -307,6 +317,22 @@ void member_stop_due(struct member *member, struct now now, struct actions *acti
 struct instant member_stop_deadline(const struct member *member, struct now now);
 void member_take_stop_notice(struct member *member, const struct peer *peer,
     const struct fabric *notice, struct now now, struct actions *actions);
+
+/* member_handover.c */
+/* Whether this connection goes to our next process instead of being closed. */
+bool member_hands_over(const struct member *member, const struct peer *peer);
+/* `message` is a call. true: it is kept for our next process. */
+MUST_CHECK bool member_defer_call(
+    struct member *member, struct peer *peer, struct span message, struct now now);
+void member_hand_over(
+    struct member *member, const struct peer *peer, struct now now, struct actions *actions);
+void member_free_deferred(struct member *member);
+/* `peer` comes from our previous process, with a note in `bytes`. */
+void member_inherit(struct member *member, struct peer *peer, struct span bytes, struct now now,
+    struct actions *actions);
+/* Read the inherited connections of `node`, if our own connection to it is up. */
+void member_resume_inherited(
+    struct member *member, struct roster_node *node, struct actions *actions);
 
 /* member_nodes.c */
 

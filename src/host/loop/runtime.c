@@ -140,6 +140,7 @@ on_prepare(uv_prepare_t *prepare)
         struct event start = { .kind = EVENT_START };
         runtime->started = true;
         runtime_run_event(runtime, &start);
+        runtime_inherit(runtime);
         if (!runtime->finished) {
             runtime_notifier_start(runtime->notifier);
         }
@@ -183,6 +184,8 @@ begin_stop(struct runtime *runtime, bool for_good)
         return;
     }
     runtime->stopping = true;
+    stop.can_hand_over =
+        !for_good && runtime->handover != NULL && handover_listen(runtime->handover);
     runtime_notifier_say_goodbye(runtime->notifier);
     uv_timer_start(&runtime->hard_stop, on_hard_stop, limit_ns / MS_NS, 0);
     runtime_run_event(runtime, &stop);
@@ -442,8 +445,9 @@ runtime_open_cluster(
         .events = runtime_ws_events(runtime),
     };
     struct ws_dialer_config dialer = { .events = runtime_ws_events(runtime) };
-    struct ws_listener *listener = ws_listen(runtime->ws, &listen, reason);
-    if (listener == NULL) {
+    struct ws_listener *listener =
+        config->address == NULL ? NULL : ws_listen(runtime->ws, &listen, reason);
+    if (listener == NULL && config->address != NULL) {
         return false;
     }
     runtime->listener = listener;

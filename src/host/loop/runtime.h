@@ -37,6 +37,7 @@ struct runtime_engine {
     size_t (*memory_used)(void *self); /* bytes */
 };
 
+struct handover;
 struct log_writer;
 struct tls_context;
 struct runtime;
@@ -101,7 +102,7 @@ void runtime_set_engine(struct runtime *runtime, const struct runtime_engine *en
 
 /* TLS inside the cluster: for the listener and for dialing wss:// peers. NULL: none. */
 struct runtime_cluster_port {
-    const char *address; /* numeric */
+    const char *address; /* numeric; NULL: only dial */
     uint16_t port;
     struct http_origins origins;   /* ws_listen_config */
     const struct ws_tls *tls;      /* of the listener; NULL: plain */
@@ -109,6 +110,12 @@ struct runtime_cluster_port {
 };
 MUST_CHECK bool runtime_open_cluster(
     struct runtime *runtime, const struct runtime_cluster_port *config, struct reason *reason);
+
+/*
+ * Before running, for a cluster port without TLS. The engine inherits the connections in `handover`, or else those that the
+ * previous process has left. What it hands over is in `handover` after runtime_run().
+ */
+void runtime_use_handover(struct runtime *runtime, struct handover *handover);
 
 /* Links. The context is shared (ref'd). */
 struct runtime_link_port {

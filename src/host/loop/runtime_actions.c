@@ -165,6 +165,16 @@ perform_pause(struct runtime *runtime, const struct action *action)
 }
 
 static void
+perform_resume(struct runtime *runtime, const struct action *action)
+{
+    const struct runtime_conn *conn = runtime_conns_find(&runtime->conns, action->conn);
+    if (conn != NULL) {
+        ws_conn_set_message_max(conn->ws, action->receive_max);
+        ws_resume(conn->ws);
+    }
+}
+
+static void
 execute(struct runtime *runtime, const struct action *action)
 {
     const struct worker_question question = { .ticket = action->ticket,
@@ -201,6 +211,12 @@ runtime_perform(struct runtime *runtime, const struct actions *actions)
             CHECK(action->worker < runtime->config.worker_count);
             CHECK(runtime->workers[action->worker] != NULL);
             execute(runtime, action);
+            break;
+        case ACTION_HAND_OVER:
+            runtime_hand_over(runtime, action);
+            break;
+        case ACTION_RESUME:
+            perform_resume(runtime, action);
             break;
         case ACTION_FINISHED:
             runtime_shut_down(runtime);

@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "core/io.h"
 
+struct handover_connection;
 struct link_conn;
 struct ws_conn;
 
@@ -21,6 +22,8 @@ struct runtime_conn {
     enum port_kind port;
     struct ws_conn *ws;     /* PORT_CLUSTER */
     struct link_conn *link; /* PORT_LINK */
+    struct handover_connection
+        *handed; /* after ACTION_HAND_OVER; it has no descriptor until the transport lets go */
 };
 
 struct runtime_slot {

@@ -94,6 +94,7 @@ static void
 conn_closed(struct runtime *runtime, struct runtime_conn *conn, const char *reason)
 {
     if (conn != NULL) {
+        runtime_end_handover(runtime, conn, reason);
         run_conn_event(runtime, conn, EVENT_CLOSED, SPAN_NONE, span_from_text(reason));
         runtime_conns_remove(&runtime->conns, conn);
     }
@@ -126,6 +127,7 @@ runtime_ws_events(struct runtime *runtime)
         .on_page_refused = ws_page_refused,
         .on_message = ws_message,
         .on_congested = ws_congested,
+        .on_detached = runtime_ws_detached,
         .on_closed = ws_closed,
     };
 }

@@ -7,6 +7,7 @@
  *   runtime_actions.c  what the engine asks for, done by the transports
  *   runtime_links.c    the link transport and the settings of each link
  *   runtime_conns.c    names of connections
+ *   runtime_handover.c connections that outlive a process
  *   runtime_workers.c  workers that come and go
  *   runtime_certificates.c  certificates follow their files
  *   runtime_notify.c   what the service manager hears
@@ -23,6 +24,7 @@
 #include "host/loop/runtime_conns.h"
 #include "host/loop/signals.h"
 #include "host/loop/worker.h"
+#include "host/system/handover.h"
 
 /* A dial under way; the transport's user pointer until it opens. */
 struct runtime_dial {
@@ -57,6 +59,7 @@ struct runtime {
     struct ws_dialer *tls_dialer;     /* wss:// or NULL */
     struct link_host *links;
     struct http_server *tls_admin; /* NULL: there is none, or it is plain */
+    struct handover *handover;     /* NULL: connections end with this process */
     struct runtime_conns conns;
     struct list dials;
     struct list refused;     /* dials that failed before the transport had them */
@@ -94,6 +97,15 @@ void runtime_free_places(struct runtime *runtime);
 /* runtime_links.c: apply the settings of its link to a connection that has just opened. */
 void runtime_link_opened(
     const struct runtime *runtime, struct link_conn *conn, const struct link_peer *peer);
+
+/* runtime_handover.c */
+void runtime_hand_over(struct runtime *runtime, const struct action *action);
+void runtime_ws_detached(void *owner, struct ws_conn *ws, int descriptor, struct buf *unread);
+/* `conn` has closed. If it was to be handed over and is lost instead, `reason` is logged. */
+void runtime_end_handover(
+    struct runtime *runtime, const struct runtime_conn *conn, const char *reason);
+/* After EVENT_START: give the engine the connections of the previous process. */
+void runtime_inherit(struct runtime *runtime);
 
 /* runtime_events.c */
 struct ws_events runtime_ws_events(struct runtime *runtime);

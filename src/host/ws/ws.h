@@ -28,6 +28,7 @@
 
 #include <uv.h>
 
+#include "base/buf.h"
 #include "base/instant.h"
 #include "base/mem.h"
 #include "base/reason.h"
@@ -76,6 +77,8 @@ struct ws_events {
     void (*on_message)(void *owner, struct ws_conn *conn, struct span message);
     /* Optional. The queue rose above congested_above, or sank below half of it. Its largest message is not counted. */
     void (*on_congested)(void *owner, struct ws_conn *conn, bool congested);
+    /* After ws_detach(), before on_closed. The owner gets the descriptor, and may take the content of `unread`. */
+    void (*on_detached)(void *owner, struct ws_conn *conn, int descriptor, struct buf *unread);
     /*
      * Who ended it says `code`: what ws_close() was given, or what the peer sent, or one of
      * WS_CODE_LOST and WS_CODE_POLICY ("slow reader"). The reason may be any bytes that the peer
@@ -229,6 +232,20 @@ void ws_close(struct ws_conn *conn, uint16_t code, const char *reason);
 
 /* As ws_close(), but on_message still comes for what the peer sends before its own close frame. */
 void ws_close_reading(struct ws_conn *conn, uint16_t code, const char *reason);
+
+/*
+ * End an accepted connection without TLS here, and leave its socket open for ws_adopt() in another host. That host receives
+ * `messages` (copied), then all that on_message has not delivered. on_closed follows; on_detached comes first, unless the peer
+ * is gone or has not taken what was sent. false: the connection is of another kind or is closing, and nothing was done.
+ */
+MUST_CHECK bool ws_detach(struct ws_conn *conn, const struct span *messages, size_t count);
+
+/*
+ * Take over what on_detached gave. The connection is open, without on_opened, and has the limits and events of `dialer`,
+ * a plain one. It is not read until ws_resume(). NULL: no memory; the descriptor stays the caller's.
+ */
+MUST_CHECK struct ws_conn *ws_adopt(struct ws_dialer *dialer, int descriptor, struct span unread);
+void ws_resume(struct ws_conn *conn);
 
 /* Raise message_size_max for this connection alone. A lower value is ignored. */
 void ws_conn_set_message_max(struct ws_conn *conn, size_t size_max);

@@ -82,12 +82,12 @@ void
 ws_close(struct ws_conn *conn, uint16_t code, const char *reason)
 {
     conn->keeps_reading = false;
-    if (conn->state != WS_CONN_OPEN) {
+    if (conn->state != WS_CONN_OPEN || conn->detaches) {
         return;
     }
     ws_conn_note_close(conn, code, span_from_text(reason));
     conn->state = WS_CONN_CLOSING;
-    ws_conn_touch(conn);
+    ws_resume(conn); /* the peer's close frame must be read */
 }
 
 void
@@ -162,6 +162,7 @@ finish(struct ws_conn *conn)
     ws_queue_drop(conn);
     ws_reader_destroy(&conn->reader);
     buf_destroy(&conn->greeting);
+    buf_destroy(&conn->unread);
     if (conn->dial != NULL) {
         ws_dial_fail(conn->dial);
     }
@@ -219,6 +220,9 @@ ws_conn_settle(struct ws_conn *conn)
 {
     if (conn->reads_on && conn->state < WS_CONN_KILLED) {
         (void)ws_read(conn);
+    }
+    if (conn->detaches && conn->state == WS_CONN_OPEN) {
+        ws_conn_finish_detach(conn);
     }
     switch (conn->state) {
     case WS_CONN_CONNECTING:
@@ -290,20 +294,26 @@ ws_conn_on_due(struct ws_conn *conn)
 /* ---- The beginning ---- */
 
 void
+ws_conn_set_open(struct ws_conn *conn)
+{
+    const struct ws_host *host = conn->door->host;
+    conn->state = WS_CONN_OPEN;
+    conn->was_open = true;
+    conn->heard_ms = uv_now(host->loop);
+    conn->doubted_ms = UINT64_MAX;
+    ws_conn_set_due(conn, host->ping_after_ms);
+}
+
+void
 ws_conn_open(struct ws_conn *conn)
 {
-    struct ws_host *host = conn->door->host;
     if (conn->ssl != NULL) {
         (void)tls_peer_uri(conn->ssl, conn->peer_uri, sizeof(conn->peer_uri));
     }
     if (conn->dial != NULL) {
         ws_dial_succeed(conn->dial);
     }
-    conn->state = WS_CONN_OPEN;
-    conn->was_open = true;
-    conn->heard_ms = uv_now(host->loop);
-    conn->doubted_ms = UINT64_MAX;
-    ws_conn_set_due(conn, host->ping_after_ms);
+    ws_conn_set_open(conn);
     conn->events->on_opened(conn->events->owner, conn);
 }
 
@@ -404,7 +414,7 @@ on_ready(uv_poll_t *poll, int status, int events)
 void
 ws_conn_watch(struct ws_conn *conn)
 {
-    int events = UV_READABLE | (conn->is_full ? UV_WRITABLE : 0);
+    int events = (conn->is_paused ? 0 : UV_READABLE) | (conn->is_full ? UV_WRITABLE : 0);
     if (events != conn->poll_events) {
         conn->poll_events = events;
         CHECK(uv_poll_start(&conn->poll, events, on_ready) == 0);
@@ -437,6 +447,7 @@ ws_conn_create(struct ws_door *door, const struct ws_limits *limits, const struc
     conn->events = events;
     ws_reader_init(&conn->reader, host->mem, limits->message_size_max, true);
     buf_init(&conn->greeting, host->mem, 0);
+    buf_init(&conn->unread, host->mem, SIZE_MAX);
     buf_init(&conn->out, host->mem, 0);
     (void)snprintf(conn->peer, sizeof(conn->peer), "%s", peer);
     return conn;

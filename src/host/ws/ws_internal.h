@@ -10,6 +10,7 @@
  *   ws_upgrade.c  from HTTP to WebSocket, on both sides
  *   ws_read.c     what comes: frames, messages
  *   ws_send.c     what leaves
+ *   ws_handover.c connections that go to another host, or come from one
  *   ws_io.c       bytes from and to a socket, with and without TLS
  *
  * A `door` is a way in or out: a listener, a dialer, or the listener of the HTTP server. It outlives its owner's interest
@@ -188,6 +189,8 @@ struct ws_conn {
     bool was_open; /* on_opened was called */
     bool congested;
     bool keeps_reading; /* ws_close_reading() */
+    bool detaches;      /* ws_detach() */
+    bool is_paused;     /* from ws_adopt() to ws_resume() */
     bool is_deaf;    /* what comes cannot be read any more, or means nothing: it is thrown away */
     bool has_heard;  /* the peer's close frame */
     bool has_ended;  /* our side of the stream: the peer knows that nothing follows */
@@ -203,6 +206,7 @@ struct ws_conn {
     const struct ws_limits *limits; /* the door's */
     const struct ws_events *events;
     struct buf greeting; /* what has come of it */
+    struct buf unread;   /* frames that come before those in the socket (ws_handover.c) */
     struct ws_reader reader;
     struct buf out;      /* frames */
     size_t out_start;    /* what is before it was taken by the system */
@@ -254,6 +258,8 @@ MUST_CHECK struct ws_conn *ws_conn_create(struct ws_door *door, const struct ws_
 void ws_conn_start(struct ws_conn *conn);
 /* The upgrade is done. */
 void ws_conn_open(struct ws_conn *conn);
+/* The same, without on_opened. */
+void ws_conn_set_open(struct ws_conn *conn);
 void ws_conn_touch(struct ws_conn *conn);
 /* The end of a turn. */
 void ws_conn_settle(struct ws_conn *conn);
@@ -272,6 +278,10 @@ void ws_conn_give_up(struct ws_conn *conn);
 void ws_conn_on_due(struct ws_conn *conn);
 /* Wait for the socket to be readable, and writable when it is full. */
 void ws_conn_watch(struct ws_conn *conn);
+
+/* ws_handover.c */
+/* At the end of the turn of ws_detach(). Leaves the connection killed. */
+void ws_conn_finish_detach(struct ws_conn *conn);
 
 /* ws_upgrade.c */
 /* Dialed: ask the server for it. */

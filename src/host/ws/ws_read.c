@@ -129,6 +129,11 @@ hear(struct ws_conn *conn, struct ws_bytes bytes)
         bytes = ws_upgrade_hear(conn, bytes);
     }
     while (more && conn->state >= WS_CONN_OPEN && conn->state < WS_CONN_KILLED && !conn->is_deaf) {
+        if (conn->detaches) {
+            /* A delivered message has ended here, so the reader holds nothing that comes before these bytes. */
+            buf_add(&conn->unread, span_from(bytes.data, bytes.size));
+            break;
+        }
         if (conn->state != WS_CONN_OPEN && !conn->keeps_reading && !conn->reader.skips) {
             ws_reader_skip(&conn->reader);
         }
@@ -158,11 +163,28 @@ read_once(struct ws_conn *conn, size_t *size)
     return result;
 }
 
+static void
+hear_unread(struct ws_conn *conn)
+{
+    struct buf unread = conn->unread;
+    buf_init(&conn->unread, unread.mem, unread.size_max);
+    conn->reads_on = false;
+    hear(conn, (struct ws_bytes){ .data = unread.data, .size = unread.size });
+    buf_destroy(&unread);
+}
+
 bool
 ws_read(struct ws_conn *conn)
 {
     size_t sum = 0;
     enum ws_io result;
+    if (conn->is_paused || conn->detaches) {
+        return false;
+    }
+    if (conn->unread.size > 0) {
+        hear_unread(conn);
+        return true;
+    }
     do {
         size_t size = 0;
         result = read_once(conn, &size);

@@ -214,3 +214,58 @@ ws_reader_next(struct ws_reader *reader, struct ws_bytes *bytes, struct span *pa
     }
     return result;
 }
+
+/* Append the head of `frame`, and as much of its payload as there is. */
+static void
+save_frame(struct buf *out, const struct ws_frame *frame, struct span payload)
+{
+    uint8_t *head = buf_reserve(out, WS_FRAME_HEAD_MAX + payload.size);
+    if (head == NULL) {
+        return;
+    }
+    uint8_t *place = ws_frame_write_head(head, frame->opcode, (size_t)frame->size, frame->key);
+    head[0] = frame->is_final ? head[0] : frame->opcode;
+    (void)ws_frame_mask(place, payload.data, payload.size, frame->key, 0);
+    buf_commit(out, (size_t)(place - head) + payload.size);
+}
+
+void
+ws_reader_save_message(struct buf *out, struct span message)
+{
+    const struct ws_frame frame = {
+        .opcode = WS_FRAME_BINARY, .is_final = true, .size = message.size
+    };
+    save_frame(out, &frame, message);
+}
+
+void
+ws_reader_save(const struct ws_reader *reader, struct buf *out)
+{
+    CHECK(reader->from_client);
+    if (reader->in_message) {
+        const struct ws_frame begun = {
+            .opcode = reader->is_text ? WS_FRAME_TEXT : WS_FRAME_BINARY,
+            .size = reader->message.size,
+        };
+        save_frame(out, &begun, buf_span(&reader->message));
+    }
+    if (!reader->in_frame) {
+        buf_add(out, span_from(reader->head, reader->head_size));
+        return;
+    }
+    size_t taken = (size_t)(reader->frame.size - reader->left);
+    if (ws_frame_is_control(&reader->frame)) {
+        save_frame(out, &reader->frame, span_from(reader->control, taken));
+        return;
+    }
+    /* The rest of the frame becomes a fragment of its own, whose key continues the mask. */
+    struct ws_frame rest = {
+        .opcode = WS_FRAME_CONTINUATION,
+        .is_final = reader->frame.is_final,
+        .size = reader->left,
+    };
+    for (size_t i = 0; i < sizeof(rest.key); i++) {
+        rest.key[i] = reader->frame.key[(taken + i) % sizeof(rest.key)];
+    }
+    save_frame(out, &rest, SPAN_NONE);
+}

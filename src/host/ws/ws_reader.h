@@ -63,4 +63,10 @@ void ws_reader_skip(struct ws_reader *reader);
  */
 uint8_t *ws_reader_place(struct ws_reader *reader, size_t *size);
 
+/* Append a client's frame with this message. */
+void ws_reader_save_message(struct buf *out, struct span message);
+
+/* Append bytes that bring a new reader to where this one is in a client's stream, and that deliver no message. */
+void ws_reader_save(const struct ws_reader *reader, struct buf *out);
+
 #endif

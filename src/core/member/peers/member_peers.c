@@ -76,6 +76,9 @@ member_accept(
     peer_init_accepted(peer, event->conn, event->address);
     member->inbound_count++;
     peer->heard_at = now.mono;
+    if (event->bytes.size > 0) {
+        member_inherit(member, peer, event->bytes, now, actions);
+    }
 }
 
 static struct roster_node *
@@ -387,6 +390,7 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer, s
     }
     node->dialed = peer->conn;
     expel_impostors(member, node, peer, actions);
+    member_resume_inherited(member, node, actions);
 }
 
 void

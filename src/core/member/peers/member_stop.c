@@ -47,27 +47,18 @@ member_stop_due(struct member *member, struct now now, struct actions *actions)
     }
 }
 
-/* An accepted connection of a node whose answers leave on another one, which this returns; else NULL. */
-static const struct peer *
-answer_connection(const struct member *member, const struct peer *peer)
-{
-    const struct roster_node *node = peer->dialed || peer->url.size == 0
-                                         ? NULL
-                                         : roster_find(&member->roster, peer_text_span(&peer->url));
-    return node == NULL ? NULL : member_peer(member, node->dialed);
-}
-
-/* A server calls only on connections that it has dialed, and retries a refused dial. So its calls wait for our next process. */
+/*
+ * Where connections cannot be handed over. A server calls only on connections that it has dialed, and retries a refused dial.
+ * So its calls wait for our next process.
+ */
 static void
 hang_up_on_servers(struct member *member, struct actions *actions)
 {
-    actions->stop_listening = true;
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         struct peer *peer = member->peers[slot];
-        const struct peer *other =
-            peer == NULL || peer->state == PEER_CLOSING ? NULL : answer_connection(member, peer);
-        struct action *close =
-            peer_is_up(other) && other->serial ? actions_add(actions, ACTION_CLOSE) : NULL;
+        struct action *close = peer != NULL && member_is_server_connection(member, peer)
+                                   ? actions_add(actions, ACTION_CLOSE)
+                                   : NULL;
         if (close != NULL) {
             close->conn = peer->conn;
             close->code = CLOSE_GOING_AWAY;
@@ -87,7 +78,7 @@ void
 member_hung_up(
     struct member *member, const struct peer *peer, struct now now, struct actions *actions)
 {
-    const struct peer *other = answer_connection(member, peer);
+    const struct peer *other = member_answer_connection(member, peer);
     member->hung_up_count--;
     if (peer->state != PEER_BORROWED || !peer_is_up(other)) {
         return;
@@ -117,7 +108,10 @@ member_announce_stop(
     member->stopping = true;
     member->restart_grace_ns = grace_ns < GRACE_MAX_NS ? grace_ns : GRACE_MAX_NS;
     if (grace_ns > 0 && member_has_servers(member)) {
-        hang_up_on_servers(member, actions);
+        actions->stop_listening = true;
+        if (!member->may_hand_over) {
+            hang_up_on_servers(member, actions);
+        }
     }
     member_flush(member, now, actions);
     member_stop_due(member, now, actions);
@@ -232,7 +226,8 @@ member_close_deferred(struct member *member, struct actions *actions)
 {
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         struct peer *peer = member->peers[slot];
-        if (peer != NULL && peer->close_deferred && answer_connection(member, peer) == NULL) {
+        if (peer != NULL && peer->close_deferred &&
+            member_answer_connection(member, peer) == NULL) {
             peer->close_deferred = false;
             actions_close(actions, peer->conn, CLOSE_GOING_AWAY, SPAN("shutting down"));
         }
@@ -248,6 +243,14 @@ member_leave(struct member *member, struct now now, struct actions *actions)
         say_goodbye(member, now, actions);
     }
     member->leaving = true;
+    /* First, while our own connections are up: they show which peers are servers. */
+    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
+        struct peer *peer = member->peers[slot];
+        if (peer != NULL && peer->state != PEER_CLOSING && member_hands_over(member, peer)) {
+            member_hand_over(member, peer, now, actions);
+            peer->state = PEER_CLOSING;
+        }
+    }
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         struct peer *peer = member->peers[slot];
         if (peer != NULL && peer->state != PEER_CLOSING) {

@@ -76,6 +76,9 @@ struct peer {
     bool hung_up;                  /* we have sent a close, but serve the calls that crossed it */
     bool
         close_deferred; /* CLOSING, but left open until our own connection to its node has closed */
+    bool has_deferred;  /* calls of it wait for our next process */
+    bool inherited;     /* FRESH, from our previous process; not read until we have dialed `url` */
+    bool inherited_borrowed; /* and it was BORROWED there */
     bool congested;
     bool behind;                  /* it was not told of some functions: another snapshot is due */
     struct catalog_walk snapshot; /* of what it is told of the catalog; until it is over, it is */

@@ -1,0 +1,350 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* handover.c - see handover.h. A connection travels as a struct record with its descriptor, then its note and its unread bytes. */
+#include "host/system/handover.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+#include "base/hash.h"
+#include "base/instant.h"
+
+/* Part of the socket's name: processes with different formats do not meet. */
+#define HANDOVER_VERSION 1
+
+/* For each read and write. The old process may need 5 s to close its other connections before it forks. */
+#define TRANSFER_SECONDS 6
+
+/* Descriptors that a shell or a lock program passes on are below this. */
+#define INHERITED_MAX 1024
+
+/* The child waits for its listener, for signals and for its timer. */
+#define OWN_WAITS ((size_t)3)
+
+struct record {
+    uint64_t note_size;
+    uint64_t unread_size;
+};
+
+union control {
+    struct cmsghdr header;
+    uint8_t room[CMSG_SPACE(sizeof(int))];
+};
+
+void
+handover_init(struct handover *handover, struct mem *mem, struct span name)
+{
+    const struct hash_key same_in_all_processes = { .k0 = 0 };
+    *handover = (struct handover){ .mem = mem, .address.sun_family = AF_UNIX, .listener = -1 };
+    list_init(&handover->connections);
+    int size = snprintf(&handover->address.sun_path[1], sizeof(handover->address.sun_path) - 1,
+        "mpreg-handover/%d/%016llx", HANDOVER_VERSION,
+        (unsigned long long)hash_bytes(&same_in_all_processes, name));
+    handover->address_size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (size_t)size);
+}
+
+static void
+close_descriptor(int *descriptor)
+{
+    if (*descriptor >= 0) {
+        (void)close(*descriptor);
+    }
+    *descriptor = -1;
+}
+
+void
+handover_destroy(struct handover *handover)
+{
+    close_descriptor(&handover->listener);
+    LIST_EACH (link, &handover->connections) {
+        handover_remove(handover, CONTAINER_OF(link, struct handover_connection, link));
+    }
+}
+
+bool
+handover_listen(struct handover *handover)
+{
+    handover->listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (handover->listener >= 0 &&
+        (bind(handover->listener, (const struct sockaddr *)&handover->address,
+             handover->address_size) != 0 ||
+            listen(handover->listener, SOMAXCONN) != 0)) {
+        close_descriptor(&handover->listener);
+    }
+    return handover->listener >= 0;
+}
+
+struct handover_connection *
+handover_add(struct handover *handover, int descriptor)
+{
+    struct handover_connection *connection = mem_take(handover->mem, sizeof(*connection));
+    if (connection == NULL) {
+        close_descriptor(&descriptor);
+        return NULL;
+    }
+    connection->descriptor = descriptor;
+    buf_init(&connection->note, handover->mem, SIZE_MAX);
+    buf_init(&connection->unread, handover->mem, SIZE_MAX);
+    list_push(&handover->connections, &connection->link);
+    return connection;
+}
+
+struct handover_connection *
+handover_first(const struct handover *handover)
+{
+    return list_empty(&handover->connections)
+               ? NULL
+               : CONTAINER_OF(handover->connections.next, struct handover_connection, link);
+}
+
+void
+handover_remove(struct handover *handover, struct handover_connection *connection)
+{
+    list_remove(&connection->link);
+    close_descriptor(&connection->descriptor);
+    buf_destroy(&connection->note);
+    buf_destroy(&connection->unread);
+    mem_give(handover->mem, connection, sizeof(*connection));
+}
+
+/* ---- The transfer ---- */
+
+static bool
+limit_waits(int channel)
+{
+    const struct timeval limit = { .tv_sec = TRANSFER_SECONDS };
+    return setsockopt(channel, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit)) == 0 &&
+           setsockopt(channel, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)) == 0;
+}
+
+static bool
+is_own_user(int channel)
+{
+    struct ucred peer;
+    socklen_t size = sizeof(peer);
+    return getsockopt(channel, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.uid == geteuid();
+}
+
+static bool
+send_record(int channel, const struct handover_connection *connection)
+{
+    struct record record = { connection->note.size, connection->unread.size };
+    struct iovec part = { .iov_base = &record, .iov_len = sizeof(record) };
+    union control control;
+    memset(&control, 0, sizeof(control));
+    const struct msghdr message = { .msg_iov = &part,
+        .msg_iovlen = 1,
+        .msg_control = &control,
+        .msg_controllen = sizeof(control) };
+    control.header.cmsg_level = SOL_SOCKET;
+    control.header.cmsg_type = SCM_RIGHTS;
+    control.header.cmsg_len = CMSG_LEN(sizeof(int));
+    memcpy(CMSG_DATA(&control.header), &connection->descriptor, sizeof(int));
+    return sendmsg(channel, &message, MSG_NOSIGNAL) == (ssize_t)sizeof(record);
+}
+
+/* The descriptor that came with the record; -1: the end. */
+static int
+receive_record(int channel, struct record *record)
+{
+    struct iovec part = { .iov_base = record, .iov_len = sizeof(*record) };
+    union control control;
+    struct msghdr message = { .msg_iov = &part,
+        .msg_iovlen = 1,
+        .msg_control = &control,
+        .msg_controllen = sizeof(control) };
+    int descriptor = -1;
+    ssize_t size;
+    do {
+        size = recvmsg(channel, &message, MSG_CMSG_CLOEXEC | MSG_WAITALL);
+    } while (size < 0 && errno == EINTR);
+    if (size > 0 && message.msg_controllen >= CMSG_LEN(sizeof(int)) &&
+        control.header.cmsg_type == SCM_RIGHTS) {
+        memcpy(&descriptor, CMSG_DATA(&control.header), sizeof(int));
+    }
+    if (size != (ssize_t)sizeof(*record)) {
+        close_descriptor(&descriptor);
+    }
+    return descriptor;
+}
+
+static bool
+send_bytes(int channel, struct span bytes)
+{
+    while (bytes.size > 0) {
+        ssize_t sent = send(channel, bytes.data, bytes.size, MSG_NOSIGNAL);
+        if (sent <= 0) {
+            return false;
+        }
+        bytes = span_after(bytes, (size_t)sent);
+    }
+    return true;
+}
+
+static bool
+receive_bytes(int channel, struct buf *into, uint64_t size)
+{
+    while (into->size < size) {
+        size_t missing = (size_t)(size - into->size);
+        uint8_t *place = buf_reserve(into, missing);
+        ssize_t received = place == NULL ? 0 : recv(channel, place, missing, 0);
+        if (received > 0) {
+            buf_commit(into, (size_t)received);
+        } else if (received == 0 || errno != EINTR) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A connection whose descriptor has left is never offered again: its calls may run there. */
+static void
+send_connections(struct handover *handover, int channel)
+{
+    struct handover_connection *connection;
+    bool works = true;
+    while (works && (connection = handover_first(handover)) != NULL &&
+           send_record(channel, connection)) {
+        works = send_bytes(channel, buf_span(&connection->note)) &&
+                send_bytes(channel, buf_span(&connection->unread));
+        handover_remove(handover, connection);
+    }
+}
+
+static void
+receive_connections(struct handover *handover, int channel)
+{
+    struct record record;
+    int descriptor;
+    while ((descriptor = receive_record(channel, &record)) >= 0) {
+        struct handover_connection *connection = handover_add(handover, descriptor);
+        if (connection == NULL) {
+            return;
+        }
+        if (!receive_bytes(channel, &connection->note, record.note_size) ||
+            !receive_bytes(channel, &connection->unread, record.unread_size)) {
+            handover_remove(handover, connection);
+            return;
+        }
+    }
+}
+
+void
+handover_fetch(struct handover *handover)
+{
+    int channel = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (channel >= 0 && limit_waits(channel) &&
+        connect(channel, (const struct sockaddr *)&handover->address, handover->address_size) ==
+            0 &&
+        is_own_user(channel)) {
+        receive_connections(handover, channel);
+    }
+    close_descriptor(&channel);
+}
+
+/* ---- The child ---- */
+
+static sigset_t
+stop_signals(void)
+{
+    sigset_t signals;
+    (void)sigemptyset(&signals);
+    (void)sigaddset(&signals, SIGTERM);
+    (void)sigaddset(&signals, SIGINT);
+    return signals;
+}
+
+/* A pipe or a lock that stayed open here would make a supervisor wait for us. Our own descriptors all close on exec. */
+static void
+close_inherited(void)
+{
+    int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+    for (int descriptor = 0; descriptor < INHERITED_MAX; descriptor++) {
+        if (descriptor <= STDERR_FILENO) {
+            (void)dup2(null, descriptor);
+        } else if (fcntl(descriptor, F_GETFD) == 0) {
+            (void)close(descriptor);
+        }
+    }
+    close_descriptor(&null);
+}
+
+bool
+handover_fork(struct handover *handover)
+{
+    sigset_t blocked = stop_signals();
+    sigset_t before;
+    if (handover->listener < 0 || list_empty(&handover->connections)) {
+        return false;
+    }
+    (void)sigaddset(&blocked, SIGHUP);
+    (void)pthread_sigmask(SIG_BLOCK, &blocked, &before);
+    if (fork() != 0) {
+        (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+        return false;
+    }
+    (void)setsid();
+    (void)prctl(PR_SET_NAME, "mpreg-handover");
+    close_inherited();
+    return true;
+}
+
+/* Wait for `own` descriptors or for a peer that closes, whose connection is removed. false: no memory. */
+static bool
+wait_for(struct handover *handover, struct pollfd own[static OWN_WAITS])
+{
+    size_t count = OWN_WAITS;
+    LIST_EACH (link, &handover->connections) {
+        count++;
+    }
+    struct pollfd *waits = mem_take(handover->mem, count * sizeof(*waits));
+    if (waits == NULL) {
+        return false;
+    }
+    memcpy(waits, own, OWN_WAITS * sizeof(*waits));
+    struct pollfd *next = &waits[OWN_WAITS];
+    LIST_EACH (link, &handover->connections) {
+        next->fd = CONTAINER_OF(link, struct handover_connection, link)->descriptor;
+        next++->events = POLLRDHUP;
+    }
+    bool waited = poll(waits, count, -1) > 0 || errno == EINTR;
+    memcpy(own, waits, OWN_WAITS * sizeof(*waits));
+    next = &waits[OWN_WAITS];
+    LIST_EACH (link, &handover->connections) {
+        if (next++->revents != 0) {
+            handover_remove(handover, CONTAINER_OF(link, struct handover_connection, link));
+        }
+    }
+    mem_give(handover->mem, waits, count * sizeof(*waits));
+    return waited;
+}
+
+void
+handover_serve(struct handover *handover)
+{
+    const sigset_t signals = stop_signals();
+    const struct itimerspec keep = { .it_value = { .tv_sec = (time_t)(handover->keep_ns / SEC_NS),
+                                         .tv_nsec = (long)(handover->keep_ns % SEC_NS) } };
+    int signalled = signalfd(-1, &signals, SFD_CLOEXEC);
+    int timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC);
+    struct pollfd waits[OWN_WAITS] = { { .fd = handover->listener, .events = POLLIN },
+        { .fd = signalled, .events = POLLIN }, { .fd = timer, .events = POLLIN } };
+    bool waiting = handover->keep_ns > 0 && timerfd_settime(timer, 0, &keep, NULL) == 0;
+    while (waiting && !list_empty(&handover->connections)) {
+        waiting = wait_for(handover, waits) && waits[1].revents == 0 && waits[2].revents == 0;
+        int channel = accept4(handover->listener, NULL, NULL, SOCK_CLOEXEC);
+        if (channel >= 0 && is_own_user(channel) && limit_waits(channel)) {
+            send_connections(handover, channel);
+        }
+        close_descriptor(&channel);
+    }
+    close_descriptor(&signalled);
+    close_descriptor(&timer);
+    close_descriptor(&handover->listener);
+}
