@@ -114,8 +114,9 @@ settles_at(const struct bridge *bridge)
     struct instant latest = instant_after(bridge->started_at, SETTLE_MAX_NS);
     bool joined = member_ready(bridge->member) &&
                   member_stats(bridge->member).connections_by_state[PEER_UP] > 0;
-    return joined ? instant_earlier(latest, instant_after(bridge->learnt_at, SETTLE_QUIET_NS))
-                  : latest;
+    struct instant quiet = instant_after(bridge->learnt_at, SETTLE_QUIET_NS);
+    struct instant pending = member_catalog_pending_until(bridge->member);
+    return joined ? instant_earlier(latest, pending.ns > quiet.ns ? pending : quiet) : latest;
 }
 
 static bool

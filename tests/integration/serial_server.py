@@ -8,6 +8,7 @@ HabitsTest in test_servers_bridged.py holds it and the real server to the same b
 import contextlib
 import json
 import queue
+import socket
 import sys
 import threading
 import time
@@ -160,6 +161,7 @@ class Server:
             url = body["departing_node_url"]
             self.believe({"function_removals": [entry for entry in self.endpoints() if entry["node_id"] == url],
                           "node_removals": [{"node_id": url}]})
+            spawn(self.close_connections, url)
             return
         self.statuses[body["server_url"]] = body
         if not dialed:
@@ -167,7 +169,13 @@ class Server:
             send(connection, {"r": "STATUS", "error": None, "u": message["u"]})
             if self.inbound.get(body["server_url"]) is not connection:
                 self.inbound[body["server_url"]] = connection
-                send(connection, self.snapshot())
+                send(self.dialed.get(body["server_url"], connection), self.snapshot())
+
+    def close_connections(self, url):
+        for table in (self.dialed, self.inbound):
+            if (connection := table.pop(url, None)) is not None:
+                with contextlib.suppress(OSError):
+                    connection.sock.shutdown(socket.SHUT_RDWR)
 
     # ---- calls
 

@@ -158,7 +158,11 @@ class OnlyBridgeTest(BetweenServers):
     def test_the_same_on_a_connection_that_the_server_does_not_read(self):
         near, _ = self.begin(1)
         near.kill()
-        self.assert_call_waits_for_start(near)
+        if REFERENCE:  # a real server opens such a connection when the bridge has dialed first
+            near.start().await_fact("peer.up")
+            self.assertIsNone(self.world.us.call("eu.same", None))
+        else:
+            self.assert_call_waits_for_start(near)
         near.await_link("eu")
         self.world.us.await_offers(near, "eu.same")
         self.world.eu.await_offers(self.world.pairs[0][1], "us.same")

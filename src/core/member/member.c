@@ -52,6 +52,7 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
         .items = items,
         .seen = seen,
         .next_ticket = 1,
+        .stale_dial_at = INSTANT_NEVER,
         .former_withdrawn = !text_list_has(&config->capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE)),
     };
     member->config.hops_max = config->hops_max > 0 ? config->hops_max : MEMBER_HOPS_DEFAULT;
@@ -221,6 +222,7 @@ tick(struct member *member, struct now now, struct actions *actions)
         }
         statuses_due(member, now, actions);
         member_stop_due(member, now, actions);
+        member_stale_dial_due(member, now, actions);
         member_dial_due(member, now, actions);
         member_snapshot_due(member, now, actions);
     }
@@ -304,6 +306,7 @@ member_deadline(const struct member *member, struct now now)
         return at;
     }
     at = instant_earlier(at, instant_earlier(member->status_at, member->describe_at));
+    at = instant_earlier(at, member->stale_dial_at);
     if (member->stopping) {
         at = instant_earlier(at, member_stop_deadline(member, now));
     }

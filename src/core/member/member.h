@@ -437,6 +437,9 @@ struct member_stats member_stats(const struct member *member);
 /* At least one peer is up, or there is no seed to wait for. */
 bool member_ready(const struct member *member);
 
+/* Until then a server that is up may not have told its functions yet. */
+struct instant member_catalog_pending_until(const struct member *member);
+
 /* We left (member_leave) and no peer connection is left open. */
 bool member_gone(const struct member *member);
 

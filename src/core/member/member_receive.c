@@ -221,6 +221,7 @@ static void
 take_fabric(struct member *member, struct peer *peer, const struct fabric *fabric,
     struct span message, struct now now, struct actions *actions)
 {
+    peer->stale_dial = STALE_DIAL_NONE;
     if (!member->stopping || fabric->kind != FABRIC_REQUEST ||
         !member_defer_call(member, peer, message, now)) {
         member_fabric(member, peer, fabric, now, actions);
@@ -261,6 +262,7 @@ handle(struct member *member, struct peer *peer, const struct received *received
         member_farewell(member, peer, &received->goodbye, received->envelope.u, now, actions);
         break;
     case PEER_GOSSIPS:
+        peer->stale_dial = STALE_DIAL_NONE;
         member_gossip(member, peer, &received->envelope, &received->gossip, now, actions);
         break;
     case PEER_CALLS:
@@ -270,6 +272,7 @@ handle(struct member *member, struct peer *peer, const struct received *received
         ask(member, peer, received, now, actions);
         break;
     case PEER_ANSWERS:
+        member_take_probe_answer(member, peer, received->envelope.u, now);
         note_answer(member, peer, &received->envelope, actions);
         break;
     case PEER_NOTHING:

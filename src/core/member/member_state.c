@@ -137,3 +137,25 @@ member_send_notice(struct member *member, struct conn_id conn, struct span topic
     fabric_notice_encode(&member->out, topic, notice, now);
     member_send(member, conn, actions);
 }
+
+void
+member_ask_for_echo(struct member *member, struct conn_id conn, struct span request_id,
+    struct now now, struct actions *actions)
+{
+    const struct fabric_request request = {
+        .headers = { .correlation_id = request_id, .source_cluster = member->config.cluster_id },
+        .request_id = request_id,
+        .command = SPAN("echos"),
+        .reply_to = member->config.url,
+    };
+    struct fabric_request_split split;
+    buf_reset(&member->out);
+    fabric_request_encode(&member->out, &request, now.wall, &split);
+    struct span text = member_composed(member, actions);
+    if (text.size > 0) {
+        const struct span parts[] = { span_part(text, 0, split.head_size), SPAN("[]"),
+            span_part(text, split.head_size, split.middle_size), SPAN("{}"),
+            span_after(text, split.head_size + split.middle_size) };
+        actions_send_parts(actions, conn, parts, COUNT_OF(parts));
+    }
+}

@@ -116,6 +116,8 @@ struct member {
     struct list deferred; /* calls for our next process (member_handover.c) */
     uint32_t deferred_count;
     size_t deferred_size;
+    struct instant stale_dial_at; /* the earliest of the peers' */
+    struct instant catalog_pending_until;
     struct wall started_wall;
     struct list former; /* offers of our previous process */
     uint32_t former_count;
@@ -132,6 +134,10 @@ void member_send(struct member *member, struct conn_id conn, struct actions *act
 
 void member_send_notice(struct member *member, struct conn_id conn, struct span topic,
     const struct fabric_headers *notice, struct actions *actions, struct wall now);
+
+/* Make a server send an answer that nobody waits for. */
+void member_ask_for_echo(struct member *member, struct conn_id conn, struct span request_id,
+    struct now now, struct actions *actions);
 
 /* Calls events.reached. */
 void member_tell_reached(struct member *member, const struct roster_node *node);
@@ -183,6 +189,9 @@ void member_closed(
     struct member *member, const struct event *event, struct now now, struct actions *actions);
 void member_send_status(
     struct member *member, struct conn_id conn, struct now now, struct actions *actions);
+/* The same with a chosen `u`, which the acknowledgement repeats. */
+void member_send_status_as(struct member *member, struct conn_id conn, struct span u,
+    struct now now, struct actions *actions);
 void member_refuse(struct member *member, struct peer *peer, enum isolation_reason reason,
     const struct peer_claim *claim, struct span u, struct actions *actions);
 void member_met(struct member *member, struct peer *peer, const struct status *status,
@@ -333,6 +342,14 @@ void member_inherit(struct member *member, struct peer *peer, struct span bytes,
 /* Read the inherited connections of `node`, if our own connection to it is up. */
 void member_resume_inherited(
     struct member *member, struct roster_node *node, struct actions *actions);
+
+/* member_stale_dial.c */
+/* Our connection `peer` has come up. */
+void member_watch_stale_dial(struct member *member, struct peer *peer, struct now now);
+/* An acknowledgement with this `u` has come. */
+void member_take_probe_answer(
+    struct member *member, struct peer *peer, struct span u, struct now now);
+void member_stale_dial_due(struct member *member, struct now now, struct actions *actions);
 
 /* member_nodes.c */
 

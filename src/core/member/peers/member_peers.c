@@ -226,6 +226,13 @@ void
 member_send_status(
     struct member *member, struct conn_id conn, struct now now, struct actions *actions)
 {
+    member_send_status_as(member, conn, member_unique(member, actions->arena), now, actions);
+}
+
+void
+member_send_status_as(struct member *member, struct conn_id conn, struct span u, struct now now,
+    struct actions *actions)
+{
     struct span *names = NULL;
     struct function_identity *identities = NULL;
     /* What we offer is nothing for whom we dialed and who has not said yet who it is. */
@@ -252,7 +259,7 @@ member_send_status(
         .other_messages = (int64_t)member->stats.other_messages,
     };
     buf_reset(&member->out);
-    status_encode(&member->out, &status, identities, count, member_unique(member, actions->arena));
+    status_encode(&member->out, &status, identities, count, u);
     member_send(member, conn, actions);
 }
 
@@ -391,6 +398,7 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer, s
     node->dialed = peer->conn;
     expel_impostors(member, node, peer, actions);
     member_resume_inherited(member, node, actions);
+    member_watch_stale_dial(member, peer, now);
 }
 
 void

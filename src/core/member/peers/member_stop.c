@@ -80,24 +80,8 @@ member_hung_up(
 {
     const struct peer *other = member_answer_connection(member, peer);
     member->hung_up_count--;
-    if (peer->state != PEER_BORROWED || !peer_is_up(other)) {
-        return;
-    }
-    const struct fabric_request request = {
-        .headers = { .correlation_id = SPAN("stop"), .source_cluster = member->config.cluster_id },
-        .request_id = SPAN("stop"),
-        .command = SPAN("echos"),
-        .reply_to = member->config.url,
-    };
-    struct fabric_request_split split;
-    buf_reset(&member->out);
-    fabric_request_encode(&member->out, &request, now.wall, &split);
-    struct span text = member_composed(member, actions);
-    if (text.size > 0) {
-        const struct span parts[] = { span_part(text, 0, split.head_size), SPAN("[]"),
-            span_part(text, split.head_size, split.middle_size), SPAN("{}"),
-            span_after(text, split.head_size + split.middle_size) };
-        actions_send_parts(actions, other->conn, parts, COUNT_OF(parts));
+    if (peer->state == PEER_BORROWED && peer_is_up(other)) {
+        member_ask_for_echo(member, other->conn, SPAN("stop"), now, actions);
     }
 }
 

@@ -54,6 +54,14 @@ struct peer_load {
     uint64_t turn; /* member->turn at its last call */
 };
 
+/* Of our own connection to a server: whether that server sends to an earlier process of our URL (member_stale_dial.c). */
+enum stale_dial {
+    STALE_DIAL_NONE = 0,
+    STALE_DIAL_WATCHED, /* no gossip, call or answer has come yet */
+    STALE_DIAL_PROBED,
+    STALE_DIAL_PROVEN, /* the echo went to a connection that the server has dialed */
+};
+
 struct server_pool;
 struct congestion;
 
@@ -79,6 +87,8 @@ struct peer {
     bool has_deferred;  /* calls of it wait for our next process */
     bool inherited;     /* FRESH, from our previous process; not read until we have dialed `url` */
     bool inherited_borrowed; /* and it was BORROWED there */
+    enum stale_dial stale_dial;
+    struct instant stale_dial_at; /* of its next check */
     bool congested;
     bool behind;                  /* it was not told of some functions: another snapshot is due */
     struct catalog_walk snapshot; /* of what it is told of the catalog; until it is over, it is */

@@ -82,6 +82,7 @@ struct roster_node {
     struct peer_text reached;   /* a seed: the address that its last dial reached */
     bool doubted;               /* another instance claims its URL: dial although `dialed` is up */
     struct instant doubt_after; /* not more often */
+    struct instant evict_after; /* the earliest next GOODBYE for a stale dial of it */
     uint64_t restart_grace_ns;  /* it has announced a restart; 0: no */
     struct instant restart_until;
     struct peer_text restart_instance; /* that announced it */

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * member_stale_dial.c - a server still has a connection to the process that had our URL before, whose host is silent.
+ *
+ * A server sends everything on the connection that it has dialed, until its pings there have failed. Only a GOODBYE for our URL
+ * makes it close that connection sooner. GOODBYE also costs calls, so it needs proof: the server has answered an echo and a
+ * STATUS, in that order, and the echo has come on no connection of ours (cluster-protocol.md 11).
+ */
+#include "core/member/member_state.h"
+
+/* For a snapshot, or for the first message of a connection that the server has just opened. */
+#define WAIT_NS (250 * MS_NS)
+
+/* A server takes 2 s to close a silent connection. Then it closes ours, and we dial again. */
+#define RECOVERY_NS (3 * SEC_NS)
+
+/* Two live processes with one URL must not evict each other all the time. */
+#define EVICTION_PAUSE_NS (60 * SEC_NS)
+
+#define PROBE_ID "stale-dial"
+
+static void
+check_later(struct member *member, struct peer *peer, enum stale_dial state, struct now now)
+{
+    peer->stale_dial = state;
+    peer->stale_dial_at = instant_after(now.mono, WAIT_NS);
+    member->stale_dial_at = instant_earlier(member->stale_dial_at, peer->stale_dial_at);
+}
+
+void
+member_watch_stale_dial(struct member *member, struct peer *peer, struct now now)
+{
+    if (peer->serial) {
+        check_later(member, peer, STALE_DIAL_WATCHED, now);
+    }
+}
+
+void
+member_take_probe_answer(struct member *member, struct peer *peer, struct span u, struct now now)
+{
+    if (peer->stale_dial == STALE_DIAL_PROBED && span_is(u, PROBE_ID)) {
+        check_later(member, peer, STALE_DIAL_PROVEN, now);
+    }
+}
+
+static bool
+has_dialed_us(const struct member *member, const struct peer *server)
+{
+    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
+        const struct peer *peer = member->peers[slot];
+        if (peer != NULL && member_answer_connection(member, peer) == server) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The GOODBYE names another instance, so our STATUS lifts the departure at once. The offers that it removes follow. */
+static void
+evict(struct member *member, struct peer *peer, struct now now, struct actions *actions)
+{
+    struct roster_node *node = roster_find(&member->roster, peer_text_span(&peer->url));
+    const struct goodbye goodbye = {
+        .departing_node_url = member->config.url,
+        .cluster_id = member->config.cluster_id,
+        .instance_id = SPAN("replaced"),
+        .reason = GOODBYE_MANUAL_REMOVAL,
+        .timestamp = now.wall,
+    };
+    peer->stale_dial = STALE_DIAL_NONE;
+    if (!instant_reached(node->evict_after, now.mono)) {
+        return;
+    }
+    node->evict_after = instant_after(now.mono, EVICTION_PAUSE_NS);
+    LOG_WARN(member->log, "peer.stale_dial", LOG_SPAN("peer", peer_text_span(&peer->url)),
+        LOG_TEXT("advice", "the server was connected to another process with our URL and is made "
+                           "to dial again; if that process still runs, give each its own URL"));
+    buf_reset(&member->out);
+    goodbye_encode(&member->out, &goodbye, member_unique(member, actions->arena));
+    member_send(member, peer->conn, actions);
+    member_send_status(member, peer->conn, now, actions);
+    member->describe = true;
+    member_tell_all_again(member);
+}
+
+/* Without offers to follow the GOODBYE, the server would cache "not found". A new bridge has none until its links are up. */
+static bool
+has_offers(const struct member *member)
+{
+    return member->former_withdrawn || heap_first(&member->refreshes) != NULL;
+}
+
+static void
+check(struct member *member, struct peer *peer, struct now now, struct actions *actions)
+{
+    if (has_dialed_us(member, peer)) {
+        peer->stale_dial = STALE_DIAL_NONE;
+        return;
+    }
+    member->catalog_pending_until = instant_after(now.mono, RECOVERY_NS);
+    if (peer->stale_dial == STALE_DIAL_WATCHED) {
+        peer->stale_dial = STALE_DIAL_PROBED;
+        member_ask_for_echo(member, peer->conn, SPAN(PROBE_ID), now, actions);
+        member_send_status_as(member, peer->conn, SPAN(PROBE_ID), now, actions);
+    } else if (has_offers(member)) {
+        evict(member, peer, now, actions);
+    } else {
+        check_later(member, peer, STALE_DIAL_PROVEN, now);
+    }
+}
+
+void
+member_stale_dial_due(struct member *member, struct now now, struct actions *actions)
+{
+    if (!instant_reached(member->stale_dial_at, now.mono)) {
+        return;
+    }
+    member->stale_dial_at = INSTANT_NEVER;
+    for (uint32_t slot = 0; slot < member->peer_room && !member->stopping; slot++) {
+        struct peer *peer = member->peers[slot];
+        if (!peer_is_up(peer) || peer->stale_dial == STALE_DIAL_NONE ||
+            peer->stale_dial == STALE_DIAL_PROBED) {
+            continue;
+        }
+        if (instant_reached(peer->stale_dial_at, now.mono)) {
+            check(member, peer, now, actions);
+        } else {
+            member->stale_dial_at = instant_earlier(member->stale_dial_at, peer->stale_dial_at);
+        }
+    }
+}
+
+struct instant
+member_catalog_pending_until(const struct member *member)
+{
+    return member->catalog_pending_until;
+}
