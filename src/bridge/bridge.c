@@ -107,6 +107,7 @@ create_tables(struct bridge *bridge)
     rib_use_catalog(bridge->rib, member_catalog(bridge->member));
     bool whole = true;
     for (uint32_t i = 0; i < count; i++) {
+        rib_share_limits(bridge->rib, i, bridge_group_leader(bridge, i));
         whole = whole && call_limits_replace(&bridge->ports[i].limits, bridge->policies[i],
                              rib_policy_number(bridge->rib, i));
     }

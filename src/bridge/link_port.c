@@ -29,10 +29,11 @@
  */
 #define UPDATE_PAUSE_MAX_NS (500 * MS_NS)
 
-/* The bucket of the policy in use; a new policy begins with a full one. */
+/* The bucket of the policy in use; a new policy begins with a full one. The links of a group share that of the first. */
 static struct token_bucket *
-update_bucket(struct bridge *bridge, uint32_t link)
+update_bucket(struct bridge *bridge, uint32_t member)
 {
+    uint32_t link = bridge_group_leader(bridge, member);
     struct link_port *port = &bridge->ports[link];
     const struct policy *policy = rib_policy(bridge->rib, link);
     if (policy == NULL || policy_import_limits(policy)->updates.rate == 0) {

@@ -173,6 +173,9 @@ bridge_reconfigure(struct bridge *bridge, const struct bridge_config *config)
             port->change = LINK_GOES;
         }
     }
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        rib_share_limits(bridge->rib, i, bridge_group_leader(bridge, i));
+    }
     bridge->reconfigured = true;
     return true;
 }

@@ -51,3 +51,20 @@ class MaxBridges(PartnersCase):
         await_that("each session moves", lambda: total("resumes") >= 3 and held(hub) == list(ports))
         self.assertEqual(total("count"), sessions)
         self.assert_undisturbed(far[0], "us")
+
+    def test_the_bridges_share_the_limit_of_the_table(self):
+        """Two bring the same two functions, and the third a further one."""
+        self.world.write("hub.yaml", "{policy: p, links: eu, import: {limits: {functions: {max: 2, action: block}}, "
+                                     "rules: [{id: all, action: accept}]}}")
+        self.world.write("eu.yaml", "{policy: p, links: us, export: {rules: [{id: all, action: accept}]}}")
+        hub = self.hub(self.link("eu", max_bridges=3, policy="hub.yaml"))
+        for name, functions in ("eu-1", "ab"), ("eu-2", "ab"), ("eu-3", "ac"):
+            node = self.world.node(f"{name}-node", "eu", free_port(), [], [(f"math.{it}", "") for it in functions]).start()
+            self.bridge(name, [self.link("us", accept=None, connect=f"127.0.0.1:{self.port}", policy="eu.yaml")],
+                        cluster={"cluster_id": "eu", "listen": f"ws://127.0.0.1:{free_port()}", "seeds": node.url})
+
+            def counts(name=name):
+                return [(link["functions"]["imported"], link["functions"]["rejected"])
+                        for link in hub.get_json("/v1/links")["links"] if link["far_bridge"] == name]
+            await_that(f"the functions of {name}", lambda: sum(map(sum, counts())) == 2)
+            self.assertEqual(counts(), [(1, 1) if name == "eu-3" else (2, 0)])

@@ -86,6 +86,7 @@ init_link(struct rib *rib, uint32_t index)
     rib_report_init(link);
     list_init(&link->waiting);
     list_init(&link->blocked);
+    link->next_sharing = index;
     rib_damping_init_link(rib, index);
     rib_slots_init(rib, index);
 }
@@ -166,6 +167,7 @@ rib_renew_link(struct rib *rib, uint32_t link)
 {
     rib->changes++;
     CHECK(rib_link_is_empty(rib, link));
+    rib_limit_stop_sharing(rib, link);
     rib->links[link].retired = false;
     rib->links[link].first_event = rib->last_event + 1;
     rib->links[link].bridge_size = 0;

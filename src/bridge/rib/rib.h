@@ -328,6 +328,12 @@ uint64_t rib_take_event_number(struct rib *rib);
 /* More came over the link than its policy foresees (policy_import_limits()); what comes of it is the port's. */
 bool rib_over_limit(const struct rib *rib, uint32_t link, enum policy_limit_kind kind);
 
+/*
+ * From now on, until its index is renewed, the table limits count the imports of `link` and `other` together. A function that
+ * both bring counts once. No effect if `link` has imports or shares its limits already.
+ */
+void rib_share_limits(struct rib *rib, uint32_t link, uint32_t other);
+
 /* A node that serves this name can be called from now on, or cannot any more. */
 void rib_reconsider(struct rib *rib, struct span name);
 

@@ -16,7 +16,7 @@ import_enter(struct rib *rib, struct rib_import *import)
 {
     struct rib_hearing *hearing = &rib->links[import->link].hearing;
     list_push(&hearing->imports, &import->in_link);
-    rib_limit_count(rib->links[import->link].counts.table, import);
+    rib_limit_note_table(rib, import, true);
     link_table_add(&hearing->table, import->digest);
     hearing->confirmed += import->epoch == hearing->epoch;
 }
@@ -31,7 +31,7 @@ import_leave(struct rib *rib, struct rib_import *import)
         }
     }
     list_remove(&import->in_link);
-    rib_limit_discount(rib->links[import->link].counts.table, import);
+    rib_limit_note_table(rib, import, false);
     link_table_remove(&hearing->table, import->digest);
     hearing->confirmed -= import->epoch == hearing->epoch;
 }
@@ -180,13 +180,6 @@ note_verdict(const struct rib *rib, struct rib_import *import, const struct poli
     import->policy_number = rib_policy_number(rib, import->link);
 }
 
-/* Of an import and of what came. A frame is far below what 32 bits count. */
-static uint32_t
-size_in(const struct advertisement *in)
-{
-    return (uint32_t)(sizeof(struct rib_import) + advertisement_size(in));
-}
-
 /* In no table yet. */
 static struct rib_import *
 import_create(struct rib *rib, uint32_t link, const struct link_route *route,
@@ -204,7 +197,7 @@ import_create(struct rib *rib, uint32_t link, const struct link_route *route,
         import_destroy(rib, import);
         return NULL;
     }
-    import->in_size = size_in(&route->advertisement);
+    import->in_size = rib_limit_size(&route->advertisement);
     import->link = (uint16_t)link;
     import->route_id = route->route_id;
     import->digest = route->digest;
@@ -258,7 +251,7 @@ unblock(struct rib *rib, struct rib_import *import)
 {
     import->blocked = false;
     list_remove(&import->in_offer);
-    rib_limit_discount(rib->links[import->link].counts.table_blocked, import);
+    rib_limit_note_blocked(rib, import);
 }
 
 /* Take an import out of the decision. Its offer, if it had been made with it, changes. */
@@ -312,7 +305,7 @@ block(struct rib *rib, struct rib_import *import, enum policy_limit_kind kind)
     import->blocked = true;
     import->rule_reason = rib_limit_text(kind);
     list_push(&rib->links[import->link].blocked, &import->in_offer);
-    rib_limit_count(rib->links[import->link].counts.table_blocked, import);
+    rib_limit_note_blocked(rib, import);
     reject(rib, import, PRUNE_LIMIT_EXCEEDED);
 }
 
@@ -347,20 +340,34 @@ replace_import(struct rib *rib, struct rib_import *known, struct rib_import *imp
     }
 }
 
+static struct link_route
+route_of(const struct rib_import *import)
+{
+    return (struct link_route){
+        .route_id = import->route_id,
+        .digest = import->digest,
+        .advertisement = rib_import_in(import),
+    };
+}
+
 bool
 rib_admit_blocked(struct rib *rib, uint32_t link)
 {
-    struct list *blocked = &rib->links[link].blocked;
-    if (list_empty(blocked)) {
-        return false;
-    }
-    struct rib_import *oldest = CONTAINER_OF(blocked->next, struct rib_import, in_offer);
-    enum policy_limit_kind kind;
-    if (!rib_limit_has_room(rib, link, oldest->in_size, NULL, &kind)) {
-        return false;
-    }
-    rib_rejudge_import(rib, oldest);
-    return true;
+    uint32_t i = link;
+    do {
+        const struct list *blocked = &rib->links[i].blocked;
+        if (!list_empty(blocked)) {
+            struct rib_import *oldest = CONTAINER_OF(blocked->next, struct rib_import, in_offer);
+            const struct link_route route = route_of(oldest);
+            enum policy_limit_kind kind;
+            if (rib_limit_has_room(rib, i, &route, NULL, &kind)) {
+                rib_rejudge_import(rib, oldest);
+                return true;
+            }
+        }
+        i = rib->links[i].next_sharing;
+    } while (i != link);
+    return false;
 }
 
 /* Unless a sweep will do it at its end, in pieces. */
@@ -406,11 +413,11 @@ learn(struct rib *rib, uint32_t link, const struct link_route *route, struct rib
     struct policy_verdict verdict = { .rule = POLICY_NO_RULE };
     enum prune_reason reason = PRUNE_LIMIT_EXCEEDED;
     enum policy_limit_kind kind;
-    bool fits = rib_limit_has_room(rib, link, size_in(&route->advertisement), known, &kind);
+    bool fits = rib_limit_has_room(rib, link, route, known, &kind);
     if (fits) {
         reason = judge(rib, link, route, &verdict);
     }
-    uint32_t size = size_in(&route->advertisement);
+    uint32_t size = rib_limit_size(&route->advertisement);
     bool has_memory =
         (known != NULL && size <= known->in_size) || rib_limit_has_memory(rib, link, size);
     struct rib_import *import = has_memory ? import_create(rib, link, route, &verdict) : NULL;
@@ -499,27 +506,44 @@ verdict_stays(const struct rib *rib, const struct rib_import *import,
     return false;
 }
 
+static void
+block_known(struct rib *rib, struct rib_import *import, enum policy_limit_kind kind)
+{
+    rib_note_pruned(rib, import, PRUNE_LIMIT_EXCEEDED);
+    retire(rib, import);
+    note_verdict(rib, import, &(struct policy_verdict){ .rule = POLICY_NO_RULE });
+    block(rib, import, kind);
+}
+
+/* A function takes up room until each link that shares the limits has blocked it. */
+static void
+block_twins(
+    struct rib *rib, uint32_t link, const struct link_route *route, enum policy_limit_kind kind)
+{
+    for (uint32_t i = rib->links[link].next_sharing; i != link; i = rib->links[i].next_sharing) {
+        struct rib_import *twin = rib_limit_twin(rib, i, route->route_id, &route->advertisement);
+        if (twin != NULL && !twin->blocked) {
+            block_known(rib, twin, kind);
+        }
+    }
+}
+
 void
 rib_rejudge_import(struct rib *rib, struct rib_import *import)
 {
     uint32_t link = import->link;
+    const struct link_route route = route_of(import);
     struct policy_verdict verdict;
     enum policy_limit_kind kind;
-    if (import->blocked ? !rib_limit_has_room(rib, link, import->in_size, NULL, &kind)
+    if (import->blocked ? !rib_limit_has_room(rib, link, &route, NULL, &kind)
                         : rib_limit_is_exceeded(rib, link, &kind)) {
-        rib_note_pruned(rib, import, PRUNE_LIMIT_EXCEEDED);
-        retire(rib, import);
-        verdict = (struct policy_verdict){ .rule = POLICY_NO_RULE };
-        note_verdict(rib, import, &verdict);
-        block(rib, import, kind);
+        if (!import->blocked) {
+            block_twins(rib, link, &route, kind);
+        }
+        block_known(rib, import, kind);
         rib_mark_judged(rib, link, &import->judged, &import->compared);
         return;
     }
-    const struct link_route route = {
-        .route_id = import->route_id,
-        .digest = import->digest,
-        .advertisement = rib_import_in(import),
-    };
     enum prune_reason reason = judge(rib, link, &route, &verdict);
     if (verdict_stays(rib, import, &verdict, reason)) {
         note_verdict(rib, import, &verdict);

@@ -175,6 +175,11 @@ struct rib_link {
     struct rib_walk comparing;
     struct list waiting; /* slots whose exported name is taken */
     struct list blocked; /* imports beyond what policy_import_limits() lets in */
+    uint32_t
+        next_sharing; /* a ring of the links that share their table limits; mostly this one alone */
+    /* Its part of what the ring has brought, and of what is not blocked. Only the sums over the ring have a meaning. */
+    uint64_t brought[POLICY_LIMIT_KIND_COUNT];
+    uint64_t admitted[POLICY_LIMIT_KIND_COUNT];
     struct rib_announcing announcing;
     struct rib_hearing hearing;
     struct rib_reporting reporting;
@@ -311,13 +316,21 @@ void rib_note_dropped(struct rib *rib, uint32_t link, struct span function);
 /* An import goes: if it had been let through, it is not any more. */
 void rib_note_pruned(struct rib *rib, const struct rib_import *import, enum prune_reason reason);
 
-/* rib_limits.c: what an import comes to, by enum policy_limit_kind, is added or taken away. */
-void rib_limit_count(uint64_t counts[POLICY_LIMIT_KIND_COUNT], const struct rib_import *import);
-void rib_limit_discount(uint64_t counts[POLICY_LIMIT_KIND_COUNT], const struct rib_import *import);
-/* Whether limits let an advertisement of this size in, in the place of `known` (or NULL); if not, *kind is the first. */
-bool rib_limit_has_room(const struct rib *rib, uint32_t link, size_t in_size,
+/* rib_limits.c */
+/* The import has entered the table of its link, or leaves it. It is not blocked then. */
+void rib_limit_note_table(struct rib *rib, const struct rib_import *import, bool enters);
+/* import->blocked has changed. */
+void rib_limit_note_blocked(struct rib *rib, const struct rib_import *import);
+/* The import of `link` with this route and for the same function as `in`; or NULL. */
+struct rib_import *rib_limit_twin(
+    const struct rib *rib, uint32_t link, uint64_t route_id, const struct advertisement *in);
+/* The link has no imports. */
+void rib_limit_stop_sharing(struct rib *rib, uint32_t link);
+/* Whether limits let this route in, in the place of `known` (or NULL); if not, *kind is the first that does not. */
+bool rib_limit_has_room(const struct rib *rib, uint32_t link, const struct link_route *route,
     const struct rib_import *known, enum policy_limit_kind *kind);
-/* Whether the link's share of the memory has room for one more advertisement of this size. */
+/* What an import of this advertisement counts in bytes. A frame is far below what 32 bits count. */
+uint32_t rib_limit_size(const struct advertisement *in);
 bool rib_limit_has_memory(const struct rib *rib, uint32_t link, size_t in_size);
 /* There is more than a new policy allows. */
 bool rib_limit_is_exceeded(const struct rib *rib, uint32_t link, enum policy_limit_kind *kind);

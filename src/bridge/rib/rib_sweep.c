@@ -69,7 +69,8 @@ rib_hear_work(struct rib *rib, uint32_t link, uint32_t budget)
         end_expiring(rib, hearing);
     }
     /* Not sooner: most of them are about to be dropped too, and each would be offered to the cluster and withdrawn. */
-    hearing->admits_blocked |= done > 0 && !list_empty(&rib->links[link].blocked);
+    hearing->admits_blocked |= done > 0 && (!list_empty(&rib->links[link].blocked) ||
+                                               rib->links[link].next_sharing != link);
     for (; done < budget && hearing->admits_blocked; done++) {
         hearing->admits_blocked = rib_admit_blocked(rib, link);
     }

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_rib_shared_limits.c - links to several bridges of a federation have one table limit, in which a function counts once. */
+#include <check.h>
+#include <stdlib.h>
+
+#include "base/prng.h"
+#include "tests/support/check_failed.h"
+#include "tests/support/rib_rig.h"
+
+#define LINKS     3u
+#define FUNCTIONS 6u
+
+static const char *const names[FUNCTIONS] = { "a", "b", "c", "d", "e", "f" };
+static struct rib_rig rig;
+
+static struct policy *
+policy_of(enum policy_limit_kind kind, uint64_t max)
+{
+    static const struct policy_rule_source all = RULE_ALL;
+    struct policy_source source = { .name = SPAN("test") };
+    source.rules[POLICY_IMPORT] = &all;
+    source.rule_count[POLICY_IMPORT] = 1;
+    source.import_limits.table[kind] = (struct policy_table_limit){ max, POLICY_LIMIT_BLOCK };
+    return rib_rig_policy_with(&rig.mem, &source);
+}
+
+/* Links 0 to 2 share their limits; link 3 has the same ones for itself. */
+static void
+begin(uint64_t max)
+{
+    rig = (struct rib_rig){ .rib = NULL };
+    mem_init(&rig.mem, SIZE_MAX);
+    for (uint32_t link = 0; link <= LINKS; link++) {
+        rig.owned[link] = policy_of(POLICY_LIMIT_FUNCTIONS, max);
+    }
+    rib_rig_open(&rig, LINKS + 1);
+    for (uint32_t link = 0; link < LINKS; link++) {
+        rig.federations[link] = SPAN("eu");
+        rib_share_limits(rig.rib, link, 0);
+    }
+}
+
+static void
+change_limit(enum policy_limit_kind kind, uint64_t max)
+{
+    for (uint32_t link = 0; link < LINKS; link++) {
+        rib_rig_replace(&rig, link, policy_of(kind, max));
+    }
+    rib_rig_work(&rig);
+}
+
+static bool
+is_let_in(uint32_t link, uint32_t function)
+{
+    const struct rib_route route = { .route_id = function + 1, .name = names[function] };
+    return rib_rig_learn(&rig, link, route)->state == RIB_IMPORT_CANDIDATE;
+}
+
+static uint64_t
+offers(void)
+{
+    rib_rig_settle(&rig);
+    return rib_counts(rig.rib)->offers;
+}
+
+START_TEST(further_bridges_with_the_same_functions_take_no_room)
+{
+    begin(2);
+    for (uint32_t link = 0; link < LINKS; link++) {
+        ck_assert(is_let_in(link, 0) && is_let_in(link, 1));
+        ck_assert(!rib_over_limit(rig.rib, link, POLICY_LIMIT_FUNCTIONS));
+    }
+    change_limit(POLICY_LIMIT_BYTES, rib_link_counts(rig.rib, 0)->table[POLICY_LIMIT_BYTES]);
+    for (uint32_t link = 0; link < LINKS; link++) {
+        ck_assert(is_let_in(link, 0) && is_let_in(link, 1));
+    }
+    ck_assert(!is_let_in(1, 2));
+    ck_assert(rib_rig_close(&rig));
+}
+END_TEST
+
+START_TEST(a_further_bridge_brings_no_further_functions)
+{
+    begin(2);
+    ck_assert(is_let_in(0, 0) && is_let_in(1, 1));
+    ck_assert(!is_let_in(2, 2));
+    ck_assert(rib_over_limit(rig.rib, 2, POLICY_LIMIT_FUNCTIONS));
+    ck_assert(rib_unlearn(rig.rib, 0, 1, PRUNE_WITHDRAWN));
+    ck_assert(is_let_in(2, 2));
+    ck_assert(is_let_in(LINKS, 3) && is_let_in(LINKS, 4));
+    ck_assert(rib_rig_close(&rig));
+}
+END_TEST
+
+START_TEST(the_route_id_of_another_function_does_not_get_past_the_limit)
+{
+    const struct rib_route others[] = { { .route_id = 1, .name = "b" },
+        { .route_id = 1, .name = "a", .version = "2.0.0" },
+        { .route_id = 1, .name = "a", .resources = LIST(T("gpu")) } };
+    begin(1);
+    ck_assert(is_let_in(0, 0));
+    ck_assert_int_eq(rib_rig_learn(&rig, 1, others[_i])->state, RIB_IMPORT_REJECTED);
+    ck_assert(rib_rig_close(&rig));
+}
+END_TEST
+
+START_TEST(a_lower_limit_leaves_the_same_functions_on_all_links)
+{
+    begin(FUNCTIONS);
+    for (uint32_t i = 0; i < LINKS * FUNCTIONS; i++) {
+        ck_assert(is_let_in(i % LINKS, i / LINKS));
+    }
+    change_limit(POLICY_LIMIT_FUNCTIONS, 2);
+    ck_assert_uint_eq(offers(), 2);
+    for (uint32_t link = 0; link < LINKS; link++) {
+        ck_assert_uint_eq(rib_link_counts(rig.rib, link)->imports_accepted, 2);
+    }
+    ck_assert(rib_rig_close(&rig));
+}
+END_TEST
+
+START_TEST(a_link_that_is_used_anew_leaves_the_count_right)
+{
+    begin(1);
+    ck_assert(is_let_in(0, 0) && is_let_in(1, 0));
+    rib_rig_drop(&rig, 0, PRUNE_OPERATOR);
+    rib_retire_link(rig.rib, 0);
+    rib_rig_replace(&rig, 0, NULL);
+    rib_rig_work(&rig);
+    rib_rig_settle(&rig);
+    rib_renew_link(rig.rib, 0);
+    rib_rig_replace(&rig, 0, policy_of(POLICY_LIMIT_FUNCTIONS, 1));
+    ck_assert(is_let_in(0, 2));
+    ck_assert(!is_let_in(2, 1));
+    ck_assert(rib_rig_close(&rig));
+}
+END_TEST
+
+START_TEST(any_history_offers_as_many_functions_as_the_limit_allows)
+{
+    struct prng prng = { .state = 1 };
+    uint32_t announced_by[FUNCTIONS] = { 0 };
+    uint64_t max = 3;
+    begin(max);
+    for (int step = 0; step < 5000; step++) {
+        uint32_t link = (uint32_t)prng_below(&prng, LINKS);
+        uint32_t function = (uint32_t)prng_below(&prng, FUNCTIONS);
+        uint64_t kind = prng_below(&prng, 40);
+        if (kind == 0) {
+            max = 1 + prng_below(&prng, FUNCTIONS);
+            change_limit(POLICY_LIMIT_FUNCTIONS, max);
+        } else if (kind < 14) {
+            (void)is_let_in(link, function);
+            announced_by[function] |= 1u << link;
+        } else {
+            (void)rib_unlearn(rig.rib, link, function + 1, PRUNE_WITHDRAWN);
+            announced_by[function] &= ~(1u << link);
+        }
+        uint64_t distinct = 0;
+        for (uint32_t i = 0; i < FUNCTIONS; i++) {
+            distinct += announced_by[i] != 0;
+        }
+        ck_assert_uint_eq(offers(), distinct < max ? distinct : max);
+        ck_assert_int_eq(rib_over_limit(rig.rib, link, POLICY_LIMIT_FUNCTIONS), distinct > max);
+    }
+    ck_assert(rib_rig_close(&rig));
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("rib_shared_limits");
+    TCase *tcase = tcase_create("limits");
+    tcase_add_test(tcase, further_bridges_with_the_same_functions_take_no_room);
+    tcase_add_test(tcase, a_further_bridge_brings_no_further_functions);
+    tcase_add_loop_test(tcase, the_route_id_of_another_function_does_not_get_past_the_limit, 0, 3);
+    tcase_add_test(tcase, a_lower_limit_leaves_the_same_functions_on_all_links);
+    tcase_add_test(tcase, a_link_that_is_used_anew_leaves_the_count_right);
+    tcase_add_test(tcase, any_history_offers_as_many_functions_as_the_limit_allows);
+    suite_add_tcase(suite, tcase);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
