@@ -277,6 +277,17 @@ expire(struct link_session *session, struct link_message *message, struct instan
     return true;
 }
 
+/* The far side may be heard while nothing reaches it. Without segments, a frame may take any time. */
+static bool
+is_stalled(const struct link_session *session, struct instant now)
+{
+    const struct link_sender *sender = &session->sender;
+    return link_session_is_silent(session, now) ||
+           (link_flow_has_segments(session) && sender->outbox.in_flight > 0 &&
+               instant_between(sender->outbox.oldest->sent_at, now) >
+                   SEC_NS + 4 * sender->path.round_trip_ns);
+}
+
 static void
 sample_queue(struct link_session *session, struct instant now)
 {
@@ -286,7 +297,7 @@ sample_queue(struct link_session *session, struct instant now)
             (void)expire(session, CONTAINER_OF(at, struct link_message, in_lane), now);
         }
     }
-    if (link_session_is_greeted(session) && !link_session_is_silent(session, now)) {
+    if (link_session_is_greeted(session) && !is_stalled(session, now)) {
         link_admission_sample(
             &sender->admission, &sender->queue, session->stats.traffic.message_bytes, now);
     } else {
