@@ -138,7 +138,7 @@ bridge_create(
     bridge->hash_key = bridge->breakers.hash_key = hash_key;
     bridge->breakers.config = config->breaker;
     bridge->prng = (struct prng){ .state = seed };
-    bridge->stop.phase_ends = INSTANT_NEVER;
+    bridge->stop.phase_ends = bridge->held_check_at = INSTANT_NEVER;
     arena_init(&bridge->arena, &bridge->mem);
     json_tape_init(&bridge->tape, &bridge->mem);
     buf_init(&bridge->out, &bridge->mem, BRIDGE_COMPOSE_MAX);
@@ -451,6 +451,7 @@ bridge_deadline(const struct bridge *bridge, struct now now)
     struct instant at = member_deadline(bridge->member, now);
     at = instant_earlier(at, forward_deadline(&bridge->forward));
     at = instant_earlier(at, forward_held_deadline(&bridge->forward));
+    at = instant_earlier(at, bridge->held_check_at);
     at = instant_earlier(at, reload_deadline(bridge));
     at = instant_earlier(at, bridge_events_deadline(bridge));
     at = instant_earlier(at, reconfigure_deadline(bridge));

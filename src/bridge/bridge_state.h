@@ -201,10 +201,11 @@ struct bridge {
     uint16_t link_of_conn[BRIDGE_GUESSES]; /* a guess, by the id of a connection */
     struct bridge_specs specs;
     struct instant started_at;
-    struct instant learnt_at; /* a node came, or told of a function that was not known */
-    bool reconfigured;        /* the next step is due at once */
-    bool look_again;          /* for calls that are held: who can be called may have changed */
-    bool names_freed;         /* offers that conflicted may have room now */
+    struct instant learnt_at;     /* a node came, or told of a function that was not known */
+    bool reconfigured;            /* the next step is due at once */
+    struct instant held_check_at; /* sets `look_again` */
+    bool look_again;              /* for calls that are held: who can be called may have changed */
+    bool names_freed;             /* offers that conflicted may have room now */
     bool stopping;
     bool left;
     struct bridge_stop stop;

@@ -96,8 +96,9 @@ look_at_all(struct bridge *bridge, struct now now)
 void
 calls_held_step(struct bridge *bridge, struct now now)
 {
-    if (bridge->look_again) {
+    if (bridge->look_again || instant_reached(bridge->held_check_at, now.mono)) {
         bridge->look_again = false;
+        bridge->held_check_at = INSTANT_NEVER;
         look_at_all(bridge, now);
     }
     struct far_call *far;

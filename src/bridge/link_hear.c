@@ -15,6 +15,9 @@
 #define REFRESH_PAUSE_NS     (10 * SEC_NS)
 #define REFRESH_PAUSE_MAX_NS (300 * SEC_NS)
 
+/* Calls in transit that are held for a restart may find their route in any batch. They are checked once for many batches. */
+#define HELD_CHECK_NS (20 * MS_NS)
+
 void
 link_hear_announce(struct bridge *bridge, uint32_t link, const struct link_announce *announce)
 {
@@ -32,6 +35,11 @@ link_hear_announce(struct bridge *bridge, uint32_t link, const struct link_annou
             LOG_SPAN("function", route->advertisement.identity.name),
             LOG_SPAN("link", bridge->config.links[link].session.name), LOG_TEXT("verdict", verdict),
             LOG_SPAN("rule", import == NULL ? SPAN_NONE : rib_import_rule_id(bridge->rib, import)));
+    }
+    if (bridge->ports[link].session.restart_until.ns > bridge->now.mono.ns &&
+        !list_empty(&bridge->forward.held)) {
+        bridge->held_check_at =
+            instant_earlier(bridge->held_check_at, instant_after(bridge->now.mono, HELD_CHECK_NS));
     }
     bridge->ports[link].stats.heard_announced += announce->route_count;
 }

@@ -420,6 +420,37 @@ START_TEST(what_is_seen_at_the_end_of_its_hops_can_be_called)
 }
 END_TEST
 
+START_TEST(held_call_goes_on_when_its_route_is_back_before_the_whole_table)
+{
+    const struct rib_route route = { .route_id = 7, .name = "math.add" };
+    const struct link_frame restart = { .type = LINK_FRAME_DRAIN, .restart_ns = 10 * SEC_NS };
+    const struct rig_link eu[] = {
+        { "us", NULL, rig_policy(&rig, all, 1, all, 1) },
+        { "ap", NULL, rig_policy(&rig, all_through, 1, all, 1) },
+    };
+    const struct rig_link ap[] = { { "eu", "eu", rig_policy(&rig, all, 1, all, 1) } };
+    struct link_frame frame;
+    rig.stale_time_ns = 60 * SEC_NS;
+    rig_add_bridge(&rig, "eu", eu, 2);
+    rig_add_bridge(&rig, "ap", ap, 1);
+    rig_start(&rig);
+    ap_node = rig_peer_join(&rig, 1, "ws://ap-node:1");
+    uint32_t us = rig_far_join(&rig, 0, "us", "us-1");
+    rig_far_announce(&rig, us, 2, "us", route);
+    rig_far_send(&rig, us, &restart);
+    rig_disconnect(&rig, us, SPAN("restart"));
+    rig_run(&rig);
+    (void)rig_peer_call(&rig, ap_node, "math.add", "[1,2]");
+    ck_assert_uint_eq(rig_link_stats(&rig, 0, 1).from_link.in_flight, 1);
+
+    us = rig_far_connect(&rig, 0, "us", "us-1");
+    rig_far_hello(&rig, us, "us", "us-1");
+    rig_far_announce(&rig, us, 1, "us", route);
+    rig_pass(&rig, 50 * MS_NS);
+    ck_assert_uint_eq(rig_far_heard(&rig, us, LINK_FRAME_CALL, &frame), 1);
+}
+END_TEST
+
 static void
 add_tests(TCase *tcase)
 {
@@ -434,6 +465,7 @@ add_tests(TCase *tcase)
     tcase_add_test(tcase, call_ends_when_the_link_it_went_on_over_is_cut);
     tcase_add_test(tcase, call_is_forgotten_when_the_link_it_came_over_is_cut);
     tcase_add_test(tcase, call_ends_by_its_deadline);
+    tcase_add_test(tcase, held_call_goes_on_when_its_route_is_back_before_the_whole_table);
     tcase_add_test(tcase, limits_of_the_rule_that_passes_on_hold);
     tcase_add_test(tcase, what_is_seen_at_the_end_of_its_hops_can_be_called);
     tcase_add_test(tcase, triangle_that_passes_everything_on_has_no_loop);
