@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The URL of a node or bridge passes to a new process while the old one is silent, as when a pod is replaced."""
+import pathlib
 import unittest
 
 from pods import Pod
@@ -21,6 +22,46 @@ class ReplacedNodeTest(unittest.TestCase):
         entry.await_fact("peer.replaced")
         self.assertEqual(entry.call("math.add", 2, 3), 5)
         self.assertEqual(self.world.executed(new), ["math.add"])
+
+    def test_a_new_process_without_seeds_is_found_when_a_call_waits(self):
+        self.world = World()
+        self.addCleanup(self.world.close)
+        pod = Pod(self.world.node("pod", "us", free_port(), [], [("math.add", "public")]))
+        entry = self.world.node("entry", "us", free_port(), [pod.member.start().url]).start()
+        entry.await_knows("math.add")
+        new = pod.replace()
+        with entry.client() as client:
+            lost = client.begin_call("math.add", 1, 1)
+            entry.await_fact("peer.replaced")
+            self.assertNotEqual(client.finish(lost)["r"], {"result_of_call": 2})
+        self.assertEqual(entry.call("math.add", 2, 3), 5)
+        self.assertEqual(self.world.executed_calls(new), [("math.add", [2, 3])])
+
+
+class ReplacedAcceptorTest(unittest.TestCase):
+    def test_the_far_bridge_dials_beside_its_silent_connection(self):
+        """With this keepalive, the old connection would end after three minutes."""
+        self.world = world = ThroughPod()
+        self.addCleanup(world.close)
+        self.assertEqual(world.us.call("eu.charge", 1), 1)
+        world.pod.replace()
+        world.near.await_fact("link.replaced")
+        world.near.await_link("eu")
+        self.assertEqual(world.us.call("eu.charge", 2), 2)
+
+
+class ThroughPod(ServerFederations):
+    def _describe(self):
+        self.make_authority()
+        self.us, self.eu = (self.node(name, name, free_port(), [], [("pay.charge", "")]) for name in ("us", "eu"))
+        self.near, far = self.bridge_pair(1, [self.us], [self.eu], RULES.replace("job.", "pay."))
+        for bridge in self.near, far:
+            config = pathlib.Path(bridge.config_file)
+            config.write_text(config.read_text().replace("keepalive: 500ms", "keepalive: 1m"))
+        self.pod = Pod(far)
+
+    def await_whole(self):
+        self.us.await_knows("eu.charge")
 
 
 class BridgeInPod(ServerFederations):

@@ -147,6 +147,8 @@ keep_alive(struct link_session *session, const struct link_turn *turn)
     }
     if (instant_reached(session->move_at, turn->now.mono)) {
         link_session_make_move(session, turn);
+    } else {
+        link_session_redial_if_silent(session, turn);
     }
 }
 

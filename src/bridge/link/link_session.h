@@ -262,6 +262,7 @@ struct link_session {
     struct instant silent_at;
     uint64_t ping_number;
     struct instant ping_sent_at; /* INSTANT_NEVER: no pong is awaited */
+    struct instant redialed_at;  /* the last dial beside a silent connection */
     struct instant move_at;      /* to another connection; INSTANT_NEVER: this one is good */
     uint32_t moves_asked;        /* PINGs that asked the far side to dial again */
     bool dial_is_outdated;       /* the one under way began before link_session_move() */

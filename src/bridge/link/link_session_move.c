@@ -6,9 +6,17 @@
  * take the newcomer in the place of the older connection (link_session_newcomer.c), and the session resumes there. If it
  * was dialed, it asks for that with its PINGs. A far side of an earlier version skips the request; its connection is cut
  * off after a while, so that it dials and resumes.
+ *
+ * An end that has dialed also dials again when its connection falls silent: the address may lead to another host by now.
  */
 #include "base/check.h"
+#include "base/minmax.h"
+#include "bridge/link/link_flow.h"
 #include "bridge/link/link_session_parts.h"
+
+/* Silence after a MARK that is more than a few retransmissions; also the pause between two such dials. */
+#define REDIAL_MIN_NS      SEC_NS
+#define REDIAL_ROUND_TRIPS 4u
 
 static bool
 can_move(const struct link_session *session)
@@ -32,7 +40,6 @@ static void
 dial_again(struct link_session *session, const struct link_turn *turn)
 {
     uint32_t count = session->config.address_count;
-    session->move_at = instant_after(turn->now.mono, session->config.retry.cap_ns);
     if (session->dial_ticket == 0) {
         session->address_next = (session->address_next + count - 1) % count;
         link_session_dial(session, turn->now.mono, turn->actions);
@@ -45,6 +52,7 @@ link_session_make_move(struct link_session *session, const struct link_turn *tur
     if (!can_move(session)) {
         session->move_at = INSTANT_NEVER;
     } else if (session->dialed) {
+        session->move_at = instant_after(turn->now.mono, session->config.retry.cap_ns);
         dial_again(session, turn);
     } else if (session->moves_asked < LINK_MOVE_REQUESTS) {
         session->moves_asked++;
@@ -62,5 +70,22 @@ link_session_hear_move(struct link_session *session, struct instant now)
     bool rested = instant_between(session->stats.up_since, now) >= LINK_MOVE_PAUSE_NS;
     if (session->dialed && rested && session->move_at.ns == INSTANT_NEVER.ns) {
         link_session_move(session);
+    }
+}
+
+/* A far side without segments answers only after a whole frame, however long that takes. */
+void
+link_session_redial_if_silent(struct link_session *session, const struct link_turn *turn)
+{
+    uint64_t round_trip_ns = max_u64(session->sender.path.round_trip_ns, session->stats.rtt_ns);
+    const struct instant since = {
+        .ns = max_u64(session->sender.flow.asked_at.ns, session->redialed_at.ns),
+    };
+    if (session->dialed && session->config.address_count > 0 && can_move(session) &&
+        link_flow_has_segments(session) &&
+        instant_between(since, turn->now.mono) >=
+            max_u64(REDIAL_MIN_NS, REDIAL_ROUND_TRIPS * round_trip_ns)) {
+        session->redialed_at = turn->now.mono;
+        dial_again(session, turn);
     }
 }

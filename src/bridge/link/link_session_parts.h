@@ -47,6 +47,9 @@ void link_session_recall_end(struct link_session *session);
 /* link_session_dial.c: the next address. No dial is under way. */
 void link_session_dial(struct link_session *session, struct instant now, struct actions *actions);
 
+/* link_session_move.c: at each tick. It needs no deadline, since each MARK and PING has one. */
+void link_session_redial_if_silent(struct link_session *session, const struct link_turn *turn);
+
 /* link_session_move.c: at `move_at`, and when a PING asks for it. Greeted only. */
 void link_session_make_move(struct link_session *session, const struct link_turn *turn);
 void link_session_hear_move(struct link_session *session, struct instant now);

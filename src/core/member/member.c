@@ -223,6 +223,7 @@ tick(struct member *member, struct now now, struct actions *actions)
         statuses_due(member, now, actions);
         member_stop_due(member, now, actions);
         member_stale_dial_due(member, now, actions);
+        member_watch_calls(member, now, actions);
         member_dial_due(member, now, actions);
         member_snapshot_due(member, now, actions);
     }
@@ -306,7 +307,8 @@ member_deadline(const struct member *member, struct now now)
         return at;
     }
     at = instant_earlier(at, instant_earlier(member->status_at, member->describe_at));
-    at = instant_earlier(at, member->stale_dial_at);
+    at = instant_earlier(
+        at, instant_earlier(member->stale_dial_at, member_call_watch_deadline(member)));
     if (member->stopping) {
         at = instant_earlier(at, member_stop_deadline(member, now));
     }

@@ -283,7 +283,7 @@ handle(struct member *member, struct peer *peer, const struct received *received
         break;
     case PEER_REFUSED:
         if (reason == ISOLATION_URL_TAKEN) {
-            member_doubt(member, claim->url, now);
+            member_doubt(member, claim->url, MEMBER_DIAL_TIMEOUT_NS, now);
         }
 
         member_refuse(member, peer, reason, &received->claim, received->envelope.u, actions);

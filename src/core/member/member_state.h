@@ -102,6 +102,7 @@ struct member {
     bool warned_large;
     struct instant status_at;
     struct instant describe_at;
+    struct instant calls_watched_at;
     int64_t sequence_number;
     uint64_t next_ticket;
     struct wall advertised_last; /* so that each refresh is strictly newer */
@@ -199,8 +200,10 @@ void member_met(struct member *member, struct peer *peer, const struct status *s
 /* A STATUS with our own URL and instance: a seed's name has led us to ourselves. */
 void member_met_self(
     struct member *member, struct peer *peer, struct now now, struct actions *actions);
-/* Another instance claims the URL of a connected node: find out who answers there now. */
-void member_doubt(struct member *member, struct span url, struct now now);
+/* Another process may have the URL of a connected node: find out who answers there now, at most once in `pause_ns`. */
+void member_doubt(struct member *member, struct span url, uint64_t pause_ns, struct now now);
+void member_watch_calls(struct member *member, struct now now, struct actions *actions);
+struct instant member_call_watch_deadline(const struct member *member);
 void member_heartbeat(
     struct member *member, struct peer *peer, const struct status *status, struct now now);
 void member_farewell(struct member *member, struct peer *peer, const struct goodbye *goodbye,

@@ -16,6 +16,11 @@
 /* Nodes of a cluster start one after the other: a seed may be silent for so long. */
 #define SEED_SILENT_NS (5 * SEC_NS)
 
+/* A node that owes answers is checked this often. After so many silent checks it is sent a STATUS, and then dialed. */
+#define CALL_WATCH_NS       (250 * MS_NS)
+#define SILENT_CHECKS_ASK   3u
+#define SILENT_CHECKS_DOUBT 5u
+
 #define CLOSE_NORMAL 1000
 #define CLOSE_POLICY 1008
 #define CLOSE_AGAIN  1013
@@ -465,12 +470,12 @@ member_met_self(struct member *member, struct peer *peer, struct now now, struct
 }
 
 void
-member_doubt(struct member *member, struct span url, struct now now)
+member_doubt(struct member *member, struct span url, uint64_t pause_ns, struct now now)
 {
     struct roster_node *node = roster_find(&member->roster, url);
     if (node != NULL && instant_reached(node->doubt_after, now.mono)) {
         node->doubted = true;
-        node->doubt_after = instant_after(now.mono, MEMBER_DIAL_TIMEOUT_NS);
+        node->doubt_after = instant_after(now.mono, pause_ns);
         node->dial_at = now.mono;
     }
 }
@@ -664,4 +669,45 @@ member_watch_silence(struct member *member, struct now now, struct actions *acti
             close_silent(member, peer, actions);
         }
     }
+}
+
+static bool
+was_heard_since(const struct member *member, const struct peer *dialed, struct instant since)
+{
+    const struct roster_node *node = roster_find(&member->roster, peer_text_span(&dialed->url));
+    const struct peer *inbound = node == NULL ? NULL : member_peer(member, node->inbound);
+    return dialed->heard_at.ns >= since.ns || (inbound != NULL && inbound->heard_at.ns >= since.ns);
+}
+
+/* A node that has replaced a silent one may have no seed that leads to us. A server is silent while a function blocks it. */
+void
+member_watch_calls(struct member *member, struct now now, struct actions *actions)
+{
+    struct instant before = member->calls_watched_at;
+    if (!instant_reached(member_call_watch_deadline(member), now.mono)) {
+        return;
+    }
+    member->calls_watched_at = now.mono;
+    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
+        struct peer *peer = member->peers[slot];
+        if (!peer_is_up(peer) || !peer->dialed || peer->serial) {
+            continue;
+        }
+        bool silent =
+            peer->load.open_calls > 0 && !peer->congested && !was_heard_since(member, peer, before);
+        peer->silent_checks = silent ? peer->silent_checks + 1 : 0;
+        if (peer->silent_checks == SILENT_CHECKS_ASK) {
+            member_send_status(member, peer->conn, now, actions);
+        } else if (peer->silent_checks >= SILENT_CHECKS_DOUBT) {
+            member_doubt(member, peer_text_span(&peer->url), SEC_NS, now);
+        }
+    }
+}
+
+struct instant
+member_call_watch_deadline(const struct member *member)
+{
+    return calls_count(&member->calls) == 0
+               ? INSTANT_NEVER
+               : instant_after(member->calls_watched_at, CALL_WATCH_NS);
 }

@@ -79,6 +79,7 @@ struct peer {
     bool extended;                /* likewise */
     struct peer_text client_url;  /* the first of its advertised_urls, or empty */
     struct peer_load load;
+    uint32_t silent_checks;        /* in a row, while it had open calls */
     struct server_pool *pool;      /* of a dialed, serial peer that has been called; or NULL */
     struct congestion *congestion; /* calls sent while `congested`; or NULL */
     bool hung_up;                  /* we have sent a close, but serve the calls that crossed it */

@@ -79,8 +79,8 @@ struct roster_node {
     bool names_us;   /* a seed: one of its addresses is our own */
     bool surveying;  /* and not all others have been dialed yet */
     bool surveyed;   /* they have been, at least once */
-    struct peer_text reached;   /* a seed: the address that its last dial reached */
-    bool doubted;               /* another instance claims its URL: dial although `dialed` is up */
+    struct peer_text reached; /* a seed: the address that its last dial reached */
+    bool doubted;             /* another instance may have its URL: dial although `dialed` is up */
     struct instant doubt_after; /* not more often */
     struct instant evict_after; /* the earliest next GOODBYE for a stale dial of it */
     uint64_t restart_grace_ns;  /* it has announced a restart; 0: no */

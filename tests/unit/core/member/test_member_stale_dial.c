@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_member_stale_dial.c - a server gets a GOODBYE for our own URL only if it is proven to send to another process. */
+#include <check.h>
+#include <stdlib.h>
+
+#include "tests/support/check_failed.h"
+#include "tests/support/member_rig.h"
+
+#define SERVER "ws://server:1"
+#define STATUS_OF_SERVER                                                                           \
+    "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"" SERVER    \
+    "\",\"cluster_id\":\"" RIG_CLUSTER "\",\"metrics\":{\"route_metrics\":{}}}}"
+
+static struct rig rig;
+static struct conn_id dialed;
+
+static void
+meet(void)
+{
+    rig_await_dial(&rig, SERVER);
+    dialed = rig_open(&rig, SERVER);
+    rig_hear_span(&rig, dialed, SPAN(STATUS_OF_SERVER));
+}
+
+static void
+start(bool is_bridge)
+{
+    static const struct span seed = { (const uint8_t *)SERVER, sizeof(SERVER) - 1 };
+    static const struct span bridge = { (const uint8_t *)MEMBER_CAPABILITY_BRIDGE,
+        sizeof(MEMBER_CAPABILITY_BRIDGE) - 1 };
+    rig_init(&rig);
+    rig.config.seeds = (struct text_list){ &seed, 1 };
+    rig.config.capabilities = (struct text_list){ &bridge, is_bridge };
+    rig_start(&rig);
+    meet();
+}
+
+static void
+acknowledge(const char *u)
+{
+    rig_hear(&rig, dialed, "{\"r\":\"STATUS\",\"error\":null,\"u\":\"%s\"}", u);
+}
+
+static void
+probe_in_vain(void)
+{
+    rig_run(&rig, SEC_NS);
+    ck_assert_uint_eq(rig_count(&rig, dialed, "echos"), 1);
+    acknowledge("stale-dial");
+}
+
+static size_t
+goodbyes(void)
+{
+    rig_run(&rig, SEC_NS);
+    return rig_count(&rig, dialed, "GOODBYE");
+}
+
+START_TEST(a_server_that_sends_its_snapshot_is_not_probed)
+{
+    start(false);
+    rig_gossip(&rig, dialed, SERVER, "");
+    ck_assert_uint_eq(goodbyes(), 0);
+    ck_assert_uint_eq(rig_count(&rig, dialed, "echos"), 0);
+    rig_destroy(&rig);
+}
+END_TEST
+
+START_TEST(a_slow_server_gets_no_goodbye)
+{
+    start(false);
+    rig_run(&rig, 20 * SEC_NS);
+    acknowledge("an earlier STATUS");
+    ck_assert_uint_eq(goodbyes(), 0);
+    rig_gossip(&rig, dialed, SERVER, "");
+    acknowledge("stale-dial");
+    ck_assert_uint_eq(goodbyes(), 0);
+    rig_destroy(&rig);
+}
+END_TEST
+
+START_TEST(a_server_that_has_just_dialed_us_gets_no_goodbye)
+{
+    start(false);
+    probe_in_vain();
+    rig_hear_span(&rig, rig_accept(&rig), SPAN(STATUS_OF_SERVER));
+    ck_assert_uint_eq(goodbyes(), 0);
+    rig_destroy(&rig);
+}
+END_TEST
+
+START_TEST(a_bridge_waits_for_an_offer_and_repeats_it_after_the_goodbye)
+{
+    start(true);
+    probe_in_vain();
+    ck_assert_uint_eq(goodbyes(), 0);
+    ck_assert_uint_gt(member_catalog_pending_until(rig.member).ns, rig.now.mono.ns);
+    rig_offer(&rig, "own.f", &rig);
+    rig_flush(&rig);
+    rig_forget(&rig);
+    ck_assert_uint_eq(goodbyes(), 1);
+    ck_assert_uint_eq(rig_count(&rig, dialed, "\"functions\":[{"), 1);
+    rig_destroy(&rig);
+}
+END_TEST
+
+START_TEST(a_second_goodbye_waits_for_a_minute)
+{
+    start(false);
+    probe_in_vain();
+    ck_assert_uint_eq(goodbyes(), 1);
+    rig_end(&rig, dialed);
+    rig_forget(&rig);
+    meet();
+    probe_in_vain();
+    ck_assert_uint_eq(goodbyes(), 0);
+    rig_destroy(&rig);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("member_stale_dial");
+    TCase *tcase = tcase_create("stale_dial");
+    tcase_add_test(tcase, a_server_that_sends_its_snapshot_is_not_probed);
+    tcase_add_test(tcase, a_slow_server_gets_no_goodbye);
+    tcase_add_test(tcase, a_server_that_has_just_dialed_us_gets_no_goodbye);
+    tcase_add_test(tcase, a_bridge_waits_for_an_offer_and_repeats_it_after_the_goodbye);
+    tcase_add_test(tcase, a_second_goodbye_waits_for_a_minute);
+    suite_add_tcase(suite, tcase);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
