@@ -140,12 +140,6 @@ history_step_ns(enum history_range range)
     return ranges[range].step_ns;
 }
 
-uint32_t
-history_slot_count(enum history_range range)
-{
-    return ranges[range].slot_count;
-}
-
 struct history_slots
 history_slots(const struct history *history, enum history_range range)
 {

@@ -53,7 +53,6 @@ size_t history_size(uint32_t column_count);
 void history_note(struct history *history, const uint64_t *values, struct instant now);
 
 uint64_t history_step_ns(enum history_range range);
-uint32_t history_slot_count(enum history_range range);
 
 /* The first slot that may be known, and the last one; first > last: none is. */
 struct history_slots {

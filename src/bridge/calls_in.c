@@ -7,9 +7,8 @@
 #include "bridge/far_calls.h"
 #include "bridge/transit_calls.h"
 
-/* The call ends here, before anybody has worked on it. */
-static void
-refuse(struct bridge *bridge, uint32_t link, const struct link_call *call,
+void
+calls_in_refuse(struct bridge *bridge, uint32_t link, const struct link_call *call,
     const struct call_error *error)
 {
     struct far_call refused = {
@@ -32,7 +31,7 @@ refuse_for(struct bridge *bridge, uint32_t link, const struct link_call *call, e
         .text = span_from_text(text),
         .hop = bridge->config.name,
     };
-    refuse(bridge, link, call, &error);
+    calls_in_refuse(bridge, link, call, &error);
 }
 
 static bool
@@ -151,7 +150,7 @@ calls_in_serve(struct bridge *bridge, uint32_t link, const struct link_call *cal
     enum call_limit_result result = bridge_admit(bridge, link, rule, size, &limit);
     if (result != CALL_LIMIT_OK) {
         struct call_error error = bridge_limit_error(bridge, limit, result, size, now);
-        refuse(bridge, link, call, &error);
+        calls_in_refuse(bridge, link, call, &error);
         return;
     }
     busy_note(&bridge->busy, POLICY_EXPORT, link, call->route_id, now.mono);

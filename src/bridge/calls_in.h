@@ -9,6 +9,10 @@
 void calls_in_serve(
     struct bridge *bridge, uint32_t link, const struct link_call *call, struct now now);
 
+/* The call ends with this error, before anybody has worked on it. */
+void calls_in_refuse(struct bridge *bridge, uint32_t link, const struct link_call *call,
+    const struct call_error *error);
+
 /* The caller gave up. Ends the call without a reply, and tells its node or the next link. */
 void calls_in_cancel(struct bridge *bridge, uint32_t link, uint64_t call_id, struct now now);
 

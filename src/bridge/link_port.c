@@ -66,20 +66,6 @@ slow_down(struct bridge *bridge, uint32_t link, uint32_t count, struct now now)
 }
 
 static void
-refuse_call(struct bridge *bridge, uint32_t link, const struct link_call *call,
-    const struct call_error *error)
-{
-    struct far_call refused = {
-        .link = link,
-        .call_id = call->call_id,
-        .route_id = call->route_id,
-        .started_at = bridge->now.mono,
-    };
-    call_notes_take(&refused.notes, call);
-    far_calls_tell_unsent(bridge, &refused, error);
-}
-
-static void
 take_call(struct bridge *bridge, uint32_t link, const struct link_call *call, struct now now)
 {
     struct call_error error;
@@ -87,7 +73,7 @@ take_call(struct bridge *bridge, uint32_t link, const struct link_call *call, st
     if (link_calls_can_reply(bridge, link, call, &error)) {
         calls_in_serve(bridge, link, call, now);
     } else {
-        refuse_call(bridge, link, call, &error);
+        calls_in_refuse(bridge, link, call, &error);
     }
 }
 
@@ -100,7 +86,7 @@ take_bad_call(struct bridge *bridge, uint32_t link, const struct link_reply *rep
         .text = reply->body,
         .hop = bridge->config.name,
     };
-    refuse_call(bridge, link, &(struct link_call){ .call_id = reply->call_id }, &error);
+    calls_in_refuse(bridge, link, &(struct link_call){ .call_id = reply->call_id }, &error);
 }
 
 static void

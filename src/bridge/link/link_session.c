@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* link_session.c - the life of one link: one function a state, each with an answer to every event. */
+/* link_session.c - the life of one link: its events and its timers. */
 #include "bridge/link/link_session.h"
 
 #include "base/check.h"
@@ -58,76 +58,6 @@ receive_closed(struct link_session *session, const struct link_turn *turn)
 }
 
 static void
-step_down(struct link_session *session, const struct link_turn *turn)
-{
-    switch (turn->event->kind) {
-    case EVENT_TICK:
-        if (instant_reached(session->suspension.until, turn->now.mono)) {
-            link_session_end_suspended(session, turn);
-        }
-        if (instant_reached(session->retry_at, turn->now.mono)) {
-            link_session_dial(session, turn->now.mono, turn->actions);
-        }
-        break;
-    case EVENT_ACCEPTED:
-        link_session_admit(session, turn);
-        break;
-    case EVENT_OPENED:
-        receive_opened(session, turn);
-        break;
-    case EVENT_REFUSED:
-        receive_refused(session, turn);
-        break;
-    case EVENT_START:
-    case EVENT_MESSAGE:
-    case EVENT_CLOSED:
-    case EVENT_CONGESTED:
-    case EVENT_DRAINED:
-    case EVENT_RESULT:
-    case EVENT_WORKER_SAID:
-    case EVENT_WORKER_ENDED:
-    case EVENT_STOP:
-        break;
-    }
-}
-
-static void
-step_greeting(struct link_session *session, const struct link_turn *turn)
-{
-    switch (turn->event->kind) {
-    case EVENT_TICK:
-        if (instant_reached(session->greet_by, turn->now.mono)) {
-            link_session_break_off(
-                session, turn, LINK_ERROR_SILENT, SPAN("no HELLO came in time"), SPAN_NONE);
-        }
-        break;
-    case EVENT_ACCEPTED:
-        link_session_admit(session, turn);
-        break;
-    case EVENT_OPENED:
-        receive_opened(session, turn);
-        break;
-    case EVENT_REFUSED:
-        receive_refused(session, turn);
-        break;
-    case EVENT_MESSAGE:
-        link_session_receive(session, turn);
-        break;
-    case EVENT_CLOSED:
-        receive_closed(session, turn);
-        break;
-    case EVENT_START:
-    case EVENT_CONGESTED:
-    case EVENT_DRAINED:
-    case EVENT_RESULT:
-    case EVENT_WORKER_SAID:
-    case EVENT_WORKER_ENDED:
-    case EVENT_STOP:
-        break;
-    }
-}
-
-static void
 keep_alive(struct link_session *session, const struct link_turn *turn)
 {
     if (instant_reached(session->silent_at, turn->now.mono)) {
@@ -154,11 +84,38 @@ keep_alive(struct link_session *session, const struct link_turn *turn)
 
 /* SYNCING, UP and DRAINING differ only in what they say of the far side's table and of calls. */
 static void
-step_greeted(struct link_session *session, const struct link_turn *turn)
+tick(struct link_session *session, const struct link_turn *turn)
+{
+    switch (session->state) {
+    case LINK_DOWN:
+        if (instant_reached(session->suspension.until, turn->now.mono)) {
+            link_session_end_suspended(session, turn);
+        }
+        if (instant_reached(session->retry_at, turn->now.mono)) {
+            link_session_dial(session, turn->now.mono, turn->actions);
+        }
+        break;
+    case LINK_GREETING:
+        if (instant_reached(session->greet_by, turn->now.mono)) {
+            link_session_break_off(
+                session, turn, LINK_ERROR_SILENT, SPAN("no HELLO came in time"), SPAN_NONE);
+        }
+        break;
+    case LINK_SYNCING:
+    case LINK_UP:
+    case LINK_DRAINING:
+        keep_alive(session, turn);
+        break;
+    }
+}
+
+/* A session that is DOWN owns no connection, and gets no events of one. */
+static void
+dispatch(struct link_session *session, const struct link_turn *turn)
 {
     switch (turn->event->kind) {
     case EVENT_TICK:
-        keep_alive(session, turn);
+        tick(session, turn);
         break;
     case EVENT_ACCEPTED:
         link_session_admit(session, turn);
@@ -342,19 +299,7 @@ link_session_step(struct link_session *session, const struct event *event, struc
     if (late) {
         link_session_end_move(session, &turn);
     }
-    switch (session->state) {
-    case LINK_DOWN:
-        step_down(session, &turn);
-        break;
-    case LINK_GREETING:
-        step_greeting(session, &turn);
-        break;
-    case LINK_SYNCING:
-    case LINK_UP:
-    case LINK_DRAINING:
-        step_greeted(session, &turn);
-        break;
-    }
+    dispatch(session, &turn);
     /* A call or reply that arrives makes no room for sending. */
     if (delivery->kind != LINK_DELIVERS_CALL && delivery->kind != LINK_DELIVERS_REPLY) {
         link_scheduler_run(session, now.mono, actions);
