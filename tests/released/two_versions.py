@@ -132,6 +132,19 @@ class Tests:
             world.await_whole()
             self.test_calls_pass_both_ways()
 
+    def test_a_call_waits_for_a_released_bridge_that_restarts(self):
+        world = self.world
+        (today, link), = ((bridge, link) for bridge, link in world.ends() if not bridge.programs)
+        released, = (bridge for bridge, _ in world.ends() if bridge.programs)
+        caller, far, _ = next(way for way in self.ways() if way[1] == link)
+        self.assertEqual(released.stop(), 0)
+        today.await_link(link, "down")
+        with caller.client() as client:
+            call = client.begin_call(f"{far}.text.upper", "held")
+            released.start()
+            self.assertEqual(client.finish(call)["r"], {"result_of_call": "HELD"})
+        world.await_whole()
+
     def bring_back(self, process, folder):
         process.stop()
         process.programs = folder

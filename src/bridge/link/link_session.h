@@ -58,6 +58,8 @@
 /* A far side that has announced a restart is waited for so long at most, and dialed at this interval. */
 #define LINK_RESTART_MAX_NS   (60 * SEC_NS)
 #define LINK_RESTART_PAUSE_NS (100 * MS_NS)
+/* A released bridge that shuts down is probably being upgraded, and is waited for so long. */
+#define LINK_RESTART_ASSUMED_NS (5 * SEC_NS)
 
 /* One that has drained is probably being upgraded. For so long, dials are at most this far apart. */
 #define LINK_UPGRADE_NS       (120 * SEC_NS)
