@@ -99,8 +99,7 @@ send_over_link(
         }
     } else if (call->detour != NULL && error.code == CALL_LINK_DOWN &&
                bridge->ports[import->link].session.restart_until.ns != 0) {
-        error.text =
-            SPAN("the far bridge has not returned from its restart; the call did not run");
+        error.text = SPAN("the far bridge has not returned from its restart; the call did not run");
     }
     error.not_run = call_code_is_outage(error.code);
     fail(bridge, call, import, &error);

@@ -2,6 +2,7 @@
 """Links that share a hub (calls beside a partner at its limits; memory), and bridges that share a load."""
 from __future__ import annotations
 
+import functools
 import json
 import re
 import subprocess
@@ -9,13 +10,13 @@ import urllib.request
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from rig import BUILD, ENDS, Rig, median, print_table, ratio, run
+from rig import BUILD, ENDS, Rig, cpu_seconds, median, print_table, ratio, run
 from subjects import Bridge, build_yardstick, loadgen
 
 Figures = dict[str, float]
 SILENT_WORKER = ["sed", "d"]
-# The CPU time of a call depends on how many arrive together, so each bridge gets the same load, whatever their number.
-RATE_A_BRIDGE = 4000
+# The CPU time of a call depends on how many arrive together, so each bridge has the same number open, whatever their number.
+OPEN_CALLS_A_BRIDGE = (4, 256)
 HUB_LINKS = 1000
 HUB_FUNCTIONS = 10_000
 
@@ -140,47 +141,68 @@ def memory(rig: Rig) -> None:
                 [[name, *measure_memory(rig, programs, federations)] for name, programs in rig.versions("bridge").items()])
 
 
-class Group:
-    """`count` bridges of us on core 0 dial one link of eu. Everything else has core 1."""
+class Bridges:
+    """`count` bridges on core 0 dial the bridge of eu; everything else has core 1.
 
-    def __init__(self, rig: Rig, count: int) -> None:
+    Siblings are in one cluster and use one link. Otherwise each has a federation, a cluster and a link of its own.
+    """
+
+    def __init__(self, rig: Rig, count: int, siblings: bool) -> None:
         self.rig = rig
-        self.far = Bridge(rig, BUILD, 1, "eu", {"us": None}, link={"max_bridges": count})
-        self.bridges = [self.add_bridge(f"us-{count}-{number}") for number in range(count)]
-        self.node_port = start_node(rig, BUILD, self.bridges, [])
+        federations = ["us" if siblings else f"f{number}" for number in range(count)]
+        self.far = Bridge(rig, BUILD, 1, "eu", dict.fromkeys(federations), link={"max_bridges": count if siblings else 1})
+        self.bridges = [self.add_bridge(federation, f"{federation}-{count}-{number}") for number, federation in enumerate(federations)]
+        self.node_ports = [start_node(rig, BUILD, cluster, []) for cluster in ([self.bridges] if siblings else [[it] for it in self.bridges])]
         for bridge in [self.far, *self.bridges]:
             bridge.serve("bench.echo")
-        rig.wait_for("the imports", lambda: all(
-            bridge.page("/v1/status")["functions_offered"] for bridge in [self.far, *self.bridges]))
+        rig.wait_for("the imports", lambda: all(link["functions"]["imported"] and link["state"] == "up"
+                                                for bridge in [self.far, *self.bridges] for link in bridge.page("/v1/links")["links"]))
 
-    def add_bridge(self, name: str) -> Bridge:
+    def add_bridge(self, federation: str, name: str) -> Bridge:
         folder = self.rig.folder
-        run(BUILD / "mpregctl", "cert", "issue", "--ca", folder / "ca", "--federation", "us", "--bridge", name, "--out", folder / name)
-        return Bridge(self.rig, BUILD, 0, "us", {"eu": self.far.link_port}, bridge={"name": name, "federation": "us"},
+        run(BUILD / "mpregctl", "cert", "issue", "--ca", folder / "ca", "--federation", federation, "--bridge", name, "--out", folder / name)
+        return Bridge(self.rig, BUILD, 0, federation, {"eu": self.far.link_port}, bridge={"name": name, "federation": federation},
                       tls={"cert_file": f"{name}.pem", "key_file": f"{name}.key", "ca_file": "ca/ca.pem"})
 
-    def measure(self, outbound: bool) -> Figures:
+    def measure(self, commands: list[list[Any]]) -> Figures:
+        def counters() -> tuple[list[float], float]:
+            return ([calls_ended(bridge, 'result="ok"') for bridge in self.bridges],
+                    sum(sum(cpu_seconds(bridge.process)) for bridge in self.bridges))
+
+        calls_before, cpu_before = counters()
+        made = sum(self.rig.result(load)["calls"] for load in [self.rig.start(1, *command) for command in commands])
+        calls_after, cpu_after = counters()
+        calls = [after - before for before, after in zip(calls_before, calls_after)]
+        if sum(calls) < 0.99 * made:
+            raise SystemExit("bench: calls have failed")
+        return {"least": min(calls) / sum(calls), "most": max(calls) / sum(calls), "cpu": (cpu_after - cpu_before) * 1e6 / sum(calls)}
+
+    def called_from_afar(self, open_calls: int) -> Figures:
+        functions = ",".join(f"{bridge.federation}.bench.echo" for bridge in self.bridges)
+        return self.measure([self.far.load(functions, len(self.bridges), open_calls, self.rig.options.seconds)])
+
+    def called_directly(self, open_calls: int) -> Figures:
+        return self.measure([bridge.load("eu.bench.echo", 1, open_calls, self.rig.options.seconds) for bridge in self.bridges])
+
+    def called_by_node(self) -> Figures:
         request = self.rig.write("request.json", json.dumps(
             {"role": "rpc", "cmds": [{"name": "a", "fun": "eu.bench.echo", "args": ["x" * 500]}], "u": "@" * 16}, separators=(",", ":")))
-        rate = len(self.bridges) * RATE_A_BRIDGE
-        command = (loadgen(self.rig, self.node_port, rate // 8, 1, "--rate", rate, "--payload", request, "--find", '"u":"') if outbound
-                   else self.far.load("us.bench.echo", 1, rate // 500, self.rig.options.seconds, 2))
-        before = [calls_ended(bridge, 'result="ok"') for bridge in self.bridges]
-        figures = self.rig.measure(1, command, {bridge.port: bridge.process for bridge in self.bridges})
-        calls = [calls_ended(bridge, 'result="ok"') - earlier for bridge, earlier in zip(self.bridges, before)]
-        if sum(calls) < 0.99 * figures["calls"]:
-            raise SystemExit("bench: calls have failed")
-        return {"rate": figures["rate"], "least": min(calls) / sum(calls), "most": max(calls) / sum(calls),
-                "cpu": sum(figures[f"{bridge.port} {mode}"] for bridge in self.bridges for mode in ("user", "system"))}
+        return self.measure([loadgen(self.rig, self.node_ports[0], 64, 1, "--payload", request, "--find", '"u":"')])
 
 
 def spread(rig: Rig) -> None:
+    """Four processes on one core wake more often than one, and share its caches. Four unrelated bridges do the same."""
     build_yardstick()
-    groups = {count: Group(rig, count) for count in (1, 4)}
+    subjects = {"one": Bridges(rig, 1, True), "unrelated": Bridges(rig, 4, False), "siblings": Bridges(rig, 4, True)}
+    siblings = subjects["siblings"]
+    shares = {"the far bridge": siblings.called_from_afar(16), "a node of their cluster": siblings.called_by_node()}
+    print_table("shares of four bridges of one federation", ["calls come from", "shares"],
+                [[chooser, f"{figures['least']:.1%} to {figures['most']:.1%}"] for chooser, figures in shares.items()])
     rows = []
-    for chooser, outbound in ("the far bridge", False), ("a node of their cluster", True):
-        rounds = rig.alternate(groups, lambda group, outbound=outbound: group.measure(outbound))
-        rows += [[chooser, count, f"{median(own, 'rate'):,.0f}", f"{median(own, 'least'):.1%} to {median(own, 'most'):.1%}",
-                  f"{median(own, 'cpu'):.2f}", f"{ratio(own, rounds[1], 'cpu'):.2f}"] for count, own in rounds.items()]
-    print_table(f"calls through the bridges of one federation, {RATE_A_BRIDGE:,} a second for each; {rig.method()}",
-                ["calls come from", "bridges", "calls/s", "shares", "CPU µs a call", "ratio"], rows)
+    for direction, method in ("incoming", Bridges.called_from_afar), ("outgoing", Bridges.called_directly):
+        for open_calls in OPEN_CALLS_A_BRIDGE:
+            rounds = rig.alternate(subjects, functools.partial(method, open_calls=open_calls))
+            rows.append([direction, open_calls, *(f"{median(own, 'cpu'):.2f}" for own in rounds.values()),
+                         f"{ratio(rounds['siblings'], rounds['unrelated'], 'cpu'):.2f}"])
+    print_table(f"CPU µs a call; {rig.method()}",
+                ["calls", "open calls a bridge", "one bridge", "four unrelated", "four siblings", "siblings to unrelated"], rows)

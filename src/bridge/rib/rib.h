@@ -330,7 +330,7 @@ bool rib_over_limit(const struct rib *rib, uint32_t link, enum policy_limit_kind
 
 /*
  * From now on, until its index is renewed, the table limits count the imports of `link` and `other` together. A function that
- * both bring counts once. No effect if `link` has imports or shares its limits already.
+ * both bring counts once, and both are as near as the nearer one. No effect if `link` has imports or shares its limits already.
  */
 void rib_share_limits(struct rib *rib, uint32_t link, uint32_t other);
 

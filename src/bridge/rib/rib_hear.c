@@ -166,20 +166,39 @@ rib_expire(struct rib *rib, uint32_t link)
     start_walk(hearing, RIB_EXPIRES);
 }
 
+/* Bridges of one link whose round trips lie on both sides of a band's border must not lose their share for that. */
+static void
+share_distance(struct rib *rib, uint32_t link)
+{
+    uint32_t least = rib->links[link].own_distance;
+    for (uint32_t i = rib->links[link].next_sharing; i != link; i = rib->links[i].next_sharing) {
+        const struct rib_link *other = &rib->links[i];
+        if (other->bridge_size > 0 && !other->hearing.down && other->own_distance < least) {
+            least = other->own_distance;
+        }
+    }
+    uint32_t i = link;
+    do {
+        if (rib->links[i].distance != least) {
+            rib->links[i].distance = least;
+            rib_review_link(rib, i);
+        }
+        i = rib->links[i].next_sharing;
+    } while (i != link);
+}
+
 void
 rib_describe_link(struct rib *rib, uint32_t link, struct span bridge, uint32_t distance)
 {
     struct rib_link *port = &rib->links[link];
     CHECK(bridge.size <= sizeof(port->bridge));
-    if (port->distance == distance &&
-        span_equal(bridge, span_from(port->bridge, port->bridge_size))) {
-        return;
+    if (!span_equal(bridge, span_from(port->bridge, port->bridge_size))) {
+        memcpy(port->bridge, bridge.data, bridge.size);
+        port->bridge_size = bridge.size;
+        rib_review_link(rib, link);
     }
-    rib->changes++;
-    memcpy(port->bridge, bridge.data, bridge.size);
-    port->bridge_size = bridge.size;
-    port->distance = distance;
-    start_walk(&port->hearing, RIB_CHOOSES);
+    port->own_distance = distance;
+    share_distance(rib, link);
 }
 
 void

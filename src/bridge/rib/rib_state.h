@@ -191,7 +191,8 @@ struct rib_link {
     uint32_t gone_count;
     size_t bridge_size; /* of the far side */
     char bridge[LINK_BRIDGE_NAME_MAX];
-    uint32_t distance;
+    uint32_t own_distance; /* as described */
+    uint32_t distance;     /* the least among the links that share their limits */
     bool damped;
     bool doubted;
     bool retired;         /* no link: nobody asks what it would get */

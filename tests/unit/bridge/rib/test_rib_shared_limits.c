@@ -136,6 +136,26 @@ START_TEST(a_link_that_is_used_anew_leaves_the_count_right)
 }
 END_TEST
 
+START_TEST(calls_take_turns_whatever_the_round_trips)
+{
+    uint32_t used = 0;
+    begin(1);
+    for (uint32_t link = 0; link < LINKS; link++) {
+        rib_describe_link(rig.rib, link, span_from_text(names[link]), LINKS - link);
+        ck_assert(is_let_in(link, 0));
+    }
+    rib_rig_work(&rig);
+    rib_rig_settle(&rig);
+    size_t cursor = 0;
+    const struct rib_offer *offer = rib_each_import(rig.rib, 0, &cursor)->offer;
+    for (uint64_t turn = 0; turn < LINKS; turn++) {
+        used |= 1u << rib_route(rig.rib, offer, &(struct rib_route_query){ .turn = turn })->link;
+    }
+    ck_assert_uint_eq(used, (1u << LINKS) - 1);
+    ck_assert(rib_rig_close(&rig));
+}
+END_TEST
+
 START_TEST(any_history_offers_as_many_functions_as_the_limit_allows)
 {
     struct prng prng = { .state = 1 };
@@ -177,6 +197,7 @@ main(void)
     tcase_add_loop_test(tcase, the_route_id_of_another_function_does_not_get_past_the_limit, 0, 3);
     tcase_add_test(tcase, a_lower_limit_leaves_the_same_functions_on_all_links);
     tcase_add_test(tcase, a_link_that_is_used_anew_leaves_the_count_right);
+    tcase_add_test(tcase, calls_take_turns_whatever_the_round_trips);
     tcase_add_test(tcase, any_history_offers_as_many_functions_as_the_limit_allows);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
