@@ -190,7 +190,9 @@ struct bridge {
     struct call_observer observer;
     struct busy busy;
     struct traces traces;
-    uint64_t turn; /* of calls over links that are as good as each other */
+    uint64_t turn;                /* of calls over links that are as good as each other */
+    struct instant turn_taken_at; /* by the last call */
+    uint32_t calls_in_turn;       /* of a burst that shares one turn */
     struct reload reload;
     struct bridge_events events;
     struct json_tape tape;

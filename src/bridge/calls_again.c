@@ -16,6 +16,10 @@
 #include "bridge/link_calls.h"
 #include "bridge/near_calls.h"
 
+/* Calls of one read follow each other within this time. */
+#define BURST_GAP_NS    (10 * US_NS)
+#define BURST_CALLS_MAX 32u
+
 /* What a call asks of its link. */
 struct demand {
     const struct bridge *bridge;
@@ -45,13 +49,26 @@ is_usable(void *owner, const struct rib_import *import)
                (!rib_import_is_stale(bridge->rib, import) && !is_avoided(bridge, import)));
 }
 
+/* Calls that arrive together go to the same bridge of a group, which then wakes once for all of them. */
+static uint64_t
+take_turn(struct bridge *bridge, const struct rib_offer *offer)
+{
+    bool in_burst = offer->chosen != NULL && bridge->links[offer->chosen->link].group != 0 &&
+                    instant_between(bridge->turn_taken_at, bridge->now.mono) < BURST_GAP_NS &&
+                    bridge->calls_in_turn < BURST_CALLS_MAX;
+    bridge->turn_taken_at = bridge->now.mono;
+    bridge->calls_in_turn = in_burst ? bridge->calls_in_turn + 1 : 1;
+    bridge->turn += !in_burst;
+    return bridge->turn - 1;
+}
+
 /* The best route; if its breaker is open or its link silent, the best healthy one in its place, when there is one. */
 static const struct rib_import *
 choose(struct bridge *bridge, const struct rib_offer *offer, struct rib_route_query query,
     struct demand demand)
 {
     demand.bridge = bridge;
-    query.turn = bridge->turn++;
+    query.turn = take_turn(bridge, offer);
     query.owner = &demand;
     query.usable = is_usable;
     const struct rib_import *best = rib_route(bridge->rib, offer, &query);

@@ -65,6 +65,23 @@ START_TEST(certificate_chooses_the_link)
 }
 END_TEST
 
+START_TEST(calls_of_a_burst_stay_with_one_bridge_of_a_group)
+{
+    rig.grouped = true;
+    open_pair(all, (struct text_list){ .count = 0 });
+    for (int i = 0; i < 33; i++) {
+        rig_peer_call(&rig, node, "f", "[1]");
+    }
+    ck_assert_uint_eq(calls_at(0), 32);
+    for (int i = 0; i < 2; i++) {
+        rig_pass(&rig, MS_NS);
+        rig_peer_call(&rig, node, "f", "[1]");
+    }
+    ck_assert_uint_eq(calls_at(0), 33);
+    ck_assert_uint_eq(calls_at(1), 2);
+}
+END_TEST
+
 START_TEST(calls_are_spread_over_links_that_are_as_good_as_each_other)
 {
     open_pair(all, (struct text_list){ .count = 0 });
@@ -298,6 +315,7 @@ main(void)
     TCase *tcase = tcase_create("again");
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, certificate_chooses_the_link);
+    tcase_add_test(tcase, calls_of_a_burst_stay_with_one_bridge_of_a_group);
     tcase_add_test(tcase, calls_are_spread_over_links_that_are_as_good_as_each_other);
     tcase_add_test(tcase, better_link_gets_all_and_the_other_one_takes_over);
     tcase_add_loop_test(tcase, call_that_was_not_executed_goes_over_the_other_link, 0, 2);
