@@ -478,7 +478,7 @@ check_catalog(struct world *world)
         for (uint32_t i = 0; i < OFFERS; i++) {
             bool named = span_equal(key.identity.name, fuzz_names[i]);
             CHECK(!named || world->offered[i]);
-            CHECK(!named || catalog_endpoint(entry).scope.data[0] == world->scopes[i]);
+            CHECK(!named || catalog_endpoint(entry).scope.data[0] == (uint8_t)world->scopes[i]);
             CHECK(!named || catalog_endpoint(entry).tags.count == 0);
         }
     }
