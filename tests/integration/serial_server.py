@@ -27,12 +27,6 @@ def spawn(function, *arguments):
     threading.Thread(target=function, args=arguments, daemon=True).start()
 
 
-def send(connection, message):
-    with contextlib.suppress(OSError):
-        if connection is not None:
-            connection.send(message)
-
-
 def key_of(entry):
     return entry["node_id"], entry["identity"]["name"], entry["identity"]["version"], frozenset(entry["resources"])
 
@@ -67,8 +61,8 @@ class Server:
             if time.monotonic() > due:
                 due = time.monotonic() + STATUS_SECONDS
                 for connection in [*self.dialed.values()]:
-                    send(connection, self.status())
-                    send(connection, mpreg.gossip(self.url, self.cluster_id, functions=self.own(), nodes=[self.descriptor()]))
+                    self.send(connection, self.status())
+                    self.send(connection, mpreg.gossip(self.url, self.cluster_id, functions=self.own(), nodes=[self.descriptor()]))
             time.sleep(0.2)
 
     # ---- catalog
@@ -120,6 +114,16 @@ class Server:
 
     # ---- connections
 
+    def send(self, connection, message):
+        """A message for a closed connection is lost, and shows that it is closed."""
+        try:
+            if connection is not None:
+                connection.send(message)
+        except OSError:
+            for url, known in [*self.dialed.items()]:
+                if known is connection:
+                    self.dialed.pop(url, None)
+
     def accept(self, connection):
         self.accepted.add(connection)
         self.serve(connection, None)
@@ -165,11 +169,11 @@ class Server:
             return
         self.statuses[body["server_url"]] = body
         if not dialed:
-            send(connection, self.status())
-            send(connection, {"r": "STATUS", "error": None, "u": message["u"]})
+            self.send(connection, self.status())
+            self.send(connection, {"r": "STATUS", "error": None, "u": message["u"]})
             if self.inbound.get(body["server_url"]) is not connection:
                 self.inbound[body["server_url"]] = connection
-                send(self.dialed.get(body["server_url"], connection), self.snapshot())
+                self.send(self.dialed.get(body["server_url"], connection), self.snapshot())
 
     def close_connections(self, url):
         for table in (self.dialed, self.inbound):
@@ -197,8 +201,8 @@ class Server:
                        for function in self.config["functions"])
             success, value = self.execute(payload["command"] if fits else None, payload["args"])
             caller = payload["reply_to"]
-            send(self.dialed.get(caller) or self.inbound.get(caller),
-                 mpreg.response(self.url, self.cluster_id, message, success, **{"result" if success else "error": value}))
+            self.send(self.dialed.get(caller) or self.inbound.get(caller),
+                      mpreg.response(self.url, self.cluster_id, message, success, **{"result" if success else "error": value}))
 
     def forward(self, url, command):
         message = mpreg.request(self.url, self.cluster_id, command["fun"], command["args"], target_node=url)
@@ -239,7 +243,7 @@ class Server:
                 error = {"code": 1004, "message": "Timeout"}
             except OSError:
                 error = {"code": 1003, "message": "RPC execution failed"}
-        send(connection, {"u": message["u"], "r": None if error else {command["name"]: value}, "error": error})
+        self.send(connection, {"u": message["u"], "r": None if error else {command["name"]: value}, "error": error})
 
 
 if __name__ == "__main__":

@@ -155,8 +155,8 @@ class OnlyBridgeTest(BetweenServers):
             for _ in range(5):
                 self.restart(near, "up")
 
-    def test_the_same_on_a_connection_that_the_server_does_not_read(self):
-        near, _ = self.begin(1)
+    def make_server_borrow(self, near):
+        """Afterwards the server calls on a connection that it does not read."""
         near.kill()
         if REFERENCE:  # a real server opens such a connection when the bridge has dialed first
             near.start().await_fact("peer.up")
@@ -166,6 +166,18 @@ class OnlyBridgeTest(BetweenServers):
         near.await_link("eu")
         self.world.us.await_offers(near, "eu.same")
         self.world.eu.await_offers(self.world.pairs[0][1], "us.same")
+
+    def test_after_a_kill_the_catalog_comes_although_the_server_has_not_noticed_it(self):
+        near, _ = self.begin(1)
+        self.make_server_borrow(near)
+        near.kill()
+        near.start()
+        await_that("the export", lambda: near.link("eu")["functions"]["exported"])
+        self.assertEqual(near.facts("peer.stale_dial"), [])
+
+    def test_restarts_fail_no_call_on_a_connection_that_the_server_does_not_read(self):
+        near, _ = self.begin(1)
+        self.make_server_borrow(near)
         with self.calls_from("us", "eu"):
             for _ in range(3):
                 self.restart(near, "borrowed")

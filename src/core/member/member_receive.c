@@ -221,7 +221,7 @@ static void
 take_fabric(struct member *member, struct peer *peer, const struct fabric *fabric,
     struct span message, struct now now, struct actions *actions)
 {
-    peer->stale_dial = STALE_DIAL_NONE;
+    peer->has_sent = true;
     if (!member->stopping || fabric->kind != FABRIC_REQUEST ||
         !member_defer_call(member, peer, message, now)) {
         member_fabric(member, peer, fabric, now, actions);
@@ -262,7 +262,7 @@ handle(struct member *member, struct peer *peer, const struct received *received
         member_farewell(member, peer, &received->goodbye, received->envelope.u, now, actions);
         break;
     case PEER_GOSSIPS:
-        peer->stale_dial = STALE_DIAL_NONE;
+        peer->has_sent = true;
         member_gossip(member, peer, &received->envelope, &received->gossip, now, actions);
         break;
     case PEER_CALLS:

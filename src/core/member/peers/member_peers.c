@@ -390,10 +390,13 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer, s
         target->alias = node->url;
         target->dial_at = instant_after(now.mono, MEMBER_DIAL_BASE_NS);
     }
-    const struct peer *before = member_peer(member, node->dialed);
+    struct peer *before = member_peer(member, node->dialed);
     if (before != NULL && target == node &&
         !span_equal(peer_text_span(&before->instance_id), peer_text_span(&peer->instance_id))) {
         close_replaced(member, before, actions);
+    } else if (peer_is_up(before) && before->to_be_replaced) {
+        before->state = PEER_CLOSING;
+        actions_close(actions, before->conn, CLOSE_NORMAL, SPAN("connected again"));
     } else if (node->dialed.v != 0 && !conn_equal(node->dialed, peer->conn)) {
         /* One dialed connection a node (cluster-protocol.md 4.5): the older one stays. */
         peer->state = PEER_CLOSING;

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * member_stale_dial.c - a server still has a connection to the process that had our URL before, whose host is silent.
+ * member_stale_dial.c - a server still has a connection to the process that had our URL before (cluster-protocol.md 11).
  *
- * A server sends everything on the connection that it has dialed, until its pings there have failed. Only a GOODBYE for our URL
- * makes it close that connection sooner. GOODBYE also costs calls, so it needs proof: the server has answered an echo and a
- * STATUS, in that order, and the echo has come on no connection of ours (cluster-protocol.md 11).
+ * A server sends everything on the connection that it has dialed. If that process was killed, the first send may fail, and that is
+ * our snapshot; a new connection of ours brings another. If its host is silent, all is lost until the server's pings have failed.
+ * Only a GOODBYE for our URL makes it close that connection sooner. GOODBYE also costs calls, so it needs proof: the server has
+ * answered an echo and a STATUS, in that order, and the echo has come on no connection of ours.
  */
 #include "core/member/member_state.h"
 
@@ -15,7 +16,7 @@
 #define RECOVERY_NS (3 * SEC_NS)
 
 /* Two live processes with one URL must not evict each other all the time. */
-#define EVICTION_PAUSE_NS (60 * SEC_NS)
+#define REPAIR_PAUSE_NS (60 * SEC_NS)
 
 #define PROBE_ID "stale-dial"
 
@@ -39,12 +40,12 @@ void
 member_take_probe_answer(struct member *member, struct peer *peer, struct span u, struct now now)
 {
     if (peer->stale_dial == STALE_DIAL_PROBED && span_is(u, PROBE_ID)) {
-        check_later(member, peer, STALE_DIAL_PROVEN, now);
+        check_later(member, peer, STALE_DIAL_ANSWERED, now);
     }
 }
 
 static bool
-has_dialed_us(const struct member *member, const struct peer *server)
+sends_to_us(const struct member *member, const struct peer *server)
 {
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         const struct peer *peer = member->peers[slot];
@@ -52,14 +53,33 @@ has_dialed_us(const struct member *member, const struct peer *server)
             return true;
         }
     }
-    return false;
+    return server->has_sent;
+}
+
+/* Each server has built-in functions. */
+static bool
+knows_functions(const struct member *member, const struct peer *server)
+{
+    const struct catalog_node *node =
+        catalog_find_node(member->catalog, peer_text_span(&server->url));
+    return node != NULL && catalog_next_of_node(node, NULL) != NULL;
+}
+
+static bool
+may_repair(struct member *member, const struct peer *server, struct now now)
+{
+    struct roster_node *node = roster_find(&member->roster, peer_text_span(&server->url));
+    if (!instant_reached(node->repair_after, now.mono)) {
+        return false;
+    }
+    node->repair_after = instant_after(now.mono, REPAIR_PAUSE_NS);
+    return true;
 }
 
 /* The GOODBYE names another instance, so our STATUS lifts the departure at once. The offers that it removes follow. */
 static void
 evict(struct member *member, struct peer *peer, struct now now, struct actions *actions)
 {
-    struct roster_node *node = roster_find(&member->roster, peer_text_span(&peer->url));
     const struct goodbye goodbye = {
         .departing_node_url = member->config.url,
         .cluster_id = member->config.cluster_id,
@@ -67,11 +87,6 @@ evict(struct member *member, struct peer *peer, struct now now, struct actions *
         .reason = GOODBYE_MANUAL_REMOVAL,
         .timestamp = now.wall,
     };
-    peer->stale_dial = STALE_DIAL_NONE;
-    if (!instant_reached(node->evict_after, now.mono)) {
-        return;
-    }
-    node->evict_after = instant_after(now.mono, EVICTION_PAUSE_NS);
     LOG_WARN(member->log, "peer.stale_dial", LOG_SPAN("peer", peer_text_span(&peer->url)),
         LOG_TEXT("advice", "the server was connected to another process with our URL and is made "
                            "to dial again; if that process still runs, give each its own URL"));
@@ -93,19 +108,26 @@ has_offers(const struct member *member)
 static void
 check(struct member *member, struct peer *peer, struct now now, struct actions *actions)
 {
-    if (has_dialed_us(member, peer)) {
-        peer->stale_dial = STALE_DIAL_NONE;
+    enum stale_dial state = peer->stale_dial;
+    bool sends = sends_to_us(member, peer);
+    peer->stale_dial = STALE_DIAL_NONE;
+    if (sends && knows_functions(member, peer)) {
         return;
     }
     member->catalog_pending_until = instant_after(now.mono, RECOVERY_NS);
-    if (peer->stale_dial == STALE_DIAL_WATCHED) {
+    if (state == STALE_DIAL_WATCHED) {
         peer->stale_dial = STALE_DIAL_PROBED;
         member_ask_for_echo(member, peer->conn, SPAN(PROBE_ID), now, actions);
         member_send_status_as(member, peer->conn, SPAN(PROBE_ID), now, actions);
-    } else if (has_offers(member)) {
-        evict(member, peer, now, actions);
-    } else {
-        check_later(member, peer, STALE_DIAL_PROVEN, now);
+    } else if (!sends && !has_offers(member)) {
+        check_later(member, peer, STALE_DIAL_ANSWERED, now);
+    } else if (may_repair(member, peer, now)) {
+        if (sends) {
+            peer->to_be_replaced = true;
+            member_doubt(member, peer_text_span(&peer->url), 0, now);
+        } else {
+            evict(member, peer, now, actions);
+        }
     }
 }
 

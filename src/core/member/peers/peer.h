@@ -57,9 +57,9 @@ struct peer_load {
 /* Of our own connection to a server: whether that server sends to an earlier process of our URL (member_stale_dial.c). */
 enum stale_dial {
     STALE_DIAL_NONE = 0,
-    STALE_DIAL_WATCHED, /* no gossip, call or answer has come yet */
+    STALE_DIAL_WATCHED, /* it has just come up */
     STALE_DIAL_PROBED,
-    STALE_DIAL_PROVEN, /* the echo went to a connection that the server has dialed */
+    STALE_DIAL_ANSWERED, /* the server has answered the probe, on some connection */
 };
 
 struct server_pool;
@@ -90,6 +90,8 @@ struct peer {
     bool inherited_borrowed; /* and it was BORROWED there */
     enum stale_dial stale_dial;
     struct instant stale_dial_at; /* of its next check */
+    bool has_sent;                /* gossip, a call or an answer has come on it */
+    bool to_be_replaced; /* by our next connection to this server, which brings a snapshot */
     bool congested;
     bool behind;                  /* it was not told of some functions: another snapshot is due */
     struct catalog_walk snapshot; /* of what it is told of the catalog; until it is over, it is */

@@ -81,9 +81,9 @@ struct roster_node {
     bool surveyed;   /* they have been, at least once */
     struct peer_text reached; /* a seed: the address that its last dial reached */
     bool doubted;             /* another instance may have its URL: dial although `dialed` is up */
-    struct instant doubt_after; /* not more often */
-    struct instant evict_after; /* the earliest next GOODBYE for a stale dial of it */
-    uint64_t restart_grace_ns;  /* it has announced a restart; 0: no */
+    struct instant doubt_after;  /* not more often */
+    struct instant repair_after; /* the earliest next repair of a stale dial of it */
+    uint64_t restart_grace_ns;   /* it has announced a restart; 0: no */
     struct instant restart_until;
     struct peer_text restart_instance; /* that announced it */
     bool told_stop;                    /* of our own stop */

@@ -42,6 +42,13 @@ acknowledge(const char *u)
 }
 
 static void
+send_snapshot(void)
+{
+    rig_gossip(&rig, dialed, SERVER,
+        rig_text(&rig, "\"functions\":[%s]", rig_function(&rig, "echo", SERVER, RIG_CLUSTER, 0)));
+}
+
+static void
 probe_in_vain(void)
 {
     rig_run(&rig, SEC_NS);
@@ -59,7 +66,7 @@ goodbyes(void)
 START_TEST(a_server_that_sends_its_snapshot_is_not_probed)
 {
     start(false);
-    rig_gossip(&rig, dialed, SERVER, "");
+    send_snapshot();
     ck_assert_uint_eq(goodbyes(), 0);
     ck_assert_uint_eq(rig_count(&rig, dialed, "echos"), 0);
     rig_destroy(&rig);
@@ -72,7 +79,7 @@ START_TEST(a_slow_server_gets_no_goodbye)
     rig_run(&rig, 20 * SEC_NS);
     acknowledge("an earlier STATUS");
     ck_assert_uint_eq(goodbyes(), 0);
-    rig_gossip(&rig, dialed, SERVER, "");
+    send_snapshot();
     acknowledge("stale-dial");
     ck_assert_uint_eq(goodbyes(), 0);
     rig_destroy(&rig);
@@ -85,6 +92,20 @@ START_TEST(a_server_that_has_just_dialed_us_gets_no_goodbye)
     probe_in_vain();
     rig_hear_span(&rig, rig_accept(&rig), SPAN(STATUS_OF_SERVER));
     ck_assert_uint_eq(goodbyes(), 0);
+    rig_destroy(&rig);
+}
+END_TEST
+
+START_TEST(a_lost_snapshot_is_fetched_with_a_new_connection)
+{
+    start(false);
+    struct conn_id first = dialed;
+    rig_gossip(&rig, dialed, SERVER, "");
+    probe_in_vain();
+    ck_assert_uint_eq(goodbyes(), 0);
+    ck_assert(!rig_conn(&rig, first)->closing);
+    meet();
+    ck_assert(rig_conn(&rig, first)->closing && !rig_conn(&rig, dialed)->closing);
     rig_destroy(&rig);
 }
 END_TEST
@@ -126,6 +147,7 @@ main(void)
     tcase_add_test(tcase, a_server_that_sends_its_snapshot_is_not_probed);
     tcase_add_test(tcase, a_slow_server_gets_no_goodbye);
     tcase_add_test(tcase, a_server_that_has_just_dialed_us_gets_no_goodbye);
+    tcase_add_test(tcase, a_lost_snapshot_is_fetched_with_a_new_connection);
     tcase_add_test(tcase, a_bridge_waits_for_an_offer_and_repeats_it_after_the_goodbye);
     tcase_add_test(tcase, a_second_goodbye_waits_for_a_minute);
     suite_add_tcase(suite, tcase);
