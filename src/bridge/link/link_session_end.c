@@ -157,13 +157,13 @@ log_end(const struct link_session *session, bool greeted, uint64_t lasted_ns)
         LOG_U64("suspended", link_session_is_suspended(session)));
 }
 
-/* A far side that takes no segments although we offer them is older than 0.3.0, and cannot announce a restart. */
+/* A far side that offers no segments, unlike us, is older than 0.3.0, and cannot announce a restart. */
 static bool
 stopped_unannounced(const struct link_session *session)
 {
     return session->far_drains && session->far_restart_ns == 0 &&
            session->stats.last_error == LINK_ERROR_SHUTDOWN && session->config.fragment_size > 0 &&
-           !link_flow_has_segments(session);
+           (session->far.features & LINK_FEATURE_SEGMENTS) == 0;
 }
 
 /* The connection is gone or told to close, and link_session_note_end() has said why. */

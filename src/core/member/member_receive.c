@@ -254,6 +254,7 @@ handle(struct member *member, struct peer *peer, const struct received *received
         break;
     case PEER_MET:
         member_met(member, peer, &received->status, now, actions);
+        member_watch_stale_dial(member, peer, now);
         break;
     case PEER_HEARTBEAT:
         heartbeat(member, peer, received, now, actions);

@@ -406,7 +406,6 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer, s
     node->dialed = peer->conn;
     expel_impostors(member, node, peer, actions);
     member_resume_inherited(member, node, actions);
-    member_watch_stale_dial(member, peer, now);
 }
 
 void
