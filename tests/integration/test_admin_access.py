@@ -141,6 +141,25 @@ class AdminTurnTest(AdminCase):
             done = self.ctl(*verb)
             self.assertEqual(done.returncode, 0, done.stderr)
 
+    def test_a_policy_change_during_another_is_told_to_retry(self):
+        self.start(TOKENS)
+        connections = [http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_SECONDS) for _ in range(2)]
+        for connection in connections:
+            self.addCleanup(connection.close)
+            connection.connect()
+        self.assertEqual(self.status("GET", "/healthz"), 200)
+        # The bridge finds both requests in one turn of its loop, so the first change cannot have ended.
+        self.bridge.popen.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.bridge.popen.pid, os.WSTOPPED)
+        try:
+            for connection in connections:
+                connection.request("POST", "/v1/policy/reload", b"{}", {"Authorization": "Bearer " + "ops" * 8})
+        finally:
+            self.bridge.popen.send_signal(signal.SIGCONT)
+        answers = [connection.getresponse() for connection in connections]
+        self.assertCountEqual([(answer.status, json.load(answer).get("retry")) for answer in answers],
+                              [(202, None), (409, True)])
+
     def test_concurrent_clients_each_get_their_own_outcome(self):
         self.start(TOKENS)
         wrong = self.world.write("wrong.yaml", POLICY.replace("[eu]", "[nowhere]") % "a")

@@ -134,9 +134,14 @@ reply(const struct admin_bridge *admin, const struct admin_call *call,
             response, json_pack("{s:s}", "state", policy_store_state(admin->policies)));
         break;
     case POLICY_STORE_BUSY:
-        admin_reply_error(response, 409,
-            "another change of the policies is under way; see /v1/policy, and if it waits for "
-            "confirmation, confirm it or roll it back");
+        if (bridge_reload(admin->bridge)->state == RELOAD_CONFIRMING) {
+            admin_reply_error(response, 409,
+                "another change of the policies is under way and waits for confirmation; confirm "
+                "it or roll it back");
+        } else {
+            admin_reply_busy(
+                response, "another change of the policies is under way; see /v1/policy");
+        }
         break;
     case POLICY_STORE_NO_VERSION:
         admin_reply_error(response, 404, "there is no such version; see /v1/policy/versions");
