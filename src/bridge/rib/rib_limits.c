@@ -148,7 +148,7 @@ blocks_above(const struct rib_link *port, enum policy_limit_kind kind)
     return limit->max == 0 || limit->action != POLICY_LIMIT_BLOCK ? UINT64_MAX : limit->max;
 }
 
-/* What the link and those that share its limits have brought; with `admitted`, only what is not blocked. */
+/* The cost of the imports of all links that share the limits of `link`; with `admitted`, only of those not blocked. */
 static uint64_t
 total(const struct rib *rib, uint32_t link, enum policy_limit_kind kind, bool admitted)
 {

@@ -175,9 +175,9 @@ struct rib_link {
     struct rib_walk comparing;
     struct list waiting; /* slots whose exported name is taken */
     struct list blocked; /* imports beyond what policy_import_limits() lets in */
-    uint32_t
-        next_sharing; /* a ring of the links that share their table limits; mostly this one alone */
-    /* Its part of what the ring has brought, and of what is not blocked. Only the sums over the ring have a meaning. */
+    /* A ring of the links that share their table limits; mostly this one alone. */
+    uint32_t next_sharing;
+    /* This link's part of the ring's imports: of all, and of those not blocked. Only the sums over the ring have a meaning. */
     uint64_t brought[POLICY_LIMIT_KIND_COUNT];
     uint64_t admitted[POLICY_LIMIT_KIND_COUNT];
     struct rib_announcing announcing;
@@ -330,8 +330,9 @@ void rib_limit_stop_sharing(struct rib *rib, uint32_t link);
 /* Whether limits let this route in, in the place of `known` (or NULL); if not, *kind is the first that does not. */
 bool rib_limit_has_room(const struct rib *rib, uint32_t link, const struct link_route *route,
     const struct rib_import *known, enum policy_limit_kind *kind);
-/* What an import of this advertisement counts in bytes. A frame is far below what 32 bits count. */
+/* The bytes that an import of this advertisement counts against limits. The size of a frame fits in 32 bits. */
 uint32_t rib_limit_size(const struct advertisement *in);
+/* Whether the link's share of the memory has room for one more advertisement of this size. */
 bool rib_limit_has_memory(const struct rib *rib, uint32_t link, size_t in_size);
 /* There is more than a new policy allows. */
 bool rib_limit_is_exceeded(const struct rib *rib, uint32_t link, enum policy_limit_kind *kind);
