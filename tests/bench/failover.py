@@ -24,8 +24,8 @@ import world
 from rig import BUILD, Rig, print_table
 
 CALL_PAUSE_SECONDS = 0.04
-ABSENCE_SECONDS = 2.5
-REST_SECONDS = 8
+ABSENCE_SECONDS = 2.5  # part of the scenario: how long a restarted process stays away
+REST_SECONDS = 8  # the measuring period before and after each event, in which calls go on
 FAR = {"us": "eu", "eu": "us"}
 RULES = """\
 export: {rules: [{id: pay, match: {function: "pay.*"}, set: {function: OWN.pay}, action: accept}]}

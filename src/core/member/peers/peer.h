@@ -54,10 +54,10 @@ struct peer_load {
     uint64_t turn; /* member->turn at its last call */
 };
 
-/* Of our own connection to a server: whether that server sends to an earlier process of our URL (member_stale_dial.c). */
+/* The state of the check whether a dialed server still sends to an earlier process with our URL (member_stale_dial.c). */
 enum stale_dial {
     STALE_DIAL_NONE = 0,
-    STALE_DIAL_WATCHED, /* it has just come up */
+    STALE_DIAL_WATCHED, /* our connection has just come up */
     STALE_DIAL_PROBED,
     STALE_DIAL_ANSWERED, /* the server has answered the probe, on some connection */
 };
