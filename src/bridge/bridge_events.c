@@ -151,10 +151,20 @@ note_failed_call(struct bridge *bridge, const struct call_record *call)
     note(bridge, &event, now.wall);
 }
 
+uint32_t
+bridge_call_bucket(uint64_t took_ns)
+{
+    static const uint64_t bounds_us[] = BRIDGE_CALL_BUCKETS;
+    uint32_t bucket = 0;
+    while (bucket < BRIDGE_CALL_BUCKET_COUNT && took_ns > bounds_us[bucket] * US_NS) {
+        bucket++;
+    }
+    return bucket;
+}
+
 void
 bridge_record_call(struct bridge *bridge, const struct call_record *call)
 {
-    static const uint64_t bounds_us[] = BRIDGE_CALL_BUCKETS;
     if (bridge->observer.ended != NULL) {
         bridge->observer.ended(bridge->observer.owner, call, bridge->now);
     }
@@ -168,12 +178,8 @@ bridge_record_call(struct bridge *bridge, const struct call_record *call)
     struct bridge_call_stats *stats =
         call->direction == POLICY_EXPORT ? &link->from_link : &link->to_link;
     uint64_t took_ns = instant_between(call->started_at, bridge->now.mono);
-    uint32_t bucket = 0;
-    while (bucket < BRIDGE_CALL_BUCKET_COUNT && took_ns > bounds_us[bucket] * US_NS) {
-        bucket++;
-    }
     stats->by_result[call->result]++;
-    stats->buckets[bucket]++;
+    stats->buckets[bridge_call_bucket(took_ns)]++;
     stats->sum_ns += took_ns;
 }
 

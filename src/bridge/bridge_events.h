@@ -105,6 +105,7 @@ struct call_record {
     bool is_probe;
     size_t args_size; /* with kwargs */
     size_t result_size;
+    uint32_t far_us;      /* the time that the far bridge reports for it; 0: unknown */
     struct span trace_id; /* or empty */
 };
 
@@ -114,6 +115,9 @@ struct call_observer {
     void (*ended)(void *owner, const struct call_record *call, struct now now);
 };
 void bridge_observe_calls(struct bridge *bridge, struct call_observer observer);
+
+/* The index of a duration in BRIDGE_CALL_BUCKETS. */
+uint32_t bridge_call_bucket(uint64_t took_ns);
 
 /* The only place that counts the end of a call. */
 void bridge_record_call(struct bridge *bridge, const struct call_record *call);

@@ -45,6 +45,7 @@ struct state_query {
     struct state *state;
     struct state_batch *batch;
     struct buf result; /* the thread's until it lets go */
+    atomic_bool is_cancelled;
     struct state_sync sync;
 };
 
@@ -74,10 +75,10 @@ prepare_writing(struct state *state)
         return true;
     }
     state->expire_at = state_sync_after(EXPIRE_NS);
-    return state_db_expire(db, ((int64_t)time(NULL) - (int64_t)STATE_KEEP_DAYS * 86400) * 1000);
+    return state_db_expire(db, (int64_t)time(NULL) * 1000);
 }
 
-/* Called with the lock, which is released meanwhile. */
+/* Called with the lock, which is released meanwhile. Without a batch, it caches a day of usage. */
 static bool
 write_batch(struct state *state, const struct state_batch *batch, bool durable)
 {
@@ -85,8 +86,10 @@ write_batch(struct state *state, const struct state_batch *batch, bool durable)
     state->slow_at = state_sync_after(STATE_SLOW_NS);
     state_sync_unlock(&state->sync);
     bool done = prepare_writing(state) && state_db_make_room(&state->db, state->size_max, &size) &&
-                state_db_commit(&state->db, batch, durable);
+                (batch == NULL ? state_db_cache_day(&state->db, (int64_t)time(NULL) * 1000)
+                               : state_db_commit(&state->db, batch, durable));
     if (!done) {
+        state->db.has_uncached_days = false;
         /* This rolls back, and the next attempt notices a disk that has become writable. */
         state_db_close(&state->db);
     }
@@ -133,7 +136,7 @@ run_writer(void *self)
     bool is_last_round = false;
     state_sync_lock(&state->sync);
     while (!is_last_round) {
-        while (!state->closing && state->statistics_size == 0 &&
+        while (!state->closing && state->statistics_size == 0 && !state->db.has_uncached_days &&
                state_sync_wait(&state->sync, state->change_due)) {
         }
         is_last_round = state->closing;
@@ -142,6 +145,8 @@ run_writer(void *self)
         write_statistics(state);
         if (is_due) {
             write_change(state);
+        } else if (state->db.has_uncached_days && !is_last_round) {
+            (void)write_batch(state, NULL, false);
         }
     }
     if (state_sync_release(&state->sync)) {
@@ -315,6 +320,7 @@ state_query_free(struct state_query *query)
     if (query == NULL) {
         return;
     }
+    atomic_store(&query->is_cancelled, true);
     state_sync_lock(&query->sync);
     if (state_sync_release(&query->sync)) {
         buf_destroy(&query->result);
@@ -334,7 +340,7 @@ run_query(void *self)
 {
     struct state_query *query = self;
     struct state *state = query->state;
-    struct state_db db = { .directory = state->directory };
+    struct state_db db = { .directory = state->directory, .is_cancelled = &query->is_cancelled };
     struct state_command command;
     size_t offset = 0;
     state_flush(state);
@@ -355,10 +361,21 @@ run_query(void *self)
     return NULL;
 }
 
+bool
+state_can_query(struct state *state)
+{
+    state_sync_lock(&state->sync);
+    /* The loop and the writer are holders too. */
+    bool has_room = state->sync.holders < 2 + STATE_QUERIES_MAX;
+    state_sync_unlock(&state->sync);
+    return has_room;
+}
+
 struct state_query *
 state_take_query(struct state *state, struct state_batch *batch)
 {
-    struct state_query *query = batch->bytes.overflowed ? NULL : malloc(sizeof(*query));
+    struct state_query *query =
+        batch->bytes.overflowed || !state_can_query(state) ? NULL : malloc(sizeof(*query));
     if (query == NULL) {
         state_batch_free(batch);
         return NULL;
@@ -368,9 +385,7 @@ state_take_query(struct state *state, struct state_batch *batch)
     state_sync_init(&query->sync);
     query->sync.holders++;
     state_sync_lock(&state->sync);
-    /* The loop and the writer are holders too. */
-    bool started = state->sync.holders < 2 + STATE_QUERIES_MAX &&
-                   state_sync_spawn(&state->sync, run_query, query);
+    bool started = state_sync_spawn(&state->sync, run_query, query);
     state_sync_unlock(&state->sync);
     if (!started) {
         query->sync.holders--;

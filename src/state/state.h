@@ -10,7 +10,7 @@
 
 #include "state/state_db.h"
 
-#define STATE_QUERIES_MAX 8u
+#define STATE_QUERIES_MAX 2u
 
 struct state;
 
@@ -47,13 +47,16 @@ void state_flush(struct state *state);
 
 struct state_query;
 
+/* Whether fewer than STATE_QUERIES_MAX run. */
+bool state_can_query(struct state *state);
+
 /* Run one STATE_QUERY_ statement after a flush. NULL: too many run, or no memory. */
 MUST_CHECK struct state_query *state_take_query(struct state *state, struct state_batch *batch);
 
 /* Its JSON, which is {"error": ...} after a failure. Empty: it is still running. */
 struct span state_query_result(struct state_query *query);
 
-/* At any time, also after state_close(). NULL is allowed. */
+/* Cancels it. At any time, also after state_close(). NULL is allowed. */
 void state_query_free(struct state_query *query);
 
 #endif

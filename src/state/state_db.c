@@ -14,10 +14,12 @@
 #include <sqlite3.h>
 
 #include "base/sha256.h"
+#include "state/state_usage.h"
 
 #define BUSY_MS   1000
 #define HOUR_MS   3600000LL
 #define TRIMS_MAX 64
+#define KEEP_MS   (24 * HOUR_MS * STATE_KEEP_DAYS)
 
 struct path {
     char text[PATH_MAX];
@@ -132,8 +134,10 @@ bool
 state_db_run(struct state_db *db, const struct state_command *command, state_row *row, void *owner)
 {
     sqlite3_stmt **statement = &db->prepared[command->statement];
-    int code = SQLITE_OK;
-    if (*statement == NULL) {
+    int code = command->statement == STATE_QUERY_USAGE
+                   ? state_usage_sum(db->handle, command->values[0].number)
+                   : SQLITE_OK;
+    if (code == SQLITE_OK && *statement == NULL) {
         code = sqlite3_prepare_v2(
             db->handle, state_statements[command->statement], -1, statement, NULL);
     }
@@ -167,6 +171,12 @@ sql_sha256(sqlite3_context *context, int count, sqlite3_value **arguments)
     sqlite3_result_text(context, digest, SHA256_TEXT_SIZE, sqlite3_free);
 }
 
+static int
+is_cancelled(void *flag)
+{
+    return flag != NULL && atomic_load((atomic_bool *)flag);
+}
+
 /* Closing writes nothing: it may follow the discovery of damage. */
 static bool
 open_file(struct state_db *db, const char *path, const char *parameters)
@@ -181,9 +191,14 @@ open_file(struct state_db *db, const char *path, const char *parameters)
     if (uri == NULL) {
         return fail(db, "no memory");
     }
-    int code = sqlite3_open_v2(uri, &db->handle, SQLITE_OPEN_READWRITE | SQLITE_OPEN_URI, NULL);
+    int code = sqlite3_open_v2(
+        uri, &db->handle, SQLITE_OPEN_READWRITE | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX, NULL);
     sqlite3_free(uri);
-    return succeeded(db, code) && succeeded(db, sqlite3_busy_timeout(db->handle, BUSY_MS)) &&
+    if (code == SQLITE_OK) {
+        sqlite3_progress_handler(db->handle, 10000, is_cancelled, db->is_cancelled);
+    }
+    return succeeded(db, code) && succeeded(db, state_usage_define(db->handle)) &&
+           succeeded(db, sqlite3_busy_timeout(db->handle, BUSY_MS)) &&
            succeeded(
                db, sqlite3_db_config(db->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL)) &&
            succeeded(db, sqlite3_create_function(db->handle, "sha256", 1,
@@ -260,6 +275,7 @@ state_db_open_writer(struct state_db *db, uint64_t size_max)
     return open_file(db, path_of(db, "").text, "mode=rw") &&
            execute(db, "PRAGMA journal_mode = WAL; PRAGMA journal_size_limit = 4194304;"
                        "PRAGMA temp_store = MEMORY; PRAGMA secure_delete = OFF") &&
+           succeeded(db, state_usage_migrate(db->handle)) &&
            read_number(db, "PRAGMA page_size", &page_size) &&
            execute(db, "PRAGMA max_page_count = %lld", (long long)size_max / page_size);
 }
@@ -328,17 +344,40 @@ state_db_commit(struct state_db *db, const struct state_batch *batch, bool durab
     return done;
 }
 
-bool
-state_db_expire(struct state_db *db, int64_t before_ms)
+static bool
+delete_before(struct state_db *db, int64_t before_ms)
 {
     long long hour = before_ms / HOUR_MS * HOUR_MS;
+    db->has_uncached_days = true;
     return execute(db,
         "BEGIN IMMEDIATE; DELETE FROM history WHERE at < %lld; DELETE FROM events WHERE at < %lld;"
         "DELETE FROM usage WHERE at < %lld;"
-        "DELETE FROM usage_keys WHERE id NOT IN (SELECT id FROM usage);"
+        "DELETE FROM usage_keys WHERE changes() > 0 AND id NOT IN (SELECT id FROM usage);"
         "DELETE FROM recorded WHERE until <= %lld;"
         "UPDATE OR REPLACE recorded SET since = %lld WHERE since < %lld; COMMIT",
         hour, hour, hour, hour, hour, hour);
+}
+
+/* A wrong clock must delete nothing, so a record goes only when the bridge has recorded STATE_KEEP_DAYS since. */
+bool
+state_db_expire(struct state_db *db, int64_t now_ms)
+{
+    char sql[320];
+    int64_t before_ms = 0;
+    (void)snprintf(sql, sizeof(sql),
+        "SELECT min(%lld, max(since + later - %lld)) FROM (SELECT since, sum(until - since)"
+        " OVER (ORDER BY since DESC) AS later FROM recorded WHERE since <= %lld) WHERE later >= "
+        "%lld",
+        now_ms - KEEP_MS, KEEP_MS, (long long)now_ms, KEEP_MS);
+    return read_number(db, sql, &before_ms) && delete_before(db, before_ms);
+}
+
+bool
+state_db_cache_day(struct state_db *db, int64_t now_ms)
+{
+    return execute(db, "PRAGMA synchronous = NORMAL; BEGIN IMMEDIATE") &&
+           succeeded(db, state_usage_cache_day(db->handle, now_ms, &db->has_uncached_days)) &&
+           execute(db, "COMMIT");
 }
 
 /* Audit records give way only while they take more than a quarter of the space. */
@@ -356,11 +395,23 @@ trim_oldest(struct state_db *db, uint64_t size_max)
             " FROM audit ORDER BY number LIMIT 1 OFFSET (SELECT count(*) / 16 FROM audit));"
             "DELETE FROM audit WHERE number <= (SELECT base FROM audit_chain); COMMIT");
     }
+    /* The cache keeps the histograms of past days, so those of their hours go first. */
+    if (!execute(db, "WITH oldest(day) AS (SELECT min(at) FROM usage_days WHERE at >= (SELECT "
+                     "min(at) / 86400000"
+                     " * 86400000 FROM usage_latency)) DELETE FROM usage_latency"
+                     " WHERE at < (SELECT day + 86400000 FROM oldest)")) {
+        return false;
+    }
+    if (sqlite3_changes(db->handle) > 0) {
+        return true;
+    }
+    /* At most two days at once, since a wrong clock may have left records far in the future. */
     return read_number(db,
-               "SELECT min(at) + (max(at) - min(at)) / 16 FROM (SELECT at FROM usage"
+               "SELECT min(at) + min((max(at) - min(at)) / 16, 172800000) FROM (SELECT at FROM "
+               "usage"
                " UNION ALL SELECT at FROM history UNION ALL SELECT at FROM events)",
                &before_ms) &&
-           state_db_expire(db, before_ms + HOUR_MS);
+           delete_before(db, before_ms + HOUR_MS);
 }
 
 bool

@@ -3,12 +3,14 @@
 #ifndef STATE_STATE_DB_H
 #define STATE_STATE_DB_H
 
+#include <stdatomic.h>
+
 #include "base/reason.h"
 #include "state/state_batch.h"
 
 #define STATE_FILE_NAME "state.db"
 
-/* History, events and usage are deleted after this time. */
+/* History, events and usage are deleted after the bridge has run this long. */
 #define STATE_KEEP_DAYS 30
 
 struct state_db {
@@ -18,6 +20,8 @@ struct state_db {
     struct reason fault;
     bool is_damaged;
     bool needs_checkpoint;
+    bool has_uncached_days;    /* perhaps; see state_usage.h */
+    atomic_bool *is_cancelled; /* set by the owner: statements fail once it is true; or NULL */
 };
 
 /* The columns of one row, until the function returns. */
@@ -43,8 +47,11 @@ MUST_CHECK bool state_db_run(
 /* One transaction. `durable`: it survives a loss of power; otherwise only the end of the process. */
 MUST_CHECK bool state_db_commit(struct state_db *db, const struct state_batch *batch, bool durable);
 
-/* Delete the history, events and usage from before this time. */
-MUST_CHECK bool state_db_expire(struct state_db *db, int64_t before_ms);
+/* Delete old history, events and usage. */
+MUST_CHECK bool state_db_expire(struct state_db *db, int64_t now_ms);
+
+/* Cache the usage of one more day, or clear has_uncached_days. */
+MUST_CHECK bool state_db_cache_day(struct state_db *db, int64_t now_ms);
 
 /* Delete the oldest records until a quarter of `size_max` is free. *size: the bytes in use. */
 MUST_CHECK bool state_db_make_room(struct state_db *db, uint64_t size_max, int64_t *size);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * state_sql.c - all SQL except the upkeep in state_db.c.
+ * state_sql.c - all SQL except the upkeep in state_db.c and the sums in state_usage.c.
  *
  * A change of the schema or of a stored document needs a new STATE_SCHEMA_VERSION and a migration, which
  * tests/integration/state_v1.sql then exercises.
@@ -41,6 +41,10 @@ static const char add_usage[] =
     " time_us = time_us + ?8, args_max = max(args_max, ?9), result_max = max(result_max, ?10),"
     " time_max_us = max(time_max_us, ?11)";
 
+static const char add_latency[] =
+    "INSERT INTO usage_latency SELECT ?2, id, ?3 FROM usage_keys WHERE key = ?1"
+    " ON CONFLICT DO UPDATE SET latency = latency_add(latency, ?3)";
+
 static const char add_recorded[] =
     "INSERT INTO recorded VALUES(ifnull((SELECT since FROM recorded WHERE until = ?1), ?1), ?2)"
     " ON CONFLICT DO UPDATE SET until = max(until, ?2)";
@@ -74,27 +78,35 @@ static const char query_verify[] =
 #define TIME_TEXT(ms_) "strftime('%Y-%m-%dT%H:%M:%fZ', " ms_ " / 1000.0, 'unixepoch')"
 
 /* clang-format off */
+/* Hours from before version 0.4.0 have no histograms, and their maximum is of answered calls only. */
+#define USAGE_ITEM(names_) \
+    "json_set(" names_ ", '$.calls', sum(calls), '$.failed', sum(failed), '$.refused', sum(refused)," \
+    " '$.args_bytes', sum(args), '$.result_bytes', sum(results), '$.seconds', total(time_us) / 1e6," \
+    " '$.max_args_bytes', max(args_max), '$.max_result_bytes', max(result_max)," \
+    " '$.max_answered_seconds', max(time_max_us) / 1e6, '$.max_seconds', max(max(time_max_us) / 1e6," \
+    " total(time_us) / 1e6 / max(sum(calls), 1), latency_json(latency)->>'max_seconds')," \
+    " '$.latency', json(latency_json(latency))) AS item"
+
+/* state_usage_sum() has made the table `sums`. */
 static const char query_usage[] =
-    "WITH by_key AS (SELECT id, sum(calls) c, sum(failed) f, sum(refused) r, sum(args) a,"
-    "  sum(results) b, sum(time_us) t, max(args_max) am, max(result_max) bm, max(time_max_us) tm"
-    "  FROM usage WHERE at >= ?1 GROUP BY id),"
-    " named AS (SELECT *, iif(?5, key, json_object('link', key->>'link',"
-    "  'direction', key->>'direction', 'function', key->>'function')) AS name"
-    "  FROM by_key JOIN usage_keys USING(id) WHERE ?3 IN ('', key->>'link')),"
-    " sums AS MATERIALIZED (SELECT json_set(name, '$.calls', sum(c), '$.failed', sum(f),"
-    "  '$.refused', sum(r), '$.args_bytes', sum(a), '$.result_bytes', sum(b),"
-    "  '$.seconds', total(t) / 1e6, '$.max_args_bytes', max(am), '$.max_result_bytes', max(bm),"
-    "  '$.max_seconds', max(tm) / 1e6) AS item"
-    "  FROM named GROUP BY name ORDER BY sum(c) DESC, name LIMIT ?4 + 1),"
+    "WITH named AS NOT MATERIALIZED (SELECT *, key->>'link' AS link, key->>'direction' AS direction,"
+    "  iif(?5, key, json_object('link', key->>'link', 'direction', key->>'direction',"
+    "  'function', key->>'function')) AS name"
+    "  FROM sums CROSS JOIN usage_keys USING(id) WHERE ?3 IN ('', key->>'link')),"
+    " items AS MATERIALIZED (SELECT " USAGE_ITEM("name")
+    "  FROM named GROUP BY name ORDER BY sum(calls) DESC, name LIMIT ?4 + 1),"
     " periods AS (SELECT * FROM recorded WHERE until > ?1 AND since <= ?2 UNION SELECT ?2, ?2),"
     " gaps AS (SELECT since AS ends, ifnull(max(until) OVER (ORDER BY since"
     "  ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING), ?1) AS begins FROM periods)"
-    "SELECT json_object('from', " TIME_TEXT("?1") ", 'until', " TIME_TEXT("?2") ","
+    "SELECT rtrim(json_object('from', " TIME_TEXT("?1") ", 'until', " TIME_TEXT("?2") ","
     " 'gaps', json((SELECT json_group_array(json_object('from', " TIME_TEXT("begins") ","
     "  'until', " TIME_TEXT("ends") ")) FROM gaps WHERE begins < ends)),"
-    " 'more', json(iif((SELECT count(*) FROM sums) > ?4, 'true', 'false')),"
-    " 'functions', json((SELECT json_group_array(json(item))"
-    "  FROM (SELECT item FROM sums LIMIT ?4))))";
+    " 'more', json(iif((SELECT count(*) FROM items) > ?4, 'true', 'false')),"
+    " 'links', json((SELECT json_group_array(json(item)) FROM (SELECT " USAGE_ITEM("json_object("
+    "  'link', link, 'direction', direction)") " FROM named GROUP BY link, direction)))), '}')"
+    " || ',\"functions\":['"
+    " UNION ALL SELECT iif(row_number() OVER () = 1, '', ',') || item FROM (SELECT item FROM items LIMIT ?4)"
+    " UNION ALL SELECT ']}'";
 /* clang-format on */
 
 const char *const state_statements[STATE_STATEMENT_COUNT] = {
@@ -110,10 +122,12 @@ const char *const state_statements[STATE_STATEMENT_COUNT] = {
     [STATE_TRIM_EVENTS] = trim_events,
     [STATE_GET_EVENTS] = "SELECT kind, at, event FROM events ORDER BY at, id",
     [STATE_PUT_HISTORY] = "REPLACE INTO history VALUES(?, ?, ?, ?)",
-    [STATE_TRIM_HISTORY] = "DELETE FROM history WHERE step = ? AND at < ?",
+    /* Only the slots that have just left the range: the clock may be wrong. Older ones expire. */
+    [STATE_TRIM_HISTORY] = "DELETE FROM history WHERE step = ?1 AND at < ?2 AND at >= ?2 - 2 * ?1",
     [STATE_GET_HISTORY] = "SELECT step, at, link, cells FROM history",
     [STATE_PUT_USAGE_KEY] = "INSERT OR IGNORE INTO usage_keys(key) VALUES(?)",
     [STATE_ADD_USAGE] = add_usage,
+    [STATE_ADD_LATENCY] = add_latency,
     [STATE_ADD_RECORDED] = add_recorded,
     [STATE_QUERY_AUDIT] = query_audit,
     [STATE_QUERY_VERIFY] = query_verify,

@@ -23,12 +23,13 @@ enum state_statement {
     STATE_TRIM_EVENTS,        /* kind, how many stay */
     STATE_GET_EVENTS,         /* -> kind, time, JSON */
     STATE_PUT_HISTORY,        /* length of the slot, its start, link, cells */
-    STATE_TRIM_HISTORY,       /* length of the slots, the oldest start that stays */
+    STATE_TRIM_HISTORY,       /* length of the slots, the start of the oldest one that stays */
     STATE_GET_HISTORY,        /* -> as STATE_PUT_HISTORY */
     STATE_PUT_USAGE_KEY,      /* JSON */
     STATE_ADD_USAGE,          /* that JSON, hour, and the sums in the order of the table */
+    STATE_ADD_LATENCY,        /* that JSON, hour, latency_encode() */
     STATE_ADD_RECORDED,       /* from, until */
-    /* These return one JSON text. */
+    /* The rows of each of these, joined, are one JSON text. */
     STATE_QUERY_AUDIT,  /* since (RFC 3339), before this number, limit, with configuration? */
     STATE_QUERY_VERIFY, /* two hashes that the chain must contain; each may be empty */
     STATE_QUERY_USAGE,  /* from, until, link or empty, limit, with details? */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * admin_bridge_metrics.c - /metrics of a bridge. The labels are ports, reasons and results, never
- * functions: the page stays small however large the tables are.
+ * admin_bridge_metrics.c - /metrics of a bridge. Only a bounded number of functions
+ * are labels, so the page stays small however large the tables are.
  */
 #include "admin/bridge/admin_bridge.h"
 #include "admin/bridge/admin_link_stats.h"
@@ -53,6 +53,7 @@ add_bridge(struct admin_metrics *metrics, const struct admin_bridge *admin, stru
 struct scrape {
     struct admin_stream stream;
     uint32_t expiry; /* the next admin_expiry_metric */
+    struct admin_usage_scrape usage;
     size_t row;
     uint32_t link;
 };
@@ -67,6 +68,9 @@ step(void *state)
     struct admin_metrics metrics = { .out = scrape->stream.json.buf, .family = stat->metric };
     if (scrape->expiry <= ADMIN_EXPIRY_LIFETIME) {
         admin_metrics_expiry(&metrics, &admin->admin, scrape->expiry++, scrape->stream.now.wall);
+        return true;
+    }
+    if (admin_state_add_usage_metrics(metrics.out, admin, &scrape->usage)) {
         return true;
     }
     if (scrape->link == 0 && stat->help != NULL) {

@@ -32,6 +32,14 @@ void admin_state_judge(struct admin_bridge *admin, struct now now);
 json_t *admin_state_describe(const struct admin_bridge *admin);
 void admin_state_add_metrics(struct admin_metrics *metrics, const struct admin_bridge *admin);
 
+/* The metrics by function, in steps. *scrape starts zeroed. false: there are no more. */
+struct admin_usage_scrape {
+    uint64_t cursor;
+    uint32_t family;
+};
+bool admin_state_add_usage_metrics(
+    struct buf *out, const struct admin_bridge *admin, struct admin_usage_scrape *scrape);
+
 /* link_health_availability_ppm(), including what earlier processes stored. Time without a process does not count. */
 uint32_t admin_state_availability_ppm(const struct admin_bridge *admin,
     const struct bridge_link_stats *link, enum link_window window, struct instant now);

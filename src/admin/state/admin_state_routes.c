@@ -6,7 +6,11 @@
 #include "admin/common/policy_source_json.h"
 #include "admin/state/admin_state_parts.h"
 
-#define POLL_MS    2u
+#define POLL_MS 2u
+/* A client that has gone is noticed only by writing to it, so a space is sent after this many polls. */
+#define POLLS_A_SPACE 25u
+/* A query waits so many polls for its turn. */
+#define POLLS_MAX  10000u
 #define PIECE_SIZE ((size_t)256 * 1024)
 
 #define AUDIT_DEFAULT 100u
@@ -21,6 +25,7 @@ struct waiting {
     struct state_batch *batch; /* of a query that has not begun */
     struct state_query *query;
     size_t sent;
+    uint32_t polls;
 };
 
 static void
@@ -112,8 +117,12 @@ send_result(struct http_stream *http, struct buf *body)
 {
     struct waiting *waiting = CONTAINER_OF(http, struct waiting, http);
     struct reason fault;
+    if (waiting->sent == 0 && ++waiting->polls % POLLS_A_SPACE == 0) {
+        buf_add_u8(body, ' ');
+    }
     if (waiting->batch != NULL) {
-        if (must_wait(waiting, &fault)) {
+        if (must_wait(waiting, &fault) ||
+            (!state_can_query(waiting->state->disk) && waiting->polls < POLLS_MAX)) {
             return true;
         }
         waiting->query = state_take_query(waiting->state->disk, waiting->batch);
@@ -228,52 +237,6 @@ admin_state_serve_usage(void *self, const struct admin_call *call)
 }
 
 /* ---- From memory ---- */
-
-struct listing {
-    struct admin_stream stream;
-    uint64_t cursor;
-};
-
-static bool
-list_recent(void *self)
-{
-    struct listing *listing = self;
-    struct json_writer *json = &listing->stream.json;
-    const struct admin_bridge *admin = listing->stream.admin;
-    const struct usage_row *row =
-        admin->state == NULL ? NULL : map_scan(&admin->state->usage.rows, &listing->cursor);
-    if (row == NULL) {
-        return admin_stream_end_list(&listing->stream, json_object());
-    }
-    const struct usage_sums sums = usage_recent(row);
-    if (sums.calls > 0) {
-        json_write_raw(json, span_part(row->key.text, 0, row->key.names_size));
-        json_write_key(json, "calls");
-        json_write_u64(json, sums.calls);
-        json_write_key(json, "failed");
-        json_write_u64(json, sums.failed);
-        json_write_key(json, "refused");
-        json_write_u64(json, sums.refused);
-        json_write_key(json, "seconds");
-        json_write_seconds(json, (int64_t)sums.time_ns);
-        json_end_object(json);
-    }
-    return true;
-}
-
-void
-admin_state_serve_recent(void *self, const struct admin_call *call)
-{
-    const struct admin_bridge *admin = self;
-    struct instant from =
-        admin->state == NULL ? call->now.mono : admin->state->usage.period_start[0];
-    struct listing *listing = admin_stream_create(self, call, sizeof(*listing), list_recent);
-    if (listing != NULL) {
-        admin_stream_begin_list(&listing->stream,
-            json_pack("{s:o}", "seconds", admin_seconds(instant_between(from, call->now.mono))),
-            "functions");
-    }
-}
 
 void
 admin_state_serve_policy(void *self, const struct admin_call *call)

@@ -148,7 +148,7 @@ stored_statistics_submit(struct admin_state *state, struct now now)
     struct state_batch *batch = state_batch_create();
     state->statistics_due = instant_after(now.mono, STATISTICS_NS);
     if (batch != NULL) {
-        usage_save(&state->usage, batch, now.wall);
+        usage_save(&state->usage, batch, now);
         stored_events_save(state, batch);
         stored_history_save(state, batch);
         state_take_statistics(state->disk, batch);

@@ -2,11 +2,19 @@
 /* usage.c - counting is a few additions; names are looked up once for each route and change of the RIB. */
 #include "admin/state/usage.h"
 
+#include <stdlib.h>
+
+#include "base/minmax.h"
+#include "base/pack.h"
 #include "base/share.h"
 #include "host/loop/runtime.h"
 
 #define ROUTES_MAX       32768u
 #define SCRATCH_SIZE_MAX ((size_t)1024 * 1024)
+#define HOUR_PERIODS     (3600 * SEC_NS / USAGE_PERIOD_NS)
+
+/* The wall clock may be slewed by this much between two saves. */
+#define CLOCK_DRIFT_MAX_MS 2000
 
 struct usage_route {
     uint64_t route_id;
@@ -45,8 +53,9 @@ usage_init(struct usage *usage, const struct admin_bridge *admin, struct mem *me
         .mem = mem,
         .period_start = { now.mono, now.mono },
         .hour = hour_of(now.wall),
-        .saved_ms = now.wall.ns / (int64_t)MS_NS,
+        .saved = now,
     };
+    mem_init(&usage->latency_memory, USAGE_SIZE_MAX);
     list_init(&usage->all);
     map_init(&usage->rows, mem, is_same_row);
     map_init(&usage->routes, mem, is_same_route);
@@ -63,22 +72,47 @@ forget_routes(struct usage *usage)
     usage->last_route = NULL;
 }
 
+static size_t
+row_size(const struct usage_key *key)
+{
+    return sizeof(struct usage_row) + key->text.size + key->link.size + key->function.size +
+           key->link_function.size;
+}
+
+/* Also frees the parents that have no other child. They stand before it in the list. */
 static void
 free_row(struct usage *usage, struct usage_row *row)
 {
-    size_t size = sizeof(*row) + row->key.text.size;
-    usage->size -= size;
-    usage->link_sizes[row->link] -= size;
-    (void)map_remove(&usage->rows, row->hash, &row->key.text);
-    list_remove(&row->in_all);
-    mem_give(usage->mem, row, size);
+    while (row != NULL && row->child_count == 0) {
+        struct usage_row *parent = row->parent;
+        size_t size = row_size(&row->key);
+        if (usage_has_own_series(row)) {
+            usage->series_count -= parent != NULL;
+            usage->link_series_counts[row->link] -= parent != NULL;
+            mem_give(usage->mem, row->series, sizeof(*row->series));
+        }
+        if (parent != NULL) {
+            parent->child_count--;
+        }
+        usage->size -= size;
+        usage->link_sizes[row->link] -= size;
+        latency_clear(&row->latency[0], &usage->latency_memory);
+        latency_clear(&row->latency[1], &usage->latency_memory);
+        (void)map_remove(&usage->rows, row->hash, &row->key.text);
+        list_remove(&row->in_all);
+        mem_give(usage->mem, row, size);
+        row = parent;
+    }
 }
 
 void
 usage_destroy(struct usage *usage)
 {
     LIST_EACH (at, &usage->all) {
-        free_row(usage, CONTAINER_OF(at, struct usage_row, in_all));
+        struct usage_row *row = CONTAINER_OF(at, struct usage_row, in_all);
+        if (row->level == USAGE_ROUTE) {
+            free_row(usage, row);
+        }
     }
     map_destroy(&usage->rows);
     map_destroy(&usage->routes);
@@ -88,33 +122,89 @@ usage_destroy(struct usage *usage)
 
 /* ---- Counting ---- */
 
-/* Find or add the row. NULL: there is no room. */
-static struct usage_row *
-row_of(struct usage *usage, uint32_t link, const struct usage_key *key, bool is_named)
+static bool
+has_share(const struct usage *usage, uint64_t capacity, uint64_t used, uint64_t held, uint64_t more)
 {
-    const struct share_pool pool = { USAGE_SIZE_MAX, usage->size,
-        bridge_link_count(usage->admin->bridge) };
-    uint64_t hash = hash_bytes(&usage->hash_key, key->text);
-    struct usage_row *row = map_find(&usage->rows, hash, &key->text);
-    size_t size = sizeof(*row) + key->text.size;
-    if (row != NULL || key->text.size == 0 ||
-        (is_named && !share_allows(pool, usage->link_sizes[link], size))) {
+    const struct share_pool pool = { capacity, used, bridge_link_count(usage->admin->bridge) };
+    return share_allows(pool, held, more);
+}
+
+static void
+assign_series(struct usage *usage, struct usage_row *row)
+{
+    bool is_function = row->level == USAGE_FUNCTION && row->key.is_routed &&
+                       !span_is(row->key.function, "(other)") &&
+                       has_share(usage, USAGE_SERIES_MAX, usage->series_count,
+                           usage->link_series_counts[row->link], 1);
+    if (is_function || row->level == USAGE_LINK) {
+        row->series = mem_take(usage->mem, sizeof(*row->series));
+    }
+    if (row->series == NULL) {
+        row->series = row->parent == NULL ? NULL : row->parent->series;
+    } else if (is_function) {
+        usage->series_count++;
+        usage->link_series_counts[row->link]++;
+    }
+}
+
+/* Find or add a row like this one. NULL: no memory. */
+static struct usage_row *
+row_like(struct usage *usage, const struct usage_row *like)
+{
+    uint64_t hash = hash_bytes(&usage->hash_key, like->key.text);
+    struct usage_row *row = map_find(&usage->rows, hash, &like->key.text);
+    size_t size = row_size(&like->key);
+    if (row != NULL) {
         return row;
     }
     row = mem_take(usage->mem, size);
-    if (row == NULL) {
+    if (row == NULL || !map_insert(&usage->rows, hash, row)) {
+        mem_give(usage->mem, row, row == NULL ? 0 : size);
+        free_row(usage, like->parent);
         return NULL;
     }
-    *row = (struct usage_row){ .hash = hash, .link = link, .key = *key };
-    row->key.text.data = memcpy(row + 1, key->text.data, key->text.size);
+    struct packer packer = pack_into(row + 1, size - sizeof(*row));
+    *row = *like;
+    row->hash = hash;
+    row->key.text = pack_text(&packer, like->key.text);
+    row->key.link = pack_text(&packer, like->key.link);
+    row->key.function = pack_text(&packer, like->key.function);
+    row->key.link_function = pack_text(&packer, like->key.link_function);
     list_push(&usage->all, &row->in_all);
     usage->size += size;
-    usage->link_sizes[link] += size;
-    if (!map_insert(&usage->rows, hash, row)) {
-        free_row(usage, row);
-        return NULL;
+    usage->link_sizes[row->link] += size;
+    if (row->parent != NULL) {
+        row->parent->child_count++;
     }
+    assign_series(usage, row);
     return row;
+}
+
+/* Find or add the row of a route, and its parents. NULL: there is no room. */
+static struct usage_row *
+route_row_of(
+    struct usage *usage, const struct call_record *call, const struct usage_key *key, bool is_named)
+{
+    const size_t text_sizes[] = { key->text.size, key->function_size, key->link_size };
+    struct usage_row like = { .link = (uint32_t)min_u64(call->link, RIB_LINKS_MAX),
+        .direction = call->direction,
+        .key = *key };
+    struct usage_row *row =
+        map_find(&usage->rows, hash_bytes(&usage->hash_key, key->text), &key->text);
+    if (row != NULL || key->text.size == 0 ||
+        (is_named && !has_share(usage, USAGE_SIZE_MAX, usage->size, usage->link_sizes[like.link],
+                         COUNT_OF(text_sizes) * row_size(key)))) {
+        return row;
+    }
+    for (size_t level = COUNT_OF(text_sizes); level-- > 0;) {
+        like.level = (enum usage_level)level;
+        like.key.text.size = text_sizes[level];
+        like.parent = row_like(usage, &like);
+        if (like.parent == NULL) {
+            break;
+        }
+    }
+    return like.parent;
 }
 
 /* `known` is the route's row so far, or NULL. It still serves the calls that were under way when the route went. */
@@ -127,10 +217,10 @@ look_up_row(struct usage *usage, const struct call_record *call, struct usage_ro
     if (!key.is_routed && known != NULL && span_starts_with(known->key.text, link)) {
         return known;
     }
-    struct usage_row *row = row_of(usage, call->link, &key, true);
+    struct usage_row *row = route_row_of(usage, call, &key, true);
     if (row == NULL) {
         key = usage_key_write(&usage->scratch, usage->admin, call, false);
-        row = row_of(usage, call->link, &key, false);
+        row = route_row_of(usage, call, &key, false);
     }
     return row;
 }
@@ -159,6 +249,9 @@ route_of(struct usage *usage, const struct usage_route *wanted)
 static struct usage_row *
 find_row(struct usage *usage, const struct call_record *call)
 {
+    if (call->route_id == 0 || call->link == BRIDGE_EVENT_NO_LINK) {
+        return look_up_row(usage, call, NULL);
+    }
     struct usage_route wanted = { .route_id = call->route_id,
         .way = (uint64_t)call->link * 2 + call->direction };
     if (usage->last_route == NULL || !is_same_route(usage->last_route, &wanted)) {
@@ -179,18 +272,57 @@ raise_to(uint64_t *max, uint64_t value)
     *max = value > *max ? value : *max;
 }
 
+static void
+add_sums(struct usage_sums *sums, const struct usage_sums *more)
+{
+    sums->calls += more->calls;
+    sums->failed += more->failed;
+    sums->refused += more->refused;
+    sums->time_ns += more->time_ns;
+}
+
+/* Percentiles are of calls that were answered or ran out of time; quick refusals would hide a slow function. */
+static void
+count_latency(
+    struct usage *usage, struct usage_row *route, const struct call_record *call, uint64_t took_ns)
+{
+    uint32_t total_us = (uint32_t)min_u64(took_ns / US_NS, UINT32_MAX);
+    uint32_t far_us = (uint32_t)min_u64(call->far_us, total_us);
+    const uint32_t times_us[LATENCY_PART_COUNT] = { total_us, total_us - far_us, far_us };
+    bool is_answered = call->result <= CALL_RESULT_FAILED;
+    bool is_timed = is_answered || call->result == call_result_index(CALL_TIMED_OUT) ||
+                    call->result == call_result_index(CALL_DEADLINE_EXCEEDED);
+    size_t part_count = is_answered && call->far_us > 0 ? LATENCY_PART_COUNT : 1;
+    for (size_t part = 0; part < part_count; part++) {
+        uint32_t bucket = latency_bucket(times_us[part]);
+        for (struct usage_row *row = route; row != NULL; row = row->parent) {
+            struct latency_histogram *histogram = &row->latency[1].of[part];
+            histogram->max_us = (uint32_t)max_u64(histogram->max_us, times_us[part]);
+            if (is_timed) {
+                latency_count(histogram, &usage->latency_memory, bucket, 1);
+            }
+        }
+    }
+}
+
 const struct usage_row *
 usage_count(struct usage *usage, const struct call_record *call, uint64_t took_ns)
 {
-    struct usage_row *row = call->link == BRIDGE_EVENT_NO_LINK ? NULL : find_row(usage, call);
+    struct usage_row *row = find_row(usage, call);
+    const struct usage_sums one = { 1, call->result == CALL_RESULT_FAILED,
+        call->result > CALL_RESULT_FAILED, took_ns };
     if (row == NULL) {
         return NULL;
     }
     row->hour = usage->hour;
-    row->total.calls++;
-    row->total.failed += call->result == CALL_RESULT_FAILED;
-    row->total.refused += call->result > CALL_RESULT_FAILED;
-    row->total.time_ns += took_ns;
+    add_sums(&row->total, &one);
+    add_sums(&row->parent->total, &one);
+    add_sums(&row->parent->parent->total, &one);
+    if (row->series != NULL) {
+        add_sums(&row->series->sums, &one);
+        row->series->buckets[bridge_call_bucket(took_ns)]++;
+    }
+    count_latency(usage, row, call, took_ns);
     row->unsaved.args_size += call->args_size;
     row->unsaved.result_size += call->result_size;
     /* The largest call that was carried shows whether a limit would have mattered. */
@@ -247,7 +379,12 @@ usage_turn(struct usage *usage, struct now now)
         struct usage_row *row = CONTAINER_OF(at, struct usage_row, in_all);
         row->period_start[0] = row->period_start[1];
         row->period_start[1] = row->total;
-        if (row->hour != usage->hour && usage_recent(row).calls == 0) {
+        row->idle_periods = usage_recent(row).calls == 0 ? row->idle_periods + 1 : 0;
+        latency_clear(&row->latency[0], &usage->latency_memory);
+        row->latency[0] = row->latency[1];
+        memset(&row->latency[1], 0, sizeof(row->latency[1]));
+        if (row->level == USAGE_ROUTE && row->hour != usage->hour &&
+            row->idle_periods >= (row->key.is_routed ? HOUR_PERIODS : 1)) {
             free_row(usage, row);
         }
     }
@@ -257,13 +394,12 @@ usage_turn(struct usage *usage, struct now now)
 }
 
 void
-usage_save(struct usage *usage, struct state_batch *batch, struct wall now)
+usage_save(struct usage *usage, struct state_batch *batch, struct now now)
 {
-    int64_t now_ms = now.ns / (int64_t)MS_NS;
     LIST_EACH (at, &usage->all) {
         struct usage_row *row = CONTAINER_OF(at, struct usage_row, in_all);
         const struct usage_sums sums = growth(row, &row->saved);
-        if (sums.calls == 0) {
+        if (row->level != USAGE_ROUTE || sums.calls == 0) {
             continue;
         }
         STATE_ADD(batch, STATE_PUT_USAGE_KEY, STATE_SPAN(row->key.text));
@@ -273,11 +409,21 @@ usage_save(struct usage *usage, struct state_batch *batch, struct wall now)
             STATE_NUMBER(row->unsaved.args_size), STATE_NUMBER(row->unsaved.result_size),
             STATE_NUMBER(sums.time_ns / US_NS), STATE_NUMBER(row->unsaved.args_max),
             STATE_NUMBER(row->unsaved.result_max), STATE_NUMBER(row->unsaved.time_max_ns / US_NS));
+        buf_reset(&usage->scratch);
+        latency_encode(&usage->scratch, &row->latency[1]);
+        STATE_ADD(batch, STATE_ADD_LATENCY, STATE_SPAN(row->key.text),
+            STATE_NUMBER(row->hour * USAGE_HOUR_MS), STATE_BLOB(buf_span(&usage->scratch)));
+        latency_clear(&row->latency[1], &usage->latency_memory);
         row->saved = row->total;
         memset(&row->unsaved, 0, sizeof(row->unsaved));
     }
-    if (now_ms > usage->saved_ms) {
-        STATE_ADD(batch, STATE_ADD_RECORDED, STATE_NUMBER(usage->saved_ms), STATE_NUMBER(now_ms));
+    /* Time that the wall clock has skipped is not recorded. */
+    int64_t from_ms = usage->saved.wall.ns / (int64_t)MS_NS;
+    int64_t now_ms = now.wall.ns / (int64_t)MS_NS;
+    int64_t until_ms = from_ms + (int64_t)(instant_between(usage->saved.mono, now.mono) / MS_NS);
+    until_ms = llabs(now_ms - until_ms) > CLOCK_DRIFT_MAX_MS ? until_ms : now_ms;
+    if (until_ms > from_ms) {
+        STATE_ADD(batch, STATE_ADD_RECORDED, STATE_NUMBER(from_ms), STATE_NUMBER(until_ms));
     }
-    usage->saved_ms = now_ms;
+    usage->saved = now;
 }

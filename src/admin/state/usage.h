@@ -4,15 +4,20 @@
  *
  * A call finds its row by its route, without looking at a name, until the RIB changes. Rows are shared among the links
  * (base/share.h), and a row stays until the hour of its last call is over. That bounds the rows that one hour can store.
+ * The row of a route stays for a whole hour after its last call, so that the loss of its function is noticed.
  */
 #ifndef ADMIN_STATE_USAGE_H
 #define ADMIN_STATE_USAGE_H
 
 #include "admin/state/usage_key.h"
+#include "state/latency.h"
 #include "state/state_batch.h"
 
-/* Of all rows. One takes about 600 bytes. */
-#define USAGE_SIZE_MAX ((size_t)8 * 1024 * 1024)
+/* Of all rows; those of one function take about 1,300 bytes. Their histograms may take as much again. */
+#define USAGE_SIZE_MAX ((size_t)20 * 1024 * 1024)
+
+/* Functions with Prometheus series of their own. The others share those of their link. */
+#define USAGE_SERIES_MAX 200u
 
 /* "Recent" is the present period and the one before. */
 #define USAGE_PERIOD_NS (150 * SEC_NS)
@@ -26,11 +31,29 @@ struct usage_sums {
     uint64_t time_ns;
 };
 
+/* A call counts in one row of each level. The key of a row is the start of its children's keys. */
+enum usage_level {
+    USAGE_ROUTE = 0, /* with rule and facts; these rows are stored */
+    USAGE_FUNCTION,
+    USAGE_LINK, /* and direction */
+};
+
+struct usage_series {
+    struct usage_sums sums;
+    uint64_t buckets[BRIDGE_CALL_BUCKET_COUNT + 1];
+};
+
 struct usage_row {
     struct list in_all;
     uint64_t hash;
-    uint32_t link;
-    int64_t hour; /* of the last call */
+    uint32_t link; /* RIB_LINKS_MAX: none */
+    enum policy_direction direction;
+    enum usage_level level;
+    uint32_t child_count;
+    struct usage_row *parent;
+    struct usage_series *series; /* its own, or its parent's */
+    int64_t hour;                /* of the last call */
+    uint32_t idle_periods;       /* whole periods since then */
     /* The total, and its value at earlier times. */
     struct usage_sums total;
     struct usage_sums saved;
@@ -38,7 +61,9 @@ struct usage_row {
     struct {
         uint64_t args_size, result_size, args_max, result_max, time_max_ns;
     } unsaved;
-    struct usage_key key; /* its text is behind the row */
+    /* As period_start. A route has only [1], since the last save. */
+    struct latency latency[2];
+    struct usage_key key; /* its texts are behind the row */
 };
 
 struct usage {
@@ -53,17 +78,20 @@ struct usage {
     struct arena route_memory;
     struct buf scratch;
     size_t size;
-    size_t link_sizes[RIB_LINKS_MAX];
+    size_t link_sizes[RIB_LINKS_MAX + 1];
+    struct mem latency_memory;
+    uint32_t series_count;
+    uint32_t link_series_counts[RIB_LINKS_MAX + 1];
     struct instant period_start[2];
-    int64_t hour;     /* since 1970 */
-    int64_t saved_ms; /* Unix time of the last save */
+    int64_t hour; /* since 1970 */
+    struct now saved;
 };
 
 void usage_init(
     struct usage *usage, const struct admin_bridge *admin, struct mem *mem, struct now now);
 void usage_destroy(struct usage *usage);
 
-/* Returns the row that counted it; NULL: it has no link, or there is no memory. */
+/* Returns the row that counted it; NULL: there is no memory. */
 const struct usage_row *usage_count(
     struct usage *usage, const struct call_record *call, uint64_t took_ns);
 
@@ -71,7 +99,13 @@ const struct usage_row *usage_count(
 bool usage_is_due(const struct usage *usage, struct now now);
 void usage_turn(struct usage *usage, struct now now);
 
-void usage_save(struct usage *usage, struct state_batch *batch, struct wall now);
+void usage_save(struct usage *usage, struct state_batch *batch, struct now now);
+
+static inline bool
+usage_has_own_series(const struct usage_row *row)
+{
+    return row->series != NULL && (row->parent == NULL || row->series != row->parent->series);
+}
 
 struct usage_sums usage_recent(const struct usage_row *row);
 

@@ -96,10 +96,16 @@ usage_key_write(struct buf *out, const struct admin_bridge *admin, const struct 
     write_text(&json, "federation", link.federation);
     write_text(
         &json, "direction", call->direction == POLICY_EXPORT ? SPAN("export") : SPAN("import"));
+    struct usage_key key = { .link_size = out->size,
+        .link = link.name,
+        .function = route.function,
+        .link_function = route.link_function,
+        .is_routed = route.fact_count > 0 };
     write_text(&json, "function", route.function);
+    key.function_size = out->size;
     write_text(&json, "link_function", route.link_function);
     write_text(&json, "rule", route.rule);
-    size_t names_size = out->size;
+    key.names_size = out->size;
     json_write_key(&json, "facts");
     json_begin_array(&json);
     size_t facts_at = out->size;
@@ -115,7 +121,6 @@ usage_key_write(struct buf *out, const struct admin_bridge *admin, const struct 
     if (out->overflowed) {
         return (struct usage_key){ .text = SPAN_NONE };
     }
-    return (struct usage_key){
-        .text = buf_span(out), .names_size = names_size, .is_routed = route.fact_count > 0
-    };
+    key.text = buf_span(out);
+    return key;
 }

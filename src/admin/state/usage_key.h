@@ -15,10 +15,15 @@ struct usage_key {
     struct span text;
     size_t
         names_size; /* of the start of `text`: the opening brace and the members before "facts" */
+    size_t function_size; /* likewise, up to and with "function" */
+    size_t link_size;     /* likewise, before "function" */
+    struct span link;     /* of a group: its own name */
+    struct span function;
+    struct span link_function;
     bool is_routed; /* false: the route is gone, and only the call's own name is known */
 };
 
-/* The key is in `out`. `is_named` false: the key that the link's calls share when there is no room for more. */
+/* The text is in `out`; the names live until the next step. `is_named` false: the key that the link's calls share when there is no room for more. */
 struct usage_key usage_key_write(struct buf *out, const struct admin_bridge *admin,
     const struct call_record *call, bool is_named);
 

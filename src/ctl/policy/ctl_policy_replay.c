@@ -26,7 +26,10 @@ exceeded_limit(const struct policy_call_limits *limits, const json_t *row)
         return "some exceed limits.result";
     }
     if (limits->timeout_ns > 0 &&
-        ctl_real(row, "max_seconds") * (double)SEC_NS > (double)limits->timeout_ns) {
+        ctl_real(
+            row, json_object_get(row, "latency") == NULL ? "max_seconds" : "max_answered_seconds") *
+                (double)SEC_NS >
+            (double)limits->timeout_ns) {
         return "some exceed limits.timeout";
     }
     return NULL;

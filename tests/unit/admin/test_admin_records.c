@@ -22,6 +22,7 @@ close_usage(void)
 {
     usage_destroy(&usage);
     ck_assert_uint_eq(mem.used, 0);
+    ck_assert_uint_eq(usage.latency_memory.used, 0);
     tear_down();
 }
 
@@ -53,7 +54,7 @@ save_calls(void)
     struct state_command command;
     size_t offset = 0;
     int64_t calls = 0;
-    usage_save(&usage, batch, now.wall);
+    usage_save(&usage, batch, now);
     while (state_batch_next(batch, &offset, &command)) {
         calls += command.statement == STATE_ADD_USAGE ? command.values[2].number : 0;
     }
@@ -87,6 +88,66 @@ START_TEST(recent_calls_are_those_of_two_periods)
     ck_assert_uint_eq(usage_recent(row).time_ns, MS_NS);
     pass_periods(1);
     ck_assert_uint_eq(usage_recent(row).calls, 0);
+}
+END_TEST
+
+START_TEST(only_time_that_has_passed_is_recorded)
+{
+    static const int64_t steps_s[] = { 0, 40 * 86400, -3600, 0 };
+    for (size_t i = 0; i < COUNT_OF(steps_s); i++) {
+        struct state_batch *batch = state_batch_create();
+        struct state_command command;
+        size_t offset = 0;
+        int64_t from_ms = now.wall.ns / (int64_t)MS_NS;
+        now.mono.ns += 5 * SEC_NS;
+        now.wall.ns += (5 + steps_s[i]) * (int64_t)SEC_NS;
+        usage_save(&usage, batch, now);
+        ck_assert(state_batch_next(batch, &offset, &command));
+        ck_assert_int_eq(command.statement, STATE_ADD_RECORDED);
+        ck_assert_int_eq(command.values[0].number, from_ms);
+        ck_assert_int_eq(command.values[1].number, from_ms + 5000);
+        state_batch_free(batch);
+    }
+}
+END_TEST
+
+static double
+percentile(const json_t *latency, const char *part, const char *key)
+{
+    return json_number_value(json_object_get(json_object_get(latency, part), key));
+}
+
+/* Calls of 1 to 1000 times the unit, a quarter of it on the far side, between as many quick refusals. */
+START_TEST(percentiles_are_close_and_survive_storing)
+{
+    static const uint64_t units_us[] = { 4, 100, 1000000 };
+    const struct usage_row *row = NULL;
+    struct latency stored = { 0 };
+    struct buf bytes;
+    struct json_writer writer = json_write_into(&bytes);
+    for (uint64_t i = 1; i <= 1000; i++) {
+        struct call_record call = { .direction = POLICY_IMPORT,
+            .function = SPAN("f"),
+            .far_us = (uint32_t)(i * units_us[_i] / 4) };
+        row = usage_count(&usage, &call, i * units_us[_i] * US_NS);
+        call.result = call_result_index(CALL_RATE_LIMITED);
+        (void)usage_count(&usage, &call, 0);
+    }
+    buf_init(&bytes, &mem, SIZE_MAX);
+    latency_encode(&bytes, &row->parent->parent->latency[1]);
+    latency_add_encoded(&stored, &mem, buf_span(&bytes));
+    buf_reset(&bytes);
+    latency_write(&writer, &stored, 1);
+    json_t *json = json_loadb((const char *)bytes.data, bytes.size, 0, NULL);
+    double max = (double)units_us[_i] / 1e3;
+    ck_assert_double_eq_tol(percentile(json, "total", "calls"), 1000, 0.1);
+    ck_assert_double_eq_tol(percentile(json, "total", "p50_seconds"), 0.5 * max, 0.01 * max);
+    ck_assert_double_eq_tol(percentile(json, "total", "p99_seconds"), 0.99 * max, 0.01 * max);
+    ck_assert_double_eq_tol(percentile(json, "path", "p95_seconds"), 0.75 * 0.95 * max, 0.01 * max);
+    ck_assert_double_eq_tol(percentile(json, "far", "p50_seconds"), 0.25 * 0.5 * max, 0.01 * max);
+    json_decref(json);
+    buf_destroy(&bytes);
+    latency_clear(&stored, &mem);
 }
 END_TEST
 
@@ -133,6 +194,8 @@ main(void)
     TCase *tcase = tcase_create("admin_records");
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, open_usage, close_usage);
+    tcase_add_test(tcase, only_time_that_has_passed_is_recorded);
+    tcase_add_loop_test(tcase, percentiles_are_close_and_survive_storing, 0, 3);
     tcase_add_test(tcase, functions_beyond_the_limit_share_one_row_until_the_hour_ends);
     tcase_add_test(tcase, recent_calls_are_those_of_two_periods);
     tcase_add_loop_test(tcase, a_difference_has_the_changed_lines, 0, COUNT_OF(differences));

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* usage_routes.c - the usage in memory, as /v1/usage/recent and as metrics. */
+#include "admin/state/admin_state_parts.h"
+
+static const struct usage_row *
+next_row(const struct admin_bridge *admin, uint64_t *cursor)
+{
+    return admin->state == NULL ? NULL : map_scan(&admin->state->usage.rows, cursor);
+}
+
+/* ---- /v1/usage/recent ---- */
+
+struct listing {
+    struct admin_stream stream;
+    uint64_t cursor;
+    enum usage_level level; /* of the list that is being written */
+};
+
+static void
+write_row(struct json_writer *json, const struct usage_row *row, const struct usage_sums *sums)
+{
+    bool is_route = row->level == USAGE_ROUTE;
+    json_write_raw(
+        json, is_route ? span_part(row->key.text, 0, row->key.names_size) : row->key.text);
+    json_write_key(json, "calls");
+    json_write_u64(json, sums->calls);
+    json_write_key(json, "failed");
+    json_write_u64(json, sums->failed);
+    json_write_key(json, "refused");
+    json_write_u64(json, sums->refused);
+    json_write_key(json, "seconds");
+    json_write_seconds(json, (int64_t)sums->time_ns);
+    if (!is_route) {
+        json_write_key(json, "total_calls");
+        json_write_u64(json, row->total.calls);
+        json_write_key(json, "latency");
+        latency_write(json, row->latency, COUNT_OF(row->latency));
+    }
+    json_end_object(json);
+}
+
+static bool
+list_recent(void *self)
+{
+    struct listing *listing = self;
+    struct json_writer *json = &listing->stream.json;
+    const struct usage_row *row = next_row(listing->stream.admin, &listing->cursor);
+    if (row == NULL && listing->level == USAGE_LINK) {
+        return admin_stream_end_list(&listing->stream, json_object());
+    }
+    if (row == NULL) {
+        json_end_array(json);
+        json_write_key(json, "links");
+        json_begin_array(json);
+        listing->level = USAGE_LINK;
+        listing->cursor = 0;
+        return true;
+    }
+    const struct usage_sums sums = usage_recent(row);
+    if (row->level == listing->level && sums.calls > 0) {
+        write_row(json, row, &sums);
+    }
+    return true;
+}
+
+void
+admin_state_serve_recent(void *self, const struct admin_call *call)
+{
+    const struct admin_bridge *admin = self;
+    uint64_t details = 1;
+    struct instant from =
+        admin->state == NULL ? call->now.mono : admin->state->usage.period_start[0];
+    struct listing *listing = admin_query_number(call, "details", 1, &details)
+                                  ? admin_stream_create(self, call, sizeof(*listing), list_recent)
+                                  : NULL;
+    if (listing != NULL) {
+        listing->level = details == 1 ? USAGE_ROUTE : USAGE_FUNCTION;
+        admin_stream_begin_list(&listing->stream,
+            json_pack("{s:o}", "seconds", admin_seconds(instant_between(from, call->now.mono))),
+            "functions");
+    }
+}
+
+/* ---- Metrics ---- */
+
+static void
+add_series(struct admin_metrics *metrics, const struct usage_row *row, bool is_histogram)
+{
+    static const uint32_t bounds_us[] = BRIDGE_CALL_BUCKETS;
+    static const char *const results[] = { "ok", "failed", "refused" };
+    const struct usage_sums *sums = &row->series->sums;
+    const uint64_t counts[] = { sums->calls - sums->failed - sums->refused, sums->failed,
+        sums->refused };
+    struct admin_labels labels = ADMIN_LABELS({ "link", row->key.link },
+        { "direction", span_from_text(admin_bridge_direction(row->direction)) },
+        { "function", row->level == USAGE_LINK ? SPAN("(other)") : row->key.function });
+    if (is_histogram) {
+        admin_metrics_histogram(metrics, labels,
+            &(struct admin_histogram){
+                bounds_us, row->series->buckets, COUNT_OF(bounds_us), sums->time_ns });
+    }
+    for (size_t i = 0; !is_histogram && i < COUNT_OF(results); i++) {
+        labels.list[3] = (struct admin_label){ "result", span_from_text(results[i]) };
+        admin_metrics_sample(metrics, labels, counts[i]);
+    }
+}
+
+bool
+admin_state_add_usage_metrics(
+    struct buf *out, const struct admin_bridge *admin, struct admin_usage_scrape *scrape)
+{
+    static const char *const families[][3] = {
+        { "mpreg_function_calls_total", "counter", "Ended calls, by function and result." },
+        { "mpreg_function_call_seconds", "histogram", "Duration of calls, by function." },
+    };
+    if (scrape->family == COUNT_OF(families)) {
+        return false;
+    }
+    const char *const *family = families[scrape->family];
+    struct admin_metrics metrics = { .out = out, .family = family[0] };
+    if (scrape->cursor == 0) {
+        admin_metrics_family(&metrics, family[0], family[1], family[2]);
+    }
+    const struct usage_row *row = next_row(admin, &scrape->cursor);
+    if (row == NULL) {
+        *scrape = (struct admin_usage_scrape){ .family = scrape->family + 1 };
+    } else if (usage_has_own_series(row) && row->series->sums.calls > 0) {
+        add_series(&metrics, row, scrape->family == 1);
+    }
+    return true;
+}

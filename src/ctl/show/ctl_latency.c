@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_latency.c - see ctl_latency.h. */
+#include "ctl/show/ctl_latency.h"
+
+#include <math.h>
+#include <stdio.h>
+
+#include "base/span.h"
+
+struct ctl_latency
+ctl_latency_of(const json_t *row)
+{
+    static const char *const parts[] = { "total", "path", "far" };
+    static const char *const keys[] = { "p50_seconds", "p95_seconds", "p99_seconds" };
+    struct ctl_latency shown = { { "" } };
+    for (size_t i = 0; i < COUNT_OF(parts); i++) {
+        const json_t *part = json_object_get(json_object_get(row, "latency"), parts[i]);
+        size_t used = 0;
+        for (size_t j = 0; json_is_object(part) && j < COUNT_OF(keys); j++) {
+            double ms = fmin(fabs(ctl_real(part, keys[j])) * 1e3, 1e9);
+            used += (size_t)snprintf(&shown.cells[i][used], sizeof(shown.cells[i]) - used, "%s%.*f",
+                j == 0 ? "" : "/", (ms < 10) + (ms < 1), ms);
+        }
+    }
+    return shown;
+}
+
+const char *
+ctl_latency_subject(const json_t *row)
+{
+    const json_t *function = json_object_get(row, "function");
+    return function == NULL           ? "(all)"
+           : json_is_string(function) ? json_string_value(function)
+                                      : "(other)";
+}
