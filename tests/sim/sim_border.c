@@ -412,7 +412,7 @@ set_up(struct border *border, bool little_memory)
     }
     sim_partner_init(&border->partner, scenario, partner, border->hub);
     scenario->events = (struct sim_scenario_events){ border, check_execution, overhear,
-        on_partner_message, on_partner_closed };
+        on_partner_message, on_partner_closed, NULL };
     sim_scenario_start(scenario, partner);
 }
 

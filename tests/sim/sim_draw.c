@@ -27,9 +27,10 @@ static void
 print_log(void *host, enum log_level level, const char *name, const struct log_field *fields,
     size_t field_count)
 {
-    const struct sim_host *own = host;
+    struct sim_host *own = host;
+    const struct sim_world *world = CONTAINER_OF(own - own->index, struct sim_world, hosts);
     (void)level;
-    printf("    %s %s", own->name, name);
+    printf("    %.3f %s %s", (double)world->now_ns / 1e9, own->name, name);
     for (size_t i = 0; i < field_count; i++) {
         if (fields[i].kind == LOG_KIND_U64) {
             printf(" %s=%llu", fields[i].key, (unsigned long long)fields[i].number);

@@ -140,6 +140,9 @@ check_answer(struct sim_scenario *scenario, struct sim_request *request, struct 
     uint64_t took_ns = scenario->world.now_ns - request->sent_at;
     request->answered = true;
     request->succeeded = result.data != NULL;
+    if (scenario->events.answered != NULL) {
+        scenario->events.answered(scenario->events.owner, request, bytes);
+    }
     if (request->succeeded &&
         !span_starts_with(result, span_after(result_of(scenario, request), strlen(RESULT_HEAD)))) {
         sim_scenario_fail(scenario, request, "the result is not that of this call");

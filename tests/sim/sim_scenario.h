@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sim_scenario.h - small worlds of a fixed shape, with the product's default settings.
+ * sim_scenario.h - small worlds with the product's default settings.
  *
  * Drawn worlds (sim_draw.c) break so much at once that any call may fail. A scenario disturbs one thing at a time, so it can
  * demand that calls succeed. The seed draws its sizes, rates and times.
@@ -53,6 +53,7 @@ struct sim_scenario_events {
     void (*sent)(void *owner, struct sim_stream *stream, uint32_t to, struct span bytes);
     void (*message)(void *owner, struct span bytes); /* for SIM_OTHER_CLIENT */
     void (*closed)(void *owner);                     /* of SIM_OTHER_CLIENT */
+    void (*answered)(void *owner, const struct sim_request *request, struct span bytes);
 };
 
 struct sim_scenario {
@@ -75,6 +76,7 @@ void sim_wan_run(struct sim_scenario *scenario);
 void sim_border_run(struct sim_scenario *scenario);
 void sim_servers_run(struct sim_scenario *scenario);
 void sim_failover_run(struct sim_scenario *scenario);
+void sim_liveness_run(struct sim_scenario *scenario);
 
 struct sim_scenario *sim_scenario_create(const char *name, uint64_t seed, bool trace);
 void sim_scenario_free(struct sim_scenario *scenario);

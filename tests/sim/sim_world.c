@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base/minmax.h"
+#include "tests/sim/sim_group.h"
 #include "tests/sim/sim_handover.h"
 #include "tests/sim/sim_pipe.h"
 #include "tests/sim/sim_reload.h"
@@ -306,8 +307,8 @@ sim_world_reset(struct sim_world *world, struct sim_stream *stream)
 
 /* Actions. */
 
-static int32_t
-find_listener(const struct sim_world *world, enum port_kind port, struct span address)
+int32_t
+sim_world_find_listener(const struct sim_world *world, enum port_kind port, struct span address)
 {
     for (uint32_t i = 0; i < world->host_count; i++) {
         const struct sim_host *host = &world->hosts[i];
@@ -327,7 +328,8 @@ perform_dial(struct sim_world *world, struct sim_host *host, const struct action
     dial->life = host->life;
     dial->ticket = action->ticket;
     dial->port = action->port;
-    dial->target = find_listener(world, action->port, action->address);
+    dial->target = sim_world_find_listener(world, action->port, action->address);
+    dial->unneeded = sim_group_begin(host, dial, action) && !sim_group_aim_next(world, dial);
     dial->gives_up_at = world->now_ns + DIAL_TIMEOUT_NS;
     list_push(&world->dials, &dial->link);
     sim_world_schedule(
@@ -568,6 +570,7 @@ connect_hosts(struct sim_world *world, const struct sim_dial *dial, struct sim_h
 {
     struct sim_host *host = &world->hosts[dial->host];
     struct sim_stream *stream = open_stream(world, dial->port);
+    stream->member = dial->member;
     stream->ends[0] = (struct sim_end){ .host = host->index, .life = host->life };
     stream->ends[1] = (struct sim_end){ .host = target->index, .life = target->life };
     stream->ends[0].conn = sim_world_name_end(host, stream);
@@ -585,15 +588,25 @@ finish_dial(struct sim_world *world, struct sim_dial *dial)
     bool cut = target != NULL && (world->cut_until[host->index][target->index] > world->now_ns ||
                                      world->cut_until[target->index][host->index] > world->now_ns);
     bool silent = cut || (target != NULL && target->frozen_until > world->now_ns);
-    if (ours && silent && world->now_ns < dial->gives_up_at) {
+    bool refused = target == NULL || !target->alive ||
+                   (dial->port == PORT_CLUSTER && !target->listens) ||
+                   world->refused_until[host->index][target->index] > world->now_ns;
+    if (ours && silent && !dial->unneeded && world->now_ns < dial->gives_up_at) {
         sim_world_schedule(world, &dial->due, SIM_DUE_DIAL, dial->gives_up_at);
+        return;
+    }
+    if (ours && (refused || silent) && sim_group_aim_next(world, dial)) {
+        dial->gives_up_at = world->now_ns + DIAL_TIMEOUT_NS;
+        sim_world_schedule(
+            world, &dial->due, SIM_DUE_DIAL, world->now_ns + sim_world_draw_delay(world));
         return;
     }
     list_remove(&dial->link);
     if (!ours) {
         /* whoever dialed is gone */
-    } else if (target == NULL || !target->alive ||
-               (dial->port == PORT_CLUSTER && !target->listens)) {
+    } else if (dial->unneeded || (!refused && !silent && !sim_group_admits(world, dial))) {
+        refuse_dial(world, dial, "");
+    } else if (refused) {
         refuse_dial(world, dial, "connection refused");
     } else if (silent) {
         refuse_dial(world, dial, "timed out");

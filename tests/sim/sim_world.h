@@ -125,6 +125,7 @@ enum sim_handover {
 struct sim_stream {
     struct list link;
     enum port_kind port;
+    uint32_t member; /* of its dial */
     uint64_t opened_at;
     struct sim_end ends[2];
     bool closing[2];   /* this end has closed or was told of the close */
@@ -150,6 +151,10 @@ struct sim_dial {
     enum port_kind port;
     int32_t target; /* host index, or -1: nobody listens there */
     uint64_t gives_up_at;
+    uint32_t member; /* index of the link. This and the rest are for sim_group.h */
+    uint32_t address_first;
+    uint32_t addresses_tried;
+    bool unneeded;
 };
 
 /* A function under way in a simulated worker. */
@@ -349,6 +354,7 @@ struct sim_world {
     struct sim_path path;
     size_t congested_above[2]; /* queued bytes, by enum port_kind */
     uint64_t cut_until[SIM_HOSTS_MAX][SIM_HOSTS_MAX];
+    uint64_t refused_until[SIM_HOSTS_MAX][SIM_HOSTS_MAX]; /* dials from one host to another */
     enum sim_shape shape;
     struct sim_taste taste;
     uint32_t judgements_a_step; /* of the bridges; 0: as many as they like */
@@ -453,6 +459,10 @@ void sim_world_heal(struct sim_world *world);
 
 /* A checker found what must not be: printed with seed and time; the run goes on to the end. */
 void sim_world_fail(struct sim_world *world, const char *format, ...) PRINTF(2);
+
+/* The index of the host with this address; -1: there is none. */
+int32_t sim_world_find_listener(
+    const struct sim_world *world, enum port_kind port, struct span address);
 
 /* Give the stream a new connection id at this host. */
 struct conn_id sim_world_name_end(struct sim_host *host, struct sim_stream *stream);

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* sim_group.c - see sim_group.h. */
+#include "tests/sim/sim_group.h"
+
+static bool
+is_grouped(const struct sim_world *world, const struct sim_dial *dial)
+{
+    return dial->port == PORT_LINK && world->hosts[dial->host].links[dial->member].group != 0;
+}
+
+bool
+sim_group_begin(const struct sim_host *host, struct sim_dial *dial, const struct action *action)
+{
+    for (uint32_t i = 0; action->port == PORT_LINK && i < host->bridge_config.link_count; i++) {
+        const struct link_session_config *session = &host->links[i].session;
+        if (span_equal(session->name, action->link)) {
+            dial->member = i;
+            while (dial->address_first < session->address_count &&
+                   !span_equal(session->addresses[dial->address_first], action->address)) {
+                dial->address_first++;
+            }
+            return host->links[i].group != 0;
+        }
+    }
+    return false;
+}
+
+/* No other member is connected with the target, and this member with no other bridge. */
+static bool
+fits_streams(const struct sim_world *world, const struct sim_dial *dial)
+{
+    LIST_EACH (link, &world->streams) {
+        const struct sim_stream *stream = CONTAINER_OF(link, struct sim_stream, link);
+        uint32_t own = stream->ends[0].host == dial->host ? 0 : 1;
+        bool same_member = own == 0 && stream->member == dial->member;
+        if (stream->port == PORT_LINK && stream->ends[own].host == dial->host &&
+            !stream->closing[own] &&
+            ((int32_t)stream->ends[1 - own].host == dial->target) != same_member) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool
+fits_dials(const struct sim_world *world, const struct sim_dial *dial)
+{
+    LIST_EACH (link, &world->dials) {
+        const struct sim_dial *other = CONTAINER_OF(link, struct sim_dial, link);
+        if (other != dial && other->host == dial->host && other->life == dial->life &&
+            other->target == dial->target) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool
+sim_group_aim_next(const struct sim_world *world, struct sim_dial *dial)
+{
+    const struct link_session_config *session =
+        &world->hosts[dial->host].links[dial->member].session;
+    while (is_grouped(world, dial) && dial->addresses_tried < session->address_count) {
+        uint32_t index = (dial->address_first + dial->addresses_tried++) % session->address_count;
+        dial->target = sim_world_find_listener(world, PORT_LINK, session->addresses[index]);
+        if (fits_streams(world, dial) && fits_dials(world, dial)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+sim_group_admits(const struct sim_world *world, const struct sim_dial *dial)
+{
+    const struct sim_host *host = &world->hosts[dial->host];
+    return !is_grouped(world, dial) ||
+           (fits_streams(world, dial) &&
+               bridge_group_may_hold(host->bridge, host->links[dial->member].session.name,
+                   span_from_text(world->hosts[dial->target].name)));
+}
