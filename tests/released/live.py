@@ -100,7 +100,7 @@ class Story:
         done = self.run("mpregctl", "-o", "json", *arguments, env=environment)
         subject = f"mpregctl {subject or ' '.join(arguments)}"
         self.mpregctl.see(f"{subject}{when and ', '}{when}: exit code", done.returncode)
-        verb = " ".join(subject.split()[:3 if arguments[0] in ("policy", "link", "cert") else 2])
+        verb = " ".join(subject.split()[:3 if arguments[0] in ("policy", "link", "cert", "peer") else 2])
         for line in done.stdout.splitlines():
             answer = json.loads(line)
             failed = isinstance(answer, dict) and answer.get("ok") is False
@@ -208,6 +208,29 @@ class Story:
             self.answers(member, 401, "POST", "/v1/reload", {}, token=None, when="without the token")
         self.ctl(0, "reload", member=node)
         self.answers(node, 202, "POST", "/v1/reload", {})
+
+    def step_records_and_partners(self):
+        """Verbs that came with 0.3.0."""
+        if not knows(["mpregctl", "audit"]):
+            return
+        bridge = self.place.eu_bridge
+        await_that("usage is stored", lambda: bridge.get_json("/v1/usage")["functions"])
+        for verb in (("audit",), ("audit", "verify"), ("usage",)):
+            self.ctl(0, *verb, member=bridge, token=False)
+        for name in ("sa", "oc"):
+            self.run("mpregctl", "init", "--federation", name, "--address", "127.0.4.1")
+        self.ctl(0, "peer", "invite", "oc", "--config", "sa/bridge.yaml", subject="peer invite")
+        self.ctl(2, "peer", "accept", "sa-to-oc.invitation", "--config", "oc/bridge.yaml", subject="peer accept", when="no bridge runs")
+
+    def step_probe_that_recovers(self):
+        bridge, node = self.place.us_bridge, self.place.eu_node
+        failed = len(bridge.facts("link.probe_failed", function="eu.a.ping"))
+        node.popen.send_signal(signal.SIGSTOP)
+        try:
+            await_that("the probe fails", lambda: len(bridge.facts("link.probe_failed", function="eu.a.ping")) > failed)
+        finally:
+            node.popen.send_signal(signal.SIGCONT)
+        bridge.await_fact("link.probe_ok")
 
     def look_at_monitoring(self, member):
         for entry in [*member.get_json("/endpoints")["endpoints"], {"method": "GET", "path": "/dns/metrics"}]:

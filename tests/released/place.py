@@ -67,12 +67,13 @@ class Place(Federations):
                   "{function: eu.a.absent, every: 200ms, timeout: 100ms}, "
                   "{function: eu.a.hangs, args: hang, every: 200ms, timeout: 50ms}")
         alerts = "alerts: {rules: [{name: down, when: link_down, for: 0s}]}\n" if knows(["mpregctl", "alerts"]) else ""
+        state = "state_dir: state\n" if knows(["mpregctl", "audit"]) else ""
         self.us_bridge = self.add_bridge(
             "us-1", "us", us[0], us[1:], US_POLICY, "hold_down: 1h\n" + alerts, "token_file: token, ",
             f'{{name: eu, federation: eu, connect: ["127.0.0.1:{proxy_port}"], probes: [{probes}]}}',
             f'{{name: ap, federation: ap, connect: ["127.0.0.1:{free_port()}"]}}')
         self.eu_bridge = self.add_bridge(
-            "eu-1", "eu", eu[0], eu[1:], EU_POLICY, f'link_listen: "127.0.0.1:{link_port}"\n', "",
+            "eu-1", "eu", eu[0], eu[1:], EU_POLICY, f'link_listen: "127.0.0.1:{link_port}"\n' + state, "",
             "{name: us, federation: us, accept: true}")
 
     def add_node(self, name, cluster_id, port, seeds, functions, more_admin=""):

@@ -1,0 +1,6 @@
+# A link, made by mpregctl peer. It takes all keys of `links` in bridge.yaml.
+name: af
+federation: af
+accept: true
+ca_file: 'af.d/ca.pem'
+policy: 'af.d/policy.yaml'
