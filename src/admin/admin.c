@@ -89,7 +89,9 @@ admin_reply_ready(struct http_response *response, bool ready, json_t *reasons)
 json_t *
 admin_identity(const struct admin *admin, struct now now)
 {
-    return json_pack("{s:s,s:s,s:o,s:o}", "program", admin->program, "version", BUILD_INFO_VERSION,
+    const char *refusal = admin->reloader == NULL ? "" : reloader_refusal(admin->reloader);
+    return json_pack("{s:s,s:s,s:o,s:o,s:o}", "program", admin->program, "version",
+        BUILD_INFO_VERSION, "reload_refused", admin_text_or_null(span_from_text(refusal)),
         "started_at", admin_time(admin->started.wall), "uptime_seconds",
         admin_seconds(instant_between(admin->started.mono, now.mono)));
 }

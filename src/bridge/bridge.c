@@ -254,13 +254,23 @@ find_link(struct bridge *bridge, const struct event *event, uint32_t *link)
 static void
 refuse_link(struct bridge *bridge, const struct event *event)
 {
+    const char *text = "no link is configured for your federation";
+    const char *advice = "no link is configured for this federation; add one or tell its owner";
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        if (bridge_link_is_there(bridge, i) &&
+            span_equal(bridge->links[i].session.federation, event->identity.federation)) {
+            text = advice = bridge->links[i].group != 0
+                                ? "the link is full: all places of max_bridges are taken"
+                                : "the link to this federation is for another bridge";
+        }
+    }
     bridge->links_refused++;
     LOG_WARN(bridge->log, "link.not_wanted", LOG_SPAN("federation", event->identity.federation),
         LOG_SPAN("bridge", event->identity.bridge), LOG_SPAN("address", event->address),
-        LOG_TEXT("advice", "no link is configured for this federation; add one or tell its owner"));
+        LOG_TEXT("advice", advice));
     struct link_error error = {
         .code = LINK_ERROR_NOT_WANTED,
-        .text = SPAN("no link is configured for your federation"),
+        .text = span_from_text(text),
         .retry_after_ns = NOT_WANTED_PAUSE_NS,
     };
     buf_reset(&bridge->out);

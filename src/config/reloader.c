@@ -6,6 +6,8 @@
  */
 #include "config/reloader.h"
 
+#include "base/reason.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,6 +34,7 @@ struct reloader {
     size_t observer_count;
     struct instant began_at;
     size_t restart_count;
+    struct reason refusal;
     uint64_t counts[RELOADER_OUTCOMES];
 };
 
@@ -123,6 +126,21 @@ count_restarts(const struct config_changes *changes)
 }
 
 static void
+note_refusal(struct reloader *reloader, enum reloader_outcome outcome)
+{
+    const struct yaml_errors *errors = reloader_errors(reloader);
+    reason_set(
+        &reloader->refusal, "%s", outcome == RELOADER_APPLIED ? "" : "mpregctl reload tells why");
+    for (size_t i = errors->count; outcome != RELOADER_APPLIED && i-- > 0;) {
+        const struct yaml_error *error = &errors->list[i];
+        if (error->severity == YAML_ERROR) {
+            reason_set(&reloader->refusal, "an error at %s:%u; mpregctl reload tells which",
+                error->place.file, error->place.line);
+        }
+    }
+}
+
+static void
 end(struct reloader *reloader, enum reloader_outcome outcome)
 {
     void *next = reloader->next;
@@ -136,6 +154,9 @@ end(struct reloader *reloader, enum reloader_outcome outcome)
     reloader->state = RELOADER_IDLE;
     reloader->outcome = outcome;
     reloader->counts[outcome]++;
+    if (!reloader->request.dry_run) {
+        note_refusal(reloader, outcome);
+    }
     if (outcome == RELOADER_APPLIED) {
         reloader->restart_count = count_restarts(&reloader->changes);
         for (size_t i = 0; i < reloader->changes.count; i++) {
@@ -242,6 +263,12 @@ enum reloader_state
 reloader_state(const struct reloader *reloader)
 {
     return reloader->state;
+}
+
+const char *
+reloader_refusal(const struct reloader *reloader)
+{
+    return reloader->refusal.text;
 }
 
 enum reloader_outcome

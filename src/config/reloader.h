@@ -89,6 +89,8 @@ const char *reloader_author(const struct reloader *reloader);
 struct instant reloader_began_at(const struct reloader *reloader);
 /* REFUSED; else empty. */
 const char *reloader_reason(const struct reloader *reloader);
+/* Where the last reload other than a dry run failed; it quotes no configuration. Empty: it was applied, or there was none. */
+const char *reloader_refusal(const struct reloader *reloader);
 /* Of the last one that was loaded, also warnings. Not while LOADING. */
 struct yaml_errors *reloader_errors(struct reloader *reloader);
 const struct config_changes *reloader_changes(const struct reloader *reloader);

@@ -366,7 +366,7 @@ static const struct command verbs[] = {
         .summary = "what happened to functions, links and calls",
         .text =
             "Lists functions that were rejected (never let through) or pruned (removed after they "
-            "had been let through), link state changes, failed calls, policy changes and clock "
+            "had been let through), link state changes, refused calls, policy changes and clock "
             "offsets, newest last. With -w and -o json, each event "
             "is one line.",
         .options = events_options,

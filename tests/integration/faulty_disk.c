@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * faulty_disk.c - preloaded into a bridge: writes below the folder MPREG_FAULTY_DISK fail or hang while a file exists that has
- * the folder's name and the suffix .full, .readonly or .slow.
+ * the folder's name and the suffix .full, .readonly or .slow. With .nfs, the folder seems to be on NFS.
  */
 #include <errno.h>
 #include <limits.h>
@@ -11,7 +11,9 @@
 #include <string.h>
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/syscall.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 static bool
@@ -71,4 +73,17 @@ faulty_open(const char *path, int flags, mode_t mode)
         return -1;
     }
     return (int)syscall(SYS_openat, AT_FDCWD, path, flags, mode);
+}
+
+int faulty_statfs(const char *path, struct statfs *status) __asm__("statfs");
+
+int
+faulty_statfs(const char *path, struct statfs *status)
+{
+    char real[PATH_MAX];
+    int result = (int)syscall(SYS_statfs, path, status);
+    if (result == 0 && realpath(path, real) != NULL && has_fault(real, "nfs")) {
+        status->f_type = NFS_SUPER_MAGIC;
+    }
+    return result;
 }

@@ -44,6 +44,13 @@ class Peers(PartnersCase):
         with open(path, encoding="utf-8") as file:
             return self.world.write("edited.card", json.dumps({**json.load(file), **changes}))
 
+    def test_an_address_that_the_listener_cannot_serve_gets_a_warning(self):
+        us = self.side("us", starts=False)
+        for name, address, warns in (("eu", "[::1]:9443", True), ("ap", "192.0.2.1:9443", True), ("sa", "127.0.0.1:9443", False)):
+            done = self.world.ctl("peer", "invite", name, "--address", address, "--config", us.config_file,
+                                  "--authority", self.world.path("us-ca.pem"), "--out", self.world.path(f"{name}.card"))
+            self.assertEqual((done.returncode, f"nothing answers at {address}" in done.stderr), (0, warns), done.stderr)
+
     def test_a_further_partner_comes_and_goes_without_a_failed_call(self):
         self.ca["ap"].issue("ap-1", names="DNS:bridge.ap.example")
         us, eu, ap = self.side("us", serves=True), self.side("eu", serves=True), self.side("ap")

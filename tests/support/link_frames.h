@@ -220,7 +220,8 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
     case LINK_FRAME_REPLY:
         return a->reply.call_id == b->reply.call_id && a->reply.status == b->reply.status &&
                a->reply.code == b->reply.code && span_equal(a->reply.rule, b->reply.rule) &&
-               a->reply.not_run == b->reply.not_run && span_equal(a->reply.body, b->reply.body);
+               a->reply.not_run == b->reply.not_run && a->reply.took_us == b->reply.took_us &&
+               span_equal(a->reply.body, b->reply.body);
     case LINK_FRAME_PING:
         return a->ping.number == b->ping.number && a->ping.has_table == b->ping.has_table &&
                a->ping.table.routes == b->ping.table.routes &&

@@ -17,7 +17,7 @@ is_same(const void *item, const void *key)
     const struct alert *alert = item;
     const struct alert *other = key;
     return strcmp(alert->rule, other->rule) == 0 && strcmp(alert->subject, other->subject) == 0 &&
-           alert->condition == other->condition;
+           strcmp(alert->condition, other->condition) == 0;
 }
 
 void
@@ -72,10 +72,12 @@ static struct alert *
 find_or_begin(struct alert_book *book, const struct alert_fault *fault, struct now now)
 {
     static const struct hash_key key = { 0 };
-    struct alert fresh = { .condition = fault->condition, .since = now.mono, .began_at = now.wall };
+    struct alert fresh = { .since = now.mono, .began_at = now.wall };
+    copy_text(fresh.condition, sizeof(fresh.condition), span_from_text(fault->condition));
     copy_text(fresh.rule, sizeof(fresh.rule), fault->rule);
     copy_text(fresh.subject, sizeof(fresh.subject), fault->subject);
-    fresh.hash = hash_fold(&key, hash_fold(&key, 0, fault->rule), fault->subject);
+    fresh.hash = hash_fold(
+        &key, hash_fold(&key, 0, span_from_text(fresh.rule)), span_from_text(fresh.subject));
     struct alert *alert = map_find(&book->index, fresh.hash, &fresh);
     if (alert != NULL) {
         return alert;
@@ -102,7 +104,8 @@ alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct
         return;
     }
     alert->is_found = true;
-    alert->severity = fault->severity;
+    alert->awaited_until.ns = 0;
+    copy_text(alert->severity, sizeof(alert->severity), span_from_text(fault->severity));
     alert->value_billionths = fault->value_billionths;
     alert->limit_billionths = fault->limit_billionths;
     copy_text(alert->message, sizeof(alert->message), span_from_text(fault->message));
@@ -112,6 +115,25 @@ alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct
         alert->fired_at = now.wall;
         LOG_WARN(book->log, "alert.firing", LOG_TEXT("alert", alert->id),
             LOG_TEXT("severity", alert->severity), LOG_TEXT("reason", alert->message));
+    }
+}
+
+void
+alert_book_keep(struct alert *alert)
+{
+    alert->is_found = true;
+}
+
+void
+alert_book_restore(
+    struct alert_book *book, const struct alert_fault *fault, struct wall fired_at, struct now now)
+{
+    struct alert *alert = find_or_begin(book, fault, now);
+    if (alert != NULL) {
+        alert->state = ALERT_FIRING;
+        alert_book_tell(book, fault, now);
+        alert->began_at = alert->fired_at = fired_at;
+        alert->awaited_until = instant_after(now.mono, ALERT_RESTORED_NS);
     }
 }
 
@@ -136,6 +158,7 @@ alert_book_end_round(struct alert_book *book, struct now now)
 {
     LIST_EACH (link, &book->now) {
         struct alert *alert = CONTAINER_OF(link, struct alert, link);
+        alert->is_found = alert->is_found || !instant_reached(alert->awaited_until, now.mono);
         if (!alert->is_found) {
             (void)map_remove(&book->index, alert->hash, alert);
         }

@@ -22,11 +22,14 @@
 /* Alerts that have ended are kept for reading: the last ones. */
 #define ALERTS_PAST_MAX 200u
 
+/* Time for the links to come up after a start. */
+#define ALERT_RESTORED_NS (15 * SEC_NS)
+
 /* Texts live until the book was told. */
 struct alert_fault {
-    struct span rule;      /* its name */
-    struct span subject;   /* what it is about: a link, say */
-    const char *condition; /* literals, both */
+    struct span rule;    /* its name */
+    struct span subject; /* what it is about: a link, say */
+    const char *condition;
     const char *severity;
     uint64_t for_ns;          /* it fires when it has lasted for so long */
     int64_t value_billionths; /* what was measured, and what it was compared with */
@@ -47,8 +50,8 @@ struct alert {
     char id[ALERT_NAME_SIZE_MAX + ALERT_SUBJECT_SIZE_MAX + 24]; /* "link-down:eu:3" */
     char rule[ALERT_NAME_SIZE_MAX + 1];
     char subject[ALERT_SUBJECT_SIZE_MAX + 1];
-    const char *condition;
-    const char *severity;
+    char condition[24];
+    char severity[12];
     int64_t value_billionths; /* of the last round that found it */
     int64_t limit_billionths;
     char message[ALERT_MESSAGE_SIZE_MAX + 1];
@@ -63,7 +66,8 @@ struct alert {
     /* Private. */
     uint64_t hash;
     struct instant since;
-    bool is_found; /* in this round */
+    bool is_found;                /* in this round */
+    struct instant awaited_until; /* restored and not found yet: it stays until then */
 };
 
 struct alert_book {
@@ -80,9 +84,15 @@ struct alert_book {
 void alert_book_init(struct alert_book *book, struct log *log);
 void alert_book_destroy(struct alert_book *book);
 
-/* Each rule and subject at most once a round. */
 void alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct now now);
 void alert_book_end_round(struct alert_book *book, struct now now);
+
+/* Count an alert as found in this round, when its subject cannot be judged. */
+void alert_book_keep(struct alert *alert);
+
+/* An alert that fired in the previous process. It is resolved unless a round finds it within ALERT_RESTORED_NS. */
+void alert_book_restore(
+    struct alert_book *book, const struct alert_fault *fault, struct wall fired_at, struct now now);
 
 /* Somebody cares for it. NULL: no alert of this id fires. */
 const struct alert *alert_book_acknowledge(

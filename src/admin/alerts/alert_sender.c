@@ -47,7 +47,7 @@ is_news(const struct alert *alert)
     case ALERT_PENDING:
         return false;
     case ALERT_FIRING:
-        return !alert->is_sent;
+        return !alert->is_sent && alert->awaited_until.ns == 0;
     case ALERT_RESOLVED:
         return !alert->is_sent_resolved;
     }

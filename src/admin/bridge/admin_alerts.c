@@ -21,19 +21,6 @@ struct round {
     struct now now;
 };
 
-/* The alert outlives the configuration that its rule is in. */
-static const char *
-keep_severity(const char *text)
-{
-    static const char *const names[] = { "critical", "error", "warning" };
-    for (size_t i = 0; i < COUNT_OF(names); i++) {
-        if (strcmp(text, names[i]) == 0) {
-            return names[i];
-        }
-    }
-    return "info";
-}
-
 static void
 tell(const struct round *round, struct span subject, int64_t value, int64_t limit,
     const struct reason *message)
@@ -42,7 +29,7 @@ tell(const struct round *round, struct span subject, int64_t value, int64_t limi
         .rule = span_from_text(round->rule->name),
         .subject = subject,
         .condition = config_condition_name(round->rule->when),
-        .severity = keep_severity(round->rule->severity),
+        .severity = round->rule->severity,
         .for_ns = round->rule->for_ns,
         .value_billionths = value,
         .limit_billionths = limit,
@@ -113,7 +100,7 @@ judge_calls(const struct round *round, const struct bridge_link_stats *link)
         return;
     }
     reason_set(&message,
-        "%" PRIu64 " of %" PRIu64 " calls over link %.*s in the last %s were not delivered, more "
+        "%" PRIu64 " of %" PRIu64 " calls over link %.*s in the last %s were refused, more "
         "than %s",
         past.lost, past.calls, SPAN_ARGS(link->name), window_name(round), round->rule->limit);
     tell(round, link->name, (int64_t)(past.lost * SEC_NS / past.calls), (int64_t)limit_ppm * 1000,
@@ -197,13 +184,33 @@ judge_expiry(void *owner, const struct tls_expiry *item)
     }
     reason_set(&subject, "%s:%s", runtime_certificate_use_name(chains->use),
         tls_item_kind_name(item->kind));
-    reason_set(&message, "%s expires at %s", item->name, value_write_time(item->end).text);
+    reason_set(&message, "%s %s at %s", item->name,
+        item->end.ns < round->now.wall.ns ? "expired" : "expires",
+        value_write_time(item->end).text);
     if (item->link != NULL) {
         reason_add(&subject, ":%s%s", item->link, item->of_peer ? ":peer" : "");
         reason_add(&message, " (%s side of link %s)", item->of_peer ? "far" : "this", item->link);
     }
     tell(round, span_from_text(subject.text), item->end.ns - round->now.wall.ns,
         (int64_t)round->rule->limit_value, &message);
+}
+
+/* The far chain of a link that is down is unknown. Its expiry may be the very cause, so its alert stays. */
+static void
+keep_expiries(const struct round *round, const struct bridge_link_stats *link)
+{
+    struct reason part;
+    reason_set(&part, ":%.*s:", SPAN_ARGS(link_name_of_member(link->name)));
+    struct alert *alert = NULL;
+    while (link->state != LINK_UP &&
+           (alert = alert_next(&round->admin->alerts.book.now, alert)) != NULL) {
+        struct reason subject;
+        reason_set(&subject, "%s:", alert->subject);
+        if (strcmp(alert->rule, round->rule->name) == 0 &&
+            strstr(subject.text, part.text) != NULL) {
+            alert_book_keep(alert);
+        }
+    }
 }
 
 static void
@@ -215,11 +222,57 @@ judge_certificates(const struct round *round)
          chains.use++) {
         source->list_expiries(source->owner, chains.use, judge_expiry, &chains);
     }
+    judge_links(round, keep_expiries);
 }
 
-/* ---- Memory ---- */
+/* ---- Built in, so that no set of rules misses them ---- */
 
-/* Built in, so that no set of rules misses it. */
+void
+admin_alerts_raise(struct admin_bridge *admin, const char *rule, const char *condition,
+    const char *what, const char *why, struct now now)
+{
+    struct reason message;
+    if (why == NULL || why[0] == '\0') {
+        return;
+    }
+    reason_set(&message, "%s: %s", what, why);
+    const struct alert_fault fault = { .rule = span_from_text(rule),
+        .subject = admin->name,
+        .condition = condition,
+        .severity = "error",
+        .message = message.text };
+    alert_book_tell(&admin->alerts.book, &fault, now);
+}
+
+static void
+judge_reloads(struct admin_bridge *admin, struct now now)
+{
+    const struct admin *base = &admin->admin;
+    admin_alerts_raise(admin, "reload-refused", "reload", "The last reload was refused",
+        base->reloader == NULL ? NULL : reloader_refusal(base->reloader), now);
+    for (enum runtime_certificate_use use = 0;
+         base->runtime != NULL && use < RUNTIME_CERTIFICATE_USE_COUNT; use++) {
+        admin_alerts_raise(admin, "certificate-refused", "certificate",
+            "New certificate files are refused", runtime_certificates_fault(base->runtime, use),
+            now);
+    }
+}
+
+static void
+judge_clones(struct admin_bridge *admin, struct now now)
+{
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
+        struct reason why;
+        if (!instant_reached(link.session->clone_until, now.mono)) {
+            reason_set(&why, "%s bridge of link %.*s; give each its own name and certificate",
+                link.session->is_own_clone ? "this" : "the far", SPAN_ARGS(link.name));
+            admin_alerts_raise(admin, "bridge-cloned", "clone",
+                "Two processes displace each other as one bridge", why.text, now);
+        }
+    }
+}
+
 static void
 judge_memory(struct admin_bridge *admin, struct now now)
 {
@@ -286,6 +339,8 @@ admin_alerts_notice(struct admin_bridge *admin, struct now now)
     }
     if (alerts->config->enabled) {
         judge_memory(admin, now);
+        judge_reloads(admin, now);
+        judge_clones(admin, now);
         admin_state_judge(admin, now);
     }
     alert_book_end_round(&alerts->book, now);

@@ -33,6 +33,10 @@ void admin_alerts_follow(struct admin_alerts *alerts, const struct config_alerts
 /* After each step of the bridge. */
 void admin_alerts_notice(struct admin_bridge *admin, struct now now);
 
+/* In a round: an alert of severity error about the bridge itself, unless `why` is NULL or empty. */
+void admin_alerts_raise(struct admin_bridge *admin, const char *rule, const char *condition,
+    const char *what, const char *why, struct now now);
+
 /* The program ends; then, after the loop. */
 void admin_alerts_stop(struct admin_alerts *alerts);
 void admin_alerts_end(struct admin_alerts *alerts);

@@ -12,6 +12,13 @@ admin_bridge_seek_link(const struct admin_bridge *admin, uint32_t *link)
     return *link < count;
 }
 
+bool
+admin_bridge_is_unused(const struct admin_bridge *admin, uint32_t link)
+{
+    const struct bridge_link_stats stats = bridge_link_stats(admin->bridge, link);
+    return stats.spare && !stats.suspended && stats.import_accepted == 0;
+}
+
 /* false: answered with 404. */
 static bool
 find_link(const struct admin_bridge *admin, const struct admin_call *call, struct span name,

@@ -44,6 +44,9 @@ struct admin_link_stream {
 /* Advance *link to the first existing link at or after it. false: there is none. */
 bool admin_bridge_seek_link(const struct admin_bridge *admin, uint32_t *link);
 
+/* A place of max_bridges that has no far bridge, and nothing left of one. */
+bool admin_bridge_is_unused(const struct admin_bridge *admin, uint32_t link);
+
 #define ADMIN_ANY_LINK UINT32_MAX
 
 /* What a query may name: the link, or ADMIN_ANY_LINK when it names none. false: answered with 404. */

@@ -278,7 +278,8 @@ list_table(struct question *question, const struct place *place)
 static bool
 is_asked(const struct question *question, uint32_t link)
 {
-    return question->link == ADMIN_ANY_LINK || question->link == link;
+    return question->link == ADMIN_ANY_LINK ? !admin_bridge_is_unused(question->admin, link)
+                                            : question->link == link;
 }
 
 static uint64_t

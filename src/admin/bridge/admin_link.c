@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_link.c - reads a link, and writes the rows of admin_link_stats.h as JSON and as samples. */
 #include "admin/bridge/admin_link_stats.h"
+#include "host/link/link_remedy.h"
 
 static int64_t
 known_if(bool is_known, uint64_t value)
@@ -124,6 +125,9 @@ admin_link_describe(const struct admin_link *link)
             ? json_null()
             : json_string(link_error_code_name(session->last_error)));
     set_path(json, "session.last_reason", admin_text_or_null(span_from_text(session->last_reason)));
+    bool is_fault = stats->state != LINK_UP && !stats->spare && !stats->disabled && !stats->drained;
+    const char *remedy = is_fault ? link_remedy(session->last_reason) : NULL;
+    set_path(json, "session.remedy", remedy == NULL ? json_null() : json_string(remedy));
     set_path(json, "health.rtt_band",
         json_string(link_rtt_band_name(link_health_rtt_band(&session->health))));
     return json;

@@ -128,7 +128,7 @@ list_difference(void *state)
         return admin_stream_end_list(&at->stream, json_object());
     }
     const struct rib_comparison comparison = rib_comparison(bridge_rib(admin->bridge), at->link);
-    if (at->item == 0 && !comparison.is_there) {
+    if (at->item == 0 && (!comparison.is_there || admin_bridge_is_unused(admin, at->link))) {
         at->link++;
     } else if (at->item == 0) {
         admin_stream_begin_list(&at->stream,

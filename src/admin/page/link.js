@@ -54,9 +54,9 @@ function agreementOf(who, whose, side) {
 function charts(past, series) {
   /** @param {string} side */
   const calls = (side) => [
-    { name: "succeeded", values: perSecond(past, series[`${side}_ok`]), tone: "good" },
-    { name: "function failed", values: perSecond(past, series[`${side}_failed`]), tone: "part" },
-    { name: "not delivered", values: perSecond(past, series[`${side}_refused`]), tone: "bad" },
+    { name: "ok", values: perSecond(past, series[`${side}_ok`]), tone: "good" },
+    { name: "failed", values: perSecond(past, series[`${side}_failed`]), tone: "part" },
+    { name: "refused", values: perSecond(past, series[`${side}_refused`]), tone: "bad" },
   ];
   const latency = (series.call_ms ?? []).map((ms, slot) => {
     const ended = Object.keys(series).filter((name) => name.includes("_link_")).reduce((sum, name) => sum + (series[name]?.[slot] ?? 0), 0);
@@ -94,7 +94,7 @@ function facts(link) {
     ["Queue delay", duration(link.traffic.queue_delay_seconds)],
     ["Compression ratio", link.traffic.compression_ratio.toFixed(1)],
     ["Retransmissions", count(link.traffic.retransmissions)],
-    ["Calls refused for overload", count(link.traffic.calls_refused)],
+    ["Refused for overload of the link", count(link.traffic.calls_refused)],
     ["Connections that broke", count(link.session.flaps)],
     ["Last end", link.session.last_reason ?? "none"],
   ];

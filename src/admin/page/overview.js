@@ -4,7 +4,7 @@ import { spanOf, strip } from "./chart.js";
 import { h, row, table } from "./dom.js";
 import { bitRate, count, duration, percent, some, time } from "./format.js";
 import { badge, eventTable, linkTo, policyDiffers, remarks } from "./parts.js";
-import { byFunction, isFailing } from "./usage.js";
+import { isFailing, usesOf } from "./usage.js";
 
 /** Of the links that need attention, so many are named above the table. */
 const NAMED_LINKS = 5;
@@ -44,7 +44,7 @@ export async function history(range, link = "") {
 export async function load(_names, status) {
   const [links, past, events, certificates, alerts, usage] = await Promise.all([
     get("/v1/links"), history(""), get("/v1/events", { limit: 12, fold: 1 }), get("/v1/certificates"), get("/v1/alerts"),
-    get("/v1/usage/recent"),
+    get("/v1/usage/recent", { details: 0 }),
   ]);
   return { links: links.links.filter((/** @type {any} */ link) => !link.spare),
     past, events: events.events, certificates, alerts, usage, status };
@@ -59,11 +59,12 @@ function certificateWorries(certificates) {
   ];
 }
 
-/** Alerts that fire and that nobody has acknowledged. @param {any} alerts */
+/** Alerts that nobody has acknowledged. A lost function shows at once. @param {any} alerts */
 function alertWorries({ alerts, webhook }) {
   return [
     ...alerts.filter((/** @type {any} */ one) =>
-      one.state === "firing" && one.acknowledged_at === null && !SHOWN_ANYWAY.includes(one.condition))
+      (one.state === "firing" || (one.state === "pending" && one.condition === "function_lost")) &&
+      one.acknowledged_at === null && !SHOWN_ANYWAY.includes(one.condition))
       .map((/** @type {any} */ one) => one.message),
     ...(webhook.fault === null ? [] : [`Alerts do not reach the webhook: ${webhook.fault}`]),
   ];
@@ -84,10 +85,10 @@ function linkWorries(links) {
 
 /** @param {any} usage */
 function functionWorries(usage) {
-  const failing = byFunction(usage).filter(isFailing).sort((a, b) => b.failed + b.refused - a.failed - a.refused);
+  const failing = usesOf(usage.functions).filter(isFailing).sort((a, b) => b.failed + b.refused - a.failed - a.refused);
   return failing.slice(0, NAMED_LINKS).map((use) => h("li", {}, h("a", { href: "#/usage" }, use.name),
-    `: ${count(use.failed + use.refused)} of ${some(use.calls, "call")}${use.link && ` over link ${use.link}`} failed in the last ${
-      duration(usage.seconds)}`));
+    `: ${count(use.failed + use.refused)} of ${some(use.calls, "call")}${use.link && ` over link ${use.link}`} ${
+      [use.failed > 0 && "failed", use.refused > 0 && "were refused"].filter(Boolean).join(" or ")} in the last ${duration(usage.seconds)}`));
 }
 
 /** Why the bridge is not ready, apart from its links, which have lines of their own. @param {any} status @returns {string[]} */
@@ -127,7 +128,7 @@ function linkRow(link, past) {
     duration(link.health.rtt_smoothed_seconds),
     [`${bitRate(link.traffic.send_bytes_per_second)} out`, h("small", {}, `${bitRate(link.traffic.receive_bytes_per_second)} in`)],
     [count(calls + refused), failed > 0 && h("small", { class: "mark-part" }, `${count(failed)} failed`),
-      refused > 0 && h("small", { class: "mark-bad" }, `${count(refused)} not delivered`)],
+      refused > 0 && h("small", { class: "mark-bad" }, `${count(refused)} refused`)],
     [count(exported), denied > 0 && h("small", {}, `${count(denied)} denied`)],
     [count(imported), rejected > 0 && h("small", {}, `${count(rejected)} rejected`)],
   ]);

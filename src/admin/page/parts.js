@@ -23,6 +23,7 @@ export function remarks(link) {
     link.table.diverged_seconds !== null && `tables have differed for ${duration(link.table.diverged_seconds)}`,
     link.table.stale > 0 && some(link.table.stale, "stale function"),
     !["up", "disabled", "drained"].includes(link.state) && link.session.last_reason,
+    link.session.remedy && `remedy: ${link.session.remedy}`,
   ].filter((text) => typeof text === "string");
 }
 
@@ -36,7 +37,7 @@ function describe(event) {
     return [event.function, [reason, event.rule && [" (rule ", h("code", {}, event.rule), ")"], event.text && `: ${event.text}`]];
   }
   if (event.kind === "call" && event.calls) {
-    return [`${some(event.calls, "more call")} failed`, ""];
+    return [`${some(event.calls, "more call")} refused`, ""];
   }
   if (event.kind === "link" && event.reason === "up") {
     return [event.text ? `up with ${event.text}` : "up", ""];

@@ -4,7 +4,7 @@ import { h, row, table } from "./dom.js";
 import { count, duration, percent, rate, some, time } from "./format.js";
 import { choices, linkTo } from "./parts.js";
 
-/** @typedef {{ link: string, direction: string, name: string, calls: number, failed: number, refused: number, seconds: number }} Use */
+/** @typedef {{ link: string, direction: string, name: string, calls: number, failed: number, refused: number, seconds: number, latency: any }} Use */
 
 const ROWS_MAX = 200;
 
@@ -30,27 +30,19 @@ const columns = {
   Calls: (use) => use.calls,
   Rate: (use) => use.calls,
   Failures: failureShare,
-  "Mean latency": (use) => use.seconds / use.calls,
+  "p50 / p95 / p99": (use) => use.latency.total?.p99_seconds ?? 0,
+  Path: (use) => use.latency.path?.p99_seconds ?? 0,
+  "Far side": (use) => use.latency.far?.p99_seconds ?? 0,
 };
 
-/** An answer may have several rows for one name. @param {any} answer @returns {Use[]} */
-export function byFunction(answer) {
-  /** @type {Map<string, Use>} */
-  const uses = new Map();
-  for (const one of answer.functions) {
-    const key = JSON.stringify([one.link, one.direction, one.function]);
-    const use = uses.get(key) ?? { link: one.link ?? "", direction: one.direction, name: one.function ?? "(other functions)",
-      calls: 0, failed: 0, refused: 0, seconds: 0 };
-    uses.set(key, { ...use, calls: use.calls + one.calls, failed: use.failed + one.failed, refused: use.refused + one.refused,
-      seconds: use.seconds + one.seconds });
-  }
-  return [...uses.values()].filter((use) => use.calls > 0);
-}
+/** @param {any[]} list "functions" or "links" of an answer @returns {Use[]} */
+export const usesOf = (list) => list.map((one) =>
+  ({ ...one, link: one.link ?? "", name: one.function === undefined ? "(all)" : one.function ?? "(other)" }));
 
 /** @param {string[]} _names @param {any} status */
 export async function load(_names, status) {
   const is_stored = Boolean(status.state?.directory);
-  return { is_stored, answer: await (since !== "" && is_stored ? get("/v1/usage", { since }) : get("/v1/usage/recent")) };
+  return { is_stored, answer: await (since !== "" && is_stored ? get("/v1/usage", { since }) : get("/v1/usage/recent", { details: 0 })) };
 }
 
 /** @param {Use} use @param {number} seconds */
@@ -59,8 +51,9 @@ function useRow(use, seconds) {
     use.name, use.link === "" ? "–" : linkTo(use.link), use.direction, count(use.calls), rate(use.calls / Math.max(seconds, 1)),
     [h("span", { class: isFailing(use) && "mark-bad" }, percent(failureShare(use))),
       use.failed > 0 && h("small", {}, `${count(use.failed)} failed`),
-      use.refused > 0 && h("small", {}, `${count(use.refused)} not delivered`)],
-    duration(use.seconds / use.calls)]);
+      use.refused > 0 && h("small", {}, `${count(use.refused)} refused`)],
+    ...["total", "path", "far"].map((part) => use.latency[part] === null ? "–"
+      : ["p50", "p95", "p99"].map((key) => duration(use.latency[part][`${key}_seconds`])).join(" / "))]);
 }
 
 /** @param {HTMLElement} element a table @param {import("./main.js").Page} page */
@@ -82,7 +75,7 @@ function sortable(element, page) {
 /** @param {any} data @param {import("./main.js").Page} page */
 export function draw({ is_stored, answer }, page) {
   const value = columns[order.head] ?? failureShare;
-  const uses = byFunction(answer).sort((a, b) => order.sign * (Number(value(a) > value(b)) - Number(value(a) < value(b))));
+  const uses = usesOf(answer.functions).sort((a, b) => order.sign * (Number(value(a) > value(b)) - Number(value(a) < value(b))));
   /** @param {any} span */
   const length = (span) => (Date.parse(span.until) - Date.parse(span.from)) / 1000;
   /** @type {any[]} */
@@ -97,5 +90,6 @@ export function draw({ is_stored, answer }, page) {
     sortable(table(`Calls in ${duration(seconds)}`, Object.keys(columns), uses.slice(0, ROWS_MAX).map((use) => useRow(use, seconds)),
       "No function was called over a link in this time."), page),
     (uses.length > ROWS_MAX || answer.more) && h("p", { class: "hint" }, "More functions were called: see mpregctl usage."),
+    uses.length > 0 && table("Whole links", Object.keys(columns), usesOf(answer.links).map((use) => useRow(use, seconds)), ""),
   ];
 }

@@ -65,6 +65,8 @@ access_log_write(struct access_log *log, const struct call_record *call,
     json_write_seconds(&json, (int64_t)instant_between(call->started_at, now.mono));
     json_write_part(&json, SPAN(",\"result\":"), false);
     json_write_text(&json, call_result_name(call->result));
+    json_write_part(
+        &json, call->result > CALL_RESULT_FAILED ? SPAN(",\"refused\":true") : SPAN_NONE, false);
     json_write_part(&json, SPAN(",\"args_bytes\":"), false);
     json_write_u64(&json, call->args_size);
     json_write_part(&json, SPAN(",\"result_bytes\":"), false);

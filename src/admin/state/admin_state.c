@@ -6,6 +6,7 @@
 
 #include "admin/state/admin_state_parts.h"
 #include "base/build_info.h"
+#include "host/system/file_system.h"
 
 static void
 on_call(void *owner, const struct call_record *call, struct now now)
@@ -55,6 +56,7 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
     done = done && stored_policies_restore(state, settings, now);
     if (done) {
         stored_changes_restore(state, settings);
+        stored_alerts_restore(state, json_object_get(settings, "firing_alerts"), now);
         stored_events_restore(state);
         stored_history_restore(state, now);
         log_applied(state);
@@ -92,6 +94,7 @@ admin_state_start(struct admin_bridge *admin, const struct config_bridge *config
     state->directory = config->state_dir;
     state->size_max = config->state_max;
     state->disk = state_open(config->state_dir, config->state_max, reason);
+    state->is_remote = file_system_is_remote(config->state_dir);
     admin->admin.on_answered = admin_state_on_answered;
     return state->disk != NULL && restore(state, source->now(source->owner), reason) &&
            state_start(state->disk, reason);
@@ -189,6 +192,7 @@ admin_state_stop(struct admin_bridge *admin)
     json_decref(state->disabled_links);
     json_decref(state->absent_links);
     json_decref(state->acknowledged);
+    json_decref(state->firing_alerts);
     json_decref(state->awaited_alerts);
     json_decref(state->event_reasons);
     json_decref(state->policy_actor);

@@ -32,7 +32,9 @@ struct admin_state {
     json_t *acknowledged;   /* {"RULE:SUBJECT": time} */
     json_t
         *awaited_alerts; /* those of them from before the start whose alert has not returned yet */
-    bool was_reloaded;   /* the engine gets the new links in its next step */
+    json_t *firing_alerts; /* stored_alerts_list() */
+    bool is_remote;        /* state_dir is on a network file system */
+    bool was_reloaded;     /* the engine gets the new links in its next step */
     bool policies_changed;
     uint32_t restored_version;
     uint32_t saved_version;       /* the newest of the policies that was submitted */
@@ -90,6 +92,15 @@ void stored_events_save(struct admin_state *state, struct state_batch *batch);
 void stored_events_restore(struct admin_state *state);
 void stored_history_save(struct admin_state *state, struct state_batch *batch);
 void stored_history_restore(struct admin_state *state, struct now now);
+
+/* ---- stored_alerts.c ---- */
+
+json_t *stored_alerts_list(const struct admin_state *state);
+void stored_alerts_restore(struct admin_state *state, const json_t *alerts, struct now now);
+
+/* ---- lost_functions.c: in each round of alerts ---- */
+
+void lost_functions_judge(struct admin_state *state, struct now now);
 
 /* ---- stored_changes.c ---- */
 

@@ -66,31 +66,20 @@ admin_state_add_metrics(struct admin_metrics *metrics, const struct admin_bridge
     json_decref(applied);
 }
 
-static void
-raise_alert(
-    struct admin_bridge *admin, struct span rule, const char *what, const char *why, struct now now)
-{
-    struct reason message;
-    if (why[0] == '\0') {
-        return;
-    }
-    reason_set(&message, "%s: %s", what, why);
-    const struct alert_fault fault = { .rule = rule,
-        .subject = admin->name,
-        .condition = "disk",
-        .severity = "error",
-        .message = message.text };
-    alert_book_tell(&admin->alerts.book, &fault, now);
-}
-
 void
 admin_state_judge(struct admin_bridge *admin, struct now now)
 {
-    if (admin->state != NULL) {
-        const struct line_file_status log = access_log_status(&admin->state->access_log);
-        raise_alert(admin, SPAN("state-not-stored"), "Changes and records are not stored",
-            admin->state->fault.text, now);
-        raise_alert(admin, SPAN("access-log-failing"), "The access log is not written",
-            log.fault.text, now);
+    struct admin_state *state = admin->state;
+    if (state == NULL) {
+        return;
     }
+    const struct line_file_status log = access_log_status(&state->access_log);
+    admin_alerts_raise(admin, "state-not-stored", "disk", "Changes and records are not stored",
+        state->fault.text, now);
+    admin_alerts_raise(
+        admin, "access-log-failing", "disk", "The access log is not written", log.fault.text, now);
+    admin_alerts_raise(admin, "state-on-network", "disk",
+        "state_dir is on a network file system, which can damage its database",
+        state->is_remote ? state->directory : NULL, now);
+    lost_functions_judge(state, now);
 }

@@ -188,6 +188,8 @@ route_row_of(
     const size_t text_sizes[] = { key->text.size, key->function_size, key->link_size };
     struct usage_row like = { .link = (uint32_t)min_u64(call->link, RIB_LINKS_MAX),
         .direction = call->direction,
+        .since = call->started_at,
+        .route_id = call->route_id,
         .key = *key };
     struct usage_row *row =
         map_find(&usage->rows, hash_bytes(&usage->hash_key, key->text), &key->text);

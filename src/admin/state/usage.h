@@ -54,6 +54,11 @@ struct usage_row {
     struct usage_series *series; /* its own, or its parent's */
     int64_t hour;                /* of the last call */
     uint32_t idle_periods;       /* whole periods since then */
+    struct instant since;        /* its first call */
+    /* For lost_functions.c: */
+    uint64_t route_id;
+    uint64_t checked_changes; /* rib_changes() when is_withdrawn was set */
+    bool is_withdrawn;
     /* The total, and its value at earlier times. */
     struct usage_sums total;
     struct usage_sums saved;

@@ -193,6 +193,7 @@ struct link_reply {
     struct span rule; /* LINK_REPLY_ERROR: the rule's id, or empty */
     struct span hops; /* of a traced call: link_hop.h; or empty */
     bool not_run;     /* LINK_REPLY_ERROR: the function did not run, so the call may go elsewhere */
+    uint32_t took_us; /* from the call's arrival at the sender until this answer; 0: not said */
     struct span body;
     /* For the sender's scheduler; these do not cross the link. */
     struct instant deadline; /* 0: none */

@@ -672,11 +672,20 @@ static enum link_result
 decode_reply_fields(struct span payload, struct link_reply *reply)
 {
     const struct field_set set = {
-        .known = TAG_BIT(LINK_TAG_REPLY_HOPS) | TAG_BIT(LINK_TAG_REPLY_NOT_RUN),
+        .known = TAG_BIT(LINK_TAG_REPLY_HOPS) | TAG_BIT(LINK_TAG_REPLY_NOT_RUN) |
+                 TAG_BIT(LINK_TAG_REPLY_TOOK),
     };
     struct fields fields;
+    struct cursor cursor = cursor_over(payload);
+    /* Most replies have only this field. */
+    if (payload.size == LINK_FIELD_HEADER_SIZE + sizeof(uint32_t) &&
+        cursor_u8(&cursor) == LINK_TAG_REPLY_TOOK && cursor_u32(&cursor) == sizeof(uint32_t)) {
+        reply->took_us = cursor_u32(&cursor);
+        return LINK_OK;
+    }
     read_fields(&fields, &set, payload);
     reply->not_run = reply->status == LINK_REPLY_ERROR && has(&fields, LINK_TAG_REPLY_NOT_RUN);
+    reply->took_us = has(&fields, LINK_TAG_REPLY_TOOK) ? take_u32(&fields, LINK_TAG_REPLY_TOOK) : 0;
     if (has(&fields, LINK_TAG_REPLY_HOPS)) {
         reply->hops = fields.value[LINK_TAG_REPLY_HOPS];
     }

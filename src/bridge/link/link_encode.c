@@ -380,7 +380,8 @@ link_encode_reply_head(struct buf *out, const struct link_reply *reply)
     CHECK(!is_error || reply->code != 0);
     struct span rule = is_error ? text_or_none(reply->rule) : SPAN_NONE;
     bool not_run = is_error && reply->not_run;
-    size_t fields_size = field_size(reply->hops) + (not_run ? LINK_FIELD_HEADER_SIZE : 0);
+    size_t fields_size = field_size(reply->hops) + (not_run ? LINK_FIELD_HEADER_SIZE : 0) +
+                         (reply->took_us > 0 ? LINK_FIELD_HEADER_SIZE + sizeof(uint32_t) : 0);
     CHECK(fields_size <= UINT16_MAX);
     size_t start = begin_frame(out, LINK_FRAME_REPLY);
     buf_add_u64(out, reply->call_id);
@@ -396,6 +397,9 @@ link_encode_reply_head(struct buf *out, const struct link_reply *reply)
     }
     if (not_run) {
         add_field(out, LINK_TAG_REPLY_NOT_RUN, 0);
+    }
+    if (reply->took_us > 0) {
+        add_u32(out, LINK_TAG_REPLY_TOOK, reply->took_us);
     }
     end_frame(out, start, reply->body.size);
 }

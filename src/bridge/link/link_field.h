@@ -87,6 +87,7 @@ enum link_tag_cancel {
 enum link_tag_reply {
     LINK_TAG_REPLY_HOPS = 1,
     LINK_TAG_REPLY_NOT_RUN,
+    LINK_TAG_REPLY_TOOK,
 };
 
 enum link_tag_drain {

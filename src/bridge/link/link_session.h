@@ -183,6 +183,12 @@ struct link_session_stats {
      */
     char last_reason[160];
     bool ended_far; /* because the far side said so */
+    /* Until then, two processes are taken to compete for this link under one bridge name: ours, or the far bridge's. */
+    struct instant clone_until;
+    bool is_own_clone;
+    struct instant
+        displaced_until;   /* we were displaced once, and again before then would show a clone */
+    uint64_t far_boots[2]; /* of the last two far processes, the newest first */
 };
 
 /* Of the last connection that was greeted. */

@@ -25,6 +25,36 @@ refuse_type(
 }
 
 /* The far side ends the session. */
+/* Longer than the pauses between the dials of two processes that displace each other. */
+#define CLONE_NS (120 * SEC_NS)
+
+/* Another connection with our name has replaced ours, although we had not dialed one. */
+static void
+note_displaced(struct link_session *session, struct instant now)
+{
+    struct link_session_stats *stats = &session->stats;
+    if (!instant_reached(stats->displaced_until, now)) {
+        stats->clone_until = instant_after(now, CLONE_NS);
+        stats->is_own_clone = true;
+    }
+    stats->displaced_until = instant_after(now, CLONE_NS);
+}
+
+/* A process that returns after another one was not restarted, so both run. */
+static void
+note_far_boot(struct link_session *session, uint64_t boot, struct instant now)
+{
+    struct link_session_stats *stats = &session->stats;
+    if (boot != stats->far_boots[0]) {
+        if (boot == stats->far_boots[1] && stats->last_error == LINK_ERROR_REPLACED) {
+            stats->clone_until = instant_after(now, CLONE_NS);
+            stats->is_own_clone = false;
+        }
+        stats->far_boots[1] = stats->far_boots[0];
+        stats->far_boots[0] = boot;
+    }
+}
+
 static void
 receive_error(
     struct link_session *session, const struct link_turn *turn, const struct link_error *error)
@@ -35,6 +65,10 @@ receive_error(
     struct span text = error->text;
     if (text.size == 0) {
         text = span_from_text(link_error_code_name(code));
+    }
+    if (code == LINK_ERROR_REPLACED && span_starts_with(text, SPAN("replaced by a newer")) &&
+        link_session_is_greeted(session) && session->dialed && session->dial_ticket == 0) {
+        note_displaced(session, turn->now.mono);
     }
     session->retry_asked_ns = error->retry_after_ns;
     link_session_note_end(session, code, SPAN("the far side says"), text);
@@ -136,6 +170,7 @@ receive_hello(
 {
     const struct link_hello *hello = &frame->hello;
     const struct link_session_config *config = &session->config;
+    note_far_boot(session, hello->boot, turn->now.mono);
     if (hello->version_min > LINK_VERSION || hello->version_max < LINK_VERSION) {
         link_session_refuse_frame(session, turn, LINK_ERROR_VERSION,
             SPAN("no common version; this side speaks version 1 only"), SPAN_NONE);

@@ -777,6 +777,34 @@ rib_export_includes(const struct rib *rib, const struct rib_export *exported,
     return service != NULL && rib_service_export(rib, exported->link, service) == exported;
 }
 
+static bool
+is_exported_as(
+    const struct rib *rib, uint32_t link, const struct rib_service *service, struct span name)
+{
+    const struct rib_export *exported =
+        service == NULL ? NULL : rib_service_export(rib, link, service);
+    return exported != NULL && span_equal(identity_name(exported->out.identity), name);
+}
+
+bool
+rib_exports_name(const struct rib *rib, uint32_t link, struct span source, struct span name)
+{
+    const struct rib_name *known = rib_name_find(rib, source);
+    bool found = false;
+    if (known == NULL) {
+        return false;
+    }
+    for (const struct rib_service *service = known->services; service != NULL && !found;
+         service = service->next_of_name) {
+        found = is_exported_as(rib, link, service, name);
+    }
+    LIST_EACH (at, &known->offers) {
+        found = found || is_exported_as(
+                             rib, link, CONTAINER_OF(at, struct rib_offer, in_name)->transit, name);
+    }
+    return found;
+}
+
 bool
 rib_is_exported(const struct rib *rib, const struct function_endpoint *endpoint)
 {

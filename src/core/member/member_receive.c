@@ -214,6 +214,7 @@ note_answer(struct member *member, struct peer *peer, const struct envelope *env
         LOG_WARN(member->log, "peer.rejected_us", LOG_SPAN("peer", peer_text_span(&peer->address)),
             LOG_U64("code", (uint64_t)answer.error_code),
             LOG_SPAN("message", answer.error_message));
+        member_note_refusal(member, peer, answer.error_message);
     }
 }
 

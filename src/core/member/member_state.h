@@ -193,6 +193,8 @@ void member_send_status(
 /* The same with a chosen `u`, which the acknowledgement repeats. */
 void member_send_status_as(struct member *member, struct conn_id conn, struct span u,
     struct now now, struct actions *actions);
+/* The peer has answered our greeting with an error. A reference server then closes without a reason. */
+void member_note_refusal(struct member *member, const struct peer *peer, struct span text);
 void member_refuse(struct member *member, struct peer *peer, enum isolation_reason reason,
     const struct peer_claim *claim, struct span u, struct actions *actions);
 void member_met(struct member *member, struct peer *peer, const struct status *status,

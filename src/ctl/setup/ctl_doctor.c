@@ -38,7 +38,7 @@ examine(struct doctor *doctor)
         doctor_look_at_exports(doctor);
         doctor_look_at_state(doctor);
         doctor_look_at_paths(doctor);
-        doctor_look_at_webhook(doctor);
+        doctor_look_at_alerts(doctor);
         doctor_look_at_calls(doctor);
     }
     int code = conclude(doctor);

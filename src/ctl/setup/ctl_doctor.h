@@ -11,6 +11,7 @@
 #include "base/reason.h"
 #include "config/config_bridge.h"
 #include "ctl/common/ctl.h"
+#include "ctl/common/ctl_ask.h"
 #include "ctl/common/ctl_json.h"
 
 /* Clocks that differ by more are a warning in the log of a bridge, too. */
@@ -55,6 +56,10 @@ void doctor_find(struct doctor *doctor, enum doctor_state state, const char *hel
  */
 MUST_CHECK json_t *doctor_ask(const struct doctor *doctor, const char *page);
 
+/* ctl_ask_init() for a call at a node, with the TLS files of the cluster. */
+void doctor_prepare_ask(const struct doctor *doctor, struct ctl_ask *ask,
+    const struct value_url *node, const char *function);
+
 /* What the running bridge says of a link; NULL: it does not run, or does not know the link. */
 const json_t *doctor_link(const struct doctor *doctor, const char *name);
 
@@ -76,7 +81,7 @@ void doctor_look_at_clocks(struct doctor *doctor);
 void doctor_look_at_certificates(struct doctor *doctor);
 void doctor_look_at_policies(struct doctor *doctor);
 void doctor_look_at_paths(struct doctor *doctor);
-void doctor_look_at_webhook(struct doctor *doctor);
+void doctor_look_at_alerts(struct doctor *doctor);
 void doctor_look_at_calls(struct doctor *doctor);
 
 #endif

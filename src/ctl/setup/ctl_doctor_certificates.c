@@ -5,6 +5,7 @@
 
 #include "ctl/setup/ctl_doctor.h"
 #include "ctl/setup/ctl_init.h"
+#include "host/link/link_remedy.h"
 #include "host/link/link_visit.h"
 #include "host/loop/log_sink.h"
 
@@ -96,19 +97,6 @@ look_at_far_chains(struct doctor *doctor)
     json_decref(answer);
 }
 
-/* Both refusals come as words: of the system, or of the side that did not like a certificate. */
-static const char *
-advise(const char *reason)
-{
-    if (strstr(reason, "proxy") != NULL) {
-        return "check `proxy` of this link";
-    }
-    return strstr(reason, "certificate") != NULL
-               ? "each side needs the authority of the other one in the `ca_file` of its link, and "
-                 "certificates that name its own federation: mpregctl cert show FILE"
-               : "start the far bridge, and let this port through the firewalls on the way";
-}
-
 static void
 visit(struct doctor *doctor, const struct config_link *link, const struct value_address *address)
 {
@@ -125,7 +113,7 @@ visit(struct doctor *doctor, const struct config_link *link, const struct value_
         tls_expiries_list(&far.expiries, link->name, true, warn_of_expiry, doctor);
         return;
     }
-    doctor_find(doctor, DOCTOR_FAULT, advise(reason.text),
+    doctor_find(doctor, DOCTOR_FAULT, link_remedy(reason.text),
         "link %s: no connection to %s port %u: %s", link->name, address->host,
         (unsigned)address->port, reason.text);
 }
@@ -144,8 +132,10 @@ look_at_running(struct doctor *doctor, const struct config_link *link)
         return;
     }
     doctor_find(doctor, DOCTOR_FAULT,
-        link->connect_count > 0
-            ? advise(reason)
+        state == NULL       ? "mpregctl reload"
+        : reason[0] != '\0' ? link_remedy(reason)
+        : link->connect_count > 0
+            ? "run this again when the first dial has ended"
             : "run mpregctl doctor on the far host: that side connects, and is told what is wrong",
         "link %s is %s%s%s", link->name,
         state == NULL ? "unknown to the running bridge" : ctl_text(state, "state"),

@@ -89,6 +89,20 @@ doctor_ask(const struct doctor *doctor, const char *page)
     return ctl_get(&local.ctl, page, NULL);
 }
 
+void
+doctor_prepare_ask(const struct doctor *doctor, struct ctl_ask *ask, const struct value_url *node,
+    const char *function)
+{
+    const struct config_cluster *cluster = &doctor->config->cluster;
+    ctl_ask_init(ask);
+    ask->function = function;
+    ask->url = *node;
+    ask->url_text = node->text;
+    ask->tls = (struct ws_tls){ .ca_file = cluster->tls.ca_file,
+        .cert_file = cluster->tls.cert_file,
+        .key_file = cluster->tls.key_file };
+}
+
 const json_t *
 doctor_link(const struct doctor *doctor, const char *name)
 {

@@ -190,14 +190,8 @@ call(struct doctor *doctor)
             "%s was not called: cluster.seeds names no node to ask", doctor->call[0]);
         return;
     }
-    ctl_ask_init(&ask);
-    ask.function = doctor->call[0];
-    ask.url = cluster->seeds[0];
-    ask.url_text = cluster->seeds[0].text;
+    doctor_prepare_ask(doctor, &ask, &cluster->seeds[0], doctor->call[0]);
     ask.timeout_ns = CALL_TIMEOUT_NS;
-    ask.tls = (struct ws_tls){ .ca_file = cluster->tls.ca_file,
-        .cert_file = cluster->tls.cert_file,
-        .key_file = cluster->tls.key_file };
     struct json_writer args = json_write_into(&ask.args);
     json_begin_array(&args);
     for (size_t i = 1; i < doctor->call_size; i++) {

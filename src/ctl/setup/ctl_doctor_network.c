@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_doctor_network.c - what the running bridge has seen of the network: limits of each link's TCP connection, and the webhook. */
+/* ctl_doctor_network.c - what the running bridge has seen of the network: limits of each link's TCP connection, and its alerts. */
 #include <string.h>
 
 #include "ctl/setup/ctl_doctor.h"
@@ -84,12 +84,33 @@ doctor_look_at_paths(struct doctor *doctor)
     }
 }
 
+/* Other parts of the doctor report links, ending certificates and the disk. */
+static void
+look_at_alert(struct doctor *doctor, const json_t *alert)
+{
+    const char *condition = ctl_text(alert, "condition");
+    bool is_reported = strcmp(condition, "link_down") == 0 || strcmp(condition, "disk") == 0 ||
+                       (strcmp(condition, "certificate") == 0 &&
+                           strcmp(ctl_text(alert, "rule"), "certificate-refused") != 0);
+    struct reason help;
+    reason_set(&help, "see mpregctl events; if it is intended: mpregctl alerts --acknowledge %s",
+        ctl_text(alert, "id"));
+    if (!is_reported && strcmp(ctl_text(alert, "state"), "resolved") != 0 &&
+        ctl_text(alert, "acknowledged_at")[0] == '\0') {
+        doctor_find(doctor, DOCTOR_WARNING, help.text, "%s", ctl_text(alert, "message"));
+    }
+}
+
 void
-doctor_look_at_webhook(struct doctor *doctor)
+doctor_look_at_alerts(struct doctor *doctor)
 {
     json_t *answer = doctor->status == NULL ? NULL : doctor_ask(doctor, "/v1/alerts");
     const json_t *webhook = json_object_get(answer, "webhook");
+    const json_t *alerts = json_object_get(answer, "alerts");
     doctor_begin(doctor, "alerts");
+    for (size_t i = 0; i < json_array_size(alerts); i++) {
+        look_at_alert(doctor, json_array_get(alerts, i));
+    }
     if (json_is_true(json_object_get(webhook, "enabled")) &&
         ctl_text(webhook, "fault")[0] != '\0') {
         doctor_find(doctor, DOCTOR_FAULT, "correct alerts.webhook, or start its receiver",

@@ -9,6 +9,9 @@
 
 #include "ctl/setup/ctl_doctor.h"
 #include "ctl/setup/ctl_socket.h"
+#include "host/link/link_remedy.h"
+
+#define SEED_TIMEOUT_NS (3 * SEC_NS)
 
 /* ---- The own ports ---- */
 
@@ -61,6 +64,33 @@ find_running(struct doctor *doctor)
 
 /* ---- The own cluster ---- */
 
+/* As a client: a reference server logs a traceback for a connection without a WebSocket handshake. */
+static void
+look_at_seed(struct doctor *doctor, const struct value_url *seed)
+{
+    struct ctl_ask ask;
+    doctor_prepare_ask(doctor, &ask, seed, "cluster_map");
+    ask.timeout_ns = SEED_TIMEOUT_NS;
+    enum ctl_ask_result result = ctl_ask(&ask);
+    json_t *map = result == CTL_ASK_VALUE
+                      ? json_loadb((const char *)ask.value.data, ask.value.size, 0, NULL)
+                      : NULL;
+    const char *cluster_id = ctl_text(map, "cluster_id");
+    if (result != CTL_ASK_VALUE && result != CTL_ASK_FAILURE) {
+        doctor_find(doctor, DOCTOR_WARNING,
+            "start that node, or correct `cluster.seeds` and `cluster.tls`",
+            "nobody answers at the seed %s: %s", seed->text, ask.reason.text);
+    } else if (doctor->status == NULL && cluster_id[0] != '\0' &&
+               strcmp(cluster_id, doctor->config->cluster.cluster_id) != 0) {
+        doctor_find(doctor, DOCTOR_WARNING, link_remedy("cluster_id mismatch"),
+            "the seed %s has the cluster_id %s", seed->text, cluster_id);
+    } else {
+        doctor_find(doctor, DOCTOR_OK, NULL, "the node %s answers", seed->text);
+    }
+    json_decref(map);
+    ctl_ask_destroy(&ask);
+}
+
 static void
 look_at_seeds(struct doctor *doctor)
 {
@@ -71,13 +101,7 @@ look_at_seeds(struct doctor *doctor)
             "the bridge connects to no node of its cluster");
     }
     for (size_t i = 0; i < cluster->seed_count; i++) {
-        const char *fault = ctl_socket_try_connect(&cluster->seeds[i].address);
-        if (fault == NULL) {
-            doctor_find(doctor, DOCTOR_OK, NULL, "the node %s answers", cluster->seeds[i].text);
-        } else {
-            doctor_find(doctor, DOCTOR_WARNING, "start that node, or correct `cluster.seeds`",
-                "nobody answers at the seed %s: %s", cluster->seeds[i].text, fault);
-        }
+        look_at_seed(doctor, &cluster->seeds[i]);
     }
 }
 
@@ -90,9 +114,7 @@ look_at_missing_seeds(struct doctor *doctor)
     const json_t *cluster = json_object_get(doctor->status, "cluster");
     json_array_foreach(json_object_get(cluster, "missing_seeds"), index, seed)
     {
-        doctor_find(doctor, DOCTOR_WARNING,
-            "cluster.cluster_id must be that of the nodes, and node and bridge must reach each "
-            "other",
+        doctor_find(doctor, DOCTOR_WARNING, link_remedy(ctl_text(seed, "reason")),
             "the seed %s does not become a peer: %s", ctl_text(seed, "url"),
             ctl_text(seed, "reason"));
     }

@@ -2,6 +2,8 @@
 /* ctl_doctor_state.c - only the running bridge knows whether its user can write. */
 #include "ctl/setup/ctl_doctor_state.h"
 
+#include "host/system/file_system.h"
+
 #define DISK_HELP "check the free space and the permissions; the bridge tries again by itself"
 
 void
@@ -12,6 +14,10 @@ doctor_look_at_state(struct doctor *doctor)
     const char *directory = ctl_text(state, "directory");
     const char *log_fault = ctl_text(json_object_get(state, "access_log"), "fault");
     doctor_begin(doctor, "state");
+    if (doctor->config->state_dir != NULL && file_system_is_remote(doctor->config->state_dir)) {
+        doctor_find(doctor, DOCTOR_WARNING, "move it to a local disk or a block volume",
+            "state_dir is on a network file system, which can damage its database");
+    }
     if (ctl_text(state, "fault")[0] != '\0') {
         doctor_find(doctor, DOCTOR_FAULT, DISK_HELP, "changes are not stored: %s",
             ctl_text(state, "fault"));

@@ -12,6 +12,7 @@
 #include "ctl/setup/ctl_init.h"
 #include "ctl/setup/ctl_peer.h"
 #include "host/tls/tls_export.h"
+#include "host/ws/http_host.h"
 
 #define FORMAT "mpreg-peer/1"
 
@@ -67,6 +68,25 @@ find_authority(struct peering *peer, struct reason *name)
     return found;
 }
 
+/* Only a warning, since a load balancer may translate. */
+static void
+check_reachable(const struct peering *peer, const char *text)
+{
+    const struct value_address *listen = &peer->config->link_listen;
+    struct value_address address;
+    if (value_read_address(text, &address) != VALUE_OK || !config_is_numeric(address.host)) {
+        return;
+    }
+    if ((address.is_ipv6 != listen->is_ipv6 && strcmp(listen->host, "::") != 0) ||
+        (http_host_is_loopback(span_from_text(listen->host)) &&
+            !http_host_is_loopback(span_from_text(address.host)))) {
+        (void)fprintf(stderr,
+            "%s: warning: link_listen is on %s, so nothing answers at %s; '[::]:%u' listens on all "
+            "IPv4 and IPv6 addresses\n",
+            peer->ctl->program, listen->host, text, (unsigned)listen->port);
+    }
+}
+
 /* We listen if the far side does not, or if --address says so. */
 static bool
 choose_addresses(struct peering *peer)
@@ -83,6 +103,9 @@ choose_addresses(struct peering *peer)
     if (!can_listen && peer->far != NULL && !far_listens) {
         (void)ctl_fail(peer->ctl, "the far bridge only dials, so this one needs link_listen");
         return false;
+    }
+    for (size_t i = 0; i < json_array_size(peer->addresses); i++) {
+        check_reachable(peer, json_string_value(json_array_get(peer->addresses, i)));
     }
     if (can_listen && !far_listens && json_array_size(peer->addresses) == 0) {
         bool is_any = strcmp(listen->host, "0.0.0.0") == 0 || strcmp(listen->host, "::") == 0;

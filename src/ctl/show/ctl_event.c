@@ -57,7 +57,8 @@ describe_call(const json_t *event)
     const char *link = ctl_text(event, "link");
     if (json_object_get(event, "calls") != NULL) {
         (void)snprintf(line.text, sizeof(line.text),
-            "and %" JSON_INTEGER_FORMAT " more failed in this second", ctl_integer(event, "calls"));
+            "and %" JSON_INTEGER_FORMAT " more were refused in this second",
+            ctl_integer(event, "calls"));
         return line;
     }
     (void)snprintf(line.text, sizeof(line.text),

@@ -10,6 +10,7 @@
 #include "ctl/common/ctl_http.h"
 #include "ctl/common/ctl_table.h"
 #include "ctl/common/ctl_watch.h"
+#include "ctl/show/ctl_figures.h"
 
 /* A number in the object `key` of `link`. */
 struct number {
@@ -85,7 +86,7 @@ static struct state
 state_of(const json_t *link)
 {
     struct state state;
-    const char *name = ctl_text(link, "state");
+    const char *name = ctl_link_state(link);
     struct ctl_duration left =
         duration_in(json_object_get(link, "session"), "suspended_seconds_left");
     struct ctl_duration diverged = duration_in(json_object_get(link, "table"), "diverged_seconds");
@@ -126,7 +127,7 @@ traffic_in(const json_t *link, const char *name, double factor, int decimals)
 static bool
 has_reason_to_show(const json_t *link)
 {
-    return strcmp(ctl_text(link, "state"), "up") != 0 &&
+    return strcmp(ctl_link_state(link), "up") != 0 && strcmp(ctl_link_state(link), "unused") != 0 &&
            ctl_text(json_object_get(link, "session"), "last_reason")[0] != '\0';
 }
 
@@ -153,13 +154,17 @@ add_row(struct ctl_table *table, const json_t *link)
         traffic_in(link, "queue_delay_seconds", 1e3, 0),
         traffic_in(link, "compression_ratio", 1, 1),
         traffic_in(link, "retransmissions", 1, 0),
-        traffic_in(link, "calls_refused", 1, 0),
     };
+    const struct ctl_calls calls = ctl_calls_of(link);
+    struct number failed;
+    struct number refused;
+    (void)snprintf(failed.text, sizeof(failed.text), "%.0f", fmin(fabs(calls.failed), 1e18));
+    (void)snprintf(refused.text, sizeof(refused.text), "%.0f", fmin(fabs(calls.refused), 1e18));
     const char *row[] = { ctl_text(link, "name"), ctl_text(link, "federation"),
         ctl_text(link, "far_bridge"), state.text, uptime.text, availability.text, rtt.text,
         offset.text, flaps.text, damped.text, exported.text, denied.text, imported.text, stale.text,
         rejected.text, traffic[0].text, traffic[1].text, traffic[2].text, traffic[3].text,
-        traffic[4].text, traffic[5].text, ctl_text(session, "last_reason") };
+        traffic[4].text, failed.text, refused.text, ctl_text(session, "last_reason") };
     ctl_table_add(table, row);
 }
 
@@ -169,9 +174,10 @@ show(struct ctl *ctl, void *owner)
     static const char *const heads[] = { "LINK", "FEDERATION", "FAR BRIDGE", "STATE", "FOR",
         "UP 5m/1h/24h", "RTT", "CLOCK", "FLAPS", "DAMPED", "EXPORTED", "DENIED", "IMPORTED",
         "STALE", "REJECTED", "OUT Mbit/s", "IN Mbit/s", "QUEUE ms", "COMPRESSION", "RETRANS",
-        "REFUSED", "LAST END" };
+        "FAILED", "REFUSED", "LAST END" };
     /* What an 80 column terminal keeps: name, state, availability, round trip, functions both ways. */
-    uint8_t ranks[] = { 0, 11, 12, 0, 9, 1, 2, 18, 14, 13, 0, 10, 0, 4, 3, 7, 8, 6, 17, 16, 5, 15 };
+    uint8_t ranks[] = { 0, 11, 12, 0, 9, 1, 2, 18, 14, 13, 0, 10, 0, 4, 3, 7, 8, 6, 17, 16, 15, 5,
+        15 };
     static_assert(COUNT_OF(ranks) == COUNT_OF(heads), "one a column");
     size_t index = 0;
     const json_t *link = NULL;
@@ -197,6 +203,16 @@ show(struct ctl *ctl, void *owner)
     }
     ctl_table_print(&table, stdout);
     ctl_table_destroy(&table);
+    json_array_foreach(json_object_get(answer, "links"), index, link)
+    {
+        const char *remedy = ctl_text(json_object_get(link, "session"), "remedy");
+        if (remedy[0] != '\0') {
+            ctl_print_text(ctl_text(link, "name"));
+            (void)fputs(": ", stdout);
+            ctl_print_text(remedy);
+            (void)putchar('\n');
+        }
+    }
     json_decref(answer);
     return APP_OK;
 }

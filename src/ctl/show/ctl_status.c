@@ -145,6 +145,10 @@ show(struct ctl *ctl, void *owner)
     }
     print_identity(status);
     print_ready(status);
+    if (ctl_text(status, "reload_refused")[0] != '\0') {
+        print_line("reload", "REFUSED; the previous configuration is in use");
+        print_line("", ctl_text(status, "reload_refused"));
+    }
     print_cluster(status);
     ctl_state_print(status);
     print_nodes(status);

@@ -2,6 +2,7 @@
 /* ctl_top.c - `mpregctl top`: what a program does now. Rates are differences between two pictures. */
 #include <math.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "config/value/value.h"
@@ -9,6 +10,7 @@
 #include "ctl/common/ctl_table.h"
 #include "ctl/common/ctl_watch.h"
 #include "ctl/show/ctl_event.h"
+#include "ctl/show/ctl_figures.h"
 
 #define EVENTS_SHOWN 8
 #define BUSY_SHOWN   10
@@ -67,22 +69,6 @@ find(const json_t *list, const json_t *like, const char *const *keys, size_t key
     return NULL;
 }
 
-/* Calls that ended in one direction: all, or only those that did not succeed. */
-static double
-calls_of(const json_t *link, const char *direction, bool only_failed)
-{
-    const char *name = NULL;
-    json_t *count = NULL;
-    double sum = 0;
-    json_t *results =
-        json_object_get(json_object_get(json_object_get(link, "calls"), direction), "results");
-    json_object_foreach(results, name, count)
-    {
-        sum += only_failed && strcmp(name, "ok") == 0 ? 0 : json_number_value(count);
-    }
-    return sum;
-}
-
 static void
 add_link(struct ctl_table *table, const json_t *before, const json_t *link, double seconds)
 {
@@ -94,13 +80,12 @@ add_link(struct ctl_table *table, const json_t *before, const json_t *link, doub
     char up[16];
     char exported[24];
     char imported[24];
-    struct call_rate to =
-        rate_of(calls_of(old, "to_link", false), calls_of(link, "to_link", false), known);
-    struct call_rate from =
-        rate_of(calls_of(old, "from_link", false), calls_of(link, "from_link", false), known);
-    struct call_rate failed =
-        rate_of(calls_of(old, "to_link", true) + calls_of(old, "from_link", true),
-            calls_of(link, "to_link", true) + calls_of(link, "from_link", true), known);
+    const struct ctl_calls then = ctl_calls_of(old);
+    const struct ctl_calls calls = ctl_calls_of(link);
+    struct call_rate to = rate_of(then.out, calls.out, known);
+    struct call_rate from = rate_of(then.in, calls.in, known);
+    struct call_rate failed = rate_of(then.failed, calls.failed, known);
+    struct call_rate refused = rate_of(then.refused, calls.refused, known);
     double day = ctl_real(json_object_get(json_object_get(link, "health"), "availability"), "24h");
     (void)snprintf(up, sizeof(up), "%.4g%%", floor(day * 1e4) / 1e2);
     (void)snprintf(
@@ -109,7 +94,7 @@ add_link(struct ctl_table *table, const json_t *before, const json_t *link, doub
         imported, sizeof(imported), "%" JSON_INTEGER_FORMAT, ctl_integer(functions, "imported"));
     const char *row[] = { ctl_text(link, "name"), ctl_text(link, "state"), up,
         json_is_number(trip) ? ctl_duration(json_number_value(trip)).text : "", to.text, from.text,
-        failed.text, exported, imported };
+        failed.text, refused.text, exported, imported };
     ctl_table_add(table, row);
 }
 
@@ -118,18 +103,23 @@ static void
 print_links(const struct top *before, const struct top *now, double seconds, size_t room)
 {
     static const char *const heads[] = { "LINK", "STATE", "UP 24h", "RTT", "OUT/s", "IN/s",
-        "FAILED/s", "EXPORTED", "IMPORTED" };
+        "FAILED/s", "REFUSED/s", "EXPORTED", "IMPORTED" };
+    static const uint8_t ranks[] = { 0, 0, 0, 0, 0, 0, 0, 0, 2, 1 };
     struct ctl_table table;
     const json_t *links = json_object_get(now->links, "links");
     const json_t *old = json_object_get(before->links, "links");
     size_t shown = 0;
+    size_t used = 0;
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.clips = true;
+    table.ranks = ranks;
     table.state_column = 2;
     for (int wants_up = 0; wants_up < 2; wants_up++) {
-        for (size_t i = 0; i < json_array_size(links) && shown < room; i++) {
+        for (size_t i = 0; i < json_array_size(links); i++) {
             const json_t *link = json_array_get(links, i);
-            if ((strcmp(ctl_text(link, "state"), "up") == 0) == (wants_up == 1)) {
+            const char *state = ctl_link_state(link);
+            if (strcmp(state, "unused") != 0 && (strcmp(state, "up") == 0) == (wants_up == 1) &&
+                used++ < room) {
                 add_link(&table, old, link, seconds);
                 shown++;
             }
@@ -137,9 +127,20 @@ print_links(const struct top *before, const struct top *now, double seconds, siz
     }
     ctl_table_print(&table, stdout);
     ctl_table_destroy(&table);
-    if (shown < json_array_size(links)) {
-        (void)printf("... and %zu more links\n", json_array_size(links) - shown);
+    if (shown < used) {
+        (void)printf("... and %zu more links\n", used - shown);
     }
+}
+
+/* Print the table after an empty line if it has rows, and destroy it. */
+static void
+print_below(struct ctl_table *table)
+{
+    if (table->row_count > 0) {
+        (void)putchar('\n');
+        ctl_table_print(table, stdout);
+    }
+    ctl_table_destroy(table);
 }
 
 static void
@@ -163,11 +164,57 @@ print_busy(const struct top *before, const struct top *now, double seconds, size
             rate_of(ctl_real(old, "calls"), ctl_real(function, "calls"), seconds).text, calls };
         ctl_table_add(&table, row);
     }
-    if (table.row_count > 0) {
-        (void)putchar('\n');
-        ctl_table_print(&table, stdout);
+    print_below(&table);
+}
+
+static int
+compare_slowness(const void *a, const void *b)
+{
+    double p99[2];
+    for (int i = 0; i < 2; i++) {
+        const json_t *latency =
+            json_object_get(*(const json_t *const *)(i == 0 ? a : b), "latency");
+        p99[i] = ctl_real(json_object_get(latency, "total"), "p99_seconds");
     }
-    ctl_table_destroy(&table);
+    return (p99[0] < p99[1]) - (p99[0] > p99[1]);
+}
+
+/* The slowest functions, then the slowest links in up to a third of the room. */
+static void
+print_slowest(const struct ctl *ctl, size_t room)
+{
+    static const char *const heads[] = { "SLOWEST 5m", "LINK", "DIRECTION", CTL_LATENCY_HEADS };
+    static const uint8_t ranks[] = { 0, 0, 1, 0, 0, 0 };
+    struct ctl quiet = *ctl;
+    struct ctl_table table;
+    quiet.quiet = true; /* older bridges lack the route */
+    json_t *answer = room == 0 ? NULL : ctl_get(&quiet, "/v1/usage/recent", "details=0");
+    ctl_table_init(&table, heads, COUNT_OF(heads));
+    table.clips = true;
+    table.ranks = ranks;
+    for (int of_links = 0; of_links <= 1 && json_object_get(answer, "links") != NULL; of_links++) {
+        const json_t *list = json_object_get(answer, of_links ? "links" : "functions");
+        size_t count = json_array_size(list);
+        const json_t **items = calloc(count + 1, sizeof(json_t *));
+        for (size_t i = 0; items != NULL && i < count; i++) {
+            items[i] = json_array_get(list, i);
+        }
+        if (items != NULL) {
+            qsort(items, count, sizeof(json_t *), compare_slowness);
+        }
+        for (size_t i = 0;
+             items != NULL && i < count && table.row_count < room - (of_links ? 0 : room / 3);
+             i++) {
+            const struct ctl_latency latency = ctl_latency_of(items[i]);
+            const char *row[] = { ctl_latency_subject(items[i]), ctl_text(items[i], "link"),
+                ctl_text(items[i], "direction"), latency.cells[0], latency.cells[1],
+                latency.cells[2] };
+            ctl_table_add(&table, row);
+        }
+        free(items);
+    }
+    print_below(&table);
+    json_decref(answer);
 }
 
 static int
@@ -189,25 +236,25 @@ print_events(const struct ctl *ctl, size_t room)
     {
         ctl_event_add_row(&table, event);
     }
-    if (table.row_count > 0) {
-        (void)putchar('\n');
-        ctl_table_print(&table, stdout);
-    }
-    ctl_table_destroy(&table);
+    print_below(&table);
     json_decref(answer);
     return APP_OK;
 }
 
-/* Functions and events get up to a third of the screen each, and links the rest. */
+/* Functions and events get up to a quarter of the screen for each table, and links the rest. */
 static int
 print_bridge(const struct ctl *ctl, const struct top *before, const struct top *now, double seconds)
 {
     size_t height = ctl_screen_of(stdout).height;
     size_t rows = height > LINES_BESIDE_ROWS + 3 ? height - LINES_BESIDE_ROWS : 3;
-    size_t busy = rows / 3 < BUSY_SHOWN ? rows / 3 : BUSY_SHOWN;
-    size_t events = rows / 3 < EVENTS_SHOWN ? rows / 3 : EVENTS_SHOWN;
-    print_links(before, now, seconds, rows - busy - events);
+    size_t part = rows < 4 ? 1 : rows / 4;
+    size_t busy = part < BUSY_SHOWN ? part : BUSY_SHOWN;
+    size_t events = part < EVENTS_SHOWN ? part : EVENTS_SHOWN;
+    /* The table of the slowest takes two more lines for its head. */
+    size_t slowest = rows < 10 ? 0 : busy;
+    print_links(before, now, seconds, rows - busy - events - (slowest == 0 ? 0 : slowest + 2));
     print_busy(before, now, seconds, busy);
+    print_slowest(ctl, slowest);
     return print_events(ctl, events);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_usage.c - `mpregctl usage`. */
 #include "ctl/common/ctl_table.h"
-#include "ctl/show/ctl_latency.h"
+#include "ctl/show/ctl_figures.h"
 #include "ctl/show/ctl_records.h"
 
 struct cell {

@@ -155,7 +155,8 @@ static void
 note_failure(struct member *member, struct roster_node *node, struct span reason, struct now now)
 {
     size_t size = reason.size < PEER_TEXT_MAX ? reason.size : PEER_TEXT_MAX;
-    CHECK(peer_text_set(&node->failure, span_part(reason, 0, size)));
+    CHECK(node->was_refused || peer_text_set(&node->failure, span_part(reason, 0, size)));
+    node->was_refused = false;
     if (node->failures == 1) {
         node->failing_since = now.mono;
     }
@@ -163,7 +164,7 @@ note_failure(struct member *member, struct roster_node *node, struct span reason
         instant_between(node->failing_since, now.mono) >= SEED_SILENT_NS) {
         node->told_missing = true;
         LOG_WARN(member->log, "seed.unreachable", LOG_SPAN("seed", peer_text_span(&node->url)),
-            LOG_SPAN("reason", reason),
+            LOG_SPAN("reason", peer_text_span(&node->failure)),
             LOG_TEXT("advice", "check the URL in seeds; it is dialed again until it answers"));
     }
 }
@@ -266,6 +267,15 @@ member_send_status_as(struct member *member, struct conn_id conn, struct span u,
     buf_reset(&member->out);
     status_encode(&member->out, &status, identities, count, u);
     member_send(member, conn, actions);
+}
+
+void
+member_note_refusal(struct member *member, const struct peer *peer, struct span text)
+{
+    struct roster_node *node = node_dialing(member, peer->dial_ticket);
+    if (node != NULL) {
+        node->was_refused = peer_text_set(&node->failure, text);
+    }
 }
 
 void

@@ -65,6 +65,7 @@ struct roster_node {
     uint64_t dial_ticket;     /* a dial or greeting under way; 0: none */
     uint32_t failures;        /* dials since the last success */
     struct peer_text failure; /* why the last of them failed */
+    bool was_refused;         /* `failure` is the answer to the dial that is about to close */
     struct instant failing_since;
     bool told_missing; /* a seed: there was a warning */
     uint64_t pause_ns;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_latency.c - see ctl_latency.h. */
-#include "ctl/show/ctl_latency.h"
+/* ctl_figures.c - see ctl_figures.h. */
+#include "ctl/show/ctl_figures.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -32,4 +32,33 @@ ctl_latency_subject(const json_t *row)
     return function == NULL           ? "(all)"
            : json_is_string(function) ? json_string_value(function)
                                       : "(other)";
+}
+
+struct ctl_calls
+ctl_calls_of(const json_t *link)
+{
+    struct ctl_calls calls = { 0 };
+    for (int in = 0; in <= 1; in++) {
+        const char *name = NULL;
+        json_t *count = NULL;
+        json_t *side =
+            json_object_get(json_object_get(link, "calls"), in ? "from_link" : "to_link");
+        json_t *results = json_object_get(side, "results");
+        json_object_foreach(results, name, count)
+        {
+            *(in ? &calls.in : &calls.out) += json_number_value(count);
+        }
+        calls.failed += ctl_real(results, "failed");
+        calls.refused -= ctl_real(results, "failed") + ctl_real(results, "ok");
+    }
+    calls.refused += calls.in + calls.out;
+    return calls;
+}
+
+const char *
+ctl_link_state(const json_t *link)
+{
+    const char *state = ctl_text(link, "state");
+    return json_is_true(json_object_get(link, "spare")) && strcmp(state, "down") == 0 ? "unused"
+                                                                                      : state;
 }

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * lost_functions.c - the alert for a function that was called in the last hour and is gone.
+ *
+ * Once it is gone, its calls fail at the callers' nodes and never reach a bridge, so no count of failures shows it.
+ */
+#include <inttypes.h>
+
+#include "admin/state/admin_state_parts.h"
+
+/* A node that restarts is back within this time. */
+#define LOST_FOR_NS (10 * SEC_NS)
+
+/* Of one link. Further functions share one alert. */
+#define NAMED_MAX 5u
+
+/* A link that is down or disabled explains the loss by itself. */
+static bool
+link_carries(const struct bridge *bridge, const struct usage_row *row)
+{
+    const struct bridge_link_stats link = bridge_link_stats(bridge, row->link);
+    return span_equal(link_name_of_member(link.name), row->key.link) && !link.disabled &&
+           !link.drained && (link.state == LINK_UP || link.spare);
+}
+
+/* An import is not lost while another link, bridge or node provides its name. */
+static bool
+is_lost(struct bridge *bridge, struct usage_row *row)
+{
+    const struct rib *rib = bridge_rib(bridge);
+    const struct usage_key *key = &row->key;
+    bool is_export = row->direction == POLICY_EXPORT;
+    if (row->checked_changes != rib_changes(rib)) {
+        row->checked_changes = rib_changes(rib);
+        row->is_withdrawn =
+            is_export ? rib_find_export(rib, row->link, row->route_id) == NULL &&
+                            !rib_exports_name(rib, row->link, key->function, key->link_function)
+                      : rib_route_over(rib, key->function, row->link) == NULL;
+    }
+    return row->is_withdrawn && (is_export || catalog_named(member_catalog(bridge_member(bridge)),
+                                                  key->function) == NULL);
+}
+
+static void
+add_cause(struct reason *message, const struct rib *rib, const struct usage_row *row)
+{
+    bool is_export = row->direction == POLICY_EXPORT;
+    const struct rib_event *event = rib_newest_event(rib, RIB_EVENT_PRUNED);
+    while (event != NULL && (event->link != row->link || event->direction != row->direction ||
+                                !span_equal(event->function,
+                                    is_export ? row->key.function : row->key.link_function))) {
+        event = rib_older_event(event);
+    }
+    if (event == NULL) {
+        reason_add(message, "see mpregctl events --kind pruned");
+    } else if (event->renamed_to.size > 0) {
+        reason_add(message, "renamed to %.*s", SPAN_ARGS(event->renamed_to));
+    } else if (event->reason == PRUNE_WITHDRAWN) {
+        reason_add(message, "withdrawn by %s", is_export ? "its node" : "the far side");
+    } else if (event->reason == PRUNE_POLICY_REJECTED) {
+        reason_add(message, "our %s policy rejects it", admin_bridge_direction(row->direction));
+    } else {
+        reason_add(message, "%s", prune_reason_name(event->reason));
+    }
+}
+
+static void
+raise_alert(struct admin_state *state, const struct usage_row *row, bool is_named, struct now now)
+{
+    struct reason subject;
+    struct reason message;
+    reason_set(&subject, "%.*s", SPAN_ARGS(row->key.link));
+    reason_set(&message, "More than %u functions of link %s that were in use are gone", NAMED_MAX,
+        subject.text);
+    if (is_named) {
+        reason_set(&message,
+            "%s %.*s of link %s is gone after %" PRIu64 " calls in %" PRIu64 " min: ",
+            row->direction == POLICY_EXPORT ? "Export" : "Import", SPAN_ARGS(row->key.function),
+            subject.text, row->parent->total.calls,
+            instant_between(row->parent->since, now.mono) / (60 * SEC_NS) + 1);
+        add_cause(&message, state->usage.rib, row);
+        reason_add(&subject, ":%s:%.*s", admin_bridge_direction(row->direction),
+            SPAN_ARGS(row->key.function));
+    }
+    const struct alert_fault fault = { .rule = SPAN("function-lost"),
+        .subject = span_from_text(subject.text),
+        .condition = "function_lost",
+        .severity = "warning",
+        .for_ns = LOST_FOR_NS,
+        .message = message.text };
+    alert_book_tell(&state->admin->alerts.book, &fault, now);
+}
+
+void
+lost_functions_judge(struct admin_state *state, struct now now)
+{
+    struct bridge *bridge = state->admin->bridge;
+    uint32_t counts[RIB_LINKS_MAX] = { 0 };
+    LIST_EACH (at, &state->usage.all) {
+        struct usage_row *row = CONTAINER_OF(at, struct usage_row, in_all);
+        if (row->level == USAGE_ROUTE && row->key.is_routed &&
+            bridge_link_is_there(bridge, row->link) && counts[row->link] <= NAMED_MAX &&
+            is_lost(bridge, row) && link_carries(bridge, row)) {
+            raise_alert(state, row, counts[row->link]++ < NAMED_MAX, now);
+        }
+    }
+}

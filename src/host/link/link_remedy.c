@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* link_remedy.c - reasons come as text from OpenSSL, the system and far bridges of any version, so rows match phrases. */
+#include "host/link/link_remedy.h"
+
+#include "base/span.h"
+
+/* The first row with a phrase of the reason applies. */
+/* clang-format off */
+static const struct {
+    const char *phrases[4];
+    const char *remedy;
+} rows[] = {
+    { { "the link is full", "link already held" },
+        "raise max_bridges of this link on the side that refuses, or stop a surplus bridge" },
+    { { "replaced by a newer connection" },
+        "if this repeats, two processes run as the same bridge: give each its own name and certificate" },
+    { { "no link is configured", "no link expects", "link is no longer configured" },
+        "add a link for this federation on the side that refuses: mpregctl peer accept" },
+    { { "has accept: false" }, "set accept: true in the link on that side, or let it dial" },
+    { { "names another bridge", "does not lead to", "is for another bridge" },
+        "correct or remove `bridge` in the link on the side that refuses" },
+    { { "certificate names", "HELLO names", "does not have the name", "certificate's name" },
+        "`federation` and `identity` of each link must match the other side's certificate: mpregctl cert show FILE" },
+    { { "CRL", "trusts no certificate" },
+        "renew the revocation list in `crl_file` of the side that refuses; each authority needs a valid one" },
+    { { "expired" }, "renew the expired certificate or authority, and check both clocks: mpregctl cert show FILE" },
+    { { "not yet valid", "not be valid yet" }, "set the clocks of both hosts, or wait until the certificate is valid" },
+    { { "revoked" }, "issue a new certificate for the revoked bridge" },
+    { { "certificate verify failed", "does not trust", "not trusted", "sent no certificate" },
+        "each side needs the other one's authority in the `ca_file` of its link, and its whole chain in `cert_file`" },
+    { { "proxy" }, "check `proxy` of this link" },
+    { { "does not speak" }, "that port is no bridge's link_listen: correct `connect`, and let TLS pass unopened" },
+    { { "cannot be looked up", "looking up the name" }, "correct the name, or add it to the DNS or to /etc/hosts" },
+    { { "no common version" }, "upgrade the older bridge" },
+    { { "import.limits", "import policy" }, "export fewer functions, or raise import.limits on the importing side" },
+    { { "disabled", "drained" }, "its operator can run: mpregctl link enable NAME" },
+    { { "stopped by", "shutting down" }, "wait for the far bridge, or start it" },
+    { { "no memory", "out of memory", "no room" }, "raise memory_max on the side that reports it" },
+    { { "cluster_id mismatch", "another federation; use" }, "set cluster.cluster_id to that of the nodes" },
+    { { "nothing heard", "no HELLO came", "handshake was not over", "slow reader" },
+        "check the network for loss, and the far host for overload" },
+    { { "onnection refused" }, "start the program at that address, or correct the address; a firewall may also reject it" },
+    { { "no answer within", "timed out", "unreachable", "no route" },
+        "check the address, and let its port through the firewalls on the way" },
+    { { "frame", "sequence", "invalid fragments", "without its" },
+        "one bridge breaks the link protocol: report it with the logs of both" },
+};
+/* clang-format on */
+
+const char *
+link_remedy(const char *reason)
+{
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        for (size_t j = 0; j < COUNT_OF(rows[i].phrases) && rows[i].phrases[j] != NULL; j++) {
+            if (strstr(reason, rows[i].phrases[j]) != NULL) {
+                return rows[i].remedy;
+            }
+        }
+    }
+    return reason[0] == '\0' ? NULL
+                             : "see the log of the other side for why it ended the connection";
+}

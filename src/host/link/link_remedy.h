@@ -1,0 +1,9 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* link_remedy.h - what to do about a link that is down or a seed that refuses, for doctor, links and the web page. */
+#ifndef HOST_LINK_LINK_REMEDY_H
+#define HOST_LINK_LINK_REMEDY_H
+
+/* The advice for a reason as the bridge words it. NULL: there is none. */
+const char *link_remedy(const char *reason);
+
+#endif

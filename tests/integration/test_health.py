@@ -1,0 +1,165 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Faults that no count of failed calls shows: the tools report them, with advice that fits."""
+import contextlib
+import json
+import os
+import re
+
+from authority import DAY
+from browser import Browser
+from mpreg import CallError
+from partners import PartnersCase
+from state_world import BLOCK, POLICY, StateTest
+from test_alerts import Webhook
+from world import await_that, free_port
+
+
+def alerts(bridge, rule):
+    return [alert for alert in bridge.get_json("/v1/alerts")["alerts"] if alert["rule"] == rule and alert["state"] != "resolved"]
+
+
+def complaints(world, bridge, **variables):
+    checks = json.loads(world.ctl("doctor", "-o", "json", bridge.config_file, **variables).stdout)["checks"]
+    return "\n".join(f"{check['text']} > {check['help']}" for check in checks if check["state"] in ("warning", "failed"))
+
+
+class HealthTest(StateTest):
+    def test_both_sides_tell_of_a_called_function_that_is_gone(self):
+        eu = self.world.eu
+        self.start()
+        self.await_whole()
+        for _ in range(3):
+            self.world.eu_node.call("us.math.add", 1)
+        for policy, cause in ((BLOCK, "our export policy rejects it"), (POLICY.replace("us.{name}", "usa.{name}"), "renamed to usa.math.add")):
+            self.apply(policy, "--force")
+            [here] = await_that("us tells", lambda: alerts(self.bridge, "function-lost"))
+            self.assertEqual(here["message"], f"Export math.add of link eu is gone after 3 calls in 1 min: {cause}")
+            there = await_that("eu tells", lambda: [one for one in alerts(eu, "function-lost") if "us.math.add" in one["subject"]])
+            self.assertRegex(there[0]["message"], "Import us.math.add of link us is gone after .*: withdrawn by the far side")
+            self.assertIn(here["message"], complaints(self.world, self.bridge))
+            if policy == BLOCK:
+                browser = Browser()
+                self.addCleanup(browser.close)
+                browser.open(f"{eu.admin_url}/#/")
+                browser.await_text("Import us.math.add of link us is gone", "main .worries")
+            self.apply(POLICY, "--force")
+            await_that("it is back", lambda: not alerts(self.bridge, "function-lost") and not alerts(eu, "function-lost"))
+
+    def test_a_refused_reload_shows_until_one_is_applied(self):
+        self.start()
+        self.configure("secret_key: 1\n")
+        self.ctl("reload", "--dry-run", code=1)
+        self.assertNotIn("REFUSED", self.ctl("status"))
+        self.ctl("reload", code=1)
+        self.configure()
+        self.ctl("reload", "--dry-run")
+        self.assertRegex(self.ctl("status"), r"REFUSED.*\n.*us-1.yaml:\d+")
+        [alert] = await_that("the alert fires", lambda: alerts(self.bridge, "reload-refused"))
+        self.assertNotIn("secret_key", alert["message"], "readers may not see the configuration")
+        self.ctl("reload")
+        self.assertNotIn("REFUSED", self.ctl("status"))
+        await_that("the alert ends", lambda: not alerts(self.bridge, "reload-refused"))
+
+    def test_a_state_dir_on_nfs(self):
+        self.break_disk("nfs")
+        self.start(faulty=True)
+        await_that("the alert fires", lambda: alerts(self.bridge, "state-on-network"))
+        with open(f"/proc/{self.bridge.popen.pid}/environ", encoding="utf-8") as file:
+            variables = dict(one.split("=", 1) for one in file.read().split("\0") if one.startswith(("LD_PRELOAD=", "MPREG_FAULTY")))
+        self.assertIn("network file system", complaints(self.world, self.bridge, **variables))
+
+    def test_all_views_count_calls_alike(self):
+        self.start()
+        self.await_whole()
+        self.apply(POLICY.replace("id: public,", "id: public, limits: {args: 20B},"))
+        for call in [("us.math.add", 1)] * 4 + [("us.fail.now", "x")] * 2 + [("us.math.add", 10 ** 30)] * 3:
+            with contextlib.suppress(CallError):
+                self.world.eu_node.call(*call)
+        self.assertRegex(self.ctl("usage"), r"eu +export +\(all\) +9 +2 +3 ")
+        heads, row = (re.split("  +", line) for line in self.ctl("links").splitlines()[:2])
+        self.assertEqual([row[heads.index(head)] for head in ("FAILED", "REFUSED")], ["2", "3"])
+        [link] = self.bridge.get_json("/v1/usage/recent?details=0")["links"]
+        self.assertEqual((link["calls"], link["failed"], link["refused"], link["latency"]["total"]["calls"]), (9, 2, 3, 6))
+        labels = {"link": "eu", "direction": "export", "function": "math.add"}
+        self.assertEqual([self.bridge.metric("mpreg_function_calls_total", **labels, result=word) for word in ("ok", "failed", "refused")],
+                         [4, 0, 3])
+        self.assertEqual(self.bridge.metric("mpreg_function_call_seconds_count", **labels), 7)
+        self.assertRegex(self.ctl("top", "-n", "1"), r"(?s)FAILED/s +REFUSED/s.*SLOWEST.*math\.add +eu +export +[\d.]+/[\d.]+/[\d.]+ ")
+
+
+class RefusalTest(PartnersCase):
+    def assert_advice(self, bridge, link, words):
+        await_that(f"the remedy has {words!r}", lambda: words in (bridge.link(link)["session"]["remedy"] or ""))
+        self.assertIn(words, self.world.ctl_ok("--admin", bridge.admin_url, "links"))
+        self.assertIn(words, complaints(self.world, bridge))
+
+    def test_a_full_link_and_unused_places(self):
+        for name in ("eu-2", "eu-3"):
+            self.ca["eu"].issue(name)
+        hub = self.hub(self.link("eu", max_bridges=2))
+        self.partner("eu-1").await_link("us")
+        hub.await_link("eu")
+        self.assertIn("1 of 1 up", self.world.ctl_ok("--admin", hub.admin_url, "status"))
+        self.assertRegex(self.world.ctl_ok("--admin", hub.admin_url, "links"), r"eu~2 +eu +- +unused")
+        self.assertNotIn("eu~2", self.world.ctl_ok("--admin", hub.admin_url, "top", "-n", "1"))
+        self.partner("eu-2").await_link("us")
+        third = self.partner("eu-3")
+        self.await_reason(third, "us", "the link is full")
+        self.assert_advice(third, "us", "raise max_bridges")
+
+    def test_a_link_that_is_disabled_or_missing(self):
+        hub = self.hub(self.link("eu"), tls={"ca_file": "ap-ca.pem"})
+        self.world.ctl_ok("--admin", hub.admin_url, "--token-file", self.world.path("token"), "link", "disable", "eu")
+        self.assert_advice(self.partner("eu-1"), "us", "link enable")
+        self.assert_advice(self.partner("ap-1"), "us", "add a link")
+
+    def test_a_clone_is_noticed_by_both_sides_and_a_restart_is_not(self):
+        hub = self.hub(self.link("eu"))
+        original = self.partner("eu-1")
+        for _ in range(3):
+            original.await_link("us")
+            original.kill()
+            original.start()
+        original.await_link("us")
+        self.assertEqual(alerts(hub, "bridge-cloned") + alerts(original, "bridge-cloned"), [])
+        for bridge in (self.partner("eu-1"), original, hub):
+            await_that(f"{bridge.name} tells", lambda bridge=bridge: alerts(bridge, "bridge-cloned"))
+
+    def test_the_alert_of_a_certificate_outlasts_its_expiry(self):
+        hub = self.hub(self.link("eu"), alerts={"rules": [{"name": "ends", "when": "certificate", "limit": "7d", "for": "0s"}]})
+        self.ca["eu"].issue("eu-1", start=-30 * DAY, end=4)
+        partner = self.partner("eu-1")
+        await_that("the alert fires", lambda: alerts(hub, "ends"))
+        await_that("the link ends", lambda: hub.link("eu")["state"] != "up")
+        hub.config["alerts"]["rules"].append({"name": "down", "when": "link_down", "for": "1s"})
+        self.reload(hub)
+        await_that("further rounds have passed", lambda: [one for one in alerts(hub, "down") if one["state"] == "firing"])
+        self.assertEqual([one["state"] for one in alerts(hub, "ends")], ["firing"])
+        self.ca["eu"].issue("eu-1")
+        partner.kill()
+        partner.start()
+        await_that("the renewal resolves it", lambda: not alerts(hub, "ends"))
+
+    def test_the_webhook_hears_that_a_restart_has_cured_an_alert(self):
+        webhook = Webhook()
+        webhook.refused = 1
+        self.addCleanup(webhook.close)
+        hub = self.hub(self.link("eu"), state_dir="state", alerts={
+            "webhook": {"url": webhook.url, "wait": "1s"}, "rules": [{"name": "down", "when": "link_down", "for": "0s"}]})
+        await_that("the webhook is told", lambda: webhook.alerts("firing"))
+        hub.stop()
+        hub.config["alerts"]["rules"][0]["for"] = "1h"
+        self.world.write(os.path.basename(hub.config_file), json.dumps(hub.config))
+        hub.start().await_fact("bridge.ready")
+        await_that("it is found again", lambda: "is down" in alerts(hub, "down")[0]["message"])
+        self.partner("eu-1")
+        await_that("the webhook is told", lambda: webhook.alerts("resolved") == [("down", "eu")])
+
+    def test_a_seed_of_another_cluster(self):
+        node = self.world.node("node", "other", free_port(), []).start()
+        node.await_fact("node.ready")
+        hub = self.hub(cluster={"cluster_id": "us", "listen": f"ws://127.0.0.1:{free_port()}", "seeds": node.url})
+        await_that("the seed refuses", lambda: "Local: other, Remote: us" in hub.get("/v1/status"))
+        self.assertIn("set cluster.cluster_id", complaints(self.world, hub))
+        hub.stop()
+        self.assertIn("has the cluster_id other > set cluster.cluster_id", complaints(self.world, hub))

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_link_remedy.c - each reason, as the programs word it, gets the advice that fits its cause. */
+#include <check.h>
+#include <stdlib.h>
+
+#include "base/span.h"
+#include "host/link/link_remedy.h"
+
+#define FAR  "the far side says: "
+#define DIAL "cannot connect: 10.0.0.2:9443: "
+
+static const struct {
+    const char *reason;
+    const char *advice;
+} rows[] = {
+    { FAR "the link is full: all places of max_bridges are taken", "raise max_bridges" },
+    { FAR "link already held by bridge: us-1", "raise max_bridges" },
+    { FAR "replaced by a newer connection of bridge: us-1", "two processes" },
+    { FAR "no link is configured for your federation", "add a link" },
+    { DIAL "certificate verify failed: unable to get local issuer certificate; no link expects a "
+           "name of this certificate",
+        "add a link" },
+    { DIAL "the peer refused: the link to federation us has accept: false; only this side dials",
+        "accept: true" },
+    { FAR "the link to this federation is for another bridge", "`bridge`" },
+    { "the certificate names another bridge than the link does: eu-2", "`bridge`" },
+    { "the certificate names another federation: ap", "`federation`" },
+    { DIAL "certificate does not have the name DNS:eu.example", "`identity`" },
+    { DIAL "certificate verify failed: CRL has expired", "revocation list" },
+    { DIAL "certificate verify failed: certificate has expired", "renew the expired" },
+    { DIAL "the peer refused with TLS alert 45: our certificate has expired, or the peer's clock "
+           "is wrong",
+        "renew the expired" },
+    { DIAL "certificate verify failed: certificate is not yet valid", "clocks" },
+    { DIAL "the peer refused with TLS alert 44: our certificate is revoked", "new certificate" },
+    { DIAL "certificate verify failed: unable to get local issuer certificate", "ca_file" },
+    { DIAL "the peer refused with TLS alert 48: it does not trust the authority of our certificate",
+        "ca_file" },
+    { "cannot connect: proxy 10.0.0.9:3128: connection refused", "`proxy`" },
+    { DIAL "the peer does not speak TLS: wrong version number", "link_listen" },
+    { "cannot connect: the name eu.example cannot be looked up: unknown node or service", "DNS" },
+    { "no common version; this side speaks version 1 only", "upgrade" },
+    { FAR "more functions than import.limits allows", "import.limits" },
+    { FAR "disabled by the operator", "link enable" },
+    { FAR "the bridge is shutting down", "wait" },
+    { "no room to keep what the far side has not received", "memory_max" },
+    { "Connection rejected: cluster_id mismatch. Local: us, Remote: xx.", "cluster_id" },
+    { "nothing heard within the hold time", "loss" },
+    { DIAL "connection refused", "start the program" },
+    { DIAL "no answer within 5000 ms", "firewalls" },
+    { "an invalid frame: truncated", "report it" },
+    { "the connection closed: connection reset by peer", "log of the other side" },
+};
+
+START_TEST(advice_fits_the_reason)
+{
+    const char *remedy = link_remedy(rows[_i].reason);
+    ck_assert_msg(strstr(remedy, rows[_i].advice) != NULL, "%s: %s", rows[_i].reason, remedy);
+}
+END_TEST
+
+START_TEST(no_reason_needs_no_advice)
+{
+    ck_assert_ptr_null(link_remedy(""));
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("link_remedy");
+    TCase *tcase = tcase_create("link_remedy");
+    tcase_add_loop_test(tcase, advice_fits_the_reason, 0, (int)COUNT_OF(rows));
+    tcase_add_test(tcase, no_reason_needs_no_advice);
+    suite_add_tcase(suite, tcase);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
