@@ -26,10 +26,10 @@ receive_refused(struct link_session *session, const struct link_turn *turn)
 {
     const struct link_session_config *config = &session->config;
     /* The configuration may have lost them meanwhile. */
-    uint32_t count = config->address_count;
     struct span address =
-        count == 0 ? SPAN_NONE : config->addresses[(session->address_next + count - 1) % count];
+        config->address_count == 0 ? SPAN_NONE : config->addresses[session->address_dialed];
     session->dial_ticket = 0;
+    session->suspension.dials_left = 0; /* this may have been the session's bridge */
     session->retry_asked_ns = turn->event->retry_after_ns;
     session->spare = turn->event->reason.size == 0;
     if (session->spare) {
@@ -187,12 +187,27 @@ same_addresses(const struct link_session_config *a, const struct link_session_co
     return same;
 }
 
+/* Where an address of `before` stands in `after`; 0 if it is gone. */
+static uint32_t
+find_address(const struct link_session_config *before, uint32_t index,
+    const struct link_session_config *after)
+{
+    for (uint32_t i = 0; index < before->address_count && i < after->address_count; i++) {
+        if (span_equal(after->addresses[i], before->addresses[index])) {
+            return i;
+        }
+    }
+    return 0;
+}
+
 void
 link_session_reconfigure(struct link_session *session, const struct link_session_config *config)
 {
     bool same = same_addresses(&session->config, config);
     uint64_t keepalive_ns = session->config.keepalive_ns;
     CHECK(config->address_count <= LINK_ADDRESSES_MAX);
+    session->address_dialed = find_address(&session->config, session->address_dialed, config);
+    session->address_held = find_address(&session->config, session->address_held, config);
     session->config = *config;
     session->config.keepalive_ns = keepalive_ns;
     session->keepalive_next_ns = link_session_keepalive_ns(config->keepalive_ns);
@@ -200,7 +215,7 @@ link_session_reconfigure(struct link_session *session, const struct link_session
     if (same) {
         return;
     }
-    session->address_next = 0;
+    session->address_next = link_session_is_suspended(session) ? session->address_held : 0;
     bool idle = session->state == LINK_DOWN && session->dial_ticket == 0 && !session->stopping;
     if (idle) {
         session->retry_at = config->address_count > 0 ? (struct instant){ .ns = 0 } : INSTANT_NEVER;

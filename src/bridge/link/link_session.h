@@ -207,6 +207,7 @@ struct link_suspension {
     uint64_t far_number;
     uint64_t far_boot;
     bool far_synced;
+    uint32_t dials_left; /* that may reach another bridge before one of those is taken instead */
     size_t bridge_size;
     char bridge[LINK_BRIDGE_NAME_MAX];
 };
@@ -254,8 +255,10 @@ struct link_session {
     bool far_synced;                  /* its END_OF_SYNC was seen in this session */
     struct conn_id conn;              /* CONN_NONE in DOWN */
     uint64_t dial_ticket;             /* of the dial under way; 0: none */
-    bool spare; /* the last dial found no bridge that the link's group lacks */
+    bool spare;              /* the last dial found no bridge that the link's group lacks */
+    uint32_t address_dialed; /* index of the last dial's address */
     uint32_t address_next;
+    uint32_t address_held;      /* of the last connection that we dialed and kept */
     uint64_t keepalive_next_ns; /* config.keepalive_ns from the next HELLO on */
     struct link_retry retry;
     uint64_t retry_asked_ns; /* by whoever refused us last; 0: nothing was asked */

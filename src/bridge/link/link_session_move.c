@@ -35,13 +35,18 @@ link_session_move(struct link_session *session)
     }
 }
 
-/* The address that leads to the bridge that we hold is the one that was dialed last. */
+/* A reload may have removed the addresses of a connection that we dialed. */
+static bool
+can_dial_again(const struct link_session *session)
+{
+    return session->dialed && session->config.address_count > 0;
+}
+
 static void
 dial_again(struct link_session *session, const struct link_turn *turn)
 {
-    uint32_t count = session->config.address_count;
     if (session->dial_ticket == 0) {
-        session->address_next = (session->address_next + count - 1) % count;
+        session->address_next = session->address_held;
         link_session_dial(session, turn->now.mono, turn->actions);
     }
 }
@@ -51,7 +56,7 @@ link_session_make_move(struct link_session *session, const struct link_turn *tur
 {
     if (!can_move(session)) {
         session->move_at = INSTANT_NEVER;
-    } else if (session->dialed) {
+    } else if (can_dial_again(session)) {
         session->move_at = instant_after(turn->now.mono, session->config.retry.cap_ns);
         dial_again(session, turn);
     } else if (session->moves_asked < LINK_MOVE_REQUESTS) {
@@ -68,7 +73,7 @@ void
 link_session_hear_move(struct link_session *session, struct instant now)
 {
     bool rested = instant_between(session->stats.up_since, now) >= LINK_MOVE_PAUSE_NS;
-    if (session->dialed && rested && session->move_at.ns == INSTANT_NEVER.ns) {
+    if (can_dial_again(session) && rested && session->move_at.ns == INSTANT_NEVER.ns) {
         link_session_move(session);
     }
 }
@@ -81,8 +86,7 @@ link_session_redial_if_silent(struct link_session *session, const struct link_tu
     const struct instant since = {
         .ns = max_u64(session->sender.flow.asked_at.ns, session->redialed_at.ns),
     };
-    if (session->dialed && session->config.address_count > 0 && can_move(session) &&
-        link_flow_has_segments(session) &&
+    if (can_dial_again(session) && can_move(session) && link_flow_has_segments(session) &&
         instant_between(since, turn->now.mono) >=
             max_u64(REDIAL_MIN_NS, REDIAL_ROUND_TRIPS * round_trip_ns)) {
         session->redialed_at = turn->now.mono;

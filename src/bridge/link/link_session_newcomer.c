@@ -53,6 +53,7 @@ greet_newcomer(struct link_session *session, const struct link_turn *turn)
     session->state = LINK_GREETING;
     session->conn = event->conn;
     session->dialed = event->kind == EVENT_OPENED;
+    session->address_held = session->dialed ? session->address_dialed : session->address_held;
     memcpy(session->far_bridge, bridge.data, bridge.size);
     session->far.bridge = span_from(session->far_bridge, bridge.size);
     session->last_bridge = session->far.bridge;
@@ -108,6 +109,7 @@ link_session_admit(struct link_session *session, const struct link_turn *turn)
 {
     const struct link_session_config *config = &session->config;
     const struct link_identity *far = &turn->event->identity;
+    struct link_suspension *suspension = &session->suspension;
     if (session->stopping) {
         refuse_while_stopped(session, turn);
     } else if (span_equal(far->federation, config->own_federation)) {
@@ -122,6 +124,14 @@ link_session_admit(struct link_session *session, const struct link_turn *turn)
     } else if (far->bridge.size == 0 || far->bridge.size > LINK_BRIDGE_NAME_MAX) {
         refuse_newcomer(session, turn, LINK_ERROR_IDENTITY,
             SPAN("the certificate's name of the bridge is empty or too long"), far->bridge);
+    } else if (session->state == LINK_DOWN && turn->event->kind == EVENT_OPENED &&
+               suspension->dials_left > 0 &&
+               !span_equal(far->bridge, span_from(suspension->bridge, suspension->bridge_size))) {
+        /* The session's bridge has dialed us, or has another address now. */
+        suspension->dials_left--;
+        refuse_newcomer(session, turn, LINK_ERROR_REPLACED,
+            SPAN("the link tries to resume with bridge"),
+            span_from(suspension->bridge, suspension->bridge_size));
     } else if (session->state == LINK_DOWN) {
         greet_newcomer(session, turn);
     } else if (newcomer_wins(session, turn)) {

@@ -63,8 +63,13 @@ link_session_suspend(struct link_session *session, const struct link_turn *turn)
         .far_number = session->far.session,
         .far_boot = session->far.boot,
         .far_synced = session->far_synced,
+        .dials_left = session->config.address_count - (session->config.address_count > 0),
         .bridge_size = session->far.bridge.size,
     };
+    /* A dial that is under way beside a silent connection has that address already. */
+    if (session->dial_ticket == 0) {
+        session->address_next = session->address_held;
+    }
     memcpy(suspension->bridge, session->far.bridge.data, suspension->bridge_size);
     return true;
 }

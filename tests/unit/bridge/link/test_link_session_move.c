@@ -220,6 +220,103 @@ START_TEST(a_full_buffer_does_not_delay_a_move)
 }
 END_TEST
 
+static void
+reload_addresses(const struct span *list, uint32_t count)
+{
+    struct link_session_config config = session.config;
+    config.addresses = list;
+    config.address_count = count;
+    link_session_reconfigure(&session, &config);
+}
+
+static void
+expect_resume_over_the_dial(void)
+{
+    struct link_frame hello = sample_hello();
+    hello.hello.resume = session.suspension.number;
+    (void)open_to(SPAN("eu"), SPAN("eu-1"));
+    hear(&hello);
+    ck_assert_int_eq(delivery.kind, LINK_DELIVERS_RESUMED);
+}
+
+START_TEST(after_a_cut_the_address_of_the_session_is_dialed_first)
+{
+    close_conn(dial_and_bring_up());
+    pass_to_deadline();
+    expect_dial_of(addresses[0]);
+    expect_resume_over_the_dial();
+    close_conn(session.conn);
+    pass_to_deadline();
+    expect_dial_of(addresses[0]);
+    refuse("connection refused");
+    pass_to_deadline();
+    expect_dial_of(addresses[1]);
+    (void)open_to(SPAN("eu"), SPAN("eu-2"));
+    expect_state("the alternative", LINK_GREETING);
+}
+END_TEST
+
+/* 0: a move follows the reload; 1: a cut does; 2: the cut comes first. */
+START_TEST(a_reload_that_reorders_the_addresses_keeps_that_of_the_session)
+{
+    const struct span reordered[] = { addresses[1], SPAN("eu-3.example:9443"), addresses[0] };
+    struct conn_id conn = dial_and_bring_up();
+    if (_i == 2) {
+        close_conn(conn);
+    }
+    reload_addresses(reordered, COUNT_OF(reordered));
+    if (_i == 0) {
+        link_session_move(&session);
+    } else if (_i == 1) {
+        close_conn(conn);
+    }
+    pass_to_deadline();
+    expect_dial_of(addresses[0]);
+}
+END_TEST
+
+/* 0: the second address leads to its bridge; 1: none does. */
+START_TEST(a_session_that_was_dialed_looks_for_its_bridge_at_each_address)
+{
+    bring_up();
+    close_conn(session.conn);
+    pass_to_deadline();
+    struct conn_id other = open_to(SPAN("eu"), SPAN("eu-2"));
+    expect_told("another bridge", other, LINK_ERROR_REPLACED);
+    ck_assert(link_session_is_suspended(&session));
+    pass_to_deadline();
+    expect_dial_of(addresses[1]);
+    if (_i == 0) {
+        expect_resume_over_the_dial();
+    } else {
+        (void)open_to(SPAN("eu"), SPAN("eu-3"));
+        expect_state("the last address", LINK_GREETING);
+    }
+}
+END_TEST
+
+START_TEST(who_has_lost_its_addresses_moves_like_one_that_was_dialed)
+{
+    struct link_frame ping = { .type = LINK_FRAME_PING, .ping = { .number = 1, .move = true } };
+    struct conn_id conn = dial_and_bring_up();
+    reload_addresses(NULL, 0);
+    pass(LINK_MOVE_PAUSE_NS);
+    hear(&ping);
+    tick();
+    ck_assert_uint_eq(count_actions(ACTION_DIAL), 0);
+    link_session_move(&session);
+    for (uint32_t i = 0; i < LINK_MOVE_REQUESTS; i++) {
+        tick();
+        ck_assert(last_sent(LINK_FRAME_PING, conn)->ping.move);
+        hear_ping(LINK_FRAME_PONG, session.ping_number);
+        pass(KEEPALIVE_NS);
+    }
+    tick();
+    expect_told("its own renewal", conn, LINK_ERROR_REPLACED);
+    ck_assert(link_session_is_suspended(&session));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -236,6 +333,12 @@ main(void)
     tcase_add_test(tcase, a_request_is_heard_by_who_has_dialed_and_not_too_often);
     tcase_add_test(tcase, a_session_that_cannot_resume_stays);
     tcase_add_test(tcase, a_full_buffer_does_not_delay_a_move);
+    tcase_add_test(tcase, after_a_cut_the_address_of_the_session_is_dialed_first);
+    tcase_add_loop_test(
+        tcase, a_reload_that_reorders_the_addresses_keeps_that_of_the_session, 0, 3);
+    tcase_add_loop_test(
+        tcase, a_session_that_was_dialed_looks_for_its_bridge_at_each_address, 0, 2);
+    tcase_add_test(tcase, who_has_lost_its_addresses_moves_like_one_that_was_dialed);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
