@@ -126,8 +126,7 @@ tell_refused(struct runtime *runtime)
 {
     while (!list_empty(&runtime->refused)) {
         struct runtime_dial *dial = CONTAINER_OF(runtime->refused.next, struct runtime_dial, link);
-        runtime_dial_refused(
-            runtime, dial, "the address is not valid, or cannot be dialed without tls");
+        runtime_dial_refused(runtime, dial, dial->refusal);
     }
 }
 
@@ -350,6 +349,7 @@ runtime_create(const struct runtime_config *config, struct reason *reason)
         return NULL;
     }
     runtime->config = *config;
+    mem_init(&runtime->dial_mem, SIZE_MAX);
     list_init(&runtime->dials);
     list_init(&runtime->refused);
     runtime_conns_init(&runtime->conns, config->mem);
@@ -498,7 +498,7 @@ free_dials(struct runtime *runtime, struct list *dials)
     LIST_EACH (link, dials) {
         struct runtime_dial *dial = CONTAINER_OF(link, struct runtime_dial, link);
         list_remove(link);
-        mem_give(runtime->config.mem, dial, sizeof(*dial));
+        mem_give(&runtime->dial_mem, dial, sizeof(*dial));
     }
 }
 

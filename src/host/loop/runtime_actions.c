@@ -11,13 +11,6 @@
 #include <string.h>
 #include <strings.h>
 
-static void
-refuse_later(struct runtime *runtime, struct runtime_dial *dial)
-{
-    list_remove(&dial->link);
-    list_push(&runtime->refused, &dial->link);
-}
-
 /* ws://host:port/ -> host, port; [v6] without its brackets. */
 static bool
 split_address(struct span address, char *host, size_t host_room, uint16_t *port)
@@ -104,9 +97,13 @@ dial_link(struct runtime *runtime, struct runtime_dial *dial, const struct actio
 static void
 perform_dial(struct runtime *runtime, const struct action *action)
 {
-    struct runtime_dial *dial = mem_take(runtime->config.mem, sizeof(*dial));
+    uint64_t denied = runtime->config.mem->denied;
+    struct runtime_dial *dial = mem_take(&runtime->dial_mem, sizeof(*dial));
     if (dial == NULL) {
+        /* The system has no memory at all. Only a new process would dial again. */
         LOG_ERROR(runtime->config.log, "dial.no_memory", LOG_SPAN("address", action->address));
+        runtime->cut_off = true;
+        runtime_shut_down(runtime);
         return;
     }
     dial->ticket = action->ticket;
@@ -115,7 +112,11 @@ perform_dial(struct runtime *runtime, const struct action *action)
     bool begun = action->port == PORT_LINK ? dial_link(runtime, dial, action)
                                            : dial_cluster(runtime, dial, action);
     if (!begun) {
-        refuse_later(runtime, dial);
+        dial->refusal = runtime->config.mem->denied > denied
+                            ? "out of memory for a connection"
+                            : "the address is not valid, or cannot be dialed without tls";
+        list_remove(&dial->link);
+        list_push(&runtime->refused, &dial->link);
     }
 }
 
@@ -192,7 +193,7 @@ runtime_perform(struct runtime *runtime, const struct actions *actions)
     if (actions->stop_listening) {
         runtime_close_cluster_listener(runtime);
     }
-    for (uint32_t i = 0; i < actions->count; i++) {
+    for (uint32_t i = 0; i < actions->count && !runtime->cut_off; i++) {
         const struct action *action = &actions->list[i];
         switch (action->kind) {
         case ACTION_SEND:

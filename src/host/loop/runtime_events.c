@@ -20,7 +20,7 @@ ws_opened(void *owner, struct ws_conn *ws)
     ws_conn_set_user(ws, conn);
     if (dial != NULL) {
         list_remove(&dial->link);
-        mem_give(runtime->config.mem, dial, sizeof(*dial));
+        mem_give(&runtime->dial_mem, dial, sizeof(*dial));
     }
     if (conn == NULL) {
         ws_close(ws, WS_CODE_INTERNAL, "no memory for the connection");
@@ -47,7 +47,7 @@ dial_refused(
         .retry_after_ns = retry_after_ns,
     };
     list_remove(&dial->link);
-    mem_give(runtime->config.mem, dial, sizeof(*dial));
+    mem_give(&runtime->dial_mem, dial, sizeof(*dial));
     runtime_run_event(runtime, &event);
 }
 
@@ -162,7 +162,7 @@ link_opened(void *owner, struct link_conn *link, const struct link_peer *peer)
     runtime_link_opened(runtime, link, peer);
     if (dial != NULL) {
         list_remove(&dial->link);
-        mem_give(runtime->config.mem, dial, sizeof(*dial));
+        mem_give(&runtime->dial_mem, dial, sizeof(*dial));
     }
     if (conn == NULL) {
         link_close(link, "no memory for the connection");

@@ -31,6 +31,7 @@ struct runtime_dial {
     struct list link;
     uint64_t ticket;
     enum port_kind port;
+    const char *refusal; /* why the transport did not take it */
 };
 
 /* Of a worker that came while the runtime ran. */
@@ -61,6 +62,7 @@ struct runtime {
     struct http_server *tls_admin; /* NULL: there is none, or it is plain */
     struct handover *handover;     /* NULL: connections end with this process */
     struct runtime_conns conns;
+    struct mem dial_mem; /* without a cap, since the engine waits for the answer to each dial */
     struct list dials;
     struct list refused;     /* dials that failed before the transport had them */
     struct worker **workers; /* RUNTIME_WORKERS_MAX; NULL: a free place */
