@@ -118,7 +118,8 @@ stopping_step(struct bridge *bridge, struct now now)
     struct bridge_stop *stop = &bridge->stop;
     if (stop->phase == STOP_WITHDRAWING &&
         instant_reached(rib_has_work(bridge->rib) ? stop->calls_end : stop->phase_ends, now.mono)) {
-        bool keeps_offers = rib_counts(bridge->rib)->offers_made > 0;
+        /* Until the tables have arrived, the cluster has the offers of the previous process. */
+        bool keeps_offers = rib_counts(bridge->rib)->offers_made > 0 || !bridge->has_tables;
         member_announce_stop(
             bridge->member, keeps_offers ? stop->grace_ns : 0, now, &bridge->actions);
         enter(bridge, STOP_CONFIRMING, instant_after(now.mono, CONFIRM_NS));

@@ -188,6 +188,19 @@ class OnlyBridgeTest(BetweenServers):
         self.assert_call_waits_for_start(near)
         await_that("the child ends", lambda: not near.children_left())
 
+    def test_a_bridge_that_stops_before_it_has_tables_passes_the_connection_on(self):
+        near, far = self.begin(1)
+        self.assertEqual(near.stop(), 0)
+        far.popen.send_signal(signal.SIGSTOP)
+        try:
+            near.start().await_fact("peer.inherited")
+            self.assertEqual(near.stop(), 0)
+        finally:
+            far.popen.send_signal(signal.SIGCONT)
+        self.assertTrue(near.facts("peer.handed_over"))
+        self.assert_call_waits_for_start(near)
+        self.assertTrue(near.facts("peer.inherited"))
+
     def test_a_call_fails_when_the_grace_ends(self):
         near, _ = self.begin(1, ROUTE_SECONDS, "restart_grace: 3s\n")
         self.assertEqual(near.stop(), 0)
