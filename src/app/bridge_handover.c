@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "bridge/unclaimed.h"
+#include "host/loop/memory_trim.h"
 
 /* A container ends with its first process: us, or a small init that has started us. systemd, too, is process 1. */
 static bool
@@ -88,6 +89,7 @@ void
 bridge_handover_end(struct handover *handover, const struct config_bridge *config)
 {
     if (handover_fork(handover)) {
+        memory_trim();
         handover_serve(handover);
         if (handover_first(handover) != NULL) {
             refuse_unclaimed(handover, config);

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
@@ -21,8 +22,8 @@
 /* For each read and write. The old process may need 5 s to close its other connections before it forks. */
 #define TRANSFER_SECONDS 6
 
-/* Descriptors that a shell or a lock program passes on are below this. */
-#define INHERITED_MAX 1024
+/* The child examines at least the descriptors below this one by one, and closes the rest at once. */
+#define LOW_DESCRIPTORS 1024
 
 /* The child waits for its listener, for signals and for its timer. */
 #define OWN_WAITS ((size_t)3)
@@ -260,19 +261,41 @@ stop_signals(void)
     return signals;
 }
 
-/* A pipe or a lock that stayed open here would make a supervisor wait for us. Our own descriptors all close on exec. */
-static void
-close_inherited(void)
+/* libuv opens a close-on-exec pipe in each child of fork(), and aborts without it. */
+static bool
+is_needed(const struct handover *handover, int descriptor)
 {
-    int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-    for (int descriptor = 0; descriptor < INHERITED_MAX; descriptor++) {
+    struct stat status;
+    LIST_EACH (link, &handover->connections) {
+        if (CONTAINER_OF(link, struct handover_connection, link)->descriptor == descriptor) {
+            return true;
+        }
+    }
+    return descriptor == handover->listener ||
+           (fcntl(descriptor, F_GETFD) == FD_CLOEXEC && fstat(descriptor, &status) == 0 &&
+               S_ISFIFO(status.st_mode));
+}
+
+/* A lock, a file or a supervisor's pipe that stayed open here would hold up the next process. `last` is closed last. */
+static void
+close_others(const struct handover *handover, int last)
+{
+    int highest = last > handover->listener ? last : handover->listener;
+    highest = highest > LOW_DESCRIPTORS ? highest : LOW_DESCRIPTORS;
+    LIST_EACH (link, &handover->connections) {
+        int descriptor = CONTAINER_OF(link, struct handover_connection, link)->descriptor;
+        highest = descriptor > highest ? descriptor : highest;
+    }
+    closefrom(highest + 1);
+    int null = open("/dev/null", O_RDWR);
+    for (int descriptor = 0; descriptor <= highest; descriptor++) {
         if (descriptor <= STDERR_FILENO) {
             (void)dup2(null, descriptor);
-        } else if (fcntl(descriptor, F_GETFD) == 0) {
+        } else if (descriptor != last && !is_needed(handover, descriptor)) {
             (void)close(descriptor);
         }
     }
-    close_descriptor(&null);
+    close_descriptor(&last);
 }
 
 bool
@@ -280,18 +303,23 @@ handover_fork(struct handover *handover)
 {
     sigset_t blocked = stop_signals();
     sigset_t before;
-    if (handover->listener < 0 || list_empty(&handover->connections)) {
+    int closed[2];
+    if (handover->listener < 0 || list_empty(&handover->connections) || pipe(closed) != 0) {
         return false;
     }
     (void)sigaddset(&blocked, SIGHUP);
     (void)pthread_sigmask(SIG_BLOCK, &blocked, &before);
     if (fork() != 0) {
+        /* The next process may start as soon as this one ends, so the child must have let go by then. */
+        close_descriptor(&closed[1]);
+        (void)poll(&(struct pollfd){ .fd = closed[0] }, 1, TRANSFER_SECONDS * 1000);
+        close_descriptor(&closed[0]);
         (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
         return false;
     }
     (void)setsid();
     (void)prctl(PR_SET_NAME, "mpreg-handover");
-    close_inherited();
+    close_others(handover, closed[1]);
     return true;
 }
 

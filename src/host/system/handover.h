@@ -48,8 +48,8 @@ struct handover_connection *handover_first(const struct handover *handover);
 void handover_remove(struct handover *handover, struct handover_connection *connection);
 
 /*
- * If there are connections, fork a child to keep them. true in the child, which has a session of its own, no inherited
- * descriptors, and TERM, INT and HUP blocked. Call it when no other thread works any more.
+ * If there are connections, fork a child to keep them. true in the child, which has a session of its own, none of the parent's
+ * other files and sockets, and TERM, INT and HUP blocked. The parent returns when the child has closed those.
  */
 MUST_CHECK bool handover_fork(struct handover *handover);
 

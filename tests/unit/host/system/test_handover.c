@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -114,6 +115,27 @@ START_TEST(a_connection_that_its_peer_closes_is_dropped)
 }
 END_TEST
 
+/* As a thread that still runs holds the lock of state_dir, at a low or a high descriptor. */
+START_TEST(the_child_keeps_no_lock_of_its_parent)
+{
+    char folder[] = "/tmp/test_handover.XXXXXX";
+    ck_assert_ptr_nonnull(mkdtemp(folder));
+    int opened = open(folder, O_RDONLY | O_CLOEXEC);
+    int lock = fcntl(opened, F_DUPFD_CLOEXEC, _i == 0 ? 0 : 1000);
+    ck_assert_int_eq(close(opened), 0);
+    ck_assert_int_eq(flock(lock, LOCK_EX | LOCK_NB), 0);
+    begin(FOR_EVER_NS);
+    fork_child(false);
+    ck_assert_int_eq(close(lock), 0);
+    lock = open(folder, O_RDONLY | O_CLOEXEC);
+    int locked = flock(lock, LOCK_EX | LOCK_NB);
+    ck_assert_int_eq(rmdir(folder), 0);
+    ck_assert_int_eq(close(far_end), 0);
+    expect_child(0);
+    ck_assert_int_eq(locked, 0);
+}
+END_TEST
+
 START_TEST(a_name_has_one_listener_and_no_child_starts_without_it)
 {
     struct handover other;
@@ -161,6 +183,7 @@ main(void)
     tcase_add_test(tcase, the_child_stops_waiting_when_the_time_is_over);
     tcase_add_test(tcase, the_child_stops_waiting_on_term);
     tcase_add_test(tcase, a_connection_that_its_peer_closes_is_dropped);
+    tcase_add_loop_test(tcase, the_child_keeps_no_lock_of_its_parent, 0, 2);
     tcase_add_test(tcase, a_name_has_one_listener_and_no_child_starts_without_it);
     if (geteuid() == 0) {
         tcase_add_test(tcase, another_user_gets_nothing);
