@@ -73,8 +73,9 @@ class Authority:
     def revoke(self, name):
         self.run("-revoke", f"{name}.pem")
 
-    def make_list(self, start=-60, end=30 * DAY):
-        """Writes NAME.crl, and returns its text."""
-        text = self.run("-gencrl", "-crl_lastupdate", stamp(start), "-crl_nextupdate", stamp(end))
+    def make_list(self, start=-60, end=30 * DAY, extensions=None):
+        """Writes NAME.crl, and returns its text. extensions: lines of an OpenSSL configuration."""
+        self.world.write(f"{self.name}.cnf", CONFIG.format(name=self.name) + f"[list]\n{extensions or ''}\n")
+        text = self.run("-gencrl", "-crl_lastupdate", stamp(start), "-crl_nextupdate", stamp(end), *(["-crlexts", "list"] if extensions else []))
         self.replace(f"{self.name}.crl", text)
         return text

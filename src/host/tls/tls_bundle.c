@@ -5,26 +5,69 @@
 #include <string.h>
 
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 
 /* A chain of leaf, two intermediate authorities and a root; more is a mistake or an attack. */
 #define VERIFY_DEPTH 3
 /* Keys and signatures of at least 112 bits. */
 #define SECURITY_LEVEL 2
 
-/* Who is trusted without its issuer cannot be on a list of that one: only its own lists count. */
-static int
-pass_lone_authority(int good, X509_STORE_CTX *check)
+/* A certificate that names no distribution point belongs to each list of its issuer for its kind of certificate. */
+static bool
+is_in_scope(X509 *certificate, const X509_CRL *crl)
 {
+    ISSUING_DIST_POINT *point =
+        X509_CRL_get_ext_d2i(crl, NID_issuing_distribution_point, NULL, NULL);
+    bool is_covered = point != NULL && point->onlyattr <= 0 &&
+                      (X509_check_ca(certificate) != 0 ? point->onlyuser : point->onlyCA) <= 0 &&
+                      X509_get_ext_by_NID(certificate, NID_crl_distribution_points, -1) < 0;
+    ISSUING_DIST_POINT_free(point);
+    return is_covered;
+}
+
+/*
+ * Waives OpenSSL's demand for a matching list where none can exist: for the trust anchor, and where is_in_scope() holds. OpenSSL
+ * still checks that list, and then reports it as missing; the application data names the certificate for that second report.
+ */
+static int
+waive_list(int good, X509_STORE_CTX *check)
+{
+    int error = X509_STORE_CTX_get_error(check);
+    if (good != 0 ||
+        (error != X509_V_ERR_UNABLE_TO_GET_CRL && error != X509_V_ERR_DIFFERENT_CRL_SCOPE)) {
+        return good;
+    }
     int last = sk_X509_num(X509_STORE_CTX_get0_chain(check)) - 1;
     X509 *certificate = X509_STORE_CTX_get_current_cert(check);
-    bool is_lone = good == 0 && certificate != NULL &&
-                   X509_STORE_CTX_get_error(check) == X509_V_ERR_UNABLE_TO_GET_CRL &&
-                   X509_STORE_CTX_get_error_depth(check) == last &&
-                   (X509_get_extension_flags(certificate) & EXFLAG_SS) == 0;
-    if (is_lone) {
-        X509_STORE_CTX_set_error(check, X509_V_OK);
+    bool is_anchor = X509_STORE_CTX_get_error_depth(check) == last &&
+                     (last > 0 || (X509_get_extension_flags(certificate) & EXFLAG_SS) == 0);
+    if (error == X509_V_ERR_DIFFERENT_CRL_SCOPE &&
+        is_in_scope(certificate, X509_STORE_CTX_get0_current_crl(check))) {
+        (void)X509_STORE_CTX_set_app_data(check, certificate);
     }
-    return is_lone ? 1 : good;
+    if (!is_anchor && X509_STORE_CTX_get_app_data(check) != certificate) {
+        return 0;
+    }
+    X509_STORE_CTX_set_error(check, X509_V_OK);
+    return 1;
+}
+
+/* OpenSSL would take a delta list for a complete one, and skip the other two kinds. NULL: all lists are complete. */
+static const char *
+find_partial_list(const struct tls_bundle *bundle)
+{
+    const char *kind = NULL;
+    for (int i = 0; kind == NULL && i < sk_X509_CRL_num(bundle->crls); i++) {
+        const X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
+        ISSUING_DIST_POINT *point =
+            X509_CRL_get_ext_d2i(crl, NID_issuing_distribution_point, NULL, NULL);
+        kind = X509_CRL_get_ext_by_NID(crl, NID_delta_crl, -1) >= 0 ? "a delta list"
+               : point != NULL && point->indirectCRL > 0            ? "an indirect list"
+               : point != NULL && point->onlysomereasons != NULL    ? "a list for some reasons only"
+                                                                    : NULL;
+        ISSUING_DIST_POINT_free(point);
+    }
+    return kind;
 }
 
 void
@@ -78,7 +121,7 @@ build_store(struct tls_bundle *bundle)
     } else if (bundle->crls != NULL) {
         (void)X509_STORE_set_flags(
             bundle->store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
-        X509_STORE_set_verify_cb(bundle->store, pass_lone_authority);
+        X509_STORE_set_verify_cb(bundle->store, waive_list);
     }
 }
 
@@ -115,6 +158,11 @@ tls_bundle_read(const char *ca_file, const char *crl_file, struct wall now)
         reason_set(&bundle->fault,
             "revocation list %s has expired on %s; fetch the authority's new one", crl_file,
             tls_files_show_time(lists_end, text));
+    } else if (find_partial_list(bundle) != NULL) {
+        reason_set(&bundle->fault,
+            "revocation list %s contains %s, which is not supported; use the authority's "
+            "complete list alone",
+            crl_file, find_partial_list(bundle));
     } else {
         build_store(bundle);
     }
@@ -265,6 +313,23 @@ note_expiries(const struct tls_bundle *bundle, STACK_OF(X509) * chain, struct wa
     }
 }
 
+/* OpenSSL reads one list for each certificate. Another list of the same issuer must not hide a revocation. */
+static bool
+is_revoked(const struct tls_bundle *bundle, STACK_OF(X509) * chain)
+{
+    for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
+        X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
+        X509_REVOKED *entry = NULL;
+        for (int depth = 0; depth + 1 < sk_X509_num(chain); depth++) {
+            if (X509_CRL_get0_by_cert(crl, &entry, sk_X509_value(chain, depth)) == 1 &&
+                X509_CRL_verify(crl, X509_get0_pubkey(sk_X509_value(chain, depth + 1))) == 1) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 int
 tls_bundle_verify(const struct tls_bundle *bundle, const struct tls_presented *peer,
     const struct wall *now, struct tls_expiries *expiries)
@@ -285,7 +350,8 @@ tls_bundle_verify(const struct tls_bundle *bundle, const struct tls_presented *p
             X509_STORE_CTX_set_time(check, 0, (time_t)(now->ns / (int64_t)SEC_NS));
         }
         if (X509_verify_cert(check) == 1) {
-            verdict = X509_V_OK;
+            bool revoked = is_revoked(bundle, X509_STORE_CTX_get0_chain(check));
+            verdict = revoked ? X509_V_ERR_CERT_REVOKED : X509_V_OK;
             note_expiries(bundle, X509_STORE_CTX_get0_chain(check),
                 now == NULL ? (struct wall){ .ns = INT64_MAX } : *now, expiries);
         } else if (X509_STORE_CTX_get_error(check) != X509_V_OK) {

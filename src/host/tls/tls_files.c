@@ -60,7 +60,14 @@ destroy_secret(struct buf *content)
     buf_destroy(content);
 }
 
-/* The text of a PEM file, tidied. `pem` is initialised here, and destroyed by the caller in any case. */
+/* A SEQUENCE with a long length. No UTF-8 text begins so. */
+static bool
+is_der(struct span content)
+{
+    return content.size > 1 && content.data[0] == 0x30 && (content.data[1] & 0xf8) == 0x80;
+}
+
+/* The text of a PEM file, tidied, or DER as it is. `pem` is initialised here, and destroyed by the caller in any case. */
 static bool
 read_file(
     const char *path, const char *what, struct mem *mem, struct buf *pem, struct reason *reason)
@@ -77,7 +84,9 @@ read_file(
     }
     bool done = read_stream(stream, path, what, &content, reason);
     (void)fclose(stream);
-    if (done) {
+    if (done && is_der(buf_span(&content))) {
+        buf_add(pem, buf_span(&content));
+    } else if (done) {
         buf_init(&decoded, mem, DECODED_SIZE_MAX(content.size));
         tls_pem_tidy(decode_text(buf_span(&content), &decoded), pem);
         destroy_secret(&decoded);
@@ -106,7 +115,10 @@ read_certificate(BIO *pem, void *list)
 static bool
 read_crl(BIO *pem, void *list)
 {
-    X509_CRL *crl = PEM_read_bio_X509_CRL(pem, NULL, NULL, NULL);
+    char *rest = NULL;
+    size_t size = (size_t)BIO_get_mem_data(pem, &rest);
+    X509_CRL *crl = is_der(span_from(rest, size)) ? d2i_X509_CRL_bio(pem, NULL)
+                                                  : PEM_read_bio_X509_CRL(pem, NULL, NULL, NULL);
     if (crl == NULL) {
         return false;
     }
@@ -126,12 +138,15 @@ parse_objects(struct span content, read_object read, void *list)
     }
     ERR_clear_error();
     size_t count = 0;
+    size_t left = content.size;
     while (read(pem, list)) {
         count++;
+        left = BIO_ctrl_pending(pem);
     }
     BIO_free(pem);
-    /* No further "-----BEGIN" is how a good file ends; anything else is damage. */
-    bool at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+    /* No further "-----BEGIN" is how a good PEM file ends; anything else is damage. */
+    bool at_end =
+        is_der(content) ? left == 0 : ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
     ERR_clear_error();
     return count > 0 && at_end;
 }
@@ -146,8 +161,8 @@ read_objects(
     if (done && !parse_objects(buf_span(&pem), read, list)) {
         reason_set(reason,
             "%s %s is not a whole PEM file of this kind; it must have a part that "
-            "begins with -----BEGIN %s-----",
-            what, path, read == read_crl ? "X509 CRL" : "CERTIFICATE");
+            "begins with -----BEGIN %s",
+            what, path, read == read_crl ? "X509 CRL-----, or be DER" : "CERTIFICATE-----");
         done = false;
     }
     destroy_secret(&pem);

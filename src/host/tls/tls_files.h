@@ -18,7 +18,7 @@
 MUST_CHECK STACK_OF(X509) *
     tls_files_read_certificates(const char *path, const char *what, struct reason *reason);
 
-/* Likewise, revocation lists; freed with sk_X509_CRL_pop_free(). */
+/* Likewise, revocation lists, in PEM or DER; freed with sk_X509_CRL_pop_free(). */
 MUST_CHECK STACK_OF(X509_CRL) *
     tls_files_read_crls(const char *path, const char *what, struct reason *reason);
 

@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Revocation lists as authorities publish them: each one is applied or refused."""
+import ssl
+from pathlib import Path
+
+import tls_peer
+from authority import Authority
+from partners import PartnersCase
+
+URL = "URI:http://ca.example/root.crl"
+
+
+def point(*lines):
+    return "\n".join(["issuingDistributionPoint=critical,@point", "[point]", *lines])
+
+
+def der(text):
+    return ssl.PEM_cert_to_DER_cert(text.replace("X509 CRL", "CERTIFICATE"))
+
+
+class RevocationLists(PartnersCase):
+    def setUp(self):
+        super().setUp()
+        self.root = self.ca["eu"]
+        self.root.make_list()
+        self.us = self.hub(self.link("eu", crl_file="eu-ca.crl"))
+
+    def use(self, content):
+        Path(self.world.path("eu-ca.crl")).write_bytes(content if isinstance(content, bytes) else content.encode())
+        return self.reload(self.us)
+
+    def admits(self, certificate="eu-1"):
+        return not isinstance(tls_peer.dial(self.world, self.port, certificate), OSError)
+
+    def test_a_partial_list_is_refused(self):
+        self.root.revoke("eu-1")
+        complete = self.root.make_list(-120)
+        self.world.write("eu-ca.index", "")
+        for words, extensions in (("a delta list", "2.5.29.27=critical,DER:02:01:01"), ("a delta list", "2.5.29.27=DER:02:01:01"),
+                                  ("an indirect list", point("indirectCRL=TRUE")),
+                                  ("some reasons only", point("onlysomereasons=keyCompromise"))):
+            self.assertIn(words, self.use(complete + self.root.make_list(extensions=extensions)))
+            self.assertFalse(self.admits(), words)
+
+    def test_no_other_list_of_the_issuer_hides_a_revocation(self):
+        others = [self.root.make_list(), self.root.make_list(-10), self.root.make_list(-10, extensions=point(f"fullname={URL}"))]
+        self.root.revoke("eu-1")
+        revoking = self.root.make_list()
+        for other in others:
+            for content in (other + revoking, revoking + other):
+                self.use(content)
+                self.assertFalse(self.admits())
+
+    def test_lists_in_der_count_unless_they_are_cut(self):
+        empty, foreign = der(self.root.make_list()), der(self.ca["ap"].make_list())
+        self.root.revoke("eu-1")
+        revoking = der(self.root.make_list())
+        for content, admitted in ((empty, True), (revoking, False), (foreign + empty, True), (empty + revoking[:-1], False),
+                                  (empty + revoking[:1], False)):
+            self.use(content)
+            self.assertEqual(self.admits(), admitted)
+
+    def test_a_list_with_an_issuing_distribution_point_covers_its_scope(self):
+        names = "subjectAltName=URI:spiffe://mpreg/federation/eu/bridge/eu-1"
+        self.root.sign("named", [names, f"crlDistributionPoints={URL}"], -60, 600)
+        self.root.sign("elsewhere", [names, f"crlDistributionPoints={URL}.2"], -60, 600)
+        issuing = Authority(self.world, "issuing", self.root)
+        issuing.issue("eu-1", "below")
+        below = issuing.make_list(extensions=point("onlyuser=TRUE"))
+        certificates = ("eu-1", "named", "elsewhere", "below")
+        def admitted(*lines, **times):
+            self.use(below + self.root.make_list(extensions=point(*lines), **times))
+            return [name for name in certificates if self.admits(name)]
+        self.assertEqual(admitted(f"fullname={URL}"), ["eu-1", "named", "below"])
+        self.assertEqual(admitted(f"fullname={URL}", "onlyCA=TRUE"), ["below"])
+        self.assertEqual(admitted("onlyuser=TRUE"), ["eu-1", "named", "elsewhere"])
+        self.assertEqual(admitted(f"fullname={URL}", start=-120, end=-60), [])
+        for name in ("eu-1", "named", "issuing"):
+            self.root.revoke(name)
+        self.assertEqual(admitted(f"fullname={URL}"), [])
