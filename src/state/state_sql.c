@@ -49,6 +49,12 @@ static const char add_recorded[] =
     "INSERT INTO recorded VALUES(ifnull((SELECT since FROM recorded WHERE until = ?1), ?1), ?2)"
     " ON CONFLICT DO UPDATE SET until = max(until, ?2)";
 
+/* A damaged head must not make new records overwrite stored ones. */
+static const char get_audit_head[] =
+    "SELECT max(iif(typeof(head) = 'integer', head, 0), (SELECT ifnull(max(number), 0) FROM "
+    "audit)),"
+    " CAST(head_hash AS TEXT) FROM (SELECT 1) LEFT JOIN audit_chain";
+
 static const char query_audit[] =
     "WITH newest AS (SELECT * FROM audit WHERE number < ?2"
     " AND iif(json_valid(record), record->>'at' >= ?1, 0) ORDER BY number DESC LIMIT ?3)"
@@ -57,23 +63,28 @@ static const char query_audit[] =
     " record, json_set(record, '$.difference', json_array(), '$.reason', NULL)), '$.hash', hash)))"
     " FROM (SELECT * FROM newest ORDER BY number)";
 
+/* A comparison with NULL is neither true nor false, so each check states what is right and fails on anything else. */
 static const char query_verify[] =
     "WITH chain AS (SELECT *, ifnull(lag(number) OVER w, base) + 1 AS expected,"
     "  ifnull(lag(hash) OVER w, base_hash) AS previous"
     "  FROM audit, audit_chain WINDOW w AS (ORDER BY number)),"
     " verdict(problem) AS (SELECT coalesce("
+    "  iif((SELECT count(*) = 1 AND typeof(base) = 'integer' AND typeof(base_hash) = 'text'"
+    "    AND length(CAST(base_hash AS BLOB)) = iif(base = 0, 0, 64) FROM audit_chain), NULL,"
+    "   'the start of the chain is damaged'),"
     "  (SELECT 'record ' || expected || iif(number = expected, ' was changed', ' is missing')"
-    "   FROM chain WHERE number != expected OR hash != sha256(previous || record)"
-    "   ORDER BY number),"
-    "  iif(EXISTS(SELECT 1 FROM audit, audit_chain WHERE hash = head_hash"
+    "   FROM chain WHERE (number = expected AND hash = sha256(previous || record) AND"
+    "    iif(typeof(record) = 'text' AND json_valid(record), record->>'number' = number, 0))"
+    "   IS NOT TRUE ORDER BY number),"
+    "  iif(EXISTS(SELECT 1 FROM audit, audit_chain WHERE hash = head_hash AND number = head"
     "    AND number = (SELECT max(number) FROM audit)), NULL,"
     "   'records at the end are missing or were replaced'),"
     "  iif(?1 = '' OR ?1 IN (SELECT hash FROM audit), NULL,"
     "   'the last record that this process stored is missing or was replaced'),"
     "  iif(?2 = '' OR ?2 IN (SELECT hash FROM audit), NULL, 'no record has the given hash')))"
     "SELECT json_object('problem', (SELECT problem FROM verdict), 'records', count(*),"
-    " 'first', min(number), 'last', max(number),"
-    " 'hash', (SELECT hash FROM audit ORDER BY number DESC)) FROM audit";
+    " 'first', min(number + 0), 'last', max(number + 0),"
+    " 'hash', (SELECT CAST(hash AS TEXT) FROM audit ORDER BY number DESC)) FROM audit";
 
 #define TIME_TEXT(ms_) "strftime('%Y-%m-%dT%H:%M:%fZ', " ms_ " / 1000.0, 'unixepoch')"
 
@@ -117,7 +128,7 @@ const char *const state_statements[STATE_STATEMENT_COUNT] = {
     [STATE_SWEEP_POLICY_FILES] = sweep_policy_files,
     [STATE_PUT_AUDIT] = "REPLACE INTO audit VALUES(?, ?, ?)",
     [STATE_PUT_AUDIT_HEAD] = "UPDATE audit_chain SET head = ?, head_hash = ?",
-    [STATE_GET_AUDIT_HEAD] = "SELECT head, head_hash FROM audit_chain",
+    [STATE_GET_AUDIT_HEAD] = get_audit_head,
     [STATE_PUT_EVENT] = "INSERT INTO events(kind, at, event) VALUES(?, ?, ?)",
     [STATE_TRIM_EVENTS] = trim_events,
     [STATE_GET_EVENTS] = "SELECT kind, at, event FROM events ORDER BY at, id",

@@ -141,3 +141,9 @@ class StateTest(SharedTest):
         """The rows of the last one."""
         with contextlib.closing(sqlite3.connect(self.database, timeout=PATIENCE_SECONDS)) as database, database:
             return [database.execute(statement).fetchall() for statement in statements][-1]
+
+    def cell_edits(self, table, values=("NULL", "''", "'x'", "-1", "0.5", "CAST({0} AS BLOB)", "{0} || '0'")):
+        """Statements that each change one cell of a table with rowids."""
+        return [f"UPDATE {table} SET {column} = {value.format(column)} WHERE rowid = {row}"
+                for [column] in self.sql(f"SELECT name FROM pragma_table_info('{table}')") for value in values
+                for [row] in self.sql(f"SELECT rowid FROM {table} WHERE ({value.format(column)}) IS NOT {column}")]

@@ -75,6 +75,41 @@ class AuditTest(StateTest):
         self.crash()
         self.assertIn("no record has the given hash", self.ctl("audit", "verify", "--hash", last, code=2))
 
+    def test_verify_fails_for_any_damaged_cell_of_the_chain(self):
+        self.start()
+        for verb in ("disable", "enable", "disable"):
+            self.ctl("link", verb, "ap")
+        last = self.ask("audit", "verify")["hash"]
+        def problem():
+            return self.bridge.get_json(f"/v1/audit/verify?hash={last}")["problem"]
+        for trim in ("SELECT 1", "UPDATE audit_chain SET (base, base_hash) = (SELECT number, hash FROM audit WHERE number = 1)"):
+            self.sql(trim, "DELETE FROM audit WHERE number <= (SELECT base FROM audit_chain)")
+            for table in ("audit", "audit_chain"):
+                # A copy has no constraints, and so takes NULL too.
+                self.sql(f"CREATE TABLE good AS SELECT * FROM {table}", f"DROP TABLE {table}", f"CREATE TABLE {table} AS SELECT * FROM good")
+                edits = [f"DELETE FROM {table}", f"INSERT INTO {table} SELECT * FROM good", *self.cell_edits(table)]
+                for edit in edits:
+                    self.sql(edit)
+                    self.assertIsNotNone(problem(), edit)
+                    self.sql(f"DELETE FROM {table}", f"INSERT INTO {table} SELECT * FROM good")
+                self.sql("DROP TABLE good")
+                self.assertIsNone(problem())
+        for edits in (["UPDATE audit SET number = number + 10", "UPDATE audit_chain SET base = base + 10, head = head + 10"],
+                      ["UPDATE audit SET number = number - 10", "UPDATE audit_chain SET base = 1, head = 4, base_hash = base_hash || '{'",
+                       "UPDATE audit SET record = substr(record, 2) WHERE number = 2"]):
+            self.sql(*edits)
+            self.assertIsNotNone(problem(), edits)
+
+    def test_a_start_with_a_damaged_head_overwrites_no_record(self):
+        self.start()
+        for edit in ("UPDATE audit_chain SET head = NULL", "UPDATE audit_chain SET head = 1", "DELETE FROM audit_chain"):
+            before = self.audit()
+            self.bridge.kill()
+            self.sql(edit)
+            self.start()
+            self.assertEqual(self.audit()[:-1], before, edit)
+        self.ctl("audit", "verify", code=2)
+
     def test_a_flood_of_refusals_is_counted_and_hides_no_change(self):
         self.start()
         for _ in range(100):

@@ -56,7 +56,7 @@ ctl_audit(struct ctl *ctl, int argc, char **argv)
         return APP_FAILED;
     }
     const json_t *records = json_object_get(answer, "records");
-    bool is_broken = ctl_text(answer, "problem")[0] != '\0';
+    bool is_broken = query.has_word && !json_is_null(json_object_get(answer, "problem"));
     if (query.has_word && ctl->json) {
         ctl_print_json(json_incref(answer));
     } else if (query.has_word) {
