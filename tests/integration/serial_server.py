@@ -207,6 +207,7 @@ class Server:
     def forward(self, url, command):
         message = mpreg.request(self.url, self.cluster_id, command["fun"], command["args"], target_node=url)
         message["payload"]["payload"]["resources"] = command.get("locs", [])
+        message["payload"]["payload"]["version_constraint"] = command.get("version_constraint")
         answers = self.waiting[message["payload"]["message_id"]] = queue.Queue()
         connection = self.dialed.get(url) or self.open_unread(url)
         try:

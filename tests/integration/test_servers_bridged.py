@@ -96,6 +96,10 @@ class BridgedServers(ServerFederations):
 class BridgedServersTest(SharedTest):
     make_world = BridgedServers
 
+    def test_trace_shows_the_bridges_although_a_server_drops_traceparent(self):
+        shown = self.world.ctl_ok("--admin", self.world.us_bridge.admin_url, "trace", "--url", self.world.us.url, "eu.same", "7")
+        self.assertRegex(shown, r"(?s)^7\neu.same: ok in .*\nus-1 +rest .*\neu-1 +jobs ")
+
     @contextlib.contextmanager
     def running(self, count):
         """So many calls from us run in eu at once. Afterwards each is answered, and has run once."""

@@ -18,9 +18,8 @@
 static bool
 link_carries(const struct bridge *bridge, const struct usage_row *row)
 {
-    const struct bridge_link_stats link = bridge_link_stats(bridge, row->link);
-    return span_equal(link_name_of_member(link.name), row->key.link) && !link.disabled &&
-           !link.drained && (link.state == LINK_UP || link.spare);
+    const struct bridge_link_stats link = bridge_link_stats(bridge, row->last_link);
+    return !link.disabled && !link.drained && (link.state == LINK_UP || link.spare);
 }
 
 /* An import is not lost while another link, bridge or node provides its name. */
@@ -33,9 +32,10 @@ is_lost(struct bridge *bridge, struct usage_row *row)
     if (row->checked_changes != rib_changes(rib)) {
         row->checked_changes = rib_changes(rib);
         row->is_withdrawn =
-            is_export ? rib_find_export(rib, row->link, row->route_id) == NULL &&
-                            !rib_exports_name(rib, row->link, key->function, key->link_function)
-                      : rib_route_over(rib, key->function, row->link) == NULL;
+            is_export
+                ? rib_find_export(rib, row->last_link, row->route_id) == NULL &&
+                      !rib_exports_name(rib, row->last_link, key->function, key->link_function)
+                : rib_route_over(rib, key->function, row->last_link) == NULL;
     }
     return row->is_withdrawn && (is_export || catalog_named(member_catalog(bridge_member(bridge)),
                                                   key->function) == NULL);
@@ -46,7 +46,7 @@ add_cause(struct reason *message, const struct rib *rib, const struct usage_row 
 {
     bool is_export = row->direction == POLICY_EXPORT;
     const struct rib_event *event = rib_newest_event(rib, RIB_EVENT_PRUNED);
-    while (event != NULL && (event->link != row->link || event->direction != row->direction ||
+    while (event != NULL && (event->link != row->last_link || event->direction != row->direction ||
                                 !span_equal(event->function,
                                     is_export ? row->key.function : row->key.link_function))) {
         event = rib_older_event(event);
@@ -99,9 +99,10 @@ lost_functions_judge(struct admin_state *state, struct now now)
     LIST_EACH (at, &state->usage.all) {
         struct usage_row *row = CONTAINER_OF(at, struct usage_row, in_all);
         if (row->level == USAGE_ROUTE && row->key.is_routed &&
-            bridge_link_is_there(bridge, row->link) && counts[row->link] <= NAMED_MAX &&
-            is_lost(bridge, row) && link_carries(bridge, row)) {
-            raise_alert(state, row, counts[row->link]++ < NAMED_MAX, now);
+            bridge_link_is_there(bridge, row->last_link) && counts[row->last_link] <= NAMED_MAX &&
+            is_lost(bridge, row) && usage_has_link(&state->usage, row) &&
+            link_carries(bridge, row)) {
+            raise_alert(state, row, counts[row->last_link]++ < NAMED_MAX, now);
         }
     }
 }

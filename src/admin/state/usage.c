@@ -224,6 +224,9 @@ look_up_row(struct usage *usage, const struct call_record *call, struct usage_ro
         key = usage_key_write(&usage->scratch, usage->admin, call, false);
         row = route_row_of(usage, call, &key, false);
     }
+    for (struct usage_row *at = row; at != NULL; at = at->parent) {
+        at->last_link = call->link;
+    }
     return row;
 }
 
@@ -347,6 +350,15 @@ growth(const struct usage_row *row, const struct usage_sums *since)
         .refused = row->total.refused - since->refused,
         .time_ns = row->total.time_ns - since->time_ns,
     };
+}
+
+bool
+usage_has_link(const struct usage *usage, const struct usage_row *row)
+{
+    const struct bridge *bridge = usage->admin->bridge;
+    return row->last_link != BRIDGE_EVENT_NO_LINK && bridge_link_is_there(bridge, row->last_link) &&
+           span_equal(
+               link_name_of_member(bridge_link_stats(bridge, row->last_link).name), row->key.link);
 }
 
 struct usage_sums

@@ -46,7 +46,8 @@ struct usage_series {
 struct usage_row {
     struct list in_all;
     uint64_t hash;
-    uint32_t link; /* RIB_LINKS_MAX: none */
+    uint32_t link;      /* whose share it takes; RIB_LINKS_MAX: none */
+    uint32_t last_link; /* of the last call; a group has several, and a reload may move a link */
     enum policy_direction direction;
     enum usage_level level;
     uint32_t child_count;
@@ -111,6 +112,9 @@ usage_has_own_series(const struct usage_row *row)
 {
     return row->series != NULL && (row->parent == NULL || row->series != row->parent->series);
 }
+
+/* Whether the link of its last call is still configured. */
+bool usage_has_link(const struct usage *usage, const struct usage_row *row);
 
 struct usage_sums usage_recent(const struct usage_row *row);
 

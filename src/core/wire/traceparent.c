@@ -2,9 +2,6 @@
 /* traceparent.c - see traceparent.h. */
 #include "core/wire/traceparent.h"
 
-/* Of version 00; later ones may be longer, behind another dash. */
-#define TRACEPARENT_SIZE ((size_t)55)
-
 #define ID_AT     3u
 #define PARENT_AT 36u
 #define FLAGS_AT  53u
@@ -70,4 +67,18 @@ tracestate_read(struct span text)
         }
     }
     return text.size <= TRACESTATE_SIZE_MAX ? text : SPAN_NONE;
+}
+
+struct span
+traceparent_from_bound(struct span constraint, char room[TRACEPARENT_SIZE])
+{
+    const struct span blank = SPAN("00-00000000000000AAAAAAAAABBBBBBBBB-0000000000000001-01");
+    const struct span start = SPAN(TRACE_BOUND_START);
+    if (constraint.size != TRACE_BOUND_SIZE || !span_starts_with(constraint, start)) {
+        return SPAN_NONE;
+    }
+    memcpy(room, blank.data, TRACEPARENT_SIZE);
+    memcpy(&room[ID_AT + 14], &constraint.data[start.size], 9);
+    memcpy(&room[ID_AT + 23], &constraint.data[start.size + 10], 9);
+    return traceparent_read(span_from(room, TRACEPARENT_SIZE)).text;
 }

@@ -22,6 +22,18 @@ struct traceparent {
 /* Without a fault: what cannot be read is none. */
 struct traceparent traceparent_read(struct span text);
 
+/*
+ * Reference servers drop `traceparent`, but pass on a call's version_constraint. So `mpregctl trace` also puts its id into a bound
+ * that every version meets: "<999999999.A.B" with nine digits each stands for the id of 14 zeros, A and B.
+ */
+#define TRACE_BOUND_START "<999999999."
+#define TRACE_BOUND_SIZE  (sizeof(TRACE_BOUND_START) - 1 + 9 + 1 + 9)
+#define TRACEPARENT_SIZE                                                                           \
+    ((size_t)55) /* of version 00; later ones may be longer, behind another dash */
+
+/* The sampled traceparent that such a bound stands for, in `room`. Empty: it is another constraint. */
+struct span traceparent_from_bound(struct span constraint, char room[TRACEPARENT_SIZE]);
+
 /* The size that W3C Trace Context asks to be propagated. */
 #define TRACESTATE_SIZE_MAX ((size_t)512)
 

@@ -71,6 +71,6 @@ ctl_trace_show(struct ctl *ctl, const char *trace_id)
     return found ? APP_OK
                  : ctl_fail(ctl,
                        "the bridge knows no trace %s: the call did not go over one of its "
-                       "links, or the node does not pass traceparent on",
+                       "links; ask the other bridges of the cluster",
                        trace_id);
 }

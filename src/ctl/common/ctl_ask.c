@@ -173,7 +173,7 @@ converse(struct ctl_ask *ask)
 enum ctl_ask_result
 ctl_ask(struct ctl_ask *ask)
 {
-    const struct rpc_command command = {
+    struct rpc_command command = {
         .function = span_from_text(ask->function),
         .args = buf_span(&ask->args),
         .kwargs = buf_span(&ask->kwargs),
@@ -181,14 +181,19 @@ ctl_ask(struct ctl_ask *ask)
     };
     (void)snprintf(
         ask->u, sizeof(ask->u), "%016" PRIx64 "%016" PRIx64, runtime_entropy(), runtime_entropy());
-    char traceparent[64] = "";
+    char bound[TRACE_BOUND_SIZE + 1];
+    char room[TRACEPARENT_SIZE];
+    struct span traceparent = SPAN_NONE;
     if (ask->traced) {
-        (void)snprintf(ask->trace_id, sizeof(ask->trace_id), "%016" PRIx64 "%016" PRIx64,
-            runtime_entropy(), runtime_entropy());
-        (void)snprintf(traceparent, sizeof(traceparent), "00-%s-%016" PRIx64 "-01", ask->trace_id,
-            runtime_entropy() | 1);
+        (void)snprintf(bound, sizeof(bound), TRACE_BOUND_START "%u.%u",
+            100000000u + (unsigned)(runtime_entropy() % 900000000u),
+            100000000u + (unsigned)(runtime_entropy() % 900000000u));
+        command.version_constraint = span_from_text(bound);
+        traceparent = traceparent_from_bound(command.version_constraint, room);
+        (void)snprintf(ask->trace_id, sizeof(ask->trace_id), "%.*s",
+            SPAN_ARGS(traceparent_read(traceparent).id));
     }
-    rpc_encode(&ask->message, &command, span_from_text(ask->u), span_from_text(traceparent));
+    rpc_encode(&ask->message, &command, span_from_text(ask->u), traceparent);
     if (ask->args.overflowed || ask->kwargs.overflowed || ask->message.overflowed) {
         reason_set(&ask->reason, "the call is larger than 20 MiB, which no node accepts");
         return CTL_ASK_NO_ANSWER;

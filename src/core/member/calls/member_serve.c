@@ -7,6 +7,7 @@
  */
 #include "base/reason.h"
 #include "core/member/member_state.h"
+#include "core/wire/traceparent.h"
 
 static size_t
 back_size(const struct fabric_request *request, const struct peer *peer)
@@ -285,6 +286,12 @@ take_request(struct member *member, const struct peer *peer, const struct fabric
         .deadline =
             instant_after(now.mono, timeout_ns > 0 ? timeout_ns : member->config.call_timeout_ns),
     };
+    char trace[TRACEPARENT_SIZE];
+    if (request->version_constraint.size == TRACE_BOUND_SIZE &&
+        request->headers.traceparent.size == 0) {
+        incoming.request.headers.traceparent =
+            traceparent_from_bound(request->version_constraint, trace);
+    }
     member->events.called(member->events.owner, &incoming, back, now, actions);
 }
 
