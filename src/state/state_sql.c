@@ -45,6 +45,11 @@ static const char add_latency[] =
     "INSERT INTO usage_latency SELECT ?2, id, ?3 FROM usage_keys WHERE key = ?1"
     " ON CONFLICT DO UPDATE SET latency = latency_add(latency, ?3)";
 
+static const char get_recent_usage[] =
+    "WITH clock(ms) AS (SELECT unixepoch() * 1000) SELECT key, sum(calls), ms - min(at),"
+    " max(0, ms - max(at) - 3600000) FROM clock CROSS JOIN usage ON at > ms - 7200000 AND at <= ms"
+    " CROSS JOIN usage_keys USING(id) GROUP BY id";
+
 static const char add_recorded[] =
     "INSERT INTO recorded VALUES(ifnull((SELECT since FROM recorded WHERE until = ?1), ?1), ?2)"
     " ON CONFLICT DO UPDATE SET until = max(until, ?2)";
@@ -139,6 +144,7 @@ const char *const state_statements[STATE_STATEMENT_COUNT] = {
     [STATE_PUT_USAGE_KEY] = "INSERT OR IGNORE INTO usage_keys(key) VALUES(?)",
     [STATE_ADD_USAGE] = add_usage,
     [STATE_ADD_LATENCY] = add_latency,
+    [STATE_GET_RECENT_USAGE] = get_recent_usage,
     [STATE_ADD_RECORDED] = add_recorded,
     [STATE_QUERY_AUDIT] = query_audit,
     [STATE_QUERY_VERIFY] = query_verify,

@@ -28,7 +28,8 @@ enum state_statement {
     STATE_PUT_USAGE_KEY,      /* JSON */
     STATE_ADD_USAGE,          /* that JSON, hour, and the sums in the order of the table */
     STATE_ADD_LATENCY,        /* that JSON, hour, latency_encode() */
-    STATE_ADD_RECORDED,       /* from, until */
+    STATE_GET_RECENT_USAGE, /* -> JSON, calls of this hour and the last, ms since their first hour began and their last ended */
+    STATE_ADD_RECORDED, /* from, until */
     /* The rows of each of these, joined, are one JSON text. */
     STATE_QUERY_AUDIT,  /* since (RFC 3339), before this number, limit, with configuration? */
     STATE_QUERY_VERIFY, /* two hashes that the chain must contain; each may be empty */

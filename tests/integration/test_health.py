@@ -45,6 +45,18 @@ class HealthTest(StateTest):
             self.apply(POLICY, "--force")
             await_that("it is back", lambda: not alerts(self.bridge, "function-lost") and not alerts(eu, "function-lost"))
 
+    def test_a_function_that_goes_with_a_restart_is_missed(self):
+        self.start()
+        self.await_whole()
+        self.world.us_node.call("eu.text.upper", "a")
+        self.bridge.stop()
+        self.world.write("us.yaml", POLICY.replace('id: all, match: {function: "', 'id: all, match: {function: "typo.'))
+        self.start()
+        await_that("us tells", lambda: re.match("Import eu.text.upper of link eu is gone after 1 calls .*: our import policy rejects it",
+                                               "".join(one["message"] for one in alerts(self.bridge, "function-lost"))))
+        self.assertEqual(self.bridge.get_json("/v1/usage/recent")["functions"], [])
+        self.assertEqual(self.ask("usage")["functions"][0]["calls"], 1)
+
     def test_a_refused_reload_shows_until_one_is_applied(self):
         self.start()
         self.configure("secret_key: 1\n")

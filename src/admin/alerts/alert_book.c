@@ -119,12 +119,6 @@ alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct
 }
 
 void
-alert_book_keep(struct alert *alert)
-{
-    alert->is_found = true;
-}
-
-void
 alert_book_restore(
     struct alert_book *book, const struct alert_fault *fault, struct wall fired_at, struct now now)
 {

@@ -59,6 +59,7 @@ struct alert {
     struct wall fired_at; /* these are .ns 0 as long as it has not happened */
     struct wall resolved_at;
     struct wall acknowledged_at;
+    bool is_found; /* in this round; set it to keep an alert whose subject cannot be judged */
     /* For alert_sender.h. */
     bool is_sent;                   /* that it fires */
     bool is_sent_resolved;          /* that it is resolved */
@@ -66,7 +67,6 @@ struct alert {
     /* Private. */
     uint64_t hash;
     struct instant since;
-    bool is_found;                /* in this round */
     struct instant awaited_until; /* restored and not found yet: it stays until then */
 };
 
@@ -86,9 +86,6 @@ void alert_book_destroy(struct alert_book *book);
 
 void alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct now now);
 void alert_book_end_round(struct alert_book *book, struct now now);
-
-/* Count an alert as found in this round, when its subject cannot be judged. */
-void alert_book_keep(struct alert *alert);
 
 /* An alert that fired in the previous process. It is resolved unless a round finds it within ALERT_RESTORED_NS. */
 void alert_book_restore(

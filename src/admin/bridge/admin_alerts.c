@@ -195,24 +195,6 @@ judge_expiry(void *owner, const struct tls_expiry *item)
         (int64_t)round->rule->limit_value, &message);
 }
 
-/* The far chain of a link that is down is unknown. Its expiry may be the very cause, so its alert stays. */
-static void
-keep_expiries(const struct round *round, const struct bridge_link_stats *link)
-{
-    struct reason part;
-    reason_set(&part, ":%.*s:", SPAN_ARGS(link_name_of_member(link->name)));
-    struct alert *alert = NULL;
-    while (link->state != LINK_UP &&
-           (alert = alert_next(&round->admin->alerts.book.now, alert)) != NULL) {
-        struct reason subject;
-        reason_set(&subject, "%s:", alert->subject);
-        if (strcmp(alert->rule, round->rule->name) == 0 &&
-            strstr(subject.text, part.text) != NULL) {
-            alert_book_keep(alert);
-        }
-    }
-}
-
 static void
 judge_certificates(const struct round *round)
 {
@@ -222,7 +204,6 @@ judge_certificates(const struct round *round)
          chains.use++) {
         source->list_expiries(source->owner, chains.use, judge_expiry, &chains);
     }
-    judge_links(round, keep_expiries);
 }
 
 /* ---- Built in, so that no set of rules misses them ---- */
@@ -255,6 +236,26 @@ judge_reloads(struct admin_bridge *admin, struct now now)
         admin_alerts_raise(admin, "certificate-refused", "certificate",
             "New certificate files are refused", runtime_certificates_fault(base->runtime, use),
             now);
+    }
+}
+
+/* The certificates, table and functions of a link that is down cannot be judged, so their alerts must not resolve. */
+static void
+keep_alerts(const struct round *round, const struct bridge_link_stats *link)
+{
+    struct reason part;
+    struct reason subject;
+    struct alert *alert = NULL;
+    reason_set(&part, ":%.*s:", SPAN_ARGS(link_name_of_member(link->name)));
+    while (link->state != LINK_UP &&
+           (alert = alert_next(&round->admin->alerts.book.now, alert)) != NULL) {
+        const struct span condition = span_from_text(alert->condition);
+        if (alert->state == ALERT_FIRING &&
+            (span_is(condition, "certificate") || span_is(condition, "divergence") ||
+                span_is(condition, "function_lost"))) {
+            reason_set(&subject, ":%s:", alert->subject);
+            alert->is_found = alert->is_found || strstr(subject.text, part.text) != NULL;
+        }
     }
 }
 
@@ -341,6 +342,8 @@ admin_alerts_notice(struct admin_bridge *admin, struct now now)
         judge_memory(admin, now);
         judge_reloads(admin, now);
         judge_clones(admin, now);
+        judge_links(
+            &(struct round){ .admin = admin, .rule = &(struct config_alert){ 0 } }, keep_alerts);
         admin_state_judge(admin, now);
     }
     alert_book_end_round(&alerts->book, now);

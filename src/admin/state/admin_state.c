@@ -59,6 +59,7 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
         stored_alerts_restore(state, json_object_get(settings, "firing_alerts"), now);
         stored_events_restore(state);
         stored_history_restore(state, now);
+        lost_functions_restore(state);
         log_applied(state);
     } else {
         reason_set(reason, "%s/" STATE_FILE_NAME " is damaged, or there is no memory to load it",

@@ -98,8 +98,12 @@ void stored_history_restore(struct admin_state *state, struct now now);
 json_t *stored_alerts_list(const struct admin_state *state);
 void stored_alerts_restore(struct admin_state *state, const json_t *alerts, struct now now);
 
-/* ---- lost_functions.c: in each round of alerts ---- */
+/* ---- lost_functions.c ---- */
 
+/* Watch the functions that the previous process carried calls for. */
+void lost_functions_restore(struct admin_state *state);
+
+/* In each round of alerts. */
 void lost_functions_judge(struct admin_state *state, struct now now);
 
 /* ---- stored_changes.c ---- */

@@ -22,6 +22,19 @@ link_carries(const struct bridge *bridge, const struct usage_row *row)
     return !link.disabled && !link.drained && (link.state == LINK_UP || link.spare);
 }
 
+/* Known only if the far side's import policy reports names. */
+static bool
+is_rejected_there(const struct bridge *bridge, const struct usage_row *row)
+{
+    uint64_t ago_ns = 0;
+    const struct link_report *report = bridge_link_told(bridge, row->last_link, &ago_ns);
+    bool found = false;
+    for (uint32_t i = 0; report != NULL && i < report->route_count && !found; i++) {
+        found = report->routes[i].route_id == row->route_id;
+    }
+    return found;
+}
+
 /* An import is not lost while another link, bridge or node provides its name. */
 static bool
 is_lost(struct bridge *bridge, struct usage_row *row)
@@ -37,22 +50,35 @@ is_lost(struct bridge *bridge, struct usage_row *row)
                       !rib_exports_name(rib, row->last_link, key->function, key->link_function)
                 : rib_route_over(rib, key->function, row->last_link) == NULL;
     }
-    return row->is_withdrawn && (is_export || catalog_named(member_catalog(bridge_member(bridge)),
-                                                  key->function) == NULL);
+    return is_export ? row->is_withdrawn || is_rejected_there(bridge, row)
+                     : row->is_withdrawn && catalog_named(member_catalog(bridge_member(bridge)),
+                                                key->function) == NULL;
+}
+
+static const struct rib_event *
+find_event(const struct rib *rib, const struct usage_row *row, enum rib_event_kind kind)
+{
+    struct span name = row->direction == POLICY_EXPORT ? row->key.function : row->key.link_function;
+    const struct rib_event *event = rib_newest_event(rib, kind);
+    while (event != NULL && (event->link != row->last_link || event->direction != row->direction ||
+                                !span_equal(event->function, name))) {
+        event = rib_older_event(event);
+    }
+    return event;
 }
 
 static void
-add_cause(struct reason *message, const struct rib *rib, const struct usage_row *row)
+add_cause(struct reason *message, const struct bridge *bridge, const struct usage_row *row)
 {
     bool is_export = row->direction == POLICY_EXPORT;
-    const struct rib_event *event = rib_newest_event(rib, RIB_EVENT_PRUNED);
-    while (event != NULL && (event->link != row->last_link || event->direction != row->direction ||
-                                !span_equal(event->function,
-                                    is_export ? row->key.function : row->key.link_function))) {
-        event = rib_older_event(event);
-    }
-    if (event == NULL) {
-        reason_add(message, "see mpregctl events --kind pruned");
+    const struct rib_event *event = find_event(bridge_rib(bridge), row, RIB_EVENT_PRUNED);
+    const struct rib_event *rejected = find_event(bridge_rib(bridge), row, RIB_EVENT_REJECTED);
+    event =
+        rejected != NULL && (event == NULL || rejected->number > event->number) ? rejected : event;
+    if (!row->is_withdrawn) {
+        reason_add(message, "the far side rejects it");
+    } else if (event == NULL) {
+        reason_add(message, "it is not advertised");
     } else if (event->renamed_to.size > 0) {
         reason_add(message, "renamed to %.*s", SPAN_ARGS(event->renamed_to));
     } else if (event->reason == PRUNE_WITHDRAWN) {
@@ -77,8 +103,8 @@ raise_alert(struct admin_state *state, const struct usage_row *row, bool is_name
             "%s %.*s of link %s is gone after %" PRIu64 " calls in %" PRIu64 " min: ",
             row->direction == POLICY_EXPORT ? "Export" : "Import", SPAN_ARGS(row->key.function),
             subject.text, row->parent->total.calls,
-            instant_between(row->parent->since, now.mono) / (60 * SEC_NS) + 1);
-        add_cause(&message, state->usage.rib, row);
+            (now.mono.ns - row->parent->since_ns) / (60 * SEC_NS) + 1);
+        add_cause(&message, state->admin->bridge, row);
         reason_add(&subject, ":%s:%.*s", admin_bridge_direction(row->direction),
             SPAN_ARGS(row->key.function));
     }
@@ -105,4 +131,41 @@ lost_functions_judge(struct admin_state *state, struct now now)
             raise_alert(state, row, counts[row->last_link]++ < NAMED_MAX, now);
         }
     }
+}
+
+static void
+restore_row(void *owner, const struct state_value *columns)
+{
+    struct admin_state *state = owner;
+    struct span text = columns[0].bytes;
+    json_t *json = json_loadb((const char *)text.data, text.size, 0, NULL);
+    const uint8_t *function = memmem(text.data, text.size, ",\"function\":", 12);
+    const uint8_t *link_function = memmem(text.data, text.size, ",\"link_function\":", 17);
+    const uint8_t *facts = memmem(text.data, text.size, ",\"facts\":", 9);
+    struct call_record first = {
+        .direction =
+            span_is(stored_span(json, "direction"), "export") ? POLICY_EXPORT : POLICY_IMPORT,
+        .started_at = { state->usage.saved.mono.ns - (uint64_t)columns[2].number * MS_NS },
+    };
+    if (function != NULL && link_function != NULL && facts != NULL && function < link_function &&
+        stored_span(json, "link_function").size > 0 &&
+        stored_link(state, stored_span(json, "link"), &first.link)) {
+        const struct usage_key key = { .text = text,
+            .names_size = (size_t)(facts - text.data),
+            .function_size = (size_t)(link_function - text.data),
+            .link_size = (size_t)(function - text.data),
+            .link = stored_span(json, "link"),
+            .function = stored_span(json, "function"),
+            .link_function = stored_span(json, "link_function"),
+            .is_routed = true };
+        usage_restore(&state->usage, &first, &key, (uint64_t)columns[1].number,
+            (uint64_t)columns[3].number * MS_NS);
+    }
+    json_decref(json);
+}
+
+void
+lost_functions_restore(struct admin_state *state)
+{
+    state_read(state->disk, STATE_GET_RECENT_USAGE, restore_row, state);
 }

@@ -188,8 +188,7 @@ route_row_of(
     const size_t text_sizes[] = { key->text.size, key->function_size, key->link_size };
     struct usage_row like = { .link = (uint32_t)min_u64(call->link, RIB_LINKS_MAX),
         .direction = call->direction,
-        .since = call->started_at,
-        .route_id = call->route_id,
+        .since_ns = call->started_at.ns,
         .key = *key };
     struct usage_row *row =
         map_find(&usage->rows, hash_bytes(&usage->hash_key, key->text), &key->text);
@@ -226,6 +225,7 @@ look_up_row(struct usage *usage, const struct call_record *call, struct usage_ro
     }
     for (struct usage_row *at = row; at != NULL; at = at->parent) {
         at->last_link = call->link;
+        at->route_id = call->route_id;
     }
     return row;
 }
@@ -337,6 +337,19 @@ usage_count(struct usage *usage, const struct call_record *call, uint64_t took_n
         raise_to(&row->unsaved.time_max_ns, took_ns);
     }
     return row;
+}
+
+void
+usage_restore(struct usage *usage, const struct call_record *first, const struct usage_key *key,
+    uint64_t calls, uint64_t idle_ns)
+{
+    for (struct usage_row *row = route_row_of(usage, first, key, true); row != NULL;
+         row = row->parent) {
+        row->last_link = first->link;
+        row->idle_periods = (uint32_t)(idle_ns / USAGE_PERIOD_NS);
+        row->total.calls += calls;
+        row->saved = row->period_start[0] = row->period_start[1] = row->total;
+    }
 }
 
 /* ---- Time ---- */

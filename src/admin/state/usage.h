@@ -55,7 +55,7 @@ struct usage_row {
     struct usage_series *series; /* its own, or its parent's */
     int64_t hour;                /* of the last call */
     uint32_t idle_periods;       /* whole periods since then */
-    struct instant since;        /* its first call */
+    uint64_t since_ns; /* of its first call, on the monotonic clock; it may wrap below 0 */
     /* For lost_functions.c: */
     uint64_t route_id;
     uint64_t checked_changes; /* rib_changes() when is_withdrawn was set */
@@ -100,6 +100,10 @@ void usage_destroy(struct usage *usage);
 /* Returns the row that counted it; NULL: there is no memory. */
 const struct usage_row *usage_count(
     struct usage *usage, const struct call_record *call, uint64_t took_ns);
+
+/* Add the row of a route whose calls an earlier process has stored. `first` has their link, direction and start. */
+void usage_restore(struct usage *usage, const struct call_record *first,
+    const struct usage_key *key, uint64_t calls, uint64_t idle_ns);
 
 /* Whether usage_turn() has work. Save before it, since it begins the next hour and frees rows. */
 bool usage_is_due(const struct usage *usage, struct now now);

@@ -31,8 +31,6 @@ write_row(struct json_writer *json, const struct usage_row *row, const struct us
     json_write_key(json, "seconds");
     json_write_seconds(json, (int64_t)sums->time_ns);
     if (!is_route) {
-        json_write_key(json, "total_calls");
-        json_write_u64(json, row->total.calls);
         json_write_key(json, "latency");
         latency_write(json, row->latency, COUNT_OF(row->latency));
     }
