@@ -15,6 +15,8 @@
 /* Calls follow each other closely around a fault, where the races are. */
 #define BUSY_NS       (400 * MS_NS)
 #define BUSY_PAUSE_NS (20 * MS_NS)
+#define BURST_NS      (80 * MS_NS)
+#define BURST_CALLS   20u
 #define OBSERVE_NS    (20 * MS_NS)
 
 #define WORK_NS      (200 * MS_NS)
@@ -46,7 +48,7 @@ draw_journey(struct prng *prng, uint32_t federation_count)
 }
 
 static void
-call_once(struct liveness *liveness)
+call_once(struct liveness *liveness, bool in_burst)
 {
     const struct sim_world *world = &liveness->scenario->world;
     struct prng *prng = &liveness->call_prng;
@@ -56,6 +58,7 @@ call_once(struct liveness *liveness)
     /* A server does not find imports by target_cluster. */
     journey.service = (enum sim_service)prng_below(
         prng, from->is_server ? SIM_SERVICE_SHARED : SIM_SERVICE_COUNT);
+    journey.service = in_burst && prng_chance(prng, 300) ? SIM_SERVICE_READ : journey.service;
     struct sim_request request = {
         .from = from,
         .function = liveness->topology.names[journey.to][journey.service],
@@ -67,7 +70,8 @@ call_once(struct liveness *liveness)
                (!from->is_server && prng_chance(prng, 250))) {
         request.options = liveness->target_options[journey.to];
     }
-    request.work_ns = prng_below(prng, prng_chance(prng, 100) ? LONG_WORK_NS : WORK_NS);
+    request.work_ns =
+        prng_below(prng, prng_chance(prng, in_burst ? 700 : 100) ? LONG_WORK_NS : WORK_NS);
     request.args_size = prng_chance(prng, 8) ? prng_below(prng, LARGE_SIZE) : 10;
     request.result_size = prng_chance(prng, 8) ? prng_below(prng, LARGE_SIZE) : 10;
     request.compressible = prng_chance(prng, 500);
@@ -109,7 +113,7 @@ call_for(struct liveness *liveness, uint64_t duration_ns)
     uint64_t end = begin + duration_ns;
     while (world->now_ns < end && !world->failed) {
         bool busy = world->now_ns < begin + BUSY_NS || world->now_ns + BUSY_NS > end;
-        call_once(liveness);
+        call_once(liveness, false);
         uint64_t pause_ns =
             1 + prng_below(&liveness->call_prng, busy ? BUSY_PAUSE_NS : liveness->calm_pause_ns);
         observe_for(liveness, min_u64(pause_ns, end - world->now_ns));
@@ -141,7 +145,8 @@ draw_outage(struct liveness *liveness)
 {
     struct sim_topology *topology = &liveness->topology;
     const struct sim_world *world = topology->world;
-    struct sim_outage outage = { .at = world->now_ns, .until = world->now_ns };
+    struct sim_outage outage = { .at = world->now_ns + BURST_NS,
+        .until = world->now_ns + BURST_NS };
     outage.kind = (enum sim_outage_kind)sim_topology_draw(topology, SIM_OUTAGE_KIND_COUNT);
     uint64_t focused = liveness->allowed[liveness->focus.from][liveness->focus.to][0].hosts;
     uint64_t among = focused != 0 && sim_topology_draw(topology, 4) != 0 ? focused : UINT64_MAX;
@@ -165,7 +170,28 @@ draw_outage(struct liveness *liveness)
         outage.until = sim_topology_draw(topology, 5) < 2 ? SIM_OUTAGE_STAYS
                                                           : outage.at + draw_duration(topology);
     }
+    /* `link enable` breaks off a drain, with its calls. */
+    if (outage.kind == SIM_OUTAGE_DRAIN) {
+        outage.until = max_u64(outage.until, outage.at + 2 * LONG_WORK_NS);
+    }
     return outage;
+}
+
+/* Long calls for the fault to catch on the wire. A path may lose packets for a moment before its connections break. */
+static void
+burst_before(struct liveness *liveness, const struct sim_outage *outage)
+{
+    struct sim_world *world = liveness->topology.world;
+    if (outage->kind <= SIM_OUTAGE_CUT && sim_topology_draw(&liveness->topology, 3) != 0) {
+        uint64_t *there = &world->cut_until[outage->host->index][outage->far->index];
+        uint64_t *back = &world->cut_until[outage->far->index][outage->host->index];
+        *there = max_u64(*there, outage->at + MS_NS);
+        *back = max_u64(*back, outage->at + MS_NS);
+    }
+    for (uint32_t i = 0; i < BURST_CALLS; i++) {
+        call_once(liveness, true);
+        sim_scenario_wait(liveness->scenario, BURST_NS / BURST_CALLS);
+    }
 }
 
 static void
@@ -173,6 +199,7 @@ break_something(struct liveness *liveness)
 {
     struct sim_topology *topology = &liveness->topology;
     const struct sim_outage outage = draw_outage(liveness);
+    burst_before(liveness, &outage);
     sim_outages_begin(&liveness->outages, &outage);
     /* New keys take effect with the next connection, which a renewal at either end asks for. */
     if (outage.kind == SIM_OUTAGE_RELOAD && sim_topology_draw(topology, 2) == 0) {
