@@ -68,11 +68,8 @@ if(BUILD_TESTING)
     if(MPREG_FUZZ)
         house_add_fuzz_targets()
     endif()
-    # Programs with a sanitizer let nobody else be loaded first.
-    if(NOT MPREG_SANITIZE)
-        house_add_preload(tests/integration/ordinary_events.c)
-        house_add_preload(tests/integration/faulty_disk.c)
-    endif()
+    house_add_preload(tests/integration/ordinary_events.c)
+    house_add_preload(tests/integration/faulty_disk.c)
 endif()
 
 include(cmake/install.cmake)

@@ -131,7 +131,9 @@ function(house_add_preload source)
     get_filename_component(name ${source} NAME_WE)
     add_library(${name} MODULE ${source})
     target_compile_definitions(${name} PRIVATE _GNU_SOURCE)
-    target_compile_options(${name} PRIVATE -fPIC)
+    # Workers inherit it, and have no sanitizer.
+    target_compile_options(${name} PRIVATE -fPIC -fno-sanitize=all)
+    target_link_options(${name} PRIVATE -fno-sanitize=all)
     # All but those of the linker, which are for programs.
     set_target_properties(${name} PROPERTIES LINK_OPTIONS "" PREFIX ""
         LIBRARY_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests")

@@ -7,6 +7,8 @@
 #include <stdalign.h>
 #include <stdint.h>
 
+#include "base/poison.h"
+
 #define ARENA_ALIGN alignof(max_align_t)
 
 struct arena_block {
@@ -53,6 +55,7 @@ arena_reset(struct arena *arena)
         block = NULL;
     }
     if (block != NULL) {
+        ASAN_POISON_MEMORY_REGION(block->data, block->used);
         block->used = 0;
     }
     arena->block = block;
@@ -71,6 +74,7 @@ add_block(struct arena *arena, size_t size)
     block->mem = arena->mem;
     block->size = whole - sizeof(*block);
     block->used = 0;
+    ASAN_POISON_MEMORY_REGION(block->data, block->size);
     block->older = arena->block;
     arena->block = block;
     return true;
@@ -96,6 +100,7 @@ take_slowly(struct arena *arena, size_t size)
     uint8_t *taken = &block->data[block->used];
     block->used += whole;
     CHECK(block->used <= block->size);
+    ASAN_UNPOISON_MEMORY_REGION(taken, whole);
     return taken;
 }
 
@@ -107,6 +112,7 @@ arena_take_raw(struct arena *arena, size_t size)
     if (block == NULL || whole == 0 || whole > block->size - block->used) {
         return take_slowly(arena, size);
     }
+    ASAN_UNPOISON_MEMORY_REGION(&block->data[block->used], whole);
     block->used += whole;
     return &block->data[block->used - whole];
 }

@@ -2,6 +2,8 @@
 /* pool.c - see pool.h. */
 #include "base/pool.h"
 
+#include "base/poison.h"
+
 /* AddressSanitizer is to see the use of a record that was given back. */
 #ifdef MPREG_SANITIZED
 #define KEEPS_SPARES false
@@ -53,7 +55,9 @@ pool_take(struct pool *pool, size_t size)
     if (record == NULL) {
         mem_refund(pool->mem, size);
         pool->mem->denied++;
+        return NULL;
     }
+    ASAN_POISON_MEMORY_REGION((char *)record + size, pool->block_size - size);
     return record;
 }
 
