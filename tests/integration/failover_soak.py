@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """failover_soak.py SECONDS RELEASED_PROGRAMS [--servers] - bridges go and return under load. Run it with script/soak.
 
-us and eu have two bridges each, in a full mesh over an emulated path. A third partner, ap, has one bridge. The four bridges begin
-as the released programs and are upgraded one by one. Then restarts, renewals, blackouts, drains and kills take turns.
+us and eu have two bridges each, in a full mesh over an emulated path. A third partner, ap, has one bridge, and reaches us
+in transit through eu. The four bridges begin as the released programs and are upgraded one by one. Then restarts, renewals,
+blackouts, drains and kills take turns, and our nodes also use target_cluster to call a name that each federation has.
 
 No call may run twice. A call may fail only if it overlaps a kill, or the stop of a released bridge; these are counted.
 """
@@ -33,7 +34,9 @@ from world import World, await_that, free_port
 PATH = Shape(round_trip_ms=80, mbit=100)
 MESH = ["us-1", "eu-1", "us-2", "eu-2"]
 LINKS = [(dialer, acceptor) for dialer in ("us-1", "us-2", "ap-1") for acceptor in ("eu-1", "eu-2")]
-DIRECTIONS = [("us", "eu"), ("eu", "us"), ("ap", "eu"), ("eu", "ap")]
+DIRECTIONS = [("us", "eu"), ("eu", "us"), ("ap", "eu"), ("eu", "ap"), ("ap", "us"), ("us", "ap")]
+TARGETED = [("us", "eu"), ("eu", "us"), ("ap", "eu")]
+COMMON_FUNCTION = "pay.local"
 SMALL_CALLERS = 4
 LARGE_SIZE = 300_000
 BLACKOUT_SECONDS = 8
@@ -47,6 +50,7 @@ class Call(NamedTuple):
     began: float
     ended: float
     error: str
+    far: str
 
 
 class Event(NamedTuple):
@@ -67,7 +71,8 @@ class Sites(World):
         os.chmod(self.token, 0o600)
         self.nodes: dict[str, Any] = {
             own: Server(self, f"{own}-node", own, ["pay.same"]) if servers and own != "ap"
-            else self.node(f"{own}-node", own, free_port(), [], [("pay.charge", "public")]) for own in ("us", "eu", "ap")}
+            else self.node(f"{own}-node", own, free_port(), [], [("pay.charge", "public"), (COMMON_FUNCTION, "public")])
+            for own in ("us", "eu", "ap")}
         self.link_ports = {acceptor: free_port() for _, acceptor in LINKS}
         self.bridges = {name: self.add_bridge(name) for name in [*MESH, "ap-1"]}
         for process in self.processes:  # default timers, and the path's address
@@ -81,10 +86,15 @@ class Sites(World):
         links = [json.dumps({"name": peer, "federation": peer[:2], "bridge": peer, **(
             {"accept": True} if own == "eu" else {"connect": [f"{ADDRESSES[FAR]}:{self.link_ports[peer]}"]})}) for peer in peers]
         function = "pay.same" if isinstance(self.nodes[own], Server) else "pay.charge"
+        exports: list[dict[str, Any]] = [
+            {"id": "pay", "match": {"function": function}, "set": {"function": f"{own}.pay"}, "action": "accept"},
+            {"id": "common", "match": {"function": COMMON_FUNCTION}, "action": "accept"}]
+        if own == "eu":
+            exports.append({"id": "through", "match": {"function": "*.pay"}, "transit": True, "action": "accept"})
         policy = self.write(f"{name}.policy", json.dumps({
             "policy": own, "links": peers, "link_federations": {peer: peer[:2] for peer in peers},
-            "export": {"rules": [{"id": "pay", "match": {"function": function}, "set": {"function": f"{own}.pay"}, "action": "accept"}]},
-            "import": {"rules": [{"id": "pay", "match": {"function": "*.pay"}, "action": "accept"}]}}))
+            "export": {"rules": exports},
+            "import": {"rules": [{"id": "pay", "match": {"function": ["*.pay", COMMON_FUNCTION]}, "action": "accept"}]}}))
         self.make_certificate(own, name)
         return self.bridge(name, own, free_port(), [self.nodes[own].url], links, self.link_ports.get(name), [policy],
                            token_file=self.token)
@@ -115,12 +125,13 @@ class Sites(World):
             with self.at(name):
                 await_that(f"{name} has its links and offers its imports", lambda name=name: self.is_whole(name), 90)
 
-    def executions(self) -> collections.Counter[str]:
-        counts: collections.Counter[str] = collections.Counter()
-        for node in self.nodes.values():
-            with open(node.executed_file, encoding="utf-8") as lines:
-                counts.update(key for line in lines for key in re.findall(r"call-\d+", line))
-        return counts
+    def executions(self) -> dict[str, list[str]]:
+        """For each call, the federations that ran it."""
+        places = collections.defaultdict(list)
+        for own, node in self.nodes.items():
+            for key in re.findall(r"call-\d+", Path(node.executed_file).read_text(encoding="utf-8")):
+                places[key].append(own)
+        return places
 
 
 class Soak:
@@ -131,16 +142,19 @@ class Soak:
         self.events: list[Event] = []
         self.faults: list[str] = []
         self.ending = threading.Event()
+        self.callers: list[threading.Thread] = []
 
-    def keep_calling(self, own: str, far: str, size: int, pause_seconds: float) -> None:
+    def keep_calling(self, own: str, far: str, size: int, pause_seconds: float, targeted: bool = False) -> None:
+        command = {"fun": COMMON_FUNCTION, "target_cluster": far} if targeted else {"fun": f"{far}.pay"}
+        way = f"{own} to {far}{' by target_cluster' * targeted}"
         try:
             with mpreg.Client(self.world.nodes[own].url) as client:
                 while not self.ending.wait(pause_seconds):
                     key, began = f"call-{next(self.numbers)}", time.monotonic()
                     value = f"{key} {os.urandom(size // 2).hex()}"
-                    answer = client.finish(client.begin_call(f"{far}.pay", value))
-                    error = "" if answer["r"] == {"result_of_call": value} else f"{own} to {far}: {json.dumps(answer)[:300]}"
-                    self.calls.append(Call(key, began, time.monotonic(), error))
+                    answer = client.finish(client.begin([{"name": "result_of_call", "args": [value], **command}]))
+                    error = "" if answer["r"] == {"result_of_call": value} else f"{way}: {json.dumps(answer)[:300]}"
+                    self.calls.append(Call(key, began, time.monotonic(), error, far))
         finally:
             if not self.ending.is_set():
                 self.faults.append(f"a client of {own} has lost its connection, or got no answer")
@@ -196,6 +210,8 @@ class Soak:
         """Each kind of event happens at least once."""
         end = time.monotonic() + seconds
         for number, events in enumerate(self.rounds()):
+            if number == 1:  # the released bridges do not know target_cluster
+                self.start_targeted_callers()
             for title, act, name in events:
                 time.sleep(REST_SECONDS)
                 if self.faults or (number > 1 and time.monotonic() > end):
@@ -206,18 +222,25 @@ class Soak:
                 self.world.await_whole()
                 self.events.append(Event(title, began, time.monotonic(), act in (self.upgrade, self.kill)))
 
+    def start_caller(self, own: str, *arguments: Any) -> None:
+        self.callers.append(threading.Thread(target=self.keep_calling, args=(own, *arguments), daemon=True))
+        with self.world.at(own):
+            self.callers[-1].start()
+
+    def start_targeted_callers(self) -> None:
+        for own, far in TARGETED:
+            if not any(isinstance(self.world.nodes[name], Server) for name in (own, far)):
+                self.start_caller(own, far, 100, 0.05, True)
+
     def run(self, seconds: float) -> None:
-        threads = []
         for own, far in DIRECTIONS:
             for size, pause_seconds in [(LARGE_SIZE, 3), *[(100, 0.05)] * SMALL_CALLERS]:
-                threads.append(threading.Thread(target=self.keep_calling, args=(own, far, size, pause_seconds), daemon=True))
-                with self.world.at(own):
-                    threads[-1].start()
+                self.start_caller(own, far, size, pause_seconds)
         try:
             self.disturb(seconds)
         finally:
             self.ending.set()
-            for thread in threads:
+            for thread in self.callers:
                 thread.join()
 
     def judge(self) -> None:
@@ -229,15 +252,17 @@ class Soak:
             by_event[event.name].append(call)
             if call.error and not event.may_lose:
                 self.faults.append(f"{event.name}: {call.key} failed after {call.ended - call.began:.1f} s: {call.error}")
-            if executions[call.key] > 1 or (executions[call.key] == 0 and not call.error):
-                self.faults.append(f"{event.name}: {call.key} ran {executions[call.key]} times")
+            places = executions.get(call.key, [])
+            if places != [call.far] and (places or not call.error):
+                self.faults.append(f"{event.name}: {call.key} for {call.far} ran in {places}")
         if len(self.calls) != next(self.numbers):
             self.faults.append("some calls got no answer")
         print(f"{'event':30} {'times':>5} {'calls':>7} {'failed':>6} {'longest':>9}")
         for name, calls in by_event.items():
             print(f"{name:30} {sum(it.name == name for it in self.events):5} {len(calls):7} {sum(bool(it.error) for it in calls):6} "
                   f"{max(it.ended - it.began for it in calls):7.1f} s")
-        print(f"{len(self.calls)} calls, {sum(executions.values())} executions, {sum(count > 1 for count in executions.values())} ran twice")
+        counts = [len(places) for places in executions.values()]
+        print(f"{len(self.calls)} calls, {sum(counts)} executions, {sum(count > 1 for count in counts)} ran twice")
 
 
 def main(seconds: float, released: str, servers: bool) -> int:

@@ -33,6 +33,7 @@ FUNCTIONS = {
     "text.upper": lambda text: text.upper(),
     "text.reverse": lambda text: text[::-1],
     "pay.charge": lambda cents: cents,
+    "pay.local": lambda cents: cents,
     "payment.charge": lambda cents: cents,
     "hr.salary": lambda name: {"name": name, "salary": 4200},
     "slow.echo": slow_echo,
