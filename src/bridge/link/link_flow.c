@@ -50,7 +50,9 @@ void
 link_flow_reset(struct link_session *session)
 {
     struct link_sender *sender = &session->sender;
-    sender->flow = (struct link_flow){ .asked_at = INSTANT_NEVER, .release_at = INSTANT_NEVER };
+    sender->flow = (struct link_flow){
+        .asked_at = INSTANT_NEVER, .unechoed_at = INSTANT_NEVER, .release_at = INSTANT_NEVER
+    };
     link_outbox_rewind(&sender->outbox);
     link_path_restart(&sender->path);
     link_admission_interrupt(&sender->admission);
@@ -159,6 +161,7 @@ link_flow_mark(struct link_session *session, struct instant now, struct actions 
     sender->flow.unmarked = 0;
     sender->flow.marked_at = now;
     sender->flow.asked_at = instant_earlier(sender->flow.asked_at, now);
+    sender->flow.unechoed_at = instant_earlier(sender->flow.unechoed_at, now);
     sender->path.probing =
         sender->path.probing && sender->outbox.in_flight >= sender->path.probe_window;
 }
@@ -247,6 +250,15 @@ link_flow_finish(struct link_session *session, struct instant now, struct action
     }
 }
 
+/* After this time an answer of the far side is overdue. */
+static uint64_t
+overdue_ns(const struct link_session *session)
+{
+    const struct link_path *path = &session->sender.path;
+    uint64_t round_trip_ns = path->measured ? path->round_trip_ns : session->stats.rtt_ns;
+    return round_trip_ns + max_u64(round_trip_ns, OVERDUE_MIN_NS);
+}
+
 bool
 link_flow_receive_mark(struct link_session *session, const struct link_mark *mark,
     struct instant now, struct actions *actions)
@@ -255,6 +267,12 @@ link_flow_receive_mark(struct link_session *session, const struct link_mark *mar
     sender->features = mark->features | LINK_FEATURE_SEGMENTS;
     sender->flow.far_clock_ns = mark->clock_ns;
     sender->flow.far_calls_done = mark->calls_done;
+    sender->flow.unechoed_at = mark->is_echo ? INSTANT_NEVER : sender->flow.unechoed_at;
+    /* An echo would have come before this MARK, however long the MARK was on its way. */
+    sender->flow.one_way = sender->path.measured &&
+                           instant_between(sender->flow.unechoed_at, now) >
+                               overdue_ns(session) + link_path_age_ns(&sender->path, mark->clock_ns,
+                                                         clock_ns(session, now));
     if (!mark->is_echo) {
         const struct link_mark echo = {
             .is_echo = true,
@@ -322,10 +340,8 @@ link_flow_update_traffic(struct link_session *session, struct instant now)
 bool
 link_session_is_silent(const struct link_session *session, struct instant now)
 {
-    const struct link_path *path = &session->sender.path;
-    uint64_t round_trip_ns = path->measured ? path->round_trip_ns : session->stats.rtt_ns;
-    return instant_between(session->sender.flow.asked_at, now) >
-           round_trip_ns + max_u64(round_trip_ns, OVERDUE_MIN_NS);
+    const struct link_flow *flow = &session->sender.flow;
+    return flow->one_way || instant_between(flow->asked_at, now) > overdue_ns(session);
 }
 
 struct instant

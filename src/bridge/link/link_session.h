@@ -220,6 +220,8 @@ struct link_flow {
     struct instant marked_at;
     struct instant
         asked_at; /* the first MARK or PING since anything arrived; INSTANT_NEVER: none */
+    struct instant unechoed_at; /* the first MARK since the last echo; INSTANT_NEVER: none */
+    bool one_way;               /* the far side is heard, but our MARKs do not reach it */
     struct instant watch_until; /* MARKs are sent often until then, since calls use the link */
     struct instant release_at; /* pacing holds frames back until then; INSTANT_NEVER: it does not */
     uint64_t far_clock_ns;     /* of the last MARK received */

@@ -268,6 +268,22 @@ START_TEST(silence_shows_within_a_second)
 }
 END_TEST
 
+/* 0: what we send is held up; 1: what the far side sends is, and arrives late. */
+START_TEST(silence_of_one_direction_shows_although_the_far_side_is_heard)
+{
+    pair_open(80, 100);
+    expect_small_calls(1, 90);
+    pair.ends[_i == 0 ? NEAR : FAR].busy_until = instant_after(pair.now, 5 * SEC_NS);
+    pair_pass(1000);
+    for (uint32_t ms = 1000; ms < 5000; ms += 50) {
+        ck_assert_msg(link_session_is_silent(pair_session(NEAR), pair.now), "after %u ms", ms);
+        pair_pass(50);
+    }
+    pair_pass(200);
+    ck_assert(!link_session_is_silent(pair_session(NEAR), pair.now));
+}
+END_TEST
+
 START_TEST(bytes_of_an_incomplete_frame_keep_the_connection)
 {
     const struct link_progress progress = { .retransmissions = 3 };
@@ -390,6 +406,7 @@ main(void)
     tcase_add_loop_test(tcase, burst_that_can_be_answered_in_time_is_accepted, 0, 2);
     tcase_add_loop_test(tcase, blackout_fails_no_call, 0, 2);
     tcase_add_test(tcase, silence_shows_within_a_second);
+    tcase_add_loop_test(tcase, silence_of_one_direction_shows_although_the_far_side_is_heard, 0, 2);
     tcase_add_test(tcase, bytes_of_an_incomplete_frame_keep_the_connection);
     tcase_add_loop_test(tcase, drain_waits_for_transfers_in_both_directions, 0, 2);
     tcase_add_loop_test(tcase, announced_restart_is_no_flap_and_is_dialed_promptly, 0, 2);
