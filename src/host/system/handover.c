@@ -261,7 +261,7 @@ stop_signals(void)
     return signals;
 }
 
-/* libuv opens a close-on-exec pipe in each child of fork(), and aborts without it. */
+/* The child's event loop needs what the process opened once for itself: libuv's pipe, the signals' eventfd and /dev/null. */
 static bool
 is_needed(const struct handover *handover, int descriptor)
 {
@@ -273,7 +273,7 @@ is_needed(const struct handover *handover, int descriptor)
     }
     return descriptor == handover->listener ||
            (fcntl(descriptor, F_GETFD) == FD_CLOEXEC && fstat(descriptor, &status) == 0 &&
-               S_ISFIFO(status.st_mode));
+               !S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode) && !S_ISSOCK(status.st_mode));
 }
 
 /* A lock, a file or a supervisor's pipe that stayed open here would hold up the next process. `last` is closed last. */
