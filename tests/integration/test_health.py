@@ -5,6 +5,7 @@ import json
 import os
 import re
 
+import ws
 from authority import DAY
 from browser import Browser
 from mpreg import CallError
@@ -175,3 +176,15 @@ class RefusalTest(PartnersCase):
         self.assertIn("set cluster.cluster_id", complaints(self.world, hub))
         hub.stop()
         self.assertIn("has the cluster_id other > set cluster.cluster_id", complaints(self.world, hub))
+
+    def test_doctor_greets_and_leaves_a_seed_as_a_websocket_client(self):
+        """A reference server logs a traceback for anything less."""
+        codes, port = [], free_port()
+
+        def welcome(connection):
+            connection.send({"role": "rpc-response", "u": connection.receive()["u"], "r": {"cluster_map": {}}, "error": None})
+            codes.append(connection.receive_close()[1].code)
+        self.addCleanup(ws.Listener(port, welcome).close)
+        hub = self.hub(starts=False, cluster={"cluster_id": "us", "listen": f"ws://127.0.0.1:{free_port()}", "seeds": f"ws://127.0.0.1:{port}"})
+        self.assertNotIn("seed", complaints(self.world, hub))
+        self.assertEqual(await_that("the connection has ended", lambda: codes), [1000])

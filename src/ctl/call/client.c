@@ -18,6 +18,7 @@
 #define CLIENT_MEMORY_MAX ((size_t)256 * 1024 * 1024)
 
 #define PIECE_SIZE 65536
+#define CLOSING_US 200000
 
 /* Close codes that stand for none (RFC 6455, 7.4.1). */
 #define CODE_ABSENT 1005
@@ -30,6 +31,7 @@ struct client {
     enum client_result result;
     bool done; /* the result stands */
     bool opened;
+    bool closed;  /* or it is too late to wait for that */
     bool refused; /* by this address; `reason` says why */
     struct mem mem;
     struct buf message; /* what has come of it */
@@ -95,7 +97,7 @@ is_answer(struct client *client, struct span message)
 static int
 on_message(struct client *client, struct span message)
 {
-    if (!is_answer(client, message)) {
+    if (client->done || !is_answer(client, message)) {
         return 0;
     }
     buf_add(client->answer, message);
@@ -194,6 +196,7 @@ on_event(struct lws *wsi, enum lws_callback_reasons event, void *user, void *inp
         on_closed(client, CODE_ABSENT, bytes);
         return 0;
     case LWS_CALLBACK_CLIENT_CLOSED:
+        client->closed = true;
         on_closed(client, CODE_LOST, SPAN_NONE);
         return 0;
     default:
@@ -205,6 +208,8 @@ static void
 on_timeout(lws_sorted_usec_list_t *timer)
 {
     struct client *client = CONTAINER_OF(timer, struct client, timer);
+    client->closed = true;
+    lws_cancel_service(client->context);
     if (!client->done) {
         reason_set(client->reason, "no answer in time");
         finish(client, CLIENT_TIMED_OUT);
@@ -292,6 +297,11 @@ converse(struct client *client)
         converse_with(client, addresses.texts[i]);
     }
     finish(client, CLIENT_NOT_CONNECTED);
+    /* Let the close frame leave: a server may log a connection that ends without one as an error. */
+    lws_sul_schedule(client->context, 0, &client->timer, on_timeout, CLOSING_US);
+    while (client->result == CLIENT_OK && !client->closed && lws_service(client->context, 0) >= 0) {
+        continue;
+    }
     lws_sul_schedule(client->context, 0, &client->timer, on_timeout, LWS_SET_TIMER_USEC_CANCEL);
 }
 
