@@ -212,7 +212,10 @@ find_member(const struct bridge *bridge, const struct link_identity *identity, u
         bool suspended = link_session_is_suspended(session);
         bool idle = session->conn.v == 0;
         bool known = span_equal(session->last_bridge, identity->bridge);
-        int rank = known ? 3 : idle ? 2 - suspended : 0;
+        int rank = link_session_is_suspended_with(session, identity->bridge) ? 4
+                   : known                                                   ? 3
+                   : idle                                                    ? 2 - suspended
+                                                                             : 0;
         if (bridge->links[i].group == group && rank > best) {
             best = rank;
             *link = i;

@@ -236,10 +236,10 @@ bridge_group_may_hold(const struct bridge *bridge, struct span member_name, stru
     uint32_t group = member < count ? bridge->links[member].group : 0;
     for (uint32_t i = 0; i < count && group != 0; i++) {
         const struct link_session *session = &bridge->ports[i].session;
-        bool holds = session->conn.v != 0 || link_session_is_suspended(session) ||
-                     session->restart_until.ns > bridge->now.mono.ns;
-        if (i != member && bridge->links[i].group == group && holds &&
-            span_equal(session->last_bridge, far_bridge)) {
+        bool holds = session->conn.v != 0 || session->restart_until.ns > bridge->now.mono.ns;
+        if (i != member && bridge->links[i].group == group &&
+            (link_session_is_suspended_with(session, far_bridge) ||
+                (holds && span_equal(session->last_bridge, far_bridge)))) {
             return false;
         }
     }

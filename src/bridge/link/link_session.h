@@ -384,6 +384,7 @@ bool link_session_is_greeted(const struct link_session *session);
 
 /* It has no connection, but may go on over another one. */
 bool link_session_is_suspended(const struct link_session *session);
+bool link_session_is_suspended_with(const struct link_session *session, struct span bridge);
 
 /* It is suspended because another connection takes the place of the one that it had. Nothing is lost yet. */
 bool link_session_is_moving(const struct link_session *session);

@@ -126,7 +126,7 @@ link_session_admit(struct link_session *session, const struct link_turn *turn)
             SPAN("the certificate's name of the bridge is empty or too long"), far->bridge);
     } else if (session->state == LINK_DOWN && turn->event->kind == EVENT_OPENED &&
                suspension->dials_left > 0 &&
-               !span_equal(far->bridge, span_from(suspension->bridge, suspension->bridge_size))) {
+               !link_session_is_suspended_with(session, far->bridge)) {
         /* The session's bridge has dialed us, or has another address now. */
         suspension->dials_left--;
         refuse_newcomer(session, turn, LINK_ERROR_REPLACED,

@@ -14,6 +14,14 @@ link_session_is_suspended(const struct link_session *session)
 }
 
 bool
+link_session_is_suspended_with(const struct link_session *session, struct span bridge)
+{
+    return link_session_is_suspended(session) &&
+           span_equal(
+               bridge, span_from(session->suspension.bridge, session->suspension.bridge_size));
+}
+
+bool
 link_session_is_moving(const struct link_session *session)
 {
     return link_session_is_suspended(session) && session->suspension.cut_at.ns != INSTANT_NEVER.ns;
@@ -78,9 +86,8 @@ void
 link_session_choose_number(struct link_session *session, struct span bridge)
 {
     const struct link_suspension *suspension = &session->suspension;
-    session->offers = link_session_is_suspended(session) &&
-                      span_equal(bridge, span_from(suspension->bridge, suspension->bridge_size)) &&
-                      !session->sender.overflowed;
+    session->offers =
+        link_session_is_suspended_with(session, bridge) && !session->sender.overflowed;
     session->number = session->offers ? suspension->number : prng_next(session->prng);
     while (session->number == 0) {
         session->number = prng_next(session->prng); /* 0 says that there is none */
