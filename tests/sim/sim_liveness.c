@@ -96,6 +96,16 @@ on_answered(void *owner, const struct sim_request *request, struct span bytes)
 }
 
 static void
+on_sent(void *owner, struct sim_stream *stream, uint32_t to, struct span bytes)
+{
+    struct liveness *liveness = owner;
+    if (stream->port == PORT_LINK && link_frame_type_of(bytes.data) == LINK_FRAME_CALL) {
+        liveness->outages.called_at[stream->ends[1 - to].host][stream->ends[to].host] =
+            liveness->scenario->world.now_ns;
+    }
+}
+
+static void
 observe_for(struct liveness *liveness, uint64_t duration_ns)
 {
     for (uint64_t left_ns = duration_ns; left_ns > 0; left_ns -= min_u64(left_ns, OBSERVE_NS)) {
@@ -248,7 +258,8 @@ sim_liveness_run(struct sim_scenario *scenario)
     struct sim_topology *topology = &liveness->topology;
     liveness->scenario = scenario;
     liveness->outages.topology = topology;
-    scenario->events = (struct sim_scenario_events){ .owner = liveness, .answered = on_answered };
+    scenario->events =
+        (struct sim_scenario_events){ .owner = liveness, .sent = on_sent, .answered = on_answered };
     sim_topology_generate(topology, scenario);
     liveness->call_prng.state = prng_next(&topology->prng);
     liveness->calm_pause_ns = (100 * MS_NS) << sim_topology_draw(topology, 4);

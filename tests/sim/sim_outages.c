@@ -4,6 +4,11 @@
 
 #include <string.h>
 
+#include "base/minmax.h"
+
+/* For about so long after a call, a bridge tests its link more often than with each keepalive. */
+#define IDLE_AFTER_NS (9 * SEC_NS)
+
 /* A bridge that returns so soon finds the connections that it has handed over. */
 #define HANDOVER_WITHIN_NS (8 * SEC_NS)
 
@@ -110,6 +115,22 @@ break_host(struct sim_world *world, struct sim_outage *outage)
     }
 }
 
+static bool
+meets_idle_link(const struct sim_outages *outages, const struct sim_outage *outage)
+{
+    uint32_t own = outage->host->index;
+    uint64_t rest =
+        outage->far != NULL ? SIM_BIT(outage->far->index) : outages->topology->linked[own];
+    bool idle = false;
+    for (; rest != 0; rest &= rest - 1) {
+        int far = __builtin_ctzll(rest);
+        idle = idle ||
+               min_u64(outages->called_at[own][far], outages->called_at[far][own]) + IDLE_AFTER_NS <
+                   outage->at;
+    }
+    return idle;
+}
+
 void
 sim_outages_begin(struct sim_outages *outages, const struct sim_outage *outage)
 {
@@ -121,6 +142,7 @@ sim_outages_begin(struct sim_outages *outages, const struct sim_outage *outage)
     CHECK(outages->count < SIM_OUTAGES_MAX);
     struct sim_outage *begun = &outages->list[outages->count++];
     *begun = *outage;
+    begun->meets_idle_link = meets_idle_link(outages, outage);
     if (world->trace) {
         printf("%.3f s: %s\n", (double)world->now_ns / 1e9, sim_outage_describe(begun, text));
     }

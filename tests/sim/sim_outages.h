@@ -38,9 +38,10 @@ struct sim_outage {
     struct sim_host *far; /* NULL for a fault of one host */
     uint64_t at;
     uint64_t until;
-    uint64_t drained; /* the far bridges that a drain concerns */
-    bool hands_over;  /* TERM */
-    const char *key;  /* of a reload */
+    uint64_t drained;     /* the far bridges that a drain concerns */
+    bool meets_idle_link; /* in some direction, no call has crossed it for a while */
+    bool hands_over;      /* TERM */
+    const char *key;      /* of a reload */
 };
 
 /* What worked from `at` until the next epoch. For each host, the set of: */
@@ -56,6 +57,8 @@ struct sim_outages {
     uint32_t count;
     struct sim_epoch epochs[SIM_EPOCHS_MAX];
     uint32_t epoch_count;
+    uint64_t called_at[SIM_TOPOLOGY_HOSTS]
+                      [SIM_TOPOLOGY_HOSTS]; /* the last CALL frame between two bridges */
 };
 
 /* Let the fault begin now, unless an earlier one still occupies its hosts or their link. */

@@ -5,6 +5,8 @@
 #include "base/minmax.h"
 
 #define FAILOVER_NS      (2 * SEC_NS)
+#define KEEPALIVE_NS     (2 * SEC_NS)
+#define STATUS_OLD_NS    (15 * SEC_NS)
 #define RESUME_WINDOW_NS (30 * SEC_NS)
 #define RESTART_GRACE_NS (10 * SEC_NS)
 
@@ -77,11 +79,41 @@ misleads_server(const struct trial *trial, const struct sim_outage *outage)
            !(outage->kind == SIM_OUTAGE_TERM && (has_sibling || outage->hands_over));
 }
 
-/* Until when calls may still be sent into the fault. */
+static bool
+is_silent(const struct sim_outage *outage)
+{
+    return outage->kind == SIM_OUTAGE_SILENCE || outage->kind == SIM_OUTAGE_ONE_WAY ||
+           outage->kind == SIM_OUTAGE_STOP;
+}
+
+/* The calls under way in a node or bridge that falls silent are lost, and its cluster may choose it until its STATUS is old. */
+static bool
+is_silent_member(const struct trial *trial, const struct sim_outage *outage)
+{
+    return outage->kind == SIM_OUTAGE_STOP &&
+           (!outage->host->is_bridge || is_callers_bridge(trial, outage));
+}
+
+/* Until when calls may still be sent into the fault. The silence of an idle link shows with the next keepalive. */
 static uint64_t
 noticed_at(const struct trial *trial, const struct sim_outage *outage)
 {
-    return outage->at + (misleads_server(trial, outage) ? SERVER_SEES_NS : trial->settle_ns);
+    if (misleads_server(trial, outage)) {
+        return outage->at + SERVER_SEES_NS;
+    }
+    if (is_silent_member(trial, outage)) {
+        return min_u64(outage->until, outage->at + STATUS_OLD_NS) + trial->settle_ns;
+    }
+    return outage->at + trial->settle_ns +
+           (is_silent(outage) && outage->meets_idle_link ? KEEPALIVE_NS : 0);
+}
+
+/* Without another way, calls leave on a silent connection until it is closed. */
+static bool
+may_have_left(const struct trial *trial, const struct sim_outage *outage)
+{
+    return is_silent(outage) &&
+           trial->request->sent_at < outage->at + 3 * KEEPALIVE_NS + trial->settle_ns;
 }
 
 /* A link with several addresses ends its session when another far bridge answers first. */
@@ -159,7 +191,7 @@ static enum promise
 promise_during(struct trial *trial, const struct sim_outage *outage)
 {
     uint64_t sent_at = trial->request->sent_at;
-    if (misleads_server(trial, outage)) {
+    if (misleads_server(trial, outage) || is_silent_member(trial, outage)) {
         return PROMISE_NONE;
     }
     if ((is_planned(outage) || trial->request->idempotent) &&
@@ -202,7 +234,7 @@ judge(struct trial *trial, const struct sim_outage **blamed)
     if (request->succeeded || count > 1 || *blamed == NULL) {
         return PROMISE_NONE;
     }
-    if (count == 1) {
+    if (count == 1 || may_have_left(trial, *blamed)) {
         return promise_during(trial, *blamed);
     }
     return has_way(trial, (*blamed)->at, (*blamed)->at - 1) && returns(trial, *blamed, true)
