@@ -2,8 +2,8 @@
 /*
  * bridge.c - the engine: which room an event is for, and the order of a step.
  *
- * A step: the event's room acts, calls that were held for a connection go on, and what a new policy leaves to judge is
- * done for a while; then the cluster is shown what the RIB has chosen (cluster_port_settle), then the links are told what
+ * A step: the event's room acts, and what a new policy leaves to judge is done for a while; then the cluster is shown what
+ * the RIB has chosen (cluster_port_settle), held calls go on (hold_step), the links are told what
  * changed (link_port_flush), then the cluster (member_flush). So whatever came in goes out in the same step; but what
  * a link brought to the cluster with the next tick, which is due at once. A step that only passes a call on
  * ends with that.
@@ -11,16 +11,14 @@
 #include "bridge/bridge.h"
 
 #include "bridge/bridge_state.h"
-#include "bridge/call_routing.h"
-#include "bridge/calls_held.h"
-#include "bridge/calls_out.h"
+#include "bridge/calls/hold.h"
+#include "bridge/calls/probe_calls.h"
 #include "bridge/cluster_port.h"
 #include "bridge/link_announce.h"
 #include "bridge/link_command.h"
 #include "bridge/link_port.h"
 #include "bridge/link_report.h"
 #include "bridge/looking.h"
-#include "bridge/probe_calls.h"
 #include "bridge/reconfigure.h"
 #include "bridge/siblings.h"
 #include "bridge/specs.h"
@@ -104,6 +102,8 @@ create_tables(struct bridge *bridge)
     if (bridge->rib == NULL || bridge->member == NULL) {
         return false;
     }
+    bridge->breakers = member_breakers(bridge->member);
+    bridge->breakers->config = config->breaker;
     rib_use_catalog(bridge->rib, member_catalog(bridge->member));
     bool whole = true;
     for (uint32_t i = 0; i < count; i++) {
@@ -135,18 +135,16 @@ bridge_create(
     }
     bridge->mem = mem;
     bridge->log = log;
-    bridge->hash_key = bridge->breakers.hash_key = hash_key;
-    bridge->breakers.config = config->breaker;
+    bridge->hash_key = hash_key;
     bridge->prng = (struct prng){ .state = seed };
-    bridge->stop.phase_ends = bridge->held_check_at = INSTANT_NEVER;
+    bridge->stop.phase_ends = INSTANT_NEVER;
     arena_init(&bridge->arena, &bridge->mem);
     json_tape_init(&bridge->tape, &bridge->mem);
     buf_init(&bridge->out, &bridge->mem, BRIDGE_COMPOSE_MAX);
     heap_init(&bridge->looking.due, &bridge->mem);
-    forward_init(&bridge->forward, &bridge->mem);
-    bridge->forward.hash_key = hash_key;
-    bridge->forward.link_count = config->link_count;
-    detours_init(&bridge->detours, &bridge->forward);
+    call_table_init(&bridge->calls, &bridge->mem, hash_key);
+    bridge->calls.link_count = config->link_count;
+    list_init(&bridge->hold.cursor);
     siblings_init(bridge);
     traces_init(&bridge->traces, &bridge->mem);
     repeats_init(&bridge->repeats, &bridge->mem, hash_key);
@@ -168,12 +166,12 @@ bridge_free(struct bridge *bridge)
     /* The catalog goes without telling: the RIB is freed whole. */
     specs_free(bridge);
     member_free(bridge->member);
+    bridge->breakers = NULL;
     rib_free(bridge->rib);
     reload_destroy(bridge);
     siblings_expire(bridge, INSTANT_NEVER);
     map_destroy(&bridge->siblings.lost);
-    detours_destroy(&bridge->detours);
-    forward_destroy(&bridge->forward);
+    call_table_destroy(&bridge->calls);
     repeats_destroy(&bridge->repeats);
     traces_destroy(&bridge->traces);
     bridge_events_destroy(bridge);
@@ -303,15 +301,6 @@ step_link(struct bridge *bridge, const struct event *event, struct now now)
 /* Steps. */
 
 static void
-calls_due(struct bridge *bridge, struct now now)
-{
-    struct near_call *call;
-    while ((call = forward_due_near(&bridge->forward, now.mono)) != NULL) {
-        calls_out_expire(bridge, call, now);
-    }
-}
-
-static void
 start(struct bridge *bridge, const struct event *event, struct now now)
 {
     bridge->started_at = now.mono;
@@ -330,7 +319,6 @@ tick(struct bridge *bridge, const struct event *event, struct now now)
     for (uint32_t i = 0; i < bridge->looking.touched_count && !bridge->left; i++) {
         link_port_step(bridge, bridge->looking.touched[i], event, now);
     }
-    calls_due(bridge, now);
 }
 
 static void
@@ -392,11 +380,8 @@ tidy_up(struct bridge *bridge, struct now now)
     if (bridge->repeats.answer_count > 0) {
         repeats_expire(&bridge->repeats, now.mono);
     }
-    if (!list_empty(&bridge->forward.spent)) {
-        forward_free_spent(&bridge->forward);
-    }
-    if (!list_empty(&bridge->detours.spent)) {
-        detours_free_spent(&bridge->detours);
+    if (!list_empty(&bridge->calls.spent)) {
+        call_table_free_spent(&bridge->calls);
     }
 }
 
@@ -415,21 +400,20 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     if (looking_is_done(bridge, event)) {
         return &bridge->actions;
     }
-    calls_held_step(bridge, now);
-    call_routing_step(bridge, now);
     siblings_expire(bridge, now.mono);
     if (looking_is_at_all(bridge, event)) {
         bridge->looking.at_all = true;
         reconfigure_step(bridge, now);
     }
     looking_look(bridge, event, link_command_step, now);
-    looking_look(bridge, event, siblings_watch_link, now);
+    looking_look(bridge, event, link_port_watch, now);
     /* Such a step visits every link, so a hub does more judgements in it. */
     rib_work(bridge->rib, bridge->config.judgements_a_step * (1 + bridge->config.link_count / 16));
     reload_step(bridge, now);
     specs_step(bridge, now);
     cluster_port_settle(bridge, now);
     rib_pass_on(bridge->rib);
+    hold_step(bridge);
     looking_look(bridge, event, link_port_flush, now);
     looking_look(bridge, event, link_report_tell, now);
     /* A session that failed meanwhile has taken its imports along. */
@@ -462,9 +446,6 @@ struct instant
 bridge_deadline(const struct bridge *bridge, struct now now)
 {
     struct instant at = member_deadline(bridge->member, now);
-    at = instant_earlier(at, forward_deadline(&bridge->forward));
-    at = instant_earlier(at, forward_held_deadline(&bridge->forward));
-    at = instant_earlier(at, bridge->held_check_at);
     at = instant_earlier(at, reload_deadline(bridge));
     at = instant_earlier(at, bridge_events_deadline(bridge));
     at = instant_earlier(at, reconfigure_deadline(bridge));
@@ -472,6 +453,6 @@ bridge_deadline(const struct bridge *bridge, struct now now)
     at = instant_earlier(at, rib_damping_deadline(bridge->rib));
     at = instant_earlier(at, rib_has_work(bridge->rib) ? now.mono : rules_change_at(bridge, now));
     at = instant_earlier(at, bridge->stop.phase_ends);
-    at = instant_earlier(at, call_routing_deadline(bridge));
+    at = instant_earlier(at, hold_deadline(bridge));
     return instant_earlier(at, looking_deadline(bridge, now));
 }

@@ -6,8 +6,7 @@
  * Pure: one event in, actions out (core/io.h). The path of an advertisement: core/member ->
  * core/catalog -> cluster_port -> rib (export policy) -> link_port -> link_codec; and back:
  * link_port -> rib (import policy, decision) -> cluster_port -> core/member. The path of a call:
- * core/member -> cluster_calls -> forward -> link_port; on the far side link_port -> cluster_calls ->
- * forward -> core/member; replies retrace the pending tables of forward.
+ * core/member or link_port -> calls/inbound -> calls/dispatch -> calls/outbound; its answer: calls/retry -> calls/finish.
  *
  * The bridge serves no clients: whoever sends role rpc to it is told to ask a node of its cluster.
  */
@@ -15,7 +14,6 @@
 #define BRIDGE_BRIDGE_H
 
 #include "bridge/bridge_events.h"
-#include "bridge/calls/breakers.h"
 #include "bridge/calls/busy.h"
 #include "bridge/calls/call_limits.h"
 #include "bridge/calls/traces.h"
@@ -146,7 +144,7 @@ struct bridge_link_stats {
     uint64_t handed_over;     /* calls that went to a sibling bridge instead */
     uint64_t calls_cancelled; /* by their caller, in either direction */
     uint64_t breakers_opened; /* of functions that are called over it, in either direction */
-    uint64_t calls_held;      /* calls of the far side that waited for a connection to a node */
+    uint64_t calls_held;      /* calls of the far side that waited for a node or the next link */
     uint64_t heard_announced; /* advertisements received */
     uint64_t heard_withdrawn;
     uint64_t refreshed; /* times that everything was announced because the far side asked for it */

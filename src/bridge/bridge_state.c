@@ -9,7 +9,7 @@ bridge_port_init(struct bridge *bridge, uint32_t link)
     *port = (struct link_port){
         .stale_until = INSTANT_NEVER,
         .diverged_since = INSTANT_NEVER,
-        .cover_at = INSTANT_NEVER,
+        .unreachable_at = INSTANT_NEVER,
     };
     link_session_init(
         &port->session, &bridge->links[link].session, &bridge->mem, bridge->log, &bridge->prng);
@@ -31,7 +31,9 @@ bridge_port_destroy(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
     heap_remove(&bridge->looking.due, &port->due);
-    breakers_forget_link(&bridge->breakers, link);
+    if (bridge->breakers != NULL) {
+        breakers_forget_link(bridge->breakers, link);
+    }
     link_session_destroy(&port->session);
     call_limits_destroy(&port->limits);
     arena_destroy(&port->reporting.heard_arena);
@@ -59,11 +61,27 @@ bridge_composed(struct bridge *bridge)
 }
 
 struct call_error
+bridge_call_error(const struct bridge *bridge, enum call_code code, const char *text)
+{
+    return (struct call_error){
+        .code = code, .text = span_from_text(text), .hop = bridge->config.name
+    };
+}
+
+struct call_error
+bridge_overload_error(const struct bridge *bridge)
+{
+    struct call_error error = bridge_call_error(bridge, CALL_OVERLOADED, MEMBER_TEXT_OVERLOADED);
+    error.not_run = true;
+    return error;
+}
+
+struct call_error
 bridge_limit_error(struct bridge *bridge, const struct call_limit *limit,
-    enum call_limit_result result, uint64_t amount, struct now now)
+    enum call_limit_result result, uint64_t amount)
 {
     buf_reset(&bridge->out);
-    call_limit_explain(&bridge->out, limit, result, amount, now.mono);
+    call_limit_explain(&bridge->out, limit, result, amount, bridge->now.mono);
     struct span text = bridge_composed(bridge);
     return (struct call_error){
         .code = call_limit_code(result),
@@ -75,11 +93,10 @@ bridge_limit_error(struct bridge *bridge, const struct call_limit *limit,
 }
 
 struct call_error
-bridge_timeout_error(
-    struct bridge *bridge, struct call_limit *limit, uint64_t rule_timeout_ns, struct now now)
+bridge_timeout_error(struct bridge *bridge, struct call_limit *limit, uint64_t rule_timeout_ns)
 {
     call_limit_count_timeout(limit);
-    return bridge_limit_error(bridge, limit, CALL_LIMIT_TIMEOUT, rule_timeout_ns, now);
+    return bridge_limit_error(bridge, limit, CALL_LIMIT_TIMEOUT, rule_timeout_ns);
 }
 
 enum call_limit_result
@@ -90,6 +107,14 @@ bridge_admit(struct bridge *bridge, uint32_t link, struct call_rule rule, size_t
     /* Each link counts its policies by itself. */
     rule.generation += limits->generation - bridge->ports[link].limits.generation;
     return call_limits_admit(limits, &rule, size, bridge->now.mono, limit);
+}
+
+struct call_limit *
+bridge_find_limit(
+    struct bridge *bridge, uint32_t link, enum policy_direction direction, struct span rule_id)
+{
+    return call_limits_find(
+        &bridge->ports[bridge_group_leader(bridge, link)].limits, direction, rule_id);
 }
 
 uint64_t

@@ -11,12 +11,7 @@
  *   link_port.c      where it meets another federation: what a session delivers, and for whom it is
  *   link_announce.c  what the far side is told                    link_hear.c     what it tells us
  *   link_report.c    what became of each other's functions        link_damping.c  how often the link broke
- *   calls_in.c       calls of far bridges                         calls_out.c     replies to our calls
- *   call_routing.c   where a call of our cluster goes             siblings.c      other bridges of our cluster
- *   calls_held.c     far calls that wait for a node to connect    calls_again.c   calls that take another link
- *   transit_calls.c  calls from one link to another               probe_calls.c    the bridge's own calls
- *   far_calls.c      a far call at a node, and its reply          near_calls.c    a call over a link, and its end
- *   link_calls.c     frames of calls                              providers.c     links and nodes whose calls fail
+ *   calls/           calls of every origin (its README)           siblings.c      other bridges of our cluster
  *   specs.c          what functions of servers take, asked for
  *   unclaimed.c      an engine of its own: calls that waited for a restart in vain
  *   bridge_events.c  the last events            bridge_state.c  ports and composing
@@ -25,8 +20,7 @@
 #define BRIDGE_BRIDGE_STATE_H
 
 #include "bridge/bridge.h"
-#include "bridge/calls/detours.h"
-#include "bridge/calls/forward.h"
+#include "bridge/calls/call_table.h"
 #include "bridge/calls/retry_budget.h"
 
 /* What the operator wants of a link. */
@@ -81,16 +75,16 @@ struct link_port {
         refresh_pause_ns; /* between refreshes that nobody asked for; 0: the next one may be at once */
     struct instant refresh_at;
     bool interrupted; /* its connection broke, and the session has neither ended nor gone on */
-    bool carries;     /* bridge_port_carries(), when siblings.c looked last */
-    struct instant
-        cover_at; /* its offers may be left to siblings from then on; INSTANT_NEVER: no timer */
+    bool carries;     /* bridge_port_carries() at the last link_port_watch() */
+    bool works;       /* and it was not silent */
+    struct instant unreachable_at; /* see LINK_PORT_OUTAGE_NS; INSTANT_NEVER: no timer */
     struct instant
         group_paid_until; /* of the first link of a group: the clock of their common bandwidth */
     struct damping damping;
     bool over_limit
         [POLICY_LIMIT_KIND_COUNT];   /* more came than import.limits allows, and it was said */
     struct probe probes[PROBES_MAX]; /* one each of the configuration */
-    uint32_t probes_of;              /* counts lists of probes; near_call.probe has it too */
+    uint32_t probes_of;              /* counts lists of probes; call_inbound.probe has it too */
     bool was_up;                     /* when probes were looked at last */
     enum bridge_event_link told;     /* by the last event */
     bool clock_told;                 /* likewise: that the far clock is wrong */
@@ -150,6 +144,15 @@ struct bridge_siblings {
     struct list lost_in_order;
 };
 
+/* Of calls/hold.h. */
+struct hold {
+    bool woken;
+    bool has_tables;      /* the wait for links after the start is over */
+    struct list cursor;   /* in call_table.held, while a pass is under way */
+    uint64_t rib_changes; /* rib_changes() when the last pass began, at: */
+    struct instant passed_at;
+};
+
 enum stop_phase {
     STOP_NONE = 0,
     STOP_WITHDRAWING, /* offers that a sibling has are withdrawn; all calls are still served */
@@ -181,11 +184,9 @@ struct bridge {
     struct span *link_federations;
     struct bridge_link_config *links; /* config.links */
     struct link_port *ports;
-    struct forward forward;
-    struct detours detours;
-    struct instant held_retry_at; /* of detours.held */
+    struct call_table calls;
+    struct hold hold;
     struct bridge_siblings siblings;
-    bool has_tables; /* the wait for links after the start is over */
     struct repeats repeats;
     struct call_observer observer;
     struct busy busy;
@@ -203,15 +204,13 @@ struct bridge {
     uint16_t link_of_conn[BRIDGE_GUESSES]; /* a guess, by the id of a connection */
     struct bridge_specs specs;
     struct instant started_at;
-    struct instant learnt_at;     /* a node came, or told of a function that was not known */
-    bool reconfigured;            /* the next step is due at once */
-    struct instant held_check_at; /* sets `look_again` */
-    bool look_again;              /* for calls that are held: who can be called may have changed */
-    bool names_freed;             /* offers that conflicted may have room now */
+    struct instant learnt_at; /* a node came, or told of a function that was not known */
+    bool reconfigured;        /* the next step is due at once */
+    bool names_freed;         /* offers that conflicted may have room now */
     bool stopping;
     bool left;
     struct bridge_stop stop;
-    struct breakers breakers;
+    struct breakers *breakers; /* the member's */
 };
 
 /* A link's port as it begins, with nothing but its configuration; and its end. */
@@ -235,6 +234,13 @@ bridge_port_carries(const struct link_port *port)
            (link_session_is_moving(&port->session) && !port->session.far_drains);
 }
 
+/* A link that its operator disabled, or that a limit holds, refuses calls on purpose. */
+static inline bool
+bridge_port_is_blocked(const struct link_port *port)
+{
+    return port->held || port->wish == LINK_WISH_OFF || port->wish == LINK_WISH_GONE;
+}
+
 /* The first link of its group, or the link itself. */
 static inline uint32_t
 bridge_group_leader(const struct bridge *bridge, uint32_t link)
@@ -245,6 +251,10 @@ bridge_group_leader(const struct bridge *bridge, uint32_t link)
 /* call_limits_admit() for a call on this link. The links of a group share the limits of the first. */
 enum call_limit_result bridge_admit(struct bridge *bridge, uint32_t link, struct call_rule rule,
     size_t size, struct call_limit **limit);
+
+/* The state that bridge_admit() has for this rule; NULL: the rule has no limits. */
+struct call_limit *bridge_find_limit(
+    struct bridge *bridge, uint32_t link, enum policy_direction direction, struct span rule_id);
 
 /* The time that a call may take: the default, or its rule's timeout if that is longer. `limit` may be NULL. */
 uint64_t bridge_call_time(const struct bridge *bridge, const struct call_limit *limit);
@@ -258,12 +268,18 @@ struct span bridge_exact_version(struct bridge *bridge, struct version version);
 /* The content of bridge->out, copied to the step's arena; empty when memory ran out. */
 struct span bridge_composed(struct bridge *bridge);
 
+/* An error of this bridge. */
+struct call_error bridge_call_error(
+    const struct bridge *bridge, enum call_code code, const char *text);
+/* A node has refused a call because of its function's queue. */
+struct call_error bridge_overload_error(const struct bridge *bridge);
+
 /* What a rule does not allow a call. `amount` as call_limit_explain() has it. The text lives as long as the step. */
 struct call_error bridge_limit_error(struct bridge *bridge, const struct call_limit *limit,
-    enum call_limit_result result, uint64_t amount, struct now now);
+    enum call_limit_result result, uint64_t amount);
 
 /* The rule's timeout is over. Counts it. */
 struct call_error bridge_timeout_error(
-    struct bridge *bridge, struct call_limit *limit, uint64_t rule_timeout_ns, struct now now);
+    struct bridge *bridge, struct call_limit *limit, uint64_t rule_timeout_ns);
 
 #endif

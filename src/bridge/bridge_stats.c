@@ -222,7 +222,7 @@ bridge_has_tried(const struct bridge *bridge)
 uint32_t
 bridge_open_breakers(const struct bridge *bridge, uint32_t link)
 {
-    return breakers_count_open(&bridge->breakers, link, bridge->now.mono);
+    return breakers_count_open(bridge->breakers, link, bridge->now.mono);
 }
 
 bool

@@ -3,12 +3,13 @@
  * cluster_port.c - where the bridge meets its own cluster.
  *
  * In: catalog changes feed the RIB. Out: the RIB's chosen imports become our own advertisements, tagged
- * with their origin. Calls are the business of call_routing.c.
+ * with their origin. Calls are the business of calls/.
  */
 #include "bridge/cluster_port.h"
 
-#include "bridge/call_routing.h"
-#include "bridge/far_calls.h"
+#include "bridge/calls/hold.h"
+#include "bridge/calls/inbound.h"
+#include "bridge/calls/retry.h"
 #include "bridge/siblings.h"
 #include "bridge/specs.h"
 #include "core/limits.h"
@@ -114,14 +115,13 @@ reached(void *owner, struct span node_id)
     while (node != NULL && (entry = catalog_next_of_node(node, entry)) != NULL) {
         rib_reconsider(bridge->rib, identity_name(entry->identity));
     }
-    bridge->look_again = true;
+    hold_wake(bridge);
 }
 
 static void
 dial_failed(void *owner)
 {
-    struct bridge *bridge = owner;
-    bridge->look_again = true;
+    hold_wake(owner);
 }
 
 /* RIB to cluster. */
@@ -302,9 +302,10 @@ static void
 answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body,
     struct now now, struct actions *actions)
 {
-    if (!specs_answered(owner, ticket, outcome, body) &&
-        !call_routing_answered(owner, ticket, outcome, body)) {
-        far_calls_answered(owner, ticket, outcome, body, now, actions);
+    (void)now;
+    (void)actions;
+    if (!specs_answered(owner, ticket, outcome, body)) {
+        retry_take_answer(owner, ticket, outcome, body);
     }
 }
 
@@ -315,10 +316,10 @@ cluster_port_events(struct bridge *bridge)
         .owner = bridge,
         .asked = asked,
         .asked_other = asked_other,
-        .called = call_routing_called,
+        .called = inbound_from_cluster,
         .answered = answered,
-        .cancelled = call_routing_cancelled,
-        .extended = call_routing_extended,
+        .cancelled = inbound_cancelled,
+        .extended = retry_take_extension,
         .client_gone = client_gone,
         .reached = reached,
         .dial_failed = dial_failed,

@@ -126,18 +126,10 @@ static struct instant
 last_deadline(struct bridge *bridge, uint32_t link, struct now now)
 {
     struct instant last = instant_after(now.mono, bridge->config.call_timeout_ns);
-    struct list near;
-    struct list far;
-    list_init(&near);
-    list_init(&far);
-    forward_gather(&bridge->forward, link, &near, &far);
-    LIST_EACH (at, &near) {
-        last.ns = max_u64(
-            last.ns, forward_near_deadline(CONTAINER_OF(at, struct near_call, gathered)).ns);
-        list_remove(at);
-    }
-    LIST_EACH (at, &far) {
-        last.ns = max_u64(last.ns, CONTAINER_OF(at, struct far_call, gathered)->deadline.ns);
+    struct list calls;
+    call_table_gather(&bridge->calls, link, &calls);
+    LIST_EACH (at, &calls) {
+        last.ns = max_u64(last.ns, CONTAINER_OF(at, struct call, gathered)->deadline.ns);
         list_remove(at);
     }
     return last;

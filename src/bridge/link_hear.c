@@ -15,9 +15,6 @@
 #define REFRESH_PAUSE_NS     (10 * SEC_NS)
 #define REFRESH_PAUSE_MAX_NS (300 * SEC_NS)
 
-/* Calls in transit that are held for a restart may find their route in any batch. They are checked once for many batches. */
-#define HELD_CHECK_NS (20 * MS_NS)
-
 void
 link_hear_announce(struct bridge *bridge, uint32_t link, const struct link_announce *announce)
 {
@@ -35,11 +32,6 @@ link_hear_announce(struct bridge *bridge, uint32_t link, const struct link_annou
             LOG_SPAN("function", route->advertisement.identity.name),
             LOG_SPAN("link", bridge->config.links[link].session.name), LOG_TEXT("verdict", verdict),
             LOG_SPAN("rule", import == NULL ? SPAN_NONE : rib_import_rule_id(bridge->rib, import)));
-    }
-    if (bridge->ports[link].session.restart_until.ns > bridge->now.mono.ns &&
-        !list_empty(&bridge->forward.held)) {
-        bridge->held_check_at =
-            instant_earlier(bridge->held_check_at, instant_after(bridge->now.mono, HELD_CHECK_NS));
     }
     bridge->ports[link].stats.heard_announced += announce->route_count;
 }
@@ -200,7 +192,6 @@ link_hear_end_of_sync(struct bridge *bridge, uint32_t link, const struct link_en
 {
     struct link_port *port = &bridge->ports[link];
     if (end->refresh == 0) {
-        bridge->look_again = true; /* calls in transit may be held for this table */
         port->stale_until = INSTANT_NEVER;
         rib_sweep(bridge->rib, link, PRUNE_WITHDRAWN);
         refresh_if_due(bridge, link);

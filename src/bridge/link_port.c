@@ -6,18 +6,15 @@
  */
 #include "bridge/link_port.h"
 
-#include "base/cursor.h"
-#include "bridge/calls_again.h"
-#include "bridge/calls_in.h"
-#include "bridge/calls_out.h"
-#include "bridge/far_calls.h"
+#include "bridge/calls/hold.h"
+#include "bridge/calls/inbound.h"
+#include "bridge/calls/link_calls.h"
+#include "bridge/calls/probe_calls.h"
+#include "bridge/calls/retry.h"
 #include "bridge/link_announce.h"
-#include "bridge/link_calls.h"
 #include "bridge/link_damping.h"
 #include "bridge/link_hear.h"
 #include "bridge/link_report.h"
-#include "bridge/probe_calls.h"
-#include "bridge/transit_calls.h"
 #include "core/limits.h"
 
 /* A neighbour that announced too much is left alone for so long before it may try again. */
@@ -65,112 +62,6 @@ slow_down(struct bridge *bridge, uint32_t link, uint32_t count, struct now now)
     }
 }
 
-static void
-take_call(struct bridge *bridge, uint32_t link, const struct link_call *call, struct now now)
-{
-    struct call_error error;
-    bridge->looking.is_call = true;
-    if (link_calls_can_reply(bridge, link, call, &error)) {
-        calls_in_serve(bridge, link, call, now);
-    } else {
-        calls_in_refuse(bridge, link, call, &error);
-    }
-}
-
-static void
-take_bad_call(struct bridge *bridge, uint32_t link, const struct link_reply *reply)
-{
-    const struct call_error error = {
-        .code = call_code_from_wire(reply->code),
-        .side = CALL_FAR,
-        .text = reply->body,
-        .hop = bridge->config.name,
-    };
-    calls_in_refuse(bridge, link, &(struct link_call){ .call_id = reply->call_id }, &error);
-}
-
-static void
-take_reply(struct bridge *bridge, uint32_t link, const struct link_reply *reply, struct now now)
-{
-    struct near_call *call = forward_find_near(&bridge->forward, reply->call_id);
-    /* A call that has ended already, or a number that this link never got. */
-    if (call != NULL && call->link == link) {
-        bridge->looking.is_call = call->probe == 0;
-        calls_out_answer(bridge, call, reply, now);
-    }
-}
-
-/* Nobody waits for its answer, or somebody will come and ask for it again: what was not executed yet is a new call then. */
-static void
-end_far(struct bridge *bridge, struct far_call *call, struct now now)
-{
-    if (call->repeat != NULL && call->held == NULL && !bridge->stopping) {
-        list_remove(&call->gathered);
-        call_limit_release(call->limit);
-        call->limit = NULL;
-        call->rule_timeout_ns = 0; /* when its time is over, that is no rule's any more */
-        call->orphaned = true;
-        return;
-    }
-    if (call->near_call_id != 0) {
-        transit_calls_forget(bridge, call, now);
-    } else {
-        member_abandon(bridge->member, call->ticket, now, &bridge->actions);
-    }
-    far_calls_forget(bridge, call);
-}
-
-/* Calls that never left the queue may take another link, whatever their function does. */
-static void
-end_unsent_calls(struct bridge *bridge, uint32_t link, struct now now)
-{
-    struct buf *ids = &bridge->ports[link].session.unsent_calls;
-    for (struct cursor cursor = cursor_over(buf_span(ids)); cursor.rest.size > 0;) {
-        struct near_call *call = forward_find_near(&bridge->forward, cursor_u64(&cursor));
-        struct call_error error = {
-            .code = CALL_LINK_DOWN,
-            .side = CALL_NEAR,
-            .text = SPAN("the link went down before the call was sent"),
-            .hop = bridge->config.name,
-        };
-        if (call != NULL && call->link == link && !call->may_have_run &&
-            !calls_again_go(bridge, call, false, now, &error)) {
-            error.not_run = true;
-            calls_out_fail(bridge, call, &error, now);
-        }
-    }
-    buf_destroy(ids);
-}
-
-/* The session is over: what came over it goes, and nobody waits for its answers. */
-void
-link_port_end_calls(struct bridge *bridge, uint32_t link, struct now now)
-{
-    struct list near;
-    struct list far;
-    list_init(&near);
-    list_init(&far);
-    forward_gather(&bridge->forward, link, &near, &far);
-    end_unsent_calls(bridge, link, now);
-    const struct call_error link_down = {
-        .code = CALL_LINK_DOWN,
-        .side = CALL_NEAR,
-        .text = SPAN("the link went down before the answer came; the call may have been executed"),
-        .hop = bridge->config.name,
-    };
-    while (!list_empty(&near)) {
-        struct near_call *call = CONTAINER_OF(near.next, struct near_call, gathered);
-        struct call_error error = link_down;
-        if (!calls_again_go(bridge, call, true, now, &error)) {
-            calls_out_fail(bridge, call, &error, now);
-        }
-    }
-    while (!list_empty(&far)) {
-        end_far(bridge, CONTAINER_OF(far.next, struct far_call, gathered), now);
-    }
-    bridge->ports[link].stats.from_link.in_flight = 0;
-}
-
 /* Its connection broke, and perhaps it goes on over another one. */
 static void
 cut(struct bridge *bridge, uint32_t link, struct now now)
@@ -178,7 +69,7 @@ cut(struct bridge *bridge, uint32_t link, struct now now)
     bridge->ports[link].congested = false;
     bridge->ports[link].interrupted = true;
     link_hear_down(bridge, link, LINK_ERROR_NONE, now);
-    calls_again_leave(bridge, link, now);
+    retry_link_interrupted(bridge, link);
 }
 
 void
@@ -189,7 +80,8 @@ link_port_go_down(struct bridge *bridge, uint32_t link, enum link_error_code err
     link_hear_down(bridge, link, error, now);
     link_announce_end(bridge, link);
     link_report_forget(bridge, link);
-    link_port_end_calls(bridge, link, now);
+    retry_session_ended(bridge, link);
+    hold_wake(bridge);
 }
 
 /* Another session than the last one, whose calls nobody will answer. */
@@ -201,9 +93,10 @@ begin(struct bridge *bridge, uint32_t link, const struct link_hello *hello, stru
         port->interrupted = false;
         link_damping_flap(bridge, link, now);
     }
-    link_port_end_calls(bridge, link, now);
+    link_hear_begin(
+        bridge, link, now); /* first, so that no call takes a route of the old session */
+    retry_session_ended(bridge, link);
     link_announce_begin(bridge, link, hello);
-    link_hear_begin(bridge, link, now);
     link_report_begin(bridge, link);
 }
 
@@ -261,6 +154,7 @@ act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *deliver
         break;
     case LINK_DELIVERS_SYNCED:
         link_hear_end_of_sync(bridge, link, &frame->end_of_sync);
+        hold_wake(bridge);
         break;
     case LINK_DELIVERS_TABLE:
         link_hear_table(bridge, link, &frame->ping.table, now);
@@ -272,16 +166,16 @@ act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *deliver
         link_report_hear(bridge, link, &frame->report, now);
         break;
     case LINK_DELIVERS_CALL:
-        take_call(bridge, link, &frame->call, now);
+        inbound_from_link(bridge, link, &frame->call);
         break;
     case LINK_DELIVERS_BAD_CALL:
-        take_bad_call(bridge, link, &frame->reply);
+        inbound_refuse_unread(bridge, link, &frame->reply);
         break;
     case LINK_DELIVERS_CANCEL:
-        calls_in_cancel(bridge, link, frame->cancel, now);
+        inbound_cancel(bridge, link, frame->cancel);
         break;
     case LINK_DELIVERS_REPLY:
-        take_reply(bridge, link, &frame->reply, now);
+        retry_take_reply(bridge, link, &frame->reply);
         break;
     case LINK_DELIVERS_CUT:
         cut(bridge, link, now);
@@ -299,6 +193,29 @@ act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *deliver
         }
         link_port_go_down(bridge, link, delivery->error, now);
         break;
+    }
+}
+
+void
+link_port_watch(struct bridge *bridge, uint32_t link, struct now now)
+{
+    struct link_port *port = &bridge->ports[link];
+    if (port->carries != bridge_port_carries(port)) {
+        port->carries = !port->carries;
+        hold_wake(bridge);
+        if (bridge->siblings.offers > 0) {
+            rib_review_link(bridge->rib, link);
+        }
+    }
+    if (port->works != (port->carries && !link_calls_is_silent(bridge, link))) {
+        port->works = !port->works;
+        port->unreachable_at =
+            port->works ? INSTANT_NEVER : instant_after(now.mono, LINK_PORT_OUTAGE_NS);
+        rib_mark_unreachable(bridge->rib, link, false);
+    } else if (instant_reached(port->unreachable_at, now.mono)) {
+        port->unreachable_at = INSTANT_NEVER;
+        rib_mark_unreachable(bridge->rib, link, true);
+        retry_link_interrupted(bridge, link);
     }
 }
 

@@ -8,6 +8,11 @@
 
 #include "bridge/bridge_state.h"
 
+/* A link that has been down, draining or silent for so long is unreachable, and partners and siblings are told. */
+#define LINK_PORT_OUTAGE_NS SEC_NS
+
+/* Once a step: notice that the link has begun or ceased to work. */
+void link_port_watch(struct bridge *bridge, uint32_t link, struct now now);
 void link_port_step(
     struct bridge *bridge, uint32_t link, const struct event *event, struct now now);
 /* Tell the far side what changed. Once a step. */
@@ -16,7 +21,6 @@ void link_port_flush(struct bridge *bridge, uint32_t link, struct now now);
 struct instant link_port_deadline(const struct bridge *bridge, uint32_t link);
 /* What the old one said of the link does not hold any more. */
 void link_port_policy_changed(struct bridge *bridge, uint32_t link);
-void link_port_end_calls(struct bridge *bridge, uint32_t link, struct now now);
 /* The session is over because of `error`: its calls, what it was told, and what it told us. */
 void link_port_go_down(
     struct bridge *bridge, uint32_t link, enum link_error_code error, struct now now);

@@ -36,7 +36,7 @@ looking_is_done(const struct bridge *bridge, const struct event *event)
 {
     const struct looking *looking = &bridge->looking;
     if (!looking->is_call || event->kind != EVENT_MESSAGE || looking->at_all || bridge->stopping ||
-        bridge->look_again || instant_reached(bridge->reload.due, bridge->now.mono) ||
+        bridge->hold.woken || instant_reached(bridge->reload.due, bridge->now.mono) ||
         looking->rib_changes != rib_changes(bridge->rib)) {
         return false;
     }
@@ -90,7 +90,7 @@ link_due(const struct bridge *bridge, uint32_t link, struct now now)
     at = instant_earlier(at, link_port_deadline(bridge, link));
     at = instant_earlier(at, link_command_deadline(bridge, link));
     at = instant_earlier(at, link_report_deadline(bridge, link));
-    at = instant_earlier(at, bridge->ports[link].cover_at);
+    at = instant_earlier(at, bridge->ports[link].unreachable_at);
     return link_announce_has_work(bridge, link) ? now.mono : at;
 }
 

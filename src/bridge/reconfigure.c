@@ -3,9 +3,9 @@
 #include "bridge/reconfigure.h"
 
 #include "bridge/bridge_state.h"
+#include "bridge/calls/probe_calls.h"
 #include "bridge/link_command.h"
 #include "bridge/link_damping.h"
-#include "bridge/probe_calls.h"
 
 static bool
 has_name(const struct bridge_config *config, uint32_t link)
@@ -40,7 +40,7 @@ add_index(struct bridge *bridge, const struct bridge_config *config)
     bridge_port_init(bridge, link);
     bridge->ports[link].wish = LINK_WISH_GONE;
     bridge->config.link_count++;
-    bridge->forward.link_count++;
+    bridge->calls.link_count++;
     return true;
 }
 
@@ -144,7 +144,7 @@ change_settings(struct bridge *bridge, const struct bridge_config *config)
     own->function_damping = config->function_damping;
     own->hold_down_ns = config->hold_down_ns;
     own->advertisement_interval_ns = config->advertisement_interval_ns;
-    own->breaker = bridge->breakers.config = config->breaker;
+    own->breaker = bridge->breakers->config = config->breaker;
     own->leave_time_ns = config->leave_time_ns;
     own->restart_grace_ns = config->restart_grace_ns;
     own->stale_time_ns = config->stale_time_ns;

@@ -2,8 +2,6 @@
 /* siblings.c - see siblings.h. */
 #include "bridge/siblings.h"
 
-#include "bridge/near_calls.h"
-
 /* Reference servers use a cached route for 30 s. */
 #define LOST_KEEP_NS (40 * SEC_NS)
 
@@ -54,30 +52,12 @@ siblings_note_change(struct bridge *bridge, const struct catalog_change *change)
     }
 }
 
-static bool
-is_fresh(void *owner, const struct catalog_entry *entry)
+bool
+siblings_is_fresh(const struct bridge *bridge, const struct catalog_entry *entry)
 {
-    const struct bridge *bridge = owner;
     struct span node_id = entry->node->descriptor.key.node_id;
     return is_import(entry) && !text_list_has(&entry->facts->tags, SPAN(SIBLINGS_TAG_STALE)) &&
            member_connected(bridge->member, node_id);
-}
-
-static bool
-is_fresh_and_idempotent(void *owner, const struct catalog_entry *entry)
-{
-    return is_fresh(owner, entry) &&
-           text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT));
-}
-
-const struct catalog_entry *
-siblings_choose(struct bridge *bridge, struct catalog_query query, bool idempotent)
-{
-    query.local_cluster = query.target_cluster = bridge->config.member.cluster_id;
-    query.except_node = bridge->config.member.url;
-    query.filter_owner = bridge;
-    query.filter = idempotent ? is_fresh_and_idempotent : is_fresh;
-    return member_select(bridge->member, &query, bridge->now);
 }
 
 enum cover {
@@ -100,7 +80,7 @@ cover_of(struct bridge *bridge, const struct rib_offer *offer)
             span_equal(key.cluster_id, bridge->config.member.cluster_id) &&
             function_identity_equal(&key.identity, &own.identity) &&
             text_list_includes(&key.resources, &own.resources)) {
-            cover = is_fresh(bridge, entry) ? COVER_FRESH : COVER_STALE;
+            cover = siblings_is_fresh(bridge, entry) ? COVER_FRESH : COVER_STALE;
         }
     }
     return cover;
@@ -109,7 +89,9 @@ cover_of(struct bridge *bridge, const struct rib_offer *offer)
 static bool
 route_works(void *owner, const struct rib_import *import)
 {
-    return near_calls_route_works(owner, import);
+    const struct bridge *bridge = owner;
+    return bridge_port_carries(&bridge->ports[import->link]) &&
+           !rib_import_is_lost(bridge->rib, import);
 }
 
 enum rib_standing
@@ -125,7 +107,6 @@ siblings_standing(void *owner, const struct rib_offer *offer)
         rib_has_route(offer, route_works, bridge)) {
         return RIB_OFFERED;
     }
-    const struct link_port *port = &bridge->ports[offer->chosen->link];
     switch (cover_of(bridge, offer)) {
     case COVER_NONE:
         return offer->standing == RIB_OFFERED ? RIB_OFFERED : RIB_OFFERED_STALE;
@@ -134,24 +115,8 @@ siblings_standing(void *owner, const struct rib_offer *offer)
     case COVER_FRESH:
         break;
     }
-    bool waited = !port->carries && port->cover_at.ns == INSTANT_NEVER.ns;
+    bool waited = rib_link_is_unreachable(bridge->rib, offer->chosen->link);
     return waited || offer->standing == RIB_WITHDRAWN ? RIB_WITHDRAWN : RIB_OFFERED_STALE;
-}
-
-void
-siblings_watch_link(struct bridge *bridge, uint32_t link, struct now now)
-{
-    struct link_port *port = &bridge->ports[link];
-    bool changed = port->carries != bridge_port_carries(port);
-    if (!changed && !instant_reached(port->cover_at, now.mono)) {
-        return;
-    }
-    port->carries = bridge_port_carries(port);
-    port->cover_at =
-        changed && !port->carries ? instant_after(now.mono, SIBLINGS_COVER_NS) : INSTANT_NEVER;
-    if (bridge->siblings.offers > 0) {
-        rib_review_link(bridge->rib, link);
-    }
 }
 
 static struct lost_name *
@@ -168,13 +133,6 @@ forget_lost(struct bridge *bridge, struct lost_name *lost)
     list_remove(&lost->in_order);
     identity_release(lost->identity);
     mem_give(&bridge->mem, lost, sizeof(*lost));
-}
-
-/* A link that its operator disabled, or that a limit holds, refuses calls on purpose. */
-static bool
-is_blocked(const struct link_port *port)
-{
-    return port->held || port->wish == LINK_WISH_OFF || port->wish == LINK_WISH_GONE;
 }
 
 void
@@ -211,8 +169,8 @@ siblings_was_lost(const struct bridge *bridge, struct span name, uint32_t *link)
     }
     const struct link_port *port = &bridge->ports[lost->link];
     *link = lost->link;
-    return lost->policy_number == rib_policy_number(bridge->rib, lost->link) && !is_blocked(port) &&
-           port->session.state != LINK_UP;
+    return lost->policy_number == rib_policy_number(bridge->rib, lost->link) &&
+           !bridge_port_is_blocked(port) && port->session.state != LINK_UP;
 }
 
 void

@@ -2,7 +2,7 @@
 /*
  * siblings.h - the other bridges of our cluster, which cover for routes that this one has lost (docs/availability.md).
  *
- * An offer without a working route is first marked stale, and withdrawn SIBLINGS_COVER_NS later if a sibling offers it
+ * An offer without a working route is first marked stale, and withdrawn LINK_PORT_OUTAGE_NS later if a sibling offers it
  * unmarked. The delay lets siblings that lose their routes together see each other's marks, so they do not all withdraw.
  */
 #ifndef BRIDGE_SIBLINGS_H
@@ -11,7 +11,6 @@
 #include "bridge/bridge_state.h"
 
 #define SIBLINGS_TAG_STALE ADVERTISEMENT_TAG_RESERVED "stale"
-#define SIBLINGS_COVER_NS  SEC_NS
 
 void siblings_init(struct bridge *bridge);
 
@@ -21,9 +20,6 @@ void siblings_note_change(struct bridge *bridge, const struct catalog_change *ch
 /* For rib_config.standing. */
 enum rib_standing siblings_standing(void *owner, const struct rib_offer *offer);
 
-/* Once a step: notice that the link has begun or ceased to carry calls. */
-void siblings_watch_link(struct bridge *bridge, uint32_t link, struct now now);
-
 /* The offer has lost its last route. If an outage is the cause, late calls for its name may still be handed over. */
 void siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer);
 /* Whether siblings_note_lost() has recently kept this name; *link is the link that brought it. */
@@ -31,8 +27,7 @@ bool siblings_was_lost(const struct bridge *bridge, struct span name, uint32_t *
 /* Forget the names whose time is over by then. */
 void siblings_expire(struct bridge *bridge, struct instant now);
 
-/* A connected sibling's fresh offer that fits the query, or NULL. With `idempotent` it must have that tag. */
-const struct catalog_entry *siblings_choose(
-    struct bridge *bridge, struct catalog_query query, bool idempotent);
+/* Whether the entry is an offer of a connected sibling that has a working route for it. */
+bool siblings_is_fresh(const struct bridge *bridge, const struct catalog_entry *entry);
 
 #endif

@@ -2,9 +2,10 @@
 /* stopping.c - see stopping.h. */
 #include "bridge/stopping.h"
 
-#include "bridge/link_calls.h"
+#include "bridge/calls/hold.h"
+#include "bridge/calls/link_calls.h"
+#include "bridge/calls/retry.h"
 #include "bridge/link_hear.h"
-#include "bridge/link_port.h"
 
 /* For the cluster to confirm that it sends no more calls; part of BRIDGE_DRAIN_NS. */
 #define CONFIRM_NS SEC_NS
@@ -23,6 +24,7 @@ static void
 drain_links(struct bridge *bridge)
 {
     bridge->stopping = true;
+    hold_wake(bridge);
     enter(bridge, STOP_DRAINING, bridge->stop.calls_end);
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
         if (bridge->stop.at_once) {
@@ -42,7 +44,7 @@ stopping_begin(struct bridge *bridge, bool for_good, struct now now)
         return;
     }
     LOG_INFO(bridge->log, "bridge.draining", LOG_SPAN("bridge", config->name),
-        LOG_U64("calls", forward_count(&bridge->forward)));
+        LOG_U64("calls", call_table_count(&bridge->calls)));
     stop->calls_end = instant_after(now.mono, BRIDGE_DRAIN_NS);
     stop->grace_ns = for_good ? 0 : config->restart_grace_ns;
     stop->at_once = for_good || (stop->grace_ns == 0 && config->leave_time_ns == 0 &&
@@ -79,7 +81,7 @@ static bool
 is_drained(struct bridge *bridge, struct now now)
 {
     struct bridge_stop *stop = &bridge->stop;
-    if (forward_count(&bridge->forward) == 0 && !has_transfers(bridge, false)) {
+    if (call_table_count(&bridge->calls) == 0 && !has_transfers(bridge, false)) {
         return true;
     }
     if (instant_reached(stop->phase_ends, now.mono) && has_transfers(bridge, true)) {
@@ -95,7 +97,7 @@ leave(struct bridge *bridge, struct now now)
     bridge->left = true;
     enter(bridge, STOP_LEAVING, instant_after(now.mono, FAREWELL_NS));
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        link_port_end_calls(bridge, i, now);
+        retry_session_ended(bridge, i);
         link_session_stop(&bridge->ports[i].session, LINK_ERROR_SHUTDOWN,
             SPAN("the bridge is shutting down"), &bridge->actions);
     }
@@ -119,7 +121,7 @@ stopping_step(struct bridge *bridge, struct now now)
     if (stop->phase == STOP_WITHDRAWING &&
         instant_reached(rib_has_work(bridge->rib) ? stop->calls_end : stop->phase_ends, now.mono)) {
         /* Until the tables have arrived, the cluster has the offers of the previous process. */
-        bool keeps_offers = rib_counts(bridge->rib)->offers_made > 0 || !bridge->has_tables;
+        bool keeps_offers = rib_counts(bridge->rib)->offers_made > 0 || !bridge->hold.has_tables;
         member_announce_stop(
             bridge->member, keeps_offers ? stop->grace_ns : 0, now, &bridge->actions);
         enter(bridge, STOP_CONFIRMING, instant_after(now.mono, CONFIRM_NS));

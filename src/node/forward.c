@@ -106,6 +106,7 @@ send_to(const struct forwarding *forwarding, const struct node_key *to, uint64_t
     case MEMBER_CALL_TOO_LARGE:
         return FORWARD_TOO_LARGE;
     case MEMBER_CALL_TOO_MANY:
+    case MEMBER_CALL_OVERLOADED:
         break;
     }
     return FORWARD_OVERLOADED;

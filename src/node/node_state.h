@@ -43,6 +43,7 @@ struct work {
     bool remote;    /* the member has it */
     bool executing; /* `worker` has it */
     uint32_t worker;
+    struct admission_pass pass; /* while it is executing */
 };
 
 /* What stands behind a name that we offer: the context of its offer. */
@@ -146,6 +147,10 @@ struct work_call {
 
 /* Its worker has answered. */
 void work_executed(struct node *node, struct work *work);
+
+/* Whether the function's queue would let a call finish by its deadline. */
+bool work_is_admitted(
+    struct node *node, const struct node_function *function, struct instant deadline);
 
 /* Ask the host to run a function. false: no memory for the action. */
 MUST_CHECK bool work_execute(struct node *node, struct work *work,

@@ -57,6 +57,11 @@ execute(struct node *node, const struct node_function *function,
         answer_error(node, back, fault, SPAN("TypeError"));
         return;
     }
+    if (!work_is_admitted(node, function, call.deadline)) {
+        member_answer(
+            node->member, back, false, SPAN(MEMBER_ERROR_OVERLOADED), node->now, &node->actions);
+        return;
+    }
     struct served *served = remember(node, incoming, back);
     if (served != NULL && !work_execute(node, &served->work, function, &call)) {
         forget(node, served);

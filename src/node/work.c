@@ -25,6 +25,7 @@ work_begin(struct node *node, struct work *work, enum work_kind kind)
 void
 work_executed(struct node *node, struct work *work)
 {
+    admission_leave(&work->pass, true, node->now.mono);
     work->executing = false;
     member_count_local_call(node->member, false);
 }
@@ -39,6 +40,7 @@ cancel_execution(struct node *node, struct work *work)
             (struct cancellation){ node->actions.cancellations, work->worker, work->ticket };
         node->actions.cancellations = cancellation;
     }
+    admission_leave(&work->pass, false, node->now.mono);
     work_executed(node, work);
 }
 
@@ -65,6 +67,19 @@ work_find(const struct node *node, uint64_t ticket)
     return map_find(&node->work, hash_ticket(node, ticket), &ticket);
 }
 
+static uint64_t
+queue_of(const struct node *node, const struct node_function *function)
+{
+    return hash_fold(&node->hash_key, function->worker, function->identity.name);
+}
+
+bool
+work_is_admitted(struct node *node, const struct node_function *function, struct instant deadline)
+{
+    return admission_allows(
+        member_admission(node->member), queue_of(node, function), deadline, node->now.mono);
+}
+
 bool
 work_execute(struct node *node, struct work *work, const struct node_function *function,
     const struct work_call *call)
@@ -89,6 +104,8 @@ work_execute(struct node *node, struct work *work, const struct node_function *f
         .tracestate = call->tracestate,
         .deadline = wall_after(node->now.wall, instant_between(node->now.mono, call->deadline)),
     };
+    work->pass = admission_enter(
+        member_admission(node->member), queue_of(node, function), call->deadline, node->now.mono);
     work->executing = true;
     work->worker = function->worker;
     member_count_local_call(node->member, true);

@@ -27,6 +27,8 @@ struct advertisement {
     uint32_t preference;     /* higher is better; set by import policy, never sent */
     uint32_t timeout_ms;     /* that the exporter allows a call, if above the default; else 0 */
     bool doubted;            /* a link that it passed before ours is damped, or its probes fail */
+    bool unreachable;        /* such a link does not work; implies `doubted` */
+    bool uncompressed;       /* a rule on its way turns compression off */
     uint64_t ttl_ns;         /* remaining, never an absolute time (clocks differ) */
     struct span spec_digest; /* of its spec, as its own cluster says; or empty */
     struct span spec;        /* what it takes (function_share.h); empty: nobody said */

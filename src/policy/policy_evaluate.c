@@ -261,6 +261,7 @@ rewrite(struct judge *judge, struct advertisement *out)
     out->preference = rewrites->has_preference ? rewrites->preference : out->preference;
     out->ttl_ns = out->ttl_ns < rewrites->ttl_ns ? out->ttl_ns : rewrites->ttl_ns;
     out->scope = rewrites->scope.size > 0 ? rewrites->scope : out->scope;
+    out->uncompressed = out->uncompressed || judge->rule->uncompressed;
     if (judge->direction == POLICY_EXPORT) {
         out->timeout_ms = long_timeout_ms(judge->rule->limits);
     }

@@ -29,7 +29,7 @@ find_better_way(const struct sim_host *host, const struct rib_import *import)
         const struct rib_import *other = CONTAINER_OF(at, struct rib_import, in_offer);
         bool fresh = !rib_link_is_damped(rib, other->link) &&
                      !rib_link_is_doubted(rib, other->link) && !rib_import_in(other).doubted &&
-                     !rib_import_is_stale(rib, other);
+                     !rib_import_is_lost(rib, other);
         if (fresh &&
             kept_attributes(&other->out)->preference >= kept_attributes(&import->out)->preference) {
             return other;

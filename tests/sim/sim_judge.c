@@ -346,7 +346,7 @@ is_covered(const struct sim_host *host, const struct rib_import *import)
     enum link_state state = bridge_link_stats(host->bridge, import->link).state;
     const struct catalog_entry *entry = NULL;
     if ((state == LINK_UP || state == LINK_SYNCING) &&
-        !rib_import_is_stale(bridge_rib(host->bridge), import)) {
+        !rib_import_is_lost(bridge_rib(host->bridge), import)) {
         return false;
     }
     while ((entry = catalog_next_named(

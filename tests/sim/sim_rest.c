@@ -124,7 +124,7 @@ is_doubted_there(const struct sim_host *far, const struct rib_export *exported)
     const struct rib_import *import = rib_export_import(exported);
     return import != NULL &&
            (rib_link_is_damped(rib, import->link) || rib_link_is_doubted(rib, import->link) ||
-               rib_import_in(import).doubted);
+               rib_link_is_unreachable(rib, import->link) || rib_import_in(import).doubted);
 }
 
 /* A route that a link has brought, and that does not say of itself what is so. */

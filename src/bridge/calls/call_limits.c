@@ -243,12 +243,12 @@ call_limit_count_timeout(struct call_limit *limit)
     limit->counts[CALL_LIMIT_TIMEOUT]++;
 }
 
-const struct call_limit *
+struct call_limit *
 call_limits_find(
     const struct call_limits *limits, enum policy_direction direction, struct span rule_id)
 {
     const struct call_rule rule = { .direction = direction, .id = rule_id };
-    const struct call_limit *found = find(limits, &rule);
+    struct call_limit *found = find(limits, &rule);
     return found != NULL && found->generation == limits->generation ? found : NULL;
 }
 

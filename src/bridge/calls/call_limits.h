@@ -107,7 +107,7 @@ MUST_CHECK enum call_limit_result call_limit_check_result(struct call_limit *lim
 void call_limit_count_timeout(struct call_limit *limit);
 
 /* The state of a rule of the present policy; NULL: it has no limits. */
-const struct call_limit *call_limits_find(
+struct call_limit *call_limits_find(
     const struct call_limits *limits, enum policy_direction direction, struct span rule_id);
 
 /* What the caller is told: the code, and a text that says what limit it was and what to do. */

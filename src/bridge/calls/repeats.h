@@ -3,11 +3,11 @@
  * repeats.h - calls that may come again: by another bridge of the caller's federation, or over another link, after the
  * one they came by broke. Each has an id that is the same each time (link_call.id).
  *
- * A call that is under way is not executed a second time: whoever asked last gets its answer. One that was answered is
+ * A call that is under way is not executed a second time: everybody who asked gets its answer. One that was answered is
  * answered the same again, for REPEATS_KEEP_NS. Bounded in number and bytes; what is forgotten is executed again if
  * it comes again, as its function allows. A link within an even share of the bounds loses no answer to another link.
  *
- * A far side chooses its ids freely, so the table is indexed by calls_again_key(), not by the id as it came.
+ * A far side chooses its ids freely, so the table is indexed by call_id_key(), not by the id as it came.
  */
 #ifndef BRIDGE_CALLS_REPEATS_H
 #define BRIDGE_CALLS_REPEATS_H
@@ -28,7 +28,7 @@
 /* One call. Open for reading. */
 struct repeat {
     uint8_t id[LINK_CALL_ID_SIZE];
-    uint64_t ticket; /* of forward.h's far call that executes it; 0: it was answered, with: */
+    uint64_t ticket;         /* of the call that executes it; 0: it was answered, with: */
     struct link_reply reply; /* its texts are of the repeat's own; call_id means nothing */
     struct instant forget_at;
     struct list in_order;
@@ -63,7 +63,7 @@ void repeats_destroy(struct repeats *repeats);
 /* NULL: it did not come before, as far as is known. */
 struct repeat *repeats_find(const struct repeats *repeats, struct span id);
 
-/* It is executed as the far call of this ticket. NULL: no room; it is not recognised when it comes again. */
+/* It is executed as the call of this ticket. NULL: no room; it is not recognised when it comes again. */
 struct repeat *repeats_begin(
     struct repeats *repeats, uint32_t link, struct span id, uint64_t ticket);
 

@@ -167,6 +167,8 @@ struct link_call {
     uint32_t timeout_ms; /* remaining */
     uint8_t hops_left;
     bool uncompressed;      /* neither the call nor its reply may be compressed */
+    bool has_other_way;     /* a hub without a working way should refuse the call, not hold it */
+    struct span target;     /* the federation that must run it; or empty */
     struct span id;         /* LINK_CALL_ID_SIZE bytes, of a call that may come again; or empty */
     struct span trace;      /* traceparent.h; or empty */
     struct span tracestate; /* of W3C Trace Context; or empty */

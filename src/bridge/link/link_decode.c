@@ -14,7 +14,7 @@
 
 #define TAG_BIT(tag_) (1u << (tag_))
 
-static_assert(LINK_TAG_ROUTE_TIMEOUT < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
+static_assert(LINK_TAG_ROUTE_UNCOMPRESSED < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(LINK_TAG_HELLO_STALE < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(PATH_COUNT_MAX <= UINT8_MAX, "CALL counts its path in one byte");
 static_assert(NAME_SIZE_MAX <= UINT16_MAX, "CALL and REPLY give texts two bytes of size");
@@ -250,7 +250,7 @@ static enum link_result
 decode_route(struct span payload, struct arena *arena, struct link_route *route)
 {
     const struct field_set set = {
-        .known = (TAG_BIT(LINK_TAG_ROUTE_TIMEOUT + 1) - 1) & ~1u,
+        .known = (TAG_BIT(LINK_TAG_ROUTE_UNCOMPRESSED + 1) - 1) & ~1u,
         .repeated = TAG_BIT(LINK_TAG_ROUTE_TAG) | TAG_BIT(LINK_TAG_ROUTE_RESOURCE) |
                     TAG_BIT(LINK_TAG_ROUTE_PATH),
     };
@@ -286,8 +286,11 @@ decode_route(struct span payload, struct arena *arena, struct link_route *route)
         advertisement->timeout_ms = take_u32(&fields, LINK_TAG_ROUTE_TIMEOUT);
     }
     if (has(&fields, LINK_TAG_ROUTE_DOUBTED)) {
-        advertisement->doubted = take_u32(&fields, LINK_TAG_ROUTE_DOUBTED) != 0;
+        uint32_t doubt = take_u32(&fields, LINK_TAG_ROUTE_DOUBTED);
+        advertisement->doubted = doubt != 0;
+        advertisement->unreachable = doubt == LINK_DOUBT_UNREACHABLE;
     }
+    advertisement->uncompressed = has(&fields, LINK_TAG_ROUTE_UNCOMPRESSED);
     if (has(&fields, LINK_TAG_ROUTE_SPEC_DIGEST)) {
         advertisement->spec_digest = take_name(&fields, LINK_TAG_ROUTE_SPEC_DIGEST);
     }
@@ -608,8 +611,7 @@ static enum link_result
 decode_call_fields(struct span payload, struct link_call *call)
 {
     const struct field_set set = {
-        .known = TAG_BIT(LINK_TAG_CALL_ID) | TAG_BIT(LINK_TAG_CALL_TRACE) |
-                 TAG_BIT(LINK_TAG_CALL_TRACESTATE) | TAG_BIT(LINK_TAG_CALL_UNCOMPRESSED),
+        .known = (TAG_BIT(LINK_TAG_CALL_OTHER_WAY + 1) - 1) & ~1u,
     };
     struct fields fields;
     read_fields(&fields, &set, payload);
@@ -625,6 +627,10 @@ decode_call_fields(struct span payload, struct link_call *call)
     if (has(&fields, LINK_TAG_CALL_TRACESTATE) && call->trace.size > 0) {
         call->tracestate = take_text(&fields, LINK_TAG_CALL_TRACESTATE, LINK_TEXT_ANY);
     }
+    if (has(&fields, LINK_TAG_CALL_TARGET)) {
+        call->target = take_name(&fields, LINK_TAG_CALL_TARGET);
+    }
+    call->has_other_way = has(&fields, LINK_TAG_CALL_OTHER_WAY);
     call->uncompressed = has(&fields, LINK_TAG_CALL_UNCOMPRESSED);
     return fields.result;
 }

@@ -128,7 +128,11 @@ add_route(struct buf *out, const struct link_route *route)
         add_u32(out, LINK_TAG_ROUTE_TIMEOUT, advertisement->timeout_ms);
     }
     if (advertisement->doubted) {
-        add_u32(out, LINK_TAG_ROUTE_DOUBTED, 1);
+        add_u32(
+            out, LINK_TAG_ROUTE_DOUBTED, advertisement->unreachable ? LINK_DOUBT_UNREACHABLE : 1);
+    }
+    if (advertisement->uncompressed) {
+        add_field(out, LINK_TAG_ROUTE_UNCOMPRESSED, 0);
     }
     if (advertisement->spec_digest.size > 0) {
         add_text(out, LINK_TAG_ROUTE_SPEC_DIGEST, advertisement->spec_digest);
@@ -340,8 +344,10 @@ link_encode_call_head(struct buf *out, const struct link_call *call)
     struct span trace = text_or_none(call->trace);
     struct span tracestate =
         trace.size > 0 ? text_or_none(shorten_tracestate(call->tracestate)) : SPAN_NONE;
-    size_t fields_size = field_size(call->id) + field_size(trace) + field_size(tracestate) +
-                         (call->uncompressed ? LINK_FIELD_HEADER_SIZE : 0);
+    size_t fields_size =
+        field_size(call->id) + field_size(trace) + field_size(tracestate) +
+        field_size(call->target) +
+        ((size_t)call->uncompressed + call->has_other_way) * LINK_FIELD_HEADER_SIZE;
     size_t start = begin_frame(out, LINK_FRAME_CALL);
     buf_add_u64(out, call->call_id);
     buf_add_u64(out, call->route_id);
@@ -368,6 +374,12 @@ link_encode_call_head(struct buf *out, const struct link_call *call)
     }
     if (call->uncompressed) {
         add_field(out, LINK_TAG_CALL_UNCOMPRESSED, 0);
+    }
+    if (call->target.size > 0) {
+        add_text(out, LINK_TAG_CALL_TARGET, call->target);
+    }
+    if (call->has_other_way) {
+        add_field(out, LINK_TAG_CALL_OTHER_WAY, 0);
     }
     bool huge = call->args.size > LINK_FRAME_SIZE_MAX || call->kwargs.size > LINK_FRAME_SIZE_MAX;
     end_frame(out, start, huge ? SIZE_MAX : call->args.size + call->kwargs.size);

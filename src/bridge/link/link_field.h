@@ -12,7 +12,10 @@
 #define LINK_TAG_CRITICAL 0x80u
 
 /* All tags of this version are below; a bit mask of them fits in 32 bits. */
-#define LINK_TAG_LIMIT 17u
+#define LINK_TAG_LIMIT 18u
+
+/* The value of LINK_TAG_ROUTE_DOUBTED for a route that is unreachable. */
+#define LINK_DOUBT_UNREACHABLE 2u
 
 /* Tag and size in front of each value. */
 #define LINK_FIELD_HEADER_SIZE 5u
@@ -61,6 +64,7 @@ enum link_tag_route {
     LINK_TAG_ROUTE_SPEC_DIGEST,
     LINK_TAG_ROUTE_SPEC,
     LINK_TAG_ROUTE_TIMEOUT,
+    LINK_TAG_ROUTE_UNCOMPRESSED,
 };
 
 enum link_tag_ping {
@@ -75,6 +79,8 @@ enum link_tag_call {
     LINK_TAG_CALL_TRACE,
     LINK_TAG_CALL_TRACESTATE,
     LINK_TAG_CALL_UNCOMPRESSED,
+    LINK_TAG_CALL_TARGET,
+    LINK_TAG_CALL_OTHER_WAY,
 };
 
 enum link_tag_cancel {

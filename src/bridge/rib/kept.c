@@ -15,18 +15,20 @@ attributes_same(const void *item, const void *key)
     const struct advertisement *a = &((const struct attributes *)item)->of;
     const struct advertisement *b = key;
     return a->hops_left == b->hops_left && a->cost == b->cost && a->preference == b->preference &&
-           a->doubted == b->doubted && a->ttl_ns == b->ttl_ns && a->timeout_ms == b->timeout_ms &&
-           span_equal(a->scope, b->scope) && span_equal(a->origin, b->origin) &&
-           text_list_equal(&a->tags, &b->tags) && text_list_equal(&a->resources, &b->resources) &&
-           text_list_equal(&a->path, &b->path) && span_equal(a->spec_digest, b->spec_digest) &&
-           span_equal(a->spec, b->spec);
+           a->doubted == b->doubted && a->unreachable == b->unreachable &&
+           a->uncompressed == b->uncompressed && a->ttl_ns == b->ttl_ns &&
+           a->timeout_ms == b->timeout_ms && span_equal(a->scope, b->scope) &&
+           span_equal(a->origin, b->origin) && text_list_equal(&a->tags, &b->tags) &&
+           text_list_equal(&a->resources, &b->resources) && text_list_equal(&a->path, &b->path) &&
+           span_equal(a->spec_digest, b->spec_digest) && span_equal(a->spec, b->spec);
 }
 
 static uint64_t
 hash_attributes(const struct kept_table *table, const struct advertisement *of)
 {
     const struct hash_key *secret = &table->hash_key;
-    const uint64_t numbers[] = { of->hops_left, of->cost, of->preference, of->doubted, of->ttl_ns,
+    const uint64_t numbers[] = { of->hops_left, of->cost, of->preference,
+        (uint64_t)(of->doubted | of->unreachable << 1 | of->uncompressed << 2), of->ttl_ns,
         of->timeout_ms };
     uint64_t hash = hash_bytes(secret, span_from(numbers, sizeof(numbers)));
     hash = hash_fold(secret, hash, of->scope);

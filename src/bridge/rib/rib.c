@@ -33,6 +33,7 @@ service_same(const void *item, const void *key)
            text_list_same(&a->resources, &b->resources) && text_list_same(&a->tags, &b->tags) &&
            span_equal(a->scope, b->scope) && span_equal(a->origin, b->origin) &&
            a->hops_left == b->hops_left && a->cost == b->cost && a->doubted == b->doubted &&
+           a->unreachable == b->unreachable && a->uncompressed == b->uncompressed &&
            text_list_equal(&a->path, &b->path) && span_equal(a->spec_digest, b->spec_digest) &&
            (a->spec.size > 0) == (b->spec.size > 0);
 }
@@ -160,6 +161,7 @@ rib_retire_link(struct rib *rib, uint32_t link)
     rib->links[link].retired = true;
     rib->links[link].damped = false;
     rib->links[link].doubted = false;
+    rib->links[link].unreachable = false;
 }
 
 void

@@ -69,7 +69,6 @@ struct rib_export {
     uint32_t epoch;          /* private: of the announcing that it was announced in last */
     uint16_t link;
     bool merge;             /* it may stand for other functions too: rib_export_sources() */
-    bool uncompressed;      /* its rule turns compression off */
     struct instant told_at; /* private: likewise, also of its last life; 0: never */
     struct heap_node due;   /* private: in rib_announcing.paced */
     struct list slots;      /* of the services behind it */
@@ -98,8 +97,7 @@ struct rib_import {
     uint32_t compared;        /* private */
     uint32_t in_size; /* POLICY_LIMIT_BYTES: of this and of `in`, as if nothing of it were shared */
     uint16_t link;
-    uint16_t weight;   /* CANDIDATE: its share of calls among equally good links */
-    bool uncompressed; /* CANDIDATE: its rule turns compression off */
+    uint16_t weight; /* CANDIDATE: its share of calls among equally good links */
     uint8_t
         retries;  /* CANDIDATE: how often a call may go again although it may have been executed */
     bool asked;   /* its rules, or their default */
@@ -403,6 +401,11 @@ bool rib_link_is_damped(const struct rib *rib, uint32_t link);
 /* Likewise, because its probes fail. */
 void rib_doubt_link(struct rib *rib, uint32_t link, bool doubted);
 bool rib_link_is_doubted(const struct rib *rib, uint32_t link);
+/* The link has not worked for a while. What is passed on of it says so. */
+void rib_mark_unreachable(struct rib *rib, uint32_t link, bool unreachable);
+bool rib_link_is_unreachable(const struct rib *rib, uint32_t link);
+/* It is stale, or its link is unreachable, or one that it came over before. */
+bool rib_import_is_lost(const struct rib *rib, const struct rib_import *import);
 /* Its link is damped or doubted, or one that it came over before: whoever passed it on said so. */
 bool rib_import_is_doubted(const struct rib *rib, const struct rib_import *import);
 
@@ -445,42 +448,45 @@ struct link_table rib_announced_table(const struct rib *rib, uint32_t link);
 struct rib_offer *rib_next_offer(struct rib *rib);
 void rib_offer_done(struct rib *rib, struct rib_offer *offer, enum rib_offer_state state);
 
+#define RIB_ROUTE_EXCLUDED UINT32_MAX
+
 /* Over which link a call for an offer may go. */
 struct rib_route_query {
-    const uint16_t *tried; /* not over these */
-    uint32_t tried_count;
-    uint64_t turn;          /* links that are as good as each other take turns */
-    struct span federation; /* only to this one; empty: to any */
-    struct span
-        origin; /* only to functions of this federation, whatever `overlap` hides; or empty */
+    uint64_t turn;      /* links that are as good as each other take turns */
+    struct span origin; /* only functions of this federation, whatever `overlap` hides; or empty */
     void *owner;
-    /* Whether it suits, and its link takes a call now. NULL: each does. */
-    bool (*usable)(void *owner, const struct rib_import *import);
+    /* Counts before rib_decide.h; lower is better. NULL: all are 0. */
+    uint32_t (*rank)(void *owner, const struct rib_import *import);
 };
-/* NULL: none. */
-const struct rib_import *rib_route(
-    struct rib *rib, const struct rib_offer *offer, const struct rib_route_query *query);
+/* The best import, and its rank. NULL: all are excluded. */
+const struct rib_import *rib_route(struct rib *rib, const struct rib_offer *offer,
+    const struct rib_route_query *query, uint32_t *rank);
+/*
+ * Whether a call of an export in transit may take this import of the same offer: it came by the announced path, and the same
+ * export rule accepts it.
+ */
+bool rib_export_accepts(
+    struct rib *rib, const struct rib_export *exported, const struct rib_import *import);
 /* rib_export_includes() for a call. The RIB is told when this entry changes or goes. */
 bool rib_export_leads_to(
     struct rib *rib, const struct rib_export *exported, const struct catalog_entry *entry);
 /* The import by which this link itself brings the name into our cluster; NULL: it does not. */
 const struct rib_import *rib_route_over(const struct rib *rib, struct span name, uint32_t link);
 /*
- * The newest offer that fits the query's name, id, version and resources; or NULL. With an `origin` it has an import from that
- * federation; without, it is made or RIB_WITHDRAWN.
+ * The offers that fit the query's name, id, version and resources; start with `after` NULL, and NULL ends. Without an `origin`,
+ * only those that are made or RIB_WITHDRAWN.
  */
-const struct rib_offer *rib_find_offer_from(
-    const struct rib *rib, const struct catalog_query *query, struct span origin);
+const struct rib_offer *rib_next_fitting_offer(const struct rib *rib,
+    const struct catalog_query *query, struct span origin, const struct rib_offer *after);
 /* Whether some import of the offer passes the test. */
 bool rib_has_route(const struct rib_offer *offer,
     bool (*passes)(void *owner, const struct rib_import *import), void *owner);
 /* Several imports bring it. */
 bool rib_has_choice(const struct rib_offer *offer);
-/* By these two an offer is found again that may be gone meanwhile. The mark is a hash. */
-uint64_t rib_offer_mark(const struct rib *rib, const struct rib_offer *offer);
-const struct rib_offer *rib_find_offer(const struct rib *rib, struct span name, uint64_t mark);
+/* Or its name has other offers. */
+bool rib_name_has_choice(const struct rib_offer *offer);
 
-/* Let other links have what was chosen since. After the offers were taken. */
+/* Let other links have what was chosen since. Until then rib_export_import() may be an import that is gone. */
 void rib_pass_on(struct rib *rib);
 
 /* Offers in CONFLICT or without room may have it now: queue them again. */

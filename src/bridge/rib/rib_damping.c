@@ -123,6 +123,7 @@ rib_note_change(struct rib *rib, const struct rib_import *known, const struct ad
     /* A lifetime passes, and a link elsewhere flaps: the function is the same. */
     before.ttl_ns = next->ttl_ns;
     before.doubted = next->doubted;
+    before.unreachable = next->unreachable;
     bool changed = damping_is_on(&rib->config.damping) && is_wanted(known) &&
                    !rib_advertisement_equal(&before, next);
     struct rib_flaps *flaps = changed ? ensure_flaps(rib, known->link, known->route_id) : NULL;

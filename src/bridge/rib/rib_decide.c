@@ -11,7 +11,7 @@ rib_rank_of(const struct rib *rib, const struct rib_import *import)
     const struct advertisement *out = kept_attributes(&import->out);
     return (struct rib_rank){
         .preference = out->preference,
-        .freshness = rib_import_is_stale(rib, import)     ? RIB_STALE
+        .freshness = rib_import_is_lost(rib, import)      ? RIB_STALE
                      : rib_import_is_doubted(rib, import) ? RIB_DOUBTED
                                                           : RIB_FRESH,
         .hops = out->path.count,
@@ -35,7 +35,9 @@ decide_step(uint32_t step, const struct rib_rank *a, const struct rib_rank *b)
 {
     switch (step) {
     case 1:
-        return compare(b->preference, a->preference);
+        return (a->freshness == RIB_STALE) == (b->freshness == RIB_STALE)
+                   ? compare(b->preference, a->preference)
+                   : 0;
     case 2:
         return compare(a->freshness, b->freshness);
     case 3:

@@ -2,7 +2,7 @@
 /*
  * rib_decide.h - which of several imports serves a name: a flat, numbered, total order.
  *
- *   1  preference   the higher one
+ *   1  preference   the higher one, unless only one of the two is stale
  *   2  freshness    what is fresh before what came over a damped or doubted link somewhere on its way, and that before what is stale
  *   3  hops         the shorter path
  *   4  cost         the lower one
@@ -25,7 +25,7 @@
 enum rib_freshness {
     RIB_FRESH = 0,
     RIB_DOUBTED, /* rib_import_is_doubted() */
-    RIB_STALE,   /* nobody vouches for it right now */
+    RIB_STALE,   /* rib_import_is_lost() */
 };
 
 /* Of one import, what the steps look at. Texts borrow. */

@@ -75,7 +75,6 @@ static void
 note_rule(const struct rib *rib, struct rib_export *exported, const struct policy_verdict *verdict)
 {
     exported->merge = verdict->merge;
-    exported->uncompressed = verdict->uncompressed;
     exported->rule = verdict->rule;
     exported->policy_number = rib_policy_number(rib, exported->link);
 }
@@ -351,6 +350,9 @@ leads_before(const struct rib_service *service, const struct rib_service *other)
     const struct advertisement *b = kept_attributes(&other->facts);
     if (service->import == NULL || other->import == NULL) {
         return service->import == NULL && other->import != NULL;
+    }
+    if (a->unreachable != b->unreachable) {
+        return b->unreachable;
     }
     return a->doubted == b->doubted ? a->path.count < b->path.count : b->doubted;
 }

@@ -244,6 +244,26 @@ rib_link_is_doubted(const struct rib *rib, uint32_t link)
     return rib->links[link].doubted;
 }
 
+void
+rib_mark_unreachable(struct rib *rib, uint32_t link, bool unreachable)
+{
+    rib->changes += rib->links[link].unreachable != unreachable;
+    set_mark(&rib->links[link], &rib->links[link].unreachable, unreachable);
+}
+
+bool
+rib_link_is_unreachable(const struct rib *rib, uint32_t link)
+{
+    return rib->links[link].unreachable;
+}
+
+bool
+rib_import_is_lost(const struct rib *rib, const struct rib_import *import)
+{
+    return rib_import_is_stale(rib, import) || rib->links[import->link].unreachable ||
+           kept_attributes(&import->in)->unreachable;
+}
+
 bool
 rib_import_is_doubted(const struct rib *rib, const struct rib_import *import)
 {

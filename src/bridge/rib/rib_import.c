@@ -174,7 +174,6 @@ note_verdict(const struct rib *rib, struct rib_import *import, const struct poli
     import->rule = verdict->rule;
     import->retries = verdict->action == POLICY_ACCEPT ? (uint8_t)verdict->retries : 0;
     import->weight = (uint16_t)verdict->weight;
-    import->uncompressed = verdict->uncompressed;
     import->asked = verdict->rule_id.size > 0;
     import->rule_reason = verdict->reason;
     import->policy_number = rib_policy_number(rib, import->link);

@@ -94,8 +94,10 @@ rib_advertisement_equal(const struct advertisement *a, const struct advertisemen
            text_list_same(&a->tags, &b->tags) && text_list_same(&a->resources, &b->resources) &&
            span_equal(a->scope, b->scope) && span_equal(a->origin, b->origin) &&
            a->hops_left == b->hops_left && a->cost == b->cost && a->preference == b->preference &&
-           a->doubted == b->doubted && a->ttl_ns == b->ttl_ns && a->timeout_ms == b->timeout_ms &&
-           span_equal(a->spec_digest, b->spec_digest) && (a->spec.size > 0) == (b->spec.size > 0);
+           a->doubted == b->doubted && a->unreachable == b->unreachable &&
+           a->uncompressed == b->uncompressed && a->ttl_ns == b->ttl_ns &&
+           a->timeout_ms == b->timeout_ms && span_equal(a->spec_digest, b->spec_digest) &&
+           (a->spec.size > 0) == (b->spec.size > 0);
 }
 
 bool

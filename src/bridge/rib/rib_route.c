@@ -21,24 +21,10 @@
 #define CHECKS_CACHES false
 #endif
 
-static bool
-was_tried(const struct rib_route_query *query, uint32_t link)
+static uint32_t
+rank_for(const struct rib_route_query *query, const struct rib_import *import)
 {
-    for (uint32_t i = 0; i < query->tried_count; i++) {
-        if (query->tried[i] == link) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool
-suits(const struct rib *rib, const struct rib_route_query *query, const struct rib_import *import)
-{
-    struct span federation = rib->config.link_federations[import->link];
-    return !was_tried(query, import->link) &&
-           (query->federation.size == 0 || span_equal(query->federation, federation)) &&
-           (query->usable == NULL || query->usable(query->owner, import));
+    return query == NULL || query->rank == NULL ? 0 : query->rank(query->owner, import);
 }
 
 static const struct rib_import *
@@ -50,11 +36,12 @@ next_candidate(const struct rib_offer *offer, const struct list **at, uint32_t *
     return ends ? NULL : CONTAINER_OF(*at, struct rib_import, in_offer);
 }
 
-/* The candidates that suit `query` (NULL: all do) and are as good as the best of them. Returns how many. */
+/* The candidates of the lowest rank (*lowest) that are as good as the best of those. Returns how many. `query` may be NULL. */
 static uint32_t
 find_best(const struct rib *rib, const struct rib_offer *offer, const struct rib_route_query *query,
-    const struct rib_import *best[ROUTES_LOOKED_AT_MAX])
+    const struct rib_import *best[ROUTES_LOOKED_AT_MAX], uint32_t *lowest)
 {
+    *lowest = RIB_ROUTE_EXCLUDED;
     struct rib_rank best_rank;
     const struct rib_import *import;
     const struct list *at = NULL;
@@ -64,9 +51,12 @@ find_best(const struct rib *rib, const struct rib_offer *offer, const struct rib
         bool wanted = query != NULL && query->origin.size > 0
                           ? span_equal(query->origin, kept_attributes(&import->in)->origin)
                           : rib_may_offer(rib, import);
-        if (!wanted || (query != NULL && !suits(rib, query, import))) {
+        uint32_t ranked = wanted ? rank_for(query, import) : RIB_ROUTE_EXCLUDED;
+        if (ranked == RIB_ROUTE_EXCLUDED || ranked > *lowest) {
             continue;
         }
+        count = ranked < *lowest ? 0 : count;
+        *lowest = ranked;
         struct rib_rank rank = rib_rank_of(rib, import);
         bool wins = true;
         uint32_t step = count == 0 ? 1 : rib_decide(&rank, &best_rank, &wins);
@@ -93,7 +83,8 @@ way_out(struct rib *rib, const struct rib_offer *offer)
     struct rib_way_out *way = &rib->ways_out[place_of(rib, (uintptr_t)offer)];
     if (way->offer != offer || way->changes != rib->changes) {
         const struct rib_import *best[ROUTES_LOOKED_AT_MAX];
-        uint32_t count = find_best(rib, offer, NULL, best);
+        uint32_t rank;
+        uint32_t count = find_best(rib, offer, NULL, best, &rank);
         way->offer = offer;
         way->changes = rib->changes;
         way->count = count <= RIB_WAY_IMPORTS ? count : 0;
@@ -124,21 +115,27 @@ take_turn(const struct rib_import *const *best, uint32_t count, uint64_t turn)
 }
 
 const struct rib_import *
-rib_route(struct rib *rib, const struct rib_offer *offer, const struct rib_route_query *query)
+rib_route(struct rib *rib, const struct rib_offer *offer, const struct rib_route_query *query,
+    uint32_t *rank)
 {
+    if (query->origin.size == 0 && offer->made != NULL && !rib_has_choice(offer)) {
+        *rank = rank_for(query, offer->made);
+        return *rank == RIB_ROUTE_EXCLUDED ? NULL : offer->made;
+    }
     const struct rib_import *best[ROUTES_LOOKED_AT_MAX];
     const struct rib_way_out *way =
         rib->idle_at == rib->changes && query->origin.size == 0 ? way_out(rib, offer) : NULL;
     uint32_t count = 0;
     for (uint32_t i = 0; way != NULL && i < way->count; i++) {
         best[count] = way->best[i];
-        count += suits(rib, query, way->best[i]);
+        count += rank_for(query, way->best[i]) == 0;
     }
+    *rank = 0;
     if (count == 0) {
-        count = find_best(rib, offer, query, best);
+        count = find_best(rib, offer, query, best, rank);
     } else if (CHECKS_CACHES) {
         const struct rib_import *fresh[ROUTES_LOOKED_AT_MAX];
-        CHECK(find_best(rib, offer, query, fresh) == count);
+        CHECK(find_best(rib, offer, query, fresh, rank) == count);
         CHECK(memcmp(fresh, best, count * sizeof(struct rib_import *)) == 0);
     }
     return count == 0 ? NULL : take_turn(best, count, query->turn);
@@ -201,41 +198,29 @@ rib_has_route(const struct rib_offer *offer,
     return false;
 }
 
-static bool
-has_origin(void *origin, const struct rib_import *import)
-{
-    return span_equal(kept_attributes(&import->in)->origin, *(const struct span *)origin);
-}
-
-static bool
-serves(const struct rib_offer *offer, struct span origin)
-{
-    return origin.size > 0 ? rib_has_route(offer, has_origin, &origin)
-                           : offer->chosen != NULL && (offer->state == RIB_OFFER_MADE ||
-                                                          offer->standing == RIB_WITHDRAWN);
-}
-
 const struct rib_offer *
-rib_find_offer_from(const struct rib *rib, const struct catalog_query *query, struct span origin)
+rib_next_fitting_offer(const struct rib *rib, const struct catalog_query *query, struct span origin,
+    const struct rib_offer *after)
 {
-    const struct rib_name *known = rib_name_find(rib, query->function);
-    const struct rib_offer *found = NULL;
+    const struct rib_name *known =
+        after != NULL ? after->name : rib_name_find(rib, query->function);
     if (known == NULL) {
         return NULL;
     }
-    LIST_EACH (at, &known->offers) {
-        const struct rib_offer *offer = CONTAINER_OF(at, struct rib_offer, in_name);
+    for (const struct list *at = after != NULL ? after->in_name.next : known->offers.next;
+         at != &known->offers; at = at->next) {
+        const struct rib_offer *offer = CONTAINER_OF(at, const struct rib_offer, in_name);
         const struct advertisement key = kept_view(&offer->key);
         if ((query->function_id.size == 0 ||
                 span_equal(query->function_id, key.identity.function_id)) &&
             version_satisfies(key.identity.version, &query->constraint) &&
-            text_list_includes(&key.resources, &query->resources) && serves(offer, origin) &&
-            (found == NULL ||
-                version_compare(key.identity.version, rib_offer_identity(found).version) > 0)) {
-            found = offer;
+            text_list_includes(&key.resources, &query->resources) &&
+            (origin.size > 0 || offer->state == RIB_OFFER_MADE ||
+                offer->standing == RIB_WITHDRAWN)) {
+            return offer;
         }
     }
-    return found;
+    return NULL;
 }
 
 bool
@@ -244,26 +229,8 @@ rib_has_choice(const struct rib_offer *offer)
     return offer->candidates.next != offer->candidates.prev;
 }
 
-uint64_t
-rib_offer_mark(const struct rib *rib, const struct rib_offer *offer)
+bool
+rib_name_has_choice(const struct rib_offer *offer)
 {
-    const struct function_identity identity = rib_offer_identity(offer);
-    const struct text_list resources = rib_offer_resources(offer);
-    return rib_hash_identity(rib, &identity, &resources);
-}
-
-const struct rib_offer *
-rib_find_offer(const struct rib *rib, struct span name, uint64_t mark)
-{
-    const struct rib_name *known = rib_name_find(rib, name);
-    if (known == NULL) {
-        return NULL;
-    }
-    LIST_EACH (at, &known->offers) {
-        const struct rib_offer *offer = CONTAINER_OF(at, struct rib_offer, in_name);
-        if (rib_offer_mark(rib, offer) == mark) {
-            return offer;
-        }
-    }
-    return NULL;
+    return rib_has_choice(offer) || offer->in_name.next != offer->in_name.prev;
 }

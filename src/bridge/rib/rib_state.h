@@ -195,6 +195,7 @@ struct rib_link {
     uint32_t distance;     /* the least among the links that share their limits */
     bool damped;
     bool doubted;
+    bool unreachable;
     bool retired;         /* no link: nobody asks what it would get */
     uint64_t first_event; /* older ones are of another link, which had this index */
     struct map slots;     /* by service */

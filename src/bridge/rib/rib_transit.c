@@ -51,7 +51,8 @@ facts_of(struct rib *rib, const struct rib_import *import)
         function_rename_json(facts.spec, SPAN("doc"), &far, &facts.identity, &rib->transit_scratch);
     facts.origin = in->origin;
     facts.hops_left = in->hops_left - 1;
-    facts.doubted = rib_import_is_doubted(rib, import);
+    facts.unreachable = in->unreachable || rib->links[import->link].unreachable;
+    facts.doubted = facts.unreachable || rib_import_is_doubted(rib, import);
     facts.preference = ADVERTISEMENT_PREFERENCE_DEFAULT;
     return facts;
 }
@@ -96,4 +97,28 @@ rib_pass_on(struct rib *rib)
         list_remove(&offer->transit_change);
         pass_on(rib, offer);
     }
+}
+
+bool
+rib_export_accepts(
+    struct rib *rib, const struct rib_export *exported, const struct rib_import *import)
+{
+    const struct rib_import *announced = rib_export_import(exported);
+    if (kept_attributes(&import->out) == kept_attributes(&announced->out)) {
+        return true;
+    }
+    if (!text_list_equal(
+            &kept_attributes(&import->in)->path, &kept_attributes(&announced->in)->path)) {
+        return false;
+    }
+    struct policy_verdict verdict;
+    arena_reset(&rib->transit_scratch);
+    const struct advertisement facts = facts_of(rib, import);
+    if (facts.path.items == NULL ||
+        exported->policy_number != rib_policy_number(rib, exported->link)) {
+        return false;
+    }
+    (void)rib_judge(rib, exported->link, POLICY_EXPORT, &facts, &verdict);
+    return verdict.action == POLICY_ACCEPT && verdict.rule == exported->rule &&
+           rib_kept_is_one(&exported->out, &verdict.out);
 }

@@ -51,6 +51,7 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
         .catalog = created,
         .items = items,
         .seen = seen,
+        .breakers = { .config = BREAKERS_DEFAULT, .hash_key = hash_key },
         .next_ticket = 1,
         .stale_dial_at = INSTANT_NEVER,
         .former_withdrawn = !text_list_has(&config->capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE)),

@@ -22,6 +22,8 @@
 #include "base/log.h"
 #include "base/prng.h"
 #include "core/io.h"
+#include "core/member/calls/admission.h"
+#include "core/member/calls/breakers.h"
 #include "core/member/catalog/catalog.h"
 #include "core/member/catalog/items.h"
 #include "core/member/peers/isolation.h"
@@ -61,6 +63,13 @@
 #define MEMBER_ERROR_POOL_FULL                                                                     \
     "{\"error\":\"all connections to the server are busy; the call did not run\","                 \
     "\"error_type\":\"OverloadedError\"}"
+
+/* The body of the answer to a call that admission.h refuses. */
+#define MEMBER_TEXT_OVERLOADED                                                                     \
+    "the function has more calls than it can answer in time; the call did not run"
+#define MEMBER_ERROR_OVERLOADED                                                                    \
+    "{\"error\":\"" MEMBER_TEXT_OVERLOADED "\",\"error_type\":\"" FABRIC_TYPE_OVERLOADED "\","     \
+    "\"details\":{\"executed\":false}}"
 
 /* The calling federation of a call from a bridge that is too old to name it. */
 #define MEMBER_FEDERATION_UNKNOWN "?"
@@ -244,6 +253,7 @@ enum member_call_result {
     MEMBER_CALL_CONGESTED,     /* too much is queued on it */
     MEMBER_CALL_TOO_LARGE,     /* would cost us the connection (cluster-protocol.md 1) */
     MEMBER_CALL_TOO_MANY,      /* CALLS_IN_FLIGHT_MAX, or no memory */
+    MEMBER_CALL_OVERLOADED,    /* a server's queue for the function is too long (admission.h) */
 };
 
 MUST_CHECK enum member_call_result member_call(
@@ -370,7 +380,14 @@ void member_set_unavailable(struct member *member, const struct text_list *names
 /* A call to a worker of this process begins or ends: our own load in member_select(). */
 void member_count_local_call(struct member *member, bool begins);
 
-/* catalog_select: of the healthy nodes, the one with the fewest open calls of ours; equals take turns. */
+/* The engine notes the outcomes of its calls in the breakers, and its workers' calls in the admission. */
+struct breakers *member_breakers(struct member *member);
+struct admission *member_admission(struct member *member);
+/* The key that member_select() uses for a query without a route_id. */
+struct breaker_key member_breaker_key(
+    const struct member *member, struct span function, struct span node_id);
+
+/* catalog_select: of the healthy nodes, the one with the fewest open calls and recent failures; equals take turns. */
 const struct catalog_entry *member_select(
     const struct member *member, const struct catalog_query *query, struct now now);
 

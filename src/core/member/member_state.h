@@ -88,6 +88,8 @@ struct member {
     struct list pools;     /* of struct server_pool */
     uint64_t turn;         /* counts calls, so that equal nodes take turns */
     struct peer_load own_load;
+    struct breakers breakers;
+    struct admission admission;
     uint32_t load_penalty;
     struct text_list unavailable; /* in `unavailable_memory` */
     struct arena unavailable_memory;

@@ -453,6 +453,25 @@ fabric_error_code(struct span error, struct json_tape *tape)
     return found && json_read_integer(&doc, index, &code) ? code : 0;
 }
 
+struct span
+fabric_error_type(struct span error, struct json_tape *tape)
+{
+    struct json_doc doc;
+    uint32_t index = 0;
+    const struct json_want want = { .key = SPAN("error_type"), .index = &index };
+    bool found = json_scan(error, NULL, 0, tape, &doc, NULL) == JSON_OK &&
+                 json_pick(&doc, 0, &want, 1, NULL) == JSON_PICK_OK && index != 0 &&
+                 json_kind_of(&doc, index) == JSON_KIND_STRING;
+    return found ? span_part(json_raw(&doc, index), 1, json_raw(&doc, index).size - 2) : SPAN_NONE;
+}
+
+bool
+fabric_error_is_overload(struct span error, struct json_tape *tape)
+{
+    return span_is(fabric_error_type(error, tape), FABRIC_TYPE_OVERLOADED) ||
+           fabric_error_code(error, tape) == FABRIC_CODE_OVERLOADED;
+}
+
 bool
 fabric_error_did_not_run(struct span error, struct json_tape *tape)
 {

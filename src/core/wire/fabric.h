@@ -153,6 +153,15 @@ void fabric_error_encode(
 /* The "code" of an error object, which those of bridges have; 0: none. `tape` is used for reading. */
 int64_t fabric_error_code(struct span error, struct json_tape *tape);
 
+/* The "error_type" of an error object, as it stands between the quotes; or empty. It borrows from `error`. */
+struct span fabric_error_type(struct span error, struct json_tape *tape);
+
+#define FABRIC_CODE_OVERLOADED 2005
+#define FABRIC_TYPE_OVERLOADED "OverloadedError"
+
+/* Whether a node or a bridge says that it has too many calls. */
+bool fabric_error_is_overload(struct span error, struct json_tape *tape);
+
 /* Whether an error object says that the call did not run: details.executed is false, or the node had no route. */
 bool fabric_error_did_not_run(struct span error, struct json_tape *tape);
 

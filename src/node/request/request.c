@@ -244,6 +244,8 @@ void
 request_executed(struct node *node, struct command *command, const struct event *event)
 {
     struct request *request = command->request;
+    request_note_provider(node, command, node->config.member.url,
+        event->success ? PROVIDER_SUCCEEDED : PROVIDER_RAISED, event->error_type);
     if (event->success) {
         request_finish_command(node, command, event->bytes);
         advance(node, request);
@@ -299,13 +301,23 @@ request_answered(
     struct span broke;
     /* The member has taken it off its books: there is nothing left to cancel. */
     command->work.remote = false;
+    bool not_run = outcome == MEMBER_FAILED && member_error_did_not_run(node->member, body);
+    if (!not_run && command->node_id.size > 0) {
+        request_note_provider(node, command, command->node_id,
+            outcome == MEMBER_ANSWERED ? PROVIDER_SUCCEEDED
+            : outcome == MEMBER_FAILED ? PROVIDER_RAISED
+                                       : PROVIDER_FAILED,
+            outcome == MEMBER_FAILED ? fabric_error_type(body, &node->tape) : SPAN_NONE);
+    }
     switch (outcome) {
     case MEMBER_ANSWERED:
         request_finish_command(node, command, body);
         advance(node, request);
         break;
     case MEMBER_FAILED:
-        if (command->asks_bridges && fabric_error_code(body, &node->tape) == REPLY_NOT_FOUND) {
+        if (command->asks_bridges &&
+            (fabric_error_code(body, &node->tape) == REPLY_NOT_FOUND ||
+                (not_run && member_next_bridge(node->member, command->node_id).size > 0))) {
             work_end(node, &command->work);
             resume(node, command);
             break;
@@ -314,8 +326,7 @@ request_answered(
             request_repeat_command(node, command)) {
             break;
         }
-        if (command->reroutable && member_error_did_not_run(node->member, body) &&
-            request_reroute_command(node, command)) {
+        if (command->reroutable && not_run && request_reroute_command(node, command)) {
             advance(node, request);
             break;
         }

@@ -19,6 +19,40 @@ request_finish_command(struct node *node, struct command *command, struct span r
     command->value->result = result;
 }
 
+void
+request_note_provider(struct node *node, const struct command *command, struct span node_id,
+    enum provider_event event, struct span error_type)
+{
+    struct breakers *breakers = member_breakers(node->member);
+    if (breakers->count == 0 && event <= PROVIDER_SUCCEEDED) {
+        return;
+    }
+    const struct breaker_key key =
+        member_breaker_key(node->member, command->asked.function, node_id);
+    bool opened = false;
+    switch (event) {
+    case PROVIDER_CALLED:
+        breakers_note_call(breakers, key, node->now.mono);
+        break;
+    case PROVIDER_SUCCEEDED:
+        if (breakers_note_success(breakers, key)) {
+            LOG_INFO(node->log, "breaker.closed", LOG_SPAN("function", command->asked.function),
+                LOG_SPAN("provider", node_id));
+        }
+        break;
+    case PROVIDER_RAISED:
+        opened = breakers_note_error(breakers, key, error_type, node->now.mono);
+        break;
+    case PROVIDER_FAILED:
+        opened = breakers_note_failure(breakers, key, node->now.mono);
+        break;
+    }
+    if (opened) {
+        LOG_WARN(node->log, "breaker.opened", LOG_SPAN("function", command->asked.function),
+            LOG_SPAN("provider", node_id), LOG_U64("failures", breakers->config.failures));
+    }
+}
+
 static void
 run_built_in(struct node *node, struct command *command, const struct command_entry *entry,
     const struct rpc_command *ready)
@@ -56,6 +90,12 @@ execute(struct node *node, struct command *command, const struct node_function *
             node, command->request, request_describe_error(node, SPAN("TypeError"), fault));
         return;
     }
+    if (!work_is_admitted(node, function, call.deadline)) {
+        request_fail_with(
+            node, command->request, SPAN(FABRIC_TYPE_OVERLOADED ": " MEMBER_TEXT_OVERLOADED));
+        return;
+    }
+    request_note_provider(node, command, node->config.member.url, PROVIDER_CALLED, SPAN_NONE);
     bool begun = work_begin(node, &command->work, WORK_COMMAND) &&
                  work_execute(node, &command->work, function, &call);
     if (!begun) {
@@ -80,6 +120,8 @@ why_not_sent(enum member_call_result result)
         return "takes no call as large as this one on its connection";
     case MEMBER_CALL_TOO_MANY:
         return "cannot be called: too many calls are under way here";
+    case MEMBER_CALL_OVERLOADED:
+        return "has more calls of it than it can answer in time; the call did not run";
     }
     return "";
 }
@@ -130,6 +172,7 @@ note_sent(struct node *node, struct command *command, const struct function_key 
     request->running_count++;
     request->cross_cluster_count += !span_equal(to->cluster_id, node->config.member.cluster_id);
     node->stats.calls_remote++;
+    request_note_provider(node, command, to->node_id, PROVIDER_CALLED, SPAN_NONE);
 }
 
 /* false: no memory. */
@@ -280,7 +323,7 @@ refuse_not_found(struct node *node, struct request *request, struct span functio
 
 /*
  * A bridge may reach the target federation without an offer that says so: a local function hides the import, or another
- * federation has the same function. The bridges are asked in turn while they answer "not found".
+ * federation has the same function. The bridges are asked in turn while they answer "not found", or that the call did not run.
  */
 static void
 ask_bridge(struct node *node, struct command *command, const struct rpc_command *ready)
@@ -324,7 +367,14 @@ run(struct node *node, struct command *command, const struct route *route)
     } else if (route->kind == ROUTE_COMMAND) {
         run_built_in(node, command, route->command, &ready);
     } else if (route->kind == ROUTE_FUNCTION) {
-        execute(node, command, route->function, &ready);
+        struct route other = work_is_admitted(node, route->function, command->request->expires_at)
+                                 ? *route
+                                 : route_find(node, &command->asked, node->config.member.url);
+        if (other.kind == ROUTE_NODE) {
+            call_node(node, command, other.entry, &ready);
+        } else {
+            execute(node, command, route->function, &ready);
+        }
     } else if (route->kind == ROUTE_NONE) {
         ask_bridge(node, command, &ready);
     } else {

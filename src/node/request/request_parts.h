@@ -48,4 +48,15 @@ MUST_CHECK bool request_keep_arguments(struct node *node, struct command *comman
 /* Remember which node runs it. false: no memory. */
 MUST_CHECK bool request_set_node(struct node *node, struct command *command, struct span node_id);
 
+enum provider_event {
+    PROVIDER_CALLED = 0,
+    PROVIDER_SUCCEEDED,
+    PROVIDER_RAISED, /* an error of `error_type` */
+    PROVIDER_FAILED, /* it did not answer */
+};
+
+/* Move the circuit breaker of the command's function at this node. */
+void request_note_provider(struct node *node, const struct command *command, struct span node_id,
+    enum provider_event event, struct span error_type);
+
 #endif

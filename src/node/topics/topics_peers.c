@@ -179,6 +179,7 @@ send_to(struct sending *sending, const struct hop *hop)
         note_drop(sending, hop->node_id, TOPICS_DROP_NO_PATH);
         break;
     case MEMBER_CALL_CONGESTED:
+    case MEMBER_CALL_OVERLOADED:
         note_drop(sending, hop->node_id, TOPICS_DROP_SLOW_NODE);
         break;
     case MEMBER_CALL_TOO_LARGE:

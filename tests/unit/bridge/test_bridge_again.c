@@ -235,26 +235,28 @@ far_calls_again(uint32_t which, uint64_t call_id, const char *id)
 static const char same[] = "0123456789abcdef";
 static const char other[] = "0123456789abcdeX";
 
-START_TEST(call_that_comes_again_is_executed_once_and_answered_to_who_asked_last)
+START_TEST(call_that_comes_again_is_executed_once_and_answered_to_all_who_asked)
 {
     open_pair(all, (struct text_list){ .count = 0 });
     far_calls_again(0, 7, same);
     const struct fabric_request call = *rig_peer_called(&rig, node);
     far_calls_again(1, 9, same);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).from_link.in_flight, 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).from_link.in_flight, 1);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 1).from_link.in_flight, 1);
     rig_peer_answer(&rig, node, &call, true, SPAN("5"));
-    ck_assert_uint_eq(rig_far_heard(&rig, far[0], LINK_FRAME_REPLY, &frame), 0);
+    ck_assert_uint_eq(node->call_count, 1);
+    ck_assert_uint_eq(rig_far_heard(&rig, far[0], LINK_FRAME_REPLY, &frame), 1);
+    ck_assert_uint_eq(frame.reply.call_id, 7);
     ck_assert_uint_eq(rig_far_heard(&rig, far[1], LINK_FRAME_REPLY, &frame), 1);
     ck_assert_uint_eq(frame.reply.call_id, 9);
     /* And later, the same answer. */
     far_calls_again(0, 11, same);
-    ck_assert_uint_eq(rig_far_heard(&rig, far[0], LINK_FRAME_REPLY, &frame), 1);
+    ck_assert_uint_eq(rig_far_heard(&rig, far[0], LINK_FRAME_REPLY, &frame), 2);
     ck_assert_uint_eq(frame.reply.call_id, 11);
     ck_assert(span_is(frame.reply.body, "5"));
     ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).calls_recognised, 2);
     far_calls_again(0, 12, other);
-    ck_assert_uint_eq(rig_far_heard(&rig, far[0], LINK_FRAME_REPLY, &frame), 1);
+    ck_assert_uint_eq(rig_far_heard(&rig, far[0], LINK_FRAME_REPLY, &frame), 2);
 }
 END_TEST
 
@@ -324,7 +326,7 @@ main(void)
         (int)COUNT_OF(lost_cases));
     tcase_add_test(tcase, call_goes_no_more_often_than_it_may);
     tcase_add_test(tcase, call_that_may_run_twice_goes_only_where_it_may);
-    tcase_add_test(tcase, call_that_comes_again_is_executed_once_and_answered_to_who_asked_last);
+    tcase_add_test(tcase, call_that_comes_again_is_executed_once_and_answered_to_all_who_asked);
     tcase_add_test(tcase, call_goes_on_when_who_asked_is_gone_and_waits_for_the_next);
     tcase_add_test(tcase, call_that_nobody_waits_for_ends_by_its_time);
     tcase_add_test(tcase, call_that_did_not_end_well_is_executed_again);

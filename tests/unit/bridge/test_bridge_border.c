@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "bridge/bridge_state.h"
-#include "bridge/calls_in.h"
+#include "bridge/calls/inbound.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
 
@@ -160,8 +160,9 @@ START_TEST(link_with_all_its_call_slots_taken_leaves_some_for_another)
 {
     uint32_t eu = open_border();
     uint32_t ap = rig_far_join(&rig, US, "ap", "ap-1");
-    while (forward_add_far(
-               &rig.bridges[US].bridge->forward, 0, ++rig.numbers + 1000, rig.now.mono) != NULL) {
+    struct call_table *calls = &rig.bridges[US].bridge->calls;
+    while (call_table_charge(
+        calls, call_table_add(calls, CALL_FROM_PROBE, SPAN_NONE, rig.now.mono), 0)) {
     }
     far_calls(eu, &plain_call);
     expect_reply(eu, "the far bridge has too many calls under way");
@@ -178,9 +179,9 @@ START_TEST(cancelled_call_holds_its_limit_while_its_node_runs_it)
     };
     uint32_t far = open_with_policy(rig_policy(&rig, one, 1, all, 1));
     far_calls(far, &plain_call);
-    calls_in_cancel(rig.bridges[US].bridge, 1, plain_call.call_id, rig.now);
+    inbound_cancel(rig.bridges[US].bridge, 1, plain_call.call_id);
     ck_assert_uint_eq(link_stats().from_link.in_flight, 1);
-    calls_in_cancel(rig.bridges[US].bridge, 0, plain_call.call_id, rig.now);
+    inbound_cancel(rig.bridges[US].bridge, 0, plain_call.call_id);
     ck_assert_uint_eq(link_stats().from_link.in_flight, 0);
     far_calls(far, &plain_call);
     rig_peer_answer(&rig, node, rig_peer_called(&rig, node), true, SPAN("1"));

@@ -632,9 +632,10 @@ START_TEST(reload_counts_calls_under_way_against_the_rule_as_it_is_now)
     ck_assert_uint_eq(out_limit()->in_flight, 1);
     rig_peer_call(&rig, node, "f", "[]");
     ck_assert_uint_eq(calls_heard(far), 2);
+    uint64_t second = far_called(far)->call_id;
     expect_near_refused(rig_peer_call(&rig, node, "f", "[]"), CALL_OVERLOADED);
     far_replies(far, first, LINK_REPLY_OK, 0, SPAN("1"));
-    far_replies(far, first + 1, LINK_REPLY_OK, 0, SPAN("1"));
+    far_replies(far, second, LINK_REPLY_OK, 0, SPAN("1"));
     ck_assert_uint_eq(in_limit()->in_flight, 0);
     rig_peer_answer(&rig, node, rig_peer_called(&rig, node), true, SPAN("1"));
     ck_assert_uint_eq(out_limit()->in_flight, 0);

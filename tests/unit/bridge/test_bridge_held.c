@@ -353,45 +353,58 @@ open_pair(struct policy_call_limits limits)
     absent = tell_of("ws://absent:1", "away");
 }
 
-/* The one call that it got is the second one. */
+/* The node gets one call. Its answer goes to the second link, and to so many calls on the first. */
 static void
-expect_second(void)
+expect_second(uint32_t on_first)
 {
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).from_link.in_flight, 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).from_link.in_flight, on_first);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 1).from_link.in_flight, 1);
     rig_peer_arrive(&rig, absent);
     const struct fabric_request *call = rig_peer_called(&rig, absent);
     ck_assert_ptr_nonnull(call);
     ck_assert_uint_eq(absent->call_count, 1);
     rig_peer_answer(&rig, absent, call, true, SPAN("7"));
-    ck_assert_uint_eq(replies(), 0);
+    ck_assert_uint_eq(replies(), on_first);
     ck_assert_uint_eq(rig_far_heard(&rig, far_2, LINK_FRAME_REPLY, &frame), 1);
     ck_assert_uint_eq(frame.reply.call_id, 9);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 1).from_link.in_flight, 0);
 }
 
-START_TEST(same_call_over_another_link_takes_its_place)
+START_TEST(same_call_over_another_link_shares_its_answer)
 {
     open_pair((struct policy_call_limits){ .in_flight = 1 });
     call_over(far, 7, same, 20000);
     expect_held(1);
     call_over(far_2, 9, same, 20000);
-    expect_second();
-    /* That one was executed: now it is recognised. */
+    expect_second(1);
     call_over(far, 11, same, 20000);
-    ck_assert_uint_eq(replies(), 1);
-    ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).calls_recognised, 1);
+    ck_assert_uint_eq(replies(), 2);
+    ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).calls_recognised, 2);
 }
 END_TEST
 
-START_TEST(same_call_over_the_same_link_takes_its_place)
+START_TEST(same_call_over_the_same_link_shares_its_answer)
 {
     open_pair((struct policy_call_limits){ .in_flight = 1 });
     call_over(far, 6, same, 20000);
     call_over(far, 7, same, 20000);
-    expect_held(1);
+    expect_held(2);
     rig_peer_arrive(&rig, absent);
-    answer(absent, 7);
+    rig_peer_answer(&rig, absent, rig_peer_called(&rig, absent), true, SPAN("7"));
+    ck_assert_uint_eq(absent->call_count, 1);
+    ck_assert_uint_eq(replies(), 2);
+    ck_assert_uint_eq(frame.reply.call_id, 7);
+    ck_assert_uint_eq(link_stats().from_link.in_flight, 0);
+}
+END_TEST
+
+START_TEST(held_call_goes_on_for_its_duplicate_when_its_own_session_ends)
+{
+    open_pair((struct policy_call_limits){ .in_flight = 1 });
+    call_over(far, 7, same, 20000);
+    call_over(far_2, 9, same, 20000);
+    end_session(far);
+    expect_second(0);
 }
 END_TEST
 
@@ -401,7 +414,7 @@ START_TEST(call_that_went_with_its_link_is_new_over_another)
     call_over(far, 7, same, 20000);
     end_session(far);
     call_over(far_2, 9, same, 20000);
-    expect_second();
+    expect_second(0);
     ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).calls_recognised, 0);
 }
 END_TEST
@@ -588,8 +601,9 @@ main(void)
     tcase_add_test(tcase, limit_of_calls_in_flight_counts_it);
     tcase_add_test(tcase, call_goes_with_the_session_of_its_link);
     tcase_add_test(tcase, call_goes_on_with_a_session_that_resumes);
-    tcase_add_test(tcase, same_call_over_another_link_takes_its_place);
-    tcase_add_test(tcase, same_call_over_the_same_link_takes_its_place);
+    tcase_add_test(tcase, same_call_over_another_link_shares_its_answer);
+    tcase_add_test(tcase, same_call_over_the_same_link_shares_its_answer);
+    tcase_add_test(tcase, held_call_goes_on_for_its_duplicate_when_its_own_session_ends);
     tcase_add_test(tcase, call_that_went_with_its_link_is_new_over_another);
     tcase_add_test(tcase, call_of_a_function_that_was_withdrawn_meanwhile_is_not_found);
     tcase_add_test(tcase, stop_lets_the_call_be_sent);

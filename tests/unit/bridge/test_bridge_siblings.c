@@ -2,6 +2,7 @@
 /* test_bridge_siblings.c - a bridge without a working route leaves calls to a sibling, and repeats only what did not run. */
 #include <stdlib.h>
 
+#include "bridge/link_port.h"
 #include "bridge/siblings.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
@@ -67,7 +68,7 @@ START_TEST(stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh)
 {
     cut(add_sibling(open_lasting()));
     ck_assert(is_marked());
-    rig_pass(&rig, SIBLINGS_COVER_NS);
+    rig_pass(&rig, LINK_PORT_OUTAGE_NS);
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
     expect_handed_over(rig_peer_call(&rig, node, "f", "[1]"));
     rig_peer_offer(&rig, sibling, stale);

@@ -22,6 +22,7 @@
 #include "base/prng.h"
 #include "base/tickets.h"
 #include "core/io.h"
+#include "core/member/calls/admission.h"
 
 #define CALLS_ID_SIZE 33u /* 16 hex digits, a dash, 16 hex digits */
 
@@ -35,6 +36,7 @@ struct waiting_call {
     uint32_t alias_size;
     uint8_t *alias;           /* or NULL */
     struct pool_call *queued; /* while it waits for a connection (server_pool.h); else NULL */
+    struct admission_pass pass;
     struct heap_node deadline;
     struct list gathered; /* see calls_gather */
 };

@@ -237,6 +237,14 @@ member_call(
     if (peer->congested && !pooled && !passes_congestion(member, peer, call)) {
         return MEMBER_CALL_CONGESTED;
     }
+    /* The pool serves links in turn, so each has a queue of its own. Our nodes admit their calls themselves. */
+    uint64_t queue = pooled ? hash_fold(&member->calls.hash_key,
+                                  conn.v ^ (uint64_t)call->share << 48, call->function)
+                            : 0;
+    if (pooled && !admission_allows(&member->admission, queue, call->deadline, now.mono)) {
+        member->stats.pool_refused++;
+        return MEMBER_CALL_OVERLOADED;
+    }
     struct waiting_call *waiting = calls_add(&member->calls, call->ticket, conn, call->deadline);
     if (waiting == NULL) {
         return MEMBER_CALL_TOO_MANY;
@@ -260,6 +268,9 @@ member_call(
         calls_end(&member->calls, waiting);
         return result;
     }
+    if (pooled) {
+        waiting->pass = admission_enter(&member->admission, queue, call->deadline, now.mono);
+    }
     peer->load.open_calls++;
     peer->load.turn = ++member->turn;
     return MEMBER_CALL_OK;
@@ -273,8 +284,9 @@ member_can_be_bypassed(const struct member *member, uint64_t ticket)
 }
 
 static void
-forget_call(struct member *member, struct waiting_call *call)
+forget_call(struct member *member, struct waiting_call *call, bool answered, struct instant now)
 {
+    admission_leave(&call->pass, answered, now);
     struct peer *peer = member_peer(member, call->conn);
     if (peer != NULL) {
         peer->load.open_calls--;
@@ -290,7 +302,7 @@ member_cancel(struct member *member, uint64_t ticket)
 {
     struct waiting_call *call = calls_find_ticket(&member->calls, ticket);
     if (call != NULL) {
-        forget_call(member, call);
+        forget_call(member, call, false, call->pass.at);
     }
 }
 
@@ -312,7 +324,7 @@ member_abandon(struct member *member, uint64_t ticket, struct now now, struct ac
         member_send_notice(
             member, call->conn, SPAN(FABRIC_TOPIC_CANCEL), &notice, actions, now.wall);
     }
-    forget_call(member, call);
+    forget_call(member, call, false, now.mono);
 }
 
 void
@@ -335,7 +347,8 @@ end_call(struct member *member, struct waiting_call *call, enum member_outcome o
     struct span body, struct now now, struct actions *actions)
 {
     uint64_t ticket = call->ticket.number;
-    forget_call(member, call);
+    bool answered = outcome == MEMBER_ANSWERED || (outcome == MEMBER_FAILED && !call->unsent);
+    forget_call(member, call, answered, now.mono);
     member->events.answered(member->events.owner, ticket, outcome, body, now, actions);
 }
 

@@ -7,13 +7,15 @@
 #define TURN_BITS    32u
 #define CLIENTS_BITS 12u
 
-/* roster_load() adds up to three such steps for a missing, bad or old STATUS. An unavailable function is worse. */
+/* roster_load() adds up to three such steps for a missing, bad or old STATUS. An open circuit breaker is worse, and so is an unavailable function. */
 #define PENALTY_STEP        500u
-#define PENALTY_UNAVAILABLE 4u
+#define PENALTY_FAILING     4u
+#define PENALTY_UNAVAILABLE 5u
 
 struct chooser {
     const struct member *member;
     struct span function;
+    struct breaker_key breaker; /* but for its node; set only if some provider has failed */
     struct instant now;
 };
 
@@ -24,12 +26,38 @@ append(uint64_t score, uint32_t bits, uint64_t part)
     return score << bits | (part < most ? part : most);
 }
 
+static uint32_t
+node_number(const struct member *member, struct span node_id)
+{
+    const struct catalog_node *node = catalog_find_node(member->catalog, node_id);
+    return node == NULL ? UINT32_MAX : node->number;
+}
+
+struct breaker_key
+member_breaker_key(const struct member *member, struct span function, struct span node_id)
+{
+    return (struct breaker_key){
+        .route_id = hash_bytes(&member->breakers.hash_key, function),
+        .node = node_number(member, node_id),
+    };
+}
+
 /* Lower is better. Each part only breaks the ties of those before it. */
 static uint64_t
-score_of(const struct member *member, uint64_t penalty, struct peer_load load, uint64_t clients)
+score_of(const struct chooser *chooser, struct span node_id, uint64_t penalty,
+    struct peer_load load, uint64_t clients)
 {
+    const struct member *member = chooser->member;
+    uint64_t open_calls = load.open_calls;
+    if (member->breakers.count > 0) {
+        struct breaker_key key = chooser->breaker;
+        key.node = node_number(member, node_id);
+        uint32_t weight = breakers_weight(&member->breakers, key, chooser->now);
+        penalty = weight == UINT32_MAX && penalty < PENALTY_FAILING ? PENALTY_FAILING : penalty;
+        open_calls += weight == UINT32_MAX ? 0 : weight;
+    }
     uint64_t age = member->turn - load.turn;
-    uint64_t score = append(penalty, OPEN_BITS, load.open_calls);
+    uint64_t score = append(penalty, OPEN_BITS, open_calls);
     score = append(score, TURN_BITS, age < UINT32_MAX ? UINT32_MAX - age : 0);
     return append(score, CLIENTS_BITS, clients);
 }
@@ -63,8 +91,8 @@ load_of(void *owner, struct span node_id)
     const struct member *member = chooser->member;
     if (span_equal(node_id, member->config.url)) {
         bool down = is_unavailable_here(member, chooser->function);
-        return score_of(
-            member, down ? PENALTY_UNAVAILABLE : 0, member->own_load, member->inbound_count);
+        return score_of(chooser, node_id, down ? PENALTY_UNAVAILABLE : 0, member->own_load,
+            member->inbound_count);
     }
     const struct roster_node *found = roster_find(&member->roster, node_id);
     const struct roster_node *node = found == NULL ? &unknown : found;
@@ -73,13 +101,20 @@ load_of(void *owner, struct span node_id)
     uint64_t penalty = is_unavailable(chooser, &node->status)
                            ? PENALTY_UNAVAILABLE
                            : (roster_load(node, chooser->now) - clients) / PENALTY_STEP;
-    return score_of(member, penalty, peer == NULL ? (struct peer_load){ 0 } : peer->load, clients);
+    return score_of(
+        chooser, node_id, penalty, peer == NULL ? (struct peer_load){ 0 } : peer->load, clients);
 }
 
 const struct catalog_entry *
 member_select(const struct member *member, const struct catalog_query *query, struct now now)
 {
     struct chooser chooser = { .member = member, .function = query->function, .now = now.mono };
+    if (member->breakers.count > 0) {
+        chooser.breaker.link = query->link;
+        chooser.breaker.route_id = query->route_id != 0
+                                       ? query->route_id
+                                       : hash_bytes(&member->breakers.hash_key, query->function);
+    }
     struct catalog_load load = { .owner = &chooser, .score = load_of };
     return catalog_select(member->catalog, query, &load, now.mono);
 }
@@ -106,6 +141,18 @@ member_is_usable(const struct member *member, const struct catalog_entry *entry)
     const struct roster_node *node = roster_find(&member->roster, key.node_id);
     return member_next_hop(member, &to, NULL).v != 0 &&
            (node == NULL || !is_unavailable(&chooser, &node->status));
+}
+
+struct breakers *
+member_breakers(struct member *member)
+{
+    return &member->breakers;
+}
+
+struct admission *
+member_admission(struct member *member)
+{
+    return &member->admission;
 }
 
 void

@@ -227,6 +227,8 @@ struct catalog_query {
     struct span target_node;
     struct span local_cluster; /* entries of it win over all others */
     struct span except_node;   /* never this one; empty: no exception */
+    uint64_t route_id;         /* with `link`: whose circuit breakers apply; 0: those of the name */
+    uint32_t link;
     void *filter_owner;
     /* Optional: false means never this endpoint. */
     bool (*filter)(void *filter_owner, const struct catalog_entry *entry);

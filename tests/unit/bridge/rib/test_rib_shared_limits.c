@@ -149,7 +149,9 @@ START_TEST(calls_take_turns_whatever_the_round_trips)
     size_t cursor = 0;
     const struct rib_offer *offer = rib_each_import(rig.rib, 0, &cursor)->offer;
     for (uint64_t turn = 0; turn < LINKS; turn++) {
-        used |= 1u << rib_route(rig.rib, offer, &(struct rib_route_query){ .turn = turn })->link;
+        used |= 1u << rib_route(
+                    rig.rib, offer, &(struct rib_route_query){ .turn = turn }, &(uint32_t){ 0 })
+                          ->link;
     }
     ck_assert_uint_eq(used, (1u << LINKS) - 1);
     ck_assert(rib_rig_close(&rig));

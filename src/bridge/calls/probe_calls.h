@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* probe_calls.h - the bridge's own calls of functions that a link brings (probe.h). */
-#ifndef BRIDGE_PROBE_CALLS_H
-#define BRIDGE_PROBE_CALLS_H
+#ifndef BRIDGE_CALLS_PROBE_CALLS_H
+#define BRIDGE_CALLS_PROBE_CALLS_H
 
 #include "bridge/bridge_state.h"
 
@@ -14,10 +14,5 @@ void probe_calls_reconfigure(
     struct bridge *bridge, uint32_t link, const struct bridge_link_config *config);
 void probe_calls_tick(struct bridge *bridge, uint32_t link, struct now now);
 struct instant probe_calls_deadline(const struct bridge *bridge, uint32_t link);
-/* The end of a near call that a probe waits for: the function answered, or the call failed. */
-void probe_calls_answered(
-    struct bridge *bridge, const struct near_call *call, bool ok, struct now now);
-void probe_calls_failed(struct bridge *bridge, const struct near_call *call,
-    const struct call_error *error, struct now now);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* link_calls.c - frames of calls on their way out. */
-#include "bridge/link_calls.h"
+#include "bridge/calls/link_calls.h"
 
 /* Heads and tails of a frame around arguments or a result. */
 #define FRAME_SLACK ((size_t)64 * 1024)
@@ -13,41 +13,33 @@ link_calls_body_max(const struct bridge *bridge, uint32_t link)
 
 /* Returns false. */
 static bool
-refuse_overloaded(struct bridge *bridge, uint32_t link, enum call_side side, struct span text,
-    struct call_error *error)
+refuse_overloaded(struct bridge *bridge, uint32_t link, const char *text, struct call_error *error)
 {
     bridge->ports[link].session.stats.traffic.calls_refused++;
-    *error = (struct call_error){
-        .code = CALL_OVERLOADED,
-        .side = side,
-        .text = text,
-        .hop = bridge->config.name,
-    };
+    *error = bridge_call_error(bridge, CALL_OVERLOADED, text);
     return false;
+}
+
+bool
+link_calls_fits(const struct bridge *bridge, uint32_t link, size_t args_size)
+{
+    const struct link_port *port = &bridge->ports[link];
+    return !port->congested && args_size <= link_calls_body_max(bridge, link) &&
+           link_session_carries_calls(&port->session) &&
+           link_session_has_room(&port->session, args_size);
 }
 
 bool
 link_calls_accepts(struct bridge *bridge, uint32_t link, size_t args_size, struct call_error *error)
 {
-    const struct link_port *port = &bridge->ports[link];
-    *error = (struct call_error){ .side = CALL_NEAR, .hop = bridge->config.name };
-    if (!link_session_carries_calls(&port->session)) {
-        bool draining = port->session.state == LINK_DRAINING;
-        bool full = link_session_is_suspended(&port->session);
-        error->code = draining ? CALL_DRAINING : full ? CALL_OVERLOADED : CALL_LINK_DOWN;
-        error->text = draining ? SPAN("the far bridge is shutting down")
-                      : full   ? SPAN("the link is interrupted, and too many calls wait for it")
-                               : SPAN("the link to the federation that serves it is down");
-        return false;
-    }
     if (args_size > link_calls_body_max(bridge, link)) {
-        error->code = CALL_PAYLOAD_TOO_LARGE;
-        error->text = SPAN("the arguments are larger than the far bridge takes");
+        *error = bridge_call_error(
+            bridge, CALL_PAYLOAD_TOO_LARGE, "the arguments are larger than the far bridge takes");
         return false;
     }
-    return (!port->congested && link_session_has_room(&port->session, args_size)) ||
-           refuse_overloaded(bridge, link, CALL_NEAR,
-               SPAN("the link cannot take more calls right now; try again"), error);
+    return link_calls_fits(bridge, link, args_size) ||
+           refuse_overloaded(
+               bridge, link, "the link cannot take more calls right now; try again", error);
 }
 
 bool
@@ -56,8 +48,8 @@ link_calls_in_time(struct bridge *bridge, uint32_t link, size_t args_size, struc
 {
     return link_session_admits_call(
                &bridge->ports[link].session, args_size, deadline, bridge->now.mono) ||
-           refuse_overloaded(bridge, link, CALL_NEAR,
-               SPAN("the link cannot carry the call in time; it was not executed"), error);
+           refuse_overloaded(
+               bridge, link, "the link cannot carry the call in time; it was not executed", error);
 }
 
 bool
@@ -65,22 +57,14 @@ link_calls_can_reply(
     struct bridge *bridge, uint32_t link, const struct link_call *call, struct call_error *error)
 {
     return link_session_admits_reply(&bridge->ports[link].session, call, bridge->now.mono) ||
-           refuse_overloaded(bridge, link, CALL_FAR,
-               SPAN("the link cannot carry the result in time; the call was not executed"), error);
+           refuse_overloaded(bridge, link,
+               "the link cannot carry the result in time; the call was not executed", error);
 }
 
 bool
 link_calls_is_silent(const struct bridge *bridge, uint32_t link)
 {
     return link_session_is_silent(&bridge->ports[link].session, bridge->now.mono);
-}
-
-bool
-link_calls_usable(const struct bridge *bridge, uint32_t link)
-{
-    const struct link_port *port = &bridge->ports[link];
-    return link_session_carries_calls(&port->session) && !port->congested &&
-           link_session_has_room(&port->session, 0);
 }
 
 /* A step that only passes a call on does not review the link's timers, and sending may have set one. */
@@ -119,9 +103,8 @@ link_calls_cancel(struct bridge *bridge, uint32_t link, uint64_t call_id)
     return unsent;
 }
 
-bool
-link_calls_is_unsent(const struct bridge *bridge, uint32_t link, uint64_t call_id)
+const struct link_message *
+link_calls_find_queued(const struct bridge *bridge, uint32_t link, uint64_t call_id)
 {
-    return link_queue_find(&bridge->ports[link].session.sender.queue, LINK_FRAME_CALL, call_id) !=
-           NULL;
+    return link_queue_find(&bridge->ports[link].session.sender.queue, LINK_FRAME_CALL, call_id);
 }

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* link_calls.h - calls and replies as frames of a link's session, and whether it takes any now. */
-#ifndef BRIDGE_LINK_CALLS_H
-#define BRIDGE_LINK_CALLS_H
+#ifndef BRIDGE_CALLS_LINK_CALLS_H
+#define BRIDGE_CALLS_LINK_CALLS_H
 
 #include "bridge/bridge_state.h"
 
-/* Whether a call may be sent now; if not, *error says why. */
+/* Whether a link that carries calls has room for one of this size. */
+bool link_calls_fits(const struct bridge *bridge, uint32_t link, size_t args_size);
+/* The same; if not, *error says why, and the refusal is counted. */
 bool link_calls_accepts(
     struct bridge *bridge, uint32_t link, size_t args_size, struct call_error *error);
 /* Admission by delay: whether the call can cross the link before its deadline. A refusal is no fault of the function. */
@@ -16,8 +18,6 @@ bool link_calls_can_reply(
     struct bridge *bridge, uint32_t link, const struct link_call *call, struct call_error *error);
 /* An answer of the far bridge is overdue. The link still accepts calls, but any other link is better. */
 bool link_calls_is_silent(const struct bridge *bridge, uint32_t link);
-/* link_calls_accepts() for a link that is one of several. */
-bool link_calls_usable(const struct bridge *bridge, uint32_t link);
 /* Bytes of arguments or of a result that the far side takes in one frame. */
 size_t link_calls_body_max(const struct bridge *bridge, uint32_t link);
 
@@ -26,6 +26,14 @@ void link_calls_reply(struct bridge *bridge, uint32_t link, const struct link_re
 
 /* The call has ended or left the link without its reply. true: it was still queued, so it has not run and will not. */
 bool link_calls_cancel(struct bridge *bridge, uint32_t link, uint64_t call_id);
-bool link_calls_is_unsent(const struct bridge *bridge, uint32_t link, uint64_t call_id);
+/* The call's message, while some of it waits in the link's queue; else NULL. */
+const struct link_message *link_calls_find_queued(
+    const struct bridge *bridge, uint32_t link, uint64_t call_id);
+
+static inline bool
+link_calls_is_unsent(const struct bridge *bridge, uint32_t link, uint64_t call_id)
+{
+    return link_calls_find_queued(bridge, link, call_id) != NULL;
+}
 
 #endif

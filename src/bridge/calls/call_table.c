@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* call_table.c - see call_table.h. */
+#include "bridge/calls/call_table.h"
+
+#include "base/share.h"
+
+/* Longer names of functions are rare. */
+#define FUNCTION_SIZE_USUAL ((size_t)64)
+
+static struct call *
+call_of(const struct ticket *ticket)
+{
+    return ticket == NULL ? NULL : CONTAINER_OF(ticket, struct call, ticket);
+}
+
+void
+call_table_init(struct call_table *table, struct mem *mem, struct hash_key hash_key)
+{
+    *table = (struct call_table){ .mem = mem, .hash_key = hash_key };
+    pool_init(&table->pool, mem, sizeof(struct call) + FUNCTION_SIZE_USUAL);
+    tickets_init(&table->by_ticket, mem);
+    tickets_init(&table->by_id, mem);
+    heap_init(&table->timers, mem);
+    list_init(&table->held);
+    list_init(&table->spent);
+}
+
+void
+call_table_destroy(struct call_table *table)
+{
+    for (struct ticket *next = tickets_next(&table->by_ticket, NULL); next != NULL;) {
+        struct call *call = call_of(next);
+        next = tickets_next(&table->by_ticket, next);
+        call_table_remove(table, call);
+    }
+    call_table_free_spent(table);
+    heap_destroy(&table->timers);
+    pool_destroy(&table->pool);
+}
+
+struct call *
+call_table_add(
+    struct call_table *table, enum call_origin origin, struct span function, struct instant now)
+{
+    struct call *call = pool_take(&table->pool, sizeof(*call) + function.size);
+    if (call == NULL) {
+        return NULL;
+    }
+    struct packer packer = pack_into(call + 1, function.size);
+    memset(call, 0, sizeof(*call));
+    call->origin = origin;
+    call->account = call->out.link = CALL_NO_LINK;
+    call->started_at = now;
+    call->function = pack_text(&packer, function);
+    list_init(&call->queue);
+    list_init(&call->gathered);
+    list_init(&call->joined);
+    tickets_add(&table->by_ticket, &call->ticket, ++table->last_ticket);
+    return call;
+}
+
+static void
+unindex(struct call_table *table, struct ticket *by_id)
+{
+    if (by_id != NULL && by_id->number != 0) {
+        tickets_remove(&table->by_id, by_id);
+        by_id->number = 0;
+    }
+}
+
+void
+call_table_remove(struct call_table *table, struct call *call)
+{
+    if (call->copy != NULL) {
+        table->accounts[call->account].copied -= call->copy->size;
+        list_push(&table->spent, &call->copy->in_spent);
+    }
+    if (call->account != CALL_NO_LINK) {
+        table->accounts[call->account].calls--;
+        table->charged--;
+    }
+    list_remove(&call->queue);
+    list_remove(&call->gathered);
+    list_remove(&call->joined);
+    heap_remove(&table->timers, &call->timer);
+    unindex(table, &call->in.by_id);
+    tickets_remove(&table->by_ticket, &call->ticket);
+    identity_release(call->in.exported_as);
+    identity_release(call->out.served_as);
+    call_limit_release(call->in.limit);
+    call_limit_release(call->out.limit);
+    pool_give(&table->pool, call, sizeof(*call) + call->function.size);
+}
+
+bool
+call_table_charge(struct call_table *table, struct call *call, uint32_t link)
+{
+    const struct share_pool slots = { CALLS_IN_FLIGHT_MAX, table->charged, table->link_count };
+    if (call->account == CALL_NO_LINK && share_allows(slots, table->accounts[link].calls, 1)) {
+        call->account = link;
+        table->accounts[link].calls++;
+        table->charged++;
+    }
+    return call->account != CALL_NO_LINK;
+}
+
+bool
+call_table_copy(struct call_table *table, struct call *call)
+{
+    if (call->copy != NULL) {
+        return true;
+    }
+    struct call_request request = *call->request;
+    struct link_call *message = &request.message;
+    struct span *texts[] = { &message->id, &message->trace, &message->tracestate, &message->target,
+        &message->args, &message->kwargs, &request.function_id, &request.version_constraint,
+        &request.request_id, &request.reply_to };
+    size_t size = sizeof(struct call_copy) + text_list_size(&message->path) +
+                  text_list_size(&request.resources);
+    for (size_t i = 0; i < COUNT_OF(texts); i++) {
+        size += texts[i]->size;
+    }
+    struct call_account *account = &table->accounts[call->account];
+    const struct share_pool memory = { table->mem->cap, table->mem->used, table->link_count };
+    struct call_copy *copy =
+        share_allows(memory, account->copied, size) ? mem_take(table->mem, size) : NULL;
+    if (copy == NULL) {
+        return false;
+    }
+    struct packer packer = pack_into(copy + 1, size - sizeof(*copy));
+    struct span *path = pack_spans(&packer, message->path.count);
+    struct span *resources = pack_spans(&packer, request.resources.count);
+    message->path = text_list_pack(&packer, path, &call->request->message.path);
+    request.resources = text_list_pack(&packer, resources, &call->request->resources);
+    for (size_t i = 0; i < COUNT_OF(texts); i++) {
+        *texts[i] = pack_text(&packer, *texts[i]);
+    }
+    pack_done(&packer);
+    request.offer = NULL;
+    request.exported = NULL;
+    copy->request = request;
+    copy->size = size;
+    account->copied += size;
+    call->copy = copy;
+    call->request = &copy->request;
+    return true;
+}
+
+void
+call_table_free_spent(struct call_table *table)
+{
+    LIST_EACH (at, &table->spent) {
+        struct call_copy *copy = CONTAINER_OF(at, struct call_copy, in_spent);
+        list_remove(at);
+        mem_give(table->mem, copy, copy->size);
+    }
+}
+
+struct call *
+call_table_find(const struct call_table *table, uint64_t ticket)
+{
+    return call_of(tickets_find(&table->by_ticket, ticket));
+}
+
+static uint64_t
+inbound_number(const struct call_table *table, uint32_t link, uint64_t call_id)
+{
+    uint64_t hash = hash_number(&table->hash_key, call_id ^ hash_number(&table->hash_key, link));
+    return hash | UINT64_C(1) << 63;
+}
+
+void
+call_table_address(struct call_table *table, struct call *call, uint32_t link, uint64_t call_id)
+{
+    uint64_t number = inbound_number(table, link, call_id);
+    unindex(table, &call->in.by_id);
+    unindex(table, tickets_find(&table->by_id, number)); /* a later session uses ids again */
+    call->in.link = link;
+    call->in.call_id = call_id;
+    tickets_add(&table->by_id, &call->in.by_id, number);
+}
+
+struct call *
+call_table_find_inbound(const struct call_table *table, uint32_t link, uint64_t call_id)
+{
+    const struct ticket *found = tickets_find(&table->by_id, inbound_number(table, link, call_id));
+    struct call *call = found == NULL ? NULL : CONTAINER_OF(found, struct call, in.by_id);
+    bool fits = call != NULL && call->in.link == link && call->in.call_id == call_id;
+    return fits && !call->in.orphaned ? call : NULL;
+}
+
+bool
+call_table_set_timer(struct call_table *table, struct call *call, struct instant at)
+{
+    return heap_set(&table->timers, &call->timer, at.ns > INT64_MAX ? INT64_MAX : (int64_t)at.ns);
+}
+
+struct call *
+call_table_due(const struct call_table *table, struct instant now)
+{
+    struct heap_node *first = heap_first(&table->timers);
+    bool due = first != NULL && (uint64_t)first->at <= now.ns;
+    return due ? CONTAINER_OF(first, struct call, timer) : NULL;
+}
+
+struct instant
+call_table_deadline(const struct call_table *table)
+{
+    const struct heap_node *first = heap_first(&table->timers);
+    return first == NULL ? INSTANT_NEVER : (struct instant){ .ns = (uint64_t)first->at };
+}
+
+void
+call_table_gather(struct call_table *table, uint32_t link, struct list *gathered)
+{
+    list_init(gathered);
+    for (struct ticket *at = NULL; (at = tickets_next(&table->by_ticket, at)) != NULL;) {
+        struct call *call = call_of(at);
+        if ((call->origin == CALL_FROM_LINK && call->in.link == link) ||
+            (call->state == CALL_AT_LINK && call->out.link == link)) {
+            list_push(gathered, &call->gathered);
+        }
+    }
+}

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * call_table.h - all open calls: their indexes, timers and copies, and the one queue of held calls.
+ *
+ * Call slots and the memory for copies are shared among the links (base/share.h). A call is charged to the link that it came
+ * over, or else to the first one that it takes or waits for.
+ */
+#ifndef BRIDGE_CALLS_CALL_TABLE_H
+#define BRIDGE_CALLS_CALL_TABLE_H
+
+#include "base/pool.h"
+#include "bridge/calls/call.h"
+
+struct call_account {
+    uint32_t calls;
+    size_t copied; /* bytes */
+};
+
+struct call_table {
+    struct mem *mem;
+    struct hash_key hash_key;
+    struct pool pool;
+    struct tickets by_ticket;
+    struct tickets by_id; /* calls from links, by a hash of link and call_id */
+    struct heap timers;
+    struct list held;  /* the oldest first */
+    struct list spent; /* copies that the actions of this step may point to */
+    uint64_t last_ticket;
+    uint32_t charged;    /* calls that have an account */
+    uint32_t link_count; /* parties of the shares; set by the owner */
+    struct call_account accounts[RIB_LINKS_MAX];
+};
+
+void call_table_init(struct call_table *table, struct mem *mem, struct hash_key hash_key);
+void call_table_destroy(struct call_table *table);
+
+/* A new call without an account. `function` is copied. NULL: no memory. */
+MUST_CHECK struct call *call_table_add(
+    struct call_table *table, enum call_origin origin, struct span function, struct instant now);
+/* Free the call, and release what it holds of limits and identities. */
+void call_table_remove(struct call_table *table, struct call *call);
+
+/* Charge the call to `link`, unless it has an account. false: the link has used its share of CALLS_IN_FLIGHT_MAX. */
+MUST_CHECK bool call_table_charge(struct call_table *table, struct call *call, uint32_t link);
+
+/* Copy the request of a call that has an account, unless it has a copy. false: the link has used its share of the memory. */
+bool call_table_copy(struct call_table *table, struct call *call);
+/* Once a step, before anything else: free the copies of calls that have ended. */
+void call_table_free_spent(struct call_table *table);
+
+struct call *call_table_find(const struct call_table *table, uint64_t ticket);
+
+/* From now on the far side of `link` knows the call by `call_id`. */
+void call_table_address(
+    struct call_table *table, struct call *call, uint32_t link, uint64_t call_id);
+/* NULL: there is no such call, or it is orphaned. */
+struct call *call_table_find_inbound(
+    const struct call_table *table, uint32_t link, uint64_t call_id);
+
+/* false: no memory, which happens only to a call without a timer. */
+MUST_CHECK bool call_table_set_timer(
+    struct call_table *table, struct call *call, struct instant at);
+/* The call with the earliest timer, if that has run out. */
+struct call *call_table_due(const struct call_table *table, struct instant now);
+struct instant call_table_deadline(const struct call_table *table);
+
+/* Link into `gathered` all calls that came over the link or are on it. The caller unlinks or removes each. */
+void call_table_gather(struct call_table *table, uint32_t link, struct list *gathered);
+
+static inline size_t
+call_table_count(const struct call_table *table)
+{
+    return table->by_ticket.count;
+}
+
+#endif

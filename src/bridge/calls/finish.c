@@ -1,0 +1,319 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* finish.c - see finish.h. */
+#include "bridge/calls/finish.h"
+
+#include "base/minmax.h"
+#include "bridge/calls/link_calls.h"
+#include "bridge/calls/outbound.h"
+#include "bridge/calls/probe_results.h"
+#include "bridge/link/link_hop.h"
+#include "core/wire/function_rename.h"
+
+/* Of all hops together, which have to fit into the head of a REPLY. */
+#define HOPS_SIZE_MAX ((size_t)48 * 1024)
+
+/* Records. */
+
+static struct span
+trace_id_of(const struct call *call)
+{
+    return call->trace_id[0] == '\0' ? SPAN_NONE : span_from(call->trace_id, TRACE_ID_SIZE);
+}
+
+static struct call_record
+record_of(const struct call *call, uint32_t result)
+{
+    return (struct call_record){
+        .started_at = call->started_at,
+        .result = result,
+        .is_probe = call->origin == CALL_FROM_PROBE,
+        .args_size = call->args_size,
+        .result_size = call->result_size,
+        .trace_id = trace_id_of(call),
+    };
+}
+
+/* Count the call on the link that it took or waited for. A call that a sibling has ended is counted there. */
+static void
+record_outbound(
+    struct bridge *bridge, const struct call *call, uint32_t result, const struct call_error *error)
+{
+    bool by_sibling = call->out.hop == CALL_AT_SIBLING && error == NULL;
+    if (call->origin == CALL_FROM_LINK ? call->out.hop != CALL_AT_LINK : by_sibling) {
+        return;
+    }
+    struct call_record record = record_of(call, result);
+    record.link = call->out.link == CALL_NO_LINK ? BRIDGE_EVENT_NO_LINK : call->out.link;
+    record.direction = POLICY_IMPORT;
+    record.route_id = call->out.route_id;
+    record.function =
+        call->origin == CALL_FROM_LINK ? identity_name(call->out.served_as) : call->function;
+    record.error = call->origin == CALL_FROM_CLUSTER ? error : NULL; /* others report their own */
+    bridge_record_call(bridge, &record);
+}
+
+static void
+record_inbound(
+    struct bridge *bridge, const struct call *call, uint32_t result, const struct call_error *error)
+{
+    const struct identity *function = call->out.served_as;
+    if (call->out.hop != CALL_AT_NODE) {
+        const struct rib_export *exported =
+            rib_find_export(bridge->rib, call->in.link, call->in.route_id);
+        function = exported == NULL ? NULL : exported->source;
+    }
+    struct call_record record = record_of(call, result);
+    record.link = call->in.link;
+    record.direction = POLICY_EXPORT;
+    record.route_id = call->in.route_id;
+    record.function = function == NULL ? SPAN_NONE : identity_name(function);
+    record.error = call->in.orphaned ? NULL : error;
+    bridge_record_call(bridge, &record);
+}
+
+static uint32_t
+microseconds_since(const struct bridge *bridge, struct instant from)
+{
+    return (uint32_t)min_u64(instant_between(from, bridge->now.mono) / US_NS, UINT32_MAX);
+}
+
+/* The hop record of this bridge, and then `further`, in bridge->out. */
+static void
+compose_hops(struct bridge *bridge, const struct call *call, struct span rule, struct span further)
+{
+    const struct link_hop hop = {
+        .took_us = microseconds_since(bridge, call->started_at),
+        .next_us = microseconds_since(
+            bridge, call->out.hop == CALL_IDLE ? call->started_at : call->out.sent_at),
+        .bridge = bridge->config.name,
+        .rule = rule,
+    };
+    buf_reset(&bridge->out);
+    link_hop_encode(&bridge->out, &hop);
+    if (bridge->out.size + further.size <= HOPS_SIZE_MAX) {
+        buf_add(&bridge->out, further);
+    }
+}
+
+/* Keep the way of a call of the cluster that asked to be traced. */
+static void
+note_trace(struct bridge *bridge, const struct call *call, uint32_t result, struct span hops)
+{
+    if (!call->sampled || call->out.hop != CALL_AT_LINK) {
+        return;
+    }
+    const struct rib_import *import =
+        rib_find_import(bridge->rib, call->out.link, call->out.route_id);
+    compose_hops(
+        bridge, call, import == NULL ? SPAN_NONE : rib_import_rule_id(bridge->rib, import), hops);
+    const struct call_trace trace = {
+        .id = trace_id_of(call),
+        .at = bridge->now.wall,
+        .link = call->out.link,
+        .result = call_result_name(result),
+        .function = call->function,
+        .hops = buf_span(&bridge->out),
+    };
+    traces_note(&bridge->traces, &trace);
+}
+
+/* Answers. */
+
+static void
+send_reply(struct bridge *bridge, const struct call *call, struct link_reply reply)
+{
+    reply.call_id = call->in.call_id;
+    if (!call->in.orphaned) {
+        link_calls_reply(bridge, call->in.link, &reply);
+    }
+}
+
+static void
+reply_error(struct bridge *bridge, const struct call *call, const struct call_error *error)
+{
+    struct call_error told = *error;
+    told.side = CALL_FAR;
+    /* A reply has no field for the bridge that made the error, so the text names one behind us. */
+    if (!span_equal(error->hop, bridge->config.name)) {
+        buf_reset(&bridge->out);
+        buf_add(&bridge->out, error->hop);
+        buf_add_text(&bridge->out, ": ");
+        buf_add(&bridge->out, error->text);
+        struct span text = bridge_composed(bridge);
+        told.text = text.size > 0 ? text : error->text;
+    }
+    record_inbound(bridge, call, call_result_index(error->code), &told);
+    send_reply(bridge, call,
+        (struct link_reply){
+            .status = LINK_REPLY_ERROR,
+            .code = (uint16_t)told.code,
+            .rule = told.rule,
+            .not_run = told.not_run,
+            .body = told.text,
+        });
+}
+
+static void
+answer_error(struct bridge *bridge, const struct call *call, const struct call_error *error)
+{
+    switch (call->origin) {
+    case CALL_FROM_CLUSTER: {
+        buf_reset(&bridge->out);
+        call_error_encode(&bridge->out, error, call->function);
+        struct span body = bridge_composed(bridge);
+        member_answer(bridge->member, call->in.back, false, body.size == 0 ? SPAN("{}") : body,
+            bridge->now, &bridge->actions);
+        note_trace(bridge, call, call_result_index(error->code), SPAN_NONE);
+        break;
+    }
+    case CALL_FROM_LINK:
+        reply_error(bridge, call, error);
+        break;
+    case CALL_FROM_PROBE:
+        probe_results_failed(bridge, call, error);
+        break;
+    }
+}
+
+/* false: the result may not cross the link, and the far side was told so. */
+static bool
+reply_result(struct bridge *bridge, struct call *call, struct link_reply reply)
+{
+    struct call_error error;
+    call->result_size = (uint32_t)reply.body.size;
+    if (call_limit_check_result(call->in.limit, reply.body.size) != CALL_LIMIT_OK) {
+        error = bridge_limit_error(bridge, call->in.limit, CALL_LIMIT_RESULT, reply.body.size);
+    } else if (reply.body.size > link_calls_body_max(bridge, call->in.link)) {
+        error = bridge_call_error(
+            bridge, CALL_PAYLOAD_TOO_LARGE, "the result is larger than the far bridge takes");
+    } else {
+        if (call->sampled) {
+            const struct rib_export *exported =
+                rib_find_export(bridge->rib, call->in.link, call->in.route_id);
+            compose_hops(bridge, call,
+                exported == NULL ? SPAN_NONE : rib_export_rule_id(bridge->rib, exported),
+                reply.hops);
+        }
+        reply.hops = call->sampled ? bridge_composed(bridge) : SPAN_NONE;
+        reply.deadline = call->deadline;
+        reply.route_id = call->in.route_id;
+        reply.uncompressed = reply.uncompressed || call->uncompressed;
+        record_inbound(bridge, call,
+            reply.status == LINK_REPLY_OK ? CALL_RESULT_OK : CALL_RESULT_FAILED, NULL);
+        send_reply(bridge, call, reply);
+        return true;
+    }
+    reply_error(bridge, call, &error);
+    return false;
+}
+
+/* The end. */
+
+static void
+remove_call(struct bridge *bridge, struct call *call)
+{
+    if (call->origin == CALL_FROM_LINK) {
+        bridge->ports[call->in.link].stats.from_link.in_flight -= !call->in.orphaned;
+    }
+    if (call->in.repeat != NULL) {
+        repeats_forget(&bridge->repeats, call->in.repeat);
+    }
+    call_table_remove(&bridge->calls, call);
+}
+
+/* The call, its duplicates and the table of repeats all get the result. */
+static void
+reply_to_all(struct bridge *bridge, struct call *call, const struct link_reply *result)
+{
+    struct link_reply reply = {
+        .status = result->status,
+        .body = result->body.size > 0 ? result->body : SPAN("{}"),
+        .hops = result->hops,
+        .uncompressed = call->uncompressed || result->uncompressed,
+    };
+    if (reply.status != LINK_REPLY_OK && call->out.served_as != NULL &&
+        call->out.served_as != call->in.exported_as) {
+        /* A function's error gets the name that the far side knows. */
+        const struct function_identity from = identity_view(call->out.served_as);
+        const struct function_identity to = identity_view(call->in.exported_as);
+        struct span body = function_rename_json(reply.body, SPAN_NONE, &from, &to, &bridge->arena);
+        reply.body = body.size > 0 ? body : SPAN("{}");
+    }
+    bool passed = reply_result(bridge, call, reply);
+    LIST_EACH (at, &call->joined) {
+        struct call *duplicate = CONTAINER_OF(at, struct call, queue);
+        (void)reply_result(bridge, duplicate, reply);
+        remove_call(bridge, duplicate);
+    }
+    if (passed && call->in.repeat != NULL) {
+        reply.hops = SPAN_NONE; /* whoever asks again gets the answer, not its way */
+        repeats_answered(&bridge->repeats, call->in.repeat, &reply, bridge->now.mono);
+        call->in.repeat = NULL;
+    }
+}
+
+void
+finish_with_result(struct bridge *bridge, struct call *call, const struct link_reply *result)
+{
+    bool ok = result->status == LINK_REPLY_OK;
+    uint32_t counted = ok ? CALL_RESULT_OK : CALL_RESULT_FAILED;
+    call->result_size = (uint32_t)result->body.size;
+    switch (call->origin) {
+    case CALL_FROM_CLUSTER:
+        member_answer(
+            bridge->member, call->in.back, ok, result->body, bridge->now, &bridge->actions);
+        note_trace(bridge, call, counted, result->hops);
+        break;
+    case CALL_FROM_LINK:
+        reply_to_all(bridge, call, result);
+        break;
+    case CALL_FROM_PROBE:
+        probe_results_answered(bridge, call, ok);
+        break;
+    }
+    record_outbound(bridge, call, counted, NULL);
+    remove_call(bridge, call);
+}
+
+void
+finish_with_error(struct bridge *bridge, struct call *call, const struct call_error *error)
+{
+    struct call_error told = *error;
+    if (call->may_have_run) {
+        told.not_run = false;
+        /* Released bridges take the other two codes for a promise that the call did not run. */
+        told.code = call_code_is_outage(told.code) ? CALL_LINK_DOWN : told.code;
+    }
+    outbound_leave(bridge, call, true);
+    answer_error(bridge, call, &told);
+    LIST_EACH (at, &call->joined) {
+        struct call *duplicate = CONTAINER_OF(at, struct call, queue);
+        reply_error(bridge, duplicate, &told);
+        remove_call(bridge, duplicate);
+    }
+    record_outbound(bridge, call, call_result_index(told.code), &told);
+    remove_call(bridge, call);
+}
+
+void
+finish_unanswered(struct bridge *bridge, struct call *call, enum call_code code)
+{
+    CHECK(list_empty(&call->joined));
+    outbound_leave(bridge, call, true);
+    if (call->origin == CALL_FROM_LINK) {
+        record_inbound(bridge, call, call_result_index(code), NULL);
+    } else {
+        member_drop(bridge->member, call->in.back);
+    }
+    record_outbound(bridge, call, call_result_index(code), NULL);
+    remove_call(bridge, call);
+}
+
+void
+finish_refuse(struct bridge *bridge, struct call *call, const struct call_error *error)
+{
+    call->started_at = bridge->now.mono;
+    call->out.link = CALL_NO_LINK;
+    answer_error(bridge, call, error);
+    record_outbound(bridge, call, call_result_index(error->code), error);
+}

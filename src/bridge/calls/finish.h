@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* finish.h - the end of a call: its origin is answered, its attempt cancelled, its end counted once, and the call freed. */
+#ifndef BRIDGE_CALLS_FINISH_H
+#define BRIDGE_CALLS_FINISH_H
+
+#include "bridge/bridge_state.h"
+
+/* A function has answered. `result` has the status, the body and the hops behind us. */
+void finish_with_result(struct bridge *bridge, struct call *call, const struct link_reply *result);
+
+void finish_with_error(struct bridge *bridge, struct call *call, const struct call_error *error);
+
+/* Nobody waits for the call. It is counted as ended by `code`. */
+void finish_unanswered(struct bridge *bridge, struct call *call, enum call_code code);
+
+/* Answer and count a request for which there is no call. `call` is in no table, and has only its origin and request set. */
+void finish_refuse(struct bridge *bridge, struct call *call, const struct call_error *error);
+
+#endif

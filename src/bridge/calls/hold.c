@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* hold.c - see hold.h. */
+#include "bridge/calls/hold.h"
+
+#include "bridge/calls/dispatch.h"
+#include "bridge/calls/retry.h"
+
+/* A table arrives in many batches. Held calls are looked at once for all that come within this time. */
+#define TABLE_PAUSE_NS (10 * MS_NS)
+
+/* Held calls that one step dispatches, so that other calls do not wait for them. */
+#define BATCH_MAX 512u
+
+/* Whether this process is new and some link may yet bring a function that the previous one offered. */
+static bool
+awaits_tables(const struct bridge *bridge)
+{
+    if (instant_between(bridge->started_at, bridge->now.mono) >= bridge->config.restart_grace_ns) {
+        return false;
+    }
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        if (bridge->ports[i].wish == LINK_WISH_ON && !bridge->ports[i].session.far_synced) {
+            return true;
+        }
+    }
+    return rib_next_offer(bridge->rib) != NULL;
+}
+
+static void
+look_at(struct bridge *bridge, struct call *call)
+{
+    if (instant_reached(call->deadline, bridge->now.mono)) {
+        retry_expire(bridge, call);
+    } else {
+        CHECK(call->state == CALL_HELD);
+        dispatch_call(bridge, call);
+    }
+}
+
+/* When the next pass over the held calls begins. */
+static struct instant
+next_pass(const struct bridge *bridge)
+{
+    const struct hold *hold = &bridge->hold;
+    if (list_empty(&bridge->calls.held)) {
+        return INSTANT_NEVER;
+    }
+    if (hold->woken || !list_empty(&hold->cursor)) {
+        return bridge->now.mono;
+    }
+    return hold->rib_changes == rib_changes(bridge->rib)
+               ? INSTANT_NEVER
+               : instant_after(hold->passed_at, TABLE_PAUSE_NS);
+}
+
+void
+hold_step(struct bridge *bridge)
+{
+    struct hold *hold = &bridge->hold;
+    struct list *held = &bridge->calls.held;
+    if (!hold->has_tables && !awaits_tables(bridge)) {
+        hold->has_tables = hold->woken = true;
+        member_withdraw_former(bridge->member);
+    }
+    if (list_empty(held)) {
+        hold->woken = false;
+    } else if (list_empty(&hold->cursor) && instant_reached(next_pass(bridge), bridge->now.mono)) {
+        hold->woken = false;
+        hold->rib_changes = rib_changes(bridge->rib);
+        hold->passed_at = bridge->now.mono;
+        list_push(held->next, &hold->cursor);
+    }
+    /* The cursor stands in the queue before the next call to look at, so any call may leave meanwhile. */
+    for (uint32_t i = 0; i < BATCH_MAX && !list_empty(&hold->cursor); i++) {
+        struct list *next = hold->cursor.next;
+        list_remove(&hold->cursor);
+        if (next != held) {
+            list_push(next->next, &hold->cursor);
+            look_at(bridge, CONTAINER_OF(next, struct call, queue));
+        }
+    }
+    for (struct call *call; (call = call_table_due(&bridge->calls, bridge->now.mono)) != NULL;) {
+        look_at(bridge, call);
+    }
+}
+
+struct instant
+hold_deadline(const struct bridge *bridge)
+{
+    struct instant at = instant_earlier(next_pass(bridge), call_table_deadline(&bridge->calls));
+    return bridge->hold.has_tables ? at
+                                   : instant_earlier(at, instant_after(bridge->started_at,
+                                                             bridge->config.restart_grace_ns));
+}

@@ -1,0 +1,298 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* inbound.c - see inbound.h. */
+#include "bridge/calls/inbound.h"
+
+#include "base/minmax.h"
+#include "bridge/calls/call_id.h"
+#include "bridge/calls/dispatch.h"
+#include "bridge/calls/finish.h"
+#include "bridge/calls/link_calls.h"
+
+/* From the cluster. */
+
+static bool
+is_addressed_to_us(const struct bridge *bridge, const struct fabric_request *request)
+{
+    const struct member_config *own = &bridge->config.member;
+    return (request->target_node.size == 0 || span_equal(request->target_node, own->url)) &&
+           (request->target_cluster.size == 0 ||
+               span_equal(request->target_cluster, own->cluster_id));
+}
+
+/* Whether the caller has seen the tag `idempotent` on our offer. */
+static bool
+was_offered_idempotent(const struct rib_offer *offer, struct span target)
+{
+    return offer != NULL && offer->made != NULL && outbound_is_idempotent(offer->made) &&
+           (target.size == 0 || span_equal(target, kept_attributes(&offer->made->in)->origin));
+}
+
+void
+inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct member_back *back,
+    struct now now, struct actions *actions)
+{
+    struct bridge *bridge = owner;
+    const struct fabric_request *asked = &incoming->request;
+    const struct rib_offer *offer = incoming->context;
+    if (offer == NULL && span_is(asked->command, "rpc_describe_local")) {
+        member_describe_offers(bridge->member, incoming, back, now, actions);
+        return;
+    }
+    bridge->looking.is_call = true;
+    struct span target = asked->headers.target_federation;
+    bool from_sibling = (bridge->siblings.offers > 0 || target.size > 0) &&
+                        member_is_bridge(bridge->member, incoming->from_url);
+    const struct call_request request = {
+        .message = {
+            .trace = asked->headers.traceparent,
+            .tracestate = asked->headers.tracestate,
+            .target = target,
+            /* A sibling that cannot see our import asks each bridge in turn. */
+            .has_other_way = from_sibling && target.size > 0,
+            .args = asked->args,
+            .kwargs = asked->kwargs,
+        },
+        .function_id = asked->function_id,
+        .version_constraint = asked->version_constraint,
+        .resources = asked->resources,
+        .request_id = asked->request_id,
+        .reply_to = asked->reply_to,
+        .offer = offer != NULL && offer->state == RIB_OFFER_MADE && target.size == 0 ? offer : NULL,
+    };
+    bool for_us = offer != NULL || is_addressed_to_us(bridge, asked);
+    struct call *call =
+        for_us ? call_table_add(&bridge->calls, CALL_FROM_CLUSTER, asked->command, now.mono) : NULL;
+    if (call == NULL) {
+        struct call refused = { .function = asked->command, .in.back = back };
+        struct call_error error =
+            for_us ? bridge_call_error(bridge, CALL_OVERLOADED, "too many calls are under way")
+                   : bridge_call_error(bridge, CALL_NOT_FOUND, "this bridge forwards no calls");
+        error.not_run = !for_us;
+        call_take_request(&refused, &request);
+        finish_refuse(bridge, &refused, &error);
+        return;
+    }
+    call_take_request(call, &request);
+    call->in.back = back;
+    call->in.from_sibling = from_sibling;
+    call->idempotent = was_offered_idempotent(offer, target);
+    call->deadline = asked->headers.timeout_ms > 0
+                         ? incoming->deadline
+                         : instant_earlier(incoming->deadline,
+                               instant_after(now.mono, bridge->config.call_timeout_ns));
+    member_track(back, call->ticket.number);
+    dispatch_call(bridge, call);
+}
+
+void
+inbound_cancelled(void *owner, uint64_t ticket, struct now now, struct actions *actions)
+{
+    struct bridge *bridge = owner;
+    struct call *call = call_table_find(&bridge->calls, ticket);
+    (void)now;
+    (void)actions;
+    if (call->state != CALL_AT_SIBLING && call->out.link != CALL_NO_LINK) {
+        bridge->ports[call->out.link].stats.calls_cancelled++;
+    }
+    finish_unanswered(bridge, call, CALL_TIMED_OUT);
+}
+
+/* From a link. */
+
+static void
+refuse(struct bridge *bridge, uint32_t link, const struct call_request *request,
+    struct call_error error)
+{
+    struct call refused = {
+        .origin = CALL_FROM_LINK,
+        .in = { .link = link,
+            .call_id = request->message.call_id,
+            .route_id = request->message.route_id },
+    };
+    error.not_run = call_code_is_outage(error.code);
+    call_take_request(&refused, request);
+    finish_refuse(bridge, &refused, &error);
+}
+
+void
+inbound_refuse_unread(struct bridge *bridge, uint32_t link, const struct link_reply *reply)
+{
+    struct call_error error = bridge_call_error(bridge, call_code_from_wire(reply->code), "");
+    error.text = reply->body;
+    refuse(bridge, link, &(struct call_request){ .message.call_id = reply->call_id }, error);
+}
+
+static bool
+may_enter(struct bridge *bridge, uint32_t link, const struct call_request *request,
+    struct call_error *error)
+{
+    const struct link_call *message = &request->message;
+    if (!link_calls_can_reply(bridge, link, message, error)) {
+        return false;
+    }
+    if (request->exported == NULL) {
+        *error = bridge_call_error(bridge, CALL_NOT_FOUND, "the function was withdrawn");
+    } else if (message->hops_left == 0 ||
+               text_list_has(&message->path, bridge->config.federation)) {
+        *error = bridge_call_error(
+            bridge, CALL_LOOP, "the call already passed this federation, or has no hop left");
+    } else if (bridge->stop.at_once) {
+        *error = bridge_call_error(bridge, CALL_DRAINING, "the far bridge is shutting down");
+    } else if (message->timeout_ms == 0) {
+        *error = bridge_call_error(bridge, CALL_DEADLINE_EXCEEDED, "no time was left for the call");
+    } else {
+        return true;
+    }
+    return false;
+}
+
+/* NULL: the far side was told why not. A duplicate costs no execution, so a limit without room does not refuse it. */
+static struct call *
+admit(struct bridge *bridge, const struct call_request *request, bool is_duplicate)
+{
+    const struct rib_export *exported = request->exported;
+    const struct link_call *message = &request->message;
+    const struct call_rule rule = {
+        .direction = POLICY_EXPORT,
+        .id = rib_export_rule_id(bridge->rib, exported),
+        .generation = exported->policy_number,
+    };
+    size_t size = message->args.size + message->kwargs.size;
+    struct call_limit *limit;
+    enum call_limit_result result = bridge_admit(bridge, exported->link, rule, size, &limit);
+    if (result != CALL_LIMIT_OK && !is_duplicate) {
+        refuse(bridge, exported->link, request, bridge_limit_error(bridge, limit, result, size));
+        return NULL;
+    }
+    limit = result == CALL_LIMIT_OK ? limit : NULL;
+    struct instant now = bridge->now.mono;
+    struct call *call = call_table_add(&bridge->calls, CALL_FROM_LINK, SPAN_NONE, now);
+    if (call == NULL || !call_table_charge(&bridge->calls, call, exported->link)) {
+        if (call != NULL) {
+            call_table_remove(&bridge->calls, call);
+        }
+        call_limit_release(limit);
+        refuse(bridge, exported->link, request,
+            bridge_call_error(
+                bridge, CALL_OVERLOADED, "the far bridge has too many calls under way"));
+        return NULL;
+    }
+    const struct advertisement *out = kept_attributes(&exported->out);
+    uint64_t time_ns = min_u64(message->timeout_ms * MS_NS, bridge_call_time(bridge, limit));
+    call_take_request(call, request);
+    call_table_address(&bridge->calls, call, exported->link, message->call_id);
+    call->in.route_id = message->route_id;
+    call->in.exported_as = identity_retain(exported->out.identity);
+    call->in.limit = limit;
+    call->deadline =
+        call_limit_deadline(limit, now, instant_after(now, time_ns), &call->in.rule_timeout_ns);
+    call->uncompressed = message->uncompressed || out->uncompressed;
+    /* An export may stand for other functions that do not have the tag. */
+    call->idempotent =
+        message->id.size > 0 && text_list_has(&out->tags, SPAN(FUNCTION_TAG_IDEMPOTENT));
+    bridge->ports[exported->link].stats.from_link.in_flight++;
+    return call;
+}
+
+/* The first call has lost its caller. It goes on for the caller of this duplicate, within that link's rule. */
+static void
+adopt(struct bridge *bridge, struct call *first, struct call *duplicate)
+{
+    bridge->ports[first->in.link].stats.from_link.in_flight -= !first->in.orphaned;
+    call_limit_release(first->in.limit);
+    first->in.limit = duplicate->in.limit;
+    duplicate->in.limit = NULL;
+    first->in.rule_timeout_ns = 0;
+    first->in.route_id = duplicate->in.route_id;
+    first->in.orphaned = false;
+    first->uncompressed = first->uncompressed || duplicate->uncompressed;
+    call_table_address(&bridge->calls, first, duplicate->in.link, duplicate->in.call_id);
+    /* If the duplicate was gathered with the calls of its link, the first call takes its place there. */
+    list_remove(&first->gathered);
+    if (!list_empty(&duplicate->gathered)) {
+        list_push(&duplicate->gathered, &first->gathered);
+    }
+    call_table_remove(&bridge->calls, duplicate);
+}
+
+/* The function does not run again. Each copy gets the answer, since only the caller knows which one it still waits for. */
+static void
+join(struct bridge *bridge, struct call *duplicate, const struct repeat *repeat)
+{
+    struct call *first = call_table_find(&bridge->calls, repeat->ticket);
+    bridge->repeats.recognised++;
+    duplicate->request = NULL;
+    if (first == NULL) {
+        finish_with_result(bridge, duplicate, &repeat->reply);
+    } else if (first->in.orphaned) {
+        adopt(bridge, first, duplicate);
+    } else {
+        duplicate->state = CALL_JOINED;
+        list_push(&first->joined, &duplicate->queue);
+    }
+}
+
+void
+inbound_from_link(struct bridge *bridge, uint32_t link, const struct link_call *message)
+{
+    const struct call_request request = {
+        .message = *message,
+        .exported = rib_find_export(bridge->rib, link, message->route_id),
+    };
+    struct call_error error;
+    bridge->looking.is_call = true;
+    if (!may_enter(bridge, link, &request, &error)) {
+        refuse(bridge, link, &request, error);
+        return;
+    }
+    uint8_t room[LINK_CALL_ID_SIZE];
+    struct span key = message->id.size == 0
+                          ? SPAN_NONE
+                          : call_id_key(bridge, request.exported, message->id, room);
+    const struct repeat *repeat = key.size == 0 ? NULL : repeats_find(&bridge->repeats, key);
+    struct call *call = admit(bridge, &request, repeat != NULL);
+    if (call != NULL && repeat != NULL) {
+        join(bridge, call, repeat);
+    } else if (call != NULL) {
+        busy_note(&bridge->busy, POLICY_EXPORT, link, message->route_id, bridge->now.mono);
+        if (key.size > 0) {
+            call->in.repeat = repeats_begin(&bridge->repeats, link, key, call->ticket.number);
+        }
+        dispatch_call(bridge, call);
+    }
+}
+
+/* The caller is gone. The call goes on for a duplicate, or as an orphan if it `outlives` the caller; else it ends by `code`. */
+static void
+lose_caller(struct bridge *bridge, struct call *call, bool outlives, enum call_code code)
+{
+    if (!list_empty(&call->joined)) {
+        adopt(bridge, call, CONTAINER_OF(call->joined.next, struct call, queue));
+    } else if (outlives) {
+        bridge->ports[call->in.link].stats.from_link.in_flight -= !call->in.orphaned;
+        call->in.orphaned = true;
+    } else {
+        finish_unanswered(bridge, call, code);
+    }
+}
+
+void
+inbound_cancel(struct bridge *bridge, uint32_t link, uint64_t call_id)
+{
+    struct call *call = call_table_find_inbound(&bridge->calls, link, call_id);
+    if (call != NULL) {
+        bridge->ports[link].stats.calls_cancelled++;
+        lose_caller(bridge, call, call->state == CALL_AT_NODE && call->out.runs_on, CALL_TIMED_OUT);
+    }
+}
+
+void
+inbound_caller_lost(struct bridge *bridge, struct call *call)
+{
+    /* The caller of a call with an id may ask again over another session. */
+    bool outlives = call->in.repeat != NULL && call->state != CALL_HELD && !bridge->stopping;
+    call_limit_release(call->in.limit);
+    call->in.limit = NULL;
+    call->in.rule_timeout_ns = 0;
+    lose_caller(bridge, call, outlives, CALL_LINK_DOWN);
+}

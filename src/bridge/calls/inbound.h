@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* inbound.h - calls that arrive from the cluster or over a link, and callers that give up. */
+#ifndef BRIDGE_CALLS_INBOUND_H
+#define BRIDGE_CALLS_INBOUND_H
+
+#include "bridge/bridge_state.h"
+
+/* For member_events.called and .cancelled. */
+void inbound_from_cluster(void *owner, const struct member_incoming *incoming,
+    struct member_back *back, struct now now, struct actions *actions);
+void inbound_cancelled(void *owner, uint64_t ticket, struct now now, struct actions *actions);
+
+/* A CALL frame. The export rule admits it, or the far side hears why not. */
+void inbound_from_link(struct bridge *bridge, uint32_t link, const struct link_call *message);
+/* A CALL frame that could not be read; `reply` has its call_id and the error. */
+void inbound_refuse_unread(struct bridge *bridge, uint32_t link, const struct link_reply *reply);
+/* A CANCEL frame. */
+void inbound_cancel(struct bridge *bridge, uint32_t link, uint64_t call_id);
+/* The session that the call came over has ended. */
+void inbound_caller_lost(struct bridge *bridge, struct call *call);
+
+#endif

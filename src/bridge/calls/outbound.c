@@ -1,0 +1,431 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* outbound.c - see outbound.h. */
+#include "bridge/calls/outbound.h"
+
+#include "base/minmax.h"
+#include "bridge/calls/call_id.h"
+#include "bridge/calls/link_calls.h"
+
+/* The far side alone cannot make our callers wait longer; an import rule can. */
+#define EXPORTED_TIME_MAX_NS (600 * SEC_NS)
+
+/* Returns false. */
+static bool
+refuse(const struct bridge *bridge, enum call_code code, const char *text, struct call_error *error)
+{
+    *error = bridge_call_error(bridge, code, text);
+    return false;
+}
+
+bool
+outbound_is_idempotent(const struct rib_import *import)
+{
+    return text_list_has(&kept_attributes(&import->out)->tags, SPAN(FUNCTION_TAG_IDEMPOTENT));
+}
+
+uint32_t
+outbound_repeats(const struct rib_import *import)
+{
+    return import->retries > 0 ? import->retries : outbound_is_idempotent(import);
+}
+
+/* A link's calls in flight are those on it and those held for it. CALL_NO_LINK: the call is neither. */
+static void
+count_on_link(struct bridge *bridge, struct call *call, uint32_t link)
+{
+    if (call->out.counted) {
+        bridge->ports[call->out.link].stats.to_link.in_flight--;
+    }
+    call->out.counted = link != CALL_NO_LINK;
+    if (call->out.counted) {
+        call->out.link = link;
+        bridge->ports[link].stats.to_link.in_flight++;
+    }
+}
+
+static void
+release_import_rule(struct call *call)
+{
+    call_limit_release(call->out.limit);
+    call->out.limit = NULL;
+    call->out.rule_timeout_ns = 0;
+}
+
+void
+outbound_leave(struct bridge *bridge, struct call *call, bool cancel)
+{
+    uint64_t ticket = call->ticket.number;
+    count_on_link(bridge, call, CALL_NO_LINK);
+    switch (call->state) {
+    case CALL_AT_LINK:
+        if (cancel) {
+            (void)link_calls_cancel(bridge, call->out.link, ticket);
+        }
+        break;
+    case CALL_AT_NODE:
+    case CALL_AT_SIBLING:
+        if (cancel) {
+            member_abandon(bridge->member, ticket, bridge->now, &bridge->actions);
+        }
+        break;
+    case CALL_HELD:
+    case CALL_JOINED:
+        list_remove(&call->queue);
+        break;
+    case CALL_IDLE:
+        break;
+    }
+    call->state = CALL_IDLE;
+}
+
+/* A call that may be running on the link before is not cancelled: its repeat may join that execution, or it may still answer. */
+static void
+enter(struct bridge *bridge, struct call *call, enum call_state state)
+{
+    if (call->state != CALL_IDLE) {
+        outbound_leave(bridge, call,
+            call->state == CALL_AT_LINK &&
+                link_calls_is_unsent(bridge, call->out.link, call->ticket.number));
+    }
+    call->state = state;
+    if (state != CALL_HELD) {
+        call->out.hop = state;
+        call->out.sent_at = bridge->now.mono;
+    }
+}
+
+static void
+note_served_as(struct call *call, struct identity *function)
+{
+    identity_release(call->out.served_as);
+    call->out.served_as = identity_retain(function);
+}
+
+void
+outbound_note_link(struct call *call, const struct rib_import *import)
+{
+    call->out.hop = CALL_AT_LINK;
+    call->out.link = import->link;
+    call->out.route_id = import->route_id;
+    if (call->origin == CALL_FROM_LINK) {
+        note_served_as(call, import->in.identity);
+    }
+}
+
+/* The import rule. */
+
+/* If policy gives the function more time than the default, a caller of the cluster is asked to wait that long. */
+static void
+apply_rule_time(struct bridge *bridge, struct call *call, const struct rib_import *import,
+    const struct call_limit *limit)
+{
+    uint64_t time_ns = bridge_call_time(bridge, limit);
+    if (limit == NULL || limit->limits.timeout_ns == 0) {
+        uint64_t exported_ns = kept_attributes(&import->in)->timeout_ms * MS_NS;
+        time_ns = max_u64(time_ns, min_u64(exported_ns, EXPORTED_TIME_MAX_NS));
+    }
+    struct instant longer = instant_after(bridge->now.mono, time_ns);
+    if (time_ns > bridge->config.call_timeout_ns && call->origin == CALL_FROM_CLUSTER &&
+        longer.ns > call->deadline.ns &&
+        member_extend(bridge->member, call->in.back, longer, bridge->now, &bridge->actions)) {
+        call->deadline = longer;
+    }
+    call->deadline =
+        call_limit_deadline(limit, bridge->now.mono, call->deadline, &call->out.rule_timeout_ns);
+}
+
+/* A rule counts a call once, also if the call waits and is sent later. Only the first rule sets its deadline. */
+static bool
+admit(struct bridge *bridge, struct call *call, const struct rib_import *import,
+    struct call_error *error)
+{
+    const struct call_rule rule = {
+        .direction = POLICY_IMPORT,
+        .id = rib_import_rule_id(bridge->rib, import),
+        .generation = import->policy_number,
+    };
+    struct call_limit *limit = call->out.limit;
+    if (limit != NULL && limit == bridge_find_limit(bridge, import->link, POLICY_IMPORT, rule.id)) {
+        return true;
+    }
+    enum call_limit_result result =
+        bridge_admit(bridge, import->link, rule, call->args_size, &limit);
+    if (result != CALL_LIMIT_OK) {
+        *error = bridge_limit_error(bridge, limit, result, call->args_size);
+        return false;
+    }
+    release_import_rule(call);
+    call->out.limit = limit;
+    if (!call->out.admitted) {
+        apply_rule_time(bridge, call, import, limit);
+        call->out.admitted = true;
+    }
+    return true;
+}
+
+/* A slot, the import rule if there is one, and the timer. */
+static bool
+reserve(struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
+{
+    if (!call_table_charge(&bridge->calls, call, hop->link == CALL_NO_LINK ? 0 : hop->link)) {
+        return refuse(bridge, CALL_OVERLOADED, "too many calls are under way", error);
+    }
+    if (hop->import != NULL && !admit(bridge, call, hop->import, error)) {
+        return false;
+    }
+    return call_table_set_timer(
+               &bridge->calls, call, instant_earlier(call->deadline, hop->until)) ||
+           refuse(bridge, CALL_OVERLOADED, "the bridge is out of memory", error);
+}
+
+bool
+outbound_hold(
+    struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
+{
+    if (!reserve(bridge, call, hop, error)) {
+        return false;
+    }
+    if (!call_table_copy(&bridge->calls, call)) {
+        return refuse(bridge, CALL_OVERLOADED,
+            call->origin == CALL_FROM_LINK
+                ? "the far bridge is out of memory"
+                : "the link is interrupted, and too many calls wait for it",
+            error);
+    }
+    if (call->state != CALL_HELD) {
+        enter(bridge, call, CALL_HELD);
+        list_push(&bridge->calls.held, &call->queue);
+        if (call->origin == CALL_FROM_LINK) {
+            bridge->ports[call->in.link].stats.calls_held++;
+        }
+    }
+    count_on_link(bridge, call, hop->link);
+    if (hop->import != NULL) {
+        call->out.route_id = hop->import->route_id;
+    } else if (hop->link == CALL_NO_LINK) {
+        release_import_rule(call);
+    }
+    return true;
+}
+
+/* Links. */
+
+/* Set path, hops and id for the next link. */
+static bool
+address_onward(struct bridge *bridge, const struct call *call, const struct rib_import *import,
+    struct link_call *message, struct call_error *error)
+{
+    if (call->origin != CALL_FROM_LINK) {
+        /* The call goes back the way the advertisement came, so it may cross as many borders as that could at first. */
+        const struct advertisement *in = kept_attributes(&import->in);
+        message->hops_left =
+            (uint8_t)min_u64((uint64_t)in->path.count - 1 + in->hops_left, UINT8_MAX);
+        message->path = (struct text_list){ .items = &bridge->config.federation, .count = 1 };
+        if (call->request->request_id.size > 0 && outbound_repeats(import) > 0) {
+            message->id = call_id_of_request(bridge, call->request);
+        }
+        return true;
+    }
+    const struct text_list *path = &call->request->message.path;
+    if (message->hops_left < 2 || path->count >= PATH_COUNT_MAX ||
+        text_list_has(path, bridge->link_federations[import->link])) {
+        return refuse(bridge, CALL_LOOP,
+            "the call already passed that federation, or has no hop left", error);
+    }
+    struct span *items = arena_take(&bridge->arena, (path->count + 1) * sizeof(*items));
+    if (items == NULL) {
+        return refuse(bridge, CALL_OVERLOADED, "no memory for the call's path", error);
+    }
+    for (uint32_t i = 0; i < path->count; i++) {
+        items[i] = path->items[i];
+    }
+    items[path->count] = bridge->config.federation;
+    message->path = (struct text_list){ .items = items, .count = path->count + 1 };
+    message->hops_left--;
+    message->id = call_id_in_transit(bridge, call->in.link, message->id);
+    return true;
+}
+
+/* Whether the call could take another hop if this one does not run it. A hub that stops refuses calls in transit. */
+static bool
+may_need_copy(const struct bridge *bridge, const struct call *call, const struct rib_import *import)
+{
+    return call->origin != CALL_FROM_PROBE &&
+           (call->repeats_left > 0 || bridge->siblings.offers > 0 ||
+               rib_name_has_choice(import->offer) || call->request->message.target.size > 0 ||
+               kept_attributes(&import->in)->path.count > 1);
+}
+
+static bool
+send_over_link(
+    struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
+{
+    const struct rib_import *import = hop->import;
+    struct link_port *port = &bridge->ports[import->link];
+    struct link_call message = call->request->message;
+    /* The first rule sets the deadline. A later one must not replace it for an attempt that comes to nothing. */
+    bool is_first = !call->out.admitted;
+    if (!address_onward(bridge, call, import, &message, error) ||
+        !link_calls_accepts(bridge, import->link, call->args_size, error) ||
+        (is_first && !reserve(bridge, call, hop, error)) ||
+        !link_calls_in_time(bridge, import->link, call->args_size, call->deadline, error) ||
+        (!is_first && !reserve(bridge, call, hop, error))) {
+        return false;
+    }
+    if (!call->may_have_run) {
+        call->repeats_left = (uint8_t)outbound_repeats(import);
+    }
+    if (call->origin != CALL_FROM_PROBE && call->out.hop == CALL_IDLE) {
+        retry_budget_note_call(&port->retry_budget);
+        busy_note(&bridge->busy, POLICY_IMPORT, import->link, import->route_id, bridge->now.mono);
+    }
+    enter(bridge, call, CALL_AT_LINK);
+    outbound_note_link(call, import);
+    call->out.session = (uint32_t)port->session.stats.sessions;
+    call->uncompressed = call->uncompressed || kept_attributes(&import->out)->uncompressed;
+    count_on_link(bridge, call, import->link);
+    /* Without memory for a copy, the call has only this attempt. */
+    bool copied = may_need_copy(bridge, call, import) && call_table_copy(&bridge->calls, call);
+    message.call_id = call->ticket.number;
+    message.route_id = import->route_id;
+    message.uncompressed = call->uncompressed;
+    message.has_other_way = copied && hop->has_other_way;
+    message.target = kept_attributes(&import->in)->path.count > 1 ? message.target : SPAN_NONE;
+    message.timeout_ms =
+        (uint32_t)min_u64(instant_between(bridge->now.mono, call->deadline) / MS_NS, UINT32_MAX);
+    breakers_note_call(bridge->breakers,
+        (struct breaker_key){ .route_id = import->route_id, .link = import->link },
+        bridge->now.mono);
+    link_calls_send(bridge, import->link, &message);
+    /* A call in the link's queue has not left, and outlives the session. */
+    if (call->origin != CALL_FROM_PROBE &&
+        link_calls_is_unsent(bridge, import->link, message.call_id)) {
+        (void)call_table_copy(&bridge->calls, call);
+    }
+    return true;
+}
+
+/* Nodes and siblings. */
+
+/* Complete `out` and send it. The member keeps the deadline. */
+static bool
+call_member(struct bridge *bridge, struct call *call, const struct hop *hop,
+    struct member_call *out, struct call_error *error)
+{
+    const struct link_call *message = &call->request->message;
+    out->ticket = call->ticket.number;
+    out->target_node = hop->node->descriptor.key.node_id;
+    out->args = message->args;
+    out->kwargs = message->kwargs;
+    out->deadline = call->deadline;
+    out->traceparent = message->trace;
+    out->tracestate = message->tracestate;
+    out->again = call->out.node_count > 1;
+    switch (member_call(bridge->member, out, bridge->now, &bridge->actions)) {
+    case MEMBER_CALL_OK:
+        enter(bridge, call, hop->kind);
+        release_import_rule(call);
+        heap_remove(&bridge->calls.timers, &call->timer);
+        return true;
+    case MEMBER_CALL_NOT_CONNECTED:
+        return refuse(bridge, CALL_REMOTE_FAILED,
+            "the node that serves it is not connected to the far bridge", error);
+    case MEMBER_CALL_CONGESTED:
+    case MEMBER_CALL_TOO_MANY:
+        return refuse(
+            bridge, CALL_OVERLOADED, "the far cluster has too many calls under way", error);
+    case MEMBER_CALL_OVERLOADED:
+        *error = bridge_overload_error(bridge);
+        return false;
+    case MEMBER_CALL_TOO_LARGE:
+        return refuse(bridge, CALL_PAYLOAD_TOO_LARGE,
+            "the arguments are larger than the far node accepts", error);
+    }
+    return false;
+}
+
+/* Arguments from a link become part of a message of ours, so they must be JSON. In transit nobody looks at them. */
+static bool
+arguments_are_json(struct bridge *bridge, const struct link_call *message)
+{
+    enum json_kind args;
+    enum json_kind kwargs;
+    return json_check(message->args, &bridge->tape, &args) == JSON_OK &&
+           json_check(message->kwargs, &bridge->tape, &kwargs) == JSON_OK &&
+           args == JSON_KIND_ARRAY && kwargs == JSON_KIND_OBJECT;
+}
+
+static bool
+send_to_node(
+    struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
+{
+    const struct catalog_entry *entry = hop->entry;
+    const struct function_key key = catalog_endpoint(entry).key;
+    call->in.checked = call->in.checked || arguments_are_json(bridge, &call->request->message);
+    if (!call->in.checked) {
+        call->out.node_count = CALL_NODES_MAX; /* no other node gets them either */
+        return refuse(
+            bridge, CALL_INVALID, "args must be a JSON array and kwargs a JSON object", error);
+    }
+    struct member_call out = {
+        .function = key.identity.name,
+        .function_id = key.identity.function_id,
+        /* Exactly this version: the node may serve others under the same name that policy keeps in. */
+        .version_constraint = bridge_exact_version(bridge, key.identity.version),
+        .resources = key.resources,
+        .federation = bridge->link_federations[call->in.link],
+        .share = call->in.link + 1,
+    };
+    if (out.version_constraint.size == 0) {
+        return refuse(bridge, CALL_OVERLOADED, "the far bridge is out of memory", error);
+    }
+    if (!call_member(bridge, call, hop, &out, error)) {
+        return false;
+    }
+    note_served_as(call, entry->identity);
+    call->out.runs_on = call->in.limit != NULL && !member_runs_exactly(bridge->member, key.node_id);
+    if (hop->exported->merge || entry->in_name.next != entry->in_name.prev) {
+        (void)call_table_copy(&bridge->calls, call); /* for another node */
+    }
+    breakers_note_call(bridge->breakers,
+        (struct breaker_key){ call->in.route_id, call->in.link, entry->node->number },
+        bridge->now.mono);
+    return true;
+}
+
+/* The sibling's policy and limits apply, not ours. */
+static bool
+send_to_sibling(
+    struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
+{
+    if (!call_table_charge(&bridge->calls, call, hop->link) ||
+        !call_table_copy(&bridge->calls, call)) {
+        return refuse(bridge, CALL_OVERLOADED, "too many calls are under way", error);
+    }
+    struct member_call out = {
+        .function = call->function,
+        .function_id = call->request->function_id,
+        .version_constraint = call->request->version_constraint,
+        .resources = call->request->resources,
+        .target_federation = call->request->message.target,
+        .share = hop->link + 1,
+    };
+    if (!call_member(bridge, call, hop, &out, error)) {
+        return false;
+    }
+    call->out.link = hop->link;
+    bridge->ports[hop->link].stats.handed_over++;
+    return true;
+}
+
+bool
+outbound_send(
+    struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
+{
+    if (hop->kind == CALL_AT_LINK) {
+        return send_over_link(bridge, call, hop, error);
+    }
+    call->out.nodes[call->out.node_count++] = hop->node->number;
+    return hop->kind == CALL_AT_NODE ? send_to_node(bridge, call, hop, error)
+                                     : send_to_sibling(bridge, call, hop, error);
+}

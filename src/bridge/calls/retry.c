@@ -1,0 +1,357 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* retry.c - see retry.h. */
+#include "bridge/calls/retry.h"
+
+#include "base/cursor.h"
+#include "base/minmax.h"
+#include "bridge/calls/dispatch.h"
+#include "bridge/calls/finish.h"
+#include "bridge/calls/inbound.h"
+#include "bridge/calls/link_calls.h"
+#include "bridge/calls/providers.h"
+
+/* A far bridge's text for people is cut to this size: it goes into an error object. */
+#define FAR_TEXT_MAX ((size_t)1024)
+
+/* How an attempt stands when the call leaves it. */
+enum attempt {
+    ATTEMPT_UNSENT = 0, /* no byte of it has left, so the same session may get the call later */
+    ATTEMPT_NOT_RUN,
+    ATTEMPT_MAY_HAVE_RUN,
+};
+
+/* true: the call has a new attempt of the rank `worst` or better. *error is replaced when only the retry budget forbids that. */
+static bool
+try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum hop_rank worst,
+    struct call_error *error)
+{
+    struct call_copy *copy = call->copy;
+    bool repeats = attempt == ATTEMPT_MAY_HAVE_RUN;
+    if (copy == NULL || copy->tried_count == CALL_LINKS_MAX || call->in.orphaned ||
+        (repeats && call->repeats_left == 0)) {
+        return false;
+    }
+    struct link_port *port = call->out.hop == CALL_AT_LINK ? &bridge->ports[call->out.link] : NULL;
+    const uint32_t tried_before = copy->tried_count;
+    const bool ran_before = call->may_have_run;
+    if (port != NULL && attempt != ATTEMPT_UNSENT) {
+        copy->tried[copy->tried_count++] =
+            (struct call_tried){ call->out.route_id, call->out.link, call->out.session };
+    }
+    call->may_have_run = ran_before || repeats;
+    struct hop hop = dispatch_choose(bridge, call);
+    struct call_error refusal;
+    bool same = call->state == CALL_AT_LINK && hop.kind == CALL_AT_LINK &&
+                hop.link == call->out.link && hop.rank != HOP_EXPECTED;
+    if (hop.rank > worst || same) {
+        /* It stays where it is, or ends. */
+    } else if (repeats && port != NULL && !retry_budget_allows(&port->retry_budget)) {
+        *error = bridge_call_error(bridge, CALL_BREAKER_OPEN,
+            "a link went down and the retry budget is spent; the call may have been executed");
+    } else if (dispatch_to(bridge, call, hop, &refusal)) {
+        call->repeats_left -= repeats;
+        if (port != NULL && repeats) {
+            retry_budget_note_repeat(&port->retry_budget);
+        }
+        if (port != NULL && call->state == CALL_AT_LINK) {
+            port->stats.retried++;
+        }
+        return true;
+    }
+    copy->tried_count = tried_before;
+    call->may_have_run = ran_before;
+    return false;
+}
+
+/* The attempt is over. The call takes any other hop, or ends with the error of this one. */
+static void
+retry_or_fail(struct bridge *bridge, struct call *call, struct call_error error)
+{
+    outbound_leave(bridge, call, false);
+    if (!try_again(bridge, call, error.not_run ? ATTEMPT_NOT_RUN : ATTEMPT_MAY_HAVE_RUN,
+            HOP_UNREACHABLE, &error)) {
+        finish_with_error(bridge, call, &error);
+    }
+}
+
+/* Links. */
+
+/* The call did not reach a function, or the far side has lost it. */
+static void
+take_error(struct bridge *bridge, struct call *call, const struct link_reply *reply)
+{
+    struct call_error error = {
+        .code = call_code_from_wire(reply->code),
+        .side = CALL_FAR,
+        .text = span_part(reply->body, 0, min_u64(reply->body.size, FAR_TEXT_MAX)),
+        .hop = bridge->ports[call->out.link].session.far.bridge,
+        .rule = reply->rule,
+    };
+    if (error.rule.size == 0 || error.code == CALL_DEADLINE_EXCEEDED) {
+        providers_note_error(bridge, call, error.code);
+    }
+    /* Released bridges have no flag, but use these two codes only for calls that did not run. */
+    error.not_run = reply->not_run || error.code == CALL_DRAINING || error.code == CALL_NOT_FOUND;
+    /* An overloaded function refuses early, so its calls must not wait for another link. */
+    if (error.code == CALL_LINK_DOWN || (error.not_run && error.code != CALL_OVERLOADED)) {
+        retry_or_fail(bridge, call, error);
+    } else {
+        outbound_leave(bridge, call, false);
+        finish_with_error(bridge, call, &error);
+    }
+}
+
+/* The body becomes part of a message of ours, so it must be JSON. In transit nobody looks at it. */
+static bool
+is_valid_result(struct bridge *bridge, const struct call *call, const struct link_reply *reply)
+{
+    enum json_kind kind;
+    return call->origin == CALL_FROM_LINK ||
+           (json_check(reply->body, &bridge->tape, &kind) == JSON_OK &&
+               (reply->status == LINK_REPLY_OK || kind == JSON_KIND_OBJECT));
+}
+
+static void
+take_result(struct bridge *bridge, struct call *call, const struct link_reply *reply,
+    struct call_limit *limit)
+{
+    struct call_error error;
+    call->result_size = (uint32_t)reply->body.size;
+    if (call_limit_check_result(limit, reply->body.size) != CALL_LIMIT_OK) {
+        error = bridge_limit_error(bridge, limit, CALL_LIMIT_RESULT, reply->body.size);
+    } else if (!is_valid_result(bridge, call, reply)) {
+        error = bridge_call_error(
+            bridge, CALL_REMOTE_FAILED, "the far bridge sent a result that is not JSON");
+        providers_note_error(bridge, call, error.code);
+    } else {
+        providers_note_result(bridge, call, reply);
+        finish_with_result(bridge, call, reply);
+        return;
+    }
+    finish_with_error(bridge, call, &error);
+}
+
+/* A link that the call has left was faster than the repeat. Its result counts, by its own import rule. */
+static void
+take_late_result(
+    struct bridge *bridge, struct call *call, uint32_t link, const struct link_reply *reply)
+{
+    for (uint32_t i = 0; i < call->copy->tried_count; i++) {
+        const struct call_tried *tried = &call->copy->tried[i];
+        const struct rib_import *import = rib_find_import(bridge->rib, link, tried->route_id);
+        if (tried->link == link && import != NULL && import->state == RIB_IMPORT_CANDIDATE) {
+            outbound_leave(bridge, call, true);
+            outbound_note_link(call, import);
+            take_result(bridge, call, reply,
+                bridge_find_limit(
+                    bridge, link, POLICY_IMPORT, rib_import_rule_id(bridge->rib, import)));
+            return;
+        }
+    }
+}
+
+void
+retry_take_reply(struct bridge *bridge, uint32_t link, const struct link_reply *reply)
+{
+    struct call *call = call_table_find(&bridge->calls, reply->call_id);
+    if (call == NULL) {
+        return;
+    }
+    if (call->state != CALL_AT_LINK || call->out.link != link) {
+        if (call->may_have_run && reply->status != LINK_REPLY_ERROR) {
+            take_late_result(bridge, call, link, reply);
+        }
+        return;
+    }
+    bridge->looking.is_call = call->origin != CALL_FROM_PROBE;
+    if (reply->status == LINK_REPLY_ERROR) {
+        take_error(bridge, call, reply);
+    } else {
+        outbound_leave(bridge, call, false);
+        take_result(bridge, call, reply, call->out.limit);
+    }
+}
+
+/* Unlink the next gathered call. NULL: none is left. */
+static struct call *
+pop(struct list *gathered)
+{
+    struct list *first = gathered->next;
+    if (first == gathered) {
+        return NULL;
+    }
+    list_remove(first);
+    return CONTAINER_OF(first, struct call, gathered);
+}
+
+void
+retry_link_interrupted(struct bridge *bridge, uint32_t link)
+{
+    struct list gathered;
+    struct call_error unused;
+    rib_pass_on(bridge->rib);
+    call_table_gather(&bridge->calls, link, &gathered);
+    for (struct call *call; (call = pop(&gathered)) != NULL;) {
+        if (call->state != CALL_AT_LINK || call->out.link != link) {
+            continue;
+        }
+        const struct link_message *queued =
+            link_calls_find_queued(bridge, link, call->ticket.number);
+        /* Only a call of which nothing has left is held; for others, waiting would throw away what a resume keeps. */
+        if (queued != NULL && !queued->started) {
+            (void)try_again(bridge, call, ATTEMPT_UNSENT, HOP_EXPECTED, &unused);
+        } else {
+            (void)try_again(bridge, call, queued != NULL ? ATTEMPT_NOT_RUN : ATTEMPT_MAY_HAVE_RUN,
+                HOP_FAILING, &unused);
+        }
+    }
+}
+
+static void
+lose_attempt(struct bridge *bridge, struct call *call, bool unsent)
+{
+    struct call_error error = bridge_call_error(bridge, CALL_LINK_DOWN,
+        unsent ? "the link went down before the call was sent"
+               : "the link went down before the answer came; the call may have been executed");
+    error.not_run = unsent;
+    retry_or_fail(bridge, call, error);
+}
+
+void
+retry_session_ended(struct bridge *bridge, uint32_t link)
+{
+    struct buf *unsent = &bridge->ports[link].session.unsent_calls;
+    struct list gathered;
+    rib_pass_on(bridge->rib);
+    call_table_gather(&bridge->calls, link, &gathered);
+    for (struct cursor ids = cursor_over(buf_span(unsent)); ids.rest.size > 0;) {
+        struct call *call = call_table_find(&bridge->calls, cursor_u64(&ids));
+        if (call != NULL && call->state == CALL_AT_LINK && call->out.link == link) {
+            list_remove(&call->gathered);
+            lose_attempt(bridge, call, true);
+        }
+    }
+    buf_destroy(unsent);
+    for (struct call *call; (call = pop(&gathered)) != NULL;) {
+        if (call->origin == CALL_FROM_LINK && call->in.link == link) {
+            inbound_caller_lost(bridge, call);
+        } else {
+            /* When this bridge leaves, the session still has its queue. */
+            bool queued = link_calls_is_unsent(bridge, link, call->ticket.number);
+            outbound_leave(bridge, call, queued);
+            lose_attempt(bridge, call, queued);
+        }
+    }
+}
+
+/* Deadlines. */
+
+static const char *
+why_expired(const struct call *call)
+{
+    switch (call->state) {
+    case CALL_AT_NODE:
+        return "the far node did not answer in time";
+    case CALL_AT_SIBLING:
+        return "the sibling bridge that took the call did not answer; it may have been executed";
+    case CALL_HELD:
+        return call->may_have_run ? "no route returned in time; the call may have been executed"
+               : call->origin == CALL_FROM_LINK && call->out.link == CALL_NO_LINK
+                   ? "the node that serves it was not connected to the far bridge in time"
+                   : "no route returned in time; the call did not run";
+    case CALL_AT_LINK:
+    case CALL_IDLE:
+    case CALL_JOINED:
+        break;
+    }
+    return "no answer came over the link in time";
+}
+
+void
+retry_expire(struct bridge *bridge, struct call *call)
+{
+    struct call_error error = bridge_call_error(bridge, CALL_DEADLINE_EXCEEDED, why_expired(call));
+    if (call->out.rule_timeout_ns > 0) {
+        error = bridge_timeout_error(bridge, call->out.limit, call->out.rule_timeout_ns);
+    } else if (call->in.rule_timeout_ns > 0) {
+        error = bridge_timeout_error(bridge, call->in.limit, call->in.rule_timeout_ns);
+    }
+    if (call->state == CALL_AT_NODE ||
+        (call->state == CALL_AT_LINK &&
+            !link_calls_is_unsent(bridge, call->out.link, call->ticket.number))) {
+        providers_note_error(bridge, call, CALL_DEADLINE_EXCEEDED);
+    }
+    finish_with_error(bridge, call, &error);
+}
+
+/* Nodes and siblings. */
+
+/* The node or sibling has refused the call without running it. */
+static void
+take_refusal(struct bridge *bridge, struct call *call, struct span body)
+{
+    struct call_error error = bridge_overload_error(bridge);
+    bool overloaded = fabric_error_is_overload(body, &bridge->tape);
+    if (call->state == CALL_AT_SIBLING && !overloaded) {
+        outbound_leave(bridge, call, false);
+        dispatch_call(bridge, call);
+        return;
+    }
+    if (span_is(body, MEMBER_ERROR_POOL_FULL)) {
+        error.text = SPAN("all connections to the far server are busy; the call did not run");
+    } else if (!overloaded) {
+        error.code = CALL_NOT_FOUND;
+        error.text = SPAN("the far node does not serve it now; the call did not run");
+    }
+    outbound_leave(bridge, call, false);
+    if (!try_again(
+            bridge, call, ATTEMPT_NOT_RUN, overloaded ? HOP_FAILING : HOP_EXPECTED, &error)) {
+        finish_with_error(bridge, call, &error);
+    }
+}
+
+void
+retry_take_answer(
+    struct bridge *bridge, uint64_t ticket, enum member_outcome outcome, struct span body)
+{
+    struct call *call = call_table_find(&bridge->calls, ticket);
+    const struct link_reply result = {
+        .status = outcome == MEMBER_ANSWERED ? LINK_REPLY_OK : LINK_REPLY_FAILED,
+        .body = body,
+    };
+    bridge->looking.is_call = true;
+    switch (outcome) {
+    case MEMBER_ANSWERED:
+    case MEMBER_FAILED:
+        if (outcome == MEMBER_FAILED && member_error_did_not_run(bridge->member, body)) {
+            take_refusal(bridge, call, body);
+        } else {
+            providers_note_result(bridge, call, &result);
+            finish_with_result(bridge, call, &result);
+        }
+        break;
+    case MEMBER_TIMED_OUT:
+        retry_expire(bridge, call);
+        break;
+    case MEMBER_LOST:
+        providers_note_error(bridge, call, CALL_REMOTE_FAILED);
+        const struct call_error error =
+            call->state == CALL_AT_SIBLING
+                ? bridge_call_error(bridge, CALL_LINK_DOWN, why_expired(call))
+                : bridge_call_error(bridge, CALL_REMOTE_FAILED,
+                      "the far node's connection broke before it answered");
+        finish_with_error(bridge, call, &error);
+        break;
+    }
+}
+
+void
+retry_take_extension(void *owner, uint64_t ticket, struct instant deadline)
+{
+    struct bridge *bridge = owner;
+    struct call *call = call_table_find(&bridge->calls, ticket);
+    if (call != NULL && call->state == CALL_AT_SIBLING &&
+        member_extend(bridge->member, call->in.back, deadline, bridge->now, &bridge->actions)) {
+        call->deadline = deadline;
+    }
+}

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * breakers.h - the recent failures of a function's providers, for nodes and bridges alike.
+ *
+ * For a moment each failure weighs like an open call, so a provider that fails at once does not attract the calls. Failures in
+ * a row open its circuit breaker:
+ *
+ *   closed     fewer failures than configured
+ *   open       for open_ns after each further failure
+ *   half open  after that: one call may try, which opens it again. Any success closes it
+ *
+ * Whoever chooses a provider takes one with an open breaker when there is no other.
+ *
+ * An error that the function raises may be the caller's fault. It counts if another provider has succeeded since this one's last
+ * error. Without such evidence it counts only if no other provider is failing too, and its type does not blame the arguments. A
+ * provider that raises an error and then succeeds shows that some calls are bad, which clears the errors of the others.
+ *
+ * The table has a fixed size and holds only providers whose last call failed; one that loses its place starts again as closed. A
+ * link never takes a place from a link that holds fewer.
+ */
+#ifndef CORE_MEMBER_BREAKERS_H
+#define CORE_MEMBER_BREAKERS_H
+
+#include "base/hash.h"
+#include "base/instant.h"
+#include "core/limits.h"
+
+/* The providers of one function share a set. */
+#define BREAKERS_SETS 64u
+#define BREAKERS_WAYS 16u
+
+/* How long failures weigh like open calls. */
+#define BREAKERS_RECENT_NS (250 * MS_NS)
+
+struct breakers_config {
+    uint32_t failures; /* in a row; 0: no breaker opens */
+    uint64_t open_ns;
+};
+#define BREAKERS_DEFAULT ((struct breakers_config){ .failures = 5, .open_ns = 10 * SEC_NS })
+
+/* A function and its provider. */
+struct breaker_key {
+    uint64_t route_id; /* in a node, a hash of the name */
+    uint32_t link;
+    uint32_t node; /* catalog_node.number; 0: the link provides the function */
+};
+
+struct breaker {
+    struct breaker_key key;
+    struct instant since; /* the last failure or trial */
+    uint32_t failures;    /* in a row, that count */
+    uint16_t streak;      /* in a row, of all kinds; 0: the place is free */
+    bool only_raised;     /* all of them were errors of the function */
+    bool other_succeeded; /* since the last one */
+};
+
+struct breakers {
+    struct breakers_config config;
+    struct hash_key hash_key;
+    uint32_t count;
+    uint8_t count_by_set[BREAKERS_SETS];
+    uint16_t count_by_link[RIB_LINKS_MAX];
+    struct breaker table[BREAKERS_SETS * BREAKERS_WAYS];
+};
+
+/* Whether calls are to avoid it now. */
+bool breakers_is_open(const struct breakers *breakers, struct breaker_key key, struct instant now);
+
+/* How many open calls its recent failures weigh; UINT32_MAX: its breaker is open. */
+uint32_t breakers_weight(
+    const struct breakers *breakers, struct breaker_key key, struct instant now);
+
+/* A call was sent to it. */
+void breakers_note_call(struct breakers *breakers, struct breaker_key key, struct instant now);
+
+/* It did not answer; or the function raised an error of this type. true: the breaker has opened by this. */
+bool breakers_note_failure(struct breakers *breakers, struct breaker_key key, struct instant now);
+bool breakers_note_error(
+    struct breakers *breakers, struct breaker_key key, struct span type, struct instant now);
+/* true: the breaker has closed by this. */
+bool breakers_note_success(struct breakers *breakers, struct breaker_key key);
+
+uint32_t breakers_count_open(const struct breakers *breakers, uint32_t link, struct instant now);
+void breakers_forget_link(struct breakers *breakers, uint32_t link);
+
+#endif
