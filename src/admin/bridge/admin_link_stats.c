@@ -365,7 +365,7 @@ const struct admin_link_stat admin_link_stats[] = {
         "Open calls of both directions, also those that wait for a connection.", COUNT(in_flight),
         .by_port = true },
     { NULL, "mpreg_calls_held_total",
-        "Calls of the far side that waited for a connection to their node.",
+        "Calls of the far side that waited for their node or the next link.",
         COUNT(stats.calls_held), .by_port = true },
     { NULL, "mpreg_calls_retried_total", "Calls that left this link for another one.",
         COUNT(stats.retried), .by_port = true },
