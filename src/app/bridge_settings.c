@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * bridge_settings.c - a configuration lives as long as something borrows from it: the program, or a version of the
- * policies.
- */
+/* bridge_settings.c - a configuration lives as long as the program or the policy store borrows from it. */
 #include "app/bridge_settings.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "admin/state/admin_state.h"
+#include "host/loop/memory_trim.h"
 
-/* One a version of the policies, the one in use, the one before, and the next. */
-#define KEPT_MAX (POLICY_STORE_VERSIONS_MAX + 3)
+/* The one in use, the one before, and one whose policies alone came into use. */
+#define KEPT_MAX 3
 
 struct bridge_settings {
     struct bridge_settings_config config;
@@ -161,19 +159,6 @@ prepare(void *self, void *next, const struct reloader_request *request)
     }
 }
 
-static void
-copy_errors(struct yaml_errors *to, struct yaml_errors *from)
-{
-    yaml_errors_sort(from);
-    for (size_t i = 0; i < from->count; i++) {
-        yaml_errors_add(
-            to, from->list[i].severity, from->list[i].place, "%s", from->list[i].message);
-        if (from->list[i].hint[0] != '\0') {
-            yaml_errors_hint(to, "%s", from->list[i].hint);
-        }
-    }
-}
-
 /* NULL: they are in use, or were compared. */
 static const char *
 refusal(enum policy_store_outcome outcome)
@@ -229,18 +214,11 @@ bridge_settings_notice(struct bridge_settings *settings)
         return;
     }
     settings->waits = false;
-    copy_errors(reloader_errors(settings->reloader), policy_store_errors(policies));
+    yaml_errors_append(reloader_errors(settings->reloader), policy_store_errors(policies));
     reloader_prepared(settings->reloader, refusal(outcome));
 }
 
 /* ---- Everything else ---- */
-
-static void
-release(void *self, void *next)
-{
-    drop_certificates(self);
-    config_bridge_free(next);
-}
 
 static void
 free_unused(struct bridge_settings *settings)
@@ -256,6 +234,27 @@ free_unused(struct bridge_settings *settings)
         }
     }
     settings->kept_count = kept;
+    memory_trim();
+}
+
+static void
+keep(struct bridge_settings *settings, struct config_bridge *config)
+{
+    free_unused(settings);
+    CHECK(settings->kept_count < KEPT_MAX);
+    settings->kept[settings->kept_count++] = config;
+}
+
+static void
+release(void *self, void *next)
+{
+    struct bridge_settings *settings = self;
+    drop_certificates(settings);
+    if (settings->reloader != NULL && policy_store_needs(settings->config.admin->policies, next)) {
+        keep(settings, next);
+    } else {
+        config_bridge_free(next);
+    }
 }
 
 /*
@@ -368,9 +367,7 @@ apply(void *self, void *next)
     if (!change_engine(settings, config)) {
         return false;
     }
-    free_unused(settings);
-    CHECK(settings->kept_count < KEPT_MAX);
-    settings->kept[settings->kept_count++] = config;
+    keep(settings, config);
     settings->current = config;
     admin_state_follow(settings->config.admin, config);
     admin_alerts_follow(&settings->config.admin->alerts, &config->alerts);
@@ -428,7 +425,9 @@ bridge_settings_free(struct bridge_settings *settings)
     if (settings == NULL) {
         return;
     }
-    reloader_free(settings->reloader);
+    struct reloader *reloader = settings->reloader;
+    settings->reloader = NULL; /* the store is gone, so release() must not ask it */
+    reloader_free(reloader);
     drop_certificates(settings);
     for (size_t i = 0; i < settings->kept_count; i++) {
         config_bridge_free(settings->kept[i]);

@@ -63,10 +63,10 @@ arena_reset(struct arena *arena)
 
 /* A new newest block with at least `size` free bytes. */
 __attribute__((noinline)) static bool
-add_block(struct arena *arena, size_t size)
+add_block(struct arena *arena, size_t size, size_t whole_min)
 {
     size_t need = sizeof(struct arena_block) + size;
-    size_t whole = need > ARENA_BLOCK_SIZE ? need : ARENA_BLOCK_SIZE;
+    size_t whole = need > whole_min ? need : whole_min;
     struct arena_block *block = mem_resize(arena->mem, NULL, 0, whole);
     if (block == NULL) {
         return false;
@@ -92,7 +92,7 @@ take_slowly(struct arena *arena, size_t size)
     whole = (whole + ARENA_ALIGN - 1) / ARENA_ALIGN * ARENA_ALIGN;
     struct arena_block *block = arena->block;
     if (block == NULL || whole > block->size - block->used) {
-        if (!add_block(arena, whole)) {
+        if (!add_block(arena, whole, ARENA_BLOCK_SIZE)) {
             return NULL;
         }
         block = arena->block;
@@ -154,7 +154,7 @@ arena_reserve(struct arena *arena, size_t size)
     }
     const struct arena_block *block = arena->block;
     bool fits = block != NULL && size <= block->size - block->used;
-    return fits || add_block(arena, size);
+    return fits || add_block(arena, size, 0);
 }
 
 struct span

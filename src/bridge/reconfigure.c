@@ -123,6 +123,20 @@ change_link(struct bridge *bridge, uint32_t link, const struct bridge_link_confi
     bridge->link_federations[link] = config->session.federation;
 }
 
+/* A link that gets another far bridge moves to another index. It stays disabled or drained there. */
+static void
+pass_on_admin_state(struct bridge *bridge, uint32_t link)
+{
+    const struct link_session_config *old = &bridge->links[link].session;
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        const struct link_session_config *fresh = &bridge->links[i].session;
+        if (bridge->ports[i].change == LINK_COMES && span_equal(fresh->name, old->name) &&
+            span_equal(fresh->federation, old->federation)) {
+            bridge->ports[i].wish = bridge->ports[link].wish;
+        }
+    }
+}
+
 /* ---- Everything else ---- */
 
 static bool
@@ -171,6 +185,7 @@ bridge_reconfigure(struct bridge *bridge, const struct bridge_config *config)
             change_link(bridge, i, &config->links[i]);
         } else {
             port->change = LINK_GOES;
+            pass_on_admin_state(bridge, i);
         }
     }
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
@@ -187,7 +202,7 @@ begin_link(struct bridge *bridge, uint32_t link, struct now now)
 {
     LOG_INFO(bridge->log, "link.added", LOG_SPAN("link", bridge->links[link].session.name));
     link_session_start(&bridge->ports[link].session, now, &bridge->actions);
-    /* A new member must not reopen a group that the operator has closed. */
+    /* Neither a new member nor a new index may reopen a link that the operator has closed. */
     enum link_wish of_group = bridge->ports[bridge_group_leader(bridge, link)].wish;
     if (of_group != LINK_WISH_ON) {
         link_command_take_away(bridge, link, SPAN("disabled by its operator"), now);

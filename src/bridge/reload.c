@@ -49,6 +49,18 @@ reload_destroy(struct bridge *bridge)
 {
     give_list(bridge, bridge->reload.wanted);
     give_list(bridge, bridge->reload.before);
+    mem_refund(&bridge->mem, bridge->reload.policy_size);
+}
+
+void
+bridge_count_policy_memory(struct bridge *bridge, size_t size)
+{
+    size_t cap = bridge->mem.cap;
+    mem_refund(&bridge->mem, bridge->reload.policy_size);
+    bridge->mem.cap = SIZE_MAX;
+    CHECK(mem_charge(&bridge->mem, size));
+    bridge->mem.cap = cap;
+    bridge->reload.policy_size = size;
 }
 
 static bool

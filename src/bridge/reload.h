@@ -57,6 +57,7 @@ struct reload {
     struct instant due;            /* it goes on by itself; while CONFIRMING, back */
     uint32_t guarded_link;         /* GUARDED: the first link with too many */
     uint32_t guarded_percent;      /* and how many percent may vanish there */
+    size_t policy_size;            /* bridge_count_policy_memory() */
 };
 
 MUST_CHECK bool reload_init(struct bridge *bridge);
@@ -86,6 +87,9 @@ bool bridge_forget_differences(struct bridge *bridge);
 bool bridge_reload_confirm(struct bridge *bridge);
 /* Go back now. false: nothing waits for a confirmation. */
 bool bridge_reload_revert(struct bridge *bridge);
+
+/* The host's policies take so much memory, which counts against memory_max. This never fails: a block must get through. */
+void bridge_count_policy_memory(struct bridge *bridge, size_t size);
 
 /* Read it: state, outcome, due. The differences are rib_comparison()'s, until the next one begins. */
 const struct reload *bridge_reload(const struct bridge *bridge);

@@ -163,6 +163,7 @@ struct loader {
     const char *folder;
     const struct yaml_environment *environment;
     bool leaves_policies; /* to somebody else */
+    size_t compact_max;   /* for policy_file_compact() */
 };
 
 static void
@@ -327,6 +328,17 @@ warn_of_links_without_policy(struct loader *loader)
     }
 }
 
+void
+config_bridge_check_memory(const struct config_bridge *config, const struct policy_set *set,
+    enum yaml_severity severity, struct yaml_errors *errors)
+{
+    if (policy_set_size(set) > config->memory_max / CONFIG_POLICY_MEMORY_DIVISOR) {
+        yaml_errors_add(errors, severity, yaml_place(yaml_doc_root(config->doc)),
+            "the policies take %zu MiB, more than half of memory_max", policy_set_size(set) >> 20);
+        yaml_errors_hint(errors, "raise memory_max");
+    }
+}
+
 /* A link's `policy` is one more item of `policies`. */
 static void
 add_link_policies(struct config_bridge *config, const char **paths)
@@ -366,6 +378,7 @@ load_policies(struct loader *loader)
         struct policy_file *file =
             policy_file_load(paths[i], loader->environment, &config->policy_files, loader->errors);
         whole = whole && file != NULL;
+        policy_file_compact(file, loader->compact_max);
         if (file != NULL) {
             policy_set_add(&config->policy_set, file, loader->errors);
         }
@@ -373,6 +386,9 @@ load_policies(struct loader *loader)
     config->policies = paths;
     if (whole) {
         warn_of_links_without_policy(loader);
+    }
+    if (loader->compact_max > 0) {
+        config_bridge_check_memory(config, &config->policy_set, YAML_WARNING, loader->errors);
     }
 }
 
@@ -472,6 +488,15 @@ config_bridge_load_file(
 }
 
 struct config_bridge *
+config_bridge_load_compact(const char *path, struct yaml_errors *errors)
+{
+    struct loader loader = { .errors = errors,
+        .environment = &yaml_process_environment,
+        .compact_max = POLICY_FILE_COMPACT_MAX };
+    return load_file(path, &loader);
+}
+
+struct config_bridge *
 config_bridge_load_settings(
     const char *path, const struct yaml_environment *environment, struct yaml_errors *errors)
 {
@@ -498,7 +523,7 @@ config_bridge_free(struct config_bridge *config)
         return;
     }
     policy_set_destroy(&config->policy_set);
-    policy_files_sweep(&config->policy_files);
+    (void)policy_files_sweep(&config->policy_files);
     CHECK(list_empty(&config->policy_files)); /* whoever was given a policy has let go of it */
     config_peers_destroy(&config->peers);
     yaml_doc_free(config->doc);

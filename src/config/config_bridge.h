@@ -23,6 +23,9 @@
 /* From connection to the far side's HELLO. */
 #define CONFIG_BRIDGE_GREETING_NS (5 * SEC_NS)
 
+/* All versions of the policies together may take this fraction of memory_max. */
+#define CONFIG_POLICY_MEMORY_DIVISOR 2
+
 struct config_bridge_name {
     const struct yaml_node *yaml;
     const char *name;
@@ -120,6 +123,14 @@ MUST_CHECK struct config_bridge *config_bridge_load_file(
     const char *path, const struct yaml_environment *environment, struct yaml_errors *errors);
 MUST_CHECK struct config_bridge *config_bridge_load_text(const char *name, struct span text,
     const char *folder, const struct yaml_environment *environment, struct yaml_errors *errors);
+
+/* For a bridge that will run: with the process's environment, and after policy_file_compact(). */
+MUST_CHECK struct config_bridge *config_bridge_load_compact(
+    const char *path, struct yaml_errors *errors);
+
+/* Report a set that alone takes more than the policies' share of memory_max. */
+void config_bridge_check_memory(const struct config_bridge *config, const struct policy_set *set,
+    enum yaml_severity severity, struct yaml_errors *errors);
 
 /* The file alone: `policies` are names of files that nobody has read. policy_store_follow() does. */
 MUST_CHECK struct config_bridge *config_bridge_load_settings(

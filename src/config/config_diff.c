@@ -58,6 +58,10 @@ void
 config_changes_add(struct config_changes *changes, const char *key, const char *before,
     const char *after, enum yaml_on_reload on_reload)
 {
+    if (changes->count_max > 0 && changes->count == changes->count_max) {
+        changes->more = true;
+        return;
+    }
     if (!make_room(changes)) {
         changes->lost = true;
         return;
@@ -111,7 +115,7 @@ static char *
 value_text(struct diff *diff, const struct yaml_key *key, const uint8_t *base)
 {
     struct writing writing;
-    if (!begin_writing(diff, &writing)) {
+    if (!config_has_value(key, base) || !begin_writing(diff, &writing)) {
         return NULL;
     }
     return end_writing(diff, &writing, config_write_value(writing.out, key, base));
@@ -198,9 +202,12 @@ compare_value(struct diff *diff, const struct path *path, const struct yaml_key 
     if (key->on_reload != diff->on_reload) {
         return;
     }
+    const char *fallback = key->omit_absent ? NULL : key->fallback;
     char *old_text = value_text(diff, key, before);
     char *new_text = value_text(diff, key, after);
-    if (!same_text(old_text, new_text) || secret_differs(key, before, after)) {
+    if (!same_text(
+            old_text != NULL ? old_text : fallback, new_text != NULL ? new_text : fallback) ||
+        secret_differs(key, before, after)) {
         config_changes_add(diff->changes, path->text, old_text, new_text, key->on_reload);
     }
     free(old_text);
@@ -288,21 +295,34 @@ report_item(struct diff *diff, const struct path *path, const struct yaml_key *k
 }
 
 static void
+report_move(struct diff *diff, const struct path *item, size_t from, size_t to)
+{
+    struct path path = key_path(item, &(struct yaml_key){ .name = "position" });
+    config_changes_add(diff->changes, path.text, value_write(VALUE_NUMBER, from + 1).text,
+        value_write(VALUE_NUMBER, to + 1).text, diff->on_reload);
+}
+
+static void
 compare_items(struct diff *diff, const struct path *path, const struct yaml_key *key,
     struct items *before, struct items *after)
 {
-    for (size_t i = 0; i < before->count; i++) {
+    size_t expected = 0;
+    for (size_t i = 0; i < before->count && !diff->changes->more; i++) {
         const uint8_t *old_item = &before->first[i * before->size];
-        size_t at = find_item(after, before->names[i], i);
+        size_t at = find_item(after, before->names[i], expected);
         struct path item = item_path(path, before->names[i]);
         if (at == after->count) {
             report_item(diff, &item, key, old_item, NULL);
         } else {
+            if (at < expected && diff->on_reload == YAML_UNSAID) {
+                report_move(diff, &item, i, at);
+            }
+            expected = at + 1;
             after->taken[at] = true;
             compare_mapping(diff, &item, key->shape, old_item, &after->first[at * after->size]);
         }
     }
-    for (size_t i = 0; i < after->count; i++) {
+    for (size_t i = 0; i < after->count && !diff->changes->more; i++) {
         if (!after->taken[i]) {
             struct path item = item_path(path, after->names[i]);
             report_item(diff, &item, key, NULL, &after->first[i * after->size]);

@@ -5,6 +5,7 @@
  * Works by the tables that reading works by (yaml_read.h): what a running program does with another value of a key is
  * said there, by `on_reload`. Defaults count as values, so a key that is written out with its default is no change.
  * Items of a list of mappings are compared with the item of the same name, wherever it stands.
+ * Policies are compared as YAML_UNSAID: there an item that has overtaken another is a change too, "export.rules[id].position".
  */
 #ifndef CONFIG_CONFIG_DIFF_H
 #define CONFIG_CONFIG_DIFF_H
@@ -22,7 +23,9 @@ struct config_changes {
     struct config_change *items; /* in the order of the tables */
     size_t count;
     size_t room;
-    bool lost; /* there was no memory for all of them */
+    size_t count_max; /* 0: no limit */
+    bool more;        /* changes beyond count_max were left out */
+    bool lost;        /* there was no memory for all of them */
 };
 
 void config_changes_init(struct config_changes *changes);

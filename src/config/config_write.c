@@ -151,6 +151,7 @@ write_value(FILE *out, const struct yaml_key *key, const uint8_t *field)
     struct value_url url;
     bool flag = false;
     struct rate rate;
+    struct wall time;
     switch (key->type) {
     case YAML_TYPE_TEXT:
         write_text(
@@ -190,9 +191,16 @@ write_value(FILE *out, const struct yaml_key *key, const uint8_t *field)
         write_node(out, node_at(field));
         break;
     case YAML_TYPE_PERCENT:
+        (void)fprintf(out, "%" PRIu64 "%%", number_at(field, key->size));
+        break;
     case YAML_TYPE_TIME:
+        memcpy(&time, field, sizeof(time));
+        (void)fputs(value_write_time(time).text, out);
+        break;
     case YAML_TYPE_PAIR:
-        CHECK(key->type == YAML_TYPE_TEXT);
+        write_text(out, text_at(&field[offsetof(struct yaml_pair, key)]), false);
+        (void)fputs(": ", out);
+        write_text(out, text_at(&field[offsetof(struct yaml_pair, value)]), false);
         break;
     }
 }
@@ -213,21 +221,29 @@ group_is_there(const struct yaml_shape *shape, const uint8_t *base)
     const struct yaml_node *node = NULL;
     memcpy(&node, &base[shape->node_at], sizeof(node));
     bool demanding = false;
-    for (size_t i = 0; i < shape->key_count; i++) {
+    bool has_value = false;
+    for (size_t i = 0; node == NULL && i < shape->key_count; i++) {
         demanding = demanding || shape->keys[i].required;
+        has_value = has_value || config_has_value(&shape->keys[i], base);
     }
-    return node != NULL || !demanding;
+    return node != NULL || (has_value && !demanding);
 }
 
-static bool
-is_there(const struct yaml_key *key, const uint8_t *base)
+bool
+config_has_value(const struct yaml_key *key, const void *config)
 {
+    const uint8_t *base = config;
     const uint8_t *field = &base[key->at];
     struct value_address address;
     struct value_url url;
     /* Each configuration struct begins with its node. */
     if (key->omit_absent && yaml_find(node_at(base), key->name) == NULL) {
         return false;
+    }
+    /* In a policy an absent key has no value: "cost: 0" differs from no cost. */
+    if (key->on_reload == YAML_UNSAID && (key->type != YAML_TYPE_MAPPING || key->is_list)) {
+        return yaml_find(node_at(base), key->name) != NULL ||
+               (key->is_list && count_at(key, base) > 0);
     }
     if (key->is_list) {
         return count_at(key, base) > 0 || key->required;
@@ -267,12 +283,12 @@ write_items_inline(FILE *out, const struct yaml_key *key, const uint8_t *base)
     const uint8_t *items = NULL;
     size_t count = count_at(key, base);
     memcpy(&items, &base[key->at], sizeof(items));
-    (void)fputc('[', out);
+    (void)fputc(key->type == YAML_TYPE_PAIR ? '{' : '[', out);
     for (size_t i = 0; i < count; i++) {
         (void)fputs(i == 0 ? "" : ", ", out);
         write_value(out, key, &items[i * key->size]);
     }
-    (void)fputc(']', out);
+    (void)fputc(key->type == YAML_TYPE_PAIR ? '}' : ']', out);
 }
 
 static void
@@ -292,7 +308,7 @@ write_mapping_inline(FILE *out, const struct yaml_shape *shape, const uint8_t *b
     (void)fputc('{', out);
     for (size_t i = 0; i < shape->key_count; i++) {
         const struct yaml_key *key = &shape->keys[i];
-        if (!is_there(key, base)) {
+        if (!config_has_value(key, base)) {
             continue;
         }
         (void)fprintf(out, "%s%s: ", separator, key->name);
@@ -323,7 +339,7 @@ write_mapping(FILE *out, const struct yaml_shape *shape, const uint8_t *base, in
     for (size_t i = 0; i < shape->key_count; i++) {
         const struct yaml_key *key = &shape->keys[i];
         bool group = key->type == YAML_TYPE_MAPPING;
-        if (!is_there(key, base)) {
+        if (!config_has_value(key, base)) {
             continue;
         }
         (void)fprintf(out, "%*s%s:", depth, "", key->name);
@@ -351,7 +367,7 @@ config_write(FILE *out, const struct yaml_shape *shape, const void *config)
 bool
 config_write_value(FILE *out, const struct yaml_key *key, const void *config)
 {
-    bool written = is_there(key, config);
+    bool written = config_has_value(key, config);
     if (written) {
         write_inline(out, key, config);
     }

@@ -5,8 +5,6 @@
  * Works by the tables that reading works by (yaml_read.h), so a key that can be read is written too,
  * defaults included. Keys without a value are left out: absent texts, addresses and URLs, empty lists,
  * and a group that is not in the file and could not be written since some of its keys are required.
- *
- * Not for percentages, times, pairs and YAML_NODE (CHECK): the files of the programs have none.
  */
 #ifndef CONFIG_CONFIG_WRITE_H
 #define CONFIG_CONFIG_WRITE_H
@@ -17,6 +15,9 @@
 
 /* `config` is the struct of `shape`. */
 void config_write(FILE *out, const struct yaml_shape *shape, const void *config);
+
+/* Whether the key is written. */
+bool config_has_value(const struct yaml_key *key, const void *config);
 
 /* The value of one key in one line, without the key. false: it has none, and nothing is written. */
 bool config_write_value(FILE *out, const struct yaml_key *key, const void *config);

@@ -2,27 +2,27 @@
 /*
  * policy_store.c - loads, checks, hands over, and remembers.
  *
- * A change is one job: while it is loaded the worker has the job's own list of files and its errors, and nobody
- * else touches them. The rest of the store belongs to the loop.
+ * A change is one job. While it is loaded, the worker owns the job, the errors, the diff and the holders of all files, and
+ * reads the versions, which the loop does not change meanwhile. All versions are for the links of the present configuration.
  */
 #include "config/policy_store.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "base/printable.h"
-#include "config/policy_digest.h"
 
 struct job {
     struct policy_change change; /* without its author, which is in the version */
     struct policy_sent sent;     /* no files: the configuration's are read */
     struct policy_version version;
     const struct config_bridge *config; /* whose files are read, and whose links they are for */
-    struct policy_set known;            /* what was in use when it began */
     struct policy_set read;    /* the configuration's files; .bridge NULL: they were not read */
     struct wall confirm_until; /* .ns 0: it has not begun to wait */
     struct list files;
     struct wall now;
+    bool is_compared;
 };
 
 struct policy_store {
@@ -35,6 +35,10 @@ struct policy_store {
     uint32_t version_count;
     uint32_t last_number;
     struct policy_set configured; /* policy_store_files() */
+    uint32_t revision;
+    const struct policy_set *at_start; /* its files stay until the program ends */
+    struct wall swept_at;
+    struct policy_diff diff; /* of the job */
     bool keeps_applied;
     void *observer;
     void (*reported)(void *owner, const struct policy_store_report *report);
@@ -84,6 +88,68 @@ remember(struct policy_store *store, const struct policy_version *version, struc
         LOG_TEXT("author", version->author));
 }
 
+/* Move a kept version to the links of `next`. A link that is new has its first policy in all versions. */
+static void
+move_version(struct policy_version *version, const struct policy_set *next)
+{
+    struct policy_set before = version->set;
+    policy_set_restore(&version->set, &before, next);
+    policy_set_destroy(&before);
+}
+
+/* Takes the version, which is in use now. If no key has changed, it only updates the newest one. */
+static void
+commit(struct policy_store *store, const struct policy_version *version, bool has_changes,
+    struct wall now)
+{
+    const struct policy_set *next = &version->set;
+    struct policy_set *newest = &store->versions[0].set;
+    for (size_t i = 0; i < next->bridge->link_count; i++) {
+        struct policy_file *replaced = NULL;
+        bool is_known = policy_set_find(newest, next->bridge, i, &replaced);
+        store->revision += !policy_set_agrees(newest, next, i) && (!is_known || !has_changes);
+        policy_file_compact(replaced == next->of_link[i] ? NULL : replaced, SIZE_MAX);
+    }
+    for (uint32_t i = store->version_count; newest->bridge != next->bridge && i-- > 0;) {
+        move_version(&store->versions[i], next);
+    }
+    if (has_changes) {
+        remember(store, version, now);
+    } else {
+        policy_set_destroy(newest);
+        *newest = *next;
+    }
+}
+
+/* Free unused files, forget old versions while the policies exceed their share of memory_max, and count the rest. */
+static void
+sweep(struct policy_store *store, struct wall now)
+{
+    size_t size_max = store->config->memory_max / CONFIG_POLICY_MEMORY_DIVISOR;
+    size_t size = policy_set_size(store->at_start) + policy_files_sweep(&store->files);
+    while (size > size_max && store->version_count > POLICY_STORE_VERSIONS_MIN) {
+        struct policy_version *oldest = &store->versions[--store->version_count];
+        LOG_WARN(store->log, "policy.version_dropped", LOG_U64("version", oldest->number),
+            LOG_TEXT("advice", "the policies take half of memory_max; raise it to keep more"));
+        policy_set_destroy(&oldest->set);
+        size = policy_set_size(store->at_start) + policy_files_sweep(&store->files);
+    }
+    bridge_count_policy_memory(store->bridge, min_u64(size, size_max));
+    store->swept_at = now;
+}
+
+uint32_t
+policy_store_revision(const struct policy_store *store)
+{
+    return store->revision;
+}
+
+const struct policy_diff *
+policy_store_diff(const struct policy_store *store)
+{
+    return store->loading ? NULL : &store->diff;
+}
+
 const struct policy_version *
 policy_store_version(const struct policy_store *store, uint32_t back)
 {
@@ -116,7 +182,7 @@ bool
 policy_store_is_applied(const struct policy_store *store, size_t link)
 {
     bool is_pending = store->job.confirm_until.ns != 0;
-    return !policy_digest_same(
+    return !policy_set_agrees(
         is_pending ? &store->job.version.set : &store->versions[0].set, &store->configured, link);
 }
 
@@ -165,6 +231,7 @@ policy_store_create(struct bridge *bridge, const struct config_bridge *config,
     store->config = config;
     store->beside = *beside;
     store->log = log;
+    store->at_start = &config->policy_set;
     list_init(&store->files);
     list_init(&store->job.files);
     yaml_errors_init(&store->errors);
@@ -188,7 +255,8 @@ policy_store_free(struct policy_store *store)
     policy_set_destroy(&store->job.version.set);
     policy_set_destroy(&store->job.read);
     policy_set_destroy(&store->configured);
-    policy_files_sweep(&store->files);
+    policy_diff_destroy(&store->diff);
+    (void)policy_files_sweep(&store->files);
     CHECK(list_empty(&store->files));
     yaml_errors_destroy(&store->errors);
     free(store);
@@ -203,7 +271,9 @@ replace_links(struct policy_set *set, const struct policy_set *other, const bool
     struct policy_set before = *set;
     policy_set_init(set, before.bridge);
     for (size_t i = 0; i < set->bridge->link_count; i++) {
-        policy_set_assign(set, i, (chosen[i] ? other : &before)->of_link[i]);
+        struct policy_file *file = NULL;
+        (void)policy_set_find(chosen[i] ? other : &before, set->bridge, i, &file);
+        policy_set_assign(set, i, file);
     }
     policy_set_destroy(&before);
 }
@@ -215,8 +285,8 @@ keep_applied(struct policy_store *store)
     bool kept[RIB_LINKS_MAX] = { false };
     bool any = false;
     for (size_t i = 0; i < job->read.bridge->link_count; i++) {
-        kept[i] = policy_store_is_applied(store, i) &&
-                  policy_digest_same(&job->read, &store->configured, i);
+        kept[i] = policy_set_agrees(&store->configured, &job->read, i) &&
+                  !policy_set_agrees(&store->versions[0].set, &job->read, i);
         any = any || kept[i];
     }
     if (any) {
@@ -240,10 +310,13 @@ adopt_files(struct policy_store *store)
         return;
     }
     for (size_t i = 0; i < store->configured.bridge->link_count; i++) {
+        struct policy_file *file = NULL;
         if (policy_store_is_applied(store, i) &&
-            !policy_digest_same(&store->versions[0].set, &job->version.set, i)) {
+            !policy_set_agrees(&job->version.set, &store->versions[0].set, i)) {
             warn_of_dropped(store, i,
                 job->change.drops_applied ? "an operator reloaded the policies"
+                : !policy_set_find(&job->read, store->configured.bridge, i, &file)
+                    ? "the link was removed, or leads to another federation"
                 : store->keeps_applied
                     ? "its policy files changed"
                     : "the files were read again; set state_dir to keep applied policies");
@@ -290,6 +363,7 @@ end(struct policy_store *store, enum policy_store_outcome outcome, struct wall n
 {
     struct job *job = &store->job;
     store->handed_over = false;
+    store->swept_at.ns = 0;
     store->outcome = outcome;
     store->counts[outcome]++;
     if (job->change.mode == POLICY_STORE_APPLY) {
@@ -298,7 +372,7 @@ end(struct policy_store *store, enum policy_store_outcome outcome, struct wall n
     if (outcome == POLICY_STORE_APPLIED) {
         adopt_files(store);
         store->config = job->config;
-        remember(store, &job->version, now);
+        commit(store, &job->version, store->diff.has_changes, now);
     } else {
         policy_set_destroy(&job->version.set);
     }
@@ -346,28 +420,29 @@ policy_store_notice(struct policy_store *store, struct wall now)
         store->job.confirm_until = wall_after(now, store->job.change.confirm_within_ns);
         report_job(store, POLICY_STORE_NONE);
     }
-    if (!store->loading && !store->handed_over) {
-        policy_files_sweep(&store->files);
+    bool is_due = now.ns < store->swept_at.ns || wall_between(store->swept_at, now) >= SEC_NS;
+    if (is_due && !store->loading && !store->handed_over) {
+        sweep(store, now);
     }
 }
 
 /* ---- Handing over ---- */
 
 /*
- * What a version says of the links that the engine has. One that it does not know keeps its policy: the version is older
- * than the link, or the link is about to go.
+ * What a version says of the links that the engine has. One that it does not know is about to go, and keeps its policy.
  */
 static void
 choose_policies(
     const struct policy_store *store, const struct policy_set *set, struct policy **policies)
 {
-    struct policy *said[RIB_LINKS_MAX] = { NULL };
-    policy_set_policies(set, said);
+    const struct policy_set_bridge *running = store->configured.bridge;
     for (uint32_t i = 0; i < bridge_link_count(store->bridge); i++) {
-        struct span name = bridge_link_stats(store->bridge, i).name;
-        bool known = i < set->bridge->link_count && set->bridge->links[i].name != NULL &&
-                     span_is(name, set->bridge->links[i].name);
-        policies[i] = known ? said[i] : rib_policy(bridge_rib(store->bridge), i);
+        struct policy_file *file = NULL;
+        bool known = policy_set_find(set, running, i, &file) &&
+                     span_is(bridge_link_stats(store->bridge, i).name, running->links[i].name);
+        policies[i] = !known         ? rib_policy(bridge_rib(store->bridge), i)
+                      : file == NULL ? NULL
+                                     : file->loaded->policy;
     }
 }
 
@@ -396,8 +471,8 @@ hand_over(struct policy_store *store, struct wall now)
 
 /* ---- Restoring ---- */
 
-/* Links whose files changed while the bridge was stopped get those files, in a new version. */
-static void
+/* Links whose files changed while the bridge was stopped get those files, as by a reload. false: no memory. */
+static bool
 follow_changed_files(
     struct policy_store *store, const struct policy_stored *stored, struct wall now)
 {
@@ -406,22 +481,26 @@ follow_changed_files(
     policy_set_copy(&version.set, &store->versions[0].set);
     replace_links(&version.set, &store->configured, stored->files_changed);
     for (size_t i = 0; i < version.set.bridge->link_count; i++) {
-        bool is_same = policy_digest_same(&version.set, &store->versions[0].set, i);
+        bool is_same = policy_set_agrees(&version.set, &store->versions[0].set, i);
         differs = differs || !is_same;
         if (!is_same && stored->was_applied[i] && version.set.bridge->links[i].group == NULL) {
             warn_of_dropped(store, i, "its policy files changed");
         }
     }
-    if (!differs) {
+    if (!policy_diff_compare(&store->diff, &store->versions[0].set, &version.set)) {
         policy_set_destroy(&version.set);
-        return;
+        return false;
     }
     const struct policy_store_report report = { .outcome = "applied",
         .version = &version,
         .before = &store->versions[0].set,
         .after = &version.set };
-    tell_observer(store, &report);
-    remember(store, &version, now);
+    if (differs) {
+        tell_observer(store, &report);
+    }
+    commit(store, &version, store->diff.has_changes || stored->has_new_policy, now);
+    policy_diff_destroy(&store->diff);
+    return true;
 }
 
 bool
@@ -440,7 +519,10 @@ policy_store_restore(struct policy_store *store, struct policy_stored *stored, s
         memcpy(store->versions, stored->versions, sizeof(store->versions));
         store->version_count = stored->version_count;
         store->last_number = stored->versions[0].number;
-        follow_changed_files(store, stored, now.wall);
+        if (!follow_changed_files(store, stored, now.wall)) {
+            policy_set_destroy(&stored->pending.set);
+            return false;
+        }
     }
     choose_policies(store, &store->versions[0].set, policies);
     bool started = bridge_start_with_policies(store->bridge, policies, now);
@@ -455,17 +537,59 @@ policy_store_restore(struct policy_store *store, struct policy_stored *stored, s
     job->confirm_until = wall_after(now.wall, stored->confirm_within_ns);
     replace_links(&job->version.set, &store->configured, stored->files_changed);
     hand_over(store, now.wall);
-    return started && store->handed_over;
+    return started && store->handed_over &&
+           policy_diff_compare(&store->diff, &store->versions[0].set, &job->version.set);
 }
 
 /* ---- Loading ---- */
 
-static void
-add(struct job *job, struct policy_file *file, struct yaml_errors *errors)
+/* The file as it was last read, if that is what the disk has. */
+static struct policy_file *
+load_file(struct policy_store *store, const char *path)
 {
-    if (file != NULL) {
-        (void)policy_digest(file); /* here, so that the loop need not */
-        policy_set_add(&job->version.set, file, errors);
+    for (size_t i = 0; i < store->configured.file_count; i++) {
+        struct policy_file *file = store->configured.files[i];
+        if (strcmp(yaml_doc_name(file->loaded->doc), path) == 0 && policy_file_is_current(file)) {
+            yaml_errors_append(&store->errors, &file->warnings);
+            return file;
+        }
+    }
+    struct policy_file *file =
+        policy_file_load(path, &yaml_process_environment, &store->job.files, &store->errors);
+    policy_file_compact(file, POLICY_FILE_COMPACT_MAX);
+    return file;
+}
+
+static void
+load_files(struct policy_store *store)
+{
+    struct job *job = &store->job;
+    struct policy_set *set = &job->version.set;
+    struct yaml_errors *errors = &store->errors;
+    bool is_sent = job->sent.file_count > 0;
+    for (size_t i = 0; i < (is_sent ? job->sent.file_count : job->config->policy_count); i++) {
+        struct policy_file *file = is_sent ? policy_file_load_sent(&job->sent.files[i],
+                                                 &yaml_process_environment, &job->files, errors)
+                                           : load_file(store, job->config->policies[i]);
+        policy_file_compact(is_sent ? file : NULL, POLICY_FILE_COMPACT_MAX);
+        if (file != NULL) {
+            policy_set_add(set, file, errors);
+        }
+    }
+    bool are_valid = errors->error_count == 0;
+    for (size_t i = 0; are_valid && i < set->file_count; i++) {
+        policy_file_prove(set->files[i], job->now, errors);
+    }
+    if (is_sent) {
+        policy_set_inherit(set, &store->versions[0].set);
+    } else {
+        policy_set_copy(&job->read, set);
+        if (store->keeps_applied && !job->change.drops_applied) {
+            keep_applied(store);
+        }
+    }
+    if (policy_set_size(set) > policy_set_size(&store->versions[0].set)) {
+        config_bridge_check_memory(job->config, set, YAML_ERROR, errors);
     }
 }
 
@@ -475,22 +599,12 @@ load(void *self)
 {
     struct policy_store *store = self;
     struct job *job = &store->job;
-    const struct config_bridge *config = job->config;
-    struct yaml_errors *errors = &store->errors;
-    for (size_t i = 0; i < job->sent.file_count; i++) {
-        add(job,
-            policy_file_load_sent(
-                &job->sent.files[i], &yaml_process_environment, &job->files, errors),
-            errors);
+    if (job->version.origin != POLICY_ORIGIN_ROLLBACK) {
+        load_files(store);
     }
-    for (size_t i = 0; job->sent.file_count == 0 && i < config->policy_count; i++) {
-        add(job,
-            policy_file_load(config->policies[i], &yaml_process_environment, &job->files, errors),
-            errors);
-    }
-    if (errors->error_count == 0) {
-        policy_set_prove(&job->version.set, &job->known, job->now, errors);
-    }
+    job->is_compared =
+        store->errors.error_count == 0 &&
+        policy_diff_compare(&store->diff, &store->versions[0].set, &job->version.set);
 }
 
 static void
@@ -517,7 +631,6 @@ loaded(void *self)
         list_remove(at);
         list_push(&store->files, at);
     }
-    policy_set_destroy(&job->known);
     if (job->sent.release != NULL) {
         job->sent.release(job->sent.owner);
         job->sent = (struct policy_sent){ .file_count = 0 };
@@ -525,22 +638,15 @@ loaded(void *self)
         /* Nobody waits for an answer: it is in the log or nowhere. */
         log_errors(store->log, &store->errors);
     }
-    if (store->errors.error_count > 0) {
-        end(store, POLICY_STORE_INVALID, job->now);
-        return;
-    }
-    if (job->version.origin == POLICY_ORIGIN_APPLY) {
-        policy_set_inherit(&job->version.set, &store->versions[0].set);
+    if (job->is_compared) {
+        hand_over(store, job->now);
     } else {
-        policy_set_copy(&job->read, &job->version.set);
-        if (store->keeps_applied && !job->change.drops_applied) {
-            keep_applied(store);
-        }
+        end(store, store->errors.error_count > 0 ? POLICY_STORE_INVALID : POLICY_STORE_NO_MEMORY,
+            job->now);
     }
-    hand_over(store, job->now);
 }
 
-/* `origin`, `config` and `sent` are the job's. */
+/* `origin`, `config` and `sent` are the job's, and so are the policies of a rollback. */
 static enum policy_store_result
 begin(struct policy_store *store, const struct job *begun, const struct policy_change *change,
     struct wall now)
@@ -556,7 +662,10 @@ begin(struct policy_store *store, const struct job *begun, const struct policy_c
     job->version = (struct policy_version){ .origin = begun->version.origin };
     set_author(&job->version, change->author);
     policy_set_init(&job->version.set, &job->config->policy_bridge);
-    policy_set_copy(&job->known, &store->versions[0].set);
+    if (job->version.origin == POLICY_ORIGIN_ROLLBACK) {
+        policy_set_inherit(&job->version.set, &begun->version.set);
+    }
+    policy_diff_destroy(&store->diff);
     yaml_errors_destroy(&store->errors);
     yaml_errors_init(&store->errors);
     store->outcome = POLICY_STORE_NONE;
@@ -585,12 +694,7 @@ policy_store_follow(struct policy_store *store, const struct config_bridge *next
 bool
 policy_store_needs(const struct policy_store *store, const struct config_bridge *config)
 {
-    bool needed = store->config == config ||
-                  ((store->loading || store->handed_over) && store->job.config == config);
-    for (uint32_t i = 0; i < store->version_count; i++) {
-        needed = needed || store->versions[i].set.bridge == &config->policy_bridge;
-    }
-    return needed;
+    return store->config == config;
 }
 
 enum policy_store_result
@@ -608,11 +712,26 @@ policy_store_send(struct policy_store *store, const struct policy_sent *sent,
     return result;
 }
 
-/* ---- What needs no loading ---- */
+/* How far back the version is; 0: there is none. For `number` 0 it skips those that only lack links that were added. */
+static uint32_t
+find_version(const struct policy_store *store, uint32_t number)
+{
+    for (uint32_t back = 1; back < store->version_count; back++) {
+        const struct policy_version *version = &store->versions[back];
+        bool is_found = version->number == number;
+        for (size_t i = 0; number == 0 && !is_found && i < version->set.bridge->link_count; i++) {
+            is_found = !policy_set_agrees(&store->versions[0].set, &version->set, i);
+        }
+        if (is_found) {
+            return back;
+        }
+    }
+    return number == 0 && store->version_count > 1;
+}
 
 enum policy_store_result
-policy_store_rollback(
-    struct policy_store *store, uint32_t number, const struct policy_change *change)
+policy_store_rollback(struct policy_store *store, uint32_t number,
+    const struct policy_change *change, struct wall now)
 {
     if (number == 0 && bridge_reload_revert(store->bridge)) {
         return POLICY_STORE_OK;
@@ -620,23 +739,13 @@ policy_store_rollback(
     if (store->loading || store->handed_over) {
         return POLICY_STORE_BUSY;
     }
-    for (uint32_t i = 1; i < store->version_count; i++) {
-        struct job *job = &store->job;
-        if (number != 0 && store->versions[i].number != number) {
-            continue;
-        }
-        job->change = *change;
-        job->change.mode = POLICY_STORE_APPLY;
-        job->change.force = true;
-        job->config = store->config;
-        job->version = (struct policy_version){ .origin = POLICY_ORIGIN_ROLLBACK };
-        set_author(&job->version, change->author);
-        policy_set_restore(&job->version.set, &store->versions[i].set, &store->versions[0].set);
-        store->outcome = POLICY_STORE_NONE;
-        hand_over(store, store->versions[0].applied_at);
-        return POLICY_STORE_OK;
-    }
-    return POLICY_STORE_NO_VERSION;
+    uint32_t back = find_version(store, number);
+    const struct job job = { .config = store->config,
+        .version = { .origin = POLICY_ORIGIN_ROLLBACK, .set = store->versions[back].set } };
+    struct policy_change forced = *change;
+    forced.mode = POLICY_STORE_APPLY;
+    forced.force = true;
+    return back == 0 ? POLICY_STORE_NO_VERSION : begin(store, &job, &forced, now);
 }
 
 enum policy_store_result
@@ -652,8 +761,11 @@ policy_store_confirm(struct policy_store *store, struct wall now)
 enum policy_store_result
 policy_store_forget(struct policy_store *store)
 {
-    bool idle = !store->loading && !store->handed_over;
-    return idle && bridge_forget_differences(store->bridge) ? POLICY_STORE_OK : POLICY_STORE_BUSY;
+    if (store->loading || store->handed_over || !bridge_forget_differences(store->bridge)) {
+        return POLICY_STORE_BUSY;
+    }
+    policy_diff_destroy(&store->diff);
+    return POLICY_STORE_OK;
 }
 
 const char *

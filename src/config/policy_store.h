@@ -10,6 +10,8 @@
  * Reading, testing and proving take as long as they take; a worker does them beside the loop. What is wrong with
  * a change never touches what is in use.
  *
+ * A version is made only when a key differs in the policy of a link. Versions share the files that did not change.
+ *
  * A link has an *applied* policy if the one in use differs from the configuration's files, as last read. Reading the files
  * again drops it with a warning. After policy_store_restore() it stays instead, until its files change.
  */
@@ -19,8 +21,10 @@
 #include "bridge/bridge.h"
 #include "config/beside.h"
 #include "config/config_bridge.h"
+#include "config/policy_diff.h"
 
 #define POLICY_STORE_VERSIONS_MAX 10
+#define POLICY_STORE_VERSIONS_MIN 2 /* that are kept when memory is short */
 #define POLICY_STORE_AUTHOR_MAX   64
 
 enum policy_origin {
@@ -101,6 +105,7 @@ struct policy_stored {
     uint64_t confirm_within_ns;        /* 0: there is no `pending` */
     bool files_changed[RIB_LINKS_MAX]; /* since it was stored */
     bool was_applied[RIB_LINKS_MAX];
+    bool has_new_policy; /* a link with a policy was added since */
 };
 
 /* Before the bridge's first step. Takes the files and sets. false: no memory; the bridge must not start. */
@@ -130,6 +135,12 @@ const struct policy_version *policy_store_pending(
 /* `back` 0: the newest that nobody has to confirm; NULL: there is none so far back. */
 const struct policy_version *policy_store_version(const struct policy_store *store, uint32_t back);
 
+/* It changes when kept versions do: a link was added to them, or the newest got texts with the same keys. */
+uint32_t policy_store_revision(const struct policy_store *store);
+
+/* The keys that the last change, comparison or shadow changes. NULL while one is loading. */
+const struct policy_diff *policy_store_diff(const struct policy_store *store);
+
 /* What the bridge judges by, also before it is confirmed. */
 const struct policy_version *policy_store_in_use(const struct policy_store *store);
 
@@ -154,16 +165,16 @@ enum policy_store_result policy_store_reload(
 enum policy_store_result policy_store_follow(struct policy_store *store,
     const struct config_bridge *next, const struct policy_change *change, struct wall now);
 
-/* Whether the store, or one of its versions, still borrows from this configuration. */
+/* Between changes: whether the store borrows from this configuration. */
 bool policy_store_needs(const struct policy_store *store, const struct config_bridge *config);
 
 /* Files that were sent take the place of those of the links that they name. `sent` is released in any case. */
 enum policy_store_result policy_store_send(struct policy_store *store,
     const struct policy_sent *sent, const struct policy_change *change, struct wall now);
 
-/* `number` 0: what waits for a confirmation goes back; else the version before the one in use. The guard is not asked. */
-enum policy_store_result policy_store_rollback(
-    struct policy_store *store, uint32_t number, const struct policy_change *change);
+/* `number` 0: what waits for a confirmation goes back; else the newest version that differs. The guard is not asked. */
+enum policy_store_result policy_store_rollback(struct policy_store *store, uint32_t number,
+    const struct policy_change *change, struct wall now);
 
 enum policy_store_result policy_store_confirm(struct policy_store *store, struct wall now);
 /* A shadow's counting, or the differences of a comparison. */

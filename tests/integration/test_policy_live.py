@@ -234,8 +234,16 @@ class ConfirmTest(LiveCase):
     def test_rollback_takes_back_what_waits_then_the_version_before_then_any(self):
         version = self.version()
         self.tell(0, "apply", "--force", "--confirm-within", "10m", self.candidate())
-        self.assertEqual(self.tell(0, "rollback").stdout,
-                         f"the unconfirmed change was rolled back: version {version} is in use\n")
+        self.assertEqual(self.tell(0, "rollback").stdout, f"""\
+policy of link eu
+- export.rules[public].set.function: "america.{{name}}"
++ export.rules[public].set.function: "us.{{name}}"
+LINK  DIRECTION  CHANGE   FUNCTION     BEFORE               AFTER           RULE BEFORE  RULE AFTER
+eu    export     renamed  math.add     america.math.add     us.math.add     public       public
+eu    export     renamed  math.square  america.math.square  us.math.square  public       public
+appear 0, vanish 0, change 2, alter 0; 4 functions compared, 3 pass today
+the unconfirmed change was rolled back: version {version} is in use
+""")
         self.await_names("us", "america")
         self.tell(0, "apply", "--force", self.candidate())
         self.await_names("america", "us")

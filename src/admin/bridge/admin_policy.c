@@ -5,6 +5,10 @@
 #include <string.h>
 
 #include "admin/common/policy_json.h"
+#include "base/printable.h"
+
+/* Of a key's value; a definition may have a thousand names. */
+#define VALUE_SHOWN_MAX 1000u
 
 /* ---- What is in use ---- */
 
@@ -118,6 +122,40 @@ describe_difference(const struct rib_difference *item)
         "rule_after", admin_text_or_null(item->rule_after));
 }
 
+static json_t *
+describe_value(const char *value)
+{
+    return admin_text_or_null(
+        value == NULL ? SPAN_NONE : printable_cut(span_from_text(value), VALUE_SHOWN_MAX));
+}
+
+static json_t *
+describe_keys(const struct policy_diff *diff)
+{
+    json_t *groups = json_array();
+    for (size_t i = 0; diff != NULL && i < diff->group_count; i++) {
+        const struct policy_diff_group *group = &diff->groups[i];
+        if (group->changes.count == 0) {
+            continue;
+        }
+        json_t *links = json_array();
+        json_t *changes = json_array();
+        const char *names = (const char *)group->links.data;
+        for (size_t at = 0; at < group->links.size; at += strlen(&names[at]) + 1) {
+            (void)json_array_append_new(links, json_string(&names[at]));
+        }
+        for (size_t j = 0; j < group->changes.count; j++) {
+            const struct config_change *change = &group->changes.items[j];
+            (void)json_array_append_new(changes,
+                json_pack("{s:o,s:o,s:o}", "key", describe_value(change->key), "before",
+                    describe_value(change->before), "after", describe_value(change->after)));
+        }
+        (void)json_array_append_new(groups, json_pack("{s:o,s:o,s:b}", "links", links, "changes",
+                                                changes, "more", group->changes.more));
+    }
+    return groups;
+}
+
 /* Item 0 of a link opens its object; its differences follow. */
 static bool
 list_difference(void *state)
@@ -156,8 +194,9 @@ admin_policy_serve_differences(void *self, const struct admin_call *call)
     struct admin_link_stream *at = admin_stream_create(self, call, sizeof(*at), list_difference);
     if (at != NULL) {
         admin_stream_begin_list(&at->stream,
-            json_pack("{s:s,s:s}", "state", policy_store_state(admin->policies), "outcome",
-                policy_store_outcome_name(policy_store_outcome(admin->policies))),
+            json_pack("{s:s,s:s,s:o}", "state", policy_store_state(admin->policies), "outcome",
+                policy_store_outcome_name(policy_store_outcome(admin->policies)), "keys",
+                describe_keys(policy_store_diff(admin->policies))),
             "links");
     }
 }

@@ -248,7 +248,9 @@ admin_policy_rollback(void *self, const struct admin_call *call)
             call->response, 400, "version must be a number from 1; see /v1/policy/versions");
     } else if (read_manner(change, call)) {
         reply(admin, call,
-            policy_store_rollback(admin->policies, (uint32_t)number, &change->change), 202);
+            policy_store_rollback(
+                admin->policies, (uint32_t)number, &change->change, call->now.wall),
+            202);
     }
     free_change(change);
 }

@@ -159,7 +159,13 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
     }
     const struct policy_file *file =
         policy_store_in_use(admin->policies)->set.of_link[question.link];
-    question.loaded = file == NULL ? NULL : file->loaded;
+    struct mem policy_mem;
+    struct policy_yaml *whole = file == NULL ? NULL : policy_file_open(file, &policy_mem);
+    if (file != NULL && whole == NULL) {
+        admin_reply_error(call->response, 500, "no memory");
+        return;
+    }
+    question.loaded = whole;
     question.list = json_array();
     mem_init(&question.mem, YAML_MEMORY_MAX);
     arena_init(&question.arena, &question.mem);
@@ -168,6 +174,7 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
     } else {
         explain_imports(&question);
     }
+    policy_file_close(file, whole);
     arena_destroy(&question.arena);
     if (json_array_size(question.list) == 0) {
         json_decref(question.list);

@@ -7,17 +7,14 @@
 json_t *
 policy_source_json(const struct policy_yaml *loaded)
 {
-    const char *name = yaml_doc_name(loaded->doc);
-    const char *slash = strrchr(name, '/');
-    size_t folder_size = slash == NULL ? 0 : (size_t)(slash - name) + 1;
+    struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
+    const struct policy_yaml_sent sent = policy_yaml_texts(loaded, parts);
     json_t *includes = json_array();
-    for (size_t i = 0; i < loaded->included_count; i++) {
+    for (size_t i = 0; i < sent.include_count; i++) {
         (void)json_array_append_new(includes,
-            json_pack("{s:s,s:o}", "path", &yaml_doc_name(loaded->included[i])[folder_size], "text",
-                admin_text(yaml_doc_text(loaded->included[i]))));
+            json_pack("{s:s,s:o}", "path", parts[i].path, "text", admin_text(parts[i].text)));
     }
-    return json_pack(
-        "{s:o,s:o}", "text", admin_text(yaml_doc_text(loaded->doc)), "includes", includes);
+    return json_pack("{s:o,s:o}", "text", admin_text(sent.text), "includes", includes);
 }
 
 static const char *

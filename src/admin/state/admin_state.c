@@ -192,6 +192,7 @@ admin_state_stop(struct admin_bridge *admin)
     audit_destroy(&state->audit);
     json_decref(state->disabled_links);
     json_decref(state->absent_links);
+    json_decref(state->saved_files);
     json_decref(state->acknowledged);
     json_decref(state->firing_alerts);
     json_decref(state->awaited_alerts);

@@ -27,8 +27,8 @@ struct admin_state {
     uint64_t changed;
     uint64_t submitted;
     uint64_t stored;
-    json_t *disabled_links; /* {name: true} */
-    json_t *absent_links;   /* those of them that have not been configured since the start */
+    json_t *disabled_links; /* {name: {federation: true}}; {name: true} is for any federation */
+    json_t *absent_links;   /* those of them that are not configured */
     json_t *acknowledged;   /* {"RULE:SUBJECT": time} */
     json_t
         *awaited_alerts; /* those of them from before the start whose alert has not returned yet */
@@ -36,7 +36,8 @@ struct admin_state {
     bool is_remote;        /* state_dir is on a network file system */
     bool was_reloaded;     /* the engine gets the new links in its next step */
     bool policies_changed;
-    uint32_t restored_version;
+    json_t *saved_files;          /* {digest: true} of the policy files that are stored */
+    uint32_t saved_revision;      /* policy_store_revision(); another one rewrites all versions */
     uint32_t saved_version;       /* the newest of the policies that was submitted */
     uint64_t saved_event;         /* likewise */
     struct instant saved_history; /* admin_history.due at that time */
@@ -70,9 +71,6 @@ int64_t stored_number(const json_t *object, const char *key);
 /* While restoring: the index of the link with a stored name. false: it is not configured. */
 MUST_CHECK bool stored_link(const struct admin_state *state, struct span name, uint32_t *link);
 
-/* A block must outlast a start without its link, as when peers_dir was not mounted. */
-void stored_hold_absent_link(struct admin_state *state, const char *link);
-
 /* Add a statement with the parameters (name, JSON). Takes `json`. */
 void stored_put(
     struct state_batch *batch, enum state_statement statement, const char *name, json_t *json);
@@ -82,7 +80,8 @@ json_t *stored_get(struct state *disk, enum state_statement statement);
 
 /* ---- stored_policies.c ---- */
 
-void stored_policies_save(const struct admin_state *state, struct state_batch *batch);
+/* The last part of a batch. Unless that overflows, the policies count as saved. */
+void stored_policies_save(struct admin_state *state, struct state_batch *batch);
 MUST_CHECK bool stored_policies_restore(
     struct admin_state *state, const json_t *settings, struct now now);
 
@@ -109,6 +108,12 @@ void lost_functions_judge(struct admin_state *state, struct now now);
 /* ---- stored_changes.c ---- */
 
 void stored_changes_restore(struct admin_state *state, const json_t *settings);
+
+/* A block must outlast the absence of its link, as when peers_dir was not mounted. `federation` "": any. */
+void stored_hold_absent_link(struct admin_state *state, const char *link, const char *federation);
+
+/* `next` is about to replace the policies: hold the blocked links that it lacks. */
+void stored_hold_removed_links(struct admin_state *state, const struct policy_set *next);
 
 /* Find out whether disabled links or acknowledged alerts have changed. */
 void stored_changes_scan(struct admin_state *state, struct now now);

@@ -8,7 +8,6 @@
 #include "admin/common/admin_json.h"
 #include "base/printable.h"
 #include "base/reason.h"
-#include "config/policy_digest.h"
 
 #define WINDOW        48u
 #define LINE_SIZE_MAX 400u
@@ -111,22 +110,22 @@ audit_difference_of_policies(
 {
     struct reason links = { "" };
     size_t shown = SIZE_MAX;
+    struct policy_file *old = NULL;
     for (size_t i = 0; i < after->bridge->link_count; i++) {
         const char *name = after->bridge->links[i].name;
-        if (name == NULL || after->bridge->links[i].group != NULL ||
-            policy_digest_same(before, after, i)) {
+        if (after->bridge->links[i].group != NULL || policy_set_agrees(before, after, i)) {
             continue;
         }
+        const struct policy_file *shown_old = old;
+        (void)policy_set_find(before, after->bridge, i, &old);
         reason_add(&links, "%s%s", shown == SIZE_MAX ? "" : ",", name);
-        if (shown != SIZE_MAX && before->of_link[i] == before->of_link[shown] &&
-            after->of_link[i] == after->of_link[shown]) {
+        if (shown != SIZE_MAX && old == shown_old && after->of_link[i] == after->of_link[shown]) {
             continue;
         }
         shown = i;
         add_line(lines, "policy of link ", span_from_text(name));
         for (size_t part = 0; part <= POLICY_YAML_INCLUDES_MAX; part++) {
-            audit_difference_of_texts(
-                lines, text_of(before->of_link[i], part), text_of(after->of_link[i], part));
+            audit_difference_of_texts(lines, text_of(old, part), text_of(after->of_link[i], part));
         }
     }
     return shown == SIZE_MAX ? NULL : admin_text(span_from_text(links.text));

@@ -74,6 +74,9 @@ on_policies(void *owner, const struct policy_store_report *report)
     bool is_reverted = strcmp(report->outcome, "reverted") == 0;
     bool is_answer = is_confirmed || is_reverted;
     audit_sources_flush(state, read_clock(state));
+    if (strcmp(report->outcome, "applied") == 0) {
+        stored_hold_removed_links(state, report->after);
+    }
     state->policies_changed = true;
     state->due.ns = 0;
     json_t *lines = json_array();

@@ -12,22 +12,44 @@
 /* Less than HISTORY_STEP_NS, so that each slot is saved. */
 #define STATISTICS_NS (5 * SEC_NS)
 
-void
-stored_changes_restore(struct admin_state *state, const json_t *settings)
+/* false: no memory. */
+static bool
+add_link(json_t *links, const char *name, const char *federation)
 {
-    const char *name = NULL;
-    const json_t *value = NULL;
-    state->disabled_links = json_incref(json_object_get(settings, "disabled_links"));
-    state->awaited_alerts = json_incref(json_object_get(settings, "acknowledged_alerts"));
-    json_object_foreach(state->disabled_links, name, value)
-    {
-        uint32_t link = 0;
-        if (stored_link(state, span_from_text(name), &link)) {
-            CHECK(bridge_link_command(state->admin->bridge, link, LINK_VERB_DISABLE) ==
-                  LINK_VERB_TAKEN);
-        } else if (span_is(link_name_of_member(span_from_text(name)), name)) {
-            /* Further members of a group follow their link when it returns. */
-            stored_hold_absent_link(state, name);
+    json_t *known = json_object_get(links, name);
+    if (json_is_object(known) && federation[0] != '\0') {
+        return json_object_set_new(known, federation, json_true()) == 0;
+    }
+    return json_object_set_new(links, name,
+               federation[0] == '\0' ? json_true() : json_pack("{s:b}", federation, true)) == 0;
+}
+
+static void
+warn_of_absent_link(const struct admin_state *state, const char *link)
+{
+    LOG_WARN(state->log, "state.link_absent", LOG_TEXT("link", link),
+        LOG_TEXT("reason", "it was disabled or had an applied policy, and is not configured; if it "
+                           "returns, it is disabled"));
+}
+
+void
+stored_hold_absent_link(struct admin_state *state, const char *link, const char *federation)
+{
+    (void)add_link(state->absent_links, link, federation);
+}
+
+void
+stored_hold_removed_links(struct admin_state *state, const struct policy_set *next)
+{
+    const struct policy_set_bridge *bridge = policy_store_files(state->admin->policies)->bridge;
+    for (uint32_t i = 0; admin_bridge_seek_link(state->admin, &i); i++) {
+        const struct policy_set_link *link = &bridge->links[i];
+        struct policy_file *file = NULL;
+        if (link->name != NULL && link->group == NULL && !policy_set_find(next, bridge, i, &file) &&
+            (bridge_link_stats(state->admin->bridge, i).disabled ||
+                policy_store_is_applied(state->admin->policies, i))) {
+            stored_hold_absent_link(state, link->name, link->federation);
+            warn_of_absent_link(state, link->name);
         }
     }
 }
@@ -37,20 +59,50 @@ static json_t *
 list_disabled(struct admin_state *state)
 {
     struct bridge *bridge = state->admin->bridge;
-    json_t *links = json_copy(state->absent_links);
+    const struct policy_set_link *configured =
+        policy_store_files(state->admin->policies)->bridge->links;
+    json_t *links = json_deep_copy(state->absent_links);
     for (uint32_t i = 0; admin_bridge_seek_link(state->admin, &i); i++) {
-        const struct bridge_link_stats link = bridge_link_stats(bridge, i);
-        const char *name = (const char *)link.name.data;
-        if (json_object_getn(state->absent_links, name, link.name.size) != NULL &&
-            bridge_link_command(bridge, i, LINK_VERB_DISABLE) == LINK_VERB_TAKEN) {
-            (void)json_object_deln(state->absent_links, name, link.name.size);
+        const struct policy_set_link *link = &configured[i];
+        if (link->name == NULL) {
+            continue; /* it leaves in the next step */
         }
-        if (link.disabled && json_object_setn_new(links, name, link.name.size, json_true()) != 0) {
+        json_t *held = json_object_get(state->absent_links, link->name);
+        if ((json_is_true(held) || json_object_get(held, link->federation) != NULL) &&
+            bridge_link_command(bridge, i, LINK_VERB_DISABLE) == LINK_VERB_TAKEN) {
+            (void)json_object_del(held, link->federation);
+            if (json_object_size(held) == 0) {
+                (void)json_object_del(state->absent_links, link->name);
+            }
+        }
+        if (bridge_link_stats(bridge, i).disabled &&
+            !add_link(links, link->name, link->federation)) {
             json_decref(links);
             return NULL;
         }
     }
     return links;
+}
+
+void
+stored_changes_restore(struct admin_state *state, const json_t *settings)
+{
+    const char *name = NULL;
+    const json_t *value = NULL;
+    void *next = NULL;
+    state->awaited_alerts = json_incref(json_object_get(settings, "acknowledged_alerts"));
+    (void)json_object_update_recursive(
+        state->absent_links, json_object_get(settings, "disabled_links"));
+    state->disabled_links = list_disabled(state);
+    json_object_foreach_safe(state->absent_links, next, name, value)
+    {
+        if (span_is(link_name_of_member(span_from_text(name)), name)) {
+            warn_of_absent_link(state, name);
+        } else {
+            /* Further members of a group follow their link when it returns. */
+            (void)json_object_del(state->absent_links, name);
+        }
+    }
 }
 
 /* Alerts that have returned get their acknowledgement back. */
@@ -97,7 +149,7 @@ stored_changes_scan(struct admin_state *state, struct now now)
 
 /* NULL: no memory. */
 static struct state_batch *
-collect_changes(const struct admin_state *state)
+collect_changes(struct admin_state *state)
 {
     struct state_batch *batch = state_batch_create();
     if (batch == NULL) {
@@ -106,10 +158,10 @@ collect_changes(const struct admin_state *state)
     stored_put(batch, STATE_PUT_SETTING, "disabled_links", json_incref(state->disabled_links));
     stored_put(batch, STATE_PUT_SETTING, "acknowledged_alerts", json_incref(state->acknowledged));
     stored_put(batch, STATE_PUT_SETTING, "firing_alerts", json_incref(state->firing_alerts));
+    audit_save(&state->audit, batch);
     if (state->policies_changed) {
         stored_policies_save(state, batch);
     }
-    audit_save(&state->audit, batch);
     if (batch->bytes.overflowed) {
         state_batch_free(batch);
         return NULL;
@@ -137,8 +189,6 @@ stored_changes_submit(struct admin_state *state, struct reason *fault)
         return true;
     }
     state->submitted = state->changed;
-    state->policies_changed = false;
-    state->saved_version = policy_store_version(state->admin->policies, 0)->number;
     audit_note_submitted(&state->audit);
     state_take_change(state->disk, batch);
     return false;

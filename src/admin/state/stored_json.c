@@ -32,15 +32,6 @@ stored_link(const struct admin_state *state, struct span name, uint32_t *link)
 }
 
 void
-stored_hold_absent_link(struct admin_state *state, const char *link)
-{
-    (void)json_object_set_new(state->absent_links, link, json_true());
-    LOG_WARN(state->log, "state.link_absent", LOG_TEXT("link", link),
-        LOG_TEXT("reason", "it was disabled or had an applied policy, and is not configured; if it "
-                           "returns, it is disabled"));
-}
-
-void
 stored_put(
     struct state_batch *batch, enum state_statement statement, const char *name, json_t *json)
 {

@@ -2,7 +2,7 @@
 /*
  * stored_policies.c - versions of the policies in the database.
  *
- * A version is a setting that maps link names to the digests of policy files, whose texts are stored once. "policy.0" to
+ * A version is a setting that maps link names to their federations and the digests of policy files, whose texts are stored once. "policy.0" to
  * "policy.9" are a ring of versions, "policy.pending" waits for confirmation, and "configured" is policy_store_files().
  */
 #include <stdio.h>
@@ -10,7 +10,6 @@
 
 #include "admin/common/policy_source_json.h"
 #include "admin/state/admin_state_parts.h"
-#include "config/policy_digest.h"
 
 struct setting_name {
     char text[24];
@@ -36,8 +35,8 @@ describe_links(const struct policy_set *set)
         const char *name = file == NULL ? "" : yaml_doc_name(file->loaded->doc);
         if (link != NULL && set->bridge->links[i].group == NULL &&
             json_object_set_new(links, link,
-                json_pack("{s:s,s:o}", "digest", policy_digest(file), "file",
-                    admin_text(span_from_text(name)))) != 0) {
+                json_pack("{s:s,s:s,s:o}", "federation", set->bridge->links[i].federation, "digest",
+                    policy_digest(file), "file", admin_text(span_from_text(name)))) != 0) {
             json_decref(links);
             return NULL;
         }
@@ -45,17 +44,21 @@ describe_links(const struct policy_set *set)
     return links;
 }
 
-/* `known` has the digests of files that are stored, and gets those of the set. With no batch nothing is written. */
+/* `held` gets the digests of the set. Files that are neither in it nor in `saved` are written. */
 static void
-save_files(struct state_batch *batch, const struct policy_set *set, json_t *known)
+save_files(
+    struct state_batch *batch, const struct policy_set *set, const json_t *saved, json_t *held)
 {
     for (size_t i = 0; i < set->file_count; i++) {
         const char *digest = policy_digest(set->files[i]);
-        if (batch != NULL && json_object_get(known, digest) == NULL) {
+        if (json_object_get(held, digest) != NULL) {
+            continue;
+        }
+        if (json_object_get(saved, digest) == NULL) {
             stored_put(
                 batch, STATE_PUT_POLICY_FILE, digest, policy_source_json(set->files[i]->loaded));
         }
-        (void)json_object_set_new(known, digest, json_true());
+        (void)json_object_set_new(held, digest, json_true());
     }
 }
 
@@ -68,22 +71,16 @@ describe_version(const struct policy_version *version, struct wall at)
 }
 
 void
-stored_policies_save(const struct admin_state *state, struct state_batch *batch)
+stored_policies_save(struct admin_state *state, struct state_batch *batch)
 {
     const struct policy_store *store = state->admin->policies;
-    json_t *known = json_object();
-    for (uint32_t back = POLICY_STORE_VERSIONS_MAX; back-- > 0;) {
-        const struct policy_version *version = policy_store_version(store, back);
-        if (version == NULL || version->number < state->saved_version) {
-            continue;
-        }
-        if (version->number == state->saved_version) {
-            /* A restored version may hold files of younger links, which the database lacks. */
-            if (version->number != state->restored_version) {
-                save_files(NULL, &version->set, known);
-            }
-        } else {
-            save_files(batch, &version->set, known);
+    const struct policy_version *version = NULL;
+    uint32_t saved =
+        state->saved_revision == policy_store_revision(store) ? state->saved_version : 0;
+    json_t *held = json_object();
+    for (uint32_t back = 0; (version = policy_store_version(store, back)) != NULL; back++) {
+        save_files(batch, &version->set, state->saved_files, held);
+        if (version->number > saved) {
             stored_put(batch, STATE_PUT_SETTING, version_name(version->number).text,
                 describe_version(version, version->applied_at));
         }
@@ -91,13 +88,20 @@ stored_policies_save(const struct admin_state *state, struct state_batch *batch)
     struct wall until;
     const struct policy_version *pending = policy_store_pending(store, &until);
     if (pending != NULL) {
-        save_files(batch, &pending->set, known);
+        save_files(batch, &pending->set, state->saved_files, held);
     }
     stored_put(batch, STATE_PUT_SETTING, "policy.pending",
         pending == NULL ? json_object() : describe_version(pending, until));
     stored_put(batch, STATE_PUT_SETTING, "configured", describe_links(policy_store_files(store)));
     state_batch_add(batch, STATE_SWEEP_POLICY_FILES, NULL, 0);
-    json_decref(known);
+    if (!batch->bytes.overflowed) {
+        json_decref(state->saved_files);
+        state->saved_files = json_incref(held);
+        state->saved_version = policy_store_version(store, 0)->number;
+        state->saved_revision = policy_store_revision(store);
+        state->policies_changed = false;
+    }
+    json_decref(held);
 }
 
 /* ---- Restoring ---- */
@@ -106,6 +110,7 @@ struct restoring {
     struct admin_state *state;
     const struct policy_set *configured;
     json_t *sources; /* by digest */
+    json_t *links;   /* that were configured */
     struct policy_stored stored;
     struct reason fault; /* of the last file that could not be loaded */
 };
@@ -120,7 +125,9 @@ load_file(struct restoring *restoring, const char *name, const char *digest)
     yaml_errors_init(&errors);
     struct policy_file *file =
         policy_file_load_sent(&sent, &yaml_process_environment, &restoring->stored.files, &errors);
+    policy_file_compact(file, POLICY_FILE_COMPACT_MAX);
     if (strcmp(policy_digest(file), digest) != 0) {
+        (void)json_object_del(restoring->state->saved_files, digest);
         reason_set(&restoring->fault, "%s: %s", name,
             file == NULL && errors.count > 0 ? errors.list[0].message
                                              : "the stored text is damaged");
@@ -130,15 +137,31 @@ load_file(struct restoring *restoring, const char *name, const char *digest)
     return file;
 }
 
-/* A link that the version does not know is younger, and gets its configured policy. NULL: nothing passes. */
+/* What `links` stores of a configured link. NULL: nothing, or of another federation. Version 0.3.0 stored no federation. */
+static const json_t *
+find_entry(const struct restoring *restoring, const json_t *links, size_t index)
+{
+    const struct policy_set_link *link = &restoring->configured->bridge->links[index];
+    const json_t *entry = json_object_get(links, link->name);
+    const char *federation = stored_text(entry, "federation");
+    return federation[0] == '\0' || strcmp(federation, link->federation) == 0 ? entry : NULL;
+}
+
+/* A link that is new, or that the version does not know, gets its configured policy. NULL: nothing passes. */
 static struct policy_file *
 find_file(struct restoring *restoring, const json_t *version, size_t link)
 {
     const char *name = restoring->configured->bridge->links[link].name;
-    const json_t *entry = json_object_get(json_object_get(version, "links"), name);
+    const json_t *entry = find_entry(restoring, json_object_get(version, "links"), link);
     const char *digest = stored_text(entry, "digest");
     struct policy_file *file = restoring->configured->of_link[link];
-    if (entry == NULL || strcmp(policy_digest(file), digest) == 0) {
+    if (entry == NULL || find_entry(restoring, restoring->links, link) == NULL) {
+        if (restoring->configured->bridge->links[link].group == NULL) {
+            restoring->state->saved_version = 0; /* all versions are stored again, with the link */
+        }
+        return file;
+    }
+    if (strcmp(policy_digest(file), digest) == 0) {
         return file;
     }
     if (digest[0] == '\0') {
@@ -180,18 +203,19 @@ read_version(struct restoring *restoring, const json_t *json, struct policy_vers
 
 /* `version` was in use. "configured" is rewritten at each start, so a link is found only once. */
 static void
-hold_absent_links(struct admin_state *state, const json_t *settings, const json_t *version)
+hold_absent_links(const struct restoring *restoring, const json_t *version)
 {
-    json_t *configured = json_object_get(settings, "configured");
     const char *name = NULL;
     const json_t *files = NULL;
-    json_object_foreach(configured, name, files)
+    json_object_foreach(restoring->links, name, files)
     {
         const json_t *used = json_object_get(json_object_get(version, "links"), name);
         uint32_t link = 0;
-        if (used != NULL && !stored_link(state, span_from_text(name), &link) &&
+        bool is_there = stored_link(restoring->state, span_from_text(name), &link) &&
+                        find_entry(restoring, restoring->links, link) != NULL;
+        if (used != NULL && !is_there &&
             strcmp(stored_text(used, "digest"), stored_text(files, "digest")) != 0) {
-            stored_hold_absent_link(state, name);
+            stored_hold_absent_link(restoring->state, name, stored_text(files, "federation"));
         }
     }
 }
@@ -206,23 +230,22 @@ read_versions(struct restoring *restoring, const json_t *settings)
             (uint32_t)stored_number(json_object_get(settings, version_name(i).text), "number");
         newest = number > newest ? number : newest;
     }
+    restoring->state->saved_version = newest;
     for (uint32_t back = 0; back < newest && back < POLICY_STORE_VERSIONS_MAX; back++) {
         const json_t *json = json_object_get(settings, version_name(newest - back).text);
         if (json != NULL) {
             read_version(restoring, json, &stored->versions[stored->version_count++]);
         }
     }
-    hold_absent_links(
-        restoring->state, settings, json_object_get(settings, version_name(newest).text));
-    hold_absent_links(restoring->state, settings, json_object_get(settings, "policy.pending"));
-    restoring->state->saved_version = newest;
-    restoring->state->restored_version = newest;
+    hold_absent_links(restoring, json_object_get(settings, version_name(newest).text));
+    hold_absent_links(restoring, json_object_get(settings, "policy.pending"));
     for (size_t i = 0; i < restoring->configured->bridge->link_count; i++) {
-        const json_t *entry = json_object_get(
-            json_object_get(settings, "configured"), restoring->configured->bridge->links[i].name);
+        const json_t *entry = find_entry(restoring, restoring->links, i);
         const char *digest = stored_text(entry, "digest");
         stored->files_changed[i] =
             entry == NULL || strcmp(digest, policy_digest(restoring->configured->of_link[i])) != 0;
+        stored->has_new_policy |= entry == NULL && restoring->configured->of_link[i] != NULL &&
+                                  restoring->configured->bridge->links[i].group == NULL;
         stored->was_applied[i] =
             strcmp(digest, policy_digest(stored->versions[0].set.of_link[i])) != 0;
     }
@@ -256,6 +279,8 @@ stored_policies_restore(struct admin_state *state, const json_t *settings, struc
         restoring->state = state;
         restoring->configured = policy_store_files(state->admin->policies);
         restoring->sources = sources;
+        restoring->links = json_object_get(settings, "configured");
+        state->saved_files = json_copy(sources);
         list_init(&restoring->stored.files);
         read_versions(restoring, settings);
         read_pending(restoring, json_object_get(settings, "policy.pending"), now);

@@ -3,83 +3,15 @@
 #include "config/policy/policy_set.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "config/policy/policy_assert.h"
 #include "config/value/suggest.h"
-
-/* Of an example that breaks an assert. */
-#define EXAMPLE_SIZE_MAX ((size_t)64 * 1024)
 
 void
 policy_set_init(struct policy_set *set, const struct policy_set_bridge *bridge)
 {
     CHECK(bridge->link_count <= RIB_LINKS_MAX);
     *set = (struct policy_set){ .bridge = bridge };
-}
-
-/* ---- Files ---- */
-
-static struct policy_file *
-create_file(const char *name, struct yaml_errors *errors)
-{
-    struct policy_file *file = calloc(1, sizeof(*file));
-    if (file == NULL) {
-        yaml_errors_add(
-            errors, YAML_ERROR, (struct yaml_place){ .file = name }, "no memory to read it");
-        return NULL;
-    }
-    mem_init(&file->mem, POLICY_FILE_MEMORY_MAX);
-    return file;
-}
-
-/* Takes the file, which may be NULL or have nothing loaded. */
-static struct policy_file *
-keep_file(struct policy_file *file, struct list *files)
-{
-    if (file == NULL || file->loaded == NULL) {
-        free(file);
-        return NULL;
-    }
-    list_push(files, &file->link);
-    return file;
-}
-
-struct policy_file *
-policy_file_load(const char *path, const struct yaml_environment *environment, struct list *files,
-    struct yaml_errors *errors)
-{
-    struct policy_file *file = create_file(path, errors);
-    if (file != NULL) {
-        file->loaded = policy_yaml_load_file(path, environment, &file->mem, errors);
-    }
-    return keep_file(file, files);
-}
-
-struct policy_file *
-policy_file_load_sent(const struct policy_yaml_sent *sent,
-    const struct yaml_environment *environment, struct list *files, struct yaml_errors *errors)
-{
-    struct policy_file *file = create_file(sent->name, errors);
-    if (file != NULL) {
-        file->loaded = policy_yaml_load_sent(sent, environment, &file->mem, errors);
-    }
-    return keep_file(file, files);
-}
-
-void
-policy_files_sweep(struct list *files)
-{
-    LIST_EACH (at, files) {
-        struct policy_file *file = CONTAINER_OF(at, struct policy_file, link);
-        /* An engine may still judge by it, or have what it judged. */
-        if (file->holders == 0 && policy_holders(file->loaded->policy) == 1) {
-            list_remove(at);
-            policy_yaml_free(file->loaded);
-            free(file);
-        }
-    }
 }
 
 static void
@@ -249,15 +181,42 @@ holds(const struct policy_set *set, const struct policy_file *file)
     return false;
 }
 
-/* Links keep their index; one that is gone may have left it to another. */
-static bool
-same_link(const struct policy_set_bridge *a, const struct policy_set_bridge *b, size_t link)
+bool
+policy_set_find(const struct policy_set *set, const struct policy_set_bridge *bridge, size_t link,
+    struct policy_file **file)
 {
-    if (a == b) {
-        return true;
+    const struct policy_set_link *wanted = &bridge->links[link];
+    size_t count = wanted->name == NULL ? 0 : set->bridge->link_count;
+    *file = NULL;
+    /* Most links keep their index, so the search begins there. */
+    for (size_t i = 0; i < count; i++) {
+        const struct policy_set_link *own = &set->bridge->links[(link + i) % count];
+        if (own->name != NULL && strcmp(own->name, wanted->name) == 0) {
+            bool is_same = strcmp(own->federation, wanted->federation) == 0;
+            *file = is_same ? set->of_link[(link + i) % count] : NULL;
+            return is_same;
+        }
     }
-    const char *name = link < b->link_count ? b->links[link].name : NULL;
-    return name != NULL && a->links[link].name != NULL && strcmp(a->links[link].name, name) == 0;
+    return false;
+}
+
+bool
+policy_set_agrees(const struct policy_set *other, const struct policy_set *set, size_t link)
+{
+    struct policy_file *file = NULL;
+    return set->bridge->links[link].name == NULL ||
+           (policy_set_find(other, set->bridge, link, &file) &&
+               strcmp(policy_digest(file), policy_digest(set->of_link[link])) == 0);
+}
+
+size_t
+policy_set_size(const struct policy_set *set)
+{
+    size_t size = 0;
+    for (size_t i = 0; i < set->file_count; i++) {
+        size += set->files[i]->size;
+    }
+    return size;
 }
 
 void
@@ -274,22 +233,13 @@ policy_set_assign(struct policy_set *set, size_t link, struct policy_file *file)
     share_with_members(set, link);
 }
 
-/* What another set says of a link, if anything. */
-static void
-take_over(struct policy_set *set, const struct policy_set *other, size_t link)
-{
-    if (set->bridge->links[link].group == NULL) {
-        set->places[link] = other->places[link];
-        policy_set_assign(set, link, other->of_link[link]);
-    }
-}
-
 void
 policy_set_inherit(struct policy_set *set, const struct policy_set *other)
 {
     for (size_t i = 0; i < set->bridge->link_count; i++) {
-        if (set->of_link[i] == NULL && same_link(set->bridge, other->bridge, i)) {
-            take_over(set, other, i);
+        struct policy_file *file = NULL;
+        if (set->of_link[i] == NULL && policy_set_find(other, set->bridge, i, &file)) {
+            policy_set_assign(set, i, file);
         }
     }
 }
@@ -300,7 +250,9 @@ policy_set_restore(
 {
     policy_set_init(set, current->bridge);
     for (size_t i = 0; i < set->bridge->link_count; i++) {
-        take_over(set, same_link(set->bridge, old->bridge, i) ? old : current, i);
+        struct policy_file *file = NULL;
+        bool is_known = policy_set_find(old, set->bridge, i, &file);
+        policy_set_assign(set, i, is_known ? file : current->of_link[i]);
     }
 }
 
@@ -310,92 +262,5 @@ policy_set_policies(const struct policy_set *set, struct policy **policies)
     for (size_t i = 0; i < set->bridge->link_count; i++) {
         const struct policy_file *file = set->of_link[i];
         policies[i] = file == NULL ? NULL : file->loaded->policy;
-    }
-}
-
-/* ---- Tests and asserts ---- */
-
-static void
-report_test(const struct policy_test *test, const struct policy_test_outcome *outcome,
-    struct yaml_errors *errors)
-{
-    yaml_errors_add(errors, YAML_ERROR, test->place, "test '%.*s' fails", SPAN_ARGS(test->name));
-    for (uint32_t i = 0; i < outcome->mismatch_count; i++) {
-        const struct policy_test_mismatch *mismatch = &outcome->mismatches[i];
-        yaml_errors_hint(errors, "%s%s: expected '%.*s', got '%.*s'", i == 0 ? "" : "; ",
-            mismatch->key, SPAN_ARGS(mismatch->want), SPAN_ARGS(mismatch->got));
-    }
-}
-
-static void
-test_file(const struct policy_yaml *loaded, struct wall now, struct yaml_errors *errors)
-{
-    struct mem mem;
-    struct arena arena;
-    mem_init(&mem, YAML_MEMORY_MAX);
-    arena_init(&arena, &mem);
-    for (uint32_t i = 0; i < loaded->test_count; i++) {
-        const struct policy_test *test = &loaded->tests[i];
-        struct policy_test_outcome outcome;
-        if (!policy_test_run(loaded->policy, test, now, &arena, &outcome)) {
-            yaml_errors_add(errors, YAML_ERROR, test->place, "no memory for this test");
-        } else if (outcome.mismatch_count > 0) {
-            report_test(test, &outcome, errors);
-        }
-        arena_reset(&arena);
-    }
-    arena_destroy(&arena);
-}
-
-static void
-report_proof(const struct policy_assertion *assertion, const struct policy_proof *proof,
-    struct wall now, struct yaml_errors *errors)
-{
-    struct mem mem;
-    struct buf example;
-    mem_init(&mem, YAML_MEMORY_MAX);
-    buf_init(&example, &mem, EXAMPLE_SIZE_MAX);
-    yaml_errors_add(errors, YAML_ERROR, assertion->place,
-        proof->result == PROVE_BROKEN ? "assert '%.*s' does not hold"
-                                      : "assert '%.*s' could not be decided",
-        SPAN_ARGS(assertion->name));
-    if (proof->result == PROVE_UNDECIDED) {
-        yaml_errors_hint(errors, "%s", prove_doubt_text(proof->doubt));
-    } else {
-        policy_assert_write_example(proof, now, &example);
-        yaml_errors_hint(errors, "an example:%.*s", SPAN_ARGS(buf_span(&example)));
-    }
-    buf_destroy(&example);
-}
-
-static void
-prove_file(const struct policy_yaml *loaded, struct wall now, struct yaml_errors *errors)
-{
-    struct mem mem;
-    struct arena arena;
-    mem_init(&mem, YAML_MEMORY_MAX);
-    arena_init(&arena, &mem);
-    const struct policy_proof *proofs = policy_assert_prove(loaded, now, &arena);
-    if (proofs == NULL) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_doc_root(loaded->doc)),
-            "no memory to prove the asserts");
-    }
-    for (uint32_t i = 0; proofs != NULL && i < loaded->assert_count; i++) {
-        if (proofs[i].result != PROVE_HOLDS) {
-            report_proof(&loaded->asserts[i], &proofs[i], now, errors);
-        }
-    }
-    arena_destroy(&arena);
-}
-
-void
-policy_set_prove(const struct policy_set *set, const struct policy_set *known, struct wall now,
-    struct yaml_errors *errors)
-{
-    for (size_t i = 0; i < set->file_count; i++) {
-        if (known == NULL || !holds(known, set->files[i])) {
-            test_file(set->files[i]->loaded, now, errors);
-            prove_file(set->files[i]->loaded, now, errors);
-        }
     }
 }

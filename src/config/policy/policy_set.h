@@ -8,9 +8,7 @@
 #ifndef CONFIG_POLICY_POLICY_SET_H
 #define CONFIG_POLICY_POLICY_SET_H
 
-#include "base/list.h"
-#include "base/sha256.h"
-#include "config/policy/policy_yaml.h"
+#include "config/policy/policy_file.h"
 #include "core/limits.h"
 
 struct policy_set_link {
@@ -27,30 +25,6 @@ struct policy_set_bridge {
     struct policy_set_link links[RIB_LINKS_MAX];
     size_t link_count;
 };
-
-/* Compiled policies of one file: more than YAML_FILE_SIZE_MAX of rules need. */
-#define POLICY_FILE_MEMORY_MAX ((size_t)1024 * 1024 * 1024)
-
-/* One file, which several sets may hold. */
-struct policy_file {
-    struct policy_yaml *loaded;
-    struct mem mem; /* of its policy: its own, so that it can be loaded beside the loop */
-    char digest[SHA256_TEXT_SIZE + 1]; /* of its texts; empty until it is first needed */
-    uint32_t holders;
-    struct list link; /* in a list of files */
-};
-
-/*
- * Load a file into a list of files that lasts as long as any set holds it, or an engine its policy; nobody does yet.
- * NULL: `errors` say why, perhaps that there is no memory.
- */
-MUST_CHECK struct policy_file *policy_file_load(const char *path,
-    const struct yaml_environment *environment, struct list *files, struct yaml_errors *errors);
-MUST_CHECK struct policy_file *policy_file_load_sent(const struct policy_yaml_sent *sent,
-    const struct yaml_environment *environment, struct list *files, struct yaml_errors *errors);
-
-/* Free what nobody holds any more. */
-void policy_files_sweep(struct list *files);
 
 struct policy_set {
     const struct policy_set_bridge *bridge;
@@ -78,11 +52,17 @@ void policy_set_restore(
     struct policy_set *set, const struct policy_set *old, const struct policy_set *current);
 
 /*
- * Run the tests in the files, and prove their asserts; what fails is an error at its place. Files that `known` holds
- * too (NULL: none) passed before, and are left out. This may take seconds.
+ * Whether the set has the link at this index of `bridge`. A link is its name and federation, whatever its index in the set.
+ * *file is its policy there, or NULL.
  */
-void policy_set_prove(const struct policy_set *set, const struct policy_set *known, struct wall now,
-    struct yaml_errors *errors);
+bool policy_set_find(const struct policy_set *set, const struct policy_set_bridge *bridge,
+    size_t link, struct policy_file **file);
+
+/* Whether `other` has this link of `set` too, with a policy of the same text. True of an unused index. */
+bool policy_set_agrees(const struct policy_set *other, const struct policy_set *set, size_t link);
+
+/* The memory of its files. */
+size_t policy_set_size(const struct policy_set *set);
 
 /* The same files: another set that holds them. */
 void policy_set_copy(struct policy_set *set, const struct policy_set *from);

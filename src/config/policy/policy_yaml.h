@@ -76,7 +76,11 @@ struct policy_yaml_sent {
     size_t include_count;
 };
 
-/* The same for those: nothing is read from the disk. */
+/* The texts that it was loaded from. The result borrows from `loaded` and `parts`. */
+struct policy_yaml_sent policy_yaml_texts(
+    const struct policy_yaml *loaded, struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX]);
+
+/* Load such texts: nothing is read from the disk. */
 MUST_CHECK struct policy_yaml *policy_yaml_load_sent(const struct policy_yaml_sent *sent,
     const struct yaml_environment *environment, struct mem *mem, struct yaml_errors *errors);
 

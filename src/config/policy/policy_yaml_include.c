@@ -6,13 +6,19 @@
 
 #include "config/policy/policy_yaml_parts.h"
 
+static size_t
+size_of_folder(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash == NULL ? 0 : (size_t)(slash - path) + 1;
+}
+
 /* `name` beside the file; NULL: no memory. */
 static const char *
 path_beside(struct policy_yaml_loader *loader, const char *name)
 {
     const char *own = yaml_doc_name(loader->doc);
-    const char *slash = strrchr(own, '/');
-    size_t folder_size = slash == NULL ? 0 : (size_t)(slash - own) + 1;
+    size_t folder_size = size_of_folder(own);
     size_t name_size = strlen(name) + 1;
     char *path = yaml_doc_take(loader->doc, folder_size + name_size);
     if (path != NULL) {
@@ -20,6 +26,19 @@ path_beside(struct policy_yaml_loader *loader, const char *name)
         memcpy(&path[folder_size], name, name_size);
     }
     return path;
+}
+
+struct policy_yaml_sent
+policy_yaml_texts(
+    const struct policy_yaml *loaded, struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX])
+{
+    const char *name = yaml_doc_name(loaded->doc);
+    for (size_t i = 0; i < loaded->included_count; i++) {
+        parts[i].path = &yaml_doc_name(loaded->included[i])[size_of_folder(name)];
+        parts[i].text = yaml_doc_text(loaded->included[i]);
+    }
+    return (
+        struct policy_yaml_sent){ name, yaml_doc_text(loaded->doc), parts, loaded->included_count };
 }
 
 /* The text that was sent for an included file. */

@@ -193,8 +193,9 @@ static const struct yaml_key rewrite_keys[] = {
     YAML_GROUP(struct policy_yaml_rewrite, resources, &resources_shape, "resources"),
     YAML_TEXT(struct policy_yaml_rewrite, scope, "scope", .check = check_scope),
     YAML_NUMBER(struct policy_yaml_rewrite, cost, "cost"),
-    YAML_NUMBER(struct policy_yaml_rewrite, preference, "preference"),
-    YAML_NUMBER(struct policy_yaml_rewrite, weight, "weight", .max = POLICY_WEIGHT_MAX),
+    YAML_NUMBER(struct policy_yaml_rewrite, preference, "preference", .fallback = "100"),
+    YAML_NUMBER(
+        struct policy_yaml_rewrite, weight, "weight", .fallback = "100", .max = POLICY_WEIGHT_MAX),
     YAML_DURATION(struct policy_yaml_rewrite, ttl_ns, "ttl", .min = SEC_NS),
 };
 static const struct yaml_shape rewrite_shape =
@@ -244,15 +245,17 @@ static const struct yaml_choice actions[] = {
     { NULL, 0 },
 };
 static const struct yaml_key rule_keys[] = {
-    YAML_TEXT(struct policy_yaml_rule, id, "id", .required = true, .check = check_id),
+    YAML_TEXT(
+        struct policy_yaml_rule, id, "id", .required = true, .check = check_id, .names_item = true),
     YAML_GROUP(struct policy_yaml_rule, match, &match_shape, "match"),
     YAML_GROUP(struct policy_yaml_rule, valid, &valid_shape, "valid"),
-    YAML_BOOLEAN(struct policy_yaml_rule, transit, "transit"),
+    YAML_BOOLEAN(struct policy_yaml_rule, transit, "transit", .fallback = "false"),
     YAML_GROUP(struct policy_yaml_rule, set, &rewrite_shape, "set"),
-    YAML_BOOLEAN(struct policy_yaml_rule, merge, "merge"),
+    YAML_BOOLEAN(struct policy_yaml_rule, merge, "merge", .fallback = "false"),
     YAML_GROUP(struct policy_yaml_rule, limits, &limits_shape, "limits"),
     YAML_GROUP(struct policy_yaml_rule, retry, &retry_shape, "retry"),
-    YAML_CHOICE(struct policy_yaml_rule, compression, compressions, "compression"),
+    YAML_CHOICE(
+        struct policy_yaml_rule, compression, compressions, "compression", .fallback = "auto"),
     YAML_CHOICE(struct policy_yaml_rule, action, actions, "action", .required = true),
     YAML_TEXT(struct policy_yaml_rule, reason, "reason", .check = check_label, .free_text = true),
 };
@@ -270,14 +273,16 @@ static const struct yaml_choice limit_actions[] = {
 
 static const struct yaml_key function_limit_keys[] = {
     YAML_NUMBER(struct policy_yaml_table_limit, max, "max", .required = true, .zero = NO_IMPORTS),
-    YAML_CHOICE(struct policy_yaml_table_limit, action, limit_actions, "action"),
+    YAML_CHOICE(
+        struct policy_yaml_table_limit, action, limit_actions, "action", .fallback = "warn"),
 };
 static const struct yaml_shape function_limit_shape =
     YAML_SHAPE(struct policy_yaml_table_limit, function_limit_keys, "import.limits.functions");
 
 static const struct yaml_key byte_limit_keys[] = {
     YAML_SIZE(struct policy_yaml_table_limit, max, "max", .required = true, .zero = NO_IMPORTS),
-    YAML_CHOICE(struct policy_yaml_table_limit, action, limit_actions, "action"),
+    YAML_CHOICE(
+        struct policy_yaml_table_limit, action, limit_actions, "action", .fallback = "warn"),
 };
 static const struct yaml_shape byte_limit_shape =
     YAML_SHAPE(struct policy_yaml_table_limit, byte_limit_keys, "import.limits.bytes");
@@ -319,8 +324,8 @@ static const struct yaml_choice reports[] = {
 
 static const struct yaml_key import_keys[] = {
     YAML_GROUP(struct policy_yaml_side, limits, &import_limits_shape, "limits"),
-    YAML_CHOICE(struct policy_yaml_side, overlap, overlaps, "overlap"),
-    YAML_CHOICE(struct policy_yaml_side, report, reports, "report"),
+    YAML_CHOICE(struct policy_yaml_side, overlap, overlaps, "overlap", .fallback = "prefer_local"),
+    YAML_CHOICE(struct policy_yaml_side, report, reports, "report", .fallback = "counts"),
     RULES_KEY,
 };
 static const struct yaml_shape import_shape =
@@ -387,7 +392,7 @@ static const struct yaml_shape expect_shape =
 
 static const struct yaml_key test_keys[] = {
     YAML_TEXT(struct policy_yaml_test, name, "name", .required = true, .check = check_label,
-        .free_text = true),
+        .free_text = true, .names_item = true),
     YAML_GROUP(struct policy_yaml_test, questions[POLICY_EXPORT], &export_question_shape, "export"),
     YAML_GROUP(struct policy_yaml_test, questions[POLICY_IMPORT], &import_question_shape, "import"),
     YAML_GROUP(struct policy_yaml_test, expect, &expect_shape, "expect", .required = true),
@@ -436,7 +441,8 @@ static const struct yaml_shape always_shape =
     YAML_SHAPE(struct policy_yaml_claim, claim_keys, "always");
 
 static const struct yaml_key assert_keys[] = {
-    YAML_TEXT(struct policy_yaml_assert, name, "name", .check = check_label, .free_text = true),
+    YAML_TEXT(struct policy_yaml_assert, name, "name", .check = check_label, .free_text = true,
+        .names_item = true),
     YAML_GROUP(struct policy_yaml_assert, claims[POLICY_NEVER], &never_shape, "never"),
     YAML_GROUP(struct policy_yaml_assert, claims[POLICY_ALWAYS], &always_shape, "always"),
     TEXTS(struct policy_yaml_assert, only, "only", .min = 1, .check = check_label),

@@ -13,6 +13,9 @@
 #include "base/decode.h"
 #include "config/yaml/yaml_load.h"
 
+/* A hub keeps a thousand small documents, whose trees fit into this. */
+#define SMALL_ROOM ((size_t)4096)
+
 static_assert(YAML_FILE_SIZE_MAX == (size_t)8 * 1024 * 1024, "said in judge_input");
 
 static const char *
@@ -24,8 +27,9 @@ lookup_process(void *host, const char *name)
 
 const struct yaml_environment yaml_process_environment = { .lookup = lookup_process };
 
+/* `room` is what it is expected to take beside its name. */
 static struct yaml_doc *
-create_doc(const char *name)
+create_doc(const char *name, size_t room)
 {
     struct yaml_doc *doc = calloc(1, sizeof(*doc));
     if (doc == NULL) {
@@ -33,7 +37,8 @@ create_doc(const char *name)
     }
     mem_init(&doc->mem, YAML_MEMORY_MAX);
     arena_init(&doc->arena, &doc->mem);
-    char *copy = arena_take(&doc->arena, strlen(name) + 1);
+    size_t size = strlen(name) + 1;
+    char *copy = arena_reserve(&doc->arena, size + room) ? arena_take(&doc->arena, size) : NULL;
     if (copy == NULL) {
         yaml_doc_free(doc);
         return NULL;
@@ -71,7 +76,7 @@ yaml_load_text(const char *name, struct span text, const struct yaml_environment
         return NULL;
     }
     struct buf decoded;
-    struct yaml_doc *doc = create_doc(name);
+    struct yaml_doc *doc = create_doc(name, text.size + SMALL_ROOM);
     if (doc == NULL) {
         report_memory(name, errors);
         return NULL;
@@ -114,6 +119,22 @@ read_all(FILE *file, struct buf *content)
     return true;
 }
 
+/* `content` is initialised here, and destroyed by the caller in any case. false: errno says why. */
+static bool
+read_file(const char *path, struct mem *mem, struct buf *content)
+{
+    mem_init(mem, 2 * YAML_FILE_SIZE_MAX);
+    buf_init(content, mem, YAML_FILE_SIZE_MAX + 1);
+    FILE *file = fopen(path, "rbe");
+    bool done = file != NULL && read_all(file, content);
+    int error = errno;
+    if (file != NULL) {
+        fclose(file);
+    }
+    errno = error;
+    return done;
+}
+
 struct yaml_doc *
 yaml_load_file(
     const char *path, const struct yaml_environment *environment, struct yaml_errors *errors)
@@ -121,21 +142,46 @@ yaml_load_file(
     struct yaml_doc *doc = NULL;
     struct mem mem;
     struct buf content;
-    FILE *file = fopen(path, "rbe");
-
-    mem_init(&mem, 2 * YAML_FILE_SIZE_MAX);
-    buf_init(&content, &mem, YAML_FILE_SIZE_MAX + 1);
-    if (file == NULL || !read_all(file, &content)) {
+    if (read_file(path, &mem, &content)) {
+        doc = yaml_load_text(path, buf_span(&content), environment, errors);
+    } else {
         yaml_errors_add(errors, YAML_ERROR, (struct yaml_place){ .file = path },
             "the file cannot be read: %s", strerror(errno));
-    } else {
-        doc = yaml_load_text(path, buf_span(&content), environment, errors);
-    }
-    if (file != NULL) {
-        fclose(file);
     }
     buf_destroy(&content);
     return doc;
+}
+
+bool
+yaml_doc_is_current(const struct yaml_doc *doc)
+{
+    struct mem mem;
+    struct buf content;
+    struct buf decoded;
+    buf_init(&decoded, &mem, DECODED_SIZE_MAX(YAML_FILE_SIZE_MAX));
+    bool same = read_file(doc->name, &mem, &content) &&
+                span_equal(decode_text(buf_span(&content), &decoded), doc->text) &&
+                !decoded.overflowed;
+    buf_destroy(&decoded);
+    buf_destroy(&content);
+    return same;
+}
+
+struct yaml_doc *
+yaml_doc_copy_source(const struct yaml_doc *doc)
+{
+    struct yaml_doc *copy = create_doc(doc->name, doc->text.size + SMALL_ROOM / 4);
+    if (copy != NULL && (copy->text = arena_copy(&copy->arena, doc->text)).data == NULL) {
+        yaml_doc_free(copy);
+        return NULL;
+    }
+    return copy;
+}
+
+size_t
+yaml_doc_size(const struct yaml_doc *doc)
+{
+    return sizeof(*doc) + doc->mem.used;
 }
 
 void

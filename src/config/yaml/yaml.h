@@ -106,6 +106,15 @@ const char *yaml_doc_name(const struct yaml_doc *doc);
 /* The source as UTF-8, before variables are replaced. */
 struct span yaml_doc_text(const struct yaml_doc *doc);
 
+/* Whether the file of the document's name can be read and has this source. */
+bool yaml_doc_is_current(const struct yaml_doc *doc);
+
+/* A document with the same name and source, but without a tree. NULL: no memory. */
+MUST_CHECK struct yaml_doc *yaml_doc_copy_source(const struct yaml_doc *doc);
+
+/* The memory that the document takes. */
+size_t yaml_doc_size(const struct yaml_doc *doc);
+
 /* Zeroed bytes, aligned for any type, that live as long as the document. NULL: above YAML_MEMORY_MAX. */
 MUST_CHECK void *yaml_doc_take(struct yaml_doc *doc, size_t size);
 

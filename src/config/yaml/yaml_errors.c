@@ -220,3 +220,18 @@ yaml_errors_print(struct yaml_errors *errors, FILE *out)
         fprintf(out, "... and %zu more\n", errors->more);
     }
 }
+
+void
+yaml_errors_append(struct yaml_errors *errors, const struct yaml_errors *from)
+{
+    size_t error_count = errors->error_count + from->error_count;
+    size_t warning_count = errors->warning_count + from->warning_count;
+    for (size_t i = 0; i < from->count; i++) {
+        const struct yaml_error *error = &from->list[i];
+        yaml_errors_add(errors, error->severity, error->place, "%s", error->message);
+        yaml_errors_hint(errors, "%s", error->hint);
+    }
+    errors->more += from->more;
+    errors->error_count = error_count;
+    errors->warning_count = warning_count;
+}

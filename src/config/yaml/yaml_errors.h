@@ -68,6 +68,9 @@ void yaml_errors_add(struct yaml_errors *errors, enum yaml_severity severity,
 /* Give the entry that was added last its hint, or add to it; nothing when that one was not kept. */
 void yaml_errors_hint(struct yaml_errors *errors, const char *format, ...) PRINTF(2);
 
+/* Add all entries of `from`, and count those that it had no room for. */
+void yaml_errors_append(struct yaml_errors *errors, const struct yaml_errors *from);
+
 /* Order the list by file, line and column; in one place, by arrival. */
 void yaml_errors_sort(struct yaml_errors *errors);
 

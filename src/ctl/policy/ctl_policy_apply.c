@@ -145,7 +145,8 @@ take_version(const struct options *line, const struct ctl_policy_change *change,
 int
 ctl_policy_rollback(struct ctl *ctl, int argc, char **argv)
 {
-    static const struct ctl_policy_change_plan plan = { "/v1/policy/rollback", .may_revert = true };
+    static const struct ctl_policy_change_plan plan = { "/v1/policy/rollback", .differences = true,
+        .may_revert = true };
     struct options line = ctl_read(ctl, argc, argv);
     struct ctl_policy_change change;
     int code = APP_OK;

@@ -290,6 +290,10 @@ tell(const struct ctl *ctl, const json_t *policy, bool may_revert, json_t *diffe
 {
     struct ctl_policy_outcome outcome = ctl_policy_outcome(policy, log_sink_now().wall);
     bool good = is_good(outcome.end, may_revert);
+    if (outcome.end == CTL_POLICY_REVERTED && may_revert) {
+        /* The bridge has the differences of the change that was undone. */
+        ctl_policy_differences_reverse(differences);
+    }
     if (ctl->json) {
         print_json(policy, &outcome, good, differences);
         return good ? APP_OK : APP_FAILED;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/printable.h"
 #include "ctl/common/ctl_json.h"
 #include "ctl/common/ctl_table.h"
 
@@ -144,7 +145,49 @@ count_all(const json_t *answer)
 bool
 ctl_policy_differences_any(const json_t *answer)
 {
-    return count_all(answer) > 0;
+    return count_all(answer) > 0 || json_array_size(json_object_get(answer, "keys")) > 0;
+}
+
+static void
+swap_members(json_t *object, const char *a, const char *b)
+{
+    json_t *first = json_incref(json_object_get(object, a));
+    (void)json_object_set(object, a, json_object_get(object, b));
+    (void)json_object_set_new(object, b, first);
+}
+
+static void
+reverse_items(const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *item = json_array_get(list, i);
+        bool appears = strcmp(ctl_text(item, "kind"), "appear") == 0;
+        swap_members(item, "before", "after");
+        swap_members(item, "rule_before", "rule_after");
+        if (appears || strcmp(ctl_text(item, "kind"), "vanish") == 0) {
+            (void)json_object_set_new(item, "kind", json_string(appears ? "vanish" : "appear"));
+        }
+    }
+}
+
+void
+ctl_policy_differences_reverse(json_t *answer)
+{
+    size_t index = 0;
+    json_t *item = NULL;
+    json_array_foreach(json_object_get(answer, "keys"), index, item)
+    {
+        reverse_items(json_object_get(item, "changes"));
+    }
+    json_array_foreach(json_object_get(answer, "links"), index, item)
+    {
+        json_t *counts = json_object_get(item, "counts");
+        json_int_t gained = ctl_integer(counts, "appear") - ctl_integer(counts, "vanish");
+        (void)json_integer_set(
+            json_object_get(item, "accepted"), ctl_integer(item, "accepted") + gained);
+        swap_members(counts, "appear", "vanish");
+        reverse_items(json_object_get(item, "differences"));
+    }
 }
 
 /* ---- JSON ---- */
@@ -181,6 +224,7 @@ ctl_policy_differences_json(const json_t *answer)
     (void)json_object_set_new(json, "counts", counts);
     (void)json_object_set_new(json, "compared", json_integer(sum(answer, "compared")));
     (void)json_object_set_new(json, "accepted", json_integer(sum(answer, "accepted")));
+    (void)json_object_set(json, "keys", json_object_get(answer, "keys"));
     free(items.list);
     return json;
 }
@@ -209,11 +253,47 @@ print_table(const struct items *items, FILE *out)
     ctl_table_destroy(&table);
 }
 
+/* As in a diff, so that long values are not cut to fit a table. */
+static void
+print_keys(const json_t *group, FILE *out)
+{
+    static const char *const sides[][2] = { { "\n- ", "before" }, { "\n+ ", "after" } };
+    struct mem mem;
+    struct buf text;
+    size_t index = 0;
+    const json_t *item = NULL;
+    mem_init(&mem, SIZE_MAX);
+    buf_init(&text, &mem, SIZE_MAX);
+    json_array_foreach(json_object_get(group, "links"), index, item)
+    {
+        buf_add_text(&text, index == 0 ? "policy of link " : ", ");
+        printable_add(&text, span_from(json_string_value(item), json_string_length(item)), 0);
+    }
+    json_array_foreach(json_object_get(group, "changes"), index, item)
+    {
+        for (size_t i = 0; i < COUNT_OF(sides); i++) {
+            if (json_is_string(json_object_get(item, sides[i][1]))) {
+                buf_add_text(&text, sides[i][0]);
+                printable_add(&text, span_from_text(ctl_text(item, "key")), 0);
+                buf_add_text(&text, ": ");
+                printable_add(&text, span_from_text(ctl_text(item, sides[i][1])), 0);
+            }
+        }
+    }
+    (void)fprintf(out, "%.*s\n%s", SPAN_ARGS(buf_span(&text)),
+        json_is_true(json_object_get(group, "more")) ? "... and more keys\n" : "");
+    buf_destroy(&text);
+}
+
 void
 ctl_policy_differences_print(const json_t *answer, FILE *out)
 {
     struct items items = collect(answer);
     json_int_t hidden = count_all(answer) - (json_int_t)items.count;
+    const json_t *keys = json_object_get(answer, "keys");
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        print_keys(json_array_get(keys, i), out);
+    }
     if (items.count > 0) {
         print_table(&items, out);
     }

@@ -16,15 +16,18 @@
 /* Whether anything differs, listed or not. */
 bool ctl_policy_differences_any(const json_t *answer);
 
+/* Make it say what undoing the change does. */
+void ctl_policy_differences_reverse(json_t *answer);
+
 /*
- * {"appear": [...], "vanish": [...], "change": [...], "alter": [...], "counts": {"appear": 1, ...}, "compared", "accepted"},
+ * {"appear": [...], "vanish": [...], "change": [...], "alter": [...], "counts": {"appear": 1, ...}, "compared", "accepted", "keys"},
  * each item with link, direction, function, before, after, rule_before, rule_after.
  *
  * For json_decref(); NULL: no memory.
  */
 json_t *ctl_policy_differences_json(const json_t *answer);
 
-/* A table if anything differs, then one line with the counts. */
+/* The keys and a table of the functions that differ, then one line with the counts. */
 void ctl_policy_differences_print(const json_t *answer, FILE *out);
 
 #endif

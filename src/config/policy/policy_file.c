@@ -1,0 +1,305 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* policy_file.c - loads, compacts and proves one policy file. */
+#include "config/policy/policy_file.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Of an example that breaks an assert. */
+#define EXAMPLE_SIZE_MAX ((size_t)64 * 1024)
+
+/* ---- Loading ---- */
+
+static void
+measure(struct policy_file *file)
+{
+    file->size = sizeof(*file) + file->mem.used + yaml_doc_size(file->loaded->doc);
+    for (size_t i = 0; i < file->loaded->included_count; i++) {
+        file->size += yaml_doc_size(file->loaded->included[i]);
+    }
+}
+
+/* The digest is chained over the texts in the order of `include`. */
+static void
+write_digest(struct policy_file *file)
+{
+    sha256_write(yaml_doc_text(file->loaded->doc), file->digest);
+    for (size_t i = 0; i < file->loaded->included_count; i++) {
+        char both[2][SHA256_TEXT_SIZE];
+        memcpy(both[0], file->digest, sizeof(both[0]));
+        sha256_write(yaml_doc_text(file->loaded->included[i]), both[1]);
+        sha256_write(span_from(both, sizeof(both)), file->digest);
+    }
+}
+
+static void
+free_file(struct policy_file *file)
+{
+    policy_yaml_free(file->loaded);
+    yaml_errors_destroy(&file->warnings);
+    free(file);
+}
+
+/* `sent` NULL: from the disk. */
+static struct policy_file *
+load(const char *name, const struct policy_yaml_sent *sent,
+    const struct yaml_environment *environment, struct list *files, struct yaml_errors *errors)
+{
+    struct policy_file *file = calloc(1, sizeof(*file));
+    if (file == NULL) {
+        yaml_errors_add(
+            errors, YAML_ERROR, (struct yaml_place){ .file = name }, "no memory to read it");
+        return NULL;
+    }
+    mem_init(&file->mem, POLICY_FILE_MEMORY_MAX);
+    yaml_errors_init(&file->warnings);
+    file->loaded = sent == NULL
+                       ? policy_yaml_load_file(name, environment, &file->mem, &file->warnings)
+                       : policy_yaml_load_sent(sent, environment, &file->mem, &file->warnings);
+    yaml_errors_append(errors, &file->warnings);
+    if (file->loaded == NULL) {
+        free_file(file);
+        return NULL;
+    }
+    measure(file);
+    write_digest(file);
+    list_push(files, &file->link);
+    return file;
+}
+
+struct policy_file *
+policy_file_load(const char *path, const struct yaml_environment *environment, struct list *files,
+    struct yaml_errors *errors)
+{
+    return load(path, NULL, environment, files, errors);
+}
+
+struct policy_file *
+policy_file_load_sent(const struct policy_yaml_sent *sent,
+    const struct yaml_environment *environment, struct list *files, struct yaml_errors *errors)
+{
+    return load(sent->name, sent, environment, files, errors);
+}
+
+size_t
+policy_files_sweep(struct list *files)
+{
+    size_t size = 0;
+    LIST_EACH (at, files) {
+        struct policy_file *file = CONTAINER_OF(at, struct policy_file, link);
+        /* An engine may still judge by it, or have what it judged. */
+        if (file->holders == 0 && policy_holders(file->loaded->policy) == 1) {
+            list_remove(at);
+            free_file(file);
+        } else {
+            size += file->size;
+        }
+    }
+    return size;
+}
+
+const char *
+policy_digest(const struct policy_file *file)
+{
+    return file == NULL ? "" : file->digest;
+}
+
+bool
+policy_file_is_current(const struct policy_file *file)
+{
+    bool same = yaml_doc_is_current(file->loaded->doc);
+    for (size_t i = 0; same && i < file->loaded->included_count; i++) {
+        same = yaml_doc_is_current(file->loaded->included[i]);
+    }
+    return same;
+}
+
+/* ---- Compacting ---- */
+
+/* The three functions below copy into compact->doc. Without memory they set *failed. */
+static void *
+copy_bytes(struct policy_yaml *compact, const void *bytes, size_t size, bool *failed)
+{
+    void *copy = yaml_doc_take(compact->doc, size);
+    *failed = *failed || copy == NULL;
+    return copy == NULL || size == 0 ? copy : memcpy(copy, bytes, size);
+}
+
+static void
+copy_text(struct policy_yaml *compact, struct span *text, bool *failed)
+{
+    text->data = copy_bytes(compact, text->data, text->size, failed);
+}
+
+static void
+copy_list(struct policy_yaml *compact, struct text_list *list, const struct yaml_place **places,
+    bool *failed)
+{
+    struct span *items = copy_bytes(compact, list->items, list->count * sizeof(*items), failed);
+    struct yaml_place *at = copy_bytes(compact, *places, list->count * sizeof(*at), failed);
+    for (uint32_t i = 0; !*failed && i < list->count; i++) {
+        copy_text(compact, &items[i], failed);
+        at[i].file = yaml_doc_name(compact->doc);
+    }
+    list->items = items;
+    *places = at;
+}
+
+void
+policy_file_compact(struct policy_file *file, size_t size_max)
+{
+    if (file == NULL || file->loaded->file == NULL || file->size > size_max) {
+        return;
+    }
+    struct yaml_doc *doc = yaml_doc_copy_source(file->loaded->doc);
+    struct policy_yaml *compact = doc == NULL ? NULL : yaml_doc_take(doc, sizeof(*compact));
+    if (compact == NULL) {
+        yaml_doc_free(doc);
+        return;
+    }
+    bool failed = false;
+    *compact = *file->loaded;
+    compact->doc = doc;
+    compact->policy = policy_ref(compact->policy);
+    compact->file = NULL;
+    compact->tests = NULL;
+    compact->asserts = NULL;
+    memset(compact->source.rules, 0, sizeof(compact->source.rules));
+    memset(compact->rule_places, 0, sizeof(compact->rule_places));
+    compact->source.name = policy_name(compact->policy);
+    compact->federation_place.file = yaml_doc_name(doc);
+    copy_text(compact, &compact->federation, &failed);
+    copy_list(compact, &compact->links, &compact->link_places, &failed);
+    copy_list(compact, &compact->link_federations, &compact->link_federation_places, &failed);
+    for (size_t i = 0; i < compact->included_count; i++) {
+        compact->included[i] = yaml_doc_copy_source(compact->included[i]);
+        failed = failed || compact->included[i] == NULL;
+    }
+    policy_yaml_free(failed ? compact : file->loaded);
+    file->loaded = failed ? file->loaded : compact;
+    measure(file);
+}
+
+struct policy_yaml *
+policy_file_open(const struct policy_file *file, struct mem *mem)
+{
+    struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX];
+    struct yaml_errors reported_before;
+    if (file->loaded->file != NULL) {
+        return file->loaded;
+    }
+    const struct policy_yaml_sent sent = policy_yaml_texts(file->loaded, parts);
+    mem_init(mem, POLICY_FILE_MEMORY_MAX);
+    yaml_errors_init(&reported_before);
+    struct policy_yaml *whole =
+        policy_yaml_load_sent(&sent, &yaml_process_environment, mem, &reported_before);
+    yaml_errors_destroy(&reported_before);
+    return whole;
+}
+
+void
+policy_file_close(const struct policy_file *file, struct policy_yaml *whole)
+{
+    if (whole != NULL && whole != file->loaded) {
+        policy_yaml_free(whole);
+    }
+}
+
+/* ---- Tests and asserts ---- */
+
+static void
+report_test(const struct policy_test *test, const struct policy_test_outcome *outcome,
+    struct yaml_errors *errors)
+{
+    yaml_errors_add(errors, YAML_ERROR, test->place, "test '%.*s' fails", SPAN_ARGS(test->name));
+    for (uint32_t i = 0; i < outcome->mismatch_count; i++) {
+        const struct policy_test_mismatch *mismatch = &outcome->mismatches[i];
+        yaml_errors_hint(errors, "%s%s: expected '%.*s', got '%.*s'", i == 0 ? "" : "; ",
+            mismatch->key, SPAN_ARGS(mismatch->want), SPAN_ARGS(mismatch->got));
+    }
+}
+
+static void
+test_file(const struct policy_yaml *loaded, struct wall now, struct yaml_errors *errors)
+{
+    struct mem mem;
+    struct arena arena;
+    mem_init(&mem, YAML_MEMORY_MAX);
+    arena_init(&arena, &mem);
+    for (uint32_t i = 0; i < loaded->test_count; i++) {
+        const struct policy_test *test = &loaded->tests[i];
+        struct policy_test_outcome outcome;
+        if (!policy_test_run(loaded->policy, test, now, &arena, &outcome)) {
+            yaml_errors_add(errors, YAML_ERROR, test->place, "no memory for this test");
+        } else if (outcome.mismatch_count > 0) {
+            report_test(test, &outcome, errors);
+        }
+        arena_reset(&arena);
+    }
+    arena_destroy(&arena);
+}
+
+static void
+report_proof(const struct policy_assertion *assertion, const struct policy_proof *proof,
+    struct wall now, struct yaml_errors *errors)
+{
+    struct mem mem;
+    struct buf example;
+    mem_init(&mem, YAML_MEMORY_MAX);
+    buf_init(&example, &mem, EXAMPLE_SIZE_MAX);
+    yaml_errors_add(errors, YAML_ERROR, assertion->place,
+        proof->result == PROVE_BROKEN ? "assert '%.*s' does not hold"
+                                      : "assert '%.*s' could not be decided",
+        SPAN_ARGS(assertion->name));
+    if (proof->result == PROVE_UNDECIDED) {
+        yaml_errors_hint(errors, "%s", prove_doubt_text(proof->doubt));
+    } else {
+        policy_assert_write_example(proof, now, &example);
+        yaml_errors_hint(errors, "an example:%.*s", SPAN_ARGS(buf_span(&example)));
+    }
+    buf_destroy(&example);
+}
+
+static void
+prove_file(const struct policy_yaml *loaded, struct wall now, struct yaml_errors *errors)
+{
+    struct mem mem;
+    struct arena arena;
+    mem_init(&mem, YAML_MEMORY_MAX);
+    arena_init(&arena, &mem);
+    const struct policy_proof *proofs = policy_assert_prove(loaded, now, &arena);
+    if (proofs == NULL) {
+        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_doc_root(loaded->doc)),
+            "no memory to prove the asserts");
+    }
+    for (uint32_t i = 0; proofs != NULL && i < loaded->assert_count; i++) {
+        if (proofs[i].result != PROVE_HOLDS) {
+            report_proof(&loaded->asserts[i], &proofs[i], now, errors);
+        }
+    }
+    arena_destroy(&arena);
+}
+
+void
+policy_file_prove(struct policy_file *file, struct wall now, struct yaml_errors *errors)
+{
+    struct mem mem;
+    size_t error_count = errors->error_count;
+    if (file->loaded->test_count + file->loaded->assert_count == 0 ||
+        (file->proved.from.ns <= now.ns && now.ns < file->proved.until.ns)) {
+        return;
+    }
+    struct policy_yaml *whole = policy_file_open(file, &mem);
+    if (whole == NULL) {
+        yaml_errors_add(errors, YAML_ERROR,
+            (struct yaml_place){ .file = yaml_doc_name(file->loaded->doc) },
+            "no memory to test it");
+        return;
+    }
+    test_file(whole, now, errors);
+    prove_file(whole, now, errors);
+    if (errors->error_count == error_count) {
+        file->proved = policy_period(whole->policy, now);
+    }
+    policy_file_close(file, whole);
+}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* policy_file.h - one loaded policy file, which the links and the versions of a bridge's policies share. */
+#ifndef CONFIG_POLICY_POLICY_FILE_H
+#define CONFIG_POLICY_POLICY_FILE_H
+
+#include "base/list.h"
+#include "base/sha256.h"
+#include "config/policy/policy_yaml.h"
+
+/* Compiled policies of one file: more than YAML_FILE_SIZE_MAX of rules need. */
+#define POLICY_FILE_MEMORY_MAX ((size_t)1024 * 1024 * 1024)
+
+/* A file in use that takes more memory stays parsed: `policy explain` would hold up calls while it parses the file again. */
+#define POLICY_FILE_COMPACT_MAX ((size_t)4 * 1024 * 1024)
+
+struct policy_file {
+    struct policy_yaml *loaded; /* see policy_file_compact() */
+    struct mem mem; /* of its policy: its own, so that it can be loaded beside the loop */
+    size_t size;    /* all its memory */
+    char digest[SHA256_TEXT_SIZE + 1];
+    struct yaml_errors warnings; /* of its loading */
+    struct policy_period proved; /* in which its tests and asserts are known to hold */
+    uint32_t holders;
+    struct list link; /* in a list of files */
+};
+
+/*
+ * Load a file into a list of files that lasts as long as any set holds it, or an engine its policy; nobody does yet.
+ * NULL: `errors` say why, perhaps that there is no memory.
+ */
+MUST_CHECK struct policy_file *policy_file_load(const char *path,
+    const struct yaml_environment *environment, struct list *files, struct yaml_errors *errors);
+MUST_CHECK struct policy_file *policy_file_load_sent(const struct policy_yaml_sent *sent,
+    const struct yaml_environment *environment, struct list *files, struct yaml_errors *errors);
+
+/* Free what nobody holds any more. Returns the memory of the rest. */
+size_t policy_files_sweep(struct list *files);
+
+/* SHA-256 over the texts of the file and of those that it includes. Of NULL: "". */
+const char *policy_digest(const struct policy_file *file);
+
+/* Whether it and its includes are unchanged on the disk. */
+bool policy_file_is_current(const struct policy_file *file);
+
+/*
+ * Free the parsed form, which is most of a file's memory, unless the file is NULL or takes more than `size_max`. `loaded` keeps
+ * the policy, the texts, the name, the federation, the links and all counts. The file was loaded with the process's environment.
+ */
+void policy_file_compact(struct policy_file *file, size_t size_max);
+
+/* All of `loaded`, parsed again if need be, until policy_file_close(). Initialises `mem`. NULL: no memory. */
+MUST_CHECK struct policy_yaml *policy_file_open(const struct policy_file *file, struct mem *mem);
+void policy_file_close(const struct policy_file *file, struct policy_yaml *whole);
+
+/* Run its tests and prove its asserts, unless they are known to hold. Failures are errors. This may take seconds. */
+void policy_file_prove(struct policy_file *file, struct wall now, struct yaml_errors *errors);
+
+#endif
