@@ -14,9 +14,13 @@
 /* The numbers of a row: sums, then maxima. */
 #define NUMBERS      "calls, failed, refused, args, results, time_us, args_max, result_max, time_max_us"
 #define SUM_COUNT    6
-#define NUMBER_COUNT 9
+#define NUMBER_COUNT 11
 
-#define DAY_COLUMNS "(at, id, " NUMBERS ", latency, PRIMARY KEY(at, id)) WITHOUT ROWID;"
+/* The last two maxima are of the hours' calls and time. */
+#define DAY_NUMBERS  NUMBERS ", hour_calls_max, hour_time_max_us"
+#define HOUR_NUMBERS NUMBERS ", calls, time_us"
+
+#define DAY_COLUMNS "(at, id, " DAY_NUMBERS ", latency, PRIMARY KEY(at, id)) WITHOUT ROWID;"
 #define TABLES(schema_)                                                                            \
     "CREATE TABLE IF NOT EXISTS " schema_ ".usage_days" DAY_COLUMNS                                \
     "CREATE TABLE IF NOT EXISTS " schema_ ".usage_latency(at, id, latency, PRIMARY KEY(at, id))"   \
@@ -143,7 +147,7 @@ has_id(const void *item, const void *id)
     return ((const struct key_sums *)item)->id == *(const int64_t *)id;
 }
 
-/* usage_add(id, latency), or with NUMBERS behind them. Returns NULL. */
+/* usage_add(id, latency), or with DAY_NUMBERS behind them. Returns NULL. */
 static void
 sql_usage_add(sqlite3_context *context, int count, sqlite3_value **values)
 {
@@ -205,9 +209,9 @@ static int
 sum_into(sqlite3 *handle, const char *sql, int64_t from_ms, int64_t until_ms)
 {
     static const char *const sources[] = {
-        "SELECT count(usage_add(id, latency, " NUMBERS "))"
+        "SELECT count(usage_add(id, latency, " DAY_NUMBERS "))"
         " FROM usage_days WHERE at >= ?1 AND at < ?2",
-        WITH_DAYS "SELECT count(usage_add(id, NULL, " NUMBERS "))" UNCACHED_HOURS("usage"),
+        WITH_DAYS "SELECT count(usage_add(id, NULL, " HOUR_NUMBERS "))" UNCACHED_HOURS("usage"),
         WITH_DAYS "SELECT count(usage_add(id, latency))" UNCACHED_HOURS("usage_latency"),
     };
     struct sums sums;
@@ -245,9 +249,10 @@ state_usage_sum(sqlite3 *handle, int64_t from_ms)
         is_migrated ? "BEGIN; CREATE TABLE temp.sums" DAY_COLUMNS
                     : "BEGIN; CREATE TABLE temp.sums" DAY_COLUMNS TABLES("temp"),
         NULL, NULL, NULL);
-    return code != SQLITE_OK ? code
-                             : sum_into(handle, "INSERT INTO sums VALUES(?,?,?,?,?,?,?,?,?,?,?,?)",
-                                   from_ms, INT64_MAX);
+    return code != SQLITE_OK
+               ? code
+               : sum_into(handle, "INSERT INTO sums VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?)", from_ms,
+                     INT64_MAX);
 }
 
 int
@@ -261,6 +266,6 @@ state_usage_cache_day(sqlite3 *handle, int64_t now_ms, bool *found)
     *found = day_ms >= 0;
     return code != SQLITE_OK || !*found
                ? code
-               : sum_into(handle, "INSERT INTO usage_days VALUES(?,?,?,?,?,?,?,?,?,?,?,?)", day_ms,
-                     day_ms + INT64_C(86400000));
+               : sum_into(handle, "INSERT INTO usage_days VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?)",
+                     day_ms, day_ms + INT64_C(86400000));
 }

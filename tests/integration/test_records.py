@@ -201,6 +201,18 @@ class UsageTest(StateTest):
         self.assertEqual(refused(POLICY.replace("eu.{name}", "far.{name}")), [(None, "eu.text.upper", 2, "all", "renamed to far.text.upper")])
         self.assertEqual(refused(POLICY.replace("id: all,", "id: all, limits: {args: 12B},")),
                          [(None, "eu.text.upper", 2, "all", "some exceed limits.args")])
+        def limited(limits):
+            return [(row[1], row[4]) for row in refused(POLICY.replace("id: public,", f"id: public, limits: {{{limits}}},"))]
+        self.sql("UPDATE usage SET at = at - 2 * 86400000, time_us = calls * 1500000000, time_max_us = 1500000000")
+        shared = "may exceed limits.{} with the rule's other functions".format
+        self.assertEqual(limited("rate: 1/h"), [("math.add", "some exceed limits.rate"), ("fail.now", shared("rate"))])
+        self.assertEqual(limited("rate: 2/h"), [("math.add", shared("rate")), ("fail.now", shared("rate"))])
+        self.assertEqual(limited("rate: 1/h, burst: 3, in_flight: 2"), [])
+        self.assertEqual(limited("in_flight: 1"), [("math.add", "some exceed limits.in_flight"), ("fail.now", shared("in_flight"))])
+        self.assertEqual([why for name, why in limited("args: 1B, timeout: 1s") if name == "math.add"],
+                         ["some exceed limits.args", "some exceed limits.timeout"])
+        self.assertEqual(refused(POLICY.replace("import:", "import:\n  limits: {name: 9B}")),
+                         [(None, "eu.text.upper", 2, "all", "some exceed import.limits.name")])
         self.assertEqual([row[1] for row in refused(POLICY.replace("any: public", "any: other"))], ["math.add", "fail.now"])
         self.assertEqual(refused(BLOCK), [("eu", "math.add", 3, "block", "denied")])
         self.assertIn("3 of 6 calls", self.ctl("policy", "diff", self.world.path("sent.yaml"), "--since", "7d", code=2))

@@ -2,38 +2,22 @@
 /* ctl_policy_replay.c - the files are evaluated here, so the bridge only has to read its sums. */
 #include "ctl/policy/ctl_policy_replay.h"
 
+#include <math.h>
+
 #include "ctl/common/ctl_table.h"
 #include "ctl/policy/ctl_policy_calls.h"
 #include "ctl/policy/ctl_policy_differences.h"
 
+#define HOUR_NS (3600 * SEC_NS)
+
 struct replay {
     struct ctl_policy_calls calls;
     json_t *refused;
+    json_t *by_rule; /* the rows of each link's rule that has a rate or in_flight */
     json_int_t call_count;
     json_int_t refused_count;
     bool has_rate_limits;
 };
-
-/* Only the largest call is known, so at least one exceeded it. NULL: none is exceeded. */
-static const char *
-exceeded_limit(const struct policy_call_limits *limits, const json_t *row)
-{
-    if (limits->args_size > 0 && ctl_real(row, "max_args_bytes") > (double)limits->args_size) {
-        return "some exceed limits.args";
-    }
-    if (limits->result_size > 0 &&
-        ctl_real(row, "max_result_bytes") > (double)limits->result_size) {
-        return "some exceed limits.result";
-    }
-    if (limits->timeout_ns > 0 &&
-        ctl_real(
-            row, json_object_get(row, "latency") == NULL ? "max_seconds" : "max_answered_seconds") *
-                (double)SEC_NS >
-            (double)limits->timeout_ns) {
-        return "some exceed limits.timeout";
-    }
-    return NULL;
-}
 
 /* Takes `why`. */
 static void
@@ -47,9 +31,99 @@ add_refused(struct replay *replay, const json_t *row, struct span rule, json_t *
             "calls", ctl_integer(row, "calls"), "rule", ctl_policy_json(rule), "why", why));
 }
 
+/* `used` is a maximum, so at least one call exceeded the limit. `allowed` 0: there is no limit. */
+static void
+check_limit(struct replay *replay, const json_t *row, struct span rule, const char *key,
+    double used, double allowed)
+{
+    if (allowed > 0 && used > allowed) {
+        add_refused(replay, row, rule, json_sprintf("some exceed %s", key));
+    }
+}
+
+/* A rule's functions share its limit, but their busiest hours may differ: only one that exceeds it alone is certain. */
+static void
+check_shared_limit(struct replay *replay, const json_t *rows, struct span rule, const char *key,
+    const char *column, double allowed)
+{
+    double together = 0;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        together += ctl_real(json_array_get(rows, i), column);
+    }
+    for (size_t i = 0; allowed > 0 && together > allowed && i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        add_refused(replay, row, rule,
+            json_sprintf(ctl_real(row, column) > allowed
+                             ? "some exceed %s"
+                             : "may exceed %s with the rule's other functions",
+                key));
+    }
+}
+
+static void
+check_shared_limits(struct replay *replay, const struct policy *policy)
+{
+    const char *key = NULL;
+    const json_t *group = NULL;
+    json_object_foreach(replay->by_rule, key, group)
+    {
+        const json_t *rows = json_object_get(group, "rows");
+        enum policy_direction direction = ctl_policy_calls_direction(json_array_get(rows, 0));
+        uint32_t rule = (uint32_t)ctl_integer(group, "rule");
+        const struct policy_call_limits *limits = policy_rule_limits(policy, direction, rule);
+        struct span id = policy_rule_id(policy, direction, rule);
+        double hourly = limits->rate == 0
+                            ? 0
+                            : (double)limits->rate * (double)HOUR_NS / (double)limits->rate_per_ns;
+        double burst = limits->burst > 0 ? (double)limits->burst : fmax(1, hourly / 3600);
+        check_shared_limit(
+            replay, rows, id, "limits.rate", "max_hour_calls", hourly > 0 ? hourly + burst : 0);
+        check_shared_limit(replay, rows, id, "limits.in_flight", "max_hour_seconds",
+            (double)limits->in_flight * 3600);
+        replay->has_rate_limits = true;
+    }
+    (void)json_object_clear(replay->by_rule);
+}
+
+static void
+check_limits(struct replay *replay, const struct policy *policy, json_t *row,
+    const struct policy_verdict *verdict)
+{
+    const struct policy_call_limits *limits =
+        policy_rule_limits(policy, ctl_policy_calls_direction(row), verdict->rule);
+    const char *slowest =
+        json_object_get(row, "latency") == NULL ? "max_seconds" : "max_answered_seconds";
+    struct span rule = verdict->rule_id;
+    struct reason key;
+    if (ctl_policy_calls_direction(row) == POLICY_IMPORT) {
+        check_limit(replay, row, rule, "import.limits.name",
+            (double)strlen(ctl_text(row, "link_function")),
+            (double)policy_import_limits(policy)->name_size);
+    }
+    if (limits == NULL) {
+        return;
+    }
+    check_limit(replay, row, rule, "limits.args", ctl_real(row, "max_args_bytes"),
+        (double)limits->args_size);
+    check_limit(replay, row, rule, "limits.result", ctl_real(row, "max_result_bytes"),
+        (double)limits->result_size);
+    check_limit(replay, row, rule, "limits.timeout", ctl_real(row, slowest) * (double)SEC_NS,
+        (double)limits->timeout_ns);
+    if (limits->rate > 0 || limits->in_flight > 0) {
+        reason_set(
+            &key, "%s %s %u", ctl_text(row, "link"), ctl_text(row, "direction"), verdict->rule);
+        if (json_object_get(replay->by_rule, key.text) == NULL) {
+            (void)json_object_set_new(replay->by_rule, key.text,
+                json_pack("{s:I,s:[]}", "rule", (json_int_t)verdict->rule, "rows"));
+        }
+        (void)json_array_append(
+            json_object_get(json_object_get(replay->by_rule, key.text), "rows"), row);
+    }
+}
+
 /* A call of a merged export is carried if any of its functions still passes. */
 static void
-replay_row(struct replay *replay, const struct policy *policy, const json_t *row)
+replay_row(struct replay *replay, const struct policy *policy, json_t *row)
 {
     const json_t *facts = ctl_policy_calls_facts(&replay->calls, row);
     enum policy_direction direction = ctl_policy_calls_direction(row);
@@ -71,13 +145,7 @@ replay_row(struct replay *replay, const struct policy *policy, const json_t *row
                 : json_string(direction == POLICY_EXPORT ? "denied" : "rejected"));
         return;
     }
-    const struct policy_call_limits *limits = policy_rule_limits(policy, direction, verdict.rule);
-    if (limits != NULL && exceeded_limit(limits, row) != NULL) {
-        add_refused(replay, row, verdict.rule_id, json_string(exceeded_limit(limits, row)));
-    }
-    if (limits != NULL && (limits->rate > 0 || limits->in_flight > 0)) {
-        replay->has_rate_limits = true;
-    }
+    check_limits(replay, policy, row, &verdict);
 }
 
 /* false: reported. */
@@ -90,12 +158,14 @@ replay_file(struct replay *replay, const struct ctl *ctl, const char *path)
         policy_yaml_load_file(path, &yaml_process_environment, &replay->calls.mem, &errors);
     bool is_loaded = loaded != NULL;
     for (size_t i = 0; is_loaded && i < json_array_size(replay->calls.rows); i++) {
-        const json_t *row = json_array_get(replay->calls.rows, i);
+        json_t *row = json_array_get(replay->calls.rows, i);
         if (text_list_has(&loaded->links, span_from_text(ctl_text(row, "link")))) {
             replay_row(replay, loaded->policy, row);
         }
     }
-    if (!is_loaded) {
+    if (is_loaded) {
+        check_shared_limits(replay, loaded->policy);
+    } else {
         (void)ctl_policy_refuse(ctl, &errors);
     }
     policy_yaml_free(loaded);
@@ -133,9 +203,9 @@ static int
 tell(const struct ctl *ctl, const struct replay *replay, json_t *differences)
 {
     if (replay->has_rate_limits) {
-        (void)json_array_append_new(
-            replay->calls.incomplete, json_string("hourly sums cannot show what limits.rate and "
-                                                  "limits.in_flight would have refused"));
+        (void)json_array_append_new(replay->calls.incomplete,
+            json_string(
+                "hourly sums do not show shorter bursts above limits.rate and limits.in_flight"));
     }
     if (ctl->json) {
         json_t *json = ctl_policy_differences_json(differences);
@@ -160,7 +230,7 @@ ctl_policy_replay(const struct ctl *ctl, const struct ctl_policy_change *change)
     if (differences == NULL) {
         return APP_FAILED;
     }
-    struct replay replay = { .refused = json_array() };
+    struct replay replay = { .refused = json_array(), .by_rule = json_object() };
     bool done = ctl_policy_calls_fetch(&replay.calls, ctl, change->since, NULL);
     for (size_t i = 0; done && i < change->argument_count; i++) {
         done = replay_file(&replay, ctl, change->arguments[i]);
@@ -168,6 +238,7 @@ ctl_policy_replay(const struct ctl *ctl, const struct ctl_policy_change *change)
     int code = done ? tell(ctl, &replay, differences) : APP_FAILED;
     ctl_policy_calls_destroy(&replay.calls);
     json_decref(replay.refused);
+    json_decref(replay.by_rule);
     json_decref(differences);
     return code;
 }
