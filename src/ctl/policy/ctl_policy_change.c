@@ -167,15 +167,15 @@ ctl_policy_change_send(const struct ctl *ctl, const char *page, json_t *body)
 }
 
 void
-ctl_policy_change_print_faults(const json_t *faults)
+ctl_policy_change_print_faults(const json_t *list, const char *label)
 {
     size_t index = 0;
     const json_t *error = NULL;
-    json_array_foreach(json_object_get(faults, "errors"), index, error)
+    json_array_foreach(list, index, error)
     {
-        (void)fprintf(stderr, "%s:%" JSON_INTEGER_FORMAT ":%" JSON_INTEGER_FORMAT ": %s%s%s\n",
+        (void)fprintf(stderr, "%s:%" JSON_INTEGER_FORMAT ":%" JSON_INTEGER_FORMAT ": %s%s%s%s\n",
             ctl_text(error, "file"), ctl_integer(error, "line"), ctl_integer(error, "column"),
-            ctl_text(error, "message"), ctl_text(error, "hint")[0] == '\0' ? "" : "; ",
+            label, ctl_text(error, "message"), ctl_text(error, "hint")[0] == '\0' ? "" : "; ",
             ctl_text(error, "hint"));
     }
 }
@@ -193,7 +193,7 @@ report_faults(const struct ctl *ctl, const json_t *faults)
         ctl_print_json(json);
         return;
     }
-    ctl_policy_change_print_faults(faults);
+    ctl_policy_change_print_faults(json_object_get(faults, "errors"), "");
     (void)ctl_fail(ctl, "%s", what);
 }
 

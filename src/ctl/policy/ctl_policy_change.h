@@ -40,8 +40,8 @@ json_t *ctl_policy_change_body(const struct ctl_policy_change *change);
 /* POST a body, which is taken; what is wrong with the files is reported as the bridge says it. false: reported. */
 MUST_CHECK bool ctl_policy_change_send(const struct ctl *ctl, const char *page, json_t *body);
 
-/* The errors in files, as a program found them, on stderr: "FILE:LINE:COLUMN: what is wrong; what to do". */
-void ctl_policy_change_print_faults(const json_t *faults);
+/* Errors or warnings that a program found, on stderr: "FILE:LINE:COLUMN: [label]what is wrong; what to do". */
+void ctl_policy_change_print_faults(const json_t *list, const char *label);
 
 /* Wait until the bridge has done what it was asked for: its answer (GET /v1/policy). NULL: reported. */
 MUST_CHECK json_t *ctl_policy_change_await(const struct ctl *ctl);

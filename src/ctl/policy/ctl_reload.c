@@ -80,21 +80,6 @@ warnings_of(const json_t *answer)
 }
 
 static void
-print_warnings(const json_t *answer)
-{
-    size_t index = 0;
-    const json_t *warning = NULL;
-    json_array_foreach(warnings_of(answer), index, warning)
-    {
-        const char *hint = ctl_text(warning, "hint");
-        (void)fprintf(stderr,
-            "%s:%" JSON_INTEGER_FORMAT ":%" JSON_INTEGER_FORMAT ": warning: %s%s%s\n",
-            ctl_text(warning, "file"), ctl_integer(warning, "line"), ctl_integer(warning, "column"),
-            ctl_text(warning, "message"), hint[0] == '\0' ? "" : "; ", hint);
-    }
-}
-
-static void
 describe(const struct end *end, char *text, size_t size)
 {
     const char *reason = ctl_text(end->answer, "reason");
@@ -164,11 +149,12 @@ tell(const struct ctl *ctl, const json_t *answer, const json_t *differences)
         print_json(&end, text);
         return end.good ? good_code : APP_FAILED;
     }
-    ctl_policy_change_print_faults(json_object_get(answer, "faults"));
+    ctl_policy_change_print_faults(
+        json_object_get(json_object_get(answer, "faults"), "errors"), "");
     if (!end.good) {
         return ctl_fail(ctl, "%s", text);
     }
-    print_warnings(answer);
+    ctl_policy_change_print_faults(warnings_of(answer), "warning: ");
     print_changes(json_object_get(answer, "changes"));
     if (differences != NULL && ctl_policy_differences_any(differences)) {
         ctl_policy_differences_print(differences, stdout);

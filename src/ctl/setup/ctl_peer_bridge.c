@@ -80,7 +80,8 @@ peering_reload(const struct peering *peer)
             peer->ctl->program);
     } else if (!applied) {
         const char *reason = ctl_text(answer, "reason");
-        ctl_policy_change_print_faults(json_object_get(answer, "faults"));
+        ctl_policy_change_print_faults(
+            json_object_get(json_object_get(answer, "faults"), "errors"), "");
         (void)ctl_fail(peer->ctl, "nothing was changed: the bridge refuses to reload: %s",
             reason[0] == '\0' ? "its files have errors" : reason);
     }
