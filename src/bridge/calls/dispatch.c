@@ -347,12 +347,13 @@ dispatch_choose(struct bridge *bridge, struct call *call)
         }
         break;
     case CALL_FROM_PROBE:
-        /* A probe tests its own link, however that ranks. */
+        /* A probe tests its own link, also one that is silent or failing. */
         best.link = call->in.link;
         best.import = rib_route_over(bridge->rib, call->function, best.link);
         if (best.import != NULL && bridge_port_carries(&bridge->ports[best.link])) {
             best.kind = CALL_AT_LINK;
-            best.rank = HOP_HEALTHY;
+            best.rank =
+                link_calls_fits(bridge, best.link, call->args_size) ? HOP_HEALTHY : HOP_FULL;
         }
         break;
     }
@@ -391,23 +392,23 @@ explain_closed(const struct bridge *bridge, const struct call *call, const struc
 }
 
 bool
-dispatch_to(struct bridge *bridge, struct call *call, struct hop hop, struct call_error *error)
+dispatch_to(struct bridge *bridge, struct call *call, struct hop *hop, struct call_error *error)
 {
-    if (hop.rank == HOP_CLOSED) {
-        *error = explain_closed(bridge, call, &hop);
+    if (hop->rank == HOP_CLOSED) {
+        *error = explain_closed(bridge, call, hop);
         return false;
     }
-    if (hop.rank != HOP_EXPECTED) {
-        return outbound_send(bridge, call, &hop, error);
+    if (hop->rank != HOP_EXPECTED) {
+        return outbound_send(bridge, call, hop, error);
     }
     if (call->origin == CALL_FROM_CLUSTER && call->out.node_count > 0) {
         call->out.node_count = 0;
         call->out.siblings_after = instant_after(bridge->now.mono, SIBLINGS_PAUSE_NS);
     }
     if (!instant_reached(call->out.siblings_after, bridge->now.mono)) {
-        hop.until = instant_earlier(hop.until, call->out.siblings_after);
+        hop->until = instant_earlier(hop->until, call->out.siblings_after);
     }
-    return outbound_hold(bridge, call, &hop, error);
+    return outbound_hold(bridge, call, hop, error);
 }
 
 void
@@ -416,11 +417,12 @@ dispatch_call(struct bridge *bridge, struct call *call)
     struct call_error error;
     struct call_error unused;
     struct hop hop = dispatch_choose(bridge, call);
-    bool taken = dispatch_to(bridge, call, hop, &error);
+    bool taken = dispatch_to(bridge, call, &hop, &error);
     /* A node or sibling that could not take the call counts as tried, so this ends. */
-    for (struct hop next = hop; !taken && next.node != NULL && next.rank == HOP_HEALTHY;) {
-        next = dispatch_choose(bridge, call);
-        taken = dispatch_to(bridge, call, next, hop.kind == CALL_AT_SIBLING ? &error : &unused);
+    for (bool again = !taken && hop.node != NULL && hop.rank == HOP_HEALTHY; again;) {
+        struct hop next = dispatch_choose(bridge, call);
+        taken = dispatch_to(bridge, call, &next, hop.kind == CALL_AT_SIBLING ? &error : &unused);
+        again = !taken && next.node != NULL && next.rank == HOP_HEALTHY;
     }
     if (taken && call->copy == NULL) {
         call->request = NULL; /* it was borrowed for this step */

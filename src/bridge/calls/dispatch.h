@@ -15,7 +15,7 @@ struct hop dispatch_choose(struct bridge *bridge, struct call *call);
 
 /* Send the call to the hop, or hold it for the hop. false: the call is as it was, and *error says why. */
 MUST_CHECK bool dispatch_to(
-    struct bridge *bridge, struct call *call, struct hop hop, struct call_error *error);
+    struct bridge *bridge, struct call *call, struct hop *hop, struct call_error *error);
 
 /* Send, hold or refuse a call that is new or held. It may have ended afterwards. */
 void dispatch_call(struct bridge *bridge, struct call *call);

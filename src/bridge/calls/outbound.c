@@ -46,9 +46,11 @@ count_on_link(struct bridge *bridge, struct call *call, uint32_t link)
 static void
 release_import_rule(struct call *call)
 {
-    call_limit_release(call->out.limit);
-    call->out.limit = NULL;
-    call->out.rule_timeout_ns = 0;
+    if (call->out.limit != NULL) {
+        call_limit_release(call->out.limit);
+        call->out.limit = NULL;
+        call->out.rule_timeout_ns = 0;
+    }
 }
 
 void
@@ -266,7 +268,8 @@ send_over_link(
     /* The first rule sets the deadline. A later one must not replace it for an attempt that comes to nothing. */
     bool is_first = !call->out.admitted;
     if (!address_onward(bridge, call, import, &message, error) ||
-        !link_calls_accepts(bridge, import->link, call->args_size, error) ||
+        (hop->rank >= HOP_FULL &&
+            !link_calls_accepts(bridge, import->link, call->args_size, error)) ||
         (is_first && !reserve(bridge, call, hop, error)) ||
         !link_calls_in_time(bridge, import->link, call->args_size, call->deadline, error) ||
         (!is_first && !reserve(bridge, call, hop, error))) {
@@ -349,9 +352,10 @@ static bool
 arguments_are_json(struct bridge *bridge, const struct link_call *message)
 {
     enum json_kind args;
-    enum json_kind kwargs;
+    enum json_kind kwargs = JSON_KIND_OBJECT;
     return json_check(message->args, &bridge->tape, &args) == JSON_OK &&
-           json_check(message->kwargs, &bridge->tape, &kwargs) == JSON_OK &&
+           (span_is(message->kwargs, "{}") ||
+               json_check(message->kwargs, &bridge->tape, &kwargs) == JSON_OK) &&
            args == JSON_KIND_ARRAY && kwargs == JSON_KIND_OBJECT;
 }
 

@@ -48,7 +48,7 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
     } else if (repeats && port != NULL && !retry_budget_allows(&port->retry_budget)) {
         *error = bridge_call_error(bridge, CALL_BREAKER_OPEN,
             "a link went down and the retry budget is spent; the call may have been executed");
-    } else if (dispatch_to(bridge, call, hop, &refusal)) {
+    } else if (dispatch_to(bridge, call, &hop, &refusal)) {
         call->repeats_left -= repeats;
         if (port != NULL && repeats) {
             retry_budget_note_repeat(&port->retry_budget);

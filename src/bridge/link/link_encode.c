@@ -14,10 +14,8 @@ static size_t
 begin_frame(struct buf *out, enum link_frame_type type)
 {
     size_t start = out->size;
-    buf_add_u32(out, 0);
-    buf_add_u8(out, (uint8_t)type);
-    buf_add_u8(out, 0);
-    buf_add_u16(out, 0);
+    buf_add_u64(
+        out, (uint64_t)type << 24); /* end_frame() writes the size; flags and the rest are 0 */
     return start;
 }
 
@@ -351,12 +349,10 @@ link_encode_call_head(struct buf *out, const struct link_call *call)
     size_t start = begin_frame(out, LINK_FRAME_CALL);
     buf_add_u64(out, call->call_id);
     buf_add_u64(out, call->route_id);
-    buf_add_u32(out, call->timeout_ms);
-    buf_add_u8(out, call->hops_left);
-    buf_add_u8(out, (uint8_t)call->path.count);
-    buf_add_u16(out, (uint16_t)fields_size);
-    buf_add_u32(out, announced_size(call->args));
-    buf_add_u32(out, announced_size(call->kwargs));
+    /* u32 timeout, u8 hops left, u8 length of the path, u16 size of the fields */
+    buf_add_u64(out, (uint64_t)call->timeout_ms << 32 | (uint64_t)call->hops_left << 24 |
+                         (uint64_t)call->path.count << 16 | (uint16_t)fields_size);
+    buf_add_u64(out, (uint64_t)announced_size(call->args) << 32 | announced_size(call->kwargs));
     for (uint32_t i = 0; i < call->path.count; i++) {
         struct span federation = call->path.items[i];
         CHECK(federation.size <= NAME_SIZE_MAX);
@@ -397,11 +393,9 @@ link_encode_reply_head(struct buf *out, const struct link_reply *reply)
     CHECK(fields_size <= UINT16_MAX);
     size_t start = begin_frame(out, LINK_FRAME_REPLY);
     buf_add_u64(out, reply->call_id);
-    buf_add_u8(out, (uint8_t)reply->status);
-    buf_add_u8(out, 0);
-    buf_add_u16(out, is_error ? reply->code : 0);
-    buf_add_u16(out, (uint16_t)rule.size);
-    buf_add_u16(out, (uint16_t)fields_size);
+    /* u8 status, u8 0, u16 code, u16 size of the rule, u16 size of the fields */
+    buf_add_u64(out, (uint64_t)reply->status << 56 | (uint64_t)(is_error ? reply->code : 0) << 32 |
+                         (uint64_t)rule.size << 16 | fields_size);
     buf_add_u32(out, announced_size(reply->body));
     buf_add(out, rule);
     if (reply->hops.size > 0) {

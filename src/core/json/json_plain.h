@@ -28,7 +28,12 @@ json_block_plain(const uint8_t *at)
 {
     json_block bytes;
     memcpy(&bytes, at, sizeof(bytes));
+#ifdef __SSE2__
+    /* From the portable form, gcc makes twice as many comparisons for several blocks. */
+    return (json_block)_mm_andnot_si128((__m128i)(bytes == '\\'), (__m128i)((bytes ^ 2) > 0x20));
+#else
     return ((bytes ^ 2) > 0x20) & ~(bytes == '\\');
+#endif
 }
 
 /* Index of the first byte that is not plain, or JSON_BLOCK_SIZE. */

@@ -23,7 +23,8 @@ peek(const uint8_t *at, const uint8_t *end)
 static inline const uint8_t *
 skip_space(const uint8_t *at, const uint8_t *end)
 {
-    while (at < end && *at <= ' ' && (*at == ' ' || *at == '\n' || *at == '\r' || *at == '\t')) {
+    while (at < end && __builtin_expect(*at <= ' ', 0) &&
+           (*at == ' ' || *at == '\n' || *at == '\r' || *at == '\t')) {
         at++;
     }
     return at;
@@ -113,7 +114,7 @@ skip_key(const uint8_t *at, const uint8_t *end)
     if (at == NULL) {
         return NULL;
     }
-    at = skip_space(at, end);
+    at = peek(at, end) == ':' ? at : skip_space(at, end);
     return peek(at, end) == ':' ? skip_space(at + 1, end) : NULL;
 }
 
@@ -128,7 +129,7 @@ static ALWAYS_INLINE const uint8_t *
 skip_to_next(const uint8_t *at, const uint8_t *end, uint64_t *open)
 {
     while (at != NULL && *open != NONE_OPEN) {
-        at = skip_space(at, end);
+        at = peek(at, end) == ',' ? at : skip_space(at, end);
         if (peek(at, end) == ',') {
             return skip_space(at + 1, end);
         }
