@@ -14,7 +14,6 @@
 #define BRIDGE_BRIDGE_H
 
 #include "bridge/bridge_events.h"
-#include "bridge/calls/busy.h"
 #include "bridge/calls/call_limits.h"
 #include "bridge/calls/traces.h"
 #include "bridge/link/link_session.h"
@@ -181,8 +180,6 @@ struct bridge_stats {
 struct bridge_stats bridge_stats(const struct bridge *bridge);
 /* Bytes; as in bridge_stats(), for those who ask all the time. */
 size_t bridge_memory_used(const struct bridge *bridge);
-/* Functions that are called most over links. */
-const struct busy *bridge_busy(const struct bridge *bridge);
 /* Calls of our cluster that asked to be traced. */
 const struct traces *bridge_traces(const struct bridge *bridge);
 /* Links have indexes below this; bridge_link_is_there() says which. */

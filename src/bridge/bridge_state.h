@@ -189,7 +189,6 @@ struct bridge {
     struct bridge_siblings siblings;
     struct repeats repeats;
     struct call_observer observer;
-    struct busy busy;
     struct traces traces;
     uint64_t turn;                /* of calls over links that are as good as each other */
     struct instant turn_taken_at; /* by the last call */

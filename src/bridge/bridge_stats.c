@@ -27,12 +27,6 @@ bridge_memory_used(const struct bridge *bridge)
     return bridge->mem.used;
 }
 
-const struct busy *
-bridge_busy(const struct bridge *bridge)
-{
-    return &bridge->busy;
-}
-
 const struct traces *
 bridge_traces(const struct bridge *bridge)
 {

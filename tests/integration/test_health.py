@@ -5,10 +5,10 @@ import json
 import os
 import re
 
+import mpreg
 import ws
 from authority import DAY
 from browser import Browser
-from mpreg import CallError
 from partners import PartnersCase
 from state_world import BLOCK, POLICY, StateTest
 from test_alerts import Webhook
@@ -58,6 +58,35 @@ class HealthTest(StateTest):
         self.assertEqual(self.bridge.get_json("/v1/usage/recent")["functions"], [])
         self.assertEqual(self.ask("usage")["functions"][0]["calls"], 1)
 
+    def test_the_time_of_a_slow_function_is_put_down_to_the_far_side(self):
+        self.start()
+        self.await_whole()
+        with self.world.eu_node.client() as client:
+            waiting = client.begin([{"name": "it", "fun": "us.gate.pass", "args": ["slow"]}])
+            await_that("the call has arrived", lambda: self.bridge.link("eu")["calls"]["from_link"]["in_flight"])
+            self.ctl("status")
+            self.world.open_gate("slow")
+            client.finish(waiting)
+        here, there = ([row["latency"] for row in bridge.get_json("/v1/usage/recent?details=0")["functions"] if "gate" in row["function"]][0]
+                       for bridge in (self.world.eu, self.bridge))
+        total, path, far = (here[part]["p99_seconds"] for part in ("total", "path", "far"))
+        self.assertEqual(far, there["total"]["p99_seconds"])
+        self.assertAlmostEqual(path + far, total, places=6)
+        self.assertIsNone(there["far"])
+
+    def test_refused_calls_of_a_withdrawn_function_are_counted(self):
+        self.start()
+        self.await_whole()
+        self.apply(POLICY.replace('id: all, match: {function: "', 'id: all, match: {function: "typo.'), "--force")
+        self.world.us_node.await_forgets("eu.text.upper")
+        server = mpreg.FakeServer("us", free_port(), {})
+        self.addCleanup(server.close)
+        server.dial(self.bridge.url)
+        server.dialed[self.bridge.url].send(mpreg.request(server.url, "us", "eu.text.upper", ["a"], target_node=self.bridge.url))
+        [row] = await_that("it is counted", lambda: self.ask("usage")["functions"])
+        self.assertEqual((row["link"], row["function"], row["refused"]), (None, "eu.text.upper", 1))
+        self.assertEqual(self.bridge.metric("mpreg_function_calls_total", link="", direction="import", function="(other)", result="refused"), 1)
+
     def test_a_refused_reload_shows_until_one_is_applied(self):
         self.start()
         self.configure("secret_key: 1\n")
@@ -86,7 +115,7 @@ class HealthTest(StateTest):
         self.await_whole()
         self.apply(POLICY.replace("id: public,", "id: public, limits: {args: 20B},"))
         for call in [("us.math.add", 1)] * 4 + [("us.fail.now", "x")] * 2 + [("us.math.add", 10 ** 30)] * 3:
-            with contextlib.suppress(CallError):
+            with contextlib.suppress(mpreg.CallError):
                 self.world.eu_node.call(*call)
         self.assertRegex(self.ctl("usage"), r"eu +export +\(all\) +9 +2 +3 ")
         heads, row = (re.split("  +", line) for line in self.ctl("links").splitlines()[:2])

@@ -239,23 +239,46 @@ judge_reloads(struct admin_bridge *admin, struct now now)
     }
 }
 
+static void
+strike_link(void *name, const struct tls_expiry *item)
+{
+    if (item->of_peer && span_is(*(struct span *)name, item->link)) {
+        *(struct span *)name = SPAN_NONE;
+    }
+}
+
+/* A link that looks for a new connection, as after an expiry, is up for a moment without one. */
+static bool
+has_far_chain(const struct admin_source *source, struct span name)
+{
+    for (enum runtime_certificate_use use = 0;
+         source->list_expiries != NULL && use < RUNTIME_CERTIFICATE_USE_COUNT; use++) {
+        source->list_expiries(source->owner, use, strike_link, &name);
+    }
+    return name.size == 0;
+}
+
 /* The certificates, table and functions of a link that is down cannot be judged, so their alerts must not resolve. */
 static void
 keep_alerts(const struct round *round, const struct bridge_link_stats *link)
 {
+    const struct span name = link_name_of_member(link->name);
     struct reason part;
     struct reason subject;
     struct alert *alert = NULL;
-    reason_set(&part, ":%.*s:", SPAN_ARGS(link_name_of_member(link->name)));
-    while (link->state != LINK_UP &&
-           (alert = alert_next(&round->admin->alerts.book.now, alert)) != NULL) {
-        const struct span condition = span_from_text(alert->condition);
-        if (alert->state == ALERT_FIRING &&
-            (span_is(condition, "certificate") || span_is(condition, "divergence") ||
-                span_is(condition, "function_lost"))) {
-            reason_set(&subject, ":%s:", alert->subject);
-            alert->is_found = alert->is_found || strstr(subject.text, part.text) != NULL;
+    reason_set(&part, ":%.*s:", SPAN_ARGS(name));
+    while ((alert = alert_next(&round->admin->alerts.book.now, alert)) != NULL) {
+        if (alert->state != ALERT_FIRING || alert->is_found) {
+            continue;
         }
+        const struct span condition = span_from_text(alert->condition);
+        reason_set(&subject, ":%s:", alert->subject);
+        alert->is_found =
+            strstr(subject.text, part.text) != NULL &&
+            (span_is(condition, "certificate")
+                    ? link->state != LINK_UP || !has_far_chain(&round->admin->admin.source, name)
+                    : link->state != LINK_UP && (span_is(condition, "divergence") ||
+                                                    span_is(condition, "function_lost")));
     }
 }
 

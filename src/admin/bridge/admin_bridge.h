@@ -94,7 +94,6 @@ void admin_bridge_serve_rollout(void *self, const struct admin_call *call);
 void admin_bridge_serve_status(void *self, const struct admin_call *call);
 void admin_bridge_serve_links(void *self, const struct admin_call *call);
 void admin_bridge_serve_functions(void *self, const struct admin_call *call);
-void admin_bridge_serve_busy(void *self, const struct admin_call *call);
 void admin_bridge_serve_events(void *self, const struct admin_call *call);
 void admin_bridge_serve_history(void *self, const struct admin_call *call);
 void admin_bridge_serve_paths(void *self, const struct admin_call *call);

@@ -16,7 +16,7 @@ static const struct admin_page pages[] = {
     { .path = "/v1/links", .serve = admin_bridge_serve_links },
     { .path = "/v1/links/{name}/{what}", .serve = admin_link_serve, .change = admin_link_change },
     { .path = "/v1/functions", .serve = admin_bridge_serve_functions },
-    { .path = "/v1/busy", .serve = admin_bridge_serve_busy },
+    { .path = "/v1/busy", .serve = admin_state_serve_busy },
     { .path = "/v1/paths", .serve = admin_bridge_serve_paths },
     { .path = "/v1/traces", .serve = admin_bridge_serve_traces },
     { .path = "/v1/alerts", .serve = admin_alerts_serve },

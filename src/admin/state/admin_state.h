@@ -48,6 +48,7 @@ uint32_t admin_state_availability_ppm(const struct admin_bridge *admin,
 void admin_state_serve_audit(void *self, const struct admin_call *call);
 void admin_state_serve_verify(void *self, const struct admin_call *call);
 void admin_state_serve_usage(void *self, const struct admin_call *call);
+void admin_state_serve_busy(void *self, const struct admin_call *call);
 void admin_state_serve_recent(void *self, const struct admin_call *call);
 void admin_state_serve_policy(void *self, const struct admin_call *call);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* usage_routes.c - the usage in memory, as /v1/usage/recent and as metrics. */
+/* usage_routes.c - the usage in memory, as /v1/usage/recent, /v1/busy and metrics. */
 #include "admin/state/admin_state_parts.h"
 
 static const struct usage_row *
@@ -77,6 +77,40 @@ admin_state_serve_recent(void *self, const struct admin_call *call)
             json_pack("{s:o}", "seconds", admin_seconds(instant_between(from, call->now.mono))),
             "functions");
     }
+}
+
+/* ---- /v1/busy ---- */
+
+#define BUSY_MAX 64u
+
+void
+admin_state_serve_busy(void *self, const struct admin_call *call)
+{
+    const struct admin_bridge *admin = self;
+    const struct usage_row *rows[BUSY_MAX + 1]; /* the busiest first */
+    const struct usage_row *row = NULL;
+    json_t *list = json_array();
+    size_t count = 0;
+    size_t cursor = 0;
+    while (admin->state != NULL && (row = map_next(&admin->state->usage.rows, &cursor)) != NULL) {
+        uint64_t calls = usage_recent(row).calls;
+        if (row->level == USAGE_FUNCTION && row->key.function.size > 0 && calls > 0) {
+            size_t at = count;
+            for (; at > 0 && usage_recent(rows[at - 1]).calls < calls; at--) {
+                rows[at] = rows[at - 1];
+            }
+            rows[at] = row;
+            count += count < BUSY_MAX;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        (void)json_array_append_new(
+            list, json_pack("{s:o,s:o,s:s,s:o}", "function", admin_text(rows[i]->key.function),
+                      "link", admin_text(rows[i]->key.link), "direction",
+                      admin_bridge_direction(rows[i]->direction), "calls",
+                      admin_u64(rows[i]->total.calls)));
+    }
+    admin_reply_json(call->response, json_pack("{s:o}", "functions", list));
 }
 
 /* ---- Metrics ---- */

@@ -125,6 +125,7 @@ struct call {
     char trace_id[TRACE_ID_SIZE]; /* all 0: none */
     uint32_t args_size;           /* with kwargs */
     uint32_t result_size;
+    uint32_t far_us;      /* link_reply.took_us of its answer */
     struct span function; /* CLUSTER, PROBE: the name in our cluster; it follows the struct */
 };
 

@@ -45,6 +45,7 @@ record_outbound(
     struct call_record record = record_of(call, result);
     record.link = call->out.link == CALL_NO_LINK ? BRIDGE_EVENT_NO_LINK : call->out.link;
     record.direction = POLICY_IMPORT;
+    record.far_us = call->far_us;
     record.route_id = call->out.route_id;
     record.function =
         call->origin == CALL_FROM_LINK ? identity_name(call->out.served_as) : call->function;
@@ -195,6 +196,7 @@ reply_result(struct bridge *bridge, struct call *call, struct link_reply reply)
                 reply.hops);
         }
         reply.hops = call->sampled ? bridge_composed(bridge) : SPAN_NONE;
+        reply.took_us = (uint32_t)max_u64(microseconds_since(bridge, call->started_at), 1);
         reply.deadline = call->deadline;
         reply.route_id = call->in.route_id;
         reply.uncompressed = reply.uncompressed || call->uncompressed;
@@ -258,6 +260,7 @@ finish_with_result(struct bridge *bridge, struct call *call, const struct link_r
     bool ok = result->status == LINK_REPLY_OK;
     uint32_t counted = ok ? CALL_RESULT_OK : CALL_RESULT_FAILED;
     call->result_size = (uint32_t)result->body.size;
+    call->far_us = result->took_us;
     switch (call->origin) {
     case CALL_FROM_CLUSTER:
         member_answer(

@@ -254,7 +254,6 @@ inbound_from_link(struct bridge *bridge, uint32_t link, const struct link_call *
     if (call != NULL && repeat != NULL) {
         join(bridge, call, repeat);
     } else if (call != NULL) {
-        busy_note(&bridge->busy, POLICY_EXPORT, link, message->route_id, bridge->now.mono);
         if (key.size > 0) {
             call->in.repeat = repeats_begin(&bridge->repeats, link, key, call->ticket.number);
         }

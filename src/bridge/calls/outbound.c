@@ -280,7 +280,6 @@ send_over_link(
     }
     if (call->origin != CALL_FROM_PROBE && call->out.hop == CALL_IDLE) {
         retry_budget_note_call(&port->retry_budget);
-        busy_note(&bridge->busy, POLICY_IMPORT, import->link, import->route_id, bridge->now.mono);
     }
     enter(bridge, call, CALL_AT_LINK);
     outbound_note_link(call, import);
