@@ -138,12 +138,19 @@ class RefusalTest(PartnersCase):
     def test_a_full_link_and_unused_places(self):
         for name in ("eu-2", "eu-3"):
             self.ca["eu"].issue(name)
-        hub = self.hub(self.link("eu", max_bridges=2))
+        node = self.world.node("node", "us", free_port(), [], [("math.add", "")]).start()
+        policy = "{policy: p, links: eu, export: {rules: [{id: all, action: accept}]}}"
+        hub = self.hub(self.link("eu", max_bridges=2, policy=self.world.write("p.yaml", policy)),
+                       cluster={"cluster_id": "us", "listen": f"ws://127.0.0.1:{free_port()}", "seeds": node.url})
         self.partner("eu-1").await_link("us")
         hub.await_link("eu")
         self.assertIn("1 of 1 up", self.world.ctl_ok("--admin", hub.admin_url, "status"))
         self.assertRegex(self.world.ctl_ok("--admin", hub.admin_url, "links"), r"eu~2 +eu +- +unused")
-        self.assertNotIn("eu~2", self.world.ctl_ok("--admin", hub.admin_url, "top", "-n", "1"))
+        await_that("it exports", lambda: hub.link("eu")["functions"]["exported"])
+        for verb in (["top", "-n", "1"], ["functions"], ["policy", "diff", self.world.write("q.yaml", policy.replace("accept", "reject"))]):
+            shown = self.world.ctl("--admin", hub.admin_url, "--token-file", self.world.path("token"), *verb).stdout
+            self.assertRegex(shown, r"\beu\b")
+            self.assertNotIn("eu~2", shown)
         self.partner("eu-2").await_link("us")
         third = self.partner("eu-3")
         self.await_reason(third, "us", "the link is full")
@@ -181,6 +188,8 @@ class RefusalTest(PartnersCase):
         partner.kill()
         partner.start()
         await_that("the renewal resolves it", lambda: not alerts(hub, "ends"))
+        self.world.write("us-1.pem", "no certificate")
+        await_that("a bad renewal is told", lambda: alerts(hub, "certificate-refused"))
 
     def test_the_webhook_hears_that_a_restart_has_cured_an_alert(self):
         webhook = Webhook()
