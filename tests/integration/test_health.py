@@ -67,7 +67,7 @@ class HealthTest(StateTest):
             self.ctl("status")
             self.world.open_gate("slow")
             client.finish(waiting)
-        here, there = ([row["latency"] for row in bridge.get_json("/v1/usage/recent?details=0")["functions"] if "gate" in row["function"]][0]
+        here, there = (next(row["latency"] for row in bridge.get_json("/v1/usage/recent?details=0")["functions"] if "gate" in row["function"])
                        for bridge in (self.world.eu, self.bridge))
         total, path, far = (here[part]["p99_seconds"] for part in ("total", "path", "far"))
         self.assertEqual(far, there["total"]["p99_seconds"])
