@@ -261,3 +261,29 @@ class Decisions(PartnersCase):
                     self.check()
                     self.step()
                 self.check()
+
+
+class WithoutStateDir(PartnersCase):
+    def test_a_closed_link_admits_no_partner_after_a_reload_that_changes_its_bridge(self):
+        hub = self.hub(self.link("eu"))
+        partner = self.partner("eu-1")
+        def command(verb, bridge=hub, link="eu"):
+            self.world.ctl_ok("--admin", bridge.admin_url, "--token-file", self.world.path("token"), "link", verb, link)
+        def redial():
+            for verb in ("disable", "enable"):
+                command(verb, partner, "us")
+        for verb, state in (("disable", "disabled"), ("drain", "drained")):
+            hub.await_link("eu")
+            command(verb)
+            hub.await_link("eu", state)
+            sessions = len(hub.facts("link.up"))
+            for keys in ({"bridge": "eu-1"}, {"max_bridges": 2}, {}):
+                hub.config["links"] = [self.link("eu", **keys)]
+                self.reload(hub)
+                redial()
+                self.await_reason(partner, "us", "disabled")
+                self.assertEqual({link["state"] for link in hub.get_json("/v1/links")["links"]}, {state})
+            self.assertEqual(len(hub.facts("link.up")), sessions)
+            command("enable")
+            redial()
+        hub.await_link("eu")
