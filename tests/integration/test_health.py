@@ -62,11 +62,10 @@ class HealthTest(StateTest):
         self.start()
         self.await_whole()
         with self.world.eu_node.client() as client:
-            waiting = client.begin([{"name": "it", "fun": "us.gate.pass", "args": ["slow"]}])
+            waiting = client.begin_call("us.gate.pass", self.world.path("slow"), 7)
             await_that("the call has arrived", lambda: self.bridge.link("eu")["calls"]["from_link"]["in_flight"])
-            self.ctl("status")
             self.world.open_gate("slow")
-            client.finish(waiting)
+            self.assertEqual(client.finish(waiting)["r"]["result_of_call"], 7)
         here, there = (next(row["latency"] for row in bridge.get_json("/v1/usage/recent?details=0")["functions"] if "gate" in row["function"])
                        for bridge in (self.world.eu, self.bridge))
         total, path, far = (here[part]["p99_seconds"] for part in ("total", "path", "far"))
