@@ -76,7 +76,8 @@ link_session_arm_retry(struct link_session *session, struct instant now)
     if (!wanted) {
         return;
     }
-    if (!instant_reached(session->restart_until, now) && asked_ns == 0) {
+    if ((!instant_reached(session->restart_until, now) || link_session_is_moving(session)) &&
+        asked_ns == 0) {
         session->retry_at = instant_after(now, LINK_RESTART_PAUSE_NS);
         return;
     }
