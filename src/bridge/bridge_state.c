@@ -10,6 +10,7 @@ bridge_port_init(struct bridge *bridge, uint32_t link)
         .stale_until = INSTANT_NEVER,
         .diverged_since = INSTANT_NEVER,
         .unreachable_at = INSTANT_NEVER,
+        .review_calls_at = INSTANT_NEVER,
     };
     link_session_init(
         &port->session, &bridge->links[link].session, &bridge->mem, bridge->log, &bridge->prng);

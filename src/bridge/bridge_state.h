@@ -77,7 +77,8 @@ struct link_port {
     bool interrupted; /* its connection broke, and the session has neither ended nor gone on */
     bool carries;     /* bridge_port_carries() at the last link_port_watch() */
     bool works;       /* and it was not silent */
-    struct instant unreachable_at; /* see LINK_PORT_OUTAGE_NS; INSTANT_NEVER: no timer */
+    struct instant unreachable_at;  /* see LINK_PORT_OUTAGE_NS; INSTANT_NEVER: no timer */
+    struct instant review_calls_at; /* since routes were announced as unreachable; likewise */
     struct instant
         group_paid_until; /* of the first link of a group: the clock of their common bandwidth */
     struct damping damping;
@@ -165,6 +166,7 @@ enum stop_phase {
 struct bridge_stop {
     enum stop_phase phase;
     bool at_once;      /* nothing takes over: new calls are refused from the start */
+    bool told_cluster; /* of a stop `at_once` */
     uint64_t grace_ns; /* of the announced restart; 0: none */
     struct instant phase_ends;
     struct instant calls_end; /* open calls are given up then */

@@ -15,6 +15,9 @@
 #define REFRESH_PAUSE_NS     (10 * SEC_NS)
 #define REFRESH_PAUSE_MAX_NS (300 * SEC_NS)
 
+/* The open calls of a link are looked at once for all routes that become unreachable within this time. */
+#define REVIEW_PAUSE_NS (100 * MS_NS)
+
 void
 link_hear_announce(struct bridge *bridge, uint32_t link, const struct link_announce *announce)
 {
@@ -24,6 +27,11 @@ link_hear_announce(struct bridge *bridge, uint32_t link, const struct link_annou
     for (uint32_t i = 0; i < announce->route_count; i++) {
         const struct link_route *route = &announce->routes[i];
         const struct rib_import *import = rib_learn(bridge->rib, link, route);
+        if (route->advertisement.unreachable) {
+            struct instant *review_at = &bridge->ports[link].review_calls_at;
+            *review_at =
+                instant_earlier(*review_at, instant_after(bridge->now.mono, REVIEW_PAUSE_NS));
+        }
         const char *verdict = import == NULL ? "limit_exceeded"
                               : import->state == RIB_IMPORT_CANDIDATE
                                   ? "accepted"

@@ -217,6 +217,10 @@ link_port_watch(struct bridge *bridge, uint32_t link, struct now now)
         rib_mark_unreachable(bridge->rib, link, true);
         retry_link_interrupted(bridge, link);
     }
+    if (instant_reached(port->review_calls_at, now.mono)) {
+        port->review_calls_at = INSTANT_NEVER;
+        retry_routes_unreachable(bridge, link);
+    }
 }
 
 void

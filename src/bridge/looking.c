@@ -91,6 +91,7 @@ link_due(const struct bridge *bridge, uint32_t link, struct now now)
     at = instant_earlier(at, link_command_deadline(bridge, link));
     at = instant_earlier(at, link_report_deadline(bridge, link));
     at = instant_earlier(at, bridge->ports[link].unreachable_at);
+    at = instant_earlier(at, bridge->ports[link].review_calls_at);
     return link_announce_has_work(bridge, link) ? now.mono : at;
 }
 

@@ -386,6 +386,9 @@ send_to_node(
         return false;
     }
     note_served_as(call, entry->identity);
+    if (!call->may_have_run) {
+        call->repeats_left = call->idempotent;
+    }
     call->out.runs_on = call->in.limit != NULL && !member_runs_exactly(bridge->member, key.node_id);
     if (hop->exported->merge || entry->in_name.next != entry->in_name.prev) {
         (void)call_table_copy(&bridge->calls, call); /* for another node */
@@ -401,7 +404,8 @@ static bool
 send_to_sibling(
     struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
 {
-    if (!call_table_charge(&bridge->calls, call, hop->link) ||
+    uint32_t account = hop->link == CALL_NO_LINK ? 0 : hop->link;
+    if (!call_table_charge(&bridge->calls, call, account) ||
         !call_table_copy(&bridge->calls, call)) {
         return refuse(bridge, CALL_OVERLOADED, "too many calls are under way", error);
     }
@@ -411,13 +415,13 @@ send_to_sibling(
         .version_constraint = call->request->version_constraint,
         .resources = call->request->resources,
         .target_federation = call->request->message.target,
-        .share = hop->link + 1,
+        .share = account + 1,
     };
     if (!call_member(bridge, call, hop, &out, error)) {
         return false;
     }
     call->out.link = hop->link;
-    bridge->ports[hop->link].stats.handed_over++;
+    bridge->ports[account].stats.handed_over++;
     return true;
 }
 

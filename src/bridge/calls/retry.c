@@ -184,15 +184,23 @@ pop(struct list *gathered)
     return CONTAINER_OF(first, struct call, gathered);
 }
 
-void
-retry_link_interrupted(struct bridge *bridge, uint32_t link)
+static bool
+is_unreachable(const struct rib_import *import)
+{
+    return import != NULL && kept_attributes(&import->in)->unreachable;
+}
+
+static void
+leave_link(struct bridge *bridge, uint32_t link, bool only_unreachable)
 {
     struct list gathered;
     struct call_error unused;
     rib_pass_on(bridge->rib);
     call_table_gather(&bridge->calls, link, &gathered);
     for (struct call *call; (call = pop(&gathered)) != NULL;) {
-        if (call->state != CALL_AT_LINK || call->out.link != link) {
+        if (call->state != CALL_AT_LINK || call->out.link != link ||
+            (only_unreachable &&
+                !is_unreachable(rib_find_import(bridge->rib, link, call->out.route_id)))) {
             continue;
         }
         const struct link_message *queued =
@@ -205,6 +213,18 @@ retry_link_interrupted(struct bridge *bridge, uint32_t link)
                 HOP_FAILING, &unused);
         }
     }
+}
+
+void
+retry_link_interrupted(struct bridge *bridge, uint32_t link)
+{
+    leave_link(bridge, link, false);
+}
+
+void
+retry_routes_unreachable(struct bridge *bridge, uint32_t link)
+{
+    leave_link(bridge, link, true);
 }
 
 static void
@@ -340,7 +360,7 @@ retry_take_answer(
                 ? bridge_call_error(bridge, CALL_LINK_DOWN, why_expired(call))
                 : bridge_call_error(bridge, CALL_REMOTE_FAILED,
                       "the far node's connection broke before it answered");
-        finish_with_error(bridge, call, &error);
+        retry_or_fail(bridge, call, error);
         break;
     }
 }

@@ -19,6 +19,8 @@ void retry_take_extension(void *owner, uint64_t ticket, struct instant deadline)
 
 /* The link is cut or silent, and its session may go on. Calls that may take another hop do not wait for that. */
 void retry_link_interrupted(struct bridge *bridge, uint32_t link);
+/* The same for the routes that the far bridge has marked as unreachable. */
+void retry_routes_unreachable(struct bridge *bridge, uint32_t link);
 /* The link's session has ended, for calls in both directions. */
 void retry_session_ended(struct bridge *bridge, uint32_t link);
 

@@ -131,7 +131,7 @@ struct rib_offer {
     struct rib_import *made;   /* what is offered in the cluster now */
     enum rib_offer_state state;
     bool fallback;       /* `made` is offered as a fallback: rib_offer_is_fallback() */
-    bool lost_to_outage; /* its last import went with its link, last_link */
+    bool lost_to_outage; /* its last import went with its link, last_link, or with one behind it */
     uint16_t last_link;
     uint8_t standing;            /* enum rib_standing */
     uint8_t made_standing;       /* private */

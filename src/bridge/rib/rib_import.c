@@ -584,7 +584,9 @@ rib_drop_import(struct rib *rib, struct rib_import *import, enum prune_reason re
     if (import->state == RIB_IMPORT_CANDIDATE && !rib_has_choice(import->offer)) {
         import->offer->last_link = import->link;
         import->offer->lost_to_outage =
-            reason == PRUNE_LINK_DOWN || reason == PRUNE_STALE_TIMEOUT || reason == PRUNE_OPERATOR;
+            reason == PRUNE_LINK_DOWN || reason == PRUNE_STALE_TIMEOUT ||
+            reason == PRUNE_OPERATOR ||
+            (reason == PRUNE_WITHDRAWN && kept_attributes(&import->in)->path.count > 1);
     }
     if (reason == PRUNE_WITHDRAWN) {
         rib_note_withdrawal(rib, import);
