@@ -10,6 +10,7 @@ struct lost_name {
     struct identity *identity;
     struct instant until;
     uint32_t link;
+    uint64_t session; /* of the link; a later session has announced all that the far side exports */
     uint32_t policy_number; /* of the link; a later policy might refuse the name */
 };
 
@@ -57,7 +58,8 @@ siblings_is_fresh(const struct bridge *bridge, const struct catalog_entry *entry
 {
     struct span node_id = entry->node->descriptor.key.node_id;
     return is_import(entry) && !text_list_has(&entry->facts->tags, SPAN(SIBLINGS_TAG_STALE)) &&
-           member_connected(bridge->member, node_id);
+           member_connected(bridge->member, node_id) &&
+           member_is_answering(bridge->member, node_id, bridge->now);
 }
 
 enum cover {
@@ -153,6 +155,7 @@ siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer)
     lost->identity = identity_retain(offer->key.identity);
     lost->until = instant_after(bridge->now.mono, LOST_KEEP_NS);
     lost->link = offer->last_link;
+    lost->session = bridge->ports[lost->link].session.stats.sessions;
     lost->policy_number = rib_policy_number(bridge->rib, lost->link);
     list_push(&bridge->siblings.lost_in_order, &lost->in_order);
     if (!map_insert(&bridge->siblings.lost, hash_bytes(&bridge->hash_key, name), lost)) {
@@ -170,7 +173,8 @@ siblings_was_lost(const struct bridge *bridge, struct span name, uint32_t *link)
     const struct link_port *port = &bridge->ports[lost->link];
     *link = lost->link;
     return lost->policy_number == rib_policy_number(bridge->rib, lost->link) &&
-           !bridge_port_is_blocked(port) && port->session.state != LINK_UP;
+           !bridge_port_is_blocked(port) &&
+           (port->session.state != LINK_UP || port->session.stats.sessions == lost->session);
 }
 
 void

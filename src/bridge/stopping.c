@@ -81,7 +81,8 @@ static bool
 is_drained(struct bridge *bridge, struct now now)
 {
     struct bridge_stop *stop = &bridge->stop;
-    if (call_table_count(&bridge->calls) == 0 && !has_transfers(bridge, false)) {
+    if (call_table_count(&bridge->calls) == 0 && !has_transfers(bridge, false) &&
+        (!stop->at_once || member_stop_is_confirmed(bridge->member, now))) {
         return true;
     }
     if (instant_reached(stop->phase_ends, now.mono) && has_transfers(bridge, true)) {
@@ -129,6 +130,11 @@ stopping_step(struct bridge *bridge, struct now now)
     if (stop->phase == STOP_CONFIRMING && (member_peers_stopped(bridge->member, now) ||
                                               instant_reached(stop->phase_ends, now.mono))) {
         drain_links(bridge);
+    }
+    /* A call that crosses the close of its connection is lost, while one that is refused goes elsewhere. */
+    if (stop->phase == STOP_DRAINING && stop->at_once && !stop->told_cluster) {
+        stop->told_cluster = true;
+        member_announce_stop(bridge->member, 0, now, &bridge->actions);
     }
     if (stop->phase == STOP_DRAINING && is_drained(bridge, now)) {
         leave(bridge, now);

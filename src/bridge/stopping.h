@@ -7,7 +7,7 @@
 
 #include "bridge/bridge_state.h"
 
-/* EVENT_STOP. `for_good`: announce no restart, and do not wait for peers to stop sending. */
+/* EVENT_STOP. `for_good`: announce no restart, and refuse new calls at once. */
 void stopping_begin(struct bridge *bridge, bool for_good, struct now now);
 /* At the end of each step once a stop has begun. */
 void stopping_step(struct bridge *bridge, struct now now);

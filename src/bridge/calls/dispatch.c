@@ -171,7 +171,9 @@ static bool
 is_untried_sibling(void *owner, const struct catalog_entry *entry)
 {
     const struct search *search = owner;
-    return siblings_is_fresh(search->bridge, entry) && !has_tried_node(search->call, entry->node) &&
+    return siblings_is_fresh(search->bridge, entry) &&
+
+           !has_tried_node(search->call, entry->node) &&
            (!search->call->idempotent ||
                text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT)));
 }
@@ -182,26 +184,30 @@ find_sibling(struct search *search)
 {
     struct bridge *bridge = search->bridge;
     const struct call *call = search->call;
-    bool targeted = call->request->message.target.size > 0;
+    /* Only a sibling's offer shows that its function may run twice. */
+    bool asks_each = call->request->message.target.size > 0 && !call->may_have_run;
     if (call->origin != CALL_FROM_CLUSTER || call->in.from_sibling ||
-        (call->may_have_run && (targeted || !call->idempotent)) ||
+        (call->may_have_run && !call->idempotent) ||
         !instant_reached(call->out.siblings_after, bridge->now.mono)) {
         return NULL;
     }
     /* A local function or another federation may hide the sibling's import of the target, so each sibling is asked. */
     for (struct span id = SPAN_NONE;
-         targeted && (id = member_next_bridge(bridge->member, id)).size > 0;) {
+         asks_each &&
+         (id = member_next_bridge(bridge->member, id, MEMBER_BRIDGES_ANSWERING, bridge->now)).size >
+             0;) {
         const struct catalog_node *node = catalog_find_node(member_catalog(bridge->member), id);
         if (!has_tried_node(call, node)) {
             return node;
         }
     }
-    if (targeted || bridge->siblings.offers == 0) {
+    if (asks_each || bridge->siblings.offers == 0) {
         return NULL;
     }
     struct catalog_query query = query_of(call);
     query.local_cluster = query.target_cluster = bridge->config.member.cluster_id;
     query.except_node = bridge->config.member.url;
+    query.origin = call->request->message.target;
     query.filter_owner = search;
     query.filter = is_untried_sibling;
     const struct catalog_entry *entry = member_select(bridge->member, &query, bridge->now);
@@ -304,8 +310,10 @@ choose_link_or_sibling(struct search *search, struct hop *best)
     bool is_outage = best->import != NULL
                          ? best->rank > HOP_FULL
                          : call->origin == CALL_FROM_CLUSTER && has_lost_route(bridge, call, best);
-    if (is_outage && !bridge_port_is_blocked(&bridge->ports[best->link]) &&
-        (best->node = find_sibling(search)) != NULL) {
+    /* A sibling is also better than waiting for our first tables. */
+    bool asks_siblings = is_outage ? !bridge_port_is_blocked(&bridge->ports[best->link])
+                                   : best->rank == HOP_EXPECTED;
+    if (asks_siblings && (best->node = find_sibling(search)) != NULL) {
         best->kind = CALL_AT_SIBLING;
         best->rank = HOP_HEALTHY;
     } else if (must_not_wait(bridge, call, best)) {
@@ -318,8 +326,10 @@ choose_link_or_sibling(struct search *search, struct hop *best)
         struct hop other = { .rank = HOP_CLOSED };
         search->except = best->import;
         search_links(search, &other);
-        best->has_other_way = call->request->message.has_other_way || other.rank <= HOP_FAILING ||
-                              find_sibling(search) != NULL;
+        /* No sibling lets a call with a target wait, so the hub that has it first must. */
+        best->has_other_way =
+            call->request->message.has_other_way || other.rank <= HOP_FAILING ||
+            (call->request->message.target.size == 0 && find_sibling(search) != NULL);
     }
 }
 

@@ -190,6 +190,8 @@ void member_allow_handover(struct member *member);
 
 /* After the announcement: no call is on its way to us, as far as can be known. member_deadline() covers the change. */
 bool member_peers_stopped(const struct member *member, struct now now);
+/* The same, but only of the nodes that confirm a stop. */
+bool member_stop_is_confirmed(const struct member *member, struct now now);
 
 /* A reference server is connected; it may use a cached route for 30 s after a withdrawal. */
 bool member_has_servers(const struct member *member);
@@ -368,8 +370,18 @@ bool member_error_did_not_run(struct member *member, struct span error);
 /* By its descriptor. */
 bool member_is_bridge(const struct member *member, struct span node_id);
 
-/* The connected bridges of our cluster that support target_federation, in the order of their ids. Empty: none is left. */
-struct span member_next_bridge(const struct member *member, struct span after);
+/* false: a node of ours leaves its calls unanswered and sends nothing else, or its STATUS is old. */
+bool member_is_answering(const struct member *member, struct span node_id, struct now now);
+
+enum member_bridges {
+    MEMBER_BRIDGES_ANSWERING = 0,
+    MEMBER_BRIDGES_CONNECTED, /* also silent ones */
+    MEMBER_BRIDGES_EXPECTED,  /* see member_connecting() */
+};
+
+/* The bridges of our cluster that support target_federation, in the order of their ids. Empty: none is left. */
+struct span member_next_bridge(
+    const struct member *member, struct span after, enum member_bridges which, struct now now);
 
 /* Added to the load in our STATUS, by which reference servers and older nodes choose. */
 void member_set_load_penalty(struct member *member, uint32_t penalty);

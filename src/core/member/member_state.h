@@ -213,6 +213,9 @@ void member_heartbeat(
 void member_farewell(struct member *member, struct peer *peer, const struct goodbye *goodbye,
     struct span u, struct now now, struct actions *actions);
 void member_dial_due(struct member *member, struct now now, struct actions *actions);
+/* The opposite of member_is_answering(). */
+bool member_is_silent(
+    const struct member *member, const struct roster_node *node, struct instant now);
 void member_watch_silence(struct member *member, struct now now, struct actions *actions);
 void member_node_dead(struct member *member, struct roster_node *node, struct now now);
 

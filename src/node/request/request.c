@@ -293,6 +293,14 @@ resume(struct node *node, struct command *command)
     advance(node, request);
 }
 
+static bool
+has_other_bridge(const struct node *node, const struct command *command)
+{
+    return member_next_bridge(node->member, command->node_id, MEMBER_BRIDGES_ANSWERING, node->now)
+                   .size > 0 ||
+           member_next_bridge(node->member, SPAN_NONE, MEMBER_BRIDGES_EXPECTED, node->now).size > 0;
+}
+
 void
 request_answered(
     struct node *node, struct command *command, enum member_outcome outcome, struct span body)
@@ -315,9 +323,8 @@ request_answered(
         advance(node, request);
         break;
     case MEMBER_FAILED:
-        if (command->asks_bridges &&
-            (fabric_error_code(body, &node->tape) == REPLY_NOT_FOUND ||
-                (not_run && member_next_bridge(node->member, command->node_id).size > 0))) {
+        if (command->asks_bridges && (fabric_error_code(body, &node->tape) == REPLY_NOT_FOUND ||
+                                         (not_run && has_other_bridge(node, command)))) {
             work_end(node, &command->work);
             resume(node, command);
             break;

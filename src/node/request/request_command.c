@@ -208,16 +208,15 @@ fail_unsent(
 
 /* Until it can be sent, for NODE_CONNECT_NS in all. It was sent to nobody, so it need not be one that may run twice. */
 static void
-hold(struct node *node, struct command *command, const struct catalog_entry *entry)
+hold_for(struct node *node, struct command *command, struct span node_id)
 {
-    const struct function_key to = catalog_endpoint(entry).key;
     if (command->held_until.ns == 0) {
         command->held_until = instant_after(node->now.mono, NODE_CONNECT_NS);
         node->stats.calls_held++;
     }
-    if (member_is_restarting(node->member, to.node_id)) {
+    if (member_is_restarting(node->member, node_id)) {
         if (!command->awaits_restart && node->mem.used > node->mem.cap / 2) {
-            fail_unsent(node, command, to.node_id, MEMBER_CALL_TOO_MANY);
+            fail_unsent(node, command, node_id, MEMBER_CALL_TOO_MANY);
             return;
         }
         command->awaits_restart = true;
@@ -226,16 +225,22 @@ hold(struct node *node, struct command *command, const struct catalog_entry *ent
         }
     }
     if (instant_reached(command->held_until, node->now.mono)) {
-        fail_unsent(node, command, to.node_id, MEMBER_CALL_NOT_CONNECTED);
+        fail_unsent(node, command, node_id, MEMBER_CALL_NOT_CONNECTED);
         return;
     }
-    if (!request_set_node(node, command, to.node_id) || !request_keep_arguments(node, command)) {
+    if (!request_set_node(node, command, node_id) || !request_keep_arguments(node, command)) {
         request_fail_with(node, command->request, SPAN("out of memory"));
         return;
     }
     command->state = COMMAND_HELD;
     command->request->running_count++;
     list_push(&node->held, &command->held);
+}
+
+static void
+hold(struct node *node, struct command *command, const struct catalog_entry *entry)
+{
+    hold_for(node, command, catalog_endpoint(entry).key.node_id);
 }
 
 /* Try the node, and one other that serves the same when the call could not be sent. */
@@ -321,6 +326,22 @@ refuse_not_found(struct node *node, struct request *request, struct span functio
     request_fail(node, request, &failure);
 }
 
+/* No bridge is left to ask. When one that is expected has come, all are asked again. */
+static void
+await_bridge(struct node *node, struct command *command)
+{
+    struct span expected =
+        member_next_bridge(node->member, SPAN_NONE, MEMBER_BRIDGES_EXPECTED, node->now);
+    command->asks_bridges = false;
+    if (expected.size > 0) {
+        hold_for(node, command, expected);
+    } else if (command->held_until.ns > 0) {
+        fail_unsent(node, command, command->node_id, MEMBER_CALL_NOT_CONNECTED);
+    } else {
+        refuse_not_found(node, command->request, command->asked.function);
+    }
+}
+
 /*
  * A bridge may reach the target federation without an offer that says so: a local function hides the import, or another
  * federation has the same function. The bridges are asked in turn while they answer "not found", or that the call did not run.
@@ -328,13 +349,16 @@ refuse_not_found(struct node *node, struct request *request, struct span functio
 static void
 ask_bridge(struct node *node, struct command *command, const struct rpc_command *ready)
 {
-    const struct function_key to = {
+    struct span after = command->asks_bridges ? command->node_id : SPAN_NONE;
+    struct function_key to = {
         .cluster_id = node->config.member.cluster_id,
-        .node_id =
-            member_next_bridge(node->member, command->asks_bridges ? command->node_id : SPAN_NONE),
+        .node_id = member_next_bridge(node->member, after, MEMBER_BRIDGES_ANSWERING, node->now),
     };
+    if (to.node_id.size == 0 && after.size == 0) {
+        to.node_id = member_next_bridge(node->member, after, MEMBER_BRIDGES_CONNECTED, node->now);
+    }
     if (to.node_id.size == 0) {
-        refuse_not_found(node, command->request, ready->function);
+        await_bridge(node, command);
         return;
     }
     command->asks_bridges = true;
@@ -400,11 +424,11 @@ request_start_command(struct node *node, struct command *command)
             node, command, catalog_endpoint(route.entry).key.node_id, MEMBER_CALL_NOT_CONNECTED);
         break;
     case ROUTE_NONE:
-        if (command->held_until.ns > 0) {
+        if (route_is_foreign(node, &command->asked)) {
+            run(node, command, &route);
+        } else if (command->held_until.ns > 0) {
             /* It was there when the client asked: a node that was lost and does not answer takes its functions along. */
             fail_unsent(node, command, command->node_id, MEMBER_CALL_NOT_CONNECTED);
-        } else if (route_is_foreign(node, &command->asked)) {
-            run(node, command, &route);
         } else {
             refuse_not_found(node, command->request, command->asked.function);
         }

@@ -228,6 +228,34 @@ START_TEST(bridges_are_asked_in_turn_for_a_target_federation)
 }
 END_TEST
 
+static void
+ask_for_target(void)
+{
+    rig_ask(&rig, CLIENT,
+        rig_json("[{'name':'r','fun':'q','args':[4],'target_cluster':'eu'}]").text, "u");
+}
+
+START_TEST(bridge_that_stops_is_not_asked_for_a_target_federation)
+{
+    rig_member(&rig, 2, KIND_CURRENT, "g");
+    make_bridge(1);
+    make_bridge(2);
+    rig_notice(&rig, 1, FABRIC_TOPIC_STOPPING, "stop", 0);
+    ask_for_target();
+    ASSERT_SENT(2, "'target_federation':'eu'");
+}
+END_TEST
+
+START_TEST(call_for_a_target_federation_waits_for_the_only_bridge)
+{
+    make_bridge(1);
+    rig_notice(&rig, 1, FABRIC_TOPIC_STOPPING, "stop", 2000);
+    ask_for_target();
+    ck_assert_uint_eq(rig.count, 0);
+    ck_assert_uint_eq(node_stats(rig.node).calls_held, 1);
+}
+END_TEST
+
 START_TEST(reference_to_itself_is_found_at_each_offset)
 {
     for (int offset = 0; offset < 40; offset++) {
@@ -363,6 +391,8 @@ main(void)
     tcase_add_test(tests, node_whose_worker_is_down_is_the_last_choice);
     tcase_add_test(tests, fallback_offer_gets_only_calls_for_its_federation);
     tcase_add_test(tests, bridges_are_asked_in_turn_for_a_target_federation);
+    tcase_add_test(tests, bridge_that_stops_is_not_asked_for_a_target_federation);
+    tcase_add_test(tests, call_for_a_target_federation_waits_for_the_only_bridge);
     tcase_add_test(tests, reference_to_itself_is_found_at_each_offset);
     tcase_add_test(tests, cluster_map_sends_no_client_to_a_bridge);
     tcase_add_loop_test(tests, only_a_call_that_did_not_run_goes_elsewhere, 0, COUNT_OF(errors));

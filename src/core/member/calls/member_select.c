@@ -7,10 +7,11 @@
 #define TURN_BITS    32u
 #define CLIENTS_BITS 12u
 
-/* roster_load() adds up to three such steps for a missing, bad or old STATUS. An open circuit breaker is worse, and so is an unavailable function. */
+/* roster_load() adds up to three such steps for a missing, bad or old STATUS. An open circuit breaker is worse, then a silent node, then an unavailable function. */
 #define PENALTY_STEP        500u
 #define PENALTY_FAILING     4u
-#define PENALTY_UNAVAILABLE 5u
+#define PENALTY_SILENT      5u
+#define PENALTY_UNAVAILABLE 6u
 
 struct chooser {
     const struct member *member;
@@ -98,8 +99,9 @@ load_of(void *owner, struct span node_id)
     const struct roster_node *node = found == NULL ? &unknown : found;
     const struct peer *peer = member_peer(member, member_connection(member, node));
     uint64_t clients = node->status.active_clients > 0 ? (uint64_t)node->status.active_clients : 0;
-    uint64_t penalty = is_unavailable(chooser, &node->status)
-                           ? PENALTY_UNAVAILABLE
+    uint64_t penalty = is_unavailable(chooser, &node->status) ? PENALTY_UNAVAILABLE
+                       : member_is_silent(member, node, chooser->now)
+                           ? PENALTY_SILENT
                            : (roster_load(node, chooser->now) - clients) / PENALTY_STEP;
     return score_of(
         chooser, node_id, penalty, peer == NULL ? (struct peer_load){ 0 } : peer->load, clients);

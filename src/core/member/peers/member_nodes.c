@@ -124,7 +124,8 @@ member_runs_exactly(const struct member *member, struct span node_id)
 }
 
 struct span
-member_next_bridge(const struct member *member, struct span after)
+member_next_bridge(
+    const struct member *member, struct span after, enum member_bridges which, struct now now)
 {
     struct span next = SPAN_NONE;
     LIST_EACH (link, &member->roster.nodes) {
@@ -133,11 +134,21 @@ member_next_bridge(const struct member *member, struct span after)
         if (node->status.extended && span_compare(url, after) > 0 &&
             (next.size == 0 || span_compare(url, next) < 0) &&
             span_equal(peer_text_span(&node->cluster_id), member->config.cluster_id) &&
-            member_connected(member, url) && member_is_bridge(member, url)) {
+            (which == MEMBER_BRIDGES_EXPECTED ? member_connecting(member, url, now)
+                                              : member_connected(member, url) && !node->stops) &&
+            (which != MEMBER_BRIDGES_ANSWERING || !member_is_silent(member, node, now.mono)) &&
+            member_is_bridge(member, url)) {
             next = url;
         }
     }
     return next;
+}
+
+bool
+member_is_answering(const struct member *member, struct span node_id, struct now now)
+{
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    return node != NULL && !member_is_silent(member, node, now.mono);
 }
 
 bool

@@ -436,6 +436,7 @@ member_met(struct member *member, struct peer *peer, const struct status *status
     }
     if (!span_equal(peer_text_span(&node->restart_instance), status->instance_id)) {
         node->restart_grace_ns = 0;
+        node->stops = false;
     }
     node->cluster_id = peer->cluster_id;
     node->departed_until = (struct instant){ 0 };
@@ -714,6 +715,14 @@ member_watch_calls(struct member *member, struct now now, struct actions *action
             member_doubt(member, peer_text_span(&peer->url), SEC_NS, now);
         }
     }
+}
+
+bool
+member_is_silent(const struct member *member, const struct roster_node *node, struct instant now)
+{
+    const struct peer *dialed = member_peer(member, node->dialed);
+    return (dialed != NULL && dialed->silent_checks >= SILENT_CHECKS_DOUBT) ||
+           (node->status.extended && roster_status_is_old(node, now));
 }
 
 struct instant

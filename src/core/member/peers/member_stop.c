@@ -117,10 +117,23 @@ member_take_stop_notice(struct member *member, const struct peer *peer, const st
         node->restart_grace_ns = grace_ns < GRACE_MAX_NS ? grace_ns : GRACE_MAX_NS;
         node->restart_until = instant_after(now.mono, node->restart_grace_ns + DRAIN_NS);
         node->restart_instance = peer->instance_id;
+        node->stops = true;
         member_send_notice(member, member_connection(member, node), SPAN(FABRIC_TOPIC_CONFIRM),
             &confirmation, actions, now.wall);
         member_tell_reached(member, node);
     }
+}
+
+static bool
+awaits_confirmation(const struct member *member)
+{
+    bool unconfirmed = member->hung_up_count > 0;
+    LIST_EACH (link, &member->roster.nodes) {
+        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+        unconfirmed |=
+            node->told_stop && !node->confirmed_stop && member_connection(member, node).v != 0;
+    }
+    return unconfirmed;
 }
 
 /* When member_peers_stopped() becomes true if nothing more arrives. */
@@ -129,13 +142,16 @@ stopped_at(const struct member *member)
 {
     struct instant quiet_at =
         instant_after(member->plain_call_at, member->plain_call_at.ns == 0 ? 0 : QUIET_NS);
-    bool unconfirmed = member->hung_up_count > 0;
-    LIST_EACH (link, &member->roster.nodes) {
-        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
-        unconfirmed |=
-            node->told_stop && !node->confirmed_stop && member_connection(member, node).v != 0;
-    }
-    return unconfirmed && member->confirm_until.ns > quiet_at.ns ? member->confirm_until : quiet_at;
+    return awaits_confirmation(member) && member->confirm_until.ns > quiet_at.ns
+               ? member->confirm_until
+               : quiet_at;
+}
+
+bool
+member_stop_is_confirmed(const struct member *member, struct now now)
+{
+    return member->confirm_until.ns != 0 &&
+           (!awaits_confirmation(member) || instant_reached(member->confirm_until, now.mono));
 }
 
 bool

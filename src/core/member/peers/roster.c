@@ -210,6 +210,12 @@ roster_connection(const struct roster_node *node)
     return node->dialed.v != 0 ? node->dialed : node->inbound;
 }
 
+bool
+roster_status_is_old(const struct roster_node *node, struct instant now)
+{
+    return instant_between(node->status.received_at, now) > LOAD_OLD_AFTER_NS;
+}
+
 uint64_t
 roster_load(const struct roster_node *node, struct instant now)
 {
@@ -219,7 +225,7 @@ roster_load(const struct roster_node *node, struct instant now)
     }
     uint64_t load = status->active_clients > 0 ? (uint64_t)status->active_clients : 0;
     load += status->ok ? 0 : LOAD_NOT_OK;
-    load += instant_between(status->received_at, now) > LOAD_OLD_AFTER_NS ? LOAD_OLD : 0;
+    load += roster_status_is_old(node, now) ? LOAD_OLD : 0;
     return load;
 }
 

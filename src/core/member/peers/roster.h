@@ -87,7 +87,8 @@ struct roster_node {
     uint64_t restart_grace_ns;   /* it has announced a restart; 0: no */
     struct instant restart_until;
     struct peer_text restart_instance; /* that announced it */
-    bool told_stop;                    /* of our own stop */
+    bool stops;     /* that process has announced its stop, with or without a restart */
+    bool told_stop; /* of our own stop */
     bool confirmed_stop;
     struct roster_status status;
     struct roster_clock clock;
@@ -147,6 +148,7 @@ struct conn_id roster_connection(const struct roster_node *node);
 
 /* cluster-protocol.md 6.2: active_clients, +1000 not ok, +500 older than 15 s; 1000 when never seen. */
 uint64_t roster_load(const struct roster_node *node, struct instant now);
+bool roster_status_is_old(const struct roster_node *node, struct instant now);
 
 /* Clocks that differ by more than this are worth a warning. */
 #define ROSTER_CLOCK_OFFSET_MAX_NS (5 * SEC_NS)
