@@ -161,6 +161,8 @@ find_reachable(const struct sim_outages *outages, struct sim_epoch *epoch)
 {
     const struct sim_world *world = outages->topology->world;
     for (uint32_t a = 0; a < world->host_count; a++) {
+        epoch->stopping |=
+            world->hosts[a].alive && world->hosts[a].stops_until != 0 ? SIM_BIT(a) : 0;
         for (uint32_t b = 0; b < a && is_serving(world, &world->hosts[a]); b++) {
             bool belong = world->hosts[a].federation == world->hosts[b].federation ||
                           (outages->topology->linked[a] & SIM_BIT(b)) != 0;
@@ -215,7 +217,8 @@ sim_outages_observe(struct sim_outages *outages)
     find_connected(world, &epoch);
     const struct sim_epoch *last =
         outages->epoch_count == 0 ? NULL : &outages->epochs[outages->epoch_count - 1];
-    if (last == NULL || memcmp(last->reachable, epoch.reachable, sizeof(epoch.reachable)) != 0 ||
+    if (last == NULL || last->stopping != epoch.stopping ||
+        memcmp(last->reachable, epoch.reachable, sizeof(epoch.reachable)) != 0 ||
         memcmp(last->connected, epoch.connected, sizeof(epoch.connected)) != 0) {
         CHECK(outages->epoch_count < SIM_EPOCHS_MAX);
         outages->epochs[outages->epoch_count++] = epoch;

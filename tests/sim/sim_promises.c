@@ -57,6 +57,12 @@ is_callers_bridge(const struct trial *trial, const struct sim_outage *outage)
 }
 
 static bool
+has_sibling(const struct trial *trial, const struct sim_outage *outage)
+{
+    return trial->outages->topology->world->federations[outage->host->federation].bridge_count > 1;
+}
+
+static bool
 concerns(const struct trial *trial, const struct sim_outage *outage)
 {
     uint64_t hosts =
@@ -73,10 +79,8 @@ concerns(const struct trial *trial, const struct sim_outage *outage)
 static bool
 misleads_server(const struct trial *trial, const struct sim_outage *outage)
 {
-    bool has_sibling =
-        trial->outages->topology->world->federations[outage->host->federation].bridge_count > 1;
     return trial->request->from->is_server && is_callers_bridge(trial, outage) &&
-           !(outage->kind == SIM_OUTAGE_TERM && (has_sibling || outage->hands_over));
+           !(outage->kind == SIM_OUTAGE_TERM && (has_sibling(trial, outage) || outage->hands_over));
 }
 
 static bool
@@ -125,11 +129,30 @@ may_change_bridge(const struct trial *trial, const struct sim_outage *outage)
            SIM_STYLE_ADDRESSES;
 }
 
+/* Nodes do not wait for a bridge that has left all its offers to siblings, and cannot see its hidden imports. */
+static bool
+hides_restart(const struct trial *trial, const struct sim_outage *outage)
+{
+    return trial->call->journey.service == SIM_SERVICE_SHARED && is_callers_bridge(trial, outage) &&
+           has_sibling(trial, outage);
+}
+
+/* In a ring, a hub that loses its way may try the one through the caller. It withdraws its own, and leaves the open calls behind. */
+static bool
+may_withdraw(const struct trial *trial, const struct sim_outage *outage)
+{
+    uint32_t from = trial->call->journey.from;
+    return trial->outages->topology->is_ring && outage->host->is_bridge &&
+           outage->host->federation != from &&
+           (outage->far == NULL || outage->far->federation != from);
+}
+
 /* How long after the fault calls wait for a way. 0: they fail at once. */
 static uint64_t
 hold_ns(const struct trial *trial, const struct sim_outage *outage)
 {
-    if (!outage->host->is_bridge || misleads_server(trial, outage)) {
+    if (!outage->host->is_bridge || misleads_server(trial, outage) ||
+        hides_restart(trial, outage)) {
         return 0;
     }
     if (is_planned(outage)) {
@@ -194,15 +217,17 @@ promise_during(struct trial *trial, const struct sim_outage *outage)
     if (misleads_server(trial, outage) || is_silent_member(trial, outage)) {
         return PROMISE_NONE;
     }
-    if ((is_planned(outage) || trial->request->idempotent) &&
-        has_way(trial, min_u64(sent_at, outage->at), trial->call->answered_at + trial->prompt_ns)) {
+    if ((is_planned(outage) || (trial->request->idempotent && !may_withdraw(trial, outage))) &&
+        has_way(trial, min_u64(sent_at, outage->at), trial->call->answered_at + trial->prompt_ns) &&
+        sim_ways_is_announced(trial->outages->topology, &trial->way)) {
         return is_planned(outage) ? PROMISE_PLANNED : PROMISE_REPEAT;
     }
     if (!has_way(trial, min_u64(sent_at, outage->at), outage->at - 1)) {
         return PROMISE_NONE;
     }
     if (outage->kind == SIM_OUTAGE_TERM) {
-        return returns(trial, outage, true) ? PROMISE_HOLD : PROMISE_NONE;
+        return !may_withdraw(trial, outage) && returns(trial, outage, true) ? PROMISE_HOLD
+                                                                            : PROMISE_NONE;
     }
     bool resumes =
         outage->kind == SIM_OUTAGE_RESET ||
@@ -306,7 +331,7 @@ lacks_connection(
     bool lacks = (epoch->reachable[a] & ~epoch->connected[a] & SIM_BIT(b)) != 0;
     for (uint32_t i = 0; border->style == SIM_STYLE_ADDRESSES && i < world->host_count; i++) {
         bool instead = world->hosts[i].federation == world->hosts[b].federation &&
-                       (epoch->connected[a] & SIM_BIT(i)) != 0;
+                       ((epoch->connected[a] | epoch->stopping) & SIM_BIT(i)) != 0;
         lacks = lacks && border->dials && !instead;
     }
     return lacks;

@@ -112,6 +112,7 @@ add_shape(struct sim_topology *topology)
                       : choice == 1 ? "ring"
                       : choice == 2 ? "hub"
                                     : "two hubs";
+    topology->is_ring = choice == 1;
     if (choice >= 2) {
         add_hubs(topology, choice == 2 ? 1 : 2);
     }

@@ -47,6 +47,7 @@ struct sim_topology {
     struct sim_world *world;
     struct prng prng; /* apart from the world's, so that a seed means the same for every engine */
     const char *shape;
+    bool is_ring;
     struct sim_border borders[SIM_TOPOLOGY_FEDERATIONS][SIM_TOPOLOGY_FEDERATIONS];
     uint64_t linked[SIM_TOPOLOGY_HOSTS]; /* the far bridges that each bridge may connect with */
     char names[SIM_TOPOLOGY_FEDERATIONS][SIM_SERVICE_COUNT][SIM_TEXT_MAX];

@@ -9,8 +9,7 @@ struct search {
     const struct sim_journey *journey;
     uint64_t connected[SIM_TOPOLOGY_HOSTS];
     struct sim_way way;
-    /* Called for each whole way; true ends the search. */
-    bool (*found)(struct search *search);
+    void (*found)(struct search *search); /* for each whole way */
     void *owner;
 };
 
@@ -48,7 +47,7 @@ may_follow(const struct search *search, const struct sim_host *next)
     return exports && !passes(search, way, way->count, next->federation);
 }
 
-static bool
+static void
 extend(struct search *search)
 {
     struct sim_way *way = &search->way;
@@ -57,13 +56,10 @@ extend(struct search *search)
         const struct sim_host *next = &search->topology->world->hosts[__builtin_ctzll(rest)];
         if (may_follow(search, next)) {
             way->hosts[way->count++] = next->index;
-            if (next->is_bridge ? extend(search) : search->found(search)) {
-                return true;
-            }
+            (next->is_bridge ? extend : search->found)(search);
             way->count--;
         }
     }
-    return false;
 }
 
 static struct search
@@ -76,7 +72,7 @@ start_search(const struct sim_topology *topology, const struct sim_journey *jour
     };
 }
 
-static bool
+static void
 note_allowed(struct search *search)
 {
     struct sim_allowed *allowed = search->owner;
@@ -89,7 +85,6 @@ note_allowed(struct search *search)
     for (uint32_t i = 0; i < from->bridge_count; i++) {
         allowed->hosts |= SIM_BIT(from->bridges[i]);
     }
-    return false;
 }
 
 struct sim_allowed
@@ -107,7 +102,7 @@ sim_ways_allowed(const struct sim_topology *topology, const struct sim_journey *
                 world->hosts[a].federation == world->hosts[b].federation ? SIM_BIT(b) : 0;
         }
     }
-    (void)extend(&search);
+    extend(&search);
     return allowed;
 }
 
@@ -130,11 +125,13 @@ sim_ways_connected(
     return connected;
 }
 
-static bool
-accept_any(struct search *search)
+static void
+keep_shortest(struct search *search)
 {
-    (void)search;
-    return true;
+    struct sim_way *shortest = search->owner;
+    if (shortest->count == 0 || search->way.count < shortest->count) {
+        *shortest = search->way;
+    }
 }
 
 bool
@@ -142,7 +139,9 @@ sim_ways_find(const struct sim_outages *outages, const struct sim_journey *journ
     uint64_t end, struct sim_way *way)
 {
     struct search search = start_search(outages->topology, journey);
-    search.found = accept_any;
+    search.found = keep_shortest;
+    search.owner = way;
+    way->count = 0;
     memset(search.connected, 0xff, sizeof(search.connected));
     for (uint32_t i = 0; i < outages->epoch_count; i++) {
         for (uint32_t host = 0; overlaps(outages, i, begin, end) && host < SIM_TOPOLOGY_HOSTS;
@@ -150,7 +149,37 @@ sim_ways_find(const struct sim_outages *outages, const struct sim_journey *journ
             search.connected[host] &= outages->epochs[i].connected[host];
         }
     }
-    bool found = extend(&search);
-    *way = search.way;
-    return found;
+    extend(&search);
+    return way->count > 0;
+}
+
+/* In borders. */
+static uint32_t
+distance(const struct sim_topology *topology, uint32_t from, uint32_t to)
+{
+    uint64_t reached = SIM_BIT(from);
+    uint32_t hops = 0;
+    for (; (reached & SIM_BIT(to)) == 0; hops++) {
+        uint64_t before = reached;
+        for (uint32_t a = 0; a < SIM_TOPOLOGY_FEDERATIONS; a++) {
+            for (uint32_t b = 0; (before & SIM_BIT(a)) != 0 && b < SIM_TOPOLOGY_FEDERATIONS; b++) {
+                reached |= topology->borders[a][b].style != SIM_STYLE_NONE ? SIM_BIT(b) : 0;
+            }
+        }
+    }
+    return hops;
+}
+
+bool
+sim_ways_is_announced(const struct sim_topology *topology, const struct sim_way *way)
+{
+    const struct sim_host *hosts = topology->world->hosts;
+    uint32_t last = way->count - 2; /* the provider's bridge */
+    bool announced = true;
+    for (uint32_t hub = 2; hub < last; hub++) {
+        announced =
+            announced && last - hub <= distance(topology, hosts[way->hosts[hub - 1]].federation,
+                                           hosts[way->hosts[last]].federation);
+    }
+    return announced;
 }

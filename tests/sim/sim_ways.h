@@ -30,9 +30,15 @@ struct sim_allowed {
 struct sim_allowed sim_ways_allowed(
     const struct sim_topology *topology, const struct sim_journey *journey);
 
-/* An allowed way that worked without a break from `begin` to `end`. false: there is none. */
+/* The shortest allowed way that worked without a break from `begin` to `end`. false: there is none. */
 bool sim_ways_find(const struct sim_outages *outages, const struct sim_journey *journey,
     uint64_t begin, uint64_t end, struct sim_way *way);
+
+/*
+ * A bridge announces only its best route, and never back along that route. So a way is certain to be known before a fault only if
+ * none of its hubs has one that is as short by way of the federation before it.
+ */
+bool sim_ways_is_announced(const struct sim_topology *topology, const struct sim_way *way);
 
 /* Whether two hosts were connected without a break from `begin` to `end`. */
 bool sim_ways_connected(
