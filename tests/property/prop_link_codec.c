@@ -117,6 +117,8 @@ draw_route(struct world *world, struct link_route *route)
     advertisement->timeout_ms = (uint32_t)draw_number(world);
     advertisement->ttl_ns = draw_number(world);
     advertisement->doubted = prng_chance(&world->prng, 300);
+    advertisement->unreachable = advertisement->doubted && prng_chance(&world->prng, 500);
+    advertisement->uncompressed = prng_chance(&world->prng, 300);
     if (prng_chance(&world->prng, 300)) {
         advertisement->spec_digest = draw_text(world, 1);
         advertisement->spec = draw_text(world, 1);
@@ -190,6 +192,8 @@ draw_call(struct world *world, struct link_call *call)
     call->trace = draw_text(world, 0);
     call->tracestate = call->trace.size > 0 ? draw_text(world, 0) : SPAN_NONE;
     call->uncompressed = prng_chance(&world->prng, 300);
+    call->has_other_way = prng_chance(&world->prng, 300);
+    call->target = prng_chance(&world->prng, 300) ? SPAN("eu") : SPAN_NONE;
     call->args = draw_bytes(world);
     call->kwargs = draw_bytes(world);
 }

@@ -294,7 +294,8 @@ rig_peer_sees(struct rig *rig, struct rig_peer *peer, const char *name)
 
 /* It calls what the bridge offers. The request's id. */
 static inline struct span
-rig_peer_call(struct rig *rig, const struct rig_peer *peer, const char *function, const char *args)
+rig_peer_call_target(struct rig *rig, const struct rig_peer *peer, const char *function,
+    const char *args, const char *target)
 {
     char id[32];
     int size = snprintf(id, sizeof(id), "call-%lu", (unsigned long)++rig->numbers);
@@ -304,6 +305,7 @@ rig_peer_call(struct rig *rig, const struct rig_peer *peer, const char *function
             .correlation_id = span_from(id, (size_t)size),
             .source_cluster = cluster,
             .target_cluster = cluster,
+            .target_federation = span_from_text(target),
             .routing_path = { .items = &peer->url, .count = 1 },
         },
         .request_id = rig_keep(rig, span_from(id, (size_t)size)),
@@ -317,6 +319,12 @@ rig_peer_call(struct rig *rig, const struct rig_peer *peer, const char *function
     wire_join_request(&rig->wire.out, &rig->wire.mem, &request, rig->now.wall);
     rig_peer_say(rig, peer);
     return request.request_id;
+}
+
+static inline struct span
+rig_peer_call(struct rig *rig, const struct rig_peer *peer, const char *function, const char *args)
+{
+    return rig_peer_call_target(rig, peer, function, args, "");
 }
 
 /* The newest call that came to it, or NULL. */

@@ -110,8 +110,9 @@ link_frames_same_route(const struct link_route *a, const struct link_route *b)
            link_frames_same_list(&one->path, &two->path) && one->hops_left == two->hops_left &&
            one->cost == two->cost && one->preference == two->preference &&
            one->timeout_ms == two->timeout_ms && one->ttl_ns == two->ttl_ns &&
-           one->doubted == two->doubted && span_equal(one->spec_digest, two->spec_digest) &&
-           span_equal(one->spec, two->spec);
+           one->doubted == two->doubted && one->unreachable == two->unreachable &&
+           one->uncompressed == two->uncompressed &&
+           span_equal(one->spec_digest, two->spec_digest) && span_equal(one->spec, two->spec);
 }
 
 static inline bool
@@ -152,7 +153,8 @@ link_frames_same_call(const struct link_call *a, const struct link_call *b)
            a->timeout_ms == b->timeout_ms && a->hops_left == b->hops_left &&
            link_frames_same_list(&a->path, &b->path) && span_equal(a->id, b->id) &&
            span_equal(a->trace, b->trace) && span_equal(a->tracestate, b->tracestate) &&
-           a->uncompressed == b->uncompressed && span_equal(a->args, b->args) &&
+           a->uncompressed == b->uncompressed && a->has_other_way == b->has_other_way &&
+           span_equal(a->target, b->target) && span_equal(a->args, b->args) &&
            span_equal(a->kwargs, b->kwargs);
 }
 

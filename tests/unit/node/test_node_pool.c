@@ -89,6 +89,33 @@ tear_down(void)
     rig_stop(&rig);
 }
 
+/* The server answers one call a second, and gets two. */
+START_TEST(server_with_a_growing_queue_gets_only_what_it_can_answer)
+{
+    static struct rig_json sent[100];
+    uint32_t started = 0;
+    uint32_t answered = 0;
+    for (uint32_t i = 0; i < COUNT_OF(sent); i++) {
+        rig_command(&rig, CLIENT, "f", "1");
+        if (rig_find(&rig, ACTION_SEND, CLIENT) != NULL) {
+            ASSERT_SENT(CLIENT, "the call did not run");
+        } else {
+            if (rig.actions[0].kind == ACTION_DIAL) {
+                rig_dialed(&rig, rig_dial_ticket(&rig), next_conn++, "a");
+            }
+            sent[started++] = rig_copy_sent(&rig, (uint32_t)rig.actions[0].conn);
+        }
+        rig_wait(&rig, SEC_NS / 2);
+        if (i % 2 == 1) {
+            rig_answer(&rig, SERVER, &sent[answered++], "'success':true,'result':7");
+            ASSERT_SENT(CLIENT, "{'r':7}");
+        }
+    }
+    ck_assert_uint_lt(started, answered + 30);
+    ck_assert_uint_eq(stats().pool_refused, COUNT_OF(sent) - started);
+}
+END_TEST
+
 START_TEST(each_open_call_has_a_connection_that_is_used_again)
 {
     const struct rig_json first = call_on_new_connection();
@@ -267,6 +294,7 @@ main(void)
     tcase_set_timeout(tests, 60);
     tcase_add_checked_fixture(tests, set_up, tear_down);
     tcase_add_test(tests, each_open_call_has_a_connection_that_is_used_again);
+    tcase_add_test(tests, server_with_a_growing_queue_gets_only_what_it_can_answer);
     tcase_add_test(tests, full_pool_queues_and_then_refuses_with_a_reason);
     tcase_add_test(tests, busy_share_leaves_connections_to_others);
     tcase_add_test(tests, congested_node_still_takes_calls_of_a_modest_share);

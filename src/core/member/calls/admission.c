@@ -9,8 +9,9 @@
 /* A call is delayed if it takes more than this part of its time. */
 #define DELAYED_PART 16u
 
-/* So many calls in a row must confirm that the delay has doubled. */
-#define GROWTH_SAMPLES 3u
+/* So many calls in a row must confirm that the delay has doubled, and one more for each OPEN_PER_SAMPLE open calls. */
+#define GROWTH_SAMPLES  3u
+#define OPEN_PER_SAMPLE 16u
 
 /* The rest of a call's time is a margin for the estimate and for the way back. */
 static uint64_t
@@ -37,7 +38,8 @@ admission_enter(
         return (struct admission_pass){ .queue = NULL };
     }
     queue->key = key;
-    return (struct admission_pass){ queue, ++queue->open, now, deadline };
+    queue->open++;
+    return (struct admission_pass){ queue, queue->answers, now, deadline };
 }
 
 void
@@ -49,9 +51,11 @@ admission_leave(struct admission_pass *pass, bool answered, struct instant now)
     }
     pass->queue = NULL;
     uint64_t took_ns = instant_between(pass->at, now);
+    queue->answers += answered;
     if (--queue->open == 0 ||
         (answered && took_ns <= instant_between(pass->at, pass->deadline) / DELAYED_PART)) {
-        *queue = (struct admission_queue){ .key = queue->key, .open = queue->open };
+        queue->longer = 0;
+        queue->first_delay_ns = queue->per_call_ns = 0;
         return;
     }
     if (!answered && took_ns < usable_ns(pass->at, pass->deadline)) {
@@ -59,8 +63,7 @@ admission_leave(struct admission_pass *pass, bool answered, struct instant now)
     }
     queue->first_delay_ns = queue->first_delay_ns == 0 ? took_ns : queue->first_delay_ns;
     queue->longer = took_ns >= 2 * queue->first_delay_ns ? queue->longer + 1 : 0;
-    if (queue->per_call_ns > 0 || queue->longer >= GROWTH_SAMPLES) {
-        /* A call that was given up would have taken longer still. */
-        queue->per_call_ns = max_u64(took_ns / pass->position, answered ? 1 : queue->per_call_ns);
+    if (queue->per_call_ns > 0 || queue->longer >= GROWTH_SAMPLES + queue->open / OPEN_PER_SAMPLE) {
+        queue->per_call_ns = max_u64(took_ns / max_u64(queue->answers - pass->answers, 1), 1);
     }
 }

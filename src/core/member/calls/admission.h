@@ -17,6 +17,7 @@
 struct admission_queue {
     uint64_t key;
     uint32_t open;           /* 0: the place is free */
+    uint32_t answers;        /* counts up, and wraps */
     uint32_t longer;         /* calls in a row that took twice first_delay_ns */
     uint64_t first_delay_ns; /* of the delayed calls in a row; 0: the last call was quick */
     uint64_t per_call_ns;    /* delay that each open call adds; 0: no queue was seen */
@@ -29,7 +30,7 @@ struct admission {
 /* Kept with an open call. All zero: it is not counted. */
 struct admission_pass {
     struct admission_queue *queue;
-    uint32_t position; /* open calls when it came, with itself */
+    uint32_t answers; /* of the queue, when the call came */
     struct instant at;
     struct instant deadline;
 };

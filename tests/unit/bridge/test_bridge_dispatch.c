@@ -1,0 +1,428 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_dispatch.c - a call takes a way that works, from the cluster and in transit, and runs no more often than it may. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "bridge/link_port.h"
+#include "tests/support/bridge_calls.h"
+#include "tests/support/check_failed.h"
+
+/* The links of us-1: two bridges of eu, and the callers in transit. */
+enum { EU_1, EU_2, AP, AF, LINK_COUNT };
+static const char *const federations[] = { "eu", "eu", "ap", "af" };
+static const char *const bridges[] = { "eu-1", "eu-2", "ap-1", "af-1" };
+static uint32_t far[LINK_COUNT];
+
+static const struct policy_rule_source through[] = {
+    { .id = T("through"), .transit = true, .action = POLICY_ACCEPT },
+};
+static const struct policy_rule_source preferring[] = {
+    { .id = T("all"), .has_preference = true, .preference = 200, .action = POLICY_ACCEPT },
+};
+
+static const struct rib_route plain = { .route_id = 1, .name = "f" };
+static const struct rib_route idempotent = { .route_id = 1,
+    .name = "f",
+    .tags = LIST(T("idempotent")) };
+/* eu is a hub for it. */
+static const struct rib_route behind = { .route_id = 1,
+    .name = "f",
+    .origin = T("sa"),
+    .path = LIST(T("sa"), T("eu")) };
+
+/* `first`: the import rule of the link to eu-1. */
+static void
+open_links(const struct policy_rule_source *exports, const struct policy_rule_source *first)
+{
+    struct rig_link links[LINK_COUNT];
+    for (uint32_t i = 0; i < LINK_COUNT; i++) {
+        links[i] = (struct rig_link){ federations[i], NULL,
+            rig_policy(&rig, exports, 1, i == EU_1 ? first : all, 1) };
+    }
+    rig.resume_window_ns = WINDOW_NS;
+    rig.stale_time_ns = STALE_NS;
+    rig.far_bridges = bridges;
+    rig_add_bridge(&rig, "us", links, LINK_COUNT);
+    rig_start(&rig);
+    node = rig_peer_join(&rig, US, "ws://us-node:1");
+    for (uint32_t i = 0; i < LINK_COUNT; i++) {
+        far[i] = rig_far_join(&rig, US, federations[i], bridges[i]);
+    }
+}
+
+static void
+announce(uint32_t link, uint64_t sequence, struct rib_route route)
+{
+    rig_far_announce(&rig, far[link], sequence, federations[link], route);
+}
+
+/* Both bridges of eu have the route, and eu-1 is preferred. */
+static void
+open_pair(struct rib_route route)
+{
+    open_links(through, preferring);
+    announce(EU_1, 2, route);
+    announce(EU_2, 2, route);
+}
+
+/* The last of them is in `frame`. */
+static uint32_t
+heard(uint32_t link, enum link_frame_type type)
+{
+    return rig_far_heard(&rig, far[link], type, &frame);
+}
+
+static void
+cut(uint32_t link)
+{
+    rig_disconnect(&rig, far[link], SPAN("reset"));
+    rig_run(&rig);
+}
+
+static void
+call_in_transit(uint32_t link, struct link_call call)
+{
+    call.route_id = route_of("f");
+    call.timeout_ms = 20000;
+    call.hops_left = 4;
+    call.path = (struct text_list){ &rig.bridges[US].config.links[link].session.federation, 1 };
+    call.args = call.args.size > 0 ? call.args : SPAN("[1]");
+    call.kwargs = SPAN("{}");
+    rig_far_send(&rig, far[link], &(struct link_frame){ .type = LINK_FRAME_CALL, .call = call });
+}
+
+static bool
+says_not_run(struct span call)
+{
+    return member_error_did_not_run(
+        rig.bridges[US].bridge->member, rig_peer_answered(&rig, node, call)->error);
+}
+
+static void
+refuse_unexecuted(uint32_t link, enum call_code code)
+{
+    const struct link_reply reply = { .call_id = far_called(far[link])->call_id,
+        .status = LINK_REPLY_ERROR,
+        .code = (uint16_t)code,
+        .not_run = true,
+        .body = SPAN("no") };
+    rig_far_send(&rig, far[link], &(struct link_frame){ .type = LINK_FRAME_REPLY, .reply = reply });
+}
+
+START_TEST(working_link_beats_a_preferred_one_that_is_cut)
+{
+    open_pair(plain);
+    cut(EU_1);
+    if (_i == 0) {
+        rig_peer_call(&rig, node, "f", "[1]");
+    } else if (_i == 1) {
+        rig_peer_call_target(&rig, node, "f", "[1]", "eu");
+    } else {
+        call_in_transit(AP, (struct link_call){ .call_id = 7 });
+    }
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
+}
+END_TEST
+
+START_TEST(call_by_name_takes_another_offer_that_fits)
+{
+    open_links(all, all);
+    announce(EU_1, 2, (struct rib_route){ .route_id = 1, .name = "f", .resources = LIST(T("a")) });
+    announce(AP, 2, (struct rib_route){ .route_id = 1, .name = "f", .resources = LIST(T("b")) });
+    cut(_i == 0 ? EU_1 : AP);
+    rig_peer_call(&rig, node, "f", "[1]");
+    ck_assert_uint_eq(heard(_i == 0 ? AP : EU_1, LINK_FRAME_CALL), 1);
+}
+END_TEST
+
+/* The far bridge was killed. Its next process announces the route before the end of its table. */
+static void
+come_back(uint32_t link, struct rib_route route)
+{
+    far[link] = rig_far_connect(&rig, US, federations[link], bridges[link]);
+    rig_far_hello(&rig, far[link], federations[link], bridges[link]);
+    ck_assert_uint_eq(heard(link, LINK_FRAME_CALL), 0);
+    announce(link, 1, route);
+    rig_pass(&rig, 10 * MS_NS);
+}
+
+START_TEST(call_that_was_never_sent_uses_the_new_session)
+{
+    open_links(all, all);
+    announce(EU_1, 2, plain);
+    struct span sent = rig_peer_call(&rig, node, "f", "[1]");
+    cut(EU_1);
+    struct span unsent = rig_peer_call(&rig, node, "f", "[2]");
+    ck_assert_uint_eq(link_stats().to_link.in_flight, 2);
+    uint64_t steps = rig.bridges[US].steps;
+    rig_pass(&rig, 3 * SEC_NS);
+    ck_assert_uint_lt(rig.bridges[US].steps, steps + 50); /* nothing polls */
+    come_back(EU_1, plain);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
+    ck_assert(span_is(frame.call.args, "[2]"));
+    far_replies(far[EU_1], frame.call.call_id, LINK_REPLY_OK, 0, SPAN("7"));
+    expect_result(unsent, "7");
+    expect_near_error("sent", sent, CALL_LINK_DOWN, "us-1", "near");
+    ck_assert(!says_not_run(sent));
+}
+END_TEST
+
+START_TEST(held_calls_were_admitted_when_they_came)
+{
+    static const struct policy_rule_source slow[] = {
+        { .id = T("slow"),
+            .limits = { .rate = 1, .rate_per_ns = SEC_NS, .burst = 1 },
+            .action = POLICY_ACCEPT },
+    };
+    open_links(all, slow);
+    announce(EU_1, 2, plain);
+    cut(EU_1);
+    for (int i = 0; i < 3; i++) {
+        rig_pass(&rig, SEC_NS);
+        rig_peer_call(&rig, node, "f", "[1]");
+    }
+    expect_near_error_by_rule(
+        "over", rig_peer_call(&rig, node, "f", "[1]"), CALL_RATE_LIMITED, "us-1", "near", "slow");
+    come_back(EU_1, plain);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 3);
+}
+END_TEST
+
+START_TEST(held_call_takes_another_link_that_comes_up)
+{
+    open_links(all, all);
+    announce(EU_1, 2, plain);
+    cut(EU_1);
+    for (int i = 0; i < 300; i++) {
+        rig_peer_call(&rig, node, "f", "[1]");
+    }
+    announce(AP, 2, plain);
+    rig_pass(&rig, 10 * MS_NS);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, AP).to_link.in_flight, 300);
+    ck_assert_uint_eq(link_stats().to_link.in_flight, 0);
+}
+END_TEST
+
+START_TEST(result_of_the_link_that_a_call_has_left_reaches_the_caller)
+{
+    open_pair(idempotent);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    uint64_t call_id = far_called(far[EU_1])->call_id;
+    far_replies(far[EU_1], call_id, LINK_REPLY_ERROR, CALL_LINK_DOWN, SPAN("lost"));
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
+    far_replies(far[AP], call_id, LINK_REPLY_OK, 0, SPAN("6")); /* never had it */
+    far_replies(far[EU_1], call_id, LINK_REPLY_OK, 0, SPAN("7"));
+    expect_result(call, "7");
+    ck_assert_uint_eq(rig_link_stats(&rig, US, EU_2).to_link.in_flight, 0);
+}
+END_TEST
+
+START_TEST(call_that_may_have_run_is_never_reported_as_not_executed)
+{
+    open_pair(idempotent);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    far_replies(
+        far[EU_1], far_called(far[EU_1])->call_id, LINK_REPLY_ERROR, CALL_LINK_DOWN, SPAN("lost"));
+    refuse_unexecuted(EU_2, CALL_DRAINING);
+    expect_near_error("repeat", call, CALL_LINK_DOWN, "eu-2", "far");
+    ck_assert(!says_not_run(call));
+}
+END_TEST
+
+START_TEST(overloaded_function_is_reported_as_not_executed_and_not_waited_for)
+{
+    open_pair(plain);
+    cut(EU_2);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    refuse_unexecuted(EU_1, CALL_OVERLOADED);
+    expect_near_error("overload", call, CALL_OVERLOADED, "eu-1", "far");
+    ck_assert(says_not_run(call));
+}
+END_TEST
+
+/* With hubs. */
+
+START_TEST(hub_is_told_whether_the_caller_has_another_way)
+{
+    open_pair(behind);
+    rig_peer_call_target(&rig, node, "f", "[1]", "sa");
+    ck_assert(far_called(far[EU_1])->has_other_way);
+    ck_assert(span_is(frame.call.target, "sa"));
+    refuse_unexecuted(EU_1, CALL_LINK_DOWN);
+    ck_assert(!far_called(far[EU_2])->has_other_way);
+}
+END_TEST
+
+START_TEST(preferred_hub_that_has_lost_its_way_is_the_last_choice)
+{
+    struct rib_route lost = behind;
+    lost.unreachable = true;
+    open_pair(behind);
+    announce(EU_1, 3, lost);
+    rig_peer_call(&rig, node, "f", "[1]");
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
+    ck_assert(!frame.call.has_other_way);
+    rig_far_withdraw(&rig, far[EU_2], 3, 1);
+    rig_peer_call(&rig, node, "f", "[1]");
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
+}
+END_TEST
+
+/* As a hub. */
+
+static bool
+is_announced_unreachable(void)
+{
+    ck_assert_uint_gt(heard(AP, LINK_FRAME_ANNOUNCE), 0);
+    return frame.announce.routes[0].advertisement.unreachable;
+}
+
+START_TEST(hub_without_a_way_refuses_or_holds_and_tells_its_partners)
+{
+    open_links(through, all);
+    announce(EU_1, 2, plain);
+    cut(EU_1);
+    call_in_transit(AP, (struct link_call){ .call_id = 7 });
+    call_in_transit(AP, (struct link_call){ .call_id = 8, .has_other_way = true });
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
+    ck_assert(frame.reply.call_id == 8 && frame.reply.not_run);
+    ck_assert(!is_announced_unreachable());
+    rig_pass(&rig, LINK_PORT_OUTAGE_NS);
+    ck_assert(is_announced_unreachable());
+    come_back(EU_1, plain);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
+    ck_assert(!is_announced_unreachable());
+}
+END_TEST
+
+START_TEST(calls_in_transit_are_spread_over_the_far_bridges)
+{
+    open_links(through, all);
+    announce(EU_1, 2, plain);
+    announce(EU_2, 2, plain);
+    for (uint64_t i = 1; i <= 6; i++) {
+        call_in_transit(AP, (struct link_call){ .call_id = i });
+    }
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 3);
+}
+END_TEST
+
+START_TEST(call_in_transit_takes_only_imports_that_the_export_rule_accepts)
+{
+    const struct policy_rule_source public_only[] = {
+        { .id = T("public"),
+            .tags = { .all = LIST(T("public")) },
+            .transit = true,
+            .action = POLICY_ACCEPT },
+    };
+    const struct rib_route others[] = {
+        { .route_id = 1, .name = "f" },
+        { .route_id = 1,
+            .name = "f",
+            .tags = LIST(T("public")),
+            .origin = T("sa"),
+            .path = LIST(T("sa"), T("eu")) },
+        { .route_id = 1, .name = "f", .tags = LIST(T("public"), T("more")) },
+    };
+    open_links(public_only, preferring);
+    announce(EU_1, 2, (struct rib_route){ .route_id = 1, .name = "f", .tags = LIST(T("public")) });
+    announce(EU_2, 2, others[_i]);
+    call_in_transit(AP, (struct link_call){ .call_id = 7 });
+    refuse_unexecuted(EU_1, CALL_DRAINING);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), _i == 2);
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), _i != 2);
+}
+END_TEST
+
+START_TEST(call_for_another_federation_runs_neither_here_nor_elsewhere)
+{
+    open_links(through, all);
+    if (_i == 0) {
+        announce(EU_1, 2, plain);
+    } else {
+        rig_peer_offer(&rig, node, (struct rib_facts){ .name = "f" });
+    }
+    call_in_transit(AP, (struct link_call){ .call_id = 7, .target = SPAN("sa") });
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
+    ck_assert(frame.reply.code == CALL_NOT_FOUND && frame.reply.not_run);
+}
+END_TEST
+
+START_TEST(same_id_of_two_partners_leaves_as_two_ids)
+{
+    uint8_t first[LINK_CALL_ID_SIZE];
+    open_pair(idempotent);
+    call_in_transit(AP, (struct link_call){ .call_id = 7, .id = SPAN("0123456789abcdef") });
+    memcpy(first, far_called(far[EU_1])->id.data, sizeof(first));
+    call_in_transit(AF, (struct link_call){ .call_id = 7, .id = SPAN("0123456789abcdef") });
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 2);
+    ck_assert_int_ne(memcmp(first, frame.call.id.data, sizeof(first)), 0);
+}
+END_TEST
+
+START_TEST(held_call_in_transit_is_checked_before_it_turns_to_a_node)
+{
+    open_links(through, all);
+    announce(EU_1, 2, plain);
+    cut(EU_1);
+    call_in_transit(
+        AP, (struct link_call){ .call_id = 7, .args = SPAN("[],\"command\":\"secret\"") });
+    call_in_transit(AP, (struct link_call){ .call_id = 8 });
+    rig_peer_offer(&rig, node, (struct rib_facts){ .name = "f" });
+    rig_pass(&rig, 10 * MS_NS);
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
+    ck_assert(frame.reply.call_id == 7 && frame.reply.code == CALL_INVALID);
+    ck_assert(span_is(rig_peer_called(&rig, node)->args, "[1]"));
+    ck_assert_uint_eq(node->call_count, 1);
+}
+END_TEST
+
+START_TEST(compression_off_travels_with_the_route)
+{
+    static const struct policy_rule_source secret[] = {
+        { .id = T("secret"), .transit = true, .uncompressed = true, .action = POLICY_ACCEPT },
+    };
+    static const struct policy_rule_source secret_import[] = {
+        { .id = T("secret"), .uncompressed = true, .action = POLICY_ACCEPT },
+    };
+    open_links(_i == 0 ? secret : through, _i == 1 ? secret_import : all);
+    announce(EU_1, 2, (struct rib_route){ .route_id = 1, .name = "f", .uncompressed = _i == 2 });
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_ANNOUNCE), 1);
+    ck_assert_int_eq(frame.announce.routes[0].advertisement.uncompressed, _i < 3);
+    call_in_transit(AP, (struct link_call){ .call_id = 7 });
+    ck_assert_int_eq(far_called(far[EU_1])->uncompressed, _i < 3);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("bridge_dispatch");
+    TCase *tcase = tcase_create("bridge_dispatch");
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_loop_test(tcase, working_link_beats_a_preferred_one_that_is_cut, 0, 3);
+    tcase_add_loop_test(tcase, call_by_name_takes_another_offer_that_fits, 0, 2);
+    tcase_add_test(tcase, call_that_was_never_sent_uses_the_new_session);
+    tcase_add_test(tcase, held_calls_were_admitted_when_they_came);
+    tcase_add_test(tcase, held_call_takes_another_link_that_comes_up);
+    tcase_add_test(tcase, result_of_the_link_that_a_call_has_left_reaches_the_caller);
+    tcase_add_test(tcase, call_that_may_have_run_is_never_reported_as_not_executed);
+    tcase_add_test(tcase, overloaded_function_is_reported_as_not_executed_and_not_waited_for);
+    tcase_add_test(tcase, hub_is_told_whether_the_caller_has_another_way);
+    tcase_add_test(tcase, preferred_hub_that_has_lost_its_way_is_the_last_choice);
+    tcase_add_test(tcase, hub_without_a_way_refuses_or_holds_and_tells_its_partners);
+    tcase_add_test(tcase, calls_in_transit_are_spread_over_the_far_bridges);
+    tcase_add_loop_test(
+        tcase, call_in_transit_takes_only_imports_that_the_export_rule_accepts, 0, 3);
+    tcase_add_loop_test(tcase, call_for_another_federation_runs_neither_here_nor_elsewhere, 0, 2);
+    tcase_add_test(tcase, same_id_of_two_partners_leaves_as_two_ids);
+    tcase_add_test(tcase, held_call_in_transit_is_checked_before_it_turns_to_a_node);
+    tcase_add_loop_test(tcase, compression_off_travels_with_the_route, 0, 4);
+    suite_add_tcase(suite, tcase);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
