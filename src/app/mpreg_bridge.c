@@ -10,7 +10,7 @@
 #include "app/bridge_handover.h"
 #include "app/bridge_settings.h"
 #include "app/daemon.h"
-#include "bridge/link_command.h"
+#include "bridge/ports/link_command.h"
 #include "config/config_bridge.h"
 #include "config/policy_store.h"
 

@@ -6,13 +6,9 @@
  *
  *   bridge.c         birth, the order of a step                   bridge_stats.c  what operators see
  *   reconfigure.c    other settings; links that come and go       stopping.c      the order of leaving
- *   reload.c         other policies for all links at once         link_command.c  what an operator does to a link
- *   cluster_port.c   where the bridge meets its cluster: catalog in, offers out
- *   link_port.c      where it meets another federation: what a session delivers, and for whom it is
- *   link_announce.c  what the far side is told                    link_hear.c     what it tells us
- *   link_report.c    what became of each other's functions        link_damping.c  how often the link broke
- *   calls/           calls of every origin (its README)           siblings.c      other bridges of our cluster
- *   specs.c          what functions of servers take, asked for
+ *   reload.c         other policies for all links at once       
+ *   ports/           the cluster and the links: advertisements in and out, link commands
+ *   calls/           calls of every origin; they ask ports/siblings.c for other bridges of our cluster
  *   unclaimed.c      an engine of its own: calls that waited for a restart in vain
  *   bridge_events.c  the last events            bridge_state.c  ports and composing
  */

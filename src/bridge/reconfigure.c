@@ -4,8 +4,8 @@
 
 #include "bridge/bridge_state.h"
 #include "bridge/calls/probe_calls.h"
-#include "bridge/link_command.h"
-#include "bridge/link_damping.h"
+#include "bridge/ports/link_command.h"
+#include "bridge/ports/link_damping.h"
 
 static bool
 has_name(const struct bridge_config *config, uint32_t link)

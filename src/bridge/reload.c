@@ -3,7 +3,7 @@
 #include "bridge/reload.h"
 
 #include "bridge/bridge_state.h"
-#include "bridge/link_port.h"
+#include "bridge/ports/link_port.h"
 
 /* Going back needs a little memory; where there is none, it is tried again so much later. */
 #define RETRY_NS (1 * SEC_NS)

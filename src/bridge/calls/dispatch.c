@@ -4,7 +4,7 @@
 
 #include "bridge/calls/finish.h"
 #include "bridge/calls/link_calls.h"
-#include "bridge/siblings.h"
+#include "bridge/ports/siblings.h"
 
 /* Calls of one read follow each other within this time. */
 #define BURST_GAP_NS    (10 * US_NS)
@@ -171,9 +171,7 @@ static bool
 is_untried_sibling(void *owner, const struct catalog_entry *entry)
 {
     const struct search *search = owner;
-    return siblings_is_fresh(search->bridge, entry) &&
-
-           !has_tried_node(search->call, entry->node) &&
+    return siblings_is_fresh(search->bridge, entry) && !has_tried_node(search->call, entry->node) &&
            (!search->call->idempotent ||
                text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT)));
 }

@@ -326,6 +326,7 @@ call_member(struct bridge *bridge, struct call *call, const struct hop *hop,
     switch (member_call(bridge->member, out, bridge->now, &bridge->actions)) {
     case MEMBER_CALL_OK:
         enter(bridge, call, hop->kind);
+        call->repeats_left = call->may_have_run ? call->repeats_left : call->idempotent;
         release_import_rule(call);
         heap_remove(&bridge->calls.timers, &call->timer);
         return true;
@@ -386,9 +387,6 @@ send_to_node(
         return false;
     }
     note_served_as(call, entry->identity);
-    if (!call->may_have_run) {
-        call->repeats_left = call->idempotent;
-    }
     call->out.runs_on = call->in.limit != NULL && !member_runs_exactly(bridge->member, key.node_id);
     if (hop->exported->merge || entry->in_name.next != entry->in_name.prev) {
         (void)call_table_copy(&bridge->calls, call); /* for another node */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bridge/link_port.h"
+#include "bridge/ports/link_port.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
 

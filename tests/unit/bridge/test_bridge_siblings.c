@@ -2,8 +2,8 @@
 /* test_bridge_siblings.c - a bridge without a working route leaves calls to a sibling, and repeats only what did not run. */
 #include <stdlib.h>
 
-#include "bridge/link_port.h"
-#include "bridge/siblings.h"
+#include "bridge/ports/link_port.h"
+#include "bridge/ports/siblings.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* siblings.c - see siblings.h. */
-#include "bridge/siblings.h"
+#include "bridge/ports/siblings.h"
 
 /* Reference servers use a cached route for 30 s. */
 #define LOST_KEEP_NS (40 * SEC_NS)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* link_command.h - what an operator does to a link (bridge_link_command() of bridge.h). */
-#ifndef BRIDGE_LINK_COMMAND_H
-#define BRIDGE_LINK_COMMAND_H
+#ifndef BRIDGE_PORTS_LINK_COMMAND_H
+#define BRIDGE_PORTS_LINK_COMMAND_H
 
 #include "bridge/bridge_state.h"
 

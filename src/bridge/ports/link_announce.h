@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* link_announce.h - what the far side of a link is told of our exports. */
-#ifndef BRIDGE_LINK_ANNOUNCE_H
-#define BRIDGE_LINK_ANNOUNCE_H
+#ifndef BRIDGE_PORTS_LINK_ANNOUNCE_H
+#define BRIDGE_PORTS_LINK_ANNOUNCE_H
 
 #include "bridge/bridge_state.h"
 

@@ -6,8 +6,8 @@
  * A node is asked for SPECS_ASKED_MAX at once and one question at a time. Who answers nothing new is asked again when
  * the cluster has changed, SPECS_PAUSE_NS later at the earliest. Functions do not wait for their specs.
  */
-#ifndef BRIDGE_SPECS_H
-#define BRIDGE_SPECS_H
+#ifndef BRIDGE_PORTS_SPECS_H
+#define BRIDGE_PORTS_SPECS_H
 
 #include "bridge/bridge_state.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* specs.c - a walk over the catalog finds nodes that have something to describe; each of them is asked in turn. */
-#include "bridge/specs.h"
+#include "bridge/ports/specs.h"
 
 #include "core/json/json_write.h"
 #include "core/wire/function_share.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* link_damping.h - links that break again and again: docs/adr/0021-damping.md. */
-#ifndef BRIDGE_LINK_DAMPING_H
-#define BRIDGE_LINK_DAMPING_H
+#ifndef BRIDGE_PORTS_LINK_DAMPING_H
+#define BRIDGE_PORTS_LINK_DAMPING_H
 
 #include "bridge/bridge_state.h"
 

@@ -5,12 +5,12 @@
  *
  * Verbs wait for the next step, in the order in which they came.
  */
-#include "bridge/link_command.h"
+#include "bridge/ports/link_command.h"
 #include "base/check.h"
 #include "base/minmax.h"
 
-#include "bridge/link_hear.h"
-#include "bridge/link_port.h"
+#include "bridge/ports/link_hear.h"
+#include "bridge/ports/link_port.h"
 
 static struct span
 link_name(const struct bridge *bridge, uint32_t link)

@@ -3,8 +3,8 @@
  * link_port.h - where the bridge meets another federation: what a session delivers, and for whom it is. It also holds the
  * link to what the import policy allows it.
  */
-#ifndef BRIDGE_LINK_PORT_H
-#define BRIDGE_LINK_PORT_H
+#ifndef BRIDGE_PORTS_LINK_PORT_H
+#define BRIDGE_PORTS_LINK_PORT_H
 
 #include "bridge/bridge_state.h"
 

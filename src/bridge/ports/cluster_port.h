@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* cluster_port.h - where the bridge meets its own cluster: catalog in, offers out. */
-#ifndef BRIDGE_CLUSTER_PORT_H
-#define BRIDGE_CLUSTER_PORT_H
+#ifndef BRIDGE_PORTS_CLUSTER_PORT_H
+#define BRIDGE_PORTS_CLUSTER_PORT_H
 
 #include "bridge/bridge_state.h"
 

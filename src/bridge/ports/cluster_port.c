@@ -5,13 +5,13 @@
  * In: catalog changes feed the RIB. Out: the RIB's chosen imports become our own advertisements, tagged
  * with their origin. Calls are the business of calls/.
  */
-#include "bridge/cluster_port.h"
+#include "bridge/ports/cluster_port.h"
 
 #include "bridge/calls/hold.h"
 #include "bridge/calls/inbound.h"
 #include "bridge/calls/retry.h"
-#include "bridge/siblings.h"
-#include "bridge/specs.h"
+#include "bridge/ports/siblings.h"
+#include "bridge/ports/specs.h"
 #include "core/limits.h"
 #include "core/wire/envelope.h"
 #include "core/wire/function_share.h"

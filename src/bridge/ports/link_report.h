@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* link_report.h - what each end of a link tells the other of what became of its functions. */
-#ifndef BRIDGE_LINK_REPORT_H
-#define BRIDGE_LINK_REPORT_H
+#ifndef BRIDGE_PORTS_LINK_REPORT_H
+#define BRIDGE_PORTS_LINK_REPORT_H
 
 #include "bridge/bridge_state.h"
 

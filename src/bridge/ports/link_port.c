@@ -4,17 +4,17 @@
  *
  * What it is told goes to link_hear.c, what it tells comes from link_announce.c.
  */
-#include "bridge/link_port.h"
+#include "bridge/ports/link_port.h"
 
 #include "bridge/calls/hold.h"
 #include "bridge/calls/inbound.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/probe_calls.h"
 #include "bridge/calls/retry.h"
-#include "bridge/link_announce.h"
-#include "bridge/link_damping.h"
-#include "bridge/link_hear.h"
-#include "bridge/link_report.h"
+#include "bridge/ports/link_announce.h"
+#include "bridge/ports/link_damping.h"
+#include "bridge/ports/link_hear.h"
+#include "bridge/ports/link_report.h"
 #include "core/limits.h"
 
 /* A neighbour that announced too much is left alone for so long before it may try again. */

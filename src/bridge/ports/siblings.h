@@ -5,8 +5,8 @@
  * An offer without a working route is first marked stale, and withdrawn LINK_PORT_OUTAGE_NS later if a sibling offers it
  * unmarked. The delay lets siblings that lose their routes together see each other's marks, so they do not all withdraw.
  */
-#ifndef BRIDGE_SIBLINGS_H
-#define BRIDGE_SIBLINGS_H
+#ifndef BRIDGE_PORTS_SIBLINGS_H
+#define BRIDGE_PORTS_SIBLINGS_H
 
 #include "bridge/bridge_state.h"
 

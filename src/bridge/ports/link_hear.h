@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* link_hear.h - what the far side of a link tells us of its functions. */
-#ifndef BRIDGE_LINK_HEAR_H
-#define BRIDGE_LINK_HEAR_H
+#ifndef BRIDGE_PORTS_LINK_HEAR_H
+#define BRIDGE_PORTS_LINK_HEAR_H
 
 #include "bridge/bridge_state.h"
 
