@@ -159,3 +159,11 @@ member_ask_for_echo(struct member *member, struct conn_id conn, struct span requ
         actions_send_parts(actions, conn, parts, COUNT_OF(parts));
     }
 }
+
+bool
+member_is_silent(const struct member *member, const struct roster_node *node, struct instant now)
+{
+    const struct peer *dialed = member_peer(member, node->dialed);
+    return (dialed != NULL && dialed->silent_checks >= SILENT_CHECKS_DOUBT) ||
+           (node->status.extended && roster_status_is_old(node, now));
+}

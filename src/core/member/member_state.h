@@ -13,6 +13,11 @@
 #include "core/member/peers/roster.h"
 #include "core/wire/delta.h"
 
+/* A node that owes answers is checked this often. After so many silent checks it is sent a STATUS, and then dialed. */
+#define CALL_WATCH_NS       (250 * MS_NS)
+#define SILENT_CHECKS_ASK   3u
+#define SILENT_CHECKS_DOUBT 5u
+
 /* How many batches of each kind one step may send; the rest follows with the next tick, at once. */
 #define MEMBER_FLUSH_BATCHES_MAX 2u
 

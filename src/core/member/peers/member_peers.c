@@ -16,11 +16,6 @@
 /* Nodes of a cluster start one after the other: a seed may be silent for so long. */
 #define SEED_SILENT_NS (5 * SEC_NS)
 
-/* A node that owes answers is checked this often. After so many silent checks it is sent a STATUS, and then dialed. */
-#define CALL_WATCH_NS       (250 * MS_NS)
-#define SILENT_CHECKS_ASK   3u
-#define SILENT_CHECKS_DOUBT 5u
-
 #define CLOSE_NORMAL 1000
 #define CLOSE_POLICY 1008
 #define CLOSE_AGAIN  1013
@@ -715,14 +710,6 @@ member_watch_calls(struct member *member, struct now now, struct actions *action
             member_doubt(member, peer_text_span(&peer->url), SEC_NS, now);
         }
     }
-}
-
-bool
-member_is_silent(const struct member *member, const struct roster_node *node, struct instant now)
-{
-    const struct peer *dialed = member_peer(member, node->dialed);
-    return (dialed != NULL && dialed->silent_checks >= SILENT_CHECKS_DOUBT) ||
-           (node->status.extended && roster_status_is_old(node, now));
 }
 
 struct instant
