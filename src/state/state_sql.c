@@ -100,7 +100,7 @@ static const char query_verify[] =
     " '$.args_bytes', sum(args), '$.result_bytes', sum(results), '$.seconds', total(time_us) / 1e6," \
     " '$.max_args_bytes', max(args_max), '$.max_result_bytes', max(result_max)," \
     " '$.max_answered_seconds', max(time_max_us) / 1e6, '$.max_seconds', max(max(time_max_us) / 1e6," \
-    " total(time_us) / 1e6 / max(sum(calls), 1), latency_json(latency)->>'max_seconds')," \
+    " max(time_us / 1e6 / max(calls, 1)), latency_json(latency)->>'max_seconds')," \
     " '$.max_hour_calls', max(hour_calls_max), '$.max_hour_seconds', max(hour_time_max_us) / 1e6," \
     " '$.latency', json(latency_json(latency))) AS item"
 

@@ -71,6 +71,13 @@ class UsageStoreTest(StateTest):
         self.sql("UPDATE usage SET calls = 5 WHERE id = 1", "DELETE FROM usage WHERE id = 2")
         self.assertEqual(self.calls("30d"), 100 * (5 + 3))
 
+    def test_the_maximum_of_a_link_is_not_below_that_of_its_functions_in_old_records(self):
+        self.record(2, 1)
+        self.sql("UPDATE usage SET time_us = 60000000 WHERE id = 1")
+        self.start()
+        usage = self.ask("usage")
+        self.assertEqual([row["max_seconds"] for row in usage["functions"] + usage["links"]], [20, 0.003, 20])
+
     def test_percentiles_add_up_across_restarts_and_stay_in_the_cache_of_a_day(self):
         for _ in range(2):
             self.start()
