@@ -36,7 +36,8 @@ class DoctorTest(SharedTest):
 
     def test_all_is_well(self):
         def probe():
-            return self.doctor(self.world.us_bridge.config_file, "eu.text.upper", "hello")[0] == 0
+            code, found = self.doctor(self.world.us_bridge.config_file, "eu.text.upper", "hello")
+            return code == 0 and any("the far side accepts" in text for _, _, text in found)
         await_that("nothing is wrong", probe)  # the far side reports after a while
         code, found = self.doctor(self.world.us_bridge.config_file, "eu.text.upper", "hello")
         self.assertEqual(code, 0)

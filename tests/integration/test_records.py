@@ -141,6 +141,14 @@ class UsageTest(StateTest):
         await_that(f"{count} lines are written", lambda: self.state()["access_log"]["written"] >= count)
         return [json.loads(line) for line in Path(self.world.path(name)).read_text(encoding="utf-8").splitlines()]
 
+    def test_doctor_does_not_warn_of_a_report_from_before_a_policy_change(self):
+        self.start()
+        self.await_whole()
+        for policy in (BLOCK, POLICY, BLOCK):
+            self.apply(policy, "--force")
+            output = self.world.ctl("doctor", self.bridge.config_file).stdout
+            self.assertRegex(output, r"link eu: the far (side accepts (\d+) of \2 functions|bridge has not said yet)")
+
     def test_usage_adds_up_across_a_restart_and_names_the_gap(self):
         self.make_calls()
         self.bridge.stop()

@@ -116,7 +116,10 @@ look_at_agreement(struct doctor *doctor, const char *name)
     (void)snprintf(page, sizeof(page), "/v1/links/%s/agreement", name);
     json_t *answer = doctor_ask(doctor, page);
     const json_t *out = json_object_get(answer, "export");
-    if (answer != NULL && json_is_null(json_object_get(out, "told_seconds_ago"))) {
+    /* The far bridge reports with a delay, so its counts can be of an earlier table. */
+    bool outdated = ctl_integer(out, "rejected") == 0 &&
+                    ctl_integer(out, "accepted") != ctl_integer(out, "announced");
+    if (answer != NULL && (outdated || json_is_null(json_object_get(out, "told_seconds_ago")))) {
         doctor_find(doctor, DOCTOR_SKIPPED, NULL,
             "link %s: the far bridge has not said yet what it accepts", name);
     } else if (answer != NULL) {
