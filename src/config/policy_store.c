@@ -12,6 +12,7 @@
 
 #include "base/minmax.h"
 #include "base/printable.h"
+#include "config/reload_errors.h"
 
 struct job {
     struct policy_change change; /* without its author, which is in the version */
@@ -47,6 +48,7 @@ struct policy_store {
     bool handed_over; /* the engine is at the job */
     enum policy_store_outcome outcome;
     struct yaml_errors errors; /* of the job; the worker's while it is loading */
+    struct reason refusal;
     uint64_t counts[POLICY_STORE_OUTCOMES];
 };
 
@@ -213,6 +215,12 @@ policy_store_errors(struct policy_store *store)
     return &store->errors;
 }
 
+const char *
+policy_store_refusal(const struct policy_store *store)
+{
+    return store->refusal.text;
+}
+
 const uint64_t *
 policy_store_counts(const struct policy_store *store)
 {
@@ -322,6 +330,7 @@ adopt_files(struct policy_store *store)
                     : "the files were read again; set state_dir to keep applied policies");
         }
     }
+    store->refusal = (struct reason){ "" };
     policy_set_destroy(&store->configured);
     store->configured = job->read;
     job->read = (struct policy_set){ .bridge = NULL };
@@ -358,6 +367,17 @@ report_job(const struct policy_store *store, enum policy_store_outcome outcome)
     tell_observer(store, &report);
 }
 
+/* A reload of the whole configuration reports its own refusal. */
+static void
+note_refusal(struct policy_store *store, enum policy_store_outcome outcome)
+{
+    const struct job *job = &store->job;
+    if (job->change.mode == POLICY_STORE_APPLY && job->version.origin == POLICY_ORIGIN_FILE &&
+        job->config == store->config && outcome != POLICY_STORE_REVERTED) {
+        store->refusal = reload_errors_summary(&store->errors, "policy reload");
+    }
+}
+
 static void
 end(struct policy_store *store, enum policy_store_outcome outcome, struct wall now)
 {
@@ -374,6 +394,7 @@ end(struct policy_store *store, enum policy_store_outcome outcome, struct wall n
         store->config = job->config;
         commit(store, &job->version, store->diff.has_changes, now);
     } else {
+        note_refusal(store, outcome);
         policy_set_destroy(&job->version.set);
     }
     LOG_INFO(store->log, "policy.change_ended",
@@ -607,19 +628,6 @@ load(void *self)
         policy_diff_compare(&store->diff, &store->versions[0].set, &job->version.set);
 }
 
-static void
-log_errors(struct log *log, struct yaml_errors *errors)
-{
-    yaml_errors_sort(errors);
-    for (size_t i = 0; i < errors->count; i++) {
-        const struct yaml_error *error = &errors->list[i];
-        enum log_level level = error->severity == YAML_ERROR ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN;
-        LOG_AT(log, level, "policy.fault", LOG_TEXT("file", error->place.file),
-            LOG_U64("line", error->place.line), LOG_U64("column", error->place.column),
-            LOG_TEXT("message", error->message), LOG_TEXT("hint", error->hint));
-    }
-}
-
 /* On the loop again. */
 static void
 loaded(void *self)
@@ -636,7 +644,7 @@ loaded(void *self)
         job->sent = (struct policy_sent){ .file_count = 0 };
     } else {
         /* Nobody waits for an answer: it is in the log or nowhere. */
-        log_errors(store->log, &store->errors);
+        reload_errors_log(&store->errors, store->log, "policy.fault");
     }
     if (job->is_compared) {
         hand_over(store, job->now);

@@ -149,6 +149,8 @@ const char *policy_store_state(const struct policy_store *store);
 enum policy_store_outcome policy_store_outcome(const struct policy_store *store);
 /* Of the last change that was loaded: also warnings. */
 struct yaml_errors *policy_store_errors(struct policy_store *store);
+/* Where policy_store_reload() has failed, until the files come into use; else "". */
+const char *policy_store_refusal(const struct policy_store *store);
 /* Changes so far, by enum policy_store_outcome. */
 const uint64_t *policy_store_counts(const struct policy_store *store);
 

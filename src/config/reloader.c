@@ -6,12 +6,11 @@
  */
 #include "config/reloader.h"
 
-#include "base/reason.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/reload_errors.h"
 #include "host/loop/log_sink.h"
 
 struct reloader {
@@ -87,20 +86,6 @@ announce(const struct reloader *reloader, bool reloads)
 /* ---- The end ---- */
 
 static void
-log_errors(struct reloader *reloader)
-{
-    struct yaml_errors *errors = &reloader->errors;
-    yaml_errors_sort(errors);
-    for (size_t i = 0; i < errors->count; i++) {
-        const struct yaml_error *error = &errors->list[i];
-        enum log_level level = error->severity == YAML_ERROR ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN;
-        LOG_AT(reloader->log, level, "config.fault", LOG_TEXT("file", error->place.file),
-            LOG_U64("line", error->place.line), LOG_U64("column", error->place.column),
-            LOG_TEXT("message", error->message), LOG_TEXT("hint", error->hint));
-    }
-}
-
-static void
 log_change(const struct reloader *reloader, const struct config_change *change)
 {
     const char *before = change->before == NULL ? "" : change->before;
@@ -126,21 +111,6 @@ count_restarts(const struct config_changes *changes)
 }
 
 static void
-note_refusal(struct reloader *reloader, enum reloader_outcome outcome)
-{
-    const struct yaml_errors *errors = reloader_errors(reloader);
-    reason_set(
-        &reloader->refusal, "%s", outcome == RELOADER_APPLIED ? "" : "mpregctl reload tells why");
-    for (size_t i = errors->count; outcome != RELOADER_APPLIED && i-- > 0;) {
-        const struct yaml_error *error = &errors->list[i];
-        if (error->severity == YAML_ERROR) {
-            reason_set(&reloader->refusal, "an error at %s:%u; mpregctl reload tells which",
-                error->place.file, error->place.line);
-        }
-    }
-}
-
-static void
 end(struct reloader *reloader, enum reloader_outcome outcome)
 {
     void *next = reloader->next;
@@ -155,7 +125,9 @@ end(struct reloader *reloader, enum reloader_outcome outcome)
     reloader->outcome = outcome;
     reloader->counts[outcome]++;
     if (!reloader->request.dry_run) {
-        note_refusal(reloader, outcome);
+        reloader->refusal = outcome == RELOADER_APPLIED
+                                ? (struct reason){ "" }
+                                : reload_errors_summary(reloader_errors(reloader), "reload");
     }
     if (outcome == RELOADER_APPLIED) {
         reloader->restart_count = count_restarts(&reloader->changes);
@@ -214,7 +186,7 @@ loaded(void *self)
 {
     struct reloader *reloader = self;
     reloader->state = RELOADER_PREPARING;
-    log_errors(reloader);
+    reload_errors_log(&reloader->errors, reloader->log, "config.fault");
     if (reloader->next == NULL) {
         end(reloader, RELOADER_INVALID);
     } else if (reloader->changes.lost) {

@@ -101,6 +101,20 @@ class HealthTest(StateTest):
         self.assertNotIn("REFUSED", self.ctl("status"))
         await_that("the alert ends", lambda: not alerts(self.bridge, "reload-refused"))
 
+    def test_a_refused_policy_reload_shows_until_the_files_are_accepted(self):
+        self.start()
+        for cure in (["policy", "reload"], ["reload"]):
+            self.world.write("us.yaml", POLICY + "secret_key: 1\n")
+            self.ctl("policy", "reload", code=1)
+            self.apply(POLICY)
+            self.assertRegex(self.ctl("status"), r"REFUSED.*\n.*us.yaml:\d+; mpregctl policy reload")
+            [alert] = await_that("the alert fires", lambda: alerts(self.bridge, "reload-refused"))
+            self.assertNotIn("secret_key", alert["message"], "readers may not see the policies")
+            self.world.write("us.yaml", POLICY)
+            self.ctl(*cure)
+            self.assertNotIn("REFUSED", self.ctl("status"))
+            await_that("the alert ends", lambda: not alerts(self.bridge, "reload-refused"))
+
     def test_a_state_dir_on_nfs(self):
         self.break_disk("nfs")
         self.start(faulty=True)

@@ -7,6 +7,7 @@
 
 #include "admin/bridge/admin_bridge.h"
 #include "admin/state/admin_state.h"
+#include "config/policy_store.h"
 #include "host/link/link.h"
 
 #define PPM 1000000u
@@ -231,6 +232,9 @@ judge_reloads(struct admin_bridge *admin, struct now now)
     const struct admin *base = &admin->admin;
     admin_alerts_raise(admin, "reload-refused", "reload", "The last reload was refused",
         base->reloader == NULL ? NULL : reloader_refusal(base->reloader), now);
+    admin_alerts_raise(admin, "reload-refused", "reload",
+        "The last reload of the policies was refused",
+        admin->policies == NULL ? NULL : policy_store_refusal(admin->policies), now);
     for (enum runtime_certificate_use use = 0;
          base->runtime != NULL && use < RUNTIME_CERTIFICATE_USE_COUNT; use++) {
         admin_alerts_raise(admin, "certificate-refused", "certificate",

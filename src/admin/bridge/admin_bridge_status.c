@@ -3,6 +3,7 @@
 #include "admin/bridge/admin_bridge.h"
 #include "admin/bridge/admin_link_stats.h"
 #include "admin/state/admin_state.h"
+#include "config/policy_store.h"
 
 /* ---- Readiness ---- */
 
@@ -74,6 +75,10 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
         stale += link.stale;
     }
     json_t *status = admin_identity(&admin->admin, call->now);
+    const char *refusal = admin->policies == NULL ? "" : policy_store_refusal(admin->policies);
+    if (refusal[0] != '\0') {
+        (void)json_object_set_new(status, "reload_refused", admin_text(span_from_text(refusal)));
+    }
     (void)json_object_set_new(status, "bridge", admin_text(admin->name));
     (void)json_object_set_new(status, "federation", admin_text(admin->federation));
     (void)json_object_set_new(status, "ready", json_boolean(bridge_ready(admin->bridge)));
