@@ -105,29 +105,16 @@ collect(const json_t *answer)
     return items;
 }
 
-/* Over all links. */
+/* A number of each link, or of its object `part` if that is not NULL, over all links. */
 static json_int_t
-count_kind(const json_t *answer, size_t kind)
+sum(const json_t *answer, const char *part, const char *key)
 {
     json_int_t total = 0;
     size_t index = 0;
     const json_t *link = NULL;
     json_array_foreach(json_object_get(answer, "links"), index, link)
     {
-        total += ctl_integer(json_object_get(link, "counts"), kinds[kind].name);
-    }
-    return total;
-}
-
-static json_int_t
-sum(const json_t *answer, const char *key)
-{
-    json_int_t total = 0;
-    size_t index = 0;
-    const json_t *link = NULL;
-    json_array_foreach(json_object_get(answer, "links"), index, link)
-    {
-        total += ctl_integer(link, key);
+        total += ctl_integer(part == NULL ? link : json_object_get(link, part), key);
     }
     return total;
 }
@@ -137,7 +124,7 @@ count_all(const json_t *answer)
 {
     json_int_t total = 0;
     for (size_t kind = 0; kind < COUNT_OF(kinds); kind++) {
-        total += count_kind(answer, kind);
+        total += sum(answer, "counts", kinds[kind].name);
     }
     return total;
 }
@@ -219,11 +206,12 @@ ctl_policy_differences_json(const json_t *answer)
             }
         }
         (void)json_object_set_new(json, kinds[kind].key, list);
-        (void)json_object_set_new(counts, kinds[kind].key, json_integer(count_kind(answer, kind)));
+        (void)json_object_set_new(
+            counts, kinds[kind].key, json_integer(sum(answer, "counts", kinds[kind].name)));
     }
     (void)json_object_set_new(json, "counts", counts);
-    (void)json_object_set_new(json, "compared", json_integer(sum(answer, "compared")));
-    (void)json_object_set_new(json, "accepted", json_integer(sum(answer, "accepted")));
+    (void)json_object_set_new(json, "compared", json_integer(sum(answer, NULL, "compared")));
+    (void)json_object_set_new(json, "accepted", json_integer(sum(answer, NULL, "accepted")));
     (void)json_object_set(json, "keys", json_object_get(answer, "keys"));
     free(items.list);
     return json;
@@ -304,13 +292,13 @@ ctl_policy_differences_print(const json_t *answer, FILE *out)
     if (ctl_policy_differences_any(answer)) {
         for (size_t kind = 0; kind < COUNT_OF(kinds); kind++) {
             (void)fprintf(out, "%s%s %" JSON_INTEGER_FORMAT, kind == 0 ? "" : ", ", kinds[kind].key,
-                count_kind(answer, kind));
+                sum(answer, "counts", kinds[kind].name));
         }
     } else {
         (void)fputs("no differences", out);
     }
     (void)fprintf(out,
         "; %" JSON_INTEGER_FORMAT " functions compared, %" JSON_INTEGER_FORMAT " pass today\n",
-        sum(answer, "compared"), sum(answer, "accepted"));
+        sum(answer, NULL, "compared"), sum(answer, NULL, "accepted"));
     free(items.list);
 }
