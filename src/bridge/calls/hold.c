@@ -60,6 +60,7 @@ hold_step(struct bridge *bridge)
     struct list *held = &bridge->calls.held;
     if (!hold->has_tables && !awaits_tables(bridge)) {
         hold->has_tables = hold->woken = true;
+        bridge->looking.at_all = true; /* links may end their sync now */
         member_withdraw_former(bridge->member);
     }
     if (list_empty(held)) {

@@ -107,23 +107,30 @@ may_announce(const struct link_port *port)
     return link_session_wants_table(&port->session) && !port->congested;
 }
 
-/* When our cluster is taken for known, if nothing more is heard of it. */
+/* When our cluster is taken for known, if nothing more is heard of it. A link with transit also needs the tables of the others. */
 static struct instant
-settles_at(const struct bridge *bridge)
+settles_at(const struct bridge *bridge, uint32_t link)
 {
     struct instant latest = instant_after(bridge->started_at, SETTLE_MAX_NS);
     bool joined = member_ready(bridge->member) &&
                   member_stats(bridge->member).connections_by_state[PEER_UP] > 0;
     struct instant quiet = instant_after(bridge->learnt_at, SETTLE_QUIET_NS);
     struct instant pending = member_catalog_pending_until(bridge->member);
-    return joined ? instant_earlier(latest, pending.ns > quiet.ns ? pending : quiet) : latest;
+    const struct policy *policy = rib_policy(bridge->rib, link);
+    bool lacks_transit =
+        !bridge->hold.has_tables && policy != NULL && policy_passes_through(policy);
+    return joined && !lacks_transit
+               ? instant_earlier(latest, pending.ns > quiet.ns ? pending : quiet)
+               : latest;
 }
 
 static bool
-may_end_sync(const struct bridge *bridge, const struct link_port *port)
+may_end_sync(const struct bridge *bridge, uint32_t link)
 {
+    const struct link_port *port = &bridge->ports[link];
     return port->end_of_sync_due &&
-           (!port->end_of_sync_waits || instant_reached(settles_at(bridge), bridge->now.mono));
+           (!port->end_of_sync_waits ||
+               instant_reached(settles_at(bridge, link), bridge->now.mono));
 }
 
 bool
@@ -131,7 +138,7 @@ link_announce_has_work(const struct bridge *bridge, uint32_t link)
 {
     const struct link_port *port = &bridge->ports[link];
     return may_announce(port) &&
-           (may_end_sync(bridge, port) || rib_next_export(bridge->rib, link) != NULL);
+           (may_end_sync(bridge, link) || rib_next_export(bridge->rib, link) != NULL);
 }
 
 struct instant
@@ -144,7 +151,7 @@ link_announce_deadline(const struct bridge *bridge, uint32_t link)
     bool waits = port->end_of_sync_due && port->end_of_sync_waits;
     struct instant at = rib_announcing_deadline(bridge->rib, link);
     at = port->again_wanted == 0 ? at : instant_earlier(at, port->again_at);
-    return waits ? instant_earlier(at, settles_at(bridge)) : at;
+    return waits ? instant_earlier(at, settles_at(bridge, link)) : at;
 }
 
 static bool
@@ -183,7 +190,7 @@ flush(struct bridge *bridge, uint32_t link, struct now now)
             return false;
         }
     }
-    if (may_announce(port) && may_end_sync(bridge, port) &&
+    if (may_announce(port) && may_end_sync(bridge, link) &&
         rib_next_export(bridge->rib, link) == NULL) {
         return send_end_of_sync(bridge, link, now);
     }
