@@ -341,6 +341,11 @@ bool
 link_session_is_silent(const struct link_session *session, struct instant now)
 {
     const struct link_flow *flow = &session->sender.flow;
+    /* A move that takes this long has not found its new connection. */
+    if (link_session_is_moving(session)) {
+        return instant_between(now, session->suspension.cut_at) + 2 * overdue_ns(session) <
+               LINK_MOVE_WITHIN_NS;
+    }
     return flow->one_way || instant_between(flow->asked_at, now) > overdue_ns(session);
 }
 

@@ -59,7 +59,8 @@ link_session_make_move(struct link_session *session, const struct link_turn *tur
     } else if (can_dial_again(session)) {
         session->move_at = instant_after(turn->now.mono, session->config.retry.cap_ns);
         dial_again(session, turn);
-    } else if (session->moves_asked < LINK_MOVE_REQUESTS) {
+    } else if (session->moves_asked < LINK_MOVE_REQUESTS ||
+               link_session_is_silent(session, turn->now.mono)) {
         session->moves_asked++;
         session->move_at = instant_after(turn->now.mono, session->config.keepalive_ns);
         link_session_send_ping(session, turn);

@@ -409,6 +409,12 @@ run(struct node *node, struct command *command, const struct route *route)
 void
 request_start_command(struct node *node, struct command *command)
 {
+    /* The others have refused it, so it waits for the node that restarts. */
+    if (command->awaits_restart && command->reroute_count > 0 &&
+        member_is_restarting(node->member, command->node_id)) {
+        hold_for(node, command, command->node_id);
+        return;
+    }
     struct route route = route_find(node, &command->asked, SPAN_NONE);
     switch (route.kind) {
     case ROUTE_COMMAND:

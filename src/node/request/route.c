@@ -92,7 +92,7 @@ is_expected(void *owner, const struct catalog_entry *entry)
     return member_connecting(node->member, catalog_endpoint(entry).key.node_id, node->now);
 }
 
-/* The best of those that are connected, else of those that will be, else of all. */
+/* The best of those that are connected, else of those that will be, else of all. A silent one comes after those that will be. */
 static struct route
 choose(const struct node *node, const struct catalog_query *query)
 {
@@ -106,7 +106,9 @@ choose(const struct node *node, const struct catalog_query *query)
     CHECK(query->filter == NULL);
     narrow.filter = is_connected;
     const struct catalog_entry *entry = member_select(node->member, &narrow, node->now);
-    if (entry != NULL) {
+    if (entry != NULL &&
+        (!is_expected(narrow.filter_owner, best) ||
+            member_is_answering(node->member, catalog_endpoint(entry).key.node_id, node->now))) {
         return (struct route){ .kind = ROUTE_NODE, .entry = entry };
     }
     narrow.filter = is_expected;

@@ -148,7 +148,7 @@ bool
 member_is_answering(const struct member *member, struct span node_id, struct now now)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);
-    return node != NULL && !member_is_silent(member, node, now.mono);
+    return node == NULL || !member_is_silent(member, node, now.mono);
 }
 
 bool
