@@ -242,14 +242,14 @@ conclude(const struct tally *tally)
 static int
 run_for(const struct sim_scenario_kind *only, uint64_t first, double seconds, bool fail_fast)
 {
-    const size_t scenario_count = COUNT_OF(scenarios) - 2;
+    const size_t scenario_count = COUNT_OF(scenarios) - 1;
     struct tally tally = { .passed = 0 };
     double spent[COUNT_OF(scenarios)] = { 0 };
     uint64_t runs[COUNT_OF(scenarios)] = { 0 };
     double end = wall_seconds() + seconds;
     while (wall_seconds() < end && (tally.failed == 0 || !fail_fast)) {
         size_t next = only == NULL ? 0 : (size_t)(only - scenarios);
-        for (size_t i = 1; only == NULL && i <= scenario_count; i++) {
+        for (size_t i = 1; only == NULL && i < COUNT_OF(scenarios); i++) {
             next = spent[i] < spent[next] ? i : next;
         }
         double began = wall_seconds();

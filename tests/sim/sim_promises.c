@@ -120,13 +120,17 @@ may_have_left(const struct trial *trial, const struct sim_outage *outage)
            trial->request->sent_at < outage->at + 3 * KEEPALIVE_NS + trial->settle_ns;
 }
 
-/* A link with several addresses ends its session when another far bridge answers first. */
+/* A link with several addresses ends its session when another far bridge answers first, and with it the wait for its routes. */
 static bool
 may_change_bridge(const struct trial *trial, const struct sim_outage *outage)
 {
-    const struct sim_topology *topology = trial->outages->topology;
-    return topology->borders[outage->host->federation][outage->far->federation].style ==
-           SIM_STYLE_ADDRESSES;
+    const struct sim_border *borders = trial->outages->topology->borders[outage->host->federation];
+    bool may = false;
+    for (uint32_t far = 0; far < SIM_TOPOLOGY_FEDERATIONS; far++) {
+        may = may || (borders[far].style == SIM_STYLE_ADDRESSES &&
+                         (outage->far == NULL || outage->far->federation == far));
+    }
+    return may;
 }
 
 /* Nodes do not wait for a bridge that has left all its offers to siblings, and cannot see its hidden imports. */
@@ -153,6 +157,16 @@ hold_ns(const struct trial *trial, const struct sim_outage *outage)
 {
     if (!outage->host->is_bridge || misleads_server(trial, outage) ||
         hides_restart(trial, outage)) {
+        return 0;
+    }
+    /* Another bridge of a hub need not have the function yet. */
+    if (outage->far == NULL && outage->host->federation != trial->call->journey.to &&
+        !is_callers_bridge(trial, outage) && may_change_bridge(trial, outage)) {
+        return 0;
+    }
+    /* A server waits only in a connection that is handed over. */
+    if (trial->request->from->is_server && is_callers_bridge(trial, outage) &&
+        !outage->hands_over) {
         return 0;
     }
     if (is_planned(outage)) {
