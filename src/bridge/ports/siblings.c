@@ -80,6 +80,7 @@ cover_of(struct bridge *bridge, const struct rib_offer *offer)
         const struct function_key key = catalog_endpoint(entry).key;
         if (is_import(entry) && !span_equal(key.node_id, bridge->config.member.url) &&
             span_equal(key.cluster_id, bridge->config.member.cluster_id) &&
+            member_is_answering(bridge->member, key.node_id, bridge->now) &&
             function_identity_equal(&key.identity, &own.identity) &&
             text_list_includes(&key.resources, &own.resources)) {
             cover = siblings_is_fresh(bridge, entry) ? COVER_FRESH : COVER_STALE;
