@@ -352,26 +352,30 @@ lacks_connection(
 }
 
 static void
-check_connections(const struct sim_outages *outages)
+check_connection(const struct sim_outages *outages, uint32_t a, uint32_t b)
 {
     struct sim_world *world = outages->topology->world;
-    for (uint32_t a = 0; a < world->host_count; a++) {
-        for (uint32_t b = 0; b < world->host_count; b++) {
-            uint64_t since = UINT64_MAX;
-            for (uint32_t i = 0; i < outages->epoch_count; i++) {
-                uint64_t end =
-                    i + 1 < outages->epoch_count ? outages->epochs[i + 1].at : world->now_ns;
-                since = lacks_connection(outages, &outages->epochs[i], a, b)
-                            ? min_u64(since, outages->epochs[i].at)
-                            : UINT64_MAX;
-                if (since < before(end, SIM_RECONNECT_NS)) {
-                    sim_world_fail(world,
-                        "promise \"reconnect\" is broken: %s has no connection with %s since %.3f "
-                        "s",
-                        world->hosts[a].name, world->hosts[b].name, (double)since / 1e9);
-                    return;
-                }
-            }
+    uint64_t since = UINT64_MAX;
+    for (uint32_t i = 0; i < outages->epoch_count; i++) {
+        const struct sim_epoch *epoch = &outages->epochs[i];
+        uint64_t end = i + 1 < outages->epoch_count ? epoch[1].at : world->now_ns;
+        since = lacks_connection(outages, epoch, a, b) ? min_u64(since, epoch->at) : UINT64_MAX;
+        if (since < before(end, SIM_RECONNECT_NS)) {
+            sim_world_fail(world,
+                "promise \"reconnect\" is broken: %s has no connection with %s since %.3f s",
+                world->hosts[a].name, world->hosts[b].name, (double)since / 1e9);
+            return;
+        }
+    }
+}
+
+static void
+check_connections(const struct sim_outages *outages)
+{
+    uint32_t count = outages->topology->world->host_count;
+    for (uint32_t a = 0; a < count; a++) {
+        for (uint32_t b = 0; b < count; b++) {
+            check_connection(outages, a, b);
         }
     }
 }
