@@ -19,7 +19,16 @@ import time
 import unittest
 from pathlib import Path
 
-from world import PATIENCE_SECONDS, WORKER, Bridge, Member, World, await_that, program, programs_folder
+from world import (
+    PATIENCE_SECONDS,
+    WORKER,
+    Bridge,
+    Member,
+    World,
+    await_that,
+    program,
+    programs_folder,
+)
 
 STORED = Path(__file__).resolve().parent / "stored"
 ADDRESSES = {name: f"127.0.3.{number}" for number, name in enumerate(("us", "eu", "af", "ap", "sa"), 1)}
