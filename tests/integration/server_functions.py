@@ -2,9 +2,12 @@
 """server_functions.py - the functions that serial_server.py and the reference's server run in the same scenarios."""
 import json
 import os
+import threading
 import time
 
 import ws
+
+serial = threading.Lock()
 
 
 def call(url, function, *args, **options):
@@ -29,6 +32,13 @@ def run(config, name, *args):
         return args[0]
     if kind == "relay":
         return [config["name"], call(f"ws://127.0.0.1:{config['port']}", *args)]
+    if kind == "serial":
+        with serial:
+            time.sleep(args[0])
+    if kind == "replica":
+        if args[0] == config["name"]:
+            raise ValueError("bad settings on this host")
+        time.sleep(0.2)
     while kind == "gate" and not os.path.exists(args[0]):
         time.sleep(0.05)
     return config["name"]

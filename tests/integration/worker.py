@@ -26,6 +26,17 @@ def fail(message):
     raise ValueError(message)
 
 
+def run_serially(seconds):
+    with serial:
+        time.sleep(seconds)
+
+
+def run_replica(broken):
+    if os.path.basename(sys.argv[1]) == f"{broken}.executed":
+        raise ValueError("bad settings on this host")
+    time.sleep(0.2)
+
+
 FUNCTIONS = {
     "math.add": lambda *numbers: sum(numbers),
     "math.square": lambda number: number * number,
@@ -41,9 +52,12 @@ FUNCTIONS = {
     "fail.now": fail,
     "only.here": lambda: "only here",
     "worker.pid": os.getpid,
+    "job.serial": run_serially,
+    "job.replica": run_replica,
     "data.make": lambda size: "x" * size,
 }
 lock = threading.Lock()
+serial = threading.Lock()
 
 
 def run(call):
