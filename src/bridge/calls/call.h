@@ -40,6 +40,7 @@ struct call_tried {
     uint64_t route_id;
     uint32_t link;
     uint32_t session; /* link_session_stats.sessions; a later session may be tried again */
+    bool open;        /* the call has left the link, whose session may still answer */
 };
 
 /* Everything that sending the call takes. */
@@ -79,6 +80,7 @@ struct call_inbound {
     struct call_limit *limit;     /* of the export rule; held, or NULL */
     uint64_t rule_timeout_ns;     /* not 0: the deadline is that rule's */
     struct repeat *repeat;        /* the entry of its id, or NULL */
+    uint8_t duplicates;           /* that have joined it; each costs one more reply */
     bool orphaned;                /* the caller is gone, but the function still runs */
     bool checked;                 /* its arguments are JSON */
     bool from_sibling;            /* CLUSTER */
@@ -94,9 +96,8 @@ struct call_outbound {
     struct call_limit *limit;   /* of the import rule; held, or NULL */
     uint64_t rule_timeout_ns;   /* not 0: the deadline is that rule's */
     struct instant sent_at;
-    bool counted;  /* in the in_flight of `link` */
-    bool admitted; /* an import rule has set the deadline */
-    bool runs_on;  /* the node cannot cancel, so the call keeps its limit until the answer */
+    bool counted; /* in the in_flight of `link` */
+    bool runs_on; /* the node cannot cancel, so the call keeps its limit until the answer */
     uint8_t node_count;
     uint32_t nodes[CALL_NODES_MAX]; /* catalog_node.number of each that was offered the call */
     struct instant siblings_after;  /* no sibling is asked before */

@@ -93,6 +93,16 @@ struct call_rule {
 MUST_CHECK enum call_limit_result call_limits_admit(struct call_limits *limits,
     const struct call_rule *rule, size_t args_size, struct instant now, struct call_limit **limit);
 
+/* Hold the state for a call that needs no room in it. Returns `limit`, which may be NULL. */
+static inline struct call_limit *
+call_limit_hold(struct call_limit *limit)
+{
+    if (limit != NULL) {
+        limit->in_flight++;
+    }
+    return limit;
+}
+
 /* The end of a call that was admitted, whatever it is. NULL is allowed. */
 void call_limit_release(struct call_limit *limit);
 

@@ -35,19 +35,6 @@ has_tried_node(const struct call *call, const struct catalog_node *node)
 /* Links. */
 
 static bool
-has_tried_session(const struct bridge *bridge, const struct call *call, uint32_t link)
-{
-    for (uint32_t i = 0; call->copy != NULL && i < call->copy->tried_count; i++) {
-        const struct call_tried *tried = &call->copy->tried[i];
-        if (tried->link == link &&
-            tried->session == (uint32_t)bridge->ports[link].session.stats.sessions) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool
 awaits_restart(const struct bridge *bridge, uint32_t link)
 {
     return bridge->ports[link].session.restart_until.ns > bridge->now.mono.ns;
@@ -69,8 +56,10 @@ rank_import(void *owner, const struct rib_import *import)
     const struct search *search = owner;
     const struct bridge *bridge = search->bridge;
     const struct call *call = search->call;
+    const struct call_tried *tried = outbound_find_tried(bridge, call, import->link);
     /* Several federations may use one name for a function that may run twice and for one that may not. */
-    if (import == search->except || (call->idempotent && !outbound_is_idempotent(import)) ||
+    if (import == search->except || (tried != NULL && tried->open) ||
+        (call->idempotent && !outbound_is_idempotent(import)) ||
         (call->may_have_run && outbound_repeats(import) == 0) ||
         (search->exported != NULL && !rib_export_accepts(bridge->rib, search->exported, import))) {
         return RIB_ROUTE_EXCLUDED;
@@ -79,7 +68,7 @@ rank_import(void *owner, const struct rib_import *import)
         rib_import_is_stale(bridge->rib, import) || bridge->stopping) {
         return rank_outage(bridge, import->link);
     }
-    if (has_tried_session(bridge, call, import->link)) {
+    if (tried != NULL) {
         return RIB_ROUTE_EXCLUDED;
     }
     const struct breaker_key provider = { .route_id = import->route_id, .link = import->link };
@@ -234,7 +223,7 @@ is_allowed_node(void *owner, const struct catalog_entry *entry)
     struct rib *rib = search->bridge->rib;
     return !has_tried_node(search->call, entry->node) &&
            rib_export_leads_to(rib, search->exported, entry) &&
-           (!search->call->idempotent ||
+           (!(search->call->idempotent || search->call->may_have_run) ||
                text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT))) &&
            rank_node(search, entry->node) <= search->rank &&
            !rib_has_denied_twin(rib, search->exported->link, entry);
@@ -399,8 +388,8 @@ explain_closed(const struct bridge *bridge, const struct call *call, const struc
     return error;
 }
 
-bool
-dispatch_to(struct bridge *bridge, struct call *call, struct hop *hop, struct call_error *error)
+static bool
+take_hop(struct bridge *bridge, struct call *call, struct hop *hop, struct call_error *error)
 {
     if (hop->rank == HOP_CLOSED) {
         *error = explain_closed(bridge, call, hop);
@@ -419,19 +408,27 @@ dispatch_to(struct bridge *bridge, struct call *call, struct hop *hop, struct ca
     return outbound_hold(bridge, call, hop, error);
 }
 
+bool
+dispatch_to(struct bridge *bridge, struct call *call, struct hop *hop, struct call_error *error)
+{
+    struct call_error unused;
+    bool taken = take_hop(bridge, call, hop, error);
+    /* A node or sibling that could not take the call counts as tried, so this ends. */
+    for (bool again = !taken && hop->node != NULL && hop->rank == HOP_HEALTHY; again;) {
+        struct hop next = dispatch_choose(bridge, call);
+        taken = take_hop(bridge, call, &next, hop->kind == CALL_AT_SIBLING ? error : &unused);
+        again = !taken && next.node != NULL && next.rank == HOP_HEALTHY;
+    }
+    return taken;
+}
+
 void
 dispatch_call(struct bridge *bridge, struct call *call)
 {
     struct call_error error;
-    struct call_error unused;
     struct hop hop = dispatch_choose(bridge, call);
-    bool taken = dispatch_to(bridge, call, &hop, &error);
-    /* A node or sibling that could not take the call counts as tried, so this ends. */
-    for (bool again = !taken && hop.node != NULL && hop.rank == HOP_HEALTHY; again;) {
-        struct hop next = dispatch_choose(bridge, call);
-        taken = dispatch_to(bridge, call, &next, hop.kind == CALL_AT_SIBLING ? &error : &unused);
-        again = !taken && next.node != NULL && next.rank == HOP_HEALTHY;
-    }
+    bool taken =
+        dispatch_to(bridge, call, &hop, &error) || outbound_return(bridge, call, CALL_NO_LINK);
     if (taken && call->copy == NULL) {
         call->request = NULL; /* it was borrowed for this step */
     } else if (!taken) {

@@ -214,6 +214,12 @@ reply_result(struct bridge *bridge, struct call *call, struct link_reply reply)
 static void
 remove_call(struct bridge *bridge, struct call *call)
 {
+    struct call_tried *tried;
+    while (
+        call->may_have_run && (tried = outbound_find_tried(bridge, call, CALL_NO_LINK)) != NULL) {
+        tried->open = false;
+        (void)link_calls_cancel(bridge, tried->link, call->ticket.number);
+    }
     if (call->origin == CALL_FROM_LINK) {
         bridge->ports[call->in.link].stats.from_link.in_flight -= !call->in.orphaned;
     }

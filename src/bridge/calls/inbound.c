@@ -146,7 +146,17 @@ may_enter(struct bridge *bridge, uint32_t link, const struct call_request *reque
     return false;
 }
 
-/* NULL: the far side was told why not. A duplicate costs no execution, so a limit without room does not refuse it. */
+/* The export may stand for other functions that lack the tag. If a rule has added it, no provider has to have it. */
+static bool
+is_exported_idempotent(const struct rib_export *exported)
+{
+    struct advertisement source;
+    return text_list_has(&kept_attributes(&exported->out)->tags, SPAN(FUNCTION_TAG_IDEMPOTENT)) &&
+           rib_export_facts(exported, &source, 1) > 0 &&
+           text_list_has(&source.tags, SPAN(FUNCTION_TAG_IDEMPOTENT));
+}
+
+/* NULL: the far side was told why not. A duplicate costs no execution, so it needs no room in its rule; the other limits hold. */
 static struct call *
 admit(struct bridge *bridge, const struct call_request *request, bool is_duplicate)
 {
@@ -160,11 +170,11 @@ admit(struct bridge *bridge, const struct call_request *request, bool is_duplica
     size_t size = message->args.size + message->kwargs.size;
     struct call_limit *limit;
     enum call_limit_result result = bridge_admit(bridge, exported->link, rule, size, &limit);
-    if (result != CALL_LIMIT_OK && !is_duplicate) {
+    if (result != CALL_LIMIT_OK && (!is_duplicate || result == CALL_LIMIT_ARGS)) {
         refuse(bridge, exported->link, request, bridge_limit_error(bridge, limit, result, size));
         return NULL;
     }
-    limit = result == CALL_LIMIT_OK ? limit : NULL;
+    limit = result == CALL_LIMIT_OK ? limit : call_limit_hold(limit);
     struct instant now = bridge->now.mono;
     struct call *call = call_table_add(&bridge->calls, CALL_FROM_LINK, SPAN_NONE, now);
     if (call == NULL || !call_table_charge(&bridge->calls, call, exported->link)) {
@@ -187,9 +197,7 @@ admit(struct bridge *bridge, const struct call_request *request, bool is_duplica
     call->deadline =
         call_limit_deadline(limit, now, instant_after(now, time_ns), &call->in.rule_timeout_ns);
     call->uncompressed = message->uncompressed || out->uncompressed;
-    /* An export may stand for other functions that do not have the tag. */
-    call->idempotent =
-        message->id.size > 0 && text_list_has(&out->tags, SPAN(FUNCTION_TAG_IDEMPOTENT));
+    call->idempotent = message->id.size > 0 && is_exported_idempotent(exported);
     bridge->ports[exported->link].stats.from_link.in_flight++;
     return call;
 }
@@ -226,7 +234,12 @@ join(struct bridge *bridge, struct call *duplicate, const struct repeat *repeat)
         finish_with_result(bridge, duplicate, &repeat->reply);
     } else if (first->in.orphaned) {
         adopt(bridge, first, duplicate);
+    } else if (first->in.duplicates == CALL_LINKS_MAX) {
+        const struct call_error error =
+            bridge_call_error(bridge, CALL_OVERLOADED, "the same call has come too often");
+        finish_with_error(bridge, duplicate, &error);
     } else {
+        first->in.duplicates++;
         duplicate->state = CALL_JOINED;
         list_push(&first->joined, &duplicate->queue);
     }

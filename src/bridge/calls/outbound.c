@@ -103,15 +103,51 @@ note_served_as(struct call *call, struct identity *function)
     call->out.served_as = identity_retain(function);
 }
 
-void
-outbound_note_link(struct call *call, const struct rib_import *import)
+static void
+enter_link(struct bridge *bridge, struct call *call, const struct rib_import *import)
 {
-    call->out.hop = CALL_AT_LINK;
-    call->out.link = import->link;
+    enter(bridge, call, CALL_AT_LINK);
+    count_on_link(bridge, call, import->link);
     call->out.route_id = import->route_id;
+    call->out.session = (uint32_t)bridge->ports[import->link].session.stats.sessions;
     if (call->origin == CALL_FROM_LINK) {
         note_served_as(call, import->in.identity);
     }
+}
+
+struct call_tried *
+outbound_find_tried(const struct bridge *bridge, const struct call *call, uint32_t link)
+{
+    for (uint32_t i = 0; call->copy != NULL && i < call->copy->tried_count; i++) {
+        struct call_tried *tried = &call->copy->tried[i];
+        const struct link_session *session = &bridge->ports[tried->link].session;
+        if ((link == CALL_NO_LINK ? tried->open : tried->link == link) &&
+            tried->session == (uint32_t)session->stats.sessions &&
+            (link_session_is_greeted(session) || link_session_is_suspended(session))) {
+            return tried;
+        }
+    }
+    return NULL;
+}
+
+bool
+outbound_return(struct bridge *bridge, struct call *call, uint32_t link)
+{
+    struct call_tried *tried = outbound_find_tried(bridge, call, link);
+    const struct rib_import *import =
+        tried != NULL && tried->open ? rib_find_import(bridge->rib, tried->link, tried->route_id)
+                                     : NULL;
+    if (import == NULL || import->state != RIB_IMPORT_CANDIDATE ||
+        !call_table_set_timer(&bridge->calls, call, call->deadline)) {
+        return false;
+    }
+    tried->open = false;
+    outbound_leave(bridge, call, true);
+    enter_link(bridge, call, import);
+    release_import_rule(call);
+    call->out.limit = call_limit_hold(bridge_find_limit(
+        bridge, import->link, POLICY_IMPORT, rib_import_rule_id(bridge->rib, import)));
+    return true;
 }
 
 /* The import rule. */
@@ -126,17 +162,17 @@ apply_rule_time(struct bridge *bridge, struct call *call, const struct rib_impor
         uint64_t exported_ns = kept_attributes(&import->in)->timeout_ms * MS_NS;
         time_ns = max_u64(time_ns, min_u64(exported_ns, EXPORTED_TIME_MAX_NS));
     }
-    struct instant longer = instant_after(bridge->now.mono, time_ns);
+    struct instant longer = instant_after(call->started_at, time_ns);
     if (time_ns > bridge->config.call_timeout_ns && call->origin == CALL_FROM_CLUSTER &&
         longer.ns > call->deadline.ns &&
         member_extend(bridge->member, call->in.back, longer, bridge->now, &bridge->actions)) {
         call->deadline = longer;
     }
     call->deadline =
-        call_limit_deadline(limit, bridge->now.mono, call->deadline, &call->out.rule_timeout_ns);
+        call_limit_deadline(limit, call->started_at, call->deadline, &call->out.rule_timeout_ns);
 }
 
-/* A rule counts a call once, also if the call waits and is sent later. Only the first rule sets its deadline. */
+/* A rule counts a call once, also if the call waits and is sent later. From its first attempt on, its deadline stays. */
 static bool
 admit(struct bridge *bridge, struct call *call, const struct rib_import *import,
     struct call_error *error)
@@ -158,9 +194,8 @@ admit(struct bridge *bridge, struct call *call, const struct rib_import *import,
     }
     release_import_rule(call);
     call->out.limit = limit;
-    if (!call->out.admitted) {
+    if (call->out.hop == CALL_IDLE) {
         apply_rule_time(bridge, call, import, limit);
-        call->out.admitted = true;
     }
     return true;
 }
@@ -201,12 +236,12 @@ outbound_hold(
             bridge->ports[call->in.link].stats.calls_held++;
         }
     }
-    count_on_link(bridge, call, hop->link);
     if (hop->import != NULL) {
         call->out.route_id = hop->import->route_id;
-    } else if (hop->link == CALL_NO_LINK) {
+    } else if (hop->link != call->out.link) {
         release_import_rule(call);
     }
+    count_on_link(bridge, call, hop->link);
     return true;
 }
 
@@ -266,7 +301,7 @@ send_over_link(
     struct link_port *port = &bridge->ports[import->link];
     struct link_call message = call->request->message;
     /* The first rule sets the deadline. A later one must not replace it for an attempt that comes to nothing. */
-    bool is_first = !call->out.admitted;
+    bool is_first = call->out.hop == CALL_IDLE;
     if (!address_onward(bridge, call, import, &message, error) ||
         (hop->rank >= HOP_FULL &&
             !link_calls_accepts(bridge, import->link, call->args_size, error)) ||
@@ -281,11 +316,8 @@ send_over_link(
     if (call->origin != CALL_FROM_PROBE && call->out.hop == CALL_IDLE) {
         retry_budget_note_call(&port->retry_budget);
     }
-    enter(bridge, call, CALL_AT_LINK);
-    outbound_note_link(call, import);
-    call->out.session = (uint32_t)port->session.stats.sessions;
+    enter_link(bridge, call, import);
     call->uncompressed = call->uncompressed || kept_attributes(&import->out)->uncompressed;
-    count_on_link(bridge, call, import->link);
     /* Without memory for a copy, the call has only this attempt. */
     bool copied = may_need_copy(bridge, call, import) && call_table_copy(&bridge->calls, call);
     message.call_id = call->ticket.number;

@@ -37,8 +37,11 @@ MUST_CHECK bool outbound_hold(
 /* The call becomes idle. With `cancel` the hop is told, if it still has the call. */
 void outbound_leave(struct bridge *bridge, struct call *call, bool cancel);
 
-/* The call counts as one of this import from now on. */
-void outbound_note_link(struct call *call, const struct rib_import *import);
+/* The call's earlier attempt in the link's present session, or NULL. With CALL_NO_LINK: any that is still open. */
+struct call_tried *outbound_find_tried(
+    const struct bridge *bridge, const struct call *call, uint32_t link);
+/* Cancel the current attempt, and wait for that open one again. false: there is none, or its route is gone. */
+bool outbound_return(struct bridge *bridge, struct call *call, uint32_t link);
 
 bool outbound_is_idempotent(const struct rib_import *import);
 /* How often a call by this import may be repeated although it may have run. */

@@ -35,8 +35,8 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
     const uint32_t tried_before = copy->tried_count;
     const bool ran_before = call->may_have_run;
     if (port != NULL && attempt != ATTEMPT_UNSENT) {
-        copy->tried[copy->tried_count++] =
-            (struct call_tried){ call->out.route_id, call->out.link, call->out.session };
+        copy->tried[copy->tried_count++] = (struct call_tried){ call->out.route_id, call->out.link,
+            call->out.session, repeats && call->state == CALL_AT_LINK };
     }
     call->may_have_run = ran_before || repeats;
     struct hop hop = dispatch_choose(bridge, call);
@@ -69,7 +69,8 @@ retry_or_fail(struct bridge *bridge, struct call *call, struct call_error error)
 {
     outbound_leave(bridge, call, false);
     if (!try_again(bridge, call, error.not_run ? ATTEMPT_NOT_RUN : ATTEMPT_MAY_HAVE_RUN,
-            HOP_UNREACHABLE, &error)) {
+            HOP_UNREACHABLE, &error) &&
+        !outbound_return(bridge, call, CALL_NO_LINK)) {
         finish_with_error(bridge, call, &error);
     }
 }
@@ -112,9 +113,9 @@ is_valid_result(struct bridge *bridge, const struct call *call, const struct lin
 }
 
 static void
-take_result(struct bridge *bridge, struct call *call, const struct link_reply *reply,
-    struct call_limit *limit)
+take_result(struct bridge *bridge, struct call *call, const struct link_reply *reply)
 {
+    struct call_limit *limit = call->out.limit;
     struct call_error error;
     call->result_size = (uint32_t)reply->body.size;
     if (call_limit_check_result(limit, reply->body.size) != CALL_LIMIT_OK) {
@@ -131,25 +132,6 @@ take_result(struct bridge *bridge, struct call *call, const struct link_reply *r
     finish_with_error(bridge, call, &error);
 }
 
-/* A link that the call has left was faster than the repeat. Its result counts, by its own import rule. */
-static void
-take_late_result(
-    struct bridge *bridge, struct call *call, uint32_t link, const struct link_reply *reply)
-{
-    for (uint32_t i = 0; i < call->copy->tried_count; i++) {
-        const struct call_tried *tried = &call->copy->tried[i];
-        const struct rib_import *import = rib_find_import(bridge->rib, link, tried->route_id);
-        if (tried->link == link && import != NULL && import->state == RIB_IMPORT_CANDIDATE) {
-            outbound_leave(bridge, call, true);
-            outbound_note_link(call, import);
-            take_result(bridge, call, reply,
-                bridge_find_limit(
-                    bridge, link, POLICY_IMPORT, rib_import_rule_id(bridge->rib, import)));
-            return;
-        }
-    }
-}
-
 void
 retry_take_reply(struct bridge *bridge, uint32_t link, const struct link_reply *reply)
 {
@@ -158,17 +140,21 @@ retry_take_reply(struct bridge *bridge, uint32_t link, const struct link_reply *
         return;
     }
     if (call->state != CALL_AT_LINK || call->out.link != link) {
-        if (call->may_have_run && reply->status != LINK_REPLY_ERROR) {
-            take_late_result(bridge, call, link, reply);
+        /* A link that the call has left may be faster than the repeat. Its result counts, by its own import rule. */
+        struct call_tried *tried = outbound_find_tried(bridge, call, link);
+        if (tried != NULL && reply->status == LINK_REPLY_ERROR) {
+            tried->open = false;
         }
-        return;
+        if (!outbound_return(bridge, call, link)) {
+            return;
+        }
     }
     bridge->looking.is_call = call->origin != CALL_FROM_PROBE;
     if (reply->status == LINK_REPLY_ERROR) {
         take_error(bridge, call, reply);
     } else {
         outbound_leave(bridge, call, false);
-        take_result(bridge, call, reply, call->out.limit);
+        take_result(bridge, call, reply);
     }
 }
 

@@ -301,6 +301,24 @@ has_other_bridge(const struct node *node, const struct command *command)
            member_next_bridge(node->member, SPAN_NONE, MEMBER_BRIDGES_EXPECTED, node->now).size > 0;
 }
 
+/* If the last bridge does not know a function that an earlier one could not reach, *error becomes that outage. */
+static bool
+asks_next_bridge(struct node *node, struct command *command, struct span *error, bool not_run)
+{
+    bool not_found = fabric_error_code(*error, &node->tape) == REPLY_NOT_FOUND;
+    if ((not_run || not_found) && has_other_bridge(node, command)) {
+        command->met_outage =
+            command->met_outage || (!not_found && bridge_has_no_way(node, *error));
+        return true;
+    }
+    if (not_found && command->met_outage) {
+        *error =
+            SPAN("{\"error\":\"the link to the federation that serves it is down\","
+                 "\"error_type\":\"link_down\",\"code\":2002,\"details\":{\"executed\":false}}");
+    }
+    return not_found && !command->met_outage;
+}
+
 void
 request_answered(
     struct node *node, struct command *command, enum member_outcome outcome, struct span body)
@@ -323,8 +341,7 @@ request_answered(
         advance(node, request);
         break;
     case MEMBER_FAILED:
-        if (command->asks_bridges && (fabric_error_code(body, &node->tape) == REPLY_NOT_FOUND ||
-                                         (not_run && has_other_bridge(node, command)))) {
+        if (command->asks_bridges && asks_next_bridge(node, command, &body, not_run)) {
             work_end(node, &command->work);
             resume(node, command);
             break;

@@ -61,6 +61,7 @@ struct command {
     uint8_t reroute_count;
     bool awaits_restart;    /* it was last held for a node that restarts */
     bool asks_bridges;      /* in turn, for its target_cluster */
+    bool met_outage;        /* one of them had no working link */
     bool repeatable;        /* another one may get it when that one fails */
     struct heap_node doubt; /* in node->doubts: when that one will have been silent for too long */
     struct plan_value *value; /* its name and result, in request->values */

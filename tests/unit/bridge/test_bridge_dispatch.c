@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "bridge/calls/inbound.h"
 #include "bridge/ports/link_port.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
@@ -203,17 +204,48 @@ START_TEST(held_call_takes_another_link_that_comes_up)
 }
 END_TEST
 
+/* The session of a link that was cut goes on. */
+static void
+resume(uint32_t link)
+{
+    ck_assert_uint_eq(heard(link, LINK_FRAME_HELLO), 1);
+    far[link] = rig_far_come_back(&rig, US, bridges[link], frame.hello.session,
+        rig_link_stats(&rig, US, link).session->sequence_sent);
+}
+
 START_TEST(result_of_the_link_that_a_call_has_left_reaches_the_caller)
 {
     open_pair(idempotent);
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
     uint64_t call_id = far_called(far[EU_1])->call_id;
-    far_replies(far[EU_1], call_id, LINK_REPLY_ERROR, CALL_LINK_DOWN, SPAN("lost"));
+    cut(EU_1);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
     far_replies(far[AP], call_id, LINK_REPLY_OK, 0, SPAN("6")); /* never had it */
+    if (_i == 1) {
+        refuse_unexecuted(EU_2, CALL_DRAINING);
+    } else if (_i == 2) {
+        far_replies(far[EU_2], call_id, LINK_REPLY_ERROR, CALL_LINK_DOWN, SPAN("lost"));
+    }
+    resume(EU_1);
     far_replies(far[EU_1], call_id, LINK_REPLY_OK, 0, SPAN("7"));
     expect_result(call, "7");
+    ck_assert_uint_eq(link_stats().to_link.in_flight, 0);
     ck_assert_uint_eq(rig_link_stats(&rig, US, EU_2).to_link.in_flight, 0);
+}
+END_TEST
+
+START_TEST(held_call_gets_the_timeout_of_the_rule_that_carries_it)
+{
+    static const struct policy_rule_source hurried[] = {
+        { .id = T("hurried"), .limits = { .timeout_ns = 2 * SEC_NS }, .action = POLICY_ACCEPT },
+    };
+    open_links(all, hurried);
+    announce(EU_2, 2, plain);
+    cut(EU_2);
+    rig_peer_call(&rig, node, "f", "[1]");
+    announce(EU_1, 2, plain);
+    rig_pass(&rig, 10 * MS_NS);
+    ck_assert_uint_le(far_called(far[EU_1])->timeout_ms, 2000);
 }
 END_TEST
 
@@ -377,6 +409,64 @@ START_TEST(held_call_in_transit_is_checked_before_it_turns_to_a_node)
 }
 END_TEST
 
+START_TEST(tag_that_an_export_rule_adds_is_not_demanded_of_providers)
+{
+    const struct policy_rule_source tagging[] = {
+        { .id = T("tagging"),
+            .transit = true,
+            .add_tags = LIST(T("idempotent")),
+            .action = POLICY_ACCEPT },
+    };
+    open_links(tagging, all);
+    if (_i == 0) {
+        announce(EU_1, 2, plain);
+    } else {
+        rig_peer_offer(&rig, node, (struct rib_facts){ .name = "f" });
+    }
+    call_in_transit(AP, (struct link_call){ .call_id = 7, .id = SPAN("0123456789abcdef") });
+    ck_assert(_i == 0 ? heard(EU_1, LINK_FRAME_CALL) == 1 : rig_peer_called(&rig, node) != NULL);
+}
+END_TEST
+
+START_TEST(retry_of_an_import_rule_repeats_no_call_on_a_node)
+{
+    static const struct policy_rule_source retrying[] = {
+        { .id = T("all"), .retries = 1, .action = POLICY_ACCEPT },
+    };
+    open_links(through, retrying);
+    announce(EU_1, 2, plain);
+    call_in_transit(AP, (struct link_call){ .call_id = 7 });
+    rig_peer_offer(&rig, node, (struct rib_facts){ .name = "f" });
+    cut(EU_1);
+    ck_assert_ptr_null(rig_peer_called(&rig, node));
+}
+END_TEST
+
+START_TEST(duplicates_are_few_and_held_to_the_limits_of_their_rule)
+{
+    static const struct policy_rule_source strict[] = {
+        { .id = T("strict"),
+            .limits = { .in_flight = 1, .result_size = 2 },
+            .action = POLICY_ACCEPT },
+    };
+    open_links(strict, all);
+    rig_peer_offer(&rig, node, (struct rib_facts){ .name = "f" });
+    for (uint64_t i = 1; i <= CALL_LINKS_MAX + 2; i++) {
+        call_in_transit(AP, (struct link_call){ .call_id = i, .id = SPAN("0123456789abcdef") });
+    }
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
+    ck_assert_uint_eq(frame.reply.code, CALL_OVERLOADED);
+    inbound_cancel(rig.bridges[US].bridge, AP, 1);
+    call_in_transit(AP, (struct link_call){ .call_id = 99 });
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 2);
+    rig_peer_answer(&rig, node, rig_peer_called(&rig, node), true, SPAN("123"));
+    ck_assert_uint_eq(node->call_count, 1);
+    ck_assert_uint_eq(
+        rig_link_stats(&rig, US, AP).from_link.by_result[call_result_index(CALL_PAYLOAD_TOO_LARGE)],
+        CALL_LINKS_MAX);
+}
+END_TEST
+
 START_TEST(compression_off_travels_with_the_route)
 {
     static const struct policy_rule_source secret[] = {
@@ -405,7 +495,11 @@ main(void)
     tcase_add_test(tcase, call_that_was_never_sent_uses_the_new_session);
     tcase_add_test(tcase, held_calls_were_admitted_when_they_came);
     tcase_add_test(tcase, held_call_takes_another_link_that_comes_up);
-    tcase_add_test(tcase, result_of_the_link_that_a_call_has_left_reaches_the_caller);
+    tcase_add_loop_test(tcase, result_of_the_link_that_a_call_has_left_reaches_the_caller, 0, 3);
+    tcase_add_test(tcase, held_call_gets_the_timeout_of_the_rule_that_carries_it);
+    tcase_add_loop_test(tcase, tag_that_an_export_rule_adds_is_not_demanded_of_providers, 0, 2);
+    tcase_add_test(tcase, retry_of_an_import_rule_repeats_no_call_on_a_node);
+    tcase_add_test(tcase, duplicates_are_few_and_held_to_the_limits_of_their_rule);
     tcase_add_test(tcase, call_that_may_have_run_is_never_reported_as_not_executed);
     tcase_add_test(tcase, overloaded_function_is_reported_as_not_executed_and_not_waited_for);
     tcase_add_test(tcase, hub_is_told_whether_the_caller_has_another_way);

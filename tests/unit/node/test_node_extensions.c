@@ -256,6 +256,21 @@ START_TEST(call_for_a_target_federation_waits_for_the_only_bridge)
 }
 END_TEST
 
+START_TEST(outage_at_one_bridge_is_not_hidden_by_one_without_the_function)
+{
+    rig_member(&rig, 2, KIND_CURRENT, "g");
+    make_bridge(1);
+    make_bridge(2);
+    rig_ask(&rig, CLIENT, rig_json("[{'name':'r','fun':'q','target_cluster':'eu'}]").text, "u");
+    struct rig_json call = rig_copy_sent(&rig, 1);
+    rig_answer(
+        &rig, 1, &call, "'success':false,'error':{'code':2002,'details':{'executed':false}}");
+    call = rig_copy_sent(&rig, 2);
+    rig_answer(&rig, 2, &call, "'success':false,'error':{'code':1001}");
+    ASSERT_SENT(CLIENT, "'code':2002");
+}
+END_TEST
+
 START_TEST(reference_to_itself_is_found_at_each_offset)
 {
     for (int offset = 0; offset < 40; offset++) {
@@ -391,6 +406,7 @@ main(void)
     tcase_add_test(tests, node_whose_worker_is_down_is_the_last_choice);
     tcase_add_test(tests, fallback_offer_gets_only_calls_for_its_federation);
     tcase_add_test(tests, bridges_are_asked_in_turn_for_a_target_federation);
+    tcase_add_test(tests, outage_at_one_bridge_is_not_hidden_by_one_without_the_function);
     tcase_add_test(tests, bridge_that_stops_is_not_asked_for_a_target_federation);
     tcase_add_test(tests, call_for_a_target_federation_waits_for_the_only_bridge);
     tcase_add_test(tests, reference_to_itself_is_found_at_each_offset);

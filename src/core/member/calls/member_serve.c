@@ -286,9 +286,12 @@ take_request(struct member *member, const struct peer *peer, const struct fabric
         .deadline =
             instant_after(now.mono, timeout_ns > 0 ? timeout_ns : member->config.call_timeout_ns),
     };
-    char trace[TRACEPARENT_SIZE];
-    if (request->version_constraint.size == TRACE_BOUND_SIZE &&
-        request->headers.traceparent.size == 0) {
+    char *trace =
+        request->version_constraint.size == TRACE_BOUND_SIZE &&
+                request->headers.traceparent.size == 0
+            ? arena_take_raw(actions->arena, TRACEPARENT_SIZE) /* an action may point to it */
+            : NULL;
+    if (trace != NULL) {
         incoming.request.headers.traceparent =
             traceparent_from_bound(request->version_constraint, trace);
     }
