@@ -68,15 +68,16 @@ class RepeatTest(SharedTest):
     def repeated(self):
         return self.world.us_node.metric("mpreg_node_calls_repeated_total")
 
-    def call_through_death(self, end):
-        """A call that waits at the gate while end(us, eu) happens to the pair that carries it."""
+    def call_through_death(self, end, bridge_repeats=False):
+        """A call that waits at the gate while end(us, eu) happens to the pair that carries it. The node repeats it, or its bridge."""
         world = self.world
-        before = self.repeated()
         with world.us_node.client() as client:
             u = client.begin_call("eu.gate.pass", self.gate, "through")
             us, eu = world.carrier()
+            repeated = (lambda: us.metric("mpreg_calls_handed_over_total", port="eu")) if bridge_repeats else self.repeated
+            before = repeated()
             end(us, eu)
-            await_that("it is repeated", lambda: self.repeated() == before + 1)
+            await_that("it is repeated", lambda: repeated() == before + 1)
             world.open_gate(self.gate)
             answer = client.finish(u)
         self.assertIn("through", str(answer))
@@ -86,13 +87,13 @@ class RepeatTest(SharedTest):
         self.call_through_death(lambda us, eu: us.kill())
 
     def test_bridge_of_the_function_is_killed(self):
-        self.call_through_death(lambda us, eu: eu.kill())
+        self.call_through_death(lambda us, eu: eu.kill(), bridge_repeats=True)
 
     def test_bridge_of_the_caller_is_frozen(self):
         self.call_through_death(lambda us, eu: us.popen.send_signal(signal.SIGSTOP))
 
     def test_bridge_of_the_function_is_frozen(self):
-        self.call_through_death(lambda us, eu: eu.popen.send_signal(signal.SIGSTOP))
+        self.call_through_death(lambda us, eu: eu.popen.send_signal(signal.SIGSTOP), bridge_repeats=True)
 
     def test_call_of_another_function_fails_with_its_bridge(self):
         world = self.world

@@ -13,14 +13,21 @@ FIELD = re.compile(r'\bLOG_[A-Z0-9]+\(\s*"(\w+)"')
 EVENT = re.compile(r'(?<!#include )"([a-z_]+(?:\.[a-z_]+)+)"')
 
 
+def named_by_other_files(before, texts):
+    """The events in the calls of the function whose definition is the last one in `before`."""
+    helper = re.findall(r"(?m)^(\w+)\(", before)[-1:]
+    return [event for name in helper for text in texts for call in re.findall(rf"\b{name}\([^;{{]*;", text) for event in EVENT.findall(call)]
+
+
 def observe(source):
     items = Items()
-    for path in pathlib.Path(source, "src").rglob("*.[ch]"):
-        text = path.read_text(encoding="utf-8")
+    texts = [path.read_text(encoding="utf-8") for path in pathlib.Path(source, "src").rglob("*.[ch]")]
+    for text in texts:
         for statement in STATEMENT.findall(text):
             # Without a literal name, the statement is in a helper whose callers give the name.
             events = EVENT.findall(FIELD.split(statement)[0])
-            for event in events or EVENT.findall(STATEMENT.sub("", re.sub(r"(?s)LOG_DEBUG\(.*?\);\n", "", text))):
+            events = events or EVENT.findall(STATEMENT.sub("", re.sub(r"(?s)LOG_DEBUG\(.*?\);\n", "", text)))
+            for event in events or named_by_other_files(text[:text.index(statement)], texts):
                 items.see(f"log event {event}", "logged")
                 for field in FIELD.findall(statement):
                     items.see(f"log event {event}, field {field}", "logged")

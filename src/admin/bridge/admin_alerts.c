@@ -371,7 +371,9 @@ admin_alerts_notice(struct admin_bridge *admin, struct now now)
         judge_clones(admin, now);
         judge_links(
             &(struct round){ .admin = admin, .rule = &(struct config_alert){ 0 } }, keep_alerts);
-        admin_state_judge(admin, now);
+        if (alerts->judge_state != NULL) {
+            alerts->judge_state(admin, now);
+        }
     }
     alert_book_end_round(&alerts->book, now);
     alert_sender_notice(&alerts->sender, now);

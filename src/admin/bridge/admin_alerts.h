@@ -20,9 +20,10 @@ struct admin_alerts {
     struct alert_book book;
     struct alert_sender sender;
     const struct config_alerts *config;
-    struct instant due;           /* of the next round */
-    uint64_t functions_dropped;   /* as of the last round */
-    struct instant dropped_until; /* their alert lasts so long */
+    void (*judge_state)(struct admin_bridge *admin, struct now now); /* of the records; or NULL */
+    struct instant due;                                              /* of the next round */
+    uint64_t functions_dropped;                                      /* as of the last round */
+    struct instant dropped_until;                                    /* their alert lasts so long */
 };
 
 /* `config` lives until admin_alerts_follow() is given another one; `admin` has its name and federation. */

@@ -82,6 +82,7 @@ admin_state_start(struct admin_bridge *admin, const struct config_bridge *config
         return false;
     }
     admin->state = state;
+    admin->alerts.judge_state = admin_state_judge;
     state->admin = admin;
     state->log = log;
     mem_init(&state->mem, SIZE_MAX);

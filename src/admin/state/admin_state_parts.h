@@ -105,12 +105,14 @@ void lost_functions_restore(struct admin_state *state);
 /* In each round of alerts. */
 void lost_functions_judge(struct admin_state *state, struct now now);
 
+/* Add a link to a stored set of links. false: no memory. */
+bool stored_add_link(json_t *links, const char *name, const char *federation);
+/* A block must outlast the absence of its link, as when peers_dir was not mounted. `federation` "": any. */
+void stored_hold_absent_link(struct admin_state *state, const char *link, const char *federation);
+
 /* ---- stored_changes.c ---- */
 
 void stored_changes_restore(struct admin_state *state, const json_t *settings);
-
-/* A block must outlast the absence of its link, as when peers_dir was not mounted. `federation` "": any. */
-void stored_hold_absent_link(struct admin_state *state, const char *link, const char *federation);
 
 /* `next` is about to replace the policies: hold the blocked links that it lacks. */
 void stored_hold_removed_links(struct admin_state *state, const struct policy_set *next);

@@ -12,30 +12,12 @@
 /* Less than HISTORY_STEP_NS, so that each slot is saved. */
 #define STATISTICS_NS (5 * SEC_NS)
 
-/* false: no memory. */
-static bool
-add_link(json_t *links, const char *name, const char *federation)
-{
-    json_t *known = json_object_get(links, name);
-    if (json_is_object(known) && federation[0] != '\0') {
-        return json_object_set_new(known, federation, json_true()) == 0;
-    }
-    return json_object_set_new(links, name,
-               federation[0] == '\0' ? json_true() : json_pack("{s:b}", federation, true)) == 0;
-}
-
 static void
 warn_of_absent_link(const struct admin_state *state, const char *link)
 {
     LOG_WARN(state->log, "state.link_absent", LOG_TEXT("link", link),
         LOG_TEXT("reason", "it was disabled or had an applied policy, and is not configured; if it "
                            "returns, it is disabled"));
-}
-
-void
-stored_hold_absent_link(struct admin_state *state, const char *link, const char *federation)
-{
-    (void)add_link(state->absent_links, link, federation);
 }
 
 void
@@ -76,7 +58,7 @@ list_disabled(struct admin_state *state)
             }
         }
         if (bridge_link_stats(bridge, i).disabled &&
-            !add_link(links, link->name, link->federation)) {
+            !stored_add_link(links, link->name, link->federation)) {
             json_decref(links);
             return NULL;
         }

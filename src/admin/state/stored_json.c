@@ -65,3 +65,20 @@ stored_get(struct state *disk, enum state_statement statement)
     state_read(disk, statement, add_row, &all);
     return all;
 }
+
+bool
+stored_add_link(json_t *links, const char *name, const char *federation)
+{
+    json_t *known = json_object_get(links, name);
+    if (json_is_object(known) && federation[0] != '\0') {
+        return json_object_set_new(known, federation, json_true()) == 0;
+    }
+    return json_object_set_new(links, name,
+               federation[0] == '\0' ? json_true() : json_pack("{s:b}", federation, true)) == 0;
+}
+
+void
+stored_hold_absent_link(struct admin_state *state, const char *link, const char *federation)
+{
+    (void)stored_add_link(state->absent_links, link, federation);
+}
