@@ -66,3 +66,15 @@ link_error_code_name(enum link_error_code code)
     }
     return "unknown";
 }
+
+bool
+link_session_is_suspended(const struct link_session *session)
+{
+    return session->suspension.until.ns != INSTANT_NEVER.ns;
+}
+
+bool
+link_session_is_moving(const struct link_session *session)
+{
+    return link_session_is_suspended(session) && session->suspension.cut_at.ns != INSTANT_NEVER.ns;
+}

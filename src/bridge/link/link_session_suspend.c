@@ -8,23 +8,11 @@
 #include "bridge/link/link_session_parts.h"
 
 bool
-link_session_is_suspended(const struct link_session *session)
-{
-    return session->suspension.until.ns != INSTANT_NEVER.ns;
-}
-
-bool
 link_session_is_suspended_with(const struct link_session *session, struct span bridge)
 {
     return link_session_is_suspended(session) &&
            span_equal(
                bridge, span_from(session->suspension.bridge, session->suspension.bridge_size));
-}
-
-bool
-link_session_is_moving(const struct link_session *session)
-{
-    return link_session_is_suspended(session) && session->suspension.cut_at.ns != INSTANT_NEVER.ns;
 }
 
 enum link_state
