@@ -3,6 +3,8 @@
 #ifndef BASE_POISON_H
 #define BASE_POISON_H
 
+#include <stddef.h>
+
 #ifdef MPREG_SANITIZED
 #include <sanitizer/asan_interface.h>
 #else
