@@ -19,6 +19,19 @@ request_finish_command(struct node *node, struct command *command, struct span r
     command->value->result = result;
 }
 
+static void
+log_breaker(struct node *node, struct span function, struct span node_id, bool opened)
+{
+    if (opened) {
+        LOG_WARN(node->log, "breaker.opened", LOG_SPAN("function", function),
+            LOG_SPAN("provider", node_id),
+            LOG_U64("failures", member_breakers(node->member)->config.failures));
+    } else {
+        LOG_INFO(node->log, "breaker.closed", LOG_SPAN("function", function),
+            LOG_SPAN("provider", node_id));
+    }
+}
+
 void
 request_note_provider(struct node *node, const struct command *command, struct span node_id,
     enum provider_event event, struct span error_type)
@@ -29,27 +42,23 @@ request_note_provider(struct node *node, const struct command *command, struct s
     }
     const struct breaker_key key =
         member_breaker_key(node->member, command->asked.function, node_id);
-    bool opened = false;
+    bool changed = false;
     switch (event) {
     case PROVIDER_CALLED:
         breakers_note_call(breakers, key, node->now.mono);
         break;
     case PROVIDER_SUCCEEDED:
-        if (breakers_note_success(breakers, key)) {
-            LOG_INFO(node->log, "breaker.closed", LOG_SPAN("function", command->asked.function),
-                LOG_SPAN("provider", node_id));
-        }
+        changed = breakers_note_success(breakers, key);
         break;
     case PROVIDER_RAISED:
-        opened = breakers_note_error(breakers, key, error_type, node->now.mono);
+        changed = breakers_note_error(breakers, key, error_type, node->now.mono);
         break;
     case PROVIDER_FAILED:
-        opened = breakers_note_failure(breakers, key, node->now.mono);
+        changed = breakers_note_failure(breakers, key, node->now.mono);
         break;
     }
-    if (opened) {
-        LOG_WARN(node->log, "breaker.opened", LOG_SPAN("function", command->asked.function),
-            LOG_SPAN("provider", node_id), LOG_U64("failures", breakers->config.failures));
+    if (changed) {
+        log_breaker(node, command->asked.function, node_id, event != PROVIDER_SUCCEEDED);
     }
 }
 
