@@ -123,6 +123,18 @@ class HealthTest(StateTest):
             variables = dict(one.split("=", 1) for one in file.read().split("\0") if one.startswith(("LD_PRELOAD=", "MPREG_FAULTY")))
         self.assertIn("network file system", complaints(self.world, self.bridge, **variables))
 
+    def test_busy_lists_functions_by_link_and_direction_and_the_busiest_first(self):
+        self.start()
+        self.await_whole()
+        for adds, uppers, expected in ((1, 3, [("import", "eu.text.upper", 3), ("export", "math.add", 1)]),
+                                       (4, 0, [("export", "math.add", 5), ("import", "eu.text.upper", 3)])):
+            for _ in range(adds):
+                self.world.eu_node.call("us.math.add", 1)
+            for _ in range(uppers):
+                self.world.us_node.call("eu.text.upper", "a")
+            self.assertEqual(self.bridge.get_json("/v1/busy")["functions"],
+                             [{"link": "eu", "direction": direction, "function": name, "calls": calls} for direction, name, calls in expected])
+
     def test_all_views_count_calls_alike(self):
         self.start()
         self.await_whole()
