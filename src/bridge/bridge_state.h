@@ -141,7 +141,7 @@ struct bridge_siblings {
     struct list lost_in_order;
 };
 
-/* Of calls/hold.h. */
+/* The state of the queue of held calls; see calls/hold.h. */
 struct hold {
     bool woken;
     bool has_tables;      /* the wait for links after the start is over */

@@ -31,7 +31,7 @@ struct policy_diff {
 MUST_CHECK bool policy_diff_compare(
     struct policy_diff *diff, const struct policy_set *before, const struct policy_set *after);
 
-/* It is empty afterwards. */
+/* Free the contents of the diff and leave it empty. */
 void policy_diff_destroy(struct policy_diff *diff);
 
 #endif

@@ -55,6 +55,7 @@ def call_steadily(url, rate, seconds, function, *args):
         def send():
             began = time.monotonic()
             for i in range(rate * seconds):
+                # Send at a fixed rate, whatever the answers do.
                 time.sleep(max(0.0, began + i / rate - time.monotonic()))
                 sent[str(i)] = time.monotonic()
                 client.connection.send({"role": "rpc", "u": str(i), "cmds": [{"name": "r", "fun": function, "args": args}]})

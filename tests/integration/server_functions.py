@@ -34,11 +34,11 @@ def run(config, name, *args):
         return [config["name"], call(f"ws://127.0.0.1:{config['port']}", *args)]
     if kind == "serial":
         with serial:
-            time.sleep(args[0])
+            time.sleep(args[0])  # the function's work, which limits its capacity
     if kind == "replica":
         if args[0] == config["name"]:
             raise ValueError("bad settings on this host")
-        time.sleep(0.2)
+        time.sleep(0.2)  # a healthy replica is slower than a broken one
     while kind == "gate" and not os.path.exists(args[0]):
         time.sleep(0.05)
     return config["name"]

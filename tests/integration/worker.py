@@ -28,13 +28,13 @@ def fail(message):
 
 def run_serially(seconds):
     with serial:
-        time.sleep(seconds)
+        time.sleep(seconds)  # the function's work, which limits its capacity
 
 
 def run_replica(broken):
     if os.path.basename(sys.argv[1]) == f"{broken}.executed":
         raise ValueError("bad settings on this host")
-    time.sleep(0.2)
+    time.sleep(0.2)  # a healthy replica is slower than a broken one
 
 
 FUNCTIONS = {

@@ -7,7 +7,7 @@
 #include "admin/common/policy_json.h"
 #include "base/printable.h"
 
-/* Of a key's value; a definition may have a thousand names. */
+/* The longest policy value that a preview shows. A definition may have a thousand names. */
 #define VALUE_SHOWN_MAX 1000u
 
 /* ---- What is in use ---- */

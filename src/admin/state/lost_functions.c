@@ -11,7 +11,7 @@
 /* A node that restarts is back within this time. */
 #define LOST_FOR_NS (10 * SEC_NS)
 
-/* Of one link. Further functions share one alert. */
+/* Lost functions per link that get an alert of their own. Further ones share one alert. */
 #define NAMED_MAX 5u
 
 /* A link that is down or disabled explains the loss by itself. */

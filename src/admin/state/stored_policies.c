@@ -137,7 +137,7 @@ load_file(struct restoring *restoring, const char *name, const char *digest)
     return file;
 }
 
-/* What `links` stores of a configured link. NULL: nothing, or of another federation. Version 0.3.0 stored no federation. */
+/* The stored entry of a configured link. NULL: none, or it names another federation. Entries of 0.3.0 name no federation. */
 static const json_t *
 find_entry(const struct restoring *restoring, const json_t *links, size_t index)
 {

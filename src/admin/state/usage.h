@@ -13,7 +13,7 @@
 #include "state/latency.h"
 #include "state/state_batch.h"
 
-/* Of all rows; those of one function take about 1,300 bytes. Their histograms may take as much again. */
+/* The memory limit of all usage rows, about 1,300 bytes per function. The histograms have a second limit of this size. */
 #define USAGE_SIZE_MAX ((size_t)20 * 1024 * 1024)
 
 /* Functions with Prometheus series of their own. The others share those of their link. */

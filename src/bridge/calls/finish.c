@@ -9,7 +9,7 @@
 #include "bridge/link/link_hop.h"
 #include "core/wire/function_rename.h"
 
-/* Of all hops together, which have to fit into the head of a REPLY. */
+/* The size limit of a trace's hop records, which must fit into the header of a REPLY. */
 #define HOPS_SIZE_MAX ((size_t)48 * 1024)
 
 /* Records. */

@@ -5,7 +5,7 @@
 
 #include "bridge/bridge_state.h"
 
-/* What can be expected of a next hop, the best first. A sibling is better than a link from HOP_SILENT on. */
+/* The health of a next hop, best first. A sibling is preferred to a link of the rank HOP_SILENT or worse. */
 enum hop_rank {
     HOP_HEALTHY = 0,
     HOP_FAILING,     /* its circuit breaker is open */

@@ -63,7 +63,7 @@ void repeats_destroy(struct repeats *repeats);
 /* NULL: it did not come before, as far as is known. */
 struct repeat *repeats_find(const struct repeats *repeats, struct span id);
 
-/* It is executed as the call of this ticket. NULL: no room; it is not recognised when it comes again. */
+/* Record that the call with this id runs under `ticket`. NULL: no room, so a repeat of the call will run again. */
 struct repeat *repeats_begin(
     struct repeats *repeats, uint32_t link, struct span id, uint64_t ticket);
 

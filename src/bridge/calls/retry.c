@@ -44,7 +44,7 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
     bool same = call->state == CALL_AT_LINK && hop.kind == CALL_AT_LINK &&
                 hop.link == call->out.link && hop.rank != HOP_EXPECTED;
     if (hop.rank > worst || same) {
-        /* It stays where it is, or ends. */
+        /* No other hop is good enough. The call keeps its attempt, or the caller ends it. */
     } else if (repeats && port != NULL && !retry_budget_allows(&port->retry_budget)) {
         *error = bridge_call_error(bridge, CALL_BREAKER_OPEN,
             "a link went down and the retry budget is spent; the call may have been executed");

@@ -404,7 +404,7 @@ bool rib_link_is_doubted(const struct rib *rib, uint32_t link);
 /* The link has not worked for a while. What is passed on of it says so. */
 void rib_mark_unreachable(struct rib *rib, uint32_t link, bool unreachable);
 bool rib_link_is_unreachable(const struct rib *rib, uint32_t link);
-/* It is stale, or its link is unreachable, or one that it came over before. */
+/* Whether the import is stale, or its link or an earlier link of its path is unreachable. */
 bool rib_import_is_lost(const struct rib *rib, const struct rib_import *import);
 /* Its link is damped or doubted, or one that it came over before: whoever passed it on said so. */
 bool rib_import_is_doubted(const struct rib *rib, const struct rib_import *import);

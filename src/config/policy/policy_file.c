@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Of an example that breaks an assert. */
+/* The size limit of the example that is reported for a broken policy assert. */
 #define EXAMPLE_SIZE_MAX ((size_t)64 * 1024)
 
 /* ---- Loading ---- */
