@@ -68,3 +68,4 @@ class MaxBridges(PartnersCase):
                         for link in hub.get_json("/v1/links")["links"] if link["far_bridge"] == name]
             await_that(f"the functions of {name}", lambda: sum(map(sum, counts())) == 2)
             self.assertEqual(counts(), [(1, 1) if name == "eu-3" else (2, 0)])
+        self.assertEqual([link["table"]["counted"]["functions"] for link in hub.get_json("/v1/links")["links"]], [3, 3, 3])

@@ -225,6 +225,31 @@ class UsageTest(StateTest):
         self.assertEqual(refused(BLOCK), [("eu", "math.add", 3, "block", "denied")])
         self.assertIn("3 of 6 calls", self.ctl("policy", "diff", self.world.path("sent.yaml"), "--since", "7d", code=2))
 
+    def test_diff_compares_import_limits_with_what_the_link_brings(self):
+        def diff(limits, code=2):
+            path = self.world.write("sent.yaml", POLICY.replace("import:", f"import:\n  limits: {{{limits}}}"))
+            usage = self.ask("policy", "diff", path, "--since", "7d", code=code)["usage"]
+            return ([(row["link"], row["limit"], row["used"], row["allowed"]) for row in usage["import_limits"]],
+                    [line for line in usage["incomplete"] if "import.limits" in line])
+        self.start()
+        self.await_whole()
+        size = self.bridge.link("eu")["table"]["bytes"]
+        self.assertEqual(diff("name: 100B"), ([], []))
+        self.assertEqual(diff(f"functions: {{max: 1, action: disable}}, bytes: {{max: {size - 1}B}}"),
+                         ([("eu", "functions", 2, 1), ("eu", "bytes", size, size - 1)], []))
+        self.assertIn("exceeded: import.limits.functions of link eu allows 1, but there are 2 now (action: disable)\n",
+                      self.ctl("policy", "diff", self.world.path("sent.yaml"), "--since", "7d", code=2))
+        past = "import.limits.{} of link eu holds now, but cannot be judged for the past: tables are not recorded".format
+        self.assertEqual(diff(f"functions: {{max: 2}}, bytes: {{max: {size}B}}"), ([], [past("functions"), past("bytes")]))
+        self.assertEqual(diff("updates: {rate: 1/h}"), ([("eu", "updates", self.bridge.link("eu")["announcements"]["received"], 1)], []))
+        self.assertEqual(diff("updates: {rate: 1/h, burst: 100}"), ([], [
+            "import.limits.updates of link eu cannot be judged: the total since the bridge started fits, but bursts are not recorded"]))
+        self.ctl("policy", "apply", self.world.write("sent.yaml", POLICY.replace("import:", "import:\n  limits: {functions: {max: 1}}")))
+        self.assertEqual(diff("functions: {max: 1}")[0], [("eu", "functions", 2, 1)], "the exit code is 2 without a difference too")
+        self.ctl("link", "disable", "eu")
+        await_that("the table is empty", lambda: self.bridge.link("eu")["table"]["bytes"] == 0)
+        self.assertEqual(diff("functions: {max: 1}", code=0), ([], ["import.limits.functions of link eu cannot be judged: the link is not up"]))
+
     def apply_suggestion(self):
         text = self.ctl("policy", "suggest", "--link", "eu")
         self.apply(text)

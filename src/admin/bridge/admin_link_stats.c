@@ -208,6 +208,15 @@ add_open_breakers(struct admin_metrics *metrics, const struct admin_link *link)
         bridge_open_breakers(link->admin->bridge, link->stats.index));
 }
 
+static json_t *
+describe_counted(const struct admin_link *link)
+{
+    const struct rib *rib = bridge_rib(link->admin->bridge);
+    return json_pack("{s:o,s:o}", "functions",
+        admin_u64(rib_limit_total(rib, link->stats.index, POLICY_LIMIT_FUNCTIONS)), "bytes",
+        admin_u64(rib_limit_total(rib, link->stats.index, POLICY_LIMIT_BYTES)));
+}
+
 /* ---- The table ---- */
 
 /* Does not compile if the member has another type. */
@@ -323,6 +332,7 @@ const struct admin_link_stat admin_link_stats[] = {
     { "table.bytes", "mpreg_link_table_bytes",
         "Memory for the far side's announcements, as import.limits.bytes counts it.",
         COUNT(stats.table_bytes) },
+    { "table.counted", .describe = describe_counted },
     { "table.stale", "mpreg_functions_stale",
         "Imported functions that are unconfirmed: the link is down, or has just returned.",
         COUNT(stats.stale) },

@@ -194,12 +194,18 @@ rib_limit_is_exceeded(const struct rib *rib, uint32_t link, enum policy_limit_ki
     return false;
 }
 
+uint64_t
+rib_limit_total(const struct rib *rib, uint32_t link, enum policy_limit_kind kind)
+{
+    return total(rib, link, kind, false);
+}
+
 bool
 rib_over_limit(const struct rib *rib, uint32_t link, enum policy_limit_kind kind)
 {
     const struct rib_link *port = &rib->links[link];
     uint64_t max = port->policy == NULL ? 0 : policy_import_limits(port->policy)->table[kind].max;
-    return max > 0 && total(rib, link, kind, false) > max;
+    return max > 0 && rib_limit_total(rib, link, kind) > max;
 }
 
 struct span

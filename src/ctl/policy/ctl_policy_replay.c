@@ -7,13 +7,15 @@
 #include "ctl/common/ctl_table.h"
 #include "ctl/policy/ctl_policy_calls.h"
 #include "ctl/policy/ctl_policy_differences.h"
+#include "ctl/policy/ctl_policy_imports.h"
 
 #define HOUR_NS (3600 * SEC_NS)
 
 struct replay {
     struct ctl_policy_calls calls;
     json_t *refused;
-    json_t *by_rule; /* the rows of each link's rule that has a rate or in_flight */
+    json_t *import_limits; /* those that are exceeded */
+    json_t *by_rule;       /* the rows of each link's rule that has a rate or in_flight */
     json_int_t call_count;
     json_int_t refused_count;
     bool has_rate_limits;
@@ -163,14 +165,17 @@ replay_file(struct replay *replay, const struct ctl *ctl, const char *path)
             replay_row(replay, loaded->policy, row);
         }
     }
+    bool done = false;
     if (is_loaded) {
         check_shared_limits(replay, loaded->policy);
+        done =
+            ctl_policy_imports_check(ctl, loaded, replay->import_limits, replay->calls.incomplete);
     } else {
         (void)ctl_policy_refuse(ctl, &errors);
     }
     policy_yaml_free(loaded);
     yaml_errors_destroy(&errors);
-    return is_loaded;
+    return done;
 }
 
 static void
@@ -195,6 +200,9 @@ print_refused(const struct replay *replay)
     if (table.row_count > 0) {
         ctl_table_print(&table, stdout);
     }
+    for (size_t i = 0; i < json_array_size(replay->import_limits); i++) {
+        (void)printf("exceeded: %s\n", ctl_text(json_array_get(replay->import_limits, i), "text"));
+    }
     ctl_records_print_lines("incomplete: ", replay->calls.incomplete);
     ctl_table_destroy(&table);
 }
@@ -210,15 +218,17 @@ tell(const struct ctl *ctl, const struct replay *replay, json_t *differences)
     if (ctl->json) {
         json_t *json = ctl_policy_differences_json(differences);
         (void)json_object_set_new(json, "usage",
-            json_pack("{s:s,s:I,s:I,s:O,s:O}", "from", ctl_text(replay->calls.usage, "from"),
+            json_pack("{s:s,s:I,s:I,s:O,s:O,s:O}", "from", ctl_text(replay->calls.usage, "from"),
                 "calls", replay->call_count, "refused_calls", replay->refused_count, "refused",
-                replay->refused, "incomplete", replay->calls.incomplete));
+                replay->refused, "import_limits", replay->import_limits, "incomplete",
+                replay->calls.incomplete));
         ctl_print_json(json);
     } else {
         ctl_policy_differences_print(differences, stdout);
         print_refused(replay);
     }
-    return ctl_policy_differences_any(differences) || json_array_size(replay->refused) > 0
+    return ctl_policy_differences_any(differences) || json_array_size(replay->refused) > 0 ||
+                   json_array_size(replay->import_limits) > 0
                ? APP_DIFFERENT
                : APP_OK;
 }
@@ -230,7 +240,9 @@ ctl_policy_replay(const struct ctl *ctl, const struct ctl_policy_change *change)
     if (differences == NULL) {
         return APP_FAILED;
     }
-    struct replay replay = { .refused = json_array(), .by_rule = json_object() };
+    struct replay replay = {
+        .refused = json_array(), .import_limits = json_array(), .by_rule = json_object()
+    };
     bool done = ctl_policy_calls_fetch(&replay.calls, ctl, change->since, NULL);
     for (size_t i = 0; done && i < change->argument_count; i++) {
         done = replay_file(&replay, ctl, change->arguments[i]);
@@ -238,6 +250,7 @@ ctl_policy_replay(const struct ctl *ctl, const struct ctl_policy_change *change)
     int code = done ? tell(ctl, &replay, differences) : APP_FAILED;
     ctl_policy_calls_destroy(&replay.calls);
     json_decref(replay.refused);
+    json_decref(replay.import_limits);
     json_decref(replay.by_rule);
     json_decref(differences);
     return code;
