@@ -57,6 +57,9 @@ stopping_begin(struct bridge *bridge, bool for_good, struct now now)
     enter(bridge, STOP_WITHDRAWING, instant_after(now.mono, waits ? config->leave_time_ns : 0));
     stop->calls_end = instant_after(stop->phase_ends,
         waits || config->leave_time_ns < BRIDGE_DRAIN_NS ? BRIDGE_DRAIN_NS : config->leave_time_ns);
+    if (waits) {
+        rib_mark_leaving(bridge->rib);
+    }
     for (uint32_t i = 0; i < config->link_count; i++) {
         rib_review_link(bridge->rib, i);
     }

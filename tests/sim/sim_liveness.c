@@ -180,10 +180,6 @@ draw_outage(struct liveness *liveness)
         outage.until = sim_topology_draw(topology, 5) < 2 ? SIM_OUTAGE_STAYS
                                                           : outage.at + draw_duration(topology);
     }
-    /* `link enable` breaks off a drain, with its calls. */
-    if (outage.kind == SIM_OUTAGE_DRAIN) {
-        outage.until = max_u64(outage.until, outage.at + 2 * LONG_WORK_NS);
-    }
     return outage;
 }
 

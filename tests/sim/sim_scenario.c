@@ -116,6 +116,9 @@ static struct sim_result
 on_work(void *owner, const struct sim_host *host, const struct action *action)
 {
     struct sim_scenario *scenario = owner;
+    if (span_is(action->args, SIM_PROBE_ARGS)) {
+        return (struct sim_result){ SPAN("true"), false, 0 };
+    }
     struct sim_request *request = find_request(scenario, sim_text_after(action->args, "["));
     CHECK(request != NULL);
     buf_reset(&scenario->text);
@@ -283,6 +286,24 @@ load_policy(struct sim_scenario *scenario, const char *rules)
     policy_yaml_free(loaded);
     yaml_errors_destroy(&errors);
     return policy;
+}
+
+void
+sim_scenario_reload_policy(
+    struct sim_scenario *scenario, struct sim_host *bridge, uint32_t federation, const char *rules)
+{
+    struct policy *policy = load_policy(scenario, rules);
+    for (uint32_t i = 0; i < bridge->bridge_config.link_count; i++) {
+        if (bridge->link_far[i] == federation) {
+            policy_unref(bridge->policies[i]);
+            bridge->links[i].policy = bridge->policies[i] = policy_ref(policy);
+        }
+    }
+    policy_unref(policy);
+    const struct reload_request request = { .policies = bridge->policies, .apply = true };
+    bool begun = bridge_reload_begin(bridge->bridge, &request);
+    CHECK(begun);
+    sim_world_wake(&scenario->world, bridge);
 }
 
 struct link_session_config *

@@ -125,4 +125,11 @@ void sim_scenario_fail(struct sim_scenario *scenario, const struct sim_request *
 /* The rest of `bytes` after the first `text`; .data is NULL if there is none. */
 struct span sim_text_after(struct span bytes, const char *text);
 
+/* Give all links of a running bridge to that federation other rules. */
+void sim_scenario_reload_policy(
+    struct sim_scenario *scenario, struct sim_host *bridge, uint32_t federation, const char *rules);
+
+/* Every function answers these arguments at once, and no request counts the execution. */
+#define SIM_PROBE_ARGS "[]"
+
 #endif

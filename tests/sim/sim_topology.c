@@ -10,6 +10,8 @@
 /* What the manual recommends beside reference servers. */
 #define LEAVE_TIME_NS (35 * SEC_NS)
 
+#define RULES_SIZE 2048u
+
 uint32_t
 sim_topology_draw(struct sim_topology *topology, uint64_t count)
 {
@@ -164,7 +166,7 @@ static struct link_session_config *
 add_link(struct sim_topology *topology, struct sim_host *bridge, const struct sim_host *far)
 {
     const struct sim_border *border = &topology->borders[bridge->federation][far->federation];
-    char rules[2048];
+    char rules[RULES_SIZE];
     write_rules(topology, border, rules, sizeof(rules));
     struct link_session_config *session = sim_scenario_link(topology->scenario, bridge, far, rules);
     session->address_count = border->dials ? 1 : 0;
@@ -220,6 +222,7 @@ sim_topology_generate(struct sim_topology *topology, struct sim_scenario *scenar
     struct sim_world *world = &scenario->world;
     *topology = (struct sim_topology){ .scenario = scenario, .world = world };
     topology->prng.state = world->seed ^ UINT64_C(0x6c6976656e657373);
+    topology->extra_prng.state = ~topology->prng.state;
     world->path.delay_ns = (UINT64_C(1) << sim_topology_draw(topology, 7)) * MS_NS;
     world->faults.delay_max_ns = (UINT64_C(1) << sim_topology_draw(topology, 3)) * MS_NS;
     world->link_damping = (struct damping_config){
@@ -348,6 +351,33 @@ reverse_link(struct sim_topology *topology, struct sim_host *bridge, struct sim_
     bridge->links[first_link_to(bridge, far)].session.address_count = 0;
 }
 
+/* A link with a probe loses it, and one without gets one. */
+static void
+change_probes(struct sim_topology *topology, struct bridge_link_config *link, uint32_t far)
+{
+    topology->probes[far] = (struct probe_config){
+        .function = span_from_text(topology->names[far][SIM_SERVICE_READ]),
+        .args = SPAN(SIM_PROBE_ARGS),
+        .every_ns = SEC_NS,
+        .timeout_ns = SEC_NS,
+        .fail_after = 2,
+        .ok_after = 2,
+    };
+    link->probes = &topology->probes[far];
+    link->probe_count = link->probe_count == 0;
+}
+
+/* Another cost, so every export is announced again while the same ways stay allowed. */
+static void
+change_policy(struct sim_topology *topology, struct sim_host *bridge, uint32_t far)
+{
+    struct sim_border border = topology->borders[bridge->federation][far];
+    char rules[RULES_SIZE];
+    border.cost += 1 + (uint32_t)prng_below(&topology->extra_prng, 500);
+    write_rules(topology, &border, rules, sizeof(rules));
+    sim_scenario_reload_policy(topology->scenario, bridge, far, rules);
+}
+
 const char *
 sim_topology_reload(struct sim_topology *topology, struct sim_host *bridge, struct sim_host *far)
 {
@@ -369,14 +399,20 @@ sim_topology_reload(struct sim_topology *topology, struct sim_host *bridge, stru
     } else {
         key = change_key(topology, &bridge->links[first].session);
     }
+    if (prng_chance(&topology->extra_prng, 400)) {
+        change_probes(topology, &bridge->links[first], far->federation);
+    }
     /* The members of a group differ only in their names. */
     for (uint32_t i = 0; i < bridge->bridge_config.link_count; i++) {
         struct span name = bridge->links[i].session.name;
         if (bridge->links[i].group == first + 1) {
-            bridge->links[i].session = bridge->links[first].session;
+            bridge->links[i] = bridge->links[first];
             bridge->links[i].session.name = name;
         }
     }
     apply(topology, bridge);
+    if (prng_chance(&topology->extra_prng, 400) && bridge_reload_is_possible(bridge->bridge)) {
+        change_policy(topology, bridge, far->federation);
+    }
     return key;
 }

@@ -46,12 +46,14 @@ struct sim_topology {
     struct sim_scenario *scenario;
     struct sim_world *world;
     struct prng prng; /* apart from the world's, so that a seed means the same for every engine */
+    struct prng extra_prng; /* for the probes and policies of reloads */
     const char *shape;
     bool is_ring;
     struct sim_border borders[SIM_TOPOLOGY_FEDERATIONS][SIM_TOPOLOGY_FEDERATIONS];
     uint64_t linked[SIM_TOPOLOGY_HOSTS]; /* the far bridges that each bridge may connect with */
     char names[SIM_TOPOLOGY_FEDERATIONS][SIM_SERVICE_COUNT][SIM_TEXT_MAX];
     char member_names[SIM_TOPOLOGY_FEDERATIONS][SIM_BRIDGES_MAX + 1][SIM_TEXT_MAX];
+    struct probe_config probes[SIM_TOPOLOGY_FEDERATIONS];
     struct span addresses[SIM_TOPOLOGY_ADDRESSES];
     uint32_t address_count;
 };
@@ -67,7 +69,10 @@ uint32_t sim_topology_draw(struct sim_topology *topology, uint64_t count);
 bool sim_topology_leads_to(
     const struct sim_host *bridge, uint32_t link, const struct sim_host *far);
 
-/* Reload `bridge` with one key of its link to `far` changed, and `far` too if it has to follow. Both run. Returns the key. */
+/*
+ * Reload `bridge` with one key of its link to `far` changed, and `far` too if it has to follow. Both run. Probes and
+ * the policy may change beside it. Returns the key.
+ */
 const char *sim_topology_reload(
     struct sim_topology *topology, struct sim_host *bridge, struct sim_host *far);
 

@@ -41,6 +41,7 @@ struct call_tried {
     uint32_t link;
     uint32_t session; /* link_session_stats.sessions; a later session may be tried again */
     bool open;        /* the call has left the link, whose session may still answer */
+    bool may_hold;    /* a hub refused it since we had another way, and would hold it otherwise */
 };
 
 /* Everything that sending the call takes. */
@@ -96,8 +97,10 @@ struct call_outbound {
     struct call_limit *limit;   /* of the import rule; held, or NULL */
     uint64_t rule_timeout_ns;   /* not 0: the deadline is that rule's */
     struct instant sent_at;
-    bool counted; /* in the in_flight of `link` */
-    bool runs_on; /* the node cannot cancel, so the call keeps its limit until the answer */
+    bool counted;         /* in the in_flight of `link` */
+    bool runs_on;         /* the node cannot cancel, so the call keeps its limit until the answer */
+    bool has_other_way;   /* as the hub was told */
+    bool sibling_expects; /* a sibling of the last round expects a way */
     uint8_t node_count;
     uint32_t nodes[CALL_NODES_MAX]; /* catalog_node.number of each that was offered the call */
     struct instant siblings_after;  /* no sibling is asked before */

@@ -61,8 +61,25 @@ call_error_encode(struct buf *out, const struct call_error *error, struct span c
         json_write_key(&writer, "executed");
         json_write_bool(&writer, false);
     }
+    if (error->expects_way) {
+        json_write_key(&writer, "expected");
+        json_write_bool(&writer, true);
+    }
     json_end_object(&writer);
     json_end_object(&writer);
+}
+
+bool
+call_error_expects_way(struct span object, struct json_tape *tape)
+{
+    struct json_doc doc;
+    uint32_t details = 0;
+    uint32_t expected = 0;
+    const struct json_want wants[] = { { SPAN("details"), &details },
+        { SPAN("expected"), &expected } };
+    return json_scan(object, NULL, 0, tape, &doc, NULL) == JSON_OK &&
+           json_pick(&doc, 0, &wants[0], 1, NULL) == JSON_PICK_OK && details != 0 &&
+           json_pick(&doc, details, &wants[1], 1, NULL) == JSON_PICK_OK && expected != 0;
 }
 
 const char *

@@ -41,6 +41,8 @@ struct call_error {
     struct span rule; /* id of the policy rule, or empty */
     bool
         not_run; /* no function has seen the call, and no policy or limit refused it: it may go elsewhere */
+    bool
+        expects_way; /* the bridge would have held the call, but its caller has other ways to try */
 };
 
 /* The codes that mean that the way is closed, not that the call is refused. */
@@ -55,10 +57,11 @@ enum call_code call_code_from_wire(uint16_t code);
 
 /*
  * The error object of an rpc-response: {"error", "command", "error_type", "code", "details": {"hop",
- * "side", "reason", "rule"}}, and "executed": false among the details if not_run.
+ * "side", "reason", "rule"}}, and "executed": false among the details if not_run, "expected": true if expects_way.
  * A real server hands it to its client as it is (cluster-protocol.md 5.1).
  */
 void call_error_encode(struct buf *out, const struct call_error *error, struct span command);
+bool call_error_expects_way(struct span object, struct json_tape *tape);
 
 /* Metric label and error_type, as "link_down". */
 const char *call_code_name(enum call_code code);

@@ -69,7 +69,7 @@ rank_import(void *owner, const struct rib_import *import)
         return rank_outage(bridge, import->link);
     }
     if (tried != NULL) {
-        return RIB_ROUTE_EXCLUDED;
+        return tried->may_hold ? HOP_UNREACHABLE : RIB_ROUTE_EXCLUDED;
     }
     const struct breaker_key provider = { .route_id = import->route_id, .link = import->link };
     return kept_attributes(&import->in)->unreachable                        ? HOP_UNREACHABLE
@@ -173,7 +173,9 @@ find_sibling(struct search *search)
     const struct call *call = search->call;
     /* Only a sibling's offer shows that its function may run twice. */
     bool asks_each = call->request->message.target.size > 0 && !call->may_have_run;
-    if (call->origin != CALL_FROM_CLUSTER || call->in.from_sibling ||
+    /* A sibling's call goes on only when its link breaks under it, so it cannot circle. */
+    if (call->origin != CALL_FROM_CLUSTER ||
+        (call->in.from_sibling && call->state != CALL_AT_LINK) ||
         (call->may_have_run && !call->idempotent) ||
         !instant_reached(call->out.siblings_after, bridge->now.mono)) {
         return NULL;
@@ -280,12 +282,13 @@ has_lost_route(const struct bridge *bridge, const struct call *call, struct hop 
     return best->link != CALL_NO_LINK;
 }
 
-/* Whether the caller would rather try elsewhere than wait here. A sibling cannot see a restart that was announced to us. */
+/* Whether a sibling has said that it expects a way, and the next round of questions is not due. */
 static bool
-must_not_wait(const struct bridge *bridge, const struct call *call, const struct hop *best)
+awaits_sibling(const struct bridge *bridge, const struct call *call)
 {
-    return call->request->message.has_other_way && best->rank > HOP_FULL &&
-           !(call->in.from_sibling && best->import != NULL && awaits_restart(bridge, best->link));
+    return call->out.sibling_expects &&
+           (call->out.node_count > 0 ||
+               !instant_reached(call->out.siblings_after, bridge->now.mono));
 }
 
 static void
@@ -303,9 +306,12 @@ choose_link_or_sibling(struct search *search, struct hop *best)
     if (asks_siblings && (best->node = find_sibling(search)) != NULL) {
         best->kind = CALL_AT_SIBLING;
         best->rank = HOP_HEALTHY;
-    } else if (must_not_wait(bridge, call, best)) {
+    } else if (call->request->message.has_other_way && best->rank > HOP_FULL) {
+        best->is_expected = best->rank == HOP_EXPECTED;
         best->rank = HOP_CLOSED;
-    } else if (best->rank == HOP_EXPECTED) {
+    } else if (best->rank == HOP_EXPECTED ||
+               (best->rank == HOP_CLOSED && awaits_sibling(bridge, call))) {
+        best->rank = HOP_EXPECTED;
         if (best->link != CALL_NO_LINK && awaits_restart(bridge, best->link)) {
             best->until = bridge->ports[best->link].session.restart_until;
         }
@@ -385,6 +391,7 @@ explain_closed(const struct bridge *bridge, const struct call *call, const struc
     }
     struct call_error error = bridge_call_error(bridge, code, text);
     error.not_run = true;
+    error.expects_way = hop->is_expected;
     return error;
 }
 

@@ -118,8 +118,8 @@ enter_link(struct bridge *bridge, struct call *call, const struct rib_import *im
 struct call_tried *
 outbound_find_tried(const struct bridge *bridge, const struct call *call, uint32_t link)
 {
-    for (uint32_t i = 0; call->copy != NULL && i < call->copy->tried_count; i++) {
-        struct call_tried *tried = &call->copy->tried[i];
+    for (uint32_t i = call->copy == NULL ? 0 : call->copy->tried_count; i > 0; i--) {
+        struct call_tried *tried = &call->copy->tried[i - 1];
         const struct link_session *session = &bridge->ports[tried->link].session;
         if ((link == CALL_NO_LINK ? tried->open : tried->link == link) &&
             tried->session == (uint32_t)session->stats.sessions &&
@@ -323,7 +323,7 @@ send_over_link(
     message.call_id = call->ticket.number;
     message.route_id = import->route_id;
     message.uncompressed = call->uncompressed;
-    message.has_other_way = copied && hop->has_other_way;
+    message.has_other_way = call->out.has_other_way = copied && hop->has_other_way;
     message.target = kept_attributes(&import->in)->path.count > 1 ? message.target : SPAN_NONE;
     message.timeout_ms =
         (uint32_t)min_u64(instant_between(bridge->now.mono, call->deadline) / MS_NS, UINT32_MAX);
@@ -462,6 +462,7 @@ outbound_send(
     if (hop->kind == CALL_AT_LINK) {
         return send_over_link(bridge, call, hop, error);
     }
+    call->out.sibling_expects &= call->out.node_count > 0;
     call->out.nodes[call->out.node_count++] = hop->node->number;
     return hop->kind == CALL_AT_NODE ? send_to_node(bridge, call, hop, error)
                                      : send_to_sibling(bridge, call, hop, error);

@@ -25,6 +25,7 @@ struct hop {
     const struct rib_export *exported; /* of a call from a link */
     uint32_t link;                     /* that is charged and counted; or CALL_NO_LINK */
     struct instant until;              /* HOP_EXPECTED: when to choose again */
+    bool is_expected;                  /* HOP_CLOSED: only because the caller has another way */
     bool has_other_way;                /* AT_LINK: a hub should refuse the call, not hold it */
 };
 
@@ -37,7 +38,7 @@ MUST_CHECK bool outbound_hold(
 /* The call becomes idle. With `cancel` the hop is told, if it still has the call. */
 void outbound_leave(struct bridge *bridge, struct call *call, bool cancel);
 
-/* The call's earlier attempt in the link's present session, or NULL. With CALL_NO_LINK: any that is still open. */
+/* The call's last attempt in the link's present session, or NULL. With CALL_NO_LINK: any that is still open. */
 struct call_tried *outbound_find_tried(
     const struct bridge *bridge, const struct call *call, uint32_t link);
 /* Cancel the current attempt, and wait for that open one again. false: there is none, or its route is gone. */

@@ -36,7 +36,8 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
     const bool ran_before = call->may_have_run;
     if (port != NULL && attempt != ATTEMPT_UNSENT) {
         copy->tried[copy->tried_count++] = (struct call_tried){ call->out.route_id, call->out.link,
-            call->out.session, repeats && call->state == CALL_AT_LINK };
+            call->out.session, .open = repeats && call->state == CALL_AT_LINK,
+            .may_hold = !repeats && call->state == CALL_IDLE && call->out.has_other_way };
     }
     call->may_have_run = ran_before || repeats;
     struct hop hop = dispatch_choose(bridge, call);
@@ -93,6 +94,7 @@ take_error(struct bridge *bridge, struct call *call, const struct link_reply *re
     }
     /* Released bridges have no flag, but use these two codes only for calls that did not run. */
     error.not_run = reply->not_run || error.code == CALL_DRAINING || error.code == CALL_NOT_FOUND;
+    call->out.has_other_way &= error.code != CALL_NOT_FOUND;
     /* An overloaded function refuses early, so its calls must not wait for another link. */
     if (error.code == CALL_LINK_DOWN || (error.not_run && error.code != CALL_OVERLOADED)) {
         retry_or_fail(bridge, call, error);
@@ -299,6 +301,7 @@ take_refusal(struct bridge *bridge, struct call *call, struct span body)
     struct call_error error = bridge_overload_error(bridge);
     bool overloaded = fabric_error_is_overload(body, &bridge->tape);
     if (call->state == CALL_AT_SIBLING && !overloaded) {
+        call->out.sibling_expects |= call_error_expects_way(body, &bridge->tape);
         outbound_leave(bridge, call, false);
         dispatch_call(bridge, call);
         return;

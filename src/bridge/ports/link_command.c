@@ -102,10 +102,14 @@ static void
 enable(struct bridge *bridge, uint32_t link, struct now now)
 {
     struct link_port *port = &bridge->ports[link];
-    if (port->wish == LINK_WISH_DRAIN) {
-        link_command_take_away(bridge, link, SPAN("enabled again while it drained"), now);
-    }
+    bool drains = port->wish == LINK_WISH_DRAIN;
     port->wish = LINK_WISH_ON;
+    if (drains) {
+        /* A DRAIN holds for its connection. The session moves to a new one with its calls, and asks for the table. */
+        link_port_break_off(
+            bridge, link, LINK_ERROR_REPLACED, SPAN("enabled while it drained"), now);
+        link_hear_lose(bridge, link, PRUNE_OPERATOR);
+    }
     port->held = false;
     link_port_policy_changed(bridge, link);
     link_session_start(&port->session, now, &bridge->actions);

@@ -224,6 +224,16 @@ link_port_watch(struct bridge *bridge, uint32_t link, struct now now)
 }
 
 void
+link_port_break_off(struct bridge *bridge, uint32_t link, enum link_error_code error,
+    struct span reason, struct now now)
+{
+    struct link_delivery delivery;
+    link_session_fail(
+        &bridge->ports[link].session, error, reason, now, &bridge->actions, &delivery);
+    act_on(bridge, link, &delivery, now);
+}
+
+void
 link_port_flush(struct bridge *bridge, uint32_t link, struct now now)
 {
     struct link_session *session = &bridge->ports[link].session;
@@ -231,10 +241,8 @@ link_port_flush(struct bridge *bridge, uint32_t link, struct now now)
     session->limits_updates = update_bucket(bridge, link) != NULL;
     if (!link_announce_flush(bridge, link, now)) {
         /* The next session, which comes after a pause, announces everything anew. */
-        struct link_delivery delivery = { .kind = LINK_DELIVERS_NOTHING };
-        link_session_fail(session, LINK_ERROR_OVERLOADED, SPAN("out of memory while announcing"),
-            now, &bridge->actions, &delivery);
-        act_on(bridge, link, &delivery, now);
+        link_port_break_off(
+            bridge, link, LINK_ERROR_OVERLOADED, SPAN("out of memory while announcing"), now);
     }
     session->table = rib_announced_table(bridge->rib, link);
 }

@@ -15,6 +15,9 @@
 void link_port_watch(struct bridge *bridge, uint32_t link, struct now now);
 void link_port_step(
     struct bridge *bridge, uint32_t link, const struct event *event, struct now now);
+/* End the link's connection; another one follows. */
+void link_port_break_off(struct bridge *bridge, uint32_t link, enum link_error_code error,
+    struct span reason, struct now now);
 /* Tell the far side what changed. Once a step. */
 void link_port_flush(struct bridge *bridge, uint32_t link, struct now now);
 /* When it has to do something by itself, beside its session. */

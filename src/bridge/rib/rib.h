@@ -397,6 +397,8 @@ void rib_describe_link(struct rib *rib, uint32_t link, struct span bridge, uint3
 
 /* Reconsider the offers of all its imports, bit by bit. */
 void rib_review_link(struct rib *rib, uint32_t link);
+/* Pass routes on as doubted from their next review, so that partners find other ways before this bridge stops. */
+void rib_mark_leaving(struct rib *rib);
 
 /* The link flaps: what comes over it is less preferred than what is fresh, for as long as that is said of it. */
 void rib_damp_link(struct rib *rib, uint32_t link, bool damped);

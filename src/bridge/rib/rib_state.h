@@ -246,6 +246,7 @@ struct rib {
     struct list offers_waiting; /* in conflict, or without room */
     struct list transit_changes;
     bool passes_through; /* some link's policy has transit */
+    bool is_leaving;     /* rib_mark_leaving() */
     uint32_t
         decision; /* counts changes of policies and periods, after which offers are decided again */
     struct fifo events[RIB_EVENT_KIND_COUNT]; /* struct rib_event, each with its texts behind it */

@@ -52,7 +52,7 @@ facts_of(struct rib *rib, const struct rib_import *import)
     facts.origin = in->origin;
     facts.hops_left = in->hops_left - 1;
     facts.unreachable = in->unreachable || rib->links[import->link].unreachable;
-    facts.doubted = facts.unreachable || rib_import_is_doubted(rib, import);
+    facts.doubted = rib->is_leaving || facts.unreachable || rib_import_is_doubted(rib, import);
     facts.preference = ADVERTISEMENT_PREFERENCE_DEFAULT;
     return facts;
 }
@@ -86,6 +86,12 @@ pass_on(struct rib *rib, struct rib_offer *offer)
     if (before != NULL) {
         rib_service_release(rib, before);
     }
+}
+
+void
+rib_mark_leaving(struct rib *rib)
+{
+    rib->is_leaving = true;
 }
 
 void

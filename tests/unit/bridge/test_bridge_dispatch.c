@@ -285,6 +285,19 @@ START_TEST(hub_is_told_whether_the_caller_has_another_way)
 }
 END_TEST
 
+START_TEST(hub_that_refused_for_another_way_is_asked_to_hold_when_that_fails)
+{
+    open_pair(behind);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    refuse_unexecuted(EU_1, CALL_LINK_DOWN);
+    refuse_unexecuted(EU_2, CALL_LINK_DOWN);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 2);
+    ck_assert(!frame.call.has_other_way);
+    refuse_unexecuted(EU_1, CALL_LINK_DOWN);
+    expect_near_error("refused twice", call, CALL_LINK_DOWN, "eu-1", "far");
+}
+END_TEST
+
 START_TEST(preferred_hub_that_has_lost_its_way_is_the_last_choice)
 {
     struct rib_route lost = behind;
@@ -503,6 +516,7 @@ main(void)
     tcase_add_test(tcase, call_that_may_have_run_is_never_reported_as_not_executed);
     tcase_add_test(tcase, overloaded_function_is_reported_as_not_executed_and_not_waited_for);
     tcase_add_test(tcase, hub_is_told_whether_the_caller_has_another_way);
+    tcase_add_test(tcase, hub_that_refused_for_another_way_is_asked_to_hold_when_that_fails);
     tcase_add_test(tcase, preferred_hub_that_has_lost_its_way_is_the_last_choice);
     tcase_add_test(tcase, hub_without_a_way_refuses_or_holds_and_tells_its_partners);
     tcase_add_test(tcase, calls_in_transit_are_spread_over_the_far_bridges);

@@ -168,10 +168,30 @@ START_TEST(link_that_drains_can_be_enabled_at_once)
     (void)rig_peer_call(&rig, node, "f", "[1]");
     ck_assert_int_eq(say(LINK_VERB_DRAIN), LINK_VERB_TAKEN);
     ck_assert_int_eq(say(LINK_VERB_ENABLE), LINK_VERB_TAKEN);
-    ck_assert_str_eq(view(), "down");
+    ck_assert_str_eq(view(), "up"); /* its session moves */
     uint32_t far = rig_far_join(&rig, US, "eu", "eu-1");
     rig_far_announce(&rig, far, 2, "eu", (struct rib_route){ .route_id = 1, .name = "f" });
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, node, "f"));
+}
+END_TEST
+
+START_TEST(open_call_survives_an_enable_during_the_drain)
+{
+    uint32_t far = open_lasting();
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_HELLO, &frame), 1);
+    uint64_t session = frame.hello.session;
+    struct span request = rig_peer_call(&rig, node, "f", "[1]");
+    uint64_t call_id = far_called(far)->call_id;
+    ck_assert_int_eq(say(LINK_VERB_DRAIN), LINK_VERB_TAKEN);
+    ck_assert_int_eq(say(LINK_VERB_ENABLE), LINK_VERB_TAKEN);
+    ck_assert_uint_eq(errors_heard(far), 1);
+    ck_assert_uint_eq(frame.error.code, LINK_ERROR_REPLACED);
+    far = rig_far_come_back(&rig, US, "eu-1", session, link_stats().session->sequence_sent);
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_DRAIN, &frame), 0);
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_REFRESH, &frame), 1);
+    far_replies(far, call_id, LINK_REPLY_OK, 0, SPAN("42"));
+    expect_result(request, "42");
+    ck_assert_str_eq(view(), "up");
 }
 END_TEST
 
@@ -306,6 +326,7 @@ main(void)
     tcase_add_test(tcase, drain_takes_no_longer_than_a_call_may);
     tcase_add_test(tcase, drained_link_that_breaks_is_drained);
     tcase_add_test(tcase, link_that_drains_can_be_enabled_at_once);
+    tcase_add_test(tcase, open_call_survives_an_enable_during_the_drain);
     tcase_add_test(tcase, refresh_asks_for_everything_without_a_reconnect);
     tcase_add_test(tcase, refresh_of_a_link_that_is_not_up_is_refused);
     tcase_add_test(tcase, forget_works_while_the_far_side_is_dead);

@@ -87,6 +87,32 @@ START_TEST(call_of_a_sibling_is_not_handed_back)
 }
 END_TEST
 
+START_TEST(sibling_with_a_target_is_told_that_a_way_is_expected)
+{
+    cut(add_sibling(open_lasting()));
+    struct span call = rig_peer_call_target(&rig, sibling, "f", "[1]", "eu");
+    struct span error = rig_peer_answered(&rig, sibling, call)->error;
+    ck_assert(member_error_did_not_run(rig.bridges[US].bridge->member, error));
+    ck_assert(call_error_expects_way(error, &rig.bridges[US].bridge->tape));
+}
+END_TEST
+
+START_TEST(call_waits_while_a_sibling_expects_a_way)
+{
+    add_sibling(open_lasting());
+    command(LINK_VERB_DRAIN);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    rig_peer_answer(&rig, sibling, rig_peer_called(&rig, sibling), false,
+        SPAN("{\"details\":{\"executed\":false,\"expected\":true}}"));
+    rig_pass(&rig, SEC_NS);
+    ck_assert_uint_eq(sibling->call_count, 2);
+    ck_assert_ptr_null(rig_peer_answered(&rig, node, call));
+    rig_peer_answer(&rig, sibling, rig_peer_called(&rig, sibling), false,
+        SPAN("{\"details\":{\"executed\":false}}"));
+    ck_assert_ptr_nonnull(rig_peer_answered(&rig, node, call));
+}
+END_TEST
+
 START_TEST(call_on_a_cached_route_is_handed_over_after_a_drain)
 {
     add_sibling(open_lasting());
@@ -154,6 +180,8 @@ main(void)
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh);
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
+    tcase_add_test(tcase, sibling_with_a_target_is_told_that_a_way_is_expected);
+    tcase_add_test(tcase, call_waits_while_a_sibling_expects_a_way);
     tcase_add_test(tcase, call_on_a_cached_route_is_handed_over_after_a_drain);
     tcase_add_loop_test(
         tcase, call_that_the_operator_or_the_policy_refuses_is_not_handed_over, 0, 3);
