@@ -105,10 +105,10 @@ START_TEST(call_waits_while_a_sibling_expects_a_way)
     rig_peer_answer(&rig, sibling, rig_peer_called(&rig, sibling), false,
         SPAN("{\"details\":{\"executed\":false,\"expected\":true}}"));
     rig_pass(&rig, SEC_NS);
+    const struct fabric_request *again = rig_peer_called(&rig, sibling);
     ck_assert_uint_eq(sibling->call_count, 2);
     ck_assert_ptr_null(rig_peer_answered(&rig, node, call));
-    rig_peer_answer(&rig, sibling, rig_peer_called(&rig, sibling), false,
-        SPAN("{\"details\":{\"executed\":false}}"));
+    rig_peer_answer(&rig, sibling, again, false, SPAN("{\"details\":{\"executed\":false}}"));
     ck_assert_ptr_nonnull(rig_peer_answered(&rig, node, call));
 }
 END_TEST
