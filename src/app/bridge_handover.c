@@ -73,6 +73,7 @@ refuse_unclaimed(struct handover *handover, const struct config_bridge *config)
             .memory_used = memory_used },
         .log = &log,
         .mem = handover->mem,
+        .is_forked = true,
     };
     const struct runtime_cluster_port dials_only = { .address = NULL };
     unclaimed_init(&unclaimed, handover->mem);

@@ -210,6 +210,7 @@ class OnlyBridgeTest(BetweenServers):
         near, _ = self.begin(1, ROUTE_SECONDS, "restart_grace: 60s\n")
         self.assertEqual(near.stop(), 0)
         child, = near.children_left()
+        self.assertEqual({os.readlink(path).partition(":")[0] for path in pathlib.Path(f"/proc/{child}/fd").iterdir()}, {"socket"})
         self.assert_call_is_refused(near, lambda: os.kill(child, signal.SIGTERM))
 
     def test_int_leaves_no_process(self):

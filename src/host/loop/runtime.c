@@ -98,7 +98,9 @@ runtime_shut_down(struct runtime *runtime)
             worker_stop(runtime->workers[i]);
         }
     }
-    children_close(&runtime->children);
+    if (!runtime->config.is_forked) {
+        children_close(&runtime->children);
+    }
     uv_handle_t *handles[] = {
         (uv_handle_t *)&runtime->prepare,
         (uv_handle_t *)&runtime->timer,
@@ -330,13 +332,15 @@ init_handles(struct runtime *runtime)
     uv_unref((uv_handle_t *)&runtime->hard_stop); /* a limit, and no reason to go on */
     runtime->prepare.data = runtime;
     runtime->signals = (struct signals){ .owner = runtime, .on_signal = on_signal };
-    signals_listen(&runtime->signals, &runtime->loop);
     runtime->watches = (struct file_watches){ .loop = &runtime->loop,
         .items = runtime->watched,
         .max = RUNTIME_WATCHES_MAX,
         .owner = runtime,
         .on_change = on_file_change };
-    children_open(&runtime->children, &runtime->loop);
+    if (!runtime->config.is_forked) {
+        signals_listen(&runtime->signals, &runtime->loop);
+        children_open(&runtime->children, &runtime->loop);
+    }
 }
 
 struct runtime *
@@ -522,7 +526,9 @@ runtime_free(struct runtime *runtime)
         uv_run(&runtime->loop, UV_RUN_DEFAULT);
     }
     if (uv_is_closing((uv_handle_t *)&runtime->hard_stop) == 0) {
-        signals_ignore(&runtime->signals);
+        if (!runtime->config.is_forked) {
+            signals_ignore(&runtime->signals);
+        }
         uv_close((uv_handle_t *)&runtime->hard_stop, NULL);
         uv_run(&runtime->loop, UV_RUN_DEFAULT);
     }

@@ -58,6 +58,8 @@ struct runtime_config {
     struct mem *mem;               /* of transports and queues; not the engine's */
     const struct runtime_worker *workers;
     uint32_t worker_count; /* <= RUNTIME_WORKERS_MAX */
+    bool
+        is_forked; /* the process has closed the descriptors for signals: it takes none, and starts no worker */
 };
 
 /* What the program does when it gets HUP, or when a file changes. `owner` outlives the runtime. */

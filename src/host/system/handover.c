@@ -3,18 +3,16 @@
 #include "host/system/handover.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/prctl.h>
-#include <sys/signalfd.h>
-#include <sys/stat.h>
-#include <sys/timerfd.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/hash.h"
 #include "base/instant.h"
+#include "host/system/descriptors.h"
 
 /* Part of the socket's name: processes with different formats do not meet. */
 #define HANDOVER_VERSION 1
@@ -24,9 +22,6 @@
 
 /* The child examines at least the descriptors below this one by one, and closes the rest at once. */
 #define LOW_DESCRIPTORS 1024
-
-/* The child waits for its listener, for signals and for its timer. */
-#define OWN_WAITS ((size_t)3)
 
 struct record {
     uint64_t note_size;
@@ -251,29 +246,18 @@ handover_fetch(struct handover *handover)
 
 /* ---- The child ---- */
 
-static sigset_t
-stop_signals(void)
-{
-    sigset_t signals;
-    (void)sigemptyset(&signals);
-    (void)sigaddset(&signals, SIGTERM);
-    (void)sigaddset(&signals, SIGINT);
-    return signals;
-}
+/* SIGALRM comes from the child's timer. */
+static const int stop_signals[] = { SIGTERM, SIGINT, SIGALRM };
 
-/* The child's event loop needs what the process opened once for itself: libuv's pipe, the signals' eventfd and /dev/null. */
 static bool
-is_needed(const struct handover *handover, int descriptor)
+is_own_socket(const struct handover *handover, int descriptor)
 {
-    struct stat status;
     LIST_EACH (link, &handover->connections) {
         if (CONTAINER_OF(link, struct handover_connection, link)->descriptor == descriptor) {
             return true;
         }
     }
-    return descriptor == handover->listener ||
-           (fcntl(descriptor, F_GETFD) == FD_CLOEXEC && fstat(descriptor, &status) == 0 &&
-               !S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode) && !S_ISSOCK(status.st_mode));
+    return descriptor == handover->listener;
 }
 
 /* A lock, a file or a supervisor's pipe that stayed open here would hold up the next process. `last` is closed last. */
@@ -287,11 +271,8 @@ close_others(const struct handover *handover, int last)
         highest = descriptor > highest ? descriptor : highest;
     }
     closefrom(highest + 1);
-    int null = open("/dev/null", O_RDWR);
     for (int descriptor = 0; descriptor <= highest; descriptor++) {
-        if (descriptor <= STDERR_FILENO) {
-            (void)dup2(null, descriptor);
-        } else if (descriptor != last && !is_needed(handover, descriptor)) {
+        if (descriptor != last && !is_own_socket(handover, descriptor)) {
             (void)close(descriptor);
         }
     }
@@ -301,13 +282,13 @@ close_others(const struct handover *handover, int last)
 bool
 handover_fork(struct handover *handover)
 {
-    sigset_t blocked = stop_signals();
+    sigset_t blocked;
     sigset_t before;
     int closed[2];
     if (handover->listener < 0 || list_empty(&handover->connections) || pipe(closed) != 0) {
         return false;
     }
-    (void)sigaddset(&blocked, SIGHUP);
+    (void)sigfillset(&blocked);
     (void)pthread_sigmask(SIG_BLOCK, &blocked, &before);
     if (fork() != 0) {
         /* The next process may start as soon as this one ends, so the child must have let go by then. */
@@ -323,11 +304,18 @@ handover_fork(struct handover *handover)
     return true;
 }
 
-/* Wait for `own` descriptors or for a peer that closes, whose connection is removed. false: no memory. */
-static bool
-wait_for(struct handover *handover, struct pollfd own[static OWN_WAITS])
+/* The handler only interrupts ppoll(). */
+static void
+on_stop_signal(int number)
 {
-    size_t count = OWN_WAITS;
+    (void)number;
+}
+
+/* Wait for the listener, or for a peer that closes, whose connection is removed. false: a stop signal came, or no memory. */
+static bool
+wait_for(struct handover *handover, const sigset_t *blocked)
+{
+    size_t count = 1;
     LIST_EACH (link, &handover->connections) {
         count++;
     }
@@ -335,15 +323,16 @@ wait_for(struct handover *handover, struct pollfd own[static OWN_WAITS])
     if (waits == NULL) {
         return false;
     }
-    memcpy(waits, own, OWN_WAITS * sizeof(*waits));
-    struct pollfd *next = &waits[OWN_WAITS];
+    struct pollfd *next = &waits[1];
+    waits[0] = (struct pollfd){ .fd = handover->listener, .events = POLLIN };
     LIST_EACH (link, &handover->connections) {
         next->fd = CONTAINER_OF(link, struct handover_connection, link)->descriptor;
         next++->events = POLLRDHUP;
     }
-    bool waited = poll(waits, count, -1) > 0 || errno == EINTR;
-    memcpy(own, waits, OWN_WAITS * sizeof(*waits));
-    next = &waits[OWN_WAITS];
+    /* A ppoll() that finds a ready socket leaves signals pending, so a busy listener would put off the end. */
+    bool waited = ppoll(NULL, 0, &(struct timespec){ 0 }, blocked) == 0 &&
+                  ppoll(waits, count, NULL, blocked) > 0;
+    next = &waits[1];
     LIST_EACH (link, &handover->connections) {
         if (next++->revents != 0) {
             handover_remove(handover, CONTAINER_OF(link, struct handover_connection, link));
@@ -356,23 +345,25 @@ wait_for(struct handover *handover, struct pollfd own[static OWN_WAITS])
 void
 handover_serve(struct handover *handover)
 {
-    const sigset_t signals = stop_signals();
     const struct itimerspec keep = { .it_value = { .tv_sec = (time_t)(handover->keep_ns / SEC_NS),
                                          .tv_nsec = (long)(handover->keep_ns % SEC_NS) } };
-    int signalled = signalfd(-1, &signals, SFD_CLOEXEC);
-    int timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC);
-    struct pollfd waits[OWN_WAITS] = { { .fd = handover->listener, .events = POLLIN },
-        { .fd = signalled, .events = POLLIN }, { .fd = timer, .events = POLLIN } };
-    bool waiting = handover->keep_ns > 0 && timerfd_settime(timer, 0, &keep, NULL) == 0;
+    sigset_t blocked;
+    timer_t timer;
+    (void)sigfillset(&blocked);
+    for (size_t i = 0; i < COUNT_OF(stop_signals); i++) {
+        (void)sigaction(stop_signals[i], &(struct sigaction){ .sa_handler = on_stop_signal }, NULL);
+        (void)sigdelset(&blocked, stop_signals[i]);
+    }
+    bool waiting = handover->keep_ns > 0 && timer_create(CLOCK_BOOTTIME, NULL, &timer) == 0 &&
+                   timer_settime(timer, 0, &keep, NULL) == 0;
     while (waiting && !list_empty(&handover->connections)) {
-        waiting = wait_for(handover, waits) && waits[1].revents == 0 && waits[2].revents == 0;
+        waiting = wait_for(handover, &blocked);
         int channel = accept4(handover->listener, NULL, NULL, SOCK_CLOEXEC);
         if (channel >= 0 && is_own_user(channel) && limit_waits(channel)) {
             send_connections(handover, channel);
         }
         close_descriptor(&channel);
     }
-    close_descriptor(&signalled);
-    close_descriptor(&timer);
     close_descriptor(&handover->listener);
+    descriptors_fill_standard();
 }

@@ -48,14 +48,14 @@ struct handover_connection *handover_first(const struct handover *handover);
 void handover_remove(struct handover *handover, struct handover_connection *connection);
 
 /*
- * If there are connections, fork a child to keep them. true in the child, which has a session of its own, none of the parent's
- * other files and sockets, and TERM, INT and HUP blocked. The parent returns when the child has closed those.
+ * If there are connections, fork a child to keep them. true in the child, which has a session of its own, all signals blocked,
+ * and no descriptor but the listener and the connections. The parent returns when the child has closed the others.
  */
 MUST_CHECK bool handover_fork(struct handover *handover);
 
 /*
  * Give the connections to a new process; drop those that their peer closes meanwhile. Returns when none is left, after `keep_ns`,
- * or on TERM or INT.
+ * or on TERM or INT. The descriptors 0 to 2 are /dev/null then.
  */
 void handover_serve(struct handover *handover);
 
