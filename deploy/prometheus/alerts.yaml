@@ -59,6 +59,33 @@ groups:
         annotations:
           summary: More than 5% of the calls over link {{ $labels.port }} of {{ $labels.instance }} reach no function
           action: mpregctl events --kind call names the errors
+      - alert: MpregFunctionFails
+        expr: >-
+          sum by (job, instance, link, direction, function) (increase(mpreg_function_calls_total{result!="ok"}[5m])) >= 10
+          and sum by (job, instance, link, direction, function) (rate(mpreg_function_calls_total{result!="ok"}[5m]))
+          / sum by (job, instance, link, direction, function) (rate(mpreg_function_calls_total[5m])) > 0.5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Most calls of {{ $labels.function }} over link {{ $labels.link }} of {{ $labels.instance }} fail or are refused
+          action: mpregctl usage counts both kinds; mpregctl events --kind call names the refusals
+      - alert: MpregFunctionSlows
+        # Functions differ in speed, so each is compared with its own last day.
+        expr: >-
+          histogram_quantile(0.95, rate(mpreg_function_call_seconds_bucket[5m])) > 1
+          and histogram_quantile(0.95, rate(mpreg_function_call_seconds_bucket[5m]))
+          > 4 * histogram_quantile(0.95, rate(mpreg_function_call_seconds_bucket[1d] offset 30m))
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.function }} over link {{ $labels.link }} of {{ $labels.instance }} is much slower than usual"
+          action: mpregctl top shows whether the path or the far side takes the time
+      - alert: MpregFunctionLost
+        expr: mpreg_builtin_alerts_firing{rule="function-lost"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A function that was being called over {{ $labels.instance }} is gone
+          action: mpregctl alerts names the function and the cause
       - alert: MpregBreakersOpen
         expr: max_over_time(mpreg_breakers_open[1m]) > 0
         for: 2m
@@ -177,6 +204,13 @@ groups:
         annotations:
           summary: A restart of {{ $labels.instance }} would undo its latest changes
           action: mpregctl status says what is wrong with state_dir
+      - alert: MpregBridgeFault
+        # The other built-in alerts have rules of their own in this file.
+        expr: mpreg_builtin_alerts_firing{rule!~"function-lost|functions-dropped|state-not-stored"} > 0
+        labels: {severity: error}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.rule }}"
+          action: mpregctl alerts has the details
       - alert: MpregLogHasGaps
         expr: increase(mpreg_log_lines_dropped_total[5m]) > 0
         labels: {severity: warning}

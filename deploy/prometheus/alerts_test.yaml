@@ -23,6 +23,12 @@ tests:
       - {series: 'process_start_time_seconds{instance="us-1"}', values: "0x20"}
       - {series: 'mpreg_calls_total{instance="us-1", port="eu", direction="out", result="ok"}', values: "0+90x20"}
       - {series: 'mpreg_calls_total{instance="us-1", port="eu", direction="out", result="link_down"}', values: "0+10x20"}
+      - {series: 'mpreg_function_calls_total{instance="us-1", link="eu", direction="import", function="f", result="ok"}', values: "0+4x20"}
+      - {series: 'mpreg_function_calls_total{instance="us-1", link="eu", direction="import", function="f", result="failed"}', values: "0+3x20"}
+      - {series: 'mpreg_function_calls_total{instance="us-1", link="eu", direction="import", function="f", result="refused"}', values: "0+3x20"}
+      - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="function-lost"}', values: "1x20"}
+      - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="bridge-cloned"}', values: "1x20"}
+      - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="state-on-network"}', values: "1x20"}
       - {series: 'mpreg_link_handshakes_total{instance="us-1", result="failed"}', values: "0+1x20"}
       - {series: 'mpreg_link_handshakes_total{instance="us-1", result="limited"}', values: "0+1x20"}
       - {series: 'mpreg_alert_messages_total{instance="us-1", result="failed"}', values: "0+1x20"}
@@ -54,6 +60,9 @@ tests:
           - {labels: '{alertname="MpregProbeFails"}', value: 1}
           - {labels: '{alertname="MpregCertificateEnds"}', value: 1}
           - {labels: '{alertname="MpregCallsNotDelivered"}', value: 1}
+          - {labels: '{alertname="MpregFunctionFails"}', value: 1}
+          - {labels: '{alertname="MpregFunctionLost"}', value: 1}
+          - {labels: '{alertname="MpregBridgeFault"}', value: 2}
           - {labels: '{alertname="MpregHandshakesFail"}', value: 1}
           - {labels: '{alertname="MpregHandshakesLimited"}', value: 1}
           - {labels: '{alertname="MpregAlertsNotSent"}', value: 1}
@@ -93,6 +102,11 @@ tests:
       - {series: 'mpreg_link_availability_ratio{instance="us-1", link="sa", window="24h"}', values: "0.9x20"}
       - {series: 'mpreg_calls_total{instance="us-1", port="eu", direction="out", result="ok"}', values: "0+90x20"}
       - {series: 'mpreg_calls_total{instance="us-1", port="eu", direction="out", result="failed"}', values: "0+90x20"}
+      - {series: 'mpreg_function_calls_total{instance="us-1", link="eu", direction="import", function="f", result="ok"}', values: "0+90x20"}
+      - {series: 'mpreg_function_calls_total{instance="us-1", link="eu", direction="import", function="f", result="failed"}', values: "0+10x20"}
+      - {series: 'mpreg_function_calls_total{instance="us-1", link="eu", direction="import", function="rare", result="failed"}', values: "0+1x20"}
+      - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="function-lost"}', values: "0x20"}
+      - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="bridge-cloned"}', values: "0x20"}
       - {series: 'mpreg_link_handshakes_total{instance="us-1", result="opened"}', values: "0+1x20"}
       - {series: 'mpreg_alert_messages_total{instance="us-1", result="sent"}', values: "0+1x20"}
       - {series: 'mpreg_ready{instance="us-node"}', values: "1x20"}
@@ -103,6 +117,20 @@ tests:
       - expr: ALERTS
         eval_time: 15m
         exp_samples: []
+
+  - name: one function becomes slow, and another one has always been slow
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="quick", le="0.1"}', values: "0+10x60 600x20"}
+      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="quick", le="5"}', values: "0+10x81"}
+      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="quick", le="+Inf"}', values: "0+10x81"}
+      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="report", le="0.1"}', values: "0x81"}
+      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="report", le="5"}', values: "0+10x81"}
+      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="report", le="+Inf"}', values: "0+10x81"}
+    promql_expr_test:
+      - expr: count by (function) (ALERTS{alertname="MpregFunctionSlows", alertstate="firing"})
+        eval_time: 80m
+        exp_samples: [{labels: '{function="quick"}', value: 1}]
 
   - name: a bridge dies, and so does an unrelated target
     interval: 1m

@@ -77,21 +77,36 @@ admin_alerts_serve(void *self, const struct admin_call *call)
 
 /* ---- Metrics ---- */
 
+/* The firing alerts with this severity, or of this rule. */
+static uint64_t
+count_firing(const struct alert_book *book, bool by_rule, const char *name)
+{
+    uint64_t count = 0;
+    for (struct alert *alert = NULL; (alert = alert_next(&book->now, alert)) != NULL;) {
+        count += alert->state == ALERT_FIRING &&
+                 strcmp(by_rule ? alert->rule : alert->severity, name) == 0;
+    }
+    return count;
+}
+
 void
 admin_alerts_add_metrics(struct admin_metrics *metrics, const struct admin_alerts *alerts)
 {
     static const char *const severities[] = { "critical", "error", "warning", "info" };
+    static const char *const rules[] = { "function-lost", "reload-refused", "certificate-refused",
+        "bridge-cloned", "functions-dropped", "state-not-stored", "access-log-failing",
+        "state-on-network" };
     admin_metrics_family(metrics, "mpreg_alerts_firing", "gauge",
         "Alerts of the bridge's own rules that fire, by severity.");
     for (size_t i = 0; i < COUNT_OF(severities); i++) {
-        struct alert *alert = NULL;
-        uint64_t count = 0;
-        while ((alert = alert_next(&alerts->book.now, alert)) != NULL) {
-            count += alert->state == ALERT_FIRING &&
-                     span_is(span_from_text(alert->severity), severities[i]);
-        }
-        admin_metrics_sample(
-            metrics, ADMIN_LABELS({ "severity", span_from_text(severities[i]) }), count);
+        admin_metrics_sample(metrics, ADMIN_LABELS({ "severity", span_from_text(severities[i]) }),
+            count_firing(&alerts->book, false, severities[i]));
+    }
+    admin_metrics_family(metrics, "mpreg_builtin_alerts_firing", "gauge",
+        "Alerts of the built-in rules that fire, by rule.");
+    for (size_t i = 0; i < COUNT_OF(rules); i++) {
+        admin_metrics_sample(metrics, ADMIN_LABELS({ "rule", span_from_text(rules[i]) }),
+            count_firing(&alerts->book, true, rules[i]));
     }
     admin_metrics_family(metrics, "mpreg_alert_messages_total", "counter",
         "Messages about alerts to the webhook, by result.");
