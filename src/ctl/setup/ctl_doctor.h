@@ -66,6 +66,9 @@ const json_t *doctor_link(const struct doctor *doctor, const char *name);
 /* Whether calls can go over it now. */
 bool doctor_link_is_up(const struct doctor *doctor, const char *name);
 
+/* Whether an operator of this bridge has disabled or drained a link of doctor_link(). */
+bool doctor_link_is_closed(const json_t *link);
+
 /* ---- The parts ---- */
 
 /* Reads the configuration. false: there is none to go on with. */

@@ -131,6 +131,13 @@ look_at_running(struct doctor *doctor, const struct config_link *link)
         report_far(doctor, link, ctl_text(state, "far_bridge"), end);
         return;
     }
+    if (doctor_link_is_closed(state)) {
+        struct reason help;
+        reason_set(&help, "to reopen it: mpregctl link enable %s", link->name);
+        doctor_find(doctor, DOCTOR_WARNING, help.text, "link %s is %s on this bridge", link->name,
+            ctl_text(state, "state"));
+        return;
+    }
     doctor_find(doctor, DOCTOR_FAULT,
         state == NULL       ? "mpregctl reload"
         : reason[0] != '\0' ? link_remedy(reason)

@@ -115,3 +115,10 @@ doctor_link_is_up(const struct doctor *doctor, const char *name)
     const json_t *link = doctor_link(doctor, name);
     return link != NULL && strcmp(ctl_text(link, "state"), "up") == 0;
 }
+
+bool
+doctor_link_is_closed(const json_t *link)
+{
+    const char *state = ctl_text(link, "state");
+    return strcmp(state, "disabled") == 0 || strcmp(state, "drained") == 0;
+}

@@ -160,6 +160,43 @@ look_at_probes(struct doctor *doctor, const json_t *link)
     }
 }
 
+/* The advice for a call that a bridge has refused, by its error type. */
+/* clang-format off */
+static const char *const call_remedies[][2] = {
+    { "rate_limited", "call less often, or raise limits.rate of that rule" },
+    { "payload_too_large", "send or return less, or raise limits.args or limits.result of the rule" },
+    { "deadline_exceeded", "see what is slow with mpregctl top, or raise limits.timeout of the rule" },
+    { "overloaded", "call later, add providers, or raise limits.in_flight of the rule" },
+    { "link_down", "mpregctl links shows why the link is down" },
+    { "breaker_open", "mpregctl links shows why the link is down" },
+    { "draining", "wait for that bridge, or start it" },
+    { "loop", "check `transit` in the policies on the call's path" },
+    { "remote_failed", "ask the far operator to check the node that serves the function" },
+};
+/* clang-format on */
+
+static void
+report_failure(struct doctor *doctor, const struct ctl_ask *ask)
+{
+    const struct ctl_ask_failure *failure = &ask->failure;
+    json_t *details =
+        json_loadb((const char *)failure->details.data, failure->details.size, 0, NULL);
+    const char *bridge = ctl_text(details, "hop");
+    const char *rule = ctl_text(details, "rule");
+    const char *help = "to find the cause, see getting-started.md, When a call does not pass";
+    struct reason where = { "failed" };
+    if (bridge[0] != '\0') {
+        reason_set(
+            &where, "was refused by bridge %s%s%s", bridge, rule[0] == '\0' ? "" : ", rule ", rule);
+    }
+    for (size_t i = 0; i < COUNT_OF(call_remedies); i++) {
+        help = span_is(failure->type, call_remedies[i][0]) ? call_remedies[i][1] : help;
+    }
+    doctor_find(doctor, DOCTOR_FAULT, help, "%s %s: %.*s (%" PRId64 ")", ask->function, where.text,
+        SPAN_ARGS(failure->message), failure->code);
+    json_decref(details);
+}
+
 static void
 report_call(struct doctor *doctor, const struct ctl_ask *ask, enum ctl_ask_result result)
 {
@@ -168,16 +205,16 @@ report_call(struct doctor *doctor, const struct ctl_ask *ask, enum ctl_ask_resul
         doctor_find(doctor, DOCTOR_OK, NULL, "%s answers", ask->function);
         return;
     case CTL_ASK_FAILURE:
-        doctor_find(doctor, DOCTOR_FAULT,
-            "to find the cause, see getting-started.md, When a call does not pass",
-            "%s failed: %.*s (%" PRId64 ")", ask->function, SPAN_ARGS(ask->failure.message),
-            ask->failure.code);
+        report_failure(doctor, ask);
         return;
     case CTL_ASK_NOT_CONNECTED:
-    case CTL_ASK_TIMED_OUT:
-    case CTL_ASK_NO_ANSWER:
         doctor_find(doctor, DOCTOR_FAULT, "start the node", "%s was not called: %s", ask->function,
             ask->reason.text);
+        return;
+    case CTL_ASK_TIMED_OUT:
+    case CTL_ASK_NO_ANSWER:
+        doctor_find(doctor, DOCTOR_FAULT, "see mpregctl top, and the log of the node",
+            "%s did not answer: %s", ask->function, ask->reason.text);
         return;
     }
 }
@@ -213,7 +250,9 @@ doctor_look_at_calls(struct doctor *doctor)
     doctor_begin(doctor, "calls");
     json_array_foreach(doctor->links, index, link)
     {
-        look_at_probes(doctor, link);
+        if (!doctor_link_is_closed(link) && !json_is_true(json_object_get(link, "spare"))) {
+            look_at_probes(doctor, link);
+        }
     }
     if (doctor->status == NULL) {
         doctor_find(doctor, DOCTOR_SKIPPED, "start it, then run this again",

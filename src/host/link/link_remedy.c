@@ -33,7 +33,7 @@ static const struct {
     { { "cannot be looked up", "looking up the name" }, "correct the name, or add it to the DNS or to /etc/hosts" },
     { { "no common version" }, "upgrade the older bridge" },
     { { "import.limits", "import policy" }, "export fewer functions, or raise import.limits on the importing side" },
-    { { "disabled", "drained" }, "its operator can run: mpregctl link enable NAME" },
+    { { "disabled", "drained" }, "the operator who closed the link can reopen it with mpregctl link enable" },
     { { "stopped by", "shutting down" }, "wait for the far bridge, or start it" },
     { { "no memory", "out of memory", "no room" }, "raise memory_max on the side that reports it" },
     { { "cluster_id mismatch", "another federation; use" }, "set cluster.cluster_id to that of the nodes" },
