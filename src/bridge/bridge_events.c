@@ -218,8 +218,13 @@ watch_link(struct bridge *bridge, uint32_t link, struct now now)
     if (state == port->told) {
         return;
     }
-    port->told = state;
+    bool had_session = port->told != BRIDGE_EVENT_LINK_NEW;
     bool is_up = state == BRIDGE_EVENT_LINK_UP;
+    port->told = state;
+    /* An unused place of max_bridges is not a link that went down. */
+    if (!had_session && !is_up && bridge_link_stats(bridge, link).spare) {
+        return;
+    }
     const struct bridge_event event = {
         .kind = BRIDGE_EVENT_LINK,
         .link = link,

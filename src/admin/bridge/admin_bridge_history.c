@@ -152,6 +152,20 @@ note_link(struct admin_bridge *admin, uint32_t index, struct instant now)
     admin_history_note(&admin->history, &admin->history.links[index], &note, now);
 }
 
+/* The link of this history is gone. If a reload has only moved it to another index, the history follows. */
+static void
+pass_on_history(struct admin_bridge *admin, struct admin_subject *gone)
+{
+    for (uint32_t i = 0; gone->history != NULL && admin_bridge_seek_link(admin, &i); i++) {
+        if (span_is(bridge_link_stats(admin->bridge, i).name, gone->name)) {
+            admin_history_forget(&admin->history.links[i]);
+            admin->history.links[i] = *gone;
+            gone->history = NULL;
+        }
+    }
+    admin_history_forget(gone);
+}
+
 void
 admin_bridge_note_history(struct admin_bridge *admin, struct instant now)
 {
@@ -160,11 +174,12 @@ admin_bridge_note_history(struct admin_bridge *admin, struct instant now)
     }
     note_cluster(admin, now);
     for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
-        if (bridge_link_is_there(admin->bridge, i)) {
-            note_link(admin, i, now);
-        } else {
-            admin_history_forget(&admin->history.links[i]);
+        if (!bridge_link_is_there(admin->bridge, i)) {
+            pass_on_history(admin, &admin->history.links[i]);
         }
+    }
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        note_link(admin, i, now);
     }
 }
 

@@ -29,6 +29,8 @@ struct question {
     uint64_t after;       /* only those with a higher number */
     uint64_t last;        /* the newest event at the time of the request */
     uint64_t limit;
+    bool unused
+        [RIB_LINKS_MAX]; /* places of max_bridges, whose exports only repeat those of their link */
 };
 
 /* The next event of one kind; both NULL: none is left. */
@@ -136,6 +138,10 @@ is_wanted(const struct question *question, const struct head *head)
     bool any_link = question->link == ADMIN_ANY_LINK;
     bool any_reason = question->reason.size == 0;
     const struct bridge *bridge = question->admin->bridge;
+    if (any_link && head->function != NULL && head->function->direction == POLICY_EXPORT &&
+        question->unused[link]) {
+        return false;
+    }
     return number_of(head) <= question->last && (any_link || question->link == link) &&
            has_its_link(bridge, link) && is_about(head, question->function) &&
            (head->function == NULL || rib_event_is_current(bridge_rib(bridge), head->function)) &&
@@ -319,6 +325,9 @@ admin_bridge_serve_events(void *self, const struct admin_call *call)
         return;
     }
     (void)admin_query(call, "function", &question.function);
+    for (uint32_t i = 0; admin_bridge_seek_link(question.admin, &i); i++) {
+        question.unused[i] = admin_bridge_is_unused(question.admin, i);
+    }
     question.last = rib_last_event(bridge_rib(question.admin->bridge));
     struct question *state =
         admin_stream_create(self, call, sizeof(*state), fold == 1 ? step_folded : step);

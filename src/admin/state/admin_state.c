@@ -109,6 +109,7 @@ admin_state_follow(struct admin_bridge *admin, const struct config_bridge *confi
         access_log_follow(&admin->state->access_log, &config->access_log);
         log_applied(admin->state);
         admin->state->was_reloaded = true;
+        admin->state->due.ns = 0;
     }
 }
 
@@ -146,6 +147,9 @@ admin_state_notice(struct admin_bridge *admin, struct now now)
         store(state, now);
     }
     usage_turn(&state->usage, now);
+    if (state->was_reloaded) {
+        admin->history.due.ns = 0;
+    }
     state->due = instant_after(now.mono, state->was_reloaded ? 0 : SEC_NS);
     state->was_reloaded = false;
 }
