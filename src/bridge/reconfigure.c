@@ -6,6 +6,7 @@
 #include "bridge/calls/probe_calls.h"
 #include "bridge/ports/link_command.h"
 #include "bridge/ports/link_damping.h"
+#include "bridge/ports/siblings.h"
 
 static bool
 has_name(const struct bridge_config *config, uint32_t link)
@@ -65,6 +66,7 @@ renew(struct bridge *bridge, uint32_t link, const struct bridge_link_config *con
 {
     bridge_port_destroy(bridge, link);
     rib_renew_link(bridge->rib, link);
+    siblings_forget_link(bridge, link);
     bridge->links[link] = *config;
     bridge->link_federations[link] = config->session.federation;
     bridge_port_init(bridge, link);
@@ -123,7 +125,7 @@ change_link(struct bridge *bridge, uint32_t link, const struct bridge_link_confi
     bridge->link_federations[link] = config->session.federation;
 }
 
-/* A link that gets another far bridge moves to another index. It stays disabled or drained there. */
+/* A link that gets another far bridge moves to another index. It stays disabled or drained there, and keeps its availability. */
 static void
 pass_on_admin_state(struct bridge *bridge, uint32_t link)
 {
@@ -133,6 +135,8 @@ pass_on_admin_state(struct bridge *bridge, uint32_t link)
         if (bridge->ports[i].change == LINK_COMES && span_equal(fresh->name, old->name) &&
             span_equal(fresh->federation, old->federation)) {
             bridge->ports[i].wish = bridge->ports[link].wish;
+            bridge->ports[i].session.stats.health = bridge->ports[link].session.stats.health;
+            bridge->ports[i].clock_told = bridge->ports[link].clock_told;
         }
     }
 }

@@ -83,8 +83,33 @@ class HealthTest(StateTest):
         server.dial(self.bridge.url)
         server.dialed[self.bridge.url].send(mpreg.request(server.url, "us", "eu.text.upper", ["a"], target_node=self.bridge.url))
         [row] = await_that("it is counted", lambda: self.ask("usage")["functions"])
-        self.assertEqual((row["link"], row["function"], row["refused"]), (None, "eu.text.upper", 1))
-        self.assertEqual(self.bridge.metric("mpreg_function_calls_total", link="", direction="import", function="(other)", result="refused"), 1)
+        self.assertEqual((row["link"], row["function"], row["refused"]), ("eu", "eu.text.upper", 1))
+        self.assertEqual(self.bridge.metric("mpreg_function_calls_total", link="eu", direction="import", function="(other)", result="refused"), 1)
+        self.assertEqual(self.bridge.link("eu")["calls"]["to_link"]["results"]["not_found"], 1)
+        self.assertEqual([(row["link"], row["refused"]) for row in self.bridge.get_json("/v1/usage/recent?details=0")["links"]], [("eu", 1)])
+        server.dialed[self.bridge.url].send(mpreg.request(server.url, "us", "never.offered", [], target_node=self.bridge.url))
+        await_that("a function that no link has offered has no link", lambda: self.bridge.metric(
+            "mpreg_function_calls_total", link="", direction="import", function="(other)", result="refused") == 1)
+
+    def test_doctor_tells_a_closed_link_from_a_broken_one(self):
+        self.start()
+        self.await_whole()
+        for verb, state in (("drain", "drained"), ("disable", "disabled")):
+            self.ctl("link", verb, "eu")
+            self.bridge.await_link("eu", state)
+            checks = json.loads(self.world.ctl("doctor", "-o", "json", self.bridge.config_file).stdout)["checks"]
+            self.assertEqual([(check["state"], check["text"], check["help"]) for check in checks if check["text"].startswith("link eu is")],
+                             [("warning", f"link eu is {state} on this bridge", "to reopen it: mpregctl link enable eu")])
+        self.assertNotIn("NAME", complaints(self.world, self.world.eu))
+
+    def test_doctor_names_the_limit_that_refuses_its_call(self):
+        self.start()
+        self.await_whole()
+        for limit, advice in (("args: 3B", "limits.args"), ("rate: 1/h", "limits.rate")):
+            self.apply(POLICY.replace("id: all,", f"id: all, limits: {{{limit}}},"))
+            self.world.us_node.call("eu.text.upper", "a")
+            shown = self.world.ctl("doctor", self.bridge.config_file, "eu.text.upper", "a").stdout
+            self.assertRegex(shown, rf"failed +eu.text.upper was refused by bridge us-1, rule all: .*\n +> .*raise {advice}")
 
     def test_a_refused_reload_shows_until_one_is_applied(self):
         self.start()
@@ -119,6 +144,7 @@ class HealthTest(StateTest):
         self.break_disk("nfs")
         self.start(faulty=True)
         await_that("the alert fires", lambda: alerts(self.bridge, "state-on-network"))
+        self.assertEqual([self.bridge.metric("mpreg_builtin_alerts_firing", rule=rule) for rule in ("state-on-network", "function-lost")], [1, 0])
         with open(f"/proc/{self.bridge.popen.pid}/environ", encoding="utf-8") as file:
             variables = dict(one.split("=", 1) for one in file.read().split("\0") if one.startswith(("LD_PRELOAD=", "MPREG_FAULTY")))
         self.assertIn("network file system", complaints(self.world, self.bridge, **variables))
@@ -180,6 +206,28 @@ class RefusalTest(PartnersCase):
         third = self.partner("eu-3")
         self.await_reason(third, "us", "the link is full")
         self.assert_advice(third, "us", "raise max_bridges")
+
+    def test_unused_places_have_no_events(self):
+        node = self.world.node("node", "us", free_port(), [], [("math.add", "")]).start()
+        hub = self.hub(self.link("eu", max_bridges=3), cluster={"cluster_id": "us", "listen": f"ws://127.0.0.1:{free_port()}", "seeds": node.url})
+        self.partner("eu-1").await_link("us")
+        await_that("the function is denied", lambda: hub.get_json("/v1/events?kind=rejected")["events"])
+        self.world.ctl_ok("--admin", hub.admin_url, "--token-file", self.world.path("token"), "link", "disable", "eu")
+        hub.await_link("eu", "disabled")
+        self.assertEqual(sorted((event["link"], event["reason"]) for event in hub.get_json("/v1/events")["events"] if event["link"]),
+                         [("eu", "down"), ("eu", "policy_rejected"), ("eu", "up")])
+
+    def test_a_link_keeps_its_availability_and_history_when_a_reload_pins_its_bridge(self):
+        hub = self.hub(self.link("eu"))
+        partner = self.partner("eu-1")
+        hub.await_link("eu")
+        partner.stop()
+        for keys in ({"bridge": "eu-1"}, {"max_bridges": 2}):
+            hub.config["links"] = [self.link("eu", **keys)]
+            self.reload(hub)
+            self.assertGreater(hub.link("eu")["health"]["availability"]["24h"], 0)
+            await_that("the history has the time in which it was up",
+                       lambda: any(hub.get_json("/v1/history?range=hour&link=eu")["links"][0]["series"].get("up", [])))
 
     def test_a_link_that_is_disabled_or_missing(self):
         hub = self.hub(self.link("eu"), tls={"ca_file": "ap-ca.pem"})

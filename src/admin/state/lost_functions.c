@@ -37,22 +37,14 @@ is_rejected_there(const struct bridge *bridge, const struct usage_row *row)
 
 /* An import is not lost while another link, bridge or node provides its name. */
 static bool
-is_lost(struct bridge *bridge, struct usage_row *row)
+is_lost(struct admin_state *state, struct usage_row *row)
 {
-    const struct rib *rib = bridge_rib(bridge);
-    const struct usage_key *key = &row->key;
-    bool is_export = row->direction == POLICY_EXPORT;
-    if (row->checked_changes != rib_changes(rib)) {
-        row->checked_changes = rib_changes(rib);
-        row->is_withdrawn =
-            is_export
-                ? rib_find_export(rib, row->last_link, row->route_id) == NULL &&
-                      !rib_exports_name(rib, row->last_link, key->function, key->link_function)
-                : rib_route_over(rib, key->function, row->last_link) == NULL;
-    }
-    return is_export ? row->is_withdrawn || is_rejected_there(bridge, row)
-                     : row->is_withdrawn && catalog_named(member_catalog(bridge_member(bridge)),
-                                                key->function) == NULL;
+    struct bridge *bridge = state->admin->bridge;
+    bool is_withdrawn = usage_is_withdrawn(&state->usage, row);
+    return row->direction == POLICY_EXPORT
+               ? is_withdrawn || is_rejected_there(bridge, row)
+               : is_withdrawn && catalog_named(member_catalog(bridge_member(bridge)),
+                                     row->key.function) == NULL;
 }
 
 static const struct rib_event *
@@ -126,7 +118,7 @@ lost_functions_judge(struct admin_state *state, struct now now)
         struct usage_row *row = CONTAINER_OF(at, struct usage_row, in_all);
         if (row->level == USAGE_ROUTE && row->key.is_routed &&
             bridge_link_is_there(bridge, row->last_link) && counts[row->last_link] <= NAMED_MAX &&
-            is_lost(bridge, row) && usage_has_link(&state->usage, row) &&
+            is_lost(state, row) && usage_has_link(&state->usage, row) &&
             link_carries(bridge, row)) {
             raise_alert(state, row, counts[row->last_link]++ < NAMED_MAX, now);
         }

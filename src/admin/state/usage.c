@@ -226,6 +226,7 @@ look_up_row(struct usage *usage, const struct call_record *call, struct usage_ro
     for (struct usage_row *at = row; at != NULL; at = at->parent) {
         at->last_link = call->link;
         at->route_id = call->route_id;
+        at->checked_changes = UINT64_MAX;
     }
     return row;
 }
@@ -372,6 +373,22 @@ usage_has_link(const struct usage *usage, const struct usage_row *row)
     return row->last_link != BRIDGE_EVENT_NO_LINK && bridge_link_is_there(bridge, row->last_link) &&
            span_equal(
                link_name_of_member(bridge_link_stats(bridge, row->last_link).name), row->key.link);
+}
+
+bool
+usage_is_withdrawn(const struct usage *usage, struct usage_row *row)
+{
+    const struct rib *rib = usage->rib;
+    const struct usage_key *key = &row->key;
+    if (row->checked_changes != rib_changes(rib)) {
+        row->checked_changes = rib_changes(rib);
+        row->is_withdrawn =
+            row->direction == POLICY_EXPORT
+                ? rib_find_export(rib, row->last_link, row->route_id) == NULL &&
+                      !rib_exports_name(rib, row->last_link, key->function, key->link_function)
+                : rib_route_over(rib, key->function, row->last_link) == NULL;
+    }
+    return row->is_withdrawn;
 }
 
 struct usage_sums

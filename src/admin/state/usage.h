@@ -55,9 +55,8 @@ struct usage_row {
     struct usage_series *series; /* its own, or its parent's */
     int64_t hour;                /* of the last call */
     uint32_t idle_periods;       /* whole periods since then */
-    uint64_t since_ns; /* of its first call, on the monotonic clock; it may wrap below 0 */
-    /* For lost_functions.c: */
-    uint64_t route_id;
+    uint64_t since_ns;        /* of its first call, on the monotonic clock; it may wrap below 0 */
+    uint64_t route_id;        /* of the last call */
     uint64_t checked_changes; /* rib_changes() when is_withdrawn was set */
     bool is_withdrawn;
     /* The total, and its value at earlier times. */
@@ -119,6 +118,9 @@ usage_has_own_series(const struct usage_row *row)
 
 /* Whether the link of its last call is still configured. */
 bool usage_has_link(const struct usage *usage, const struct usage_row *row);
+
+/* Whether that link has lost the row's function. The link must exist. */
+bool usage_is_withdrawn(const struct usage *usage, struct usage_row *row);
 
 struct usage_sums usage_recent(const struct usage_row *row);
 

@@ -88,13 +88,15 @@ admin_state_serve_busy(void *self, const struct admin_call *call)
 {
     const struct admin_bridge *admin = self;
     const struct usage_row *rows[BUSY_MAX + 1]; /* the busiest first */
-    const struct usage_row *row = NULL;
+    struct usage_row *row = NULL;
     json_t *list = json_array();
     size_t count = 0;
     size_t cursor = 0;
     while (admin->state != NULL && (row = map_next(&admin->state->usage.rows, &cursor)) != NULL) {
         uint64_t calls = usage_recent(row).calls;
-        if (row->level == USAGE_FUNCTION && row->key.function.size > 0 && calls > 0) {
+        if (row->level == USAGE_FUNCTION && row->key.function.size > 0 && calls > 0 &&
+            usage_has_link(&admin->state->usage, row) &&
+            !usage_is_withdrawn(&admin->state->usage, row)) {
             size_t at = count;
             for (; at > 0 && usage_recent(rows[at - 1]).calls < calls; at--) {
                 rows[at] = rows[at - 1];

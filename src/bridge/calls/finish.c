@@ -7,6 +7,7 @@
 #include "bridge/calls/outbound.h"
 #include "bridge/calls/probe_results.h"
 #include "bridge/link/link_hop.h"
+#include "bridge/ports/siblings.h"
 #include "core/wire/function_rename.h"
 
 /* The size limit of a trace's hop records, which must fit into the header of a REPLY. */
@@ -33,17 +34,23 @@ record_of(const struct call *call, uint32_t result)
     };
 }
 
-/* Count the call on the link that it took or waited for. A call that a sibling has ended is counted there. */
+/*
+ * Count the call on the link that it took or waited for, or else that last offered its function.
+ * Of two siblings, the one that ends the call counts it.
+ */
 static void
 record_outbound(
     struct bridge *bridge, const struct call *call, uint32_t result, const struct call_error *error)
 {
     bool by_sibling = call->out.hop == CALL_AT_SIBLING && error == NULL;
-    if (call->origin == CALL_FROM_LINK ? call->out.hop != CALL_AT_LINK : by_sibling) {
+    bool goes_back = call->in.from_sibling && error != NULL && error->not_run;
+    if (call->origin == CALL_FROM_LINK ? call->out.hop != CALL_AT_LINK : by_sibling || goes_back) {
         return;
     }
     struct call_record record = record_of(call, result);
-    record.link = call->out.link == CALL_NO_LINK ? BRIDGE_EVENT_NO_LINK : call->out.link;
+    uint32_t link = call->out.link == CALL_NO_LINK ? siblings_last_link(bridge, call->function)
+                                                   : call->out.link;
+    record.link = link == CALL_NO_LINK ? BRIDGE_EVENT_NO_LINK : link;
     record.direction = POLICY_IMPORT;
     record.far_us = call->far_us;
     record.route_id = call->out.route_id;

@@ -5,6 +5,9 @@
 /* Reference servers use a cached route for 30 s. */
 #define LOST_KEEP_NS (40 * SEC_NS)
 
+/* Names that are kept only to count their late calls. Calls of further ones are counted without a link. */
+#define LOST_COUNTED_MAX 1000u
+
 struct lost_name {
     struct list in_order;
     struct identity *identity;
@@ -12,6 +15,7 @@ struct lost_name {
     uint32_t link;
     uint64_t session; /* of the link; a later session has announced all that the far side exports */
     uint32_t policy_number; /* of the link; a later policy might refuse the name */
+    bool is_covered;        /* an outage took the name, and a sibling offered it */
 };
 
 static bool
@@ -141,11 +145,14 @@ forget_lost(struct bridge *bridge, struct lost_name *lost)
 void
 siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer)
 {
-    if (!offer->lost_to_outage || cover_of(bridge, offer) == COVER_NONE) {
-        return;
-    }
     struct span name = identity_name(offer->key.identity);
     struct lost_name *lost = find_lost(bridge, name);
+    bool is_covered = offer->lost_to_outage && cover_of(bridge, offer) != COVER_NONE;
+    bool has_room =
+        bridge->siblings.lost.count < LOST_COUNTED_MAX && bridge->mem.used < bridge->mem.cap / 2;
+    if (!is_covered && (!has_room || (lost != NULL && lost->is_covered))) {
+        return;
+    }
     if (lost != NULL) {
         forget_lost(bridge, lost);
     }
@@ -156,6 +163,7 @@ siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer)
     lost->identity = identity_retain(offer->key.identity);
     lost->until = instant_after(bridge->now.mono, LOST_KEEP_NS);
     lost->link = offer->last_link;
+    lost->is_covered = is_covered;
     lost->session = bridge->ports[lost->link].session.stats.sessions;
     lost->policy_number = rib_policy_number(bridge->rib, lost->link);
     list_push(&bridge->siblings.lost_in_order, &lost->in_order);
@@ -168,7 +176,7 @@ bool
 siblings_was_lost(const struct bridge *bridge, struct span name, uint32_t *link)
 {
     const struct lost_name *lost = find_lost(bridge, name);
-    if (lost == NULL || instant_reached(lost->until, bridge->now.mono)) {
+    if (lost == NULL || !lost->is_covered || instant_reached(lost->until, bridge->now.mono)) {
         return false;
     }
     const struct link_port *port = &bridge->ports[lost->link];
@@ -176,6 +184,25 @@ siblings_was_lost(const struct bridge *bridge, struct span name, uint32_t *link)
     return lost->policy_number == rib_policy_number(bridge->rib, lost->link) &&
            !bridge_port_is_blocked(port) &&
            (port->session.state != LINK_UP || port->session.stats.sessions == lost->session);
+}
+
+uint32_t
+siblings_last_link(const struct bridge *bridge, struct span name)
+{
+    const struct lost_name *lost = find_lost(bridge, name);
+    return lost == NULL || bridge->ports[lost->link].wish == LINK_WISH_GONE ? CALL_NO_LINK
+                                                                            : lost->link;
+}
+
+void
+siblings_forget_link(struct bridge *bridge, uint32_t link)
+{
+    LIST_EACH (at, &bridge->siblings.lost_in_order) {
+        struct lost_name *lost = CONTAINER_OF(at, struct lost_name, in_order);
+        if (lost->link == link) {
+            forget_lost(bridge, lost);
+        }
+    }
 }
 
 void

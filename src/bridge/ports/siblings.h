@@ -22,8 +22,12 @@ enum rib_standing siblings_standing(void *owner, const struct rib_offer *offer);
 
 /* The offer has lost its last route. If an outage is the cause, late calls for its name may still be handed over. */
 void siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer);
-/* Whether siblings_note_lost() has recently kept this name; *link is the link that brought it. */
+/* Whether siblings_note_lost() has recently kept this name for a hand-over; *link is the link that brought it. */
 bool siblings_was_lost(const struct bridge *bridge, struct span name, uint32_t *link);
+/* The link that last offered a name that was lost recently, for whatever cause; or CALL_NO_LINK. */
+uint32_t siblings_last_link(const struct bridge *bridge, struct span name);
+/* The index is about to serve another link. */
+void siblings_forget_link(struct bridge *bridge, uint32_t link);
 /* Forget the names whose time is over by then. */
 void siblings_expire(struct bridge *bridge, struct instant now);
 

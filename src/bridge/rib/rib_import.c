@@ -270,6 +270,7 @@ retire(struct rib *rib, struct rib_import *import)
         break;
     }
     struct rib_offer *offer = import->offer;
+    offer->last_link = import->link;
     rib->links[import->link].counts.imports_accepted--;
     rib->links[import->link].reporting.changes++;
     list_remove(&import->in_offer);
@@ -582,7 +583,6 @@ rib_drop_import(struct rib *rib, struct rib_import *import, enum prune_reason re
 {
     rib_note_pruned(rib, import, reason);
     if (import->state == RIB_IMPORT_CANDIDATE && !rib_has_choice(import->offer)) {
-        import->offer->last_link = import->link;
         import->offer->lost_to_outage =
             reason == PRUNE_LINK_DOWN || reason == PRUNE_STALE_TIMEOUT ||
             reason == PRUNE_OPERATOR ||
