@@ -62,7 +62,7 @@ take_timeout(struct call *call, const struct options *line)
                                      : APP_OK;
 }
 
-/* An option of this verb. APP_OK, or the exit code. *common says what a common option did. */
+/* An option of this verb. APP_OK, or the exit code. */
 static int
 take_option(struct call *call, const struct options *line, int code)
 {

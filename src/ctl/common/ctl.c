@@ -45,9 +45,22 @@ print_help(const struct ctl *ctl, FILE *out)
     }
 }
 
-enum ctl_common
-ctl_take_common(struct ctl *ctl, const struct options *options, int code)
+/* What a common option did. */
+enum ctl_common {
+    CTL_COMMON_TAKEN = 0,
+    CTL_COMMON_HELP,  /* the help of the verb was printed: end with APP_OK */
+    CTL_COMMON_WRONG, /* reported: end with APP_USAGE */
+    CTL_COMMON_OTHER, /* it is an option of the verb */
+};
+
+static enum ctl_common
+take_common(struct ctl *ctl, const struct options *options, int code)
 {
+    /* A verb may have output formats of its own, or use -w for --write. */
+    if ((code == 'o' && ctl->command->run != NULL && command_has_option(ctl->command, "output")) ||
+        (code == 'w' && command_has_option(ctl->command, "write"))) {
+        return CTL_COMMON_OTHER;
+    }
     switch (code) {
     case 'a':
         ctl->admin = options->value;
@@ -100,7 +113,7 @@ ctl_next_option(struct ctl *ctl, struct options *line, int *code)
             *code = options_fault(line, "unexpected argument '%s'", line->value);
             return false;
         }
-        common = ctl_take_common(ctl, line, *code);
+        common = take_common(ctl, line, *code);
     }
     if (common == CTL_COMMON_HELP || common == CTL_COMMON_WRONG) {
         *code = common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;

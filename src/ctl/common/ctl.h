@@ -40,15 +40,6 @@ struct ctl {
 /* A reader for the options of the verb that runs, and the common ones. */
 struct options ctl_read(struct ctl *ctl, int argc, char **argv);
 
-/* What a common option did. */
-enum ctl_common {
-    CTL_COMMON_TAKEN = 0,
-    CTL_COMMON_HELP,  /* the help of the verb was printed: end with APP_OK */
-    CTL_COMMON_WRONG, /* reported: end with APP_USAGE */
-    CTL_COMMON_OTHER, /* it is an option of the verb */
-};
-enum ctl_common ctl_take_common(struct ctl *ctl, const struct options *options, int code);
-
 /*
  * Takes the common options, and refuses arguments if the verb declares none. true: *code is an option of the verb, or
  * OPTIONS_ARGUMENT. false: it is OPTIONS_END, or the exit code to end with.

@@ -12,7 +12,38 @@
 #include "ctl/common/ctl_json.h"
 #include "host/loop/log_sink.h"
 
-/* ---- check ---- */
+void
+ctl_policy_files_init(struct ctl_policy_files *files, size_t count_max)
+{
+    mem_init(&files->mem, CTL_POLICY_MEMORY_MAX);
+    arena_init(&files->arena, &files->mem);
+    yaml_errors_init(&files->errors);
+    files->count = files->tried_count = 0;
+    files->loaded = arena_take(&files->arena, count_max * sizeof(struct policy_yaml *));
+    CHECK(files->loaded != NULL);
+}
+
+void
+ctl_policy_files_destroy(struct ctl_policy_files *files)
+{
+    for (size_t i = 0; i < files->count; i++) {
+        policy_yaml_free(files->loaded[i]);
+    }
+    arena_destroy(&files->arena);
+    yaml_errors_destroy(&files->errors);
+}
+
+struct policy_yaml *
+ctl_policy_files_load(struct ctl_policy_files *files, const char *path)
+{
+    struct policy_yaml *loaded =
+        policy_yaml_load_file(path, &yaml_process_environment, &files->mem, &files->errors);
+    files->tried_count++;
+    if (loaded != NULL) {
+        files->loaded[files->count++] = loaded;
+    }
+    return loaded;
+}
 
 int
 ctl_policy_refuse(const struct ctl *ctl, struct yaml_errors *errors)
@@ -45,6 +76,8 @@ ctl_policy_direction_name(enum policy_direction direction)
     return direction == POLICY_EXPORT ? "export" : "import";
 }
 
+/* ---- check ---- */
+
 static int
 verdict(const struct yaml_errors *errors)
 {
@@ -54,55 +87,31 @@ verdict(const struct yaml_errors *errors)
     return errors->warning_count > 0 ? APP_DIFFERENT : APP_OK;
 }
 
-struct checking {
-    struct mem mem;
-    struct arena arena;
-    struct policy_yaml **loaded; /* room for one an argument */
-    size_t loaded_count;
-    size_t file_count;
-    uint64_t test_count;
-};
-
-static void
-check_file(const char *path, struct checking *checking, struct yaml_errors *errors)
-{
-    struct policy_yaml *loaded =
-        policy_yaml_load_file(path, &yaml_process_environment, &checking->mem, errors);
-    checking->file_count++;
-    if (loaded != NULL) {
-        policy_yaml_lint(loaded, &checking->mem, errors);
-        checking->test_count += loaded->test_count;
-        checking->loaded[checking->loaded_count] = loaded;
-        checking->loaded_count++;
-    }
-}
-
 /* What none of the files alone can know. */
 static void
-check_together(struct checking *checking, struct yaml_errors *errors)
+check_together(struct ctl_policy_files *checking)
 {
     struct policy_files files;
-    if (policy_files_init(&files, checking->loaded, checking->loaded_count, log_sink_now().wall,
-            &checking->arena)) {
-        policy_files_lint(&files, &checking->arena, errors);
+    if (policy_files_init(
+            &files, checking->loaded, checking->count, log_sink_now().wall, &checking->arena)) {
+        policy_files_lint(&files, &checking->arena, &checking->errors);
     }
 }
 
 static int
-report(const struct ctl *ctl, struct yaml_errors *errors, const struct checking *checking)
+report(const struct ctl *ctl, struct yaml_errors *errors, size_t file_count, uint64_t test_count)
 {
     if (ctl->json) {
         json_t *json = policy_json_errors(errors);
-        (void)json_object_set_new(json, "files", json_integer((json_int_t)checking->file_count));
-        (void)json_object_set_new(json, "tests", json_integer((json_int_t)checking->test_count));
+        (void)json_object_set_new(json, "files", json_integer((json_int_t)file_count));
+        (void)json_object_set_new(json, "tests", json_integer((json_int_t)test_count));
         ctl_print_json(json);
         return verdict(errors);
     }
     yaml_errors_print(errors, stdout);
     if (errors->error_count == 0) {
-        (void)printf("%zu file%s, no errors; %" PRIu64 " test%s\n", checking->file_count,
-            checking->file_count == 1 ? "" : "s", checking->test_count,
-            checking->test_count == 1 ? "" : "s");
+        (void)printf("%zu file%s, no errors; %" PRIu64 " test%s\n", file_count,
+            file_count == 1 ? "" : "s", test_count, test_count == 1 ? "" : "s");
     }
     return verdict(errors);
 }
@@ -110,37 +119,24 @@ report(const struct ctl *ctl, struct yaml_errors *errors, const struct checking 
 int
 ctl_policy_check(struct ctl *ctl, int argc, char **argv)
 {
-    static struct yaml_errors errors;
+    static struct ctl_policy_files files;
     struct options line = ctl_read(ctl, argc, argv);
-    struct checking checking = { .file_count = 0 };
+    uint64_t test_count = 0;
     int code = 0;
-    enum ctl_common common = CTL_COMMON_TAKEN;
-    mem_init(&checking.mem, CTL_POLICY_MEMORY_MAX);
-    arena_init(&checking.arena, &checking.mem);
-    yaml_errors_init(&errors);
-    checking.loaded = arena_take(&checking.arena, (size_t)argc * sizeof(struct policy_yaml *));
-    CHECK(checking.loaded != NULL);
-    while (common == CTL_COMMON_TAKEN && (code = options_next(&line)) != OPTIONS_END) {
-        if (code == OPTIONS_ARGUMENT) {
-            check_file(line.value, &checking, &errors);
-        } else {
-            common = ctl_take_common(ctl, &line, code);
+    ctl_policy_files_init(&files, (size_t)argc);
+    while (ctl_next_option(ctl, &line, &code)) {
+        struct policy_yaml *loaded = ctl_policy_files_load(&files, line.value);
+        if (loaded != NULL) {
+            policy_yaml_lint(loaded, &files.mem, &files.errors);
+            test_count += loaded->test_count;
         }
     }
-    if (common == CTL_COMMON_HELP) {
-        code = APP_OK;
-    } else if (common == CTL_COMMON_WRONG) {
-        code = APP_USAGE;
-    } else if (checking.file_count == 0) {
+    if (code == OPTIONS_END && files.tried_count == 0) {
         code = options_fault(&line, "FILE is missing");
-    } else {
-        check_together(&checking, &errors);
-        code = report(ctl, &errors, &checking);
+    } else if (code == OPTIONS_END) {
+        check_together(&files);
+        code = report(ctl, &files.errors, files.tried_count, test_count);
     }
-    for (size_t i = 0; i < checking.loaded_count; i++) {
-        policy_yaml_free(checking.loaded[i]);
-    }
-    arena_destroy(&checking.arena);
-    yaml_errors_destroy(&errors);
+    ctl_policy_files_destroy(&files);
     return code;
 }

@@ -13,6 +13,22 @@
 /* Of one run: a thousand files of 10,000 rules fit. */
 #define CTL_POLICY_MEMORY_MAX ((size_t)4 * 1024 * 1024 * 1024)
 
+/* The policy files of one run, and the memory for what a verb makes of them. */
+struct ctl_policy_files {
+    struct mem mem;
+    struct arena arena;
+    struct yaml_errors errors;
+    struct policy_yaml **loaded; /* those without errors */
+    size_t count;
+    size_t tried_count;
+};
+
+void ctl_policy_files_init(struct ctl_policy_files *files, size_t count_max);
+void ctl_policy_files_destroy(struct ctl_policy_files *files);
+
+/* The result belongs to `files`. NULL: files->errors says why. */
+struct policy_yaml *ctl_policy_files_load(struct ctl_policy_files *files, const char *path);
+
 /* The files have errors: say them, on stdout with -o json, else on stderr. Returns APP_FAILED. */
 int ctl_policy_refuse(const struct ctl *ctl, struct yaml_errors *errors);
 

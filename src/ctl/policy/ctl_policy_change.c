@@ -99,29 +99,30 @@ take_argument(struct ctl_policy_change *change, const struct options *line, size
     return true;
 }
 
-/* An option of these verbs, or a common one. */
-static enum ctl_common
-take_option(struct ctl *ctl, struct ctl_policy_change *change, const struct options *line, int code)
+/* An option or argument of these verbs. false: wrong, which was said. */
+static bool
+take_option(
+    struct ctl_policy_change *change, const struct options *line, int code, size_t argument_max)
 {
     switch (code) {
     case 'A':
-        return take_author(change, line) ? CTL_COMMON_TAKEN : CTL_COMMON_WRONG;
+        return take_author(change, line);
     case 'S':
         change->since = line->value;
-        return CTL_COMMON_TAKEN;
+        return true;
     case 'c':
-        return take_confirm_within(change, line) ? CTL_COMMON_TAKEN : CTL_COMMON_WRONG;
+        return take_confirm_within(change, line);
     case 'f':
         change->force = true;
-        return CTL_COMMON_TAKEN;
+        return true;
     case 'n':
         change->dry_run = true;
-        return CTL_COMMON_TAKEN;
+        return true;
     case 's':
         change->stop = true;
-        return CTL_COMMON_TAKEN;
+        return true;
     default:
-        return ctl_take_common(ctl, line, code);
+        return take_argument(change, line, argument_max);
     }
 }
 
@@ -129,20 +130,16 @@ bool
 ctl_policy_change_read(struct ctl *ctl, struct options *line, size_t argument_max,
     struct ctl_policy_change *change, int *exit_code)
 {
-    enum ctl_common common = CTL_COMMON_TAKEN;
-    int code = 0;
     CHECK(argument_max <= CTL_POLICY_FILES_MAX);
     *change = (struct ctl_policy_change){ .argument_count = 0 };
     set_author(change, NULL);
-    while (common == CTL_COMMON_TAKEN && (code = options_next(line)) != OPTIONS_END) {
-        if (code != OPTIONS_ARGUMENT) {
-            common = take_option(ctl, change, line, code);
-        } else if (!take_argument(change, line, argument_max)) {
-            common = CTL_COMMON_WRONG;
+    while (ctl_next_option(ctl, line, exit_code)) {
+        if (!take_option(change, line, *exit_code, argument_max)) {
+            *exit_code = APP_USAGE;
+            return false;
         }
     }
-    *exit_code = common == CTL_COMMON_WRONG ? APP_USAGE : APP_OK;
-    return common == CTL_COMMON_TAKEN;
+    return *exit_code == OPTIONS_END;
 }
 
 json_t *

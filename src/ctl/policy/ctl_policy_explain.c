@@ -18,9 +18,7 @@
 
 struct explaining {
     struct ctl *ctl;
-    struct mem mem;
-    struct arena arena;
-    struct yaml_errors errors;
+    struct ctl_policy_files files;
     const char *path;
     const char *direction_name;
     enum policy_direction direction;
@@ -65,17 +63,16 @@ explain(struct explaining *explaining)
 {
     struct ctl *ctl = explaining->ctl;
     const struct advertisement *in = &explaining->question.in;
-    explaining->loaded = policy_yaml_load_file(
-        explaining->path, &yaml_process_environment, &explaining->mem, &explaining->errors);
+    explaining->loaded = ctl_policy_files_load(&explaining->files, explaining->path);
     if (explaining->loaded == NULL) {
-        return ctl_policy_refuse(ctl, &explaining->errors);
+        return ctl_policy_refuse(ctl, &explaining->files.errors);
     }
     explaining->at = explaining->question.has_at ? explaining->question.at : log_sink_now().wall;
     enum policy_evaluation evaluation = policy_evaluate(explaining->loaded->policy,
-        explaining->direction, in, explaining->at, &explaining->arena, &explaining->verdict);
+        explaining->direction, in, explaining->at, &explaining->files.arena, &explaining->verdict);
     if (evaluation == POLICY_OUT_OF_MEMORY ||
         !policy_explain(&explaining->loaded->source, explaining->direction, in, explaining->at,
-            &explaining->arena, &explaining->explanation)) {
+            &explaining->files.arena, &explaining->explanation)) {
         return ctl_fail(ctl, "no memory");
     }
     CHECK(explaining->explanation.rule == explaining->verdict.rule);
@@ -99,7 +96,7 @@ take_argument(struct explaining *explaining, const struct options *line)
     }
     if (explaining->direction_name != NULL) {
         return ctl_policy_question_take(
-            &explaining->question, line, line->value, &explaining->arena);
+            &explaining->question, line, line->value, &explaining->files.arena);
     }
     explaining->direction_name = line->value;
     explaining->direction = strcmp(line->value, "import") == 0 ? POLICY_IMPORT : POLICY_EXPORT;
@@ -114,20 +111,14 @@ take_argument(struct explaining *explaining, const struct options *line)
 static int
 read_and_explain(struct explaining *explaining, struct options *line)
 {
-    enum ctl_common common = CTL_COMMON_TAKEN;
     int code = 0;
-    while (common == CTL_COMMON_TAKEN && (code = options_next(line)) != OPTIONS_END) {
-        if (code != OPTIONS_ARGUMENT) {
-            common = ctl_take_common(explaining->ctl, line, code);
-        } else if (!take_argument(explaining, line)) {
-            common = CTL_COMMON_WRONG;
+    while (ctl_next_option(explaining->ctl, line, &code)) {
+        if (!take_argument(explaining, line)) {
+            return APP_USAGE;
         }
     }
-    if (common == CTL_COMMON_HELP) {
-        return APP_OK;
-    }
-    if (common == CTL_COMMON_WRONG) {
-        return APP_USAGE;
+    if (code != OPTIONS_END) {
+        return code;
     }
     if (explaining->direction_name == NULL) {
         return options_fault(
@@ -143,13 +134,9 @@ ctl_policy_explain(struct ctl *ctl, int argc, char **argv)
     static struct explaining explaining;
     struct options line = ctl_read(ctl, argc, argv);
     explaining = (struct explaining){ .ctl = ctl };
-    mem_init(&explaining.mem, CTL_POLICY_MEMORY_MAX);
-    arena_init(&explaining.arena, &explaining.mem);
-    yaml_errors_init(&explaining.errors);
+    ctl_policy_files_init(&explaining.files, 1);
     ctl_policy_question_init(&explaining.question);
     int code = read_and_explain(&explaining, &line);
-    policy_yaml_free(explaining.loaded);
-    arena_destroy(&explaining.arena);
-    yaml_errors_destroy(&explaining.errors);
+    ctl_policy_files_destroy(&explaining.files);
     return code;
 }

@@ -20,10 +20,9 @@ struct formatting {
     const char *path;
     bool write;
     bool force;
-    struct mem mem;
+    struct ctl_policy_files files;
     struct buf text;
     struct buf out;
-    struct yaml_errors errors;
 };
 
 static int
@@ -72,19 +71,15 @@ give(const struct formatting *formatting, struct yaml_comments comments)
 static int
 format(struct formatting *formatting)
 {
-    struct policy_yaml *loaded = policy_yaml_load_file(
-        formatting->path, &yaml_process_environment, &formatting->mem, &formatting->errors);
-    bool good = loaded != NULL;
-    policy_yaml_free(loaded);
-    if (!good) {
-        return ctl_policy_refuse(formatting->ctl, &formatting->errors);
+    if (ctl_policy_files_load(&formatting->files, formatting->path) == NULL) {
+        return ctl_policy_refuse(formatting->ctl, &formatting->files.errors);
     }
     if (!ctl_file_read(formatting->path, &formatting->text)) {
         return fail_to(formatting, "read");
     }
     struct span text = buf_span(&formatting->text);
-    if (!policy_format(formatting->path, text, &formatting->out, &formatting->errors)) {
-        return ctl_policy_refuse(formatting->ctl, &formatting->errors);
+    if (!policy_format(formatting->path, text, &formatting->out, &formatting->files.errors)) {
+        return ctl_policy_refuse(formatting->ctl, &formatting->files.errors);
     }
     return give(formatting, yaml_find_comments(text));
 }
@@ -92,26 +87,18 @@ format(struct formatting *formatting)
 static int
 read_and_format(struct formatting *formatting, struct options *line)
 {
-    enum ctl_common common = CTL_COMMON_TAKEN;
     int code = 0;
-    while (common == CTL_COMMON_TAKEN && (code = options_next(line)) != OPTIONS_END) {
+    while (ctl_next_option(formatting->ctl, line, &code)) {
         if (code == OPTIONS_ARGUMENT && formatting->path == NULL) {
             formatting->path = line->value;
         } else if (code == OPTIONS_ARGUMENT) {
             return options_fault(line, "unexpected argument '%s'", line->value);
-        } else if (code == 'w') {
-            formatting->write = true;
-        } else if (code == 'f') {
-            formatting->force = true;
-        } else {
-            common = ctl_take_common(formatting->ctl, line, code);
         }
+        formatting->write |= code == 'w';
+        formatting->force |= code == 'f';
     }
-    if (common == CTL_COMMON_HELP) {
-        return APP_OK;
-    }
-    if (common == CTL_COMMON_WRONG) {
-        return APP_USAGE;
+    if (code != OPTIONS_END) {
+        return code;
     }
     return formatting->path == NULL ? options_fault(line, "FILE is missing") : format(formatting);
 }
@@ -122,13 +109,12 @@ ctl_policy_fmt(struct ctl *ctl, int argc, char **argv)
     static struct formatting formatting;
     struct options line = ctl_read(ctl, argc, argv);
     formatting = (struct formatting){ .ctl = ctl };
-    mem_init(&formatting.mem, CTL_POLICY_MEMORY_MAX);
-    buf_init(&formatting.text, &formatting.mem, 2 * YAML_FILE_SIZE_MAX);
-    buf_init(&formatting.out, &formatting.mem, YAML_FILE_SIZE_MAX);
-    yaml_errors_init(&formatting.errors);
+    ctl_policy_files_init(&formatting.files, 1);
+    buf_init(&formatting.text, &formatting.files.mem, 2 * YAML_FILE_SIZE_MAX);
+    buf_init(&formatting.out, &formatting.files.mem, YAML_FILE_SIZE_MAX);
     int code = read_and_format(&formatting, &line);
-    yaml_errors_destroy(&formatting.errors);
     buf_destroy(&formatting.out);
     buf_destroy(&formatting.text);
+    ctl_policy_files_destroy(&formatting.files);
     return code;
 }

@@ -14,20 +14,11 @@
 
 #define TEXT_SIZE_MAX ((size_t)16 * 1024)
 
-/* One file, and what was proved of its asserts. */
-struct proved {
-    struct policy_yaml *loaded;
-    struct policy_proof *proofs;
-};
-
 struct proving {
     struct ctl *ctl;
-    struct mem mem;
-    struct arena arena;
     struct wall now;
-    struct yaml_errors errors;
-    struct proved *files; /* room for one an argument */
-    size_t file_count;
+    struct ctl_policy_files files;
+    struct policy_proof **proofs; /* by file and assert */
     size_t counts[PROVE_UNDECIDED + 1];
     struct policy_files together;
 };
@@ -81,10 +72,10 @@ typedef void (*visit_proof)(struct proving *proving, const struct policy_asserti
 static void
 each_proof(struct proving *proving, visit_proof visit, void *host)
 {
-    for (size_t i = 0; i < proving->file_count; i++) {
-        const struct proved *file = &proving->files[i];
-        for (uint32_t j = 0; j < file->loaded->assert_count; j++) {
-            visit(proving, &file->loaded->asserts[j], &file->proofs[j], host);
+    for (size_t i = 0; i < proving->files.count; i++) {
+        const struct policy_yaml *loaded = proving->files.loaded[i];
+        for (uint32_t j = 0; j < loaded->assert_count; j++) {
+            visit(proving, &loaded->asserts[j], &proving->proofs[i][j], host);
         }
     }
 }
@@ -97,7 +88,7 @@ add_row(struct proving *proving, const struct policy_assertion *assertion,
 {
     struct buf parts[4]; /* place, assert, example, reason */
     for (size_t i = 0; i < COUNT_OF(parts); i++) {
-        buf_init(&parts[i], &proving->mem, TEXT_SIZE_MAX);
+        buf_init(&parts[i], &proving->files.mem, TEXT_SIZE_MAX);
     }
     buf_add_text(&parts[0], assertion->place.file);
     buf_add_text(&parts[0], ":");
@@ -143,8 +134,8 @@ print_line(struct proving *proving, const struct policy_assertion *assertion,
     struct buf example;
     struct buf reason;
     (void)host;
-    buf_init(&example, &proving->mem, TEXT_SIZE_MAX);
-    buf_init(&reason, &proving->mem, TEXT_SIZE_MAX);
+    buf_init(&example, &proving->files.mem, TEXT_SIZE_MAX);
+    buf_init(&reason, &proving->files.mem, TEXT_SIZE_MAX);
     write_example(proving, assertion, proof, &example);
     write_reason(proof, &reason);
     /* null: it is not known. */
@@ -159,23 +150,12 @@ print_line(struct proving *proving, const struct policy_assertion *assertion,
 
 /* ---- The verb ---- */
 
-static void
-load_file(struct proving *proving, const char *path)
-{
-    struct policy_yaml *loaded =
-        policy_yaml_load_file(path, &yaml_process_environment, &proving->mem, &proving->errors);
-    if (loaded != NULL) {
-        proving->files[proving->file_count] = (struct proved){ .loaded = loaded };
-        proving->file_count++;
-    }
-}
-
 /* Files that cannot take part in the view of all federations. */
 static void
 tell_left_out(const struct proving *proving)
 {
-    for (size_t i = 0; i < proving->file_count; i++) {
-        const struct policy_yaml *loaded = proving->files[i].loaded;
+    for (size_t i = 0; i < proving->files.count; i++) {
+        const struct policy_yaml *loaded = proving->files.loaded[i];
         if (loaded->federation.size == 0) {
             (void)fprintf(stderr,
                 "%s: %s does not name its federation, and is left out of the network; add "
@@ -185,41 +165,30 @@ tell_left_out(const struct proving *proving)
     }
 }
 
-/* Whom an export reaches, the other files say as well. */
-static void
-prove_only(struct proving *proving, const struct proved *file)
-{
-    for (uint32_t i = 0; i < file->loaded->assert_count; i++) {
-        const struct policy_assertion *assertion = &file->loaded->asserts[i];
-        if (assertion->assert.claim == POLICY_ONLY) {
-            policy_files_prove_only(
-                &proving->together, file->loaded, assertion, &proving->arena, &file->proofs[i]);
-        }
-    }
-}
-
 /* false: no memory. */
 static bool
 prove_all(struct proving *proving)
 {
-    struct policy_yaml **loaded =
-        arena_take(&proving->arena, proving->file_count * sizeof(struct policy_yaml *));
-    for (size_t i = 0; loaded != NULL && i < proving->file_count; i++) {
-        loaded[i] = proving->files[i].loaded;
-    }
-    if (loaded == NULL || !policy_files_init(&proving->together, loaded, proving->file_count,
-                              proving->now, &proving->arena)) {
+    struct ctl_policy_files *files = &proving->files;
+    proving->proofs = arena_take(&files->arena, files->count * sizeof(struct policy_proof *));
+    if (proving->proofs == NULL || !policy_files_init(&proving->together, files->loaded,
+                                       files->count, proving->now, &files->arena)) {
         return false;
     }
-    for (size_t i = 0; i < proving->file_count; i++) {
-        struct proved *file = &proving->files[i];
-        file->proofs = policy_assert_prove(file->loaded, proving->now, &proving->arena);
-        if (file->proofs == NULL) {
+    for (size_t i = 0; i < files->count; i++) {
+        const struct policy_yaml *loaded = files->loaded[i];
+        struct policy_proof *proofs = policy_assert_prove(loaded, proving->now, &files->arena);
+        if (proofs == NULL) {
             return false;
         }
-        prove_only(proving, file);
-        for (uint32_t j = 0; j < file->loaded->assert_count; j++) {
-            proving->counts[file->proofs[j].result]++;
+        proving->proofs[i] = proofs;
+        for (uint32_t j = 0; j < loaded->assert_count; j++) {
+            /* Whom an export reaches, the other files say as well. */
+            if (loaded->asserts[j].assert.claim == POLICY_ONLY) {
+                policy_files_prove_only(
+                    &proving->together, loaded, &loaded->asserts[j], &files->arena, &proofs[j]);
+            }
+            proving->counts[proofs[j].result]++;
         }
     }
     return true;
@@ -228,8 +197,8 @@ prove_all(struct proving *proving)
 static int
 prove(struct proving *proving)
 {
-    if (proving->errors.error_count > 0) {
-        return ctl_policy_refuse(proving->ctl, &proving->errors);
+    if (proving->files.errors.error_count > 0) {
+        return ctl_policy_refuse(proving->ctl, &proving->files.errors);
     }
     if (!prove_all(proving)) {
         return ctl_fail(proving->ctl, "the asserts need too much memory");
@@ -239,36 +208,12 @@ prove(struct proving *proving)
     } else {
         print_table(proving);
     }
-    if (proving->file_count > 1) {
+    if (proving->files.count > 1) {
         tell_left_out(proving);
-        ctl_policy_print_network(proving->ctl, &proving->together, &proving->arena);
+        ctl_policy_print_network(proving->ctl, &proving->together, &proving->files.arena);
     }
     bool all = proving->counts[PROVE_BROKEN] + proving->counts[PROVE_UNDECIDED] == 0;
     return all ? APP_OK : APP_FAILED;
-}
-
-static int
-read_and_prove(struct proving *proving, struct options *line)
-{
-    enum ctl_common common = CTL_COMMON_TAKEN;
-    int code = 0;
-    while (common == CTL_COMMON_TAKEN && (code = options_next(line)) != OPTIONS_END) {
-        if (code == OPTIONS_ARGUMENT) {
-            load_file(proving, line->value);
-        } else {
-            common = ctl_take_common(proving->ctl, line, code);
-        }
-    }
-    if (common == CTL_COMMON_HELP) {
-        return APP_OK;
-    }
-    if (common == CTL_COMMON_WRONG) {
-        return APP_USAGE;
-    }
-    if (proving->file_count == 0 && proving->errors.error_count == 0) {
-        return options_fault(line, "FILE is missing");
-    }
-    return prove(proving);
 }
 
 int
@@ -277,15 +222,15 @@ ctl_policy_prove(struct ctl *ctl, int argc, char **argv)
     static struct proving proving;
     struct options line = ctl_read(ctl, argc, argv);
     proving = (struct proving){ .ctl = ctl, .now = log_sink_now().wall };
-    mem_init(&proving.mem, CTL_POLICY_MEMORY_MAX);
-    arena_init(&proving.arena, &proving.mem);
-    yaml_errors_init(&proving.errors);
-    proving.files = arena_take(&proving.arena, (size_t)argc * sizeof(*proving.files));
-    int code = proving.files == NULL ? ctl_fail(ctl, "no memory") : read_and_prove(&proving, &line);
-    for (size_t i = 0; i < proving.file_count; i++) {
-        policy_yaml_free(proving.files[i].loaded);
+    int code = 0;
+    ctl_policy_files_init(&proving.files, (size_t)argc);
+    while (ctl_next_option(ctl, &line, &code)) {
+        (void)ctl_policy_files_load(&proving.files, line.value);
     }
-    arena_destroy(&proving.arena);
-    yaml_errors_destroy(&proving.errors);
+    if (code == OPTIONS_END) {
+        code = proving.files.tried_count == 0 ? options_fault(&line, "FILE is missing")
+                                              : prove(&proving);
+    }
+    ctl_policy_files_destroy(&proving.files);
     return code;
 }

@@ -272,22 +272,16 @@ ctl_policy_stats(struct ctl *ctl, int argc, char **argv)
     struct options line = ctl_read(ctl, argc, argv);
     const char *id = NULL;
     uint64_t never_ns = 0;
-    enum ctl_common common = CTL_COMMON_TAKEN;
     int code = 0;
-    while (common == CTL_COMMON_TAKEN && (code = options_next(&line)) != OPTIONS_END) {
+    while (ctl_next_option(ctl, &line, &code)) {
         if (code == OPTIONS_ARGUMENT && id != NULL) {
             return options_fault(&line, "unexpected argument '%s'", line.value);
         }
         if (code == OPTIONS_ARGUMENT) {
             id = line.value;
-        } else if (code != 'N') {
-            common = ctl_take_common(ctl, &line, code);
         } else if (!take_never_hit(&line, &never_ns)) {
-            common = CTL_COMMON_WRONG;
+            return APP_USAGE;
         }
     }
-    if (common != CTL_COMMON_TAKEN) {
-        return common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;
-    }
-    return show_stats(ctl, id, never_ns);
+    return code == OPTIONS_END ? show_stats(ctl, id, never_ns) : code;
 }

@@ -14,10 +14,8 @@ typedef void (*write_report)(const struct ctl_policy_report *report);
 
 struct testing {
     struct ctl *ctl;
-    struct mem mem;
     struct wall now;
-    struct arena arena; /* the report, and what the tests made */
-    struct yaml_errors errors;
+    struct ctl_policy_files files; /* its arena has the report, and what the tests made */
     struct ctl_policy_report report;
     write_report write;
 };
@@ -28,17 +26,18 @@ run_tests(struct testing *testing, struct ctl_policy_tested *file)
     const struct policy_yaml *loaded = file->loaded;
     for (int direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
         uint32_t count = loaded->source.rule_count[direction];
-        file->hit[direction] = arena_take(&testing->arena, count * sizeof(bool));
+        file->hit[direction] = arena_take(&testing->files.arena, count * sizeof(bool));
         if (file->hit[direction] == NULL) {
             return false;
         }
         testing->report.rule_count += count;
     }
-    file->outcomes = arena_take(&testing->arena, loaded->test_count * sizeof(*file->outcomes));
+    file->outcomes =
+        arena_take(&testing->files.arena, loaded->test_count * sizeof(*file->outcomes));
     for (uint32_t i = 0; file->outcomes != NULL && i < loaded->test_count; i++) {
         const struct policy_test *test = &loaded->tests[i];
         struct policy_test_outcome *outcome = &file->outcomes[i];
-        if (!policy_test_run(loaded->policy, test, testing->now, &testing->arena, outcome)) {
+        if (!policy_test_run(loaded->policy, test, testing->now, &testing->files.arena, outcome)) {
             return false;
         }
         testing->report.passed_count += outcome->mismatch_count == 0;
@@ -57,13 +56,11 @@ run_tests(struct testing *testing, struct ctl_policy_tested *file)
 static void
 load_file(struct testing *testing, const char *path)
 {
-    struct policy_yaml *loaded =
-        policy_yaml_load_file(path, &yaml_process_environment, &testing->mem, &testing->errors);
+    struct policy_yaml *loaded = ctl_policy_files_load(&testing->files, path);
+    struct ctl_policy_report *report = &testing->report;
     if (loaded != NULL) {
-        struct ctl_policy_report *report = &testing->report;
-        report->files[report->file_count] =
+        report->files[report->file_count++] =
             (struct ctl_policy_tested){ .path = path, .loaded = loaded };
-        report->file_count++;
     }
 }
 
@@ -71,8 +68,8 @@ static int
 finish(struct testing *testing)
 {
     struct ctl_policy_report *report = &testing->report;
-    if (testing->errors.error_count > 0) {
-        return ctl_policy_refuse(testing->ctl, &testing->errors);
+    if (testing->files.errors.error_count > 0) {
+        return ctl_policy_refuse(testing->ctl, &testing->files.errors);
     }
     for (size_t i = 0; i < report->file_count; i++) {
         if (!run_tests(testing, &report->files[i])) {
@@ -122,32 +119,22 @@ take_coverage(struct testing *testing, const struct options *line)
     return true;
 }
 
-/* false: end with *exit_code. */
-static bool
-read_line(struct testing *testing, struct options *line, int *exit_code)
+static int
+read_and_test(struct testing *testing, struct options *line)
 {
-    enum ctl_common common = CTL_COMMON_TAKEN;
     int code = 0;
-    while (common == CTL_COMMON_TAKEN && (code = options_next(line)) != OPTIONS_END) {
+    while (ctl_next_option(testing->ctl, line, &code)) {
         if (code == OPTIONS_ARGUMENT) {
             load_file(testing, line->value);
-        } else if (code == 'o') {
-            common = take_output(testing, line) ? CTL_COMMON_TAKEN : CTL_COMMON_WRONG;
-        } else if (code == 'm') {
-            common = take_coverage(testing, line) ? CTL_COMMON_TAKEN : CTL_COMMON_WRONG;
-        } else {
-            common = ctl_take_common(testing->ctl, line, code);
+        } else if (!(code == 'o' ? take_output(testing, line) : take_coverage(testing, line))) {
+            return APP_USAGE;
         }
     }
-    if (common == CTL_COMMON_HELP) {
-        *exit_code = APP_OK;
-    } else if (common == CTL_COMMON_WRONG) {
-        *exit_code = APP_USAGE;
-    } else if (testing->report.file_count == 0 && testing->errors.error_count == 0) {
-        common = CTL_COMMON_WRONG;
-        *exit_code = options_fault(line, "FILE is missing");
+    if (code != OPTIONS_END) {
+        return code;
     }
-    return common == CTL_COMMON_TAKEN;
+    return testing->files.tried_count == 0 ? options_fault(line, "FILE is missing")
+                                           : finish(testing);
 }
 
 int
@@ -158,20 +145,11 @@ ctl_policy_test(struct ctl *ctl, int argc, char **argv)
     testing = (struct testing){ .ctl = ctl, .now = log_sink_now().wall };
     testing.report.coverage_min = CTL_POLICY_COVERAGE_NONE;
     testing.write = ctl->json ? ctl_policy_report_json : ctl_policy_report_table;
-    mem_init(&testing.mem, CTL_POLICY_MEMORY_MAX);
-    arena_init(&testing.arena, &testing.mem);
-    yaml_errors_init(&testing.errors);
-    testing.report.files = arena_take(&testing.arena, (size_t)argc * sizeof(*testing.report.files));
-    int code = APP_FAILED;
-    if (testing.report.files == NULL) {
-        code = ctl_fail(ctl, "no memory");
-    } else if (read_line(&testing, &line, &code)) {
-        code = finish(&testing);
-    }
-    for (size_t i = 0; i < testing.report.file_count; i++) {
-        policy_yaml_free(testing.report.files[i].loaded);
-    }
-    arena_destroy(&testing.arena);
-    yaml_errors_destroy(&testing.errors);
+    ctl_policy_files_init(&testing.files, (size_t)argc);
+    testing.report.files =
+        arena_take(&testing.files.arena, (size_t)argc * sizeof(*testing.report.files));
+    int code =
+        testing.report.files == NULL ? ctl_fail(ctl, "no memory") : read_and_test(&testing, &line);
+    ctl_policy_files_destroy(&testing.files);
     return code;
 }

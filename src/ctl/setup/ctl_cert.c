@@ -74,7 +74,7 @@ take_host(struct cert *cert, const struct options *line, bool is_address)
 
 /* APP_OK, or the exit code. */
 static int
-take_option(struct cert *cert, const struct options *line, int code, enum ctl_common *common)
+take_option(struct cert *cert, const struct options *line, int code)
 {
     switch (code) {
     case CTL_OPTION_OUT:
@@ -104,11 +104,8 @@ take_option(struct cert *cert, const struct options *line, int code, enum ctl_co
     case CTL_OPTION_DOMAIN:
         cert->domain = line->value;
         return APP_OK;
-    case OPTIONS_ARGUMENT:
-        return options_fault(line, "unexpected argument '%s'", line->value);
     default:
-        *common = ctl_take_common(cert->ctl, line, code);
-        return *common == CTL_COMMON_WRONG ? APP_USAGE : APP_OK;
+        return APP_USAGE;
     }
 }
 
@@ -116,20 +113,16 @@ take_option(struct cert *cert, const struct options *line, int code, enum ctl_co
 static bool
 read_options(struct cert *cert, struct options *line, int *exit_code)
 {
-    enum ctl_common common = CTL_COMMON_TAKEN;
-    int code = 0;
-    *exit_code = APP_OK;
-    while (*exit_code == APP_OK && common == CTL_COMMON_TAKEN &&
-           (code = options_next(line)) != OPTIONS_END) {
-        *exit_code = take_option(cert, line, code, &common);
+    while (ctl_next_option(cert->ctl, line, exit_code)) {
+        *exit_code = take_option(cert, line, *exit_code);
+        if (*exit_code != APP_OK) {
+            return false;
+        }
     }
-    if (common == CTL_COMMON_HELP) {
-        return false;
-    }
-    if (*exit_code == APP_OK && cert->out == NULL) {
+    if (*exit_code == OPTIONS_END && cert->out == NULL) {
         *exit_code = options_fault(line, "--out is missing");
     }
-    return *exit_code == APP_OK;
+    return *exit_code == OPTIONS_END;
 }
 
 /* ---- Files ---- */

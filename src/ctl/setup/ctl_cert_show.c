@@ -157,21 +157,14 @@ ctl_cert_show(struct ctl *ctl, int argc, char **argv)
     const char *files[FILES_MAX];
     size_t count = 0;
     int code = 0;
-    while ((code = options_next(&line)) != OPTIONS_END) {
-        enum ctl_common common = CTL_COMMON_TAKEN;
-        if (code != OPTIONS_ARGUMENT) {
-            common = ctl_take_common(ctl, &line, code);
-        } else if (count == FILES_MAX) {
+    while (ctl_next_option(ctl, &line, &code)) {
+        if (count == FILES_MAX) {
             return options_fault(&line, "more than %d files", FILES_MAX);
-        } else {
-            files[count++] = line.value;
         }
-        if (common == CTL_COMMON_HELP) {
-            return APP_OK;
-        }
-        if (common == CTL_COMMON_WRONG) {
-            return APP_USAGE;
-        }
+        files[count++] = line.value;
+    }
+    if (code != OPTIONS_END) {
+        return code;
     }
     return show(
         ctl, count == 0 ? ctl_get(ctl, "/v1/certificates", NULL) : read_files(ctl, files, count));

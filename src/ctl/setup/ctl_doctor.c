@@ -58,14 +58,9 @@ ctl_doctor(struct ctl *ctl, int argc, char **argv)
     char *call[64];
     int code = 0;
     line.takes_numbers = true;
-    while ((code = options_next(&line)) != OPTIONS_END) {
+    while (ctl_next_option(ctl, &line, &code)) {
         if (code == 'U') {
             doctor.user = line.value;
-        } else if (code != OPTIONS_ARGUMENT) {
-            enum ctl_common common = ctl_take_common(ctl, &line, code);
-            if (common != CTL_COMMON_TAKEN) {
-                return common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;
-            }
         } else if (doctor.path == NULL) {
             doctor.path = line.value;
         } else if (doctor.call_size == COUNT_OF(call)) {
@@ -78,5 +73,5 @@ ctl_doctor(struct ctl *ctl, int argc, char **argv)
         doctor.path = "bridge.yaml";
     }
     doctor.call = call;
-    return examine(&doctor);
+    return code == OPTIONS_END ? examine(&doctor) : code;
 }

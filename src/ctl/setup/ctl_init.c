@@ -26,7 +26,7 @@ struct asking {
 
 /* ---- The command line ---- */
 
-/* The option's place; NULL: it is none of this verb's. */
+/* The option's place; NULL: it takes no value. */
 static const char **
 place_of(struct ctl_init *init, int code)
 {
@@ -52,31 +52,6 @@ place_of(struct ctl_init *init, int code)
     default:
         return NULL;
     }
-}
-
-/* false: end with *exit_code. */
-static bool
-read_options(struct asking *asking, struct options *line, int *exit_code)
-{
-    int code = 0;
-    while ((code = options_next(line)) != OPTIONS_END) {
-        const char **place = place_of(&asking->init, code);
-        if (place != NULL) {
-            *place = line->value;
-        } else if (code == CTL_OPTION_FORCE) {
-            asking->init.force = true;
-        } else if (code == OPTIONS_ARGUMENT) {
-            *exit_code = options_fault(line, "unexpected argument '%s'", line->value);
-            return false;
-        } else {
-            enum ctl_common common = ctl_take_common(asking->ctl, line, code);
-            if (common != CTL_COMMON_TAKEN) {
-                *exit_code = common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;
-                return false;
-            }
-        }
-    }
-    return true;
 }
 
 /* ---- Questions ---- */
@@ -205,7 +180,14 @@ ctl_init(struct ctl *ctl, int argc, char **argv)
     struct asking asking = { .ctl = ctl };
     struct options line = ctl_read(ctl, argc, argv);
     int code = APP_OK;
-    if (!read_options(&asking, &line, &code)) {
+    while (ctl_next_option(ctl, &line, &code)) {
+        const char **place = place_of(&asking.init, code);
+        if (place != NULL) {
+            *place = line.value;
+        }
+        asking.init.force |= code == CTL_OPTION_FORCE;
+    }
+    if (code != OPTIONS_END) {
         return code;
     }
     code = ask_questions(&asking, &line);

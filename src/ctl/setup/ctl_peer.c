@@ -88,36 +88,37 @@ take_option(struct peering *peer, const struct options *line, enum option_code c
                      line->value);
 }
 
+/* APP_OK, or the exit code. */
+static int
+take_argument(struct peering *peer, const struct options *line)
+{
+    if (peer->argument != NULL) {
+        return options_fault(line, "unexpected argument '%s'", line->value);
+    }
+    bool is_file = peer->ctl->command->arguments[0].kind == COMMAND_FILE;
+    const char *fault = is_file ? NULL : ctl_init_check_name(line->value);
+    peer->argument = line->value;
+    return fault == NULL ? APP_OK
+                         : options_fault(line, "%s %s", value_quote(line->value).text, fault);
+}
+
 /* false: end with *exit_code. */
 static bool
 read_options(struct peering *peer, struct options *line, int *exit_code)
 {
-    const struct command_argument *wanted = &peer->ctl->command->arguments[0];
-    int code = 0;
-    while (*exit_code == APP_OK && (code = options_next(line)) != OPTIONS_END) {
-        if (code >= OPTION_CONFIG && code <= OPTION_WAIT) {
-            *exit_code = take_option(peer, line, (enum option_code)code);
-        } else if (code == OPTIONS_ARGUMENT && (wanted->name == NULL || peer->argument != NULL)) {
-            *exit_code = options_fault(line, "unexpected argument '%s'", line->value);
-        } else if (code == OPTIONS_ARGUMENT) {
-            const char *fault =
-                wanted->kind == COMMAND_FILE ? NULL : ctl_init_check_name(line->value);
-            peer->argument = line->value;
-            *exit_code = fault == NULL
-                             ? APP_OK
-                             : options_fault(line, "%s %s", value_quote(line->value).text, fault);
-        } else {
-            enum ctl_common common = ctl_take_common(peer->ctl, line, code);
-            if (common != CTL_COMMON_TAKEN) {
-                *exit_code = common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;
-                return false;
-            }
+    const char *wanted = peer->ctl->command->arguments[0].name;
+    while (ctl_next_option(peer->ctl, line, exit_code)) {
+        *exit_code = *exit_code == OPTIONS_ARGUMENT
+                         ? take_argument(peer, line)
+                         : take_option(peer, line, (enum option_code) * exit_code);
+        if (*exit_code != APP_OK) {
+            return false;
         }
     }
-    if (*exit_code == APP_OK && wanted->name != NULL && peer->argument == NULL) {
-        *exit_code = options_fault(line, "%s is missing", wanted->name);
+    if (*exit_code == OPTIONS_END && wanted != NULL && peer->argument == NULL) {
+        *exit_code = options_fault(line, "%s is missing", wanted);
     }
-    return *exit_code == APP_OK;
+    return *exit_code == OPTIONS_END;
 }
 
 static int

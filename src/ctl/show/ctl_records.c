@@ -29,28 +29,22 @@ ctl_records_read(
 {
     struct options line = ctl_read(ctl, argc, argv);
     const char *word = ctl->command->arguments[0].words;
-    enum ctl_common common = CTL_COMMON_TAKEN;
-    int code = 0;
-    while (common == CTL_COMMON_TAKEN && (code = options_next(&line)) != OPTIONS_END) {
-        const char **value = value_of(query, code);
+    while (ctl_next_option(ctl, &line, exit_code)) {
+        const char **value = value_of(query, *exit_code);
         if (value != NULL) {
             *value = line.value;
-        } else if (code != OPTIONS_ARGUMENT) {
-            common = ctl_take_common(ctl, &line, code);
         } else if (word != NULL && strcmp(word, line.value) == 0) {
             query->has_word = true;
         } else {
-            (void)options_fault(&line, "unexpected argument '%s'", line.value);
-            common = CTL_COMMON_WRONG;
+            *exit_code = options_fault(&line, "unexpected argument '%s'", line.value);
+            return false;
         }
     }
-    if (common == CTL_COMMON_TAKEN && query->hash != NULL &&
+    if (*exit_code == OPTIONS_END && query->hash != NULL &&
         (!query->has_word || query->hash[0] == '\0')) {
-        (void)options_fault(&line, "--hash needs a hash and the argument verify");
-        common = CTL_COMMON_WRONG;
+        *exit_code = options_fault(&line, "--hash needs a hash and the argument verify");
     }
-    *exit_code = common == CTL_COMMON_WRONG ? APP_USAGE : APP_OK;
-    return common == CTL_COMMON_TAKEN;
+    return *exit_code == OPTIONS_END;
 }
 
 json_t *
