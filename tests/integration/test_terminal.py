@@ -159,6 +159,20 @@ class TraceTest(SharedTest):
         self.assertNotIn("-", [rule for _, rule, *_ in bridges])
         self.assertEqual([in_node == "-" for *_, in_node in bridges], [True, True, False])
 
+    def test_the_last_row_is_the_bridge_that_refuses(self):
+        world = self.world
+        with open(world.us_bridge.config_file, encoding="utf-8") as file:
+            config = file.read()
+        [path] = re.findall(r"policies: \[(.*)\]", config)
+        with open(path, encoding="utf-8") as file:
+            strict = world.write("strict.yaml", file.read().replace("limits: {rate:", "limits: {args: 100B, rate:"))
+        world.write("us-1.yaml", config.replace(path, strict))
+        world.us_bridge.popen.send_signal(signal.SIGHUP)
+        await_that("the limit is in use", lambda: world.us_bridge.get_json("/v1/policy")["version"] == 2)
+        for size, last in ((200, [("eu-1", "through-to-ap"), ("us-1", "public-functions")]), (70_000, [("eu-1", "through-to-ap")])):
+            done = world.ctl("--admin", world.ap_bridge.admin_url, "trace", "--url", world.ap_node.url, "us.math.add", "x" * size)
+            self.assertEqual((done.returncode, re.findall(r"(?m)^((?:us|eu)-1) +(\S+) +\S+ +\S+ +-$", done.stdout)), (1, last))
+
     def test_a_trace_is_found_by_its_id(self):
         text = self.trace(self.world.us_node, self.world.us_bridge, "eu.text.upper", "abc")
         trace_id = re.search(r"trace ([0-9a-f]{32})", text)[1]

@@ -39,6 +39,7 @@ struct call_error {
     struct span text; /* what happened and what to do */
     struct span hop;  /* name of the bridge that refused */
     struct span rule; /* id of the policy rule, or empty */
+    struct span hops; /* of a traced call: the records in a far bridge's reply, or empty */
     bool
         not_run; /* no function has seen the call, and no policy or limit refused it: it may go elsewhere */
     bool

@@ -89,10 +89,12 @@ microseconds_since(const struct bridge *bridge, struct instant from)
 static void
 compose_hops(struct bridge *bridge, const struct call *call, struct span rule, struct span further)
 {
+    const uint32_t took_us = microseconds_since(bridge, call->started_at);
     const struct link_hop hop = {
-        .took_us = microseconds_since(bridge, call->started_at),
-        .next_us = microseconds_since(
-            bridge, call->out.hop == CALL_IDLE ? call->started_at : call->out.sent_at),
+        .took_us = took_us,
+        .next_us = call->out.hop != CALL_IDLE   ? microseconds_since(bridge, call->out.sent_at)
+                   : call->state == CALL_JOINED ? took_us
+                                                : 0,
         .bridge = bridge->config.name,
         .rule = rule,
     };
@@ -103,11 +105,38 @@ compose_hops(struct bridge *bridge, const struct call *call, struct span rule, s
     }
 }
 
+/* The hop records of a reply to the far side, which last until the next step. Empty: the call is not traced. */
+static struct span
+hops_for_reply(struct bridge *bridge, const struct call *call, struct span further)
+{
+    if (!call->sampled) {
+        return SPAN_NONE;
+    }
+    const struct rib_export *exported =
+        rib_find_export(bridge->rib, call->in.link, call->in.route_id);
+    compose_hops(bridge, call,
+        exported == NULL ? SPAN_NONE : rib_export_rule_id(bridge->rib, exported), further);
+    return arena_copy(&bridge->arena, bridge_composed(bridge));
+}
+
+/* The hop records behind this bridge of a refused call. A released far bridge sends none, so its error stands in for them. */
+static struct span
+hops_of_error(struct bridge *bridge, const struct call *call, const struct call_error *error)
+{
+    if (!call->sampled || span_equal(error->hop, bridge->config.name) || error->hops.size > 0 ||
+        error->rule.size > NAME_SIZE_MAX) {
+        return error->hops;
+    }
+    buf_reset(&bridge->out);
+    link_hop_encode(&bridge->out, &(struct link_hop){ .bridge = error->hop, .rule = error->rule });
+    return arena_copy(&bridge->arena, bridge_composed(bridge));
+}
+
 /* Keep the way of a call of the cluster that asked to be traced. */
 static void
 note_trace(struct bridge *bridge, const struct call *call, uint32_t result, struct span hops)
 {
-    if (!call->sampled || call->out.hop != CALL_AT_LINK) {
+    if (!call->sampled || call->out.link == CALL_NO_LINK || call->out.hop == CALL_AT_SIBLING) {
         return;
     }
     const struct rib_import *import =
@@ -139,6 +168,7 @@ send_reply(struct bridge *bridge, const struct call *call, struct link_reply rep
 static void
 reply_error(struct bridge *bridge, const struct call *call, const struct call_error *error)
 {
+    const struct span hops = hops_for_reply(bridge, call, hops_of_error(bridge, call, error));
     struct call_error told = *error;
     told.side = CALL_FAR;
     /* A reply has no field for the bridge that made the error, so the text names one behind us. */
@@ -158,6 +188,7 @@ reply_error(struct bridge *bridge, const struct call *call, const struct call_er
             .rule = told.rule,
             .not_run = told.not_run,
             .body = told.text,
+            .hops = hops,
         });
 }
 
@@ -171,7 +202,8 @@ answer_error(struct bridge *bridge, const struct call *call, const struct call_e
         struct span body = bridge_composed(bridge);
         member_answer(bridge->member, call->in.back, false, body.size == 0 ? SPAN("{}") : body,
             bridge->now, &bridge->actions);
-        note_trace(bridge, call, call_result_index(error->code), SPAN_NONE);
+        note_trace(
+            bridge, call, call_result_index(error->code), hops_of_error(bridge, call, error));
         break;
     }
     case CALL_FROM_LINK:
@@ -195,14 +227,7 @@ reply_result(struct bridge *bridge, struct call *call, struct link_reply reply)
         error = bridge_call_error(
             bridge, CALL_PAYLOAD_TOO_LARGE, "the result is larger than the far bridge takes");
     } else {
-        if (call->sampled) {
-            const struct rib_export *exported =
-                rib_find_export(bridge->rib, call->in.link, call->in.route_id);
-            compose_hops(bridge, call,
-                exported == NULL ? SPAN_NONE : rib_export_rule_id(bridge->rib, exported),
-                reply.hops);
-        }
-        reply.hops = call->sampled ? bridge_composed(bridge) : SPAN_NONE;
+        reply.hops = hops_for_reply(bridge, call, reply.hops);
         reply.took_us = (uint32_t)max_u64(microseconds_since(bridge, call->started_at), 1);
         reply.deadline = call->deadline;
         reply.route_id = call->in.route_id;

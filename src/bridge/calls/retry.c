@@ -88,6 +88,7 @@ take_error(struct bridge *bridge, struct call *call, const struct link_reply *re
         .text = span_part(reply->body, 0, min_u64(reply->body.size, FAR_TEXT_MAX)),
         .hop = bridge->ports[call->out.link].session.far.bridge,
         .rule = reply->rule,
+        .hops = reply->hops,
     };
     if (error.rule.size == 0 || error.code == CALL_DEADLINE_EXCEEDED) {
         providers_note_error(bridge, call, error.code);

@@ -17,10 +17,9 @@ add_hop(struct ctl_table *table, const json_t *hop, const json_t *next, bool is_
     struct ctl_duration in_node = { .text = "" };
     if (next != NULL) {
         on_link = ctl_duration(in_next - ctl_real(next, "took_seconds"));
-    } else if (is_only) {
-        on_link = ctl_duration(in_next); /* the far bridge did not say what came behind it */
-    } else {
-        in_node = ctl_duration(in_next);
+    } else if (in_next > 0) {
+        /* If ours is the only hop, the far bridge did not say what came behind it. */
+        *(is_only ? &on_link : &in_node) = ctl_duration(in_next);
     }
     const char *row[] = { ctl_text(hop, "bridge"), ctl_text(hop, "rule"), here.text, on_link.text,
         in_node.text };

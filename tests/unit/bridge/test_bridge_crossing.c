@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "bridge/bridge_state.h"
+#include "bridge/link/link_hop.h"
 #include "tests/support/bridge_calls.h"
 
 #define TRACE "-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
@@ -102,6 +103,20 @@ START_TEST(next_bridge_decodes_whatever_a_cluster_says)
 }
 END_TEST
 
+/* Released bridges send no hop record with an error. */
+START_TEST(a_trace_has_the_far_bridge_that_refuses_without_a_record)
+{
+    struct link_hop hop;
+    uint32_t far = open_with_far_eu();
+    call_with(SPAN("00" TRACE), SPAN_NONE, SPAN("[]"));
+    far_replies(far, far_called(far)->call_id, LINK_REPLY_ERROR, CALL_RATE_LIMITED, SPAN("no"));
+    struct span hops = traces_newest(bridge_traces(rig.bridges[US].bridge))->hops;
+    ck_assert(link_hop_next(&hops, &hop) && span_is(hop.bridge, "us-1"));
+    ck_assert(link_hop_next(&hops, &hop) && span_is(hop.bridge, "eu-1"));
+    ck_assert_uint_eq(hops.size, 0);
+}
+END_TEST
+
 START_TEST(tracestate_crosses_the_link)
 {
     uint32_t far = open_with_far_eu();
@@ -162,6 +177,7 @@ main(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_loop_test(tcase, next_bridge_decodes_whatever_a_cluster_says, 0, 150);
+    tcase_add_test(tcase, a_trace_has_the_far_bridge_that_refuses_without_a_record);
     tcase_add_test(tcase, tracestate_crosses_the_link);
     tcase_add_test(tcase, call_that_cannot_be_decoded_fails_alone);
     tcase_add_test(tcase, call_that_never_left_is_reported_as_not_executed);
