@@ -237,6 +237,9 @@ const struct call_limit *bridge_call_limit(const struct bridge *bridge, uint32_t
  */
 const struct link_report *bridge_link_told(
     const struct bridge *bridge, uint32_t link, uint64_t *ago_ns);
+
+/* Our callers miss the import with this name on the link. If we reject it, reports name it to the far bridge. Between two steps. */
+void bridge_report_missed(struct bridge *bridge, uint32_t link, struct span name);
 const struct rib *bridge_rib(const struct bridge *bridge);
 struct member *bridge_member(struct bridge *bridge);
 

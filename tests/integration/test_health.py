@@ -55,6 +55,10 @@ class HealthTest(StateTest):
         self.start()
         await_that("us tells", lambda: re.match("Import eu.text.upper of link eu is gone after 1 calls .*: our import policy rejects it",
                                                "".join(one["message"] for one in alerts(self.bridge, "function-lost"))))
+        await_that("eu tells", lambda: [one for one in alerts(self.world.eu, "function-lost") if re.match(
+            "Export text.upper of link us is gone after .*: the far side rejects it", one["message"])])
+        self.assertEqual(self.world.eu.get_json("/v1/links/us/agreement")["export"]["functions"],
+                         [{"name": "text.upper", "reason": "policy_rejected", "rule": "default"}], "text.reverse was not called")
         self.assertEqual(self.bridge.get_json("/v1/usage/recent")["functions"], [])
         self.assertEqual(self.ask("usage")["functions"][0]["calls"], 1)
 
@@ -110,6 +114,13 @@ class HealthTest(StateTest):
             self.world.us_node.call("eu.text.upper", "a")
             shown = self.world.ctl("doctor", self.bridge.config_file, "eu.text.upper", "a").stdout
             self.assertRegex(shown, rf"failed +eu.text.upper was refused by bridge us-1, rule all: .*\n +> .*raise {advice}")
+
+    def test_trace_has_a_row_for_a_near_bridge_that_refuses(self):
+        self.start()
+        self.await_whole()
+        self.apply(POLICY.replace("id: all,", "id: all, limits: {args: 3B},"))
+        self.assertRegex(self.ctl("trace", "--url", self.world.us_node.url, "eu.text.upper", "a", code=1),
+                         r"payload_too_large in .*\n.*\nus-1 +all +\S+ +- +-\n")
 
     def test_a_refused_reload_shows_until_one_is_applied(self):
         self.start()

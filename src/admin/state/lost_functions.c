@@ -22,7 +22,7 @@ link_carries(const struct bridge *bridge, const struct usage_row *row)
     return !link.disabled && !link.drained && (link.state == LINK_UP || link.spare);
 }
 
-/* Known only if the far side's import policy reports names. */
+/* The far bridge names the rejected functions that its callers miss, unless its import policy has `report: none`. */
 static bool
 is_rejected_there(const struct bridge *bridge, const struct usage_row *row)
 {
@@ -45,6 +45,18 @@ is_lost(struct admin_state *state, struct usage_row *row)
                ? is_withdrawn || is_rejected_there(bridge, row)
                : is_withdrawn && catalog_named(member_catalog(bridge_member(bridge)),
                                      row->key.function) == NULL;
+}
+
+/* The search takes time in a large table, so it is repeated only when the link's rejections have changed. */
+static void
+tell_far_side(struct bridge *bridge, struct usage_row *row)
+{
+    const struct rib *rib = bridge_rib(bridge);
+    if (row->direction == POLICY_IMPORT &&
+        row->reported != rib_report_version(rib, row->last_link)) {
+        bridge_report_missed(bridge, row->last_link, row->key.link_function);
+        row->reported = rib_report_version(rib, row->last_link);
+    }
 }
 
 static const struct rib_event *
@@ -121,6 +133,7 @@ lost_functions_judge(struct admin_state *state, struct now now)
             is_lost(state, row) && usage_has_link(&state->usage, row) &&
             link_carries(bridge, row)) {
             raise_alert(state, row, counts[row->last_link]++ < NAMED_MAX, now);
+            tell_far_side(bridge, row);
         }
     }
 }

@@ -57,6 +57,7 @@ struct usage_row {
     uint32_t idle_periods;       /* whole periods since then */
     uint64_t since_ns;        /* of its first call, on the monotonic clock; it may wrap below 0 */
     uint64_t route_id;        /* of the last call */
+    uint64_t reported;        /* rib_report_version() when the far side was told of its loss */
     uint64_t checked_changes; /* rib_changes() when is_withdrawn was set */
     bool is_withdrawn;
     /* The total, and its value at earlier times. */

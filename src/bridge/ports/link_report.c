@@ -127,6 +127,15 @@ link_report_begin(struct bridge *bridge, uint32_t link)
     link_report_forget(bridge, link);
 }
 
+void
+bridge_report_missed(struct bridge *bridge, uint32_t link, struct span name)
+{
+    CHECK(link < bridge->config.link_count);
+    if (rib_report_missed(bridge->rib, link, name)) {
+        bridge->looking.at_all = true;
+    }
+}
+
 const struct link_report *
 bridge_link_told(const struct bridge *bridge, uint32_t link, uint64_t *ago_ns)
 {

@@ -103,6 +103,7 @@ struct rib_import {
     bool asked;   /* its rules, or their default */
     bool blocked; /* REJECTED without asking a rule: more came than import.limits allows */
     uint8_t counter;         /* private; REJECTED: of those like it */
+    bool is_missed;          /* private; REJECTED: see rib_report_missed() */
     struct span rule_reason; /* REJECTED by a rule: its text for people, or empty */
     struct rib_offer *offer;
     struct list
@@ -313,6 +314,8 @@ bool rib_event_is_current(const struct rib *rib, const struct rib_event *event);
  */
 MUST_CHECK bool rib_report(const struct rib *rib, uint32_t link, bool names, struct arena *arena,
     struct link_report *report);
+/* Name the rejected import with this name on the link in each report, until it is accepted or gone. true: the report changes. */
+bool rib_report_missed(struct rib *rib, uint32_t link, struct span name);
 /* Another number when the report may be another. */
 uint64_t rib_report_version(const struct rib *rib, uint32_t link);
 

@@ -71,6 +71,7 @@ rib_report_rejected(struct rib *rib, struct rib_import *import)
 {
     struct rib_reporting *reporting = &rib->links[import->link].reporting;
     import->counter = find_counter(rib, import);
+    import->is_missed = false;
     reporting->changes++;
     if (import->counter != NOT_COUNTED) {
         reporting->counters[import->counter].count++;
@@ -97,6 +98,24 @@ rib_report_gone(struct rib *rib, struct rib_import *import)
     if (counter->count == 0) {
         drop_rule(rib, counter);
     }
+}
+
+bool
+rib_report_missed(struct rib *rib, uint32_t link, struct span name)
+{
+    struct rib_reporting *reporting = &rib->links[link].reporting;
+    const uint64_t changes = reporting->changes;
+    LIST_EACH (at, &reporting->rejected) {
+        struct rib_import *import = CONTAINER_OF(at, struct rib_import, in_offer);
+        if (!import->is_missed && span_equal(identity_name(import->in.identity), name)) {
+            /* Missed imports go to the front of the list, where a report begins. */
+            list_remove(at);
+            list_push(reporting->rejected.next, at);
+            import->is_missed = true;
+            reporting->changes++;
+        }
+    }
+    return reporting->changes != changes;
 }
 
 void
@@ -145,14 +164,14 @@ fill_rules(const struct rib_reporting *reporting, struct link_report_rule *rules
 
 static void
 fill_routes(const struct rib_reporting *reporting, struct link_report_route *routes,
-    const uint8_t *indexes, struct link_report *report)
+    const uint8_t *indexes, bool names, struct link_report *report)
 {
     uint32_t seen = 0;
     LIST_EACH (link, &reporting->rejected) {
-        if (seen++ == LINK_REPORT_ROUTES_MAX) {
+        const struct rib_import *import = CONTAINER_OF(link, struct rib_import, in_offer);
+        if (seen++ == LINK_REPORT_ROUTES_MAX || (!names && !import->is_missed)) {
             break;
         }
-        const struct rib_import *import = CONTAINER_OF(link, struct rib_import, in_offer);
         if (import->counter != NOT_COUNTED) {
             routes[report->route_count++] = (struct link_report_route){
                 .route_id = import->route_id,
@@ -181,8 +200,6 @@ rib_report(const struct rib *rib, uint32_t link, bool names, struct arena *arena
         .rejected = rib->links[link].counts.imports_rejected,
     };
     fill_rules(reporting, rules, indexes, report);
-    if (names) {
-        fill_routes(reporting, routes, indexes, report);
-    }
+    fill_routes(reporting, routes, indexes, names, report);
     return true;
 }

@@ -73,9 +73,23 @@ START_TEST(names_are_told_when_the_policy_says_so)
 }
 END_TEST
 
+START_TEST(counts_name_only_the_rejected_functions_that_callers_miss)
+{
+    uint32_t far = open_reporting(POLICY_REPORT_COUNTS);
+    bridge_report_missed(rig.bridges[US].bridge, 0, SPAN("f"));
+    bridge_report_missed(rig.bridges[US].bridge, 0, SPAN("old.c"));
+    rig_pass(&rig, RIG_KEEPALIVE_NS);
+    ck_assert_uint_ge(reports(far), 2);
+    ck_assert_uint_eq(frame.report.route_count, 1);
+    ck_assert_uint_eq(frame.report.routes[0].route_id, 13);
+}
+END_TEST
+
 START_TEST(nothing_is_told_when_the_policy_says_so)
 {
     uint32_t far = open_reporting(POLICY_REPORT_NONE);
+    bridge_report_missed(rig.bridges[US].bridge, 0, SPAN("old.c"));
+    rig_pass(&rig, RIG_KEEPALIVE_NS);
     ck_assert_uint_eq(reports(far), 0);
 }
 END_TEST
@@ -202,6 +216,7 @@ main(void)
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, far_side_is_told_by_which_rules_its_functions_were_rejected);
     tcase_add_test(tcase, names_are_told_when_the_policy_says_so);
+    tcase_add_test(tcase, counts_name_only_the_rejected_functions_that_callers_miss);
     tcase_add_test(tcase, nothing_is_told_when_the_policy_says_so);
     tcase_add_test(tcase, changes_are_told_at_most_once_a_keepalive_and_only_when_there_are_any);
     tcase_add_test(tcase, it_is_told_again_when_the_session_goes_on_over_another_connection);
