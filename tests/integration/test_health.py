@@ -115,6 +115,14 @@ class HealthTest(StateTest):
             shown = self.world.ctl("doctor", self.bridge.config_file, "eu.text.upper", "a").stdout
             self.assertRegex(shown, rf"failed +eu.text.upper was refused by bridge us-1, rule all: .*\n +> .*raise {advice}")
 
+    def test_mpregctl_sends_a_large_call_once(self):
+        self.start()
+        self.await_whole()
+        for _ in range(5):
+            self.ctl("call", "--url", self.world.us_node.url, "eu.text.upper", "a" * 100_000)
+        calls = self.bridge.link("eu")["calls"]["to_link"]
+        self.assertEqual((calls["results"], calls["in_flight"]), ({"ok": 5}, 0))
+
     def test_trace_has_a_row_for_a_near_bridge_that_refuses(self):
         self.start()
         self.await_whole()

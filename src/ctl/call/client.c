@@ -31,6 +31,7 @@ struct client {
     enum client_result result;
     bool done; /* the result stands */
     bool opened;
+    bool sent;
     bool closed;  /* or it is too late to wait for that */
     bool refused; /* by this address; `reason` says why */
     struct mem mem;
@@ -65,6 +66,7 @@ static int
 send_question(struct client *client)
 {
     struct span message = client->question->message;
+    client->sent = true;
     uint8_t *frame = mem_take(&client->mem, LWS_PRE + message.size);
     if (frame == NULL) {
         reason_set(client->reason, "no memory for a question of %zu bytes", message.size);
@@ -189,7 +191,8 @@ on_event(struct lws *wsi, enum lws_callback_reasons event, void *user, void *inp
         client->wsi = wsi;
         return lws_callback_on_writable(wsi) < 0 ? -1 : 0;
     case LWS_CALLBACK_CLIENT_WRITEABLE:
-        return send_question(client);
+        /* libwebsockets reports this again by itself, as when it has written the rest of a large message. */
+        return client->sent ? 0 : send_question(client);
     case LWS_CALLBACK_CLIENT_RECEIVE:
         return on_piece(client, bytes);
     case LWS_CALLBACK_WS_PEER_INITIATED_CLOSE:
