@@ -294,12 +294,6 @@ change_engine(struct bridge_settings *settings, struct config_bridge *next)
 /* ---- Files that change ---- */
 
 static void
-on_file_change(void *owner)
-{
-    bridge_settings_reload(owner, "file change");
-}
-
-static void
 on_policy_change(void *owner)
 {
     struct bridge_settings *settings = owner;
@@ -307,28 +301,15 @@ on_policy_change(void *owner)
     bridge_settings_notice(settings);
 }
 
-struct files {
-    const char *names[RUNTIME_WATCHES_MAX + 1]; /* one more is too many, which is reported */
-    size_t count;
-};
-
-static void
-add_file(struct files *files, const char *name)
-{
-    if (name != NULL && files->count < COUNT_OF(files->names)) {
-        files->names[files->count++] = name;
-    }
-}
-
 /* The policy files, and those that they include now. */
 static void
-add_policies(struct files *files, const struct policy_set *set)
+add_policies(struct daemon_files *files, const struct policy_set *set)
 {
     for (size_t i = 0; i < set->file_count; i++) {
         const struct policy_yaml *loaded = set->files[i]->loaded;
-        add_file(files, yaml_doc_name(loaded->doc));
+        daemon_files_add(files, yaml_doc_name(loaded->doc));
         for (size_t j = 0; j < loaded->included_count; j++) {
-            add_file(files, yaml_doc_name(loaded->included[j]));
+            daemon_files_add(files, yaml_doc_name(loaded->included[j]));
         }
     }
 }
@@ -337,27 +318,34 @@ bool
 bridge_settings_watch(struct bridge_settings *settings)
 {
     const struct config_bridge *config = settings->current;
-    const struct runtime_hangup change = { .owner = settings,
-        .handle = config->watch_files ? on_file_change : on_policy_change };
-    const char *const names[] = { settings->config.path, config->admin.token_file,
-        config->peers_dir };
-    struct files files = { .count = 0 };
-    for (size_t i = 0; config->watch_files && i < COUNT_OF(names); i++) {
-        add_file(&files, names[i]);
-    }
-    for (size_t i = 0; config->watch_files && i < config->admin.token_count; i++) {
-        add_file(&files, config->admin.tokens[i].file);
+    const struct runtime_hangup policies_only = { .owner = settings, .handle = on_policy_change };
+    struct daemon_files files = { .count = 0 };
+    if (config->watch_files) {
+        daemon_files_add_config(&files, settings->config.path, &config->admin);
+        daemon_files_add(&files, config->peers_dir);
     }
     for (size_t i = 0; config->watch_files && i < config->peers.count; i++) {
-        add_file(&files, yaml_doc_name(config->peers.docs[i]));
+        daemon_files_add(&files, yaml_doc_name(config->peers.docs[i]));
     }
     if (config->watch_files || config->watch_policies) {
         add_policies(&files, policy_store_files(settings->config.admin->policies));
     }
-    return daemon_watch(settings->config.daemon, files.names, files.count, &change);
+    return daemon_watch(
+        settings->config.daemon, &files, config->watch_files ? NULL : &policies_only);
 }
 
 /* ---- All of it ---- */
+
+struct daemon_config
+bridge_settings_of_daemon(const struct config_bridge *config)
+{
+    return (struct daemon_config){ .log = &config->log,
+        .cluster = &config->cluster,
+        .admin = &config->admin,
+        .monitoring = &config->monitoring,
+        .memory_max = config->memory_max,
+        .leave_time_ns = config->leave_time_ns };
+}
 
 static bool
 apply(void *self, void *next)
@@ -371,25 +359,15 @@ apply(void *self, void *next)
     settings->current = config;
     admin_state_follow(settings->config.admin, config);
     admin_alerts_follow(&settings->config.admin->alerts, &config->alerts);
-    settings->config.daemon->mem.cap = config->memory_max;
+    const struct daemon_config common = bridge_settings_of_daemon(config);
     /* In the same turn as the engine's links, so that no peer is judged by the trust of other links. */
-    runtime_follow_certificates(settings->config.daemon->runtime, settings->next_tls);
+    daemon_follow(settings->config.daemon, &common, settings->next_tls);
     drop_certificates(settings);
-    runtime_set_leave_time(settings->config.daemon->runtime, config->leave_time_ns);
-    daemon_change_log(settings->config.daemon, &config->log);
-    daemon_change_token(settings->config.daemon, &settings->config.admin->admin, &config->admin);
     (void)bridge_settings_watch(settings);
     return true;
 }
 
 /* ---- Birth and death ---- */
-
-static void
-announce(void *self, bool reloads)
-{
-    const struct bridge_settings *settings = self;
-    runtime_notify_reload(settings->config.daemon->runtime, reloads);
-}
 
 struct bridge_settings *
 bridge_settings_create(const struct bridge_settings_config *config)
@@ -405,17 +383,14 @@ bridge_settings_create(const struct bridge_settings_config *config)
         .prepare = prepare,
         .apply = apply,
         .release = release,
-        .announce = announce,
     };
-    const struct beside beside = daemon_beside(config->daemon);
     settings->config = *config;
     settings->current = config->started;
-    settings->reloader = reloader_create(&program, &beside, &config->daemon->sink.log);
+    settings->reloader = daemon_create_reloader(config->daemon, program);
     if (settings->reloader == NULL) {
         free(settings);
         return NULL;
     }
-    config->admin->admin.reloader = settings->reloader;
     return settings;
 }
 
@@ -433,10 +408,4 @@ bridge_settings_free(struct bridge_settings *settings)
         config_bridge_free(settings->kept[i]);
     }
     free(settings);
-}
-
-void
-bridge_settings_reload(struct bridge_settings *settings, const char *author)
-{
-    reloader_notify(settings->reloader, author);
 }

@@ -22,15 +22,14 @@ struct bridge_settings_config {
     struct admin_bridge *admin; /* its bridge and policies are there; gets the reloader */
 };
 
+struct daemon_config bridge_settings_of_daemon(const struct config_bridge *config);
+
 /* NULL: no memory. */
 MUST_CHECK struct bridge_settings *bridge_settings_create(
     const struct bridge_settings_config *config);
 
 /* After the bridge and its policies are gone. */
 void bridge_settings_free(struct bridge_settings *settings);
-
-/* A signal, or a file that changed: read everything again. What comes of it is in the log. */
-void bridge_settings_reload(struct bridge_settings *settings, const char *author);
 
 /* Watch the files that are in use now, if the configuration says so. false: not all of them; the log says which. */
 bool bridge_settings_watch(struct bridge_settings *settings);

@@ -119,14 +119,15 @@ end_log(struct daemon *daemon)
 }
 
 bool
-daemon_init(struct daemon *daemon, const struct daemon_config *config)
+daemon_init(struct daemon *daemon, const char *program, const struct daemon_config *config)
 {
     struct reason reason;
-    daemon->program = config->program;
+    daemon->program = program;
+    daemon->config = *config;
     notify_open(&daemon->notify);
     descriptors_raise_limit();
     if (!log_writer_open(&daemon->writer, STDERR_FILENO, config->log->format)) {
-        daemon_complain(config->program, "cannot start the log thread");
+        daemon_complain(program, "cannot start the log thread");
         return false;
     }
     complaints = &daemon->writer;
@@ -148,7 +149,7 @@ daemon_init(struct daemon *daemon, const struct daemon_config *config)
         },
         &reason);
     if (daemon->runtime == NULL) {
-        daemon_complain(config->program, reason.text);
+        daemon_complain(program, reason.text);
         end_log(daemon);
         return false;
     }
@@ -165,12 +166,12 @@ daemon_destroy(struct daemon *daemon)
 }
 
 bool
-daemon_open_cluster(struct daemon *daemon, const struct config_cluster *cluster)
+daemon_open_cluster(struct daemon *daemon)
 {
     struct reason reason;
     struct ws_tls listen;
     struct ws_tls dial;
-    struct runtime_cluster_port port = config_cluster_port(cluster, &listen, &dial);
+    struct runtime_cluster_port port = config_cluster_port(daemon->config.cluster, &listen, &dial);
     if (!runtime_open_cluster(daemon->runtime, &port, &reason)) {
         daemon_complain(daemon->program, reason.text);
         return false;
@@ -190,53 +191,103 @@ open_http(struct daemon *daemon, const struct http_config *config)
     return done;
 }
 
-bool
-daemon_open_admin(struct daemon *daemon, const struct config_admin *admin, void *owner,
-    void (*serve)(void *owner, const struct http_request *request, struct http_response *response))
+static bool
+keep_certificates(struct daemon *daemon, const struct runtime_certificates *links)
 {
-    daemon->admin = owner;
-    daemon_change_token(daemon, owner, admin);
-    return open_http(daemon, &(struct http_config){ .address = admin->listen.host,
-                                 .port = admin->listen.port,
-                                 .tls = config_admin_tls(admin, &daemon->admin_tls),
-                                 .owner = owner,
-                                 .on_request = serve,
-                                 .body_size_max = admin_body_size_max });
-}
-
-bool
-daemon_open_monitoring(struct daemon *daemon, const struct config_monitoring *monitoring,
-    void *owner,
-    void (*serve)(void *owner, const struct http_request *request, struct http_response *response))
-{
-    return open_http(daemon, &(struct http_config){ .address = monitoring->listen.host,
-                                 .port = monitoring->listen.port,
-                                 .owner = owner,
-                                 .on_request = serve });
-}
-
-void
-daemon_list_ports(struct admin_monitor *monitor, const struct config_cluster *cluster,
-    const struct config_admin *admin, const struct config_monitoring *monitoring)
-{
-    admin_monitor_add_listener(
-        monitor, "internal", cluster->listen.secure ? "wss" : "ws", &cluster->listen.address);
-    admin_monitor_add_listener(
-        monitor, "admin", admin->tls.cert_file == NULL ? "http" : "https", &admin->listen);
-    admin_monitor_add_listener(monitor, "monitoring", "http", &monitoring->listen);
-}
-
-bool
-daemon_notify(
-    struct daemon *daemon, void *owner, void (*describe)(void *owner, struct reason *line))
-{
-    const struct runtime_notify_config config = {
-        .notify = &daemon->notify, .owner = owner, .describe = describe
-    };
-    reloader_observe(daemon->admin->reloader, daemon->admin->reloader, daemon_service_note_reload);
-    bool done = runtime_notify(daemon->runtime, &config);
+    struct reason reason;
+    struct ws_tls listen;
+    struct ws_tls dial;
+    struct runtime_certificates all = *links;
+    all.cluster = config_cluster_port(daemon->config.cluster, &listen, &dial).dial_tls;
+    all.admin = daemon->admin_tls.cert_file == NULL ? NULL : &daemon->admin_tls;
+    bool done = runtime_keep_certificates(daemon->runtime, &all, &reason);
     if (!done) {
-        daemon_complain(daemon->program, "no memory to tell the service manager");
+        daemon_complain(daemon->program, reason.text);
+    }
+    return done;
+}
+
+/* An interface that goes with the next restart is not left open without its token until then. */
+static void
+change_token(struct daemon *daemon, const struct config_admin *config)
+{
+    if (config->listen.port != 0) {
+        admin_access_set(&daemon->admin->access, config);
+    }
+}
+
+bool
+daemon_open_admin(struct daemon *daemon, const struct daemon_pages *pages,
+    const struct runtime_certificates *links)
+{
+    const struct value_url *cluster = &daemon->config.cluster->listen;
+    const struct config_admin *admin = daemon->config.admin;
+    const struct value_address *monitoring = &daemon->config.monitoring->listen;
+    daemon->admin = pages->admin;
+    *daemon->admin = (struct admin){ .program = daemon->program,
+        .started = daemon->started,
+        .config = admin,
+        .log = &daemon->sink.log,
+        .runtime = daemon->runtime,
+        .source = admin_runtime_source(daemon->runtime) };
+    change_token(daemon, admin);
+    admin_monitor_add_listener(
+        pages->monitor, "internal", cluster->secure ? "wss" : "ws", &cluster->address);
+    admin_monitor_add_listener(
+        pages->monitor, "admin", admin->tls.cert_file == NULL ? "http" : "https", &admin->listen);
+    admin_monitor_add_listener(pages->monitor, "monitoring", "http", monitoring);
+    const struct http_config admin_port = { .address = admin->listen.host,
+        .port = admin->listen.port,
+        .tls = config_admin_tls(admin, &daemon->admin_tls),
+        .owner = pages->admin,
+        .on_request = pages->serve,
+        .body_size_max = admin_body_size_max };
+    const struct http_config monitoring_port = { .address = monitoring->host,
+        .port = monitoring->port,
+        .owner = pages->admin,
+        .on_request = pages->serve_monitor };
+    return open_http(daemon, &admin_port) && keep_certificates(daemon, links) &&
+           open_http(daemon, &monitoring_port);
+}
+
+static void
+announce_reload(void *runtime, bool reloads)
+{
+    runtime_notify_reload(runtime, reloads);
+}
+
+struct reloader *
+daemon_create_reloader(struct daemon *daemon, struct reloader_program program)
+{
+    const struct beside beside = daemon_beside(daemon);
+    program.announce = announce_reload;
+    program.listener = daemon->runtime;
+    daemon->admin->reloader = reloader_create(&program, &beside, &daemon->sink.log);
+    return daemon->admin->reloader;
+}
+
+static void
+on_hangup(void *reloader)
+{
+    reloader_notify(reloader, "signal HUP");
+}
+
+bool
+daemon_set_engine(struct daemon *daemon, const struct runtime_engine *engine, bool is_watching,
+    void (*describe)(void *owner, struct reason *line))
+{
+    struct reloader *reloader = daemon->admin->reloader;
+    const struct runtime_notify_config config = {
+        .notify = &daemon->notify, .owner = engine->self, .describe = describe
+    };
+    runtime_set_engine(daemon->runtime, engine);
+    runtime_set_leave_time(daemon->runtime, daemon->config.leave_time_ns);
+    runtime_on_hangup(daemon->runtime, &(struct runtime_hangup){ reloader, on_hangup });
+    reloader_observe(reloader, reloader, daemon_service_note_reload);
+    bool done = is_watching && runtime_notify(daemon->runtime, &config);
+    if (!done) {
+        daemon_complain(daemon->program,
+            is_watching ? "no memory to tell the service manager" : "cannot watch its files");
     }
     return done;
 }
@@ -265,47 +316,51 @@ daemon_beside(struct daemon *daemon)
 }
 
 void
-daemon_change_log(struct daemon *daemon, const struct config_log *log)
+daemon_follow(struct daemon *daemon, const struct daemon_config *config, struct tls_context *tls)
 {
-    daemon->sink.log.level = log->level;
-    daemon->sink.format = log->format;
+    daemon->mem.cap = config->memory_max;
+    runtime_follow_certificates(daemon->runtime, tls);
+    runtime_set_leave_time(daemon->runtime, config->leave_time_ns);
+    daemon->sink.log.level = config->log->level;
+    daemon->sink.format = config->log->format;
+    change_token(daemon, config->admin);
 }
 
-/* An interface that goes with the next restart is not left open without its token until then. */
 void
-daemon_change_token(struct daemon *daemon, struct admin *admin, const struct config_admin *config)
+daemon_files_add(struct daemon_files *files, const char *name)
 {
-    admin->log = &daemon->sink.log;
-    if (config->listen.port != 0) {
-        admin_access_set(&admin->access, config);
+    if (name != NULL && files->count < COUNT_OF(files->names)) {
+        files->names[files->count++] = name;
     }
 }
 
+void
+daemon_files_add_config(
+    struct daemon_files *files, const char *path, const struct config_admin *admin)
+{
+    daemon_files_add(files, path);
+    daemon_files_add(files, admin->token_file);
+    for (size_t i = 0; i < admin->token_count; i++) {
+        daemon_files_add(files, admin->tokens[i].file);
+    }
+}
+
+static void
+on_file_change(void *reloader)
+{
+    reloader_notify(reloader, "file change");
+}
+
 bool
-daemon_watch(struct daemon *daemon, const char *const *files, size_t file_count,
-    const struct runtime_hangup *change)
+daemon_watch(
+    struct daemon *daemon, const struct daemon_files *files, const struct runtime_hangup *change)
 {
     struct reason reason;
-    bool all = runtime_watch_files(daemon->runtime, files, file_count, change, &reason);
+    const struct runtime_hangup reload = { daemon->admin->reloader, on_file_change };
+    bool all = runtime_watch_files(
+        daemon->runtime, files->names, files->count, change == NULL ? &reload : change, &reason);
     if (!all) {
         LOG_ERROR(&daemon->sink.log, "config.not_watched", LOG_TEXT("reason", reason.text));
     }
     return all;
-}
-
-bool
-daemon_keep_certificates(struct daemon *daemon, const struct config_cluster *cluster,
-    const struct runtime_certificates *links)
-{
-    struct reason reason;
-    struct ws_tls listen;
-    struct ws_tls dial;
-    struct runtime_certificates all = *links;
-    all.cluster = config_cluster_port(cluster, &listen, &dial).dial_tls;
-    all.admin = daemon->admin_tls.cert_file == NULL ? NULL : &daemon->admin_tls;
-    bool done = runtime_keep_certificates(daemon->runtime, &all, &reason);
-    if (!done) {
-        daemon_complain(daemon->program, reason.text);
-    }
-    return done;
 }

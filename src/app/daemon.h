@@ -13,6 +13,7 @@
 #include "config/beside.h"
 #include "config/config_common.h"
 #include "config/options.h"
+#include "config/reloader.h"
 #include "config/yaml/yaml_errors.h"
 #include "host/http/http.h"
 #include "host/loop/log_writer.h"
@@ -36,9 +37,22 @@ void daemon_begin(void);
 MUST_CHECK bool daemon_read_options(const struct command *command, int argc, char **argv,
     struct daemon_options *options, int *exit_code);
 
+/* The settings that both programs have. */
+struct daemon_config {
+    const struct config_log *log;
+    const struct config_cluster *cluster;
+    const struct config_admin *admin;
+    const struct config_monitoring *monitoring;
+    uint64_t memory_max; /* of the transports */
+    uint64_t leave_time_ns;
+    const struct runtime_worker *workers; /* at the start */
+    uint32_t worker_count;
+};
+
 /* Everything that a daemon has besides its engine. */
 struct daemon {
     const char *program;
+    struct daemon_config config; /* that it was started with */
     struct log_sink sink;
     struct log_writer writer; /* where it writes */
     struct mem mem;           /* of the transports */
@@ -50,35 +64,40 @@ struct daemon {
     char instance_id[33];    /* hexadecimal, drawn for this start */
 };
 
-struct daemon_config {
-    const char *program;
-    const struct config_log *log;
-    uint64_t memory_max; /* of the transports */
-    const struct runtime_worker *workers;
-    uint32_t worker_count;
-};
-
 /* false: reported. The daemon is static: all zero, and there as long as the process. */
-MUST_CHECK bool daemon_init(struct daemon *daemon, const struct daemon_config *config);
+MUST_CHECK bool daemon_init(
+    struct daemon *daemon, const char *program, const struct daemon_config *config);
 void daemon_destroy(struct daemon *daemon);
 
-/* The cluster port, and the admin interface if there is one. false: reported. */
-MUST_CHECK bool daemon_open_cluster(struct daemon *daemon, const struct config_cluster *cluster);
-MUST_CHECK bool daemon_open_admin(struct daemon *daemon, const struct config_admin *admin,
-    void *owner,
-    void (*serve)(void *owner, const struct http_request *request, struct http_response *response));
-/* The monitoring pages on a port of their own, if the configuration has one. false: reported. */
-MUST_CHECK bool daemon_open_monitoring(struct daemon *daemon,
-    const struct config_monitoring *monitoring, void *owner,
-    void (*serve)(void *owner, const struct http_request *request, struct http_response *response));
+/* false: reported. */
+MUST_CHECK bool daemon_open_cluster(struct daemon *daemon);
 
-/* What the monitoring pages tell of ports that both programs have. */
-void daemon_list_ports(struct admin_monitor *monitor, const struct config_cluster *cluster,
-    const struct config_admin *admin, const struct config_monitoring *monitoring);
+/* A program's HTTP pages. Both handlers get `admin`, the first member of the program's own struct. */
+struct daemon_pages {
+    struct admin *admin;
+    struct admin_monitor *monitor;
+    void (*serve)(void *owner, const struct http_request *request, struct http_response *response);
+    void (*serve_monitor)(
+        void *owner, const struct http_request *request, struct http_response *response);
+};
 
-/* What the service manager hears. `describe` as in runtime_notify_config. false: reported. */
-MUST_CHECK bool daemon_notify(
-    struct daemon *daemon, void *owner, void (*describe)(void *owner, struct reason *line));
+/*
+ * Fill in pages->admin, and open the admin and monitoring ports that the configuration has. Certificates of these, of the
+ * cluster and, when `links` has some, of the links follow their files. false: reported.
+ */
+MUST_CHECK bool daemon_open_admin(struct daemon *daemon, const struct daemon_pages *pages,
+    const struct runtime_certificates *links);
+
+/* The reloader of the admin interface, of HUP and of changed files; it tells the service manager. NULL: no memory. */
+MUST_CHECK struct reloader *daemon_create_reloader(
+    struct daemon *daemon, struct reloader_program program);
+
+/*
+ * The last step before runtime_run(). `is_watching`: the files are watched as configured. `describe` gets engine->self, and
+ * writes the status line for the service manager. false: reported.
+ */
+MUST_CHECK bool daemon_set_engine(struct daemon *daemon, const struct runtime_engine *engine,
+    bool is_watching, void (*describe)(void *owner, struct reason *line));
 
 /* Add to that line how the last reload has failed, if it has. */
 void daemon_describe_reload(const struct admin *admin, struct reason *line);
@@ -86,18 +105,27 @@ void daemon_describe_reload(const struct admin *admin, struct reason *line);
 /* For whoever reads files while the daemon runs. */
 struct beside daemon_beside(struct daemon *daemon);
 
-/* What another configuration says of the log, and of whom the admin interface obeys. */
-void daemon_change_log(struct daemon *daemon, const struct config_log *log);
-void daemon_change_token(
-    struct daemon *daemon, struct admin *admin, const struct config_admin *config);
+/* Follow a reloaded configuration. `tls`: the new certificates of the links, or NULL. */
+void daemon_follow(
+    struct daemon *daemon, const struct daemon_config *config, struct tls_context *tls);
 
-/* Watch these files (NULL: none), and no others. What cannot be watched is in the log, and false is returned. */
-bool daemon_watch(struct daemon *daemon, const char *const *files, size_t file_count,
-    const struct runtime_hangup *change);
+struct daemon_files {
+    const char *names[RUNTIME_WATCHES_MAX + 1]; /* one more is too many, which is reported */
+    size_t count;
+};
 
-/* Certificates of the cluster and, when `links` has some, of the links follow their files. false: reported. */
-MUST_CHECK bool daemon_keep_certificates(struct daemon *daemon,
-    const struct config_cluster *cluster, const struct runtime_certificates *links);
+/* NULL is ignored. */
+void daemon_files_add(struct daemon_files *files, const char *name);
+/* The configuration file at `path`, and the token files that it names. */
+void daemon_files_add_config(
+    struct daemon_files *files, const char *path, const struct config_admin *admin);
+
+/*
+ * Watch these files, and no others. `change` NULL: a change reloads the configuration. What cannot be watched is in the log,
+ * and false is returned.
+ */
+bool daemon_watch(
+    struct daemon *daemon, const struct daemon_files *files, const struct runtime_hangup *change);
 
 struct hash_key daemon_hash_key(void);
 

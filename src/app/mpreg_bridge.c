@@ -22,7 +22,6 @@ struct service {
     struct policy_store *policies;
     struct bridge_settings *settings;
     struct admin_bridge *admin;
-    struct log *log;
 };
 
 /* What the command line names, and what it was found to say. */
@@ -65,13 +64,6 @@ memory_used(void *self)
 {
     const struct service *service = self;
     return bridge_memory_used(service->bridge);
-}
-
-static void
-on_hangup(void *owner)
-{
-    const struct service *service = owner;
-    bridge_settings_reload(service->settings, "signal HUP");
 }
 
 static void
@@ -167,20 +159,6 @@ on_peer_expired(void *owner, const char *link)
     }
 }
 
-/* false: reported. */
-static bool
-keep_certificates(struct daemon *daemon, const struct config_bridge *config,
-    struct tls_context *tls, struct admin_bridge *admin)
-{
-    const struct runtime_certificates links = {
-        .tls = tls,
-        .owner = admin,
-        .on_links_renewed = on_certificates_renewed,
-        .on_peer_expired = on_peer_expired,
-    };
-    return daemon_keep_certificates(daemon, &config->cluster, &links);
-}
-
 static int
 run_bridge(struct daemon *daemon, const struct config_bridge *config, struct service *service)
 {
@@ -188,15 +166,7 @@ run_bridge(struct daemon *daemon, const struct config_bridge *config, struct ser
     const struct runtime_engine engine = {
         .self = service, .step = step, .deadline = deadline, .memory_used = memory_used
     };
-    const struct runtime_hangup hangup = { .owner = service, .handle = on_hangup };
-    runtime_set_engine(daemon->runtime, &engine);
-    runtime_set_leave_time(daemon->runtime, config->leave_time_ns);
-    runtime_on_hangup(daemon->runtime, &hangup);
-    if (!bridge_settings_watch(service->settings)) {
-        daemon_complain(PROGRAM, "cannot watch its files");
-        return APP_FAILED;
-    }
-    if (!daemon_notify(daemon, service, describe)) {
+    if (!daemon_set_engine(daemon, &engine, bridge_settings_watch(service->settings), describe)) {
         return APP_FAILED;
     }
     LOG_INFO(log, "bridge.ready", LOG_TEXT("url", config->cluster.advertise.text),
@@ -220,7 +190,7 @@ create_service(const struct bridge_settings_config *config, struct service *serv
     struct log *log = &daemon->sink.log;
     struct bridge_config engine;
     const struct beside beside = daemon_beside(daemon);
-    *service = (struct service){ .admin = config->admin, .log = log };
+    *service = (struct service){ .admin = config->admin };
     if (config_bridge_engine(config->started, config->boot, &engine)) {
         engine.member.instance_id = span_from_text(daemon->instance_id);
         service->bridge = bridge_create(&engine, daemon_hash_key(), runtime_entropy(), log);
@@ -254,17 +224,18 @@ open_and_run(struct daemon *daemon, const struct served *served)
     const struct config_bridge *config = served->config;
     struct service service;
     struct admin_bridge admin = {
-        .admin = { .program = PROGRAM,
-            .started = daemon->started,
-            .config = &config->admin,
-            .runtime = daemon->runtime,
-            .source = admin_runtime_source(daemon->runtime) },
         .name = span_from_text(config->bridge.name),
         .federation = span_from_text(config->bridge.federation),
         .tls = served->tls,
     };
-    daemon_list_ports(&admin.monitor, &config->cluster, &config->admin, &config->monitoring);
-    admin_monitor_add_listener(&admin.monitor, "federation", "tls", &config->link_listen);
+    const struct daemon_pages pages = { &admin.admin, &admin.monitor, admin_bridge_serve,
+        admin_bridge_serve_monitor };
+    const struct runtime_certificates links = {
+        .tls = served->tls,
+        .owner = &admin,
+        .on_links_renewed = on_certificates_renewed,
+        .on_peer_expired = on_peer_expired,
+    };
     const struct bridge_settings_config settings = {
         .path = served->path,
         .started = config,
@@ -272,13 +243,11 @@ open_and_run(struct daemon *daemon, const struct served *served)
         .daemon = daemon,
         .admin = &admin,
     };
-    if (!daemon_open_cluster(daemon, &config->cluster) ||
-        !open_links(daemon, config, served->tls, &admin) ||
-        !daemon_open_admin(daemon, &config->admin, &admin, admin_bridge_serve) ||
-        !keep_certificates(daemon, config, served->tls, &admin) ||
-        !daemon_open_monitoring(daemon, &config->monitoring, &admin, admin_bridge_serve_monitor)) {
+    if (!daemon_open_cluster(daemon) || !open_links(daemon, config, served->tls, &admin) ||
+        !daemon_open_admin(daemon, &pages, &links)) {
         return APP_FAILED;
     }
+    admin_monitor_add_listener(&admin.monitor, "federation", "tls", &config->link_listen);
     const struct beside beside = daemon_beside(daemon);
     admin_alerts_begin(&admin, &config->alerts, &beside, &daemon->sink.log);
     int code =
@@ -298,12 +267,8 @@ serve(const struct served *served)
 {
     static struct daemon daemon;
     const struct config_bridge *config = served->config;
-    const struct daemon_config begin = {
-        .program = PROGRAM,
-        .log = &config->log,
-        .memory_max = config->memory_max,
-    };
-    if (!daemon_init(&daemon, &begin)) {
+    const struct daemon_config begin = bridge_settings_of_daemon(config);
+    if (!daemon_init(&daemon, PROGRAM, &begin)) {
         return APP_FAILED;
     }
     struct handover handover;

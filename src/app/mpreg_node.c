@@ -47,13 +47,6 @@ memory_used(void *self)
 }
 
 static void
-on_hangup(void *owner)
-{
-    const struct service *service = owner;
-    node_settings_reload(service->settings, "signal HUP");
-}
-
-static void
 describe(void *owner, struct reason *line)
 {
     const struct service *service = owner;
@@ -70,14 +63,7 @@ run_node(struct daemon *daemon, const struct config_node *config, struct service
     const struct runtime_engine engine = {
         .self = service, .step = step, .deadline = deadline, .memory_used = memory_used
     };
-    const struct runtime_hangup hangup = { .owner = service, .handle = on_hangup };
-    runtime_set_engine(daemon->runtime, &engine);
-    runtime_on_hangup(daemon->runtime, &hangup);
-    if (!node_settings_watch(service->settings)) {
-        daemon_complain(PROGRAM, "cannot watch its files");
-        return APP_FAILED;
-    }
-    if (!daemon_notify(daemon, service, describe)) {
+    if (!daemon_set_engine(daemon, &engine, node_settings_watch(service->settings), describe)) {
         return APP_FAILED;
     }
     LOG_INFO(log, "node.ready", LOG_TEXT("url", config->node.advertise.text),
@@ -88,7 +74,6 @@ run_node(struct daemon *daemon, const struct config_node *config, struct service
                               .text),
         LOG_TEXT("monitoring", daemon_url("http://", &config->monitoring.listen).text),
         LOG_U64("functions", config->function_count), LOG_U64("workers", config->worker_count));
-    runtime_set_leave_time(daemon->runtime, config->leave_time_ns);
     return runtime_run(daemon->runtime);
 }
 
@@ -120,23 +105,14 @@ static int
 open_and_run(struct daemon *daemon, const struct config_node *config, const char *path)
 {
     struct service service;
-    struct admin_node admin = {
-        .admin = { .program = PROGRAM,
-            .started = daemon->started,
-            .config = &config->admin,
-            .runtime = daemon->runtime,
-            .source = admin_runtime_source(daemon->runtime) },
-    };
-    daemon_list_ports(&admin.monitor, &config->node, &config->admin, &config->monitoring);
+    struct admin_node admin = { .node = NULL };
+    const struct daemon_pages pages = { &admin.admin, &admin.monitor, admin_node_serve,
+        admin_node_serve_monitor };
     const struct node_settings_config settings = {
         .path = path, .started = config, .daemon = daemon, .admin = &admin
     };
     const struct runtime_certificates no_links = { .tls = NULL };
-    if (!daemon_open_cluster(daemon, &config->node) ||
-
-        !daemon_open_admin(daemon, &config->admin, &admin, admin_node_serve) ||
-        !daemon_keep_certificates(daemon, &config->node, &no_links) ||
-        !daemon_open_monitoring(daemon, &config->monitoring, &admin, admin_node_serve_monitor)) {
+    if (!daemon_open_cluster(daemon) || !daemon_open_admin(daemon, &pages, &no_links)) {
         return APP_FAILED;
     }
     int code =
@@ -152,14 +128,8 @@ static int
 serve(const struct config_node *config, const char *path)
 {
     static struct daemon daemon;
-    const struct daemon_config begin = {
-        .program = PROGRAM,
-        .log = &config->log,
-        .memory_max = config->memory_max,
-        .workers = config->workers,
-        .worker_count = config->worker_count,
-    };
-    if (!daemon_init(&daemon, &begin)) {
+    const struct daemon_config begin = node_settings_of_daemon(config);
+    if (!daemon_init(&daemon, PROGRAM, &begin)) {
         return APP_FAILED;
     }
     int code = open_and_run(&daemon, config, path);

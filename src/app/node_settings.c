@@ -37,15 +37,6 @@ compare(void *self, const void *next, struct config_changes *changes)
 }
 
 static void
-prepare(void *self, void *next, const struct reloader_request *request)
-{
-    const struct node_settings *settings = self;
-    (void)next;
-    (void)request;
-    reloader_prepared(settings->reloader, NULL);
-}
-
-static void
 release(void *self, void *next)
 {
     (void)self;
@@ -133,27 +124,31 @@ change_engine(struct node_settings *settings, struct config_node *next)
 
 /* ---- Files that change ---- */
 
-static void
-on_file_change(void *owner)
-{
-    node_settings_reload(owner, "file change");
-}
-
 bool
 node_settings_watch(struct node_settings *settings)
 {
     const struct config_node *config = current(settings);
-    const struct runtime_hangup change = { .owner = settings, .handle = on_file_change };
-    const char *files[2 + CONFIG_TOKENS_MAX] = { settings->config.path, config->admin.token_file };
-    for (size_t i = 0; i < config->admin.token_count; i++) {
-        files[2 + i] = config->admin.tokens[i].file;
+    struct daemon_files files = { .count = 0 };
+    if (config->watch_files) {
+        daemon_files_add_config(&files, settings->config.path, &config->admin);
     }
-
-    return daemon_watch(settings->config.daemon, files,
-        config->watch_files ? 2 + config->admin.token_count : 0, &change);
+    return daemon_watch(settings->config.daemon, &files, NULL);
 }
 
 /* ---- All of it ---- */
+
+struct daemon_config
+node_settings_of_daemon(const struct config_node *config)
+{
+    return (struct daemon_config){ .log = &config->log,
+        .cluster = &config->node,
+        .admin = &config->admin,
+        .monitoring = &config->monitoring,
+        .memory_max = config->memory_max,
+        .leave_time_ns = config->leave_time_ns,
+        .workers = config->workers,
+        .worker_count = config->worker_count };
+}
 
 static bool
 apply(void *self, void *next)
@@ -164,22 +159,11 @@ apply(void *self, void *next)
         return false;
     }
     settings->loaded = next;
-    settings->config.daemon->mem.cap = settings->loaded->memory_max;
-    runtime_set_leave_time(settings->config.daemon->runtime, settings->loaded->leave_time_ns);
-    runtime_follow_certificates(settings->config.daemon->runtime, NULL);
-    daemon_change_log(settings->config.daemon, &settings->loaded->log);
-    daemon_change_token(
-        settings->config.daemon, &settings->config.admin->admin, &settings->loaded->admin);
+    const struct daemon_config common = node_settings_of_daemon(next);
+    daemon_follow(settings->config.daemon, &common, NULL);
     (void)node_settings_watch(settings);
     config_node_free(before);
     return true;
-}
-
-static void
-announce(void *self, bool reloads)
-{
-    const struct node_settings *settings = self;
-    runtime_notify_reload(settings->config.daemon->runtime, reloads);
 }
 
 struct node_settings *
@@ -193,22 +177,18 @@ node_settings_create(const struct node_settings_config *config)
         .self = settings,
         .load = load,
         .compare = compare,
-        .prepare = prepare,
         .apply = apply,
         .release = release,
-        .announce = announce,
     };
-    const struct beside beside = daemon_beside(config->daemon);
     settings->config = *config;
     for (uint32_t i = 0; i < config->started->worker_count; i++) {
         settings->workers[i] = &config->started->workers[i];
     }
-    settings->reloader = reloader_create(&program, &beside, &config->daemon->sink.log);
+    settings->reloader = daemon_create_reloader(config->daemon, program);
     if (settings->reloader == NULL) {
         free(settings);
         return NULL;
     }
-    config->admin->admin.reloader = settings->reloader;
     return settings;
 }
 
@@ -220,10 +200,4 @@ node_settings_free(struct node_settings *settings)
         config_node_free(settings->loaded);
         free(settings);
     }
-}
-
-void
-node_settings_reload(struct node_settings *settings, const char *author)
-{
-    reloader_notify(settings->reloader, author);
 }

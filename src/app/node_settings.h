@@ -16,6 +16,8 @@ struct node_settings_config {
     struct admin_node *admin; /* its node is there; gets the reloader */
 };
 
+struct daemon_config node_settings_of_daemon(const struct config_node *config);
+
 /* NULL: no memory. */
 MUST_CHECK struct node_settings *node_settings_create(const struct node_settings_config *config);
 
@@ -24,8 +26,5 @@ void node_settings_free(struct node_settings *settings);
 
 /* Watch the files that are in use now, if the configuration says so. false: not all of them; the log says which. */
 bool node_settings_watch(struct node_settings *settings);
-
-/* A signal, or a file that changed: read everything again. What comes of it is in the log. */
-void node_settings_reload(struct node_settings *settings, const char *author);
 
 #endif

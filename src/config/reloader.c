@@ -79,7 +79,7 @@ static void
 announce(const struct reloader *reloader, bool reloads)
 {
     if (reloader->program.announce != NULL && !reloader->request.dry_run) {
-        reloader->program.announce(reloader->program.self, reloads);
+        reloader->program.announce(reloader->program.listener, reloads);
     }
 }
 
@@ -191,6 +191,8 @@ loaded(void *self)
         end(reloader, RELOADER_INVALID);
     } else if (reloader->changes.lost) {
         reloader_prepared(reloader, "no memory to compare the configurations");
+    } else if (reloader->program.prepare == NULL) {
+        reloader_prepared(reloader, NULL);
     } else {
         reloader->program.prepare(reloader->program.self, reloader->next, &reloader->request);
     }

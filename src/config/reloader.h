@@ -50,13 +50,14 @@ struct reloader_program {
     /* Beside the loop. NULL: `errors` say why. */
     void *(*load)(void *self, struct yaml_errors *errors);
     void (*compare)(void *self, const void *next, struct config_changes *changes);
-    /* On the loop. It ends with reloader_prepared(), now or later. */
+    /* On the loop. It ends with reloader_prepared(), now or later. NULL: there is nothing to try. */
     void (*prepare)(void *self, void *next, const struct reloader_request *request);
     /* false: no memory, and nothing has changed. */
     bool (*apply)(void *self, void *next);
     void (*release)(void *self, void *next);
     /* On the loop: a reload that may change something begins, or is over. May be NULL. */
-    void (*announce)(void *self, bool reloads);
+    void (*announce)(void *listener, bool reloads);
+    void *listener;
 };
 
 struct reloader;

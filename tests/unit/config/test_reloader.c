@@ -120,7 +120,8 @@ set_up(void)
         .prepare = prepare,
         .apply = apply,
         .release = release,
-        .announce = announce };
+        .announce = announce,
+        .listener = &program };
     const struct beside beside = { .run = run_not };
     program = (struct program){ .file = 1, .current = 1 };
     program.reloader = reloader_create(&hooks, &beside, &silent);
