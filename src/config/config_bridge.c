@@ -429,10 +429,15 @@ add_peers(struct loader *loader)
     }
 }
 
-/* Takes `doc`. `error_count` was the number of errors before it was read. */
 static struct config_bridge *
-load(struct yaml_doc *doc, struct loader *loader, size_t error_count)
+load_file(const char *path, struct loader *loader)
 {
+    size_t error_count = loader->errors->error_count;
+    struct yaml_doc *doc = yaml_load_file(path, loader->environment, loader->errors);
+    if (doc == NULL) {
+        return NULL;
+    }
+    loader->folder = config_folder(doc, path);
     struct config_bridge *config = yaml_doc_take(doc, sizeof(*config));
     if (config == NULL) {
         yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(yaml_doc_root(doc)),
@@ -467,18 +472,6 @@ load(struct yaml_doc *doc, struct loader *loader, size_t error_count)
     return config;
 }
 
-static struct config_bridge *
-load_file(const char *path, struct loader *loader)
-{
-    size_t error_count = loader->errors->error_count;
-    struct yaml_doc *doc = yaml_load_file(path, loader->environment, loader->errors);
-    if (doc == NULL) {
-        return NULL;
-    }
-    loader->folder = config_folder(doc, path);
-    return load(doc, loader, error_count);
-}
-
 struct config_bridge *
 config_bridge_load_file(
     const char *path, const struct yaml_environment *environment, struct yaml_errors *errors)
@@ -504,16 +497,6 @@ config_bridge_load_settings(
         .errors = errors, .environment = environment, .leaves_policies = true
     };
     return load_file(path, &loader);
-}
-
-struct config_bridge *
-config_bridge_load_text(const char *name, struct span text, const char *folder,
-    const struct yaml_environment *environment, struct yaml_errors *errors)
-{
-    struct loader loader = { .errors = errors, .environment = environment, .folder = folder };
-    size_t error_count = errors->error_count;
-    struct yaml_doc *doc = yaml_load_text(name, text, environment, errors);
-    return doc == NULL ? NULL : load(doc, &loader, error_count);
 }
 
 void

@@ -121,8 +121,6 @@ struct config_bridge {
  */
 MUST_CHECK struct config_bridge *config_bridge_load_file(
     const char *path, const struct yaml_environment *environment, struct yaml_errors *errors);
-MUST_CHECK struct config_bridge *config_bridge_load_text(const char *name, struct span text,
-    const char *folder, const struct yaml_environment *environment, struct yaml_errors *errors);
 
 /* For a bridge that will run: with the process's environment, and after policy_file_compact(). */
 MUST_CHECK struct config_bridge *config_bridge_load_compact(

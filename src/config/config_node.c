@@ -354,10 +354,16 @@ static const char *const may_be_empty[] = { "node.seeds", "node.resources", "nod
     "federation.bridges", "functions", "functions.tags", "functions.resources", "workers", "admin",
     "admin.allowed_hosts", "monitoring", "log", NULL };
 
-/* Takes `doc`. `error_count` was the number of errors before it was read. */
-static struct config_node *
-load(struct yaml_doc *doc, const char *folder, size_t error_count, struct yaml_errors *errors)
+struct config_node *
+config_node_load_file(
+    const char *path, const struct yaml_environment *environment, struct yaml_errors *errors)
 {
+    size_t error_count = errors->error_count;
+    struct yaml_doc *doc = yaml_load_file(path, environment, errors);
+    if (doc == NULL) {
+        return NULL;
+    }
+    const char *folder = config_folder(doc, path);
     struct config_node *config = yaml_doc_take(doc, sizeof(*config));
     if (config == NULL) {
         yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_doc_root(doc)),
@@ -386,24 +392,6 @@ load(struct yaml_doc *doc, const char *folder, size_t error_count, struct yaml_e
         return NULL;
     }
     return config;
-}
-
-struct config_node *
-config_node_load_file(
-    const char *path, const struct yaml_environment *environment, struct yaml_errors *errors)
-{
-    size_t error_count = errors->error_count;
-    struct yaml_doc *doc = yaml_load_file(path, environment, errors);
-    return doc == NULL ? NULL : load(doc, config_folder(doc, path), error_count, errors);
-}
-
-struct config_node *
-config_node_load_text(const char *name, struct span text, const char *folder,
-    const struct yaml_environment *environment, struct yaml_errors *errors)
-{
-    size_t error_count = errors->error_count;
-    struct yaml_doc *doc = yaml_load_text(name, text, environment, errors);
-    return doc == NULL ? NULL : load(doc, folder, error_count, errors);
 }
 
 void

@@ -94,8 +94,6 @@ struct config_node {
  */
 MUST_CHECK struct config_node *config_node_load_file(
     const char *path, const struct yaml_environment *environment, struct yaml_errors *errors);
-MUST_CHECK struct config_node *config_node_load_text(const char *name, struct span text,
-    const char *folder, const struct yaml_environment *environment, struct yaml_errors *errors);
 
 /* NULL is allowed. */
 void config_node_free(struct config_node *config);

@@ -522,34 +522,6 @@ pattern_template_expand(const struct pattern_template *made,
 }
 
 const char *
-pattern_result_name(enum pattern_result result)
-{
-    switch (result) {
-    case PATTERN_OK:
-        return "ok";
-    case PATTERN_EMPTY:
-        return "empty";
-    case PATTERN_TOO_LONG:
-        return "too_long";
-    case PATTERN_BAD_TEXT:
-        return "bad_text";
-    case PATTERN_TOO_MANY_WILDCARDS:
-        return "too_many_wildcards";
-    case PATTERN_STAR_RUN:
-        return "star_run";
-    case PATTERN_BAD_CAPTURE:
-        return "bad_capture";
-    case PATTERN_DUPLICATE_CAPTURE:
-        return "duplicate_capture";
-    case PATTERN_STAR_IN_TEMPLATE:
-        return "star_in_template";
-    case PATTERN_NO_MEMORY:
-        return "no_memory";
-    }
-    return "unknown";
-}
-
-const char *
 pattern_result_text(enum pattern_result result)
 {
     switch (result) {

@@ -121,8 +121,6 @@ MUST_CHECK struct span pattern_template_expand(const struct pattern_template *ma
 /* UTF-8 without control characters (C0, DEL, C1). An empty text is. */
 bool pattern_is_plain(struct span text);
 
-const char *pattern_result_name(enum pattern_result result);
-
 /* The cause for people, to follow the quoted pattern: "has a brace that ...". */
 const char *pattern_result_text(enum pattern_result result);
 

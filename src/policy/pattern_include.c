@@ -46,31 +46,3 @@ pattern_overlaps(
     }
     return PATTERN_OVERLAP_UNDECIDED;
 }
-
-const char *
-pattern_inclusion_name(enum pattern_inclusion inclusion)
-{
-    switch (inclusion) {
-    case PATTERN_INCLUDED:
-        return "included";
-    case PATTERN_NOT_INCLUDED:
-        return "not_included";
-    case PATTERN_UNDECIDED:
-        return "undecided";
-    }
-    return "unknown";
-}
-
-const char *
-pattern_overlap_name(enum pattern_overlap overlap)
-{
-    switch (overlap) {
-    case PATTERN_DISJOINT:
-        return "disjoint";
-    case PATTERN_OVERLAPPING:
-        return "overlapping";
-    case PATTERN_OVERLAP_UNDECIDED:
-        return "undecided";
-    }
-    return "unknown";
-}

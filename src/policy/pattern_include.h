@@ -18,8 +18,6 @@ enum pattern_inclusion {
     PATTERN_UNDECIDED,    /* a bound of the search, or the arena's memory, was reached */
 };
 
-const char *pattern_inclusion_name(enum pattern_inclusion inclusion);
-
 /* Does a name that `part` matches always match one of the `count` patterns of `whole`? *witness lives in the
  * arena, as does the scratch memory of the question. */
 MUST_CHECK enum pattern_inclusion pattern_includes(const struct pattern *whole, uint32_t count,
@@ -30,8 +28,6 @@ enum pattern_overlap {
     PATTERN_OVERLAPPING,       /* *witness is a shortest name that both match */
     PATTERN_OVERLAP_UNDECIDED, /* a bound of the search, or the arena's memory, was reached */
 };
-
-const char *pattern_overlap_name(enum pattern_overlap overlap);
 
 /* Is there a name that both match? */
 MUST_CHECK enum pattern_overlap pattern_overlaps(

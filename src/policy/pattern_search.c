@@ -513,17 +513,3 @@ pattern_search(const struct pattern_question *question, struct arena *arena, str
     return start == NULL ? PATTERN_SEARCH_OVER
                          : walk(&search, start, question->may_be_empty, found);
 }
-
-const char *
-pattern_answer_name(enum pattern_answer answer)
-{
-    switch (answer) {
-    case PATTERN_FOUND:
-        return "found";
-    case PATTERN_NOWHERE:
-        return "nowhere";
-    case PATTERN_SEARCH_OVER:
-        return "search_over";
-    }
-    return "unknown";
-}

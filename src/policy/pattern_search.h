@@ -36,8 +36,6 @@ enum pattern_answer {
     PATTERN_SEARCH_OVER, /* a bound above, or the arena's memory, was reached */
 };
 
-const char *pattern_answer_name(enum pattern_answer answer);
-
 /* PATTERN_FOUND: *found lives in the arena, as does the scratch memory of the question. Else it is untouched. */
 MUST_CHECK enum pattern_answer pattern_search(
     const struct pattern_question *question, struct arena *arena, struct span *found);

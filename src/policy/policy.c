@@ -691,20 +691,6 @@ policy_limit_action_name(enum policy_limit_action action)
 }
 
 const char *
-policy_overlap_name(enum policy_overlap overlap)
-{
-    switch (overlap) {
-    case POLICY_OVERLAP_PREFER_LOCAL:
-        return "prefer_local";
-    case POLICY_OVERLAP_FAILOVER:
-        return "failover";
-    case POLICY_OVERLAP_BALANCE:
-        return "balance";
-    }
-    return "unknown";
-}
-
-const char *
 policy_report_name(enum policy_report report)
 {
     switch (report) {
@@ -714,34 +700,6 @@ policy_report_name(enum policy_report report)
         return "none";
     case POLICY_REPORT_NAMES:
         return "names";
-    }
-    return "unknown";
-}
-
-const char *
-policy_result_name(enum policy_result result)
-{
-    switch (result) {
-    case POLICY_OK:
-        return "ok";
-    case POLICY_DUPLICATE_ID:
-        return "duplicate_id";
-    case POLICY_MISSING_ID:
-        return "missing_id";
-    case POLICY_BAD_PATTERN:
-        return "bad_pattern";
-    case POLICY_BAD_TEMPLATE:
-        return "bad_template";
-    case POLICY_UNKNOWN_CAPTURE:
-        return "unknown_capture";
-    case POLICY_AMBIGUOUS_CAPTURE:
-        return "ambiguous_capture";
-    case POLICY_BAD_VERSION:
-        return "bad_version";
-    case POLICY_RESERVED_TAG:
-        return "reserved_tag";
-    case POLICY_NO_MEMORY:
-        return "no_memory";
     }
     return "unknown";
 }

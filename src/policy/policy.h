@@ -246,10 +246,8 @@ struct policy_verdict {
     uint32_t retries;    /* POLICY_ACCEPT: of the rule, as below */
     bool merge; /* POLICY_ACCEPT: others may have the name it makes (policy_rule_source.merge) */
     struct advertisement out; /* POLICY_ACCEPT: rewritten; borrows from the input and the arena */
-    /* POLICY_ACCEPT: the last items of out.resources, which the function has by set.resources.add alone. */
-    struct text_list added_resources;
-    uint32_t weight;   /* POLICY_ACCEPT: of the rule */
-    bool uncompressed; /* POLICY_ACCEPT: of the rule */
+    uint32_t weight;          /* POLICY_ACCEPT: of the rule */
+    bool uncompressed;        /* POLICY_ACCEPT: of the rule */
 };
 
 enum policy_evaluation {
@@ -269,9 +267,6 @@ MUST_CHECK enum policy_evaluation policy_evaluate(const struct policy *policy,
 
 const char *policy_limit_kind_name(enum policy_limit_kind kind);
 const char *policy_limit_action_name(enum policy_limit_action action);
-const char *policy_overlap_name(enum policy_overlap overlap);
 const char *policy_report_name(enum policy_report report);
-
-const char *policy_result_name(enum policy_result result);
 
 #endif

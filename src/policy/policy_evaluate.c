@@ -91,8 +91,7 @@ struct judge {
     const struct advertisement *in;
     struct arena *arena;
     enum policy_evaluation evaluation;
-    uint32_t own_resource_count; /* before set.resources.add */
-    struct span reason;          /* empty: nothing speaks against it */
+    struct span reason; /* empty: nothing speaks against it */
 };
 
 static bool
@@ -213,7 +212,6 @@ gather_resources(struct judge *judge, struct gathering *gathering)
         gather(gathering, renamed_resource(judge->rule->rewrites, resources->items[i]));
     }
     const struct text_list *added = &judge->rule->rewrites->add_resources;
-    judge->own_resource_count = gathering->count;
     for (uint32_t i = 0; i < added->count; i++) {
         gather(gathering, added->items[i]);
     }
@@ -285,10 +283,6 @@ accept(struct judge *judge, struct policy_verdict *verdict)
     verdict->weight = judge->rule->weight;
     verdict->uncompressed = judge->rule->uncompressed;
     verdict->out = out;
-    verdict->added_resources = (struct text_list){
-        .items = out.resources.items + judge->own_resource_count,
-        .count = out.resources.count - judge->own_resource_count,
-    };
     return POLICY_EVALUATED;
 }
 

@@ -514,20 +514,6 @@ policy_prove(const struct policy *policy, const struct policy_assert *assert,
 }
 
 const char *
-policy_claim_name(enum policy_claim claim)
-{
-    switch (claim) {
-    case POLICY_NEVER:
-        return "never";
-    case POLICY_ALWAYS:
-        return "always";
-    case POLICY_ONLY:
-        return "only";
-    }
-    return "unknown";
-}
-
-const char *
 prove_result_name(enum prove_result result)
 {
     switch (result) {

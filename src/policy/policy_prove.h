@@ -100,7 +100,6 @@ struct policy_proof {
 void policy_prove(const struct policy *policy, const struct policy_assert *assert,
     const struct policy_border *border, struct arena *arena, struct policy_proof *proof);
 
-const char *policy_claim_name(enum policy_claim claim);
 const char *prove_result_name(enum prove_result result);
 
 /* For people: "a rename cannot be followed". */

@@ -89,17 +89,17 @@ read_quantities(const struct yaml_node *node, struct yaml_errors *errors)
     uint64_t value = 0;
     size_t before = errors->error_count;
 
-    bool good = yaml_read_number(node, any, errors, &value);
+    bool good = yaml_read_amount(node, YAML_TYPE_NUMBER, any, errors, &value);
     check_said(node, good, before, errors);
     check_quantity(VALUE_NUMBER, value);
     before = errors->error_count;
     value = 0;
-    good = yaml_read_duration(node, any, errors, &value);
+    good = yaml_read_amount(node, YAML_TYPE_DURATION, any, errors, &value);
     check_said(node, good, before, errors);
     check_quantity(VALUE_DURATION, value);
     before = errors->error_count;
     value = 0;
-    good = yaml_read_size(node, any, errors, &value);
+    good = yaml_read_amount(node, YAML_TYPE_SIZE, any, errors, &value);
     check_said(node, good, before, errors);
     check_quantity(VALUE_SIZE, value);
 }

@@ -21,6 +21,7 @@
 #include <jansson.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/envelope_names.h"
 #include "tests/support/quick_same.h"
 
 #define TRANSCRIPTS_MAX 256

@@ -10,6 +10,7 @@
 #include "policy/pattern.h"
 #include "policy/policy_prove.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/policy_names.h"
 #include "tests/support/property.h"
 #include "tests/support/prove_world.h"
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "tests/sim/sim_world.h"
+#include "tests/support/policy_names.h"
 
 const char *const sim_verbs[SIM_VERBS] = { "add", "bill", "copy", "draw" };
 

@@ -282,7 +282,7 @@ load_policy(struct sim_scenario *scenario, const char *rules)
         yaml_errors_print(&errors, stderr);
     }
     CHECK(loaded != NULL);
-    struct policy *policy = policy_yaml_take_policy(loaded);
+    struct policy *policy = policy_ref(loaded->policy);
     policy_yaml_free(loaded);
     yaml_errors_destroy(&errors);
     return policy;

@@ -28,20 +28,6 @@ policy_assert_prove(const struct policy_yaml *loaded, struct wall since, struct 
     return proofs;
 }
 
-bool
-policy_assert_holds(const struct policy_yaml *loaded, struct wall since, struct mem *mem)
-{
-    struct arena arena;
-    arena_init(&arena, mem);
-    const struct policy_proof *proofs = policy_assert_prove(loaded, since, &arena);
-    bool holds = proofs != NULL;
-    for (uint32_t i = 0; holds && i < loaded->assert_count; i++) {
-        holds = proofs[i].result == PROVE_HOLDS;
-    }
-    arena_destroy(&arena);
-    return holds;
-}
-
 /* ---- Words ---- */
 
 /* What a shell takes as it stands. */

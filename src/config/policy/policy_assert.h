@@ -27,10 +27,6 @@ struct policy_border policy_assert_border(const struct policy_yaml *loaded, stru
 MUST_CHECK struct policy_proof *policy_assert_prove(
     const struct policy_yaml *loaded, struct wall since, struct arena *arena);
 
-/* All asserts of a file hold. false: one of them is broken or undecided, or there is no memory to know. */
-MUST_CHECK bool policy_assert_holds(
-    const struct policy_yaml *loaded, struct wall since, struct mem *mem);
-
 /*
  * The example that breaks an assert in the words of `mpregctl policy explain FILE export`, with a space before each: " function=a.b
  * tags=x,y". What has its usual value is left out, as is the time when it is `since`. A shell takes them as they stand.

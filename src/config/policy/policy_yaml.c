@@ -133,15 +133,6 @@ policy_yaml_load_sent(const struct policy_yaml_sent *sent,
     return load(&loader, error_count, mem);
 }
 
-struct policy *
-policy_yaml_take_policy(struct policy_yaml *loaded)
-{
-    struct policy *policy = loaded->policy;
-    CHECK(policy != NULL);
-    loaded->policy = NULL;
-    return policy;
-}
-
 void
 policy_yaml_free(struct policy_yaml *loaded)
 {

@@ -96,10 +96,7 @@ MUST_CHECK struct policy_yaml *policy_yaml_load_sent(const struct policy_yaml_se
 void policy_yaml_lint(
     const struct policy_yaml *loaded, struct mem *mem, struct yaml_errors *errors);
 
-/* The policy, which is the caller's from now on. Only once. */
-MUST_CHECK struct policy *policy_yaml_take_policy(struct policy_yaml *loaded);
-
-/* The policy dies too, unless it was taken. NULL is allowed. */
+/* Drops its reference to the policy. NULL is allowed. */
 void policy_yaml_free(struct policy_yaml *loaded);
 
 #endif

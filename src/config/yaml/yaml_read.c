@@ -146,44 +146,24 @@ yaml_read_boolean(const struct yaml_node *node, struct yaml_errors *errors, bool
 }
 
 bool
-yaml_read_number(const struct yaml_node *node, struct yaml_range range, struct yaml_errors *errors,
-    uint64_t *value)
+yaml_read_amount(const struct yaml_node *node, enum yaml_type type, struct yaml_range range,
+    struct yaml_errors *errors, uint64_t *value)
 {
-    const char *text = text_of(node, YAML_TYPE_NUMBER, errors);
+    enum value_kind kind = type == YAML_TYPE_NUMBER ? VALUE_NUMBER
+                           : type == YAML_TYPE_SIZE ? VALUE_SIZE
+                                                    : VALUE_DURATION;
+    const char *text = text_of(node, type, errors);
     uint64_t read = 0;
-    if (text == NULL || !judge(node, VALUE_NUMBER, value_read_number(text, &read), errors) ||
-        !judge_range(node, VALUE_NUMBER, range, read, errors)) {
+    if (text == NULL) {
+        return false;
+    }
+    enum value_result result = kind == VALUE_NUMBER ? value_read_number(text, &read)
+                               : kind == VALUE_SIZE ? value_read_size(text, &read)
+                                                    : value_read_duration(text, &read);
+    if (!judge(node, kind, result, errors) || !judge_range(node, kind, range, read, errors)) {
         return false;
     }
     *value = read;
-    return true;
-}
-
-bool
-yaml_read_duration(const struct yaml_node *node, struct yaml_range range_ns,
-    struct yaml_errors *errors, uint64_t *duration_ns)
-{
-    const char *text = text_of(node, YAML_TYPE_DURATION, errors);
-    uint64_t read = 0;
-    if (text == NULL || !judge(node, VALUE_DURATION, value_read_duration(text, &read), errors) ||
-        !judge_range(node, VALUE_DURATION, range_ns, read, errors)) {
-        return false;
-    }
-    *duration_ns = read;
-    return true;
-}
-
-bool
-yaml_read_size(const struct yaml_node *node, struct yaml_range range, struct yaml_errors *errors,
-    uint64_t *size)
-{
-    const char *text = text_of(node, YAML_TYPE_SIZE, errors);
-    uint64_t read = 0;
-    if (text == NULL || !judge(node, VALUE_SIZE, value_read_size(text, &read), errors) ||
-        !judge_range(node, VALUE_SIZE, range, read, errors)) {
-        return false;
-    }
-    *size = read;
     return true;
 }
 
@@ -350,11 +330,9 @@ read_number_member(const struct yaml_node *node, const struct yaml_key *key,
 {
     struct yaml_range range = { .min = key->min, .max = key->max };
     uint64_t value = 0;
-    bool good = key->type == YAML_TYPE_NUMBER
-                    ? yaml_read_number(node, number_range(key), errors, &value)
-                : key->type == YAML_TYPE_SIZE ? yaml_read_size(node, range, errors, &value)
-                                              : yaml_read_duration(node, range, errors, &value);
-    if (!good || !judge_zero(node, key, value, errors)) {
+    if (!yaml_read_amount(node, key->type,
+            key->type == YAML_TYPE_NUMBER ? number_range(key) : range, errors, &value) ||
+        !judge_zero(node, key, value, errors)) {
         return false;
     }
     store_number(field, key->size, value);

@@ -42,6 +42,23 @@
 
 /* ---- Single values ---- */
 
+enum yaml_type {
+    YAML_TYPE_TEXT = 0,
+    YAML_TYPE_BOOLEAN,
+    YAML_TYPE_NUMBER,
+    YAML_TYPE_DURATION,
+    YAML_TYPE_SIZE,
+    YAML_TYPE_RATE,
+    YAML_TYPE_PERCENT,
+    YAML_TYPE_TIME,
+    YAML_TYPE_ADDRESS,
+    YAML_TYPE_URL,
+    YAML_TYPE_CHOICE,
+    YAML_TYPE_PAIR,    /* a mapping with any keys and texts as values */
+    YAML_TYPE_MAPPING, /* by a shape of its own */
+    YAML_TYPE_NODE,    /* anything: the loader looks itself */
+};
+
 struct yaml_range {
     uint64_t min;
     uint64_t max; /* 0: no limit */
@@ -67,12 +84,9 @@ struct yaml_pair {
  */
 bool yaml_read_text(const struct yaml_node *node, struct yaml_errors *errors, const char **text);
 bool yaml_read_boolean(const struct yaml_node *node, struct yaml_errors *errors, bool *value);
-bool yaml_read_number(const struct yaml_node *node, struct yaml_range range,
+/* A number, a size, or a duration in nanoseconds, as `type` says. */
+bool yaml_read_amount(const struct yaml_node *node, enum yaml_type type, struct yaml_range range,
     struct yaml_errors *errors, uint64_t *value);
-bool yaml_read_duration(const struct yaml_node *node, struct yaml_range range_ns,
-    struct yaml_errors *errors, uint64_t *duration_ns);
-bool yaml_read_size(const struct yaml_node *node, struct yaml_range range,
-    struct yaml_errors *errors, uint64_t *size);
 bool yaml_read_rate(const struct yaml_node *node, struct yaml_errors *errors, struct rate *rate);
 bool yaml_read_percent(const struct yaml_node *node, struct yaml_errors *errors, uint32_t *percent);
 bool yaml_read_time(const struct yaml_node *node, struct yaml_errors *errors, struct wall *time);
@@ -90,23 +104,6 @@ bool yaml_read_choice(const struct yaml_node *node, const struct yaml_choice *ch
  * NULL: nothing.
  */
 typedef const char *(*yaml_check)(const char *text);
-
-enum yaml_type {
-    YAML_TYPE_TEXT = 0,
-    YAML_TYPE_BOOLEAN,
-    YAML_TYPE_NUMBER,
-    YAML_TYPE_DURATION,
-    YAML_TYPE_SIZE,
-    YAML_TYPE_RATE,
-    YAML_TYPE_PERCENT,
-    YAML_TYPE_TIME,
-    YAML_TYPE_ADDRESS,
-    YAML_TYPE_URL,
-    YAML_TYPE_CHOICE,
-    YAML_TYPE_PAIR,    /* a mapping with any keys and texts as values */
-    YAML_TYPE_MAPPING, /* by a shape of its own */
-    YAML_TYPE_NODE,    /* anything: the loader looks itself */
-};
 
 /* What a running program does with another value of a key (config/config_diff.h). */
 enum yaml_on_reload {

@@ -24,38 +24,6 @@ static const struct {
     { "pubsub-notification", ENVELOPE_NOTICE },
 };
 
-const char *
-envelope_kind_name(enum envelope_kind kind)
-{
-    switch (kind) {
-    case ENVELOPE_STATUS:
-        return "status";
-    case ENVELOPE_GOODBYE:
-        return "goodbye";
-    case ENVELOPE_RPC:
-        return "rpc";
-    case ENVELOPE_GOSSIP:
-        return "gossip";
-    case ENVELOPE_FABRIC:
-        return "fabric";
-    case ENVELOPE_PUBLISH:
-        return "publish";
-    case ENVELOPE_SUBSCRIBE:
-        return "subscribe";
-    case ENVELOPE_UNSUBSCRIBE:
-        return "unsubscribe";
-    case ENVELOPE_CONSENSUS:
-        return "consensus";
-    case ENVELOPE_NOTICE:
-        return "notice";
-    case ENVELOPE_RESPONSE:
-        return "response";
-    case ENVELOPE_OTHER_ROLE:
-        return "other_role";
-    }
-    return "unknown";
-}
-
 /* Tokens of the members that tell what a message is; 0 when absent. */
 struct head {
     uint32_t role;

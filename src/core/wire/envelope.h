@@ -67,6 +67,4 @@ void answer_encode(struct buf *out, struct span r, struct span u);
 void answer_encode_error(
     struct buf *out, int64_t code, struct span message, struct span details, struct span u);
 
-const char *envelope_kind_name(enum envelope_kind kind);
-
 #endif

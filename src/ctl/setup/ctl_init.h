@@ -9,8 +9,6 @@
 #include "config/value/value.h"
 #include "ctl/common/ctl.h"
 
-#define CTL_INIT_LINK_PORT 9443
-
 /* How the file begins that the far operator's takes the place of, and who signs a certificate that nobody has signed yet. */
 #define CTL_INIT_PLACEHOLDER "PLACEHOLDER"
 #define CTL_INIT_PROVISIONAL "provisional until an authority signs the request"

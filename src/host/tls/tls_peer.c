@@ -113,45 +113,6 @@ tls_peer_context_free(SSL_CTX *context)
     SSL_CTX_free(context);
 }
 
-static bool
-copy_uri(const GENERAL_NAME *name, char *out, size_t size)
-{
-    if (name->type != GEN_URI) {
-        return false;
-    }
-    const unsigned char *text = ASN1_STRING_get0_data(name->d.uniformResourceIdentifier);
-    int length = ASN1_STRING_length(name->d.uniformResourceIdentifier);
-    if (length <= 0 || (size_t)length >= size || memchr(text, '\0', (size_t)length) != NULL) {
-        return false;
-    }
-    memcpy(out, text, (size_t)length);
-    out[length] = '\0';
-    return true;
-}
-
-bool
-tls_peer_uri(const SSL *ssl, char *out, size_t size)
-{
-    CHECK(size > 0);
-    out[0] = '\0';
-    X509 *certificate = SSL_get0_peer_certificate(ssl);
-    if (certificate == NULL) {
-        return false;
-    }
-    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
-    bool found = false;
-    int count = names == NULL ? 0 : sk_GENERAL_NAME_num(names);
-    for (int i = 0; i < count && !found; i++) {
-        const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
-        if (name->type == GEN_URI) {
-            found = copy_uri(name, out, size);
-            break;
-        }
-    }
-    GENERAL_NAMES_free(names);
-    return found;
-}
-
 const char *
 tls_peer_fault(const X509_STORE_CTX *judged)
 {

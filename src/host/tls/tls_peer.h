@@ -43,14 +43,6 @@ MUST_CHECK bool tls_peer_is_valid(const struct ssl_ctx_st *context, const char *
 /* NULL is allowed. Connections that use it keep it alive. */
 void tls_peer_context_free(struct ssl_ctx_st *context);
 
-/*
- * The first URI among the subject alternative names of the peer's certificate.
- *
- * true: `out` holds it, with its NUL. false: no certificate, no URI, one with a NUL inside, or one
- * that does not fit into `size`; `out` is "". size > 0.
- */
-bool tls_peer_uri(const struct ssl_st *ssl, char *out, size_t size);
-
 /* What is wrong with a certificate that OpenSSL is just judging. */
 const char *tls_peer_fault(const struct x509_store_ctx_st *judged);
 

@@ -103,7 +103,7 @@ struct ws_tls {
     const char *key_file;  /* a dialer has both or none */
     const char *ca_file;   /* whom the other side's certificate must come from; a dialer needs it */
     bool require_client_cert; /* listener: refuse who has none from ca_file */
-    bool any_host_name; /* dialer: the caller judges ws_conn_peer_uri(); names are not compared */
+    bool any_host_name;       /* dialer: the server's names are not compared */
 };
 
 /* Zero takes the default. */
@@ -261,8 +261,5 @@ bool ws_conn_is_dialed(const struct ws_conn *conn);
 
 /* "192.0.2.1:40312" or "[2001:db8::1]:40312". Lives as long as the connection. */
 const char *ws_conn_peer(const struct ws_conn *conn);
-
-/* The first URI among the subject alternative names of the peer's certificate; "" without one. */
-const char *ws_conn_peer_uri(const struct ws_conn *conn);
 
 #endif

@@ -131,12 +131,6 @@ ws_conn_peer(const struct ws_conn *conn)
     return conn->peer;
 }
 
-const char *
-ws_conn_peer_uri(const struct ws_conn *conn)
-{
-    return conn->peer_uri;
-}
-
 /* ---- The end ---- */
 
 static void
@@ -307,9 +301,6 @@ ws_conn_set_open(struct ws_conn *conn)
 void
 ws_conn_open(struct ws_conn *conn)
 {
-    if (conn->ssl != NULL) {
-        (void)tls_peer_uri(conn->ssl, conn->peer_uri, sizeof(conn->peer_uri));
-    }
     if (conn->dial != NULL) {
         ws_dial_succeed(conn->dial);
     }

@@ -38,7 +38,6 @@
 #include "host/ws/ws_reader.h"
 
 #define WS_PEER_SIZE ((size_t)64)
-#define WS_URI_SIZE  ((size_t)512)
 /* As many as connections send in one turn, for without a spare each has to grow a buffer anew. */
 #define WS_SPARE_COUNT    256
 #define WS_SPARE_SIZE     ((size_t)512 * 1024)
@@ -222,7 +221,6 @@ struct ws_conn {
     char accept[32]; /* dialed: what the server has to answer to our key */
     void *user;
     char peer[WS_PEER_SIZE];
-    char peer_uri[WS_URI_SIZE];
 };
 
 /* ws.c */

@@ -13,6 +13,7 @@
 #include "config/config_bridge.h"
 #include "config/config_node.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/config_text.h"
 #include "tests/support/yaml_support.h"
 
 static struct yaml_errors errors;
@@ -73,7 +74,7 @@ static struct config_bridge *
 load_bridge(const char *text)
 {
     struct config_bridge *config =
-        config_bridge_load_text("b.yaml", span_from_text(text), folder, &environment, &errors);
+        config_bridge_load_text("bridge.yaml", span_from_text(text), folder, &environment, &errors);
     ck_assert_msg(config != NULL, "%s", yaml_support_printed(&errors));
     return config;
 }

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/config_text.h"
 #include "tests/support/yaml_support.h"
 
 static struct yaml_errors errors;

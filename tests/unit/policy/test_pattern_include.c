@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/policy_names.h"
 
 static struct mem mem;
 static struct arena arena;

@@ -13,6 +13,7 @@
 #include "core/limits.h"
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/policy_names.h"
 
 /* SPAN() and a list of them, as initialisers of static things. */
 #define T(literal_)                                                                                \

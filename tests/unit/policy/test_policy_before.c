@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/policy_names.h"
 
 #define MANY      10000u
 #define TEXT_SIZE 48u

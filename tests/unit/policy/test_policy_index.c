@@ -12,6 +12,7 @@
 
 #include "core/limits.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/policy_names.h"
 
 #define T(literal_)                                                                                \
     {                                                                                              \

@@ -13,6 +13,20 @@
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"
 
+static bool
+policy_assert_holds(const struct policy_yaml *loaded, struct wall since, struct mem *mem)
+{
+    struct arena arena;
+    arena_init(&arena, mem);
+    const struct policy_proof *proofs = policy_assert_prove(loaded, since, &arena);
+    bool holds = proofs != NULL;
+    for (uint32_t i = 0; holds && i < loaded->assert_count; i++) {
+        holds = proofs[i].result == PROVE_HOLDS;
+    }
+    arena_destroy(&arena);
+    return holds;
+}
+
 #define TEXT_SIZE_MAX 4096
 
 static struct mem mem;

@@ -308,7 +308,7 @@ END_TEST
 START_TEST(taken_policy_outlives_the_file)
 {
     struct policy_yaml *file = loaded_clean(whole);
-    struct policy *policy = policy_yaml_take_policy(file);
+    struct policy *policy = policy_ref(file->policy);
     policy_yaml_free(file);
     ck_assert(span_is(policy_rule_id(policy, POLICY_EXPORT, 1), "rest"));
     policy_unref(policy);

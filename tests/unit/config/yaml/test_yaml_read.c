@@ -372,9 +372,9 @@ START_TEST(single_values_are_read)
 
     ck_assert(yaml_read_text(yaml_item(root, 0), &errors, &text));
     ck_assert(yaml_read_boolean(yaml_item(root, 1), &errors, &boolean));
-    ck_assert(yaml_read_number(yaml_item(root, 2), any, &errors, &number));
-    ck_assert(yaml_read_duration(yaml_item(root, 3), any, &errors, &duration_ns));
-    ck_assert(yaml_read_size(yaml_item(root, 4), any, &errors, &size));
+    ck_assert(yaml_read_amount(yaml_item(root, 2), YAML_TYPE_NUMBER, any, &errors, &number));
+    ck_assert(yaml_read_amount(yaml_item(root, 3), YAML_TYPE_DURATION, any, &errors, &duration_ns));
+    ck_assert(yaml_read_amount(yaml_item(root, 4), YAML_TYPE_SIZE, any, &errors, &size));
     ck_assert(yaml_read_rate(yaml_item(root, 5), &errors, &rate));
     ck_assert(yaml_read_address(yaml_item(root, 6), &errors, &address));
     ck_assert(yaml_read_url(yaml_item(root, 7), &errors, &url));
@@ -406,9 +406,9 @@ START_TEST(refused_single_value_is_not_touched)
 
     ck_assert(!yaml_read_text(yaml_item(root, 0), &errors, &text));
     ck_assert(!yaml_read_boolean(yaml_item(root, 1), &errors, &boolean));
-    ck_assert(!yaml_read_number(yaml_item(root, 2), range, &errors, &value));
-    ck_assert(!yaml_read_duration(yaml_item(root, 3), range, &errors, &value));
-    ck_assert(!yaml_read_size(yaml_item(root, 4), range, &errors, &value));
+    ck_assert(!yaml_read_amount(yaml_item(root, 2), YAML_TYPE_NUMBER, range, &errors, &value));
+    ck_assert(!yaml_read_amount(yaml_item(root, 3), YAML_TYPE_DURATION, range, &errors, &value));
+    ck_assert(!yaml_read_amount(yaml_item(root, 4), YAML_TYPE_SIZE, range, &errors, &value));
     ck_assert(!yaml_read_choice(yaml_item(root, 1), sample_modes, &errors, &choice));
     ck_assert_str_eq(text, "before");
     ck_assert(boolean);

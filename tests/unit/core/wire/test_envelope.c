@@ -5,6 +5,7 @@
 
 #include "core/wire/envelope.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/envelope_names.h"
 #include "tests/support/wire.h"
 
 static struct wire wire;

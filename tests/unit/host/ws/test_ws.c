@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/ws_peer_uri.h"
 #include "tests/support/ws_world.h"
 
 static const size_t echo_sizes[] = { 0, 1, 7, 125, 126, 127, 4096, 32767, 32768, 32769, 65535,

@@ -8,6 +8,7 @@
 
 #include "host/tls/tls_peer.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/ws_peer_uri.h"
 #include "tests/support/ws_world.h"
 
 static char folder[] = "/tmp/test_ws_tls_XXXXXX";
