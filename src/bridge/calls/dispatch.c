@@ -173,10 +173,7 @@ find_sibling(struct search *search)
     const struct call *call = search->call;
     /* Only a sibling's offer shows that its function may run twice. */
     bool asks_each = call->request->message.target.size > 0 && !call->may_have_run;
-    /* A sibling's call goes on only when its link breaks under it, so it cannot circle. */
-    if (call->origin != CALL_FROM_CLUSTER ||
-        (call->in.from_sibling && call->state != CALL_AT_LINK) ||
-        (call->may_have_run && !call->idempotent) ||
+    if (call->origin != CALL_FROM_CLUSTER || (call->may_have_run && !call->idempotent) ||
         !instant_reached(call->out.siblings_after, bridge->now.mono)) {
         return NULL;
     }
@@ -303,11 +300,15 @@ choose_link_or_sibling(struct search *search, struct hop *best)
     /* A sibling is also better than waiting for our first tables. */
     bool asks_siblings = is_outage ? !bridge_port_is_blocked(&bridge->ports[best->link])
                                    : best->rank == HOP_EXPECTED;
-    if (asks_siblings && (best->node = find_sibling(search)) != NULL) {
+    const struct catalog_node *sibling = asks_siblings ? find_sibling(search) : NULL;
+    /* A sibling's call goes on only when its link breaks under it, so it cannot circle. Otherwise it goes back to its sender. */
+    if (sibling != NULL && (!call->in.from_sibling || call->state == CALL_AT_LINK)) {
         best->kind = CALL_AT_SIBLING;
+        best->node = sibling;
         best->rank = HOP_HEALTHY;
-    } else if (call->request->message.has_other_way && best->rank > HOP_FULL) {
-        best->is_expected = best->rank == HOP_EXPECTED;
+    } else if ((call->request->message.has_other_way || (sibling != NULL && !call->may_have_run)) &&
+               best->rank > HOP_FULL) {
+        best->is_expected = best->rank <= HOP_EXPECTED;
         best->rank = HOP_CLOSED;
     } else if (best->rank == HOP_EXPECTED ||
                (best->rank == HOP_CLOSED && awaits_sibling(bridge, call))) {
@@ -320,9 +321,9 @@ choose_link_or_sibling(struct search *search, struct hop *best)
         search->except = best->import;
         search_links(search, &other);
         /* No sibling lets a call with a target wait, so the hub that has it first must. */
-        best->has_other_way =
-            call->request->message.has_other_way || other.rank <= HOP_FAILING ||
-            (call->request->message.target.size == 0 && find_sibling(search) != NULL);
+        best->has_other_way = call->request->message.has_other_way || other.rank <= HOP_FAILING ||
+                              (call->request->message.target.size == 0 && !call->in.from_sibling &&
+                                  find_sibling(search) != NULL);
     }
 }
 

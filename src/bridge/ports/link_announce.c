@@ -217,12 +217,7 @@ link_announce_begin(struct bridge *bridge, uint32_t link, const struct link_hell
 void
 link_announce_again(struct bridge *bridge, uint32_t link, uint64_t refresh)
 {
-    struct link_port *port = &bridge->ports[link];
-    if (port->end_of_sync_due && port->end_of_sync_refresh == 0) {
-        /* The session's own beginning is not over. Whoever asks then asks again when tables differ. */
-        return;
-    }
-    port->again_wanted = refresh;
+    bridge->ports[link].again_wanted = refresh;
     link_announce_tick(bridge, link);
 }
 
@@ -235,9 +230,12 @@ link_announce_tick(struct bridge *bridge, uint32_t link)
     }
     rib_announce_again(bridge->rib, link);
     port->again_at = instant_after(bridge->now.mono, AGAIN_PAUSE_NS);
-    port->end_of_sync_due = true;
-    port->end_of_sync_waits = false;
-    port->end_of_sync_refresh = port->again_wanted;
+    /* The END_OF_SYNC of the session's beginning stays as it is. Whoever asks before it asks again. */
+    if (!port->end_of_sync_due || port->end_of_sync_refresh != 0) {
+        port->end_of_sync_due = true;
+        port->end_of_sync_waits = false;
+        port->end_of_sync_refresh = port->again_wanted;
+    }
     port->again_wanted = 0;
     port->stats.refreshed++;
 }

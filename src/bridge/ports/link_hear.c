@@ -159,13 +159,18 @@ void
 link_hear_resumed(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
+    bool was_due = port->refresh_due;
     rib_mark_resumed(bridge->rib, link);
     if (rib_stale_count(bridge->rib, link) == 0) {
         port->stale_until = INSTANT_NEVER;
     }
     if (port->refresh_due) {
         refresh_if_due(bridge, link);
-    } else if (port->refreshing) {
+    }
+    if (port->refresh_due && !port->session.far_synced && port->wish == LINK_WISH_ON) {
+        /* The far side's sync can take 10 s more. It announces again now, and is asked once more afterwards. */
+        link_session_send_refresh(&port->session, ++port->refresh_number, &bridge->actions);
+    } else if (port->refreshing && !was_due) {
         /* It may have been lost with the connection. */
         link_session_send_refresh(&port->session, port->refresh_number, &bridge->actions);
     }

@@ -59,7 +59,8 @@ facts_of(struct rib *rib, const struct rib_import *import)
 
 /*
  * What is stale is passed on as long as it was before, and not anew: those who lost a neighbour at once, and go over each
- * other until they see that there is no way, would start again when they fall back on what they have.
+ * other until they see that there is no way, would start again when they fall back on what they have. A route
+ * that is marked as unreachable displaces no working one, so it may come anew, and calls can wait at this bridge.
  */
 static bool
 may_pass_on(const struct rib *rib, const struct rib_import *import,
@@ -67,7 +68,8 @@ may_pass_on(const struct rib *rib, const struct rib_import *import,
 {
     bool stands =
         before != NULL && text_list_equal(&kept_attributes(&before->facts)->path, &facts->path);
-    return facts->path.items != NULL && (stands || !rib_import_is_stale(rib, import));
+    return facts->path.items != NULL &&
+           (stands || facts->unreachable || !rib_import_is_stale(rib, import));
 }
 
 static void

@@ -161,9 +161,19 @@ member_ask_for_echo(struct member *member, struct conn_id conn, struct span requ
 }
 
 bool
+member_was_heard_since(const struct member *member, const struct peer *dialed, struct instant since)
+{
+    const struct roster_node *node = roster_find(&member->roster, peer_text_span(&dialed->url));
+    const struct peer *inbound = node == NULL ? NULL : member_peer(member, node->inbound);
+    return dialed->heard_at.ns >= since.ns || (inbound != NULL && inbound->heard_at.ns >= since.ns);
+}
+
+bool
 member_is_silent(const struct member *member, const struct roster_node *node, struct instant now)
 {
     const struct peer *dialed = member_peer(member, node->dialed);
-    return (dialed != NULL && dialed->silent_checks >= SILENT_CHECKS_DOUBT) ||
+    /* The checks stop with the last open call, so a later message must end the doubt. */
+    return (dialed != NULL && dialed->silent_checks >= SILENT_CHECKS_DOUBT &&
+               !member_was_heard_since(member, dialed, member->calls_watched_at)) ||
            (node->status.extended && roster_status_is_old(node, now));
 }

@@ -195,6 +195,9 @@ void member_dial_opened(
 void member_dial_refused(struct member *member, const struct event *event, struct now now);
 void member_closed(
     struct member *member, const struct event *event, struct now now, struct actions *actions);
+/* Whether the node of this connection has sent anything since then, also on its own connection. */
+bool member_was_heard_since(
+    const struct member *member, const struct peer *dialed, struct instant since);
 void member_send_status(
     struct member *member, struct conn_id conn, struct now now, struct actions *actions);
 /* The same with a chosen `u`, which the acknowledgement repeats. */

@@ -679,14 +679,6 @@ member_watch_silence(struct member *member, struct now now, struct actions *acti
     }
 }
 
-static bool
-was_heard_since(const struct member *member, const struct peer *dialed, struct instant since)
-{
-    const struct roster_node *node = roster_find(&member->roster, peer_text_span(&dialed->url));
-    const struct peer *inbound = node == NULL ? NULL : member_peer(member, node->inbound);
-    return dialed->heard_at.ns >= since.ns || (inbound != NULL && inbound->heard_at.ns >= since.ns);
-}
-
 /* A node that has replaced a silent one may have no seed that leads to us. A server is silent while a function blocks it. */
 void
 member_watch_calls(struct member *member, struct now now, struct actions *actions)
@@ -701,8 +693,8 @@ member_watch_calls(struct member *member, struct now now, struct actions *action
         if (!peer_is_up(peer) || !peer->dialed || peer->serial) {
             continue;
         }
-        bool silent =
-            peer->load.open_calls > 0 && !peer->congested && !was_heard_since(member, peer, before);
+        bool silent = peer->load.open_calls > 0 && !peer->congested &&
+                      !member_was_heard_since(member, peer, before);
         peer->silent_checks = silent ? peer->silent_checks + 1 : 0;
         if (peer->silent_checks == SILENT_CHECKS_ASK) {
             member_send_status(member, peer->conn, now, actions);
