@@ -42,6 +42,13 @@ admin_runtime_source(struct runtime *runtime)
         .list_expiries = runtime_expiries };
 }
 
+struct now
+admin_now(const void *admin)
+{
+    const struct admin_source *source = &((const struct admin *)admin)->source;
+    return source->now(source->owner);
+}
+
 /* ---- Answers ---- */
 
 void
@@ -60,7 +67,7 @@ void
 admin_reply_error(struct http_response *response, uint16_t status, const char *message)
 {
     response->status = status;
-    admin_reply_json(response, json_pack("{s:o}", "error", admin_text(span_from_text(message))));
+    admin_reply_json(response, json_pack("{s:o}", "error", admin_string(message)));
 }
 
 void
@@ -91,8 +98,8 @@ admin_identity(const struct admin *admin, struct now now)
 {
     const char *refusal = admin->reloader == NULL ? "" : reloader_refusal(admin->reloader);
     return json_pack("{s:s,s:s,s:o,s:o,s:o}", "program", admin->program, "version",
-        BUILD_INFO_VERSION, "reload_refused", admin_text_or_null(span_from_text(refusal)),
-        "started_at", admin_time(admin->started.wall), "uptime_seconds",
+        BUILD_INFO_VERSION, "reload_refused", admin_string_or_null(refusal), "started_at",
+        admin_time(admin->started.wall), "uptime_seconds",
         admin_seconds(instant_between(admin->started.mono, now.mono)));
 }
 
@@ -100,6 +107,16 @@ json_t *
 admin_memory(size_t used, size_t peak)
 {
     return json_pack("{s:o,s:o}", "used_bytes", admin_u64(used), "peak_bytes", admin_u64(peak));
+}
+
+uint64_t
+admin_sum(const uint64_t *counts, uint32_t count)
+{
+    uint64_t total = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        total += counts[i];
+    }
+    return total;
 }
 
 /* ---- The cluster ---- */
@@ -125,8 +142,7 @@ describe_node(const struct member_node *node)
         "inbound", node->inbound_up);
     (void)json_object_set_new(
         json, "status_at", node->known_status ? admin_time(node->status_at) : json_null());
-    (void)json_object_set_new(
-        json, "lost_at", node->lost_at.ns == 0 ? json_null() : admin_time(node->lost_at));
+    (void)json_object_set_new(json, "lost_at", admin_time_or_null(node->lost_at));
     (void)json_object_set_new(json, "clock_offset_seconds",
         node->known_clock ? json_real((double)node->clock_offset_ns / (double)SEC_NS)
                           : json_null());
@@ -194,6 +210,23 @@ admin_query(const struct admin_call *call, const char *name, struct span *value)
         }
     }
     return false;
+}
+
+bool
+admin_query_choice(const struct admin_call *call, const char *name, const char *const *names,
+    size_t count, bool *chosen, const char *fault)
+{
+    struct span value;
+    bool found = false;
+    bool all = !admin_query(call, name, &value);
+    for (size_t i = 0; i < count; i++) {
+        chosen[i] = all || span_is(value, names[i]);
+        found = found || chosen[i];
+    }
+    if (!found) {
+        admin_reply_error(call->response, 400, fault);
+    }
+    return found;
 }
 
 bool

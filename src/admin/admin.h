@@ -57,6 +57,9 @@ struct admin {
 /* The source of a running program; `runtime` outlives it. */
 struct admin_source admin_runtime_source(struct runtime *runtime);
 
+/* The time of the program. `admin` begins with a struct admin. */
+struct now admin_now(const void *admin);
+
 /* One request on its way through a page. */
 struct admin_call {
     const struct http_request *request;
@@ -124,6 +127,8 @@ json_t *admin_cluster(struct member *member, const struct member_stats *stats, s
 
 json_t *admin_memory(size_t used, size_t peak);
 
+uint64_t admin_sum(const uint64_t *counts, uint32_t count);
+
 /* ---- Query arguments ---- */
 
 /* For ?search=: upper and lower case are the same, in ASCII. */
@@ -131,6 +136,10 @@ bool admin_contains(struct span text, struct span part);
 
 /* The value of the first argument with this name. false: there is none. */
 bool admin_query(const struct admin_call *call, const char *name, struct span *value);
+
+/* The argument names one of `names`, whose flag in `chosen` is set; without it all are set. false: answered with 400 and `fault`. */
+MUST_CHECK bool admin_query_choice(const struct admin_call *call, const char *name,
+    const char *const *names, size_t count, bool *chosen, const char *fault);
 
 /* A number up to `max`; when the query does not have it, *value stays. false: answered with 400. */
 MUST_CHECK bool admin_query_number(

@@ -4,6 +4,7 @@
 
 #include "base/cursor.h"
 #include "base/minmax.h"
+#include "core/json/json_put.h"
 
 #define BUCKET_COUNT 240u
 
@@ -131,11 +132,10 @@ write_part(struct json_writer *json, const struct latency *latencies, size_t cou
         return max_us;
     }
     json_begin_object(json);
-    json_write_key(json, "calls");
-    json_write_u64(json, calls);
+    json_put_u64(json, "calls", calls);
     for (size_t i = 0; i < COUNT_OF(keys); i++) {
-        json_write_key(json, keys[i]);
-        json_write_seconds(json, time_of_rank_ns(counts, (calls * percents[i] + 99) / 100, max_us));
+        json_put_seconds(
+            json, keys[i], time_of_rank_ns(counts, (calls * percents[i] + 99) / 100, max_us));
     }
     json_end_object(json);
     return max_us;
@@ -151,7 +151,6 @@ latency_write(struct json_writer *json, const struct latency *latencies, size_t 
         json_write_key(json, names[part]);
         max_us = max_u64(max_us, write_part(json, latencies, count, part));
     }
-    json_write_key(json, "max_seconds");
-    json_write_seconds(json, (int64_t)max_us * 1000);
+    json_put_seconds(json, "max_seconds", (int64_t)max_us * 1000);
     json_end_object(json);
 }

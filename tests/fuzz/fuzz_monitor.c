@@ -30,7 +30,7 @@ static struct monitor_connection connections[] = {
 };
 
 static struct now
-read_clock(void *owner)
+read_clock(const void *owner)
 {
     (void)owner;
     return (struct now){ .mono = { 100000 * SEC_NS }, .wall = { (int64_t)(900000 * SEC_NS) } };

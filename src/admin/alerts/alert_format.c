@@ -7,7 +7,7 @@
 
 #include "base/hash.h"
 #include "config/value/value.h"
-#include "core/json/json_write.h"
+#include "core/json/json_put.h"
 
 /* What Alertmanager writes for a time that has not come. */
 #define NO_TIME "0001-01-01T00:00:00Z"
@@ -16,25 +16,18 @@
 #define VALID_NS (4 * ALERT_REPEAT_NS)
 
 static void
-put(struct json_writer *json, const char *key, struct span text)
-{
-    json_write_key(json, key);
-    json_write_string(json, text);
-}
-
-static void
 put_time(struct json_writer *json, const char *key, struct wall at)
 {
     char text[sizeof(struct value_text) + 1];
     (void)snprintf(text, sizeof(text), "%s", at.ns <= 0 ? NO_TIME : value_write_time(at).text);
-    put(json, key, span_from_text(text));
+    json_put_string(json, key, span_from_text(text));
 }
 
 static void
 put_origin(const struct alert_sender *sender, struct json_writer *json)
 {
-    put(json, "bridge", sender->bridge);
-    put(json, "federation", sender->federation);
+    json_put_string(json, "bridge", sender->bridge);
+    json_put_string(json, "federation", sender->federation);
 }
 
 /* Of the labels, as Alertmanager has it: the same for the same rule and subject. */
@@ -49,7 +42,7 @@ put_fingerprint(
     hash = hash_fold(&key, hash, span_from_text(alert->rule));
     hash = hash_fold(&key, hash, span_from_text(alert->subject));
     (void)snprintf(text, sizeof(text), "%016" PRIx64, hash);
-    put(json, "fingerprint", span_from_text(text));
+    json_put_string(json, "fingerprint", span_from_text(text));
 }
 
 static void
@@ -57,18 +50,16 @@ put_alert(const struct alert_batch *batch, const struct alert *alert, struct jso
 {
     const struct alert_sender *sender = batch->sender;
     json_begin_object(json);
-    json_write_key(json, "labels");
-    json_begin_object(json);
-    put(json, "alertname", span_from_text(alert->rule));
-    put(json, "subject", span_from_text(alert->subject));
-    put(json, "condition", span_from_text(alert->condition));
-    put(json, "severity", span_from_text(alert->severity));
+    json_put_object(json, "labels");
+    json_put_string(json, "alertname", span_from_text(alert->rule));
+    json_put_string(json, "subject", span_from_text(alert->subject));
+    json_put_string(json, "condition", span_from_text(alert->condition));
+    json_put_string(json, "severity", span_from_text(alert->severity));
     put_origin(sender, json);
     json_end_object(json);
-    json_write_key(json, "annotations");
-    json_begin_object(json);
-    put(json, "summary", span_from_text(alert->message));
-    put(json, "alert_id", span_from_text(alert->id));
+    json_put_object(json, "annotations");
+    json_put_string(json, "summary", span_from_text(alert->message));
+    json_put_string(json, "alert_id", span_from_text(alert->id));
     json_end_object(json);
     put_time(json, "startsAt", alert->fired_at);
     if (sender->target.format == CONFIG_WEBHOOK_ALERTMANAGER) {
@@ -76,8 +67,8 @@ put_alert(const struct alert_batch *batch, const struct alert *alert, struct jso
             alert->state == ALERT_FIRING ? wall_after(batch->now, VALID_NS) : alert->resolved_at);
     } else {
         put_time(json, "endsAt", alert->resolved_at);
-        put(json, "status", span_from_text(alert_state_name(alert->state)));
-        put(json, "generatorURL", SPAN(""));
+        json_put_string(json, "status", span_from_text(alert_state_name(alert->state)));
+        json_put_string(json, "generatorURL", SPAN(""));
         put_fingerprint(sender, alert, json);
     }
     json_end_object(json);
@@ -110,26 +101,22 @@ write_webhook(const struct alert_batch *batch, struct buf *body)
     const struct alert_sender *sender = batch->sender;
     struct json_writer json = json_write_into(body);
     json_begin_object(&json);
-    put(&json, "version", SPAN("4"));
-    put(&json, "groupKey", sender->bridge);
-    put(&json, "receiver", SPAN("webhook"));
-    json_write_key(&json, "truncatedAlerts");
-    json_write_u64(&json, 0);
-    json_write_key(&json, "groupLabels");
-    json_begin_object(&json);
+    json_put_string(&json, "version", SPAN("4"));
+    json_put_string(&json, "groupKey", sender->bridge);
+    json_put_string(&json, "receiver", SPAN("webhook"));
+    json_put_u64(&json, "truncatedAlerts", 0);
+    json_put_object(&json, "groupLabels");
     put_origin(sender, &json);
     json_end_object(&json);
-    json_write_key(&json, "commonLabels");
-    json_begin_object(&json);
+    json_put_object(&json, "commonLabels");
     put_origin(sender, &json);
     json_end_object(&json);
-    json_write_key(&json, "commonAnnotations");
-    json_begin_object(&json);
+    json_put_object(&json, "commonAnnotations");
     json_end_object(&json);
-    put(&json, "externalURL", SPAN(""));
+    json_put_string(&json, "externalURL", SPAN(""));
     json_write_key(&json, "alerts");
     write_alerts(batch, &json);
-    put(&json, "status", group_fires(sender->book) ? SPAN("firing") : SPAN("resolved"));
+    json_put_string(&json, "status", group_fires(sender->book) ? SPAN("firing") : SPAN("resolved"));
     json_end_object(&json);
 }
 

@@ -8,15 +8,14 @@
 static json_t *
 describe(const struct alert *alert)
 {
-    json_t *json = json_pack("{s:o,s:o,s:o,s:s,s:s,s:s}", "id",
-        admin_text(span_from_text(alert->id)), "rule", admin_text(span_from_text(alert->rule)),
-        "subject", admin_text(span_from_text(alert->subject)), "condition", alert->condition,
-        "severity", alert->severity, "state", alert_state_name(alert->state));
+    json_t *json = json_pack("{s:o,s:o,s:o,s:s,s:s,s:s}", "id", admin_string(alert->id), "rule",
+        admin_string(alert->rule), "subject", admin_string(alert->subject), "condition",
+        alert->condition, "severity", alert->severity, "state", alert_state_name(alert->state));
     (void)json_object_set_new(
         json, "value", json_real((double)alert->value_billionths / (double)SEC_NS));
     (void)json_object_set_new(
         json, "limit", json_real((double)alert->limit_billionths / (double)SEC_NS));
-    (void)json_object_set_new(json, "message", admin_text(span_from_text(alert->message)));
+    (void)json_object_set_new(json, "message", admin_string(alert->message));
     (void)json_object_set_new(json, "began_at", admin_time_or_null(alert->began_at));
     (void)json_object_set_new(json, "fired_at", admin_time_or_null(alert->fired_at));
     (void)json_object_set_new(json, "resolved_at", admin_time_or_null(alert->resolved_at));
@@ -29,9 +28,7 @@ describe_webhook(const struct alert_sender *sender)
 {
     return json_pack("{s:b,s:o,s:o,s:o,s:o}", "enabled", sender->target.url != NULL, "sent",
         admin_u64(sender->sent_count), "failed", admin_u64(sender->failed_count), "sent_at",
-        admin_time_or_null(sender->sent_at), "fault",
-        sender->fault.text[0] == '\0' ? json_null()
-                                      : admin_text(span_from_text(sender->fault.text)));
+        admin_time_or_null(sender->sent_at), "fault", admin_string_or_null(sender->fault.text));
 }
 
 #define ALERTS_A_STEP 32u

@@ -57,3 +57,10 @@ admin_bridge_direction(enum policy_direction direction)
 {
     return direction == POLICY_EXPORT ? "export" : "import";
 }
+
+uint64_t
+admin_bridge_refused(const struct bridge_call_stats *calls)
+{
+    return admin_sum(calls->by_result, CALL_RESULT_COUNT) - calls->by_result[CALL_RESULT_OK] -
+           calls->by_result[CALL_RESULT_FAILED];
+}

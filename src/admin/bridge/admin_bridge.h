@@ -53,6 +53,9 @@ bool admin_bridge_is_unused(const struct admin_bridge *admin, uint32_t link);
 MUST_CHECK bool admin_bridge_query_link(
     const struct admin_bridge *admin, const struct admin_call *call, uint32_t *link);
 
+/* Calls that did not reach their function, or whose answer did not come. */
+uint64_t admin_bridge_refused(const struct bridge_call_stats *calls);
+
 const char *admin_bridge_direction(enum policy_direction direction);
 
 /* Of an import that policy accepted: whether it serves its name, and which step of the decision says so. */

@@ -25,16 +25,6 @@ static const struct history_column cluster_list[] = {
 static const struct admin_columns cluster_columns = { cluster_list, COUNT_OF(cluster_list) };
 static_assert(COUNT_OF(cluster_list) == CLUSTER_COLUMNS, "the prunes come last");
 
-static uint64_t
-sum(const uint64_t *counts, uint32_t count)
-{
-    uint64_t total = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        total += counts[i];
-    }
-    return total;
-}
-
 static void
 note_cluster(struct admin_bridge *admin, struct instant now)
 {
@@ -44,7 +34,7 @@ note_cluster(struct admin_bridge *admin, struct instant now)
         [CLUSTER_FUNCTIONS] = stats.functions_known,
         [CLUSTER_OFFERED] = stats.functions_offered,
         [CLUSTER_NODES] = stats.nodes_known,
-        [CLUSTER_REJECTS] = sum(stats.member.rejects, PRUNE_REASON_COUNT),
+        [CLUSTER_REJECTS] = admin_sum(stats.member.rejects, PRUNE_REASON_COUNT),
     };
     memcpy(&values[CLUSTER_PRUNES], catalog_prunes(catalog), PRUNE_REASON_COUNT * sizeof(*values));
     const struct admin_note note = { .columns = &cluster_columns, .values = values };
@@ -108,14 +98,6 @@ static const struct history_column link_list[] = {
 static const struct admin_columns link_columns = { link_list, COUNT_OF(link_list) };
 static_assert(COUNT_OF(link_list) == COLUMN_COUNT, "the prunes come last");
 
-/* Calls that did not reach their function, or whose answer did not come. */
-static uint64_t
-refused_calls(const struct bridge_call_stats *calls)
-{
-    return sum(calls->by_result, CALL_RESULT_COUNT) - calls->by_result[CALL_RESULT_OK] -
-           calls->by_result[CALL_RESULT_FAILED];
-}
-
 static void
 note_link(struct admin_bridge *admin, uint32_t index, struct instant now)
 {
@@ -131,16 +113,16 @@ note_link(struct admin_bridge *admin, uint32_t index, struct instant now)
         [COLUMN_ROUND_TRIPS] = health->rtt_count,
         [COLUMN_TO_OK] = link.to_link.by_result[CALL_RESULT_OK],
         [COLUMN_TO_FAILED] = link.to_link.by_result[CALL_RESULT_FAILED],
-        [COLUMN_TO_LOST] = refused_calls(&link.to_link),
+        [COLUMN_TO_LOST] = admin_bridge_refused(&link.to_link),
         [COLUMN_FROM_OK] = link.from_link.by_result[CALL_RESULT_OK],
         [COLUMN_FROM_FAILED] = link.from_link.by_result[CALL_RESULT_FAILED],
-        [COLUMN_FROM_LOST] = refused_calls(&link.from_link),
+        [COLUMN_FROM_LOST] = admin_bridge_refused(&link.from_link),
         [COLUMN_EXPORTED] = link.exported,
         [COLUMN_DENIED] = link.export_denied,
         [COLUMN_IMPORTED] = link.import_accepted,
         [COLUMN_REJECTED] = link.import_rejected,
         [COLUMN_STALE] = link.stale,
-        [COLUMN_REJECTS] = sum(link.rejects, PRUNE_REASON_COUNT),
+        [COLUMN_REJECTS] = admin_sum(link.rejects, PRUNE_REASON_COUNT),
         [COLUMN_CALL_TIME] = (link.to_link.sum_ns + link.from_link.sum_ns) / MS_NS,
         [COLUMN_SENT] = link.session->traffic.bytes_sent / 1024,
         [COLUMN_RECEIVED] = link.session->traffic.bytes_received / 1024,
@@ -201,14 +183,11 @@ struct admin_link_past
 admin_bridge_link_past(
     const struct admin_bridge *admin, uint32_t link, enum link_window window, struct instant now)
 {
-    static const uint64_t minutes[] = {
-        [LINK_WINDOW_5_MINUTES] = 5, [LINK_WINDOW_1_HOUR] = 60, [LINK_WINDOW_24_HOURS] = 24 * 60
-    };
     const struct history *history = admin->history.links[link].history;
     enum history_range range = window == LINK_WINDOW_24_HOURS ? HISTORY_DAY : HISTORY_HOUR;
     struct admin_link_past past = { .calls = 0 };
     uint64_t last = admin_history_clock(&admin->history, now).ns / history_step_ns(range);
-    uint64_t count = minutes[window] * 60 * SEC_NS / history_step_ns(range);
+    uint64_t count = link_window_ns(window) / history_step_ns(range);
     for (uint64_t slot = last >= count ? last - count + 1 : 0; history != NULL && slot <= last;
          slot++) {
         uint32_t told_ms = 0;
@@ -247,8 +226,7 @@ list_link(void *state)
         listing->seen++ >= listing->offset) {
         writer->buf = listing->stream.json.buf;
         json_begin_object(writer);
-        json_write_key(writer, "link");
-        json_write_string(writer, bridge_link_stats(admin->bridge, link).name);
+        json_put_string(writer, "link", bridge_link_stats(admin->bridge, link).name);
         json_write_key(writer, "series");
         admin_history_write(&listing->answer, &admin->history.links[link]);
         json_end_object(writer);
@@ -267,8 +245,7 @@ admin_bridge_serve_history(void *self, const struct admin_call *call)
         !admin_history_begin(&admin->history, call, &listing.answer)) {
         return;
     }
-    json_write_key(&listing.answer.writer, "links");
-    json_begin_array(&listing.answer.writer);
+    json_put_array(&listing.answer.writer, "links");
     struct listing *state = admin_stream_create(self, call, sizeof(*state), list_link);
     if (state != NULL) {
         listing.stream = state->stream;

@@ -15,30 +15,12 @@
 
 /* ---- Links ---- */
 
-static uint64_t
-count_results(const struct bridge_call_stats *calls)
-{
-    uint64_t count = 0;
-    for (uint32_t i = 0; i < CALL_RESULT_COUNT; i++) {
-        count += calls->by_result[i];
-    }
-    return count;
-}
-
-/* Calls that did not reach their function, or whose answer did not come. */
-static uint64_t
-count_lost(const struct bridge_call_stats *calls)
-{
-    return count_results(calls) - calls->by_result[CALL_RESULT_OK] -
-           calls->by_result[CALL_RESULT_FAILED];
-}
-
 static void
 add_calls(struct monitor_counts *counts, const struct bridge_call_stats *calls)
 {
     static_assert(MONITOR_BUCKET_COUNT == BRIDGE_CALL_BUCKET_COUNT, "the same buckets");
-    counts->ended += count_results(calls);
-    counts->failed += count_lost(calls);
+    counts->ended += admin_sum(calls->by_result, CALL_RESULT_COUNT);
+    counts->failed += admin_bridge_refused(calls);
     counts->sum_ns += calls->sum_ns;
     for (uint32_t i = 0; i <= MONITOR_BUCKET_COUNT; i++) {
         counts->buckets[i] += calls->buckets[i];
@@ -74,8 +56,10 @@ describe_link(
         .round_trip_ms = session->rtt_ns == 0 ? (struct monitor_number){ .known = false }
                                               : monitor_ms(session->rtt_ns),
         .heard_at = heard_at(link, now),
-        .calls = count_results(&link->to_link) + count_results(&link->from_link),
-        .calls_failed = count_lost(&link->to_link) + count_lost(&link->from_link),
+        .calls = admin_sum(link->to_link.by_result, CALL_RESULT_COUNT) +
+                 admin_sum(link->from_link.by_result, CALL_RESULT_COUNT),
+        .calls_failed =
+            admin_bridge_refused(&link->to_link) + admin_bridge_refused(&link->from_link),
     };
 }
 
@@ -150,8 +134,7 @@ begin_route(const struct admin_bridge *admin, const struct way *way,
     const struct advertisement *out, struct arena *arena)
 {
     const struct bridge_link_stats link = bridge_link_stats(admin->bridge, way->link);
-    const struct monitor_connection connection =
-        describe_link(admin, &link, admin->admin.source.now(admin->admin.source.owner));
+    const struct monitor_connection connection = describe_link(admin, &link, admin_now(admin));
     struct span *items = arena_take(arena, way->path.count * sizeof(*items));
     for (uint32_t i = 0; items != NULL && i < way->path.count; i++) {
         items[i] = way->path.items[way->path.count - 1 - i];
@@ -263,13 +246,6 @@ list_routes(
 
 /* ---- The rest ---- */
 
-static struct now
-read_clock(void *owner)
-{
-    const struct admin_bridge *admin = owner;
-    return admin->admin.source.now(admin->admin.source.owner);
-}
-
 static bool
 list_alerts(void *owner, bool past, struct arena *arena, struct monitor_alerts *alerts)
 {
@@ -282,7 +258,7 @@ static bool
 acknowledge(void *owner, struct span alert_id)
 {
     struct admin_bridge *admin = owner;
-    return alert_book_acknowledge(&admin->alerts.book, alert_id, read_clock(owner).wall) != NULL;
+    return alert_book_acknowledge(&admin->alerts.book, alert_id, admin_now(owner).wall) != NULL;
 }
 
 void
@@ -290,7 +266,7 @@ admin_bridge_begin_monitor(struct admin_bridge *admin)
 {
     admin->monitor.monitor.source = (struct monitor_source){
         .owner = admin,
-        .clock = read_clock,
+        .clock = admin_now,
         .fill = fill,
         .list_paths = list_paths,
         .list_routes = list_routes,
@@ -306,7 +282,7 @@ admin_bridge_serve_monitor(
 {
     struct admin_bridge *admin = owner;
     const struct admin_call call = {
-        .request = request, .response = response, .now = read_clock(owner)
+        .request = request, .response = response, .now = admin_now(owner)
     };
     if (!monitor_serve_port(&admin->monitor.monitor, request, response)) {
         admin_bridge_serve_metrics(admin, &call);

@@ -27,7 +27,7 @@ readiness(const struct admin_bridge *admin)
         if (link.session->last_reason[0] != '\0') {
             reason_add(&reason, ": %s", link.session->last_reason);
         }
-        (void)json_array_append_new(reasons, admin_text(span_from_text(reason.text)));
+        (void)json_array_append_new(reasons, admin_string(reason.text));
     }
     return reasons;
 }
@@ -77,7 +77,7 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
     json_t *status = admin_identity(&admin->admin, call->now);
     const char *refusal = admin->policies == NULL ? "" : policy_store_refusal(admin->policies);
     if (refusal[0] != '\0') {
-        (void)json_object_set_new(status, "reload_refused", admin_text(span_from_text(refusal)));
+        (void)json_object_set_new(status, "reload_refused", admin_string(refusal));
     }
     (void)json_object_set_new(status, "bridge", admin_text(admin->name));
     (void)json_object_set_new(status, "federation", admin_text(admin->federation));

@@ -23,7 +23,7 @@ static void
 add(struct listing *listing, json_t *json, const char *link)
 {
     (void)json_object_set_new(json, "use", json_string(runtime_certificate_use_name(listing->use)));
-    (void)json_object_set_new(json, "link", link == NULL ? json_null() : json_string(link));
+    (void)json_object_set_new(json, "link", admin_string_or_null(link));
     admin_stream_add(&listing->stream, json);
 }
 
@@ -42,7 +42,7 @@ add_ending(void *owner, const struct tls_expiry *item)
         listing->ending_count++ < ENDING_MAX) {
         add(listing,
             json_pack("{s:s,s:o,s:b,s:o,s:o}", "kind", tls_item_kind_name(item->kind), "name",
-                admin_text(span_from_text(item->name)), "of_peer", item->of_peer, "not_before",
+                admin_string(item->name), "of_peer", item->of_peer, "not_before",
                 admin_time(item->start), "not_after", admin_time(item->end)),
             item->link);
     }
@@ -87,8 +87,7 @@ add_refused(struct listing *listing, const struct runtime *runtime)
                             : tls_context_link_fault(runtime_link_certificates(runtime),
                                   span_from_text(listing->link));
     if (fault != NULL) {
-        add(listing, json_pack("{s:o}", "reason", admin_text(span_from_text(fault))),
-            listing->link);
+        add(listing, json_pack("{s:o}", "reason", admin_string(fault)), listing->link);
     }
 }
 
@@ -96,8 +95,7 @@ static void
 begin_next_list(struct json_writer *json, const char *key)
 {
     json_end_array(json);
-    json_write_key(json, key);
-    json_begin_array(json);
+    json_put_array(json, key);
 }
 
 static bool

@@ -96,8 +96,7 @@ describe_other(const struct admin_bridge *admin, const struct bridge_event *even
         event->reason, "function", admin_text_or_null(event->function), "rule",
         admin_text_or_null(event->rule), "text", admin_text_or_null(event->text), "age_seconds");
     if (event->kind == BRIDGE_EVENT_LINK) {
-        const char *will = will_name(event->will);
-        (void)json_object_set_new(json, "by", will == NULL ? json_null() : json_string(will));
+        (void)json_object_set_new(json, "by", admin_string_or_null(will_name(event->will)));
     } else if (is_call) {
         (void)json_object_set_new(json, "code", admin_u64((uint64_t)event->code));
         (void)json_object_set_new(json, "hop", admin_text_or_null(event->hop));
@@ -281,23 +280,6 @@ step(void *state)
 }
 
 static bool
-read_kind(struct question *question, const struct admin_call *call)
-{
-    struct span name;
-    bool found = false;
-    bool all = !admin_query(call, "kind", &name);
-    for (int kind = 0; kind < KIND_COUNT; kind++) {
-        question->kinds[kind] = all || span_is(name, kind_names[kind]);
-        found = found || question->kinds[kind];
-    }
-    if (!found) {
-        admin_reply_error(
-            call->response, 400, "kind must be rejected, pruned, link, call, reload or clock");
-    }
-    return found;
-}
-
-static bool
 read_reason(struct question *question, const struct admin_call *call)
 {
     question->reason = SPAN_NONE;
@@ -317,7 +299,9 @@ admin_bridge_serve_events(void *self, const struct admin_call *call)
 {
     struct question question = { .admin = self, .limit = EVENTS_DEFAULT };
     uint64_t fold = 0;
-    if (!admin_query_number(call, "fold", 1, &fold) || !read_kind(&question, call) ||
+    if (!admin_query_number(call, "fold", 1, &fold) ||
+        !admin_query_choice(call, "kind", kind_names, KIND_COUNT, question.kinds,
+            "kind must be rejected, pruned, link, call, reload or clock") ||
         !read_reason(&question, call) ||
         !admin_bridge_query_link(question.admin, call, &question.link) ||
         !admin_query_number(call, "after", UINT64_MAX, &question.after) ||

@@ -21,21 +21,8 @@ enum side {
 
 #define SIDE_COUNT (SIDE_REJECTED + 1)
 
-static const char *
-side_name(enum side side)
-{
-    switch (side) {
-    case SIDE_EXPORTED:
-        return "exported";
-    case SIDE_DENIED:
-        return "denied";
-    case SIDE_IMPORTED:
-        return "imported";
-    case SIDE_REJECTED:
-        return "rejected";
-    }
-    return "unknown";
-}
+static const char *const side_names[] = { "exported", "denied", "imported", "rejected" };
+static_assert(COUNT_OF(side_names) == SIDE_COUNT, "each side has a name");
 
 /* In this order a link is listed. */
 enum table {
@@ -99,7 +86,7 @@ describe_identity(const struct question *question, uint32_t link, enum side side
     const struct function_identity *identity)
 {
     struct span name = bridge_link_stats(question->admin->bridge, link).name;
-    return json_pack("{s:o,s:s,s:o,s:o,s:o}", "link", admin_text(name), "side", side_name(side),
+    return json_pack("{s:o,s:s,s:o,s:o,s:o}", "link", admin_text(name), "side", side_names[side],
         "name", admin_text(identity->name), "function_id", admin_text(identity->function_id),
         "version", admin_text(identity->version_text));
 }
@@ -113,9 +100,7 @@ describe_advertisement(json_t *json, const struct advertisement *advertisement)
     (void)json_object_set_new(json, "path", admin_texts(&advertisement->path));
     (void)json_object_set_new(json, "hops_left", admin_u64(advertisement->hops_left));
     (void)json_object_set_new(json, "cost", admin_u64(advertisement->cost));
-    (void)json_object_set_new(json, "spec_digest",
-        advertisement->spec_digest.size == 0 ? json_null()
-                                             : admin_text(advertisement->spec_digest));
+    (void)json_object_set_new(json, "spec_digest", admin_text_or_null(advertisement->spec_digest));
 }
 
 /* Why something was kept back: the reason of the closed list, the rule, its text for people. */
@@ -123,8 +108,8 @@ static void
 describe_refusal(json_t *json, enum prune_reason reason, struct span rule, struct span text)
 {
     (void)json_object_set_new(json, "reason", json_string(prune_reason_name(reason)));
-    (void)json_object_set_new(json, "rule", rule.size == 0 ? json_null() : admin_text(rule));
-    (void)json_object_set_new(json, "text", text.size == 0 ? json_null() : admin_text(text));
+    (void)json_object_set_new(json, "rule", admin_text_or_null(rule));
+    (void)json_object_set_new(json, "text", admin_text_or_null(text));
 }
 
 static void
@@ -337,23 +322,6 @@ step(void *state)
 
 /* ---- Arguments ---- */
 
-static bool
-read_side(struct question *question, const struct admin_call *call)
-{
-    struct span name;
-    bool found = false;
-    bool all = !admin_query(call, "side", &name);
-    for (uint32_t i = 0; i < SIDE_COUNT; i++) {
-        question->sides[i] = all || span_is(name, side_name((enum side)i));
-        found = found || question->sides[i];
-    }
-    if (!found) {
-        admin_reply_error(
-            call->response, 400, "side must be one of exported, denied, imported, rejected");
-    }
-    return found;
-}
-
 /* ?after=: empty, or what `next` was. */
 static bool
 read_place(struct question *question, const struct admin_call *call)
@@ -388,7 +356,9 @@ admin_bridge_serve_functions(void *self, const struct admin_call *call)
 {
     struct question question = { .admin = self, .limit = ADMIN_FUNCTIONS_DEFAULT };
     if (!admin_bridge_query_link(question.admin, call, &question.link) ||
-        !read_side(&question, call) || !read_place(&question, call) ||
+        !admin_query_choice(call, "side", side_names, SIDE_COUNT, question.sides,
+            "side must be one of exported, denied, imported, rejected") ||
+        !read_place(&question, call) ||
         !admin_query_number(call, "limit", ADMIN_FUNCTIONS_MAX, &question.limit)) {
         return;
     }

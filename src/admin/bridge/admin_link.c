@@ -124,10 +124,10 @@ admin_link_describe(const struct admin_link *link)
         session->last_error == LINK_ERROR_NONE
             ? json_null()
             : json_string(link_error_code_name(session->last_error)));
-    set_path(json, "session.last_reason", admin_text_or_null(span_from_text(session->last_reason)));
+    set_path(json, "session.last_reason", admin_string_or_null(session->last_reason));
     bool is_fault = stats->state != LINK_UP && !stats->spare && !stats->disabled && !stats->drained;
-    const char *remedy = is_fault ? link_remedy(session->last_reason) : NULL;
-    set_path(json, "session.remedy", remedy == NULL ? json_null() : json_string(remedy));
+    set_path(json, "session.remedy",
+        admin_string_or_null(is_fault ? link_remedy(session->last_reason) : NULL));
     set_path(json, "health.rtt_band",
         json_string(link_rtt_band_name(link_health_rtt_band(&session->health))));
     return json;

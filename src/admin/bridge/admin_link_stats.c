@@ -71,7 +71,7 @@ describe_socket(const struct admin_link *link)
 {
     const struct link_progress *socket = &link->stats.session->socket;
     return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o}", "congestion_control",
-        admin_text_or_null(span_from_text(socket->congestion_control)), "segments_sent",
+        admin_string_or_null(socket->congestion_control), "segments_sent",
         admin_u64(socket->segments_sent), "retransmissions", admin_u64(socket->retransmissions),
         "busy_seconds", admin_seconds(socket->busy_us * US_NS), "send_buffer_limited_seconds",
         admin_seconds(socket->send_buffer_limited_us * US_NS), "receive_window_limited_seconds",

@@ -216,8 +216,7 @@ describe_rule(
             admin_bridge_direction(direction), "rule",
             rule == POLICY_NO_RULE ? json_string("default")
                                    : admin_text(policy_rule_id(policy, direction, rule)),
-            "hits", admin_u64(use.hits), "last_hit",
-            use.last_hit.ns == 0 ? json_null() : admin_time(use.last_hit), "since",
+            "hits", admin_u64(use.hits), "last_hit", admin_time_or_null(use.last_hit), "since",
             admin_time(rib_policy_since(rib, link)));
     return json;
 }

@@ -152,59 +152,48 @@ reply(const struct admin_bridge *admin, const struct admin_call *call,
     }
 }
 
-/* Takes the change. */
+/* With {"stop": true} a shadow ends. */
 static void
-send_files(const struct admin_bridge *admin, const struct admin_call *call, struct change *change,
-    enum policy_store_mode mode)
+send_files(
+    const struct admin_bridge *admin, const struct admin_call *call, enum policy_store_mode mode)
 {
-    if (!read_manner(change, call) || !read_files(change, call)) {
-        free_change(change);
+    struct change *change = read_body(call);
+    if (change == NULL) {
         return;
     }
-    const struct policy_sent sent = {
-        .files = change->files,
-        .file_count = change->file_count,
-        .owner = change,
-        .release = free_change,
-    };
-    change->change.mode = mode;
-    reply(admin, call, policy_store_send(admin->policies, &sent, &change->change, call->now.wall),
-        202);
+    if (mode == POLICY_STORE_SHADOW && json_is_true(json_object_get(change->body, "stop"))) {
+        reply(admin, call, policy_store_forget(admin->policies), 200);
+    } else if (read_manner(change, call) && read_files(change, call)) {
+        const struct policy_sent sent = {
+            .files = change->files,
+            .file_count = change->file_count,
+            .owner = change,
+            .release = free_change,
+        };
+        change->change.mode = mode;
+        reply(admin, call,
+            policy_store_send(admin->policies, &sent, &change->change, call->now.wall), 202);
+        return;
+    }
+    free_change(change);
 }
 
 void
 admin_policy_diff(void *self, const struct admin_call *call)
 {
-    struct change *change = read_body(call);
-    if (change != NULL) {
-        send_files(self, call, change, POLICY_STORE_COMPARE);
-    }
+    send_files(self, call, POLICY_STORE_COMPARE);
 }
 
 void
 admin_policy_apply(void *self, const struct admin_call *call)
 {
-    struct change *change = read_body(call);
-    if (change != NULL) {
-        send_files(self, call, change, POLICY_STORE_APPLY);
-    }
+    send_files(self, call, POLICY_STORE_APPLY);
 }
 
-/* With {"stop": true} it ends. */
 void
 admin_policy_shadow(void *self, const struct admin_call *call)
 {
-    const struct admin_bridge *admin = self;
-    struct change *change = read_body(call);
-    if (change == NULL) {
-        return;
-    }
-    if (!json_is_true(json_object_get(change->body, "stop"))) {
-        send_files(admin, call, change, POLICY_STORE_SHADOW);
-        return;
-    }
-    reply(admin, call, policy_store_forget(admin->policies), 200);
-    free_change(change);
+    send_files(self, call, POLICY_STORE_SHADOW);
 }
 
 void

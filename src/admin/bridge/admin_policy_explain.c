@@ -41,7 +41,7 @@ explain_by_rules(struct question *question, const struct subject *subject)
     const char *compression = verdict.uncompressed ? "off" : "auto";
     return json_pack("{s:s,s:o,s:o,s:o,s:b,s:o,s:o,s:s?,s:o}", "action",
         accepted ? "accept" : "reject", "rule", admin_text(verdict.rule_id), "reason",
-        verdict.reason.size == 0 ? json_null() : admin_text(verdict.reason), "advertisement",
+        admin_text_or_null(verdict.reason), "advertisement",
         accepted ? policy_json_advertisement(&verdict.out) : json_null(), "merge",
         accepted && verdict.merge, "limits",
         policy_json_limits(
@@ -64,8 +64,7 @@ explain(struct question *question, const struct subject *subject)
                   "default", "reason", "the link has no policy: nothing passes", "advertisement",
                   "merge", false, "limits", "weight", "compression", "trace");
     (void)json_object_set_new(json, "state", json_string(subject->state));
-    (void)json_object_set_new(json, "state_reason",
-        subject->state_reason == NULL ? json_null() : json_string(subject->state_reason));
+    (void)json_object_set_new(json, "state_reason", admin_string_or_null(subject->state_reason));
     (void)json_object_set_new(json, "state_text", admin_text_or_null(subject->state_text));
     (void)json_object_set_new(json, "in", policy_json_advertisement(subject->in));
     if (subject->import != NULL) {

@@ -56,80 +56,10 @@ admin_history_note(struct admin_history *history, struct admin_subject *subject,
     }
 }
 
-/* ---- One value ---- */
-
-/* In billionths, so that shares and seconds are exact. false: a mean of nothing. */
-static bool
-read_item(enum history_kind kind, const uint32_t *cell, uint32_t told_ms, int64_t *value_ns)
-{
-    switch (kind) {
-    case HISTORY_GROWTH:
-    case HISTORY_LAST:
-    case HISTORY_MOST:
-        *value_ns = (int64_t)(*cell * SEC_NS);
-        return true;
-    case HISTORY_TIME:
-        *value_ns = (int64_t)((*cell < told_ms ? *cell : told_ms) * SEC_NS / told_ms);
-        return true;
-    case HISTORY_SUM:
-        *value_ns = cell[1] == 0 ? 0 : (int64_t)(*cell * US_NS / cell[1]);
-        return cell[1] > 0;
-    }
-    return false;
-}
-
-bool
-admin_history_value(const struct admin_subject *subject, const char *series,
-    enum history_range range, uint64_t slot, double *value)
-{
-    uint32_t told_ms = 0;
-    const uint32_t *cells =
-        subject->history == NULL ? NULL : history_at(subject->history, range, slot, &told_ms);
-    for (uint32_t i = 0; cells != NULL && i < subject->columns->count; i++) {
-        const struct history_column *column = &subject->columns->list[i];
-        if (column->name != NULL && strcmp(column->name, series) == 0) {
-            int64_t value_ns = 0;
-            bool is_known = read_item(column->kind, &cells[i], told_ms, &value_ns);
-            *value = (double)value_ns / (double)SEC_NS;
-            return is_known;
-        }
-    }
-    return false;
-}
-
 /* ---- The answer ---- */
 
-static const char *
-range_name(enum history_range range)
-{
-    switch (range) {
-    case HISTORY_HOUR:
-        return "hour";
-    case HISTORY_DAY:
-        return "day";
-    case HISTORY_MONTH:
-        return "month";
-    }
-    return "unknown";
-}
-
-static bool
-read_range(const struct admin_call *call, enum history_range *range)
-{
-    struct span name;
-    *range = HISTORY_DAY;
-    if (!admin_query(call, "range", &name)) {
-        return true;
-    }
-    for (uint32_t i = 0; i < HISTORY_RANGE_COUNT; i++) {
-        *range = (enum history_range)i;
-        if (span_is(name, range_name(*range))) {
-            return true;
-        }
-    }
-    admin_reply_error(call->response, 400, "range must be hour, day or month");
-    return false;
-}
+static const char *const range_names[] = { "hour", "day", "month" };
+static_assert(COUNT_OF(range_names) == HISTORY_RANGE_COUNT, "each range has a name");
 
 /* When a slot began, by the clock of this machine as it is now. */
 static struct wall
@@ -144,10 +74,14 @@ admin_history_begin(const struct admin_history *history, const struct admin_call
     struct admin_history_answer *answer)
 {
     const struct history *cluster = history->cluster.history;
-    enum history_range range;
-    if (!read_range(call, &range)) {
+    bool chosen[HISTORY_RANGE_COUNT];
+    if (!admin_query_choice(call, "range", range_names, HISTORY_RANGE_COUNT, chosen,
+            "range must be hour, day or month")) {
         return false;
     }
+    enum history_range range = chosen[HISTORY_DAY]    ? HISTORY_DAY
+                               : chosen[HISTORY_HOUR] ? HISTORY_HOUR
+                                                      : HISTORY_MONTH;
     const struct now now = { admin_history_clock(history, call->now.mono), call->now.wall };
     uint64_t present = now.mono.ns / history_step_ns(range);
     call->response->content_type = "application/json";
@@ -162,14 +96,10 @@ admin_history_begin(const struct admin_history *history, const struct admin_call
     struct json_writer *writer = &answer->writer;
     struct wall from = wall_of(answer->slots.first, range, now);
     json_begin_object(writer);
-    json_write_key(writer, "range");
-    json_write_text(writer, range_name(range));
-    json_write_key(writer, "step_seconds");
-    json_write_seconds(writer, (int64_t)history_step_ns(range));
-    json_write_key(writer, "from");
-    json_write_text(writer, log_sink_time(from).text);
-    json_write_key(writer, "slots");
-    json_write_u64(writer, answer->slots.last - answer->slots.first + 1);
+    json_put_string(writer, "range", span_from_text(range_names[range]));
+    json_put_seconds(writer, "step_seconds", (int64_t)history_step_ns(range));
+    json_put_string(writer, "from", span_from_text(log_sink_time(from).text));
+    json_put_u64(writer, "slots", answer->slots.last - answer->slots.first + 1);
     json_write_key(writer, "cluster");
     admin_history_write(answer, &history->cluster);
     return true;
@@ -179,13 +109,24 @@ static void
 write_item(
     struct json_writer *writer, enum history_kind kind, const uint32_t *cell, uint32_t told_ms)
 {
-    int64_t value_ns = 0;
-    if (!read_item(kind, cell, told_ms, &value_ns)) {
-        json_write_null(writer);
-    } else if (kind == HISTORY_TIME || kind == HISTORY_SUM) {
-        json_write_seconds(writer, value_ns);
-    } else {
+    switch (kind) {
+    case HISTORY_GROWTH:
+    case HISTORY_LAST:
+    case HISTORY_MOST:
         json_write_u64(writer, *cell);
+        break;
+    case HISTORY_TIME:
+        /* In billionths, so that shares and seconds are exact. */
+        json_write_seconds(
+            writer, (int64_t)((*cell < told_ms ? *cell : told_ms) * SEC_NS / told_ms));
+        break;
+    case HISTORY_SUM:
+        if (cell[1] == 0) {
+            json_write_null(writer); /* a mean of nothing */
+        } else {
+            json_write_seconds(writer, (int64_t)(*cell * US_NS / cell[1]));
+        }
+        break;
     }
 }
 
@@ -225,8 +166,7 @@ has_occurred(
 static void
 write_known_time(struct admin_history_answer *answer, const struct admin_subject *subject)
 {
-    json_write_key(&answer->writer, "seconds");
-    json_begin_array(&answer->writer);
+    json_put_array(&answer->writer, "seconds");
     for (uint64_t slot = answer->slots.first; slot <= answer->slots.last; slot++) {
         uint32_t told_ms = 0;
         if (history_at(subject->history, answer->range, slot, &told_ms) == NULL) {
@@ -254,8 +194,7 @@ admin_history_write(struct admin_history_answer *answer, const struct admin_subj
         if (subject->name[0] == '\0') {
             write_known_time(answer, subject);
         }
-        json_write_key(writer, "prunes");
-        json_begin_object(writer);
+        json_put_object(writer, "prunes");
         for (uint32_t i = 0; i < PRUNE_REASON_COUNT; i++) {
             if (has_occurred(answer, subject, own + i)) {
                 json_write_key(writer, prune_reason_name((enum prune_reason)i));

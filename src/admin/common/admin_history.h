@@ -11,7 +11,7 @@
 
 #include "admin/admin.h"
 #include "base/history.h"
-#include "core/json/json_write.h"
+#include "core/json/json_put.h"
 #include "core/limits.h"
 #include "core/member/prune.h"
 
@@ -73,13 +73,6 @@ void admin_history_note(struct admin_history *history, struct admin_subject *sub
 
 /* It is gone. */
 void admin_history_forget(struct admin_subject *subject);
-
-/*
- * What /v1/history tells of a slot in the series of this name: a count, a share from 0 to 1, or seconds. false: nothing is
- * known. The slots are those of history_slots(subject->history, range).
- */
-MUST_CHECK bool admin_history_value(const struct admin_subject *subject, const char *series,
-    enum history_range range, uint64_t slot, double *value);
 
 /*
  * Begin the answer: {"range", "step_seconds", "from", "slots", "cluster": {…}}, of ?range=hour|day|month. The slots are those since

@@ -55,6 +55,18 @@ admin_text_or_null(struct span text)
 }
 
 json_t *
+admin_string(const char *text)
+{
+    return admin_text(span_from_text(text));
+}
+
+json_t *
+admin_string_or_null(const char *text)
+{
+    return admin_text_or_null(span_from_text(text));
+}
+
+json_t *
 admin_u64(uint64_t value)
 {
     return json_integer(value > INT64_MAX ? INT64_MAX : (json_int_t)value);

@@ -20,6 +20,9 @@ MUST_CHECK bool admin_dump(struct buf *out, json_t *json);
 /* The text, or what printable.h makes of one that is not UTF-8. */
 json_t *admin_text(struct span text);
 json_t *admin_text_or_null(struct span text); /* null: empty */
+/* The same for C strings; NULL is empty. */
+json_t *admin_string(const char *text);
+json_t *admin_string_or_null(const char *text);
 json_t *admin_u64(uint64_t value);
 json_t *admin_seconds(uint64_t duration_ns);
 json_t *admin_time(struct wall time);

@@ -4,10 +4,11 @@
 
 #include "admin/common/policy_json.h"
 
+/* An empty text stays one. */
 static json_t *
 text_or_null(const char *text)
 {
-    return text == NULL ? json_null() : admin_text(span_from_text(text));
+    return text == NULL ? json_null() : admin_string(text);
 }
 
 static json_t *
@@ -31,13 +32,12 @@ admin_reload_serve(void *self, const struct admin_call *call)
     struct reloader *reloader = admin->reloader;
     enum reloader_state state = reloader_state(reloader);
     bool loading = state == RELOADER_LOADING;
-    const char *reason = reloader_reason(reloader);
     admin_reply_json(call->response,
         json_pack("{s:s,s:s,s:s,s:o,s:o,s:o,s:o,s:o}", "program", admin->program, "state",
             reloader_state_name(state), "outcome",
             reloader_outcome_name(reloader_outcome(reloader)), "author",
             text_or_null(reloader_author(reloader)), "reason",
-            text_or_null(reason[0] == '\0' ? NULL : reason), "changes",
+            admin_string_or_null(reloader_reason(reloader)), "changes",
             loading ? json_null() : describe_changes(reloader_changes(reloader)), "faults",
             loading ? json_null() : policy_json_errors(reloader_errors(reloader)), "reloads",
             admin_counts(reloader_counts(reloader), RELOADER_OUTCOMES, reloader_outcome_name)));

@@ -214,7 +214,7 @@ admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_cou
         .arguments = &arguments,
         .response = response,
         .token = admin_access_find(&admin->access, request->authorization),
-        .now = admin->source.now(admin->source.owner),
+        .now = admin_now(admin),
     };
     if (may_pass(admin, page, &call)) {
         if (http_arguments_read(request->query, &arguments)) {

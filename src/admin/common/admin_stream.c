@@ -12,12 +12,11 @@ static bool
 write_piece(struct http_stream *http, struct buf *body)
 {
     struct admin_stream *stream = CONTAINER_OF(http, struct admin_stream, http);
-    const struct admin *admin = stream->admin;
     stream->json.buf = body;
-    stream->now = admin->source.now(admin->source.owner);
+    stream->now = admin_now(stream->admin);
     const struct instant end = instant_after(stream->now.mono, PIECE_NS);
     while (!body->overflowed && stream->step(stream)) {
-        stream->now = admin->source.now(admin->source.owner);
+        stream->now = admin_now(stream->admin);
         if (http->pause_ms > 0 || body->size >= PIECE_SIZE ||
             instant_reached(end, stream->now.mono)) {
             return true;
@@ -86,8 +85,7 @@ admin_stream_begin_list(struct admin_stream *stream, json_t *members, const char
 {
     json_begin_object(&stream->json);
     add_members(stream, members);
-    json_write_key(&stream->json, key);
-    json_begin_array(&stream->json);
+    json_put_array(&stream->json, key);
 }
 
 bool

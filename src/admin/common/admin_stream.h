@@ -10,7 +10,7 @@
 
 #include "admin/admin.h"
 #include "base/arena.h"
-#include "core/json/json_write.h"
+#include "core/json/json_put.h"
 
 /* The first member of a route's own state. */
 struct admin_stream {

@@ -82,7 +82,7 @@ policy_json_trace(const struct policy_yaml *loaded, enum policy_direction direct
                        admin_text(loaded->source.rules[direction][step->rule].id), "file",
                        place.file, "line", (json_int_t)place.line, "matched", matched, "failed_on",
                        matched ? NULL : policy_condition_name(step->failed_on), "item",
-                       step->item.size == 0 ? json_null() : admin_text(step->item)));
+                       admin_text_or_null(step->item)));
     }
     return trace;
 }

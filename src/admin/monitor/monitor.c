@@ -8,75 +8,75 @@
 #include "admin/monitor/monitor_page.h"
 #include "base/build_info.h"
 
-#define PAGE(path_, description_, write_)                                                          \
-    {                                                                                              \
-        .path = path_, .description = description_, .write = write_                                \
-    }
-
-const struct monitor_entry monitor_entries[] = {
+static const struct monitor_entry monitor_entries[] = {
     { .path = "/", .write = monitor_write_index, .is_bare = true },
-    PAGE("/health", "How well all clusters together are", monitor_write_health),
-    PAGE("/health/summary", "The same, with each cluster", monitor_write_health_summary),
-    PAGE("/health/clusters", "How well each cluster is", monitor_write_health_clusters),
-    PAGE("/health/clusters/{cluster_id}", "How well one cluster is", monitor_write_health_cluster),
-    PAGE("/metrics", "Calls between clusters, and health", monitor_write_metrics),
-    PAGE("/metrics/performance", "Rate, times and failures of calls", monitor_write_performance),
-    PAGE("/metrics/connections", "Connections by cluster", monitor_write_connections),
-    PAGE("/metrics/timeseries", "One number over time", monitor_write_series),
-    PAGE("/metrics/unified", "The numbers of all systems", monitor_write_unified),
-    PAGE("/metrics/rpc", "Requests of clients", monitor_write_rpc),
-    PAGE("/metrics/pubsub", "Topics", monitor_write_pubsub),
-    PAGE("/metrics/queue", "Queues", monitor_write_queue),
-    PAGE("/metrics/cache", "Caches", monitor_write_cache),
-    PAGE("/metrics/transport", "How well each connection is", monitor_write_transport),
-    PAGE("/metrics/persistence", "Snapshots on disk", monitor_write_persistence),
-    PAGE("/transport/endpoints", "Ports that the program listens on", monitor_write_listeners),
-    PAGE("/discovery/summary", "Export of summaries", monitor_write_discovery_summary),
-    PAGE("/discovery/cache", "Caches of resolvers", monitor_write_discovery_cache),
-    PAGE("/discovery/policy", "Policy of namespaces", monitor_write_discovery_policy),
-    PAGE("/discovery/lag", "Age of what resolvers know", monitor_write_discovery_lag),
-    { .path = "/dns/metrics", .write = monitor_write_dns },
-    PAGE("/topology", "Nodes, clusters and what joins them", monitor_write_topology),
-    { .path = "/topology/graph",
-        .description = "Nodes, for a drawing",
-        .write = monitor_write_graph,
+    { "/health", "How well all clusters together are", .write = monitor_write_health },
+    { "/health/summary", "The same, with each cluster", .write = monitor_write_health_summary },
+    { "/health/clusters", "How well each cluster is", .write = monitor_write_health_clusters },
+    { "/health/clusters/{cluster_id}", "How well one cluster is",
+        .write = monitor_write_health_cluster },
+    { "/metrics", "Calls between clusters, and health", .write = monitor_write_metrics,
+        .needs_graph = true },
+    { "/metrics/performance", "Rate, times and failures of calls",
+        .write = monitor_write_performance, .needs_graph = true },
+    { "/metrics/connections", "Connections by cluster", .write = monitor_write_connections },
+    { "/metrics/timeseries", "One number over time", .write = monitor_write_series },
+    { "/metrics/unified", "The numbers of all systems", .write = monitor_write_unified,
+        .needs_graph = true },
+    { "/metrics/rpc", "Requests of clients", .write = monitor_write_system, .subject = "rpc" },
+    { "/metrics/pubsub", "Topics", .write = monitor_write_system, .subject = "pubsub" },
+    { "/metrics/queue", "Queues", .write = monitor_write_system, .subject = "queue" },
+    { "/metrics/cache", "Caches", .write = monitor_write_system, .subject = "cache" },
+    { "/metrics/transport", "How well each connection is", .write = monitor_write_transport },
+    { "/metrics/persistence", "Snapshots on disk", .write = monitor_write_off,
+        .subject = "persistence_snapshots" },
+    { "/transport/endpoints", "Ports that the program listens on",
+        .write = monitor_write_listeners },
+    { "/discovery/summary", "Export of summaries", .write = monitor_write_discovery_summary },
+    { "/discovery/cache", "Caches of resolvers", .write = monitor_write_discovery_cache },
+    { "/discovery/policy", "Policy of namespaces", .write = monitor_write_discovery_policy },
+    { "/discovery/lag", "Age of what resolvers know", .write = monitor_write_discovery_lag },
+    { .path = "/dns/metrics", .write = monitor_write_off, .subject = "dns_gateway" },
+    { "/topology", "Nodes, clusters and what joins them", .write = monitor_write_topology,
+        .needs_graph = true },
+    { "/topology/graph", "Nodes, for a drawing", .write = monitor_write_graph, .needs_graph = true,
         .is_bare = true },
-    PAGE("/topology/paths", "Paths between clusters", monitor_write_paths),
-    PAGE("/topology/analysis", "What the topology lacks", monitor_write_analysis),
-    PAGE("/performance", "Rate, times and failures of calls at a glance",
-        monitor_write_performance_summary),
-    PAGE("/performance/bottlenecks", "What slows calls down", monitor_write_bottlenecks),
-    PAGE("/performance/trends", "Whether numbers rise or fall", monitor_write_trends),
-    PAGE("/performance/clusters/{cluster_id}", "Calls to one cluster",
-        monitor_write_performance_cluster),
-    PAGE("/alerts", "Alerts that fire", monitor_write_alerts),
-    PAGE("/alerts/history", "Alerts that fired", monitor_write_past_alerts),
-    { .path = "/alerts/acknowledge",
-        .description = "Acknowledge an alert",
-        .write = monitor_acknowledge,
+    { "/topology/paths", "Paths between clusters", .write = monitor_write_paths,
+        .needs_graph = true },
+    { "/topology/analysis", "What the topology lacks", .write = monitor_write_analysis,
+        .needs_graph = true },
+    { "/performance", "Rate, times and failures of calls at a glance",
+        .write = monitor_write_performance_summary, .needs_graph = true },
+    { "/performance/bottlenecks", "What slows calls down", .write = monitor_write_bottlenecks },
+    { "/performance/trends", "Whether numbers rise or fall", .write = monitor_write_trends },
+    { "/performance/clusters/{cluster_id}", "Calls to one cluster",
+        .write = monitor_write_performance_cluster },
+    { "/alerts", "Alerts that fire", .write = monitor_write_alerts },
+    { "/alerts/history", "Alerts that fired", .write = monitor_write_past_alerts },
+    { "/alerts/acknowledge", "Acknowledge an alert", .write = monitor_acknowledge,
         .is_change = true },
-    PAGE("/config", "The configuration at a glance", monitor_write_configuration),
-    PAGE("/config/policies", "Policies in use", monitor_write_policies),
-    PAGE("/config/validation", "Errors of the last reload", monitor_write_validation),
-    PAGE("/routing/trace", "Ways to a cluster, and the one that is taken", monitor_write_trace),
-    PAGE("/routing/link-state", "Link-state routing", monitor_write_link_state),
-    PAGE("/endpoints", "This list", monitor_write_endpoints),
+    { "/config", "The configuration at a glance", .write = monitor_write_configuration },
+    { "/config/policies", "Policies in use", .write = monitor_write_policies },
+    { "/config/validation", "Errors of the last reload", .write = monitor_write_validation },
+    { "/routing/trace", "Ways to a cluster, and the one that is taken",
+        .write = monitor_write_trace },
+    { "/routing/link-state", "Link-state routing", .write = monitor_write_link_state },
+    { "/endpoints", "This list", .write = monitor_write_endpoints },
 };
-const size_t monitor_entry_count = COUNT_OF(monitor_entries);
 
 /* ---- Lists of pages ---- */
 
 static void
 write_entries(struct json_writer *json)
 {
-    monitor_begin_list(json, "endpoints");
-    for (size_t i = 0; i < monitor_entry_count; i++) {
+    json_put_array(json, "endpoints");
+    for (size_t i = 0; i < COUNT_OF(monitor_entries); i++) {
         const struct monitor_entry *entry = &monitor_entries[i];
         if (entry->description != NULL) {
             json_begin_object(json);
-            monitor_put_text(json, "path", span_from_text(entry->path));
-            monitor_put_text(json, "method", entry->is_change ? SPAN("POST") : SPAN("GET"));
-            monitor_put_text(json, "description", span_from_text(entry->description));
+            json_put_string(json, "path", span_from_text(entry->path));
+            json_put_string(json, "method", entry->is_change ? SPAN("POST") : SPAN("GET"));
+            json_put_string(json, "description", span_from_text(entry->description));
             json_end_object(json);
         }
     }
@@ -87,11 +87,11 @@ void
 monitor_write_endpoints(struct monitor_page *page)
 {
     uint64_t listed = 0;
-    for (size_t i = 0; i < monitor_entry_count; i++) {
+    for (size_t i = 0; i < COUNT_OF(monitor_entries); i++) {
         listed += monitor_entries[i].description != NULL;
     }
     write_entries(&page->json);
-    monitor_put_count(&page->json, "total_endpoints", listed);
+    json_put_u64(&page->json, "total_endpoints", listed);
 }
 
 static uint16_t
@@ -110,11 +110,11 @@ monitor_write_index(struct monitor_page *page)
 {
     const struct monitor_view *view = page->view;
     struct json_writer *json = &page->json;
-    monitor_put_text(json, "service", SPAN("MPREG Federation Monitoring"));
-    monitor_put_text(json, "version", SPAN(BUILD_INFO_VERSION));
-    monitor_put_text(json, "federation_mode", span_from_text(view->federation_mode));
-    monitor_put_text(json, "cluster_id", view->cluster_id);
-    monitor_put_count(json, "monitoring_port", monitoring_port(view));
+    json_put_string(json, "service", SPAN("MPREG Federation Monitoring"));
+    json_put_string(json, "version", SPAN(BUILD_INFO_VERSION));
+    json_put_string(json, "federation_mode", span_from_text(view->federation_mode));
+    json_put_string(json, "cluster_id", view->cluster_id);
+    json_put_u64(json, "monitoring_port", monitoring_port(view));
     write_entries(json);
     monitor_put_time(json, "timestamp", view->now.wall);
 }
@@ -125,7 +125,7 @@ monitor_write_index(struct monitor_page *page)
 static const struct monitor_entry *
 find_entry(struct span path, struct span *item)
 {
-    for (size_t i = 0; i < monitor_entry_count; i++) {
+    for (size_t i = 0; i < COUNT_OF(monitor_entries); i++) {
         const char *written = monitor_entries[i].path;
         size_t fixed = strcspn(written, "{");
         struct span start = span_from(written, fixed);
@@ -154,18 +154,31 @@ refuse(struct http_response *response, const struct monitor_refusal *refusal)
     response->status = refusal->status;
     struct json_writer json = json_write_into(response->body);
     json_begin_object(&json);
-    monitor_put_text(&json, "status", SPAN("error"));
-    monitor_put_text(&json, "message", span_from_text(refusal->message));
+    json_put_string(&json, "status", SPAN("error"));
+    json_put_string(&json, "message", span_from_text(refusal->message));
     json_end_object(&json);
+}
+
+/* false: no memory. */
+static bool
+make_graph(struct monitor_page *page)
+{
+    const struct monitor_source *source = &page->monitor->source;
+    struct text_list *paths = arena_take(page->arena, MONITOR_PATHS_MAX * sizeof(*paths));
+    size_t count = 0;
+    return paths != NULL &&
+           source->list_paths(source->owner, page->arena, paths, MONITOR_PATHS_MAX, &count) &&
+           monitor_graph_make(&page->clusters, paths, count, page->arena, &page->graph);
 }
 
 static void
 write_page(const struct monitor_entry *entry, struct monitor_page *page)
 {
     struct json_writer *json = &page->json;
+    page->lately = monitor_past_lately(&page->monitor->past);
     json_begin_object(json);
     if (!entry->is_bare) {
-        monitor_put_text(json, "status", SPAN("ok"));
+        json_put_string(json, "status", SPAN("ok"));
     }
     entry->write(page);
     if (!entry->is_bare) {
@@ -226,7 +239,8 @@ answer(struct monitor *monitor, const struct http_request *request, struct arena
         .body = request->body,
         .arena = arena,
         .json = json_write_into(body) };
-    const struct monitor_entry *entry = find_entry(request->path, &page.item);
+    struct span item;
+    const struct monitor_entry *entry = find_entry(request->path, &item);
     if (entry == NULL) {
         return (struct monitor_refusal){ 404, "no such page; see /endpoints" };
     }
@@ -239,9 +253,13 @@ answer(struct monitor *monitor, const struct http_request *request, struct arena
         return (
             struct monitor_refusal){ 400, "the query has a broken escape or too many arguments" };
     }
-    if (!take_view(monitor, arena, &page, &view)) {
+    if (!take_view(monitor, arena, &page, &view) || (entry->needs_graph && !make_graph(&page))) {
         return (struct monitor_refusal){ 500, "no memory for the answer" };
     }
+    if (item.size > 0 && (page.cluster = monitor_clusters_find(&page.clusters, item)) == NULL) {
+        return (struct monitor_refusal){ 404, "there is no such cluster; see /health/clusters" };
+    }
+    page.subject = entry->subject;
     write_page(entry, &page);
     return page.refusal;
 }

@@ -143,7 +143,7 @@ MUST_CHECK bool monitor_find(const struct monitor_past *past, const struct monit
 /* A program. All texts live until the answer is written, lists are in the arena; false: no memory. */
 struct monitor_source {
     void *owner;
-    struct now (*clock)(void *owner);
+    struct now (*clock)(const void *owner);
     /* The view is all zero. */
     bool (*fill)(void *owner, struct arena *arena, struct monitor_view *view);
     /* The clusters that functions of others have come by, the origin first and our neighbour last; each at least once, none empty. */

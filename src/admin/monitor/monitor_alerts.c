@@ -11,27 +11,23 @@ static void
 put_alert(const struct monitor_alert *alert, struct json_writer *json)
 {
     json_begin_object(json);
-    monitor_put_text(json, "alert_id", alert->id);
-    monitor_put_text(json, "severity", alert->severity);
-    monitor_put_text(json, "metric_name", alert->metric);
+    json_put_string(json, "alert_id", alert->id);
+    json_put_string(json, "severity", alert->severity);
+    json_put_string(json, "metric_name", alert->metric);
     monitor_put_number(json, "current_value", alert->value);
     monitor_put_number(json, "threshold_value", alert->limit);
-    monitor_put_text(json, "cluster_id", alert->cluster_id);
-    if (alert->node_id.size == 0) {
-        monitor_put_null(json, "node_id");
-    } else {
-        monitor_put_text(json, "node_id", alert->node_id);
-    }
+    json_put_string(json, "cluster_id", alert->cluster_id);
+    json_put_optional(json, "node_id", alert->node_id);
     monitor_put_time(json, "timestamp", alert->at);
-    monitor_put_text(json, "message", alert->message);
-    monitor_put_bool(json, "resolved", alert->is_resolved);
+    json_put_string(json, "message", alert->message);
+    json_put_bool(json, "resolved", alert->is_resolved);
     json_end_object(json);
 }
 
 void
 monitor_put_alerts(struct json_writer *json, const char *key, const struct monitor_alerts *alerts)
 {
-    monitor_begin_list(json, key);
+    json_put_array(json, key);
     for (size_t i = 0; i < alerts->count; i++) {
         put_alert(&alerts->list[i], json);
     }
@@ -56,13 +52,13 @@ static void
 put_severities(const struct monitor_alerts *alerts, struct json_writer *json)
 {
     static const char *const severities[] = { "critical", "error", "warning", "info" };
-    monitor_begin(json, "severity_breakdown");
+    json_put_object(json, "severity_breakdown");
     for (size_t i = 0; i < COUNT_OF(severities); i++) {
         uint64_t count = 0;
         for (size_t j = 0; j < alerts->count; j++) {
             count += span_is(alerts->list[j].severity, severities[i]);
         }
-        monitor_put_count(json, severities[i], count);
+        json_put_u64(json, severities[i], count);
     }
     json_end_object(json);
 }
@@ -72,7 +68,7 @@ monitor_write_alerts(struct monitor_page *page)
 {
     struct monitor_alerts alerts;
     if (monitor_write_alert_list(page, "active_alerts", false, &alerts)) {
-        monitor_put_count(&page->json, "alert_count", alerts.count);
+        json_put_u64(&page->json, "alert_count", alerts.count);
         put_severities(&alerts, &page->json);
     }
 }
@@ -82,7 +78,7 @@ monitor_write_past_alerts(struct monitor_page *page)
 {
     struct monitor_alerts alerts;
     if (monitor_write_alert_list(page, "alert_history", true, &alerts)) {
-        monitor_put_count(&page->json, "total_alerts", alerts.count);
+        json_put_u64(&page->json, "total_alerts", alerts.count);
     }
 }
 
@@ -120,6 +116,6 @@ monitor_acknowledge(struct monitor_page *page)
         return;
     }
     (void)snprintf(message, sizeof(message), "Alert %.*s acknowledged", SPAN_ARGS(id));
-    monitor_put_text(&page->json, "message", span_from_text(message));
-    monitor_put_text(&page->json, "alert_id", id);
+    json_put_string(&page->json, "message", span_from_text(message));
+    json_put_string(&page->json, "alert_id", id);
 }

@@ -13,7 +13,7 @@ put_version(const struct monitor_page *page, struct json_writer *json)
 {
     char text[24];
     (void)snprintf(text, sizeof(text), "%" PRIu64, page->view->configuration.version);
-    monitor_put_text(json, "configuration_version", span_from_text(text));
+    json_put_string(json, "configuration_version", span_from_text(text));
 }
 
 void
@@ -21,19 +21,19 @@ monitor_write_configuration(struct monitor_page *page)
 {
     const struct monitor_configuration *configuration = &page->view->configuration;
     struct json_writer *json = &page->json;
-    monitor_begin(json, "configuration");
-    monitor_put_text(json, "federation_mode", span_from_text(page->view->federation_mode));
-    monitor_begin(json, "policies");
-    monitor_put_count(json, "total", configuration->policies);
-    monitor_put_count(json, "active", configuration->policies_active);
+    json_put_object(json, "configuration");
+    json_put_string(json, "federation_mode", span_from_text(page->view->federation_mode));
+    json_put_object(json, "policies");
+    json_put_u64(json, "total", configuration->policies);
+    json_put_u64(json, "active", configuration->policies_active);
     monitor_put_number(json, "compliance_percent", configuration->compliance_percent);
     json_end_object(json);
-    monitor_begin(json, "version_info");
+    json_put_object(json, "version_info");
     put_version(page, json);
     monitor_put_time(json, "last_update", configuration->changed_at);
-    monitor_put_count(json, "pending_changes", configuration->pending_changes);
+    json_put_u64(json, "pending_changes", configuration->pending_changes);
     json_end_object(json);
-    monitor_begin(json, "validation");
+    json_put_object(json, "validation");
     monitor_put_texts(json, "errors", &configuration->errors);
     json_end_object(json);
     json_end_object(json);
@@ -44,10 +44,10 @@ monitor_write_policies(struct monitor_page *page)
 {
     const struct monitor_configuration *configuration = &page->view->configuration;
     struct json_writer *json = &page->json;
-    monitor_begin(json, "policies");
-    monitor_put_text(json, "federation_mode", span_from_text(page->view->federation_mode));
-    monitor_put_count(json, "total_policies", configuration->policies);
-    monitor_put_count(json, "active_policies", configuration->policies_active);
+    json_put_object(json, "policies");
+    json_put_string(json, "federation_mode", span_from_text(page->view->federation_mode));
+    json_put_u64(json, "total_policies", configuration->policies);
+    json_put_u64(json, "active_policies", configuration->policies_active);
     monitor_put_number(json, "compliance_percent", configuration->compliance_percent);
     json_end_object(json);
 }
@@ -57,8 +57,8 @@ monitor_write_validation(struct monitor_page *page)
 {
     const struct monitor_configuration *configuration = &page->view->configuration;
     struct json_writer *json = &page->json;
-    monitor_begin(json, "validation");
-    monitor_put_bool(json, "is_valid", configuration->errors.count == 0);
+    json_put_object(json, "validation");
+    json_put_bool(json, "is_valid", configuration->errors.count == 0);
     monitor_put_texts(json, "errors", &configuration->errors);
     monitor_put_texts(json, "warnings", &configuration->warnings);
     put_version(page, json);
@@ -75,11 +75,11 @@ put_listener(const struct monitor_listener *listener, struct json_writer *json)
     (void)snprintf(endpoint, sizeof(endpoint), is_ipv6 ? "%s://[%.*s]:%u" : "%s://%.*s:%u",
         listener->protocol, SPAN_ARGS(listener->host), (unsigned)listener->port);
     json_begin_object(json);
-    monitor_put_text(json, "connection_type", span_from_text(listener->connection_type));
-    monitor_put_text(json, "protocol", span_from_text(listener->protocol));
-    monitor_put_text(json, "host", listener->host);
-    monitor_put_count(json, "port", listener->port);
-    monitor_put_text(json, "endpoint", span_from_text(endpoint));
+    json_put_string(json, "connection_type", span_from_text(listener->connection_type));
+    json_put_string(json, "protocol", span_from_text(listener->protocol));
+    json_put_string(json, "host", listener->host);
+    json_put_u64(json, "port", listener->port);
+    json_put_string(json, "endpoint", span_from_text(endpoint));
     json_end_object(json);
 }
 
@@ -88,9 +88,9 @@ monitor_write_listeners(struct monitor_page *page)
 {
     const struct monitor_view *view = page->view;
     struct json_writer *json = &page->json;
-    monitor_begin(json, "transport_endpoints");
+    json_put_object(json, "transport_endpoints");
     monitor_put_time(json, "last_updated", view->started_at);
-    monitor_begin_list(json, "assignments");
+    json_put_array(json, "assignments");
     for (size_t i = 0; i < view->listener_count; i++) {
         put_listener(&view->listeners[i], json);
     }

@@ -6,12 +6,6 @@
 
 #define SERIES_HOURS_MAX 24u
 
-static struct monitor_number
-or_zero(struct monitor_number number)
-{
-    return number.known ? number : monitor_count(0);
-}
-
 /* ---- Systems ---- */
 
 /* The reference names what it has; a program has one system whose calls it counts, and a node has topics. */
@@ -25,54 +19,28 @@ put_system(const struct monitor_page *page, struct json_writer *json, const char
         json_write_null(json);
         return;
     }
-    const struct monitor_summary lately =
-        is_topics ? monitor_past_topics(past) : monitor_past_lately(past);
+    const struct monitor_summary lately = is_topics ? monitor_past_topics(past) : page->lately;
     json_begin_object(json);
-    monitor_put_text(json, "system_type", span_from_text(system));
-    monitor_put_text(json, "system_name", view->node_id);
+    json_put_string(json, "system_type", span_from_text(system));
+    json_put_string(json, "system_name", view->node_id);
     monitor_put_number(json, "requests_per_second", or_zero(lately.metrics[MONITOR_RATE]));
     monitor_put_number(json, "average_latency_ms", lately.metrics[MONITOR_LATENCY]);
     monitor_put_number(json, "p95_latency_ms", lately.p95_ms);
     monitor_put_number(json, "p99_latency_ms", lately.p99_ms);
     monitor_put_number(json, "error_rate_percent", or_zero(lately.metrics[MONITOR_FAILED]));
-    monitor_put_count(
-        json, "active_connections", is_topics ? view->subscriptions : view->caller_count);
-    monitor_put_count(json, "total_operations_last_hour",
+    json_put_u64(json, "active_connections", is_topics ? view->subscriptions : view->caller_count);
+    json_put_u64(json, "total_operations_last_hour",
         is_topics ? lately.ended : monitor_past_hour(past).ended);
     monitor_put_time(json, "last_updated", view->now.wall);
     json_end_object(json);
 }
 
-static void
-write_system(struct monitor_page *page, const char *system)
+void
+monitor_write_system(struct monitor_page *page)
 {
-    monitor_put_text(&page->json, "system", span_from_text(system));
+    json_put_string(&page->json, "system", span_from_text(page->subject));
     json_write_key(&page->json, "metrics");
-    put_system(page, &page->json, system);
-}
-
-void
-monitor_write_rpc(struct monitor_page *page)
-{
-    write_system(page, "rpc");
-}
-
-void
-monitor_write_pubsub(struct monitor_page *page)
-{
-    write_system(page, "pubsub");
-}
-
-void
-monitor_write_queue(struct monitor_page *page)
-{
-    write_system(page, "queue");
-}
-
-void
-monitor_write_cache(struct monitor_page *page)
-{
-    write_system(page, "cache");
+    put_system(page, &page->json, page->subject);
 }
 
 /* ---- All together ---- */
@@ -82,7 +50,7 @@ put_collection(const struct monitor_page *page, struct json_writer *json)
 {
     const struct monitor_source *source = &page->monitor->source;
     uint64_t took_ns = instant_between(page->view->now.mono, source->clock(source->owner).mono);
-    monitor_begin(json, "collection_info");
+    json_put_object(json, "collection_info");
     monitor_put_time(json, "collection_timestamp", page->view->now.wall);
     monitor_put_number(json, "collection_duration_ms", monitor_ms(took_ns));
     json_end_object(json);
@@ -93,13 +61,13 @@ static void
 put_overall(const struct monitor_page *page, struct json_writer *json)
 {
     enum monitor_health health = page->clusters.health;
-    monitor_begin(json, "overall_health");
+    json_put_object(json, "overall_health");
     monitor_put_number(json, "health_score", page->clusters.score);
     monitor_put_health(json, "status", health);
-    monitor_put_count(json, "systems_healthy", health == MONITOR_HEALTHY);
-    monitor_put_count(json, "systems_degraded", health == MONITOR_DEGRADED);
-    monitor_put_count(json, "systems_critical", health == MONITOR_CRITICAL);
-    monitor_put_count(json, "systems_unavailable", health == MONITOR_UNAVAILABLE);
+    json_put_u64(json, "systems_healthy", health == MONITOR_HEALTHY);
+    json_put_u64(json, "systems_degraded", health == MONITOR_DEGRADED);
+    json_put_u64(json, "systems_critical", health == MONITOR_CRITICAL);
+    json_put_u64(json, "systems_unavailable", health == MONITOR_UNAVAILABLE);
     json_end_object(json);
 }
 
@@ -107,7 +75,7 @@ put_overall(const struct monitor_page *page, struct json_writer *json)
 static void
 put_hops(const struct monitor_page *page, struct json_writer *json)
 {
-    monitor_begin_list(json, "federation_message_hops");
+    json_put_array(json, "federation_message_hops");
     for (size_t i = 0; i < page->graph.path_count; i++) {
         json_write_u64(json, page->graph.paths[i].count);
     }
@@ -118,23 +86,19 @@ void
 monitor_write_metrics(struct monitor_page *page)
 {
     struct json_writer *json = &page->json;
-    const struct monitor_summary lately = monitor_past_lately(&page->monitor->past);
-    if (!monitor_page_make_graph(page)) {
-        return;
-    }
-    monitor_begin(json, "federation_metrics");
-    monitor_begin(json, "federation_system");
-    monitor_put_number(json, "requests_per_second", or_zero(lately.metrics[MONITOR_RATE]));
-    monitor_put_number(json, "average_latency_ms", or_zero(lately.metrics[MONITOR_LATENCY]));
-    monitor_put_number(json, "p95_latency_ms", or_zero(lately.p95_ms));
-    monitor_put_number(json, "error_rate_percent", or_zero(lately.metrics[MONITOR_FAILED]));
-    monitor_put_count(json, "active_connections", page->clusters.connected_count);
+    json_put_object(json, "federation_metrics");
+    json_put_object(json, "federation_system");
+    monitor_put_number(json, "requests_per_second", or_zero(page->lately.metrics[MONITOR_RATE]));
+    monitor_put_number(json, "average_latency_ms", or_zero(page->lately.metrics[MONITOR_LATENCY]));
+    monitor_put_number(json, "p95_latency_ms", or_zero(page->lately.p95_ms));
+    monitor_put_number(json, "error_rate_percent", or_zero(page->lately.metrics[MONITOR_FAILED]));
+    json_put_u64(json, "active_connections", page->clusters.connected_count);
     json_end_object(json);
-    monitor_begin(json, "correlation_metrics");
-    monitor_put_count(json, "total_cross_system_correlations", 0);
+    json_put_object(json, "correlation_metrics");
+    json_put_u64(json, "total_cross_system_correlations", 0);
     monitor_put_number(json, "federation_success_rate_percent",
         monitor_success_percent(page->clusters.calls, page->clusters.calls_failed));
-    monitor_put_number(json, "cross_cluster_latency_p95_ms", or_zero(lately.p95_ms));
+    monitor_put_number(json, "cross_cluster_latency_p95_ms", or_zero(page->lately.p95_ms));
     put_hops(page, json);
     json_end_object(json);
     put_overall(page, json);
@@ -149,23 +113,23 @@ static void
 put_transports(const struct monitor_page *page, struct json_writer *json)
 {
     const struct monitor_view *view = page->view;
-    monitor_begin(json, "transport_health_snapshots");
+    json_put_object(json, "transport_health_snapshots");
     for (size_t i = 0; i < view->connection_count; i++) {
         const struct monitor_connection *connection = &view->connections[i];
         enum monitor_health health = monitor_connection_health(connection);
         json_write_key_span(json, connection->endpoint);
         json_begin_object(json);
-        monitor_put_text(json, "endpoint", connection->endpoint);
+        json_put_string(json, "endpoint", connection->endpoint);
         monitor_put_number(json, "overall_health_score",
             monitor_share(monitor_connection_score_ppm(connection), 1000000, 1));
-        monitor_put_count(json, "active_connections", connection->is_up);
-        monitor_put_count(json, "total_connections", 1);
-        monitor_put_count(json, "healthy_connections", health == MONITOR_HEALTHY);
-        monitor_put_count(
+        json_put_u64(json, "active_connections", connection->is_up);
+        json_put_u64(json, "total_connections", 1);
+        json_put_u64(json, "healthy_connections", health == MONITOR_HEALTHY);
+        json_put_u64(
             json, "degraded_connections", health == MONITOR_DEGRADED || health == MONITOR_CRITICAL);
-        monitor_put_count(json, "failed_connections", health == MONITOR_UNAVAILABLE);
+        json_put_u64(json, "failed_connections", health == MONITOR_UNAVAILABLE);
         monitor_put_number(json, "average_response_time_ms", connection->round_trip_ms);
-        monitor_put_count(json, "total_operations", connection->calls);
+        json_put_u64(json, "total_operations", connection->calls);
         monitor_put_number(json, "error_rate_percent",
             or_zero(monitor_share(connection->calls_failed, connection->calls, 100)));
         monitor_put_time(json, "last_health_check", connection->heard_at);
@@ -178,7 +142,7 @@ void
 monitor_write_transport(struct monitor_page *page)
 {
     put_transports(page, &page->json);
-    monitor_begin_list(&page->json, "correlation_results");
+    json_put_array(&page->json, "correlation_results");
     json_end_array(&page->json);
 }
 
@@ -202,12 +166,12 @@ monitor_write_connections(struct monitor_page *page)
 {
     const struct monitor_clusters *clusters = &page->clusters;
     struct json_writer *json = &page->json;
-    monitor_begin(json, "connections");
-    monitor_put_count(json, "total_connections", clusters->connection_count);
-    monitor_put_count(json, "active_connections", clusters->connected_count);
+    json_put_object(json, "connections");
+    json_put_u64(json, "total_connections", clusters->connection_count);
+    json_put_u64(json, "active_connections", clusters->connected_count);
     monitor_put_number(json, "connection_success_rate", clusters->connected_percent);
     monitor_put_number(json, "average_connection_latency_ms", mean_round_trip(page->view));
-    monitor_begin(json, "connections_by_cluster");
+    json_put_object(json, "connections_by_cluster");
     for (uint32_t i = 0; i < clusters->count; i++) {
         json_write_key_span(json, clusters->list[i].id);
         json_write_u64(json, clusters->list[i].connection_count);
@@ -224,24 +188,20 @@ monitor_write_unified(struct monitor_page *page)
         "rpc_to_cache_events", "pubsub_to_queue_events", "pubsub_to_cache_events",
         "queue_to_cache_events", "total_cross_system_correlations" };
     struct json_writer *json = &page->json;
-    const struct monitor_summary lately = monitor_past_lately(&page->monitor->past);
-    if (!monitor_page_make_graph(page)) {
-        return;
-    }
-    monitor_begin(json, "unified_metrics");
+    json_put_object(json, "unified_metrics");
     for (size_t i = 0; i < COUNT_OF(systems); i++) {
         json_write_key(json, systems[i]);
         put_system(page, json, systems[i]);
     }
     put_transports(page, json);
-    monitor_begin(json, "correlation_metrics");
+    json_put_object(json, "correlation_metrics");
     for (size_t i = 0; i < COUNT_OF(crossings); i++) {
-        monitor_put_count(json, crossings[i], 0); /* no event leads from one system to another */
+        json_put_u64(json, crossings[i], 0); /* no event leads from one system to another */
     }
-    monitor_put_count(json, "circuit_breaker_events", page->view->breakers_opened);
+    json_put_u64(json, "circuit_breaker_events", page->view->breakers_opened);
     put_hops(page, json);
-    monitor_put_number(json, "cross_cluster_latency_p95_ms", or_zero(lately.p95_ms));
-    monitor_put_number(json, "end_to_end_latency_p95_ms", or_zero(lately.p95_ms));
+    monitor_put_number(json, "cross_cluster_latency_p95_ms", or_zero(page->lately.p95_ms));
+    monitor_put_number(json, "end_to_end_latency_p95_ms", or_zero(page->lately.p95_ms));
     monitor_put_number(json, "federation_success_rate_percent",
         monitor_success_percent(page->clusters.calls, page->clusters.calls_failed));
     json_end_object(json);
@@ -249,11 +209,12 @@ monitor_write_unified(struct monitor_page *page)
     /* Where the reference's own command looks for them. */
     monitor_put_health(json, "overall_health_status", page->clusters.health);
     monitor_put_number(json, "overall_health_score", page->clusters.score);
-    monitor_begin(json, "performance_summary");
-    monitor_put_number(json, "total_requests_per_second", or_zero(lately.metrics[MONITOR_RATE]));
+    json_put_object(json, "performance_summary");
     monitor_put_number(
-        json, "average_cross_system_latency_ms", or_zero(lately.metrics[MONITOR_LATENCY]));
-    monitor_put_count(json, "total_active_correlations", 0);
+        json, "total_requests_per_second", or_zero(page->lately.metrics[MONITOR_RATE]));
+    monitor_put_number(
+        json, "average_cross_system_latency_ms", or_zero(page->lately.metrics[MONITOR_LATENCY]));
+    json_put_u64(json, "total_active_correlations", 0);
     json_end_object(json);
     put_collection(page, json);
     json_end_object(json);
@@ -313,11 +274,11 @@ monitor_write_series(struct monitor_page *page)
             return;
         }
     }
-    monitor_put_text(json, "metric", name);
-    monitor_put_count(json, "duration_hours", range.hours);
-    monitor_put_count(json, "resolution_minutes", range.step_minutes);
-    monitor_put_count(json, "data_points", points.count);
-    monitor_begin_list(json, "data");
+    json_put_string(json, "metric", name);
+    json_put_u64(json, "duration_hours", range.hours);
+    json_put_u64(json, "resolution_minutes", range.step_minutes);
+    json_put_u64(json, "data_points", points.count);
+    json_put_array(json, "data");
     for (size_t i = 0; i < points.count; i++) {
         json_begin_array(json);
         json_write_seconds(json, points.list[i].at.ns);

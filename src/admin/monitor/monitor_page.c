@@ -26,13 +26,6 @@ monitor_refuse_memory(struct monitor_page *page)
 }
 
 void
-monitor_put_text(struct json_writer *json, const char *key, struct span text)
-{
-    json_write_key(json, key);
-    json_write_string(json, text);
-}
-
-void
 monitor_put_number(struct json_writer *json, const char *key, struct monitor_number number)
 {
     json_write_key(json, key);
@@ -41,27 +34,6 @@ monitor_put_number(struct json_writer *json, const char *key, struct monitor_num
     } else {
         json_write_null(json);
     }
-}
-
-void
-monitor_put_count(struct json_writer *json, const char *key, uint64_t count)
-{
-    json_write_key(json, key);
-    json_write_u64(json, count);
-}
-
-void
-monitor_put_bool(struct json_writer *json, const char *key, bool value)
-{
-    json_write_key(json, key);
-    json_write_bool(json, value);
-}
-
-void
-monitor_put_null(struct json_writer *json, const char *key)
-{
-    json_write_key(json, key);
-    json_write_null(json);
 }
 
 void
@@ -74,27 +46,13 @@ monitor_put_time(struct json_writer *json, const char *key, struct wall at)
 void
 monitor_put_health(struct json_writer *json, const char *key, enum monitor_health health)
 {
-    monitor_put_text(json, key, span_from_text(monitor_health_name(health)));
-}
-
-void
-monitor_begin(struct json_writer *json, const char *key)
-{
-    json_write_key(json, key);
-    json_begin_object(json);
-}
-
-void
-monitor_begin_list(struct json_writer *json, const char *key)
-{
-    json_write_key(json, key);
-    json_begin_array(json);
+    json_put_string(json, key, span_from_text(monitor_health_name(health)));
 }
 
 void
 monitor_put_texts(struct json_writer *json, const char *key, const struct text_list *texts)
 {
-    monitor_begin_list(json, key);
+    json_put_array(json, key);
     for (uint32_t i = 0; i < texts->count; i++) {
         json_write_string(json, texts->items[i]);
     }

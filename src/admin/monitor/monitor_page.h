@@ -6,7 +6,7 @@
 #include "admin/monitor/monitor.h"
 #include "admin/monitor/monitor_clusters.h"
 #include "admin/monitor/monitor_graph.h"
-#include "core/json/json_write.h"
+#include "core/json/json_put.h"
 
 /* Why there is no page; `message` lives until the answer is written. */
 struct monitor_refusal {
@@ -18,13 +18,15 @@ struct monitor_page {
     const struct monitor *monitor;
     const struct monitor_view *view;
     const struct http_arguments *arguments;
-    struct span item; /* what stands for {…} in the path */
-    struct span body; /* of a POST */
+    const char *subject; /* of its entry */
+    struct span body;    /* of a POST */
     struct arena *arena;
     struct json_writer json; /* inside the object */
     struct monitor_clusters clusters;
-    struct monitor_graph graph;     /* after monitor_page_make_graph() */
-    struct monitor_refusal refusal; /* set it and return; what was written is thrown away */
+    struct monitor_summary lately;
+    struct monitor_graph graph;            /* if its entry needs it */
+    const struct monitor_cluster *cluster; /* that stands for {…} in the path */
+    struct monitor_refusal refusal;        /* set it and return; what was written is thrown away */
 };
 
 /* The first argument of this name, or an empty text. */
@@ -33,27 +35,18 @@ struct span monitor_argument(const struct monitor_page *page, const char *name);
 void monitor_refuse(struct monitor_page *page, uint16_t status, const char *message);
 void monitor_refuse_memory(struct monitor_page *page);
 
-/* Into page->graph. false: refused. */
-MUST_CHECK bool monitor_page_make_graph(struct monitor_page *page);
-
 /* How many borders the known ways cross, on the average; unknown: there is none. */
 struct monitor_number monitor_mean_length(const struct monitor_graph *graph);
 
 /* ---- Members of an object ---- */
 
-void monitor_put_text(struct json_writer *json, const char *key, struct span text);
 void monitor_put_number(struct json_writer *json, const char *key, struct monitor_number number);
-void monitor_put_count(struct json_writer *json, const char *key, uint64_t count);
-void monitor_put_bool(struct json_writer *json, const char *key, bool value);
-void monitor_put_null(struct json_writer *json, const char *key);
 /* Seconds since 1970; null: never. */
 void monitor_put_time(struct json_writer *json, const char *key, struct wall at);
 void monitor_put_health(struct json_writer *json, const char *key, enum monitor_health health);
 void monitor_put_texts(struct json_writer *json, const char *key, const struct text_list *texts);
 void monitor_put_alerts(
     struct json_writer *json, const char *key, const struct monitor_alerts *alerts);
-void monitor_begin(struct json_writer *json, const char *key);      /* "key":{ */
-void monitor_begin_list(struct json_writer *json, const char *key); /* "key":[ */
 
 /* ---- Pages ---- */
 
@@ -61,11 +54,11 @@ struct monitor_entry {
     const char *path;        /* may end with "/{…}" */
     const char *description; /* NULL: it is not in the list */
     void (*write)(struct monitor_page *page);
+    const char *subject; /* tells apart the entries that share `write`; or NULL */
+    bool needs_graph;
     bool is_change; /* POST */
     bool is_bare;   /* without "status" and "timestamp" */
 };
-extern const struct monitor_entry monitor_entries[];
-extern const size_t monitor_entry_count;
 
 void monitor_write_index(struct monitor_page *page);
 void monitor_write_endpoints(struct monitor_page *page);
@@ -77,10 +70,7 @@ void monitor_write_health_cluster(struct monitor_page *page);
 
 void monitor_write_metrics(struct monitor_page *page);
 void monitor_write_unified(struct monitor_page *page);
-void monitor_write_rpc(struct monitor_page *page);
-void monitor_write_pubsub(struct monitor_page *page);
-void monitor_write_queue(struct monitor_page *page);
-void monitor_write_cache(struct monitor_page *page);
+void monitor_write_system(struct monitor_page *page);
 void monitor_write_transport(struct monitor_page *page);
 void monitor_write_connections(struct monitor_page *page);
 void monitor_write_series(struct monitor_page *page);
@@ -113,11 +103,10 @@ void monitor_write_trace(struct monitor_page *page);
 void monitor_write_link_state(struct monitor_page *page);
 
 /* Of systems that neither program has. */
-void monitor_write_persistence(struct monitor_page *page);
+void monitor_write_off(struct monitor_page *page);
 void monitor_write_discovery_summary(struct monitor_page *page);
 void monitor_write_discovery_cache(struct monitor_page *page);
 void monitor_write_discovery_policy(struct monitor_page *page);
 void monitor_write_discovery_lag(struct monitor_page *page);
-void monitor_write_dns(struct monitor_page *page);
 
 #endif

@@ -2,63 +2,39 @@
 /* monitor_performance.c - /performance: how fast calls are, how many fail, and whether that changes. */
 #include "admin/monitor/monitor_page.h"
 
-static struct monitor_number
-or_zero(struct monitor_number number)
-{
-    return number.known ? number : monitor_count(0);
-}
-
 /* ---- Trends ---- */
 
-/* Of a number that is better when it is lower. */
-static const char *
-trend_name(enum monitor_trend trend)
+/* Latency and errors are better when they are lower; the other numbers are neither better nor worse. */
+static void
+put_trend(struct monitor_page *page, const char *key, enum monitor_metric metric)
 {
-    switch (trend) {
+    bool is_judged = metric == MONITOR_LATENCY || metric == MONITOR_FAILED;
+    const char *name = "insufficient_data";
+    switch (monitor_past_trend(&page->monitor->past, metric)) {
     case MONITOR_TREND_UNKNOWN:
-        return "insufficient_data";
+        break;
     case MONITOR_STABLE:
-        return "stable";
+        name = "stable";
+        break;
     case MONITOR_RISING:
-        return "degrading";
+        name = is_judged ? "degrading" : "increasing";
+        break;
     case MONITOR_FALLING:
-        return "improving";
+        name = is_judged ? "improving" : "decreasing";
+        break;
     }
-    return "insufficient_data";
-}
-
-/* Of one that is neither better nor worse. */
-static const char *
-direction_name(enum monitor_trend trend)
-{
-    switch (trend) {
-    case MONITOR_TREND_UNKNOWN:
-        return "insufficient_data";
-    case MONITOR_STABLE:
-        return "stable";
-    case MONITOR_RISING:
-        return "increasing";
-    case MONITOR_FALLING:
-        return "decreasing";
-    }
-    return "insufficient_data";
+    json_put_string(&page->json, key, span_from_text(name));
 }
 
 void
 monitor_write_trends(struct monitor_page *page)
 {
-    const struct monitor_past *past = &page->monitor->past;
-    struct json_writer *json = &page->json;
-    monitor_begin(json, "trends");
-    monitor_put_text(json, "latency_trend",
-        span_from_text(trend_name(monitor_past_trend(past, MONITOR_LATENCY))));
-    monitor_put_text(json, "throughput_trend",
-        span_from_text(direction_name(monitor_past_trend(past, MONITOR_RATE))));
-    monitor_put_text(json, "error_rate_trend",
-        span_from_text(trend_name(monitor_past_trend(past, MONITOR_FAILED))));
-    monitor_put_text(json, "resource_utilization_trend",
-        span_from_text(direction_name(monitor_past_trend(past, MONITOR_CONNECTED))));
-    json_end_object(json);
+    json_put_object(&page->json, "trends");
+    put_trend(page, "latency_trend", MONITOR_LATENCY);
+    put_trend(page, "throughput_trend", MONITOR_RATE);
+    put_trend(page, "error_rate_trend", MONITOR_FAILED);
+    put_trend(page, "resource_utilization_trend", MONITOR_CONNECTED);
+    json_end_object(&page->json);
 }
 
 /* ---- Clusters ---- */
@@ -67,7 +43,7 @@ monitor_write_trends(struct monitor_page *page)
 static void
 put_clusters(const struct monitor_page *page, struct json_writer *json, bool healthy)
 {
-    monitor_begin_list(json, healthy ? "top_performing_clusters" : "bottleneck_clusters");
+    json_put_array(json, healthy ? "top_performing_clusters" : "bottleneck_clusters");
     for (uint32_t i = 1; i < page->clusters.count; i++) {
         const struct monitor_cluster *cluster = &page->clusters.list[i];
         if (!cluster->is_retired && (cluster->health == MONITOR_HEALTHY) == healthy) {
@@ -88,24 +64,19 @@ put_efficiency(const struct monitor_page *page, struct json_writer *json)
 void
 monitor_write_performance_cluster(struct monitor_page *page)
 {
-    const struct monitor_cluster *cluster = monitor_clusters_find(&page->clusters, page->item);
+    const struct monitor_cluster *cluster = page->cluster;
     struct json_writer *json = &page->json;
-    if (cluster == NULL) {
-        monitor_refuse(page, 404, "there is no such cluster; see /health/clusters");
-        return;
-    }
-    monitor_put_text(json, "cluster_id", cluster->id);
-    monitor_begin(json, "performance");
+    json_put_string(json, "cluster_id", cluster->id);
+    json_put_object(json, "performance");
     const struct monitor_number unknown = { .known = false };
     bool is_own = span_equal(cluster->id, page->view->cluster_id);
-    monitor_put_number(json, "cpu_usage",
-        is_own ? monitor_past_lately(&page->monitor->past).cpu_percent : unknown);
+    monitor_put_number(json, "cpu_usage", is_own ? page->lately.cpu_percent : unknown);
     monitor_put_number(json, "memory_usage", is_own ? page->view->memory_percent : unknown);
     monitor_put_number(json, "network_latency", cluster->round_trip_ms);
     monitor_put_health(json, "federation_health", cluster->health);
     monitor_put_number(json, "success_rate_percent",
         monitor_success_percent(cluster->calls, cluster->calls_failed));
-    monitor_put_count(json, "active_connections", cluster->connected_count);
+    json_put_u64(json, "active_connections", cluster->connected_count);
     json_end_object(json);
 }
 
@@ -114,56 +85,46 @@ monitor_write_performance_cluster(struct monitor_page *page)
 void
 monitor_write_performance(struct monitor_page *page)
 {
-    const struct monitor_summary lately = monitor_past_lately(&page->monitor->past);
     struct json_writer *json = &page->json;
-    if (!monitor_page_make_graph(page)) {
-        return;
-    }
-    monitor_begin(json, "performance");
-    monitor_begin(json, "throughput");
-    monitor_put_number(json, "requests_per_second", or_zero(lately.metrics[MONITOR_RATE]));
+    json_put_object(json, "performance");
+    json_put_object(json, "throughput");
+    monitor_put_number(json, "requests_per_second", or_zero(page->lately.metrics[MONITOR_RATE]));
     json_end_object(json);
-    monitor_begin(json, "latency");
-    monitor_put_number(json, "average_ms", lately.metrics[MONITOR_LATENCY]);
-    monitor_put_number(json, "p95_ms", lately.p95_ms);
-    monitor_put_number(json, "p99_ms", lately.p99_ms);
+    json_put_object(json, "latency");
+    monitor_put_number(json, "average_ms", page->lately.metrics[MONITOR_LATENCY]);
+    monitor_put_number(json, "p95_ms", page->lately.p95_ms);
+    monitor_put_number(json, "p99_ms", page->lately.p99_ms);
     json_end_object(json);
-    monitor_begin(json, "reliability");
-    monitor_put_number(json, "error_rate_percent", or_zero(lately.metrics[MONITOR_FAILED]));
+    json_put_object(json, "reliability");
+    monitor_put_number(json, "error_rate_percent", or_zero(page->lately.metrics[MONITOR_FAILED]));
     put_efficiency(page, json);
     json_end_object(json);
-    monitor_begin(json, "topology");
+    json_put_object(json, "topology");
     monitor_put_number(
         json, "cross_cluster_hops_average", or_zero(monitor_mean_length(&page->graph)));
     put_clusters(page, json, false);
     put_clusters(page, json, true);
     json_end_object(json);
-    monitor_put_text(json, "trend",
-        span_from_text(trend_name(monitor_past_trend(&page->monitor->past, MONITOR_LATENCY))));
+    put_trend(page, "trend", MONITOR_LATENCY);
     json_end_object(json);
 }
 
 void
 monitor_write_performance_summary(struct monitor_page *page)
 {
-    const struct monitor_summary lately = monitor_past_lately(&page->monitor->past);
     struct json_writer *json = &page->json;
-    if (!monitor_page_make_graph(page)) {
-        return;
-    }
-    monitor_begin(json, "performance_summary");
-    monitor_put_number(json, "requests_per_second", or_zero(lately.metrics[MONITOR_RATE]));
-    monitor_put_number(json, "average_latency_ms", lately.metrics[MONITOR_LATENCY]);
-    monitor_put_number(json, "p95_latency_ms", lately.p95_ms);
-    monitor_put_number(json, "p99_latency_ms", lately.p99_ms);
-    monitor_put_number(json, "error_rate_percent", or_zero(lately.metrics[MONITOR_FAILED]));
+    json_put_object(json, "performance_summary");
+    monitor_put_number(json, "requests_per_second", or_zero(page->lately.metrics[MONITOR_RATE]));
+    monitor_put_number(json, "average_latency_ms", page->lately.metrics[MONITOR_LATENCY]);
+    monitor_put_number(json, "p95_latency_ms", page->lately.p95_ms);
+    monitor_put_number(json, "p99_latency_ms", page->lately.p99_ms);
+    monitor_put_number(json, "error_rate_percent", or_zero(page->lately.metrics[MONITOR_FAILED]));
     monitor_put_number(
         json, "cross_cluster_hops_average", or_zero(monitor_mean_length(&page->graph)));
     put_efficiency(page, json);
     put_clusters(page, json, false);
     put_clusters(page, json, true);
-    monitor_put_text(json, "recent_performance_trend",
-        span_from_text(trend_name(monitor_past_trend(&page->monitor->past, MONITOR_LATENCY))));
+    put_trend(page, "recent_performance_trend", MONITOR_LATENCY);
     json_end_object(json);
 }
 
@@ -176,7 +137,7 @@ monitor_write_bottlenecks(struct monitor_page *page)
         [MONITOR_CONCERN_NETWORK] = "network_bottlenecks",
     };
     struct monitor_alerts alerts;
-    monitor_begin(&page->json, "bottlenecks");
+    json_put_object(&page->json, "bottlenecks");
     for (size_t i = 0; i < COUNT_OF(keys); i++) {
         if (!monitor_find(
                 &page->monitor->past, page->view, (enum monitor_concern)i, page->arena, &alerts)) {

@@ -43,8 +43,8 @@ is_avoided(const struct monitor_route *route, const struct text_list *avoided)
 static void
 put_destination(struct json_writer *json, struct span destination)
 {
-    monitor_begin(json, "destination");
-    monitor_put_text(json, "cluster_id", destination);
+    json_put_object(json, "destination");
+    json_put_string(json, "cluster_id", destination);
     json_end_object(json);
 }
 
@@ -52,8 +52,8 @@ static void
 put_tiebreaker(struct json_writer *json, const char *name, uint64_t value)
 {
     json_begin_object(json);
-    monitor_put_text(json, "name", span_from_text(name));
-    monitor_put_count(json, "value", value);
+    json_put_string(json, "name", span_from_text(name));
+    json_put_u64(json, "value", value);
     json_end_object(json);
 }
 
@@ -64,30 +64,27 @@ put_route(struct json_writer *json, const struct monitor_route *route, struct sp
 {
     json_begin_object(json);
     put_destination(json, destination);
-    monitor_put_text(json, "next_hop", route->path.items[0]);
-    monitor_put_text(json, "advertiser", route->advertiser);
-    monitor_begin(json, "path");
+    json_put_string(json, "next_hop", route->path.items[0]);
+    json_put_string(json, "advertiser", route->advertiser);
+    json_put_object(json, "path");
     monitor_put_texts(json, "hops", &route->path);
     json_end_object(json);
-    monitor_begin(json, "metrics");
-    monitor_put_count(json, "hop_count", route->path.count);
+    json_put_object(json, "metrics");
+    json_put_u64(json, "hop_count", route->path.count);
     monitor_put_number(json, "latency_ms", route->latency_ms);
-    monitor_put_null(json, "bandwidth_mbps");
+    json_put_optional(json, "bandwidth_mbps", SPAN_NONE);
     monitor_put_number(json, "reliability_score", route->reliability);
-    monitor_put_count(json, "cost_score", route->cost);
+    json_put_u64(json, "cost_score", route->cost);
     json_end_object(json);
-    monitor_put_count(json, "score", place);
-    monitor_begin_list(json, "tiebreakers");
+    json_put_u64(json, "score", place);
+    json_put_array(json, "tiebreakers");
     put_tiebreaker(json, "functions_served", route->chosen);
     put_tiebreaker(json, "functions", route->functions);
     put_tiebreaker(json, "preference", route->preference);
     json_end_array(json);
-    monitor_put_bool(json, "expired", route->is_stale);
-    if (is_avoided(route, avoided)) {
-        monitor_put_text(json, "filtered_reason", SPAN("avoid_clusters"));
-    } else {
-        monitor_put_null(json, "filtered_reason");
-    }
+    json_put_bool(json, "expired", route->is_stale);
+    json_put_optional(
+        json, "filtered_reason", is_avoided(route, avoided) ? SPAN("avoid_clusters") : SPAN_NONE);
     json_end_object(json);
 }
 
@@ -100,11 +97,11 @@ put_trace(struct monitor_page *page, struct span destination, const struct monit
     while (selected < routes->count && is_avoided(&routes->list[selected], avoided)) {
         selected++;
     }
-    monitor_begin(json, "trace");
+    json_put_object(json, "trace");
     put_destination(json, destination);
     monitor_put_time(json, "evaluated_at", page->view->now.wall);
     monitor_put_texts(json, "avoid_clusters", avoided);
-    monitor_begin_list(json, "candidates");
+    json_put_array(json, "candidates");
     for (size_t i = 0; i < routes->count; i++) {
         put_route(json, &routes->list[i], destination, i, avoided);
     }
@@ -113,7 +110,7 @@ put_trace(struct monitor_page *page, struct span destination, const struct monit
         json_write_key(json, "selected");
         put_route(json, &routes->list[selected], destination, selected, avoided);
     } else {
-        monitor_put_null(json, "selected");
+        json_put_optional(json, "selected", SPAN_NONE);
     }
     json_end_object(json);
 }
@@ -133,7 +130,7 @@ monitor_write_trace(struct monitor_page *page)
     } else if (!source->list_routes(source->owner, destination, page->arena, &routes)) {
         monitor_refuse_memory(page);
     } else {
-        monitor_put_text(&page->json, "destination", destination);
+        json_put_string(&page->json, "destination", destination);
         monitor_put_texts(&page->json, "avoid_clusters", &avoided);
         put_trace(page, destination, &routes, &avoided);
     }

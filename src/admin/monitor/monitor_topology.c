@@ -10,21 +10,6 @@
 
 #define ADVICE_SIZE_MAX (NAME_SIZE_MAX + 128)
 
-bool
-monitor_page_make_graph(struct monitor_page *page)
-{
-    const struct monitor_source *source = &page->monitor->source;
-    struct text_list *paths = arena_take(page->arena, MONITOR_PATHS_MAX * sizeof(*paths));
-    size_t count = 0;
-    bool done = paths != NULL &&
-                source->list_paths(source->owner, page->arena, paths, MONITOR_PATHS_MAX, &count) &&
-                monitor_graph_make(&page->clusters, paths, count, page->arena, &page->graph);
-    if (!done) {
-        monitor_refuse_memory(page);
-    }
-    return done;
-}
-
 struct monitor_number
 monitor_mean_length(const struct monitor_graph *graph)
 {
@@ -48,25 +33,15 @@ struct node {
 };
 
 static void
-put_health(struct json_writer *json, const char *health)
-{
-    if (health == NULL) {
-        monitor_put_null(json, "status");
-    } else {
-        monitor_put_text(json, "status", span_from_text(health));
-    }
-}
-
-static void
 put_node(struct json_writer *json, const struct node *node)
 {
     json_begin_object(json);
-    monitor_put_text(json, "node_id", node->node_id);
-    monitor_put_text(json, "cluster_id", node->cluster_id);
-    monitor_put_text(json, "host", node->host);
-    monitor_put_count(json, "port", node->port);
+    json_put_string(json, "node_id", node->node_id);
+    json_put_string(json, "cluster_id", node->cluster_id);
+    json_put_string(json, "host", node->host);
+    json_put_u64(json, "port", node->port);
     monitor_put_number(json, "health_score", node->score);
-    put_health(json, node->health);
+    json_put_optional(json, "status", span_from_text(node->health));
     monitor_put_time(json, "last_seen", node->heard_at);
     json_end_object(json);
 }
@@ -103,7 +78,7 @@ put_nodes(struct monitor_page *page, const char *key)
     const struct monitor_graph *graph = &page->graph;
     struct json_writer *json = &page->json;
     struct node node = describe_own(view);
-    monitor_begin_list(json, key);
+    json_put_array(json, key);
     put_node(json, &node);
     for (size_t i = 0; i < view->connection_count; i++) {
         node = describe_far(view, &view->connections[i]);
@@ -146,9 +121,10 @@ put_edge(struct monitor_page *page, uint32_t a, uint32_t b)
         a == 0 && b < page->clusters.count ? &page->clusters.list[b] : NULL;
     struct json_writer *json = &page->json;
     json_begin_object(json);
-    monitor_put_text(json, "source", page->graph.ids[a]);
-    monitor_put_text(json, "target", page->graph.ids[b]);
-    put_health(json, own == NULL ? NULL : monitor_health_name(own->health));
+    json_put_string(json, "source", page->graph.ids[a]);
+    json_put_string(json, "target", page->graph.ids[b]);
+    json_put_optional(
+        json, "status", span_from_text(own == NULL ? NULL : monitor_health_name(own->health)));
     monitor_put_number(json, "latency_ms",
         own == NULL ? (struct monitor_number){ .known = false } : own->round_trip_ms);
     json_end_object(json);
@@ -157,7 +133,7 @@ put_edge(struct monitor_page *page, uint32_t a, uint32_t b)
 static void
 put_edges(struct monitor_page *page)
 {
-    monitor_begin_list(&page->json, "edges");
+    json_put_array(&page->json, "edges");
     for (uint32_t a = 0; a < page->graph.count; a++) {
         for (uint32_t b = next_edge(page, a, a); b < page->graph.count; b = next_edge(page, a, b)) {
             put_edge(page, a, b);
@@ -172,17 +148,18 @@ static void
 put_clusters(struct monitor_page *page)
 {
     struct json_writer *json = &page->json;
-    monitor_begin(json, "clusters");
+    json_put_object(json, "clusters");
     for (uint32_t i = 0; i < page->graph.count; i++) {
         const struct monitor_cluster *known =
             i < page->clusters.count ? &page->clusters.list[i] : NULL;
         json_write_key_span(json, page->graph.ids[i]);
         json_begin_object(json);
-        monitor_put_text(json, "cluster_id", page->graph.ids[i]);
-        monitor_put_count(json, "node_count", known == NULL ? 1 : known->node_count);
+        json_put_string(json, "cluster_id", page->graph.ids[i]);
+        json_put_u64(json, "node_count", known == NULL ? 1 : known->node_count);
         monitor_put_number(json, "health_score",
             known == NULL ? (struct monitor_number){ .known = false } : known->score);
-        put_health(json, known == NULL ? NULL : monitor_health_name(known->health));
+        json_put_optional(json, "status",
+            span_from_text(known == NULL ? NULL : monitor_health_name(known->health)));
         json_end_object(json);
     }
     json_end_object(json);
@@ -194,17 +171,14 @@ void
 monitor_write_topology(struct monitor_page *page)
 {
     struct json_writer *json = &page->json;
-    if (!monitor_page_make_graph(page)) {
-        return;
-    }
-    monitor_begin(json, "topology");
+    json_put_object(json, "topology");
     uint64_t nodes = put_nodes(page, "nodes");
     put_edges(page);
     put_clusters(page);
-    monitor_begin(json, "summary");
-    monitor_put_count(json, "total_nodes", nodes);
-    monitor_put_count(json, "total_edges", count_edges(page));
-    monitor_put_count(json, "graph_diameter", monitor_graph_diameter(&page->graph));
+    json_put_object(json, "summary");
+    json_put_u64(json, "total_nodes", nodes);
+    json_put_u64(json, "total_edges", count_edges(page));
+    json_put_u64(json, "graph_diameter", monitor_graph_diameter(&page->graph));
     monitor_put_number(json, "clustering_coefficient", monitor_graph_clustering(&page->graph));
     json_end_object(json);
     monitor_put_time(json, "snapshot_timestamp", page->view->now.wall);
@@ -215,16 +189,13 @@ void
 monitor_write_graph(struct monitor_page *page)
 {
     struct json_writer *json = &page->json;
-    if (!monitor_page_make_graph(page)) {
-        return;
-    }
-    monitor_put_text(json, "status", SPAN("ok"));
-    monitor_begin(json, "graph_data");
+    json_put_string(json, "status", SPAN("ok"));
+    json_put_object(json, "graph_data");
     (void)put_nodes(page, "nodes");
-    monitor_put_count(json, "edges", count_edges(page));
+    json_put_u64(json, "edges", count_edges(page));
     monitor_put_time(json, "timestamp", page->view->now.wall);
     json_end_object(json);
-    monitor_put_bool(json, "visualization_ready", true);
+    json_put_bool(json, "visualization_ready", true);
 }
 
 /* Ways to this cluster, of which each link to it is one. */
@@ -281,23 +252,19 @@ void
 monitor_write_paths(struct monitor_page *page)
 {
     struct json_writer *json = &page->json;
-    if (!monitor_page_make_graph(page)) {
-        return;
-    }
     const struct ways ways = sum_ways(page);
-    const struct monitor_number length = monitor_mean_length(&page->graph);
-    monitor_begin(json, "routing_paths");
-    monitor_put_count(json, "total_paths", ways.reached + ways.redundant);
-    monitor_put_number(json, "average_path_length", length.known ? length : monitor_count(0));
+    json_put_object(json, "routing_paths");
+    json_put_u64(json, "total_paths", ways.reached + ways.redundant);
+    monitor_put_number(json, "average_path_length", or_zero(monitor_mean_length(&page->graph)));
     monitor_put_number(json, "path_efficiency", efficiency(&page->graph));
-    monitor_put_count(json, "redundant_paths", ways.redundant);
+    json_put_u64(json, "redundant_paths", ways.redundant);
     json_end_object(json);
 }
 
 static void
 put_advice(struct monitor_page *page)
 {
-    monitor_begin_list(&page->json, "recommendations");
+    json_put_array(&page->json, "recommendations");
     for (uint32_t i = 1; i < page->graph.count; i++) {
         uint64_t ways = count_ways(page, i);
         if (ways < 2) {
@@ -316,11 +283,8 @@ void
 monitor_write_analysis(struct monitor_page *page)
 {
     struct json_writer *json = &page->json;
-    if (!monitor_page_make_graph(page)) {
-        return;
-    }
     uint64_t others = page->graph.count - 1;
-    monitor_begin(json, "analysis");
+    json_put_object(json, "analysis");
     (void)put_nodes(page, "cluster_connectivity");
     monitor_put_health(json, "network_health", page->clusters.health);
     monitor_put_number(json, "topology_score",

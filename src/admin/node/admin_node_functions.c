@@ -7,37 +7,23 @@
 #define FUNCTIONS_DEFAULT 10000u
 #define FUNCTIONS_MAX     1000000u
 
+static const char *const side_names[] = { "remote", "local" }; /* by whether a function is local */
+
 /* What was asked for. */
 struct question {
     struct admin_stream stream;
-    bool has_local;
-    bool has_remote;
+    bool sides[COUNT_OF(side_names)];
     struct span search;
     uint64_t limit;
     uint64_t cursor;
     uint64_t total;
 };
 
-static bool
-read_question(struct question *question, const struct admin_call *call)
-{
-    struct span side;
-    bool all = !admin_query(call, "side", &side);
-    question->has_local = all || span_is(side, "local");
-    question->has_remote = all || span_is(side, "remote");
-    if (!question->has_local && !question->has_remote) {
-        admin_reply_error(call->response, 400, "side must be local or remote");
-        return false;
-    }
-    (void)admin_query(call, "search", &question->search);
-    return admin_query_number(call, "limit", FUNCTIONS_MAX, &question->limit);
-}
-
 static json_t *
 describe(const struct function_endpoint *endpoint, bool is_local)
 {
     const struct function_key *key = &endpoint->key;
-    return json_pack("{s:s,s:o,s:o,s:o,s:o,s:o,s:o}", "side", is_local ? "local" : "remote", "name",
+    return json_pack("{s:s,s:o,s:o,s:o,s:o,s:o,s:o}", "side", side_names[is_local], "name",
         admin_text(key->identity.name), "function_id", admin_text(key->identity.function_id),
         "version", admin_text(key->identity.version_text), "resources",
         admin_texts(&key->resources), "tags", admin_texts(&endpoint->tags), "node",
@@ -57,8 +43,7 @@ list_function(void *state)
     }
     const struct function_endpoint endpoint = catalog_endpoint(entry);
     bool is_local = span_equal(endpoint.key.node_id, member_config_of(member)->url);
-    if ((is_local ? question->has_local : question->has_remote) &&
-        catalog_entry_alive(entry, question->stream.now.mono) &&
+    if (question->sides[is_local] && catalog_entry_alive(entry, question->stream.now.mono) &&
         admin_contains(endpoint.key.identity.name, question->search) &&
         question->total++ < question->limit) {
         admin_stream_add(&question->stream, describe(&endpoint, is_local));
@@ -70,7 +55,10 @@ void
 admin_node_serve_functions(void *self, const struct admin_call *call)
 {
     struct question question = { .limit = FUNCTIONS_DEFAULT };
-    if (!read_question(&question, call)) {
+    (void)admin_query(call, "search", &question.search);
+    if (!admin_query_choice(call, "side", side_names, COUNT_OF(side_names), question.sides,
+            "side must be local or remote") ||
+        !admin_query_number(call, "limit", FUNCTIONS_MAX, &question.limit)) {
         return;
     }
     struct question *state = admin_stream_create(self, call, sizeof(*state), list_function);

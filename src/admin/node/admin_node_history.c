@@ -50,10 +50,8 @@ admin_node_note_history(struct admin_node *admin, struct instant now)
         [COLUMN_CALLS_LOCAL] = stats.calls_local,
         [COLUMN_CALLS_REMOTE] = stats.calls_remote,
         [COLUMN_CALLS_SERVED] = stats.calls_served,
+        [COLUMN_REJECTS] = admin_sum(stats.member.rejects, PRUNE_REASON_COUNT),
     };
-    for (uint32_t i = 0; i < PRUNE_REASON_COUNT; i++) {
-        values[COLUMN_REJECTS] += stats.member.rejects[i];
-    }
     memcpy(&values[COLUMN_PRUNES], catalog_prunes(catalog), PRUNE_REASON_COUNT * sizeof(*values));
     const struct admin_note note = { .columns = &columns, .values = values };
     admin_history_note(&admin->history, &admin->history.cluster, &note, now);

@@ -11,13 +11,6 @@
 /* Functions that are looked at for one answer, so that it keeps nobody waiting. */
 #define FUNCTIONS_SEEN_MAX 50000u
 
-static struct now
-read_clock(void *owner)
-{
-    const struct admin_node *admin = owner;
-    return admin->admin.source.now(admin->admin.source.owner);
-}
-
 static bool
 fill(void *owner, struct arena *arena, struct monitor_view *view)
 {
@@ -37,9 +30,7 @@ fill(void *owner, struct arena *arena, struct monitor_view *view)
     view->subscriptions = stats.topics.subscriptions_local;
     view->calls.messages = stats.topics.published + stats.topics.received;
     view->calls.deliveries = stats.topics.notified + stats.topics.sent;
-    for (uint32_t i = 0; i < TOPICS_DROP_COUNT; i++) {
-        view->calls.deliveries_dropped += stats.topics.drops[i];
-    }
+    view->calls.deliveries_dropped = admin_sum(stats.topics.drops, TOPICS_DROP_COUNT);
     return admin_monitor_fill(
         &admin->monitor, &admin->admin, node_member(admin->node), 0, arena, view);
 }
@@ -178,7 +169,7 @@ static bool
 acknowledge(void *owner, struct span alert_id)
 {
     struct admin_node *admin = owner;
-    return alert_book_acknowledge(&admin->monitor.node_alerts, alert_id, read_clock(owner).wall) !=
+    return alert_book_acknowledge(&admin->monitor.node_alerts, alert_id, admin_now(owner).wall) !=
            NULL;
 }
 
@@ -207,7 +198,7 @@ static void
 write_export_lag(void *owner, struct json_writer *json)
 {
     const struct admin_node *admin = owner;
-    summary_export_write_lag(admin->node, json, read_clock(owner).wall);
+    summary_export_write_lag(admin->node, json, admin_now(owner).wall);
 }
 
 void
@@ -215,7 +206,7 @@ admin_node_begin_monitor(struct admin_node *admin)
 {
     admin->monitor.monitor.source = (struct monitor_source){
         .owner = admin,
-        .clock = read_clock,
+        .clock = admin_now,
         .fill = fill,
         .list_paths = list_paths,
         .list_routes = list_routes,
@@ -238,7 +229,7 @@ admin_node_serve_monitor(
     struct admin_node *admin = owner;
     if (!monitor_serve_port(&admin->monitor.monitor, request, response)) {
         const struct admin_call call = {
-            .request = request, .response = response, .now = read_clock(owner)
+            .request = request, .response = response, .now = admin_now(owner)
         };
         admin_node_serve_metrics(admin, &call);
     }

@@ -75,7 +75,6 @@ bool
 admin_state_start(struct admin_bridge *admin, const struct config_bridge *config, struct log *log,
     struct reason *reason)
 {
-    const struct admin_source *source = &admin->admin.source;
     struct admin_state *state = calloc(1, sizeof(*state));
     if (state == NULL) {
         reason_set(reason, "no memory for the bridge's records");
@@ -86,7 +85,7 @@ admin_state_start(struct admin_bridge *admin, const struct config_bridge *config
     state->admin = admin;
     state->log = log;
     mem_init(&state->mem, SIZE_MAX);
-    usage_init(&state->usage, admin, &state->mem, source->now(source->owner));
+    usage_init(&state->usage, admin, &state->mem, admin_now(admin));
     access_log_init(&state->access_log, admin, &state->mem);
     access_log_follow(&state->access_log, &config->access_log);
     bridge_observe_calls(admin->bridge, (struct call_observer){ state, on_call });
@@ -98,7 +97,7 @@ admin_state_start(struct admin_bridge *admin, const struct config_bridge *config
     state->disk = state_open(config->state_dir, config->state_max, reason);
     state->is_remote = file_system_is_remote(config->state_dir);
     admin->admin.on_answered = admin_state_on_answered;
-    return state->disk != NULL && restore(state, source->now(source->owner), reason) &&
+    return state->disk != NULL && restore(state, admin_now(admin), reason) &&
            state_start(state->disk, reason);
 }
 
@@ -164,7 +163,7 @@ static void
 store_last(struct admin_state *state)
 {
     struct admin_bridge *admin = state->admin;
-    const struct now now = admin->admin.source.now(admin->admin.source.owner);
+    const struct now now = admin_now(admin);
     stored_statistics_submit(state, now);
     /* The slot that has begun. */
     admin->history.due.ns = 0;

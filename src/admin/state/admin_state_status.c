@@ -21,12 +21,6 @@ list_applied(const struct policy_store *store)
     return links;
 }
 
-static json_t *
-text_or_null(const char *text)
-{
-    return admin_text_or_null(text == NULL ? SPAN_NONE : span_from_text(text));
-}
-
 json_t *
 admin_state_describe(const struct admin_bridge *admin)
 {
@@ -36,11 +30,11 @@ admin_state_describe(const struct admin_bridge *admin)
     }
     const struct line_file_status log = access_log_status(&state->access_log);
     return json_pack("{s:o,s:o,s:o,s:o,s:o,s:{s:o,s:o,s:o,s:o}}", "directory",
-        text_or_null(state->directory), "fault", text_or_null(state->fault.text), "size_bytes",
-        admin_u64(disk_size(state)), "size_max_bytes", admin_u64(state->size_max), "policy_differs",
-        list_applied(admin->policies), "access_log", "file", text_or_null(state->access_log.path),
-        "fault", text_or_null(log.fault.text), "written", admin_u64(log.written), "dropped",
-        admin_u64(log.dropped));
+        admin_string_or_null(state->directory), "fault", admin_string_or_null(state->fault.text),
+        "size_bytes", admin_u64(disk_size(state)), "size_max_bytes", admin_u64(state->size_max),
+        "policy_differs", list_applied(admin->policies), "access_log", "file",
+        admin_string_or_null(state->access_log.path), "fault", admin_string_or_null(log.fault.text),
+        "written", admin_u64(log.written), "dropped", admin_u64(log.dropped));
 }
 
 void

@@ -28,7 +28,7 @@ add_line(json_t *lines, const char *mark, struct span text)
         reason_set(&line, "(the rest is left out)");
     }
     if (!is_full(lines)) {
-        (void)json_array_append_new(lines, admin_text(span_from_text(line.text)));
+        (void)json_array_append_new(lines, admin_string(line.text));
     }
 }
 
@@ -128,7 +128,7 @@ audit_difference_of_policies(
             audit_difference_of_texts(lines, text_of(old, part), text_of(after->of_link[i], part));
         }
     }
-    return shown == SIZE_MAX ? NULL : admin_text(span_from_text(links.text));
+    return shown == SIZE_MAX ? NULL : admin_string(links.text);
 }
 
 static void

@@ -32,12 +32,6 @@ add_record(struct admin_state *state, json_t *record, json_t *actor, struct now 
     state->due.ns = 0;
 }
 
-static struct now
-read_clock(const struct admin_state *state)
-{
-    return state->admin->admin.source.now(state->admin->admin.source.owner);
-}
-
 /* ---- Policies and reloads ---- */
 
 void
@@ -73,7 +67,7 @@ on_policies(void *owner, const struct policy_store_report *report)
     bool is_confirmed = strcmp(report->outcome, "confirmed") == 0;
     bool is_reverted = strcmp(report->outcome, "reverted") == 0;
     bool is_answer = is_confirmed || is_reverted;
-    audit_sources_flush(state, read_clock(state));
+    audit_sources_flush(state, admin_now(state->admin));
     if (strcmp(report->outcome, "applied") == 0) {
         stored_hold_removed_links(state, report->after);
     }
@@ -109,14 +103,14 @@ on_reload(void *owner)
     struct admin_state *state = owner;
     const struct reloader *reloader = state->admin->admin.reloader;
     json_t *lines = json_array();
-    audit_sources_flush(state, read_clock(state));
+    audit_sources_flush(state, admin_now(state->admin));
     audit_difference_of_keys(lines, reloader_changes(reloader));
     add_record(state,
         json_pack("{s:s,s:s,s:o,s:o,s:o}", "action", "reload", "outcome",
             reloader_outcome_name(reloader_outcome(reloader)), "reason",
             text_or_null(span_from_text(reloader_reason(reloader))), "author",
             text_or_null(span_from_text(reloader_author(reloader))), "difference", lines),
-        state->reload_actor, read_clock(state));
+        state->reload_actor, admin_now(state->admin));
     replace(&state->reload_actor, NULL);
 }
 
@@ -158,8 +152,7 @@ describe_action(const struct http_request *request)
     for (char *slash = strchr(action.text, '/'); slash != NULL; slash = strchr(slash, '/')) {
         *slash = '.';
     }
-    return json_pack(
-        "{s:o,s:o?}", "action", admin_text(span_from_text(action.text)), "subject", subject);
+    return json_pack("{s:o,s:o?}", "action", admin_string(action.text), "subject", subject);
 }
 
 /* A request that is complete with its answer. One that is told to try again is not yet an attempt. */

@@ -13,12 +13,10 @@ stored_alerts_list(const struct admin_state *state)
             /* Without the message, which may change each second. A message that is under way may arrive. */
             if (state->admin->alerts.sender.target.url != NULL && alert->state != ALERT_PENDING &&
                 !alert->is_sent_resolved) {
-                (void)json_array_append_new(
-                    alerts, json_pack("{s:o,s:o,s:s,s:s,s:I}", "rule",
-                                admin_text(span_from_text(alert->rule)), "subject",
-                                admin_text(span_from_text(alert->subject)), "condition",
-                                alert->condition, "severity", alert->severity, "fired_at",
-                                (json_int_t)stored_time(alert->fired_at)));
+                (void)json_array_append_new(alerts,
+                    json_pack("{s:o,s:o,s:s,s:s,s:I}", "rule", admin_string(alert->rule), "subject",
+                        admin_string(alert->subject), "condition", alert->condition, "severity",
+                        alert->severity, "fired_at", (json_int_t)stored_time(alert->fired_at)));
             }
         }
     }

@@ -21,8 +21,7 @@ add_text(struct saving *saving, const char *key, struct span value)
 {
     struct json_writer writer = { .buf = &saving->text, .comma = true };
     if (value.size > 0) {
-        json_write_key(&writer, key);
-        json_write_string(&writer, value);
+        json_put_string(&writer, key, value);
     }
 }
 
@@ -31,8 +30,7 @@ add_number(struct saving *saving, const char *key, uint64_t value)
 {
     struct json_writer writer = { .buf = &saving->text, .comma = true };
     if (value > 0) {
-        json_write_key(&writer, key);
-        json_write_u64(&writer, value);
+        json_put_u64(&writer, key, value);
     }
 }
 

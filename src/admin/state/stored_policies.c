@@ -36,7 +36,7 @@ describe_links(const struct policy_set *set)
         if (link != NULL && set->bridge->links[i].group == NULL &&
             json_object_set_new(links, link,
                 json_pack("{s:s,s:s,s:o}", "federation", set->bridge->links[i].federation, "digest",
-                    policy_digest(file), "file", admin_text(span_from_text(name)))) != 0) {
+                    policy_digest(file), "file", admin_string(name))) != 0) {
             json_decref(links);
             return NULL;
         }
@@ -67,7 +67,7 @@ describe_version(const struct policy_version *version, struct wall at)
 {
     return json_pack("{s:I,s:I,s:s,s:o,s:o}", "number", (json_int_t)version->number, "at",
         (json_int_t)stored_time(at), "origin", policy_origin_name(version->origin), "author",
-        admin_text(span_from_text(version->author)), "links", describe_links(&version->set));
+        admin_string(version->author), "links", describe_links(&version->set));
 }
 
 void

@@ -3,7 +3,7 @@
 #include "admin/state/usage_key.h"
 
 #include "config/policy_store.h"
-#include "core/json/json_write.h"
+#include "core/json/json_put.h"
 
 /* Of an export that merges several functions. */
 #define FACTS_MAX 16u
@@ -36,21 +36,9 @@ find_route(const struct rib *rib, const struct call_record *call, struct adverti
 }
 
 static void
-write_text(struct json_writer *json, const char *key, struct span text)
-{
-    json_write_key(json, key);
-    if (text.size == 0) {
-        json_write_null(json);
-    } else {
-        json_write_string(json, text);
-    }
-}
-
-static void
 write_list(struct json_writer *json, const char *key, const struct text_list *list)
 {
-    json_write_key(json, key);
-    json_begin_array(json);
+    json_put_array(json, key);
     for (uint32_t i = 0; i < list->count; i++) {
         json_write_string(json, list->items[i]);
     }
@@ -61,15 +49,15 @@ static void
 write_facts(struct json_writer *json, const struct advertisement *facts)
 {
     json_begin_object(json);
-    write_text(json, "function", facts->identity.name);
-    write_text(json, "function_id", facts->identity.function_id);
-    write_text(json, "version", facts->identity.version_text);
+    json_put_optional(json, "function", facts->identity.name);
+    json_put_optional(json, "function_id", facts->identity.function_id);
+    json_put_optional(json, "version", facts->identity.version_text);
     write_list(json, "tags", &facts->tags);
     write_list(json, "resources", &facts->resources);
-    write_text(json, "scope", facts->scope);
-    write_text(json, "origin", facts->origin);
+    json_put_optional(json, "scope", facts->scope);
+    json_put_optional(json, "origin", facts->origin);
     write_list(json, "path", &facts->path);
-    write_text(json, "spec_digest", facts->spec_digest);
+    json_put_optional(json, "spec_digest", facts->spec_digest);
     json_end_object(json);
 }
 
@@ -92,22 +80,21 @@ usage_key_write(struct buf *out, const struct admin_bridge *admin, const struct 
     }
     buf_reset(out);
     json_begin_object(&json);
-    write_text(&json, "link", link.name);
-    write_text(&json, "federation", link.federation);
-    write_text(
+    json_put_optional(&json, "link", link.name);
+    json_put_optional(&json, "federation", link.federation);
+    json_put_optional(
         &json, "direction", call->direction == POLICY_EXPORT ? SPAN("export") : SPAN("import"));
     struct usage_key key = { .link_size = out->size,
         .link = link.name,
         .function = route.function,
         .link_function = route.link_function,
         .is_routed = route.fact_count > 0 };
-    write_text(&json, "function", route.function);
+    json_put_optional(&json, "function", route.function);
     key.function_size = out->size;
-    write_text(&json, "link_function", route.link_function);
-    write_text(&json, "rule", route.rule);
+    json_put_optional(&json, "link_function", route.link_function);
+    json_put_optional(&json, "rule", route.rule);
     key.names_size = out->size;
-    json_write_key(&json, "facts");
-    json_begin_array(&json);
+    json_put_array(&json, "facts");
     size_t facts_at = out->size;
     for (uint32_t i = 0;
          route.fact_count <= FACTS_MAX && i < route.fact_count && out->size <= USAGE_KEY_SIZE_MAX;

@@ -22,14 +22,10 @@ write_row(struct json_writer *json, const struct usage_row *row, const struct us
     bool is_route = row->level == USAGE_ROUTE;
     json_write_raw(
         json, is_route ? span_part(row->key.text, 0, row->key.names_size) : row->key.text);
-    json_write_key(json, "calls");
-    json_write_u64(json, sums->calls);
-    json_write_key(json, "failed");
-    json_write_u64(json, sums->failed);
-    json_write_key(json, "refused");
-    json_write_u64(json, sums->refused);
-    json_write_key(json, "seconds");
-    json_write_seconds(json, (int64_t)sums->time_ns);
+    json_put_u64(json, "calls", sums->calls);
+    json_put_u64(json, "failed", sums->failed);
+    json_put_u64(json, "refused", sums->refused);
+    json_put_seconds(json, "seconds", (int64_t)sums->time_ns);
     if (!is_route) {
         json_write_key(json, "latency");
         latency_write(json, row->latency, COUNT_OF(row->latency));
@@ -48,8 +44,7 @@ list_recent(void *self)
     }
     if (row == NULL) {
         json_end_array(json);
-        json_write_key(json, "links");
-        json_begin_array(json);
+        json_put_array(json, "links");
         listing->level = USAGE_LINK;
         listing->cursor = 0;
         return true;

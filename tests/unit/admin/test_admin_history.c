@@ -111,24 +111,24 @@ START_TEST(a_link_that_went_down_was_up_for_a_part)
 }
 END_TEST
 
-START_TEST(one_value_is_what_the_page_tells)
+START_TEST(the_newest_slot_has_the_last_note)
 {
     join_both();
     live(2);
-    const struct admin_subject *link = &admin_us.history.links[0];
-    uint64_t slot = history_slots(link->history, HISTORY_HOUR).last;
-    double value = -1;
-    ck_assert(admin_history_value(link, "up", HISTORY_HOUR, slot, &value));
-    ck_assert_double_eq_tol(value, 1.0, 1e-9);
-    ck_assert(admin_history_value(link, "exported", HISTORY_HOUR, slot, &value));
-    ck_assert_double_eq_tol(value, 2, 1e-9);
-    ck_assert(admin_history_value(link, "rtt_seconds", HISTORY_HOUR, slot, &value));
+    const struct link_health *health = &rig_link_stats(rig, US, 0).session->health;
+    const struct history_slots slots =
+        history_slots(admin_us.history.links[0].history, HISTORY_HOUR);
     json_t *json = asked("/v1/history", "range=hour");
-    ck_assert_double_eq_tol(value, newest(series(json, "rtt_seconds")), 1e-9);
+    ck_assert_double_eq_tol(newest(series(json, "up")), 1.0, 1e-9);
+    ck_assert_double_eq_tol(newest(series(json, "exported")), 2, 1e-9);
+    ck_assert(
+        json_is_number(json_array_get(series(json, "rtt_seconds"), slots.last - slots.first)));
+    ck_assert_double_eq_tol(newest(series(json, "rtt_seconds")),
+        (double)(health->rtt_sum_ns / health->rtt_count) / 1e9, 1e-9);
+    ck_assert_ptr_null(json_array_get(series(json, "up"), slots.last - slots.first + 1));
+    ck_assert_ptr_null(json_object_get(at(json, "links.0.series"), "none"));
+    ck_assert_uint_eq(json_array_size(at(json, "links")), 1);
     json_decref(json);
-    ck_assert(!admin_history_value(link, "up", HISTORY_HOUR, slot + 1, &value));
-    ck_assert(!admin_history_value(link, "none", HISTORY_HOUR, slot, &value));
-    ck_assert(!admin_history_value(&admin_us.history.links[1], "up", HISTORY_HOUR, slot, &value));
 }
 END_TEST
 
@@ -182,7 +182,7 @@ main(void)
     tcase_add_test(tcase, a_link_that_is_up_says_so_in_each_slot);
     tcase_add_test(tcase, calls_and_prunes_are_told_in_the_slot_in_which_they_were);
     tcase_add_test(tcase, a_link_that_went_down_was_up_for_a_part);
-    tcase_add_test(tcase, one_value_is_what_the_page_tells);
+    tcase_add_test(tcase, the_newest_slot_has_the_last_note);
     tcase_add_test(tcase, wrong_questions_are_refused);
     tcase_add_test(tcase, another_link_in_its_place_begins_anew);
     suite_add_tcase(suite, tcase);
