@@ -22,12 +22,6 @@ monitor_count(uint64_t count)
         struct monitor_number){ true, (int64_t)(count < most ? count : most) * MONITOR_BILLION };
 }
 
-static inline struct monitor_number
-or_zero(struct monitor_number number)
-{
-    return number.known ? number : monitor_count(0);
-}
-
 /* A duration in milliseconds, as the reference tells most of them. */
 static inline struct monitor_number
 monitor_ms(uint64_t duration_ns)

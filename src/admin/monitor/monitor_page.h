@@ -38,6 +38,12 @@ void monitor_refuse_memory(struct monitor_page *page);
 /* How many borders the known ways cross, on the average; unknown: there is none. */
 struct monitor_number monitor_mean_length(const struct monitor_graph *graph);
 
+static inline struct monitor_number
+or_zero(struct monitor_number number)
+{
+    return number.known ? number : monitor_count(0);
+}
+
 /* ---- Members of an object ---- */
 
 void monitor_put_number(struct json_writer *json, const char *key, struct monitor_number number);

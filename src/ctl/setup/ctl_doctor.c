@@ -4,9 +4,6 @@
 
 #include <stdio.h>
 
-#include "ctl/setup/ctl_doctor_exports.h"
-#include "ctl/setup/ctl_doctor_state.h"
-
 static int
 conclude(struct doctor *doctor)
 {

@@ -83,6 +83,10 @@ void doctor_look_at_names(struct doctor *doctor);
 void doctor_look_at_clocks(struct doctor *doctor);
 void doctor_look_at_certificates(struct doctor *doctor);
 void doctor_look_at_policies(struct doctor *doctor);
+
+/* Functions that the running bridge exports although its operator hardly meant it to; once for each policy file. */
+void doctor_look_at_exports(struct doctor *doctor);
+void doctor_look_at_state(struct doctor *doctor);
 void doctor_look_at_paths(struct doctor *doctor);
 void doctor_look_at_alerts(struct doctor *doctor);
 void doctor_look_at_calls(struct doctor *doctor);

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ctl/common/ctl_http.h"
 #include "ctl/setup/ctl_local.h"
+#include "ctl/show/ctl_view.h"
 
 /* For an answer of the running bridge. */
 #define ANSWER_MS 3000
@@ -44,13 +44,9 @@ print_finding(struct doctor *doctor, enum doctor_state state, const char *what, 
         (void)printf("%s\n", doctor->group);
         doctor->group_is_printed = true;
     }
-    (void)printf("  %-8s ", state_name(state));
-    ctl_print_text(what);
-    (void)putchar('\n');
+    ctl_print_line("  %-8s %s", state_name(state), what);
     if (help != NULL) {
-        (void)printf("           > ");
-        ctl_print_text(help);
-        (void)putchar('\n');
+        ctl_print_line("           > %s", help);
     }
     (void)fflush(stdout); /* the next one may take a while */
 }

@@ -12,20 +12,14 @@
 /* Of the time with data to send. */
 #define LIMITED_SHARE_MAX 0.2
 
-static double
-number(const json_t *socket, const char *key)
-{
-    return json_number_value(json_object_get(socket, key));
-}
-
 static void
 look_at_algorithm(struct doctor *doctor, const struct config_link *link, const json_t *socket)
 {
     struct reason help = { "write congestion_control: bbr in this link" };
     const char *wanted = link->congestion_control;
     const char *used = ctl_text(socket, "congestion_control");
-    double segments = number(socket, "segments_sent");
-    double loss = segments < SEGMENTS_MIN ? 0 : number(socket, "retransmissions") / segments;
+    double segments = ctl_real(socket, "segments_sent");
+    double loss = segments < SEGMENTS_MIN ? 0 : ctl_real(socket, "retransmissions") / segments;
     bool is_denied = strcmp(wanted, "system") != 0 && strcmp(wanted, used) != 0;
     if (is_denied) {
         reason_set(&help,
@@ -58,9 +52,9 @@ look_at_buffers(struct doctor *doctor, const char *link, const json_t *socket)
             "raise the third value of the sysctl net.ipv4.tcp_rmem there, unless the far bridge is "
             "short of CPU" },
     };
-    double busy = number(socket, "busy_seconds");
+    double busy = ctl_real(socket, "busy_seconds");
     for (size_t i = 0; busy >= BUSY_SECONDS_MIN && i < COUNT_OF(limits); i++) {
-        double share = number(socket, limits[i].key) / busy;
+        double share = ctl_real(socket, limits[i].key) / busy;
         if (share > LIMITED_SHARE_MAX) {
             doctor_find(doctor, DOCTOR_WARNING, limits[i].help,
                 "link %s: %s limits it for %.0f%% of the time that it sends", link, limits[i].what,

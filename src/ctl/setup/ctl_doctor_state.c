@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_doctor_state.c - only the running bridge knows whether its user can write. */
-#include "ctl/setup/ctl_doctor_state.h"
+#include "ctl/setup/ctl_doctor.h"
 
 #include "host/system/file_system.h"
 

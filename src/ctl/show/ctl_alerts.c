@@ -3,9 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ctl/common/ctl_http.h"
-#include "ctl/common/ctl_table.h"
 #include "ctl/common/ctl_watch.h"
+#include "ctl/show/ctl_view.h"
 
 static bool
 is_over(const json_t *alert)
@@ -17,10 +16,9 @@ static void
 add_row(struct ctl_table *table, const json_t *alert)
 {
     bool is_known = json_is_string(json_object_get(alert, "acknowledged_at"));
-    const char *row[] = { ctl_text(alert, "id"),
-        is_known ? "acknowledged" : ctl_text(alert, "state"), ctl_text(alert, "severity"),
-        ctl_text(alert, "began_at"), ctl_text(alert, "rule"), ctl_text(alert, "message") };
-    ctl_table_add(table, row);
+    CTL_ROW(table, ctl_text(alert, "id"), is_known ? "acknowledged" : ctl_text(alert, "state"),
+        ctl_text(alert, "severity"), ctl_text(alert, "began_at"), ctl_text(alert, "rule"),
+        ctl_text(alert, "message"));
 }
 
 /* 2: something fires that nobody has acknowledged. */
@@ -73,9 +71,7 @@ acknowledge(const struct ctl *ctl, const char *id)
         ctl_print_json(answer);
         return APP_OK;
     }
-    (void)printf("alert ");
-    ctl_print_text(id);
-    (void)printf(" is acknowledged\n");
+    ctl_print_line("alert %s is acknowledged", id);
     json_decref(answer);
     return APP_OK;
 }

@@ -30,16 +30,27 @@ print_record(const json_t *record)
 }
 
 static void
-print_verdict(const json_t *answer, bool is_broken)
+print_records(const json_t *answer)
 {
-    if (is_broken) {
-        print_member(answer, "the audit is not intact: ", "problem");
-    } else {
-        (void)printf("records %" JSON_INTEGER_FORMAT " to %" JSON_INTEGER_FORMAT " are intact",
-            ctl_integer(answer, "first"), ctl_integer(answer, "last"));
-        print_member(answer, "; last hash: ", "hash");
+    const json_t *records = json_object_get(answer, "records");
+    if (json_array_size(records) == 0) {
+        (void)puts("no record");
     }
-    (void)putchar('\n');
+    for (size_t i = 0; i < json_array_size(records); i++) {
+        print_record(json_array_get(records, i));
+    }
+}
+
+static void
+print_verdict(const json_t *answer)
+{
+    if (json_is_null(json_object_get(answer, "problem"))) {
+        ctl_print_line("records %s to %s are intact%s%s", ctl_count(answer, "first").text,
+            ctl_count(answer, "last").text,
+            ctl_text(answer, "hash")[0] == '\0' ? "" : "; last hash: ", ctl_text(answer, "hash"));
+    } else {
+        ctl_print_line("the audit is not intact: %s", ctl_text(answer, "problem"));
+    }
 }
 
 int
@@ -50,26 +61,11 @@ ctl_audit(struct ctl *ctl, int argc, char **argv)
     if (!ctl_records_read(ctl, argc, argv, &query, &code)) {
         return code;
     }
-    json_t *answer =
-        ctl_records_get(ctl, query.has_word ? "/v1/audit/verify" : "/v1/audit", &query);
-    if (answer == NULL) {
-        return APP_FAILED;
+    if (!query.has_word) {
+        return ctl_present(
+            ctl, ctl_records_get(ctl, "/v1/audit", &query), "records", print_records);
     }
-    const json_t *records = json_object_get(answer, "records");
-    bool is_broken = query.has_word && !json_is_null(json_object_get(answer, "problem"));
-    if (query.has_word && ctl->json) {
-        ctl_print_json(json_incref(answer));
-    } else if (query.has_word) {
-        print_verdict(answer, is_broken);
-    } else if (ctl->json) {
-        ctl_print_answer(ctl, json_incref(answer), "records");
-    } else if (json_array_size(records) == 0) {
-        (void)puts("no record");
-    } else {
-        for (size_t i = 0; i < json_array_size(records); i++) {
-            print_record(json_array_get(records, i));
-        }
-    }
-    json_decref(answer);
-    return is_broken ? APP_DIFFERENT : APP_OK;
+    json_t *answer = ctl_records_get(ctl, "/v1/audit/verify", &query);
+    code = json_is_null(json_object_get(answer, "problem")) ? APP_OK : APP_DIFFERENT;
+    return ctl_present(ctl, answer, NULL, print_verdict) == APP_OK ? code : APP_FAILED;
 }

@@ -5,9 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/reason.h"
-#include "ctl/common/ctl.h"
-
 struct line {
     char text[4096];
 };
@@ -97,21 +94,16 @@ describe(const json_t *event)
 void
 ctl_event_add_row(struct ctl_table *table, const json_t *event)
 {
-    struct line line = describe(event);
-    struct reason kind;
-    reason_set(&kind, "%s", ctl_text(event, "kind"));
-    if (ctl_integer(event, "similar") > 0) {
-        reason_add(&kind, " x%" JSON_INTEGER_FORMAT, ctl_integer(event, "similar") + 1);
-    }
-    const char *const row[] = { ctl_text(event, "at"), kind.text, line.text };
-    ctl_table_add(table, row);
+    json_int_t similar = ctl_integer(event, "similar");
+    struct ctl_cell count = ctl_cell(" x%" JSON_INTEGER_FORMAT, similar + 1);
+    CTL_ROW(table, ctl_text(event, "at"),
+        ctl_cell("%s%s", ctl_text(event, "kind"), similar > 0 ? count.text : "").text,
+        describe(event).text);
 }
 
 void
 ctl_event_print(const json_t *event)
 {
-    struct line line = describe(event);
-    (void)printf("%s %-8s ", ctl_text(event, "at"), ctl_text(event, "kind"));
-    ctl_print_text(line.text);
-    (void)putchar('\n');
+    ctl_print_line(
+        "%s %-8s %s", ctl_text(event, "at"), ctl_text(event, "kind"), describe(event).text);
 }

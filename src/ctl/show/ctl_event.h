@@ -3,8 +3,7 @@
 #ifndef CTL_CTL_EVENT_H
 #define CTL_CTL_EVENT_H
 
-#include "ctl/common/ctl_json.h"
-#include "ctl/common/ctl_table.h"
+#include "ctl/show/ctl_view.h"
 
 void ctl_event_print(const json_t *event);
 

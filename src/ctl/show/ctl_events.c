@@ -9,8 +9,8 @@
 #include "config/value/suggest.h"
 #include "config/value/value.h"
 #include "core/member/prune.h"
-#include "ctl/common/ctl_http.h"
 #include "ctl/show/ctl_event.h"
+#include "ctl/show/ctl_view.h"
 
 /* What a bridge keeps at most of functions. */
 #define LIMIT_MAX     20000u
@@ -103,65 +103,37 @@ take_option(struct question *question, const struct options *line, int code)
 static json_t *
 ask(const struct ctl *ctl, const struct question *question, json_int_t after, uint64_t limit)
 {
-    char numbers[64];
-    struct mem mem;
-    struct buf query;
-    json_t *answer = NULL;
-    (void)snprintf(
-        numbers, sizeof(numbers), "after=%" JSON_INTEGER_FORMAT "&limit=%" PRIu64, after, limit);
-    mem_init(&mem, QUERY_SIZE_MAX * 2);
-    buf_init(&query, &mem, QUERY_SIZE_MAX);
-    buf_add_text(&query, numbers);
-    if (question->kind != NULL) {
-        ctl_add_argument(&query, "kind", question->kind);
-    }
-    if (question->reason != NULL) {
-        ctl_add_argument(&query, "reason", question->reason);
-    }
-    if (question->link != NULL) {
-        ctl_add_argument(&query, "link", question->link);
-    }
-    if (question->function != NULL) {
-        ctl_add_argument(&query, "function", question->function);
-    }
-    buf_add_u8(&query, '\0');
-    if (query.overflowed) {
-        (void)ctl_fail(ctl, "the name of the link or function is too long");
-    } else {
-        answer = ctl_get(ctl, "/v1/events", (const char *)query.data);
-    }
-    buf_destroy(&query);
-    return answer;
+    const struct ctl_cell first = ctl_cell("%" JSON_INTEGER_FORMAT, after);
+    const struct ctl_cell most = ctl_cell("%" PRIu64, limit);
+    const char *const arguments[][2] = { { "after", first.text }, { "limit", most.text },
+        { "kind", question->kind }, { "reason", question->reason }, { "link", question->link },
+        { "function", question->function } };
+    return ctl_get_query(ctl, "/v1/events", arguments, COUNT_OF(arguments), QUERY_SIZE_MAX,
+        "the name of the link or function is too long");
 }
 
 /* ---- Telling ---- */
 
 static void
-print_events(const struct ctl *ctl, const json_t *answer)
+print_events(const json_t *answer)
 {
-    size_t index = 0;
-    json_t *event = NULL;
-    json_array_foreach(json_object_get(answer, "events"), index, event)
-    {
-        if (ctl->json) {
-            ctl_print_json(json_incref(event));
-        } else {
-            ctl_event_print(event);
-        }
+    const json_t *events = json_object_get(answer, "events");
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        ctl_event_print(json_array_get(events, i));
     }
-    (void)fflush(stdout);
 }
 
 /* Ends when the bridge does not answer. */
 static int
-watch(const struct ctl *ctl, const struct question *question)
+watch(struct ctl *ctl, const struct question *question)
 {
     json_int_t after = 0;
     uint64_t limit = question->limit;
+    ctl->lines = ctl->json;
     for (json_t *answer; (answer = ask(ctl, question, after, limit)) != NULL;) {
         json_int_t last = ctl_integer(answer, "last");
-        print_events(ctl, answer);
-        json_decref(answer);
+        (void)ctl_present(ctl, answer, "events", print_events);
+        (void)fflush(stdout);
         limit = LIMIT_MAX;
         if (last < after) {
             after = 0; /* it was restarted, and counts from the start */
@@ -171,22 +143,6 @@ watch(const struct ctl *ctl, const struct question *question)
         ctl_sleep(WATCH_INTERVAL_NS);
     }
     return APP_FAILED;
-}
-
-static int
-show(const struct ctl *ctl, const struct question *question)
-{
-    json_t *answer = ask(ctl, question, 0, question->limit);
-    if (answer == NULL) {
-        return APP_FAILED;
-    }
-    if (ctl->json && !ctl->lines) {
-        ctl_print_json(json_incref(answer));
-    } else {
-        print_events(ctl, answer);
-    }
-    json_decref(answer);
-    return APP_OK;
 }
 
 int
@@ -203,5 +159,7 @@ ctl_events(struct ctl *ctl, int argc, char **argv)
     if (code != OPTIONS_END) {
         return code;
     }
-    return ctl->watch ? watch(ctl, &question) : show(ctl, &question);
+    return ctl->watch
+               ? watch(ctl, &question)
+               : ctl_present(ctl, ask(ctl, &question, 0, question.limit), "events", print_events);
 }

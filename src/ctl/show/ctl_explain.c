@@ -7,7 +7,7 @@
 
 #include "ctl/common/ctl_choice.h"
 #include "ctl/common/ctl_explanation.h"
-#include "ctl/common/ctl_http.h"
+#include "ctl/show/ctl_view.h"
 
 struct question {
     const char *function;
@@ -23,22 +23,18 @@ passes(const char *state)
 
 /* "math.add 1.0.0 over link eu, export: denied: function_id_conflict, although policy accepts it" */
 static void
-print_state(const struct question *question, const json_t *explanation)
+print_state(const json_t *answer, const json_t *explanation)
 {
     const json_t *in = json_object_get(explanation, "in");
     const char *state = ctl_text(explanation, "state");
     const char *reason = ctl_text(explanation, "state_reason");
     bool accepted = strcmp(ctl_text(explanation, "action"), "accept") == 0;
-    ctl_print_text(ctl_text(in, "function"));
-    (void)putchar(' ');
-    ctl_print_text(ctl_text(in, "version"));
-    (void)printf(", %s over link %s: %s%s%s%s\n", question->direction, question->link, state,
+    ctl_print_line("%s %s, %s over link %s: %s%s%s%s", ctl_text(in, "function"),
+        ctl_text(in, "version"), ctl_text(answer, "direction"), ctl_text(answer, "link"), state,
         reason[0] == '\0' ? "" : ": ", reason,
         accepted && !passes(state) ? ", although policy accepts it" : "");
     if (accepted && ctl_text(explanation, "state_text")[0] != '\0') {
-        (void)fputs("  ", stdout);
-        ctl_print_text(ctl_text(explanation, "state_text"));
-        (void)putchar('\n');
+        ctl_print_line("  %s", ctl_text(explanation, "state_text"));
     }
 }
 
@@ -49,48 +45,31 @@ print_choice(const json_t *explanation)
     char text[512];
     ctl_choice_write(explanation, text, sizeof(text));
     if (json_object_get(explanation, "offer") != NULL) {
-        (void)fputs("  choice       ", stdout);
-        ctl_print_text(text[0] == '\0' ? "the only one" : text);
-        (void)putchar('\n');
+        ctl_print_line("  choice       %s", text[0] == '\0' ? "the only one" : text);
+    }
+}
+
+static void
+print_explanations(const json_t *answer)
+{
+    const json_t *explanations = json_object_get(answer, "explanations");
+    for (size_t i = 0; i < json_array_size(explanations); i++) {
+        const json_t *explanation = json_array_get(explanations, i);
+        (void)fputs(i == 0 ? "" : "\n", stdout);
+        print_state(answer, explanation);
+        ctl_explanation_print(explanation);
+        print_choice(explanation);
     }
 }
 
 static int
 explain(const struct ctl *ctl, const struct question *question)
 {
-    struct mem mem;
-    struct buf query;
-    json_t *answer = NULL;
-    size_t index = 0;
-    const json_t *explanation = NULL;
-    mem_init(&mem, (size_t)64 * 1024);
-    buf_init(&query, &mem, (size_t)8 * 1024);
-    ctl_add_argument(&query, "function", question->function);
-    ctl_add_argument(&query, "link", question->link);
-    ctl_add_argument(&query, "direction", question->direction);
-    buf_add_u8(&query, '\0');
-    if (query.overflowed) {
-        (void)ctl_fail(ctl, "the name of the function or of the link is too long");
-    } else {
-        answer = ctl_get(ctl, "/v1/policy/explain", (const char *)query.data);
-    }
-    buf_destroy(&query);
-    if (answer == NULL) {
-        return APP_FAILED;
-    }
-    if (ctl->json) {
-        ctl_print_json(answer);
-        return APP_OK;
-    }
-    json_array_foreach(json_object_get(answer, "explanations"), index, explanation)
-    {
-        (void)fputs(index == 0 ? "" : "\n", stdout);
-        print_state(question, explanation);
-        ctl_explanation_print(explanation);
-        print_choice(explanation);
-    }
-    json_decref(answer);
-    return APP_OK;
+    const char *const arguments[][2] = { { "function", question->function },
+        { "link", question->link }, { "direction", question->direction } };
+    json_t *answer = ctl_get_query(ctl, "/v1/policy/explain", arguments, COUNT_OF(arguments),
+        (size_t)8 * 1024, "the name of the function or of the link is too long");
+    return ctl_present(ctl, answer, NULL, print_explanations);
 }
 
 int

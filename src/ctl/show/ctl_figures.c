@@ -55,6 +55,13 @@ ctl_calls_of(const json_t *link)
     return calls;
 }
 
+double
+ctl_up_percent(const json_t *health, const char *window)
+{
+    double ratio = ctl_real(json_object_get(health, "availability"), window);
+    return fmin(fmax(floor(ratio * 1e4) / 1e2, 0), 100);
+}
+
 const char *
 ctl_link_state(const json_t *link)
 {

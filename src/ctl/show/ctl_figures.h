@@ -25,6 +25,9 @@ struct ctl_calls {
 };
 struct ctl_calls ctl_calls_of(const json_t *link);
 
+/* A window of a link's health.availability, rounded down: 100 is shown for a link that was never away. */
+double ctl_up_percent(const json_t *health, const char *window);
+
 /* The link's state; "unused" for a free place of max_bridges. */
 const char *ctl_link_state(const json_t *link);
 

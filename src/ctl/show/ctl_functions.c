@@ -7,9 +7,8 @@
 #include <string.h>
 
 #include "ctl/common/ctl_choice.h"
-#include "ctl/common/ctl_http.h"
-#include "ctl/common/ctl_table.h"
 #include "ctl/common/ctl_watch.h"
+#include "ctl/show/ctl_view.h"
 
 /* Why it is where it is: nothing when it is where the rule wants it, and the only one. */
 static const char *
@@ -29,6 +28,7 @@ explain(const json_t *function, char *text, size_t size)
     return text;
 }
 
+/* An order that does not change from call to call. */
 static int
 compare(const void *a, const void *b)
 {
@@ -42,38 +42,21 @@ compare(const void *a, const void *b)
     return order;
 }
 
-/* In an order that does not change from call to call. NULL: no memory, or nothing to sort. */
-static const json_t **
-sort_functions(const json_t *list)
-{
-    size_t count = json_array_size(list);
-    const json_t **sorted = count == 0 ? NULL : calloc(count, sizeof(*sorted));
-    for (size_t i = 0; sorted != NULL && i < count; i++) {
-        sorted[i] = json_array_get(list, i);
-    }
-    if (sorted != NULL) {
-        qsort(sorted, count, sizeof(const json_t *), compare);
-    }
-    return sorted;
-}
-
 static void
 add_of_bridge(struct ctl_table *table, const json_t *function)
 {
     char why[512];
-    const char *row[] = { ctl_text(function, "link"), ctl_text(function, "side"),
+    CTL_ROW(table, ctl_text(function, "link"), ctl_text(function, "side"),
         ctl_text(function, "name"), ctl_text(function, "version"),
         ctl_text(function, "source_name"), ctl_text(function, "origin"), ctl_text(function, "rule"),
-        explain(function, why, sizeof(why)) };
-    ctl_table_add(table, row);
+        explain(function, why, sizeof(why)));
 }
 
 static void
 add_of_node(struct ctl_table *table, const json_t *function)
 {
-    const char *row[] = { ctl_text(function, "side"), ctl_text(function, "name"),
-        ctl_text(function, "version"), ctl_text(function, "node") };
-    ctl_table_add(table, row);
+    CTL_ROW(table, ctl_text(function, "side"), ctl_text(function, "name"),
+        ctl_text(function, "version"), ctl_text(function, "node"));
 }
 
 static void
@@ -86,7 +69,7 @@ print_table(const json_t *answer)
     struct ctl_table table;
     const json_t *list = json_object_get(answer, "functions");
     bool is_node = json_object_get(json_array_get(list, 0), "node") != NULL;
-    const json_t **sorted = sort_functions(list);
+    const json_t **sorted = ctl_sorted(list, compare);
     ctl_table_init(
         &table, is_node ? node_heads : heads, is_node ? COUNT_OF(node_heads) : COUNT_OF(heads));
     table.ranks = is_node ? NULL : ranks;
@@ -107,17 +90,8 @@ static int
 show(struct ctl *ctl, void *owner)
 {
     const struct buf *query = owner;
-    json_t *answer = ctl_get(ctl, "/v1/functions", (const char *)query->data);
-    if (answer == NULL) {
-        return APP_FAILED;
-    }
-    if (ctl->json) {
-        ctl_print_answer(ctl, answer, "functions");
-        return APP_OK;
-    }
-    print_table(answer);
-    json_decref(answer);
-    return APP_OK;
+    return ctl_present(
+        ctl, ctl_get(ctl, "/v1/functions", (const char *)query->data), "functions", print_table);
 }
 
 int

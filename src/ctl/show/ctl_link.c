@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "config/config_common.h"
-#include "ctl/common/ctl_http.h"
 #include "ctl/show/ctl_link_agree.h"
+#include "ctl/show/ctl_view.h"
 
 /* NULL: reported, or help was wanted. */
 static const char *
@@ -105,14 +105,6 @@ ctl_link_agreement(struct ctl *ctl, int argc, char **argv)
     }
     (void)snprintf(path, sizeof(path), "/v1/links/%s/agreement", name);
     json_t *answer = ctl_get(ctl, path, NULL);
-    if (answer == NULL) {
-        return APP_FAILED;
-    }
-    bool agree = ctl->json ? ctl_link_agree(answer) : ctl_link_agree_print(answer);
-    if (ctl->json) {
-        ctl_print_json(answer);
-    } else {
-        json_decref(answer);
-    }
-    return agree ? APP_OK : APP_DIFFERENT;
+    code = ctl_link_agree(answer) ? APP_OK : APP_DIFFERENT;
+    return ctl_present(ctl, answer, NULL, ctl_link_agree_print) == APP_OK ? code : APP_FAILED;
 }

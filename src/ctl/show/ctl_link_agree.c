@@ -5,8 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ctl/common/ctl_json.h"
-#include "ctl/common/ctl_table.h"
+#include "ctl/show/ctl_view.h"
 
 /* "2 rejected by their rule no-admin (policy_rejected)" */
 static void
@@ -17,17 +16,12 @@ print_rules(const json_t *side, const char *whose)
     json_array_foreach(json_object_get(side, "rules"), index, item)
     {
         const char *rule = ctl_text(item, "rule");
-        (void)printf("  %" JSON_INTEGER_FORMAT " ", ctl_integer(item, "count"));
+        const struct ctl_cell count = ctl_count(item, "count");
         if (rule[0] != '\0') {
-            (void)printf("rejected by %s rule ", whose);
-            ctl_print_text(rule);
-            (void)fputs(" (", stdout);
-            ctl_print_text(ctl_text(item, "reason"));
-            (void)fputs(")\n", stdout);
+            ctl_print_line("  %s rejected by %s rule %s (%s)", count.text, whose, rule,
+                ctl_text(item, "reason"));
         } else {
-            (void)fputs("rejected: ", stdout);
-            ctl_print_text(ctl_text(item, "reason"));
-            (void)putchar('\n');
+            ctl_print_line("  %s rejected: %s", count.text, ctl_text(item, "reason"));
         }
     }
 }
@@ -39,9 +33,8 @@ add_functions(struct ctl_table *table, const json_t *side, const char *direction
     const json_t *item = NULL;
     json_array_foreach(json_object_get(side, "functions"), index, item)
     {
-        const char *row[] = { direction, ctl_text(item, "name"), ctl_text(item, "reason"),
-            ctl_text(item, "rule") };
-        ctl_table_add(table, row);
+        CTL_ROW(table, direction, ctl_text(item, "name"), ctl_text(item, "reason"),
+            ctl_text(item, "rule"));
     }
 }
 
@@ -75,7 +68,7 @@ print_imports(const json_t *side)
     print_rules(side, "our");
 }
 
-bool
+void
 ctl_link_agree_print(const json_t *agreement)
 {
     static const char *const heads[] = { "REJECTED", "FUNCTION", "REASON", "RULE" };
@@ -87,12 +80,7 @@ ctl_link_agree_print(const json_t *agreement)
     ctl_table_init(&table, heads, sizeof(heads) / sizeof(heads[0]));
     add_functions(&table, exports, "by them");
     add_functions(&table, imports, "by us");
-    if (table.row_count > 0) {
-        (void)putchar('\n');
-        ctl_table_print(&table, stdout);
-    }
-    ctl_table_destroy(&table);
-    return ctl_link_agree(agreement);
+    ctl_table_show_below(&table);
 }
 
 bool

@@ -13,7 +13,6 @@
 /* Nothing is rejected, as far as is known. */
 bool ctl_link_agree(const json_t *agreement);
 
-/* Print it. The same answer. */
-bool ctl_link_agree_print(const json_t *agreement);
+void ctl_link_agree_print(const json_t *agreement);
 
 #endif

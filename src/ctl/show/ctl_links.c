@@ -7,121 +7,60 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ctl/common/ctl_http.h"
-#include "ctl/common/ctl_table.h"
 #include "ctl/common/ctl_watch.h"
 #include "ctl/show/ctl_figures.h"
-
-/* A number in the object `key` of `link`. */
-struct number {
-    char text[24];
-};
-
-static struct number
-number_in(const json_t *link, const char *key, const char *name)
-{
-    struct number number;
-    (void)snprintf(number.text, sizeof(number.text), "%" JSON_INTEGER_FORMAT,
-        ctl_integer(json_object_get(link, key), name));
-    return number;
-}
-
-static struct ctl_duration
-duration_in(const json_t *object, const char *name)
-{
-    struct ctl_duration none = { .text = "" };
-    const json_t *value = json_object_get(object, name);
-    return json_is_number(value) ? ctl_duration(json_number_value(value)) : none;
-}
+#include "ctl/show/ctl_view.h"
 
 /* "100/99.98/97.2%": of the last 5 minutes, 1 hour, 24 hours. */
-struct availability {
-    char text[48];
-};
-
-static struct availability
+static struct ctl_cell
 availability_in(const json_t *health)
 {
-    static const char *const windows[] = { "5m", "1h", "24h" };
-    const json_t *ratios = json_object_get(health, "availability");
-    struct availability shown = { .text = "" };
-    size_t used = 0;
-    for (size_t i = 0; i < COUNT_OF(windows) && json_is_object(ratios); i++) {
-        /* Down, never up: 100 is shown for what was never away. */
-        double percent = floor(ctl_real(ratios, windows[i]) * 1e4) / 1e2;
-        percent = fmin(fmax(percent, 0), 100);
-        used += (size_t)snprintf(
-            &shown.text[used], sizeof(shown.text) - used, "%s%.4g", i == 0 ? "" : "/", percent);
+    if (!json_is_object(json_object_get(health, "availability"))) {
+        return (struct ctl_cell){ "" };
     }
-    if (used > 0) {
-        (void)snprintf(&shown.text[used], sizeof(shown.text) - used, "%%");
-    }
-    return shown;
+    return ctl_cell("%.4g/%.4g/%.4g%%", ctl_up_percent(health, "5m"), ctl_up_percent(health, "1h"),
+        ctl_up_percent(health, "24h"));
 }
 
 /* "+1.2s": the far clock is ahead. */
-struct offset {
-    char text[sizeof(struct ctl_duration) + 1];
-};
-
-static struct offset
+static struct ctl_cell
 offset_in(const json_t *health)
 {
     const json_t *value = json_object_get(health, "clock_offset_seconds");
     double seconds = json_number_value(value);
-    struct offset shown = { .text = "" };
-    if (json_is_number(value)) {
-        (void)snprintf(shown.text, sizeof(shown.text), "%c%s", seconds < 0 ? '-' : '+',
-            ctl_duration(fabs(seconds)).text);
-    }
-    return shown;
+    return json_is_number(value)
+               ? ctl_cell("%c%s", seconds < 0 ? '-' : '+', ctl_duration(fabs(seconds)).text)
+               : (struct ctl_cell){ "" };
+}
+
+/* "12, 1m30s left"; only the text if the member `key` is no number. */
+static struct ctl_cell
+with_time_left(const char *text, const json_t *object, const char *key)
+{
+    struct ctl_duration left = ctl_seconds(object, key);
+    return left.text[0] == '\0' ? ctl_cell("%s", text) : ctl_cell("%s, %s left", text, left.text);
 }
 
 /* "suspended, 12s left"; "up, doubted, diverged 3s" */
-struct state {
-    char text[96];
-};
-
-static struct state
+static struct ctl_cell
 state_of(const json_t *link)
 {
-    struct state state;
-    const char *name = ctl_link_state(link);
-    struct ctl_duration left =
-        duration_in(json_object_get(link, "session"), "suspended_seconds_left");
-    struct ctl_duration diverged = duration_in(json_object_get(link, "table"), "diverged_seconds");
-    (void)snprintf(state.text, sizeof(state.text), "%s%s%s%s%s%s%s", name,
-        left.text[0] == '\0' ? "" : ", ", left.text, left.text[0] == '\0' ? "" : " left",
+    const json_t *session = json_object_get(link, "session");
+    struct ctl_duration diverged = ctl_seconds(json_object_get(link, "table"), "diverged_seconds");
+    return ctl_cell("%s%s%s%s",
+        with_time_left(ctl_link_state(link), session, "suspended_seconds_left").text,
         json_is_true(json_object_get(link, "doubted")) ? ", doubted" : "",
         diverged.text[0] == '\0' ? "" : ", diverged ", diverged.text);
-    return state;
-}
-
-/* "12, 1m30s left" */
-static struct state
-stale_of(const json_t *link)
-{
-    struct state stale;
-    const json_t *table = json_object_get(link, "table");
-    struct ctl_duration left = duration_in(table, "stale_seconds_left");
-    (void)snprintf(stale.text, sizeof(stale.text), "%" JSON_INTEGER_FORMAT "%s%s%s",
-        ctl_integer(table, "stale"), left.text[0] == '\0' ? "" : ", ", left.text,
-        left.text[0] == '\0' ? "" : " left");
-    return stale;
 }
 
 /* A member of `traffic` times `factor`; empty for a bridge that does not report it. */
-static struct number
+static struct ctl_cell
 traffic_in(const json_t *link, const char *name, double factor, int decimals)
 {
-    struct number number = { .text = "" };
     const json_t *value = json_object_get(json_object_get(link, "traffic"), name);
     double shown = fmin(json_number_value(value) * factor, 1e15);
-    if (json_is_number(value)) {
-        (void)snprintf(
-            number.text, sizeof(number.text), "%.*f", shown < 0.005 ? 0 : decimals, shown);
-    }
-    return number;
+    return json_is_number(value) ? ctl_cell("%.*f", shown < 0.005 ? 0 : decimals, shown)
+                                 : (struct ctl_cell){ "" };
 }
 
 static bool
@@ -135,41 +74,31 @@ static void
 add_row(struct ctl_table *table, const json_t *link)
 {
     const json_t *session = json_object_get(link, "session");
-    struct ctl_duration uptime = duration_in(session, "uptime_seconds");
     const json_t *health = json_object_get(link, "health");
-    struct availability availability = availability_in(health);
-    struct ctl_duration rtt = duration_in(health, "rtt_smoothed_seconds");
-    struct offset offset = offset_in(health);
-    struct ctl_duration damped = duration_in(json_object_get(link, "damping"), "seconds_left");
-    struct number flaps = number_in(link, "session", "flaps");
-    struct number exported = number_in(link, "functions", "exported");
-    struct number denied = number_in(link, "functions", "denied");
-    struct number imported = number_in(link, "functions", "imported");
-    struct number rejected = number_in(link, "functions", "rejected");
-    struct state state = state_of(link);
-    struct state stale = stale_of(link);
-    const struct number traffic[] = {
-        traffic_in(link, "send_bytes_per_second", 8e-6, 2),
-        traffic_in(link, "receive_bytes_per_second", 8e-6, 2),
-        traffic_in(link, "queue_delay_seconds", 1e3, 0),
-        traffic_in(link, "compression_ratio", 1, 1),
-        traffic_in(link, "retransmissions", 1, 0),
-    };
+    const json_t *functions = json_object_get(link, "functions");
+    const json_t *routes = json_object_get(link, "table");
     const struct ctl_calls calls = ctl_calls_of(link);
-    struct number failed;
-    struct number refused;
-    (void)snprintf(failed.text, sizeof(failed.text), "%.0f", fmin(fabs(calls.failed), 1e18));
-    (void)snprintf(refused.text, sizeof(refused.text), "%.0f", fmin(fabs(calls.refused), 1e18));
-    const char *row[] = { ctl_text(link, "name"), ctl_text(link, "federation"),
-        ctl_text(link, "far_bridge"), state.text, uptime.text, availability.text, rtt.text,
-        offset.text, flaps.text, damped.text, exported.text, denied.text, imported.text, stale.text,
-        rejected.text, traffic[0].text, traffic[1].text, traffic[2].text, traffic[3].text,
-        traffic[4].text, failed.text, refused.text, ctl_text(session, "last_reason") };
-    ctl_table_add(table, row);
+    CTL_ROW(table, ctl_text(link, "name"), ctl_text(link, "federation"),
+        ctl_text(link, "far_bridge"), state_of(link).text,
+        ctl_seconds(session, "uptime_seconds").text, availability_in(health).text,
+        ctl_seconds(health, "rtt_smoothed_seconds").text, offset_in(health).text,
+        ctl_count(session, "flaps").text,
+        ctl_seconds(json_object_get(link, "damping"), "seconds_left").text,
+        ctl_count(functions, "exported").text, ctl_count(functions, "denied").text,
+        ctl_count(functions, "imported").text,
+        with_time_left(ctl_count(routes, "stale").text, routes, "stale_seconds_left").text,
+        ctl_count(functions, "rejected").text,
+        traffic_in(link, "send_bytes_per_second", 8e-6, 2).text,
+        traffic_in(link, "receive_bytes_per_second", 8e-6, 2).text,
+        traffic_in(link, "queue_delay_seconds", 1e3, 0).text,
+        traffic_in(link, "compression_ratio", 1, 1).text,
+        traffic_in(link, "retransmissions", 1, 0).text,
+        ctl_cell("%.0f", fmin(fabs(calls.failed), 1e18)).text,
+        ctl_cell("%.0f", fmin(fabs(calls.refused), 1e18)).text, ctl_text(session, "last_reason"));
 }
 
-static int
-show(struct ctl *ctl, void *owner)
+static void
+print_links(const json_t *answer)
 {
     static const char *const heads[] = { "LINK", "FEDERATION", "FAR BRIDGE", "STATE", "FOR",
         "UP 5m/1h/24h", "RTT", "CLOCK", "FLAPS", "DAMPED", "EXPORTED", "DENIED", "IMPORTED",
@@ -182,15 +111,6 @@ show(struct ctl *ctl, void *owner)
     size_t index = 0;
     const json_t *link = NULL;
     struct ctl_table table;
-    (void)owner;
-    json_t *answer = ctl_get(ctl, "/v1/links", NULL);
-    if (answer == NULL) {
-        return APP_FAILED;
-    }
-    if (ctl->json) {
-        ctl_print_answer(ctl, answer, "links");
-        return APP_OK;
-    }
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.ranks = ranks;
     table.state_column = 4;
@@ -201,20 +121,21 @@ show(struct ctl *ctl, void *owner)
             ranks[COUNT_OF(ranks) - 1] = 0;
         }
     }
-    ctl_table_print(&table, stdout);
-    ctl_table_destroy(&table);
+    ctl_table_show(&table);
     json_array_foreach(json_object_get(answer, "links"), index, link)
     {
         const char *remedy = ctl_text(json_object_get(link, "session"), "remedy");
         if (remedy[0] != '\0') {
-            ctl_print_text(ctl_text(link, "name"));
-            (void)fputs(": ", stdout);
-            ctl_print_text(remedy);
-            (void)putchar('\n');
+            ctl_print_line("%s: %s", ctl_text(link, "name"), remedy);
         }
     }
-    json_decref(answer);
-    return APP_OK;
+}
+
+static int
+show(struct ctl *ctl, void *owner)
+{
+    (void)owner;
+    return ctl_present(ctl, ctl_get(ctl, "/v1/links", NULL), "links", print_links);
 }
 
 int

@@ -53,19 +53,8 @@ ctl_records_get(const struct ctl *ctl, const char *path, const struct ctl_record
     const char *const arguments[][2] = { { "since", query->since }, { "link", query->link },
         { "limit", query->limit }, { "before", query->before }, { "hash", query->hash },
         { "details", query->details }, { "side", query->side } };
-    struct mem mem;
-    struct buf text;
-    mem_init(&mem, SIZE_MAX);
-    buf_init(&text, &mem, 1024);
-    for (size_t i = 0; i < COUNT_OF(arguments); i++) {
-        if (arguments[i][1] != NULL) {
-            ctl_add_argument(&text, arguments[i][0], arguments[i][1]);
-        }
-    }
-    buf_add_u8(&text, '\0');
-    json_t *answer = text.overflowed ? json_pack("{s:s}", "error", "an option is too long")
-                                     : ctl_get(ctl, path, (const char *)text.data);
-    buf_destroy(&text);
+    json_t *answer =
+        ctl_get_query(ctl, path, arguments, COUNT_OF(arguments), 1024, "an option is too long");
     if (json_object_get(answer, "error") != NULL) {
         (void)ctl_fail(ctl, "%s", ctl_text(answer, "error"));
         json_decref(answer);
@@ -100,8 +89,6 @@ ctl_records_print_lines(const char *prefix, const json_t *lines)
 {
     for (size_t i = 0; i < json_array_size(lines); i++) {
         const char *line = json_string_value(json_array_get(lines, i));
-        (void)fputs(prefix, stdout);
-        ctl_print_text(line == NULL ? "" : line);
-        (void)putchar('\n');
+        ctl_print_line("%s%s", prefix, line == NULL ? "" : line);
     }
 }

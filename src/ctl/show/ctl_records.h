@@ -3,7 +3,7 @@
 #ifndef CTL_SHOW_CTL_RECORDS_H
 #define CTL_SHOW_CTL_RECORDS_H
 
-#include "ctl/common/ctl_http.h"
+#include "ctl/show/ctl_view.h"
 
 /* The bridge checks the values. NULL: not given. */
 struct ctl_records_query {

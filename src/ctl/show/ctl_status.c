@@ -5,19 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ctl/common/ctl_http.h"
-#include "ctl/common/ctl_table.h"
 #include "ctl/common/ctl_watch.h"
-#include "ctl/show/ctl_state.h"
-
-/* A line of words that may come from anybody. */
-static void
-print_line(const char *label, const char *text)
-{
-    (void)printf("%-10s ", label);
-    ctl_print_text(text);
-    (void)putchar('\n');
-}
+#include "ctl/show/ctl_records.h"
 
 static void
 print_ready(const json_t *status)
@@ -31,72 +20,79 @@ print_ready(const json_t *status)
         ctl_tone_end(&screen, tone));
     json_array_foreach(json_object_get(status, "reasons"), index, reason)
     {
-        print_line("", json_is_string(reason) ? json_string_value(reason) : "");
+        ctl_print_line("           %s", json_is_string(reason) ? json_string_value(reason) : "");
     }
 }
 
 static void
 print_identity(const json_t *status)
 {
-    char text[512];
-    double uptime = ctl_real(status, "uptime_seconds");
-    (void)snprintf(
-        text, sizeof(text), "%s %s", ctl_text(status, "program"), ctl_text(status, "version"));
-    print_line("program", text);
+    ctl_print_line("program    %s %s", ctl_text(status, "program"), ctl_text(status, "version"));
     if (json_object_get(status, "bridge") != NULL) {
-        (void)snprintf(text, sizeof(text), "%s of federation %s", ctl_text(status, "bridge"),
+        ctl_print_line("bridge     %s of federation %s", ctl_text(status, "bridge"),
             ctl_text(status, "federation"));
-        print_line("bridge", text);
     }
-    (void)snprintf(text, sizeof(text), "%s, %s ago", ctl_text(status, "started_at"),
-        ctl_duration(uptime).text);
-    print_line("started", text);
+    ctl_print_line("started    %s, %s ago", ctl_text(status, "started_at"),
+        ctl_duration(ctl_real(status, "uptime_seconds")).text);
 }
 
 /* "1 of 2 up, 1 suspended; 12 functions stale" */
 static void
 print_links(const json_t *status, const json_t *links)
 {
-    char text[256];
-    char suspended[48] = "";
-    char stale[48] = "";
-    json_int_t waiting = ctl_integer(links, "suspended");
-    json_int_t old = ctl_integer(status, "functions_stale");
-    if (waiting > 0) {
-        (void)snprintf(
-            suspended, sizeof(suspended), ", %" JSON_INTEGER_FORMAT " suspended", waiting);
+    (void)printf(
+        "links      %s of %s up", ctl_count(links, "up").text, ctl_count(links, "total").text);
+    if (ctl_integer(links, "suspended") > 0) {
+        (void)printf(", %s suspended", ctl_count(links, "suspended").text);
     }
-    if (old > 0) {
-        (void)snprintf(stale, sizeof(stale), "; %" JSON_INTEGER_FORMAT " functions stale", old);
+    if (ctl_integer(status, "functions_stale") > 0) {
+        (void)printf("; %s functions stale", ctl_count(status, "functions_stale").text);
     }
-    (void)snprintf(text, sizeof(text),
-        "%" JSON_INTEGER_FORMAT " of %" JSON_INTEGER_FORMAT " up%s%s", ctl_integer(links, "up"),
-        ctl_integer(links, "total"), suspended, stale);
-    print_line("links", text);
+    (void)putchar('\n');
 }
 
 static void
 print_cluster(const json_t *status)
 {
-    char text[1024];
     const json_t *cluster = json_object_get(status, "cluster");
     const json_t *links = json_object_get(status, "links");
     const json_t *memory = json_object_get(status, "memory");
-    (void)snprintf(
-        text, sizeof(text), "%s as %s", ctl_text(cluster, "cluster_id"), ctl_text(cluster, "url"));
-    print_line("cluster", text);
-    (void)snprintf(text, sizeof(text),
-        "%" JSON_INTEGER_FORMAT " known, %" JSON_INTEGER_FORMAT " %s",
-        ctl_integer(cluster, "functions_known"),
-        ctl_integer(status, links == NULL ? "functions_local" : "functions_offered"),
+    ctl_print_line(
+        "cluster    %s as %s", ctl_text(cluster, "cluster_id"), ctl_text(cluster, "url"));
+    ctl_print_line("functions  %s known, %s %s", ctl_count(cluster, "functions_known").text,
+        ctl_count(status, links == NULL ? "functions_local" : "functions_offered").text,
         links == NULL ? "served here" : "imported over links");
-    print_line("functions", text);
     if (links != NULL) {
         print_links(status, links);
     }
-    (void)snprintf(text, sizeof(text), "%.1f MiB, peak %.1f MiB",
-        ctl_real(memory, "used_bytes") / 1048576.0, ctl_real(memory, "peak_bytes") / 1048576.0);
-    print_line("memory", text);
+    ctl_print_line("memory     %.1f MiB, peak %.1f MiB", ctl_real(memory, "used_bytes") / 1048576.0,
+        ctl_real(memory, "peak_bytes") / 1048576.0);
+}
+
+static const char *
+fault_label(const json_t *subject)
+{
+    return ctl_text(subject, "fault")[0] == '\0' ? "" : "; FAILING: ";
+}
+
+/* state_dir, applied policies and the access log. A line appears only if its subject is in use. */
+static void
+print_state(const json_t *state)
+{
+    const json_t *log = json_object_get(state, "access_log");
+    if (ctl_text(state, "directory")[0] != '\0') {
+        ctl_print_line("state      %s, %.1f of %.0f MiB%s%s", ctl_text(state, "directory"),
+            ctl_real(state, "size_bytes") / 1048576.0,
+            ctl_real(state, "size_max_bytes") / 1048576.0, fault_label(state),
+            ctl_text(state, "fault"));
+    }
+    ctl_records_print_lines(
+        "policy     differs from the files on link ", json_object_get(state, "policy_differs"));
+    if (ctl_text(log, "file")[0] != '\0') {
+        ctl_print_line("access log %s, %s lines written, %s dropped%s%s", ctl_text(log, "file"),
+            ctl_count(log, "written").text, ctl_count(log, "dropped").text, fault_label(log),
+            ctl_text(log, "fault"));
+    }
 }
 
 static void
@@ -112,48 +108,38 @@ print_nodes(const json_t *status)
     table.state_column = 3;
     json_array_foreach(json_object_get(json_object_get(status, "cluster"), "nodes"), index, node)
     {
-        const char *row[] = { ctl_text(node, "url"), ctl_text(node, "cluster_id"),
-            ctl_text(node, "state"), ctl_text(node, "status_at"), ctl_text(node, "lost_at") };
-        ctl_table_add(&table, row);
+        CTL_ROW(&table, ctl_text(node, "url"), ctl_text(node, "cluster_id"),
+            ctl_text(node, "state"), ctl_text(node, "status_at"), ctl_text(node, "lost_at"));
     }
     json_array_foreach(
         json_object_get(json_object_get(status, "cluster"), "missing_seeds"), index, node)
     {
         char state[512];
         (void)snprintf(state, sizeof(state), "never reached: %s", ctl_text(node, "reason"));
-        const char *row[] = { ctl_text(node, "url"), "", state, "", "" };
-        ctl_table_add(&table, row);
+        CTL_ROW(&table, ctl_text(node, "url"), "", state, "", "");
     }
-    if (table.row_count > 0) {
-        (void)putchar('\n');
-        ctl_table_print(&table, stdout);
+    ctl_table_show_below(&table);
+}
+
+static void
+print_status(const json_t *status)
+{
+    print_identity(status);
+    print_ready(status);
+    if (ctl_text(status, "reload_refused")[0] != '\0') {
+        (void)puts("reload     REFUSED; the previous configuration is in use");
+        ctl_print_line("           %s", ctl_text(status, "reload_refused"));
     }
-    ctl_table_destroy(&table);
+    print_cluster(status);
+    print_state(json_object_get(status, "state"));
+    print_nodes(status);
 }
 
 static int
 show(struct ctl *ctl, void *owner)
 {
     (void)owner;
-    json_t *status = ctl_get(ctl, "/v1/status", NULL);
-    if (status == NULL) {
-        return APP_FAILED;
-    }
-    if (ctl->json) {
-        ctl_print_json(status);
-        return APP_OK;
-    }
-    print_identity(status);
-    print_ready(status);
-    if (ctl_text(status, "reload_refused")[0] != '\0') {
-        print_line("reload", "REFUSED; the previous configuration is in use");
-        print_line("", ctl_text(status, "reload_refused"));
-    }
-    print_cluster(status);
-    ctl_state_print(status);
-    print_nodes(status);
-    json_decref(status);
-    return APP_OK;
+    return ctl_present(ctl, ctl_get(ctl, "/v1/status", NULL), NULL, print_status);
 }
 
 int

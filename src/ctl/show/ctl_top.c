@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_top.c - `mpregctl top`: what a program does now. Rates are differences between two pictures. */
-#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/value/value.h"
-#include "ctl/common/ctl_http.h"
-#include "ctl/common/ctl_table.h"
 #include "ctl/common/ctl_watch.h"
 #include "ctl/show/ctl_event.h"
 #include "ctl/show/ctl_figures.h"
+#include "ctl/show/ctl_view.h"
 
 #define EVENTS_SHOWN 8
 #define BUSY_SHOWN   10
@@ -25,28 +23,20 @@ struct top {
     json_t *busy;
 };
 
-/* "12.3" a second; empty: there is nothing to compare with. */
-struct call_rate {
-    char text[32];
-};
-
 static double
 seconds_between(const json_t *before, const json_t *now)
 {
     return ctl_real(now, "uptime_seconds") - ctl_real(before, "uptime_seconds");
 }
 
-static struct call_rate
+/* "12.3" a second; empty: there is nothing to compare with. */
+static struct ctl_cell
 rate_of(double before, double now, double seconds)
 {
-    struct call_rate rate = { .text = "" };
     double grown = now < before ? now : now - before; /* it was restarted */
-    if (seconds > 0) {
-        double value = grown / seconds;
-        (void)snprintf(
-            rate.text, sizeof(rate.text), "%.*f", value < 9.95 && value > 0 ? 1 : 0, value);
-    }
-    return rate;
+    double value = seconds > 0 ? grown / seconds : 0;
+    return seconds > 0 ? ctl_cell("%.*f", value < 9.95 && value > 0 ? 1 : 0, value)
+                       : (struct ctl_cell){ "" };
 }
 
 /* The item of a list whose members are those of `like`. */
@@ -76,26 +66,15 @@ add_link(struct ctl_table *table, const json_t *before, const json_t *link, doub
     const json_t *old = find(before, link, keys, COUNT_OF(keys));
     double known = old == NULL ? 0 : seconds;
     const json_t *functions = json_object_get(link, "functions");
-    const json_t *trip = json_object_get(json_object_get(link, "health"), "rtt_smoothed_seconds");
-    char up[16];
-    char exported[24];
-    char imported[24];
+    const json_t *health = json_object_get(link, "health");
     const struct ctl_calls then = ctl_calls_of(old);
     const struct ctl_calls calls = ctl_calls_of(link);
-    struct call_rate to = rate_of(then.out, calls.out, known);
-    struct call_rate from = rate_of(then.in, calls.in, known);
-    struct call_rate failed = rate_of(then.failed, calls.failed, known);
-    struct call_rate refused = rate_of(then.refused, calls.refused, known);
-    double day = ctl_real(json_object_get(json_object_get(link, "health"), "availability"), "24h");
-    (void)snprintf(up, sizeof(up), "%.4g%%", floor(day * 1e4) / 1e2);
-    (void)snprintf(
-        exported, sizeof(exported), "%" JSON_INTEGER_FORMAT, ctl_integer(functions, "exported"));
-    (void)snprintf(
-        imported, sizeof(imported), "%" JSON_INTEGER_FORMAT, ctl_integer(functions, "imported"));
-    const char *row[] = { ctl_text(link, "name"), ctl_text(link, "state"), up,
-        json_is_number(trip) ? ctl_duration(json_number_value(trip)).text : "", to.text, from.text,
-        failed.text, refused.text, exported, imported };
-    ctl_table_add(table, row);
+    CTL_ROW(table, ctl_text(link, "name"), ctl_text(link, "state"),
+        ctl_cell("%.4g%%", ctl_up_percent(health, "24h")).text,
+        ctl_seconds(health, "rtt_smoothed_seconds").text, rate_of(then.out, calls.out, known).text,
+        rate_of(then.in, calls.in, known).text, rate_of(then.failed, calls.failed, known).text,
+        rate_of(then.refused, calls.refused, known).text, ctl_count(functions, "exported").text,
+        ctl_count(functions, "imported").text);
 }
 
 /* Links that are not up come first, when there is no room for all. */
@@ -108,7 +87,6 @@ print_links(const struct top *before, const struct top *now, double seconds, siz
     struct ctl_table table;
     const json_t *links = json_object_get(now->links, "links");
     const json_t *old = json_object_get(before->links, "links");
-    size_t shown = 0;
     size_t used = 0;
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.clips = true;
@@ -121,26 +99,13 @@ print_links(const struct top *before, const struct top *now, double seconds, siz
             if (strcmp(state, "unused") != 0 && (strcmp(state, "up") == 0) == (wants_up == 1) &&
                 used++ < room) {
                 add_link(&table, old, link, seconds);
-                shown++;
             }
         }
     }
-    ctl_table_print(&table, stdout);
-    ctl_table_destroy(&table);
-    if (shown < used) {
-        (void)printf("... and %zu more links\n", used - shown);
+    ctl_table_show(&table);
+    if (room < used) {
+        (void)printf("... and %zu more links\n", used - room);
     }
-}
-
-/* Print the table after an empty line if it has rows, and destroy it. */
-static void
-print_below(struct ctl_table *table)
-{
-    if (table->row_count > 0) {
-        (void)putchar('\n');
-        ctl_table_print(table, stdout);
-    }
-    ctl_table_destroy(table);
 }
 
 static void
@@ -156,15 +121,12 @@ print_busy(const struct top *before, const struct top *now, double seconds, size
         const json_t *function = json_array_get(list, i);
         const json_t *old =
             find(json_object_get(before->busy, "functions"), function, keys, COUNT_OF(keys));
-        char calls[24];
-        (void)snprintf(
-            calls, sizeof(calls), "%" JSON_INTEGER_FORMAT, ctl_integer(function, "calls"));
-        const char *row[] = { ctl_text(function, "function"), ctl_text(function, "link"),
+        CTL_ROW(&table, ctl_text(function, "function"), ctl_text(function, "link"),
             ctl_text(function, "direction"),
-            rate_of(ctl_real(old, "calls"), ctl_real(function, "calls"), seconds).text, calls };
-        ctl_table_add(&table, row);
+            rate_of(ctl_real(old, "calls"), ctl_real(function, "calls"), seconds).text,
+            ctl_count(function, "calls").text);
     }
-    print_below(&table);
+    ctl_table_show_below(&table);
 }
 
 static int
@@ -194,26 +156,17 @@ print_slowest(const struct ctl *ctl, size_t room)
     table.ranks = ranks;
     for (int of_links = 0; of_links <= 1 && json_object_get(answer, "links") != NULL; of_links++) {
         const json_t *list = json_object_get(answer, of_links ? "links" : "functions");
-        size_t count = json_array_size(list);
-        const json_t **items = calloc(count + 1, sizeof(json_t *));
-        for (size_t i = 0; items != NULL && i < count; i++) {
-            items[i] = json_array_get(list, i);
-        }
-        if (items != NULL) {
-            qsort(items, count, sizeof(json_t *), compare_slowness);
-        }
-        for (size_t i = 0;
-             items != NULL && i < count && table.row_count < room - (of_links ? 0 : room / 3);
-             i++) {
+        const json_t **items = ctl_sorted(list, compare_slowness);
+        size_t end = room - (of_links ? 0 : room / 3);
+        for (size_t i = 0; items != NULL && items[i] != NULL && table.row_count < end; i++) {
             const struct ctl_latency latency = ctl_latency_of(items[i]);
-            const char *row[] = { ctl_latency_subject(items[i]), ctl_text(items[i], "link"),
+            CTL_ROW(&table, ctl_latency_subject(items[i]), ctl_text(items[i], "link"),
                 ctl_text(items[i], "direction"), latency.cells[0], latency.cells[1],
-                latency.cells[2] };
-            ctl_table_add(&table, row);
+                latency.cells[2]);
         }
         free(items);
     }
-    print_below(&table);
+    ctl_table_show_below(&table);
     json_decref(answer);
 }
 
@@ -222,11 +175,9 @@ print_events(const struct ctl *ctl, size_t room)
 {
     static const char *const heads[] = { "TIME", "KIND", "EVENT" };
     struct ctl_table table;
-    char query[48];
     size_t index = 0;
     const json_t *event = NULL;
-    (void)snprintf(query, sizeof(query), "limit=%zu&fold=1", room);
-    json_t *answer = ctl_get(ctl, "/v1/events", query);
+    json_t *answer = ctl_get(ctl, "/v1/events", ctl_cell("limit=%zu&fold=1", room).text);
     if (answer == NULL) {
         return APP_FAILED;
     }
@@ -236,7 +187,7 @@ print_events(const struct ctl *ctl, size_t room)
     {
         ctl_event_add_row(&table, event);
     }
-    print_below(&table);
+    ctl_table_show_below(&table);
     json_decref(answer);
     return APP_OK;
 }
@@ -291,7 +242,7 @@ print_node(const struct top *before, const struct top *now, double seconds)
     };
     const char *heads[COUNT_OF(counts)];
     const char *row[COUNT_OF(counts)];
-    struct call_rate rates[COUNT_OF(counts)];
+    struct ctl_cell rates[COUNT_OF(counts)];
     struct ctl_table table;
     for (size_t i = 0; i < COUNT_OF(counts); i++) {
         rates[i] =
@@ -302,8 +253,7 @@ print_node(const struct top *before, const struct top *now, double seconds)
     }
     ctl_table_init(&table, heads, COUNT_OF(counts));
     ctl_table_add(&table, row);
-    ctl_table_print(&table, stdout);
-    ctl_table_destroy(&table);
+    ctl_table_show(&table);
 }
 
 /* ---- The picture ---- */

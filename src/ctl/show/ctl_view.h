@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_view.h - how a verb asks for a page and shows it: queries, lines, cells and tables. */
+#ifndef CTL_SHOW_CTL_VIEW_H
+#define CTL_SHOW_CTL_VIEW_H
+
+#include "ctl/common/ctl_http.h"
+#include "ctl/common/ctl_table.h"
+
+/* As ctl_get(), with {name, value} arguments; a NULL value is left out. A query above `size_max` bytes fails with `too_long`. */
+MUST_CHECK json_t *ctl_get_query(const struct ctl *ctl, const char *path,
+    const char *const (*arguments)[2], size_t count, size_t size_max, const char *too_long);
+
+/* Show an answer as JSON, or with `print`, and take it. -o lines shows the items of `list`, unless that is NULL. APP_FAILED: no answer. */
+int ctl_present(
+    const struct ctl *ctl, json_t *answer, const char *list, void (*print)(const json_t *answer));
+
+/* One line on stdout, made printable as by ctl_print_text(). */
+void ctl_print_line(const char *format, ...) PRINTF(1);
+
+struct ctl_cell {
+    char text[96];
+};
+struct ctl_cell ctl_cell(const char *format, ...) PRINTF(1);
+
+/* A member that is a whole number. */
+struct ctl_cell ctl_count(const json_t *object, const char *key);
+
+/* A member in seconds; empty if it is no number. */
+struct ctl_duration ctl_seconds(const json_t *object, const char *key);
+
+/* Add a row. Its texts may be members of returned structs, which live until the row is added. */
+#define CTL_ROW(table_, ...) ctl_table_add(table_, (const char *const[]){ __VA_ARGS__ })
+
+/* Print a table on stdout, and destroy it. The second form prints an empty line first, and nothing for a table without rows. */
+void ctl_table_show(struct ctl_table *table);
+void ctl_table_show_below(struct ctl_table *table);
+
+/* The items of an array in the order of qsort()'s `compare`, followed by NULL; for free(). NULL: no memory. */
+const json_t **ctl_sorted(const json_t *list, int (*compare)(const void *a, const void *b));
+
+#endif
