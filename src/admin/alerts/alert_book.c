@@ -37,6 +37,16 @@ alert_next(const struct list *list, const struct alert *alert)
     return next == list ? NULL : CONTAINER_OF(next, struct alert, link);
 }
 
+struct alert *
+alert_book_next(const struct alert_book *book, const struct alert *alert)
+{
+    if (alert != NULL && alert->state != ALERT_RESOLVED) {
+        return alert_next(&book->now, alert);
+    }
+    struct alert *next = alert_next(&book->past, alert);
+    return next != NULL ? next : alert_next(&book->now, NULL);
+}
+
 static void
 forget(struct alert_book *book, struct alert *alert)
 {
@@ -44,20 +54,12 @@ forget(struct alert_book *book, struct alert *alert)
     mem_give(&book->mem, alert, sizeof(*alert));
 }
 
-static void
-empty(struct alert_book *book, struct list *list)
-{
-    struct alert *alert = NULL;
-    while ((alert = alert_next(list, NULL)) != NULL) {
-        forget(book, alert);
-    }
-}
-
 void
 alert_book_destroy(struct alert_book *book)
 {
-    empty(book, &book->now);
-    empty(book, &book->past);
+    for (struct alert *alert; (alert = alert_book_next(book, NULL)) != NULL;) {
+        forget(book, alert);
+    }
     map_destroy(&book->index);
 }
 
@@ -166,22 +168,13 @@ alert_book_end_round(struct alert_book *book, struct now now)
     }
 }
 
-static struct alert *
-find_firing(const struct alert_book *book, struct span id)
-{
-    struct alert *alert = NULL;
-    while ((alert = alert_next(&book->now, alert)) != NULL) {
-        if (alert->state == ALERT_FIRING && span_is(id, alert->id)) {
-            break;
-        }
-    }
-    return alert;
-}
-
 const struct alert *
 alert_book_acknowledge(struct alert_book *book, struct span id, struct wall now)
 {
-    struct alert *alert = find_firing(book, id);
+    struct alert *alert = alert_next(&book->now, NULL);
+    while (alert != NULL && (alert->state != ALERT_FIRING || !span_is(id, alert->id))) {
+        alert = alert_next(&book->now, alert);
+    }
     if (alert != NULL && alert->acknowledged_at.ns == 0) {
         alert->acknowledged_at = now;
         LOG_INFO(book->log, "alert.acknowledged", LOG_TEXT("alert", alert->id));

@@ -98,6 +98,9 @@ const struct alert *alert_book_acknowledge(
 /* In a list of the book, the one behind `alert`; from NULL the first, NULL at the end. */
 struct alert *alert_next(const struct list *list, const struct alert *alert);
 
+/* Likewise in both lists: first `past`, then `now`. */
+struct alert *alert_book_next(const struct alert_book *book, const struct alert *alert);
+
 const char *alert_state_name(enum alert_state state);
 
 #endif

@@ -58,14 +58,8 @@ is_news(const struct alert *alert)
 static struct alert *
 next_news(const struct alert_book *book, struct alert *alert)
 {
-    const struct list *list =
-        alert != NULL && alert->state != ALERT_RESOLVED ? &book->now : &book->past;
     do {
-        alert = alert_next(list, alert);
-        if (alert == NULL && list == &book->past) {
-            list = &book->now;
-            alert = alert_next(list, NULL);
-        }
+        alert = alert_book_next(book, alert);
     } while (alert != NULL && !is_news(alert));
     return alert;
 }
@@ -136,26 +130,14 @@ end(void *self)
     message->is_ended = true;
 }
 
-static void
-note_sent(struct alert *alert)
-{
-    alert->is_sent = alert->is_sent || alert->message_state != ALERT_PENDING;
-    alert->is_sent_resolved = alert->is_sent_resolved || alert->message_state == ALERT_RESOLVED;
-}
-
 /* What the message told of is no news any more; or else it is still. */
 static void
 settle(struct alert_book *book, bool is_sent)
 {
-    struct list *const lists[] = { &book->now, &book->past };
-    for (size_t i = 0; i < COUNT_OF(lists); i++) {
-        struct alert *alert = NULL;
-        while ((alert = alert_next(lists[i], alert)) != NULL) {
-            if (is_sent) {
-                note_sent(alert);
-            }
-            alert->message_state = ALERT_PENDING;
-        }
+    for (struct alert *alert = NULL; (alert = alert_book_next(book, alert)) != NULL;) {
+        alert->is_sent |= is_sent && alert->message_state != ALERT_PENDING;
+        alert->is_sent_resolved |= is_sent && alert->message_state == ALERT_RESOLVED;
+        alert->message_state = ALERT_PENDING;
     }
 }
 

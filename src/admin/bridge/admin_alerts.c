@@ -108,14 +108,15 @@ judge_calls(const struct round *round, const struct bridge_link_stats *link)
         &message);
 }
 
+/* Whether a list of a rule has the name. An empty list has all. */
 static bool
-names_reason(const struct config_alert *rule, enum prune_reason reason)
+is_listed(const char *const *names, size_t count, struct span name)
 {
-    bool named = rule->reason_count == 0;
-    for (size_t i = 0; i < rule->reason_count; i++) {
-        named = named || strcmp(rule->reasons[i], prune_reason_name(reason)) == 0;
+    bool listed = count == 0;
+    for (size_t i = 0; i < count; i++) {
+        listed = listed || span_is(name, names[i]);
     }
-    return named;
+    return listed;
 }
 
 static void
@@ -126,7 +127,9 @@ judge_prunes(const struct round *round, const struct bridge_link_stats *link)
         round->admin, link->index, round->rule->window_value, round->now.mono);
     uint64_t count = 0;
     for (uint32_t i = 0; i < PRUNE_REASON_COUNT; i++) {
-        count += names_reason(round->rule, (enum prune_reason)i) ? past.prunes[i] : 0;
+        struct span reason = span_from_text(prune_reason_name((enum prune_reason)i));
+        count +=
+            is_listed(round->rule->reasons, round->rule->reason_count, reason) ? past.prunes[i] : 0;
     }
     if (count <= round->rule->limit_value) {
         return;
@@ -140,26 +143,16 @@ judge_prunes(const struct round *round, const struct bridge_link_stats *link)
         &message);
 }
 
-static bool
-is_meant(const struct config_alert *rule, struct span link)
-{
-    bool meant = rule->link_count == 0;
-    for (size_t i = 0; i < rule->link_count; i++) {
-        meant = meant || span_is(link, rule->links[i]);
-    }
-    return meant;
-}
-
 /* What the operator has taken away is not missed. */
 static void
 judge_links(const struct round *round,
     void (*judge)(const struct round *round, const struct bridge_link_stats *link))
 {
-    const struct bridge *bridge = round->admin->bridge;
-    for (uint32_t i = 0; i < bridge_link_count(bridge); i++) {
-        const struct bridge_link_stats link = bridge_link_stats(bridge, i);
-        if (bridge_link_is_there(bridge, i) && !link.disabled && !link.drained && !link.spare &&
-            is_meant(round->rule, link_name_of_member(link.name))) {
+    for (uint32_t i = 0; admin_bridge_seek_link(round->admin, &i); i++) {
+        const struct bridge_link_stats link = bridge_link_stats(round->admin->bridge, i);
+        if (!link.disabled && !link.drained && !link.spare &&
+            is_listed(
+                round->rule->links, round->rule->link_count, link_name_of_member(link.name))) {
             judge(round, &link);
         }
     }

@@ -15,15 +15,10 @@ add_bridge(struct admin_metrics *metrics, const struct admin_bridge *admin, stru
 {
     const struct bridge_stats stats = bridge_stats(admin->bridge);
     const struct runtime_stats runtime = admin->admin.source.stats(admin->admin.source.owner);
-    admin_metrics_process(metrics, &admin->admin);
+    const struct admin_engine_figures engine = { bridge_member(admin->bridge), &stats.member,
+        bridge_ready(admin->bridge), stats.nodes_known, stats.memory_used, stats.memory_peak };
+    admin_metrics_program(metrics, &admin->admin, &engine, now);
     admin_reload_add_metrics(metrics, &admin->admin);
-    admin_metrics_member(metrics, &stats.member);
-    admin_metrics_clocks(metrics, bridge_member(admin->bridge), now);
-    admin_metrics_memory(metrics, stats.memory_used, stats.memory_peak);
-    admin_metrics_one(metrics, "mpreg_ready", "gauge", "1 when /readyz answers 200.",
-        bridge_ready(admin->bridge));
-    admin_metrics_one(metrics, "mpreg_nodes", "gauge",
-        "Nodes of the cluster that describe themselves, this one included.", stats.nodes_known);
     admin_metrics_one(metrics, "mpreg_links_refused_total", "counter",
         "Authenticated connections without a configured link.", stats.links_refused);
     admin_metrics_family(metrics, "mpreg_link_handshakes_total", "counter",

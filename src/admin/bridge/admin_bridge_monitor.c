@@ -68,11 +68,8 @@ static void
 add_links(const struct admin_bridge *admin, struct monitor_view *view)
 {
     uint64_t count = 0;
-    for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
-        if (!bridge_link_is_there(admin->bridge, i)) {
-            continue;
-        }
         view->connections[view->connection_count++] = describe_link(admin, &link, view->now);
         add_calls(&view->calls, &link.to_link);
         add_calls(&view->calls, &link.from_link);

@@ -15,11 +15,10 @@ readiness(const struct admin_bridge *admin)
         (void)json_array_append_new(
             reasons, json_string("no other node of the cluster is connected"));
     }
-    for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
         struct reason reason;
-        if (!bridge_link_is_there(admin->bridge, i) || link.state == LINK_UP || link.disabled ||
-            link.drained || link.spare) {
+        if (link.state == LINK_UP || link.disabled || link.drained || link.spare) {
             continue;
         }
         reason_set(&reason, "link '%.*s' is %s", SPAN_ARGS(link.name),

@@ -215,8 +215,8 @@ add_traffic(struct admin_metrics *metrics, const struct ws_counters *ws)
         "Connections of web pages whose origin is not allowed.", ws->pages_refused);
 }
 
-void
-admin_metrics_process(struct admin_metrics *metrics, const struct admin *admin)
+static void
+add_process(struct admin_metrics *metrics, const struct admin *admin)
 {
     struct runtime_stats stats = admin->source.stats(admin->source.owner);
     admin_metrics_family(
@@ -236,8 +236,8 @@ admin_metrics_process(struct admin_metrics *metrics, const struct admin *admin)
     add_traffic(metrics, &stats.ws);
 }
 
-void
-admin_metrics_member(struct admin_metrics *metrics, const struct member_stats *stats)
+static void
+add_member(struct admin_metrics *metrics, const struct member_stats *stats)
 {
     admin_metrics_family(
         metrics, "mpreg_peers", "gauge", "Connections of the cluster port, by state.");
@@ -277,26 +277,28 @@ admin_metrics_member(struct admin_metrics *metrics, const struct member_stats *s
 }
 
 void
-admin_metrics_clocks(struct admin_metrics *metrics, const struct member *member, struct now now)
+admin_metrics_program(struct admin_metrics *metrics, const struct admin *admin,
+    const struct admin_engine_figures *engine, struct now now)
 {
     struct member_node node;
     size_t cursor = 0;
+    add_process(metrics, admin);
+    add_member(metrics, engine->stats);
     admin_metrics_family(metrics, "mpreg_peer_clock_offset_seconds", "gauge",
         "How far a node's clock is ahead; negative if behind. Only nodes that differ by more than "
         "5 s.");
-    while (member_next_node(member, &cursor, now, &node)) {
+    while (member_next_node(engine->member, &cursor, now, &node)) {
         if (node.clock_differs) {
             admin_metrics_seconds(
                 metrics, ADMIN_LABELS({ "node", node.url }), node.clock_offset_ns);
         }
     }
-}
-
-void
-admin_metrics_memory(struct admin_metrics *metrics, size_t used, size_t peak)
-{
+    admin_metrics_one(
+        metrics, "mpreg_ready", "gauge", "1 when /readyz answers 200.", engine->is_ready);
+    admin_metrics_one(metrics, "mpreg_nodes", "gauge",
+        "Nodes of the cluster that describe themselves, this one included.", engine->nodes_known);
     admin_metrics_one(metrics, "mpreg_memory_used_bytes", "gauge",
-        "Memory of the engine's tables and calls.", used);
+        "Memory of the engine's tables and calls.", engine->memory_used);
     admin_metrics_one(metrics, "mpreg_memory_peak_bytes", "gauge",
-        "Highest value of mpreg_memory_used_bytes so far.", peak);
+        "Highest value of mpreg_memory_used_bytes so far.", engine->memory_peak);
 }

@@ -69,13 +69,17 @@ void admin_metrics_histogram(struct admin_metrics *metrics, struct admin_labels 
 /* One sample for each reason that has ever been, labelled port and reason. */
 void admin_metrics_reasons(struct admin_metrics *metrics, struct span port, const uint64_t *counts);
 
-/* mpreg_build_info, process_start_time_seconds, the runtime's and the member's counts. */
-void admin_metrics_process(struct admin_metrics *metrics, const struct admin *admin);
-void admin_metrics_member(struct admin_metrics *metrics, const struct member_stats *stats);
-/* mpreg_peer_clock_offset_seconds: few nodes, if any, have a sample. */
-void admin_metrics_clocks(
-    struct admin_metrics *metrics, const struct member *member, struct now now);
-void admin_metrics_memory(struct admin_metrics *metrics, size_t used, size_t peak);
+/* The metrics that both programs have: of the process, the runtime, the member and the engine. */
+struct admin_engine_figures {
+    const struct member *member;
+    const struct member_stats *stats;
+    bool is_ready;
+    uint64_t nodes_known;
+    size_t memory_used;
+    size_t memory_peak;
+};
+void admin_metrics_program(struct admin_metrics *metrics, const struct admin *admin,
+    const struct admin_engine_figures *engine, struct now now);
 
 enum admin_expiry_metric {
     ADMIN_EXPIRY_FIRST = 0, /* over all links, what ends first of each kind */

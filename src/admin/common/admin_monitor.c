@@ -131,17 +131,6 @@ describe_configuration(const struct admin_monitor *monitor, const struct admin *
 
 /* ---- Alerts ---- */
 
-static size_t
-count_alerts(const struct list *list)
-{
-    struct alert *alert = NULL;
-    size_t count = 0;
-    while ((alert = alert_next(list, alert)) != NULL) {
-        count++;
-    }
-    return count;
-}
-
 static struct monitor_alert
 translate(const struct alert *alert, struct span cluster_id, struct span node_id)
 {
@@ -163,18 +152,15 @@ bool
 admin_monitor_list_alerts(const struct alert_book *book, struct span cluster_id,
     struct span node_id, bool past, struct arena *arena, struct monitor_alerts *list)
 {
-    const struct list *const lists[] = { &book->past, &book->now };
-    size_t room = count_alerts(&book->past) + count_alerts(&book->now);
+    size_t room = book->past_count + book->index.count;
     *list = (struct monitor_alerts){ .list = arena_take(arena, room * sizeof(*list->list)) };
     /* Each list has the newest last; they are filled in from the end. */
     size_t first = room;
-    for (size_t i = 0; list->list != NULL && i < COUNT_OF(lists); i++) {
-        struct alert *alert = NULL;
-        while ((alert = alert_next(lists[i], alert)) != NULL) {
-            const struct monitor_alert one = translate(alert, cluster_id, node_id);
-            if (alert->fired_at.ns != 0 && (past || !one.is_resolved)) {
-                list->list[--first] = one;
-            }
+    const struct alert *alert = NULL;
+    while (list->list != NULL && (alert = alert_book_next(book, alert)) != NULL) {
+        const struct monitor_alert one = translate(alert, cluster_id, node_id);
+        if (alert->fired_at.ns != 0 && (past || !one.is_resolved)) {
+            list->list[--first] = one;
         }
     }
     list->count = room - first;

@@ -102,18 +102,6 @@ next_edge(const struct monitor_page *page, uint32_t a, uint32_t b)
                                                   : monitor_graph_next(&page->graph, a, b + 1);
 }
 
-static uint64_t
-count_edges(const struct monitor_page *page)
-{
-    uint64_t count = 0;
-    for (uint32_t a = 0; a < page->graph.count; a++) {
-        for (uint32_t b = next_edge(page, a, a); b < page->graph.count; b = next_edge(page, a, b)) {
-            count++;
-        }
-    }
-    return count;
-}
-
 static void
 put_edge(struct monitor_page *page, uint32_t a, uint32_t b)
 {
@@ -130,16 +118,20 @@ put_edge(struct monitor_page *page, uint32_t a, uint32_t b)
     json_end_object(json);
 }
 
-static void
-put_edges(struct monitor_page *page)
+/* Count the edges, and write each one if `listed`. */
+static uint64_t
+walk_edges(struct monitor_page *page, bool listed)
 {
-    json_put_array(&page->json, "edges");
+    uint64_t count = 0;
     for (uint32_t a = 0; a < page->graph.count; a++) {
         for (uint32_t b = next_edge(page, a, a); b < page->graph.count; b = next_edge(page, a, b)) {
-            put_edge(page, a, b);
+            if (listed) {
+                put_edge(page, a, b);
+            }
+            count++;
         }
     }
-    json_end_array(&page->json);
+    return count;
 }
 
 /* ---- Clusters ---- */
@@ -173,11 +165,13 @@ monitor_write_topology(struct monitor_page *page)
     struct json_writer *json = &page->json;
     json_put_object(json, "topology");
     uint64_t nodes = put_nodes(page, "nodes");
-    put_edges(page);
+    json_put_array(json, "edges");
+    uint64_t edges = walk_edges(page, true);
+    json_end_array(json);
     put_clusters(page);
     json_put_object(json, "summary");
     json_put_u64(json, "total_nodes", nodes);
-    json_put_u64(json, "total_edges", count_edges(page));
+    json_put_u64(json, "total_edges", edges);
     json_put_u64(json, "graph_diameter", monitor_graph_diameter(&page->graph));
     monitor_put_number(json, "clustering_coefficient", monitor_graph_clustering(&page->graph));
     json_end_object(json);
@@ -192,7 +186,7 @@ monitor_write_graph(struct monitor_page *page)
     json_put_string(json, "status", SPAN("ok"));
     json_put_object(json, "graph_data");
     (void)put_nodes(page, "nodes");
-    json_put_u64(json, "edges", count_edges(page));
+    json_put_u64(json, "edges", walk_edges(page, false));
     monitor_put_time(json, "timestamp", page->view->now.wall);
     json_end_object(json);
     json_put_bool(json, "visualization_ready", true);

@@ -62,8 +62,6 @@ add_functions(struct admin_metrics *metrics, const struct node_stats *stats)
     admin_metrics_sample(metrics,
         ADMIN_LABELS({ "port", SPAN("cluster") }, { "side", SPAN("local") }),
         stats->functions_local);
-    admin_metrics_one(metrics, "mpreg_nodes", "gauge",
-        "Nodes of the cluster that describe themselves, this one included.", stats->nodes_known);
 }
 
 static void
@@ -150,12 +148,10 @@ admin_node_serve_metrics(void *self, const struct admin_call *call)
     struct runtime_stats runtime = admin->admin.source.stats(admin->admin.source.owner);
     const struct catalog *catalog = member_catalog(node_member(admin->node));
     struct admin_metrics metrics = admin_metrics_begin(call->response);
-    admin_metrics_process(&metrics, &admin->admin);
+    const struct admin_engine_figures engine = { node_member(admin->node), &stats.member,
+        node_ready(admin->node), stats.nodes_known, stats.memory_used, stats.memory_peak };
+    admin_metrics_program(&metrics, &admin->admin, &engine, call->now);
     admin_reload_add_metrics(&metrics, &admin->admin);
-    admin_metrics_one(
-        &metrics, "mpreg_ready", "gauge", "1 when /readyz answers 200.", node_ready(admin->node));
-    admin_metrics_member(&metrics, &stats.member);
-    admin_metrics_clocks(&metrics, node_member(admin->node), call->now);
     admin_metrics_expiry(&metrics, &admin->admin, ADMIN_EXPIRY_LEFT, call->now.wall);
     admin_metrics_expiry(&metrics, &admin->admin, ADMIN_EXPIRY_LIFETIME, call->now.wall);
     add_functions(&metrics, &stats);
@@ -170,7 +166,6 @@ admin_node_serve_metrics(void *self, const struct admin_call *call)
     add_calls(&metrics, &stats);
     admin_metrics_one(&metrics, "mpreg_worker_restarts_total", "counter",
         "Restarts of exec workers.", runtime.worker_restarts);
-    admin_metrics_memory(&metrics, stats.memory_used, stats.memory_peak);
 }
 
 static const struct admin_page pages[] = {

@@ -28,8 +28,9 @@ struct admin_state {
     uint64_t submitted;
     uint64_t stored;
     json_t *disabled_links; /* {name: {federation: true}}; {name: true} is for any federation */
-    json_t *absent_links;   /* those of them that are not configured */
-    json_t *acknowledged;   /* {"RULE:SUBJECT": time} */
+    /* Those of them that are not configured. A block must outlast the absence of its link, as when peers_dir was not mounted. */
+    json_t *absent_links;
+    json_t *acknowledged; /* {"RULE:SUBJECT": time} */
     json_t
         *awaited_alerts; /* those of them from before the start whose alert has not returned yet */
     json_t *firing_alerts; /* stored_alerts_list() */
@@ -105,10 +106,8 @@ void lost_functions_restore(struct admin_state *state);
 /* In each round of alerts. */
 void lost_functions_judge(struct admin_state *state, struct now now);
 
-/* Add a link to a stored set of links. false: no memory. */
+/* Add a link to a stored set of links; `federation` "": any. false: no memory. */
 bool stored_add_link(json_t *links, const char *name, const char *federation);
-/* A block must outlast the absence of its link, as when peers_dir was not mounted. `federation` "": any. */
-void stored_hold_absent_link(struct admin_state *state, const char *link, const char *federation);
 
 /* ---- stored_changes.c ---- */
 

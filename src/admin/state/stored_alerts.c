@@ -6,18 +6,15 @@ json_t *
 stored_alerts_list(const struct admin_state *state)
 {
     const struct alert_book *book = &state->admin->alerts.book;
-    const struct list *const lists[] = { &book->now, &book->past };
     json_t *alerts = json_array();
-    for (size_t i = 0; i < COUNT_OF(lists); i++) {
-        for (const struct alert *alert = NULL; (alert = alert_next(lists[i], alert)) != NULL;) {
-            /* Without the message, which may change each second. A message that is under way may arrive. */
-            if (state->admin->alerts.sender.target.url != NULL && alert->state != ALERT_PENDING &&
-                !alert->is_sent_resolved) {
-                (void)json_array_append_new(alerts,
-                    json_pack("{s:o,s:o,s:s,s:s,s:I}", "rule", admin_string(alert->rule), "subject",
-                        admin_string(alert->subject), "condition", alert->condition, "severity",
-                        alert->severity, "fired_at", (json_int_t)stored_time(alert->fired_at)));
-            }
+    for (const struct alert *alert = NULL; (alert = alert_book_next(book, alert)) != NULL;) {
+        /* Without the message, which may change each second. A message that is under way may arrive. */
+        if (state->admin->alerts.sender.target.url != NULL && alert->state != ALERT_PENDING &&
+            !alert->is_sent_resolved) {
+            (void)json_array_append_new(alerts,
+                json_pack("{s:o,s:o,s:s,s:s,s:I}", "rule", admin_string(alert->rule), "subject",
+                    admin_string(alert->subject), "condition", alert->condition, "severity",
+                    alert->severity, "fired_at", (json_int_t)stored_time(alert->fired_at)));
         }
     }
     return alerts;

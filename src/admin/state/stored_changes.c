@@ -30,7 +30,7 @@ stored_hold_removed_links(struct admin_state *state, const struct policy_set *ne
         if (link->name != NULL && link->group == NULL && !policy_set_find(next, bridge, i, &file) &&
             (bridge_link_stats(state->admin->bridge, i).disabled ||
                 policy_store_is_applied(state->admin->policies, i))) {
-            stored_hold_absent_link(state, link->name, link->federation);
+            (void)stored_add_link(state->absent_links, link->name, link->federation);
             warn_of_absent_link(state, link->name);
         }
     }

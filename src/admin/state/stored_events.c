@@ -2,133 +2,89 @@
 /* stored_events.c - the newest events of each kind are stored, and put back into the engine at the next start. */
 #include <stdlib.h>
 
+#include "admin/bridge/admin_event_view.h"
 #include "admin/state/admin_state_parts.h"
-
-static const char *const function_kinds[RIB_EVENT_KIND_COUNT] = { "rejected", "pruned" };
-static const char *const other_kinds[] = { "link", "call", "reload", "clock" };
-static_assert(COUNT_OF(other_kinds) == BRIDGE_EVENT_KIND_COUNT, "each kind has a name");
 
 /* ---- Saving ---- */
 
-struct saving {
-    const struct admin_state *state;
-    struct state_batch *batch;
-    struct buf text;
-};
-
 static void
-add_text(struct saving *saving, const char *key, struct span value)
+add_text(struct json_writer *json, const char *key, struct span value)
 {
-    struct json_writer writer = { .buf = &saving->text, .comma = true };
     if (value.size > 0) {
-        json_put_string(&writer, key, value);
+        json_put_string(json, key, value);
     }
 }
 
 static void
-add_number(struct saving *saving, const char *key, uint64_t value)
+add_number(struct json_writer *json, const char *key, uint64_t value)
 {
-    struct json_writer writer = { .buf = &saving->text, .comma = true };
     if (value > 0) {
-        json_put_u64(&writer, key, value);
+        json_put_u64(json, key, value);
     }
 }
 
 static void
-begin_event(struct saving *saving, uint32_t link, const char *reason)
+write_event(struct buf *text, const struct bridge *bridge, const struct admin_event *view)
 {
-    buf_reset(&saving->text);
-    buf_add_text(&saving->text, "{\"reason\":");
-    json_add_string(&saving->text, span_from_text(reason));
-    if (link != BRIDGE_EVENT_NO_LINK) {
-        add_text(saving, "link", bridge_link_stats(saving->state->admin->bridge, link).name);
+    const struct bridge_event *event = &view->is;
+    struct json_writer json = json_write_into(text);
+    buf_reset(text);
+    json_begin_object(&json);
+    json_put_string(&json, "reason", span_from_text(event->reason));
+    if (event->link != BRIDGE_EVENT_NO_LINK) {
+        add_text(&json, "link", bridge_link_stats(bridge, event->link).name);
     }
+    add_number(&json, "import", event->direction == POLICY_IMPORT);
+    add_text(&json, "function", event->function);
+    add_text(&json, "rule", event->rule);
+    add_text(&json, "text", event->text);
+    add_text(&json, "hop", event->hop);
+    add_number(&json, "by", event->will);
+    add_number(&json, "code", event->code);
+    add_number(&json, "took_ns", event->took_ns);
+    add_number(&json, "more", event->more);
+    if (view->function != NULL) {
+        add_text(&json, "renamed_to", view->function->renamed_to);
+        add_number(&json, "age_ns", view->function->age_ns);
+    }
+    json_end_object(&json);
 }
 
 static void
-end_event(struct saving *saving, const char *kind, struct wall at)
+save_kind(
+    const struct admin_state *state, struct state_batch *batch, uint32_t kind, struct buf *text)
 {
-    buf_add_u8(&saving->text, '}');
-    STATE_ADD(saving->batch, STATE_PUT_EVENT, STATE_TEXT(kind), STATE_NUMBER(stored_time(at)),
-        STATE_SPAN(buf_span(&saving->text)));
-}
-
-static void
-save_function_events(struct saving *saving, enum rib_event_kind kind)
-{
-    const struct bridge *bridge = saving->state->admin->bridge;
-    const struct rib_event *fresh[STATE_EVENTS_MAX];
+    const struct bridge *bridge = state->admin->bridge;
+    struct admin_event fresh[STATE_EVENTS_MAX];
     size_t count = 0;
-    for (const struct rib_event *event = rib_newest_event(bridge_rib(bridge), kind);
-         event != NULL && event->number > saving->state->saved_event && count < STATE_EVENTS_MAX;
-         event = rib_older_event(event)) {
-        if (bridge_link_is_there(bridge, event->link) &&
-            rib_event_is_current(bridge_rib(bridge), event)) {
-            fresh[count++] = event;
-        }
+    for (struct admin_event event = admin_event_newest(bridge, kind);
+         event.is.number > state->saved_event && count < STATE_EVENTS_MAX;
+         event = admin_event_older(bridge, &event)) {
+        fresh[count++] = event;
     }
-    while (count > 0) {
-        const struct rib_event *event = fresh[--count];
-        begin_event(saving, event->link, prune_reason_name(event->reason));
-        add_number(saving, "import", event->direction == POLICY_IMPORT);
-        add_text(saving, "function", event->function);
-        add_text(saving, "rule", event->rule_id);
-        add_text(saving, "text", event->rule_reason);
-        add_text(saving, "renamed_to", event->renamed_to);
-        add_number(saving, "age_ns", event->age_ns);
-        end_event(saving, function_kinds[kind], event->at);
+    while (count-- > 0) {
+        write_event(text, bridge, &fresh[count]);
+        STATE_ADD(batch, STATE_PUT_EVENT, STATE_TEXT(admin_event_kinds[kind]),
+            STATE_NUMBER(stored_time(fresh[count].is.at)), STATE_SPAN(buf_span(text)));
     }
-    STATE_ADD(saving->batch, STATE_TRIM_EVENTS, STATE_TEXT(function_kinds[kind]),
-        STATE_NUMBER(STATE_EVENTS_MAX));
-}
-
-static void
-save_other_events(struct saving *saving, enum bridge_event_kind kind)
-{
-    const struct bridge *bridge = saving->state->admin->bridge;
-    const struct bridge_event *fresh[STATE_EVENTS_MAX];
-    size_t count = 0;
-    for (const struct bridge_event *event = bridge_newest_event(bridge, kind);
-         event != NULL && event->number > saving->state->saved_event && count < STATE_EVENTS_MAX;
-         event = bridge_older_event(event)) {
-        if (event->link == BRIDGE_EVENT_NO_LINK || bridge_link_is_there(bridge, event->link)) {
-            fresh[count++] = event;
-        }
-    }
-    while (count > 0) {
-        const struct bridge_event *event = fresh[--count];
-        begin_event(saving, event->link, event->reason);
-        add_number(saving, "import", event->direction == POLICY_IMPORT);
-        add_text(saving, "function", event->function);
-        add_text(saving, "rule", event->rule);
-        add_text(saving, "text", event->text);
-        add_text(saving, "hop", event->hop);
-        add_number(saving, "by", event->will);
-        add_number(saving, "code", event->code);
-        add_number(saving, "took_ns", event->took_ns);
-        add_number(saving, "more", event->more);
-        end_event(saving, other_kinds[kind], event->at);
-    }
-    STATE_ADD(saving->batch, STATE_TRIM_EVENTS, STATE_TEXT(other_kinds[kind]),
+    STATE_ADD(batch, STATE_TRIM_EVENTS, STATE_TEXT(admin_event_kinds[kind]),
         STATE_NUMBER(STATE_EVENTS_MAX));
 }
 
 void
 stored_events_save(struct admin_state *state, struct state_batch *batch)
 {
-    struct saving saving = { .state = state, .batch = batch };
+    struct buf text;
     uint64_t last = rib_last_event(bridge_rib(state->admin->bridge));
     if (last == state->saved_event) {
         return;
     }
-    buf_init(&saving.text, &state->mem, (size_t)64 * 1024);
-    for (uint32_t kind = 0; kind < BRIDGE_EVENT_KIND_COUNT; kind++) {
-        save_other_events(&saving, (enum bridge_event_kind)kind);
+    buf_init(&text, &state->mem, (size_t)64 * 1024);
+    /* The bridge's kinds first: restored events of one millisecond keep this order. */
+    for (uint32_t i = 0; i < ADMIN_EVENT_KIND_COUNT; i++) {
+        save_kind(state, batch, (i + RIB_EVENT_KIND_COUNT) % ADMIN_EVENT_KIND_COUNT, &text);
     }
-    for (uint32_t kind = 0; kind < RIB_EVENT_KIND_COUNT; kind++) {
-        save_function_events(&saving, (enum rib_event_kind)kind);
-    }
-    buf_destroy(&saving.text);
+    buf_destroy(&text);
     state->saved_event = last;
 }
 
@@ -191,12 +147,12 @@ restore_event(void *owner, const struct state_value *columns)
     bool is_wanted = json != NULL && (link.size == 0 || stored_link(state, link, &event.link));
     for (uint32_t kind = 0; is_wanted && kind < BRIDGE_EVENT_KIND_COUNT; kind++) {
         event.kind = (enum bridge_event_kind)kind;
-        if (span_is(columns[0].bytes, other_kinds[kind])) {
+        if (span_is(columns[0].bytes, admin_event_kinds[RIB_EVENT_KIND_COUNT + kind])) {
             bridge_restore_event(state->admin->bridge, &event);
         }
     }
     for (uint32_t kind = 0; is_wanted && kind < RIB_EVENT_KIND_COUNT; kind++) {
-        if (span_is(columns[0].bytes, function_kinds[kind])) {
+        if (span_is(columns[0].bytes, admin_event_kinds[kind])) {
             restore_function_event(state->admin->bridge, (enum rib_event_kind)kind, &event, json);
         }
     }

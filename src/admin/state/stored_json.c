@@ -76,9 +76,3 @@ stored_add_link(json_t *links, const char *name, const char *federation)
     return json_object_set_new(links, name,
                federation[0] == '\0' ? json_true() : json_pack("{s:b}", federation, true)) == 0;
 }
-
-void
-stored_hold_absent_link(struct admin_state *state, const char *link, const char *federation)
-{
-    (void)stored_add_link(state->absent_links, link, federation);
-}

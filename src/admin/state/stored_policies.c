@@ -215,7 +215,8 @@ hold_absent_links(const struct restoring *restoring, const json_t *version)
                         find_entry(restoring, restoring->links, link) != NULL;
         if (used != NULL && !is_there &&
             strcmp(stored_text(used, "digest"), stored_text(files, "digest")) != 0) {
-            stored_hold_absent_link(restoring->state, name, stored_text(files, "federation"));
+            (void)stored_add_link(
+                restoring->state->absent_links, name, stored_text(files, "federation"));
         }
     }
 }

@@ -273,12 +273,6 @@ find_row(struct usage *usage, const struct call_record *call)
 }
 
 static void
-raise_to(uint64_t *max, uint64_t value)
-{
-    *max = value > *max ? value : *max;
-}
-
-static void
 add_sums(struct usage_sums *sums, const struct usage_sums *more)
 {
     sums->calls += more->calls;
@@ -333,9 +327,9 @@ usage_count(struct usage *usage, const struct call_record *call, uint64_t took_n
     row->unsaved.result_size += call->result_size;
     /* The largest call that was carried shows whether a limit would have mattered. */
     if (call->result <= CALL_RESULT_FAILED) {
-        raise_to(&row->unsaved.args_max, call->args_size);
-        raise_to(&row->unsaved.result_max, call->result_size);
-        raise_to(&row->unsaved.time_max_ns, took_ns);
+        row->unsaved.args_max = max_u64(row->unsaved.args_max, call->args_size);
+        row->unsaved.result_max = max_u64(row->unsaved.result_max, call->result_size);
+        row->unsaved.time_max_ns = max_u64(row->unsaved.time_max_ns, took_ns);
     }
     return row;
 }

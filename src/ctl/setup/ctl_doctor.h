@@ -12,7 +12,7 @@
 #include "config/config_bridge.h"
 #include "ctl/common/ctl.h"
 #include "ctl/common/ctl_ask.h"
-#include "ctl/common/ctl_json.h"
+#include "ctl/show/ctl_view.h"
 
 /* Clocks that differ by more are a warning in the log of a bridge, too. */
 #define DOCTOR_CLOCK_SECONDS 5.0

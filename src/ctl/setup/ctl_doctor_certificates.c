@@ -80,12 +80,9 @@ report_far(
 static void
 look_at_far_chains(struct doctor *doctor)
 {
-    size_t index = 0;
-    const json_t *item = NULL;
     struct wall end;
     json_t *answer = doctor->status == NULL ? NULL : doctor_ask(doctor, "/v1/certificates");
-    json_array_foreach(json_object_get(answer, "ending"), index, item)
-    {
+    CTL_EACH (item, json_object_get(answer, "ending")) {
         if (json_is_true(json_object_get(item, "of_peer")) &&
             doctor_link_is_up(doctor, ctl_text(item, "link")) &&
             value_read_time(ctl_text(item, "not_after"), &end) == VALUE_OK) {

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "ctl/setup/ctl_local.h"
-#include "ctl/show/ctl_view.h"
 
 /* For an answer of the running bridge. */
 #define ANSWER_MS 3000

@@ -66,8 +66,7 @@ static const json_t *
 find(const json_t *functions, const char *key, const struct condition *condition,
     bool (*test)(const struct condition *condition, struct span text))
 {
-    for (size_t i = 0; i < json_array_size(functions); i++) {
-        const json_t *function = json_array_get(functions, i);
+    CTL_EACH (function, functions) {
         const json_t *value = json_object_get(function, key);
         bool found =
             json_is_string(value) && test(condition, span_from_text(json_string_value(value)));
@@ -145,8 +144,7 @@ check_scopes(const struct survey *survey)
 {
     static const size_t named_max = 10;
     size_t count = 0;
-    for (size_t i = 0; i < json_array_size(survey->exported); i++) {
-        const json_t *function = json_array_get(survey->exported, i);
+    CTL_EACH (function, survey->exported) {
         if (strcmp(ctl_text(function, "source_scope"), "local") == 0 && count++ < named_max) {
             doctor_find(survey->doctor, DOCTOR_WARNING,
                 "add scope: [zone, region, global] to the rule's match",

@@ -31,8 +31,6 @@ look_at_offset(struct doctor *doctor, const char *whose, const char *name, const
 void
 doctor_look_at_clocks(struct doctor *doctor)
 {
-    size_t index = 0;
-    const json_t *item = NULL;
     struct timex time = { .modes = 0 };
     doctor_begin(doctor, "clocks");
     int state = adjtimex(&time); /* negative: a sandbox does not let us know */
@@ -43,14 +41,11 @@ doctor_look_at_clocks(struct doctor *doctor)
     } else if (state >= 0) {
         doctor_find(doctor, DOCTOR_OK, NULL, "the clock of this host is synchronised");
     }
-    json_array_foreach(
-        json_object_get(json_object_get(doctor->status, "cluster"), "nodes"), index, item)
-    {
+    CTL_EACH (item, json_object_get(json_object_get(doctor->status, "cluster"), "nodes")) {
         look_at_offset(
             doctor, "node", ctl_text(item, "url"), json_object_get(item, "clock_offset_seconds"));
     }
-    json_array_foreach(doctor->links, index, item)
-    {
+    CTL_EACH (item, doctor->links) {
         look_at_offset(doctor, "the far bridge of link", ctl_text(item, "name"),
             json_object_get(json_object_get(item, "health"), "clock_offset_seconds"));
     }
@@ -149,10 +144,7 @@ doctor_look_at_policies(struct doctor *doctor)
 static void
 look_at_probes(struct doctor *doctor, const json_t *link)
 {
-    size_t index = 0;
-    const json_t *probe = NULL;
-    json_array_foreach(json_object_get(link, "probes"), index, probe)
-    {
+    CTL_EACH (probe, json_object_get(link, "probes")) {
         bool failing = json_is_true(json_object_get(probe, "failing"));
         doctor_find(doctor, failing ? DOCTOR_FAULT : DOCTOR_OK,
             failing ? "mpregctl events --kind call" : NULL, "link %s: the probe %s says: %s",
@@ -245,11 +237,8 @@ call(struct doctor *doctor)
 void
 doctor_look_at_calls(struct doctor *doctor)
 {
-    size_t index = 0;
-    const json_t *link = NULL;
     doctor_begin(doctor, "calls");
-    json_array_foreach(doctor->links, index, link)
-    {
+    CTL_EACH (link, doctor->links) {
         if (!doctor_link_is_closed(link) && !json_is_true(json_object_get(link, "spare"))) {
             look_at_probes(doctor, link);
         }

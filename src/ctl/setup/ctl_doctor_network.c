@@ -102,8 +102,8 @@ doctor_look_at_alerts(struct doctor *doctor)
     const json_t *webhook = json_object_get(answer, "webhook");
     const json_t *alerts = json_object_get(answer, "alerts");
     doctor_begin(doctor, "alerts");
-    for (size_t i = 0; i < json_array_size(alerts); i++) {
-        look_at_alert(doctor, json_array_get(alerts, i));
+    CTL_EACH (item, alerts) {
+        look_at_alert(doctor, item);
     }
     if (json_is_true(json_object_get(webhook, "enabled")) &&
         ctl_text(webhook, "fault")[0] != '\0') {

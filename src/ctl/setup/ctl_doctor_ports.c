@@ -109,11 +109,8 @@ look_at_seeds(struct doctor *doctor)
 static void
 look_at_missing_seeds(struct doctor *doctor)
 {
-    size_t index = 0;
-    const json_t *seed = NULL;
     const json_t *cluster = json_object_get(doctor->status, "cluster");
-    json_array_foreach(json_object_get(cluster, "missing_seeds"), index, seed)
-    {
+    CTL_EACH (seed, json_object_get(cluster, "missing_seeds")) {
         doctor_find(doctor, DOCTOR_WARNING, link_remedy(ctl_text(seed, "reason")),
             "the seed %s does not become a peer: %s", ctl_text(seed, "url"),
             ctl_text(seed, "reason"));

@@ -10,7 +10,6 @@ void
 doctor_look_at_state(struct doctor *doctor)
 {
     const json_t *state = json_object_get(doctor->status, "state");
-    const json_t *links = json_object_get(state, "policy_differs");
     const char *directory = ctl_text(state, "directory");
     const char *log_fault = ctl_text(json_object_get(state, "access_log"), "fault");
     doctor_begin(doctor, "state");
@@ -24,14 +23,13 @@ doctor_look_at_state(struct doctor *doctor)
     } else if (directory[0] != '\0') {
         doctor_find(doctor, DOCTOR_OK, NULL, "changes are stored in %s", directory);
     }
-    for (size_t i = 0; i < json_array_size(links); i++) {
+    CTL_EACH (item, json_object_get(state, "policy_differs")) {
         doctor_find(doctor, DOCTOR_WARNING,
             directory[0] == '\0'
                 ? "put the change into the files: without state_dir the next reload or restart "
                   "drops it"
                 : "put the change into the files, or return to them with mpregctl policy reload",
-            "the policy in use on link %s differs from the files",
-            json_string_value(json_array_get(links, i)));
+            "the policy in use on link %s differs from the files", json_string_value(item));
     }
     if (log_fault[0] != '\0') {
         doctor_find(

@@ -28,8 +28,6 @@ show(struct ctl *ctl, void *owner)
     static const char *const heads[] = { "ID", "STATE", "SEVERITY", "SINCE", "RULE", "MESSAGE" };
     static const uint8_t ranks[] = { 0, 0, 1, 3, 2, 0 };
     const bool *all = owner;
-    size_t index = 0;
-    const json_t *alert = NULL;
     bool fires = false;
     struct ctl_table table;
     json_t *answer = ctl_get(ctl, "/v1/alerts", NULL);
@@ -38,8 +36,7 @@ show(struct ctl *ctl, void *owner)
     }
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.ranks = ranks;
-    json_array_foreach(json_object_get(answer, "alerts"), index, alert)
-    {
+    CTL_EACH (alert, json_object_get(answer, "alerts")) {
         fires = fires || (strcmp(ctl_text(alert, "state"), "firing") == 0 &&
                              !json_is_string(json_object_get(alert, "acknowledged_at")));
         if (*all || !is_over(alert)) {

@@ -36,8 +36,8 @@ print_records(const json_t *answer)
     if (json_array_size(records) == 0) {
         (void)puts("no record");
     }
-    for (size_t i = 0; i < json_array_size(records); i++) {
-        print_record(json_array_get(records, i));
+    CTL_EACH (item, records) {
+        print_record(item);
     }
 }
 

@@ -117,9 +117,8 @@ ask(const struct ctl *ctl, const struct question *question, json_int_t after, ui
 static void
 print_events(const json_t *answer)
 {
-    const json_t *events = json_object_get(answer, "events");
-    for (size_t i = 0; i < json_array_size(events); i++) {
-        ctl_event_print(json_array_get(events, i));
+    CTL_EACH (item, json_object_get(answer, "events")) {
+        ctl_event_print(item);
     }
 }
 

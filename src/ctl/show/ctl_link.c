@@ -34,10 +34,7 @@ read_name(struct ctl *ctl, int argc, char **argv, int *exit_code)
 static const json_t *
 find_link(const json_t *answer, const char *name)
 {
-    size_t index = 0;
-    const json_t *link = NULL;
-    json_array_foreach(json_object_get(answer, "links"), index, link)
-    {
+    CTL_EACH (link, json_object_get(answer, "links")) {
         if (strcmp(ctl_text(link, "name"), name) == 0) {
             return link;
         }

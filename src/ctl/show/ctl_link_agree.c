@@ -11,10 +11,7 @@
 static void
 print_rules(const json_t *side, const char *whose)
 {
-    size_t index = 0;
-    const json_t *item = NULL;
-    json_array_foreach(json_object_get(side, "rules"), index, item)
-    {
+    CTL_EACH (item, json_object_get(side, "rules")) {
         const char *rule = ctl_text(item, "rule");
         const struct ctl_cell count = ctl_count(item, "count");
         if (rule[0] != '\0') {
@@ -29,10 +26,7 @@ print_rules(const json_t *side, const char *whose)
 static void
 add_functions(struct ctl_table *table, const json_t *side, const char *direction)
 {
-    size_t index = 0;
-    const json_t *item = NULL;
-    json_array_foreach(json_object_get(side, "functions"), index, item)
-    {
+    CTL_EACH (item, json_object_get(side, "functions")) {
         CTL_ROW(table, direction, ctl_text(item, "name"), ctl_text(item, "reason"),
             ctl_text(item, "rule"));
     }

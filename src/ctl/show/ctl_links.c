@@ -108,22 +108,18 @@ print_links(const json_t *answer)
     uint8_t ranks[] = { 0, 11, 12, 0, 9, 1, 2, 18, 14, 13, 0, 10, 0, 4, 3, 7, 8, 6, 17, 16, 15, 5,
         15 };
     static_assert(COUNT_OF(ranks) == COUNT_OF(heads), "one a column");
-    size_t index = 0;
-    const json_t *link = NULL;
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.ranks = ranks;
     table.state_column = 4;
-    json_array_foreach(json_object_get(answer, "links"), index, link)
-    {
+    CTL_EACH (link, json_object_get(answer, "links")) {
         add_row(&table, link);
         if (has_reason_to_show(link)) {
             ranks[COUNT_OF(ranks) - 1] = 0;
         }
     }
     ctl_table_show(&table);
-    json_array_foreach(json_object_get(answer, "links"), index, link)
-    {
+    CTL_EACH (link, json_object_get(answer, "links")) {
         const char *remedy = ctl_text(json_object_get(link, "session"), "remedy");
         if (remedy[0] != '\0') {
             ctl_print_line("%s: %s", ctl_text(link, "name"), remedy);

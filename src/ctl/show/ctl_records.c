@@ -87,8 +87,8 @@ ctl_records_gaps(const json_t *usage)
 void
 ctl_records_print_lines(const char *prefix, const json_t *lines)
 {
-    for (size_t i = 0; i < json_array_size(lines); i++) {
-        const char *line = json_string_value(json_array_get(lines, i));
+    CTL_EACH (item, lines) {
+        const char *line = json_string_value(item);
         ctl_print_line("%s%s", prefix, line == NULL ? "" : line);
     }
 }

@@ -11,15 +11,12 @@
 static void
 print_ready(const json_t *status)
 {
-    size_t index = 0;
-    const json_t *reason = NULL;
     bool ready = json_is_true(json_object_get(status, "ready"));
     struct ctl_screen screen = ctl_screen_of(stdout);
     enum ctl_tone tone = ready ? CTL_TONE_GOOD : CTL_TONE_BAD;
     (void)printf("%-10s %s%s%s\n", "ready", ctl_tone_begin(&screen, tone), ready ? "yes" : "no",
         ctl_tone_end(&screen, tone));
-    json_array_foreach(json_object_get(status, "reasons"), index, reason)
-    {
+    CTL_EACH (reason, json_object_get(status, "reasons")) {
         ctl_print_line("           %s", json_is_string(reason) ? json_string_value(reason) : "");
     }
 }
@@ -100,20 +97,15 @@ print_nodes(const json_t *status)
 {
     static const char *const heads[] = { "NODE", "CLUSTER", "STATE", "LAST STATUS", "LOST AT" };
     static const uint8_t ranks[] = { 0, 3, 0, 1, 2 };
-    size_t index = 0;
-    const json_t *node = NULL;
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.ranks = ranks;
     table.state_column = 3;
-    json_array_foreach(json_object_get(json_object_get(status, "cluster"), "nodes"), index, node)
-    {
+    CTL_EACH (node, json_object_get(json_object_get(status, "cluster"), "nodes")) {
         CTL_ROW(&table, ctl_text(node, "url"), ctl_text(node, "cluster_id"),
             ctl_text(node, "state"), ctl_text(node, "status_at"), ctl_text(node, "lost_at"));
     }
-    json_array_foreach(
-        json_object_get(json_object_get(status, "cluster"), "missing_seeds"), index, node)
-    {
+    CTL_EACH (node, json_object_get(json_object_get(status, "cluster"), "missing_seeds")) {
         char state[512];
         (void)snprintf(state, sizeof(state), "never reached: %s", ctl_text(node, "reason"));
         CTL_ROW(&table, ctl_text(node, "url"), "", state, "", "");

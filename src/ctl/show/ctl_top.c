@@ -43,10 +43,7 @@ rate_of(double before, double now, double seconds)
 static const json_t *
 find(const json_t *list, const json_t *like, const char *const *keys, size_t key_count)
 {
-    size_t index = 0;
-    const json_t *item = NULL;
-    json_array_foreach(list, index, item)
-    {
+    CTL_EACH (item, list) {
         size_t same = 0;
         while (same < key_count &&
                strcmp(ctl_text(item, keys[same]), ctl_text(like, keys[same])) == 0) {
@@ -93,8 +90,7 @@ print_links(const struct top *before, const struct top *now, double seconds, siz
     table.ranks = ranks;
     table.state_column = 2;
     for (int wants_up = 0; wants_up < 2; wants_up++) {
-        for (size_t i = 0; i < json_array_size(links); i++) {
-            const json_t *link = json_array_get(links, i);
+        CTL_EACH (link, links) {
             const char *state = ctl_link_state(link);
             if (strcmp(state, "unused") != 0 && (strcmp(state, "up") == 0) == (wants_up == 1) &&
                 used++ < room) {
@@ -175,16 +171,13 @@ print_events(const struct ctl *ctl, size_t room)
 {
     static const char *const heads[] = { "TIME", "KIND", "EVENT" };
     struct ctl_table table;
-    size_t index = 0;
-    const json_t *event = NULL;
     json_t *answer = ctl_get(ctl, "/v1/events", ctl_cell("limit=%zu&fold=1", room).text);
     if (answer == NULL) {
         return APP_FAILED;
     }
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.clips = true;
-    json_array_foreach(json_object_get(answer, "events"), index, event)
-    {
+    CTL_EACH (event, json_object_get(answer, "events")) {
         ctl_event_add_row(&table, event);
     }
     ctl_table_show_below(&table);

@@ -34,17 +34,15 @@ print_usage(const json_t *answer)
     static const char *const heads[] = { "LINK", "DIRECTION", "FUNCTION", "CALLS", "FAILED",
         "REFUSED", "ARGS", "RESULTS", "MEAN", "MAX", CTL_LATENCY_HEADS };
     static const uint8_t ranks[] = { 0, 0, 0, 0, 0, 0, 6, 5, 3, 4, 1, 2, 2 };
-    const json_t *rows = json_object_get(answer, "functions");
-    const json_t *links = json_object_get(answer, "links");
     json_t *gaps = ctl_records_gaps(answer);
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.ranks = ranks;
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        add_row(&table, json_array_get(rows, i));
+    CTL_EACH (item, json_object_get(answer, "functions")) {
+        add_row(&table, item);
     }
-    for (size_t i = 0; i < json_array_size(links); i++) {
-        add_row(&table, json_array_get(links, i));
+    CTL_EACH (item, json_object_get(answer, "links")) {
+        add_row(&table, item);
     }
     ctl_print_line(
         "%s since %s", table.row_count > 0 ? "calls" : "no call", ctl_text(answer, "from"));

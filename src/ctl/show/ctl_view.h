@@ -14,6 +14,13 @@ MUST_CHECK json_t *ctl_get_query(const struct ctl *ctl, const char *path,
 int ctl_present(
     const struct ctl *ctl, json_t *answer, const char *list, void (*print)(const json_t *answer));
 
+/* `item_` walks a JSON array; anything else has no items. */
+#define CTL_EACH(item_, array_)                                                                    \
+    for (const json_t *item_##_all = (array_), *item_ = NULL; item_##_all != NULL;                 \
+         item_##_all = NULL)                                                                       \
+        for (size_t item_##_at = 0; (item_ = json_array_get(item_##_all, item_##_at)) != NULL;     \
+             item_##_at++)
+
 /* One line on stdout, made printable as by ctl_print_text(). */
 void ctl_print_line(const char *format, ...) PRINTF(1);
 
