@@ -146,7 +146,7 @@ bridge_create(
     bridge->calls.link_count = config->link_count;
     list_init(&bridge->hold.cursor);
     siblings_init(bridge);
-    traces_init(&bridge->traces, &bridge->mem);
+    fifo_init(&bridge->traces, &bridge->mem);
     repeats_init(&bridge->repeats, &bridge->mem, hash_key);
     bridge_events_init(bridge);
     if (!create_tables(bridge) || !reload_init(bridge)) {
@@ -173,7 +173,7 @@ bridge_free(struct bridge *bridge)
     map_destroy(&bridge->siblings.lost);
     call_table_destroy(&bridge->calls);
     repeats_destroy(&bridge->repeats);
-    traces_destroy(&bridge->traces);
+    fifo_destroy(&bridge->traces);
     bridge_events_destroy(bridge);
     for (uint32_t i = 0; bridge->ports != NULL && i < count; i++) {
         if (bridge->ports[i].session.log != NULL) {

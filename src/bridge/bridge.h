@@ -180,8 +180,8 @@ struct bridge_stats {
 struct bridge_stats bridge_stats(const struct bridge *bridge);
 /* Bytes; as in bridge_stats(), for those who ask all the time. */
 size_t bridge_memory_used(const struct bridge *bridge);
-/* Calls of our cluster that asked to be traced. */
-const struct traces *bridge_traces(const struct bridge *bridge);
+/* A struct call_trace for each recent call of our cluster that asked to be traced. */
+const struct fifo *bridge_traces(const struct bridge *bridge);
 /* Links have indexes below this; bridge_link_is_there() says which. */
 uint32_t bridge_link_count(const struct bridge *bridge);
 /* false: it was removed, and the index waits for another link. */

@@ -187,7 +187,7 @@ struct bridge {
     struct bridge_siblings siblings;
     struct repeats repeats;
     struct call_observer observer;
-    struct traces traces;
+    struct fifo traces;           /* of struct call_trace */
     uint64_t turn;                /* of calls over links that are as good as each other */
     struct instant turn_taken_at; /* by the last call */
     uint32_t calls_in_turn;       /* of a burst that shares one turn */

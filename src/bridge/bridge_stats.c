@@ -27,7 +27,7 @@ bridge_memory_used(const struct bridge *bridge)
     return bridge->mem.used;
 }
 
-const struct traces *
+const struct fifo *
 bridge_traces(const struct bridge *bridge)
 {
     return &bridge->traces;

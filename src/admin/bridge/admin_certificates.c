@@ -10,7 +10,6 @@
 
 struct listing {
     struct admin_stream stream;
-    bool has_begun;
     bool lists_refused; /* else "certificates" */
     size_t ending_count;
     size_t position; /* first the uses, then the links */
@@ -103,10 +102,6 @@ step(void *state)
 {
     struct listing *listing = state;
     const struct runtime *runtime = ((const struct admin *)listing->stream.admin)->runtime;
-    if (!listing->has_begun) {
-        listing->has_begun = true;
-        admin_stream_begin_list(&listing->stream, json_object(), "certificates");
-    }
     if (advance(listing, runtime)) {
         (listing->lists_refused ? add_refused : add_certificates)(listing, runtime);
         return true;
@@ -127,5 +122,7 @@ void
 admin_serve_certificates(void *self, const struct admin_call *call)
 {
     struct listing *listing = admin_stream_create(self, call, sizeof(*listing), step);
-    (void)listing; /* it begins with zeros */
+    if (listing != NULL) {
+        admin_stream_begin_list(&listing->stream, json_object(), "certificates");
+    }
 }

@@ -237,17 +237,6 @@ list_import(struct question *question, const struct rib_import *import)
 }
 
 static void
-list_imports(struct question *question, uint32_t link)
-{
-    const struct rib *rib = bridge_rib(question->admin->bridge);
-    const struct rib_import *import;
-    while (goes_on(question) &&
-           (import = rib_each_import(rib, link, &question->place.cursor)) != NULL) {
-        list_import(question, import);
-    }
-}
-
-static void
 list_table(struct question *question, const struct place *place)
 {
     const bool *sides = question->sides;
@@ -256,7 +245,12 @@ list_table(struct question *question, const struct place *place)
     } else if (place->table == TABLE_DENIED && sides[SIDE_DENIED]) {
         list_denied(question, place->link);
     } else if (place->table == TABLE_IMPORTS && (sides[SIDE_IMPORTED] || sides[SIDE_REJECTED])) {
-        list_imports(question, place->link);
+        const struct rib *rib = bridge_rib(question->admin->bridge);
+        const struct rib_import *import;
+        while (goes_on(question) &&
+               (import = rib_each_import(rib, place->link, &question->place.cursor)) != NULL) {
+            list_import(question, import);
+        }
     }
 }
 

@@ -50,6 +50,18 @@ read_value(const struct admin_link_stat *stat, const struct admin_link *link)
     return value;
 }
 
+static const uint64_t *
+read_reasons(const struct admin_link_stat *stat, const struct admin_link *link)
+{
+    return *(const uint64_t *const *)(const void *)((const uint8_t *)link + stat->offset);
+}
+
+static const char *
+reason_at(uint32_t index)
+{
+    return prune_reason_name((enum prune_reason)index);
+}
+
 const char *
 admin_link_stat_kind(const struct admin_link_stat *stat)
 {
@@ -67,6 +79,8 @@ admin_link_add_samples(struct admin_metrics *metrics, const struct admin_link_st
     int64_t value = read_value(stat, link);
     if (stat->type == ADMIN_STAT_CUSTOM) {
         stat->add_samples(metrics, link);
+    } else if (stat->type == ADMIN_STAT_REASONS) {
+        admin_metrics_reasons(metrics, link->stats.name, read_reasons(stat, link));
     } else if (stat->type != ADMIN_STAT_SECONDS) {
         admin_metrics_sample(metrics, labels, (uint64_t)value);
     } else if (value != ADMIN_STAT_UNKNOWN || stat->zero_if_unknown) {
@@ -83,6 +97,8 @@ describe_value(const struct admin_link_stat *stat, const struct admin_link *link
         break;
     case ADMIN_STAT_COUNT:
         return admin_u64((uint64_t)value);
+    case ADMIN_STAT_REASONS:
+        return admin_counts(read_reasons(stat, link), PRUNE_REASON_COUNT, reason_at);
     case ADMIN_STAT_FLAG:
         return json_boolean(value != 0);
     case ADMIN_STAT_SECONDS:

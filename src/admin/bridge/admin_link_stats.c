@@ -91,41 +91,11 @@ add_cluster_functions(struct admin_metrics *metrics, struct bridge *bridge)
         metrics, ADMIN_LABELS(port, { "side", SPAN("offered") }), stats.functions_offered);
 }
 
-static const char *
-reason_at(uint32_t index)
-{
-    return prune_reason_name((enum prune_reason)index);
-}
-
-static json_t *
-describe_prunes(const struct admin_link *link)
-{
-    return admin_counts(link->stats.prunes, PRUNE_REASON_COUNT, reason_at);
-}
-
-static void
-add_prunes(struct admin_metrics *metrics, const struct admin_link *link)
-{
-    admin_metrics_reasons(metrics, link->stats.name, link->stats.prunes);
-}
-
 static void
 add_cluster_prunes(struct admin_metrics *metrics, struct bridge *bridge)
 {
     admin_metrics_reasons(
         metrics, SPAN("cluster"), catalog_prunes(member_catalog(bridge_member(bridge))));
-}
-
-static json_t *
-describe_rejects(const struct admin_link *link)
-{
-    return admin_counts(link->stats.rejects, PRUNE_REASON_COUNT, reason_at);
-}
-
-static void
-add_rejects(struct admin_metrics *metrics, const struct admin_link *link)
-{
-    admin_metrics_reasons(metrics, link->stats.name, link->stats.rejects);
 }
 
 static void
@@ -226,6 +196,7 @@ describe_counted(const struct admin_link *link)
 #define COUNT(member_)   .type = ADMIN_STAT_COUNT, AT(admin_link, member_, uint64_t)
 #define FLAG(member_)    .type = ADMIN_STAT_FLAG, AT(admin_link, member_, bool)
 #define SECONDS(member_) .type = ADMIN_STAT_SECONDS, AT(admin_link, member_, int64_t)
+#define REASONS(member_) .type = ADMIN_STAT_REASONS, AT(admin_link, member_, const uint64_t *)
 #define SESSION(member_)                                                                           \
     .type = ADMIN_STAT_COUNT, .in_session = true, AT(link_session_stats, member_, uint64_t)
 #define PORT(label_, value_) .by_port = true, .label = (label_), .label_value = (value_)
@@ -356,10 +327,9 @@ const struct admin_link_stat admin_link_stats[] = {
         "How often the link was not read for a while because of import.limits.updates.",
         COUNT(stats.update_pauses) },
     { "prunes", "mpreg_prunes_total", "Advertisements removed, by reason.", PORT("reason", NULL),
-        .describe = describe_prunes, .add_samples = add_prunes, .add_cluster = add_cluster_prunes },
+        REASONS(stats.prunes), .add_cluster = add_cluster_prunes },
     { "rejects", "mpreg_rejects_total", "Advertisements never let in, by reason.",
-        PORT("reason", NULL), .describe = describe_rejects, .add_samples = add_rejects,
-        .add_cluster = add_cluster_rejects },
+        PORT("reason", NULL), REASONS(stats.rejects), .add_cluster = add_cluster_rejects },
     { NULL, "mpreg_policy_hits_total",
         "Functions that a rule decided on since its policy came into use.",
         PORT("policy, direction, rule", NULL), .add_samples = add_hits },

@@ -42,6 +42,7 @@ enum admin_stat_type {
     ADMIN_STAT_COUNT,
     ADMIN_STAT_FLAG,
     ADMIN_STAT_SECONDS, /* stored as nanoseconds */
+    ADMIN_STAT_REASONS, /* a pointer to one count for each prune reason */
 };
 
 struct admin_link_stat {

@@ -25,8 +25,8 @@ admin_bridge_serve_traces(void *self, const struct admin_call *call)
     struct span id;
     bool all = !admin_query(call, "id", &id);
     json_t *list = json_array();
-    for (const struct call_trace *trace = traces_newest(bridge_traces(admin->bridge));
-         trace != NULL; trace = traces_older(trace)) {
+    for (const struct call_trace *trace = fifo_newest(bridge_traces(admin->bridge)); trace != NULL;
+         trace = fifo_older(trace)) {
         if ((all || span_equal(trace->id, id)) &&
             bridge_link_is_there(admin->bridge, trace->link)) {
             (void)json_array_append_new(

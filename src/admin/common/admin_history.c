@@ -130,17 +130,22 @@ write_item(
     }
 }
 
+/* For write_column(): how much of each slot is known, which is less than its length at a start, a stop and the present. */
+#define KNOWN_TIME UINT32_MAX
+
 static void
-write_column(
-    struct admin_history_answer *answer, const struct admin_subject *subject, uint32_t column)
+write_column(struct admin_history_answer *answer, const struct admin_subject *subject,
+    const char *key, uint32_t column)
 {
     struct json_writer *writer = &answer->writer;
-    json_begin_array(writer);
+    json_put_array(writer, key);
     for (uint64_t slot = answer->slots.first; slot <= answer->slots.last; slot++) {
         uint32_t told_ms = 0;
         const uint32_t *cells = history_at(subject->history, answer->range, slot, &told_ms);
         if (cells == NULL) {
             json_write_null(writer);
+        } else if (column == KNOWN_TIME) {
+            json_write_seconds(writer, (int64_t)(told_ms * MS_NS));
         } else {
             write_item(writer, subject->columns->list[column].kind, &cells[column], told_ms);
         }
@@ -162,22 +167,6 @@ has_occurred(
     return false;
 }
 
-/* How much of each slot is known: less than its length at a start, a stop and the present. */
-static void
-write_known_time(struct admin_history_answer *answer, const struct admin_subject *subject)
-{
-    json_put_array(&answer->writer, "seconds");
-    for (uint64_t slot = answer->slots.first; slot <= answer->slots.last; slot++) {
-        uint32_t told_ms = 0;
-        if (history_at(subject->history, answer->range, slot, &told_ms) == NULL) {
-            json_write_null(&answer->writer);
-        } else {
-            json_write_seconds(&answer->writer, (int64_t)(told_ms * MS_NS));
-        }
-    }
-    json_end_array(&answer->writer);
-}
-
 void
 admin_history_write(struct admin_history_answer *answer, const struct admin_subject *subject)
 {
@@ -187,18 +176,16 @@ admin_history_write(struct admin_history_answer *answer, const struct admin_subj
         uint32_t own = subject->columns->count - PRUNE_REASON_COUNT;
         for (uint32_t i = 0; i < own; i++) {
             if (subject->columns->list[i].name != NULL) {
-                json_write_key(writer, subject->columns->list[i].name);
-                write_column(answer, subject, i);
+                write_column(answer, subject, subject->columns->list[i].name, i);
             }
         }
         if (subject->name[0] == '\0') {
-            write_known_time(answer, subject);
+            write_column(answer, subject, "seconds", KNOWN_TIME);
         }
         json_put_object(writer, "prunes");
         for (uint32_t i = 0; i < PRUNE_REASON_COUNT; i++) {
             if (has_occurred(answer, subject, own + i)) {
-                json_write_key(writer, prune_reason_name((enum prune_reason)i));
-                write_column(answer, subject, own + i);
+                write_column(answer, subject, prune_reason_name((enum prune_reason)i), own + i);
             }
         }
         json_end_object(writer);

@@ -94,12 +94,19 @@ add_billionths(struct buf *out, uint64_t count_of_parts)
     }
 }
 
+static void
+add_count(struct admin_metrics *metrics, const char *suffix, const struct admin_labels *labels,
+    uint64_t value)
+{
+    begin_sample(metrics, suffix, labels);
+    buf_add_decimal(metrics->out, value);
+    buf_add_u8(metrics->out, '\n');
+}
+
 void
 admin_metrics_sample(struct admin_metrics *metrics, struct admin_labels labels, uint64_t value)
 {
-    begin_sample(metrics, "", &labels);
-    buf_add_decimal(metrics->out, value);
-    buf_add_u8(metrics->out, '\n');
+    add_count(metrics, "", &labels, value);
 }
 
 void
@@ -116,9 +123,7 @@ admin_metrics_seconds(struct admin_metrics *metrics, struct admin_labels labels,
 void
 admin_metrics_ratio(struct admin_metrics *metrics, struct admin_labels labels, uint64_t ppm)
 {
-    begin_sample(metrics, "", &labels);
-    add_billionths(metrics->out, ppm * 1000);
-    buf_add_u8(metrics->out, '\n');
+    admin_metrics_seconds(metrics, labels, (int64_t)(ppm * 1000));
 }
 
 void
@@ -131,30 +136,6 @@ admin_metrics_one(struct admin_metrics *metrics, const char *name, const char *t
 
 /* ---- Histograms ---- */
 
-/* "0.0005" */
-static struct span
-write_bound(struct buf *scratch, uint32_t bound_us)
-{
-    buf_reset(scratch);
-    add_billionths(scratch, bound_us * US_NS);
-    return buf_span(scratch);
-}
-
-static void
-add_bucket(
-    struct admin_metrics *metrics, struct admin_labels labels, struct span bound, uint64_t count)
-{
-    size_t last = 0;
-    while (labels.list[last].name != NULL) {
-        last++;
-    }
-    CHECK(last < ADMIN_METRICS_LABELS_MAX);
-    labels.list[last] = (struct admin_label){ "le", bound };
-    begin_sample(metrics, "_bucket", &labels);
-    buf_add_decimal(metrics->out, count);
-    buf_add_u8(metrics->out, '\n');
-}
-
 void
 admin_metrics_histogram(struct admin_metrics *metrics, struct admin_labels labels,
     const struct admin_histogram *histogram)
@@ -164,19 +145,25 @@ admin_metrics_histogram(struct admin_metrics *metrics, struct admin_labels label
     uint64_t count = 0;
     mem_init(&mem, 1024);
     buf_init(&scratch, &mem, 64);
+    struct admin_labels bucket = labels;
+    struct admin_label *bound = bucket.list;
     CHECK(labels.list[ADMIN_METRICS_LABELS_MAX - 1].name == NULL);
-    for (uint32_t i = 0; i < histogram->bound_count; i++) {
-        count += histogram->counts[i];
-        add_bucket(metrics, labels, write_bound(&scratch, histogram->bounds_us[i]), count);
+    while (bound->name != NULL) {
+        bound++;
     }
-    count += histogram->counts[histogram->bound_count];
-    add_bucket(metrics, labels, SPAN("+Inf"), count);
+    for (uint32_t i = 0; i <= histogram->bound_count; i++) {
+        buf_reset(&scratch);
+        if (i < histogram->bound_count) {
+            add_billionths(&scratch, histogram->bounds_us[i] * US_NS);
+        }
+        *bound = (struct admin_label){ "le", scratch.size > 0 ? buf_span(&scratch) : SPAN("+Inf") };
+        count += histogram->counts[i];
+        add_count(metrics, "_bucket", &bucket, count);
+    }
     begin_sample(metrics, "_sum", &labels);
     add_billionths(metrics->out, histogram->sum_ns);
     buf_add_u8(metrics->out, '\n');
-    begin_sample(metrics, "_count", &labels);
-    buf_add_decimal(metrics->out, count);
-    buf_add_u8(metrics->out, '\n');
+    add_count(metrics, "_count", &labels, count);
     buf_destroy(&scratch);
 }
 

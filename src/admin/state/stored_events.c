@@ -145,16 +145,15 @@ restore_event(void *owner, const struct state_value *columns)
     };
     struct span link = stored_span(json, "link");
     bool is_wanted = json != NULL && (link.size == 0 || stored_link(state, link, &event.link));
-    for (uint32_t kind = 0; is_wanted && kind < BRIDGE_EVENT_KIND_COUNT; kind++) {
-        event.kind = (enum bridge_event_kind)kind;
-        if (span_is(columns[0].bytes, admin_event_kinds[RIB_EVENT_KIND_COUNT + kind])) {
-            bridge_restore_event(state->admin->bridge, &event);
-        }
+    uint32_t kind = 0;
+    while (kind < ADMIN_EVENT_KIND_COUNT && !span_is(columns[0].bytes, admin_event_kinds[kind])) {
+        kind++;
     }
-    for (uint32_t kind = 0; is_wanted && kind < RIB_EVENT_KIND_COUNT; kind++) {
-        if (span_is(columns[0].bytes, admin_event_kinds[kind])) {
-            restore_function_event(state->admin->bridge, (enum rib_event_kind)kind, &event, json);
-        }
+    if (is_wanted && kind < RIB_EVENT_KIND_COUNT) {
+        restore_function_event(state->admin->bridge, (enum rib_event_kind)kind, &event, json);
+    } else if (is_wanted && kind < ADMIN_EVENT_KIND_COUNT) {
+        event.kind = (enum bridge_event_kind)(kind - RIB_EVENT_KIND_COUNT);
+        bridge_restore_event(state->admin->bridge, &event);
     }
     json_decref(json);
 }

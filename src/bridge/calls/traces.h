@@ -18,18 +18,7 @@ struct call_trace {
     struct span hops; /* link_hop.h; ours first */
 };
 
-struct traces {
-    struct fifo last;
-};
-
-void traces_init(struct traces *traces, struct mem *mem);
-void traces_destroy(struct traces *traces);
-
-/* Copies the texts. Without memory it is forgotten. */
-void traces_note(struct traces *traces, const struct call_trace *trace);
-
-/* The newest first; NULL: there is none. */
-const struct call_trace *traces_newest(const struct traces *traces);
-const struct call_trace *traces_older(const struct call_trace *trace);
+/* Add to a fifo of struct call_trace. Copies the texts. Without memory it is forgotten. */
+void traces_note(struct fifo *traces, const struct call_trace *trace);
 
 #endif

@@ -4,8 +4,7 @@
 
 #include <stdio.h>
 
-#include "ctl/common/ctl_http.h"
-#include "ctl/common/ctl_table.h"
+#include "ctl/show/ctl_view.h"
 
 /* A bridge's time is what is left of it without that of whoever came next; the link's likewise. */
 static void
@@ -21,9 +20,8 @@ add_hop(struct ctl_table *table, const json_t *hop, const json_t *next, bool is_
         /* If ours is the only hop, the far bridge did not say what came behind it. */
         *(is_only ? &on_link : &in_node) = ctl_duration(in_next);
     }
-    const char *row[] = { ctl_text(hop, "bridge"), ctl_text(hop, "rule"), here.text, on_link.text,
-        in_node.text };
-    ctl_table_add(table, row);
+    CTL_ROW(table, ctl_text(hop, "bridge"), ctl_text(hop, "rule"), here.text, on_link.text,
+        in_node.text);
 }
 
 static void
@@ -32,8 +30,7 @@ print_trace(const json_t *trace)
     static const char *const heads[] = { "BRIDGE", "RULE", "IN BRIDGE", "ON LINK", "IN NODE" };
     struct ctl_table table;
     const json_t *hops = json_object_get(trace, "hops");
-    ctl_print_text(ctl_text(trace, "function"));
-    (void)printf(": %s in %s, trace %s\n", ctl_text(trace, "result"),
+    ctl_print_line("%s: %s in %s, trace %s", ctl_text(trace, "function"), ctl_text(trace, "result"),
         ctl_duration(ctl_real(json_array_get(hops, 0), "took_seconds")).text,
         ctl_text(trace, "id"));
     ctl_table_init(&table, heads, COUNT_OF(heads));
@@ -41,32 +38,25 @@ print_trace(const json_t *trace)
         add_hop(&table, json_array_get(hops, i), json_array_get(hops, i + 1),
             json_array_size(hops) == 1);
     }
-    ctl_table_print(&table, stdout);
-    ctl_table_destroy(&table);
+    ctl_table_show(&table);
+}
+
+static void
+print_traces(const json_t *answer)
+{
+    CTL_EACH (trace, json_object_get(answer, "traces")) {
+        print_trace(trace);
+    }
 }
 
 int
 ctl_trace_show(struct ctl *ctl, const char *trace_id)
 {
-    char query[64];
-    size_t index = 0;
-    const json_t *trace = NULL;
-    (void)snprintf(query, sizeof(query), "id=%s", trace_id);
-    json_t *answer = ctl_get(ctl, "/v1/traces", query);
-    if (answer == NULL) {
+    json_t *answer = ctl_get(ctl, "/v1/traces", ctl_cell("id=%s", trace_id).text);
+    bool found = json_array_size(json_object_get(answer, "traces")) > 0;
+    if (ctl_present(ctl, answer, "traces", print_traces) != APP_OK || (ctl->json && !found)) {
         return APP_FAILED;
     }
-    const json_t *traces = json_object_get(answer, "traces");
-    bool found = json_array_size(traces) > 0;
-    if (ctl->json) {
-        ctl_print_answer(ctl, answer, "traces");
-        return found ? APP_OK : APP_FAILED;
-    }
-    json_array_foreach(traces, index, trace)
-    {
-        print_trace(trace);
-    }
-    json_decref(answer);
     return found ? APP_OK
                  : ctl_fail(ctl,
                        "the bridge knows no trace %s: the call did not go over one of its "

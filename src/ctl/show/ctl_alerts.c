@@ -6,21 +6,6 @@
 #include "ctl/common/ctl_watch.h"
 #include "ctl/show/ctl_view.h"
 
-static bool
-is_over(const json_t *alert)
-{
-    return strcmp(ctl_text(alert, "state"), "resolved") == 0;
-}
-
-static void
-add_row(struct ctl_table *table, const json_t *alert)
-{
-    bool is_known = json_is_string(json_object_get(alert, "acknowledged_at"));
-    CTL_ROW(table, ctl_text(alert, "id"), is_known ? "acknowledged" : ctl_text(alert, "state"),
-        ctl_text(alert, "severity"), ctl_text(alert, "began_at"), ctl_text(alert, "rule"),
-        ctl_text(alert, "message"));
-}
-
 /* 2: something fires that nobody has acknowledged. */
 static int
 show(struct ctl *ctl, void *owner)
@@ -37,10 +22,13 @@ show(struct ctl *ctl, void *owner)
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.ranks = ranks;
     CTL_EACH (alert, json_object_get(answer, "alerts")) {
-        fires = fires || (strcmp(ctl_text(alert, "state"), "firing") == 0 &&
-                             !json_is_string(json_object_get(alert, "acknowledged_at")));
-        if (*all || !is_over(alert)) {
-            add_row(&table, alert);
+        const char *state = ctl_text(alert, "state");
+        bool is_known = json_is_string(json_object_get(alert, "acknowledged_at"));
+        fires = fires || (strcmp(state, "firing") == 0 && !is_known);
+        if (*all || strcmp(state, "resolved") != 0) {
+            CTL_ROW(&table, ctl_text(alert, "id"), is_known ? "acknowledged" : state,
+                ctl_text(alert, "severity"), ctl_text(alert, "began_at"), ctl_text(alert, "rule"),
+                ctl_text(alert, "message"));
         }
     }
     if (ctl->json) {
@@ -57,20 +45,10 @@ show(struct ctl *ctl, void *owner)
     return fires ? APP_DIFFERENT : APP_OK;
 }
 
-static int
-acknowledge(const struct ctl *ctl, const char *id)
+static void
+print_acknowledged(const json_t *answer)
 {
-    json_t *answer = ctl_post(ctl, "/alerts/acknowledge", json_pack("{s:s}", "alert_id", id));
-    if (answer == NULL) {
-        return APP_FAILED;
-    }
-    if (ctl->json) {
-        ctl_print_json(answer);
-        return APP_OK;
-    }
-    ctl_print_line("alert %s is acknowledged", id);
-    json_decref(answer);
-    return APP_OK;
+    ctl_print_line("alert %s is acknowledged", ctl_text(answer, "alert_id"));
 }
 
 int
@@ -87,5 +65,10 @@ ctl_alerts(struct ctl *ctl, int argc, char **argv)
     if (code != OPTIONS_END) {
         return code;
     }
-    return acknowledged != NULL ? acknowledge(ctl, acknowledged) : ctl_show(ctl, show, &all);
+    if (acknowledged == NULL) {
+        return ctl_show(ctl, show, &all);
+    }
+    json_t *answer =
+        ctl_post(ctl, "/alerts/acknowledge", json_pack("{s:s}", "alert_id", acknowledged));
+    return ctl_present(ctl, answer, NULL, print_acknowledged);
 }

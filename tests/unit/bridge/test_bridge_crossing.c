@@ -110,7 +110,8 @@ START_TEST(a_trace_has_the_far_bridge_that_refuses_without_a_record)
     uint32_t far = open_with_far_eu();
     call_with(SPAN("00" TRACE), SPAN_NONE, SPAN("[]"));
     far_replies(far, far_called(far)->call_id, LINK_REPLY_ERROR, CALL_RATE_LIMITED, SPAN("no"));
-    struct span hops = traces_newest(bridge_traces(rig.bridges[US].bridge))->hops;
+    const struct call_trace *trace = fifo_newest(bridge_traces(rig.bridges[US].bridge));
+    struct span hops = trace->hops;
     ck_assert(link_hop_next(&hops, &hop) && span_is(hop.bridge, "us-1"));
     ck_assert(link_hop_next(&hops, &hop) && span_is(hop.bridge, "eu-1"));
     ck_assert_uint_eq(hops.size, 0);
