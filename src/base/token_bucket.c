@@ -6,17 +6,7 @@
 #include "base/token_bucket.h"
 
 #include "base/check.h"
-
-static uint64_t
-common_divisor(uint64_t a, uint64_t b)
-{
-    while (b != 0) {
-        uint64_t rest = a % b;
-        a = b;
-        b = rest;
-    }
-    return a;
-}
+#include "base/minmax.h"
 
 void
 token_bucket_init(struct token_bucket *bucket, uint64_t count, uint64_t per_ns, uint64_t burst)

@@ -49,6 +49,35 @@ utf8_sequence_size(struct span text, size_t at)
     return size;
 }
 
+/* The same for the start of a text, which may be empty. */
+static inline size_t
+utf8_size(struct span text)
+{
+    return text.size == 0 ? 0 : utf8_sequence_size(text, 0);
+}
+
+static inline bool
+utf8_valid(struct span text)
+{
+    for (size_t size = utf8_size(text); size > 0; size = utf8_size(text)) {
+        text = span_after(text, size);
+    }
+    return text.size == 0;
+}
+
+/* The code point of the well-formed character that `text` begins with. */
+static inline uint32_t
+utf8_decode(struct span text)
+{
+    size_t size = utf8_size(text);
+    CHECK(size > 0);
+    uint32_t character = size == 1 ? text.data[0] : text.data[0] & (0x7fu >> size);
+    for (size_t i = 1; i < size; i++) {
+        character = character << 6 | (text.data[i] & 0x3fu);
+    }
+    return character;
+}
+
 /* Write the character as UTF-8; returns its bytes, 1 to 4. A surrogate is not a character. */
 static inline size_t
 utf8_encode(uint32_t character, uint8_t bytes[UTF8_SEQUENCE_MAX])

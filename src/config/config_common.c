@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/ascii.h"
 #include "base/hash.h"
 #include "base/map.h"
 #include "core/limits.h"
@@ -26,17 +27,6 @@ static_assert(NAME_SIZE_MAX == 512, "the size is written out below");
 static_assert(PEER_TEXT_MAX == 256, "the size is written out below");
 
 /* ---- What a text may be ---- */
-
-static bool
-has_control(const char *text)
-{
-    for (const char *at = text; *at != '\0'; at++) {
-        if ((unsigned char)*at < 0x20 || *at == 0x7f) {
-            return true;
-        }
-    }
-    return false;
-}
 
 const char *
 config_check_name(const char *text)
@@ -58,7 +48,8 @@ config_check_label(const char *text)
     if (strlen(text) > NAME_SIZE_MAX) {
         return "is longer than 512 bytes";
     }
-    return has_control(text) ? "has a control character, such as a line break" : NULL;
+    return ascii_has_control(span_from_text(text)) ? "has a control character, such as a line break"
+                                                   : NULL;
 }
 
 const char *
@@ -382,25 +373,6 @@ config_cluster_check(struct config_cluster *cluster, const char *folder, struct 
 /* ---- For the engines ---- */
 
 bool
-config_text_list(
-    struct yaml_doc *doc, const char *const *items, size_t count, struct text_list *list)
-{
-    *list = (struct text_list){ .count = 0 };
-    if (count == 0) {
-        return true;
-    }
-    struct span *spans = yaml_doc_take(doc, count * sizeof(*spans));
-    if (spans == NULL) {
-        return false;
-    }
-    for (size_t i = 0; i < count; i++) {
-        spans[i] = span_from_text(items[i]);
-    }
-    *list = (struct text_list){ .items = spans, .count = (uint32_t)count };
-    return true;
-}
-
-bool
 config_url_list(
     struct yaml_doc *doc, const struct value_url *urls, size_t count, struct text_list *list)
 {
@@ -411,7 +383,7 @@ config_url_list(
     for (size_t i = 0; i < count; i++) {
         texts[i] = urls[i].text;
     }
-    return config_text_list(doc, texts, count, list);
+    return yaml_doc_texts(doc, texts, count, list);
 }
 
 bool
@@ -426,8 +398,8 @@ config_cluster_member(
         .call_timeout_ns = NODE_REQUEST_TIMEOUT_NS,
     };
     return config_url_list(doc, cluster->seeds, cluster->seed_count, &member->seeds) &&
-           config_text_list(doc, cluster->resources, cluster->resource_count, &member->resources) &&
-           config_text_list(doc, cluster->tags, cluster->tag_count, &member->tags);
+           yaml_doc_texts(doc, cluster->resources, cluster->resource_count, &member->resources) &&
+           yaml_doc_texts(doc, cluster->tags, cluster->tag_count, &member->tags);
 }
 
 struct runtime_cluster_port

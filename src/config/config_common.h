@@ -145,8 +145,6 @@ bool config_is_numeric(const char *host);
 /* ---- For the engines ---- */
 
 /* false: no memory. The list lives as long as the document. */
-MUST_CHECK bool config_text_list(
-    struct yaml_doc *doc, const char *const *items, size_t count, struct text_list *list);
 MUST_CHECK bool config_url_list(
     struct yaml_doc *doc, const struct value_url *urls, size_t count, struct text_list *list);
 

@@ -11,13 +11,9 @@
 const char *
 config_check_scope(const char *text)
 {
-    static const char *const scopes[] = { "local", "zone", "region", "global" };
-    for (size_t i = 0; i < COUNT_OF(scopes); i++) {
-        if (strcmp(text, scopes[i]) == 0) {
-            return NULL;
-        }
-    }
-    return "is no scope; write local, zone, region or global";
+    return function_is_scope(span_from_text(text))
+               ? NULL
+               : "is no scope; write local, zone, region or global";
 }
 
 static const char *
@@ -227,11 +223,10 @@ write_rule(
         .window_count = (uint32_t)from->window_count,
         .policy_version = span_from_text(from->version),
     };
-    bool whole =
-        config_text_list(doc, from->owners, from->owner_count, &rule.owners) &&
-        config_text_list(doc, from->viewers, from->viewer_count, &rule.visibility) &&
-        config_text_list(doc, from->tenants, from->tenant_count, &rule.visibility_tenants) &&
-        config_text_list(doc, from->scopes, from->scope_count, &rule.export_scopes);
+    bool whole = yaml_doc_texts(doc, from->owners, from->owner_count, &rule.owners) &&
+                 yaml_doc_texts(doc, from->viewers, from->viewer_count, &rule.visibility) &&
+                 yaml_doc_texts(doc, from->tenants, from->tenant_count, &rule.visibility_tenants) &&
+                 yaml_doc_texts(doc, from->scopes, from->scope_count, &rule.export_scopes);
     for (size_t i = 0; whole && i < from->window_count; i++) {
         const struct config_window *window = &from->windows[i];
         windows[i] = (struct namespace_window){
@@ -241,8 +236,7 @@ write_rule(
             .allow_summaries = window->summaries == CONFIG_WINDOW_ALLOWS,
             .has_allow_summaries = window->summaries != CONFIG_WINDOW_AS_RULE,
         };
-        whole =
-            config_text_list(doc, window->scopes, window->scope_count, &windows[i].export_scopes);
+        whole = yaml_doc_texts(doc, window->scopes, window->scope_count, &windows[i].export_scopes);
     }
     if (whole) {
         namespace_rule_write(writer, &rule);
@@ -308,10 +302,10 @@ config_discovery_engine(
         .summary_cache.enabled = resolver->enabled,
     };
     return engine->policy.rules.size > 0 &&
-           config_text_list(doc, export->namespaces, export->namespace_count,
+           yaml_doc_texts(doc, export->namespaces, export->namespace_count,
                &engine->summary_export.namespaces) &&
-           config_text_list(
+           yaml_doc_texts(
                doc, resolver->scopes, resolver->scope_count, &engine->summary_cache.scopes) &&
-           config_text_list(doc, resolver->namespaces, resolver->namespace_count,
+           yaml_doc_texts(doc, resolver->namespaces, resolver->namespace_count,
                &engine->summary_cache.namespaces);
 }

@@ -440,7 +440,7 @@ describe_isolation(const struct config_node *config, struct isolation_rules *rul
         }
     }
     rules->bridges = bridges;
-    return config_text_list(
+    return yaml_doc_texts(
         config->doc, federation->allowed, federation->allowed_count, &rules->allowed_clusters);
 }
 
@@ -457,9 +457,9 @@ describe_function(const struct config_node *config, size_t index, struct node_fu
         .worker = config->function_workers[index],
     };
     return version_parse(function->identity.version_text, &function->identity.version) &&
-           config_text_list(
+           yaml_doc_texts(
                config->doc, from->resources, from->resource_count, &function->resources) &&
-           config_text_list(config->doc, from->tags, from->tag_count, &function->tags);
+           yaml_doc_texts(config->doc, from->tags, from->tag_count, &function->tags);
 }
 
 bool

@@ -2,6 +2,7 @@
 /* worker_said.c - a line is read whole; each of its items is done or refused by itself. */
 #include "node/worker_said.h"
 
+#include "base/ascii.h"
 #include "core/limits.h"
 #include "core/wire/message_fields.h"
 #include "node/services.h"
@@ -263,24 +264,6 @@ hear_described(const struct hearing *hearing, uint32_t item)
     show_spec(hearing->node, &key);
 }
 
-static bool
-is_scope(struct span scope)
-{
-    return span_is(scope, "local") || span_is(scope, "zone") || span_is(scope, "region") ||
-           span_is(scope, "global");
-}
-
-static bool
-has_control(struct span text)
-{
-    for (size_t i = 0; i < text.size; i++) {
-        if (text.data[i] < 0x20 || text.data[i] == 0x7f) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void
 hear_registered(const struct hearing *hearing, uint32_t item)
 {
@@ -305,9 +288,9 @@ hear_registered(const struct hearing *hearing, uint32_t item)
         key = hearing->reader->fault->key;
     } else if (!version_parse(identity->version_text, &identity->version)) {
         fault = "its version is none; write 1.2.3";
-    } else if (!is_scope(function.scope)) {
+    } else if (!function_is_scope(function.scope)) {
         fault = "its scope is none of local, zone, region and global";
-    } else if (has_control(identity->name) || has_control(identity->function_id)) {
+    } else if (ascii_has_control(identity->name) || ascii_has_control(identity->function_id)) {
         fault = "its name or id has a control character";
     } else {
         function.spec = read_spec(hearing, object, &spec, &fault);

@@ -12,6 +12,7 @@
 
 #include <assert.h>
 
+#include "base/ascii.h"
 #include "base/utf8.h"
 #include "core/limits.h"
 
@@ -49,14 +50,11 @@ static bool
 is_capture_name(struct span text)
 {
     for (size_t i = 0; i < text.size; i++) {
-        uint8_t byte = text.data[i];
-        bool letter = (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') || byte == '_';
-        bool digit = byte >= '0' && byte <= '9';
-        if (!letter && !(digit && i > 0)) {
+        if (!ascii_is_word(text.data[i])) {
             return false;
         }
     }
-    return text.size > 0;
+    return text.size > 0 && !ascii_is_digit(text.data[0]);
 }
 
 /* The count of parts stays below its maximum: two literals are never neighbours. */

@@ -2,6 +2,7 @@
 /* pattern_near.c - the edit distance between a pattern and the prefixes of a name, row by row. */
 #include "policy/pattern_near.h"
 
+#include "base/ascii.h"
 #include "core/limits.h"
 
 #define LITERALS_FOR_A_SLIP 5u
@@ -18,7 +19,7 @@ fold(uint8_t byte)
     if (byte == '_' || byte == '-' || byte == '/' || byte == ':') {
         return '.';
     }
-    return byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte - 'A' + 'a') : byte;
+    return ascii_lower(byte);
 }
 
 static void

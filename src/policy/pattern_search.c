@@ -96,15 +96,9 @@ takes(const struct move *move, uint32_t character)
 static uint32_t
 take_character(struct span text, size_t *at)
 {
-    static const uint8_t lead_masks[] = { 0, 0x7f, 0x1f, 0x0f, 0x07 };
-    size_t size = utf8_sequence_size(text, *at);
-    CHECK(size > 0);
-    uint32_t character = text.data[*at] & lead_masks[size];
-    for (size_t i = 1; i < size; i++) {
-        character = character << 6 | (text.data[*at + i] & 0x3fu);
-    }
-    *at += size;
-    return character;
+    struct span rest = span_after(text, *at);
+    *at += utf8_size(rest);
+    return utf8_decode(rest);
 }
 
 struct writing {

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "config/value/utf8.h"
+#include "base/utf8.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/yaml_shapes.h"
 

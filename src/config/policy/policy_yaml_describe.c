@@ -10,18 +10,7 @@ bool
 policy_yaml_describe_texts(struct policy_yaml_loader *loader, const struct policy_yaml_texts *texts,
     struct text_list *list)
 {
-    struct span *items = NULL;
-    if (texts->count > 0) {
-        items = yaml_doc_take(loader->doc, texts->count * sizeof(*items));
-        if (items == NULL) {
-            return false;
-        }
-    }
-    for (size_t i = 0; i < texts->count; i++) {
-        items[i] = span_from_text(texts->items[i]);
-    }
-    *list = (struct text_list){ .items = items, .count = (uint32_t)texts->count };
-    return true;
+    return yaml_doc_texts(loader->doc, texts->items, texts->count, list);
 }
 
 static bool

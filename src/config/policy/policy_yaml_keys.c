@@ -68,13 +68,9 @@ check_own_tag(const char *text)
 static const char *
 check_scope(const char *text)
 {
-    static const char *const scopes[] = { "local", "zone", "region", "global" };
-    for (size_t i = 0; i < COUNT_OF(scopes); i++) {
-        if (strcmp(text, scopes[i]) == 0) {
-            return NULL;
-        }
-    }
-    return "is not a scope (allowed: local, zone, region, global)";
+    return function_is_scope(span_from_text(text))
+               ? NULL
+               : "is not a scope (allowed: local, zone, region, global)";
 }
 
 static const char *

@@ -4,8 +4,9 @@
  */
 #include "config/value/odd_character.h"
 
+#include "base/ascii.h"
 #include "base/check.h"
-#include "config/value/utf8.h"
+#include "base/utf8.h"
 
 /* ---- Tables, in ascending order within each ---- */
 
@@ -153,14 +154,6 @@ find_likeness(const struct likeness *likenesses, size_t count, uint32_t code_poi
     return '\0';
 }
 
-static bool
-is_ascii_word(uint32_t code_point)
-{
-    uint32_t lower = code_point | 0x20;
-    return code_point < 0x80 && ((lower >= 'a' && lower <= 'z') ||
-                                    (code_point >= '0' && code_point <= '9') || code_point == '_');
-}
-
 /* U+FF01 to U+FF5E are ASCII from '!' to '~' in full width. */
 static char
 from_full_width(uint32_t code_point)
@@ -172,7 +165,7 @@ static char
 like_punctuation(uint32_t code_point)
 {
     char ascii = from_full_width(code_point);
-    return ascii != '\0' && !is_ascii_word((uint32_t)ascii)
+    return ascii != '\0' && !ascii_is_word(ascii)
                ? ascii
                : find_likeness(punctuation, COUNT_OF(punctuation), code_point);
 }
@@ -181,7 +174,7 @@ static char
 like_letter(uint32_t code_point)
 {
     char ascii = from_full_width(code_point);
-    return ascii != '\0' && is_ascii_word((uint32_t)ascii)
+    return ascii != '\0' && ascii_is_word(ascii)
                ? ascii
                : find_likeness(letters, COUNT_OF(letters), code_point);
 }
@@ -197,23 +190,10 @@ struct walk {
     bool word_passes; /* for ASCII: that which the character is in */
 };
 
-uint32_t
-odd_decode(struct span character)
-{
-    static const uint8_t lead_masks[] = { 0, 0x7f, 0x1f, 0x0f, 0x07 };
-    size_t size = utf8_size(character);
-    CHECK(size > 0);
-    uint32_t decoded = character.data[0] & lead_masks[size];
-    for (size_t i = 1; i < size; i++) {
-        decoded = decoded << 6 | (character.data[i] & 0x3fu);
-    }
-    return decoded;
-}
-
 static bool
 is_word(uint32_t code_point)
 {
-    return is_ascii_word(code_point) ||
+    return ascii_is_word((int)code_point) ||
            (code_point >= 0x80 && like_punctuation(code_point) == '\0');
 }
 
@@ -223,13 +203,13 @@ passes_for_ascii(struct span word)
 {
     bool has_ascii = false;
     while (word.size > 0) {
-        uint32_t code_point = odd_decode(word);
+        uint32_t code_point = utf8_decode(word);
         if (!is_word(code_point)) {
             break;
         }
-        bool is_letter = is_ascii_word(code_point) && (code_point | 0x20) >= 'a';
+        bool is_letter = ascii_is_word((int)code_point) && (code_point | 0x20) >= 'a';
         has_ascii = has_ascii || is_letter;
-        if (!is_ascii_word(code_point) && like_letter(code_point) == '\0') {
+        if (!ascii_is_word((int)code_point) && like_letter(code_point) == '\0') {
             return false;
         }
         word = span_after(word, utf8_size(word));
@@ -279,7 +259,7 @@ judge(const struct walk *walk)
         return ODD_PUNCTUATION;
     }
     if (IS_IN(accents, code_point)) {
-        return is_ascii_word(walk->before) ? ODD_ACCENT : ODD_NONE;
+        return ascii_is_word((int)walk->before) ? ODD_ACCENT : ODD_NONE;
     }
     bool is_alike = from_full_width(code_point) != '\0' ||
                     (like_letter(code_point) != '\0' && walk->word_passes);
@@ -291,13 +271,13 @@ go_on(struct walk *walk)
 {
     size_t size = utf8_size(walk->rest);
     walk->before = walk->code_point;
-    walk->code_point = odd_decode(walk->rest);
+    walk->code_point = utf8_decode(walk->rest);
     walk->position++;
     if (!is_word(walk->before)) {
         walk->word_passes = passes_for_ascii(walk->rest);
     }
     walk->rest = span_after(walk->rest, size);
-    walk->after = walk->rest.size == 0 ? 0 : odd_decode(walk->rest);
+    walk->after = walk->rest.size == 0 ? 0 : utf8_decode(walk->rest);
 }
 
 static bool

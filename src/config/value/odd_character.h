@@ -46,7 +46,4 @@ bool odd_kind_is_mistake(enum odd_kind kind);
 /* It leaves no trace on paper, or that of a space: messages write its code point in its place. Not so a space. */
 bool odd_is_unseen(uint32_t code_point);
 
-/* The code point of a well-formed character. */
-uint32_t odd_decode(struct span character);
-
 #endif

@@ -9,7 +9,9 @@
 
 #include <arpa/inet.h>
 
+#include "base/ascii.h"
 #include "base/instant.h"
+#include "base/minmax.h"
 #include "config/value/value_units.h"
 
 /* More digits after the point than any quantity of 2^63 can use. */
@@ -100,17 +102,11 @@ value_read_boolean(const char *text, bool *value)
     return VALUE_OK;
 }
 
-static bool
-is_digit(char letter)
-{
-    return letter >= '0' && letter <= '9';
-}
-
 static size_t
 count_digits(const char *text)
 {
     size_t count = 0;
-    while (is_digit(text[count])) {
+    while (ascii_is_digit(text[count])) {
         count++;
     }
     return count;
@@ -148,17 +144,6 @@ value_read_number(const char *text, uint64_t *value)
         return VALUE_MALFORMED;
     }
     return read_digits(text, count, value);
-}
-
-static uint64_t
-common_divisor(uint64_t a, uint64_t b)
-{
-    while (b != 0) {
-        uint64_t rest = a % b;
-        a = b;
-        b = rest;
-    }
-    return a;
 }
 
 /* `count` digits after a point, times `factor`; VALUE_TOO_FINE unless that is whole. */
@@ -343,20 +328,13 @@ read_port(const char *text, uint16_t *port)
     return VALUE_OK;
 }
 
-static bool
-is_label_letter(char letter)
-{
-    return is_digit(letter) || (letter >= 'a' && letter <= 'z') ||
-           (letter >= 'A' && letter <= 'Z') || letter == '-' || letter == '_';
-}
-
 /* Labels between dots; '_' is no letter of the RFCs, but container networks use it in names. */
 static bool
 is_host_name(const char *host)
 {
     while (true) {
         size_t size = 0;
-        while (is_label_letter(host[size])) {
+        while (ascii_is_word(host[size]) || host[size] == '-') {
             size++;
         }
         if (size == 0 || size > LABEL_SIZE_MAX || host[0] == '-' || host[size - 1] == '-') {

@@ -6,8 +6,8 @@
 #include <strings.h>
 
 #include "base/redact.h"
+#include "base/utf8.h"
 #include "config/value/suggest.h"
-#include "config/value/utf8.h"
 #include "config/value/value.h"
 #include "config/value/value_units.h"
 

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/ascii.h"
 #include "config/value/value.h"
 
 #define MINUTE_SECONDS 60
@@ -13,18 +14,12 @@
 #define DAY_SECONDS    86400
 #define FRACTION_SIZE  9 /* digits: ns */
 
-static bool
-is_digit(char letter)
-{
-    return letter >= '0' && letter <= '9';
-}
-
 /* As many digits as there are in `shape`, and its other characters as they are. */
 static bool
 has_shape(const char *text, const char *shape)
 {
     for (; *shape != '\0'; text++, shape++) {
-        bool fits = *shape == '0' ? is_digit(*text) : *text == *shape;
+        bool fits = *shape == '0' ? ascii_is_digit(*text) : *text == *shape;
         if (!fits) {
             return false;
         }
@@ -96,7 +91,7 @@ read_fraction(const char *text, const char **rest, int64_t *ns)
         return VALUE_OK;
     }
     text++;
-    for (; is_digit(text[count]); count++) {
+    for (; ascii_is_digit(text[count]); count++) {
         bool too_fine = count >= FRACTION_SIZE && text[count] != '0';
         if (too_fine) {
             return VALUE_TOO_FINE;

@@ -12,6 +12,7 @@
 #include "base/buf.h"
 #include "base/decode.h"
 #include "config/yaml/yaml_load.h"
+#include "core/wire/function.h"
 
 /* A hub keeps a thousand small documents, whose trees fit into this. */
 #define SMALL_ROOM ((size_t)4096)
@@ -300,4 +301,22 @@ yaml_kind_words(const struct yaml_node *node)
         return "a mapping";
     }
     return "a value";
+}
+
+bool
+yaml_doc_texts(struct yaml_doc *doc, const char *const *items, size_t count, struct text_list *list)
+{
+    *list = (struct text_list){ .count = 0 };
+    if (count == 0) {
+        return true;
+    }
+    struct span *spans = yaml_doc_take(doc, count * sizeof(*spans));
+    if (spans == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < count; i++) {
+        spans[i] = span_from_text(items[i]);
+    }
+    *list = (struct text_list){ .items = spans, .count = (uint32_t)count };
+    return true;
 }

@@ -91,6 +91,11 @@ MUST_CHECK struct yaml_doc *yaml_load_text(const char *name, struct span text,
 /* All nodes and texts die, and what yaml_doc_take() gave. NULL is allowed. */
 void yaml_doc_free(struct yaml_doc *doc);
 
+/* Texts as a list that lives as long as the document. false: no memory. */
+struct text_list;
+MUST_CHECK bool yaml_doc_texts(
+    struct yaml_doc *doc, const char *const *items, size_t count, struct text_list *list);
+
 /*
  * Remove what generated files have and readers need not see: top-level keys that begin with "x-", which hold anchors, and the
  * keys at `paths` that have no value. A path such as "links.probes" passes through lists; `paths` ends with NULL.

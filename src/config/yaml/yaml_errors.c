@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/utf8.h"
 #include "config/value/odd_character.h"
-#include "config/value/utf8.h"
 
 #define ESCAPE_SIZE 10 /* \U000e0001, the longest form of one character */
 #define CUT_MARK    "..."
@@ -28,8 +28,8 @@ escape_one(struct span text, char out[ESCAPE_SIZE + 1])
         memcpy(out, "\\t", 3);
     } else if (size == 0 || is_c1 || byte < 0x20 || byte == 0x7f) {
         snprintf(out, ESCAPE_SIZE + 1, "\\x%02x", is_c1 ? text.data[1] : byte);
-    } else if (odd_is_unseen(odd_decode(text))) {
-        uint32_t code_point = odd_decode(text);
+    } else if (odd_is_unseen(utf8_decode(text))) {
+        uint32_t code_point = utf8_decode(text);
         snprintf(out, ESCAPE_SIZE + 1, code_point > 0xffff ? "\\U%08x" : "\\u%04x", code_point);
     } else {
         memcpy(out, text.data, size);

@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/ascii.h"
+#include "base/printable.h"
 #include "base/utf8.h"
 #include "config/yaml/yaml_plain.h"
 
@@ -23,20 +25,13 @@ struct printer {
 /* ---- Texts ---- */
 
 static bool
-is_word_byte(uint8_t byte)
-{
-    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
-           (byte >= '0' && byte <= '9') || byte == '_';
-}
-
-static bool
 needs_quotes(struct span text)
 {
     for (size_t i = 0; i < text.size; i++) {
         uint8_t byte = text.data[i];
         bool joins = byte == '.' || byte == '-' || byte == '/' || byte == ' ';
         bool inside = i > 0 && i + 1 < text.size;
-        if (!is_word_byte(byte) && !(joins && inside)) {
+        if (!ascii_is_word(byte) && !(joins && inside)) {
             return true;
         }
     }
@@ -51,22 +46,11 @@ needs_escape(uint32_t character)
            character == 0xfeff || (character & 0xfffe) == 0xfffe;
 }
 
-static uint32_t
-decode(struct span character)
-{
-    static const uint8_t lead_masks[] = { 0, 0x7f, 0x1f, 0x0f, 0x07 };
-    uint32_t decoded = character.data[0] & lead_masks[character.size];
-    for (size_t i = 1; i < character.size; i++) {
-        decoded = decoded << 6 | (character.data[i] & 0x3fu);
-    }
-    return decoded;
-}
-
 static void
 add_character(struct buf *out, struct span character)
 {
     char escaped[16];
-    uint32_t decoded = decode(character);
+    uint32_t decoded = utf8_decode(character);
     if (decoded == '"' || decoded == '\\') {
         buf_add_text(out, "\\");
         buf_add(out, character);
@@ -222,16 +206,6 @@ has_entries(const struct yaml_node *node)
     return found;
 }
 
-static size_t
-count_columns(struct span text)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        count += !utf8_is_continuation(text.data[i]);
-    }
-    return count;
-}
-
 /* Print `lead` and the value behind `column` columns if it fits there. A scalar always does. */
 static bool
 print_on_line(struct printer *printer, const char *lead, struct item item, size_t column)
@@ -248,7 +222,7 @@ print_on_line(struct printer *printer, const char *lead, struct item item, size_
     add_flow(&printer->line, item);
     struct span line = buf_span(&printer->line);
     bool is_empty = item.node->count == 0;
-    if (!is_empty && (printer->line.overflowed || column + count_columns(line) > COLUMNS_MAX)) {
+    if (!is_empty && (printer->line.overflowed || column + printable_width(line) > COLUMNS_MAX)) {
         return false;
     }
     buf_add_text(printer->out, lead);

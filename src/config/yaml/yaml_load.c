@@ -14,7 +14,7 @@
 #include <yaml.h>
 
 #include "base/buf.h"
-#include "config/value/utf8.h"
+#include "base/utf8.h"
 #include "config/value/value.h"
 #include "config/yaml/yaml_alias.h"
 #include "config/yaml/yaml_name.h"

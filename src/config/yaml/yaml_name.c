@@ -7,8 +7,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/utf8.h"
 #include "config/value/odd_character.h"
-#include "config/value/utf8.h"
 #include "config/value/value.h"
 
 struct claim {

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/ascii.h"
+
 struct replacement {
     const struct yaml_environment *environment;
     struct yaml_place place;
@@ -13,18 +15,11 @@ struct replacement {
     bool failed;
 };
 
-static bool
-is_name_letter(uint8_t letter, bool is_first)
-{
-    bool is_letter = (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z');
-    return is_letter || letter == '_' || (!is_first && letter >= '0' && letter <= '9');
-}
-
 static size_t
 name_size(struct span text)
 {
     size_t size = 0;
-    while (size < text.size && is_name_letter(text.data[size], size == 0)) {
+    while (size < text.size && ascii_is_word(text.data[size]) && !ascii_is_digit(text.data[0])) {
         size++;
     }
     return size;

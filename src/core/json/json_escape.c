@@ -4,18 +4,8 @@
  */
 #include "core/json/json_escape.h"
 
+#include "base/ascii.h"
 #include "base/utf8.h"
-
-/* The value of a hexadecimal digit, or 16. */
-static inline uint32_t
-hex_value(uint8_t byte)
-{
-    uint8_t lower = byte | 0x20;
-    if (byte >= '0' && byte <= '9') {
-        return (uint32_t)(byte - '0');
-    }
-    return lower >= 'a' && lower <= 'f' ? (uint32_t)(lower - 'a') + 10 : 16;
-}
 
 /* Read \uXXXX at `at`. false: it is not that. */
 static bool
@@ -26,11 +16,11 @@ read_unit(struct span text, size_t at, uint32_t *unit)
     }
     *unit = 0;
     for (size_t i = 2; i < 6; i++) {
-        uint32_t value = hex_value(text.data[at + i]);
-        if (value > 15) {
+        int value = ascii_hex_value(text.data[at + i]);
+        if (value < 0) {
             return false;
         }
-        *unit = *unit << 4 | value;
+        *unit = *unit << 4 | (uint32_t)value;
     }
     return true;
 }

@@ -4,15 +4,10 @@
  */
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/utf8.h"
 #include "core/json/json_escape.h"
 #include "core/json/json_scan.h"
-
-static inline bool
-is_digit(uint8_t byte)
-{
-    return byte >= '0' && byte <= '9';
-}
 
 struct span
 json_read_text(const struct json_doc *doc, uint32_t index, struct arena *arena)
@@ -69,14 +64,14 @@ split_decimal(struct span raw)
     struct decimal decimal = { .negative = raw.data[0] == '-' };
     size_t start = decimal.negative ? 1 : 0;
     size_t end = start;
-    while (end < raw.size && (is_digit(raw.data[end]) || raw.data[end] == '.')) {
+    while (end < raw.size && (ascii_is_digit(raw.data[end]) || raw.data[end] == '.')) {
         end++;
     }
     decimal.digits = span_part(raw, start, end - start);
     int64_t exponent = 0;
     for (size_t at = end; at < raw.size; at++) {
         /* More digits than this moves every digit that a text can have out of reach anyway. */
-        bool counts = is_digit(raw.data[at]) && exponent < INT64_C(1) << 40;
+        bool counts = ascii_is_digit(raw.data[at]) && exponent < INT64_C(1) << 40;
         exponent = counts ? exponent * 10 + (raw.data[at] - '0') : exponent;
     }
     if (end + 1 < raw.size && raw.data[end + 1] == '-') {

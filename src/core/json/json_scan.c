@@ -8,6 +8,7 @@
  */
 #include "core/json/json_scan.h"
 
+#include "base/ascii.h"
 #include "base/utf8.h"
 #include "core/json/json_escape.h"
 #include "core/json/json_plain.h"
@@ -131,12 +132,6 @@ skip_space(struct span text, size_t at)
     return at;
 }
 
-static inline bool
-is_digit(uint8_t byte)
-{
-    return byte >= '0' && byte <= '9';
-}
-
 /* From the opening quote at `at` to behind the closing one. */
 static size_t
 scan_string(struct scan *scan, size_t at, bool *escaped)
@@ -170,7 +165,7 @@ scan_string(struct scan *scan, size_t at, bool *escaped)
 static inline size_t
 skip_digits(struct span text, size_t at)
 {
-    while (at < text.size && is_digit(text.data[at])) {
+    while (at < text.size && ascii_is_digit(text.data[at])) {
         at++;
     }
     return at;

@@ -32,16 +32,6 @@ add_character(struct buf *out, uint32_t character)
     }
 }
 
-static uint32_t
-decode(struct span text, size_t at, size_t size)
-{
-    uint32_t character = text.data[at] & (0x7fu >> size);
-    for (size_t i = 1; i < size; i++) {
-        character = character << 6 | (text.data[at + i] & 0x3fu);
-    }
-    return character;
-}
-
 static void
 add_ascii(struct buf *out, uint8_t byte)
 {
@@ -71,7 +61,7 @@ write_text(const struct sorting *sorting, struct span text)
         if (size == 1) {
             add_ascii(out, text.data[at]);
         } else {
-            add_character(out, decode(text, at, size));
+            add_character(out, utf8_decode(span_after(text, at)));
         }
     }
     buf_add_u8(out, '"');

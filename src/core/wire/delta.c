@@ -6,24 +6,17 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
 #include "core/wire/message_fields.h"
 
 /* What the reference gives an entry that names no ttl. */
 #define TTL_DEFAULT_NS (UINT64_C(30) * SEC_NS)
 
 static bool
-is_space(uint8_t byte)
-{
-    return byte == ' ' || (byte >= '\t' && byte <= '\r');
-}
-
-static bool
 scope_is(struct span text, struct span scope)
 {
     for (size_t i = 0; i < text.size && text.size == scope.size; i++) {
-        bool upper = text.data[i] >= 'A' && text.data[i] <= 'Z';
-        uint8_t lower = (uint8_t)(upper ? text.data[i] - 'A' + 'a' : text.data[i]);
-        if (lower != scope.data[i]) {
+        if (ascii_lower(text.data[i]) != scope.data[i]) {
             return false;
         }
     }
@@ -35,12 +28,7 @@ static struct span
 normal_scope(struct span text)
 {
     const struct span scopes[] = { SPAN("local"), SPAN("region"), SPAN("global") };
-    while (text.size > 0 && is_space(text.data[0])) {
-        text = span_after(text, 1);
-    }
-    while (text.size > 0 && is_space(text.data[text.size - 1])) {
-        text = span_part(text, 0, text.size - 1);
-    }
+    text = ascii_trim(text, ascii_is_space);
     for (size_t i = 0; i < COUNT_OF(scopes); i++) {
         if (scope_is(text, scopes[i])) {
             return scopes[i];

@@ -10,6 +10,13 @@
 #define LONG_COUNT_MIN 16u
 
 bool
+function_is_scope(struct span text)
+{
+    return span_is(text, "local") || span_is(text, "zone") || span_is(text, "region") ||
+           span_is(text, "global");
+}
+
+bool
 text_list_has(const struct text_list *list, struct span text)
 {
     for (uint32_t i = 0; i < list->count; i++) {

@@ -25,6 +25,9 @@
 #define FUNCTION_TAG_ORIGIN   "mpreg-bridge:origin="
 #define FUNCTION_TAG_FALLBACK "mpreg-bridge:fallback"
 
+/* Whether it is local, zone, region or global. */
+bool function_is_scope(struct span text);
+
 /* A list of texts, in the order they came. */
 struct text_list {
     const struct span *items;

@@ -2,6 +2,7 @@
 /* function_rename.c - see function_rename.h. */
 #include "core/wire/function_rename.h"
 
+#include "base/ascii.h"
 #include "core/json/json_scan.h"
 #include "core/json/json_write.h"
 #include "core/limits.h"
@@ -40,19 +41,12 @@ with_spaces(struct span name, uint8_t room[static NAME_SIZE_MAX])
     return span_from(room, size);
 }
 
-static bool
-is_word_byte(uint8_t byte)
-{
-    return (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'z') ||
-           (byte >= 'A' && byte <= 'Z') || byte == '_';
-}
-
 /* The longest replacement that applies at this offset, or NULL. */
 static const struct replacement *
 match_at(const struct renaming *renaming, struct span text, size_t at)
 {
     const struct replacement *found = NULL;
-    if (at > 0 && is_word_byte(text.data[at - 1])) {
+    if (at > 0 && ascii_is_word(text.data[at - 1])) {
         return NULL;
     }
     for (size_t i = 0; i < COUNT_OF(renaming->replacements); i++) {
@@ -61,7 +55,7 @@ match_at(const struct renaming *renaming, struct span text, size_t at)
         if (size > (found == NULL ? 0 : found->from.size) &&
             (replacement->inside || size == text.size) &&
             span_starts_with(span_after(text, at), replacement->from) &&
-            (at + size == text.size || !is_word_byte(text.data[at + size]))) {
+            (at + size == text.size || !ascii_is_word(text.data[at + size]))) {
             found = replacement;
         }
     }

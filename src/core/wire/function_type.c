@@ -2,24 +2,13 @@
 /* function_type.c - a type is cut at its outer `|` and `,`, one level at a time; FUNCTION_TYPE_DEPTH_MAX bounds the levels. */
 #include "core/wire/function_type.h"
 
+#include "base/ascii.h"
 #include "core/limits.h"
 
 static bool
-is_blank(uint8_t byte)
+is_blank(int byte)
 {
     return byte == ' ' || byte == '\t' || byte == '\n';
-}
-
-static struct span
-trim(struct span text)
-{
-    while (text.size > 0 && is_blank(text.data[0])) {
-        text = span_after(text, 1);
-    }
-    while (text.size > 0 && is_blank(text.data[text.size - 1])) {
-        text = span_part(text, 0, text.size - 1);
-    }
-    return text;
 }
 
 /* Where a text stands with its brackets and quotes, as in Literal['a, b']. */
@@ -58,7 +47,7 @@ next_piece(struct span *rest, uint8_t separator, struct span *piece)
         pass(&place, rest->data[end]);
         end++;
     }
-    *piece = trim(span_part(*rest, 0, end));
+    *piece = ascii_trim(span_part(*rest, 0, end), is_blank);
     *rest = end == rest->size ? SPAN_NONE : span_after(*rest, end + 1);
     return true;
 }
@@ -72,7 +61,7 @@ split_name(struct span type, struct span *inside)
     if (open < type.size && type.data[type.size - 1] == ']') {
         *inside = span_part(type, open + 1, type.size - open - 2);
     }
-    return trim(span_part(type, 0, open));
+    return ascii_trim(span_part(type, 0, open), is_blank);
 }
 
 /* What people write who think of JSON or of other languages. */

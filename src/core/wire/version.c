@@ -4,6 +4,7 @@
  */
 #include "core/wire/version.h"
 
+#include "base/ascii.h"
 #include "base/reason.h"
 #include "core/limits.h"
 
@@ -11,34 +12,9 @@
 #define PART_DIGITS_MAX 9u
 
 static bool
-is_space(uint8_t byte)
-{
-    return byte == ' ' || (byte >= '\t' && byte <= '\r');
-}
-
-static bool
-is_digit(uint8_t byte)
-{
-    return byte >= '0' && byte <= '9';
-}
-
-static bool
-is_parenthesis(uint8_t byte)
+is_parenthesis(int byte)
 {
     return byte == '(' || byte == ')';
-}
-
-/* `text` without what `goes` says at its ends. */
-static struct span
-strip(struct span text, bool (*goes)(uint8_t byte))
-{
-    while (text.size > 0 && goes(text.data[0])) {
-        text = span_after(text, 1);
-    }
-    while (text.size > 0 && goes(text.data[text.size - 1])) {
-        text = span_part(text, 0, text.size - 1);
-    }
-    return text;
 }
 
 /* One number off the front of *rest. Leading zeros count for nothing, as in the reference. */
@@ -48,7 +24,7 @@ take_part(struct span *rest, uint32_t *part)
     size_t size = 0;
     uint32_t value = 0;
     uint32_t digits = 0;
-    while (size < rest->size && is_digit(rest->data[size])) {
+    while (size < rest->size && ascii_is_digit(rest->data[size])) {
         digits += value > 0 || rest->data[size] != '0';
         if (digits > PART_DIGITS_MAX) {
             return false;
@@ -65,7 +41,7 @@ bool
 version_parse(struct span text, struct version *version)
 {
     uint32_t parts[3] = { 0 };
-    struct span rest = strip(text, is_space);
+    struct span rest = ascii_trim(text, ascii_is_space);
     if (rest.size > 0 && rest.data[0] == 'v') {
         rest = span_after(rest, 1);
     }
@@ -195,7 +171,7 @@ add_term(struct version_constraint *constraint, struct span term, struct reason 
         return refuse(why, "Version constraint has too many terms", SPAN_NONE);
     }
     if (!version_parse(term, &version)) {
-        return refuse(why, "Invalid semantic version: ", strip(term, is_space));
+        return refuse(why, "Invalid semantic version: ", ascii_trim(term, ascii_is_space));
     }
     const char *conflict = term_conflict(constraint, relation, version);
     if (conflict != NULL) {
@@ -213,13 +189,13 @@ parse_constraint(struct span text, struct version_constraint *constraint, struct
 {
     uint8_t room[NAME_SIZE_MAX];
     struct version_constraint parsed = { .count = 0 };
-    struct span rest = strip(strip(text, is_space), is_parenthesis);
+    struct span rest = ascii_trim(ascii_trim(text, ascii_is_space), is_parenthesis);
     if (!drop_word(rest, room, &rest)) {
         return refuse(why, "Version constraint is too long", SPAN_NONE);
     }
     while (rest.size > 0) {
         size_t size = span_find(rest, ',');
-        struct span term = strip(span_part(rest, 0, size), is_space);
+        struct span term = ascii_trim(span_part(rest, 0, size), ascii_is_space);
         if (term.size > 0 && !add_term(&parsed, term, why)) {
             return false;
         }

@@ -64,7 +64,7 @@ put_byte(struct filter *filter, uint8_t byte)
     if (byte == '\n' || byte == '\t' || printable_size(character) > 0) {
         (void)fwrite(character.data, 1, character.size, filter->terminal);
     } else {
-        (void)fprintf(filter->terminal, "\\u%04x", (unsigned)odd_decode(character));
+        (void)fprintf(filter->terminal, "\\u%04x", (unsigned)utf8_decode(character));
     }
     filter->pending_size = 0;
 }

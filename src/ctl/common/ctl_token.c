@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/decode.h"
 #include "config/value/value.h"
 #include "ctl/common/ctl_file.h"
@@ -20,21 +21,9 @@ variable(const char *name)
 }
 
 static bool
-is_space(uint8_t byte)
+is_space(int byte)
 {
     return byte == ' ' || byte == '\t' || byte == '\r' || byte == '\n';
-}
-
-static struct span
-trim(struct span text)
-{
-    while (text.size > 0 && is_space(text.data[0])) {
-        text = span_after(text, 1);
-    }
-    while (text.size > 0 && is_space(text.data[text.size - 1])) {
-        text = span_part(text, 0, text.size - 1);
-    }
-    return text;
 }
 
 static bool
@@ -52,7 +41,7 @@ is_visible(struct span text)
 static bool
 take_text(const struct ctl *ctl, struct span written, struct ctl_token *token)
 {
-    struct span text = trim(written);
+    struct span text = ascii_trim(written, is_space);
     if (text.size == 0) {
         (void)ctl_fail(ctl, "%s is empty; a token is expected", token->source);
     } else if (text.size > CTL_TOKEN_SIZE_MAX) {

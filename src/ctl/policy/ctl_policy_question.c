@@ -116,12 +116,9 @@ take_version(const struct options *line, const char *text, struct function_ident
 static bool
 take_scope(const struct options *line, const char *text, struct span *scope)
 {
-    static const char *const scopes[] = { "local", "zone", "region", "global" };
     *scope = span_from_text(text);
-    for (size_t i = 0; i < COUNT_OF(scopes); i++) {
-        if (strcmp(scopes[i], text) == 0) {
-            return true;
-        }
+    if (function_is_scope(*scope)) {
+        return true;
     }
     (void)options_fault(
         line, "scope=%s is not a scope (allowed: local, zone, region, global)", text);

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
 #include "host/ws/http_head.h"
 
 void
@@ -51,7 +52,7 @@ skip(struct http_chunks *chunks, uint8_t byte, enum http_chunks_place place)
 static enum http_chunks_result
 take_size(struct http_chunks *chunks, uint8_t byte)
 {
-    int digit = http_hex_digit(byte);
+    int digit = ascii_hex_value(byte);
     bool is_first = chunks->place == HTTP_CHUNKS_SIZE_FIRST;
     bool has_leading_zero = chunks->left == 0 && !is_first;
     if (digit < 0 && is_first) {

@@ -20,6 +20,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
+#include "base/ascii.h"
 #include "host/tls/tls_files.h"
 
 #define DAY_NS           (86400 * SEC_NS)
@@ -182,9 +183,7 @@ name_is_dns(const char *host)
 {
     size_t size = strlen(host);
     for (size_t i = 0; i < size; i++) {
-        bool letter = (host[i] >= 'a' && host[i] <= 'z') || (host[i] >= 'A' && host[i] <= 'Z');
-        bool digit = host[i] >= '0' && host[i] <= '9';
-        if (!letter && !digit && strchr("-._*", host[i]) == NULL) {
+        if (!ascii_is_word(host[i]) && strchr("-.*", host[i]) == NULL) {
             return false;
         }
     }

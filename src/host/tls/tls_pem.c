@@ -4,13 +4,9 @@
 
 #include <stdbool.h>
 
-#define DASHES SPAN("-----")
+#include "base/ascii.h"
 
-static bool
-is_blank(uint8_t byte)
-{
-    return byte == ' ' || byte == '\t';
-}
+#define DASHES SPAN("-----")
 
 /* LF, CR LF, or CR alone. */
 static size_t
@@ -39,7 +35,7 @@ void
 tls_pem_tidy(struct span text, struct buf *tidy)
 {
     while (text.size > 0) {
-        while (text.size > 0 && is_blank(text.data[0])) {
+        while (text.size > 0 && ascii_is_blank(text.data[0])) {
             text = span_after(text, 1);
         }
         size_t size = line_size(text);

@@ -7,14 +7,14 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/ascii.h"
+
 #define LENGTH_DIGITS_MAX 18u
 
 static bool
 is_token_byte(uint8_t byte)
 {
-    bool alphanumeric = (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'z') ||
-                        (byte >= 'A' && byte <= 'Z');
-    return alphanumeric || (byte != '\0' && strchr("!#$%&'*+-.^_`|~", byte) != NULL);
+    return ascii_is_word(byte) || (byte != '\0' && strchr("!#$%&'*+-.^_`|~", byte) != NULL);
 }
 
 static bool
@@ -28,18 +28,6 @@ is_token(struct span text)
     return text.size > 0;
 }
 
-static struct span
-trim(struct span text)
-{
-    while (text.size > 0 && (text.data[0] == ' ' || text.data[0] == '\t')) {
-        text = span_after(text, 1);
-    }
-    while (text.size > 0 && (text.data[text.size - 1] == ' ' || text.data[text.size - 1] == '\t')) {
-        text.size--;
-    }
-    return text;
-}
-
 static bool
 is_word(struct span text, const char *word)
 {
@@ -51,7 +39,7 @@ http_list_has(struct span list, const char *word)
 {
     while (list.size > 0) {
         size_t end = span_find(list, ',');
-        if (is_word(trim(span_part(list, 0, end)), word)) {
+        if (is_word(ascii_trim(span_part(list, 0, end), ascii_is_blank), word)) {
             return true;
         }
         list = span_after(list, end < list.size ? end + 1 : end);
@@ -227,7 +215,7 @@ split_field(struct span line, struct span *name, struct span *value)
     if (colon == line.size || !is_token(*name) || !is_clean(line)) {
         return false;
     }
-    *value = trim(span_after(line, colon + 1));
+    *value = ascii_trim(span_after(line, colon + 1), ascii_is_blank);
     return true;
 }
 
@@ -390,7 +378,7 @@ static struct span
 take_part(struct span *rest, uint8_t mark)
 {
     size_t end = span_find(*rest, mark);
-    struct span part = trim(span_part(*rest, 0, end));
+    struct span part = ascii_trim(span_part(*rest, 0, end), ascii_is_blank);
     *rest = span_after(*rest, end < rest->size ? end + 1 : end);
     return part;
 }
@@ -459,16 +447,6 @@ http_accept_prefers(struct span accept, const char *type, const char *other)
 
 /* ---- Escapes ---- */
 
-int
-http_hex_digit(uint8_t byte)
-{
-    if (byte >= '0' && byte <= '9') {
-        return byte - '0';
-    }
-    uint8_t lower = byte | 0x20;
-    return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
-}
-
 bool
 http_unescape(struct span text, uint8_t *room, struct span *plain)
 {
@@ -476,8 +454,8 @@ http_unescape(struct span text, uint8_t *room, struct span *plain)
     for (size_t i = 0; i < text.size; i++) {
         uint8_t byte = text.data[i];
         if (byte == '%') {
-            int high = i + 2 < text.size ? http_hex_digit(text.data[i + 1]) : -1;
-            int low = i + 2 < text.size ? http_hex_digit(text.data[i + 2]) : -1;
+            int high = i + 2 < text.size ? ascii_hex_value(text.data[i + 1]) : -1;
+            int low = i + 2 < text.size ? ascii_hex_value(text.data[i + 2]) : -1;
             if (high < 0 || low < 0) {
                 return false;
             }

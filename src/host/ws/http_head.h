@@ -84,9 +84,6 @@ MUST_CHECK enum http_head_result http_answer_head_read(
 /* Whether a list such as "keep-alive, Upgrade" has the word, in any case. */
 bool http_list_has(struct span list, const char *word);
 
-/* 0 to 15; -1: it is none. */
-int http_hex_digit(uint8_t byte);
-
 /*
  * Undo percent-encoding from `text` into `room`, which has as many bytes. false: an escape is not whole.
  * `room` may be where `text` is.

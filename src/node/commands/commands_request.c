@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
 #include "core/json/json_write.h"
 #include "core/wire/message_fields.h"
 
@@ -262,23 +263,12 @@ rank_of(struct span scope)
     return COMMAND_SCOPE_ZONE;
 }
 
-static bool
-scope_is_known(struct span scope)
-{
-    static const char *const names[] = { "", "local", "zone", "cluster", "region", "global" };
-    for (size_t i = 0; i < COUNT_OF(names); i++) {
-        if (span_is(scope, names[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool
 commands_make_filter(const struct command_call *call, const struct command_request *request,
     struct command_filter *filter, struct command_result *failure)
 {
-    if (!scope_is_known(request->scope)) {
+    if (request->scope.size > 0 && !span_is(request->scope, "cluster") &&
+        !function_is_scope(request->scope)) {
         *failure = commands_failed_with(
             call, SPAN("ValueError"), "Unsupported discovery scope: ", request->scope);
         return false;
@@ -329,19 +319,14 @@ commands_in_namespace(struct span wanted, struct span name)
            (name.size == wanted.size || name.data[wanted.size] == '.');
 }
 
-static uint8_t
-lower(uint8_t byte)
-{
-    return byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte | 0x20) : byte;
-}
-
 /* Without regard to the case of ASCII letters. */
 static bool
 contains(struct span text, struct span wanted)
 {
     for (size_t start = 0; start + wanted.size <= text.size; start++) {
         size_t at = 0;
-        while (at < wanted.size && lower(text.data[start + at]) == lower(wanted.data[at])) {
+        while (at < wanted.size &&
+               ascii_lower(text.data[start + at]) == ascii_lower(wanted.data[at])) {
             at++;
         }
         if (at == wanted.size) {

@@ -2,6 +2,7 @@
 /* namespaces.c - see namespaces.h */
 #include "node/discovery/namespaces.h"
 
+#include "base/ascii.h"
 #include "base/reason.h"
 #include "core/wire/message_fields.h"
 
@@ -324,16 +325,10 @@ parse_policy(struct namespaces *namespaces, struct span rules, struct message_sc
 
 /* Judging them, in the reference's words. */
 
-static struct span
-without_spaces(struct span text)
+static bool
+is_space_or_control(int byte)
 {
-    while (text.size > 0 && text.data[0] <= ' ') {
-        text = span_after(text, 1);
-    }
-    while (text.size > 0 && text.data[text.size - 1] <= ' ') {
-        text.size--;
-    }
-    return text;
+    return byte <= ' ';
 }
 
 static void
@@ -367,7 +362,7 @@ judge_rules(
     struct reason where;
     for (uint32_t i = 0; i < policy->rule_count; i++) {
         struct namespace_rule *rule = &policy->rules[i];
-        struct span name = rule->namespace = without_spaces(rule->namespace);
+        struct span name = rule->namespace = ascii_trim(rule->namespace, is_space_or_control);
         uint64_t hash = hash_bytes(&namespaces->hash_key, name);
         if (name.size == 0) {
             reason_set(&where, "rules[%u].namespace is empty", i);

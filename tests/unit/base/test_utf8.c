@@ -3,7 +3,7 @@
 #include <check.h>
 #include <stdlib.h>
 
-#include "config/value/utf8.h"
+#include "base/utf8.h"
 #include "tests/support/check_failed.h"
 
 static const struct utf8_case {
