@@ -13,6 +13,9 @@
 struct command_entry {
     const char *name;
     struct command_result (*run)(const struct command_call *call);
+    /* Instead of `run`, for a command that takes the common request: it gets the filter that the request means. */
+    struct command_result (*query)(struct command_filter *filter);
+    const char *counts_as; /* the name under which a query is rate limited; NULL: it is not */
 };
 
 /* Its one argument, given by place or by name. */
@@ -80,67 +83,58 @@ run_echos(const struct command_call *call)
 
 /* The topic of a watch: what is published there reaches subscribers of this node. */
 static struct command_result
-watch(const struct command_call *call, const char *command, struct span topic, bool with_scope)
+watch(struct command_filter *filter, const char *command, struct span topic, bool with_scope)
 {
-    struct command_request request;
-    struct command_filter filter;
-    struct command_result failure;
-    if (!commands_read_request(call, &request, &failure) ||
-        !commands_make_filter(call, &request, &filter, &failure) ||
-        !commands_may_ask(&filter, command, &failure)) {
-        return failure;
-    }
-    if (filter.hidden) {
+    const struct command_call *call = filter->call;
+    const struct command_request *request = filter->request;
+    if (filter->hidden) {
         return commands_refused(403, SPAN("discovery_access_denied"),
             COMMANDS_JOIN(call, span_from_text(command), SPAN(" denied for namespace "),
-                request.namespace_filter));
+                request->namespace_filter));
     }
     struct span parts[5] = { topic };
     size_t count = 1;
-    if (with_scope && request.scope.size > 0) {
+    if (with_scope && request->scope.size > 0) {
         parts[count++] = SPAN(".");
-        parts[count++] = request.scope;
+        parts[count++] = request->scope;
     }
-    if (request.namespace_filter.size > 0) {
+    if (request->namespace_filter.size > 0) {
         parts[count++] = SPAN(".");
-        parts[count++] = request.namespace_filter;
+        parts[count++] = request->namespace_filter;
     }
     buf_reset(call->out);
     for (size_t i = 0; i < count; i++) {
         buf_add(call->out, parts[i]);
     }
     struct span whole = arena_copy(call->arena, buf_span(call->out));
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
-    json_begin_object(&writer);
+    struct json_writer writer = commands_begin_answer(call);
     json_write_key(&writer, "topic");
     json_write_string(&writer, whole);
     commands_write_generated_at(&writer, call);
-    if (request.scope.size > 0) {
+    if (request->scope.size > 0) {
         json_write_key(&writer, "scope");
-        json_write_string(&writer, request.scope);
+        json_write_string(&writer, request->scope);
     }
-    if (request.namespace_filter.size > 0) {
+    if (request->namespace_filter.size > 0) {
         json_write_key(&writer, "namespace");
-        json_write_string(&writer, request.namespace_filter);
+        json_write_string(&writer, request->namespace_filter);
     }
     json_write_key(&writer, "cluster_id");
     json_write_string(
-        &writer, request.cluster_id.size > 0 ? request.cluster_id : filter.own->cluster_id);
-    json_end_object(&writer);
-    return commands_written(call);
+        &writer, request->cluster_id.size > 0 ? request->cluster_id : filter->own->cluster_id);
+    return commands_end_answer(&writer, call);
 }
 
 static struct command_result
-run_catalog_watch(const struct command_call *call)
+run_catalog_watch(struct command_filter *filter)
 {
-    return watch(call, "catalog_watch", SPAN(WATCH_TOPIC), false);
+    return watch(filter, "catalog_watch", SPAN(WATCH_TOPIC), false);
 }
 
 static struct command_result
-run_summary_watch(const struct command_call *call)
+run_summary_watch(struct command_filter *filter)
 {
-    return watch(call, "summary_watch", SPAN(SUMMARY_TOPIC), true);
+    return watch(filter, "summary_watch", SPAN(SUMMARY_TOPIC), true);
 }
 
 /* {<before>,"generated_at":now,<behind>}: the shape of something that is not there. */
@@ -174,31 +168,32 @@ run_resolver_resync(const struct command_call *call)
 
 /* By name: commands_find searches by halves. */
 static const struct command_entry commands[] = {
-    { "catalog_query", commands_catalog_items },
-    { "catalog_watch", run_catalog_watch },
-    { "cluster_map", commands_cluster_map },
-    { "cluster_map_v2", commands_cluster_map_v2 },
-    { "discovery_access_audit", commands_access_audit },
-    { "dns_describe", commands_dns_list },
-    { "dns_list", commands_dns_list },
-    { "dns_register", commands_dns_register },
-    { "dns_unregister", commands_dns_unregister },
-    { "echo", run_echo },
-    { "echos", run_echos },
-    { "list_peers", commands_list_peers },
-    { "namespace_policy_apply", commands_policy_apply },
-    { "namespace_policy_audit", commands_policy_audit },
-    { "namespace_policy_export", commands_policy_export },
-    { "namespace_policy_validate", commands_policy_validate },
-    { "namespace_status", commands_namespace_status },
-    { "resolver_cache_stats", run_resolver_cache_stats },
-    { "resolver_resync", run_resolver_resync },
-    { "rpc_describe", commands_rpc_describe },
-    { "rpc_describe_local", commands_rpc_describe_local },
-    { "rpc_list", commands_rpc_list },
-    { "rpc_report", commands_rpc_report },
-    { "summary_query", commands_summary_query },
-    { "summary_watch", run_summary_watch },
+    { "catalog_query", .query = commands_catalog_items, .counts_as = "catalog_query" },
+    { "catalog_watch", .query = run_catalog_watch, .counts_as = "catalog_watch" },
+    { "cluster_map", .run = commands_cluster_map },
+    { "cluster_map_v2", .query = commands_cluster_map_v2, .counts_as = "cluster_map_v2" },
+    { "discovery_access_audit", .run = commands_access_audit },
+    { "dns_describe", .run = commands_dns_list },
+    { "dns_list", .run = commands_dns_list },
+    { "dns_register", .run = commands_dns_register },
+    { "dns_unregister", .run = commands_dns_unregister },
+    { "echo", .run = run_echo },
+    { "echos", .run = run_echos },
+    { "list_peers", .query = commands_list_peers },
+    { "namespace_policy_apply", .run = commands_policy_apply },
+    { "namespace_policy_audit", .run = commands_policy_audit },
+    { "namespace_policy_export", .run = commands_policy_export },
+    { "namespace_policy_validate", .run = commands_policy_validate },
+    { "namespace_status", .query = commands_namespace_status, .counts_as = "namespace_status" },
+    { "resolver_cache_stats", .run = run_resolver_cache_stats },
+    { "resolver_resync", .run = run_resolver_resync },
+    { "rpc_describe", .run = commands_rpc_describe },
+    { "rpc_describe_local", .query = commands_rpc_describe_local,
+        .counts_as = "rpc_describe_local" },
+    { "rpc_list", .query = commands_rpc_list, .counts_as = "catalog_query" },
+    { "rpc_report", .query = commands_rpc_report, .counts_as = "catalog_query" },
+    { "summary_query", .query = commands_summary_query, .counts_as = "summary_query" },
+    { "summary_watch", .query = run_summary_watch, .counts_as = "summary_watch" },
 };
 
 const struct command_entry *
@@ -259,5 +254,16 @@ commands_fetches(const struct command_entry *entry)
 struct command_result
 commands_run(const struct command_entry *entry, const struct command_call *call)
 {
-    return entry->run(call);
+    if (entry->run != NULL) {
+        return entry->run(call);
+    }
+    struct command_request request;
+    struct command_filter filter;
+    struct command_result failure;
+    if (!commands_read_request(call, &request, &failure) ||
+        !commands_make_filter(call, &request, &filter, &failure) ||
+        (entry->counts_as != NULL && !commands_may_ask(&filter, entry->counts_as, &failure))) {
+        return failure;
+    }
+    return entry->query(&filter);
 }

@@ -37,32 +37,24 @@ entry_type_of(struct span asked, const char **name)
 }
 
 struct command_result
-commands_catalog_query(const struct command_call *call)
+commands_catalog_query(struct command_filter *filter)
 {
-    struct command_request request;
-    struct command_filter filter;
-    struct command_result failure;
-    if (!commands_read_request(call, &request, &failure) ||
-        !commands_make_filter(call, &request, &filter, &failure) ||
-        !commands_may_ask(&filter, "catalog_query", &failure)) {
-        return failure;
-    }
+    const struct command_call *call = filter->call;
+    const struct command_request *request = filter->request;
     const char *name = "";
-    enum entry_type type = entry_type_of(request.entry_type, &name);
+    enum entry_type type = entry_type_of(request->entry_type, &name);
     if (type == ENTRY_UNKNOWN) {
         return commands_failed_with(
-            call, SPAN("ValueError"), "Unsupported catalog entry_type: ", request.entry_type);
+            call, SPAN("ValueError"), "Unsupported catalog entry_type: ", request->entry_type);
     }
-    struct command_window window = commands_window(&request);
+    struct command_window window = commands_window(request);
     struct order_page page = { .count = 0 };
-    bool paged = type == ENTRY_FUNCTIONS ? commands_page_functions(&filter, &window, &page)
-                                         : commands_page_nodes(&filter, &window, &page);
+    bool paged = type == ENTRY_FUNCTIONS ? commands_page_functions(filter, &window, &page)
+                                         : commands_page_nodes(filter, &window, &page);
     if (!paged) {
         return commands_no_memory();
     }
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
-    json_begin_object(&writer);
+    struct json_writer writer = commands_begin_answer(call);
     json_write_key(&writer, "entry_type");
     json_write_text(&writer, name);
     commands_write_generated_at(&writer, call);
@@ -79,8 +71,7 @@ commands_catalog_query(const struct command_call *call)
     }
     json_end_array(&writer);
     commands_write_page_token(&writer, &window, &page);
-    json_end_object(&writer);
-    return commands_written(call);
+    return commands_end_answer(&writer, call);
 }
 
 /* rpc_list and rpc_describe */
@@ -105,17 +96,15 @@ has_fetched(const struct command_call *call)
 }
 
 static struct command_result
-list_functions(const struct command_call *call, const struct command_request *request,
-    const struct command_filter *filter, enum detail detail)
+list_functions(const struct command_filter *filter, enum detail detail)
 {
+    const struct command_call *call = filter->call;
     struct order_page page;
-    struct command_window window = commands_window(request);
+    struct command_window window = commands_window(filter->request);
     if (!commands_page_functions(filter, &window, &page)) {
         return commands_no_memory();
     }
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
-    json_begin_object(&writer);
+    struct json_writer writer = commands_begin_answer(call);
     commands_write_generated_at(&writer, call);
     json_write_key(&writer, "items");
     json_begin_array(&writer);
@@ -129,22 +118,13 @@ list_functions(const struct command_call *call, const struct command_request *re
         json_write_raw(&writer, has_fetched(call) ? call->fetch->errors : SPAN("[]"));
     }
     commands_write_page_token(&writer, &window, &page);
-    json_end_object(&writer);
-    return commands_written(call);
+    return commands_end_answer(&writer, call);
 }
 
 struct command_result
-commands_rpc_list(const struct command_call *call)
+commands_rpc_list(struct command_filter *filter)
 {
-    struct command_request request;
-    struct command_filter filter;
-    struct command_result failure;
-    if (!commands_read_request(call, &request, &failure) ||
-        !commands_make_filter(call, &request, &filter, &failure) ||
-        !commands_may_ask(&filter, "catalog_query", &failure)) {
-        return failure;
-    }
-    return list_functions(call, &request, &filter, DETAIL_LIST);
+    return list_functions(filter, DETAIL_LIST);
 }
 
 static enum detail
@@ -154,29 +134,14 @@ detail_of(const struct command_request *request)
 }
 
 /* Own functions alone; asked for another node's or cluster's, there are none. */
-static struct command_result
-describe_local(const struct command_call *call, const struct command_request *request,
-    struct command_filter *filter)
+struct command_result
+commands_rpc_describe_local(struct command_filter *filter)
 {
     filter->nothing |=
         (filter->cluster_id.size > 0 && !span_equal(filter->cluster_id, filter->own->cluster_id)) ||
         (filter->node_id.size > 0 && !span_equal(filter->node_id, filter->own->url));
     filter->node_id = filter->own->url;
-    return list_functions(call, request, filter, detail_of(request));
-}
-
-struct command_result
-commands_rpc_describe_local(const struct command_call *call)
-{
-    struct command_request request;
-    struct command_filter filter;
-    struct command_result failure;
-    if (!commands_read_request(call, &request, &failure) ||
-        !commands_make_filter(call, &request, &filter, &failure) ||
-        !commands_may_ask(&filter, "rpc_describe_local", &failure)) {
-        return failure;
-    }
-    return describe_local(call, &request, &filter);
+    return list_functions(filter, detail_of(filter->request));
 }
 
 static enum message_result
@@ -225,7 +190,7 @@ commands_rpc_describe(const struct command_call *call)
         return failure;
     }
     if (span_is(request.mode, "local") || span_is(request.mode, "node")) {
-        return describe_local(call, &request, &filter);
+        return commands_rpc_describe_local(&filter);
     }
     bool known = request.mode.size == 0 || span_is(request.mode, "auto") ||
                  span_is(request.mode, "catalog") || span_is(request.mode, "scatter");
@@ -238,5 +203,5 @@ commands_rpc_describe(const struct command_call *call)
     if (fetches && !find_lacking(&filter, &failure)) {
         return failure;
     }
-    return list_functions(call, &request, &filter, detail_of(&request));
+    return list_functions(&filter, detail_of(&request));
 }

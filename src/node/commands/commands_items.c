@@ -6,8 +6,7 @@
 #include "node/commands/commands_request.h"
 
 struct items_wanted {
-    struct command_request request;
-    struct command_filter filter;
+    const struct command_filter *filter;
     enum item_kind kind;
 };
 
@@ -58,15 +57,15 @@ read_details(const struct command_call *call, struct span json, struct item_deta
 static bool
 wants_patterns(const struct items_wanted *wanted, const struct text_list *patterns)
 {
-    struct span topic = wanted->request.topic;
+    struct span topic = wanted->filter->request->topic;
     bool matches = topic.size == 0;
-    bool is_inside = wanted->request.namespace_filter.size == 0;
+    bool is_inside = wanted->filter->request->namespace_filter.size == 0;
     for (uint32_t i = 0; i < patterns->count; i++) {
         struct span pattern = patterns->items[i];
         struct span fixed = pubsub_pattern_prefix(pattern);
         matches |= pubsub_topic_matches(pattern, topic, false);
-        is_inside |= commands_in_namespace(wanted->request.namespace_filter, pattern);
-        if (fixed.size > 0 && !commands_shows(&wanted->filter, fixed)) {
+        is_inside |= commands_in_namespace(wanted->filter->request->namespace_filter, pattern);
+        if (fixed.size > 0 && !commands_shows(wanted->filter, fixed)) {
             return false;
         }
     }
@@ -77,12 +76,12 @@ wants_patterns(const struct items_wanted *wanted, const struct text_list *patter
 static bool
 wants_name(const struct items_wanted *wanted, const struct item_key *key)
 {
-    const struct command_request *request = &wanted->request;
+    const struct command_request *request = wanted->filter->request;
     struct span namespace = request->namespace_filter;
     if (key->kind == ITEM_QUEUE) {
         return (request->queue_name.size == 0 || span_equal(request->queue_name, key->name)) &&
                commands_in_namespace(namespace, key->name) &&
-               commands_shows(&wanted->filter, key->name);
+               commands_shows(wanted->filter, key->name);
     }
     return key->kind != ITEM_SERVICE ||
            ((namespace.size == 0 || span_equal(namespace, key->namespace)) &&
@@ -90,15 +89,15 @@ wants_name(const struct items_wanted *wanted, const struct item_key *key)
                (request->service_protocol.size == 0 ||
                    span_equal(request->service_protocol, key->protocol)) &&
                (!request->has_service_port || request->service_port == key->port) &&
-               commands_shows(&wanted->filter, key->namespace));
+               commands_shows(wanted->filter, key->namespace));
 }
 
 static bool
 wants_item(const struct items_wanted *wanted, const struct item *item)
 {
     const struct item_key *key = &item->is.key;
-    const struct command_request *request = &wanted->request;
-    const struct command_filter *filter = &wanted->filter;
+    const struct command_request *request = wanted->filter->request;
+    const struct command_filter *filter = wanted->filter;
     struct item_details details = { .scope = SPAN_NONE };
     bool is_topic = key->kind == ITEM_TOPIC;
     bool is_service = key->kind == ITEM_SERVICE;
@@ -122,7 +121,7 @@ list_items(
     const struct command_call *call, const struct items_wanted *wanted, const char *entry_type)
 {
     const struct items *items = member_items(call->member);
-    struct command_window window = commands_window(&wanted->request);
+    struct command_window window = commands_window(wanted->filter->request);
     struct order_page page;
     if (!commands_begin_page(
             call, &window, items_count(items, wanted->kind), compare_items, &page)) {
@@ -135,9 +134,7 @@ list_items(
         }
     }
     order_page_end(&page);
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
-    json_begin_object(&writer);
+    struct json_writer writer = commands_begin_answer(call);
     if (entry_type != NULL) {
         message_write_text(&writer, "entry_type", span_from_text(entry_type));
     }
@@ -149,8 +146,7 @@ list_items(
     }
     json_end_array(&writer);
     commands_write_page_token(&writer, &window, &page);
-    json_end_object(&writer);
-    return commands_written(call);
+    return commands_end_answer(&writer, call);
 }
 
 static const struct {
@@ -167,25 +163,17 @@ static const struct {
 
 /* catalog_query for all that is neither a function nor a node; those are commands_catalog_query's. */
 struct command_result
-commands_catalog_items(const struct command_call *call)
+commands_catalog_items(struct command_filter *filter)
 {
-    struct items_wanted wanted;
-    struct command_result failure;
-    if (!commands_read_request(call, &wanted.request, &failure)) {
-        return failure;
-    }
-    struct span asked = wanted.request.entry_type;
+    struct span asked = filter->request->entry_type;
     for (size_t i = 0; i < COUNT_OF(types); i++) {
         const char *plural = item_kind_key(types[i].kind);
         if (span_is(asked, types[i].singular) || span_is(asked, plural)) {
-            wanted.kind = types[i].kind;
-            return commands_make_filter(call, &wanted.request, &wanted.filter, &failure) &&
-                           commands_may_ask(&wanted.filter, "catalog_query", &failure)
-                       ? list_items(call, &wanted, plural)
-                       : failure;
+            return list_items(
+                filter->call, &(struct items_wanted){ filter, types[i].kind }, plural);
         }
     }
-    return commands_catalog_query(call);
+    return commands_catalog_query(filter);
 }
 
 static enum message_result
@@ -203,13 +191,14 @@ read_service(const struct message_reader *reader, uint32_t object, void *into)
 struct command_result
 commands_dns_list(const struct command_call *call)
 {
-    struct items_wanted wanted = { .kind = ITEM_SERVICE };
+    struct command_request request;
+    struct command_filter filter;
     struct command_result failure;
-    if (!commands_read_request(call, &wanted.request, &failure) ||
-        !commands_read(call, read_service, &wanted.request, &failure) ||
-        !commands_make_filter(call, &wanted.request, &wanted.filter, &failure) ||
-        !commands_may_ask(&wanted.filter, "catalog_query", &failure)) {
+    if (!commands_read_request(call, &request, &failure) ||
+        !commands_read(call, read_service, &request, &failure) ||
+        !commands_make_filter(call, &request, &filter, &failure) ||
+        !commands_may_ask(&filter, "catalog_query", &failure)) {
         return failure;
     }
-    return list_items(call, &wanted, NULL);
+    return list_items(call, &(struct items_wanted){ &filter, ITEM_SERVICE }, NULL);
 }

@@ -5,27 +5,19 @@
 #include "node/commands/commands_request.h"
 
 struct command_result
-commands_namespace_status(const struct command_call *call)
+commands_namespace_status(struct command_filter *filter)
 {
-    struct command_request request;
-    struct command_filter filter;
-    struct command_result failure;
-    if (!commands_read_request(call, &request, &failure) ||
-        !commands_make_filter(call, &request, &filter, &failure) ||
-        !commands_may_ask(&filter, "namespace_status", &failure)) {
-        return failure;
-    }
+    const struct command_call *call = filter->call;
+    const struct command_request *request = filter->request;
     const struct namespace_decision decision =
-        namespaces_decide(call->namespaces, request.namespace_filter, &filter.viewer);
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
-    json_begin_object(&writer);
-    if (request.namespace_filter.size > 0) {
-        message_write_text(&writer, "namespace", request.namespace_filter);
+        namespaces_decide(call->namespaces, request->namespace_filter, &filter->viewer);
+    struct json_writer writer = commands_begin_answer(call);
+    if (request->namespace_filter.size > 0) {
+        message_write_text(&writer, "namespace", request->namespace_filter);
     }
     commands_write_generated_at(&writer, call);
-    message_write_text(&writer, "viewer_cluster_id", filter.viewer.cluster_id);
-    message_write_optional(&writer, "viewer_tenant_id", filter.viewer.tenant_id);
+    message_write_text(&writer, "viewer_cluster_id", filter->viewer.cluster_id);
+    message_write_optional(&writer, "viewer_tenant_id", filter->viewer.tenant_id);
     json_write_key(&writer, "allowed");
     json_write_bool(&writer, decision.allowed);
     message_write_text(&writer, "reason", span_from_text(namespace_reason_name(decision.reason)));
@@ -34,15 +26,14 @@ commands_namespace_status(const struct command_call *call)
         namespace_rule_write(&writer, decision.rule);
     }
     const struct summary_export *export = &call->discovery->summary_export;
-    uint64_t exported = summary_export_count(export, request.namespace_filter);
-    if (request.namespace_filter.size > 0 && exported > 0) {
+    uint64_t exported = summary_export_count(export, request->namespace_filter);
+    if (request->namespace_filter.size > 0 && exported > 0) {
         json_write_key(&writer, "summaries_exported");
         json_write_u64(&writer, exported);
         json_write_key(&writer, "last_export_at");
         json_write_seconds(&writer, export->last_at.ns);
     }
-    json_end_object(&writer);
-    return commands_written(call);
+    return commands_end_answer(&writer, call);
 }
 
 static enum message_result
@@ -76,9 +67,7 @@ change_policy(const struct command_call *call, bool applies)
                    : commands_failed_with(call, SPAN("ValueError"),
                          "field has a wrong type or value: ", span_from_text(verdict.fault.key));
     }
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
-    json_begin_object(&writer);
+    struct json_writer writer = commands_begin_answer(call);
     if (applies) {
         json_write_key(&writer, "applied");
         json_write_bool(&writer, verdict.valid);
@@ -90,8 +79,7 @@ change_policy(const struct command_call *call, bool applies)
     json_write_u64(&writer, verdict.rule_count);
     json_write_key(&writer, "errors");
     json_write_raw(&writer, verdict.errors);
-    json_end_object(&writer);
-    return commands_written(call);
+    return commands_end_answer(&writer, call);
 }
 
 struct command_result
@@ -109,13 +97,10 @@ commands_policy_apply(const struct command_call *call)
 struct command_result
 commands_policy_export(const struct command_call *call)
 {
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
-    json_begin_object(&writer);
+    struct json_writer writer = commands_begin_answer(call);
     namespaces_write_policy(call->namespaces, &writer);
     commands_write_generated_at(&writer, call);
-    json_end_object(&writer);
-    return commands_written(call);
+    return commands_end_answer(&writer, call);
 }
 
 static struct command_result
@@ -127,14 +112,11 @@ write_journal(const struct command_call *call, const struct journal *journal)
         return failure;
     }
     bool all = !request.has_limit || request.limit < 0;
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
-    json_begin_object(&writer);
+    struct json_writer writer = commands_begin_answer(call);
     commands_write_generated_at(&writer, call);
     json_write_key(&writer, "entries");
     journal_write(journal, all ? UINT64_MAX : (uint64_t)request.limit, &writer);
-    json_end_object(&writer);
-    return commands_written(call);
+    return commands_end_answer(&writer, call);
 }
 
 struct command_result

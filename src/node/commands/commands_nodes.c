@@ -271,25 +271,19 @@ wants_peer(
 }
 
 struct command_result
-commands_list_peers(const struct command_call *call)
+commands_list_peers(struct command_filter *filter)
 {
-    struct command_request request;
-    struct command_filter filter;
-    struct command_result failure;
+    const struct command_call *call = filter->call;
     struct met met;
     struct order_page page;
     const struct catalog *catalog = member_catalog(call->member);
     struct command_window everybody = { .limit = catalog_node_count(catalog) };
-    if (!commands_read_request(call, &request, &failure) ||
-        !commands_make_filter(call, &request, &filter, &failure)) {
-        return failure;
-    }
     bool written = gather_met(call, &met) &&
                    commands_begin_page(call, &everybody, everybody.limit, compare_urls, &page);
     size_t cursor = 0;
     const struct catalog_node *node;
     while (written && (node = catalog_next_node(catalog, &cursor)) != NULL) {
-        if (wants_peer(&filter, node, &met)) {
+        if (wants_peer(filter, node, &met)) {
             order_page_offer(&page, node);
         }
     }
@@ -301,7 +295,7 @@ commands_list_peers(const struct command_call *call)
     json_begin_array(&writer);
     for (size_t i = 0; written && i < page.count; i++) {
         node = page.items[i];
-        written = write_peer(&writer, &filter, node, find_met(&met, node->descriptor.key.node_id));
+        written = write_peer(&writer, filter, node, find_met(&met, node->descriptor.key.node_id));
     }
     json_end_array(&writer);
     return written ? commands_written(call) : commands_no_memory();
@@ -376,9 +370,7 @@ map_nodes(const struct command_filter *filter, const struct command_window *wind
         }
     }
     order_page_end(&page);
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
-    json_begin_object(&writer);
+    struct json_writer writer = commands_begin_answer(call);
     write_key_string(&writer, "cluster_id", filter->own->cluster_id);
     commands_write_generated_at(&writer, call);
     json_write_key(&writer, "nodes");
@@ -394,8 +386,7 @@ map_nodes(const struct command_filter *filter, const struct command_window *wind
     if (paged) {
         commands_write_page_token(&writer, window, &page);
     }
-    json_end_object(&writer);
-    return commands_written(call);
+    return commands_end_answer(&writer, call);
 }
 
 /* All nodes, whatever is asked: the older command takes no request. */
@@ -413,16 +404,8 @@ commands_cluster_map(const struct command_call *call)
 }
 
 struct command_result
-commands_cluster_map_v2(const struct command_call *call)
+commands_cluster_map_v2(struct command_filter *filter)
 {
-    struct command_request request;
-    struct command_filter filter;
-    struct command_result failure;
-    if (!commands_read_request(call, &request, &failure) ||
-        !commands_make_filter(call, &request, &filter, &failure) ||
-        !commands_may_ask(&filter, "cluster_map_v2", &failure)) {
-        return failure;
-    }
-    struct command_window window = commands_window(&request);
-    return map_nodes(&filter, &window, true);
+    struct command_window window = commands_window(filter->request);
+    return map_nodes(filter, &window, true);
 }

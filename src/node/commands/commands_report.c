@@ -115,24 +115,15 @@ count_functions(const struct command_filter *filter, struct report *report)
 }
 
 struct command_result
-commands_rpc_report(const struct command_call *call)
+commands_rpc_report(struct command_filter *filter)
 {
-    struct command_request request;
-    struct command_filter filter;
-    struct command_result failure;
+    const struct command_call *call = filter->call;
     struct report report = { .total = 0 };
-    if (!commands_read_request(call, &request, &failure) ||
-        !commands_make_filter(call, &request, &filter, &failure) ||
-        !commands_may_ask(&filter, "catalog_query", &failure)) {
-        return failure;
-    }
     tally_init(&report.namespaces, call);
     tally_init(&report.clusters, call);
     tally_init(&report.tags, call);
-    count_functions(&filter, &report);
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
-    json_begin_object(&writer);
+    count_functions(filter, &report);
+    struct json_writer writer = commands_begin_answer(call);
     commands_write_generated_at(&writer, call);
     json_write_key(&writer, "total_functions");
     json_write_u64(&writer, report.total);

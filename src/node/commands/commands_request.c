@@ -55,6 +55,22 @@ commands_written(const struct command_call *call)
     return (struct command_result){ .success = true, .value = text };
 }
 
+struct json_writer
+commands_begin_answer(const struct command_call *call)
+{
+    buf_reset(call->out);
+    struct json_writer writer = json_write_into(call->out);
+    json_begin_object(&writer);
+    return writer;
+}
+
+struct command_result
+commands_end_answer(struct json_writer *writer, const struct command_call *call)
+{
+    json_end_object(writer);
+    return commands_written(call);
+}
+
 void
 commands_write_generated_at(struct json_writer *writer, const struct command_call *call)
 {

@@ -148,6 +148,11 @@ void commands_write_generated_at(struct json_writer *writer, const struct comman
 /* What was written to call->out, in the arena; or a failure when it was too much. */
 struct command_result commands_written(const struct command_call *call);
 
+/* An answer that is an object: open it in call->out; close it, and return commands_written(). */
+struct json_writer commands_begin_answer(const struct command_call *call);
+struct command_result commands_end_answer(
+    struct json_writer *writer, const struct command_call *call);
+
 struct command_result commands_failed(struct span error_type, struct span error);
 
 /* The parts as one text, in the arena. */
@@ -167,24 +172,24 @@ struct command_result commands_failed_with(
 struct command_result commands_refused(uint32_t code, struct span message, struct span details);
 
 /* The commands that have files of their own. */
-struct command_result commands_catalog_query(const struct command_call *call);
-struct command_result commands_catalog_items(const struct command_call *call);
+struct command_result commands_catalog_query(struct command_filter *filter);
+struct command_result commands_catalog_items(struct command_filter *filter);
 struct command_result commands_dns_list(const struct command_call *call);
 struct command_result commands_dns_register(const struct command_call *call);
 struct command_result commands_dns_unregister(const struct command_call *call);
-struct command_result commands_namespace_status(const struct command_call *call);
+struct command_result commands_namespace_status(struct command_filter *filter);
 struct command_result commands_policy_validate(const struct command_call *call);
 struct command_result commands_policy_apply(const struct command_call *call);
 struct command_result commands_policy_export(const struct command_call *call);
 struct command_result commands_policy_audit(const struct command_call *call);
 struct command_result commands_access_audit(const struct command_call *call);
-struct command_result commands_rpc_list(const struct command_call *call);
+struct command_result commands_rpc_list(struct command_filter *filter);
 struct command_result commands_rpc_describe(const struct command_call *call);
-struct command_result commands_rpc_describe_local(const struct command_call *call);
-struct command_result commands_rpc_report(const struct command_call *call);
-struct command_result commands_summary_query(const struct command_call *call);
-struct command_result commands_list_peers(const struct command_call *call);
+struct command_result commands_rpc_describe_local(struct command_filter *filter);
+struct command_result commands_rpc_report(struct command_filter *filter);
+struct command_result commands_summary_query(struct command_filter *filter);
+struct command_result commands_list_peers(struct command_filter *filter);
 struct command_result commands_cluster_map(const struct command_call *call);
-struct command_result commands_cluster_map_v2(const struct command_call *call);
+struct command_result commands_cluster_map_v2(struct command_filter *filter);
 
 #endif

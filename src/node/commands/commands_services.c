@@ -242,9 +242,7 @@ commands_dns_register(const struct command_call *call)
     if (result != ITEMS_OK) {
         return why_not(result);
     }
-    buf_reset(call->out);
-    writer = json_write_into(call->out);
-    json_begin_object(&writer);
+    writer = commands_begin_answer(call);
     write_id(&writer, call, members.value);
     json_write_key(&writer, "service");
     if (service.ttl_ns == 0) {
@@ -257,8 +255,7 @@ commands_dns_register(const struct command_call *call)
     }
     json_write_key(&writer, "registered_at");
     json_write_seconds(&writer, call->now.wall.ns);
-    json_end_object(&writer);
-    return commands_written(call);
+    return commands_end_answer(&writer, call);
 }
 
 struct command_result
@@ -270,12 +267,9 @@ commands_dns_unregister(const struct command_call *call)
         return failure;
     }
     bool removed = member_unadvertise(call->member, &service.key) == ITEMS_OK;
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
-    json_begin_object(&writer);
+    struct json_writer writer = commands_begin_answer(call);
     json_write_key(&writer, "removed");
     json_write_bool(&writer, removed);
     commands_write_generated_at(&writer, call);
-    json_end_object(&writer);
-    return commands_written(call);
+    return commands_end_answer(&writer, call);
 }

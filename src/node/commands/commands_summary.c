@@ -127,29 +127,21 @@ write_ingress(struct json_writer *writer, const struct command_filter *filter,
 }
 
 struct command_result
-commands_summary_query(const struct command_call *call)
+commands_summary_query(struct command_filter *filter)
 {
-    struct command_request request;
-    struct command_filter filter;
-    struct command_result failure;
-    if (!commands_read_request(call, &request, &failure) ||
-        !commands_make_filter(call, &request, &filter, &failure) ||
-        !commands_may_ask(&filter, "summary_query", &failure)) {
-        return failure;
-    }
+    const struct command_call *call = filter->call;
+    const struct command_request *request = filter->request;
     struct order_page page;
-    const struct command_window window = commands_window(&request);
+    const struct command_window window = commands_window(request);
     bool cached =
-        call->discovery->summary_cache.config->enabled && filter.scope >= COMMAND_SCOPE_REGION;
-    if (!(cached ? page_cached(&filter, &window, &page) : page_own(&filter, &window, &page))) {
+        call->discovery->summary_cache.config->enabled && filter->scope >= COMMAND_SCOPE_REGION;
+    if (!(cached ? page_cached(filter, &window, &page) : page_own(filter, &window, &page))) {
         return commands_no_memory();
     }
     order_page_end(&page);
-    const struct summary_context context = { call->namespaces, filter.own->region, request.scope,
+    const struct summary_context context = { call->namespaces, filter->own->region, request->scope,
         call->now.wall, MEMBER_TTL_NS };
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
-    json_begin_object(&writer);
+    struct json_writer writer = commands_begin_answer(call);
     commands_write_generated_at(&writer, call);
     json_write_key(&writer, "items");
     json_begin_array(&writer);
@@ -157,10 +149,9 @@ commands_summary_query(const struct command_call *call)
         summary_write(&writer, page.items[i], &context);
     }
     json_end_array(&writer);
-    if (request.include_ingress && page.count > window.offset) {
-        write_ingress(&writer, &filter, &page.items[window.offset], page.count - window.offset);
+    if (request->include_ingress && page.count > window.offset) {
+        write_ingress(&writer, filter, &page.items[window.offset], page.count - window.offset);
     }
     commands_write_page_token(&writer, &window, &page);
-    json_end_object(&writer);
-    return commands_written(call);
+    return commands_end_answer(&writer, call);
 }
