@@ -10,10 +10,8 @@
 static void
 encode_life(struct json_writer *writer, struct wall advertised_at, uint64_t ttl_ns)
 {
-    json_write_key(writer, "advertised_at");
-    json_write_seconds(writer, advertised_at.ns);
-    json_write_key(writer, "ttl_seconds");
-    json_write_seconds(writer, ttl_ns > INT64_MAX ? INT64_MAX : (int64_t)ttl_ns);
+    message_write_seconds(writer, "advertised_at", advertised_at.ns);
+    message_write_seconds(writer, "ttl_seconds", ttl_ns > INT64_MAX ? INT64_MAX : (int64_t)ttl_ns);
 }
 
 void
@@ -39,12 +37,10 @@ function_endpoint_encode(struct json_writer *writer, const struct function_endpo
     message_write_list(writer, "tags", &endpoint->tags);
     encode_life(writer, endpoint->advertised_at, endpoint->ttl_ns);
     if (endpoint->rpc_summary.size > 0) {
-        json_write_key(writer, "rpc_summary");
-        json_write_raw(writer, endpoint->rpc_summary);
+        message_write_raw(writer, "rpc_summary", endpoint->rpc_summary);
     }
     if (endpoint->rpc_spec.size > 0) {
-        json_write_key(writer, "rpc_spec");
-        json_write_raw(writer, endpoint->rpc_spec);
+        message_write_raw(writer, "rpc_spec", endpoint->rpc_spec);
     }
     if (endpoint->spec_digest.size > 0) {
         message_write_text(writer, "spec_digest", endpoint->spec_digest);
@@ -61,9 +57,8 @@ node_descriptor_encode(struct json_writer *writer, const struct node_descriptor 
     message_write_text(writer, "scope", node->scope);
     message_write_list(writer, "resources", &node->resources);
     message_write_list(writer, "capabilities", &node->capabilities);
-    json_write_key(writer, "transport_endpoints");
-    json_write_raw(
-        writer, node->transport_endpoints.size == 0 ? SPAN("[]") : node->transport_endpoints);
+    message_write_raw(writer, "transport_endpoints",
+        node->transport_endpoints.size == 0 ? SPAN("[]") : node->transport_endpoints);
     message_write_list(writer, "tags", &node->tags);
     encode_life(writer, node->advertised_at, node->ttl_ns);
     if (node->region.size > 0) {
@@ -159,8 +154,7 @@ delta_encode(struct buf *out, const struct delta *delta)
     json_begin_object(&writer);
     message_write_text(&writer, "update_id", delta->update_id);
     message_write_text(&writer, "cluster_id", delta->cluster_id);
-    json_write_key(&writer, "sent_at");
-    json_write_seconds(&writer, delta->sent_at.ns);
+    message_write_seconds(&writer, "sent_at", delta->sent_at.ns);
     encode_functions(&writer, delta);
     for (enum item_kind kind = ITEM_TOPIC; kind < ITEM_KIND_COUNT; kind++) {
         encode_items(&writer, delta, kind);
@@ -178,30 +172,21 @@ function_description_encode(
     json_write_key(writer, "identity");
     function_identity_encode(writer, &endpoint->key.identity);
     if (namespace.size > 0) {
-        json_write_key(writer, "namespace");
-        json_write_string(writer, namespace);
+        message_write_text(writer, "namespace", namespace);
     }
-    json_write_key(writer, "node_id");
-    json_write_string(writer, endpoint->key.node_id);
-    json_write_key(writer, "cluster_id");
-    json_write_string(writer, endpoint->key.cluster_id);
-    json_write_key(writer, "resources");
-    text_list_encode(writer, &endpoint->key.resources);
-    json_write_key(writer, "tags");
-    text_list_encode(writer, &endpoint->tags);
-    json_write_key(writer, "scope");
-    json_write_string(writer, endpoint->scope);
+    message_write_text(writer, "node_id", endpoint->key.node_id);
+    message_write_text(writer, "cluster_id", endpoint->key.cluster_id);
+    message_write_list(writer, "resources", &endpoint->key.resources);
+    message_write_list(writer, "tags", &endpoint->tags);
+    message_write_text(writer, "scope", endpoint->scope);
     if (endpoint->rpc_summary.size > 0) {
-        json_write_key(writer, "summary");
-        json_write_raw(writer, endpoint->rpc_summary);
+        message_write_raw(writer, "summary", endpoint->rpc_summary);
     }
     if (with_spec && endpoint->rpc_spec.size > 0) {
-        json_write_key(writer, "spec");
-        json_write_raw(writer, endpoint->rpc_spec);
+        message_write_raw(writer, "spec", endpoint->rpc_spec);
     }
     if (endpoint->spec_digest.size > 0) {
-        json_write_key(writer, "spec_digest");
-        json_write_string(writer, endpoint->spec_digest);
+        message_write_text(writer, "spec_digest", endpoint->spec_digest);
     }
     json_end_object(writer);
 }

@@ -171,8 +171,7 @@ write_parameter(struct json_writer *writer, const struct function_parameter *par
     }
     write_some(writer, "type", parameter->type);
     if (parameter->default_value.size > 0) {
-        json_write_key(writer, "default");
-        json_write_raw(writer, parameter->default_value);
+        message_write_raw(writer, "default", parameter->default_value);
     }
     write_some(writer, "default_text", parameter->default_text);
     write_some(writer, "doc", parameter->doc);

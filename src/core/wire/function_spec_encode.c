@@ -120,13 +120,11 @@ write_default(struct json_writer *writer, const struct function_parameter *param
     bool is_text = !is_json && parameter->default_text.size > 0;
     json_write_key(writer, "default");
     json_begin_object(writer);
-    json_write_key(writer, "has_default");
-    json_write_bool(writer, is_json || is_text);
+    message_write_flag(writer, "has_default", is_json || is_text);
     json_write_key(writer, "encoding");
     json_write_text(writer, is_json ? "json" : is_text ? "repr" : "none");
     if (is_json) {
-        json_write_key(writer, "json_value");
-        json_write_raw(writer, parameter->default_value);
+        message_write_raw(writer, "json_value", parameter->default_value);
     } else if (is_text) {
         message_write_text(writer, "repr_value", parameter->default_text);
     }
@@ -147,8 +145,7 @@ write_parameters(struct encoding *encoding)
         json_write_text(writer, parameter_kind_name(parameter->kind));
         json_write_key(writer, "type_spec");
         function_type_encode(writer, parameter->type);
-        json_write_key(writer, "required");
-        json_write_bool(writer, parameter_is_required(parameter));
+        message_write_flag(writer, "required", parameter_is_required(parameter));
         write_default(writer, parameter);
         message_write_text(writer, "doc", parameter->doc);
         json_end_object(writer);
@@ -247,10 +244,8 @@ encode_summary(struct encoding *encoding, struct span digest)
     function_identity_encode(&writer, encoding->subject->identity);
     message_write_text(&writer, "namespace", encoding->namespace);
     message_write_text(&writer, "summary", encoding->summary);
-    json_write_key(&writer, "parameter_count");
-    json_write_u64(&writer, spec->parameter_count);
-    json_write_key(&writer, "required_parameter_count");
-    json_write_u64(&writer, required);
+    message_write_u64(&writer, "parameter_count", spec->parameter_count);
+    message_write_u64(&writer, "required_parameter_count", required);
     json_write_key(&writer, "return_type");
     function_type_encode(&writer, spec->returns);
     json_write_key(&writer, "spec_version");

@@ -4,6 +4,7 @@
 
 #include "base/ascii.h"
 #include "core/limits.h"
+#include "core/wire/message_fields.h"
 
 static bool
 is_blank(int byte)
@@ -290,8 +291,7 @@ function_type_fits(struct span type, const struct json_doc *doc, uint32_t value)
 static void
 write_member(struct json_writer *writer, const char *key, struct span text)
 {
-    json_write_key(writer, key);
-    json_write_string(writer, text);
+    message_write_text(writer, key, text);
 }
 
 static uint32_t
@@ -353,8 +353,7 @@ function_type_encode(struct json_writer *writer, struct span type)
         optional = optional || (is_union && span_is(piece, "None"));
     }
     json_end_array(writer);
-    json_write_key(writer, "is_optional");
-    json_write_bool(writer, optional);
+    message_write_flag(writer, "is_optional", optional);
     write_origin(writer, name, is_union, inside.size > 0);
     json_end_object(writer);
 }

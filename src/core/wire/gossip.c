@@ -120,12 +120,9 @@ begin_message(struct buf *out, struct span message_id, struct span type_text, st
     json_write_text(&writer, "fabric-gossip");
     json_write_key(&writer, "payload");
     json_begin_object(&writer);
-    json_write_key(&writer, "message_id");
-    json_write_string(&writer, message_id);
-    json_write_key(&writer, "message_type");
-    json_write_string(&writer, type_text);
-    json_write_key(&writer, "sender_id");
-    json_write_string(&writer, sender_id);
+    message_write_text(&writer, "message_id", message_id);
+    message_write_text(&writer, "message_type", type_text);
+    message_write_text(&writer, "sender_id", sender_id);
     json_write_key(&writer, "payload");
     return writer;
 }
@@ -133,15 +130,13 @@ begin_message(struct buf *out, struct span message_id, struct span type_text, st
 static void
 encode_integer(struct json_writer *writer, const char *key, int64_t value)
 {
-    json_write_key(writer, key);
-    json_write_i64(writer, value);
+    message_write_i64(writer, key, value);
 }
 
 static void
 encode_time(struct json_writer *writer, const char *key, struct wall time)
 {
-    json_write_key(writer, key);
-    json_write_seconds(writer, time.ns);
+    message_write_seconds(writer, key, time.ns);
 }
 
 static void
@@ -175,8 +170,8 @@ gossip_encode_passed_on(struct buf *out, const struct envelope *envelope,
     struct json_writer writer = begin_message(out, gossip->message_id, gossip->type_text, own_url);
     json_write_raw(
         &writer, gossip->payload == 0 ? SPAN("null") : json_raw(&envelope->doc, gossip->payload));
-    json_write_key(&writer, "vector_clock");
-    json_write_raw(&writer, gossip->vector_clock.size == 0 ? SPAN("{}") : gossip->vector_clock);
+    message_write_raw(&writer, "vector_clock",
+        gossip->vector_clock.size == 0 ? SPAN("{}") : gossip->vector_clock);
     encode_integer(&writer, "sequence_number", gossip->sequence_number);
     encode_integer(&writer, "ttl", gossip->ttl - 1);
     encode_integer(&writer, "hop_count", gossip->hop_count + 1);
@@ -221,8 +216,7 @@ gossip_encode_end(struct buf *out, const struct gossip_header *header)
     if (header->travels) {
         encode_path(&writer, &empty, header->sender_id);
     } else {
-        json_write_key(&writer, "propagation_path");
-        text_list_encode(&writer, &empty);
+        message_write_list(&writer, "propagation_path", &empty);
     }
     end_message(&writer, &empty, &header->sent_to);
 }

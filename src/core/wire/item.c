@@ -283,8 +283,7 @@ item_key_encode(struct json_writer *writer, const struct item_key *key, struct s
         message_write_text(writer, "namespace", key->namespace);
         message_write_text(writer, "name", key->name);
         message_write_text(writer, "protocol", key->protocol);
-        json_write_key(writer, "port");
-        json_write_i64(writer, key->port);
+        message_write_i64(writer, "port", key->port);
     }
     json_end_object(writer);
 }
@@ -298,9 +297,8 @@ item_encode(struct buf *out, struct span members, const struct catalog_item *ite
     writer.comma = members.size > 2;
     message_write_text(&writer, "node_id", item->key.node_id);
     message_write_text(&writer, "cluster_id", item->cluster_id);
-    json_write_key(&writer, "advertised_at");
-    json_write_seconds(&writer, item->advertised_at.ns);
-    json_write_key(&writer, "ttl_seconds");
-    json_write_seconds(&writer, item->ttl_ns > INT64_MAX ? INT64_MAX : (int64_t)item->ttl_ns);
+    message_write_seconds(&writer, "advertised_at", item->advertised_at.ns);
+    message_write_seconds(
+        &writer, "ttl_seconds", item->ttl_ns > INT64_MAX ? INT64_MAX : (int64_t)item->ttl_ns);
     json_end_object(&writer);
 }

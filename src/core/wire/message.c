@@ -377,6 +377,41 @@ message_write_list(struct json_writer *writer, const char *key, const struct tex
     text_list_encode(writer, list);
 }
 
+void
+message_write_u64(struct json_writer *writer, const char *key, uint64_t value)
+{
+    json_write_key(writer, key);
+    json_write_u64(writer, value);
+}
+
+void
+message_write_i64(struct json_writer *writer, const char *key, int64_t value)
+{
+    json_write_key(writer, key);
+    json_write_i64(writer, value);
+}
+
+void
+message_write_flag(struct json_writer *writer, const char *key, bool value)
+{
+    json_write_key(writer, key);
+    json_write_bool(writer, value);
+}
+
+void
+message_write_seconds(struct json_writer *writer, const char *key, int64_t ns)
+{
+    json_write_key(writer, key);
+    json_write_seconds(writer, ns);
+}
+
+void
+message_write_raw(struct json_writer *writer, const char *key, struct span json)
+{
+    json_write_key(writer, key);
+    json_write_raw(writer, json);
+}
+
 struct span
 message_find_text(const struct message_reader *reader, uint32_t object, const char *key)
 {

@@ -126,4 +126,11 @@ void message_write_optional(struct json_writer *writer, const char *key, struct 
 void message_write_text(struct json_writer *writer, const char *key, struct span text);
 void message_write_list(struct json_writer *writer, const char *key, const struct text_list *list);
 
+/* A member with another value, as json_write.h writes it. */
+void message_write_u64(struct json_writer *writer, const char *key, uint64_t value);
+void message_write_i64(struct json_writer *writer, const char *key, int64_t value);
+void message_write_flag(struct json_writer *writer, const char *key, bool value);
+void message_write_seconds(struct json_writer *writer, const char *key, int64_t ns);
+void message_write_raw(struct json_writer *writer, const char *key, struct span json);
+
 #endif

@@ -122,14 +122,10 @@ static void
 encode_metrics(struct json_writer *writer, const struct status *status)
 {
     json_begin_object(writer);
-    json_write_key(writer, "messages_processed");
-    json_write_i64(writer, status->messages_processed);
-    json_write_key(writer, "rpc_responses_skipped");
-    json_write_i64(writer, status->rpc_responses_skipped);
-    json_write_key(writer, "server_messages");
-    json_write_i64(writer, status->server_messages);
-    json_write_key(writer, "other_messages");
-    json_write_i64(writer, status->other_messages);
+    message_write_i64(writer, "messages_processed", status->messages_processed);
+    message_write_i64(writer, "rpc_responses_skipped", status->rpc_responses_skipped);
+    message_write_i64(writer, "server_messages", status->server_messages);
+    message_write_i64(writer, "other_messages", status->other_messages);
     json_end_object(writer);
 }
 
@@ -140,15 +136,10 @@ encode_function_catalog(
     json_begin_array(writer);
     for (uint32_t i = 0; i < catalog_count; i++) {
         json_begin_object(writer);
-        json_write_key(writer, "name");
-        json_write_string(writer, catalog[i].name);
-        json_write_key(writer, "function_id");
-        json_write_string(writer, catalog[i].function_id);
-        json_write_key(writer, "version");
-        json_write_string(writer, catalog[i].version_text);
-        json_write_key(writer, "resources");
-        json_begin_array(writer);
-        json_end_array(writer);
+        message_write_text(writer, "name", catalog[i].name);
+        message_write_text(writer, "function_id", catalog[i].function_id);
+        message_write_text(writer, "version", catalog[i].version_text);
+        message_write_raw(writer, "resources", SPAN("[]"));
         json_end_object(writer);
     }
     json_end_array(writer);
@@ -173,8 +164,7 @@ static void
 end_server(struct json_writer *writer, struct span u)
 {
     json_end_object(writer);
-    json_write_key(writer, "u");
-    json_write_string(writer, u);
+    message_write_text(writer, "u", u);
     json_end_object(writer);
 }
 
@@ -183,28 +173,18 @@ status_encode(struct buf *out, const struct status *status, const struct functio
     uint32_t catalog_count, struct span u)
 {
     struct json_writer writer = begin_server(out, "STATUS");
-    json_write_key(&writer, "server_url");
-    json_write_string(&writer, status->server_url);
-    json_write_key(&writer, "cluster_id");
-    json_write_string(&writer, status->cluster_id);
-    json_write_key(&writer, "instance_id");
-    json_write_string(&writer, status->instance_id);
-    json_write_key(&writer, "timestamp");
-    json_write_seconds(&writer, status->timestamp.ns);
-    json_write_key(&writer, "status");
-    json_write_string(&writer, status->status);
-    json_write_key(&writer, "active_clients");
-    json_write_i64(&writer, status->active_clients);
-    json_write_key(&writer, "peer_count");
-    json_write_i64(&writer, status->peer_count);
-    json_write_key(&writer, "funs");
-    text_list_encode(&writer, &status->functions);
-    json_write_key(&writer, "locs");
-    text_list_encode(&writer, &status->resources);
+    message_write_text(&writer, "server_url", status->server_url);
+    message_write_text(&writer, "cluster_id", status->cluster_id);
+    message_write_text(&writer, "instance_id", status->instance_id);
+    message_write_seconds(&writer, "timestamp", status->timestamp.ns);
+    message_write_text(&writer, "status", status->status);
+    message_write_i64(&writer, "active_clients", status->active_clients);
+    message_write_i64(&writer, "peer_count", status->peer_count);
+    message_write_list(&writer, "funs", &status->functions);
+    message_write_list(&writer, "locs", &status->resources);
     json_write_key(&writer, "function_catalog");
     encode_function_catalog(&writer, catalog, catalog_count);
-    json_write_key(&writer, "advertised_urls");
-    text_list_encode(&writer, &status->advertised_urls);
+    message_write_list(&writer, "advertised_urls", &status->advertised_urls);
     json_write_key(&writer, "metrics");
     encode_metrics(&writer, status);
     if (status->extended) {
@@ -273,15 +253,11 @@ void
 goodbye_encode(struct buf *out, const struct goodbye *goodbye, struct span u)
 {
     struct json_writer writer = begin_server(out, "GOODBYE");
-    json_write_key(&writer, "departing_node_url");
-    json_write_string(&writer, goodbye->departing_node_url);
-    json_write_key(&writer, "cluster_id");
-    json_write_string(&writer, goodbye->cluster_id);
+    message_write_text(&writer, "departing_node_url", goodbye->departing_node_url);
+    message_write_text(&writer, "cluster_id", goodbye->cluster_id);
     json_write_key(&writer, "reason");
     json_write_text(&writer, goodbye_reason_name(goodbye->reason));
-    json_write_key(&writer, "instance_id");
-    json_write_string(&writer, goodbye->instance_id);
-    json_write_key(&writer, "timestamp");
-    json_write_seconds(&writer, goodbye->timestamp.ns);
+    message_write_text(&writer, "instance_id", goodbye->instance_id);
+    message_write_seconds(&writer, "timestamp", goodbye->timestamp.ns);
     end_server(&writer, u);
 }

@@ -8,6 +8,7 @@
 #include "base/reason.h"
 #include "core/json/json_skip.h"
 #include "core/json/json_write.h"
+#include "core/wire/message_fields.h"
 #include "node/commands/commands_request.h"
 
 struct command_entry {
@@ -108,20 +109,16 @@ watch(struct command_filter *filter, const char *command, struct span topic, boo
     }
     struct span whole = arena_copy(call->arena, buf_span(call->out));
     struct json_writer writer = commands_begin_answer(call);
-    json_write_key(&writer, "topic");
-    json_write_string(&writer, whole);
+    message_write_text(&writer, "topic", whole);
     commands_write_generated_at(&writer, call);
     if (request->scope.size > 0) {
-        json_write_key(&writer, "scope");
-        json_write_string(&writer, request->scope);
+        message_write_text(&writer, "scope", request->scope);
     }
     if (request->namespace_filter.size > 0) {
-        json_write_key(&writer, "namespace");
-        json_write_string(&writer, request->namespace_filter);
+        message_write_text(&writer, "namespace", request->namespace_filter);
     }
-    json_write_key(&writer, "cluster_id");
-    json_write_string(
-        &writer, request->cluster_id.size > 0 ? request->cluster_id : filter->own->cluster_id);
+    message_write_text(&writer, "cluster_id",
+        request->cluster_id.size > 0 ? request->cluster_id : filter->own->cluster_id);
     return commands_end_answer(&writer, call);
 }
 

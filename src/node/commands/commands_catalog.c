@@ -114,8 +114,7 @@ list_functions(const struct command_filter *filter, enum detail detail)
     }
     json_end_array(&writer);
     if (detail != DETAIL_LIST) {
-        json_write_key(&writer, "errors");
-        json_write_raw(&writer, has_fetched(call) ? call->fetch->errors : SPAN("[]"));
+        message_write_raw(&writer, "errors", has_fetched(call) ? call->fetch->errors : SPAN("[]"));
     }
     commands_write_page_token(&writer, &window, &page);
     return commands_end_answer(&writer, call);

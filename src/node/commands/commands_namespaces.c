@@ -18,8 +18,7 @@ commands_namespace_status(struct command_filter *filter)
     commands_write_generated_at(&writer, call);
     message_write_text(&writer, "viewer_cluster_id", filter->viewer.cluster_id);
     message_write_optional(&writer, "viewer_tenant_id", filter->viewer.tenant_id);
-    json_write_key(&writer, "allowed");
-    json_write_bool(&writer, decision.allowed);
+    message_write_flag(&writer, "allowed", decision.allowed);
     message_write_text(&writer, "reason", span_from_text(namespace_reason_name(decision.reason)));
     if (decision.rule != NULL) {
         json_write_key(&writer, "rule");
@@ -28,10 +27,8 @@ commands_namespace_status(struct command_filter *filter)
     const struct summary_export *export = &call->discovery->summary_export;
     uint64_t exported = summary_export_count(export, request->namespace_filter);
     if (request->namespace_filter.size > 0 && exported > 0) {
-        json_write_key(&writer, "summaries_exported");
-        json_write_u64(&writer, exported);
-        json_write_key(&writer, "last_export_at");
-        json_write_seconds(&writer, export->last_at.ns);
+        message_write_u64(&writer, "summaries_exported", exported);
+        message_write_seconds(&writer, "last_export_at", export->last_at.ns);
     }
     return commands_end_answer(&writer, call);
 }
@@ -69,16 +66,12 @@ change_policy(const struct command_call *call, bool applies)
     }
     struct json_writer writer = commands_begin_answer(call);
     if (applies) {
-        json_write_key(&writer, "applied");
-        json_write_bool(&writer, verdict.valid);
+        message_write_flag(&writer, "applied", verdict.valid);
     }
-    json_write_key(&writer, "valid");
-    json_write_bool(&writer, verdict.valid);
+    message_write_flag(&writer, "valid", verdict.valid);
     commands_write_generated_at(&writer, call);
-    json_write_key(&writer, "rule_count");
-    json_write_u64(&writer, verdict.rule_count);
-    json_write_key(&writer, "errors");
-    json_write_raw(&writer, verdict.errors);
+    message_write_u64(&writer, "rule_count", verdict.rule_count);
+    message_write_raw(&writer, "errors", verdict.errors);
     return commands_end_answer(&writer, call);
 }
 

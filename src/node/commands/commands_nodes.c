@@ -5,6 +5,7 @@
  */
 #include "core/json/json_write.h"
 #include "core/wire/delta.h"
+#include "core/wire/message_fields.h"
 #include "node/commands/commands_request.h"
 
 /* A peer that is gone stays in list_peers for so long (cluster-protocol.md 4.5). */
@@ -111,20 +112,6 @@ own_load(const struct command_call *call, const struct met *met)
 }
 
 static void
-write_key_i64(struct json_writer *writer, const char *key, int64_t value)
-{
-    json_write_key(writer, key);
-    json_write_i64(writer, value);
-}
-
-static void
-write_key_string(struct json_writer *writer, const char *key, struct span text)
-{
-    json_write_key(writer, key);
-    json_write_string(writer, text);
-}
-
-static void
 write_load(struct json_writer *writer, const struct member_node *node)
 {
     json_write_key(writer, "load");
@@ -135,18 +122,16 @@ write_load(struct json_writer *writer, const struct member_node *node)
     const uint64_t score_max = 1000000000;
     uint64_t score = node->load_score < score_max ? node->load_score : score_max;
     json_begin_object(writer);
-    write_key_i64(writer, "active_clients", node->active_clients);
-    write_key_i64(writer, "peer_count", node->peer_count);
+    message_write_i64(writer, "active_clients", node->active_clients);
+    message_write_i64(writer, "peer_count", node->peer_count);
     json_write_key(writer, "status");
     json_write_text(writer, status_of(node));
-    json_write_key(writer, "status_timestamp");
-    json_write_seconds(writer, node->status_at.ns);
-    write_key_i64(writer, "messages_processed", node->messages_processed);
-    write_key_i64(writer, "rpc_responses_skipped", node->rpc_responses_skipped);
-    write_key_i64(writer, "server_messages", node->server_messages);
-    write_key_i64(writer, "other_messages", node->other_messages);
-    json_write_key(writer, "load_score");
-    json_write_seconds(writer, (int64_t)(score * SEC_NS));
+    message_write_seconds(writer, "status_timestamp", node->status_at.ns);
+    message_write_i64(writer, "messages_processed", node->messages_processed);
+    message_write_i64(writer, "rpc_responses_skipped", node->rpc_responses_skipped);
+    message_write_i64(writer, "server_messages", node->server_messages);
+    message_write_i64(writer, "other_messages", node->other_messages);
+    message_write_seconds(writer, "load_score", (int64_t)(score * SEC_NS));
     json_end_object(writer);
 }
 
@@ -156,8 +141,7 @@ write_endpoints(struct json_writer *writer, const struct node_descriptor *node, 
     /* Cluster clients connect to advertised_urls, and a bridge serves no clients. */
     bool is_bridge = text_list_has(&node->capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
     struct span endpoints = node->transport_endpoints;
-    json_write_key(writer, "transport_endpoints");
-    json_write_raw(writer, endpoints.size == 0 ? SPAN("[]") : endpoints);
+    message_write_raw(writer, "transport_endpoints", endpoints.size == 0 ? SPAN("[]") : endpoints);
     json_write_key(writer, "advertised_urls");
     json_begin_array(writer);
     json_write_string(writer, is_bridge ? own_url : node->key.node_id);
@@ -229,13 +213,12 @@ write_peer(struct json_writer *writer, const struct command_filter *filter,
     const struct node_descriptor *descriptor = &node->descriptor;
     bool known = met != NULL && met->known_status;
     json_begin_object(writer);
-    write_key_string(writer, "url", descriptor->key.node_id);
-    write_key_string(writer, "cluster_id", descriptor->key.cluster_id);
+    message_write_text(writer, "url", descriptor->key.node_id);
+    message_write_text(writer, "cluster_id", descriptor->key.cluster_id);
     if (!write_offers(writer, filter->call, node)) {
         return false;
     }
-    json_write_key(writer, "last_seen");
-    json_write_seconds(writer, descriptor->advertised_at.ns);
+    message_write_seconds(writer, "last_seen", descriptor->advertised_at.ns);
     json_write_key(writer, "status");
     json_write_text(writer, status_of(met));
     json_write_key(writer, "status_timestamp");
@@ -247,7 +230,7 @@ write_peer(struct json_writer *writer, const struct command_filter *filter,
     json_write_key(writer, "scope");
     json_write_text(writer, distance(filter->own, descriptor));
     if (descriptor->region.size > 0) {
-        write_key_string(writer, "region", descriptor->region);
+        message_write_text(writer, "region", descriptor->region);
     }
     write_endpoints(writer, descriptor, filter->own->url);
     write_load(writer, met);
@@ -308,23 +291,19 @@ write_map_node(struct json_writer *writer, struct span own_url, const struct nod
     const struct member_node *met)
 {
     json_begin_object(writer);
-    write_key_string(writer, "node_id", node->key.node_id);
-    write_key_string(writer, "cluster_id", node->key.cluster_id);
-    json_write_key(writer, "resources");
-    text_list_encode(writer, &node->resources);
-    json_write_key(writer, "capabilities");
-    text_list_encode(writer, &node->capabilities);
+    message_write_text(writer, "node_id", node->key.node_id);
+    message_write_text(writer, "cluster_id", node->key.cluster_id);
+    message_write_list(writer, "resources", &node->resources);
+    message_write_list(writer, "capabilities", &node->capabilities);
     if (node->region.size > 0) {
-        write_key_string(writer, "region", node->region);
+        message_write_text(writer, "region", node->region);
     }
-    write_key_string(writer, "scope", node->scope);
+    message_write_text(writer, "scope", node->scope);
     if (node->tags.count > 0) {
-        json_write_key(writer, "tags");
-        text_list_encode(writer, &node->tags);
+        message_write_list(writer, "tags", &node->tags);
     }
     write_endpoints(writer, node, own_url);
-    json_write_key(writer, "advertised_at");
-    json_write_seconds(writer, node->advertised_at.ns);
+    message_write_seconds(writer, "advertised_at", node->advertised_at.ns);
     write_load(writer, met);
     json_end_object(writer);
 }
@@ -371,7 +350,7 @@ map_nodes(const struct command_filter *filter, const struct command_window *wind
     }
     order_page_end(&page);
     struct json_writer writer = commands_begin_answer(call);
-    write_key_string(&writer, "cluster_id", filter->own->cluster_id);
+    message_write_text(&writer, "cluster_id", filter->own->cluster_id);
     commands_write_generated_at(&writer, call);
     json_write_key(&writer, "nodes");
     json_begin_array(&writer);

@@ -2,6 +2,7 @@
 /* commands_report.c - functions counted: rpc_report. */
 #include "base/map.h"
 #include "core/json/json_write.h"
+#include "core/wire/message_fields.h"
 #include "node/commands/commands_request.h"
 
 struct tally_count {
@@ -77,11 +78,9 @@ write_tally(struct json_writer *writer, const char *key, struct tally *tally)
         const struct tally_count *shown = sorted[i];
         json_begin_object(writer);
         if (shown->key.size > 0) {
-            json_write_key(writer, "key");
-            json_write_string(writer, shown->key);
+            message_write_text(writer, "key", shown->key);
         }
-        json_write_key(writer, "count");
-        json_write_u64(writer, shown->count);
+        message_write_u64(writer, "count", shown->count);
         json_end_object(writer);
     }
     json_end_array(writer);
@@ -125,8 +124,7 @@ commands_rpc_report(struct command_filter *filter)
     count_functions(filter, &report);
     struct json_writer writer = commands_begin_answer(call);
     commands_write_generated_at(&writer, call);
-    json_write_key(&writer, "total_functions");
-    json_write_u64(&writer, report.total);
+    message_write_u64(&writer, "total_functions", report.total);
     write_tally(&writer, "namespace_counts", &report.namespaces);
     write_tally(&writer, "cluster_counts", &report.clusters);
     write_tally(&writer, "tag_counts", &report.tags);

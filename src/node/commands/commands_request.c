@@ -74,8 +74,7 @@ commands_end_answer(struct json_writer *writer, const struct command_call *call)
 void
 commands_write_generated_at(struct json_writer *writer, const struct command_call *call)
 {
-    json_write_key(writer, "generated_at");
-    json_write_seconds(writer, call->now.wall.ns);
+    message_write_seconds(writer, "generated_at", call->now.wall.ns);
 }
 
 /* Reading. */

@@ -169,8 +169,7 @@ write_members(
     message_write_text(writer, "name", service->key.name);
     message_write_text(writer, "namespace", service->key.namespace);
     message_write_text(writer, "protocol", service->key.protocol);
-    json_write_key(writer, "port");
-    json_write_i64(writer, service->key.port);
+    message_write_i64(writer, "port", service->key.port);
     if (!write_set(writer, call->arena, "targets", &service->targets)) {
         return false;
     }
@@ -180,10 +179,8 @@ write_members(
         !write_metadata(writer, call, service->metadata)) {
         return false;
     }
-    json_write_key(writer, "priority");
-    json_write_i64(writer, service->priority);
-    json_write_key(writer, "weight");
-    json_write_i64(writer, service->weight);
+    message_write_i64(writer, "priority", service->priority);
+    message_write_i64(writer, "weight", service->weight);
     json_end_object(writer);
     return true;
 }
@@ -249,12 +246,10 @@ commands_dns_register(const struct command_call *call)
         json_write_raw(&writer, members.value);
     } else {
         json_write_part(&writer, span_part(members.value, 0, members.value.size - 1), true);
-        json_write_key(&writer, "ttl_seconds");
-        json_write_seconds(&writer, (int64_t)service.ttl_ns);
+        message_write_seconds(&writer, "ttl_seconds", (int64_t)service.ttl_ns);
         json_end_object(&writer);
     }
-    json_write_key(&writer, "registered_at");
-    json_write_seconds(&writer, call->now.wall.ns);
+    message_write_seconds(&writer, "registered_at", call->now.wall.ns);
     return commands_end_answer(&writer, call);
 }
 
@@ -268,8 +263,7 @@ commands_dns_unregister(const struct command_call *call)
     }
     bool removed = member_unadvertise(call->member, &service.key) == ITEMS_OK;
     struct json_writer writer = commands_begin_answer(call);
-    json_write_key(&writer, "removed");
-    json_write_bool(&writer, removed);
+    message_write_flag(&writer, "removed", removed);
     commands_write_generated_at(&writer, call);
     return commands_end_answer(&writer, call);
 }

@@ -78,8 +78,7 @@ compose_question(struct node *node, const void *const *entries, size_t count)
     json_begin_object(&writer);
     message_write_text(&writer, "mode", SPAN("local"));
     message_write_text(&writer, "detail_level", SPAN("full"));
-    json_write_key(&writer, "limit");
-    json_write_u64(&writer, COMMANDS_PAGE_MAX);
+    message_write_u64(&writer, "limit", COMMANDS_PAGE_MAX);
     json_write_key(&writer, "spec_digests");
     json_begin_array(&writer);
     for (size_t i = 0; i < count; i++) {

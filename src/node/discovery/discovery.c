@@ -111,8 +111,7 @@ discovery_begin_message(
     struct json_writer writer = json_write_into(&node->out);
     json_begin_object(&writer);
     message_write_text(&writer, "topic", topic);
-    json_write_key(&writer, "timestamp");
-    json_write_seconds(&writer, node->now.wall.ns);
+    message_write_seconds(&writer, "timestamp", node->now.wall.ns);
     message_write_text(&writer, "message_id", published->message_id);
     message_write_text(&writer, "publisher", own->url);
     json_write_key(&writer, "headers");
@@ -131,8 +130,7 @@ discovery_end_message(
 {
     message_write_text(writer, "source_node", node->config.member.url);
     message_write_text(writer, "source_cluster", node->config.member.cluster_id);
-    json_write_key(writer, "published_at");
-    json_write_seconds(writer, node->now.wall.ns);
+    message_write_seconds(writer, "published_at", node->now.wall.ns);
     json_end_object(writer);
     json_end_object(writer);
     published->message = node_composed(node);

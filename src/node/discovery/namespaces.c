@@ -389,18 +389,14 @@ note_change(struct namespaces *namespaces, const struct namespace_change *change
     struct json_writer writer = json_write_into(&out);
     json_begin_object(&writer);
     message_write_text(&writer, "event", applies ? SPAN("apply") : SPAN("validate"));
-    json_write_key(&writer, "timestamp");
-    json_write_seconds(&writer, now.ns);
+    message_write_seconds(&writer, "timestamp", now.ns);
     if (change->actor.size > 0) {
         message_write_text(&writer, "actor", change->actor);
     }
-    json_write_key(&writer, "valid");
-    json_write_bool(&writer, verdict->valid);
-    json_write_key(&writer, "rule_count");
-    json_write_u64(&writer, verdict->rule_count);
+    message_write_flag(&writer, "valid", verdict->valid);
+    message_write_u64(&writer, "rule_count", verdict->rule_count);
     if (!verdict->valid) {
-        json_write_key(&writer, "errors");
-        json_write_raw(&writer, verdict->errors);
+        message_write_raw(&writer, "errors", verdict->errors);
     }
     json_end_object(&writer);
     if (!out.overflowed) {
@@ -475,18 +471,15 @@ static void
 write_window(struct json_writer *writer, const struct namespace_window *window)
 {
     json_begin_object(writer);
-    json_write_key(writer, "starts_at");
-    json_write_seconds(writer, window->starts_at.ns);
+    message_write_seconds(writer, "starts_at", window->starts_at.ns);
     if (window->has_end) {
-        json_write_key(writer, "ends_at");
-        json_write_seconds(writer, window->ends_at.ns);
+        message_write_seconds(writer, "ends_at", window->ends_at.ns);
     }
     if (window->export_scopes.count > 0) {
         message_write_list(writer, "export_scopes", &window->export_scopes);
     }
     if (window->has_allow_summaries) {
-        json_write_key(writer, "allow_summaries");
-        json_write_bool(writer, window->allow_summaries);
+        message_write_flag(writer, "allow_summaries", window->allow_summaries);
     }
     json_end_object(writer);
 }
@@ -502,8 +495,7 @@ namespace_rule_write(struct json_writer *writer, const struct namespace_rule *ru
         message_write_list(writer, "visibility_tenants", &rule->visibility_tenants);
     }
     message_write_list(writer, "export_scopes", &rule->export_scopes);
-    json_write_key(writer, "allow_summaries");
-    json_write_bool(writer, rule->allow_summaries);
+    message_write_flag(writer, "allow_summaries", rule->allow_summaries);
     if (rule->window_count > 0) {
         json_write_key(writer, "cutover_windows");
         json_begin_array(writer);
@@ -523,12 +515,9 @@ namespaces_write_policy(const struct namespaces *namespaces, struct json_writer 
 {
     const struct namespace_policy *policy = namespaces->policy;
     uint32_t count = policy == NULL ? 0 : policy->rule_count;
-    json_write_key(writer, "enabled");
-    json_write_bool(writer, namespaces_are_enabled(namespaces));
-    json_write_key(writer, "default_allow");
-    json_write_bool(writer, policy == NULL || policy->default_allow);
-    json_write_key(writer, "rule_count");
-    json_write_u64(writer, count);
+    message_write_flag(writer, "enabled", namespaces_are_enabled(namespaces));
+    message_write_flag(writer, "default_allow", policy == NULL || policy->default_allow);
+    message_write_u64(writer, "rule_count", count);
     json_write_key(writer, "rules");
     json_begin_array(writer);
     for (uint32_t i = 0; i < count; i++) {
@@ -543,12 +532,10 @@ namespaces_write_status(const struct namespaces *namespaces, struct json_writer 
     namespaces_write_policy(namespaces, writer);
     json_write_key(writer, "audit_entries");
     journal_write(&namespaces->changes, ENTRIES_SHOWN, writer);
-    json_write_key(writer, "audit_total");
-    json_write_u64(writer, namespaces->changes.count);
+    message_write_u64(writer, "audit_total", namespaces->changes.count);
     json_write_key(writer, "access_entries");
     journal_write(&namespaces->refusals, ENTRIES_SHOWN, writer);
-    json_write_key(writer, "access_total");
-    json_write_u64(writer, namespaces->refusals.count);
+    message_write_u64(writer, "access_total", namespaces->refusals.count);
 }
 
 /* Viewers. */
@@ -575,8 +562,7 @@ namespaces_note_refusal(struct namespaces *namespaces, const char *command, stru
     struct json_writer writer = json_write_into(&out);
     json_begin_object(&writer);
     message_write_text(&writer, "event", span_from_text(command));
-    json_write_key(&writer, "timestamp");
-    json_write_seconds(&writer, now.ns);
+    message_write_seconds(&writer, "timestamp", now.ns);
     message_write_text(&writer, "viewer_cluster_id", viewer->cluster_id);
     if (viewer->tenant_id.size > 0) {
         message_write_text(&writer, "viewer_tenant_id", viewer->tenant_id);
@@ -584,8 +570,7 @@ namespaces_note_refusal(struct namespaces *namespaces, const char *command, stru
     if (name.size > 0) {
         message_write_text(&writer, "namespace", name);
     }
-    json_write_key(&writer, "allowed");
-    json_write_bool(&writer, false);
+    message_write_flag(&writer, "allowed", false);
     message_write_text(&writer, "reason", span_from_text(reason));
     json_end_object(&writer);
     if (!out.overflowed) {

@@ -69,18 +69,14 @@ summary_write(struct json_writer *writer, const struct summary *summary,
     message_write_text(writer, "service_id", summary->service_id);
     message_write_list(
         writer, "regions", &(struct text_list){ &context->region, context->region.size > 0 });
-    json_write_key(writer, "endpoint_count");
-    json_write_u64(writer, summary->endpoint_count);
+    message_write_u64(writer, "endpoint_count", summary->endpoint_count);
     struct span impaired = summary->usable_count > 0 ? SPAN("degraded") : SPAN("unavailable");
     message_write_text(writer, "health_band",
         summary->usable_count == summary->endpoint_count ? SPAN("healthy") : impaired);
     /* A constant in the reference too. */
-    json_write_key(writer, "latency_band_ms");
-    json_write_raw(writer, SPAN("[0,0]"));
-    json_write_key(writer, "ttl_seconds");
-    json_write_seconds(writer, (int64_t)context->ttl_ns);
-    json_write_key(writer, "generated_at");
-    json_write_seconds(writer, context->now.ns);
+    message_write_raw(writer, "latency_band_ms", SPAN("[0,0]"));
+    message_write_seconds(writer, "ttl_seconds", (int64_t)context->ttl_ns);
+    message_write_seconds(writer, "generated_at", context->now.ns);
     message_write_text(writer, "source_cluster", summary->cluster_id);
     if (context->scope.size > 0) {
         message_write_text(writer, "scope", context->scope);

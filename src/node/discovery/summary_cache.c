@@ -209,12 +209,10 @@ void
 summary_cache_write_status(const struct node *node, struct json_writer *writer)
 {
     const struct summary_cache *cache = &node->discovery.summary_cache;
-    json_write_key(writer, "enabled");
-    json_write_bool(writer, cache->config->enabled);
+    message_write_flag(writer, "enabled", cache->config->enabled);
     message_write_list(writer, "namespaces", &cache->config->namespaces);
     json_write_key(writer, "entry_counts");
     json_begin_object(writer);
-    json_write_key(writer, "summaries");
-    json_write_u64(writer, cache->by_key.count);
+    message_write_u64(writer, "summaries", cache->by_key.count);
     json_end_object(writer);
 }

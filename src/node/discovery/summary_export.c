@@ -313,15 +313,13 @@ summary_export_count(const struct summary_export *export, struct span name)
 static void
 write_count(struct json_writer *writer, const char *key, uint64_t count)
 {
-    json_write_key(writer, key);
-    json_write_u64(writer, count);
+    message_write_u64(writer, key, count);
 }
 
 static void
 write_seconds(struct json_writer *writer, const char *key, int64_t ns)
 {
-    json_write_key(writer, key);
-    json_write_seconds(writer, ns);
+    message_write_seconds(writer, key, ns);
 }
 
 void
@@ -330,8 +328,7 @@ summary_export_write_status(const struct node *node, struct json_writer *writer)
     const struct summary_export *export = &node->discovery.summary_export;
     const struct summary_export_config *config = export->config;
     uint64_t last_count = 0;
-    json_write_key(writer, "enabled");
-    json_write_bool(writer, config->enabled);
+    message_write_flag(writer, "enabled", config->enabled);
     write_seconds(writer, "interval_seconds", (int64_t)config->interval_ns);
     message_write_optional(writer, "export_scope", config->scope);
     write_seconds(writer, "hold_down_seconds", (int64_t)config->hold_down_ns);
@@ -372,8 +369,7 @@ void
 summary_export_write_lag(const struct node *node, struct json_writer *writer, struct wall now)
 {
     const struct summary_export *export = &node->discovery.summary_export;
-    json_write_key(writer, "summary_export_enabled");
-    json_write_bool(writer, export->config->enabled);
+    message_write_flag(writer, "summary_export_enabled", export->config->enabled);
     if (node->stats.discovery.exports > 0) {
         write_seconds(writer, "last_summary_export_at", export->last_at.ns);
         write_seconds(

@@ -274,8 +274,7 @@ publish(struct node *node, struct span topic, const struct batch *batch)
     json_begin_object(&writer);
     message_write_text(&writer, "update_id", published.message_id);
     message_write_text(&writer, "cluster_id", node->config.member.cluster_id);
-    json_write_key(&writer, "sent_at");
-    json_write_seconds(&writer, node->now.wall.ns);
+    message_write_seconds(&writer, "sent_at", node->now.wall.ns);
     for (uint32_t list = 0; list < LIST_COUNT; list++) {
         counts[list][0] = write_list(node, &writer, batch, list, false);
         counts[list][1] = write_list(node, &writer, batch, list, true);
@@ -285,8 +284,7 @@ publish(struct node *node, struct span topic, const struct batch *batch)
     json_begin_object(&writer);
     for (uint32_t list = 0; list < LIST_COUNT; list++) {
         for (uint32_t removes = 0; removes < 2; removes++) {
-            json_write_key(&writer, lists[list][removes].count_key);
-            json_write_u64(&writer, counts[list][removes]);
+            message_write_u64(&writer, lists[list][removes].count_key, counts[list][removes]);
         }
     }
     json_end_object(&writer);
