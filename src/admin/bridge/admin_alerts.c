@@ -239,7 +239,7 @@ judge_reloads(struct admin_bridge *admin, struct now now)
 static void
 strike_link(void *name, const struct tls_expiry *item)
 {
-    if (item->of_peer && span_is(*(struct span *)name, item->link)) {
+    if (item->of_peer && !item->of_authority_file && span_is(*(struct span *)name, item->link)) {
         *(struct span *)name = SPAN_NONE;
     }
 }

@@ -99,6 +99,7 @@ summarize(void *owner, const struct tls_item *item)
     memcpy(&both[sizeof(bundle->digest)], item->fingerprint, sizeof(item->fingerprint));
     (void)SHA256(both, sizeof(both), bundle->digest);
     tls_expiries_keep_last(&bundle->last, item);
+    bundle->last.of[item->kind].of_authority_file = true;
     summary->has_leaf = summary->has_leaf || item->kind == TLS_ITEM_CERTIFICATE;
     if (item->start.ns > summary->now.ns && item->start.ns < bundle->next_start.ns) {
         bundle->next_start = item->start;

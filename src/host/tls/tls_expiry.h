@@ -12,6 +12,7 @@ struct tls_expiry {
     enum tls_item_kind kind;
     const char *link;              /* NULL: it belongs to the program, not to one link */
     bool of_peer;                  /* it is part of the check of a far bridge */
+    bool of_authority_file;        /* no connection has shown it */
     char name[TLS_ITEM_NAME_SIZE]; /* the subject; of a revocation list the issuer */
     char serial[TLS_ITEM_SERIAL_SIZE];
     struct wall start;

@@ -178,6 +178,15 @@ START_TEST(a_short_certificate_of_a_peer_alerts_in_its_last_tenth)
     ck_assert(has_line(text, "mpreg_chain_lifetime_seconds{use=\"links\",link=\"eu\",side=\"peer\","
                              "kind=\"certificate\"} 100"));
     free(text);
+
+    /* The connection has ended and the link is still up: only its authority file is listed. */
+    expiry.of_authority_file = true;
+    expiry.end = wall_after(rig->now.wall, 100000 * SEC_NS);
+    judge();
+    expect_state("firing", "far side of link eu");
+    expiry.of_authority_file = false;
+    judge();
+    expect_state("resolved", "far side of link eu");
 }
 END_TEST
 
