@@ -34,6 +34,13 @@ struct advertisement {
     struct span spec;        /* what it takes (function_share.h); empty: nobody said */
 };
 
+/* How far a hub may depart from the route that it has announced, for one call. The values are those of the link protocol. */
+enum route_freedom {
+    ROUTE_AS_ANNOUNCED = 0,
+    ROUTE_ANY_PATH, /* to the announced origin */
+    ROUTE_ANY_ORIGIN,
+};
+
 #define ADVERTISEMENT_HOPS_DEFAULT       5u
 #define ADVERTISEMENT_PREFERENCE_DEFAULT 100u
 #define ADVERTISEMENT_TIMEOUT_DEFAULT_MS 30000u

@@ -502,10 +502,18 @@ compile(const struct policy_source *source, struct policy *policy, struct policy
     if (result == POLICY_OK) {
         result = compile_changes(&compiler, source, policy);
     }
-    for (uint32_t i = 0; i < source->rule_count[POLICY_EXPORT]; i++) {
-        const struct policy_rule_source *rule = &source->rules[POLICY_EXPORT][i];
-        policy->passes_through =
-            policy->passes_through || (rule->transit && rule->action == POLICY_ACCEPT);
+    policy->route_freedom = ROUTE_ANY_ORIGIN;
+    for (uint32_t direction = 0; direction < COUNT_OF(source->rules); direction++) {
+        for (uint32_t i = 0; i < source->rule_count[direction]; i++) {
+            const struct policy_rule_source *rule = &source->rules[direction][i];
+            policy->passes_through |=
+                direction == POLICY_EXPORT && rule->transit && rule->action == POLICY_ACCEPT;
+            if (rule->has_max_hops || rule->path_includes.count + rule->path_excludes.count > 0) {
+                policy->route_freedom = ROUTE_AS_ANNOUNCED;
+            } else if (rule->origins.count > 0 && policy->route_freedom == ROUTE_ANY_ORIGIN) {
+                policy->route_freedom = ROUTE_ANY_PATH;
+            }
+        }
     }
     policy->import_limits = source->import_limits;
     policy->overlap = source->overlap;
@@ -638,6 +646,12 @@ bool
 policy_passes_through(const struct policy *policy)
 {
     return policy->passes_through;
+}
+
+enum route_freedom
+policy_route_freedom(const struct policy *policy)
+{
+    return policy->route_freedom;
 }
 
 uint32_t

@@ -223,6 +223,8 @@ enum policy_report policy_report(const struct policy *policy);
 
 /* Some rule of its export accepts what other federations serve. */
 bool policy_passes_through(const struct policy *policy);
+/* What may change about a route without any rule noticing. */
+enum route_freedom policy_route_freedom(const struct policy *policy);
 
 /* How many percent of the functions may vanish by a reload that nobody forces. 100: all of them. */
 uint32_t policy_withdraw_max_percent(const struct policy *policy);

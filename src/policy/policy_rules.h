@@ -137,6 +137,7 @@ struct policy {
     struct span name;
     struct policy_rules rules[2]; /* by enum policy_direction */
     bool passes_through;
+    enum route_freedom route_freedom;
     struct policy_import_limits import_limits;
     enum policy_overlap overlap;
     enum policy_report report;

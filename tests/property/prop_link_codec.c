@@ -192,6 +192,7 @@ draw_call(struct world *world, struct link_call *call)
     call->trace = draw_text(world, 0);
     call->tracestate = call->trace.size > 0 ? draw_text(world, 0) : SPAN_NONE;
     call->uncompressed = prng_chance(&world->prng, 300);
+    call->freedom = (uint8_t)prng_below(&world->prng, ROUTE_ANY_ORIGIN + 1);
     call->has_other_way = prng_chance(&world->prng, 300);
     call->target = prng_chance(&world->prng, 300) ? SPAN("eu") : SPAN_NONE;
     call->args = draw_bytes(world);

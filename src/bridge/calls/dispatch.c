@@ -61,7 +61,8 @@ rank_import(void *owner, const struct rib_import *import)
     if (import == search->except || (tried != NULL && tried->open) ||
         (call->idempotent && !outbound_is_idempotent(import)) ||
         (call->may_have_run && outbound_repeats(import) == 0) ||
-        (search->exported != NULL && !rib_export_accepts(bridge->rib, search->exported, import))) {
+        (search->exported != NULL &&
+            !rib_export_accepts(bridge->rib, search->exported, import, &call->request->message))) {
         return RIB_ROUTE_EXCLUDED;
     }
     if (!bridge_port_carries(&bridge->ports[import->link]) ||
@@ -175,6 +176,10 @@ find_sibling(struct search *search)
     bool asks_each = call->request->message.target.size > 0 && !call->may_have_run;
     if (call->origin != CALL_FROM_CLUSTER || (call->may_have_run && !call->idempotent) ||
         !instant_reached(call->out.siblings_after, bridge->now.mono)) {
+        return NULL;
+    }
+    /* A node of 0.3.0 sends such calls to a stopping bridge until it is gone, which would cut those that still run. */
+    if (asks_each && bridge->stopping && call->state == CALL_IDLE && call->out.hop == CALL_IDLE) {
         return NULL;
     }
     /* A local function or another federation may hide the sibling's import of the target, so each sibling is asked. */
@@ -297,9 +302,10 @@ choose_link_or_sibling(struct search *search, struct hop *best)
     bool is_outage = best->import != NULL
                          ? best->rank > HOP_FULL
                          : call->origin == CALL_FROM_CLUSTER && has_lost_route(bridge, call, best);
-    /* A sibling is also better than waiting for our first tables. */
+    /* A sibling is also better than waiting for our first tables, and than an open breaker. */
     bool asks_siblings = is_outage ? !bridge_port_is_blocked(&bridge->ports[best->link])
-                                   : best->rank == HOP_EXPECTED;
+                                   : best->rank == HOP_EXPECTED ||
+                                         (best->rank == HOP_FAILING && !call->in.from_sibling);
     const struct catalog_node *sibling = asks_siblings ? find_sibling(search) : NULL;
     /* A sibling's call goes on only when its link breaks under it, so it cannot circle. Otherwise it goes back to its sender. */
     if (sibling != NULL && (!call->in.from_sibling || call->state == CALL_AT_LINK)) {

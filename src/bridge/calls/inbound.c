@@ -109,7 +109,8 @@ refuse(struct bridge *bridge, uint32_t link, const struct call_request *request,
             .call_id = request->message.call_id,
             .route_id = request->message.route_id },
     };
-    error.not_run = call_code_is_outage(error.code);
+    error.not_run =
+        call_code_is_outage(error.code) || (error.code == CALL_OVERLOADED && error.rule.size == 0);
     call_take_request(&refused, request);
     finish_refuse(bridge, &refused, &error);
 }

@@ -247,6 +247,14 @@ outbound_hold(
 
 /* Links. */
 
+static uint8_t
+freedom_on(const struct bridge *bridge, uint32_t link, uint8_t at_most)
+{
+    const struct policy *policy = rib_policy(bridge->rib, link);
+    return policy == NULL ? ROUTE_AS_ANNOUNCED
+                          : (uint8_t)min_u64(policy_route_freedom(policy), at_most);
+}
+
 /* Set path, hops and id for the next link. */
 static bool
 address_onward(struct bridge *bridge, const struct call *call, const struct rib_import *import,
@@ -324,7 +332,14 @@ send_over_link(
     message.route_id = import->route_id;
     message.uncompressed = call->uncompressed;
     message.has_other_way = call->out.has_other_way = copied && hop->has_other_way;
-    message.target = kept_attributes(&import->in)->path.count > 1 ? message.target : SPAN_NONE;
+    if (kept_attributes(&import->in)->path.count > 1) {
+        message.freedom = freedom_on(bridge, import->link,
+            call->origin == CALL_FROM_LINK ? freedom_on(bridge, call->in.link, message.freedom)
+                                           : ROUTE_ANY_ORIGIN);
+    } else {
+        message.freedom = ROUTE_AS_ANNOUNCED;
+        message.target = SPAN_NONE;
+    }
     message.timeout_ms =
         (uint32_t)min_u64(instant_between(bridge->now.mono, call->deadline) / MS_NS, UINT32_MAX);
     breakers_note_call(bridge->breakers,

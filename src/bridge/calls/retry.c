@@ -95,13 +95,15 @@ take_error(struct bridge *bridge, struct call *call, const struct link_reply *re
     }
     /* Released bridges have no flag, but use these two codes only for calls that did not run. */
     error.not_run = reply->not_run || error.code == CALL_DRAINING || error.code == CALL_NOT_FOUND;
-    call->out.has_other_way &= error.code != CALL_NOT_FOUND;
-    /* An overloaded function refuses early, so its calls must not wait for another link. */
+    call->out.has_other_way &= error.code == CALL_LINK_DOWN || error.code == CALL_DRAINING;
     if (error.code == CALL_LINK_DOWN || (error.not_run && error.code != CALL_OVERLOADED)) {
         retry_or_fail(bridge, call, error);
     } else {
         outbound_leave(bridge, call, false);
-        finish_with_error(bridge, call, &error);
+        /* An overloaded function refuses early, so its calls take another link only if that works now. */
+        if (!error.not_run || !try_again(bridge, call, ATTEMPT_NOT_RUN, HOP_FAILING, &error)) {
+            finish_with_error(bridge, call, &error);
+        }
     }
 }
 

@@ -168,6 +168,7 @@ struct link_call {
     uint8_t hops_left;
     bool uncompressed;      /* neither the call nor its reply may be compressed */
     bool has_other_way;     /* a hub without a working way should refuse the call, not hold it */
+    uint8_t freedom;        /* enum route_freedom, as the policies on its way so far allow */
     struct span target;     /* the federation that must run it; or empty */
     struct span id;         /* LINK_CALL_ID_SIZE bytes, of a call that may come again; or empty */
     struct span trace;      /* traceparent.h; or empty */

@@ -611,7 +611,7 @@ static enum link_result
 decode_call_fields(struct span payload, struct link_call *call)
 {
     const struct field_set set = {
-        .known = (TAG_BIT(LINK_TAG_CALL_OTHER_WAY + 1) - 1) & ~1u,
+        .known = (TAG_BIT(LINK_TAG_CALL_FREEDOM + 1) - 1) & ~1u,
     };
     struct fields fields;
     read_fields(&fields, &set, payload);
@@ -629,6 +629,10 @@ decode_call_fields(struct span payload, struct link_call *call)
     }
     if (has(&fields, LINK_TAG_CALL_TARGET)) {
         call->target = take_name(&fields, LINK_TAG_CALL_TARGET);
+    }
+    if (has(&fields, LINK_TAG_CALL_FREEDOM)) {
+        uint32_t freedom = take_u32(&fields, LINK_TAG_CALL_FREEDOM);
+        call->freedom = freedom <= ROUTE_ANY_ORIGIN ? (uint8_t)freedom : ROUTE_AS_ANNOUNCED;
     }
     call->has_other_way = has(&fields, LINK_TAG_CALL_OTHER_WAY);
     call->uncompressed = has(&fields, LINK_TAG_CALL_UNCOMPRESSED);

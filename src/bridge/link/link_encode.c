@@ -345,6 +345,7 @@ link_encode_call_head(struct buf *out, const struct link_call *call)
     size_t fields_size =
         field_size(call->id) + field_size(trace) + field_size(tracestate) +
         field_size(call->target) +
+        (call->freedom > 0 ? LINK_FIELD_HEADER_SIZE + sizeof(uint32_t) : 0) +
         ((size_t)call->uncompressed + call->has_other_way) * LINK_FIELD_HEADER_SIZE;
     size_t start = begin_frame(out, LINK_FRAME_CALL);
     buf_add_u64(out, call->call_id);
@@ -376,6 +377,9 @@ link_encode_call_head(struct buf *out, const struct link_call *call)
     }
     if (call->has_other_way) {
         add_field(out, LINK_TAG_CALL_OTHER_WAY, 0);
+    }
+    if (call->freedom > 0) {
+        add_u32(out, LINK_TAG_CALL_FREEDOM, call->freedom);
     }
     bool huge = call->args.size > LINK_FRAME_SIZE_MAX || call->kwargs.size > LINK_FRAME_SIZE_MAX;
     end_frame(out, start, huge ? SIZE_MAX : call->args.size + call->kwargs.size);

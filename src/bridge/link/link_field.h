@@ -81,6 +81,7 @@ enum link_tag_call {
     LINK_TAG_CALL_UNCOMPRESSED,
     LINK_TAG_CALL_TARGET,
     LINK_TAG_CALL_OTHER_WAY,
+    LINK_TAG_CALL_FREEDOM,
 };
 
 enum link_tag_cancel {

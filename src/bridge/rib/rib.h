@@ -470,11 +470,11 @@ struct rib_route_query {
 const struct rib_import *rib_route(struct rib *rib, const struct rib_offer *offer,
     const struct rib_route_query *query, uint32_t *rank);
 /*
- * Whether a call of an export in transit may take this import of the same offer: it came by the announced path, and the same
- * export rule accepts it.
+ * Whether a call of an export in transit may take this import of the same offer: the same export rule accepts it, and it
+ * came by the announced path or the call is free to leave that.
  */
-bool rib_export_accepts(
-    struct rib *rib, const struct rib_export *exported, const struct rib_import *import);
+bool rib_export_accepts(struct rib *rib, const struct rib_export *exported,
+    const struct rib_import *import, const struct link_call *call);
 /* rib_export_includes() for a call. The RIB is told when this entry changes or goes. */
 bool rib_export_leads_to(
     struct rib *rib, const struct rib_export *exported, const struct catalog_entry *entry);

@@ -107,16 +107,36 @@ rib_pass_on(struct rib *rib)
     }
 }
 
+/* Whether the import could have been announced to the caller, and no policy on the way could tell it from `announced`. */
+static bool
+is_equivalent(const struct rib_import *import, const struct rib_import *announced,
+    const struct link_call *call)
+{
+    const struct advertisement *a = kept_attributes(&import->out);
+    const struct advertisement *b = kept_attributes(&announced->out);
+    const struct advertisement *in = kept_attributes(&import->in);
+    for (uint32_t i = 0; i < call->path.count; i++) {
+        if (text_list_has(&in->path, call->path.items[i])) {
+            return false;
+        }
+    }
+    return call->freedom >=
+               (span_equal(a->origin, b->origin) ? ROUTE_ANY_PATH : ROUTE_ANY_ORIGIN) &&
+           in->hops_left > call->path.count && text_list_same(&a->tags, &b->tags) &&
+           span_equal(a->scope, b->scope) && span_equal(a->spec_digest, b->spec_digest);
+}
+
 bool
-rib_export_accepts(
-    struct rib *rib, const struct rib_export *exported, const struct rib_import *import)
+rib_export_accepts(struct rib *rib, const struct rib_export *exported,
+    const struct rib_import *import, const struct link_call *call)
 {
     const struct rib_import *announced = rib_export_import(exported);
     if (kept_attributes(&import->out) == kept_attributes(&announced->out)) {
         return true;
     }
     if (!text_list_equal(
-            &kept_attributes(&import->in)->path, &kept_attributes(&announced->in)->path)) {
+            &kept_attributes(&import->in)->path, &kept_attributes(&announced->in)->path) &&
+        !is_equivalent(import, announced, call)) {
         return false;
     }
     struct policy_verdict verdict;

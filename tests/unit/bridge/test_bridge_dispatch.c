@@ -272,6 +272,17 @@ START_TEST(overloaded_function_is_reported_as_not_executed_and_not_waited_for)
 }
 END_TEST
 
+START_TEST(call_of_an_overloaded_function_takes_another_working_link)
+{
+    open_pair(plain);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    refuse_unexecuted(EU_1, CALL_OVERLOADED);
+    refuse_unexecuted(EU_2, CALL_OVERLOADED);
+    expect_near_error("overload", call, CALL_OVERLOADED, "eu-2", "far");
+    ck_assert(says_not_run(call));
+}
+END_TEST
+
 /* With hubs. */
 
 START_TEST(hub_is_told_whether_the_caller_has_another_way)
@@ -376,6 +387,60 @@ START_TEST(call_in_transit_takes_only_imports_that_the_export_rule_accepts)
     refuse_unexecuted(EU_1, CALL_DRAINING);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), _i == 2);
     ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), _i != 2);
+}
+END_TEST
+
+/* eu-1 announces a route of sa. The other import differs as the row says. */
+static const struct {
+    struct rib_route other;
+    enum route_freedom freedom;
+    bool is_taken;
+} detours[] = {
+    { { .origin = T("sa"), .path = LIST(T("sa"), T("oc"), T("eu")) }, ROUTE_AS_ANNOUNCED, false },
+    { { .origin = T("sa"), .path = LIST(T("sa"), T("oc"), T("eu")) }, ROUTE_ANY_PATH, true },
+    { { .origin = T("oc"), .path = LIST(T("oc"), T("eu")) }, ROUTE_ANY_PATH, false },
+    { { .origin = T("oc"), .path = LIST(T("oc"), T("eu")) }, ROUTE_ANY_ORIGIN, true },
+    { { .origin = T("ap"), .path = LIST(T("ap"), T("eu")) }, ROUTE_ANY_ORIGIN, false },
+    { { .hops_left = 1 }, ROUTE_ANY_ORIGIN, false },
+    { { .tags = LIST(T("experimental")) }, ROUTE_ANY_ORIGIN, false },
+};
+
+START_TEST(call_in_transit_leaves_the_announced_route_as_far_as_its_caller_allows)
+{
+    struct rib_route other = detours[_i].other;
+    other.route_id = 1;
+    other.name = "f";
+    open_links(through, preferring);
+    announce(EU_1, 2, behind);
+    announce(EU_2, 2, other);
+    call_in_transit(
+        AP, (struct link_call){ .call_id = 7, .freedom = (uint8_t)detours[_i].freedom });
+    ck_assert_int_eq(far_called(far[EU_1])->has_other_way, detours[_i].is_taken);
+    ck_assert_uint_eq(frame.call.freedom, detours[_i].freedom);
+    refuse_unexecuted(EU_1, CALL_DRAINING);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), detours[_i].is_taken);
+}
+END_TEST
+
+START_TEST(call_is_as_free_as_the_rules_on_its_way_allow)
+{
+    const struct policy_rule_source rules[] = {
+        [ROUTE_AS_ANNOUNCED] = { .id = T("path"),
+            .transit = true,
+            .path_excludes = LIST(T("oc")),
+            .action = POLICY_ACCEPT },
+        [ROUTE_ANY_PATH] = { .id = T("origin"),
+            .transit = true,
+            .origins = LIST(T("sa")),
+            .action = POLICY_ACCEPT },
+        [ROUTE_ANY_ORIGIN] = through[0],
+    };
+    open_links(&rules[_i], all);
+    announce(EU_1, 2, behind);
+    rig_peer_call(&rig, node, "f", "[1]");
+    ck_assert_int_eq(far_called(far[EU_1])->freedom, _i);
+    call_in_transit(AP, (struct link_call){ .call_id = 7, .freedom = ROUTE_ANY_ORIGIN });
+    ck_assert_int_eq(far_called(far[EU_1])->freedom, _i);
 }
 END_TEST
 
@@ -522,6 +587,11 @@ main(void)
     tcase_add_test(tcase, calls_in_transit_are_spread_over_the_far_bridges);
     tcase_add_loop_test(
         tcase, call_in_transit_takes_only_imports_that_the_export_rule_accepts, 0, 3);
+    tcase_add_loop_test(tcase,
+        call_in_transit_leaves_the_announced_route_as_far_as_its_caller_allows, 0,
+        COUNT_OF(detours));
+    tcase_add_loop_test(tcase, call_is_as_free_as_the_rules_on_its_way_allow, 0, 3);
+    tcase_add_test(tcase, call_of_an_overloaded_function_takes_another_working_link);
     tcase_add_loop_test(tcase, call_for_another_federation_runs_neither_here_nor_elsewhere, 0, 2);
     tcase_add_test(tcase, same_id_of_two_partners_leaves_as_two_ids);
     tcase_add_test(tcase, held_call_in_transit_is_checked_before_it_turns_to_a_node);

@@ -113,6 +113,19 @@ START_TEST(call_waits_while_a_sibling_expects_a_way)
 }
 END_TEST
 
+START_TEST(sibling_is_preferred_to_an_open_breaker)
+{
+    uint32_t far = add_sibling(open_lasting());
+    rig.bridges[US].bridge->breakers->config =
+        (struct breakers_config){ .failures = 1, .open_ns = 10 * SEC_NS };
+    rig_peer_call(&rig, node, "f", "[1]");
+    far_replies(far, far_called(far)->call_id, LINK_REPLY_ERROR, CALL_REMOTE_FAILED, SPAN("lost"));
+    expect_handed_over(rig_peer_call(&rig, node, "f", "[1]"));
+    rig_peer_call(&rig, sibling, "f", "[2]");
+    ck_assert(span_is(far_called(far)->args, "[2]"));
+}
+END_TEST
+
 START_TEST(call_on_a_cached_route_is_handed_over_after_a_drain)
 {
     add_sibling(open_lasting());
@@ -182,6 +195,7 @@ main(void)
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
     tcase_add_test(tcase, sibling_with_a_target_is_told_that_a_way_is_expected);
     tcase_add_test(tcase, call_waits_while_a_sibling_expects_a_way);
+    tcase_add_test(tcase, sibling_is_preferred_to_an_open_breaker);
     tcase_add_test(tcase, call_on_a_cached_route_is_handed_over_after_a_drain);
     tcase_add_loop_test(
         tcase, call_that_the_operator_or_the_policy_refuses_is_not_handed_over, 0, 3);
