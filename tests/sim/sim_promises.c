@@ -112,14 +112,6 @@ noticed_at(const struct trial *trial, const struct sim_outage *outage)
            (is_silent(outage) && outage->meets_idle_link ? KEEPALIVE_NS : 0);
 }
 
-/* Without another way, calls leave on a silent connection until it is closed. */
-static bool
-may_have_left(const struct trial *trial, const struct sim_outage *outage)
-{
-    return is_silent(outage) &&
-           trial->request->sent_at < outage->at + 3 * KEEPALIVE_NS + trial->settle_ns;
-}
-
 /* A link with several addresses ends its session when another far bridge answers first, and with it the wait for its routes. */
 static bool
 may_change_bridge(const struct trial *trial, const struct sim_outage *outage)
@@ -273,7 +265,7 @@ judge(struct trial *trial, const struct sim_outage **blamed)
     if (request->succeeded || count > 1 || *blamed == NULL) {
         return PROMISE_NONE;
     }
-    if (count == 1 || may_have_left(trial, *blamed)) {
+    if (count == 1) {
         return promise_during(trial, *blamed);
     }
     return has_way(trial, (*blamed)->at, (*blamed)->at - 1) && returns(trial, *blamed, true)

@@ -74,7 +74,7 @@ rank_import(void *owner, const struct rib_import *import)
     }
     const struct breaker_key provider = { .route_id = import->route_id, .link = import->link };
     return kept_attributes(&import->in)->unreachable                        ? HOP_UNREACHABLE
-           : link_calls_is_silent(bridge, import->link)                     ? HOP_SILENT
+           : link_calls_is_silent(bridge, import->link)                     ? HOP_EXPECTED
            : !link_calls_fits(bridge, import->link, call->args_size)        ? HOP_FULL
            : breakers_is_open(bridge->breakers, provider, bridge->now.mono) ? HOP_FAILING
                                                                             : HOP_HEALTHY;
@@ -293,6 +293,33 @@ awaits_sibling(const struct bridge *bridge, const struct call *call)
                !instant_reached(call->out.siblings_after, bridge->now.mono));
 }
 
+/* Servers may still call what the previous process offered. Without any session or block, no decision of ours refuses that. */
+static bool
+is_new_and_alone(const struct bridge *bridge)
+{
+    bool alone = instant_between(bridge->started_at, bridge->now.mono) <
+                 bridge->config.restart_grace_ns + SIBLINGS_CACHE_NS;
+    for (uint32_t i = 0; alone && i < bridge->config.link_count; i++) {
+        alone = bridge->ports[i].session.stats.sessions == 0 &&
+                !bridge_port_is_blocked(&bridge->ports[i]);
+    }
+    return alone;
+}
+
+/* A sibling is better than an outage, an open breaker, or a table that this new process lacks. */
+static bool
+asks_siblings(
+    const struct bridge *bridge, const struct call *call, const struct hop *best, bool is_outage)
+{
+    if (is_outage) {
+        return !bridge_port_is_blocked(&bridge->ports[best->link]);
+    }
+    if (best->import != NULL) {
+        return best->rank == HOP_FAILING && !call->in.from_sibling;
+    }
+    return best->rank == HOP_EXPECTED || is_new_and_alone(bridge);
+}
+
 static void
 choose_link_or_sibling(struct search *search, struct hop *best)
 {
@@ -302,11 +329,8 @@ choose_link_or_sibling(struct search *search, struct hop *best)
     bool is_outage = best->import != NULL
                          ? best->rank > HOP_FULL
                          : call->origin == CALL_FROM_CLUSTER && has_lost_route(bridge, call, best);
-    /* A sibling is also better than waiting for our first tables, and than an open breaker. */
-    bool asks_siblings = is_outage ? !bridge_port_is_blocked(&bridge->ports[best->link])
-                                   : best->rank == HOP_EXPECTED ||
-                                         (best->rank == HOP_FAILING && !call->in.from_sibling);
-    const struct catalog_node *sibling = asks_siblings ? find_sibling(search) : NULL;
+    const struct catalog_node *sibling =
+        asks_siblings(bridge, call, best, is_outage) ? find_sibling(search) : NULL;
     /* A sibling's call goes on only when its link breaks under it, so it cannot circle. Otherwise it goes back to its sender. */
     if (sibling != NULL && (!call->in.from_sibling || call->state == CALL_AT_LINK)) {
         best->kind = CALL_AT_SIBLING;
@@ -314,7 +338,7 @@ choose_link_or_sibling(struct search *search, struct hop *best)
         best->rank = HOP_HEALTHY;
     } else if ((call->request->message.has_other_way || (sibling != NULL && !call->may_have_run)) &&
                best->rank > HOP_FULL) {
-        best->is_expected = best->rank <= HOP_EXPECTED;
+        best->is_expected = best->rank == HOP_EXPECTED;
         best->rank = HOP_CLOSED;
     } else if (best->rank == HOP_EXPECTED ||
                (best->rank == HOP_CLOSED && awaits_sibling(bridge, call))) {

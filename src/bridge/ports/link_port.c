@@ -212,6 +212,7 @@ link_port_watch(struct bridge *bridge, uint32_t link, struct now now)
         port->unreachable_at =
             port->works ? INSTANT_NEVER : instant_after(now.mono, LINK_PORT_OUTAGE_NS);
         rib_mark_unreachable(bridge->rib, link, false);
+        hold_wake(bridge);
     } else if (instant_reached(port->unreachable_at, now.mono)) {
         port->unreachable_at = INSTANT_NEVER;
         rib_mark_unreachable(bridge->rib, link, true);

@@ -2,9 +2,6 @@
 /* siblings.c - see siblings.h. */
 #include "bridge/ports/siblings.h"
 
-/* Reference servers use a cached route for 30 s. */
-#define LOST_KEEP_NS (40 * SEC_NS)
-
 /* Names that are kept only to count their late calls. Calls of further ones are counted without a link. */
 #define LOST_COUNTED_MAX 1000u
 
@@ -161,7 +158,7 @@ siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer)
         return;
     }
     lost->identity = identity_retain(offer->key.identity);
-    lost->until = instant_after(bridge->now.mono, LOST_KEEP_NS);
+    lost->until = instant_after(bridge->now.mono, SIBLINGS_CACHE_NS);
     lost->link = offer->last_link;
     lost->is_covered = is_covered;
     lost->session = bridge->ports[lost->link].session.stats.sessions;

@@ -12,6 +12,9 @@
 
 #define SIBLINGS_TAG_STALE ADVERTISEMENT_TAG_RESERVED "stale"
 
+/* Reference servers use a cached route for 30 s, so its calls can come this long after the offer has ended. */
+#define SIBLINGS_CACHE_NS (40 * SEC_NS)
+
 void siblings_init(struct bridge *bridge);
 
 /* An entry of another node came, changed or went. */
