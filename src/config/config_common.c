@@ -17,6 +17,7 @@
 #include "base/ascii.h"
 #include "base/hash.h"
 #include "base/map.h"
+#include "config/config_path.h"
 #include "core/limits.h"
 #include "core/member/peers/peer.h"
 #include "node/node.h"
@@ -173,17 +174,7 @@ config_resolve_file(const struct yaml_node *node, const char *key, const char *f
         return;
     }
     const struct yaml_node *value = yaml_find(node, key);
-    if ((*path)[0] != '/') {
-        size_t size = strlen(folder) + 1 + strlen(*path) + 1;
-        char *joined = yaml_doc_take(node->doc, size);
-        if (joined == NULL) {
-            yaml_errors_add(
-                errors, YAML_ERROR, yaml_place(value), "the file needs too much memory");
-            return;
-        }
-        (void)snprintf(joined, size, "%s/%s", folder, *path);
-        *path = joined;
-    }
+    *path = config_path(node, folder, *path, errors);
     if (access(*path, R_OK) != 0) {
         yaml_errors_add(errors, YAML_ERROR, yaml_place(value), "%s: cannot read '%s': %s",
             yaml_path(value).text, *path, strerror(errno));

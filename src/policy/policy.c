@@ -26,67 +26,63 @@ struct compiler {
 /* Whoever writes a policy owns the bridge: its rule ids need no secret key. */
 static const struct hash_key id_key = { .k0 = 0, .k1 = 0 };
 
-static enum policy_result
+/* Note the fault. Returns false, as each step of the compiler does after one. */
+static bool
 fail(struct compiler *compiler, enum policy_result result, struct span text)
 {
+    compiler->fault.result = result;
     compiler->fault.text = text;
-    return result;
+    return false;
 }
 
-static enum policy_result
+/* NULL: no memory, which is noted. */
+static void *
+take(struct compiler *compiler, size_t size)
+{
+    void *taken = arena_take(compiler->arena, size);
+    if (taken == NULL) {
+        (void)fail(compiler, POLICY_NO_MEMORY, SPAN_NONE);
+    }
+    return taken;
+}
+
+static bool
 copy_text(struct compiler *compiler, struct span text, struct span *copy)
 {
     if (text.size == 0) {
         *copy = SPAN("");
-        return POLICY_OK;
+        return true;
     }
     *copy = arena_copy(compiler->arena, text);
-    return copy->data == NULL ? fail(compiler, POLICY_NO_MEMORY, text) : POLICY_OK;
+    return copy->data != NULL || fail(compiler, POLICY_NO_MEMORY, text);
 }
 
 /* An absent list stays without items. */
-static enum policy_result
+static bool
 copy_list(struct compiler *compiler, const struct text_list *list, struct text_list *copy)
 {
     if (list->count == 0) {
-        return POLICY_OK;
+        return true;
     }
-    struct span *items = arena_take(compiler->arena, list->count * sizeof(*items));
-    if (items == NULL) {
-        return fail(compiler, POLICY_NO_MEMORY, SPAN_NONE);
-    }
-    for (uint32_t i = 0; i < list->count; i++) {
-        enum policy_result result = copy_text(compiler, list->items[i], &items[i]);
-        if (result != POLICY_OK) {
-            return result;
-        }
+    struct span *items = take(compiler, list->count * sizeof(*items));
+    bool done = items != NULL;
+    for (uint32_t i = 0; done && i < list->count; i++) {
+        done = copy_text(compiler, list->items[i], &items[i]);
     }
     *copy = (struct text_list){ .items = items, .count = list->count };
-    return POLICY_OK;
+    return done;
 }
 
-/* Several lists in a row, until one does not fit. */
-static enum policy_result
-copy_lists(struct compiler *compiler, const struct text_list *const *lists,
-    struct text_list *const *copies, size_t count)
-{
-    enum policy_result result = POLICY_OK;
-    for (size_t i = 0; result == POLICY_OK && i < count; i++) {
-        result = copy_list(compiler, lists[i], copies[i]);
-    }
-    return result;
-}
-
-static enum policy_result
+static bool
 compile_patterns(
     struct compiler *compiler, const struct text_list *texts, struct policy_patterns *patterns)
 {
     if (texts->count == 0) {
-        return POLICY_OK;
+        return true;
     }
-    struct pattern *items = arena_take(compiler->arena, texts->count * sizeof(*items));
+    struct pattern *items = take(compiler, texts->count * sizeof(*items));
     if (items == NULL) {
-        return fail(compiler, POLICY_NO_MEMORY, SPAN_NONE);
+        return false;
     }
     for (uint32_t i = 0; i < texts->count; i++) {
         enum pattern_result result = pattern_compile(texts->items[i], compiler->arena, &items[i]);
@@ -96,7 +92,7 @@ compile_patterns(
         }
     }
     *patterns = (struct policy_patterns){ .items = items, .count = texts->count };
-    return POLICY_OK;
+    return true;
 }
 
 static bool
@@ -125,13 +121,13 @@ some_pattern_captures(const struct policy_patterns *patterns, struct span name)
  * An absent template stays without parts. `others` (NULL: none) are patterns whose captures it may use as well; which of
  * two captures it means must be clear, whichever patterns match.
  */
-static enum policy_result
+static bool
 compile_template(struct compiler *compiler, struct span text,
     const struct policy_patterns *patterns, const struct policy_patterns *others,
     struct pattern_template *made)
 {
     if (text.size == 0) {
-        return POLICY_OK;
+        return true;
     }
     enum pattern_result result = pattern_template_compile(text, compiler->arena, made);
     if (result != PATTERN_OK) {
@@ -153,17 +149,23 @@ compile_template(struct compiler *compiler, struct span text,
             return fail(compiler, POLICY_AMBIGUOUS_CAPTURE, text);
         }
     }
-    return POLICY_OK;
+    return true;
 }
 
-static enum policy_result
+static bool
 compile_version(struct compiler *compiler, struct span text, struct version_constraint *version)
 {
     bool fine = text.size == 0 || version_constraint_parse(text, version);
-    return fine ? POLICY_OK : fail(compiler, POLICY_BAD_VERSION, text);
+    return fine || fail(compiler, POLICY_BAD_VERSION, text);
 }
 
-static enum policy_result
+static bool
+check_name(struct compiler *compiler, struct span name)
+{
+    return policy_is_name(name) || fail(compiler, POLICY_BAD_TEMPLATE, name);
+}
+
+static bool
 check_tags(struct compiler *compiler, const struct text_list *tags)
 {
     for (uint32_t i = 0; i < tags->count; i++) {
@@ -171,56 +173,51 @@ check_tags(struct compiler *compiler, const struct text_list *tags)
         if (span_starts_with(tag, SPAN(ADVERTISEMENT_TAG_RESERVED))) {
             return fail(compiler, POLICY_RESERVED_TAG, tag);
         }
-        if (!policy_is_name(tag)) {
-            return fail(compiler, POLICY_BAD_TEMPLATE, tag);
+        if (!check_name(compiler, tag)) {
+            return false;
         }
     }
-    return POLICY_OK;
+    return true;
 }
 
-static enum policy_result
+static bool
 compile_renames(struct compiler *compiler, const struct policy_rule_source *source,
     struct policy_rewrites *rewrites)
 {
     uint32_t count = source->rename_resource_count;
     if (count == 0) {
-        return POLICY_OK;
+        return true;
     }
-    struct policy_rename *renames = arena_take(compiler->arena, count * sizeof(*renames));
+    struct policy_rename *renames = take(compiler, count * sizeof(*renames));
     if (renames == NULL) {
-        return fail(compiler, POLICY_NO_MEMORY, SPAN_NONE);
+        return false;
     }
-    enum policy_result result = POLICY_OK;
-    for (uint32_t i = 0; result == POLICY_OK && i < count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         const struct policy_rename *from = &source->rename_resources[i];
-        if (!policy_is_name(from->to)) {
-            return fail(compiler, POLICY_BAD_TEMPLATE, from->to);
-        }
-        result = copy_text(compiler, from->from, &renames[i].from);
-        if (result == POLICY_OK) {
-            result = copy_text(compiler, from->to, &renames[i].to);
+        if (!check_name(compiler, from->to) || !copy_text(compiler, from->from, &renames[i].from) ||
+            !copy_text(compiler, from->to, &renames[i].to)) {
+            return false;
         }
     }
     rewrites->rename_resources = renames;
     rewrites->rename_resource_count = count;
-    return result;
+    return true;
 }
 
-static enum policy_result
+static bool
 compile_added_resources(struct compiler *compiler, const struct policy_rule_source *source,
     struct policy_rewrites *rewrites)
 {
     const struct text_list *added = &source->add_resources;
-    struct text_list *copy = &rewrites->add_resources;
     for (uint32_t i = 0; i < added->count; i++) {
-        if (!policy_is_name(added->items[i])) {
-            return fail(compiler, POLICY_BAD_TEMPLATE, added->items[i]);
+        if (!check_name(compiler, added->items[i])) {
+            return false;
         }
     }
-    return copy_lists(compiler, &added, &copy, 1);
+    return copy_list(compiler, added, &rewrites->add_resources);
 }
 
-static enum policy_result
+static bool
 compile_conditions(
     struct compiler *compiler, const struct policy_rule_source *source, struct policy_rule *rule)
 {
@@ -234,11 +231,11 @@ compile_conditions(
         needed = needed || lists[i]->count > 0;
     }
     if (!needed) {
-        return POLICY_OK;
+        return true;
     }
-    struct policy_conditions *more = arena_take(compiler->arena, sizeof(*more));
+    struct policy_conditions *more = take(compiler, sizeof(*more));
     if (more == NULL) {
-        return fail(compiler, POLICY_NO_MEMORY, SPAN_NONE);
+        return false;
     }
     struct text_list *const copies[] = { &more->tags.all, &more->tags.any, &more->tags.none,
         &more->resources.all, &more->resources.any, &more->resources.none, &more->scopes,
@@ -247,55 +244,33 @@ compile_conditions(
     more->valid_from = source->has_valid_from ? source->valid_from : POLICY_VALID_FROM_EVER;
     more->valid_until = source->has_valid_until ? source->valid_until : POLICY_VALID_FOR_EVER;
     rule->more = more;
-    enum policy_result result = compile_version(compiler, source->version, &more->version);
-    return result == POLICY_OK ? copy_lists(compiler, lists, copies, COUNT_OF(lists)) : result;
-}
-
-static enum policy_result
-compile_match(
-    struct compiler *compiler, const struct policy_rule_source *source, struct policy_rule *rule)
-{
-    enum policy_result result = compile_patterns(compiler, &source->functions, &rule->functions);
-    if (result == POLICY_OK) {
-        result = compile_patterns(compiler, &source->function_ids, &rule->function_ids);
+    bool done = compile_version(compiler, source->version, &more->version);
+    for (size_t i = 0; done && i < COUNT_OF(lists); i++) {
+        done = copy_list(compiler, lists[i], copies[i]);
     }
-    return result == POLICY_OK ? compile_conditions(compiler, source, rule) : result;
+    return done;
 }
 
-static enum policy_result
+static bool
 compile_rewrites(struct compiler *compiler, const struct policy_rule_source *source,
     const struct policy_rule *rule, struct policy_rewrites *rewrites)
 {
-    const struct text_list *const lists[] = { &source->add_tags, &source->remove_tags };
-    struct text_list *const copies[] = { &rewrites->add_tags, &rewrites->remove_tags };
-
     rewrites->has_cost = source->has_cost;
     rewrites->cost = source->cost;
     rewrites->has_preference = source->has_preference;
     rewrites->preference = source->preference;
     rewrites->ttl_ns = source->ttl_ns > 0 ? source->ttl_ns : UINT64_MAX;
-    enum policy_result result = compile_template(
-        compiler, source->set_function, &rule->functions, NULL, &rewrites->function);
-    if (result == POLICY_OK) {
-        result = compile_template(compiler, source->set_function_id, &rule->functions,
-            &rule->function_ids, &rewrites->function_id);
-    }
-    if (result == POLICY_OK && source->set_scope.size > 0 && !policy_is_name(source->set_scope)) {
-        result = fail(compiler, POLICY_BAD_TEMPLATE, source->set_scope);
-    }
-    if (result == POLICY_OK) {
-        result = copy_text(compiler, source->set_scope, &rewrites->scope);
-    }
-    for (size_t i = 0; result == POLICY_OK && i < COUNT_OF(lists); i++) {
-        result = check_tags(compiler, lists[i]);
-    }
-    if (result == POLICY_OK) {
-        result = copy_lists(compiler, lists, copies, COUNT_OF(lists));
-    }
-    if (result == POLICY_OK) {
-        result = compile_renames(compiler, source, rewrites);
-    }
-    return result == POLICY_OK ? compile_added_resources(compiler, source, rewrites) : result;
+    return compile_template(
+               compiler, source->set_function, &rule->functions, NULL, &rewrites->function) &&
+           compile_template(compiler, source->set_function_id, &rule->functions,
+               &rule->function_ids, &rewrites->function_id) &&
+           (source->set_scope.size == 0 || check_name(compiler, source->set_scope)) &&
+           copy_text(compiler, source->set_scope, &rewrites->scope) &&
+           check_tags(compiler, &source->add_tags) && check_tags(compiler, &source->remove_tags) &&
+           copy_list(compiler, &source->add_tags, &rewrites->add_tags) &&
+           copy_list(compiler, &source->remove_tags, &rewrites->remove_tags) &&
+           compile_renames(compiler, source, rewrites) &&
+           compile_added_resources(compiler, source, rewrites);
 }
 
 static bool
@@ -309,21 +284,18 @@ rewrites_nothing(const struct policy_rule_source *source)
 }
 
 /* The rules that rewrite nothing have one set of rewrites in common. */
-static enum policy_result
+static bool
 compile_set(
     struct compiler *compiler, const struct policy_rule_source *source, struct policy_rule *rule)
 {
     static const struct policy_rewrites nothing = { .ttl_ns = UINT64_MAX };
     rule->rewrites = &nothing;
     if (rewrites_nothing(source)) {
-        return POLICY_OK;
+        return true;
     }
-    struct policy_rewrites *rewrites = arena_take(compiler->arena, sizeof(*rewrites));
-    if (rewrites == NULL) {
-        return fail(compiler, POLICY_NO_MEMORY, SPAN_NONE);
-    }
+    struct policy_rewrites *rewrites = take(compiler, sizeof(*rewrites));
     rule->rewrites = rewrites;
-    return compile_rewrites(compiler, source, rule, rewrites);
+    return rewrites != NULL && compile_rewrites(compiler, source, rule, rewrites);
 }
 
 static bool
@@ -333,20 +305,20 @@ limits_anything(const struct policy_call_limits *limits)
            limits->args_size > 0 || limits->result_size > 0;
 }
 
-static enum policy_result
+static bool
 compile_limits(
     struct compiler *compiler, const struct policy_rule_source *source, struct policy_rule *rule)
 {
     if (!limits_anything(&source->limits)) {
-        return POLICY_OK;
+        return true;
     }
-    struct policy_call_limits *limits = arena_take(compiler->arena, sizeof(*limits));
+    struct policy_call_limits *limits = take(compiler, sizeof(*limits));
     if (limits == NULL) {
-        return fail(compiler, POLICY_NO_MEMORY, SPAN_NONE);
+        return false;
     }
     *limits = source->limits;
     rule->limits = limits;
-    return POLICY_OK;
+    return true;
 }
 
 static bool
@@ -357,7 +329,7 @@ same_id(const void *item, const void *key)
     return span_equal(rule->id, *id);
 }
 
-static enum policy_result
+static bool
 check_id(struct compiler *compiler, struct span id)
 {
     if (id.size == 0) {
@@ -365,28 +337,26 @@ check_id(struct compiler *compiler, struct span id)
     }
     bool taken = map_find(&compiler->ids, hash_bytes(&id_key, id), &id) != NULL;
     bool fine = !taken && !span_equal(id, SPAN(POLICY_DEFAULT_ID));
-    return fine ? POLICY_OK : fail(compiler, POLICY_DUPLICATE_ID, id);
+    return fine || fail(compiler, POLICY_DUPLICATE_ID, id);
 }
 
 /* The id is fine. */
-static enum policy_result
+static bool
 compile_id(struct compiler *compiler, struct span id, struct policy_rule *rule)
 {
-    enum policy_result result = copy_text(compiler, id, &rule->id);
-    if (result == POLICY_OK && !map_insert(&compiler->ids, hash_bytes(&id_key, id), rule)) {
-        result = fail(compiler, POLICY_NO_MEMORY, id);
-    }
-    return result;
+    return copy_text(compiler, id, &rule->id) &&
+           (map_insert(&compiler->ids, hash_bytes(&id_key, id), rule) ||
+               fail(compiler, POLICY_NO_MEMORY, id));
 }
 
 /* The rule, its patterns and all else of it, one after the other. */
-static enum policy_result
+static bool
 compile_rule(
     struct compiler *compiler, const struct policy_rule_source *source, struct policy_rule **made)
 {
-    struct policy_rule *rule = arena_take(compiler->arena, sizeof(*rule));
+    struct policy_rule *rule = take(compiler, sizeof(*rule));
     if (rule == NULL) {
-        return fail(compiler, POLICY_NO_MEMORY, SPAN_NONE);
+        return false;
     }
     *made = rule;
     rule->action = source->action;
@@ -395,52 +365,32 @@ compile_rule(
     rule->retries = source->retries;
     rule->uncompressed = source->uncompressed;
     rule->weight = source->has_weight ? source->weight : POLICY_WEIGHT_DEFAULT;
-    enum policy_result result = check_id(compiler, source->id);
-    if (result == POLICY_OK) {
-        result = compile_match(compiler, source, rule);
-    }
-    if (result == POLICY_OK) {
-        result = compile_set(compiler, source, rule);
-    }
-    if (result == POLICY_OK) {
-        result = compile_limits(compiler, source, rule);
-    }
-    if (result == POLICY_OK) {
-        result = copy_text(compiler, source->reason, &rule->reason);
-    }
-    return result == POLICY_OK ? compile_id(compiler, source->id, rule) : result;
+    return check_id(compiler, source->id) &&
+           compile_patterns(compiler, &source->functions, &rule->functions) &&
+           compile_patterns(compiler, &source->function_ids, &rule->function_ids) &&
+           compile_conditions(compiler, source, rule) && compile_set(compiler, source, rule) &&
+           compile_limits(compiler, source, rule) &&
+           copy_text(compiler, source->reason, &rule->reason) &&
+           compile_id(compiler, source->id, rule);
 }
 
-static enum policy_result
-compile_rules(
-    struct compiler *compiler, const struct policy_rule_source *sources, struct policy_rules *rules)
-{
-    map_init(&compiler->ids, compiler->arena->mem, same_id);
-    enum policy_result result = POLICY_OK;
-    for (uint32_t i = 0; result == POLICY_OK && i < rules->count; i++) {
-        compiler->fault.rule = i;
-        result = compile_rule(compiler, &sources[i], &rules->items[i]);
-    }
-    map_destroy(&compiler->ids);
-    return result;
-}
-
-static enum policy_result
+static bool
 compile_direction(struct compiler *compiler, const struct policy_source *source,
     enum policy_direction direction, struct policy_rules *rules)
 {
     uint32_t count = source->rule_count[direction];
     compiler->fault.direction = direction;
-    rules->items = arena_take(compiler->arena, count * sizeof(*rules->items));
-    if (rules->items == NULL) {
-        return fail(compiler, POLICY_NO_MEMORY, SPAN_NONE);
-    }
+    rules->items = take(compiler, count * sizeof(*rules->items));
     rules->count = count;
-    enum policy_result result = compile_rules(compiler, source->rules[direction], rules);
-    if (result == POLICY_OK && !policy_index_build(rules, compiler->arena, &rules->index)) {
-        result = fail(compiler, POLICY_NO_MEMORY, SPAN_NONE);
+    bool done = rules->items != NULL;
+    map_init(&compiler->ids, compiler->arena->mem, same_id);
+    for (uint32_t i = 0; done && i < count; i++) {
+        compiler->fault.rule = i;
+        done = compile_rule(compiler, &source->rules[direction][i], &rules->items[i]);
     }
-    return result;
+    map_destroy(&compiler->ids);
+    return done && (policy_index_build(rules, compiler->arena, &rules->index) ||
+                       fail(compiler, POLICY_NO_MEMORY, SPAN_NONE));
 }
 
 static uint32_t
@@ -465,14 +415,14 @@ add_change(struct wall *changes, uint32_t *count, bool is_there, struct wall at)
     }
 }
 
-static enum policy_result
+static bool
 compile_changes(
     struct compiler *compiler, const struct policy_source *source, struct policy *policy)
 {
     uint32_t count = count_changes(source);
-    struct wall *changes = arena_take(compiler->arena, count * sizeof(*changes));
+    struct wall *changes = take(compiler, count * sizeof(*changes));
     if (changes == NULL) {
-        return fail(compiler, POLICY_NO_MEMORY, SPAN_NONE);
+        return false;
     }
     count = 0;
     for (int direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
@@ -484,7 +434,7 @@ compile_changes(
     }
     policy->changes = changes;
     policy->change_count = count;
-    return POLICY_OK;
+    return true;
 }
 
 /* POLICY_OK: *policy is filled in. Otherwise *fault, and the arena may have been taken from. */
@@ -492,16 +442,11 @@ static enum policy_result
 compile(const struct policy_source *source, struct policy *policy, struct policy_fault *fault)
 {
     struct compiler compiler = { .arena = &policy->arena };
-    enum policy_result result = copy_text(&compiler, source->name, &policy->name);
-    if (result == POLICY_OK) {
-        result = compile_direction(&compiler, source, POLICY_EXPORT, &policy->rules[POLICY_EXPORT]);
-    }
-    if (result == POLICY_OK) {
-        result = compile_direction(&compiler, source, POLICY_IMPORT, &policy->rules[POLICY_IMPORT]);
-    }
-    if (result == POLICY_OK) {
-        result = compile_changes(&compiler, source, policy);
-    }
+    bool done =
+        copy_text(&compiler, source->name, &policy->name) &&
+        compile_direction(&compiler, source, POLICY_EXPORT, &policy->rules[POLICY_EXPORT]) &&
+        compile_direction(&compiler, source, POLICY_IMPORT, &policy->rules[POLICY_IMPORT]) &&
+        compile_changes(&compiler, source, policy);
     policy->route_freedom = ROUTE_ANY_ORIGIN;
     for (uint32_t direction = 0; direction < COUNT_OF(source->rules); direction++) {
         for (uint32_t i = 0; i < source->rule_count[direction]; i++) {
@@ -519,9 +464,8 @@ compile(const struct policy_source *source, struct policy *policy, struct policy
     policy->overlap = source->overlap;
     policy->report = source->report;
     policy->withdraw_max_percent = source->has_withdraw_max ? source->withdraw_max_percent : 100;
-    *fault = result == POLICY_OK ? (struct policy_fault){ .result = POLICY_OK } : compiler.fault;
-    fault->result = result;
-    return result;
+    *fault = done ? (struct policy_fault){ .result = POLICY_OK } : compiler.fault;
+    return fault->result;
 }
 
 /* Bytes that the policy takes, compiled and thrown away; 0: *fault says why it cannot be. */

@@ -6,6 +6,7 @@
 
 #include "core/limits.h"
 #include "policy/pattern.h"
+#include "policy/policy_rules.h"
 
 struct walk {
     enum policy_direction direction;
@@ -22,12 +23,6 @@ fail(struct walk *walk, enum policy_condition condition, struct span item)
     walk->step->failed_on = condition;
     walk->step->item = item;
     return false;
-}
-
-static bool
-is_name(struct span name)
-{
-    return name.size > 0 && name.size <= NAME_SIZE_MAX && pattern_is_plain(name);
 }
 
 static bool
@@ -176,7 +171,8 @@ policy_explain(const struct policy_source *source, enum policy_direction directi
     *explanation = (struct policy_explanation){
         .action = POLICY_REJECT, .rule = POLICY_NO_RULE, .steps = steps
     };
-    if (!is_name(advertisement->identity.name) || !is_name(advertisement->identity.function_id)) {
+    if (!policy_is_name(advertisement->identity.name) ||
+        !policy_is_name(advertisement->identity.function_id)) {
         return true;
     }
     struct walk walk = {

@@ -165,4 +165,26 @@ MUST_CHECK struct span prove_joined(
 MUST_CHECK bool prove_keep_text(struct arena *arena, struct span *text);
 MUST_CHECK bool prove_keep(struct arena *arena, struct advertisement *advertisement);
 
+static inline bool
+prove_is_forbidden(const struct prove_demand *demands, struct span text)
+{
+    bool forbidden = false;
+    for (; demands != NULL && !forbidden; demands = demands->next) {
+        forbidden = demands->kind == PROVE_HAS_NONE && text_list_has(&demands->texts, text);
+    }
+    return forbidden;
+}
+
+static inline bool
+prove_may_be(const struct prove_demand *demands, struct span text)
+{
+    bool right = true;
+    for (; demands != NULL && right; demands = demands->next) {
+        bool listed = text_list_has(&demands->texts, text);
+        right = (demands->kind != PROVE_IS_ONE || listed) &&
+                (demands->kind != PROVE_IS_NONE || !listed);
+    }
+    return right;
+}
+
 #endif

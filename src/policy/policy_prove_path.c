@@ -32,17 +32,6 @@ has(const struct path *path, struct span federation)
 }
 
 static bool
-is_excluded(const struct path *path, struct span federation)
-{
-    bool excluded = false;
-    for (const struct prove_demand *each = path->demands; each != NULL && !excluded;
-         each = each->next) {
-        excluded = each->kind == PROVE_HAS_NONE && text_list_has(&each->texts, federation);
-    }
-    return excluded;
-}
-
-static bool
 is_own(const struct path *path, struct span federation)
 {
     return path->own.size > 0 && span_equal(federation, path->own);
@@ -52,25 +41,14 @@ is_own(const struct path *path, struct span federation)
 static bool
 may_pass(const struct path *path, struct span federation)
 {
-    return !is_own(path, federation) && !is_excluded(path, federation);
+    return !is_own(path, federation) && !prove_is_forbidden(path->demands, federation);
 }
 
 static bool
 may_end(const struct path *path, struct span federation)
 {
-    return path->is_export ? !is_excluded(path, federation) : may_pass(path, federation);
-}
-
-static bool
-may_begin(const struct path *path, struct span federation)
-{
-    bool right = true;
-    for (const struct prove_demand *each = path->demands; each != NULL && right;
-         each = each->next) {
-        bool listed = text_list_has(&each->texts, federation);
-        right = (each->kind != PROVE_IS_ONE || listed) && (each->kind != PROVE_IS_NONE || !listed);
-    }
-    return right;
+    return path->is_export ? !prove_is_forbidden(path->demands, federation)
+                           : may_pass(path, federation);
 }
 
 static bool
@@ -155,7 +133,7 @@ connect(struct path *path, struct span origin, struct span last)
     path->count = 0;
     path->last = last;
     path->tries++;
-    if (!may_end(path, last) || !may_begin(path, origin.size > 0 ? origin : last)) {
+    if (!may_end(path, last) || !prove_may_be(path->demands, origin.size > 0 ? origin : last)) {
         return false;
     }
     if (origin.size == 0) {

@@ -73,16 +73,6 @@ prove_fresh_text(
     return text;
 }
 
-static bool
-is_forbidden(const struct prove_demand *demands, struct span text)
-{
-    bool forbidden = false;
-    for (; demands != NULL && !forbidden; demands = demands->next) {
-        forbidden = demands->kind == PROVE_HAS_NONE && text_list_has(&demands->texts, text);
-    }
-    return forbidden;
-}
-
 struct gathering {
     const struct prove_demand *demands;
     struct span *items; /* room for LIST_COUNT_MAX */
@@ -100,7 +90,7 @@ has(const struct gathering *gathering, struct span text)
 static void
 add(struct gathering *gathering, struct span text)
 {
-    if (is_forbidden(gathering->demands, text)) {
+    if (prove_is_forbidden(gathering->demands, text)) {
         gathering->fit = PROVE_CONTRADICTION;
     } else if (gathering->count == LIST_COUNT_MAX) {
         gathering->fit = PROVE_DOUBTFUL;
@@ -128,7 +118,7 @@ add_any(struct gathering *gathering, const struct text_list *texts)
         if (has(gathering, texts->items[i])) {
             return;
         }
-        allowed = is_forbidden(gathering->demands, texts->items[i]) ? allowed : i;
+        allowed = prove_is_forbidden(gathering->demands, texts->items[i]) ? allowed : i;
     }
     if (allowed == texts->count) {
         gathering->fit = PROVE_CONTRADICTION;
@@ -171,18 +161,6 @@ solve_set(struct prover *prover, const struct prove_demand *demands, struct text
     return gathering.fit == PROVE_DOUBTFUL ? prove_doubt(prover, PROVE_LONG_LIST) : gathering.fit;
 }
 
-static bool
-may_be(const struct prove_demand *demands, struct span text)
-{
-    bool right = true;
-    for (; demands != NULL && right; demands = demands->next) {
-        bool listed = text_list_has(&demands->texts, text);
-        right = (demands->kind != PROVE_IS_ONE || listed) &&
-                (demands->kind != PROVE_IS_NONE || !listed);
-    }
-    return right;
-}
-
 /* Our cluster makes any other scope one of the four; another bridge may send what it likes. */
 static enum prove_fit
 solve_scope(struct prover *prover, const struct prove_demand *demands, struct span *scope)
@@ -190,7 +168,7 @@ solve_scope(struct prover *prover, const struct prove_demand *demands, struct sp
     const struct span usual[] = { SPAN("zone"), SPAN("local"), SPAN("region"), SPAN("global") };
     static const struct text_list nothing = { .count = 0 };
     for (size_t i = 0; i < COUNT_OF(usual); i++) {
-        if (may_be(demands, usual[i])) {
+        if (prove_may_be(demands, usual[i])) {
             *scope = usual[i];
             return PROVE_MET;
         }
@@ -200,7 +178,7 @@ solve_scope(struct prover *prover, const struct prove_demand *demands, struct sp
     }
     for (const struct prove_demand *each = demands; each != NULL; each = each->next) {
         for (uint32_t i = 0; each->kind == PROVE_IS_ONE && i < each->texts.count; i++) {
-            if (may_be(demands, each->texts.items[i])) {
+            if (prove_may_be(demands, each->texts.items[i])) {
                 *scope = each->texts.items[i];
                 return PROVE_MET;
             }
@@ -210,7 +188,7 @@ solve_scope(struct prover *prover, const struct prove_demand *demands, struct sp
     if (scope->data == NULL) {
         return PROVE_DOUBTFUL;
     }
-    return may_be(demands, *scope) ? PROVE_MET : PROVE_CONTRADICTION;
+    return prove_may_be(demands, *scope) ? PROVE_MET : PROVE_CONTRADICTION;
 }
 
 /* A function without a spec, if that will do. */
@@ -218,12 +196,12 @@ static enum prove_fit
 solve_spec(const struct prove_demand *demands, struct span *digest)
 {
     *digest = SPAN("");
-    if (may_be(demands, *digest)) {
+    if (prove_may_be(demands, *digest)) {
         return PROVE_MET;
     }
     for (const struct prove_demand *each = demands; each != NULL; each = each->next) {
         for (uint32_t i = 0; each->kind == PROVE_IS_ONE && i < each->texts.count; i++) {
-            if (may_be(demands, each->texts.items[i])) {
+            if (prove_may_be(demands, each->texts.items[i])) {
                 *digest = each->texts.items[i];
                 return PROVE_MET;
             }

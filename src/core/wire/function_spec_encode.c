@@ -261,16 +261,12 @@ function_spec_encode(const struct function_spec *spec, const struct function_sub
 {
     struct buf text;
     struct span name = subject->identity->name;
-    size_t dot = name.size;
-    while (dot > 0 && name.data[dot - 1] != '.') {
-        dot--;
-    }
     buf_init(&text, mem, FUNCTION_SPEC_SIZE_MAX);
     struct encoding encoding = {
         .spec = spec,
         .subject = subject,
         .description = spec->doc,
-        .namespace = span_part(name, 0, dot == 0 ? 0 : dot - 1),
+        .namespace = function_namespace(name),
         .arena = arena,
         .writer = json_write_into(&text),
     };

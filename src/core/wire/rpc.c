@@ -73,16 +73,11 @@ static void
 encode_command(struct json_writer *writer, const struct rpc_command *command)
 {
     json_begin_object(writer);
-    json_write_key(writer, "name");
-    json_write_string(writer, command->function);
-    json_write_key(writer, "fun");
-    json_write_string(writer, command->function);
-    json_write_key(writer, "args");
-    json_write_raw(writer, command->args.size == 0 ? SPAN("[]") : command->args);
-    json_write_key(writer, "kwargs");
-    json_write_raw(writer, command->kwargs.size == 0 ? SPAN("{}") : command->kwargs);
-    json_write_key(writer, "locs");
-    text_list_encode(writer, &command->resources);
+    message_write_text(writer, "name", command->function);
+    message_write_text(writer, "fun", command->function);
+    message_write_raw(writer, "args", command->args.size == 0 ? SPAN("[]") : command->args);
+    message_write_raw(writer, "kwargs", command->kwargs.size == 0 ? SPAN("{}") : command->kwargs);
+    message_write_list(writer, "locs", &command->resources);
     message_write_optional(writer, "function_id", command->function_id);
     message_write_optional(writer, "version_constraint", command->version_constraint);
     message_write_optional(writer, "target_cluster", command->target_cluster);
@@ -103,18 +98,14 @@ rpc_encode(
     json_begin_array(&writer);
     encode_command(&writer, command);
     json_end_array(&writer);
-    json_write_key(&writer, "u");
-    json_write_string(&writer, u);
+    message_write_text(&writer, "u", u);
     if (traceparent.size > 0) {
         message_write_text(&writer, "traceparent", traceparent);
     }
-    json_write_key(&writer, "return_intermediate_results");
-    json_write_bool(&writer, false);
+    message_write_flag(&writer, "return_intermediate_results", false);
     json_write_key(&writer, "intermediate_result_callback_topic");
     json_write_null(&writer);
-    json_write_key(&writer, "include_execution_summary");
-    json_write_bool(&writer, false);
-    json_write_key(&writer, "debug_mode");
-    json_write_bool(&writer, false);
+    message_write_flag(&writer, "include_execution_summary", false);
+    message_write_flag(&writer, "debug_mode", false);
     json_end_object(&writer);
 }
