@@ -13,6 +13,7 @@
 #include "base/decode.h"
 #include "config/yaml/yaml_load.h"
 #include "core/wire/function.h"
+#include "host/system/whole_file.h"
 
 /* A hub keeps a thousand small documents, whose trees fit into this. */
 #define SMALL_ROOM ((size_t)4096)
@@ -98,42 +99,14 @@ yaml_load_text(const char *name, struct span text, const struct yaml_environment
     return loaded ? doc : NULL;
 }
 
-/* Everything that `file` has, or one byte more than is allowed; false: errno says why. */
-static bool
-read_all(FILE *file, struct buf *content)
-{
-    const size_t step = 64 * (size_t)1024;
-    while (content->size <= YAML_FILE_SIZE_MAX) {
-        size_t left = YAML_FILE_SIZE_MAX + 1 - content->size;
-        size_t size = left < step ? left : step;
-        uint8_t *place = buf_reserve(content, size);
-        if (place == NULL) {
-            errno = ENOMEM;
-            return false;
-        }
-        size_t got = fread(place, 1, size, file);
-        buf_commit(content, got);
-        if (got < size) {
-            return ferror(file) == 0;
-        }
-    }
-    return true;
-}
-
 /* `content` is initialised here, and destroyed by the caller in any case. false: errno says why. */
 static bool
 read_file(const char *path, struct mem *mem, struct buf *content)
 {
     mem_init(mem, 2 * YAML_FILE_SIZE_MAX);
     buf_init(content, mem, YAML_FILE_SIZE_MAX + 1);
-    FILE *file = fopen(path, "rbe");
-    bool done = file != NULL && read_all(file, content);
-    int error = errno;
-    if (file != NULL) {
-        fclose(file);
-    }
-    errno = error;
-    return done;
+    /* Of a larger file, the extra byte makes the loader report the size. */
+    return whole_file_read(path, content) || errno == EFBIG;
 }
 
 struct yaml_doc *

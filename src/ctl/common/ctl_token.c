@@ -10,7 +10,7 @@
 #include "base/ascii.h"
 #include "base/decode.h"
 #include "config/value/value.h"
-#include "ctl/common/ctl_file.h"
+#include "host/system/whole_file.h"
 
 /* An environment variable; NULL: not set, or empty. */
 static const char *
@@ -66,7 +66,7 @@ take_file(const struct ctl *ctl, const char *path, struct ctl_token *token)
     bool good = false;
     mem_init(&mem, (size_t)64 * 1024);
     buf_init(&text, &mem, (size_t)4 * CTL_TOKEN_SIZE_MAX);
-    if (ctl_file_read(path, &text)) {
+    if (whole_file_read(path, &text)) {
         struct buf decoded;
         buf_init(&decoded, &mem, DECODED_SIZE_MAX(text.size));
         good = take_text(ctl, decode_text(buf_span(&text), &decoded), token);

@@ -11,9 +11,9 @@
 #include "base/reason.h"
 #include "config/policy/policy_format.h"
 #include "config/yaml/yaml_format.h"
-#include "ctl/common/ctl_file.h"
 #include "ctl/common/ctl_json.h"
 #include "ctl/policy/ctl_policy.h"
+#include "host/system/whole_file.h"
 
 struct formatting {
     struct ctl *ctl;
@@ -37,7 +37,7 @@ replace_file(const struct formatting *formatting)
 {
     struct stat status;
     return stat(formatting->path, &status) == 0 &&
-           ctl_file_write(
+           whole_file_write(
                formatting->path, buf_span(&formatting->out), status.st_mode & 07777, true);
 }
 
@@ -74,7 +74,7 @@ format(struct formatting *formatting)
     if (ctl_policy_files_load(&formatting->files, formatting->path) == NULL) {
         return ctl_policy_refuse(formatting->ctl, &formatting->files.errors);
     }
-    if (!ctl_file_read(formatting->path, &formatting->text)) {
+    if (!whole_file_read(formatting->path, &formatting->text)) {
         return fail_to(formatting, "read");
     }
     struct span text = buf_span(&formatting->text);

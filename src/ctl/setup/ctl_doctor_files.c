@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "config/yaml/yaml_errors.h"
-#include "ctl/common/ctl_file.h"
 #include "ctl/setup/ctl_doctor.h"
 #include "ctl/setup/ctl_init.h"
+#include "host/system/whole_file.h"
 
 static void
 find_errors(struct doctor *doctor, struct yaml_errors *errors)
@@ -27,8 +27,8 @@ is_placeholder(const char *path)
     struct buf text;
     mem_init(&mem, (size_t)4 * 1024 * 1024);
     buf_init(&text, &mem, (size_t)2 * 1024 * 1024);
-    bool found =
-        ctl_file_read(path, &text) && span_starts_with(buf_span(&text), SPAN(CTL_INIT_PLACEHOLDER));
+    bool found = whole_file_read(path, &text) &&
+                 span_starts_with(buf_span(&text), SPAN(CTL_INIT_PLACEHOLDER));
     buf_destroy(&text);
     return found;
 }

@@ -9,12 +9,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ctl/common/ctl_file.h"
 #include "ctl/common/ctl_json.h"
 #include "ctl/setup/ctl_init.h"
 #include "ctl/setup/ctl_local.h"
 #include "host/loop/log_sink.h"
 #include "host/loop/runtime.h"
+#include "host/system/whole_file.h"
 #include "host/tls/tls_issue.h"
 #include "host/tls/tls_request.h"
 
@@ -161,7 +161,7 @@ write_file(const struct making *making, enum file file, mode_t mode)
         (void)ctl_fail(making->ctl, "%s", reason.text);
         return false;
     }
-    if (!ctl_file_write(path, buf_span(&making->text), mode, making->init->force)) {
+    if (!whole_file_write(path, buf_span(&making->text), mode, making->init->force)) {
         (void)ctl_fail(making->ctl, "cannot write '%s': %s", path, strerror(errno));
         return false;
     }
@@ -181,7 +181,7 @@ static bool
 read_company_authority(struct making *making)
 {
     const char *path = making->init->authority;
-    if (!ctl_file_read(path, &making->ca)) {
+    if (!whole_file_read(path, &making->ca)) {
         (void)ctl_fail(making->ctl, "cannot read '%s': %s", path, strerror(errno));
         return false;
     }
@@ -266,7 +266,7 @@ make_certificates(struct making *making)
         buf_add(&making->text, buf_span(&making->ca));
         return write_file(making, FILE_COMPANY, MODE_PUBLIC) && make_request(making);
     }
-    if (!ctl_file_read(making->files[FILE_CA_CERT].text, &making->ca)) {
+    if (!whole_file_read(making->files[FILE_CA_CERT].text, &making->ca)) {
         (void)ctl_fail(
             making->ctl, "cannot read '%s': %s", making->files[FILE_CA_CERT].text, strerror(errno));
         return false;

@@ -8,9 +8,9 @@
 
 #include "base/decode.h"
 #include "base/sha256.h"
-#include "ctl/common/ctl_file.h"
 #include "ctl/setup/ctl_init.h"
 #include "ctl/setup/ctl_peer.h"
+#include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
 #include "host/ws/http_host.h"
 
@@ -183,7 +183,7 @@ peering_card_read(struct peering *peer, const char *path)
     struct buf decoded;
     json_error_t error;
     buf_reset(&peer->text);
-    if (!ctl_file_read(path, &peer->text)) {
+    if (!whole_file_read(path, &peer->text)) {
         (void)ctl_fail(peer->ctl, "cannot read '%s': %s", path, strerror(errno));
         return NULL;
     }

@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ctl/common/ctl_file.h"
 #include "ctl/setup/ctl_init.h"
 #include "ctl/setup/ctl_peer.h"
+#include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
 #include "host/tls/tls_issue.h"
 
@@ -65,14 +65,14 @@ write_text(struct peering *peer, const char *path)
         return false;
     }
     buf_init(&before, &peer->mem, PEERING_TEXT_SIZE_MAX);
-    bool is_same = exists && ctl_file_read(path, &before) &&
+    bool is_same = exists && whole_file_read(path, &before) &&
                    span_equal(buf_span(&before), buf_span(&peer->text));
     buf_destroy(&before);
     if (!is_same && !tls_issue_keep_copy(path, &reason)) {
         (void)ctl_fail(peer->ctl, "%s", reason.text);
         return false;
     }
-    return finish(peer, ctl_file_write(path, buf_span(&peer->text), 0644, true), path);
+    return finish(peer, whole_file_write(path, buf_span(&peer->text), 0644, true), path);
 }
 
 bool

@@ -17,9 +17,8 @@
 
 #include "base/buf.h"
 #include "base/decode.h"
+#include "host/system/whole_file.h"
 #include "host/tls/tls_pem.h"
-
-#define READ_SIZE ((size_t)4096)
 
 static void
 say_unreadable(const char *path, const char *what, int error, struct reason *reason)
@@ -28,26 +27,6 @@ say_unreadable(const char *path, const char *what, int error, struct reason *rea
                          : error == ENOENT ? "; check the path"
                                            : "";
     reason_set(reason, "%s %s cannot be read: %s%s", what, path, strerror(error), advice);
-}
-
-static bool
-read_stream(
-    FILE *stream, const char *path, const char *what, struct buf *content, struct reason *reason)
-{
-    while (feof(stream) == 0) {
-        uint8_t *place = buf_reserve(content, READ_SIZE);
-        if (place == NULL) {
-            reason_set(reason, "%s %s is larger than %zu bytes; is it the right file?", what, path,
-                TLS_FILES_SIZE_MAX);
-            return false;
-        }
-        buf_commit(content, fread(place, 1, READ_SIZE, stream));
-        if (ferror(stream) != 0) {
-            say_unreadable(path, what, errno, reason);
-            return false;
-        }
-    }
-    return true;
 }
 
 /* It may be a key: nothing of it stays in memory. */
@@ -77,16 +56,15 @@ read_file(
     mem_init(mem, 8 * TLS_FILES_SIZE_MAX);
     buf_init(&content, mem, TLS_FILES_SIZE_MAX);
     buf_init(pem, mem, 2 * TLS_FILES_SIZE_MAX);
-    FILE *stream = fopen(path, "re");
-    if (stream == NULL) {
+    bool done = whole_file_read(path, &content);
+    if (!done && errno == EFBIG) {
+        reason_set(reason, "%s %s is larger than %zu bytes; is it the right file?", what, path,
+            TLS_FILES_SIZE_MAX);
+    } else if (!done) {
         say_unreadable(path, what, errno, reason);
-        return false;
-    }
-    bool done = read_stream(stream, path, what, &content, reason);
-    (void)fclose(stream);
-    if (done && is_der(buf_span(&content))) {
+    } else if (is_der(buf_span(&content))) {
         buf_add(pem, buf_span(&content));
-    } else if (done) {
+    } else {
         buf_init(&decoded, mem, DECODED_SIZE_MAX(content.size));
         tls_pem_tidy(decode_text(buf_span(&content), &decoded), pem);
         destroy_secret(&decoded);

@@ -21,6 +21,7 @@
 #include <openssl/x509v3.h>
 
 #include "base/ascii.h"
+#include "host/system/whole_file.h"
 #include "host/tls/tls_files.h"
 
 #define DAY_NS           (86400 * SEC_NS)
@@ -288,22 +289,6 @@ add_names(X509 *certificate, const struct tls_issue_request *request, struct rea
     return done;
 }
 
-static bool
-write_whole(int fd, struct span content)
-{
-    while (content.size > 0) {
-        ssize_t written = write(fd, content.data, content.size);
-        if (written < 0 && errno == EINTR) {
-            continue;
-        }
-        if (written < 0) {
-            return false;
-        }
-        content = span_after(content, (size_t)written);
-    }
-    return fsync(fd) == 0;
-}
-
 /*
  * The program that reads the file there now can read the next one, too: owner and group stay, and whether the group may read.
  * Who may not give files away makes a new file as ever.
@@ -328,7 +313,7 @@ write_aside(const char *path, mode_t mode, struct span content, char aside[PATH_
     /* Left by a process that was killed; O_EXCL below must not follow a link of somebody else. */
     (void)unlink(aside);
     int fd = open(aside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-    bool done = fd >= 0 && keep_readers(path, fd, mode) && write_whole(fd, content);
+    bool done = fd >= 0 && keep_readers(path, fd, mode) && whole_file_write_to(fd, content);
     if (!done) {
         reason_set(reason, "%s cannot be written: %s", aside, strerror(errno));
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_ctl_file.c - a file is written whole, and another one is replaced only on request. */
-#include "ctl/common/ctl_file.h"
+/* test_whole_file.c - a file is written whole, and another one is replaced only on request. */
+#include "host/system/whole_file.h"
 
 #include <check.h>
 #include <errno.h>
@@ -39,7 +39,7 @@ expect_content(const char *want, mode_t mode)
     struct stat status;
     mem_init(&mem, 65536);
     buf_init(&text, &mem, 4096);
-    ck_assert(ctl_file_read(path, &text));
+    ck_assert(whole_file_read(path, &text));
     ck_assert(span_is(buf_span(&text), want));
     buf_destroy(&text);
     ck_assert_int_eq(stat(path, &status), 0);
@@ -48,38 +48,61 @@ expect_content(const char *want, mode_t mode)
 
 START_TEST(a_new_file_has_its_text_and_mode)
 {
-    ck_assert(ctl_file_write(path, SPAN("one"), 0640, false));
+    ck_assert(whole_file_write(path, SPAN("one"), 0640, false));
     expect_content("one", 0640);
 }
 END_TEST
 
 START_TEST(an_existing_file_is_replaced_on_request_only)
 {
-    ck_assert(ctl_file_write(path, SPAN("one"), 0600, false));
-    ck_assert(!ctl_file_write(path, SPAN("two"), 0600, false));
+    ck_assert(whole_file_write(path, SPAN("one"), 0600, false));
+    ck_assert(!whole_file_write(path, SPAN("two"), 0600, false));
     ck_assert_int_eq(errno, EEXIST);
     expect_content("one", 0600);
-    ck_assert(ctl_file_write(path, SPAN("two"), 0644, true));
+    ck_assert(whole_file_write(path, SPAN("two"), 0644, true));
     expect_content("two", 0644);
 }
 END_TEST
 
 START_TEST(a_missing_folder_is_named_by_errno)
 {
-    ck_assert(!ctl_file_write("/tmp/mpreg-no-such-folder/file", SPAN("one"), 0600, true));
+    ck_assert(!whole_file_write("/tmp/mpreg-no-such-folder/file", SPAN("one"), 0600, true));
     ck_assert_int_eq(errno, ENOENT);
+}
+END_TEST
+
+START_TEST(a_file_may_fill_the_buffer_but_not_exceed_it)
+{
+    static const uint8_t bytes[40000] = { [39999] = 7 };
+    struct mem mem;
+    struct buf text;
+    mem_init(&mem, SIZE_MAX);
+    ck_assert(whole_file_write(path, span_from(bytes, sizeof(bytes)), 0600, false));
+    buf_init(&text, &mem, sizeof(bytes));
+    ck_assert(whole_file_read(path, &text));
+    ck_assert(span_equal(buf_span(&text), span_from(bytes, sizeof(bytes))));
+    buf_destroy(&text);
+    buf_init(&text, &mem, sizeof(bytes) - 1);
+    ck_assert(!whole_file_read(path, &text));
+    ck_assert_int_eq(errno, EFBIG);
+    ck_assert_uint_eq(text.size, sizeof(bytes) - 1);
+    buf_reset(&text);
+    ck_assert(!whole_file_read(folder, &text));
+    ck_assert_int_eq(errno, EISDIR);
+    buf_destroy(&text);
 }
 END_TEST
 
 int
 main(void)
 {
-    Suite *suite = suite_create("ctl_file");
+    Suite *suite = suite_create("whole_file");
     TCase *all = tcase_create("all");
     tcase_add_checked_fixture(all, set_up, tear_down);
     tcase_add_test(all, a_new_file_has_its_text_and_mode);
     tcase_add_test(all, an_existing_file_is_replaced_on_request_only);
     tcase_add_test(all, a_missing_folder_is_named_by_errno);
+    tcase_add_test(all, a_file_may_fill_the_buffer_but_not_exceed_it);
     suite_add_tcase(suite, all);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* whole_file.c - read until nothing comes any more; write beside, then over it. */
+#include "host/system/whole_file.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/minmax.h"
+
+#define READ_SIZE ((size_t)16 * 1024)
+
+static bool
+read_rest(int descriptor, struct buf *into)
+{
+    for (;;) {
+        /* With a full buffer, one more byte tells whether the file has ended. */
+        uint8_t extra;
+        size_t size = min_u64(READ_SIZE, into->size_max - into->size);
+        uint8_t *place = size == 0 ? &extra : buf_reserve(into, size);
+        if (place == NULL) {
+            errno = ENOMEM;
+            return false;
+        }
+        ssize_t got = read(descriptor, place, max_u64(size, 1));
+        if (got == 0 || (got < 0 && errno != EINTR)) {
+            return got == 0;
+        }
+        if (got > 0 && size == 0) {
+            errno = EFBIG;
+            return false;
+        }
+        buf_commit(into, got < 0 ? 0 : (size_t)got);
+    }
+}
+
+bool
+whole_file_read(const char *path, struct buf *into)
+{
+    int descriptor = open(path, O_RDONLY | O_CLOEXEC);
+    if (descriptor < 0) {
+        return false;
+    }
+    bool done = read_rest(descriptor, into);
+    int error = errno;
+    (void)close(descriptor);
+    errno = error;
+    return done;
+}
+
+bool
+whole_file_write_to(int descriptor, struct span text)
+{
+    while (text.size > 0) {
+        ssize_t written = write(descriptor, text.data, text.size);
+        if (written < 0 && errno == EINTR) {
+            continue;
+        }
+        if (written < 0) {
+            return false;
+        }
+        text = span_after(text, (size_t)written);
+    }
+    return fsync(descriptor) == 0;
+}
+
+bool
+whole_file_write(const char *path, struct span text, mode_t mode, bool replace)
+{
+    char beside[4096];
+    int size = snprintf(beside, sizeof(beside), "%s.XXXXXX", path);
+    if (size < 0 || (size_t)size >= sizeof(beside)) {
+        errno = ENAMETOOLONG;
+        return false;
+    }
+    struct stat status;
+    int descriptor = mkostemp(beside, O_CLOEXEC);
+    if (descriptor < 0) {
+        return false;
+    }
+    if (replace && stat(path, &status) == 0 &&
+        fchown(descriptor, status.st_uid, status.st_gid) != 0) {
+        errno = 0; /* who may not give files away makes an own one */
+    }
+    bool good = fchmod(descriptor, mode) == 0 && whole_file_write_to(descriptor, text);
+    good = close(descriptor) == 0 && good &&
+           (replace ? rename(beside, path) : link(beside, path)) == 0;
+    int reason = errno;
+    if (!good || !replace) {
+        (void)unlink(beside);
+    }
+    errno = reason;
+    return good;
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* whole_file.h - reading and writing whole files. */
+#ifndef HOST_SYSTEM_WHOLE_FILE_H
+#define HOST_SYSTEM_WHOLE_FILE_H
+
+#include <sys/types.h>
+
+#include "base/buf.h"
+
+/* Append all of a file. false: errno says why; EFBIG: `into` is full. */
+MUST_CHECK bool whole_file_read(const char *path, struct buf *into);
+
+/* Write all of `text`, and wait until it is on the disk. false: errno says why. */
+MUST_CHECK bool whole_file_write_to(int descriptor, struct span text);
+
+/*
+ * Write a file aside and put it into place, so that nobody ever reads half of it. `replace`: also when there is one already.
+ * false: errno says why; EEXIST: there is one.
+ */
+MUST_CHECK bool whole_file_write(const char *path, struct span text, mode_t mode, bool replace);
+
+#endif
