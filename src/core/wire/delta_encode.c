@@ -42,9 +42,7 @@ function_endpoint_encode(struct json_writer *writer, const struct function_endpo
     if (endpoint->rpc_spec.size > 0) {
         message_write_raw(writer, "rpc_spec", endpoint->rpc_spec);
     }
-    if (endpoint->spec_digest.size > 0) {
-        message_write_text(writer, "spec_digest", endpoint->spec_digest);
-    }
+    message_write_nonempty(writer, "spec_digest", endpoint->spec_digest);
     json_end_object(writer);
 }
 
@@ -61,9 +59,7 @@ node_descriptor_encode(struct json_writer *writer, const struct node_descriptor 
         node->transport_endpoints.size == 0 ? SPAN("[]") : node->transport_endpoints);
     message_write_list(writer, "tags", &node->tags);
     encode_life(writer, node->advertised_at, node->ttl_ns);
-    if (node->region.size > 0) {
-        message_write_text(writer, "region", node->region);
-    }
+    message_write_nonempty(writer, "region", node->region);
     json_end_object(writer);
 }
 
@@ -171,9 +167,7 @@ function_description_encode(
     json_begin_object(writer);
     json_write_key(writer, "identity");
     function_identity_encode(writer, &endpoint->key.identity);
-    if (namespace.size > 0) {
-        message_write_text(writer, "namespace", namespace);
-    }
+    message_write_nonempty(writer, "namespace", namespace);
     message_write_text(writer, "node_id", endpoint->key.node_id);
     message_write_text(writer, "cluster_id", endpoint->key.cluster_id);
     message_write_list(writer, "resources", &endpoint->key.resources);
@@ -185,8 +179,6 @@ function_description_encode(
     if (with_spec && endpoint->rpc_spec.size > 0) {
         message_write_raw(writer, "spec", endpoint->rpc_spec);
     }
-    if (endpoint->spec_digest.size > 0) {
-        message_write_text(writer, "spec_digest", endpoint->spec_digest);
-    }
+    message_write_nonempty(writer, "spec_digest", endpoint->spec_digest);
     json_end_object(writer);
 }

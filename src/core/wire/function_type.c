@@ -288,12 +288,6 @@ function_type_fits(struct span type, const struct json_doc *doc, uint32_t value)
 
 /* ---- On the wire ---- */
 
-static void
-write_member(struct json_writer *writer, const char *key, struct span text)
-{
-    message_write_text(writer, key, text);
-}
-
 static uint32_t
 count_pieces(struct span text, uint8_t separator)
 {
@@ -316,21 +310,21 @@ write_origin(struct json_writer *writer, struct span name, bool is_union, bool h
         known = known || span_is(name, built_in[i]);
     }
     if (is_union) {
-        write_member(writer, "module", SPAN("typing"));
-        write_member(writer, "qualname", SPAN("Union"));
-        write_member(writer, "origin", SPAN("Union"));
+        message_write_text(writer, "module", SPAN("typing"));
+        message_write_text(writer, "qualname", SPAN("Union"));
+        message_write_text(writer, "origin", SPAN("Union"));
     } else if (span_is(name, "None")) {
-        write_member(writer, "module", SPAN("builtins"));
-        write_member(writer, "qualname", SPAN("NoneType"));
+        message_write_text(writer, "module", SPAN("builtins"));
+        message_write_text(writer, "qualname", SPAN("NoneType"));
     } else if (span_is(name, "Any")) {
-        write_member(writer, "module", SPAN("typing"));
-        write_member(writer, "qualname", name);
+        message_write_text(writer, "module", SPAN("typing"));
+        message_write_text(writer, "qualname", name);
     } else if (known) {
-        write_member(writer, "module", SPAN("builtins"));
-        write_member(writer, "qualname", name);
+        message_write_text(writer, "module", SPAN("builtins"));
+        message_write_text(writer, "qualname", name);
     }
     if (known && has_parts) {
-        write_member(writer, "origin", name);
+        message_write_text(writer, "origin", name);
     }
 }
 
@@ -345,7 +339,7 @@ function_type_encode(struct json_writer *writer, struct span type)
     bool optional = false;
     struct span rest = is_union ? shown : inside;
     json_begin_object(writer);
-    write_member(writer, "display", shown);
+    message_write_text(writer, "display", shown);
     json_write_key(writer, "args");
     json_begin_array(writer);
     while (next_piece(&rest, is_union ? '|' : ',', &piece)) {

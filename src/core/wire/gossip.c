@@ -128,12 +128,6 @@ begin_message(struct buf *out, struct span message_id, struct span type_text, st
 }
 
 static void
-encode_integer(struct json_writer *writer, const char *key, int64_t value)
-{
-    message_write_i64(writer, key, value);
-}
-
-static void
 encode_time(struct json_writer *writer, const char *key, struct wall time)
 {
     message_write_seconds(writer, key, time.ns);
@@ -172,10 +166,10 @@ gossip_encode_passed_on(struct buf *out, const struct envelope *envelope,
         &writer, gossip->payload == 0 ? SPAN("null") : json_raw(&envelope->doc, gossip->payload));
     message_write_raw(&writer, "vector_clock",
         gossip->vector_clock.size == 0 ? SPAN("{}") : gossip->vector_clock);
-    encode_integer(&writer, "sequence_number", gossip->sequence_number);
-    encode_integer(&writer, "ttl", gossip->ttl - 1);
-    encode_integer(&writer, "hop_count", gossip->hop_count + 1);
-    encode_integer(&writer, "max_hops", gossip->max_hops);
+    message_write_i64(&writer, "sequence_number", gossip->sequence_number);
+    message_write_i64(&writer, "ttl", gossip->ttl - 1);
+    message_write_i64(&writer, "hop_count", gossip->hop_count + 1);
+    message_write_i64(&writer, "max_hops", gossip->max_hops);
     if (gossip->created_at.ns != 0) {
         encode_time(&writer, "created_at", gossip->created_at);
     }
@@ -207,10 +201,10 @@ gossip_encode_end(struct buf *out, const struct gossip_header *header)
         json_write_i64(&writer, header->sequence_number);
     }
     json_end_object(&writer);
-    encode_integer(&writer, "sequence_number", header->sequence_number);
-    encode_integer(&writer, "ttl", header->travels ? ttl : 0);
-    encode_integer(&writer, "hop_count", 0);
-    encode_integer(&writer, "max_hops", header->travels ? max_hops : 0);
+    message_write_i64(&writer, "sequence_number", header->sequence_number);
+    message_write_i64(&writer, "ttl", header->travels ? ttl : 0);
+    message_write_i64(&writer, "hop_count", 0);
+    message_write_i64(&writer, "max_hops", header->travels ? max_hops : 0);
     encode_time(&writer, "created_at", header->now);
     encode_time(&writer, "expires_at", wall_after(header->now, GOSSIP_EXPIRES_NS));
     if (header->travels) {

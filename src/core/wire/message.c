@@ -371,6 +371,14 @@ message_write_text(struct json_writer *writer, const char *key, struct span text
 }
 
 void
+message_write_nonempty(struct json_writer *writer, const char *key, struct span text)
+{
+    if (text.size > 0) {
+        message_write_text(writer, key, text);
+    }
+}
+
+void
 message_write_list(struct json_writer *writer, const char *key, const struct text_list *list)
 {
     json_write_key(writer, key);

@@ -99,9 +99,7 @@ rpc_encode(
     encode_command(&writer, command);
     json_end_array(&writer);
     message_write_text(&writer, "u", u);
-    if (traceparent.size > 0) {
-        message_write_text(&writer, "traceparent", traceparent);
-    }
+    message_write_nonempty(&writer, "traceparent", traceparent);
     message_write_flag(&writer, "return_intermediate_results", false);
     json_write_key(&writer, "intermediate_result_callback_topic");
     json_write_null(&writer);

@@ -111,12 +111,8 @@ watch(struct command_filter *filter, const char *command, struct span topic, boo
     struct json_writer writer = commands_begin_answer(call);
     message_write_text(&writer, "topic", whole);
     commands_write_generated_at(&writer, call);
-    if (request->scope.size > 0) {
-        message_write_text(&writer, "scope", request->scope);
-    }
-    if (request->namespace_filter.size > 0) {
-        message_write_text(&writer, "namespace", request->namespace_filter);
-    }
+    message_write_nonempty(&writer, "scope", request->scope);
+    message_write_nonempty(&writer, "namespace", request->namespace_filter);
     message_write_text(&writer, "cluster_id",
         request->cluster_id.size > 0 ? request->cluster_id : filter->own->cluster_id);
     return commands_end_answer(&writer, call);

@@ -12,9 +12,7 @@ commands_namespace_status(struct command_filter *filter)
     const struct namespace_decision decision =
         namespaces_decide(call->namespaces, request->namespace_filter, &filter->viewer);
     struct json_writer writer = commands_begin_answer(call);
-    if (request->namespace_filter.size > 0) {
-        message_write_text(&writer, "namespace", request->namespace_filter);
-    }
+    message_write_nonempty(&writer, "namespace", request->namespace_filter);
     commands_write_generated_at(&writer, call);
     message_write_text(&writer, "viewer_cluster_id", filter->viewer.cluster_id);
     message_write_optional(&writer, "viewer_tenant_id", filter->viewer.tenant_id);

@@ -229,9 +229,7 @@ write_peer(struct json_writer *writer, const struct command_filter *filter,
     }
     json_write_key(writer, "scope");
     json_write_text(writer, distance(filter->own, descriptor));
-    if (descriptor->region.size > 0) {
-        message_write_text(writer, "region", descriptor->region);
-    }
+    message_write_nonempty(writer, "region", descriptor->region);
     write_endpoints(writer, descriptor, filter->own->url);
     write_load(writer, met);
     json_end_object(writer);
@@ -295,9 +293,7 @@ write_map_node(struct json_writer *writer, struct span own_url, const struct nod
     message_write_text(writer, "cluster_id", node->key.cluster_id);
     message_write_list(writer, "resources", &node->resources);
     message_write_list(writer, "capabilities", &node->capabilities);
-    if (node->region.size > 0) {
-        message_write_text(writer, "region", node->region);
-    }
+    message_write_nonempty(writer, "region", node->region);
     message_write_text(writer, "scope", node->scope);
     if (node->tags.count > 0) {
         message_write_list(writer, "tags", &node->tags);

@@ -77,9 +77,7 @@ write_tally(struct json_writer *writer, const char *key, struct tally *tally)
     for (size_t i = 0; i < count; i++) {
         const struct tally_count *shown = sorted[i];
         json_begin_object(writer);
-        if (shown->key.size > 0) {
-            message_write_text(writer, "key", shown->key);
-        }
+        message_write_nonempty(writer, "key", shown->key);
         message_write_u64(writer, "count", shown->count);
         json_end_object(writer);
     }

@@ -390,9 +390,7 @@ note_change(struct namespaces *namespaces, const struct namespace_change *change
     json_begin_object(&writer);
     message_write_text(&writer, "event", applies ? SPAN("apply") : SPAN("validate"));
     message_write_seconds(&writer, "timestamp", now.ns);
-    if (change->actor.size > 0) {
-        message_write_text(&writer, "actor", change->actor);
-    }
+    message_write_nonempty(&writer, "actor", change->actor);
     message_write_flag(&writer, "valid", verdict->valid);
     message_write_u64(&writer, "rule_count", verdict->rule_count);
     if (!verdict->valid) {
@@ -504,9 +502,7 @@ namespace_rule_write(struct json_writer *writer, const struct namespace_rule *ru
         }
         json_end_array(writer);
     }
-    if (rule->policy_version.size > 0) {
-        message_write_text(writer, "policy_version", rule->policy_version);
-    }
+    message_write_nonempty(writer, "policy_version", rule->policy_version);
     json_end_object(writer);
 }
 
@@ -564,12 +560,8 @@ namespaces_note_refusal(struct namespaces *namespaces, const char *command, stru
     message_write_text(&writer, "event", span_from_text(command));
     message_write_seconds(&writer, "timestamp", now.ns);
     message_write_text(&writer, "viewer_cluster_id", viewer->cluster_id);
-    if (viewer->tenant_id.size > 0) {
-        message_write_text(&writer, "viewer_tenant_id", viewer->tenant_id);
-    }
-    if (name.size > 0) {
-        message_write_text(&writer, "namespace", name);
-    }
+    message_write_nonempty(&writer, "viewer_tenant_id", viewer->tenant_id);
+    message_write_nonempty(&writer, "namespace", name);
     message_write_flag(&writer, "allowed", false);
     message_write_text(&writer, "reason", span_from_text(reason));
     json_end_object(&writer);

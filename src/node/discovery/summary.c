@@ -78,9 +78,7 @@ summary_write(struct json_writer *writer, const struct summary *summary,
     message_write_seconds(writer, "ttl_seconds", (int64_t)context->ttl_ns);
     message_write_seconds(writer, "generated_at", context->now.ns);
     message_write_text(writer, "source_cluster", summary->cluster_id);
-    if (context->scope.size > 0) {
-        message_write_text(writer, "scope", context->scope);
-    }
+    message_write_nonempty(writer, "scope", context->scope);
     if (rule != NULL && rule->policy_version.size > 0) {
         message_write_text(writer, "policy_version", rule->policy_version);
     }

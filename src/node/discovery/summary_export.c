@@ -310,18 +310,6 @@ summary_export_count(const struct summary_export *export, struct span name)
 
 /* Showing. */
 
-static void
-write_count(struct json_writer *writer, const char *key, uint64_t count)
-{
-    message_write_u64(writer, key, count);
-}
-
-static void
-write_seconds(struct json_writer *writer, const char *key, int64_t ns)
-{
-    message_write_seconds(writer, key, ns);
-}
-
 void
 summary_export_write_status(const struct node *node, struct json_writer *writer)
 {
@@ -329,16 +317,16 @@ summary_export_write_status(const struct node *node, struct json_writer *writer)
     const struct summary_export_config *config = export->config;
     uint64_t last_count = 0;
     message_write_flag(writer, "enabled", config->enabled);
-    write_seconds(writer, "interval_seconds", (int64_t)config->interval_ns);
+    message_write_seconds(writer, "interval_seconds", (int64_t)config->interval_ns);
     message_write_optional(writer, "export_scope", config->scope);
-    write_seconds(writer, "hold_down_seconds", (int64_t)config->hold_down_ns);
-    write_seconds(writer, "store_forward_seconds", (int64_t)config->backlog_ns);
-    write_count(writer, "store_forward_max_messages", config->backlog_count);
-    write_count(writer, "store_forward_queued", export->backlog.count);
+    message_write_seconds(writer, "hold_down_seconds", (int64_t)config->hold_down_ns);
+    message_write_seconds(writer, "store_forward_seconds", (int64_t)config->backlog_ns);
+    message_write_u64(writer, "store_forward_max_messages", config->backlog_count);
+    message_write_u64(writer, "store_forward_queued", export->backlog.count);
     message_write_list(writer, "configured_namespaces", &config->namespaces);
-    write_count(writer, "hold_downs_total", export->hold_downs);
-    write_count(writer, "exports_total", node->stats.discovery.exports);
-    write_count(writer, "summaries_exported", node->stats.discovery.summaries_exported);
+    message_write_u64(writer, "hold_downs_total", export->hold_downs);
+    message_write_u64(writer, "exports_total", node->stats.discovery.exports);
+    message_write_u64(writer, "summaries_exported", node->stats.discovery.summaries_exported);
     json_write_key(writer, "last_export_namespaces");
     json_begin_array(writer);
     LIST_EACH (link, &export->namespaces) {
@@ -351,17 +339,17 @@ summary_export_write_status(const struct node *node, struct json_writer *writer)
         const struct exported *exported = CONTAINER_OF(link, const struct exported, link);
         json_begin_object(writer);
         message_write_text(writer, "namespace", exported->namespace);
-        write_count(writer, "exports_total", exported->rounds);
-        write_count(writer, "summaries_exported", exported->total);
-        write_seconds(writer, "last_export_at", export->last_at.ns);
-        write_count(writer, "last_export_count", exported->count);
+        message_write_u64(writer, "exports_total", exported->rounds);
+        message_write_u64(writer, "summaries_exported", exported->total);
+        message_write_seconds(writer, "last_export_at", export->last_at.ns);
+        message_write_u64(writer, "last_export_count", exported->count);
         json_end_object(writer);
         last_count += exported->count;
     }
     json_end_array(writer);
-    write_count(writer, "last_export_count", last_count);
+    message_write_u64(writer, "last_export_count", last_count);
     if (node->stats.discovery.exports > 0) {
-        write_seconds(writer, "last_export_at", export->last_at.ns);
+        message_write_seconds(writer, "last_export_at", export->last_at.ns);
     }
 }
 
@@ -371,8 +359,8 @@ summary_export_write_lag(const struct node *node, struct json_writer *writer, st
     const struct summary_export *export = &node->discovery.summary_export;
     message_write_flag(writer, "summary_export_enabled", export->config->enabled);
     if (node->stats.discovery.exports > 0) {
-        write_seconds(writer, "last_summary_export_at", export->last_at.ns);
-        write_seconds(
+        message_write_seconds(writer, "last_summary_export_at", export->last_at.ns);
+        message_write_seconds(
             writer, "summary_export_lag_seconds", (int64_t)wall_between(export->last_at, now));
     }
 }
