@@ -10,8 +10,8 @@
 #include <stdio.h>
 
 #include "ctl/common/ctl_json.h"
-#include "ctl/common/ctl_table.h"
 #include "ctl/policy/ctl_policy.h"
+#include "ctl/show/ctl_view.h"
 
 #define TEXT_SIZE_MAX ((size_t)16 * 1024)
 
@@ -173,11 +173,7 @@ ctl_policy_print_network(
             }
         }
     }
-    if (printing.table.row_count > 0) {
-        (void)printf("\n");
-        ctl_table_print(&printing.table, stdout);
-    }
-    ctl_table_destroy(&printing.table);
+    ctl_table_show_below(&printing.table);
     if (!whole) {
         (void)fprintf(stderr,
             "%s: these are the first %u chains between federations; name fewer files to see "

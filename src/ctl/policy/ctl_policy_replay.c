@@ -4,10 +4,10 @@
 
 #include <math.h>
 
-#include "ctl/common/ctl_table.h"
 #include "ctl/policy/ctl_policy_calls.h"
 #include "ctl/policy/ctl_policy_differences.h"
 #include "ctl/policy/ctl_policy_imports.h"
+#include "ctl/show/ctl_view.h"
 
 #define HOUR_NS (3600 * SEC_NS)
 
@@ -187,10 +187,9 @@ print_refused(const struct replay *replay)
     for (size_t i = 0; i < json_array_size(replay->refused); i++) {
         const json_t *row = json_array_get(replay->refused, i);
         const char *caller = ctl_text(row, "caller");
-        char calls[24];
-        (void)snprintf(calls, sizeof(calls), "%" JSON_INTEGER_FORMAT, ctl_integer(row, "calls"));
+        struct ctl_cell calls = ctl_count(row, "calls");
         const char *texts[] = { ctl_text(row, "link"), caller[0] == '\0' ? "(this side)" : caller,
-            ctl_text(row, "function"), calls, ctl_text(row, "rule"), ctl_text(row, "why") };
+            ctl_text(row, "function"), calls.text, ctl_text(row, "rule"), ctl_text(row, "why") };
         ctl_table_add(&table, texts);
     }
     (void)printf("\n%" JSON_INTEGER_FORMAT " of %" JSON_INTEGER_FORMAT " calls since ",

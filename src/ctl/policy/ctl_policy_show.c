@@ -7,24 +7,10 @@
 #include <string.h>
 
 #include "config/value/value.h"
-#include "ctl/common/ctl_http.h"
-#include "ctl/common/ctl_table.h"
 #include "ctl/policy/ctl_policy.h"
 #include "ctl/policy/ctl_policy_outcome.h"
+#include "ctl/show/ctl_view.h"
 #include "host/loop/log_sink.h"
-
-struct number {
-    char text[24];
-};
-
-static struct number
-number_in(const json_t *object, const char *key)
-{
-    struct number number;
-    (void)snprintf(
-        number.text, sizeof(number.text), "%" JSON_INTEGER_FORMAT, ctl_integer(object, key));
-    return number;
-}
 
 /* "a, b" */
 static const char *
@@ -46,23 +32,6 @@ join(const json_t *list, char *text, size_t size)
     return text;
 }
 
-/* Prints a page as JSON, or by `print`. */
-static int
-show_page(const struct ctl *ctl, const char *page, void (*print)(const json_t *answer))
-{
-    json_t *answer = ctl_get(ctl, page, NULL);
-    if (answer == NULL) {
-        return APP_FAILED;
-    }
-    if (ctl->json) {
-        ctl_print_json(answer);
-        return APP_OK;
-    }
-    print(answer);
-    json_decref(answer);
-    return APP_OK;
-}
-
 /* ---- show ---- */
 
 static void
@@ -78,18 +47,14 @@ print_policies(const json_t *answer)
     {
         char links[4096];
         const json_t *rules = json_object_get(policy, "rules");
-        struct number exported = number_in(rules, "export");
-        struct number imported = number_in(rules, "import");
+        struct ctl_cell exported = ctl_count(rules, "export");
+        struct ctl_cell imported = ctl_count(rules, "import");
         const char *row[] = { ctl_text(policy, "policy"), ctl_text(policy, "file"),
             join(json_object_get(policy, "links"), links, sizeof(links)), exported.text,
             imported.text };
         ctl_table_add(&table, row);
     }
-    if (table.row_count > 0) {
-        (void)putchar('\n');
-        ctl_table_print(&table, stdout);
-    }
-    ctl_table_destroy(&table);
+    ctl_table_show_below(&table);
 }
 
 static void
@@ -97,15 +62,14 @@ print_show(const json_t *answer)
 {
     static const char *const heads[] = { "VERSION", "IN USE SINCE", "AUTHOR", "ORIGIN", "CHANGE" };
     struct ctl_policy_outcome outcome = ctl_policy_outcome(answer, log_sink_now().wall);
-    struct number version = number_in(answer, "version");
+    struct ctl_cell version = ctl_count(answer, "version");
     const json_t *reload = json_object_get(answer, "reload");
     const char *row[] = { version.text, ctl_text(answer, "applied_at"), ctl_text(answer, "author"),
         ctl_text(answer, "origin"), ctl_text(reload, "state") };
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));
     ctl_table_add(&table, row);
-    ctl_table_print(&table, stdout);
-    ctl_table_destroy(&table);
+    ctl_table_show(&table);
     print_policies(answer);
     if (outcome.end == CTL_POLICY_UNCONFIRMED) {
         (void)printf("\n%s\n", outcome.text.text);
@@ -116,8 +80,9 @@ int
 ctl_policy_show(struct ctl *ctl, int argc, char **argv)
 {
     int code = APP_OK;
-    return ctl_read_no_arguments(ctl, argc, argv, &code) ? show_page(ctl, "/v1/policy", print_show)
-                                                         : code;
+    return ctl_read_no_arguments(ctl, argc, argv, &code)
+               ? ctl_present(ctl, ctl_get(ctl, "/v1/policy", NULL), NULL, print_show)
+               : code;
 }
 
 /* ---- versions ---- */
@@ -134,7 +99,7 @@ print_versions(const json_t *answer)
     json_array_foreach(json_object_get(answer, "versions"), index, version)
     {
         char policies[4096];
-        struct number number = number_in(version, "version");
+        struct ctl_cell number = ctl_count(version, "version");
         bool is_current = json_is_true(json_object_get(version, "current"));
         const char *row[] = { number.text, ctl_text(version, "applied_at"),
             ctl_text(version, "author"), ctl_text(version, "origin"),
@@ -142,8 +107,7 @@ print_versions(const json_t *answer)
             is_current ? "yes" : "no" };
         ctl_table_add(&table, row);
     }
-    ctl_table_print(&table, stdout);
-    ctl_table_destroy(&table);
+    ctl_table_show(&table);
 }
 
 int
@@ -151,7 +115,7 @@ ctl_policy_versions(struct ctl *ctl, int argc, char **argv)
 {
     int code = APP_OK;
     return ctl_read_no_arguments(ctl, argc, argv, &code)
-               ? show_page(ctl, "/v1/policy/versions", print_versions)
+               ? ctl_present(ctl, ctl_get(ctl, "/v1/policy/versions", NULL), NULL, print_versions)
                : code;
 }
 
@@ -203,14 +167,13 @@ print_stats(const json_t *answer)
     ctl_table_init(&table, heads, COUNT_OF(heads));
     json_array_foreach(json_object_get(answer, "rules"), index, rule)
     {
-        struct number hits = number_in(rule, "hits");
+        struct ctl_cell hits = ctl_count(rule, "hits");
         const char *row[] = { ctl_text(rule, "policy"), ctl_text(rule, "link"),
             ctl_text(rule, "direction"), ctl_text(rule, "rule"), hits.text,
             ctl_text(rule, "last_hit") };
         ctl_table_add(&table, row);
     }
-    ctl_table_print(&table, stdout);
-    ctl_table_destroy(&table);
+    ctl_table_show(&table);
     (void)printf("counted since %s\n", ctl_text(answer, "since"));
 }
 

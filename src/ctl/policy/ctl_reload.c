@@ -5,10 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ctl/common/ctl_http.h"
-#include "ctl/common/ctl_table.h"
 #include "ctl/policy/ctl_policy_change.h"
 #include "ctl/policy/ctl_policy_differences.h"
+#include "ctl/show/ctl_view.h"
 #include "host/loop/log_sink.h"
 
 /* Asserts are proved and a million functions compared within this time. */
@@ -118,8 +117,7 @@ print_changes(const json_t *changes)
             ctl_text(change, "after"), waits ? "after a restart" : "at once" };
         ctl_table_add(&table, texts);
     }
-    ctl_table_print(&table, stdout);
-    ctl_table_destroy(&table);
+    ctl_table_show(&table);
 }
 
 static void

@@ -7,8 +7,7 @@
 
 #include "admin/common/certificate_json.h"
 #include "config/value/value.h"
-#include "ctl/common/ctl_http.h"
-#include "ctl/common/ctl_table.h"
+#include "ctl/show/ctl_view.h"
 #include "host/loop/log_sink.h"
 #include "host/tls/tls_expiry.h"
 
@@ -94,8 +93,7 @@ print_table(const json_t *answer)
     {
         add_row(&table, item);
     }
-    ctl_table_print(&table, stdout);
-    ctl_table_destroy(&table);
+    ctl_table_show(&table);
     json_array_foreach(json_object_get(answer, "ending"), index, item)
     {
         struct reason line;
