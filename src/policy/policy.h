@@ -267,6 +267,10 @@ MUST_CHECK enum policy_evaluation policy_evaluate(const struct policy *policy,
     enum policy_direction direction, const struct advertisement *advertisement, struct wall at,
     struct arena *arena, struct policy_verdict *verdict);
 
+/* The first time after `at` when a rule that matches the advertisement begins or ends; else POLICY_VALID_FOR_EVER. */
+struct wall policy_next_change(const struct policy *policy, enum policy_direction direction,
+    const struct advertisement *advertisement, struct wall at);
+
 const char *policy_limit_kind_name(enum policy_limit_kind kind);
 const char *policy_limit_action_name(enum policy_limit_action action);
 const char *policy_report_name(enum policy_report report);

@@ -327,3 +327,24 @@ policy_evaluate(const struct policy *policy, enum policy_direction direction,
     };
     return accept(&judge, verdict);
 }
+
+struct wall
+policy_next_change(const struct policy *policy, enum policy_direction direction,
+    const struct advertisement *advertisement, struct wall at)
+{
+    struct wall next = POLICY_VALID_FOR_EVER;
+    struct policy_search search;
+    if (policy == NULL || policy->change_count == 0) {
+        return next;
+    }
+    policy_index_begin(&search, &policy->rules[direction], advertisement);
+    for (uint32_t index; (index = policy_index_next(&search)) != POLICY_NO_RULE;) {
+        const struct policy_rule *rule = policy->rules[direction].items[index];
+        const struct policy_conditions *more = rule->more;
+        if (more != NULL && rule_matches(rule, direction, advertisement, more->valid_from)) {
+            struct wall edge = more->valid_from.ns > at.ns ? more->valid_from : more->valid_until;
+            next = edge.ns > at.ns && edge.ns < next.ns ? edge : next;
+        }
+    }
+    return next;
+}

@@ -244,6 +244,7 @@ struct rib_difference {
     struct span after;
     struct span rule_before;
     struct span rule_after;
+    struct wall at; /* when a rule's period makes them differ; .ns 0: they differ now */
 };
 
 struct rib_comparison {

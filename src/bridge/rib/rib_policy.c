@@ -230,15 +230,14 @@ rib_deadline(const struct rib *rib)
 /* ---- Judging ---- */
 
 static enum prune_reason
-evaluate(struct rib *rib, struct policy *policy, enum policy_direction direction,
+evaluate(struct wall at, struct policy *policy, enum policy_direction direction,
     const struct advertisement *facts, struct arena *arena, struct policy_verdict *verdict)
 {
     *verdict = (struct policy_verdict){ .rule = POLICY_NO_RULE };
     if (policy == NULL) {
         return PRUNE_POLICY_REJECTED;
     }
-    arena_reset(arena);
-    switch (policy_evaluate(policy, direction, facts, rib->now, arena, verdict)) {
+    switch (policy_evaluate(policy, direction, facts, at, arena, verdict)) {
     case POLICY_EVALUATED:
         return PRUNE_POLICY_REJECTED;
     case POLICY_OUT_OF_MEMORY:
@@ -246,6 +245,14 @@ evaluate(struct rib *rib, struct policy *policy, enum policy_direction direction
         return PRUNE_LIMIT_EXCEEDED;
     }
     return PRUNE_INVALID;
+}
+
+static enum prune_reason
+evaluate_now(struct rib *rib, struct policy *policy, enum policy_direction direction,
+    const struct advertisement *facts, struct policy_verdict *verdict)
+{
+    arena_reset(&rib->scratch);
+    return evaluate(rib->now, policy, direction, facts, &rib->scratch, verdict);
 }
 
 static struct rib_rule_use *
@@ -320,34 +327,55 @@ differ(const struct policy_verdict *today, const struct policy_verdict *then,
     return true;
 }
 
-static void
-count_difference(struct rib_candidate *candidate, enum policy_direction direction,
-    const struct advertisement *facts, const struct policy_verdict *today,
-    const struct policy_verdict *then)
+/*
+ * Compare now, and whenever a matching rule of either policy begins or ends. The result is the first loss of the name, or else
+ * the first difference. Of a function that is rejected now, only its appearance counts. .function is empty: they agree.
+ */
+static struct rib_difference
+find_difference(struct rib *rib, const struct rib_link *port, enum policy_direction direction,
+    const struct advertisement *facts, const struct policy_verdict *today)
 {
-    candidate->counted.compared++;
-    candidate->counted.accepted += today->action == POLICY_ACCEPT;
-    struct rib_difference found = {
-        .direction = direction,
-        .function = facts->identity.name,
-        .before = today->action == POLICY_ACCEPT ? today->out.identity.name : SPAN_NONE,
-        .after = then->action == POLICY_ACCEPT ? then->out.identity.name : SPAN_NONE,
-        .rule_before = today->rule_id,
-        .rule_after = then->rule_id,
-    };
-    if (differ(today, then, &found.kind)) {
-        candidate->counted.counts[found.kind]++;
-        keep_difference(candidate, &found);
+    struct rib_difference found = { .function = SPAN_NONE };
+    struct policy_verdict before = *today;
+    struct policy_verdict after;
+    arena_reset(&rib->candidate_scratch);
+    for (struct wall at = rib->now;;) {
+        enum rib_difference_kind kind = RIB_ALTERED;
+        (void)evaluate(
+            at, port->candidate.policy, direction, facts, &rib->candidate_scratch, &after);
+        bool differs = differ(&before, &after, &kind) &&
+                       (today->action == POLICY_ACCEPT || kind == RIB_APPEARS);
+        bool is_loss = differs && (kind == RIB_VANISHES || kind == RIB_RENAMED);
+        if (is_loss || (differs && found.function.size == 0)) {
+            found = (struct rib_difference){ .kind = kind,
+                .direction = direction,
+                .function = facts->identity.name,
+                .before = before.action == POLICY_ACCEPT ? before.out.identity.name : SPAN_NONE,
+                .after = after.action == POLICY_ACCEPT ? after.out.identity.name : SPAN_NONE,
+                .rule_before = before.rule_id,
+                .rule_after = after.rule_id,
+                .at.ns = at.ns == rib->now.ns ? 0 : at.ns };
+        }
+        const struct wall next = policy_next_change(port->policy, direction, facts, at);
+        at = policy_next_change(port->candidate.policy, direction, facts, at);
+        at = next.ns < at.ns ? next : at;
+        if (is_loss || at.ns == POLICY_VALID_FOR_EVER.ns) {
+            return found;
+        }
+        (void)evaluate(at, port->policy, direction, facts, &rib->candidate_scratch, &before);
     }
 }
 
 static void
-compare(struct rib *rib, struct rib_link *port, enum policy_direction direction,
-    const struct advertisement *facts, const struct policy_verdict *today)
+count_difference(struct rib_candidate *candidate, const struct policy_verdict *today,
+    struct rib_difference found)
 {
-    struct policy_verdict then;
-    (void)evaluate(rib, port->candidate.policy, direction, facts, &rib->candidate_scratch, &then);
-    count_difference(&port->candidate, direction, facts, today, &then);
+    candidate->counted.compared++;
+    candidate->counted.accepted += today->action == POLICY_ACCEPT;
+    if (found.function.size > 0) {
+        candidate->counted.counts[found.kind]++;
+        keep_difference(candidate, &found);
+    }
 }
 
 uint32_t
@@ -356,10 +384,8 @@ rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *se
     const struct rib_link *first = &rib->links[link];
     const struct advertisement facts = kept_view(&service->facts);
     struct policy_verdict today;
-    struct policy_verdict then;
-    (void)evaluate(rib, first->policy, POLICY_EXPORT, &facts, &rib->scratch, &today);
-    (void)evaluate(
-        rib, first->candidate.policy, POLICY_EXPORT, &facts, &rib->candidate_scratch, &then);
+    (void)evaluate_now(rib, first->policy, POLICY_EXPORT, &facts, &today);
+    const struct rib_difference found = find_difference(rib, first, POLICY_EXPORT, &facts, &today);
     uint32_t next = link;
     for (; next < rib->config.link_count; next++) {
         struct rib_link *port = &rib->links[next];
@@ -367,7 +393,7 @@ rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *se
             !is_comparing(&port->candidate) || !rib_flag_get(port, RIB_UNCOMPARED, service)) {
             break;
         }
-        count_difference(&port->candidate, POLICY_EXPORT, &facts, &today, &then);
+        count_difference(&port->candidate, &today, found);
         rib_service_compared(rib, next, service);
     }
     return next - link;
@@ -379,7 +405,7 @@ rib_judge(struct rib *rib, uint32_t link, enum policy_direction direction,
 {
     uint64_t denied = rib->config.mem->denied;
     enum prune_reason reason =
-        evaluate(rib, rib->links[link].policy, direction, facts, &rib->scratch, verdict);
+        evaluate_now(rib, rib->links[link].policy, direction, facts, verdict);
     if (reason == PRUNE_LIMIT_EXCEEDED && rib->config.mem->denied != denied) {
         rib_note_dropped(rib, link, facts->identity.name);
     }
@@ -397,7 +423,8 @@ rib_count_verdict(struct rib *rib, uint32_t link, enum policy_direction directio
         use->last_hit = rib->now;
     }
     if (is_comparing(&port->candidate)) {
-        compare(rib, port, direction, facts, verdict);
+        count_difference(
+            &port->candidate, verdict, find_difference(rib, port, direction, facts, verdict));
     }
 }
 
@@ -407,8 +434,9 @@ rib_compare(struct rib *rib, uint32_t link, enum policy_direction direction,
 {
     struct rib_link *port = &rib->links[link];
     struct policy_verdict today;
-    (void)evaluate(rib, port->policy, direction, facts, &rib->scratch, &today);
-    compare(rib, port, direction, facts, &today);
+    (void)evaluate_now(rib, port->policy, direction, facts, &today);
+    count_difference(
+        &port->candidate, &today, find_difference(rib, port, direction, facts, &today));
 }
 
 void

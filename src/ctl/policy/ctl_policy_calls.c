@@ -11,6 +11,7 @@ ctl_policy_calls_fetch(
     const struct ctl_records_query query = {
         .since = since, .link = link, .limit = "50000", .details = "1"
     };
+    calls->at = log_sink_now().wall;
     mem_init(&calls->mem, CTL_POLICY_MEMORY_MAX);
     arena_init(&calls->arena, &calls->mem);
     calls->usage = ctl_records_get(ctl, "/v1/usage", &query);
@@ -94,9 +95,14 @@ ctl_policy_calls_judge(struct ctl_policy_calls *calls, const struct policy *poli
         .action = POLICY_REJECT, .rule = POLICY_NO_RULE, .rule_id = SPAN("default")
     };
     arena_reset(&calls->arena);
-    return version_parse(in.identity.version_text, &in.identity.version) &&
-           policy_evaluate(policy, ctl_policy_calls_direction(row), &in, log_sink_now().wall,
-               &calls->arena, verdict) == POLICY_EVALUATED &&
+    if (!version_parse(in.identity.version_text, &in.identity.version)) {
+        return false;
+    }
+    const struct wall next =
+        policy_next_change(policy, ctl_policy_calls_direction(row), &in, calls->at);
+    calls->next_change = next.ns < calls->next_change.ns ? next : calls->next_change;
+    return policy_evaluate(policy, ctl_policy_calls_direction(row), &in, calls->at, &calls->arena,
+               verdict) == POLICY_EVALUATED &&
            verdict->action == POLICY_ACCEPT &&
            span_is(verdict->out.identity.name, ctl_policy_calls_called_name(row));
 }

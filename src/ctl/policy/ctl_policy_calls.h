@@ -9,6 +9,8 @@
 struct ctl_policy_calls {
     struct mem mem;
     struct arena arena;
+    struct wall at;                       /* the time that functions are judged at */
+    struct wall next_change;              /* judging lowers it to policy_next_change() */
     json_t *usage;                        /* the answer of /v1/usage?details=1 */
     const json_t *rows;                   /* its "functions" */
     json_t *incomplete;                   /* sentences */
@@ -29,7 +31,7 @@ const char *ctl_policy_calls_called_name(const json_t *row);
 const json_t *ctl_policy_calls_facts(struct ctl_policy_calls *calls, const json_t *row);
 
 /*
- * Judge one of the facts as of now. *verdict lives until the next call. true: it is accepted under the name that was called.
+ * Judge one of the facts. *verdict lives until the next call. true: it is accepted under the name that was called.
  */
 bool ctl_policy_calls_judge(struct ctl_policy_calls *calls, const struct policy *policy,
     const json_t *row, const json_t *facts, struct policy_verdict *verdict);

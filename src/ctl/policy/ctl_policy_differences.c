@@ -8,6 +8,7 @@
 #include "base/printable.h"
 #include "ctl/common/ctl_json.h"
 #include "ctl/common/ctl_table.h"
+#include "ctl/show/ctl_view.h"
 
 /* The bridge's word, ours in JSON, and ours in tables; in the order in which they are shown. */
 static const struct kind {
@@ -66,10 +67,7 @@ compare(const void *a, const void *b)
 static void
 collect_link(struct items *items, const json_t *link)
 {
-    size_t index = 0;
-    const json_t *difference = NULL;
-    json_array_foreach(json_object_get(link, "differences"), index, difference)
-    {
+    CTL_EACH (difference, json_object_get(link, "differences")) {
         size_t kind = find_kind(ctl_text(difference, "kind"));
         if (kind < COUNT_OF(kinds)) {
             items->list[items->count] = (struct item){
@@ -87,18 +85,14 @@ collect(const json_t *answer)
     struct items items = { .count = 0 };
     const json_t *links = json_object_get(answer, "links");
     size_t room = 0;
-    size_t index = 0;
-    const json_t *link = NULL;
-    json_array_foreach(links, index, link)
-    {
+    CTL_EACH (link, links) {
         room += json_array_size(json_object_get(link, "differences"));
     }
     items.list = room == 0 ? NULL : calloc(room, sizeof(*items.list));
     if (items.list == NULL) {
         return items;
     }
-    json_array_foreach(links, index, link)
-    {
+    CTL_EACH (link, links) {
         collect_link(&items, link);
     }
     qsort(items.list, items.count, sizeof(*items.list), compare);
@@ -110,10 +104,7 @@ static json_int_t
 sum(const json_t *answer, const char *part, const char *key)
 {
     json_int_t total = 0;
-    size_t index = 0;
-    const json_t *link = NULL;
-    json_array_foreach(json_object_get(answer, "links"), index, link)
-    {
+    CTL_EACH (link, json_object_get(answer, "links")) {
         total += ctl_integer(part == NULL ? link : json_object_get(link, part), key);
     }
     return total;
@@ -160,16 +151,17 @@ reverse_items(const json_t *list)
 void
 ctl_policy_differences_reverse(json_t *answer)
 {
-    size_t index = 0;
-    json_t *item = NULL;
-    json_array_foreach(json_object_get(answer, "keys"), index, item)
-    {
+    CTL_EACH (item, json_object_get(answer, "keys")) {
         reverse_items(json_object_get(item, "changes"));
     }
-    json_array_foreach(json_object_get(answer, "links"), index, item)
-    {
+    CTL_EACH (item, json_object_get(answer, "links")) {
         json_t *counts = json_object_get(item, "counts");
         json_int_t gained = ctl_integer(counts, "appear") - ctl_integer(counts, "vanish");
+        CTL_EACH (difference, json_object_get(item, "differences")) {
+            const char *kind =
+                json_object_get(difference, "at") == NULL ? "" : ctl_text(difference, "kind");
+            gained += (strcmp(kind, "vanish") == 0) - (strcmp(kind, "appear") == 0);
+        }
         (void)json_integer_set(
             json_object_get(item, "accepted"), ctl_integer(item, "accepted") + gained);
         swap_members(counts, "appear", "vanish");
@@ -189,6 +181,7 @@ describe(const struct item *item)
         json_t *value = json_object_get(item->difference, keys[i]);
         (void)json_object_set_new(json, keys[i], value == NULL ? json_null() : json_incref(value));
     }
+    (void)json_object_set(json, "at", json_object_get(item->difference, "at"));
     return json;
 }
 
@@ -231,7 +224,10 @@ print_table(const struct items *items, FILE *out)
     for (size_t i = 0; i < items->count; i++) {
         const struct item *item = &items->list[i];
         const json_t *difference = item->difference;
-        const char *row[] = { item->link, ctl_text(difference, "direction"), kinds[item->kind].word,
+        const char *at = ctl_text(difference, "at");
+        const struct ctl_cell change =
+            ctl_cell("%s%s%s", kinds[item->kind].word, at[0] == '\0' ? "" : " at ", at);
+        const char *row[] = { item->link, ctl_text(difference, "direction"), change.text,
             ctl_text(difference, "function"), ctl_text(difference, "before"),
             ctl_text(difference, "after"), ctl_text(difference, "rule_before"),
             ctl_text(difference, "rule_after") };
@@ -248,17 +244,13 @@ print_keys(const json_t *group, FILE *out)
     static const char *const sides[][2] = { { "\n- ", "before" }, { "\n+ ", "after" } };
     struct mem mem;
     struct buf text;
-    size_t index = 0;
-    const json_t *item = NULL;
     mem_init(&mem, SIZE_MAX);
     buf_init(&text, &mem, SIZE_MAX);
-    json_array_foreach(json_object_get(group, "links"), index, item)
-    {
-        buf_add_text(&text, index == 0 ? "policy of link " : ", ");
+    CTL_EACH (item, json_object_get(group, "links")) {
+        buf_add_text(&text, text.size == 0 ? "policy of link " : ", ");
         printable_add(&text, span_from(json_string_value(item), json_string_length(item)), 0);
     }
-    json_array_foreach(json_object_get(group, "changes"), index, item)
-    {
+    CTL_EACH (item, json_object_get(group, "changes")) {
         for (size_t i = 0; i < COUNT_OF(sides); i++) {
             if (json_is_string(json_object_get(item, sides[i][1]))) {
                 buf_add_text(&text, sides[i][0]);

@@ -124,30 +124,52 @@ check_limits(struct replay *replay, const struct policy *policy, json_t *row,
 }
 
 /* A call of a merged export is carried if any of its functions still passes. */
+static bool
+is_carried(struct ctl_policy_calls *calls, const struct policy *policy, const json_t *row,
+    struct policy_verdict *verdict)
+{
+    calls->next_change = POLICY_VALID_FOR_EVER;
+    CTL_EACH (facts, json_object_get(row, "facts")) {
+        if (ctl_policy_calls_judge(calls, policy, row, facts, verdict)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The row is tried now, and whenever a matching rule begins or ends. */
 static void
 replay_row(struct replay *replay, const struct policy *policy, json_t *row)
 {
-    const json_t *facts = ctl_policy_calls_facts(&replay->calls, row);
-    enum policy_direction direction = ctl_policy_calls_direction(row);
+    struct ctl_policy_calls *calls = &replay->calls;
+    const struct wall now = calls->at;
     struct policy_verdict verdict = { .action = POLICY_REJECT };
-    bool is_carried = false;
-    if (json_array_size(facts) == 0) {
+    struct reason why;
+    if (json_array_size(ctl_policy_calls_facts(calls, row)) == 0) {
         return;
-    }
-    for (size_t i = 0; !is_carried && i < json_array_size(facts); i++) {
-        is_carried =
-            ctl_policy_calls_judge(&replay->calls, policy, row, json_array_get(facts, i), &verdict);
     }
     replay->call_count += ctl_integer(row, "calls");
-    if (!is_carried) {
+    bool passes = is_carried(calls, policy, row, &verdict);
+    if (passes) {
+        check_limits(replay, policy, row, &verdict);
+    }
+    while (passes && calls->next_change.ns != POLICY_VALID_FOR_EVER.ns) {
+        calls->at = calls->next_change;
+        passes = is_carried(calls, policy, row, &verdict);
+    }
+    if (!passes) {
+        reason_set(&why, "%s%.*s",
+            verdict.action == POLICY_ACCEPT                    ? "renamed to "
+            : ctl_policy_calls_direction(row) == POLICY_EXPORT ? "denied"
+                                                               : "rejected",
+            SPAN_ARGS(verdict.action == POLICY_ACCEPT ? verdict.out.identity.name : SPAN("")));
         replay->refused_count += ctl_integer(row, "calls");
         add_refused(replay, row, verdict.rule_id,
-            verdict.action == POLICY_ACCEPT
-                ? json_sprintf("renamed to %.*s", SPAN_ARGS(verdict.out.identity.name))
-                : json_string(direction == POLICY_EXPORT ? "denied" : "rejected"));
-        return;
+            calls->at.ns == now.ns
+                ? json_string(why.text)
+                : json_sprintf("%s from %s", why.text, value_write_time(calls->at).text));
     }
-    check_limits(replay, policy, row, &verdict);
+    calls->at = now;
 }
 
 /* false: reported. */
