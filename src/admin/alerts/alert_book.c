@@ -154,6 +154,9 @@ alert_book_end_round(struct alert_book *book, struct now now)
 {
     LIST_EACH (link, &book->now) {
         struct alert *alert = CONTAINER_OF(link, struct alert, link);
+        /* The wall clock may be set back, and receivers reject an alert that ends before it starts. */
+        alert->began_at = alert->began_at.ns > now.wall.ns ? now.wall : alert->began_at;
+        alert->fired_at = alert->fired_at.ns > now.wall.ns ? now.wall : alert->fired_at;
         alert->is_found = alert->is_found || !instant_reached(alert->awaited_until, now.mono);
         if (!alert->is_found) {
             (void)map_remove(&book->index, alert->hash, alert);

@@ -11,6 +11,8 @@
 #include "admin/common/policy_source_json.h"
 #include "admin/state/admin_state_parts.h"
 
+#define CLOCK_JITTER_NS (10 * MS_NS)
+
 struct setting_name {
     char text[24];
 };
@@ -21,6 +23,19 @@ version_name(uint32_t number)
     struct setting_name name;
     (void)snprintf(name.text, sizeof(name.text), "policy.%u", number % POLICY_STORE_VERSIONS_MAX);
     return name;
+}
+
+/* Processes with the same boot id share the monotonic clock. Empty: unknown. */
+static struct reason
+boot_id(void)
+{
+    struct reason id = { "" };
+    FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
+    if (file != NULL) {
+        id.text[fread(id.text, 1, sizeof(id.text) - 1, file)] = '\0';
+        (void)fclose(file);
+    }
+    return id;
 }
 
 /* ---- Saving ---- */
@@ -87,11 +102,15 @@ stored_policies_save(struct admin_state *state, struct state_batch *batch)
     }
     struct wall until;
     const struct policy_version *pending = policy_store_pending(store, &until);
+    json_t *json = pending == NULL ? json_object() : describe_version(pending, until);
     if (pending != NULL) {
+        const struct now now = admin_now(state->admin);
         save_files(batch, &pending->set, state->saved_files, held);
+        (void)json_object_update_new(
+            json, json_pack("{s:s,s:I,s:I}", "boot", boot_id().text, "saved_at",
+                      (json_int_t)stored_time(now.wall), "saved_ns", (json_int_t)now.mono.ns));
     }
-    stored_put(batch, STATE_PUT_SETTING, "policy.pending",
-        pending == NULL ? json_object() : describe_version(pending, until));
+    stored_put(batch, STATE_PUT_SETTING, "policy.pending", json);
     stored_put(batch, STATE_PUT_SETTING, "configured", describe_links(policy_store_files(store)));
     state_batch_add(batch, STATE_SWEEP_POLICY_FILES, NULL, 0);
     if (!batch->bytes.overflowed) {
@@ -258,8 +277,18 @@ read_pending(struct restoring *restoring, const json_t *json, struct now now)
     if (json_object_size(json) == 0) {
         return;
     }
-    restoring->stored.confirm_within_ns =
-        wall_between(now.wall, stored_wall(stored_number(json, "at")));
+    /* A wall clock that was set back must not extend the wait. After a reboot such a step has an unknown size, so the wait ends. */
+    const struct wall saved_at = stored_wall(stored_number(json, "saved_at"));
+    const struct instant saved = { (uint64_t)stored_number(json, "saved_ns") };
+    const char *boot = stored_text(json, "boot");
+    bool is_same_boot = boot[0] != '\0' && strcmp(boot, boot_id().text) == 0;
+    const struct wall steady =
+        wall_after(saved_at, is_same_boot ? instant_between(saved, now.mono) : 0);
+    bool was_set_back = wall_between(now.wall, steady) > CLOCK_JITTER_NS;
+    restoring->stored.confirm_within_ns = was_set_back && !is_same_boot
+                                              ? 0
+                                              : wall_between(was_set_back ? steady : now.wall,
+                                                    stored_wall(stored_number(json, "at")));
     if (restoring->stored.confirm_within_ns > 0) {
         read_version(restoring, json, &restoring->stored.pending);
         return;

@@ -103,6 +103,21 @@ START_TEST(an_alert_is_resolved_when_a_round_does_not_find_it)
 }
 END_TEST
 
+START_TEST(an_alert_never_ends_before_it_starts)
+{
+    judge("eu", 0);
+    now.wall.ns -= (int64_t)(600 * SEC_NS);
+    judge("eu", 0);
+    ck_assert_int_eq(alert_next(&book.now, NULL)->fired_at.ns, now.wall.ns);
+    now.wall.ns -= (int64_t)(600 * SEC_NS);
+    judge(NULL, 0);
+    const struct alert *past = alert_next(&book.past, NULL);
+    ck_assert_int_eq(past->resolved_at.ns, now.wall.ns);
+    ck_assert_int_eq(past->fired_at.ns, now.wall.ns);
+    ck_assert_int_eq(past->began_at.ns, now.wall.ns);
+}
+END_TEST
+
 START_TEST(only_what_fires_can_be_acknowledged)
 {
     judge("eu", SEC_NS);
@@ -172,6 +187,7 @@ main(void)
     tcase_add_test(tcase, a_fault_fires_when_it_has_lasted);
     tcase_add_test(tcase, a_fault_that_ends_early_leaves_no_trace);
     tcase_add_test(tcase, an_alert_is_resolved_when_a_round_does_not_find_it);
+    tcase_add_test(tcase, an_alert_never_ends_before_it_starts);
     tcase_add_test(tcase, only_what_fires_can_be_acknowledged);
     tcase_add_test(tcase, the_first_acknowledgement_counts);
     tcase_add_test(tcase, the_last_alerts_are_kept);
