@@ -159,6 +159,25 @@ on_peer_expired(void *owner, const char *link)
     }
 }
 
+/* Anybody can claim a link's name. Only a certificate from the link's authority is refused for its dates. */
+static void
+on_peer_refused(void *owner, const char *reason)
+{
+    struct admin_bridge *admin = owner;
+    const char *named = strstr(reason, " (link ");
+    if (named == NULL || (strstr(reason, ": certificate has expired (") == NULL &&
+                             strstr(reason, ": certificate is not yet valid (") == NULL)) {
+        return;
+    }
+    const struct span name =
+        span_from(named + strlen(" (link "), strcspn(named, ")") - strlen(" (link "));
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        if (span_equal(bridge_link_stats(admin->bridge, i).name, name)) {
+            bridge_note_refusal(admin->bridge, i, span_from(reason, (size_t)(named - reason)));
+        }
+    }
+}
+
 static int
 run_bridge(struct daemon *daemon, const struct config_bridge *config, struct service *service)
 {
@@ -235,6 +254,7 @@ open_and_run(struct daemon *daemon, const struct served *served)
         .owner = &admin,
         .on_links_renewed = on_certificates_renewed,
         .on_peer_expired = on_peer_expired,
+        .on_peer_refused = on_peer_refused,
     };
     const struct bridge_settings_config settings = {
         .path = served->path,

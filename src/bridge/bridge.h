@@ -120,7 +120,8 @@ struct bridge_link_stats {
     uint32_t index; /* of the link */
     struct span name;
     struct span federation;
-    struct span far_bridge; /* empty until greeted */
+    struct span far_bridge;      /* empty until greeted */
+    struct span last_far_bridge; /* it stays when the connection ends */
     enum link_state state;
     bool dials; /* we dial; else the far side does */
     bool spare; /* a member of a group that is down, and that nobody needs to be told of */
@@ -227,6 +228,9 @@ const char *link_verb_name(enum link_verb verb);
 
 /* Links go over to new connections, made with the certificates as they are now. Nothing is lost. Between two steps. */
 void bridge_move_links(struct bridge *bridge);
+
+/* The host has refused the certificate of a bridge that dialed this link. A link that is down shows the reason. */
+void bridge_note_refusal(struct bridge *bridge, uint32_t link, struct span reason);
 
 /* What a rule's limits have counted on this link; NULL: it has none. Until the link's policy is replaced. */
 const struct call_limit *bridge_call_limit(const struct bridge *bridge, uint32_t link,

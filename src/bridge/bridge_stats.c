@@ -80,7 +80,9 @@ bridge_link_stats(const struct bridge *bridge, uint32_t link)
     stats.spare = is_spare(bridge, link);
     stats.name = port->session.config.name;
     stats.federation = port->session.config.federation;
-    stats.far_bridge = port->session.far.bridge;
+    stats.last_far_bridge = port->session.last_bridge;
+    stats.far_bridge =
+        link_session_is_moving(&port->session) ? stats.last_far_bridge : port->session.far.bridge;
     stats.state = link_session_shown_state(&port->session);
     stats.dials = port->session.config.address_count > 0;
     stats.session = &port->session.stats;

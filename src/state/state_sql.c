@@ -107,9 +107,10 @@ static const char query_verify[] =
 /* state_usage_sum() has made the table `sums`. */
 static const char query_usage[] =
     "WITH named AS NOT MATERIALIZED (SELECT *, key->>'link' AS link, key->>'direction' AS direction,"
-    "  iif(?5, key, json_object('link', key->>'link', 'direction', key->>'direction',"
+    "  key->>'member' AS member,"
+    "  iif(?5, key, json_object('link', key->>'link', 'member', key->>'member', 'direction', key->>'direction',"
     "  'function', key->>'function')) AS name"
-    "  FROM sums CROSS JOIN usage_keys USING(id) WHERE ?3 IN ('', key->>'link')),"
+    "  FROM sums CROSS JOIN usage_keys USING(id) WHERE ?3 IN ('', key->>'link', key->>'member')),"
     " items AS MATERIALIZED (SELECT " USAGE_ITEM("name")
     "  FROM named GROUP BY name ORDER BY sum(calls) DESC, name LIMIT ?4 + 1),"
     " periods AS (SELECT * FROM recorded WHERE until > ?1 AND since <= ?2 UNION SELECT ?2, ?2),"
@@ -120,7 +121,7 @@ static const char query_usage[] =
     "  'until', " TIME_TEXT("ends") ")) FROM gaps WHERE begins < ends)),"
     " 'more', json(iif((SELECT count(*) FROM items) > ?4, 'true', 'false')),"
     " 'links', json((SELECT json_group_array(json(item)) FROM (SELECT " USAGE_ITEM("json_object("
-    "  'link', link, 'direction', direction)") " FROM named GROUP BY link, direction)))), '}')"
+    "  'link', link, 'member', member, 'direction', direction)") " FROM named GROUP BY link, member, direction)))), '}')"
     " || ',\"functions\":['"
     " UNION ALL SELECT iif(row_number() OVER () = 1, '', ',') || item FROM (SELECT item FROM items LIMIT ?4)"
     " UNION ALL SELECT ']}'";

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Faults that no count of failed calls shows: the tools report them, with advice that fits."""
 import contextlib
+import hashlib
 import json
 import os
 import re
+import struct
 
 import mpreg
 import ws
@@ -12,7 +14,7 @@ from browser import Browser
 from partners import PartnersCase
 from state_world import BLOCK, POLICY, StateTest
 from test_alerts import Webhook
-from world import await_that, free_port
+from world import await_that, free_port, programs_folder
 
 
 def alerts(bridge, rule):
@@ -24,7 +26,72 @@ def complaints(world, bridge, **variables):
     return "\n".join(f"{check['text']} > {check['help']}" for check in checks if check["state"] in ("warning", "failed"))
 
 
+def set_clock(world, seconds):
+    """Returns the environment of a program whose wall clock is so far ahead."""
+    with open(os.open(world.path("clock"), os.O_RDWR | os.O_CREAT), "wb") as file:
+        file.write(struct.pack("q", seconds * 10 ** 9))
+    return {"LD_PRELOAD": os.path.join(programs_folder(), "tests", "ordinary_events.so"), "MPREG_CLOCK_FILE": world.path("clock")}
+
+
 class HealthTest(StateTest):
+    def test_previews_and_the_guard_see_what_a_period_changes_later(self):
+        self.start()
+        self.await_whole()
+        self.world.eu_node.call("us.math.add", 1)
+        guard = "guard: {withdraw_max: 10%}\n"
+        blocks = BLOCK.replace("id: block,", "id: block, valid: {from: 2200-01-01, until: 2201-01-01},")
+        ends = POLICY.replace("id: public,", "id: public, valid: {until: 2200-01-01},")
+        for policy in (blocks, ends):
+            shown = self.ctl("policy", "diff", self.world.write("sent.yaml", policy), "--since", "1h", code=2)
+            self.assertRegex(shown, r"(?s)vanishes at 2200-01-01T00:00:00.000Z +math.add .*1 of 1 calls.* denied from 2200-01-01T")
+            self.assertIn("more than guard.withdraw_max", self.apply(policy + guard, code=1))
+        self.apply(blocks)
+        self.assertIn("vanish 0", self.apply(blocks + guard), "a period that both policies have is no difference")
+        for now, then in ((blocks, POLICY), (BLOCK, BLOCK.replace("id: block,", "id: block, valid: {until: 2200-01-01},"))):
+            self.apply(now, "--force")
+            [item] = self.ask("policy", "diff", self.world.write("sent.yaml", then), code=2)["appear"]
+            self.assertEqual((item["function"], item["at"]), ("math.add", "2200-01-01T00:00:00.000Z"))
+
+    def test_a_clock_that_is_set_back_does_not_extend_a_confirmation(self):
+        self.start(**set_clock(self.world, 0))
+        self.apply(BLOCK, "--confirm-within", "1h")
+        for seconds in (-7200, -9000):
+            self.crash(**set_clock(self.world, seconds))
+            left = await_that("it waits", lambda: self.bridge.get_json("/v1/policy")["reload"]["confirm_seconds_left"])
+            self.assertLessEqual(left, 3600)
+        self.bridge.kill()
+        [[value]] = self.sql("SELECT json_set(value, '$.boot', 'another') FROM settings WHERE name = 'policy.pending'")
+        self.sql(f"REPLACE INTO settings VALUES('policy.pending', '{value}', '{hashlib.sha256(f'policy.pending{value}'.encode()).hexdigest()}')")
+        self.start(**set_clock(self.world, -20000))
+        self.bridge.await_fact("policy.not_confirmed")
+
+    def test_doctor_and_alerts_name_a_function_whose_calls_fail(self):
+        self.start()
+        self.await_whole()
+        for _ in range(5):
+            self.world.eu_node.call("us.math.add", 1)
+            with contextlib.suppress(mpreg.CallError):
+                self.world.eu_node.call("us.fail.now", "x")
+        [alert] = await_that("it is noticed", lambda: alerts(self.bridge, "function-failing"))
+        self.assertEqual(alert["message"], "fail.now: of 5 recent calls over link eu, 5 failed and 0 were refused")
+        self.assertIn(alert["message"], complaints(self.world, self.bridge))
+
+    def test_doctor_advises_a_restart_for_a_removed_database(self):
+        self.start()
+        self.post("/v1/links/eu/disable")
+        os.remove(self.database)
+        self.post("/v1/links/ap/disable")
+        await_that("the fault shows", lambda: self.state()["fault"])
+        self.assertRegex(complaints(self.world, self.bridge), "changes are not stored.* > stop the bridge")
+
+    def test_the_page_shows_milliseconds_below_a_second(self):
+        self.start()
+        browser = Browser()
+        self.addCleanup(browser.close)
+        browser.open(f"{self.bridge.admin_url}/#/")
+        self.assertEqual(browser.run("return import(new URL('format.js', document.querySelector('script').src))"
+                                     ".then(({duration}) => [0.0123, 0.0996, 0.206, 0.9996].map(duration))"), ["12 ms", "100 ms", "206 ms", "1.0 s"])
+
     def test_both_sides_tell_of_a_called_function_that_is_gone(self):
         eu = self.world.eu
         self.start()
@@ -34,7 +101,7 @@ class HealthTest(StateTest):
         for policy, cause in ((BLOCK, "our export policy rejects it"), (POLICY.replace("us.{name}", "usa.{name}"), "renamed to usa.math.add")):
             self.apply(policy, "--force")
             [here] = await_that("us tells", lambda: alerts(self.bridge, "function-lost"))
-            self.assertEqual(here["message"], f"Export math.add of link eu is gone after 3 calls in 1 min: {cause}")
+            self.assertEqual(here["message"], f"Export math.add of link eu is gone after 3 calls in the last 1 min: {cause}")
             there = await_that("eu tells", lambda: [one for one in alerts(eu, "function-lost") if "us.math.add" in one["subject"]])
             self.assertRegex(there[0]["message"], "Import us.math.add of link us is gone after .*: withdrawn by the far side")
             self.assertIn(here["message"], complaints(self.world, self.bridge))
@@ -53,7 +120,7 @@ class HealthTest(StateTest):
         self.bridge.stop()
         self.world.write("us.yaml", POLICY.replace('id: all, match: {function: "', 'id: all, match: {function: "typo.'))
         self.start()
-        await_that("us tells", lambda: re.match("Import eu.text.upper of link eu is gone after 1 calls .*: our import policy rejects it",
+        await_that("us tells", lambda: re.match("Import eu.text.upper of link eu is gone after 1 call in the last .*: our import policy rejects it",
                                                "".join(one["message"] for one in alerts(self.bridge, "function-lost"))))
         await_that("eu tells", lambda: [one for one in alerts(self.world.eu, "function-lost") if re.match(
             "Export text.upper of link us is gone after .*: the far side rejects it", one["message"])])
@@ -166,7 +233,8 @@ class HealthTest(StateTest):
         self.assertEqual([self.bridge.metric("mpreg_builtin_alerts_firing", rule=rule) for rule in ("state-on-network", "function-lost")], [1, 0])
         with open(f"/proc/{self.bridge.popen.pid}/environ", encoding="utf-8") as file:
             variables = dict(one.split("=", 1) for one in file.read().split("\0") if one.startswith(("LD_PRELOAD=", "MPREG_FAULTY")))
-        self.assertIn("network file system", complaints(self.world, self.bridge, **variables))
+        for seen in (variables, {}):
+            self.assertEqual(complaints(self.world, self.bridge, **seen).count("network file system"), 1)
 
     def test_busy_lists_functions_by_link_and_direction_and_the_busiest_first(self):
         self.start()
@@ -204,6 +272,99 @@ class RefusalTest(PartnersCase):
         await_that(f"the remedy has {words!r}", lambda: words in (bridge.link(link)["session"]["remedy"] or ""))
         self.assertIn(words, self.world.ctl_ok("--admin", bridge.admin_url, "links"))
         self.assertIn(words, complaints(self.world, bridge))
+
+    def ctl(self, bridge, *arguments):
+        return self.world.ctl_ok("--admin", bridge.admin_url, "--token-file", self.world.path("token"), *arguments)
+
+    def join(self, name, links, functions=(), **more):
+        """A bridge with a node. Each link passes all functions that begin with math, also in transit."""
+        node = self.world.node(f"{name}-node", name[:2], free_port(), [], functions).start()
+        for link in links:
+            link["policy"] = self.world.write(f"{name}-{link['name']}.yaml", f"policy: {link['name']}\nlinks: {link['name']}\n"
+                                              "export: {rules: [{id: all, match: {function: 'math.*'}, transit: true, action: accept}]}\n"
+                                              "import: {rules: [{id: all, action: accept}]}\n")
+        return node, self.bridge(name, links, cluster={"cluster_id": name[:2], "listen": f"ws://127.0.0.1:{free_port()}", "seeds": node.url}, **more)
+
+    def dialing(self):
+        return [self.link("us", accept=None, connect=f"127.0.0.1:{self.port}")]
+
+    def test_a_member_of_a_link_can_be_named_and_has_its_own_usage(self):
+        self.ca["eu"].issue("eu-2")
+        _, hub = self.join("us-1", [self.link("eu", max_bridges=2)], [("math.add", "")], link_listen=f"127.0.0.1:{self.port}", state_dir="state")
+        for name, member, calls in (("eu-1", "eu", 1), ("eu-2", "eu~2", 2)):
+            node, _ = self.join(name, self.dialing())
+            hub.await_link(member)
+            node.await_knows("math.add")
+            for _ in range(calls):
+                node.call("math.add", 1)
+        self.assertRegex(self.ctl(hub, "top", "-n", "1"), r"(?s)SLOWEST.*math\.add +eu~2 +export")
+        self.assertRegex(self.ctl(hub, "usage", "--link", "eu~2"), r"ms\neu~2 +export +math\.add +2 .*\neu~2 +export +\(all\) +2 ")
+        self.assertEqual([(row["link"], row["member"], row["calls"]) for row in hub.get_json("/v1/usage?link=eu")["functions"]],
+                         [("eu", "eu~2", 2), ("eu", None, 1)])
+        self.assertEqual(hub.metric("mpreg_function_calls_total", link="eu~2", direction="export", function="math.add", result="ok"), 2)
+        self.assertIn("link eu~2 is disabled", self.ctl(hub, "link", "disable", "eu~2"))
+        self.assertEqual(hub.link("eu")["state"], "up")
+        for name in ("eu~", "eu~2/x", "~2"):
+            self.assertIn("NAME ", self.world.ctl("--admin", hub.admin_url, "link", "enable", name).stderr)
+
+    def test_status_does_not_count_a_place_that_links_calls_unused(self):
+        self.ca["eu"].issue("eu-2")
+        _, hub = self.join("us-1", [self.link("eu", max_bridges=2)], link_listen=f"127.0.0.1:{self.port}", resume_window="0s")
+        self.partner("eu-1")
+        hub.await_link("eu")
+        _, partner = self.join("eu-2", self.dialing(), [("math.add", "")])
+        await_that("it imports", lambda: hub.link("eu~2")["functions"]["imported"])
+        partner.kill()
+        hub.await_link("eu~2", "down")
+        self.assertRegex(self.ctl(hub, "links"), r"eu~2 +eu +- +unused")
+        self.assertIn("1 of 1 up", self.ctl(hub, "status"))
+
+    def test_a_function_behind_a_hub_is_missed_with_its_cause(self):
+        _, hub = self.join("us-1", [self.link("eu"), self.link("ap")], link_listen=f"127.0.0.1:{self.port}")
+        node, caller = self.join("ap-1", self.dialing())
+        _, origin = self.join("eu-1", self.dialing(), [("math.add", "")])
+        node.await_knows("math.add")
+        node.call("math.add", 1)
+        origin.kill()
+        [alert] = await_that("the caller's bridge tells", lambda: alerts(caller, "function-lost"))
+        self.assertRegex(alert["message"], "Import math.add of link us .*: a link on the way to federation eu is down")
+        self.assertIn(alert["message"], complaints(self.world, caller))
+        self.ctl(hub, "link", "forget", "eu")
+        [alert] = await_that("the hub tells", lambda: alerts(hub, "function-lost"))
+        self.assertRegex(alert["message"], "Export math.add of link ap .*: this bridge has lost its route to it in federation eu")
+
+    def test_an_enabled_link_gets_no_advice_to_enable_it(self):
+        hub = self.hub(self.link("eu"))
+        self.assertIn("link_listen is on 127.0.0.1, so it must dial an IPv4 address", complaints(self.world, hub))
+        for verb, state in (("disable", "disabled"), ("drain", "drained")):
+            self.ctl(hub, "link", verb, "eu")
+            hub.await_link("eu", state)
+            self.ctl(hub, "link", "enable", "eu")
+            self.assert_advice(hub, "eu", "tries again by itself")
+            self.assertNotIn("link enable", self.ctl(hub, "links") + complaints(self.world, hub))
+
+    def test_an_expired_certificate_is_explained_by_the_accepting_side_and_after_a_restart(self):
+        webhook = Webhook()
+        self.addCleanup(webhook.close)
+        self.ca["eu"].issue("eu-1", start=-30 * DAY, end=DAY)
+        hub = self.hub(self.link("eu"), starts=False, state_dir="state", alerts={
+            "webhook": {"url": webhook.url}, "rules": [{"name": "ends", "when": "certificate", "limit": "7d", "for": "0s"}]})
+        hub.start().await_fact("bridge.ready")
+        self.partner("eu-1")
+        [before] = await_that("the alert fires", lambda: alerts(hub, "ends"))
+        hub.stop()
+        hub.start(env={**os.environ, **set_clock(self.world, 2 * DAY)}).await_fact("bridge.ready")
+        self.assertEqual([one["message"] for one in alerts(hub, "ends")], [before["message"]])
+        self.await_reason(hub, "eu", "the far bridge was refused: certificate verify failed: certificate has expired")
+        self.assert_advice(hub, "eu", "renew the expired")
+
+    def test_certificates_that_a_wrong_clock_refused_are_read_again(self):
+        hub = self.hub(self.link("eu"), starts=False)
+        hub.start(env={**os.environ, **set_clock(self.world, -3600)}).await_fact("bridge.ready")
+        set_clock(self.world, 380 * DAY)
+        await_that("it has expired", lambda: [one for one in alerts(hub, "certificate-refused") if "has expired" in one["message"]])
+        set_clock(self.world, 0)
+        await_that("the alert ends", lambda: not alerts(hub, "certificate-refused"))
 
     def test_a_full_link_and_unused_places(self):
         for name in ("eu-2", "eu-3"):
@@ -264,7 +425,8 @@ class RefusalTest(PartnersCase):
         original.await_link("us")
         self.assertEqual(alerts(hub, "bridge-cloned") + alerts(original, "bridge-cloned"), [])
         for bridge in (self.partner("eu-1"), original, hub):
-            await_that(f"{bridge.name} tells", lambda bridge=bridge: alerts(bridge, "bridge-cloned"))
+            found = await_that(f"{bridge.name} tells", lambda bridge=bridge: alerts(bridge, "bridge-cloned"))
+            self.assertIn("as one bridge: eu-1, ", found[0]["message"])
 
     def test_the_alert_of_a_certificate_outlasts_its_expiry(self):
         hub = self.hub(self.link("eu"), alerts={"rules": [{"name": "ends", "when": "certificate", "limit": "7d", "for": "0s"}]})

@@ -286,7 +286,8 @@ judge_clones(struct admin_bridge *admin, struct now now)
         const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
         struct reason why;
         if (!instant_reached(link.session->clone_until, now.mono)) {
-            reason_set(&why, "%s bridge of link %.*s; give each its own name and certificate",
+            reason_set(&why, "%.*s, %s bridge of link %.*s; give each its own name and certificate",
+                SPAN_ARGS(link.session->is_own_clone ? admin->name : link.last_far_bridge),
                 link.session->is_own_clone ? "this" : "the far", SPAN_ARGS(link.name));
             admin_alerts_raise(admin, "bridge-cloned", "clone",
                 "Two processes displace each other as one bridge", why.text, now);

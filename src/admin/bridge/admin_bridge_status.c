@@ -68,7 +68,7 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
     uint64_t count = 0;
     for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
         struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
-        count += bridge_link_is_there(admin->bridge, i) && !admin_bridge_is_unused(admin, i);
+        count += bridge_link_is_there(admin->bridge, i) && (!link.spare || link.suspended);
         up += link.state == LINK_UP;
         suspended += bridge_link_view(&link) == BRIDGE_LINK_SUSPENDED;
         stale += link.stale;

@@ -5,8 +5,8 @@ export function duration(seconds) {
   if (seconds === null || seconds === undefined) {
     return "–";
   }
-  if (seconds < 0.0995) {
-    return `${(seconds * 1000).toPrecision(2)} ms`;
+  if (seconds < 0.9995) {
+    return `${seconds < 0.0995 ? (seconds * 1000).toPrecision(2) : Math.round(seconds * 1000)} ms`;
   }
   if (seconds < 60) {
     return `${seconds < 9.95 ? seconds.toFixed(1) : Math.round(seconds)} s`;

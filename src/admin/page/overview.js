@@ -12,8 +12,8 @@ const NAMED_LINKS = 5;
 /** The hour of so many links is small enough to be fetched often. */
 const FEW_LINKS = 32;
 
-/** What links and certificates say by themselves needs no second line. */
-const SHOWN_ANYWAY = ["link_down", "divergence", "certificate"];
+/** What links, functions and certificates say by themselves needs no second line. */
+const SHOWN_ANYWAY = ["link_down", "divergence", "certificate", "function_failing"];
 
 /** @type {{ at: number, range: string, link: string, answer: any }[]} */
 let kept = [];

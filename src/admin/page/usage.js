@@ -37,7 +37,7 @@ const columns = {
 
 /** @param {any[]} list "functions" or "links" of an answer @returns {Use[]} */
 export const usesOf = (list) => list.map((one) =>
-  ({ ...one, link: one.link ?? "", name: one.function === undefined ? "(all)" : one.function ?? "(other)" }));
+  ({ ...one, link: one.member ?? one.link ?? "", name: one.function === undefined ? "(all)" : one.function ?? "(other)" }));
 
 /** @param {string[]} _names @param {any} status */
 export async function load(_names, status) {

@@ -95,7 +95,8 @@ void stored_history_restore(struct admin_state *state, struct now now);
 
 /* ---- stored_alerts.c ---- */
 
-json_t *stored_alerts_list(const struct admin_state *state);
+/* Messages may change each second, so a list without them shows whether there is something to store. */
+json_t *stored_alerts_list(const struct admin_state *state, bool with_messages);
 void stored_alerts_restore(struct admin_state *state, const json_t *alerts, struct now now);
 
 /* ---- lost_functions.c ---- */

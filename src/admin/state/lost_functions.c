@@ -1,18 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * lost_functions.c - the alert for a function that was called in the last hour and is gone.
+ * lost_functions.c - alerts for a function that was called in the last hour and is gone, or whose calls fail.
  *
  * Once it is gone, its calls fail at the callers' nodes and never reach a bridge, so no count of failures shows it.
  */
 #include <inttypes.h>
 
 #include "admin/state/admin_state_parts.h"
+#include "host/link/link.h"
 
 /* A node that restarts is back within this time. */
 #define LOST_FOR_NS (10 * SEC_NS)
 
 /* Lost functions per link that get an alert of their own. Further ones share one alert. */
 #define NAMED_MAX 5u
+
+/* A function fails if at least 5 of its recent calls, and more than 5 %, did not succeed. page/usage.js has the same rule. */
+#define FAILING_COUNT   5u
+#define FAILING_PERCENT 5u
+#define FAILING_FOR_NS  (300 * SEC_NS)
 
 /* A link that is down or disabled explains the loss by itself. */
 static bool
@@ -41,10 +47,16 @@ is_lost(struct admin_state *state, struct usage_row *row)
 {
     struct bridge *bridge = state->admin->bridge;
     bool is_withdrawn = usage_is_withdrawn(&state->usage, row);
-    return row->direction == POLICY_EXPORT
-               ? is_withdrawn || is_rejected_there(bridge, row)
-               : is_withdrawn && catalog_named(member_catalog(bridge_member(bridge)),
-                                     row->key.function) == NULL;
+    if (row->direction == POLICY_EXPORT) {
+        return is_withdrawn || is_rejected_there(bridge, row);
+    }
+    const struct rib_import *import =
+        rib_route_over(bridge_rib(bridge), row->key.function, row->last_link);
+    return import == NULL
+               ? catalog_named(member_catalog(bridge_member(bridge)), row->key.function) == NULL
+               : import->offer->chosen == import &&
+                     !rib_import_is_stale(bridge_rib(bridge), import) &&
+                     rib_import_is_lost(bridge_rib(bridge), import);
 }
 
 /* The search takes time in a large table, so it is repeated only when the link's rejections have changed. */
@@ -52,7 +64,7 @@ static void
 tell_far_side(struct bridge *bridge, struct usage_row *row)
 {
     const struct rib *rib = bridge_rib(bridge);
-    if (row->direction == POLICY_IMPORT &&
+    if (row->direction == POLICY_IMPORT && row->is_withdrawn &&
         row->reported != rib_report_version(rib, row->last_link)) {
         bridge_report_missed(bridge, row->last_link, row->key.link_function);
         row->reported = rib_report_version(rib, row->last_link);
@@ -79,12 +91,20 @@ add_cause(struct reason *message, const struct bridge *bridge, const struct usag
     const struct rib_event *rejected = find_event(bridge_rib(bridge), row, RIB_EVENT_REJECTED);
     event =
         rejected != NULL && (event == NULL || rejected->number > event->number) ? rejected : event;
-    if (!row->is_withdrawn) {
+    json_t *key = json_loadb((const char *)row->key.text.data, row->key.text.size, 0, NULL);
+    const json_t *facts = json_array_get(json_object_get(key, "facts"), 0);
+    const char *origin = stored_text(facts, "origin");
+    if (!row->is_withdrawn && is_export) {
         reason_add(message, "the far side rejects it");
+    } else if (!row->is_withdrawn) {
+        reason_add(message, "a link on the way to federation %s is down", origin);
     } else if (event == NULL) {
         reason_add(message, "it is not advertised");
     } else if (event->renamed_to.size > 0) {
         reason_add(message, "renamed to %.*s", SPAN_ARGS(event->renamed_to));
+    } else if (event->reason == PRUNE_WITHDRAWN && is_export &&
+               json_array_size(json_object_get(facts, "path")) > 1) {
+        reason_add(message, "this bridge has lost its route to it in federation %s", origin);
     } else if (event->reason == PRUNE_WITHDRAWN) {
         reason_add(message, "withdrawn by %s", is_export ? "its node" : "the far side");
     } else if (event->reason == PRUNE_POLICY_REJECTED) {
@@ -92,6 +112,7 @@ add_cause(struct reason *message, const struct bridge *bridge, const struct usag
     } else {
         reason_add(message, "%s", prune_reason_name(event->reason));
     }
+    json_decref(key);
 }
 
 static void
@@ -99,14 +120,15 @@ raise_alert(struct admin_state *state, const struct usage_row *row, bool is_name
 {
     struct reason subject;
     struct reason message;
-    reason_set(&subject, "%.*s", SPAN_ARGS(row->key.link));
+    reason_set(&subject, "%.*s", SPAN_ARGS(link_name_of_member(row->key.link)));
     reason_set(&message, "More than %u functions of link %s that were in use are gone", NAMED_MAX,
         subject.text);
     if (is_named) {
         reason_set(&message,
-            "%s %.*s of link %s is gone after %" PRIu64 " calls in %" PRIu64 " min: ",
+            "%s %.*s of link %.*s is gone after %" PRIu64 " call%s in the last %" PRIu64 " min: ",
             row->direction == POLICY_EXPORT ? "Export" : "Import", SPAN_ARGS(row->key.function),
-            subject.text, row->parent->total.calls,
+            SPAN_ARGS(row->key.link), row->parent->total.calls,
+            row->parent->total.calls == 1 ? "" : "s",
             (now.mono.ns - row->parent->since_ns) / (60 * SEC_NS) + 1);
         add_cause(&message, state->admin->bridge, row);
         reason_add(&subject, ":%s:%.*s", admin_bridge_direction(row->direction),
@@ -121,13 +143,45 @@ raise_alert(struct admin_state *state, const struct usage_row *row, bool is_name
     alert_book_tell(&state->admin->alerts.book, &fault, now);
 }
 
+/* false: the row's function does not fail. */
+static bool
+raise_failing(struct admin_state *state, const struct usage_row *row, struct now now)
+{
+    const struct usage_sums sums = usage_recent(row);
+    const struct span name = row->key.function.size > 0 ? row->key.function : SPAN("(other)");
+    uint64_t bad = sums.failed + sums.refused;
+    struct reason subject;
+    struct reason message;
+    if (bad < FAILING_COUNT || bad * 100 <= sums.calls * FAILING_PERCENT) {
+        return false;
+    }
+    reason_set(&subject, "%.*s:%s:%.*s", SPAN_ARGS(row->key.link),
+        admin_bridge_direction(row->direction), SPAN_ARGS(name));
+    reason_set(&message,
+        "%.*s: of %" PRIu64 " recent calls%s%.*s, %" PRIu64 " failed and %" PRIu64 " were refused",
+        SPAN_ARGS(name), sums.calls, row->key.link.size > 0 ? " over link " : "",
+        SPAN_ARGS(row->key.link), sums.failed, sums.refused);
+    const struct alert_fault fault = { .rule = SPAN("function-failing"),
+        .subject = span_from_text(subject.text),
+        .condition = "function_failing",
+        .severity = "warning",
+        .for_ns = FAILING_FOR_NS,
+        .message = message.text };
+    alert_book_tell(&state->admin->alerts.book, &fault, now);
+    return true;
+}
+
 void
 lost_functions_judge(struct admin_state *state, struct now now)
 {
     struct bridge *bridge = state->admin->bridge;
     uint32_t counts[RIB_LINKS_MAX] = { 0 };
+    uint32_t failing_counts[RIB_LINKS_MAX + 1] = { 0 };
     LIST_EACH (at, &state->usage.all) {
         struct usage_row *row = CONTAINER_OF(at, struct usage_row, in_all);
+        if (row->level == USAGE_FUNCTION && failing_counts[row->link] < NAMED_MAX) {
+            failing_counts[row->link] += raise_failing(state, row, now);
+        }
         if (row->level == USAGE_ROUTE && row->key.is_routed &&
             bridge_link_is_there(bridge, row->last_link) && counts[row->last_link] <= NAMED_MAX &&
             is_lost(state, row) && usage_has_link(&state->usage, row) &&
@@ -147,19 +201,20 @@ restore_row(void *owner, const struct state_value *columns)
     const uint8_t *function = memmem(text.data, text.size, ",\"function\":", 12);
     const uint8_t *link_function = memmem(text.data, text.size, ",\"link_function\":", 17);
     const uint8_t *facts = memmem(text.data, text.size, ",\"facts\":", 9);
+    const struct span link =
+        stored_span(json, json_object_get(json, "member") == NULL ? "link" : "member");
     struct call_record first = {
         .direction =
             span_is(stored_span(json, "direction"), "export") ? POLICY_EXPORT : POLICY_IMPORT,
         .started_at = { state->usage.saved.mono.ns - (uint64_t)columns[2].number * MS_NS },
     };
     if (function != NULL && link_function != NULL && facts != NULL && function < link_function &&
-        stored_span(json, "link_function").size > 0 &&
-        stored_link(state, stored_span(json, "link"), &first.link)) {
+        stored_span(json, "link_function").size > 0 && stored_link(state, link, &first.link)) {
         const struct usage_key key = { .text = text,
             .names_size = (size_t)(facts - text.data),
             .function_size = (size_t)(link_function - text.data),
             .link_size = (size_t)(function - text.data),
-            .link = stored_span(json, "link"),
+            .link = link,
             .function = stored_span(json, "function"),
             .link_function = stored_span(json, "link_function"),
             .is_routed = true };

@@ -3,18 +3,20 @@
 #include "admin/state/admin_state_parts.h"
 
 json_t *
-stored_alerts_list(const struct admin_state *state)
+stored_alerts_list(const struct admin_state *state, bool with_messages)
 {
     const struct alert_book *book = &state->admin->alerts.book;
     json_t *alerts = json_array();
     for (const struct alert *alert = NULL; (alert = alert_book_next(book, alert)) != NULL;) {
-        /* Without the message, which may change each second. A message that is under way may arrive. */
+        /* A message that is under way may arrive. */
         if (state->admin->alerts.sender.target.url != NULL && alert->state != ALERT_PENDING &&
             !alert->is_sent_resolved) {
-            (void)json_array_append_new(alerts,
-                json_pack("{s:o,s:o,s:s,s:s,s:I}", "rule", admin_string(alert->rule), "subject",
-                    admin_string(alert->subject), "condition", alert->condition, "severity",
-                    alert->severity, "fired_at", (json_int_t)stored_time(alert->fired_at)));
+            (void)json_array_append_new(
+                alerts, json_pack("{s:o,s:o,s:s,s:s,s:I,s:o*}", "rule", admin_string(alert->rule),
+                            "subject", admin_string(alert->subject), "condition", alert->condition,
+                            "severity", alert->severity, "fired_at",
+                            (json_int_t)stored_time(alert->fired_at), "message",
+                            with_messages ? admin_string(alert->message) : NULL));
         }
     }
     return alerts;
@@ -25,14 +27,11 @@ stored_alerts_restore(struct admin_state *state, const json_t *alerts, struct no
 {
     for (size_t i = 0; i < json_array_size(alerts); i++) {
         const json_t *alert = json_array_get(alerts, i);
-        struct reason message;
-        reason_set(&message, "%s fired for %s before the restart", stored_text(alert, "rule"),
-            stored_text(alert, "subject"));
         const struct alert_fault fault = { .rule = stored_span(alert, "rule"),
             .subject = stored_span(alert, "subject"),
             .condition = stored_text(alert, "condition"),
             .severity = stored_text(alert, "severity"),
-            .message = message.text };
+            .message = stored_text(alert, "message") };
         alert_book_restore(
             &state->admin->alerts.book, &fault, stored_wall(stored_number(alert, "fired_at")), now);
     }

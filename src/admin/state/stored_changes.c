@@ -125,7 +125,7 @@ stored_changes_scan(struct admin_state *state, struct now now)
     }
     update(state, &state->disabled_links, list_disabled(state));
     update(state, &state->acknowledged, list_acknowledged(state));
-    update(state, &state->firing_alerts, stored_alerts_list(state));
+    update(state, &state->firing_alerts, stored_alerts_list(state, false));
     state->changed += state->policies_changed || json_array_size(state->audit.unsaved) > 0;
 }
 
@@ -139,7 +139,7 @@ collect_changes(struct admin_state *state)
     }
     stored_put(batch, STATE_PUT_SETTING, "disabled_links", json_incref(state->disabled_links));
     stored_put(batch, STATE_PUT_SETTING, "acknowledged_alerts", json_incref(state->acknowledged));
-    stored_put(batch, STATE_PUT_SETTING, "firing_alerts", json_incref(state->firing_alerts));
+    stored_put(batch, STATE_PUT_SETTING, "firing_alerts", stored_alerts_list(state, true));
     audit_save(&state->audit, batch);
     if (state->policies_changed) {
         stored_policies_save(state, batch);

@@ -214,7 +214,7 @@ look_up_row(struct usage *usage, const struct call_record *call, struct usage_ro
 {
     struct usage_key key = usage_key_write(&usage->scratch, usage->admin, call, true);
     /* A key begins with the link's name. Another link may have got its index. */
-    struct span link = span_part(key.text, 0, span_find(key.text, ','));
+    struct span link = span_part(key.text, 0, key.link_size);
     if (!key.is_routed && known != NULL && span_starts_with(known->key.text, link)) {
         return known;
     }
@@ -365,8 +365,7 @@ usage_has_link(const struct usage *usage, const struct usage_row *row)
 {
     const struct bridge *bridge = usage->admin->bridge;
     return row->last_link != BRIDGE_EVENT_NO_LINK && bridge_link_is_there(bridge, row->last_link) &&
-           span_equal(
-               link_name_of_member(bridge_link_stats(bridge, row->last_link).name), row->key.link);
+           span_equal(bridge_link_stats(bridge, row->last_link).name, row->key.link);
 }
 
 bool

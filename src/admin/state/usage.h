@@ -47,7 +47,7 @@ struct usage_row {
     struct list in_all;
     uint64_t hash;
     uint32_t link;      /* whose share it takes; RIB_LINKS_MAX: none */
-    uint32_t last_link; /* of the last call; a group has several, and a reload may move a link */
+    uint32_t last_link; /* of the last call; a reload may move a link */
     enum policy_direction direction;
     enum usage_level level;
     uint32_t child_count;

@@ -2,8 +2,8 @@
 /* usage_key.c - facts have the keys of a policy's tests. */
 #include "admin/state/usage_key.h"
 
-#include "config/policy_store.h"
 #include "core/json/json_put.h"
+#include "host/link/link.h"
 
 /* Of an export that merges several functions. */
 #define FACTS_MAX 16u
@@ -70,17 +70,15 @@ usage_key_write(struct buf *out, const struct admin_bridge *admin, const struct 
     struct bridge_link_stats link = { .name = SPAN_NONE };
     struct json_writer json = json_write_into(out);
     if (call->link != BRIDGE_EVENT_NO_LINK) {
-        const char *group =
-            admin->policies == NULL
-                ? NULL
-                : policy_store_files(admin->policies)->bridge->links[call->link].group;
         link = bridge_link_stats(admin->bridge, call->link);
-        link.name = group == NULL ? link.name : span_from_text(group);
         route = is_named ? find_route(bridge_rib(admin->bridge), call, facts) : route;
     }
     buf_reset(out);
     json_begin_object(&json);
-    json_put_optional(&json, "link", link.name);
+    json_put_optional(&json, "link", link_name_of_member(link.name));
+    if (link_name_of_member(link.name).size < link.name.size) {
+        json_put_string(&json, "member", link.name);
+    }
     json_put_optional(&json, "federation", link.federation);
     json_put_optional(
         &json, "direction", call->direction == POLICY_EXPORT ? SPAN("export") : SPAN("import"));

@@ -17,7 +17,7 @@ struct usage_key {
         names_size; /* of the start of `text`: the opening brace and the members before "facts" */
     size_t function_size; /* likewise, up to and with "function" */
     size_t link_size;     /* likewise, before "function" */
-    struct span link;     /* of a group: its own name */
+    struct span link;     /* in a group, the name of the member */
     struct span function;
     struct span link_function;
     bool is_routed; /* false: the route is gone, and only the call's own name is known */

@@ -244,6 +244,9 @@ link_session_destroy(struct link_session *session)
 void
 link_session_start(struct link_session *session, struct now now, struct actions *actions)
 {
+    if (session->stopping && session->stats.last_error == LINK_ERROR_DISABLED) {
+        link_session_note_end(session, LINK_ERROR_NONE, SPAN("enabled"), SPAN("not connected yet"));
+    }
     session->stopping = false;
     bool idle = session->state == LINK_DOWN && session->dial_ticket == 0;
     if (idle && session->config.address_count > 0) {

@@ -323,6 +323,9 @@ void link_session_rename(struct link_session *session);
 /* START, or after link_session_stop(): dial, or wait for the far side. */
 void link_session_start(struct link_session *session, struct now now, struct actions *actions);
 
+/* The host has refused a connection for this link. It becomes the reason of a session that is down and waits for one. */
+void link_session_note_refusal(struct link_session *session, struct span reason);
+
 /*
  * An event of a connection or dial that is this session's (link_session_owns), or an ACCEPTED
  * connection whose certificate names this link's federation. TICK at link_session_deadline().

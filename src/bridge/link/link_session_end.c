@@ -46,6 +46,15 @@ link_session_note_end(
 }
 
 void
+link_session_note_refusal(struct link_session *session, struct span reason)
+{
+    if (session->state == LINK_DOWN && !session->stopping) {
+        link_session_compose(
+            session->stats.last_reason, SPAN("the far bridge was refused"), reason);
+    }
+}
+
+void
 link_session_keep_end(struct link_session *session)
 {
     const struct link_session_stats *stats = &session->stats;

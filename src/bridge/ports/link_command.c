@@ -60,6 +60,12 @@ bridge_move_link(struct bridge *bridge, uint32_t link)
 }
 
 void
+bridge_note_refusal(struct bridge *bridge, uint32_t link, struct span reason)
+{
+    link_session_note_refusal(&bridge->ports[link].session, reason);
+}
+
+void
 bridge_move_links(struct bridge *bridge)
 {
     bridge->looking.at_all = true;

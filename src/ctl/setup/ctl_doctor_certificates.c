@@ -135,12 +135,19 @@ look_at_running(struct doctor *doctor, const struct config_link *link)
             ctl_text(state, "state"));
         return;
     }
+    const struct value_address *listen = &doctor->config->link_listen;
+    struct reason accepting = {
+        "run mpregctl doctor on the far host: that side connects, and is told what is wrong"
+    };
+    if (listen->port != 0 && config_is_numeric(listen->host) && strcmp(listen->host, "::") != 0) {
+        reason_add(&accepting, "; link_listen is on %s, so it must dial an %s address",
+            listen->host, listen->is_ipv6 ? "IPv6" : "IPv4");
+    }
     doctor_find(doctor, DOCTOR_FAULT,
-        state == NULL       ? "mpregctl reload"
-        : reason[0] != '\0' ? link_remedy(reason)
-        : link->connect_count > 0
-            ? "run this again when the first dial has ended"
-            : "run mpregctl doctor on the far host: that side connects, and is told what is wrong",
+        state == NULL             ? "mpregctl reload"
+        : reason[0] != '\0'       ? link_remedy(reason)
+        : link->connect_count > 0 ? "run this again when the first dial has ended"
+                                  : accepting.text,
         "link %s is %s%s%s", link->name,
         state == NULL ? "unknown to the running bridge" : ctl_text(state, "state"),
         reason[0] == '\0' ? "" : ": ", reason);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "ctl/setup/ctl_doctor.h"
+#include "host/system/file_system.h"
 
 /* Less traffic than this says nothing about the path. */
 #define SEGMENTS_MIN     1000.0
@@ -83,11 +84,18 @@ static void
 look_at_alert(struct doctor *doctor, const json_t *alert)
 {
     const char *condition = ctl_text(alert, "condition");
-    bool is_reported = strcmp(condition, "link_down") == 0 || strcmp(condition, "disk") == 0 ||
-                       (strcmp(condition, "certificate") == 0 &&
-                           strcmp(ctl_text(alert, "rule"), "certificate-refused") != 0);
+    const char *rule = ctl_text(alert, "rule");
+    const char *directory = doctor->config->state_dir;
+    bool is_reported = strcmp(rule, "state-on-network") == 0
+                           ? directory != NULL && file_system_is_remote(directory)
+                           : strcmp(condition, "link_down") == 0 ||
+                                 strcmp(condition, "disk") == 0 ||
+                                 (strcmp(condition, "certificate") == 0 &&
+                                     strcmp(rule, "certificate-refused") != 0);
     struct reason help;
-    reason_set(&help, "see mpregctl events; if it is intended: mpregctl alerts --acknowledge %s",
+    reason_set(&help,
+        "see mpregctl %s; to silence it once it fires: mpregctl alerts --acknowledge %s",
+        strcmp(condition, "function_failing") == 0 ? "top, and the function's log" : "events",
         ctl_text(alert, "id"));
     if (!is_reported && strcmp(ctl_text(alert, "state"), "resolved") != 0 &&
         ctl_text(alert, "acknowledged_at")[0] == '\0') {

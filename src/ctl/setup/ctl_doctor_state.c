@@ -18,8 +18,11 @@ doctor_look_at_state(struct doctor *doctor)
             "state_dir is on a network file system, which can damage its database");
     }
     if (ctl_text(state, "fault")[0] != '\0') {
-        doctor_find(doctor, DOCTOR_FAULT, DISK_HELP, "changes are not stored: %s",
-            ctl_text(state, "fault"));
+        doctor_find(doctor, DOCTOR_FAULT,
+            strstr(ctl_text(state, "fault"), " is damaged") == NULL
+                ? DISK_HELP
+                : "stop the bridge, restore a backup or move state.db* away, and start it",
+            "changes are not stored: %s", ctl_text(state, "fault"));
     } else if (directory[0] != '\0') {
         doctor_find(doctor, DOCTOR_OK, NULL, "changes are stored in %s", directory);
     }

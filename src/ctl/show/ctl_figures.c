@@ -26,6 +26,12 @@ ctl_latency_of(const json_t *row)
 }
 
 const char *
+ctl_latency_link(const json_t *row)
+{
+    return ctl_text(row, json_is_string(json_object_get(row, "member")) ? "member" : "link");
+}
+
+const char *
 ctl_latency_subject(const json_t *row)
 {
     const json_t *function = json_object_get(row, "function");

@@ -16,6 +16,9 @@ struct ctl_latency ctl_latency_of(const json_t *row);
 /* The row's function; "(all)" for the row of a link, "(other)" for calls without a name. */
 const char *ctl_latency_subject(const json_t *row);
 
+/* The row's link; in a group, its member. */
+const char *ctl_latency_link(const json_t *row);
+
 /* The ended calls of an item of /v1/links. */
 struct ctl_calls {
     double out;

@@ -6,6 +6,7 @@
 #include "config/config_common.h"
 #include "ctl/show/ctl_link_agree.h"
 #include "ctl/show/ctl_view.h"
+#include "host/link/link.h"
 
 /* NULL: reported, or help was wanted. */
 static const char *
@@ -23,7 +24,16 @@ read_name(struct ctl *ctl, int argc, char **argv, int *exit_code)
     if (*exit_code != OPTIONS_END) {
         return NULL;
     }
-    const char *fault = name == NULL ? "is missing; see mpregctl links" : config_check_name(name);
+    /* A member of a group has a number behind its link's name. */
+    struct reason link;
+    reason_set(&link, "%s", name == NULL ? "" : name);
+    char *mark = strchr(link.text, LINK_MEMBER_MARK);
+    size_t digits = mark == NULL || mark == link.text ? 0 : strspn(mark + 1, "0123456789");
+    if (digits > 0 && digits <= 4 && mark[digits + 1] == '\0') {
+        *mark = '\0';
+    }
+    const char *fault =
+        name == NULL ? "is missing; see mpregctl links" : config_check_name(link.text);
     if (fault != NULL) {
         *exit_code = options_fault(&line, "NAME %s", fault);
         return NULL;

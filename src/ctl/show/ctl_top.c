@@ -156,7 +156,7 @@ print_slowest(const struct ctl *ctl, size_t room)
         size_t end = room - (of_links ? 0 : room / 3);
         for (size_t i = 0; items != NULL && items[i] != NULL && table.row_count < end; i++) {
             const struct ctl_latency latency = ctl_latency_of(items[i]);
-            CTL_ROW(&table, ctl_latency_subject(items[i]), ctl_text(items[i], "link"),
+            CTL_ROW(&table, ctl_latency_subject(items[i]), ctl_latency_link(items[i]),
                 ctl_text(items[i], "direction"), latency.cells[0], latency.cells[1],
                 latency.cells[2]);
         }

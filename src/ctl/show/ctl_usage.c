@@ -20,7 +20,7 @@ add_row(struct ctl_table *table, const json_t *row)
 {
     const struct ctl_latency latency = ctl_latency_of(row);
     double calls = ctl_real(row, "calls");
-    CTL_ROW(table, ctl_text(row, "link"), ctl_text(row, "direction"), ctl_latency_subject(row),
+    CTL_ROW(table, ctl_latency_link(row), ctl_text(row, "direction"), ctl_latency_subject(row),
         ctl_count(row, "calls").text, ctl_count(row, "failed").text, ctl_count(row, "refused").text,
         size_of(row, "args_bytes").text, size_of(row, "result_bytes").text,
         ctl_duration(calls > 0 ? ctl_real(row, "seconds") / calls : 0).text,

@@ -33,6 +33,7 @@ static const struct {
     { { "cannot be looked up", "looking up the name" }, "correct the name, or add it to the DNS or to /etc/hosts" },
     { { "no common version" }, "upgrade the older bridge" },
     { { "import.limits", "import policy" }, "export fewer functions, or raise import.limits on the importing side" },
+    { { "enabled" }, "wait: the side that dials tries again by itself" },
     { { "disabled", "drained" }, "the operator who closed the link can reopen it with mpregctl link enable" },
     { { "stopped by", "shutting down" }, "wait for the far bridge, or start it" },
     { { "no memory", "out of memory", "no room" }, "raise memory_max on the side that reports it" },
@@ -50,6 +51,10 @@ static const struct {
 const char *
 link_remedy(const char *reason)
 {
+    if (strstr(reason, "]:") != NULL && strstr(reason, "onnection refused") != NULL) {
+        return "start the program at that address, or let it listen on [::]: 0.0.0.0 takes no "
+               "IPv6; a firewall may also reject it";
+    }
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         for (size_t j = 0; j < COUNT_OF(rows[i].phrases) && rows[i].phrases[j] != NULL; j++) {
             if (strstr(reason, rows[i].phrases[j]) != NULL) {

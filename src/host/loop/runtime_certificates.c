@@ -167,6 +167,14 @@ runtime_warn_of_peer(const struct runtime *runtime, const struct link_conn *conn
     tls_expiries_list(link_conn_expiries(conn), link_conn_link(conn), true, warn_of_end, &reminder);
 }
 
+void
+runtime_tell_refusal(const struct runtime *runtime, const char *reason)
+{
+    if (runtime->keeper != NULL && runtime->keeper->config.on_peer_refused != NULL) {
+        runtime->keeper->config.on_peer_refused(runtime->keeper->config.owner, reason);
+    }
+}
+
 static void
 remind(struct runtime_keeper *keeper)
 {
@@ -414,7 +422,8 @@ on_clock(uv_timer_t *timer)
 {
     struct runtime_keeper *keeper = timer->data;
     struct now now = runtime_now(keeper->runtime);
-    if (now.wall.ns >= keeper->next_start.ns) {
+    bool was_set_back = !keeper->reads && now.wall.ns < keeper->read_at.ns;
+    if (now.wall.ns >= keeper->next_start.ns || was_set_back) {
         look_again(keeper);
     }
     remind(keeper);

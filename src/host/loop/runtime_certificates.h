@@ -18,11 +18,13 @@ struct runtime_certificates {
     struct tls_context *tls;      /* of the links, as given to runtime_open_links(); NULL: none */
     const struct ws_tls *cluster; /* NULL: no wss:// */
     const struct ws_tls *admin;   /* NULL: no https:// */
-    /* Both are needed with `tls`. */
+    /* The first two are needed with `tls`. */
     void *owner;
     void (*on_links_renewed)(
         void *owner, const struct tls_context *tls, const struct tls_context *before);
     void (*on_peer_expired)(void *owner, const char *link);
+    /* An accepted connection has failed its handshake. */
+    void (*on_peer_refused)(void *owner, const char *reason);
 };
 
 /* After the ports are open, before running. false: *reason says why. */

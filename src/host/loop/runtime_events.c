@@ -189,6 +189,7 @@ link_rejected(void *owner, const char *address, const char *reason)
     struct runtime *runtime = owner;
     LOG_WARN(runtime->config.log, "link.rejected", LOG_TEXT("address", address),
         LOG_TEXT("reason", reason));
+    runtime_tell_refusal(runtime, reason);
 }
 
 static void

@@ -14,6 +14,9 @@ static const struct {
     const char *advice;
 } rows[] = {
     { FAR "the link is full: all places of max_bridges are taken", "raise max_bridges" },
+    { "enabled: not connected yet", "tries again" },
+    { FAR "enabled while it drained", "tries again" },
+    { "cannot connect: [::1]:9443: connection refused", "takes no IPv6" },
     { FAR "link already held by bridge: us-1", "raise max_bridges" },
     { FAR "replaced by a newer connection of bridge: us-1", "two processes" },
     { FAR "no link is configured for your federation", "add a link" },
