@@ -142,7 +142,7 @@ class CtlPolicyTest(PolicyCase):
                        "state_reason": "function_id_conflict", "in": {**advertisement, "function": "a"},
                        "advertisement": advertisement, "limits": {"rate": "5/s", "timeout_seconds": 1.5, "args_bytes": 1024},
                        "trace": [{"rule": "all", "file": "p.yaml", "line": 4, "matched": True, "failed_on": None}]}
-        admin = self.admin(policy__explain=[(200, {"explanations": [explanation, explanation]})])
+        admin = self.admin(policy__explain=[(200, {"link": "e&u", "direction": "export", "explanations": [explanation, explanation]})])
         out = self.ask(0, admin, "explain", "a b", "--export", "e&u").stdout
         self.assertEqual(admin.asked[0][2], "function=a%20b&link=e%26u&direction=export")
         one = ("a 1.0.0, export over link e&u: denied: function_id_conflict, although policy accepts it\n"
