@@ -70,12 +70,15 @@ draw_member(struct sim_world *world, struct sim_host *host, struct member_config
 {
     struct sim_federation *federation = &world->federations[host->federation];
     struct span cluster = span_from_text(federation->name);
-    static const struct span capabilities[] = { { (const uint8_t *)"rpc", 3 } };
+    static const struct span capabilities[] = {
+        { (const uint8_t *)"rpc", 3 },
+        { (const uint8_t *)BRIDGE_CAPABILITY, sizeof(BRIDGE_CAPABILITY) - 1 },
+    };
     *member = (struct member_config){
         .cluster_id = cluster,
         .url = span_from_text(host->url),
         .seeds = { .items = host->seeds, .count = host->seed_count },
-        .capabilities = { .items = capabilities, .count = 1 },
+        .capabilities = { .items = capabilities, .count = host->is_bridge ? 2 : 1 },
         .isolation = { .mode = ISOLATION_STRICT, .cluster_id = cluster },
         .function_count_max = 10000,
         .call_timeout_ns = 30 * SEC_NS,

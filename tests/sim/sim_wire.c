@@ -115,6 +115,19 @@ note_segment(struct sim_world *world, struct sim_stream *stream, uint32_t to, st
     }
 }
 
+static void
+clear(uint64_t *bits, uint64_t number)
+{
+    bits[number / 64] &= ~(UINT64_C(1) << number % 64);
+}
+
+static bool
+is_not_run(struct span reply)
+{
+    struct link_frame frame;
+    return link_decode(reply, NULL, &frame) == LINK_OK && frame.reply.not_run;
+}
+
 void
 sim_wire_sent(struct sim_world *world, struct sim_stream *stream, uint32_t to, struct span frame)
 {
@@ -139,6 +152,15 @@ sim_wire_sent(struct sim_world *world, struct sim_stream *stream, uint32_t to, s
     bool again = is_set(stream->asked[caller], call) || (!resumes && lives && is_set(ever, call));
     bool asked = is_set(stream->asked[caller], call) || (resumes && (!lives || is_set(ever, call)));
     bool replied = is_set(stream->replied[caller], call);
+    uint64_t *declined = host->declined[sim_world_link_to(host, other)];
+    if (type == TYPE_CALL && is_set(declined, call)) {
+        /* A call that a hub has refused without running it may come again. */
+        clear(declined, call);
+        clear(stream->replied[caller], call);
+        again = false;
+    } else if (type == TYPE_REPLY && is_not_run(frame)) {
+        set(declined, call);
+    }
     if (type == TYPE_CALL) {
         set(stream->asked[caller], call);
         judge_call(world, stream, to, frame, is_set(ever, call));

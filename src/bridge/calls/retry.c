@@ -95,7 +95,8 @@ take_error(struct bridge *bridge, struct call *call, const struct link_reply *re
     }
     /* Released bridges have no flag, but use these two codes only for calls that did not run. */
     error.not_run = reply->not_run || error.code == CALL_DRAINING || error.code == CALL_NOT_FOUND;
-    call->out.has_other_way &= error.code == CALL_LINK_DOWN || error.code == CALL_DRAINING;
+    call->out.has_other_way &=
+        reply->not_run && (error.code == CALL_LINK_DOWN || error.code == CALL_DRAINING);
     if (error.code == CALL_LINK_DOWN || (error.not_run && error.code != CALL_OVERLOADED)) {
         retry_or_fail(bridge, call, error);
     } else {

@@ -98,6 +98,9 @@ begin(struct bridge *bridge, uint32_t link, const struct link_hello *hello, stru
     retry_session_ended(bridge, link);
     link_announce_begin(bridge, link, hello);
     link_report_begin(bridge, link);
+    if (bridge->stopping) {
+        link_session_drain(&port->session, &bridge->actions);
+    }
 }
 
 static void

@@ -117,7 +117,11 @@ member_select(const struct member *member, const struct catalog_query *query, st
                                        ? query->route_id
                                        : hash_bytes(&member->breakers.hash_key, query->function);
     }
-    struct catalog_load load = { .owner = &chooser, .score = load_of };
+    struct catalog_load load = {
+        .owner = &chooser,
+        .score = load_of,
+        .out_of_service = (uint64_t)PENALTY_SILENT << (OPEN_BITS + TURN_BITS + CLIENTS_BITS),
+    };
     return catalog_select(member->catalog, query, &load, now.mono);
 }
 

@@ -103,6 +103,8 @@ select_named(struct selection *selection, struct span name)
                 query->resources.count > 0 && text_list_includes(&query->resources, &key.resources),
             .load = selection->load->score(selection->load->owner, key.node_id),
         };
+        candidate.fallback |= selection->load->out_of_service > 0 &&
+                              candidate.load >= selection->load->out_of_service;
         if (candidate_is_better(&candidate, &selection->best)) {
             selection->best = candidate;
         }
