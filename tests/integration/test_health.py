@@ -14,6 +14,7 @@ from browser import Browser
 from partners import PartnersCase
 from state_world import BLOCK, POLICY, StateTest
 from test_alerts import Webhook
+from test_terminal import Terminal
 from world import await_that, free_port, programs_folder
 
 
@@ -128,6 +129,45 @@ class HealthTest(StateTest):
                          [{"name": "text.upper", "reason": "policy_rejected", "rule": "default"}], "text.reverse was not called")
         self.assertEqual(self.bridge.get_json("/v1/usage/recent")["functions"], [])
         self.assertEqual(self.ask("usage")["functions"][0]["calls"], 1)
+
+    def test_a_restarted_exporter_still_knows_that_the_far_side_rejects_a_function(self):
+        self.start()
+        self.await_whole()
+        self.world.eu_node.call("us.math.add", 1)
+        self.bridge.stop()
+        self.world.eu.stop()
+        with open(self.world.path("eu.yaml"), encoding="utf-8") as file:
+            policy = file.read()
+        self.world.write("eu.yaml", policy.replace("import: {rules: [{id: all, action: accept", "import: {report: names, rules: [{id: all, action: reject"))
+        for step in (self.world.eu.start, lambda: self.world.write("eu.yaml", policy), self.world.eu.stop):
+            self.addCleanup(step)
+        self.world.eu.start()
+        self.start()
+        await_that("us tells", lambda: [one for one in alerts(self.bridge, "function-lost") if "the far side rejects it" in one["message"]])
+
+    def test_a_function_that_passed_by_many_rules_is_lost_once(self):
+        self.start()
+        self.await_whole()
+        for number in range(6):
+            self.apply(POLICY.replace("id: public", f"id: public{number}"))
+            self.world.eu_node.call("us.math.add", 1)
+        self.apply(BLOCK, "--force")
+        lost = await_that("us tells", lambda: alerts(self.bridge, "function-lost"))
+        self.assertEqual([one["subject"] for one in lost], ["eu:export:math.add"])
+
+    def test_top_has_no_rate_for_a_function_that_its_last_picture_lacked(self):
+        self.start()
+        self.await_whole()
+        for _ in range(3):
+            self.world.eu_node.call("us.math.add", 1)
+        self.apply(BLOCK, "--force")
+        terminal = Terminal(self.bridge, "top", NO_COLOR="1", size=(40, 100))
+        self.addCleanup(terminal.end)
+        self.addCleanup(terminal.popen.terminate)
+        await_that("the first picture", lambda: "REFUSED/s" in terminal.read())
+        self.apply(POLICY)
+        row = await_that("it is listed", lambda: re.search(r"math\.add +eu +export +(\S+) +3\s", terminal.read()))
+        self.assertEqual(row[1], "-")
 
     def test_the_time_of_a_slow_function_is_put_down_to_the_far_side(self):
         self.start()
@@ -386,6 +426,27 @@ class RefusalTest(PartnersCase):
         third = self.partner("eu-3")
         self.await_reason(third, "us", "the link is full")
         self.assert_advice(third, "us", "raise max_bridges")
+
+    def test_a_link_whose_bridges_are_all_down_loses_no_function(self):
+        self.ca["eu"].issue("eu-2")
+        sides = {}
+        for name, far, functions in (("us", "eu", []), ("eu", "us", [("math.add", "")])):
+            node = self.world.node(f"{name}-node", name, free_port(), [], functions).start()
+            rules = "{rules: [{id: all, action: accept}]}"
+            sides[name] = node, {"cluster": {"cluster_id": name, "listen": f"ws://127.0.0.1:{free_port()}", "seeds": node.url},
+                                 "restart_grace": "0s", "stale_time": "0s",
+                                 "policies": [self.world.write(f"{name}.yaml", f"{{policy: p, links: {far}, export: {rules}, import: {rules}}}")]}
+        hub = self.hub(self.link("eu", max_bridges=2), alerts={"rules": [{"name": "down", "when": "link_down", "for": "1s"}]}, **sides["us"][1])
+        first = self.partner("eu-1")
+        hub.await_link("eu")
+        second = self.bridge("eu-2", [self.link("us", accept=None, connect=f"127.0.0.1:{self.port}")], **sides["eu"][1])
+        sides["us"][0].await_knows("math.add")
+        sides["us"][0].call("math.add", 1)
+        first.stop()
+        second.stop()
+        sides["us"][0].await_forgets("math.add")
+        await_that("further rounds have passed", lambda: [one for one in alerts(hub, "down") if one["state"] == "firing"])
+        self.assertEqual(alerts(hub, "function-lost"), [])
 
     def test_unused_places_have_no_events(self):
         node = self.world.node("node", "us", free_port(), [], [("math.add", "")]).start()

@@ -157,7 +157,11 @@ alert_book_end_round(struct alert_book *book, struct now now)
         /* The wall clock may be set back, and receivers reject an alert that ends before it starts. */
         alert->began_at = alert->began_at.ns > now.wall.ns ? now.wall : alert->began_at;
         alert->fired_at = alert->fired_at.ns > now.wall.ns ? now.wall : alert->fired_at;
-        alert->is_found = alert->is_found || !instant_reached(alert->awaited_until, now.mono);
+        if (instant_reached(alert->awaited_until, now.mono)) {
+            alert->awaited_until.ns = 0;
+        } else {
+            alert->is_found = true;
+        }
         if (!alert->is_found) {
             (void)map_remove(&book->index, alert->hash, alert);
         }

@@ -20,12 +20,18 @@
 #define FAILING_PERCENT 5u
 #define FAILING_FOR_NS  (300 * SEC_NS)
 
-/* A link that is down or disabled explains the loss by itself. */
+/* A link that is down or disabled explains the loss by itself. An unused place of max_bridges counts as up if another place is. */
 static bool
-link_carries(const struct bridge *bridge, const struct usage_row *row)
+link_carries(const struct admin_bridge *admin, const struct usage_row *row)
 {
-    const struct bridge_link_stats link = bridge_link_stats(bridge, row->last_link);
-    return !link.disabled && !link.drained && (link.state == LINK_UP || link.spare);
+    const struct bridge_link_stats link = bridge_link_stats(admin->bridge, row->last_link);
+    bool is_up = link.state == LINK_UP;
+    for (uint32_t i = 0; link.spare && !is_up && admin_bridge_seek_link(admin, &i); i++) {
+        const struct bridge_link_stats other = bridge_link_stats(admin->bridge, i);
+        is_up = other.state == LINK_UP &&
+                span_equal(link_name_of_member(other.name), link_name_of_member(link.name));
+    }
+    return is_up && !link.disabled && !link.drained;
 }
 
 /* The far bridge names the rejected functions that its callers miss, unless its import policy has `report: none`. */
@@ -182,13 +188,21 @@ lost_functions_judge(struct admin_state *state, struct now now)
         if (row->level == USAGE_FUNCTION && failing_counts[row->link] < NAMED_MAX) {
             failing_counts[row->link] += raise_failing(state, row, now);
         }
-        if (row->level == USAGE_ROUTE && row->key.is_routed &&
-            bridge_link_is_there(bridge, row->last_link) && counts[row->last_link] <= NAMED_MAX &&
-            is_lost(state, row) && usage_has_link(&state->usage, row) &&
-            link_carries(bridge, row)) {
-            raise_alert(state, row, counts[row->last_link]++ < NAMED_MAX, now);
-            tell_far_side(bridge, row);
+        if (row->level != USAGE_ROUTE || !row->key.is_routed ||
+            !bridge_link_is_there(bridge, row->last_link) || counts[row->last_link] > NAMED_MAX ||
+            !is_lost(state, row) || !usage_has_link(&state->usage, row)) {
+            continue;
         }
+        if (!link_carries(state->admin, row)) {
+            counts[row->last_link] = NAMED_MAX + 1; /* skips the link's other rows */
+            continue;
+        }
+        /* A function has a row for each of its rules and versions, but one alert. */
+        if (row->parent->alerted_at.ns != now.mono.ns) {
+            row->parent->alerted_at = now.mono;
+            raise_alert(state, row, counts[row->last_link]++ < NAMED_MAX, now);
+        }
+        tell_far_side(bridge, row);
     }
 }
 

@@ -368,18 +368,27 @@ usage_has_link(const struct usage *usage, const struct usage_row *row)
            span_equal(bridge_link_stats(bridge, row->last_link).name, row->key.link);
 }
 
+/* An export gets another route when the bridge or its node restarts. false: the link does not export the function. */
+static bool
+follow_export(const struct rib *rib, struct usage_row *row)
+{
+    const struct rib_export *exported = rib_find_export(rib, row->last_link, row->route_id);
+    if (exported == NULL) {
+        exported = rib_export_named(rib, row->last_link, row->key.function, row->key.link_function);
+    }
+    row->route_id = exported == NULL ? row->route_id : exported->route_id;
+    return exported != NULL;
+}
+
 bool
 usage_is_withdrawn(const struct usage *usage, struct usage_row *row)
 {
     const struct rib *rib = usage->rib;
-    const struct usage_key *key = &row->key;
     if (row->checked_changes != rib_changes(rib)) {
         row->checked_changes = rib_changes(rib);
-        row->is_withdrawn =
-            row->direction == POLICY_EXPORT
-                ? rib_find_export(rib, row->last_link, row->route_id) == NULL &&
-                      !rib_exports_name(rib, row->last_link, key->function, key->link_function)
-                : rib_route_over(rib, key->function, row->last_link) == NULL;
+        row->is_withdrawn = row->direction == POLICY_EXPORT
+                                ? !follow_export(rib, row)
+                                : rib_route_over(rib, row->key.function, row->last_link) == NULL;
     }
     return row->is_withdrawn;
 }

@@ -517,8 +517,9 @@ struct text_list rib_export_sources(const struct rib_export *exported, struct ar
 uint32_t rib_export_facts(
     const struct rib_export *exported, struct advertisement *facts, uint32_t max);
 
-/* Whether the link exports some version of the function `source` under this name. */
-bool rib_exports_name(const struct rib *rib, uint32_t link, struct span source, struct span name);
+/* The link's export of some version of the function `source` under this name, or NULL. */
+const struct rib_export *rib_export_named(
+    const struct rib *rib, uint32_t link, struct span source, struct span name);
 
 /* Some link may have it. */
 bool rib_is_exported(const struct rib *rib, const struct function_endpoint *endpoint);

@@ -779,30 +779,32 @@ rib_export_includes(const struct rib *rib, const struct rib_export *exported,
     return service != NULL && rib_service_export(rib, exported->link, service) == exported;
 }
 
-static bool
-is_exported_as(
+static const struct rib_export *
+exported_as(
     const struct rib *rib, uint32_t link, const struct rib_service *service, struct span name)
 {
     const struct rib_export *exported =
         service == NULL ? NULL : rib_service_export(rib, link, service);
-    return exported != NULL && span_equal(identity_name(exported->out.identity), name);
+    return exported != NULL && span_equal(identity_name(exported->out.identity), name) ? exported
+                                                                                       : NULL;
 }
 
-bool
-rib_exports_name(const struct rib *rib, uint32_t link, struct span source, struct span name)
+const struct rib_export *
+rib_export_named(const struct rib *rib, uint32_t link, struct span source, struct span name)
 {
     const struct rib_name *known = rib_name_find(rib, source);
-    bool found = false;
+    const struct rib_export *found = NULL;
     if (known == NULL) {
-        return false;
+        return NULL;
     }
-    for (const struct rib_service *service = known->services; service != NULL && !found;
+    for (const struct rib_service *service = known->services; service != NULL && found == NULL;
          service = service->next_of_name) {
-        found = is_exported_as(rib, link, service, name);
+        found = exported_as(rib, link, service, name);
     }
     LIST_EACH (at, &known->offers) {
-        found = found || is_exported_as(
-                             rib, link, CONTAINER_OF(at, struct rib_offer, in_name)->transit, name);
+        found = found != NULL ? found
+                              : exported_as(rib, link,
+                                    CONTAINER_OF(at, struct rib_offer, in_name)->transit, name);
     }
     return found;
 }

@@ -117,9 +117,10 @@ print_busy(const struct top *before, const struct top *now, double seconds, size
         const json_t *function = json_array_get(list, i);
         const json_t *old =
             find(json_object_get(before->busy, "functions"), function, keys, COUNT_OF(keys));
+        double known = old == NULL ? 0 : seconds;
         CTL_ROW(&table, ctl_text(function, "function"), ctl_text(function, "link"),
             ctl_text(function, "direction"),
-            rate_of(ctl_real(old, "calls"), ctl_real(function, "calls"), seconds).text,
+            rate_of(ctl_real(old, "calls"), ctl_real(function, "calls"), known).text,
             ctl_count(function, "calls").text);
     }
     ctl_table_show_below(&table);

@@ -288,6 +288,23 @@ START_TEST(alertmanager_is_told_again_each_minute)
 }
 END_TEST
 
+START_TEST(alertmanager_is_told_again_of_a_restored_alert_that_is_kept)
+{
+    const struct alert_fault fault = { .rule = SPAN("certificate"),
+        .subject = SPAN("eu"),
+        .condition = "certificate",
+        .severity = "warning",
+        .message = "it has expired" };
+    sender.target.format = CONFIG_WEBHOOK_ALERTMANAGER;
+    alert_book_restore(&book, &fault, now.wall, now);
+    for (uint32_t second = 0; second < 100; second++) {
+        alert_next(&book.now, NULL)->is_found = true;
+        judge_for(1, NULL, NULL);
+    }
+    ck_assert_uint_eq(heard_count, 2);
+}
+END_TEST
+
 START_TEST(slack_gets_escaped_text)
 {
     sender.target.format = CONFIG_WEBHOOK_SLACK;
@@ -315,6 +332,7 @@ main(void)
     tcase_add_test(tcase, the_group_fires_while_one_alert_does);
     tcase_add_test(tcase, retry_after_is_obeyed_up_to_an_hour);
     tcase_add_test(tcase, alertmanager_is_told_again_each_minute);
+    tcase_add_test(tcase, alertmanager_is_told_again_of_a_restored_alert_that_is_kept);
     tcase_add_test(tcase, slack_gets_escaped_text);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
