@@ -3,6 +3,8 @@
 #include "admin/bridge/admin_alerts.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "admin/bridge/admin_bridge.h"
@@ -22,20 +24,26 @@ struct round {
     struct now now;
 };
 
+static void tell(const struct round *round, struct span subject, int64_t value, int64_t limit,
+    const char *format, ...) PRINTF(5);
+
 static void
 tell(const struct round *round, struct span subject, int64_t value, int64_t limit,
-    const struct reason *message)
+    const char *format, ...)
 {
-    const struct alert_fault fault = {
-        .rule = span_from_text(round->rule->name),
+    char message[REASON_SIZE];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(message, sizeof(message), format, arguments);
+    va_end(arguments);
+    const struct alert_fault fault = { .rule = span_from_text(round->rule->name),
         .subject = subject,
         .condition = config_condition_name(round->rule->when),
         .severity = round->rule->severity,
         .for_ns = round->rule->for_ns,
         .value_billionths = value,
         .limit_billionths = limit,
-        .message = message->text,
-    };
+        .message = message };
     alert_book_tell(&round->admin->alerts.book, &fault, round->now);
 }
 
@@ -50,62 +58,47 @@ window_name(const struct round *round)
 static void
 judge_state(const struct round *round, const struct bridge_link_stats *link)
 {
-    struct reason message;
-    if (link->state == LINK_UP) {
-        return;
+    const char *reason = link->session->last_reason;
+    if (link->state != LINK_UP) {
+        tell(round, link->name, 0, (int64_t)SEC_NS, "Link %.*s is %s%s%s", SPAN_ARGS(link->name),
+            bridge_link_view_name(bridge_link_view(link)), reason[0] == '\0' ? "" : ": ", reason);
     }
-    reason_set(&message, "Link %.*s is %s", SPAN_ARGS(link->name),
-        bridge_link_view_name(bridge_link_view(link)));
-    if (link->session->last_reason[0] != '\0') {
-        reason_add(&message, ": %s", link->session->last_reason);
-    }
-    tell(round, link->name, 0, (int64_t)SEC_NS, &message);
 }
 
 static void
 judge_availability(const struct round *round, const struct bridge_link_stats *link)
 {
-    struct reason message;
     uint32_t up_ppm = admin_state_availability_ppm(
         round->admin, link, round->rule->window_value, round->now.mono);
-    if (up_ppm >= round->rule->limit_value) {
-        return;
+    if (up_ppm < round->rule->limit_value) {
+        tell(round, link->name, (int64_t)up_ppm * 1000, (int64_t)round->rule->limit_value * 1000,
+            "Link %.*s was up for %u.%02u%% of the last %s, less than %s", SPAN_ARGS(link->name),
+            up_ppm / 10000, up_ppm / 100 % 100, window_name(round), round->rule->limit);
     }
-    reason_set(&message, "Link %.*s was up for %u.%02u%% of the last %s, less than %s",
-        SPAN_ARGS(link->name), up_ppm / 10000, up_ppm / 100 % 100, window_name(round),
-        round->rule->limit);
-    tell(round, link->name, (int64_t)up_ppm * 1000, (int64_t)round->rule->limit_value * 1000,
-        &message);
 }
 
 static void
 judge_table(const struct round *round, const struct bridge_link_stats *link)
 {
-    struct reason message;
-    if (link->diverged_ns == 0) {
-        return;
+    if (link->diverged_ns != 0) {
+        tell(round, link->name, (int64_t)link->diverged_ns, 0,
+            "The functions of link %.*s differ from the far side's table", SPAN_ARGS(link->name));
     }
-    reason_set(&message, "The functions of link %.*s differ from the far side's table",
-        SPAN_ARGS(link->name));
-    tell(round, link->name, (int64_t)link->diverged_ns, 0, &message);
 }
 
 static void
 judge_calls(const struct round *round, const struct bridge_link_stats *link)
 {
-    struct reason message;
     const struct admin_link_past past = admin_bridge_link_past(
         round->admin, link->index, round->rule->window_value, round->now.mono);
     uint64_t limit_ppm = round->rule->limit_value;
-    if (past.calls == 0 || past.lost * PPM <= past.calls * limit_ppm) {
-        return;
+    if (past.calls > 0 && past.lost * PPM > past.calls * limit_ppm) {
+        tell(round, link->name, (int64_t)(past.lost * SEC_NS / past.calls),
+            (int64_t)limit_ppm * 1000,
+            "%" PRIu64 " of %" PRIu64
+            " calls over link %.*s in the last %s were refused, more than %s",
+            past.lost, past.calls, SPAN_ARGS(link->name), window_name(round), round->rule->limit);
     }
-    reason_set(&message,
-        "%" PRIu64 " of %" PRIu64 " calls over link %.*s in the last %s were refused, more "
-        "than %s",
-        past.lost, past.calls, SPAN_ARGS(link->name), window_name(round), round->rule->limit);
-    tell(round, link->name, (int64_t)(past.lost * SEC_NS / past.calls), (int64_t)limit_ppm * 1000,
-        &message);
 }
 
 /* Whether a list of a rule has the name. An empty list has all. */
@@ -140,7 +133,7 @@ judge_prunes(const struct round *round, const struct bridge_link_stats *link)
         reason_add(&message, " (%s)", round->rule->reasons[0]);
     }
     tell(round, link->name, (int64_t)(count * SEC_NS), (int64_t)(round->rule->limit_value * SEC_NS),
-        &message);
+        "%s", message.text);
 }
 
 /* What the operator has taken away is not missed. */
@@ -186,7 +179,7 @@ judge_expiry(void *owner, const struct tls_expiry *item)
         reason_add(&message, " (%s side of link %s)", item->of_peer ? "far" : "this", item->link);
     }
     tell(round, span_from_text(subject.text), item->end.ns - round->now.wall.ns,
-        (int64_t)round->rule->limit_value, &message);
+        (int64_t)round->rule->limit_value, "%s", message.text);
 }
 
 static void

@@ -86,35 +86,26 @@ print_table(const json_t *answer)
     ctl_table_destroy(&table);
 }
 
+/* `owner` has the link, side, limit and search; NULL: not given. */
 static int
 show(struct ctl *ctl, void *owner)
 {
-    const struct buf *query = owner;
-    return ctl_present(
-        ctl, ctl_get(ctl, "/v1/functions", (const char *)query->data), "functions", print_table);
+    const char **values = owner;
+    const char *const arguments[][2] = { { "link", values[0] }, { "side", values[1] },
+        { "limit", values[2] }, { "search", values[3] } };
+    json_t *answer = ctl_get_query(
+        ctl, "/v1/functions", arguments, COUNT_OF(arguments), 1024, "the options are too long");
+    return ctl_present(ctl, answer, "functions", print_table);
 }
 
 int
 ctl_functions(struct ctl *ctl, int argc, char **argv)
 {
-    struct mem mem;
-    struct buf query;
+    const char *values[4] = { NULL };
     int code = APP_OK;
-    mem_init(&mem, (size_t)64 * 1024);
-    buf_init(&query, &mem, 1024);
     struct options line = ctl_read(ctl, argc, argv);
     while (ctl_next_option(ctl, &line, &code)) {
-        const char *name = code == 'l'   ? "link"
-                           : code == 's' ? "side"
-                           : code == 'n' ? "limit"
-                                         : "search";
-        ctl_add_argument(&query, name, line.value);
+        values[code == 'l' ? 0 : code == 's' ? 1 : code == 'n' ? 2 : 3] = line.value;
     }
-    if (code == OPTIONS_END) {
-        buf_add_u8(&query, '\0');
-        code = query.overflowed ? ctl_fail(ctl, "the options are too long")
-                                : ctl_show(ctl, show, &query);
-    }
-    buf_destroy(&query);
-    return code;
+    return code == OPTIONS_END ? ctl_show(ctl, show, values) : code;
 }

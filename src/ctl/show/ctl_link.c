@@ -86,14 +86,12 @@ show(const struct ctl *ctl, const char *verb, const char *name)
 int
 ctl_link_change(struct ctl *ctl, int argc, char **argv)
 {
-    char path[128];
     int code = APP_OK;
     const char *name = read_name(ctl, argc, argv, &code);
     if (name == NULL) {
         return code;
     }
-    (void)snprintf(path, sizeof(path), "/v1/links/%s/%s", name, argv[0]);
-    json_t *answer = ctl_post(ctl, path, json_object());
+    json_t *answer = ctl_post(ctl, ctl_cell("/v1/links/%s/%s", name, argv[0]).text, json_object());
     if (answer == NULL) {
         return APP_FAILED;
     }
@@ -104,14 +102,12 @@ ctl_link_change(struct ctl *ctl, int argc, char **argv)
 int
 ctl_link_agreement(struct ctl *ctl, int argc, char **argv)
 {
-    char path[128];
     int code = APP_OK;
     const char *name = read_name(ctl, argc, argv, &code);
     if (name == NULL) {
         return code;
     }
-    (void)snprintf(path, sizeof(path), "/v1/links/%s/agreement", name);
-    json_t *answer = ctl_get(ctl, path, NULL);
+    json_t *answer = ctl_get(ctl, ctl_cell("/v1/links/%s/agreement", name).text, NULL);
     code = ctl_link_agree(answer) ? APP_OK : APP_DIFFERENT;
     return ctl_present(ctl, answer, NULL, ctl_link_agree_print) == APP_OK ? code : APP_FAILED;
 }
