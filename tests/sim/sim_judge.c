@@ -430,21 +430,38 @@ sim_judge_bridge(struct sim_world *world, const struct sim_host *host)
 
 /* ---- Comparisons ---- */
 
+/* Now and at each later edge of a window. The first loss of a function that passes now counts, or else any appearance. */
 static void
 compare(const struct sight *sight, struct rib_comparison *counted)
 {
     const struct sim_host *host = sight->host;
-    int64_t at = host->stepped_at.ns;
+    int64_t now = host->stepped_at.ns;
     const struct sim_rules *today = &host->rules[sight->link];
     const struct sim_rules *then = &host->reload.rules[sight->link];
+    const int64_t times[] = { now, today->open_from, today->open_until, then->open_from,
+        then->open_until };
     char before[SIM_TEXT_MAX];
     char after[SIM_TEXT_MAX];
-    bool accepted = judge(sight, today, sim_rules_open(today, at, at), before);
-    bool accepts = judge(sight, then, sim_rules_open(then, at, at), after);
-    counted->accepted += accepted;
-    counted->counts[RIB_APPEARS] += !accepted && accepts;
-    counted->counts[RIB_VANISHES] += accepted && !accepts;
-    counted->counts[RIB_RENAMED] += accepted && accepts && strcmp(before, after) != 0;
+    bool passes = judge(sight, today, sim_rules_open(today, now, now), before);
+    bool appears = false;
+    int64_t lost_at = INT64_MAX;
+    enum rib_difference_kind loss = RIB_VANISHES;
+    for (size_t i = 0; i < COUNT_OF(times); i++) {
+        int64_t at = times[i];
+        if (at < now || at == INT64_MAX) {
+            continue;
+        }
+        bool accepted = judge(sight, today, sim_rules_open(today, at, at), before);
+        bool accepts = judge(sight, then, sim_rules_open(then, at, at), after);
+        appears = appears || (!accepted && accepts);
+        if (passes && accepted && (!accepts || strcmp(before, after) != 0) && at < lost_at) {
+            lost_at = at;
+            loss = accepts ? RIB_RENAMED : RIB_VANISHES;
+        }
+    }
+    counted->accepted += passes;
+    counted->counts[loss] += lost_at != INT64_MAX;
+    counted->counts[RIB_APPEARS] += lost_at == INT64_MAX && appears;
 }
 
 static struct rib_comparison

@@ -328,8 +328,8 @@ differ(const struct policy_verdict *today, const struct policy_verdict *then,
 }
 
 /*
- * Compare now, and whenever a matching rule of either policy begins or ends. The result is the first loss of the name, or else
- * the first difference. Of a function that is rejected now, only its appearance counts. .function is empty: they agree.
+ * Compare now, and whenever a matching rule of either policy begins or ends. The result is the first loss of the name, else the first
+ * appearance, else the first alteration. Of a function that is rejected now, only its appearance counts. .function is empty: they agree.
  */
 static struct rib_difference
 find_difference(struct rib *rib, const struct rib_link *port, enum policy_direction direction,
@@ -346,7 +346,9 @@ find_difference(struct rib *rib, const struct rib_link *port, enum policy_direct
         bool differs = differ(&before, &after, &kind) &&
                        (today->action == POLICY_ACCEPT || kind == RIB_APPEARS);
         bool is_loss = differs && (kind == RIB_VANISHES || kind == RIB_RENAMED);
-        if (is_loss || (differs && found.function.size == 0)) {
+        bool is_first =
+            found.function.size == 0 || (kind == RIB_APPEARS && found.kind == RIB_ALTERED);
+        if (is_loss || (differs && is_first)) {
             found = (struct rib_difference){ .kind = kind,
                 .direction = direction,
                 .function = facts->identity.name,
