@@ -125,7 +125,7 @@ change_link(struct bridge *bridge, uint32_t link, const struct bridge_link_confi
     bridge->link_federations[link] = config->session.federation;
 }
 
-/* A link that gets another far bridge moves to another index. It stays disabled or drained there, and keeps its availability. */
+/* A link that gets another far bridge moves to another index. It stays disabled or drained there, and keeps its availability and call counters. */
 static void
 pass_on_admin_state(struct bridge *bridge, uint32_t link)
 {
@@ -137,6 +137,11 @@ pass_on_admin_state(struct bridge *bridge, uint32_t link)
             bridge->ports[i].wish = bridge->ports[link].wish;
             bridge->ports[i].session.stats.health = bridge->ports[link].session.stats.health;
             bridge->ports[i].clock_told = bridge->ports[link].clock_told;
+            /* Open calls end on the old link. */
+            struct bridge_link_stats *stats = &bridge->ports[i].stats;
+            stats->to_link = bridge->ports[link].stats.to_link;
+            stats->from_link = bridge->ports[link].stats.from_link;
+            stats->to_link.in_flight = stats->from_link.in_flight = 0;
         }
     }
 }

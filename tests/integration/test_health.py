@@ -470,6 +470,16 @@ class RefusalTest(PartnersCase):
             await_that("the history has the time in which it was up",
                        lambda: any(hub.get_json("/v1/history?range=hour&link=eu")["links"][0]["series"].get("up", [])))
 
+    def test_a_link_keeps_its_call_counters_when_a_reload_pins_its_bridge(self):
+        _, hub = self.join("us-1", [self.link("eu")], [("math.add", "")], link_listen=f"127.0.0.1:{self.port}")
+        node, _ = self.join("eu-1", self.dialing())
+        node.await_knows("math.add")
+        node.call("math.add", 1)
+        hub.config["links"][0]["bridge"] = "eu-1"
+        self.reload(hub)
+        hub.await_fact("link.added")
+        self.assertEqual(hub.link("eu")["calls"]["from_link"], {"results": {"ok": 1}, "in_flight": 0})
+
     def test_a_link_that_is_disabled_or_missing(self):
         hub = self.hub(self.link("eu"), tls={"ca_file": "ap-ca.pem"})
         self.world.ctl_ok("--admin", hub.admin_url, "--token-file", self.world.path("token"), "link", "disable", "eu")
