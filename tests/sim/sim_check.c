@@ -110,7 +110,10 @@ check_limit(struct sim_world *world, const struct sim_host *host, uint32_t link,
             return;
         }
         sum += limited ? limit->in_flight : 0;
-        if (limited && max > 0 && limit->in_flight > max) {
+        /* A call that has come again is not executed, and needs no room in its rule. */
+        uint64_t duplicates =
+            direction == POLICY_EXPORT ? bridge_stats(host->bridge).calls_recognised : 0;
+        if (limited && max > 0 && limit->in_flight > max + duplicates) {
             sim_world_fail(world, "%s: link %.*s, rule %s: %llu calls under way, at most %llu may",
                 host->name, SPAN_ARGS(stats.name), id, (unsigned long long)limit->in_flight,
                 (unsigned long long)max);

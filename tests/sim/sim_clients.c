@@ -13,8 +13,8 @@
 /* A healed world answers within this: each function takes 200 ms at most, and each message 50. */
 #define PROMPT_NS (3 * SEC_NS)
 
-/* By a node once more over another bridge, and by each of these once more over another link. */
-#define EXECUTED_MAX 4u
+/* By a node once more over another bridge, by each of these once more, and by the sibling or hub behind each. */
+#define EXECUTED_MAX 8u
 
 /* The longest that any call may take (sim_draw.c), and how long faults may hold it up on its way. */
 #define LATE_NS ((30 + 120) * SEC_NS)

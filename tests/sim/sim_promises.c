@@ -143,6 +143,23 @@ may_withdraw(const struct trial *trial, const struct sim_outage *outage)
            (outage->far == NULL || outage->far->federation != from);
 }
 
+/* A call that has left its federation waits at the hub that it has reached, and not for a way around that bridge. */
+static bool
+avoids_holding_hub(const struct trial *trial, const struct sim_outage *outage)
+{
+    uint32_t from = trial->call->journey.from;
+    bool passes =
+        outage->far == NULL || outage->host->federation == from || outage->far->federation == from;
+    for (uint32_t i = 0; !passes && i + 1 < trial->way.count; i++) {
+        const struct sim_host *host = &trial->outages->topology->world->hosts[trial->way.hosts[i]];
+        if (host->federation == outage->host->federation ||
+            host->federation == outage->far->federation) {
+            return host != outage->host && host != outage->far;
+        }
+    }
+    return false;
+}
+
 /* How long after the fault calls wait for a way. 0: they fail at once. */
 static uint64_t
 hold_ns(const struct trial *trial, const struct sim_outage *outage)
@@ -268,7 +285,8 @@ judge(struct trial *trial, const struct sim_outage **blamed)
     if (count == 1) {
         return promise_during(trial, *blamed);
     }
-    return has_way(trial, (*blamed)->at, (*blamed)->at - 1) && returns(trial, *blamed, true)
+    return has_way(trial, (*blamed)->at, (*blamed)->at - 1) && returns(trial, *blamed, true) &&
+                   !avoids_holding_hub(trial, *blamed)
                ? PROMISE_HOLD
                : PROMISE_NONE;
 }

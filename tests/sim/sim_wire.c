@@ -149,7 +149,7 @@ sim_wire_sent(struct sim_world *world, struct sim_stream *stream, uint32_t to, s
     /* A session goes on over other connections, where what did not arrive is sent again. */
     bool resumes = world->resume_window_ns > 0;
     bool lives = stream->ends[caller].life == host->life;
-    bool again = is_set(stream->asked[caller], call) || (!resumes && lives && is_set(ever, call));
+    bool again = is_set(stream->asked[caller], call);
     bool asked = is_set(stream->asked[caller], call) || (resumes && (!lives || is_set(ever, call)));
     bool replied = is_set(stream->replied[caller], call);
     uint64_t *declined = host->declined[sim_world_link_to(host, other)];

@@ -15,7 +15,7 @@
 
 /* How an attempt stands when the call leaves it. */
 enum attempt {
-    ATTEMPT_UNSENT = 0, /* no byte of it has left, so the same session may get the call later */
+    ATTEMPT_UNSENT = 0, /* its last byte has not left, so the same session may get the call later */
     ATTEMPT_NOT_RUN,
     ATTEMPT_MAY_HAVE_RUN,
 };
@@ -37,7 +37,7 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
     if (port != NULL && attempt != ATTEMPT_UNSENT) {
         copy->tried[copy->tried_count++] = (struct call_tried){ call->out.route_id, call->out.link,
             call->out.session, .open = repeats && call->state == CALL_AT_LINK,
-            .may_hold = !repeats && call->state == CALL_IDLE && call->out.has_other_way };
+            .may_hold = !repeats && call->out.has_other_way };
     }
     call->may_have_run = ran_before || repeats;
     struct hop hop = dispatch_choose(bridge, call);
@@ -198,12 +198,8 @@ leave_link(struct bridge *bridge, uint32_t link, bool only_unreachable)
         const struct link_message *queued =
             link_calls_find_queued(bridge, link, call->ticket.number);
         /* Only a call of which nothing has left is held; for others, waiting would throw away what a resume keeps. */
-        if (queued != NULL && !queued->started) {
-            (void)try_again(bridge, call, ATTEMPT_UNSENT, HOP_EXPECTED, &unused);
-        } else {
-            (void)try_again(bridge, call, queued != NULL ? ATTEMPT_NOT_RUN : ATTEMPT_MAY_HAVE_RUN,
-                HOP_FAILING, &unused);
-        }
+        (void)try_again(bridge, call, queued != NULL ? ATTEMPT_UNSENT : ATTEMPT_MAY_HAVE_RUN,
+            queued != NULL && !queued->started ? HOP_EXPECTED : HOP_FAILING, &unused);
     }
 }
 

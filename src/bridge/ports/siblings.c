@@ -139,6 +139,17 @@ forget_lost(struct bridge *bridge, struct lost_name *lost)
     mem_give(&bridge->mem, lost, sizeof(*lost));
 }
 
+/* Whether the outage that took the name still explains its absence. */
+static bool
+is_still_lost(const struct bridge *bridge, const struct lost_name *lost)
+{
+    const struct link_port *port = &bridge->ports[lost->link];
+    return lost->is_covered && !instant_reached(lost->until, bridge->now.mono) &&
+           lost->policy_number == rib_policy_number(bridge->rib, lost->link) &&
+           !bridge_port_is_blocked(port) &&
+           (port->session.state != LINK_UP || port->session.stats.sessions == lost->session);
+}
+
 void
 siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer)
 {
@@ -150,6 +161,10 @@ siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer)
     if (!is_covered && (!has_room || (lost != NULL && lost->is_covered))) {
         return;
     }
+    /* Of two links that lose the same name, the one that has been down longer is the less likely to return. */
+    bool keeps_link = lost != NULL && is_still_lost(bridge, lost) &&
+                      bridge->ports[lost->link].session.state != LINK_UP;
+    uint32_t link = keeps_link ? lost->link : offer->last_link;
     if (lost != NULL) {
         forget_lost(bridge, lost);
     }
@@ -159,7 +174,7 @@ siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer)
     }
     lost->identity = identity_retain(offer->key.identity);
     lost->until = instant_after(bridge->now.mono, SIBLINGS_CACHE_NS);
-    lost->link = offer->last_link;
+    lost->link = link;
     lost->is_covered = is_covered;
     lost->session = bridge->ports[lost->link].session.stats.sessions;
     lost->policy_number = rib_policy_number(bridge->rib, lost->link);
@@ -173,14 +188,11 @@ bool
 siblings_was_lost(const struct bridge *bridge, struct span name, uint32_t *link)
 {
     const struct lost_name *lost = find_lost(bridge, name);
-    if (lost == NULL || !lost->is_covered || instant_reached(lost->until, bridge->now.mono)) {
+    if (lost == NULL || !is_still_lost(bridge, lost)) {
         return false;
     }
-    const struct link_port *port = &bridge->ports[lost->link];
     *link = lost->link;
-    return lost->policy_number == rib_policy_number(bridge->rib, lost->link) &&
-           !bridge_port_is_blocked(port) &&
-           (port->session.state != LINK_UP || port->session.stats.sessions == lost->session);
+    return true;
 }
 
 uint32_t
