@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/instant.h"
 #include "base/mem.h"
 #include "base/timeline.h"
 
@@ -45,5 +46,21 @@ void heap_remove(struct heap *heap, struct heap_node *node);
 struct heap_node *heap_first(const struct heap *heap);
 
 size_t heap_count(const struct heap *heap);
+
+/* For a heap keyed by monotonic nanoseconds: the first node if it is due at `now`, or NULL. It stays in. */
+static inline struct heap_node *
+heap_due(const struct heap *heap, struct instant now)
+{
+    struct heap_node *first = heap_first(heap);
+    return first != NULL && (uint64_t)first->at <= now.ns ? first : NULL;
+}
+
+/* For a heap keyed by monotonic nanoseconds: when the first node is due, or INSTANT_NEVER. */
+static inline struct instant
+heap_deadline(const struct heap *heap)
+{
+    const struct heap_node *first = heap_first(heap);
+    return first == NULL ? INSTANT_NEVER : (struct instant){ .ns = (uint64_t)first->at };
+}
 
 #endif

@@ -58,7 +58,7 @@ looking_touch_due(struct bridge *bridge, const struct event *event, struct now n
         bridge_touch(bridge, i);
     }
     struct heap_node *first;
-    while ((first = heap_first(&looking->due)) != NULL && (uint64_t)first->at <= now.mono.ns) {
+    while ((first = heap_due(&looking->due, now.mono)) != NULL) {
         struct link_port *port = CONTAINER_OF(first, struct link_port, due);
         heap_remove(&looking->due, first);
         bridge_touch(bridge, (uint32_t)(port - bridge->ports));
@@ -141,12 +141,11 @@ struct instant
 looking_deadline(const struct bridge *bridge, struct now now)
 {
     const struct looking *looking = &bridge->looking;
-    const struct heap_node *first = heap_first(&looking->due);
     if (looking->at_all) {
         return now.mono;
     }
     if (looking->unordered) {
         return bridge_links_due(bridge, now);
     }
-    return first == NULL ? INSTANT_NEVER : (struct instant){ .ns = (uint64_t)first->at };
+    return heap_deadline(&looking->due);
 }

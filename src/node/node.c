@@ -462,20 +462,13 @@ node_step(struct node *node, const struct event *event, struct now now)
     return &node->actions;
 }
 
-static struct instant
-first_of(const struct heap *heap)
-{
-    const struct heap_node *first = heap_first(heap);
-    return first == NULL ? INSTANT_NEVER : (struct instant){ .ns = (uint64_t)first->at };
-}
-
 struct instant
 node_deadline(const struct node *node, struct now now)
 {
     struct instant at = node->reconfigured ? now.mono : member_deadline(node->member, now);
-    at = instant_earlier(at, first_of(&node->request_deadlines));
-    at = instant_earlier(at, first_of(&node->doubts));
-    at = instant_earlier(at, first_of(&node->served_deadlines));
+    at = instant_earlier(at, heap_deadline(&node->request_deadlines));
+    at = instant_earlier(at, heap_deadline(&node->doubts));
+    at = instant_earlier(at, heap_deadline(&node->served_deadlines));
     at = instant_earlier(at, request_held_until(node));
     at = instant_earlier(at, node->discovery.due);
     at = instant_earlier(at, node->worker_up_at);

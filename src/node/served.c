@@ -166,8 +166,7 @@ void
 served_expire(struct node *node)
 {
     struct heap_node *due;
-    while ((due = heap_first(&node->served_deadlines)) != NULL &&
-           (uint64_t)due->at <= node->now.mono.ns) {
+    while ((due = heap_due(&node->served_deadlines, node->now.mono)) != NULL) {
         struct served *served = CONTAINER_OF(due, struct served, deadline);
         LOG_WARN(node->log, "call.took_too_long", LOG_U64("ticket", served->work.ticket));
         served_cancel(node, served);

@@ -183,8 +183,7 @@ rib_damped_until(const struct rib *rib, const struct rib_import *import)
 struct instant
 rib_damping_deadline(const struct rib *rib)
 {
-    const struct heap_node *first = heap_first(&rib->flaps_due);
-    return first == NULL ? INSTANT_NEVER : (struct instant){ .ns = (uint64_t)first->at };
+    return heap_deadline(&rib->flaps_due);
 }
 
 bool

@@ -45,14 +45,12 @@ rib_pace_leave(struct rib *rib, struct rib_export *exported)
 struct rib_export *
 rib_pace_due(const struct rib *rib, uint32_t link)
 {
-    struct heap_node *first = heap_first(&rib->links[link].announcing.paced);
-    bool due = first != NULL && first->at <= (int64_t)rib->mono.ns;
-    return due ? CONTAINER_OF(first, struct rib_export, due) : NULL;
+    struct heap_node *due = heap_due(&rib->links[link].announcing.paced, rib->mono);
+    return due != NULL ? CONTAINER_OF(due, struct rib_export, due) : NULL;
 }
 
 struct instant
 rib_announcing_deadline(const struct rib *rib, uint32_t link)
 {
-    const struct heap_node *first = heap_first(&rib->links[link].announcing.paced);
-    return first == NULL ? INSTANT_NEVER : (struct instant){ .ns = (uint64_t)first->at };
+    return heap_deadline(&rib->links[link].announcing.paced);
 }

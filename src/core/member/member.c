@@ -291,13 +291,6 @@ member_step(
     member_flush(member, now, actions);
 }
 
-static struct instant
-first_of(const struct heap *refreshes)
-{
-    const struct heap_node *refresh = heap_first(refreshes);
-    return refresh == NULL ? INSTANT_NEVER : (struct instant){ .ns = (uint64_t)refresh->at };
-}
-
 struct instant
 member_deadline(const struct member *member, struct now now)
 {
@@ -313,8 +306,8 @@ member_deadline(const struct member *member, struct now now)
     if (member->stopping) {
         at = instant_earlier(at, member_stop_deadline(member, now));
     }
-    at = instant_earlier(at, first_of(&member->refreshes));
-    at = instant_earlier(at, first_of(&member->item_refreshes));
+    at = instant_earlier(at, heap_deadline(&member->refreshes));
+    at = instant_earlier(at, heap_deadline(&member->item_refreshes));
     if (!list_empty(&member->untold) || !list_empty(&member->taken_back) ||
         member_items_untold(member) || member_owes_snapshot(member)) {
         at = now.mono;

@@ -183,14 +183,12 @@ summary_cache_take(
 struct instant
 summary_cache_expire(struct node *node)
 {
-    struct heap_node *first;
-    while ((first = heap_first(&node->discovery.summary_cache.expiries)) != NULL) {
-        if ((uint64_t)first->at > node->now.mono.ns) {
-            return (struct instant){ .ns = (uint64_t)first->at };
-        }
-        forget(node, CONTAINER_OF(first, struct cached, expiry));
+    const struct heap *expiries = &node->discovery.summary_cache.expiries;
+    struct heap_node *due;
+    while ((due = heap_due(expiries, node->now.mono)) != NULL) {
+        forget(node, CONTAINER_OF(due, struct cached, expiry));
     }
-    return INSTANT_NEVER;
+    return heap_deadline(expiries);
 }
 
 const struct summary *

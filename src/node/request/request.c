@@ -385,8 +385,7 @@ void
 request_expire(struct node *node)
 {
     struct heap_node *due;
-    while ((due = heap_first(&node->request_deadlines)) != NULL &&
-           (uint64_t)due->at <= node->now.mono.ns) {
+    while ((due = heap_due(&node->request_deadlines, node->now.mono)) != NULL) {
         time_out(node, CONTAINER_OF(due, struct request, deadline));
     }
 }

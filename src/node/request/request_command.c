@@ -552,7 +552,7 @@ void
 request_doubt(struct node *node)
 {
     struct heap_node *due;
-    while ((due = heap_first(&node->doubts)) != NULL && (uint64_t)due->at <= node->now.mono.ns) {
+    while ((due = heap_due(&node->doubts, node->now.mono)) != NULL) {
         doubt(node, CONTAINER_OF(due, struct command, doubt));
     }
 }

@@ -167,9 +167,8 @@ calls_find_ticket(const struct calls *calls, uint64_t ticket)
 struct waiting_call *
 calls_due(const struct calls *calls, struct instant now)
 {
-    struct heap_node *first = heap_first(&calls->deadlines);
-    bool due = first != NULL && (uint64_t)first->at <= now.ns;
-    return due ? CONTAINER_OF(first, struct waiting_call, deadline) : NULL;
+    struct heap_node *due = heap_due(&calls->deadlines, now);
+    return due != NULL ? CONTAINER_OF(due, struct waiting_call, deadline) : NULL;
 }
 
 void
@@ -200,8 +199,7 @@ calls_end(struct calls *calls, struct waiting_call *call)
 struct instant
 calls_deadline(const struct calls *calls)
 {
-    const struct heap_node *first = heap_first(&calls->deadlines);
-    return first == NULL ? INSTANT_NEVER : (struct instant){ .ns = (uint64_t)first->at };
+    return heap_deadline(&calls->deadlines);
 }
 
 size_t

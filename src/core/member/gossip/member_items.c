@@ -214,8 +214,7 @@ void
 member_refresh_items(struct member *member, struct now now)
 {
     struct heap_node *due;
-    while (
-        (due = heap_first(&member->item_refreshes)) != NULL && (uint64_t)due->at <= now.mono.ns) {
+    while ((due = heap_due(&member->item_refreshes, now.mono)) != NULL) {
         struct own_item *own = CONTAINER_OF(due, struct own_item, refresh);
         struct catalog_item item = compose_item(member, own->members, own->ttl_ns, now);
         item.key = own->key;

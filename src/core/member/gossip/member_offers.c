@@ -235,12 +235,10 @@ member_tell_all_again(struct member *member)
 static struct offer *
 next_to_refresh(const struct member *member, uint32_t count, struct instant now)
 {
-    struct heap_node *first = heap_first(&member->refreshes);
     struct instant until =
         instant_after(now, count % GOSSIP_BATCH_COUNT == 0 ? 0 : MEMBER_REFRESH_NS / 2);
-    return first != NULL && (uint64_t)first->at <= until.ns
-               ? CONTAINER_OF(first, struct offer, refresh)
-               : NULL;
+    struct heap_node *due = heap_due(&member->refreshes, until);
+    return due != NULL ? CONTAINER_OF(due, struct offer, refresh) : NULL;
 }
 
 void
