@@ -11,7 +11,7 @@
 
 #include "base/printable.h"
 #include "config/value/value.h"
-#include "core/json/json_write.h"
+#include "core/json/json_put.h"
 #include "core/limits.h"
 #include "ctl/call/ctl_trace.h"
 #include "ctl/common/ctl.h"
@@ -167,16 +167,12 @@ print_failure_json(struct call *call, const struct ctl_ask_failure *failure)
     buf_reset(&call->ask.message);
     struct json_writer writer = json_write_into(&call->ask.message);
     json_begin_object(&writer);
-    json_write_key(&writer, "ok");
-    json_write_bool(&writer, false);
-    json_write_key(&writer, "error");
-    json_begin_object(&writer);
+    json_put_bool(&writer, "ok", false);
+    json_put_object(&writer, "error");
     json_write_key(&writer, "code");
     json_write_i64(&writer, failure->code);
-    json_write_key(&writer, "error_type");
-    json_write_string(&writer, failure->type);
-    json_write_key(&writer, "message");
-    json_write_string(&writer, failure->message);
+    json_put_string(&writer, "error_type", failure->type);
+    json_put_string(&writer, "message", failure->message);
     json_write_key(&writer, "details");
     json_write_raw(&writer, failure->details.size == 0 ? SPAN("null") : failure->details);
     json_end_object(&writer);

@@ -17,8 +17,8 @@
 #include "base/list.h"
 #include "base/reason.h"
 #include "base/tickets.h"
+#include "core/json/json_put.h"
 #include "core/json/json_scan.h"
-#include "core/json/json_write.h"
 #include "host/loop/child.h"
 #include "host/loop/worker_input.h"
 
@@ -592,8 +592,7 @@ static void
 write_optional(struct json_writer *writer, const char *key, struct span text)
 {
     if (text.size > 0) {
-        json_write_key(writer, key);
-        json_write_string(writer, text);
+        json_put_string(writer, key, text);
     }
 }
 
@@ -602,15 +601,13 @@ write_execution(struct json_writer *writer, const struct execution *execution)
 {
     write_optional(writer, "tracestate", execution->tracestate);
     write_optional(writer, "version", execution->version);
-    json_write_key(writer, "resources");
-    json_begin_array(writer);
+    json_put_array(writer, "resources");
     for (uint32_t i = 0; i < execution->resource_count; i++) {
         json_write_string(writer, execution->resources[i]);
     }
     json_end_array(writer);
     write_optional(writer, "federation", execution->federation);
-    json_write_key(writer, "deadline");
-    json_write_seconds(writer, execution->deadline.ns);
+    json_put_seconds(writer, "deadline", execution->deadline.ns);
 }
 
 static bool
@@ -620,10 +617,8 @@ send_line(struct worker *worker, struct open_call *call, const struct worker_que
     buf_init(bytes, worker->config.mem, WORKER_LINE_MAX);
     struct json_writer writer = json_write_into(bytes);
     json_begin_object(&writer);
-    json_write_key(&writer, "id");
-    json_write_u64(&writer, question->ticket);
-    json_write_key(&writer, "function");
-    json_write_string(&writer, question->function);
+    json_put_u64(&writer, "id", question->ticket);
+    json_put_string(&writer, "function", question->function);
     buf_add_text(bytes, ",\"args\":");
     add_on_one_line(bytes, question->args);
     buf_add_text(bytes, ",\"kwargs\":");

@@ -2,6 +2,7 @@
 /* discovery.c - what the watch and the summaries share, and the owners of namespaces. */
 #include "node/discovery/discovery.h"
 
+#include "core/json/json_put.h"
 #include "core/wire/message_fields.h"
 #include "node/node_state.h"
 
@@ -114,13 +115,11 @@ discovery_begin_message(
     message_write_seconds(&writer, "timestamp", node->now.wall.ns);
     message_write_text(&writer, "message_id", published->message_id);
     message_write_text(&writer, "publisher", own->url);
-    json_write_key(&writer, "headers");
-    json_begin_object(&writer);
+    json_put_object(&writer, "headers");
     message_write_text(&writer, "event", event);
     message_write_text(&writer, "cluster_id", own->cluster_id);
     json_end_object(&writer);
-    json_write_key(&writer, "payload");
-    json_begin_object(&writer);
+    json_put_object(&writer, "payload");
     return writer;
 }
 

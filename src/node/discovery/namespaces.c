@@ -4,6 +4,7 @@
 
 #include "base/ascii.h"
 #include "base/reason.h"
+#include "core/json/json_put.h"
 #include "core/wire/message_fields.h"
 
 /* What is wrong with a policy, as text. */
@@ -495,8 +496,7 @@ namespace_rule_write(struct json_writer *writer, const struct namespace_rule *ru
     message_write_list(writer, "export_scopes", &rule->export_scopes);
     message_write_flag(writer, "allow_summaries", rule->allow_summaries);
     if (rule->window_count > 0) {
-        json_write_key(writer, "cutover_windows");
-        json_begin_array(writer);
+        json_put_array(writer, "cutover_windows");
         for (uint32_t i = 0; i < rule->window_count; i++) {
             write_window(writer, &rule->windows[i]);
         }
@@ -514,8 +514,7 @@ namespaces_write_policy(const struct namespaces *namespaces, struct json_writer 
     message_write_flag(writer, "enabled", namespaces_are_enabled(namespaces));
     message_write_flag(writer, "default_allow", policy == NULL || policy->default_allow);
     message_write_u64(writer, "rule_count", count);
-    json_write_key(writer, "rules");
-    json_begin_array(writer);
+    json_put_array(writer, "rules");
     for (uint32_t i = 0; i < count; i++) {
         namespace_rule_write(writer, &policy->rules[i]);
     }

@@ -2,6 +2,7 @@
 /* summary_cache.c - a summary is kept as it came, for its ttl from its arrival. */
 #include "node/discovery/summary_cache.h"
 
+#include "core/json/json_put.h"
 #include "core/wire/message_fields.h"
 #include "node/node_state.h"
 
@@ -209,8 +210,7 @@ summary_cache_write_status(const struct node *node, struct json_writer *writer)
     const struct summary_cache *cache = &node->discovery.summary_cache;
     message_write_flag(writer, "enabled", cache->config->enabled);
     message_write_list(writer, "namespaces", &cache->config->namespaces);
-    json_write_key(writer, "entry_counts");
-    json_begin_object(writer);
+    json_put_object(writer, "entry_counts");
     message_write_u64(writer, "summaries", cache->by_key.count);
     json_end_object(writer);
 }

@@ -2,6 +2,7 @@
 /* summary_export.c - a round brings the list of exported namespaces up to date, and publishes it. */
 #include "node/discovery/summary_export.h"
 
+#include "core/json/json_put.h"
 #include "core/wire/message_fields.h"
 #include "node/commands/commands_request.h"
 #include "node/node_state.h"
@@ -214,8 +215,7 @@ publish_on(struct node *node, struct span topic, const struct batch *batch)
     struct pubsub_publish published;
     struct json_writer writer =
         discovery_begin_message(node, topic, SPAN("discovery.summary_export"), &published);
-    json_write_key(&writer, "summaries");
-    json_begin_array(&writer);
+    json_put_array(&writer, "summaries");
     for (size_t i = 0; i < batch->count; i++) {
         struct span namespace = summary_namespace(batch->summaries[i]->service_id);
         summary_write(&writer, batch->summaries[i], &context);
@@ -327,14 +327,12 @@ summary_export_write_status(const struct node *node, struct json_writer *writer)
     message_write_u64(writer, "hold_downs_total", export->hold_downs);
     message_write_u64(writer, "exports_total", node->stats.discovery.exports);
     message_write_u64(writer, "summaries_exported", node->stats.discovery.summaries_exported);
-    json_write_key(writer, "last_export_namespaces");
-    json_begin_array(writer);
+    json_put_array(writer, "last_export_namespaces");
     LIST_EACH (link, &export->namespaces) {
         json_write_string(writer, CONTAINER_OF(link, const struct exported, link)->namespace);
     }
     json_end_array(writer);
-    json_write_key(writer, "per_namespace");
-    json_begin_array(writer);
+    json_put_array(writer, "per_namespace");
     LIST_EACH (link, &export->namespaces) {
         const struct exported *exported = CONTAINER_OF(link, const struct exported, link);
         json_begin_object(writer);

@@ -2,6 +2,7 @@
 /* watch.c - each change is kept as its JSON, and a run of changes becomes one delta. */
 #include "node/discovery/watch.h"
 
+#include "core/json/json_put.h"
 #include "core/wire/delta.h"
 #include "core/wire/message_fields.h"
 #include "node/commands/commands_request.h"
@@ -243,8 +244,7 @@ write_list(const struct node *node, struct json_writer *writer, const struct bat
     uint32_t list, bool removes)
 {
     uint32_t count = 0;
-    json_write_key(writer, lists[list][removes].key);
-    json_begin_array(writer);
+    json_put_array(writer, lists[list][removes].key);
     for (uint32_t i = 0; i < batch->count; i++) {
         const struct change *change = batch->changes[i];
         if (change->list == list && change->removes == removes) {
@@ -270,8 +270,7 @@ publish(struct node *node, struct span topic, const struct batch *batch)
     }
     struct json_writer writer =
         discovery_begin_message(node, topic, SPAN("discovery.catalog_delta"), &published);
-    json_write_key(&writer, "delta");
-    json_begin_object(&writer);
+    json_put_object(&writer, "delta");
     message_write_text(&writer, "update_id", published.message_id);
     message_write_text(&writer, "cluster_id", node->config.member.cluster_id);
     message_write_seconds(&writer, "sent_at", node->now.wall.ns);
@@ -280,8 +279,7 @@ publish(struct node *node, struct span topic, const struct batch *batch)
         counts[list][1] = write_list(node, &writer, batch, list, true);
     }
     json_end_object(&writer);
-    json_write_key(&writer, "counts");
-    json_begin_object(&writer);
+    json_put_object(&writer, "counts");
     for (uint32_t list = 0; list < LIST_COUNT; list++) {
         for (uint32_t removes = 0; removes < 2; removes++) {
             message_write_u64(&writer, lists[list][removes].count_key, counts[list][removes]);

@@ -2,7 +2,7 @@
 /* request.c - one client request's life: from level to level, until it is answered or fails. */
 #include "node/request/request.h"
 
-#include "core/json/json_write.h"
+#include "core/json/json_put.h"
 #include "core/limits.h"
 #include "node/request/request_parts.h"
 #include "node/request/route.h"
@@ -267,8 +267,7 @@ error_value(struct node *node, const struct command *command, struct span body)
     json_begin_object(&writer);
     json_write_key(&writer, "error");
     json_write_text(&writer, "fabric_rpc_failed");
-    json_write_key(&writer, "command");
-    json_write_string(&writer, command->asked.function);
+    json_put_string(&writer, "command", command->asked.function);
     json_end_object(&writer);
     struct span value = node_composed(node);
     return value.data == NULL ? SPAN("null") : value;

@@ -4,7 +4,7 @@
  *
  * Results are copied here, again in each later level's accumulated_results, as the reference does.
  */
-#include "core/json/json_write.h"
+#include "core/json/json_put.h"
 #include "node/request/reply.h"
 #include "node/request/request.h"
 
@@ -35,20 +35,15 @@ static void
 write_level(struct json_writer *writer, const struct request *request, uint32_t level)
 {
     json_begin_object(writer);
-    json_write_key(writer, "request_id");
-    json_write_string(writer, request->u);
-    json_write_key(writer, "level_index");
-    json_write_u64(writer, level);
+    json_put_string(writer, "request_id", request->u);
+    json_put_u64(writer, "level_index", level);
     json_write_key(writer, "level_results");
     write_results(writer, request, level, level);
     json_write_key(writer, "accumulated_results");
     write_results(writer, request, 0, level);
-    json_write_key(writer, "total_levels");
-    json_write_u64(writer, request->level_count);
-    json_write_key(writer, "completed_levels");
-    json_write_u64(writer, level + 1);
-    json_write_key(writer, "timestamp");
-    json_write_seconds(writer, request->levels[level].ended_at.ns);
+    json_put_u64(writer, "total_levels", request->level_count);
+    json_put_u64(writer, "completed_levels", level + 1);
+    json_put_seconds(writer, "timestamp", request->levels[level].ended_at.ns);
     write_key_ms(writer, "execution_time_ms", request->levels[level].took_ns);
     json_end_object(writer);
 }
@@ -60,13 +55,10 @@ write_summary(struct json_writer *writer, const struct request *request, struct 
     uint32_t slowest = 0;
     CHECK(request->level_count > 0);
     json_begin_object(writer);
-    json_write_key(writer, "request_id");
-    json_write_string(writer, request->u);
+    json_put_string(writer, "request_id", request->u);
     write_key_ms(writer, "total_execution_time_ms", instant_between(request->started_at, now));
-    json_write_key(writer, "total_levels");
-    json_write_u64(writer, request->level_count);
-    json_write_key(writer, "level_execution_times");
-    json_begin_array(writer);
+    json_put_u64(writer, "total_levels", request->level_count);
+    json_put_array(writer, "level_execution_times");
     for (uint32_t i = 0; i < request->level_count; i++) {
         uint64_t took_ns = request->levels[i].took_ns;
         json_write_seconds(writer, (int64_t)(took_ns * 1000));
@@ -74,13 +66,10 @@ write_summary(struct json_writer *writer, const struct request *request, struct 
         slowest = took_ns > request->levels[slowest].took_ns ? i : slowest;
     }
     json_end_array(writer);
-    json_write_key(writer, "bottleneck_level_index");
-    json_write_u64(writer, slowest);
+    json_put_u64(writer, "bottleneck_level_index", slowest);
     write_key_ms(writer, "average_level_time_ms", sum_ns / request->level_count);
-    json_write_key(writer, "parallel_commands_executed");
-    json_write_u64(writer, request->count);
-    json_write_key(writer, "cross_cluster_hops");
-    json_write_u64(writer, request->cross_cluster_count);
+    json_put_u64(writer, "parallel_commands_executed", request->count);
+    json_put_u64(writer, "cross_cluster_hops", request->cross_cluster_count);
     json_end_object(writer);
 }
 

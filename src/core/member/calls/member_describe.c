@@ -4,6 +4,7 @@
  *
  * Nodes ask for specs by digest, name or id, after they have applied their client's other filters to their own catalog.
  */
+#include "core/json/json_put.h"
 #include "core/member/member_state.h"
 #include "core/wire/message_fields.h"
 
@@ -60,10 +61,8 @@ write_offers(
     const struct catalog_entry *entry = NULL;
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
-    json_write_key(&writer, "generated_at");
-    json_write_seconds(&writer, now.wall.ns);
-    json_write_key(&writer, "items");
-    json_begin_array(&writer);
+    json_put_seconds(&writer, "generated_at", now.wall.ns);
+    json_put_array(&writer, "items");
     while (
         self != NULL && !out->overflowed && (entry = catalog_next_of_node(self, entry)) != NULL) {
         const struct function_endpoint endpoint = catalog_endpoint(entry);

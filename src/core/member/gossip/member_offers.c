@@ -9,7 +9,7 @@
  */
 #include <string.h>
 
-#include "core/json/json_write.h"
+#include "core/json/json_put.h"
 #include "core/member/member_state.h"
 
 /*
@@ -297,12 +297,10 @@ own_descriptor(struct member *member, struct arena *arena, struct now now)
     json_write_text(&writer, "internal");
     json_write_key(&writer, "protocol");
     json_write_text(&writer, secure ? "wss" : "ws");
-    json_write_key(&writer, "host");
-    json_write_string(&writer, span_part(place, 0, colon == 0 ? place.size : colon - 1));
+    json_put_string(&writer, "host", span_part(place, 0, colon == 0 ? place.size : colon - 1));
     json_write_key(&writer, "port");
     json_write_raw(&writer, colon == 0 ? SPAN("0") : span_after(place, colon));
-    json_write_key(&writer, "endpoint");
-    json_write_string(&writer, url);
+    json_put_string(&writer, "endpoint", url);
     json_end_object(&writer);
     json_end_array(&writer);
     struct span endpoints = text.overflowed ? SPAN("[]") : arena_copy(arena, buf_span(&text));
