@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <arpa/inet.h>
 #include <sys/stat.h>
 
+#include "config/config_common.h"
 #include "config/value/value.h"
 #include "ctl/common/ctl.h"
 #include "ctl/common/ctl_json.h"
@@ -55,11 +55,7 @@ take_days(struct cert *cert, const struct options *line)
 static int
 take_host(struct cert *cert, const struct options *line, bool is_address)
 {
-    struct in_addr ipv4;
-    struct in6_addr ipv6;
-    bool numeric =
-        inet_pton(AF_INET, line->value, &ipv4) == 1 || inet_pton(AF_INET6, line->value, &ipv6) == 1;
-    if (numeric != is_address) {
+    if (config_is_numeric(line->value) != is_address) {
         return options_fault(line,
             is_address ? "--ip %s is not an IP address; see --dns"
                        : "--dns %s is an IP address; see --ip",

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 #include "ctl/setup/ctl_doctor.h"
+#include "ctl/setup/ctl_local.h"
 #include "ctl/setup/ctl_socket.h"
 #include "host/link/link_remedy.h"
 
@@ -41,18 +42,11 @@ look_at_listener(struct doctor *doctor, const char *key, const struct value_addr
 
 /* ---- The running bridge ---- */
 
-static bool
-is_ours(const struct doctor *doctor, const json_t *status)
-{
-    return strcmp(ctl_text(status, "bridge"), doctor->config->bridge.name) == 0 &&
-           strcmp(ctl_text(status, "federation"), doctor->config->bridge.federation) == 0;
-}
-
 static void
 find_running(struct doctor *doctor)
 {
     json_t *status = doctor_ask(doctor, "/v1/status");
-    if (status != NULL && is_ours(doctor, status)) {
+    if (status != NULL && ctl_local_is_ours(doctor->config, status)) {
         json_t *links = doctor_ask(doctor, "/v1/links");
         doctor->status = status;
         doctor->links = json_incref(json_object_get(links, "links"));

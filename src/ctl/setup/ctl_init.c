@@ -8,8 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <arpa/inet.h>
-
 #include "config/config_common.h"
 #include "ctl/common/ctl_json.h"
 #include "ctl/ctl_commands.h"
@@ -124,7 +122,6 @@ check_addresses(const struct ctl_init *init, const struct options *line)
 {
     struct value_address connect;
     struct value_url seed;
-    uint8_t binary[sizeof(struct in6_addr)];
     if (init->connect != NULL) {
         enum value_result result = value_read_address(init->connect, &connect);
         if (result != VALUE_OK) {
@@ -137,8 +134,7 @@ check_addresses(const struct ctl_init *init, const struct options *line)
             return ctl_value_fault(line, VALUE_URL, result, init->seed);
         }
     }
-    if (init->address != NULL && inet_pton(AF_INET, init->address, binary) != 1 &&
-        inet_pton(AF_INET6, init->address, binary) != 1) {
+    if (init->address != NULL && !config_is_numeric(init->address)) {
         return options_fault(
             line, "--address %s is not an IP address", value_quote(init->address).text);
     }

@@ -48,6 +48,13 @@ ctl_local_init(struct ctl_local *local, const struct ctl *given, const struct co
     return listen->port != 0;
 }
 
+bool
+ctl_local_is_ours(const struct config_bridge *config, const json_t *status)
+{
+    return strcmp(ctl_text(status, "bridge"), config->bridge.name) == 0 &&
+           strcmp(ctl_text(status, "federation"), config->bridge.federation) == 0;
+}
+
 const struct passwd *
 ctl_local_service_user(const char *path)
 {

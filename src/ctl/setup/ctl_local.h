@@ -3,7 +3,7 @@
 #ifndef CTL_SETUP_CTL_LOCAL_H
 #define CTL_SETUP_CTL_LOCAL_H
 
-#include "config/config_common.h"
+#include "config/config_bridge.h"
 #include "ctl/common/ctl.h"
 #include "ctl/common/ctl_json.h"
 
@@ -19,6 +19,9 @@ struct ctl_local {
  */
 MUST_CHECK bool ctl_local_init(
     struct ctl_local *local, const struct ctl *given, const struct config_admin *admin);
+
+/* Whether an answer of /v1/status comes from the bridge of `config`. */
+bool ctl_local_is_ours(const struct config_bridge *config, const json_t *status);
 
 /* A configured link in the array of /v1/links. NULL: it is not there. */
 const json_t *ctl_local_link(const json_t *links, const char *name);

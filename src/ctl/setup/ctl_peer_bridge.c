@@ -24,13 +24,6 @@ peering_load_config(const struct peering *peer)
     return config;
 }
 
-static bool
-is_ours(const struct peering *peer, const json_t *status)
-{
-    return strcmp(ctl_text(status, "bridge"), peer->config->bridge.name) == 0 &&
-           strcmp(ctl_text(status, "federation"), peer->config->bridge.federation) == 0;
-}
-
 json_t *
 peering_get_links(const struct peering *peer)
 {
@@ -40,7 +33,8 @@ peering_get_links(const struct peering *peer)
     }
     local.ctl.quiet = true;
     json_t *status = ctl_get(&local.ctl, "/v1/status", NULL);
-    json_t *answer = is_ours(peer, status) ? ctl_get(&local.ctl, "/v1/links", NULL) : NULL;
+    json_t *answer =
+        ctl_local_is_ours(peer->config, status) ? ctl_get(&local.ctl, "/v1/links", NULL) : NULL;
     json_t *links = json_incref(json_object_get(answer, "links"));
     json_decref(answer);
     json_decref(status);
@@ -65,7 +59,7 @@ peering_reload(const struct peering *peer)
     if (status == NULL) {
         return PEERING_REFUSED;
     }
-    bool runs = is_ours(peer, status);
+    bool runs = ctl_local_is_ours(peer->config, status);
     json_decref(status);
     if (!runs) {
         return PEERING_NOT_RUNNING;

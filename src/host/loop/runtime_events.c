@@ -36,9 +36,10 @@ ws_opened(void *owner, struct ws_conn *ws)
 }
 
 static void
-dial_refused(
-    struct runtime *runtime, struct runtime_dial *dial, const char *reason, uint64_t retry_after_ns)
+dial_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns)
 {
+    struct runtime *runtime = owner;
+    struct runtime_dial *dial = user;
     struct event event = {
         .kind = EVENT_REFUSED,
         .port = dial->port,
@@ -178,12 +179,6 @@ link_opened(void *owner, struct link_conn *link, const struct link_peer *peer)
 }
 
 static void
-link_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns)
-{
-    dial_refused(owner, user, reason, retry_after_ns);
-}
-
-static void
 link_rejected(void *owner, const char *address, const char *reason)
 {
     struct runtime *runtime = owner;
@@ -244,7 +239,7 @@ runtime_link_callbacks(struct runtime *runtime)
     return (struct link_callbacks){
         .owner = runtime,
         .on_opened = link_opened,
-        .on_refused = link_refused,
+        .on_refused = dial_refused,
         .on_rejected = link_rejected,
         .on_frame = link_frame_came,
         .on_progress = link_progressed,

@@ -73,12 +73,7 @@ find_partial_list(const struct tls_bundle *bundle)
 void
 tls_bundle_list(const struct tls_bundle *bundle, tls_visit visit, void *owner)
 {
-    for (int i = 0; i < sk_X509_num(bundle->authorities); i++) {
-        tls_list_certificate(sk_X509_value(bundle->authorities, i), visit, owner);
-    }
-    for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
-        tls_list_crl(sk_X509_CRL_value(bundle->crls, i), visit, owner);
-    }
+    tls_list_all(bundle->authorities, bundle->crls, visit, owner);
 }
 
 /* ---- Reading ---- */

@@ -121,6 +121,17 @@ tls_list_crl(X509_CRL *crl, tls_visit visit, void *owner)
 /* ---- All items ---- */
 
 void
+tls_list_all(STACK_OF(X509) * certificates, STACK_OF(X509_CRL) * crls, tls_visit visit, void *owner)
+{
+    for (int i = 0; i < sk_X509_num(certificates); i++) {
+        tls_list_certificate(sk_X509_value(certificates, i), visit, owner);
+    }
+    for (int i = 0; i < sk_X509_CRL_num(crls); i++) {
+        tls_list_crl(sk_X509_CRL_value(crls, i), visit, owner);
+    }
+}
+
+void
 tls_list_context(SSL_CTX *context, tls_visit visit, void *owner)
 {
     X509 *own = SSL_CTX_get0_certificate(context);
@@ -130,9 +141,7 @@ tls_list_context(SSL_CTX *context, tls_visit visit, void *owner)
         tls_list_certificate(own, visit, owner);
     }
     (void)SSL_CTX_get0_chain_certs(context, &chain);
-    for (int i = 0; i < sk_X509_num(chain); i++) {
-        tls_list_certificate(sk_X509_value(chain, i), visit, owner);
-    }
+    tls_list_all(chain, NULL, visit, owner);
     for (int i = 0; i < sk_X509_OBJECT_num(store); i++) {
         const X509_OBJECT *object = sk_X509_OBJECT_value(store, i);
         X509 *certificate = X509_OBJECT_get0_X509(object);
@@ -157,9 +166,7 @@ tls_list_own_chain(SSL_CTX *context, tls_visit visit, void *owner)
         /* Only to build the chain, which goes as far as it can if this fails. */
         (void)X509_verify_cert(check);
         STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(check);
-        for (int i = 0; i < sk_X509_num(chain); i++) {
-            tls_list_certificate(sk_X509_value(chain, i), visit, owner);
-        }
+        tls_list_all(chain, NULL, visit, owner);
     }
     X509_STORE_CTX_free(check);
     ERR_clear_error();
@@ -172,12 +179,7 @@ tls_list_file(const char *path, tls_visit visit, void *owner, struct reason *rea
     STACK_OF(X509) *certificates = tls_files_read_certificates(path, "file", reason);
     STACK_OF(X509_CRL) *crls = tls_files_read_crls(path, "file", &other);
     bool found = certificates != NULL || crls != NULL;
-    for (int i = 0; i < sk_X509_num(certificates); i++) {
-        tls_list_certificate(sk_X509_value(certificates, i), visit, owner);
-    }
-    for (int i = 0; i < sk_X509_CRL_num(crls); i++) {
-        tls_list_crl(sk_X509_CRL_value(crls, i), visit, owner);
-    }
+    tls_list_all(certificates, crls, visit, owner);
     tls_files_free_certificates(certificates);
     sk_X509_CRL_pop_free(crls, X509_CRL_free);
     return found;

@@ -19,6 +19,8 @@
 struct ssl_ctx_st; /* OpenSSL's SSL_CTX */
 struct x509_st;
 struct X509_crl_st;
+struct stack_st_X509;
+struct stack_st_X509_CRL;
 
 enum tls_item_kind {
     TLS_ITEM_CERTIFICATE = 0, /* of a bridge or node */
@@ -43,6 +45,9 @@ typedef void (*tls_visit)(void *owner, const struct tls_item *item);
 
 void tls_list_certificate(struct x509_st *certificate, tls_visit visit, void *owner);
 void tls_list_crl(struct X509_crl_st *crl, tls_visit visit, void *owner);
+/* Either list may be NULL. */
+void tls_list_all(struct stack_st_X509 *certificates, struct stack_st_X509_CRL *crls,
+    tls_visit visit, void *owner);
 
 /* The own certificate and its issuers, as far as the context knows them. */
 void tls_list_own_chain(struct ssl_ctx_st *context, tls_visit visit, void *owner);

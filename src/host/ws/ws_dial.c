@@ -28,8 +28,8 @@ make_due(struct ws_dial *dial)
 }
 
 /* Nobody waits for it any more. */
-static void
-end_dial(struct ws_dial *dial)
+void
+ws_dial_cancel(struct ws_dial *dial)
 {
     list_remove(&dial->link);
     names_cancel(&dial->lookup);
@@ -48,7 +48,7 @@ refuse(struct ws_dial *dial)
     reason_set(&reason, "%s://%s%s%s:%u: %s", dial->dialer->is_tls ? "wss" : "ws", is_v6 ? "[" : "",
         dial->host_name, is_v6 ? "]" : "", (unsigned int)dial->port, dial->reason.text);
     void *user = dial->user;
-    end_dial(dial);
+    ws_dial_cancel(dial);
     if (events->on_refused != NULL) {
         events->on_refused(events->owner, user, reason.text);
     }
@@ -60,7 +60,7 @@ ws_dial_succeed(struct ws_dial *dial)
     dial->conn->user = dial->user;
     dial->conn->dial = NULL;
     dial->conn = NULL;
-    end_dial(dial);
+    ws_dial_cancel(dial);
 }
 
 void
@@ -368,12 +368,6 @@ ws_dial(struct ws_dialer *dialer, const struct ws_dial_config *config)
     return dial;
 }
 
-void
-ws_dial_cancel(struct ws_dial *dial)
-{
-    end_dial(dial);
-}
-
 static void
 free_dialer(struct ws_door *door)
 {
@@ -407,8 +401,7 @@ ws_dialer_open(struct ws_host *host, const struct ws_dialer_config *config, stru
 bool
 ws_dialer_renew(struct ws_dialer *dialer, struct ssl_ctx_st *fresh, struct reason *reason)
 {
-    CHECK(dialer->door.tls != NULL);
-    return tls_peer_adopt(dialer->door.tls, fresh, reason);
+    return ws_door_renew(&dialer->door, fresh, reason);
 }
 
 void
@@ -417,7 +410,7 @@ ws_dialer_close(struct ws_dialer *dialer)
     LIST_EACH (link, &dialer->door.host->dials) {
         struct ws_dial *dial = CONTAINER_OF(link, struct ws_dial, link);
         if (dial->dialer == dialer) {
-            end_dial(dial);
+            ws_dial_cancel(dial);
         }
     }
     ws_door_close(&dialer->door);
