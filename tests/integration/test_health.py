@@ -462,6 +462,9 @@ class RefusalTest(PartnersCase):
         hub = self.hub(self.link("eu"))
         partner = self.partner("eu-1")
         hub.await_link("eu")
+        # The history counts whole milliseconds, and a partner can stop within less than one.
+        seen_up = hub.link("eu")["session"]["uptime_seconds"]
+        await_that("the history can count the time", lambda: hub.link("eu")["session"]["uptime_seconds"] > seen_up + 0.002)
         partner.stop()
         for keys in ({"bridge": "eu-1"}, {"max_bridges": 2}):
             hub.config["links"] = [self.link("eu", **keys)]
