@@ -473,6 +473,23 @@ class RefusalTest(PartnersCase):
             await_that("the history has the time in which it was up",
                        lambda: any(hub.get_json("/v1/history?range=hour&link=eu")["links"][0]["series"].get("up", [])))
 
+    def test_doctor_names_a_damped_link(self):
+        hub = self.hub(self.link("eu"), self.link("ap"), damping={"links": {"suppress": 900, "reuse": 100}})
+        partner = self.partner("eu-1")
+        hub.await_link("eu")
+        self.assertNotIn("damped", complaints(self.world, hub))
+        partner.kill()
+        hub.await_link("eu", "suspended")
+        partner.start()
+        hub.await_fact("link.damped")
+        hub.await_link("eu")
+        [found] = [line for line in complaints(self.world, hub).splitlines() if "damped" in line]
+        self.assertRegex(found, r"^link eu is damped for \d.*: it broke too often > .*mpregctl events --kind link$")
+        self.assertRegex(self.world.ctl_ok("--admin", hub.admin_url, "events", "--kind", "link"), "eu suspended: the connection closed")
+        hub.config["damping"] = {"links": False}
+        self.reload(hub)
+        self.assertNotIn("damped", complaints(self.world, hub))
+
     def test_a_link_keeps_its_call_counters_when_a_reload_pins_its_bridge(self):
         _, hub = self.join("us-1", [self.link("eu")], [("math.add", "")], link_listen=f"127.0.0.1:{self.port}")
         node, _ = self.join("eu-1", self.dialing())

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_doctor_network.c - what the running bridge has seen of the network: limits of each link's TCP connection, and its alerts. */
+/* ctl_doctor_network.c - what the running bridge has seen of the network: damped links, limits of TCP connections, and its alerts. */
 #include <string.h>
 
 #include "ctl/setup/ctl_doctor.h"
@@ -64,10 +64,25 @@ look_at_buffers(struct doctor *doctor, const char *link, const json_t *socket)
     }
 }
 
+static void
+look_at_damping(struct doctor *doctor, const json_t *link)
+{
+    const json_t *damping = json_object_get(link, "damping");
+    if (json_is_true(json_object_get(damping, "damped"))) {
+        doctor_find(doctor, DOCTOR_WARNING,
+            "other links are preferred meanwhile; to see why it broke: mpregctl events --kind link",
+            "link %s is damped for %s: it broke too often", ctl_text(link, "name"),
+            ctl_seconds(damping, "seconds_left").text);
+    }
+}
+
 void
 doctor_look_at_paths(struct doctor *doctor)
 {
     doctor_begin(doctor, "network");
+    CTL_EACH (link, doctor->links) {
+        look_at_damping(doctor, link);
+    }
     for (size_t i = 0; i < doctor->config->link_count; i++) {
         const struct config_link *link = &doctor->config->links[i];
         const json_t *socket = json_object_get(doctor_link(doctor, link->name), "socket");
