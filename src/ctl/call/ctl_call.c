@@ -6,7 +6,6 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/printable.h"
@@ -100,14 +99,13 @@ take_option(struct call *call, const struct options *line, int code)
 static int
 check_options(struct call *call, const struct options *line)
 {
-    const char *from_environment = getenv("MPREG_URL");
-    bool named = from_environment != NULL && from_environment[0] != '\0';
+    const char *from_environment = ctl_setting(NULL, "MPREG_URL");
     if ((call->ask.function == NULL) == (call->ask.trace_id[0] == '\0')) {
         return options_fault(
             line, call->ask.traced ? "give either FUNCTION or --id" : "FUNCTION is missing");
     }
     if (call->ask.url_text == NULL) {
-        call->ask.url_text = named ? from_environment : CTL_URL_DEFAULT;
+        call->ask.url_text = from_environment != NULL ? from_environment : CTL_URL_DEFAULT;
     }
     enum value_result result = value_read_url(call->ask.url_text, &call->ask.url);
     if (result != VALUE_OK) {

@@ -7,6 +7,7 @@
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -153,6 +154,13 @@ ctl_value_fault(
 {
     struct value_words words = value_explain(kind, result, text);
     return options_fault(line, "%s; %s", words.message, words.hint);
+}
+
+const char *
+ctl_setting(const char *option, const char *variable)
+{
+    const char *value = option != NULL ? option : getenv(variable);
+    return value == NULL || value[0] == '\0' ? NULL : value;
 }
 
 void

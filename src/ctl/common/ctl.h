@@ -97,4 +97,7 @@ int ctl_complete(struct ctl *ctl, int argc, char **argv);
  */
 int ctl_run(struct ctl *ctl, int argc, char **argv);
 
+/* The option, else the environment variable. NULL: neither is set, or the value is empty. */
+const char *ctl_setting(const char *option, const char *variable);
+
 #endif

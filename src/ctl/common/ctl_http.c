@@ -59,21 +59,13 @@ on_body(char *bytes, size_t size, size_t count, void *owner)
     return ask->body.overflowed ? 0 : size * count;
 }
 
-/* The option, else the environment variable; NULL: neither. */
-static const char *
-setting(const char *option, const char *variable)
-{
-    const char *value = option != NULL ? option : getenv(variable);
-    return value == NULL || value[0] == '\0' ? NULL : value;
-}
-
 /* false: reported. */
 static bool
 make_url(struct ask *ask, const char *path, const char *query)
 {
-    const char *base = setting(ask->ctl->admin, "MPREG_ADMIN");
-    bool has_tls = setting(ask->ctl->admin_ca, "MPREG_ADMIN_CA") != NULL ||
-                   setting(ask->ctl->admin_cert, "MPREG_ADMIN_CERT") != NULL;
+    const char *base = ctl_setting(ask->ctl->admin, "MPREG_ADMIN");
+    bool has_tls = ctl_setting(ask->ctl->admin_ca, "MPREG_ADMIN_CA") != NULL ||
+                   ctl_setting(ask->ctl->admin_cert, "MPREG_ADMIN_CERT") != NULL;
     const char *scheme = has_tls ? "https://" : "http://";
     base = base == NULL ? &CTL_ADMIN_DEFAULT[strlen("http://")] : base;
     size_t size = strlen(base);
@@ -164,14 +156,14 @@ add_headers(const struct ask *ask, struct curl_slist **headers)
 static void
 set_tls(CURL *curl, const struct ctl *ctl)
 {
-    const char *ca_file = setting(ctl->admin_ca, "MPREG_ADMIN_CA");
+    const char *ca_file = ctl_setting(ctl->admin_ca, "MPREG_ADMIN_CA");
     if (ca_file != NULL) {
         (void)curl_easy_setopt(curl, CURLOPT_CAINFO, ca_file);
         (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
         (void)curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, ctl->admin_is_pinned ? 0L : 2L);
     }
-    (void)curl_easy_setopt(curl, CURLOPT_SSLCERT, setting(ctl->admin_cert, "MPREG_ADMIN_CERT"));
-    (void)curl_easy_setopt(curl, CURLOPT_SSLKEY, setting(ctl->admin_key, "MPREG_ADMIN_KEY"));
+    (void)curl_easy_setopt(curl, CURLOPT_SSLCERT, ctl_setting(ctl->admin_cert, "MPREG_ADMIN_CERT"));
+    (void)curl_easy_setopt(curl, CURLOPT_SSLKEY, ctl_setting(ctl->admin_key, "MPREG_ADMIN_KEY"));
 }
 
 static CURLcode

@@ -4,21 +4,12 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/ascii.h"
 #include "base/decode.h"
 #include "config/value/value.h"
 #include "host/system/whole_file.h"
-
-/* An environment variable; NULL: not set, or empty. */
-static const char *
-variable(const char *name)
-{
-    const char *value = getenv(name);
-    return value == NULL || value[0] == '\0' ? NULL : value;
-}
 
 static bool
 is_space(int byte)
@@ -81,8 +72,8 @@ take_file(const struct ctl *ctl, const char *path, struct ctl_token *token)
 bool
 ctl_token_read(const struct ctl *ctl, struct ctl_token *token)
 {
-    const char *path = variable("MPREG_TOKEN_FILE");
-    const char *text = variable("MPREG_TOKEN");
+    const char *path = ctl_setting(NULL, "MPREG_TOKEN_FILE");
+    const char *text = ctl_setting(NULL, "MPREG_TOKEN");
     *token = (struct ctl_token){ .text = "" };
     if (ctl->token_file != NULL) {
         (void)snprintf(token->source, sizeof(token->source), "--token-file %s",
