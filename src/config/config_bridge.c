@@ -163,7 +163,8 @@ struct loader {
     const char *folder;
     const struct yaml_environment *environment;
     bool leaves_policies; /* to somebody else */
-    size_t compact_max;   /* for policy_file_compact() */
+    bool allows_errors;
+    size_t compact_max; /* for policy_file_compact() */
 };
 
 static void
@@ -465,7 +466,7 @@ load_file(const char *path, struct loader *loader)
         &(struct config_link_names){ .owner = config, .name = link_name_at }, loader->folder, doc,
         loader->errors);
     load_policies(loader);
-    if (loader->errors->error_count > error_count) {
+    if (loader->errors->error_count > error_count && !loader->allows_errors) {
         config_bridge_free(config);
         return NULL;
     }
@@ -496,6 +497,16 @@ config_bridge_load_settings(
     struct loader loader = {
         .errors = errors, .environment = environment, .leaves_policies = true
     };
+    return load_file(path, &loader);
+}
+
+struct config_bridge *
+config_bridge_load_partly(const char *path, struct yaml_errors *errors)
+{
+    struct loader loader = { .errors = errors,
+        .environment = &yaml_process_environment,
+        .leaves_policies = true,
+        .allows_errors = true };
     return load_file(path, &loader);
 }
 

@@ -122,6 +122,10 @@ struct config_bridge {
 MUST_CHECK struct config_bridge *config_bridge_load_file(
     const char *path, const struct yaml_environment *environment, struct yaml_errors *errors);
 
+/* For a client of the bridge: without policies, and despite errors, which leave their keys unset. NULL: the file is not YAML. */
+MUST_CHECK struct config_bridge *config_bridge_load_partly(
+    const char *path, struct yaml_errors *errors);
+
 /* For a bridge that will run: with the process's environment, and after policy_file_compact(). */
 MUST_CHECK struct config_bridge *config_bridge_load_compact(
     const char *path, struct yaml_errors *errors);

@@ -12,10 +12,16 @@
         .name = NULL                                                                               \
     }
 
+#define CONFIG_OPTION                                                                              \
+    {                                                                                              \
+        CTL_OPTION_CONFIG, "config", "FILE", COMMAND_FILE, NULL,                                   \
+            "the bridge (bridge.yaml in this folder, else in /etc/mpreg)"                          \
+    }
 #define ADMIN_OPTION                                                                               \
     {                                                                                              \
         'a', "admin", "URL", COMMAND_TEXT, NULL,                                                   \
-            "admin interface to ask ($MPREG_ADMIN, else " CTL_ADMIN_DEFAULT ")"                    \
+            "admin interface to ask ($MPREG_ADMIN, else that of --config, else " CTL_ADMIN_DEFAULT \
+            ")"                                                                                    \
     }
 #define ADMIN_TLS_OPTIONS                                                                          \
     { CTL_OPTION_ADMIN_CA, "admin-ca", "FILE", COMMAND_FILE, NULL,                                 \
@@ -30,7 +36,7 @@
     {                                                                                              \
         'T', "token-file", "FILE", COMMAND_FILE, NULL,                                             \
             "file with the token ($MPREG_TOKEN_FILE, else the token itself in "                    \
-            "$MPREG_TOKEN)"                                                                        \
+            "$MPREG_TOKEN, else that of --config)"                                                 \
     }
 #define OUTPUT_OPTION                                                                              \
     {                                                                                              \
@@ -51,11 +57,11 @@
         'h', "help", NULL, COMMAND_TEXT, NULL, "print help for the program, or for a verb"         \
     }
 
-const struct command_option ctl_common_options[] = { ADMIN_OPTION, ADMIN_TLS_OPTIONS, TOKEN_OPTION,
-    OUTPUT_OPTION, WIDE_OPTION, HELP_OPTION, END };
+const struct command_option ctl_common_options[] = { CONFIG_OPTION, ADMIN_OPTION, ADMIN_TLS_OPTIONS,
+    TOKEN_OPTION, OUTPUT_OPTION, WIDE_OPTION, HELP_OPTION, END };
 
-static const struct command_option program_options[] = { ADMIN_OPTION, ADMIN_TLS_OPTIONS,
-    TOKEN_OPTION, OUTPUT_OPTION, WIDE_OPTION,
+static const struct command_option program_options[] = { CONFIG_OPTION, ADMIN_OPTION,
+    ADMIN_TLS_OPTIONS, TOKEN_OPTION, OUTPUT_OPTION, WIDE_OPTION,
     { CTL_OPTION_VERSION, "version", NULL, COMMAND_TEXT, NULL, "print the version" }, HELP_OPTION,
     END };
 
@@ -150,7 +156,8 @@ static const struct command_option reload_options[] = {
 
 #define CALL_OPTIONS                                                                               \
     { 'u', "url", "URL", COMMAND_TEXT, NULL,                                                       \
-        "the node to ask ($MPREG_URL, else " CTL_URL_DEFAULT ")" },                                \
+        "the node to ask ($MPREG_URL, else the first seed of --config, else " CTL_URL_DEFAULT      \
+        ")" },                                                                                     \
         { 'k', "kwargs", "JSON", COMMAND_TEXT, NULL, "named arguments: an object" },               \
         { 'l', "loc", "RESOURCE", COMMAND_TEXT, NULL,                                              \
             "call only a node that has this resource; may be repeated" },                          \
@@ -302,7 +309,7 @@ static const struct command verbs[] = {
         .text = "Checks for common problems, in this order: files, ports, host names, clocks, "
                 "certificates of both ends, both policies, a call. It works both before the bridge "
                 "starts and while it runs.\n"
-                "FILE\tthe configuration of the bridge (bridge.yaml)\n"
+                "FILE\tthe configuration of the bridge (as --config)\n"
                 "FUNCTION\ta function of the far side, to be called through the local cluster\n"
                 "Exit codes: 0 nothing is wrong, 2 only warnings, 1 something does not work.",
         .arguments = { { "FILE", COMMAND_FILE, NULL }, { "FUNCTION", COMMAND_FUNCTION, NULL },

@@ -62,6 +62,13 @@ class TerminalTest(SharedTest):
         self.assertLessEqual(max(map(len, lines)), 80, lines)
         self.assertRegex(lines[1][lines[0].index("LAST END"):], r"\w{4}")
 
+    def test_120_columns_keep_state_round_trip_and_failures(self):
+        self.kill(self.world.eu_bridge)
+        await_that("the link breaks", lambda: self.world.us_bridge.link("eu")["state"] != "up")
+        lines = Terminal(self.world.us_bridge, "links", NO_COLOR="1", size=(24, 120)).end().splitlines()
+        self.assertLessEqual(max(map(len, lines)), 120, lines)
+        self.assertRegex(lines[0], "STATE .* RTT .* FAILED +REFUSED +LAST END")
+
     def test_other_tables_fit_80_columns(self):
         policy = os.path.join(POLICIES, "us-eu.yaml")
         for head, *command in (("DAYS", "cert", "show"), ("HITS", "policy", "stats"), ("RESULT", "policy", "test", policy),

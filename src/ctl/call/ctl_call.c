@@ -15,6 +15,7 @@
 #include "ctl/call/ctl_trace.h"
 #include "ctl/common/ctl.h"
 #include "ctl/common/ctl_ask.h"
+#include "ctl/common/ctl_local.h"
 #include "ctl/ctl_commands.h"
 
 struct call {
@@ -95,17 +96,41 @@ take_option(struct call *call, const struct options *line, int code)
     }
 }
 
+/* Without --url. The certificate of a configuration goes only to its own seed. false: reported. */
+static bool
+find_node(struct call *call)
+{
+    struct ws_tls *tls = &call->ask.tls;
+    const struct config_bridge *config = NULL;
+    const char *variable = ctl_setting(NULL, "MPREG_URL");
+    bool has_variable = variable != NULL && call->ctl->config_file == NULL;
+    if (!has_variable && !ctl_local_find(call->ctl, &config)) {
+        return false;
+    }
+    if (config == NULL || config->cluster.seed_count == 0 ||
+        config->cluster.seeds[0].text == NULL) {
+        call->ask.url_text = variable != NULL ? variable : CTL_URL_DEFAULT;
+        return true;
+    }
+    call->ask.url_text = config->cluster.seeds[0].text;
+    tls->ca_file = tls->ca_file != NULL ? tls->ca_file : config->cluster.tls.ca_file;
+    if (tls->cert_file == NULL && tls->key_file == NULL) {
+        tls->cert_file = config->cluster.tls.cert_file;
+        tls->key_file = config->cluster.tls.key_file;
+    }
+    return true;
+}
+
 /* What holds between options. */
 static int
 check_options(struct call *call, const struct options *line)
 {
-    const char *from_environment = ctl_setting(NULL, "MPREG_URL");
     if ((call->ask.function == NULL) == (call->ask.trace_id[0] == '\0')) {
         return options_fault(
             line, call->ask.traced ? "give either FUNCTION or --id" : "FUNCTION is missing");
     }
-    if (call->ask.url_text == NULL) {
-        call->ask.url_text = from_environment != NULL ? from_environment : CTL_URL_DEFAULT;
+    if (call->ask.url_text == NULL && !find_node(call)) {
+        return APP_FAILED;
     }
     enum value_result result = value_read_url(call->ask.url_text, &call->ask.url);
     if (result != VALUE_OK) {

@@ -40,8 +40,8 @@ print_help(const struct ctl *ctl, FILE *out)
 {
     command_print_help(ctl->command, ctl->program, out);
     if (strcmp(ctl->program, ctl->command->name) != 0) {
-        (void)fputs(
-            "\nEvery verb also takes --admin, --token-file and --output; see mpregctl --help.\n",
+        (void)fputs("\nEvery verb also takes --config, --admin, --token-file and --output; see "
+                    "mpregctl --help.\n",
             out);
     }
 }
@@ -65,6 +65,9 @@ take_common(struct ctl *ctl, const struct options *options, int code)
     switch (code) {
     case 'a':
         ctl->admin = options->value;
+        return CTL_COMMON_TAKEN;
+    case CTL_OPTION_CONFIG:
+        ctl->config_file = options->value;
         return CTL_COMMON_TAKEN;
     case CTL_OPTION_ADMIN_CA:
         ctl->admin_ca = options->value;

@@ -20,9 +20,11 @@
 #define CTL_URL_DEFAULT   "ws://127.0.0.1:9101"
 
 struct ctl {
-    const char *admin;      /* NULL: MPREG_ADMIN, else CTL_ADMIN_DEFAULT */
-    const char *token_file; /* NULL: as ctl/common/ctl_token.h says */
-    const char *admin_ca;   /* these three: NULL: MPREG_ADMIN_CA, _CERT, _KEY, else none */
+    const char
+        *admin; /* NULL: MPREG_ADMIN, else as ctl/common/ctl_local.h says, else CTL_ADMIN_DEFAULT */
+    const char *config_file; /* NULL: as ctl_local_config_file() says */
+    const char *token_file;  /* NULL: as ctl/common/ctl_token.h says */
+    const char *admin_ca;    /* these three: NULL: MPREG_ADMIN_CA, _CERT, _KEY, else none */
     const char *admin_cert;
     const char *admin_key;
     bool admin_is_pinned; /* admin_ca is the server's own certificate: its names are not compared */

@@ -15,6 +15,7 @@
 #include "admin/common/admin_json.h"
 #include "base/reason.h"
 #include "base/redact.h"
+#include "ctl/common/ctl_local.h"
 #include "ctl/common/ctl_token.h"
 #include "host/loop/runtime.h"
 
@@ -295,8 +296,9 @@ perform_and_read(struct ask *ask, const char *path, const char *query)
 json_t *
 ctl_get(const struct ctl *ctl, const char *path, const char *query)
 {
-    struct ask ask = { .ctl = ctl };
-    return perform_and_read(&ask, path, query);
+    struct ctl_local local;
+    struct ask ask = { .ctl = &local.ctl };
+    return ctl_local_find_admin(&local, ctl) ? perform_and_read(&ask, path, query) : NULL;
 }
 
 static json_t *
@@ -320,7 +322,8 @@ post_in_turn(struct ask *ask, const char *path)
 json_t *
 ctl_post(const struct ctl *ctl, const char *path, json_t *body)
 {
-    struct ask ask = { .ctl = ctl };
+    struct ctl_local local;
+    struct ask ask = { .ctl = &local.ctl };
     json_t *answer = NULL;
     ask.sent = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
     json_decref(body);
@@ -331,7 +334,7 @@ ctl_post(const struct ctl *ctl, const char *path, json_t *body)
             "the request has %zu bytes, at most 16 MiB are accepted; save the files where the "
             "configuration of the bridge names them, and use mpregctl policy reload",
             strlen(ask.sent));
-    } else {
+    } else if (ctl_local_find_admin(&local, ctl)) {
         answer = post_in_turn(&ask, path);
     }
     free(ask.sent);

@@ -142,8 +142,13 @@ make_layout(const struct ctl_table *table, size_t width)
 {
     struct layout layout = { .last = table->column_count - 1 };
     memcpy(layout.widths, table->widths, sizeof(layout.widths));
+    if (table->last_width > 0 && table->last_width < table->widths[layout.last] &&
+        table->ranks[layout.last] == 0) {
+        layout.widths[layout.last] = table->last_width;
+    }
     while (total_width(table, &layout) > width && hide_one(table, &layout)) {
     }
+    layout.widths[layout.last] = table->widths[layout.last];
     while (layout.last > 0 && layout.hidden[layout.last]) {
         layout.last--;
     }

@@ -32,7 +32,9 @@ struct ctl_table {
     const uint8_t *
         ranks; /* one a column: what is left out first has the highest; 0: nothing is. NULL: all 0 */
     size_t state_column; /* plus 1: it is coloured (ctl_tone_of_state()) */
-    bool clips;          /* texts are cut instead of wrapped, so that each row takes one line */
+    size_t
+        last_width; /* the last column, if its rank is 0, is wrapped to this width before others are left out; 0: it is not */
+    bool clips;     /* texts are cut instead of wrapped, so that each row takes one line */
 };
 
 /* `heads` has column_count texts. */

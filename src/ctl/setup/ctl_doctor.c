@@ -4,6 +4,8 @@
 
 #include <stdio.h>
 
+#include "ctl/common/ctl_local.h"
+
 static int
 conclude(struct doctor *doctor)
 {
@@ -67,7 +69,7 @@ ctl_doctor(struct ctl *ctl, int argc, char **argv)
         }
     }
     if (doctor.path == NULL) {
-        doctor.path = "bridge.yaml";
+        doctor.path = ctl_local_config_file(ctl);
     }
     doctor.call = call;
     return code == OPTIONS_END ? examine(&doctor) : code;

@@ -8,8 +8,8 @@
 #include <pwd.h>
 #include <unistd.h>
 
+#include "ctl/common/ctl_local.h"
 #include "ctl/setup/ctl_doctor.h"
-#include "ctl/setup/ctl_local.h"
 
 static void
 try_file(struct doctor *doctor, const char *user, const char *path)

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ctl/setup/ctl_local.h"
+#include "ctl/common/ctl_local.h"
 
 /* For an answer of the running bridge. */
 #define ANSWER_MS 3000

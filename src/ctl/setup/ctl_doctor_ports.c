@@ -7,8 +7,8 @@
 #include <netdb.h>
 #include <sys/socket.h>
 
+#include "ctl/common/ctl_local.h"
 #include "ctl/setup/ctl_doctor.h"
-#include "ctl/setup/ctl_local.h"
 #include "ctl/setup/ctl_socket.h"
 #include "host/link/link_remedy.h"
 

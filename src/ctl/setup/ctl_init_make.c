@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "ctl/common/ctl_json.h"
+#include "ctl/common/ctl_local.h"
 #include "ctl/setup/ctl_init.h"
-#include "ctl/setup/ctl_local.h"
 #include "host/loop/log_sink.h"
 #include "host/loop/runtime.h"
 #include "host/system/whole_file.h"

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "config/yaml/yaml_plain.h"
+#include "ctl/common/ctl_local.h"
 #include "ctl/setup/ctl_init.h"
-#include "ctl/setup/ctl_local.h"
 
 static const char config_text[] =
     "# Bridge <bridge.> of the federation <own.>.\n"

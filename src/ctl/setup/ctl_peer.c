@@ -6,8 +6,8 @@
 
 #include <unistd.h>
 
+#include "ctl/common/ctl_local.h"
 #include "ctl/setup/ctl_init.h"
-#include "ctl/setup/ctl_local.h"
 
 /* Longer than the default retry.cap, after which the far bridge dials again. */
 #define WAIT_NS (15 * SEC_NS)
@@ -152,8 +152,7 @@ run(struct ctl *ctl, int argc, char **argv)
 {
     struct options line = ctl_read(ctl, argc, argv);
     struct peering peer = { .ctl = ctl,
-        .config_file = access("bridge.yaml", F_OK) == 0 ? "bridge.yaml"
-                                                        : CTL_LOCAL_CONFIG_FOLDER "/bridge.yaml",
+        .config_file = ctl_local_config_file(ctl),
         .wait_ns = WAIT_NS,
         .addresses = json_array(),
         .terms = json_pack("{s:[],s:[]}", "export", "import") };

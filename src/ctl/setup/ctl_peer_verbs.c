@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "ctl/common/ctl_http.h"
+#include "ctl/common/ctl_local.h"
 #include "ctl/common/ctl_table.h"
-#include "ctl/setup/ctl_local.h"
 #include "ctl/setup/ctl_peer.h"
 #include "host/tls/tls_issue.h"
 

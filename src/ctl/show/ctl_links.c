@@ -11,6 +11,10 @@
 #include "ctl/show/ctl_figures.h"
 #include "ctl/show/ctl_view.h"
 
+/* From this width on, round trip and failures are always shown, and LAST END is wrapped. */
+#define WIDE_SCREEN    120
+#define LAST_END_WIDTH 30
+
 /* "100/99.98/97.2%": of the last 5 minutes, 1 hour, 24 hours. */
 static struct ctl_cell
 availability_in(const json_t *health)
@@ -105,13 +109,15 @@ print_links(const json_t *answer)
         "STALE", "REJECTED", "OUT Mbit/s", "IN Mbit/s", "QUEUE ms", "COMPRESSION", "RETRANS",
         "FAILED", "REFUSED", "LAST END" };
     /* What an 80 column terminal keeps: name, state, availability, round trip, functions both ways. */
-    uint8_t ranks[] = { 0, 11, 12, 0, 9, 1, 2, 18, 14, 13, 0, 10, 0, 4, 3, 7, 8, 6, 17, 16, 15, 5,
-        15 };
+    bool is_wide = ctl_screen_of(stdout).width >= WIDE_SCREEN;
+    uint8_t ranks[] = { 0, 11, 12, 0, 9, 1, is_wide ? 0 : 2, 18, 14, 13, 0, 10, 0, 4, 3, 7, 8, 6,
+        17, 16, is_wide ? 0 : 15, is_wide ? 0 : 5, 15 };
     static_assert(COUNT_OF(ranks) == COUNT_OF(heads), "one a column");
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.ranks = ranks;
     table.state_column = 4;
+    table.last_width = is_wide ? LAST_END_WIDTH : 0;
     CTL_EACH (link, json_object_get(answer, "links")) {
         add_row(&table, link);
         if (has_reason_to_show(link)) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_local.h - the bridge on this host, found by its configuration. */
-#ifndef CTL_SETUP_CTL_LOCAL_H
-#define CTL_SETUP_CTL_LOCAL_H
+#ifndef CTL_COMMON_CTL_LOCAL_H
+#define CTL_COMMON_CTL_LOCAL_H
 
 #include "config/config_bridge.h"
 #include "ctl/common/ctl.h"
@@ -19,6 +19,19 @@ struct ctl_local {
  */
 MUST_CHECK bool ctl_local_init(
     struct ctl_local *local, const struct ctl *given, const struct config_admin *admin);
+
+/* The file of --config, else bridge.yaml in this folder, else the one in CTL_LOCAL_CONFIG_FOLDER. */
+const char *ctl_local_config_file(const struct ctl *ctl);
+
+/*
+ * For verbs that only talk to a program: the configuration in ctl_local_config_file(). It is read once, without its policies,
+ * and may have errors. *config is NULL if there is none, or if --admin or MPREG_ADMIN names the program.
+ * false: reported; the file exists or was named, but cannot be used.
+ */
+MUST_CHECK bool ctl_local_find(const struct ctl *ctl, const struct config_bridge **config);
+
+/* `given`, completed from that configuration unless it names another address. false: reported. */
+MUST_CHECK bool ctl_local_find_admin(struct ctl_local *local, const struct ctl *given);
 
 /* Whether an answer of /v1/status comes from the bridge of `config`. */
 bool ctl_local_is_ours(const struct config_bridge *config, const json_t *status);

@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_local.c - see ctl_local.h. */
+#include "ctl/common/ctl_local.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define CONFIG_NAME "bridge.yaml"
+
+/* The file of a token that this user can read; one that allows changes is preferred. */
+static const char *
+find_token_file(const struct config_admin *admin)
+{
+    const char *file = NULL;
+    for (size_t i = 0; i < admin->token_count; i++) {
+        if (admin->tokens[i].text != NULL &&
+            (file == NULL || admin->tokens[i].role == CONFIG_ROLE_CHANGE)) {
+            file = admin->tokens[i].file;
+        }
+    }
+    return admin->token != NULL ? admin->token_file : file;
+}
+
+bool
+ctl_local_init(struct ctl_local *local, const struct ctl *given, const struct config_admin *admin)
+{
+    struct ctl *ctl = &local->ctl;
+    const struct value_address *listen = &admin->listen;
+    bool is_any = strcmp(listen->host, "0.0.0.0") == 0 || strcmp(listen->host, "::") == 0;
+    const char *loopback = listen->is_ipv6 ? "::1" : "127.0.0.1";
+    *ctl = *given;
+    if (ctl->admin != NULL) {
+        return true;
+    }
+    (void)snprintf(local->address, sizeof(local->address),
+        listen->is_ipv6 ? "%s://[%s]:%u" : "%s://%s:%u",
+        admin->tls.cert_file == NULL ? "http" : "https", is_any ? loopback : listen->host,
+        (unsigned)listen->port);
+    ctl->admin = local->address;
+    if (ctl->admin_ca == NULL && admin->tls.cert_file != NULL) {
+        ctl->admin_ca = admin->tls.cert_file;
+        ctl->admin_is_pinned = true;
+    }
+    if (ctl->token_file == NULL && getenv("MPREG_TOKEN_FILE") == NULL &&
+        getenv("MPREG_TOKEN") == NULL) {
+        ctl->token_file = find_token_file(admin);
+    }
+    return listen->port != 0;
+}
+
+const char *
+ctl_local_config_file(const struct ctl *ctl)
+{
+    if (ctl->config_file != NULL) {
+        return ctl->config_file;
+    }
+    return access(CONFIG_NAME, F_OK) == 0 ? CONFIG_NAME : CTL_LOCAL_CONFIG_FOLDER "/" CONFIG_NAME;
+}
+
+/* A configuration can send any file as a token to any address, so a stranger's file in a folder such as /tmp is not used. */
+static bool
+has_trusted_owner(const char *path)
+{
+    struct stat status;
+    uint64_t sudo_user = 0;
+    const char *sudo_text = getenv("SUDO_UID");
+    return lstat(path, &status) == 0 &&
+           (status.st_uid == 0 || status.st_uid == geteuid() ||
+               ctl_local_service_user(".") != NULL ||
+               (sudo_text != NULL && value_read_number(sudo_text, &sudo_user) == VALUE_OK &&
+                   sudo_user == status.st_uid));
+}
+
+/* *config stays as it is if there is no file. false: reported. */
+static bool
+load_config(const struct ctl *ctl, const struct config_bridge **config)
+{
+    static struct config_bridge *found; /* lives as long as the process */
+    static struct yaml_errors errors;
+    const char *path = ctl_local_config_file(ctl);
+    bool is_named = ctl->config_file != NULL;
+    if (!is_named && access(path, R_OK) != 0) {
+        return true;
+    }
+    if (!is_named && strcmp(path, CONFIG_NAME) == 0 && !has_trusted_owner(path)) {
+        (void)ctl_fail(ctl, "%s belongs to another user; to use it, add --config %s", path, path);
+        return false;
+    }
+    if (found == NULL) {
+        yaml_errors_init(&errors);
+        found = config_bridge_load_partly(path, &errors);
+        /* Other errors do not matter here: `reload` has the bridge report them. */
+        if (found != NULL && found->admin.listen.port == 0 && errors.error_count > 0) {
+            config_bridge_free(found);
+            found = NULL;
+        }
+        if (found == NULL && !ctl->quiet) {
+            yaml_errors_print(&errors, stderr);
+        }
+        yaml_errors_destroy(&errors);
+    }
+    if (found == NULL) {
+        (void)ctl_fail(
+            ctl, "cannot find the bridge: %s cannot be used; see --config and --admin", path);
+    }
+    *config = found;
+    return found != NULL;
+}
+
+/* The admin address that an option or variable names; NULL: none. */
+static const char *
+named_address(const struct ctl *ctl)
+{
+    return ctl->config_file != NULL ? ctl->admin : ctl_setting(ctl->admin, "MPREG_ADMIN");
+}
+
+bool
+ctl_local_find(const struct ctl *ctl, const struct config_bridge **config)
+{
+    *config = NULL;
+    return named_address(ctl) != NULL || load_config(ctl, config);
+}
+
+bool
+ctl_local_find_admin(struct ctl_local *local, const struct ctl *given)
+{
+    const struct config_bridge *config = NULL;
+    const char *named = named_address(given);
+    struct ctl ctl = *given;
+    ctl.admin = NULL;
+    ctl.admin_ca = ctl_setting(ctl.admin_ca, "MPREG_ADMIN_CA");
+    ctl.quiet = given->quiet || named != NULL;
+    bool is_usable = load_config(&ctl, &config);
+    if (config != NULL && !ctl_local_init(local, &ctl, &config->admin)) {
+        (void)ctl_fail(
+            &ctl, "%s has no admin.listen; add it, or see --admin", ctl_local_config_file(given));
+        is_usable = false;
+    }
+    /* The token of the configuration goes to a named address only if that is its own. */
+    if (!is_usable || config == NULL ||
+        (named != NULL && strcmp(named, local->address) != 0 &&
+            strcmp(named, strrchr(local->address, '/') + 1) != 0)) {
+        local->ctl = *given;
+    }
+    local->ctl.quiet = given->quiet;
+    return is_usable || named != NULL;
+}
+
+bool
+ctl_local_is_ours(const struct config_bridge *config, const json_t *status)
+{
+    return strcmp(ctl_text(status, "bridge"), config->bridge.name) == 0 &&
+           strcmp(ctl_text(status, "federation"), config->bridge.federation) == 0;
+}
+
+const struct passwd *
+ctl_local_service_user(const char *path)
+{
+    char *real = realpath(path, NULL);
+    size_t size = strlen(CTL_LOCAL_CONFIG_FOLDER);
+    bool is_inside = real != NULL && strncmp(real, CTL_LOCAL_CONFIG_FOLDER, size) == 0 &&
+                     (real[size] == '\0' || real[size] == '/');
+    free(real);
+    return is_inside ? getpwnam(CTL_LOCAL_USER) : NULL;
+}
+
+const json_t *
+ctl_local_link(const json_t *links, const char *name)
+{
+    size_t index = 0;
+    const json_t *link = NULL;
+    json_array_foreach(links, index, link)
+    {
+        /* Of a group, a member that is up stands for all. */
+        if (span_is(link_name_of_member(span_from_text(ctl_text(link, "name"))), name) &&
+            !json_is_true(json_object_get(link, "spare"))) {
+            return link;
+        }
+    }
+    return NULL;
+}
