@@ -10,7 +10,8 @@
 #include "ctl/setup/ctl_init.h"
 
 /* Longer than the default retry.cap, after which the far bridge dials again. */
-#define WAIT_NS (15 * SEC_NS)
+#define WAIT_NS    (15 * SEC_NS)
+#define EXPIRES_NS (SEC_NS * 14 * 24 * 3600)
 /* With captures for its wildcards, a pattern still fits a policy. */
 #define PATTERN_TEXT_MAX 200u
 
@@ -20,7 +21,9 @@ enum option_code {
     OPTION_AUTHORITY,
     OPTION_CODE,
     OPTION_DIAL,
+    OPTION_EXPIRES,
     OPTION_EXPORT,
+    OPTION_FILES_ONLY,
     OPTION_IMPORT,
     OPTION_OUT,
     OPTION_PREFIX,
@@ -69,6 +72,12 @@ take_option(struct peering *peer, const struct options *line, enum option_code c
     case OPTION_DIAL:
         peer->only_dials = true;
         break;
+    case OPTION_EXPIRES:
+        result = value_read_duration(line->value, &peer->expires_ns);
+        break;
+    case OPTION_FILES_ONLY:
+        peer->files_only = true;
+        break;
     case OPTION_EXPORT:
         return take_term(peer, line, "export");
     case OPTION_IMPORT:
@@ -84,8 +93,8 @@ take_option(struct peering *peer, const struct options *line, enum option_code c
     }
     return result == VALUE_OK
                ? APP_OK
-               : ctl_value_fault(line, code == OPTION_WAIT ? VALUE_DURATION : VALUE_ADDRESS, result,
-                     line->value);
+               : ctl_value_fault(line, code == OPTION_ADDRESS ? VALUE_ADDRESS : VALUE_DURATION,
+                     result, line->value);
 }
 
 /* APP_OK, or the exit code. */
@@ -154,7 +163,10 @@ run(struct ctl *ctl, int argc, char **argv)
     struct peering peer = { .ctl = ctl,
         .config_file = ctl_local_config_file(ctl),
         .wait_ns = WAIT_NS,
+        .expires_ns = EXPIRES_NS,
         .addresses = json_array(),
+        .undo = json_object(),
+        .kept = json_array(),
         .terms = json_pack("{s:[],s:[]}", "export", "import") };
     int code = APP_OK;
     mem_init(&peer.mem, 8 * PEERING_TEXT_SIZE_MAX);
@@ -167,6 +179,10 @@ run(struct ctl *ctl, int argc, char **argv)
     json_decref(peer.terms);
     json_decref(peer.own);
     json_decref(peer.far);
+    json_decref(peer.pending);
+    json_decref(peer.record);
+    json_decref(peer.undo);
+    json_decref(peer.kept);
     config_bridge_free(peer.config);
     return code;
 }
@@ -175,6 +191,9 @@ run(struct ctl *ctl, int argc, char **argv)
 #define CONFIG_OPTION \
     { OPTION_CONFIG, "config", "FILE", COMMAND_FILE, NULL, \
         "the bridge (bridge.yaml in this folder, else in " CTL_LOCAL_CONFIG_FOLDER ")" }
+#define FILES_ONLY_OPTION \
+    { OPTION_FILES_ONLY, "files-only", NULL, COMMAND_TEXT, NULL, \
+        "work on the files, and do not contact the bridge" }
 #define EXCHANGE_OPTIONS \
     { OPTION_EXPORT, "export", "PATTERN", COMMAND_TEXT, NULL, \
         "functions that the partner may call; repeatable (none)" }, \
@@ -194,6 +213,9 @@ static const struct command_option invite_options[] = {
     EXCHANGE_OPTIONS,
     { OPTION_DIAL, "dial", NULL, COMMAND_TEXT, NULL,
         "this bridge dials the partner, and cannot be dialed" },
+    { OPTION_EXPIRES, "expires", "TIME", COMMAND_TEXT, NULL,
+        "how long a new invitation and its reply can be accepted (14d)" },
+    FILES_ONLY_OPTION,
     CONFIG_OPTION,
     { .name = NULL },
 };
@@ -204,11 +226,13 @@ static const struct command_option accept_options[] = {
         "change nothing unless this is the code that the partner sees" },
     { OPTION_WAIT, "wait", "TIME", COMMAND_TEXT, NULL,
         "how long to wait for the link after a reply (15s)" },
+    FILES_ONLY_OPTION,
     CONFIG_OPTION,
     { .name = NULL },
 };
 
 static const struct command_option config_options[] = {
+    FILES_ONLY_OPTION,
     CONFIG_OPTION,
     { .name = NULL },
 };

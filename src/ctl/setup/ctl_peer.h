@@ -23,12 +23,18 @@ struct peering {
     const char *out;
     const char *code;
     bool only_dials;
+    bool files_only;
     uint64_t wait_ns;
+    uint64_t expires_ns;
     json_t *addresses; /* ours, for the far side */
     json_t *terms;     /* {"export": [PATTERN], "import": [PATTERN], "prefix": TEXT}; never sent */
     struct config_bridge *config;
     json_t *own; /* cards */
     json_t *far;
+    json_t *pending; /* PEERING_PENDING of the partner; NULL: none */
+    json_t *record;  /* PEERING_RECORD of the partner; empty: none */
+    json_t *undo;    /* {PATH: its text before this command, or null} */
+    json_t *kept;    /* [PATH] of files whose edits were preserved */
     struct mem mem;
     struct buf text; /* of the file that is being read or written */
 };
@@ -43,6 +49,12 @@ struct peering_code peering_card_code(const json_t *card);
 
 /* Ours for the federation `far`; a reply if peer->far is set. */
 MUST_CHECK json_t *peering_card_make(struct peering *peer, const char *far);
+
+/* Give a card a random id and the time at which it expires. */
+MUST_CHECK bool peering_card_stamp(const struct peering *peer, json_t *card);
+
+/* Cards without the field `expires` do not expire. */
+bool peering_card_expired(const json_t *card);
 
 /* A partner's, with every field checked. */
 MUST_CHECK json_t *peering_card_read(struct peering *peer, const char *path);
@@ -59,11 +71,44 @@ struct peering_path peering_path(const struct peering *peer, const char *name, c
 /* Our invitation and its terms, until the reply comes. */
 #define PEERING_PENDING ".d/invitation.json"
 
+/*
+ * The last completed exchange. `own` and `far`: the cards. `options`: those of accept. `invited`: PEERING_PENDING at that time.
+ * `written`: the generated policy and link keys, to recognize edits. `removed`: codes of the files of ended partnerships.
+ */
+#define PEERING_RECORD ".d/exchange.json"
+
+#define PEERING_POLICY       ".d/policy.yaml"
+#define PEERING_REMOVED_LINK ".d/removed-link.yaml"
+
+/* Set peer->pending and peer->record. */
+void peering_load_partner(struct peering *peer, const char *name);
+
+/* A file or a buffer as a JSON string, for json_decref(). NULL, and nothing is reported: errno says why. */
+MUST_CHECK json_t *peering_read_text(struct peering *peer, const char *path);
+MUST_CHECK json_t *peering_string(const struct buf *text);
+
+/* Append `value` as a YAML scalar between two plain texts. */
+void peering_add_line(struct buf *out, const char *before, const char *value, const char *after);
+
 MUST_CHECK bool peering_make_folders(const struct peering *peer, const char *name);
 MUST_CHECK bool peering_write_json(struct peering *peer, const char *path, const json_t *json);
 
-/* The authority, the policy and at last the link, from both cards and the terms. */
-MUST_CHECK bool peering_write_link(struct peering *peer);
+/* Write peer->text, with the permissions of the file `like` if that exists. A file with other contents is kept as a numbered copy. */
+MUST_CHECK bool peering_write_text(struct peering *peer, const char *path, const char *like);
+
+/* Restore every file that this command has written. */
+void peering_undo(struct peering *peer);
+
+/* The partner's authority, from peer->far. */
+MUST_CHECK bool peering_write_authority(struct peering *peer, const char *name);
+
+/* The policy from the terms. An edited policy stays, and the generated one is written beside it. */
+MUST_CHECK bool peering_write_policy(struct peering *peer, const char *name);
+
+/* ---- ctl_peer_link.c ---- */
+
+/* The record and the link, from both cards. The link of a removed partner returns with its edits. */
+MUST_CHECK bool peering_write_link(struct peering *peer, const char *name);
 
 /* ---- ctl_peer_bridge.c ---- */
 
@@ -80,8 +125,27 @@ enum peering_reload {
 };
 MUST_CHECK enum peering_reload peering_reload(const struct peering *peer);
 
-/* ---- ctl_peer_verbs.c: each returns the exit code ---- */
+/* ---- ctl_peer_verbs.c, ctl_peer_accept.c ---- */
 
+#define PEERING_NOT_RUNNING_TEXT                                                                   \
+    "The bridge does not answer. The change takes effect when it is started or reloaded.\n"
+#define PEERING_FILES_ONLY_TEXT "The files take effect when the bridge is started or reloaded.\n"
+
+/* Whether the configuration has a link with this name or federation. */
+bool peering_is_partner(const struct peering *peer, const char *name);
+
+/* Whether a link to `name` can be added. */
+MUST_CHECK bool peering_check_new(const struct peering *peer, const char *name);
+
+/* The file for the partner: --out, or OWN-to-FAR.KIND. */
+struct peering_path peering_card_path(const struct peering *peer, const char *kind);
+
+void peering_print_addresses(const json_t *card);
+
+/* Check the files, and reload the bridge unless --files-only is given. */
+MUST_CHECK enum peering_reload peering_apply(const struct peering *peer);
+
+/* Each verb returns the exit code. */
 int peering_invite(struct peering *peer);
 int peering_accept(struct peering *peer);
 int peering_list(struct peering *peer);

@@ -3,7 +3,9 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
+#include <sys/random.h>
 #include <unistd.h>
 
 #include "base/decode.h"
@@ -14,7 +16,8 @@
 #include "host/tls/tls_export.h"
 #include "host/ws/http_host.h"
 
-#define FORMAT "mpreg-peer/1"
+#define FORMAT      "mpreg-peer/1"
+#define TIME_FORMAT "%Y-%m-%dT%H:%M:%SZ"
 
 /*
  * The code of a partnership is that of each card in turn. One short digest of both would be too weak: whoever replaces both
@@ -39,6 +42,40 @@ peering_card_code(const json_t *card)
         }
     }
     return code;
+}
+
+bool
+peering_card_stamp(const struct peering *peer, json_t *card)
+{
+    unsigned long long id[2];
+    char expires[32];
+    struct tm parts;
+    time_t end = (time_t)(wall_after(log_sink_now().wall, peer->expires_ns).ns / (int64_t)SEC_NS);
+    if (getrandom(id, sizeof(id), 0) != (ssize_t)sizeof(id)) {
+        (void)ctl_fail(peer->ctl, "cannot get random bytes: %s", strerror(errno));
+        return false;
+    }
+    CHECK(gmtime_r(&end, &parts) != NULL &&
+          strftime(expires, sizeof(expires), TIME_FORMAT, &parts) > 0);
+    (void)json_object_set_new(card, "id", json_sprintf("%016llx%016llx", id[0], id[1]));
+    (void)json_object_set_new(card, "expires", json_string(expires));
+    return true;
+}
+
+/* Unix time in seconds; -1: the field is absent or malformed. */
+static time_t
+read_expiry(const json_t *card)
+{
+    struct tm parts = { 0 };
+    const char *rest = strptime(ctl_text(card, "expires"), TIME_FORMAT, &parts);
+    return rest == NULL || rest[0] != '\0' ? -1 : timegm(&parts);
+}
+
+bool
+peering_card_expired(const json_t *card)
+{
+    return json_object_get(card, "expires") != NULL &&
+           read_expiry(card) <= log_sink_now().wall.ns / (int64_t)SEC_NS;
 }
 
 /* Into peer->text. Without --authority it is where `init` has put it, or in tls.ca_file. */
@@ -148,6 +185,9 @@ check(struct peering *peer, json_t *card, const char *what)
     if (!tls_export_far(
             span_from_text(ctl_text(card, "authority")), log_sink_now().wall, &peer->text)) {
         reason_set(&fault, "its authority is damaged or has expired");
+    }
+    if (json_object_get(card, "expires") != NULL && read_expiry(card) < 0) {
+        reason_set(&fault, "expires is not a time such as 2030-01-31T12:00:00Z");
     }
     if (strcmp(ctl_text(card, "format"), FORMAT) != 0 || !json_is_array(addresses)) {
         reason_set(&fault, "it is not a whole invitation or reply of the format " FORMAT);

@@ -51,28 +51,80 @@ peering_make_folders(const struct peering *peer, const char *name)
            make_folder(peer, peering_path(peer, name, ".d").text);
 }
 
-/* A file with other contents is kept as a numbered copy. */
+void
+peering_load_partner(struct peering *peer, const char *name)
+{
+    peer->pending = json_load_file(peering_path(peer, name, PEERING_PENDING).text, 0, NULL);
+    json_t *record = json_load_file(peering_path(peer, name, PEERING_RECORD).text, 0, NULL);
+    peer->record = json_pack("{s:{},s:[]}", "written", "removed");
+    (void)json_object_update(peer->record, record);
+    json_decref(record);
+}
+
+json_t *
+peering_read_text(struct peering *peer, const char *path)
+{
+    struct buf text;
+    buf_init(&text, &peer->mem, PEERING_TEXT_SIZE_MAX);
+    json_t *string = whole_file_read(path, &text) ? peering_string(&text) : NULL;
+    buf_destroy(&text);
+    return string;
+}
+
+json_t *
+peering_string(const struct buf *text)
+{
+    return json_stringn_nocheck(text->size == 0 ? "" : (const char *)text->data, text->size);
+}
+
 static bool
-write_text(struct peering *peer, const char *path)
+replace_file(const struct peering *peer, const char *path, const json_t *text, const char *like)
+{
+    struct stat status;
+    mode_t mode = stat(like, &status) == 0 ? status.st_mode & 0777 : 0644;
+    const struct span bytes = { (const uint8_t *)json_string_value(text),
+        json_string_length(text) };
+    return finish(peer, whole_file_write(path, bytes, mode, true), path);
+}
+
+bool
+peering_write_text(struct peering *peer, const char *path, const char *like)
 {
     struct reason reason;
     struct stat status;
-    struct buf before;
     bool exists = lstat(path, &status) == 0;
     if (peer->text.overflowed || (exists && !S_ISREG(status.st_mode))) {
         (void)ctl_fail(peer->ctl, "cannot write '%s': %s", path,
             peer->text.overflowed ? "too large" : "not a regular file");
         return false;
     }
-    buf_init(&before, &peer->mem, PEERING_TEXT_SIZE_MAX);
-    bool is_same = exists && whole_file_read(path, &before) &&
-                   span_equal(buf_span(&before), buf_span(&peer->text));
-    buf_destroy(&before);
-    if (!is_same && !tls_issue_keep_copy(path, &reason)) {
+    json_t *before = exists ? peering_read_text(peer, path) : json_null();
+    json_t *after = peering_string(&peer->text);
+    bool done = json_equal(before, after);
+    if (!done && !tls_issue_keep_copy(path, &reason)) {
         (void)ctl_fail(peer->ctl, "%s", reason.text);
-        return false;
+    } else if (!done) {
+        (void)json_object_set_nocheck(peer->undo, path, before);
+        done = replace_file(peer, path, after, like);
     }
-    return finish(peer, whole_file_write(path, buf_span(&peer->text), 0644, true), path);
+    json_decref(before);
+    json_decref(after);
+    return done;
+}
+
+void
+peering_undo(struct peering *peer)
+{
+    const char *path = NULL;
+    json_t *before = NULL;
+    json_object_foreach(peer->undo, path, before)
+    {
+        if (json_is_null(before)) {
+            (void)unlink(path);
+        } else {
+            (void)replace_file(peer, path, before, path);
+        }
+    }
 }
 
 bool
@@ -86,11 +138,11 @@ peering_write_json(struct peering *peer, const char *path, const json_t *json)
     buf_add_text(&peer->text, text);
     buf_add_u8(&peer->text, '\n');
     free(text);
-    return write_text(peer, path);
+    return peering_write_text(peer, path, path);
 }
 
-static void
-add_line(struct buf *out, const char *before, const char *value, const char *after)
+void
+peering_add_line(struct buf *out, const char *before, const char *value, const char *after)
 {
     buf_add_text(out, before);
     ctl_init_write_scalar(value, out);
@@ -115,8 +167,8 @@ add_renaming(struct buf *out, const char *pattern, const char *prefix)
         }
         pattern += (size_t)size + stars;
     }
-    add_line(out, "      match: {function: ", match.text, "}\n");
-    add_line(out, "      set: {function: ", template.text, "}\n");
+    peering_add_line(out, "      match: {function: ", match.text, "}\n");
+    peering_add_line(out, "      set: {function: ", template.text, "}\n");
 }
 
 static void
@@ -124,79 +176,67 @@ add_rules(struct peering *peer, const char *direction, const char *prefix)
 {
     struct buf *out = &peer->text;
     const json_t *patterns = json_object_get(peer->terms, direction);
-    add_line(out, "\n", direction,
+    peering_add_line(out, "\n", direction,
         json_array_size(patterns) == 0 ? ":\n  rules: []\n" : ":\n  rules:\n");
     for (size_t i = 0; i < json_array_size(patterns); i++) {
         const char *pattern = json_string_value(json_array_get(patterns, i));
-        add_line(out, "    - id: ", direction, "-");
+        peering_add_line(out, "    - id: ", direction, "-");
         buf_add_decimal(out, i + 1);
         buf_add_u8(out, '\n');
         if (pattern != NULL && prefix[0] != '\0') {
             add_renaming(out, pattern, prefix);
         } else {
-            add_line(out, "      match: {function: ", pattern == NULL ? "" : pattern, "}\n");
+            peering_add_line(
+                out, "      match: {function: ", pattern == NULL ? "" : pattern, "}\n");
         }
         buf_add_text(out, "      action: accept\n");
     }
 }
 
-static bool
-write_policy(struct peering *peer, const char *name)
+bool
+peering_write_policy(struct peering *peer, const char *name)
 {
     struct buf *out = &peer->text;
     buf_reset(out);
     buf_add_text(out,
         "# The first rule that matches a function decides; without one it does not pass.\n"
         "# After a change: mpregctl reload\n");
-    add_line(out, "policy: ", name, "\n");
-    add_line(out, "federation: ", peer->config->bridge.federation, "\n");
-    add_line(out, "links: ", name, "\n");
+    peering_add_line(out, "policy: ", name, "\n");
+    peering_add_line(out, "federation: ", peer->config->bridge.federation, "\n");
+    peering_add_line(out, "links: ", name, "\n");
     add_rules(peer, "export", "");
     add_rules(peer, "import", ctl_text(peer->terms, "prefix"));
-    return write_text(peer, peering_path(peer, name, ".d/policy.yaml").text);
-}
 
-static bool
-write_link(struct peering *peer, const char *name)
-{
-    struct buf *out = &peer->text;
-    struct reason file;
-    const char *identity = ctl_text(peer->far, "identity");
-    const json_t *addresses = json_object_get(peer->far, "addresses");
-    buf_reset(out);
-    buf_add_text(
-        out, "# A link, made by mpregctl peer. It takes all keys of `links` in bridge.yaml.\n");
-    add_line(out, "name: ", name, "\n");
-    add_line(out, "federation: ", name, "\n");
-    for (size_t i = 0; i < json_array_size(addresses); i++) {
-        add_line(out, i == 0 ? "connect:\n  - " : "  - ",
-            json_string_value(json_array_get(addresses, i)), "\n");
+    const struct peering_path path = peering_path(peer, name, PEERING_POLICY);
+    const struct peering_path beside = peering_path(peer, name, PEERING_POLICY ".new");
+    json_t *written = json_object_get(peer->record, "written");
+    json_t *present = peering_read_text(peer, path.text);
+    json_t *generated = peering_string(out);
+    bool is_edited = access(path.text, F_OK) == 0 && !json_equal(present, generated) &&
+                     !json_equal(present, json_object_get(written, "policy"));
+    json_decref(present);
+    (void)json_object_set_new(written, "policy", generated);
+    if (!is_edited) {
+        return peering_write_text(peer, path.text, path.text);
     }
-    buf_add_text(out, json_array_size(json_object_get(peer->own, "addresses")) > 0
-                          ? "accept: true\n"
-                          : "accept: false\n");
-    if (!tls_identity_matches(span_from_text(peer->config->tls.identity), span_from_text(name),
-            span_from_text(identity))) {
-        add_line(out, "identity: ", identity, "\n");
-    }
-    reason_set(&file, "%s.d/ca.pem", name);
-    add_line(out, "ca_file: ", file.text, "\n");
-    reason_set(&file, "%s.d/policy.yaml", name);
-    add_line(out, "policy: ", file.text, "\n");
-    return write_text(peer, peering_path(peer, name, ".yaml").text);
+    (void)json_array_append_new(peer->kept, json_string(path.text));
+    (void)fprintf(stderr,
+        "%s: warning: the edited policy %s stays in use; --export, --import and --prefix are not "
+        "applied. "
+        "To apply them, rename %s to it and reload\n",
+        peer->ctl->program, path.text, beside.text);
+    return peering_write_text(peer, beside.text, path.text);
 }
 
 bool
-peering_write_link(struct peering *peer)
+peering_write_authority(struct peering *peer, const char *name)
 {
-    const char *name = ctl_text(peer->far, "from");
+    const struct peering_path path = peering_path(peer, name, ".d/ca.pem");
     buf_reset(&peer->text);
     if (!tls_export_far(
             span_from_text(ctl_text(peer->far, "authority")), log_sink_now().wall, &peer->text)) {
         (void)ctl_fail(peer->ctl, "the authority of %s has expired", name);
         return false;
     }
-    return peering_make_folders(peer, name) &&
-           write_text(peer, peering_path(peer, name, ".d/ca.pem").text) &&
-           write_policy(peer, name) && write_link(peer, name);
+    return peering_write_text(peer, path.text, path.text);
 }

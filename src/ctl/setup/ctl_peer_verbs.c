@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_peer_verbs.c - invite, accept, list, remove. A link's file stays only if the bridge can use the result. */
+/* ctl_peer_verbs.c - invite, list, remove, and what the verbs share. A link's file stays only if the bridge can use the result. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include <dirent.h>
 #include <unistd.h>
@@ -14,39 +13,52 @@
 #include "ctl/setup/ctl_peer.h"
 #include "host/tls/tls_issue.h"
 
-#define POLL_NS (100 * MS_NS)
-#define NOT_RUNNING                                                                                \
-    "The bridge does not answer. The change takes effect when it is started or reloaded.\n"
-
 static bool
 exists(const struct peering *peer, const char *name, const char *suffix)
 {
     return access(peering_path(peer, name, suffix).text, F_OK) == 0;
 }
 
-static bool
-is_new_partner(const struct peering *peer, const char *name)
+bool
+peering_is_partner(const struct peering *peer, const char *name)
 {
     const struct config_bridge *config = peer->config;
     bool is_taken = exists(peer, name, ".yaml");
-    if (strcmp(name, config->bridge.federation) == 0) {
-        (void)ctl_fail(peer->ctl, "'%s' is this bridge's own federation", name);
-        return false;
-    }
     for (size_t i = 0; i < config->link_count; i++) {
         is_taken = is_taken || strcmp(config->links[i].name, name) == 0 ||
                    strcmp(config->links[i].federation, name) == 0;
     }
-    if (is_taken) {
-        (void)ctl_fail(peer->ctl, "%s is a partner already; to replace it, remove it first", name);
-    }
-    return !is_taken;
+    return is_taken;
 }
 
-/* ---- invite ---- */
+bool
+peering_check_new(const struct peering *peer, const char *name)
+{
+    if (strcmp(name, peer->config->bridge.federation) == 0) {
+        (void)ctl_fail(peer->ctl, "'%s' is this bridge's own federation", name);
+        return false;
+    }
+    if (peering_is_partner(peer, name)) {
+        (void)ctl_fail(peer->ctl, "%s is a partner already; to replace it, remove it first", name);
+        return false;
+    }
+    return true;
+}
 
-static struct peering_path
-name_card(const struct peering *peer, const char *kind)
+enum peering_reload
+peering_apply(const struct peering *peer)
+{
+    if (!peer->files_only) {
+        return peering_reload(peer);
+    }
+    struct config_bridge *changed = peering_load_config(peer);
+    enum peering_reload result = changed == NULL ? PEERING_REFUSED : PEERING_NOT_RUNNING;
+    config_bridge_free(changed);
+    return result;
+}
+
+struct peering_path
+peering_card_path(const struct peering *peer, const char *kind)
 {
     struct peering_path path;
     if (peer->out != NULL) {
@@ -58,8 +70,8 @@ name_card(const struct peering *peer, const char *kind)
     return path;
 }
 
-static void
-print_addresses(const json_t *card)
+void
+peering_print_addresses(const json_t *card)
 {
     const json_t *addresses = json_object_get(card, "addresses");
     for (size_t i = 0; i < json_array_size(addresses); i++) {
@@ -68,179 +80,70 @@ print_addresses(const json_t *card)
     }
 }
 
+/* ---- invite ---- */
+
+/* If `earlier` differs from peer->own only in its id and time, it takes the place of peer->own. */
+static bool
+reuse_card(struct peering *peer, json_t *earlier)
+{
+    json_t *content = json_deep_copy(earlier);
+    (void)json_object_del(content, "id");
+    (void)json_object_del(content, "expires");
+    bool is_same = json_equal(content, peer->own) && json_object_update(peer->own, earlier) == 0;
+    json_decref(content);
+    return is_same;
+}
+
+/* Sets peer->own. A repeated command gives the same invitation, so that the reply to it stays valid. */
+static bool
+make_invitation(struct peering *peer, const char *name, bool is_partner)
+{
+    const json_t *earlier = is_partner ? json_object_get(peer->record, "invited") : peer->pending;
+    json_t *card = json_object_get(earlier, "invitation");
+    if ((!is_partner || card == NULL) && !peering_check_new(peer, name)) {
+        return false;
+    }
+    peer->own = peering_card_make(peer, name);
+    if (peer->own == NULL) {
+        return false;
+    }
+    bool is_reused = (is_partner || !peering_card_expired(card)) && reuse_card(peer, card);
+    (void)json_object_set(peer->terms, "invitation", peer->own);
+    if (is_partner) {
+        return json_equal(peer->terms, earlier) || peering_check_new(peer, name);
+    }
+    return (is_reused || peering_card_stamp(peer, peer->own)) && peering_make_folders(peer, name) &&
+           peering_write_json(peer, peering_path(peer, name, PEERING_PENDING).text, peer->terms);
+}
+
 int
 peering_invite(struct peering *peer)
 {
     const char *name = peer->argument;
-    peer->own = is_new_partner(peer, name) ? peering_card_make(peer, name) : NULL;
-    if (peer->own == NULL) {
+    bool is_partner = peering_is_partner(peer, name);
+    peering_load_partner(peer, name);
+    if (!make_invitation(peer, name, is_partner) ||
+        !peering_write_json(peer, peering_card_path(peer, "invitation").text, peer->own)) {
+        peering_undo(peer);
         return APP_FAILED;
     }
-    const struct peering_path file = name_card(peer, "invitation");
+    const struct peering_path file = peering_card_path(peer, "invitation");
     const struct peering_code code = peering_card_code(peer->own);
-    (void)json_object_set(peer->terms, "invitation", peer->own);
-    if (!peering_make_folders(peer, name) || !peering_write_json(peer, file.text, peer->own) ||
-        !peering_write_json(peer, peering_path(peer, name, PEERING_PENDING).text, peer->terms)) {
-        return APP_FAILED;
-    }
+    const char *expires = json_string_value(json_object_get(peer->own, "expires"));
     if (peer->ctl->json) {
-        ctl_print_json(json_pack(
-            "{s:b,s:s,s:s,s:s}", "ok", 1, "peer", name, "file", file.text, "code", code.text));
-        return APP_OK;
+        ctl_print_json(json_pack("{s:b,s:s,s:s,s:s,s:s?}", "ok", 1, "peer", name, "file", file.text,
+            "code", code.text, "expires", expires));
+    } else if (is_partner) {
+        (void)printf("%s is a partner already; %s is the invitation of that time.\n"
+                     "To replace the partner, remove it first.\n",
+            name, file.text);
+    } else {
+        peering_print_addresses(peer->own);
+        (void)printf("Code of the invitation: %s\nExpires: %s\n"
+                     "Send %s to the operator of %s, for mpregctl peer accept.\n",
+            code.text, expires == NULL ? "never" : expires, file.text, name);
     }
-    print_addresses(peer->own);
-    (void)printf(
-        "Code of the invitation: %s\nSend %s to the operator of %s, for mpregctl peer accept.\n",
-        code.text, file.text, name);
     return APP_OK;
-}
-
-/* ---- accept ---- */
-
-static bool
-is_reply(const struct peering *peer)
-{
-    return json_object_get(peer->far, "reply_to") != NULL;
-}
-
-/* Sets peer->own, and adds the terms that were given with the invitation. */
-static bool
-recall_invitation(struct peering *peer, const char *name)
-{
-    if (json_array_size(peer->addresses) > 0 || peer->authority != NULL || peer->out != NULL) {
-        (void)ctl_fail(
-            peer->ctl, "this is a reply: --address, --authority and --out belong to peer invite");
-        return false;
-    }
-    json_t *pending = json_load_file(peering_path(peer, name, PEERING_PENDING).text, 0, NULL);
-    peer->own = json_incref(json_object_get(pending, "invitation"));
-    (void)json_array_extend(
-        json_object_get(peer->terms, "export"), json_object_get(pending, "export"));
-    (void)json_array_extend(
-        json_object_get(peer->terms, "import"), json_object_get(pending, "import"));
-    (void)json_object_update_missing(peer->terms, pending);
-    json_decref(pending);
-    if (peer->own == NULL ||
-        strcmp(peering_card_code(peer->own).text, ctl_text(peer->far, "reply_to")) != 0) {
-        (void)ctl_fail(peer->ctl,
-            "this is not the reply to an open invitation of %s; if there is one, it was renewed, "
-            "or changed on its way",
-            name);
-        return false;
-    }
-    return true;
-}
-
-/* Both cards and their code. */
-static bool
-match_cards(struct peering *peer, struct reason *code)
-{
-    const char *name = ctl_text(peer->far, "from");
-    if (strcmp(ctl_text(peer->far, "to"), peer->config->bridge.federation) != 0) {
-        (void)ctl_fail(peer->ctl,
-            "this file is for the federation %s, but this bridge belongs to %s",
-            ctl_text(peer->far, "to"), peer->config->bridge.federation);
-        return false;
-    }
-    if (!is_new_partner(peer, name) || (is_reply(peer) && !recall_invitation(peer, name))) {
-        return false;
-    }
-    peer->own = is_reply(peer) ? peer->own : peering_card_make(peer, name);
-    if (peer->own == NULL) {
-        return false;
-    }
-    const struct peering_code first = peering_card_code(is_reply(peer) ? peer->own : peer->far);
-    reason_set(
-        code, "%s-%s", first.text, peering_card_code(is_reply(peer) ? peer->far : peer->own).text);
-    if (peer->code != NULL &&
-        strcasecmp(peer->code, is_reply(peer) ? code->text : first.text) != 0) {
-        (void)ctl_fail(
-            peer->ctl, "nothing was changed: this file does not have the code that --code names");
-        return false;
-    }
-    return true;
-}
-
-/* The link as the running bridge shows it, when it is up or the time is over; for json_decref(). NULL: unknown. */
-static json_t *
-await_link(const struct peering *peer, const char *name, uint64_t wait_ns)
-{
-    struct instant end = instant_after(log_sink_now().mono, wait_ns);
-    for (;;) {
-        json_t *links = peering_get_links(peer);
-        json_t *link = json_deep_copy(ctl_local_link(links, name));
-        json_decref(links);
-        if (link == NULL || strcmp(ctl_text(link, "state"), "up") == 0 ||
-            instant_reached(end, log_sink_now().mono)) {
-            return link;
-        }
-        json_decref(link);
-        ctl_sleep(POLL_NS);
-    }
-}
-
-/* `reply` is the file for the far side; NULL: the exchange is complete. */
-static int
-report_accepted(const struct peering *peer, const char *code, const char *reply)
-{
-    const char *name = ctl_text(peer->far, "from");
-    if (!peer->ctl->json) {
-        print_addresses(peer->far);
-        print_addresses(peer->own);
-        (void)printf("Policy: %s\nCode: %s\nCompare it with the operator of %s. If it differs: "
-                     "mpregctl peer remove %s\n",
-            peering_path(peer, name, ".d/policy.yaml").text, code, name, name);
-        (void)fflush(stdout);
-    }
-    json_t *link = await_link(peer, name, reply == NULL ? peer->wait_ns : 0);
-    const char *state = link == NULL ? "unknown" : ctl_text(link, "state");
-    const char *reason = ctl_text(json_object_get(link, "session"), "last_reason");
-    bool is_up = strcmp(state, "up") == 0;
-    int exit_code = is_up || (link != NULL && reply != NULL) ? APP_OK : APP_DIFFERENT;
-    if (peer->ctl->json) {
-        ctl_print_json(json_pack("{s:b,s:s,s:s?,s:s,s:s}", "ok", 1, "peer", name, "file", reply,
-            "code", code, "state", state));
-    } else if (link == NULL) {
-        (void)printf(NOT_RUNNING);
-    } else if (reply == NULL) {
-        (void)printf("Link %s is %s%s", name, state, is_up ? "." : ": ");
-        ctl_print_text(is_up ? ""
-                       : reason[0] == '\0'
-                           ? "the far bridge has not dialed; run mpregctl doctor there"
-                           : reason);
-        (void)putchar('\n');
-    }
-    if (!peer->ctl->json && reply != NULL) {
-        (void)printf(
-            "Send %s to the operator of %s. The link comes up when it is accepted there.\n", reply,
-            name);
-    }
-    json_decref(link);
-    return exit_code;
-}
-
-int
-peering_accept(struct peering *peer)
-{
-    struct reason code;
-    peer->far = peering_card_read(peer, peer->argument);
-    if (peer->far == NULL || !match_cards(peer, &code)) {
-        return APP_FAILED;
-    }
-    const char *name = ctl_text(peer->far, "from");
-    const struct peering_path reply = name_card(peer, "reply");
-    if (!is_reply(peer) && !peering_write_json(peer, reply.text, peer->own)) {
-        return APP_FAILED;
-    }
-    if (!peering_write_link(peer) || peering_reload(peer) == PEERING_REFUSED) {
-        if (!is_reply(peer)) {
-            (void)unlink(reply.text);
-        }
-        (void)unlink(peering_path(peer, name, ".yaml").text);
-        return APP_FAILED;
-    }
-    (void)unlink(peering_path(peer, name, PEERING_PENDING).text);
-    return report_accepted(peer, code.text, is_reply(peer) ? NULL : reply.text);
 }
 
 /* ---- list ---- */
@@ -265,8 +168,11 @@ add_invited(const struct peering *peer, json_t *partners)
         if (suffix != NULL && strcmp(suffix, ".d") == 0) {
             *suffix = '\0';
             if (exists(peer, name, PEERING_PENDING)) {
-                add_partner(
-                    partners, name, "invited", peering_path(peer, name, PEERING_PENDING).text);
+                const struct peering_path file = peering_path(peer, name, PEERING_PENDING);
+                json_t *pending = json_load_file(file.text, 0, NULL);
+                bool expired = peering_card_expired(json_object_get(pending, "invitation"));
+                add_partner(partners, name, expired ? "expired" : "invited", file.text);
+                json_decref(pending);
             }
         }
         free(entries[i]);
@@ -280,7 +186,7 @@ peering_list(struct peering *peer)
     static const char *const heads[] = { "PEER", "STATE", "FILE" };
     struct ctl_table table;
     json_t *partners = json_array();
-    json_t *links = peering_get_links(peer);
+    json_t *links = peer->files_only ? NULL : peering_get_links(peer);
     for (size_t i = 0; i < peer->config->link_count; i++) {
         const struct config_link *link = &peer->config->links[i];
         const json_t *running = ctl_local_link(links, link->name);
@@ -313,7 +219,7 @@ static enum peering_reload
 remove_link(const struct peering *peer, const struct config_link *link)
 {
     const char *file = yaml_doc_name(link->yaml->doc);
-    const struct peering_path aside = peering_path(peer, link->name, ".d/removed-link.yaml");
+    const struct peering_path aside = peering_path(peer, link->name, PEERING_REMOVED_LINK);
     if (link->yaml->doc == peer->config->doc) {
         (void)ctl_fail(peer->ctl, "the link %s is written in %s; remove it there, and reload",
             link->name, file);
@@ -331,11 +237,29 @@ remove_link(const struct peering *peer, const struct config_link *link)
         (void)ctl_fail(peer->ctl, "cannot move '%s': %s", file, strerror(errno));
         return PEERING_REFUSED;
     }
-    enum peering_reload result = peering_reload(peer);
+    enum peering_reload result = peering_apply(peer);
     if (result == PEERING_REFUSED && rename(aside.text, file) != 0) {
         (void)ctl_fail(peer->ctl, "cannot move '%s' back: %s", aside.text, strerror(errno));
     }
     return result;
+}
+
+/* Note the partner's file in the record, so that accept refuses it from now on. */
+static void
+retire_card(struct peering *peer, const char *name)
+{
+    const json_t *far = json_object_get(peer->record, "far");
+    /* An invitation without an id cannot be told from the partner's next one. */
+    if (json_object_get(far, "id") != NULL || json_object_get(far, "reply_to") != NULL) {
+        (void)json_array_append_new(
+            json_object_get(peer->record, "removed"), json_string(peering_card_code(far).text));
+    }
+    (void)json_object_del(peer->record, "invited");
+    if (json_object_del(peer->record, "far") == 0 &&
+        !peering_write_json(peer, peering_path(peer, name, PEERING_RECORD).text, peer->record)) {
+        (void)fprintf(stderr, "%s: warning: the old invitation of %s can still be accepted\n",
+            peer->ctl->program, name);
+    }
 }
 
 int
@@ -347,22 +271,30 @@ peering_remove(struct peering *peer)
     for (size_t i = 0; i < peer->config->link_count; i++) {
         link = strcmp(peer->config->links[i].name, name) == 0 ? &peer->config->links[i] : link;
     }
-    if (link == NULL && !exists(peer, name, PEERING_PENDING)) {
+    if (link == NULL && (!exists(peer, name, ".d") || peering_is_partner(peer, name))) {
         return ctl_fail(peer->ctl, "there is no partner '%s'; see mpregctl peer list", name);
     }
-    enum peering_reload result = link == NULL ? PEERING_RELOADED : remove_link(peer, link);
+    peering_load_partner(peer, name);
+    /* A repeated removal reloads too: the first one may not have reached the bridge. */
+    bool is_repeat = peer->pending == NULL && exists(peer, name, PEERING_REMOVED_LINK);
+    enum peering_reload result = link != NULL ? remove_link(peer, link)
+                                 : is_repeat  ? peering_apply(peer)
+                                              : PEERING_RELOADED;
     if (result == PEERING_REFUSED) {
         (void)fprintf(stderr, "%s: to block it at once: mpregctl link disable %s\n",
             peer->ctl->program, name);
         return APP_FAILED;
     }
     (void)unlink(peering_path(peer, name, PEERING_PENDING).text);
+    retire_card(peer, name);
     if (peer->ctl->json) {
         ctl_print_json(json_pack(
             "{s:b,s:s,s:b}", "ok", 1, "peer", name, "in_effect", result == PEERING_RELOADED));
     } else {
         (void)printf("%s is removed. Its files are kept in %s.\n%s", name, folder.text,
-            result == PEERING_RELOADED ? "" : NOT_RUNNING);
+            result == PEERING_RELOADED ? ""
+            : peer->files_only         ? PEERING_FILES_ONLY_TEXT
+                                       : PEERING_NOT_RUNNING_TEXT);
     }
-    return result == PEERING_RELOADED ? APP_OK : APP_DIFFERENT;
+    return result == PEERING_RELOADED || peer->files_only ? APP_OK : APP_DIFFERENT;
 }

@@ -1,0 +1,180 @@
+# SPDX-License-Identifier: Apache-2.0
+"""mpregctl peer, run again: edits stay, old files are refused, and repeated commands change nothing."""
+import json
+from pathlib import Path
+
+from peering import PeerCase
+from world import await_that
+
+OFFLINE = "--files-only"
+REJECT = "  rules:\n    - {id: never, match: {function: vault.open}, action: reject}\n"
+
+
+class PeersAgain(PeerCase):
+    def sides(self):
+        return self.side("us", starts=False), self.side("eu", starts=False)
+
+    def file(self, name):
+        return Path(self.world.path(name))
+
+    def change(self, name, old, new):
+        text = self.file(name).read_text()
+        self.assertIn(old, text)
+        self.file(name).write_text(text.replace(old, new, 1))
+        return self.file(name).read_text()
+
+    def files(self):
+        paths = [*self.file(".").glob("*-peers/**/*"), *self.file(".").glob("*.card*")]
+        return {path: path.read_bytes() for path in paths if path.is_file()}
+
+    def exchange(self, us, eu, of_us=(), of_eu=()):
+        invitation = self.send(us, "invite", "eu", OFFLINE, *of_us)
+        reply = self.send(eu, "accept", invitation["file"], OFFLINE, *of_eu)
+        return invitation, reply, self.peer(us, "accept", reply["file"], OFFLINE)
+
+    def part(self, us, eu):
+        self.peer(us, "remove", "eu", OFFLINE)
+        self.peer(eu, "remove", "us", OFFLINE)
+
+    def test_an_edited_policy_still_decides(self):
+        us, eu = self.side("us", serves=True), self.side("eu")
+        self.pair(us, eu, ["--export", "**"])
+        edited = self.change("us-peers/eu.d/policy.yaml", "  rules:\n", REJECT)
+        self.peer(us, "remove", "eu")
+        self.peer(eu, "remove", "us")
+        self.pair(us, eu, ["--export", "**"])
+        self.assertEqual(self.file("us-peers/eu.d/policy.yaml").read_text(), edited)
+        await_that("one function is denied", lambda: us.link("eu")["functions"]["denied"] == 1)
+
+    def test_other_options_replace_only_a_policy_without_edits(self):
+        us, eu = self.sides()
+        policy = self.file("us-peers/eu.d/policy.yaml")
+        self.exchange(us, eu, ["--export", "vault.*"])
+        self.part(us, eu)
+        self.assertEqual(self.exchange(us, eu, ["--export", "text.*"])[2]["kept"], [])
+        self.assertEqual(("vault" in policy.read_text(), "text" in policy.read_text()), (False, True))
+        edited = self.change(policy, "text.*", "text.upper")
+        for has_record in (True, False):
+            self.part(us, eu)
+            if not has_record:
+                self.file("us-peers/eu.d/exchange.json").unlink()
+            self.assertEqual(self.exchange(us, eu, ["--export", "math.*"])[2]["kept"], [str(policy)])
+            self.assertEqual(policy.read_text(), edited)
+            self.assertIn("math.*", self.file(f"{policy}.new").read_text())
+
+    def test_a_link_returns_with_its_edits_and_the_new_address(self):
+        us, eu = self.sides()
+        link = self.file("eu-peers/us.yaml")
+        self.exchange(us, eu, ["--address", "127.0.0.1:1", "--address", "127.0.0.1:2"])
+        edited = self.change(link, "accept: false\n", "# a shared line\nbandwidth: 10Mbit\naccept: false\n")
+        link.chmod(0o600)
+        self.part(us, eu)
+        reply = self.exchange(us, eu, ["--address", "127.0.0.1:3"])[1]
+        lines = [line.replace("127.0.0.1:1", "127.0.0.1:3") for line in edited.splitlines() if "127.0.0.1:2" not in line]
+        self.assertEqual((link.read_text().splitlines(), link.stat().st_mode & 0o777, reply["kept"]), (lines, 0o600, [str(link)]))
+        edited = self.change(link, "127.0.0.1:3", "127.0.0.1:4")
+        self.part(us, eu)
+        self.exchange(us, eu, ["--address", "127.0.0.1:5"])
+        self.assertEqual(link.read_text(), edited)
+
+    def test_a_link_that_cannot_be_merged_stops_the_command(self):
+        us, eu = self.sides()
+        self.exchange(us, eu)
+        self.file("eu-peers/us.yaml").write_text(json.dumps({"name": "us", "federation": "us", "connect": "127.0.0.1:1", "accept": False,
+                                                            "ca_file": "us.d/ca.pem"}))
+        self.part(us, eu)
+        invitation, before = self.send(us, "invite", "eu"), self.files()
+        self.assertIn("cannot merge", self.send(eu, "accept", invitation["file"], "--import", "**", OFFLINE, code=1)["error"])
+        after = self.files()
+        self.assertEqual({path: after[path] for path in before}, before)
+        self.assertEqual(self.states(eu), {})
+
+    def test_old_files_do_not_restore_a_removed_partner(self):
+        us, eu = self.sides()
+        invitation, reply, _ = self.exchange(us, eu)
+        old = self.edit(invitation["file"])
+        self.part(us, eu)
+        self.assertNotEqual(self.send(us, "invite", "eu")["code"], invitation["code"])
+        self.assertIn("was removed", self.peer(us, "accept", reply["file"], code=1)["error"])
+        self.assertIn("was removed", self.send(eu, "accept", old, code=1)["error"])
+        self.assertEqual((self.states(us), self.states(eu)), ({"eu": "invited"}, {}))
+
+    def test_a_reply_to_a_withdrawn_invitation_does_not_answer_the_next(self):
+        us, eu = self.sides()
+        reply = self.send(eu, "accept", self.send(us, "invite", "eu")["file"], code=2)
+        self.peer(us, "remove", "eu")
+        self.send(us, "invite", "eu")
+        self.assertIn("not the reply", self.peer(us, "accept", reply["file"], code=1)["error"])
+
+    def test_an_invitation_expires_on_both_sides(self):
+        us, eu = self.sides()
+        reply = self.exchange(us, eu)[1]
+        self.part(us, eu)
+        invitation = self.send(us, "invite", "eu", "--expires", "1ms")
+        await_that("the invitation expires", lambda: self.states(us) == {"eu": "expired"})
+        self.assertIn("expired", self.send(eu, "accept", invitation["file"], code=1)["error"])
+        self.assertIn("expired", self.peer(us, "accept", self.edit(reply["file"], reply_to=invitation["code"]), code=1)["error"])
+        self.assertNotEqual(self.send(us, "invite", "eu")["code"], invitation["code"])
+        for expires, words in (("2020-01-01T00:00:00Z", "expired"), ("soon", "not a time"), (1, "not a time")):
+            self.assertIn(words, self.send(eu, "accept", self.edit(invitation["file"], expires=expires), code=1)["error"])
+
+    def test_an_invitation_without_id_and_expiry_is_accepted_again(self):
+        us, eu = self.sides()
+        card = json.loads(self.file(self.send(us, "invite", "eu")["file"]).read_text())
+        plain = self.world.write("plain", json.dumps({key: card[key] for key in card.keys() - {"id", "expires"}}))
+        for _ in range(2):
+            self.send(eu, "accept", plain, OFFLINE)
+            self.peer(eu, "remove", "us", OFFLINE)
+
+    def test_crossed_invitations_give_one_link(self):
+        us, eu = self.side("us", serves=True), self.side("eu", serves=True)
+        of_us = self.edit(self.send(us, "invite", "eu", "--export", "text.*")["file"])
+        of_eu = self.send(eu, "invite", "us", "--import", "text.*", "--prefix", "us.")["file"]
+        self.assertIn("have us accept your invitation", self.send(eu, "accept", of_us, code=1)["error"])
+        reply = self.send(us, "accept", of_eu)
+        self.assertEqual(self.peer(eu, "accept", reply["file"], "--code", reply["code"])["state"], "up")
+        eu.node.await_knows("us.text.upper")
+        self.assertIn("accept: true", self.file("us-peers/eu.yaml").read_text())
+
+    def test_a_repeated_script_changes_nothing(self):
+        us, eu = self.sides()
+        options = ["--export", "text.*"], ["--import", "text.*"]
+        invitation = self.send(us, "invite", "eu", *options[0])
+        first = self.exchange(us, eu, *options)
+        self.assertEqual(first[0], invitation)
+        self.change("us-peers/eu.d/policy.yaml", "  rules:\n", REJECT)
+        before = self.files()
+        self.assertEqual(self.exchange(us, eu, *options), first)
+        self.assertIn("partner already", self.send(us, "invite", "eu", "--export", "**", code=1)["error"])
+        self.assertIn("other options", self.send(eu, "accept", invitation["file"], "--import", "**", code=1)["error"])
+        self.assertEqual(self.files(), before)
+        self.part(us, eu)
+        before = self.files()
+        self.part(us, eu)
+        self.assertEqual(self.files(), before)
+        self.peer(us, "remove", "ap", code=1)
+
+    def test_files_only_leaves_a_running_bridge_alone_until_the_command_is_repeated(self):
+        us, eu = self.side("us"), self.side("eu")
+        invitation, reply, _ = self.exchange(us, eu)
+        self.assertEqual((us.get_json("/v1/links")["links"], eu.get_json("/v1/links")["links"]), ([], []))
+        self.send(eu, "accept", invitation["file"])
+        self.assertEqual(self.peer(us, "accept", reply["file"])["state"], "up")
+        self.assertFalse(self.peer(us, "remove", "eu", OFFLINE)["in_effect"])
+        self.assertEqual(us.link("eu")["state"], "up")
+        self.assertTrue(self.peer(us, "remove", "eu")["in_effect"])
+        await_that("eu is cut off", lambda: eu.link("us")["state"] != "up")
+
+    def test_a_partner_adds_a_bridge_without_a_change_here(self):
+        us, eu = self.side("us"), self.side("eu")
+        self.pair(us, eu)
+        self.ca["eu"].issue("eu-2")
+        self.bridge("eu-2", None, peers_dir="eu-peers")
+        await_that("both bridges are linked", lambda: [link["state"] for link in us.get_json("/v1/links")["links"]].count("up") == 2)
+
+    def test_a_nearly_full_bridge_gets_a_link_for_one_bridge(self):
+        links = [self.link(f"ap{number}", federation=f"ap{number}", max_bridges=16 if number else 15) for number in range(64)]
+        us = self.bridge("us-1", links, starts=False, peers_dir="us-peers", link_listen=f"127.0.0.1:{self.port}")
+        us.federation = "us"
+        self.exchange(us, self.side("eu", starts=False))
+        self.assertIn("max_bridges: 1\n", self.file("us-peers/eu.yaml").read_text())
