@@ -293,17 +293,25 @@ awaits_sibling(const struct bridge *bridge, const struct call *call)
                !instant_reached(call->out.siblings_after, bridge->now.mono));
 }
 
-/* Servers may still call what the previous process offered. Without any session or block, no decision of ours refuses that. */
+/*
+ * Servers may still call what the previous process offered over a link that has had no session yet. No decision of ours
+ * refuses that if no link is blocked, and the others are up and have rejected nothing.
+ */
 static bool
-is_new_and_alone(const struct bridge *bridge)
+is_new_and_incomplete(const struct bridge *bridge)
 {
-    bool alone = instant_between(bridge->started_at, bridge->now.mono) <
-                 bridge->config.restart_grace_ns + SIBLINGS_CACHE_NS;
-    for (uint32_t i = 0; alone && i < bridge->config.link_count; i++) {
-        alone = bridge->ports[i].session.stats.sessions == 0 &&
-                !bridge_port_is_blocked(&bridge->ports[i]);
+    bool may_ask = instant_between(bridge->started_at, bridge->now.mono) <
+                   bridge->config.restart_grace_ns + SIBLINGS_CACHE_NS;
+    bool lacks_table = bridge->config.link_count == 0;
+    for (uint32_t i = 0; may_ask && i < bridge->config.link_count; i++) {
+        const struct link_port *port = &bridge->ports[i];
+        bool is_new = port->session.stats.sessions == 0;
+        bool accepts_all = port->session.state == LINK_UP && port->wish == LINK_WISH_ON &&
+                           rib_link_counts(bridge->rib, i)->imports_rejected == 0;
+        may_ask = (is_new || accepts_all) && !bridge_port_is_blocked(port);
+        lacks_table = lacks_table || is_new;
     }
-    return alone;
+    return may_ask && lacks_table;
 }
 
 /* A sibling is better than an outage, an open breaker, or a table that this new process lacks. */
@@ -317,7 +325,7 @@ asks_siblings(
     if (best->import != NULL) {
         return best->rank == HOP_FAILING && !call->in.from_sibling;
     }
-    return best->rank == HOP_EXPECTED || is_new_and_alone(bridge);
+    return best->rank == HOP_EXPECTED || is_new_and_incomplete(bridge);
 }
 
 static void
