@@ -190,8 +190,10 @@ all_links(const struct bridge *bridge, bool (*passes)(const struct link_port *po
 static bool
 is_up_or_unwanted(const struct link_port *port)
 {
-    return link_session_shown_state(&port->session) == LINK_UP || port->wish == LINK_WISH_OFF ||
-           port->wish == LINK_WISH_DRAINED || port->wish == LINK_WISH_GONE;
+    const struct link_session *session = &port->session;
+    return (link_session_shown_state(session) == LINK_UP && session->stats.stalls == 0) ||
+           port->wish == LINK_WISH_OFF || port->wish == LINK_WISH_DRAINED ||
+           port->wish == LINK_WISH_GONE;
 }
 
 static bool

@@ -163,6 +163,8 @@ static const struct yaml_key link_keys[] = {
         .on_reload = YAML_LIVE),
     YAML_TEXT(struct config_link, congestion_control, "congestion_control", .fallback = "bbr",
         .check = check_algorithm, .on_reload = YAML_LIVE),
+    YAML_NUMBER(struct config_link, mss, "mss", .min = 256, .max = 9000, .omit_absent = true,
+        .on_reload = YAML_LIVE),
     YAML_TEXT(struct config_link, policy, "policy", .on_reload = YAML_LIVE),
     YAML_GROUPS(struct config_link, probes, probe_count, &config_probe_shape, "probes",
         .max = PROBES_MAX, .on_reload = YAML_LIVE),
@@ -186,6 +188,11 @@ config_link_check(struct config_link *link, const char *folder, struct yaml_erro
     if (!connects && (link->proxy != NULL || link->server_name != NULL)) {
         yaml_errors_add(errors, YAML_WARNING, yaml_place(link->yaml),
             "%s: proxy and server_name have no effect without connect", yaml_path(link->yaml).text);
+    }
+    if (!connects && link->mss != 0) {
+        yaml_errors_add(errors, YAML_WARNING, yaml_place(yaml_find(link->yaml, "mss")),
+            "%s: mss has no effect without connect", yaml_path(link->yaml).text);
+        yaml_errors_hint(errors, "set it on the bridge that dials; it limits both directions");
     }
     if ((link->cert_file == NULL) != (link->key_file == NULL)) {
         yaml_errors_add(errors, YAML_ERROR, yaml_place(link->yaml),

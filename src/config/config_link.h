@@ -33,6 +33,7 @@ struct config_link {
     const char *bandwidth;
     enum config_compression compression;
     const char *congestion_control;
+    uint32_t mss; /* 0: absent */
     struct config_probe *probes;
     size_t probe_count;
     uint64_t frame_size_max;

@@ -100,6 +100,7 @@ struct event {
     bool for_good;           /* EVENT_STOP: no restart follows */
     bool can_hand_over;      /* EVENT_STOP */
     bool success;            /* EVENT_RESULT */
+    bool stalled;            /* EVENT_REFUSED on PORT_LINK: TCP connected, but the handshake hung */
     uint64_t retry_after_ns; /* EVENT_REFUSED: the far side asks for this pause; 0: for none */
 };
 
@@ -126,6 +127,7 @@ struct action {
     bool keep_reading;
     uint16_t code;
     uint32_t worker; /* ACTION_EXECUTE: index of the worker in the configuration */
+    uint32_t mss;    /* ACTION_DIAL on PORT_LINK: the largest TCP segment; 0: no limit */
     uint64_t ticket;
     uint64_t timeout_ns;
     struct span address; /* ACTION_DIAL: ws://host:port, wss://host:port, or host:port for a link */

@@ -185,8 +185,9 @@ on_frame(void *owner, struct link_conn *conn, struct span bytes)
 }
 
 static void
-on_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns)
+on_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns, bool stalled)
 {
+    (void)stalled;
     (void)owner;
     (void)retry_after_ns;
     (void)user;

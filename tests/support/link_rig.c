@@ -38,8 +38,9 @@ on_opened(void *owner, struct link_conn *conn, const struct link_peer *peer)
 }
 
 static void
-on_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns)
+on_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns, bool stalled)
 {
+    (void)stalled;
     struct rig_side *side = owner;
     ck_assert(!side->inside);
     side->refused++;

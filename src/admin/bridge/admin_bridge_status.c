@@ -18,13 +18,14 @@ readiness(const struct admin_bridge *admin)
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
         struct reason reason;
-        if (link.state == LINK_UP || link.disabled || link.drained || link.spare) {
+        bool stalls = link.state == LINK_UP && link.session->stalls > 0;
+        if ((link.state == LINK_UP && !stalls) || link.disabled || link.drained || link.spare) {
             continue;
         }
         reason_set(&reason, "link '%.*s' is %s", SPAN_ARGS(link.name),
-            bridge_link_view_name(bridge_link_view(&link)));
-        if (link.session->last_reason[0] != '\0') {
-            reason_add(&reason, ": %s", link.session->last_reason);
+            stalls ? "stalling" : bridge_link_view_name(bridge_link_view(&link)));
+        if (stalls || link.session->last_reason[0] != '\0') {
+            reason_add(&reason, ": %s", stalls ? LINK_STALL_ADVICE : link.session->last_reason);
         }
         (void)json_array_append_new(reasons, admin_string(reason.text));
     }

@@ -143,7 +143,9 @@ admin_link_describe(const struct admin_link *link)
     set_path(json, "session.last_reason", admin_string_or_null(session->last_reason));
     bool is_fault = stats->state != LINK_UP && !stats->spare && !stats->disabled && !stats->drained;
     set_path(json, "session.remedy",
-        admin_string_or_null(is_fault ? link_remedy(session->last_reason) : NULL));
+        admin_string_or_null(session->stalls > 0 ? LINK_STALL_ADVICE
+                             : is_fault          ? link_remedy(session->last_reason)
+                                                 : NULL));
     set_path(json, "health.rtt_band",
         json_string(link_rtt_band_name(link_health_rtt_band(&session->health))));
     return json;

@@ -69,8 +69,11 @@ add_compression(struct admin_metrics *metrics, const struct admin_link *link)
 static json_t *
 describe_socket(const struct admin_link *link)
 {
-    const struct link_progress *socket = &link->stats.session->socket;
-    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o}", "congestion_control",
+    const struct link_session_stats *session = link->stats.session;
+    const struct link_progress *socket = &session->socket;
+    return json_pack("{s:o,s:b,s:o,s:o,s:o,s:o,s:o,s:o}", "mss",
+        session->mss == 0 ? json_null() : admin_u64(session->mss), "mss_guessed",
+        session->mss_guessed, "congestion_control",
         admin_string_or_null(socket->congestion_control), "segments_sent",
         admin_u64(socket->segments_sent), "retransmissions", admin_u64(socket->retransmissions),
         "busy_seconds", admin_seconds(socket->busy_us * US_NS), "send_buffer_limited_seconds",
@@ -219,6 +222,7 @@ const struct admin_link_stat admin_link_stats[] = {
     { "session.dials", SESSION(dials) },
     { "session.dials_refused", "mpreg_link_dials_refused_total",
         "Dials that reached nobody, or were refused.", SESSION(dials_refused) },
+    { "session.stalls", SESSION(stalls) },
     { "session.frames_received", SESSION(frames_received) },
     { "session.frames_refused", SESSION(frames_refused) },
     { "session.sequence_sent", SESSION(sequence_sent) },

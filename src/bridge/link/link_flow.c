@@ -338,15 +338,23 @@ link_flow_update_traffic(struct link_session *session, struct instant now)
 }
 
 bool
-link_session_is_silent(const struct link_session *session, struct instant now)
+link_flow_is_overdue(const struct link_session *session, struct instant now)
 {
     const struct link_flow *flow = &session->sender.flow;
+    return flow->one_way || instant_between(flow->asked_at, now) > overdue_ns(session);
+}
+
+bool
+link_session_is_silent(const struct link_session *session, struct instant now)
+{
     /* A move that takes this long has not found its new connection. */
     if (link_session_is_moving(session)) {
-        return instant_between(now, session->suspension.cut_at) + 2 * overdue_ns(session) <
-               LINK_MOVE_WITHIN_NS;
+        return session->stats.stalls > 0 ||
+               instant_between(now, session->suspension.cut_at) + 2 * overdue_ns(session) <
+                   LINK_MOVE_WITHIN_NS;
     }
-    return flow->one_way || instant_between(flow->asked_at, now) > overdue_ns(session);
+    return (session->stats.stalls > 0 && link_session_is_greeted(session)) ||
+           link_flow_is_overdue(session, now);
 }
 
 struct instant

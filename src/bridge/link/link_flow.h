@@ -41,6 +41,9 @@ MUST_CHECK bool link_flow_receive_mark(struct link_session *session, const struc
 void link_flow_receive_progress(struct link_session *session, const struct link_progress *progress);
 void link_flow_receive_drained(struct link_session *session);
 
+/* The far side should have answered on this connection by now. */
+bool link_flow_is_overdue(const struct link_session *session, struct instant now);
+
 /* The timeout of a call that arrives now, less its time in transit. */
 uint32_t link_flow_remaining_ms(
     const struct link_session *session, uint32_t timeout_ms, struct instant now);

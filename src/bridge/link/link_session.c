@@ -37,6 +37,9 @@ receive_refused(struct link_session *session, const struct link_turn *turn)
         return;
     }
     session->stats.dials_refused++;
+    if (turn->event->stalled) {
+        link_session_note_stalled_dial(session, turn->now.mono);
+    }
     LOG_WARN(session->log, "link.refused", LOG_SPAN("link", config->name),
         LOG_SPAN("address", address), LOG_SPAN("reason", turn->event->reason));
     if (session->state == LINK_DOWN) {
@@ -208,6 +211,7 @@ link_session_reconfigure(struct link_session *session, const struct link_session
     CHECK(config->address_count <= LINK_ADDRESSES_MAX);
     session->address_dialed = find_address(&session->config, session->address_dialed, config);
     session->address_held = find_address(&session->config, session->address_held, config);
+    session->mtu.guess = config->mss == session->config.mss ? session->mtu.guess : 0;
     session->config = *config;
     session->config.keepalive_ns = keepalive_ns;
     session->keepalive_next_ns = link_session_keepalive_ns(config->keepalive_ns);
@@ -405,6 +409,7 @@ link_session_stop(struct link_session *session, enum link_error_code error, stru
             LOG_TEXT("reason", session->stats.last_reason));
     }
     link_session_forget_suspended(session, actions->arena);
+    link_session_clear_stalls(session);
     link_session_forget_connection(session);
 }
 

@@ -80,6 +80,9 @@
 #define LINK_KEEPALIVE_MIN_NS (100 * MS_NS)
 #define LINK_KEEPALIVE_MAX_NS (60 * SEC_NS)
 
+#define LINK_STALL_ADVICE                                                                          \
+    "if the path drops large packets, correct its MTU, or set links[].mss on the side that dials"
+
 enum link_state {
     LINK_DOWN = 0,
     LINK_GREETING, /* connected and authenticated; HELLO is out, the far side's is awaited */
@@ -115,6 +118,7 @@ struct link_session_config {
     uint64_t keepalive_ns;
     uint32_t
         frame_size_max; /* what we take: told in HELLO, and held by the host; 0: LINK_FRAME_SIZE_MAX */
+    uint32_t mss;       /* the largest TCP segment of a dial; 0: what the system finds */
     uint64_t dial_timeout_ns;
     uint64_t greeting_timeout_ns; /* from connection to HELLO */
     struct link_retry_config retry;
@@ -152,6 +156,7 @@ struct link_delivery {
     struct link_frame frame;
     enum link_error_code error; /* CUT, MOVING, DOWN */
     struct span reason;         /* likewise: for people; dies with the step */
+    bool stalled;               /* CUT, MOVING: the connection made no progress */
     bool announced;             /* DOWN: for a restart that the far side has announced */
 };
 
@@ -163,6 +168,9 @@ struct link_session_stats {
         flaps; /* connections that broke after the greeting, other than by our own stop or a move */
     uint64_t dials;
     uint64_t dials_refused;
+    uint64_t stalls;  /* connections in a row without progress; above 0, the link is failing */
+    uint32_t mss;     /* the limit with which the connection was dialed; 0: none */
+    bool mss_guessed; /* `mss` is not the configured one: larger segments did not pass */
     uint64_t frames_received;
     uint64_t frames_refused;
     uint64_t rtt_ns; /* of the newest pong of this session; 0: none yet */
@@ -210,6 +218,15 @@ struct link_suspension {
     uint32_t dials_left; /* that may reach another bridge before one of those is taken instead */
     size_t bridge_size;
     char bridge[LINK_BRIDGE_NAME_MAX];
+};
+
+/* The search for a TCP segment size that passes (link_session_mtu.c). A size of 0 is no limit. */
+struct link_mtu {
+    uint32_t guess;       /* the size for all dials, since a larger one has stalled */
+    uint32_t trial;       /* the size until the next greeting, since a handshake has stalled */
+    uint32_t dialed;      /* the size of the last dial */
+    bool needs_check;     /* the connection has the trial size, so the usual size is to be dialed */
+    bool follows_silence; /* a connection ended in silence, and no later one has made progress */
 };
 
 /* Flow control on the current connection. */
@@ -282,6 +299,7 @@ struct link_session {
     uint64_t number;             /* of this session, drawn by us: our HELLO's `session` */
     bool offers; /* GREETING: our HELLO has offered to go on with the suspended one */
     struct link_suspension suspension;
+    struct link_mtu mtu;
     struct link_sender sender;
     struct buf
         unsent_calls; /* u64 ids of the calls that were still queued when the session ended */
@@ -369,7 +387,7 @@ bool link_session_admits_call(
 bool link_session_admits_reply(
     struct link_session *session, const struct link_call *call, struct instant now);
 
-/* An answer of the far side is overdue. The connection stays until the hold time is over. */
+/* An answer of the far side is overdue, or connections stall. The connection stays until the hold time is over. */
 bool link_session_is_silent(const struct link_session *session, struct instant now);
 
 /* Ending the session now would lose no message in either direction. */

@@ -20,6 +20,7 @@ link_session_dial(struct link_session *session, struct instant now, struct actio
     action->link = config->name;
     action->ticket = session->dial_ticket;
     action->timeout_ns = config->dial_timeout_ns;
+    action->mss = link_session_choose_mss(session, now);
     session->address_dialed = session->address_next;
     action->address = config->addresses[session->address_next];
     session->address_next = (session->address_next + 1) % config->address_count;

@@ -115,6 +115,8 @@ link_session_forget_connection(struct link_session *session)
     session->far_restart_ns = 0;
     session->far_synced = false;
     session->offers = false;
+    session->stats.mss = 0;
+    session->stats.mss_guessed = false;
     session->unacked = 0;
     session->unacked_size = 0;
     session->far = (struct link_hello){ 0 };
@@ -185,6 +187,7 @@ link_session_fall(struct link_session *session, const struct link_turn *turn)
     bool greeted = link_session_is_greeted(session);
     uint64_t lasted_ns = greeted ? instant_between(stats->up_since, turn->now.mono) : 0;
     if (greeted) {
+        bool stalled = link_session_count_stall(session, turn->now.mono);
         bool suspended = link_session_suspend(session, turn);
         bool moving = link_session_is_moving(session);
         if (stopped_unannounced(session)) {
@@ -193,7 +196,7 @@ link_session_fall(struct link_session *session, const struct link_turn *turn)
         bool restarts = session->far_restart_ns > 0;
         session->restart_until.ns = restarts ? turn->now.mono.ns + session->far_restart_ns : 0;
         session->upgrade_until.ns = session->far_drains ? turn->now.mono.ns + LINK_UPGRADE_NS : 0;
-        stats->flaps += !moving && !restarts;
+        stats->flaps += stalled || (!moving && !restarts);
         if (!moving) {
             link_session_keep_end(session);
         }
@@ -203,6 +206,7 @@ link_session_fall(struct link_session *session, const struct link_turn *turn)
             moving      ? LINK_DELIVERS_MOVING
             : suspended ? LINK_DELIVERS_CUT
                         : LINK_DELIVERS_DOWN);
+        turn->delivery->stalled = stalled && suspended;
     }
     link_retry_note_session(&session->retry, lasted_ns);
     log_end(session, greeted, lasted_ns);

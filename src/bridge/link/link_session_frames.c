@@ -111,6 +111,7 @@ enter_greeted(
     stats->rtt_ns = 0;
     link_session_recall_end(session);
     hear(session, turn->now.mono);
+    link_session_note_greeting(session);
     LOG_INFO(session->log, "link.greeted", LOG_SPAN("link", session->config.name),
         LOG_SPAN("bridge", bridge), LOG_U64("dialed", session->dialed),
         LOG_U64("session", session->number), LOG_U64("far_session", hello->session),
@@ -440,10 +441,13 @@ receive_negotiated(
         receive_cancel(session, turn, frame);
     } else if (frame->type != LINK_FRAME_MARK) {
         receive_piece(session, turn, frame);
-    } else if (acknowledge(session, turn, frame->mark.received) &&
-               !link_flow_receive_mark(session, &frame->mark, turn->now.mono, turn->actions)) {
+    } else if (!acknowledge(session, turn, frame->mark.received)) {
+        return;
+    } else if (!link_flow_receive_mark(session, &frame->mark, turn->now.mono, turn->actions)) {
         link_session_refuse_frame(
             session, turn, LINK_ERROR_PROTOCOL, SPAN("an echo without its MARK"), SPAN_NONE);
+    } else if (frame->mark.is_echo) {
+        link_session_note_echo(session, frame->mark.echoed_ns);
     }
 }
 

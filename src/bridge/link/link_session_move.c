@@ -7,7 +7,8 @@
  * was dialed, it asks for that with its PINGs. A far side of an earlier version skips the request; its connection is cut
  * off after a while, so that it dials and resumes.
  *
- * An end that has dialed also dials again when its connection falls silent: the address may lead to another host by now.
+ * An end that has dialed also dials again when its connection falls silent: the address may lead to another host by now,
+ * or the path may need smaller segments (link_session_mtu.c).
  */
 #include "base/check.h"
 #include "base/minmax.h"
@@ -84,12 +85,18 @@ void
 link_session_redial_if_silent(struct link_session *session, const struct link_turn *turn)
 {
     uint64_t round_trip_ns = max_u64(session->sender.path.round_trip_ns, session->stats.rtt_ns);
+    const struct link_flow *flow = &session->sender.flow;
+    /* The far side is still heard when only our large packets vanish. */
+    bool unheard = flow->one_way && session->sender.outbox.in_flight > LINK_MSS_LEAST &&
+                   !link_session_far_may_pause(session);
     const struct instant since = {
-        .ns = max_u64(session->sender.flow.asked_at.ns, session->redialed_at.ns),
+        .ns = max_u64(unheard ? flow->unechoed_at.ns : flow->asked_at.ns, session->redialed_at.ns),
     };
-    if (can_dial_again(session) && can_move(session) && link_flow_has_segments(session) &&
-        instant_between(since, turn->now.mono) >=
-            max_u64(REDIAL_MIN_NS, REDIAL_ROUND_TRIPS * round_trip_ns)) {
+    bool silent = link_flow_has_segments(session) &&
+                  instant_between(since, turn->now.mono) >=
+                      max_u64(REDIAL_MIN_NS, REDIAL_ROUND_TRIPS * round_trip_ns);
+    if (can_dial_again(session) && can_move(session) && (silent || session->mtu.needs_check)) {
+        session->mtu.needs_check = false;
         session->redialed_at = turn->now.mono;
         dial_again(session, turn);
     }

@@ -64,6 +64,7 @@ greet_newcomer(struct link_session *session, const struct link_turn *turn)
     session->move_at = is_outdated ? (struct instant){ .ns = 0 } : INSTANT_NEVER;
     session->moves_asked = 0;
     session->greet_by = instant_after(turn->now.mono, session->config.greeting_timeout_ns);
+    session->stats.mss = session->dialed ? session->mtu.dialed : 0;
     session->stats.heard_at = turn->now.mono;
     session->stats.far_certificate_end = event->identity.certificate_end;
     link_session_send_hello(session, turn);

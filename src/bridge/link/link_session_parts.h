@@ -5,7 +5,7 @@
  *   link_session.c          states, dials, timers
  *   link_session_newcomer.c which connection is the session's    link_session_frames.c  what comes on it
  *   link_session_resume.c   a session goes on over another connection
- *   link_session_end.c      a connection ends
+ *   link_session_end.c      a connection ends                    link_session_mtu.c     stalls, the segment size
  *   link_session_send.c     control frames go out                link_session_messages.c calls, replies, table updates
  *   link_session_suspend.c  what is kept meanwhile               link_session_state.c   names
  *   link_scheduler.c        whose turn it is                     link_flow.c            how much may leave
@@ -16,6 +16,10 @@
 #include "bridge/link/link_session.h"
 
 #define LINK_REASON_SIZE sizeof(((struct link_session_stats *)0)->last_reason)
+
+/* TCP segment sizes that fit the smallest MTU of IPv6, and that of IPv4. */
+#define LINK_MSS_TUNNEL 1200u
+#define LINK_MSS_LEAST  536u
 
 /* One call of link_session_step() or link_session_fail(). */
 struct link_turn {
@@ -53,6 +57,25 @@ void link_session_redial_if_silent(struct link_session *session, const struct li
 /* link_session_move.c: at `move_at`, and when a PING asks for it. Greeted only. */
 void link_session_make_move(struct link_session *session, const struct link_turn *turn);
 void link_session_hear_move(struct link_session *session, struct instant now);
+
+/* link_session_mtu.c: the TCP segment size for a dial that begins now; 0: no limit. */
+uint32_t link_session_choose_mss(struct link_session *session, struct instant now);
+
+/* link_session_mtu.c: the evidence. `echoed_ns` is when the MARK left, by the session's clock. */
+void link_session_note_stalled_dial(struct link_session *session, struct instant now);
+void link_session_note_greeting(struct link_session *session);
+void link_session_note_echo(struct link_session *session, uint64_t echoed_ns);
+void link_session_clear_stalls(struct link_session *session);
+
+/* link_session_mtu.c: the greeted connection ends. true: it was a stall. */
+bool link_session_count_stall(struct link_session *session, struct instant now);
+
+/* The far side limits table updates, and stops reading while it gets too many (link_session_pause()). */
+static inline bool
+link_session_far_may_pause(const struct link_session *session)
+{
+    return (session->sender.features & LINK_FEATURE_LARGE_BATCHES) == 0;
+}
 
 /* In DOWN, when nothing is under way: the next dial comes after a pause. */
 void link_session_arm_retry(struct link_session *session, struct instant now);

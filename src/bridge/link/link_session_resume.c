@@ -24,6 +24,9 @@ link_session_resume(
     struct link_session *session, const struct link_turn *turn, const struct link_hello *hello)
 {
     struct link_outbox *outbox = &session->sender.outbox;
+    if (hello->received > outbox->acked && link_session_far_may_pause(session)) {
+        link_session_clear_stalls(session); /* the far side was reading, only slowly */
+    }
     if (hello->received < outbox->acked || hello->received > outbox->added) {
         give_up(session, turn, LINK_ERROR_SEQUENCE,
             SPAN("HELLO has received a number that was not sent, or less than an earlier ACK"));
@@ -47,6 +50,7 @@ link_session_end_suspended(struct link_session *session, const struct link_turn 
     LOG_WARN(session->log, "link.session_over", LOG_SPAN("link", session->config.name),
         LOG_TEXT("reason", session->stats.last_reason));
     session->stats.flaps += link_session_is_moving(session);
+    link_session_clear_stalls(session);
     link_session_forget_suspended(session, turn->actions->arena);
     *turn->delivery = (struct link_delivery){
         .kind = LINK_DELIVERS_DOWN,

@@ -140,6 +140,9 @@ act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *deliver
     if (is_deaf_to(bridge, link, delivery->kind)) {
         return;
     }
+    if (delivery->stalled) {
+        link_damping_flap(bridge, link, now);
+    }
     switch (delivery->kind) {
     case LINK_DELIVERS_NOTHING:
     case LINK_DELIVERS_DRAIN:

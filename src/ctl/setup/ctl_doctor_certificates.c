@@ -103,7 +103,8 @@ visit(struct doctor *doctor, const struct config_link *link, const struct value_
     const struct link_target target = { .link = span_from_text(link->name),
         .host = address->host,
         .port = address->port,
-        .federation = link->federation };
+        .federation = link->federation,
+        .mss = link->mss };
     if (config_link_options(link, &options) &&
         link_visit(doctor->tls, &options, &target, &far, &reason)) {
         report_far(doctor, link, far.bridge, far.expiries.of[TLS_ITEM_CERTIFICATE].end);

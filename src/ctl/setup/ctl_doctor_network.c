@@ -76,6 +76,28 @@ look_at_damping(struct doctor *doctor, const json_t *link)
     }
 }
 
+static void
+look_at_mtu(struct doctor *doctor, const struct config_link *link, const json_t *state)
+{
+    const json_t *socket = json_object_get(state, "socket");
+    const json_t *session = json_object_get(state, "session");
+    double stalls = ctl_real(session, "stalls");
+    double mss = ctl_real(socket, "mss");
+    if (stalls > 0) {
+        doctor_find(doctor, DOCTOR_FAULT, ctl_text(session, "remedy"),
+            "link %s connects but carries nothing (%.0f in a row), as with a wrong MTU",
+            ctl_text(state, "name"), stalls);
+    } else if (json_is_true(json_object_get(socket, "mss_guessed")) &&
+               (link->mss == 0 || link->mss > mss)) {
+        struct reason help;
+        reason_set(&help, "correct the MTU of the path, or write mss: %.0f in this link", mss);
+        doctor_find(doctor, DOCTOR_WARNING, help.text,
+            "link %s: the path drops large packets (an MTU black hole); segments of %.0f bytes "
+            "pass",
+            ctl_text(state, "name"), mss);
+    }
+}
+
 void
 doctor_look_at_paths(struct doctor *doctor)
 {
@@ -86,6 +108,12 @@ doctor_look_at_paths(struct doctor *doctor)
     for (size_t i = 0; i < doctor->config->link_count; i++) {
         const struct config_link *link = &doctor->config->links[i];
         const json_t *socket = json_object_get(doctor_link(doctor, link->name), "socket");
+        CTL_EACH (member, doctor->links) {
+            if (span_is(
+                    link_name_of_member(span_from_text(ctl_text(member, "name"))), link->name)) {
+                look_at_mtu(doctor, link, member);
+            }
+        }
         if (doctor_link_is_up(doctor, link->name) &&
             ctl_text(socket, "congestion_control")[0] != '\0') {
             look_at_algorithm(doctor, link, socket);

@@ -290,6 +290,7 @@ link_dial(struct link_host *host, const struct link_target *target)
         return NULL;
     }
     conn->user = target->user;
+    conn->mss = target->mss;
     conn->connect_timeout_ns = time_or(target->connect_timeout_ns, conn->connect_timeout_ns);
     conn->handshake_timeout_ns = time_or(target->handshake_timeout_ns, conn->handshake_timeout_ns);
     const char *fault = link_setup_aim(conn, target);

@@ -103,8 +103,10 @@ struct link_callbacks {
     /*
      * A dial has failed. The peer asks for a pause of at least retry_after_ns; 0: it does not. The handle that
      * link_dial() gave dies with this call. An empty reason: its group is connected to each bridge that it could reach.
+     * `stalled`: TCP connected, but the handshake hung.
      */
-    void (*on_refused)(void *owner, void *user, const char *reason, uint64_t retry_after_ns);
+    void (*on_refused)(
+        void *owner, void *user, const char *reason, uint64_t retry_after_ns, bool stalled);
 
     /* Somebody came and was not let in, or turned away at the door: for the log. */
     void (*on_rejected)(void *owner, const char *address, const char *reason);
@@ -193,6 +195,7 @@ struct link_target {
     const char *federation;        /* what the peer's certificate must name; NULL: any */
     uint64_t connect_timeout_ns;   /* 0: the configuration's */
     uint64_t handshake_timeout_ns; /* 0: the configuration's */
+    uint32_t mss;                  /* the largest TCP segment, in both directions; 0: no limit */
     void *user;
 };
 

@@ -151,6 +151,10 @@ link_conn_drop(struct link_conn *conn, const char *reason)
     if (conn->state == LINK_CONN_GONE) {
         return;
     }
+    /* The peer's timer may end a handshake that hangs just before ours does. */
+    conn->stalled = (conn->state == LINK_CONN_HANDSHAKING || conn->state == LINK_CONN_ADMITTING) &&
+                    conn->setup.state == LINK_SETUP_DONE &&
+                    uv_timer_get_due_in(&conn->timer) * MS_NS < conn->handshake_timeout_ns / 2;
     if (conn->state != LINK_CONN_CLOSING) {
         reason_set(&conn->reason, "%s", reason);
     }
@@ -237,7 +241,7 @@ report(struct link_conn *conn)
         callbacks->on_closed(callbacks->owner, conn, conn->reason.text);
     } else if (conn->dialed) {
         callbacks->on_refused(
-            callbacks->owner, conn->user, conn->reason.text, conn->retry_after_ns);
+            callbacks->owner, conn->user, conn->reason.text, conn->retry_after_ns, conn->stalled);
     } else {
         conn->host->handshakes[conn->outcome]++;
         if (conn->outcome != LINK_HANDSHAKE_SILENT) {

@@ -156,6 +156,8 @@ struct link_conn {
     /* A dial's own. */
     char host_name[LINK_HOST_NAME_SIZE];
     uint16_t port;
+    uint32_t mss;
+    bool stalled;                             /* for on_refused */
     char expected[TLS_IDENTITY_NAME_MAX + 1]; /* federation; empty: any */
     uint64_t connect_timeout_ns;
     uint64_t handshake_timeout_ns;

@@ -7,8 +7,10 @@
  * first that is connected wins, and the others are closed. So an address that leads nowhere, as IPv6 does in
  * many a network, costs a quarter of a second and not a timeout. The name is looked up for each dial anew (host/system/names.h); a number needs no lookup.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "host/link/link_conn.h"
 
@@ -131,6 +133,23 @@ on_connected(uv_connect_t *request, int status)
     proceed(conn);
 }
 
+/* The SYN announces the size, so it limits the peer too. Returns 0 or an error of libuv. */
+static int
+open_with_mss(uv_tcp_t *tcp, int family, int mss)
+{
+    int descriptor = socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (descriptor < 0) {
+        return uv_translate_sys_error(errno);
+    }
+    int status = setsockopt(descriptor, IPPROTO_TCP, TCP_MAXSEG, &mss, sizeof(mss)) == 0
+                     ? uv_tcp_open(tcp, descriptor)
+                     : uv_translate_sys_error(errno);
+    if (status != 0) {
+        (void)close(descriptor);
+    }
+    return status;
+}
+
 /* The next address, which there is. false: no memory. */
 static bool
 begin_attempt(struct link_conn *conn, struct instant now)
@@ -149,7 +168,11 @@ begin_attempt(struct link_conn *conn, struct instant now)
     list_push(&conn->racing, &socket->racing);
     socket->give_up_at = instant_after(now, conn->connect_timeout_ns);
     socket->connect.data = socket;
-    int status = uv_tcp_connect(&socket->connect, &socket->tcp, address, on_connected);
+    int status =
+        conn->mss == 0 ? 0 : open_with_mss(&socket->tcp, address->sa_family, (int)conn->mss);
+    if (status == 0) {
+        status = uv_tcp_connect(&socket->connect, &socket->tcp, address, on_connected);
+    }
     conn->next_at = instant_after(now, status == 0 ? ATTEMPT_DELAY_NS : 0);
     if (status != 0) {
         note_failure(socket, uv_strerror(status));

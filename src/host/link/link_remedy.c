@@ -39,7 +39,7 @@ static const struct {
     { { "no memory", "out of memory", "no room" }, "raise memory_max on the side that reports it" },
     { { "cluster_id mismatch", "another federation; use" }, "set cluster.cluster_id to that of the nodes" },
     { { "nothing heard", "no HELLO came", "handshake was not over", "slow reader" },
-        "check the network for loss, and the far host for overload" },
+        "check the network for loss and for its MTU (links[].mss), and the far host for overload" },
     { { "onnection refused" }, "start the program at that address, or correct the address; a firewall may also reject it" },
     { { "no answer within", "timed out", "unreachable", "no route" },
         "check the address, and let its port through the firewalls on the way" },

@@ -28,8 +28,9 @@ on_opened(void *owner, struct link_conn *conn, const struct link_peer *peer)
 }
 
 static void
-on_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns)
+on_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns, bool stalled)
 {
+    (void)stalled;
     struct visit *visit = owner;
     (void)user;
     (void)retry_after_ns;

@@ -89,6 +89,7 @@ dial_link(struct runtime *runtime, struct runtime_dial *dial, const struct actio
         .host = host,
         .port = port,
         .connect_timeout_ns = action->timeout_ns,
+        .mss = action->mss,
         .user = dial,
     };
     return link_dial(runtime->links, &target) != NULL;

@@ -36,7 +36,7 @@ ws_opened(void *owner, struct ws_conn *ws)
 }
 
 static void
-dial_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns)
+dial_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns, bool stalled)
 {
     struct runtime *runtime = owner;
     struct runtime_dial *dial = user;
@@ -46,6 +46,7 @@ dial_refused(void *owner, void *user, const char *reason, uint64_t retry_after_n
         .ticket = dial->ticket,
         .reason = span_from_text(reason),
         .retry_after_ns = retry_after_ns,
+        .stalled = stalled,
     };
     list_remove(&dial->link);
     mem_give(&runtime->dial_mem, dial, sizeof(*dial));
@@ -55,7 +56,7 @@ dial_refused(void *owner, void *user, const char *reason, uint64_t retry_after_n
 void
 runtime_dial_refused(void *owner, void *user, const char *reason)
 {
-    dial_refused(owner, user, reason, 0);
+    dial_refused(owner, user, reason, 0, false);
 }
 
 static void

@@ -200,7 +200,7 @@ static const char other_bridge[] =
     "  - {name: eu, federation: europe, bridge: eu-1, connect: 'eu.example:2', accept: true,\n"
     "     ca_file: b.pem, crl_file: b.pem, cert_file: b.pem, key_file: b.pem,\n"
     "     identity: eu.example, server_name: eu.example, proxy: 'http://proxy.example:1',\n"
-    "     bandwidth: 10Mbit/s, compression: off, congestion_control: cubic,\n"
+    "     bandwidth: 10Mbit/s, compression: off, congestion_control: cubic, mss: 1300,\n"
     "     frame_max: 4MiB, probes: [{function: p, args: [1], every: 5s, timeout: 1s, fail_after: "
     "1,\n"
     "     ok_after: 1}]}\n"

@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_link_session_mtu.c - connections without progress, and the segment size of the next dial. */
+#include "tests/support/link_world.h"
+
+#define FEATURES (LINK_FEATURE_SEGMENTS | LINK_FEATURE_LARGE_BATCHES)
+
+static uint64_t far_features;
+static uint64_t far_received;
+
+static struct link_session_config
+config_with(uint32_t mss)
+{
+    struct link_session_config config = sample_config();
+    config.resume_window_ns = 30 * SEC_NS;
+    config.fragment_size = LINK_FRAGMENT_SIZE;
+    config.keepalive_ns = 2 * SEC_NS;
+    config.mss = mss;
+    return config;
+}
+
+static void
+begin_with(uint32_t mss)
+{
+    const struct link_session_config config = config_with(mss);
+    renew(&config);
+    far_features = FEATURES;
+    far_received = 0;
+    start();
+}
+
+/* Time passes without a word from the far side. Returns the size of the next dial. */
+static uint32_t
+await_dial(void)
+{
+    while (count_actions(ACTION_DIAL) == 0) {
+        pass_to_deadline();
+    }
+    uint32_t i = 0;
+    while (actions.list[i].kind != ACTION_DIAL) {
+        i++;
+    }
+    return actions.list[i].mss;
+}
+
+static void
+greet(void)
+{
+    struct link_frame hello = sample_hello();
+    (void)open_to(SPAN("eu"), SPAN("eu-1"));
+    hello.hello.features = far_features;
+    hello.hello.resume = session.offers ? session.number : 0;
+    hello.hello.received = far_received;
+    hear(&hello);
+    ck_assert(link_session_is_greeted(&session));
+}
+
+static void
+hear_mark(bool is_echo)
+{
+    uint8_t bytes[LINK_MARK_SIZE];
+    const struct link_mark mark = {
+        .is_echo = is_echo,
+        .features = (uint8_t)far_features,
+        .received = far_received,
+        .clock_ns = instant_between(session.sender.began_at, now.mono),
+        .echoed_ns = instant_between(session.sender.began_at, session.sender.flow.marked_at),
+    };
+    link_encode_mark(bytes, &mark);
+    hear_bytes(span_from(bytes, sizeof(bytes)));
+}
+
+/* The far side echoes the next MARK. */
+static void
+make_progress(void)
+{
+    pass_to_deadline();
+    hear_mark(true);
+}
+
+/* Each connection echoes the MARK of its greeting, and then falls silent. */
+static void
+expect_dials(const uint32_t *sizes, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        ck_assert_uint_eq(await_dial(), sizes[i]);
+        greet();
+        hear_mark(true);
+    }
+}
+
+#define EXPECT_DIALS(...)                                                                          \
+    expect_dials(                                                                                  \
+        (uint32_t[]){ __VA_ARGS__ }, sizeof((uint32_t[]){ __VA_ARGS__ }) / sizeof(uint32_t))
+
+static void
+stall_handshake(void)
+{
+    pass(5 * SEC_NS);
+    step(&(struct event){ .kind = EVENT_REFUSED,
+        .ticket = session.dial_ticket,
+        .reason = SPAN("the handshake was not over"),
+        .stalled = true });
+}
+
+START_TEST(stalls_are_flaps_and_the_link_fails_until_it_makes_progress)
+{
+    begin_with(0);
+    EXPECT_DIALS(0, 0);
+    ck_assert_uint_eq(session.stats.stalls + session.stats.flaps, 0);
+    ck_assert(!link_session_is_silent(&session, now.mono));
+    EXPECT_DIALS(0, 1200);
+    ck_assert_uint_eq(session.stats.stalls, 2);
+    ck_assert_uint_eq(session.stats.flaps, 2);
+    ck_assert(link_session_is_silent(&session, now.mono));
+    make_progress();
+    ck_assert_uint_eq(session.stats.stalls, 0);
+    ck_assert(!link_session_is_silent(&session, now.mono));
+    ck_assert(session.stats.mss_guessed && was_logged("link.mtu"));
+}
+END_TEST
+
+START_TEST(sizes_go_down_from_the_configured_one_and_then_begin_again)
+{
+    begin_with(0);
+    EXPECT_DIALS(0, 0, 0, 1200, 536, 0, 1200);
+    begin_with(1000);
+    EXPECT_DIALS(1000, 1000, 1000, 536, 1000);
+    begin_with(400);
+    EXPECT_DIALS(400, 400, 400, 400, 400);
+    ck_assert(!session.stats.mss_guessed);
+}
+END_TEST
+
+START_TEST(outages_with_progress_between_them_are_no_stalls)
+{
+    begin_with(0);
+    for (int i = 0; i < 5; i++) {
+        EXPECT_DIALS(0);
+        make_progress();
+    }
+    ck_assert_uint_eq(session.stats.flaps, 0);
+    ck_assert(!was_logged("link.stalled"));
+}
+END_TEST
+
+START_TEST(a_far_side_that_reads_slowly_or_has_no_segments_does_not_stall)
+{
+    begin_with(0);
+    far_features = _i == 0 ? LINK_FEATURE_SEGMENTS : LINK_FEATURE_FRAGMENTS;
+    for (int i = 0; i < 5; i++) {
+        ck_assert_uint_eq(await_dial(), 0);
+        greet();
+        ck_assert_uint_eq(session.stats.stalls, 0);
+        far_received = _i == 0 ? send_numbered() : 0;
+    }
+}
+END_TEST
+
+START_TEST(a_far_side_that_is_heard_but_hears_nothing_is_dialed_again)
+{
+    begin_with(0);
+    EXPECT_DIALS(0);
+    while (session.sender.outbox.in_flight < 1500) {
+        (void)send_numbered();
+    }
+    pass_to_deadline();
+    for (int i = 0; i < 4; i++) {
+        ck_assert_uint_eq(session.stats.dials, 1);
+        pass(250 * MS_NS);
+        hear_mark(false);
+        tick();
+    }
+    ck_assert_uint_eq(session.stats.dials, 2);
+}
+END_TEST
+
+START_TEST(a_guess_ends_with_an_old_connection_or_a_new_setting)
+{
+    const struct link_session_config changed = config_with(1300);
+    begin_with(0);
+    EXPECT_DIALS(0, 0, 0, 1200);
+    make_progress();
+    EXPECT_DIALS(1200);
+    make_progress();
+    if (_i == 0) {
+        pass(3600 * SEC_NS);
+        hear_mark(false);
+    } else {
+        link_session_reconfigure(&session, &changed);
+    }
+    EXPECT_DIALS(_i == 0 ? 0 : 1300);
+    ck_assert(!session.stats.mss_guessed);
+}
+END_TEST
+
+START_TEST(a_stalled_handshake_is_a_black_hole_only_if_it_repeats_beside_a_live_connection)
+{
+    bool is_hole = _i == 0;
+    begin_with(0);
+    stall_handshake();
+    EXPECT_DIALS(1200);
+    ck_assert(!session.stats.mss_guessed);
+    ck_assert_uint_eq(await_dial(), 0);
+    if (is_hole) {
+        pass(5 * SEC_NS);
+        hear_mark(true);
+        stall_handshake();
+    } else {
+        hear_mark(true);
+        greet();
+    }
+    ck_assert_uint_eq(session.stats.mss, is_hole ? 1200 : 0);
+    ck_assert(session.stats.mss_guessed == is_hole && was_logged("link.mtu") == is_hole);
+    ck_assert_uint_eq(session.stats.flaps, 0);
+    ck_assert_uint_eq(await_dial(), is_hole ? 1200 : 0);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("link_session_mtu");
+    TCase *tcase = make_case(suite, "mtu");
+    tcase_add_test(tcase, stalls_are_flaps_and_the_link_fails_until_it_makes_progress);
+    tcase_add_test(tcase, sizes_go_down_from_the_configured_one_and_then_begin_again);
+    tcase_add_test(tcase, outages_with_progress_between_them_are_no_stalls);
+    tcase_add_loop_test(
+        tcase, a_far_side_that_reads_slowly_or_has_no_segments_does_not_stall, 0, 2);
+    tcase_add_test(tcase, a_far_side_that_is_heard_but_hears_nothing_is_dialed_again);
+    tcase_add_loop_test(tcase, a_guess_ends_with_an_old_connection_or_a_new_setting, 0, 2);
+    tcase_add_loop_test(tcase,
+        a_stalled_handshake_is_a_black_hole_only_if_it_repeats_beside_a_live_connection, 0, 2);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? 0 : 1;
+}
