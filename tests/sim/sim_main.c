@@ -46,6 +46,7 @@ static const struct sim_scenario_kind scenarios[] = {
     { "servers", sim_servers_run },
     { "failover", sim_failover_run },
     { "liveness", sim_liveness_run },
+    { "hole", sim_hole_run },
 };
 
 struct outcome {

@@ -122,11 +122,20 @@ transmit_burst(struct sim_world *world, struct sim_pipe *pipe)
     }
 }
 
+/* TCP repeats a segment that vanishes, and delivers nothing behind it. */
+static bool
+meets_black_hole(const struct sim_world *world, const struct sim_pipe *pipe)
+{
+    size_t segment_max = world->path.segment_max[pipe->to];
+    size_t mss = pipe->stream->mss > 0 ? pipe->stream->mss : SEGMENT_SIZE;
+    return segment_max > 0 && min_u64(mss, pipe->unsent_size) > segment_max;
+}
+
 static void
 advance(struct sim_world *world, struct sim_pipe *pipe)
 {
-    while (
-        !pipe->transmitting && !list_empty(&pipe->unsent) && pipe->flying_size < RECEIVE_WINDOW) {
+    while (!pipe->transmitting && !list_empty(&pipe->unsent) &&
+           pipe->flying_size < RECEIVE_WINDOW && !meets_black_hole(world, pipe)) {
         uint64_t at = max_u64(pipe->free_at, blocked_until(world, pipe));
         if (at <= world->now_ns) {
             transmit_burst(world, pipe);

@@ -3,7 +3,8 @@
  * sim_pipe.h - one direction of a stream.
  *
  * A link connection transmits at the rate of world->path. Unsent bytes fill the path's buffer first, then the host's queue.
- * A large message arrives in parts. Transmission stops during a stall or partition, and when the receive window is full.
+ * A large message arrives in parts. Transmission stops during a stall or partition, at a black hole, and when the receive
+ * window is full.
  * Connections within a cluster only delay their messages.
  */
 #ifndef TESTS_SIM_SIM_PIPE_H

@@ -73,6 +73,7 @@ struct sim_scenario_kind {
 };
 
 void sim_wan_run(struct sim_scenario *scenario);
+void sim_hole_run(struct sim_scenario *scenario);
 void sim_border_run(struct sim_scenario *scenario);
 void sim_servers_run(struct sim_scenario *scenario);
 void sim_failover_run(struct sim_scenario *scenario);

@@ -324,10 +324,9 @@ static void
 perform_dial(struct sim_world *world, struct sim_host *host, const struct action *action)
 {
     struct sim_dial *dial = sim_world_take(world, sizeof(*dial));
-    dial->host = host->index;
-    dial->life = host->life;
-    dial->ticket = action->ticket;
+    *dial = (struct sim_dial){ .host = host->index, .life = host->life, .ticket = action->ticket };
     dial->port = action->port;
+    dial->mss = action->mss;
     dial->target = sim_world_find_listener(world, action->port, action->address);
     dial->unneeded = sim_group_begin(host, dial, action) && !sim_group_aim_next(world, dial);
     dial->gives_up_at = world->now_ns + DIAL_TIMEOUT_NS;
@@ -571,6 +570,7 @@ connect_hosts(struct sim_world *world, const struct sim_dial *dial, struct sim_h
     struct sim_host *host = &world->hosts[dial->host];
     struct sim_stream *stream = open_stream(world, dial->port);
     stream->member = dial->member;
+    stream->mss = dial->mss;
     stream->ends[0] = (struct sim_end){ .host = host->index, .life = host->life };
     stream->ends[1] = (struct sim_end){ .host = target->index, .life = target->life };
     stream->ends[0].conn = sim_world_name_end(host, stream);

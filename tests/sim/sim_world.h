@@ -89,9 +89,10 @@ struct sim_message {
 
 /* The network between bridges. Each connection has the whole rate, in each direction. */
 struct sim_path {
-    uint64_t rate;      /* bytes a second */
-    uint64_t delay_ns;  /* one way; sim_faults.delay_max_ns adds jitter */
-    size_t buffer_size; /* unsent bytes that the socket and the routers hold */
+    uint64_t rate;         /* bytes a second */
+    uint64_t delay_ns;     /* one way; sim_faults.delay_max_ns adds jitter */
+    size_t buffer_size;    /* unsent bytes that the socket and the routers hold */
+    size_t segment_max[2]; /* to this end of a stream; larger TCP segments vanish. 0: none does */
 };
 
 /* One direction of a stream; see sim_pipe.h. */
@@ -126,6 +127,7 @@ struct sim_stream {
     struct list link;
     enum port_kind port;
     uint32_t member; /* of its dial */
+    uint32_t mss;    /* of its dial; 0: no limit */
     uint64_t opened_at;
     struct sim_end ends[2];
     bool closing[2];   /* this end has closed or was told of the close */
@@ -151,6 +153,7 @@ struct sim_dial {
     enum port_kind port;
     int32_t target; /* host index, or -1: nobody listens there */
     uint64_t gives_up_at;
+    uint32_t mss;
     uint32_t member; /* index of the link. This and the rest are for sim_group.h */
     uint32_t address_first;
     uint32_t addresses_tried;
