@@ -3,6 +3,7 @@
 #   ETC_FOLDER/mpreg/CONFIG_NAME    an example, unless there is one already: it may have been edited
 #   PROGRAM.service                 for that file
 #   PROGRAM@.service                for ETC_FOLDER/mpreg/INSTANCE/CONFIG_NAME
+#   PROGRAM-renew.service, .timer   of the bridge: renews the certificates of both
 cmake_policy(VERSION 3.25)
 
 # With the prefix /usr the configuration is in /etc, where distributions want it; else it moves with the prefix.
@@ -18,8 +19,8 @@ else()
     file(INSTALL "${SOURCE}/examples/${CONFIG_NAME}" DESTINATION "${etc}/mpreg")
 endif()
 
-function(install_unit name)
-    file(READ "${SOURCE}/systemd/${PROGRAM}.service.in" text)
+function(install_unit name template)
+    file(READ "${SOURCE}/systemd/${template}" text)
     string(CONFIGURE "${text}" text @ONLY)
     set(path "${CMAKE_INSTALL_PREFIX}/lib/systemd/system/${name}")
     message(STATUS "Installing: $ENV{DESTDIR}${path}")
@@ -31,7 +32,11 @@ endfunction()
 
 set(OF_INSTANCE "")
 set(CONFIG "${etc}/mpreg/${CONFIG_NAME}")
-install_unit(${PROGRAM}.service)
+install_unit(${PROGRAM}.service ${PROGRAM}.service.in)
 set(OF_INSTANCE " %i")
 set(CONFIG "${etc}/mpreg/%i/${CONFIG_NAME}")
-install_unit(${PROGRAM}@.service)
+install_unit(${PROGRAM}@.service ${PROGRAM}.service.in)
+if(EXISTS "${SOURCE}/systemd/${PROGRAM}-renew.timer")
+    install_unit(${PROGRAM}-renew.service ${PROGRAM}-renew.service.in)
+    install_unit(${PROGRAM}-renew.timer ${PROGRAM}-renew.timer)
+endif()

@@ -23,10 +23,13 @@ file(WRITE "${control}/conffiles" "/etc/mpreg/bridge.yaml\n/etc/mpreg/node.yaml\
 file(WRITE "${control}/postinst" "#!/bin/sh
 set -e
 systemd-sysusers mpreg.conf
+# This fails if the operator has masked the timer.
+[ ! -d /run/systemd/system ] || systemctl enable --now mpreg-bridge-renew.timer || true
 ")
 file(WRITE "${control}/prerm" "#!/bin/sh
 set -e
 [ \"$1\" != remove ] || [ ! -d /run/systemd/system ] || systemctl stop 'mpreg-bridge*.service' 'mpreg-node*.service'
+[ \"$1\" != remove ] || [ ! -d /run/systemd/system ] || systemctl disable --now mpreg-bridge-renew.timer || true
 ")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA "${control}/conffiles" "${control}/postinst" "${control}/prerm")
 include(CPack)

@@ -50,6 +50,12 @@ groups:
         annotations:
           summary: A certificate of {{ $labels.instance }} ({{ $labels.use }} {{ $labels.link }}, {{ $labels.side }} {{ $labels.kind }}) expires soon
           action: put a new one into its file; it is used at once. For side peer, tell the partner
+      - alert: MpregRenewalOverdue
+        expr: mpreg_builtin_alerts_firing{rule="renewal-overdue"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: The certificate of {{ $labels.instance }} has not been renewed
+          action: mpregctl cert renew says why; check mpreg-bridge-renew.timer
       - alert: MpregCallsNotDelivered
         expr: >-
           sum by (job, instance, port) (rate(mpreg_calls_total{result!~"ok|failed"}[5m]))
@@ -206,7 +212,7 @@ groups:
           action: mpregctl status says what is wrong with state_dir
       - alert: MpregBridgeFault
         # The other built-in alerts have rules of their own in this file.
-        expr: mpreg_builtin_alerts_firing{rule!~"function-lost|functions-dropped|state-not-stored"} > 0
+        expr: mpreg_builtin_alerts_firing{rule!~"function-lost|functions-dropped|state-not-stored|renewal-overdue"} > 0
         labels: {severity: error}
         annotations:
           summary: "{{ $labels.instance }} reports {{ $labels.rule }}"

@@ -16,6 +16,7 @@ tests:
       - {series: 'mpreg_probe_success{instance="us-1", link="eu", function="eu.text.upper"}', values: "0x20"}
       - {series: 'mpreg_chain_expiry_seconds{instance="us-1", kind="certificate"}', values: "600000x20"}
       - {series: 'mpreg_state_failing{instance="us-1"}', values: "1x20"}
+      - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="renewal-overdue"}', values: "1x20"}
       - {series: 'mpreg_chain_lifetime_seconds{instance="us-1", kind="certificate"}', values: "31536000x20"}
       - {series: 'mpreg_breakers_open{instance="us-1", port="eu"}', values: "1x20"}
       - {series: 'mpreg_link_calls_refused_total{instance="us-1", link="eu"}', values: "0+1x20"}
@@ -59,6 +60,7 @@ tests:
           - {labels: '{alertname="MpregLinkClockDiffers"}', value: 1}
           - {labels: '{alertname="MpregProbeFails"}', value: 1}
           - {labels: '{alertname="MpregCertificateEnds"}', value: 1}
+          - {labels: '{alertname="MpregRenewalOverdue"}', value: 1}
           - {labels: '{alertname="MpregCallsNotDelivered"}', value: 1}
           - {labels: '{alertname="MpregFunctionFails"}', value: 1}
           - {labels: '{alertname="MpregFunctionLost"}', value: 1}

@@ -220,6 +220,14 @@ static const struct command_option issue_options[] = {
     END,
 };
 
+static const struct command_option renew_options[] = {
+    { CTL_OPTION_CA, "ca", "DIR", COMMAND_FOLDER, NULL,
+        "the folder that cert ca made (authority, beside the configuration)" },
+    { CTL_OPTION_FORCE, "force", NULL, COMMAND_TEXT, NULL,
+        "also renew certificates that are not due" },
+    END,
+};
+
 static const struct command cert_verbs[] = {
     { .name = "ca",
         .usage = "--out DIR [OPTION]...",
@@ -236,6 +244,15 @@ static const struct command cert_verbs[] = {
             "it is for a bridge, with --name for a node of a cluster that uses wss://.",
         .options = issue_options,
         .run = ctl_cert_issue },
+    { .name = "renew",
+        .usage = "[OPTION]...",
+        .summary = "renew the certificates of the bridges on this host",
+        .text =
+            "Renews each certificate that has used two thirds of its lifetime. A running bridge "
+            "takes it by itself.\n"
+            "The exit code is 2 when another authority has to sign the request that was written.",
+        .options = renew_options,
+        .run = ctl_cert_renew },
     { .name = "show",
         .usage = "[FILE]...",
         .summary = "list certificates and their expiry",
@@ -433,7 +450,7 @@ static const struct command verbs[] = {
         .run = ctl_trace },
     { .name = "cert",
         .usage = "VERB [OPTION]...",
-        .summary = "issue and list certificates",
+        .summary = "issue, renew and list certificates",
         .text = "Runs a small certificate authority, and lists certificates.",
         .verbs = cert_verbs },
     { .name = "complete",

@@ -33,7 +33,7 @@ class InstallTest(unittest.TestCase):
 
     def units(self) -> list[str]:
         units = glob.glob(self.world.path("lib/systemd/system/*.service"))
-        self.assertEqual(len(units), 4)
+        self.assertEqual(len(units), 5)
         return units
 
     def test_the_examples_are_valid_and_kept(self) -> None:
@@ -68,7 +68,7 @@ class InstallTest(unittest.TestCase):
 
     def test_systemd_takes_the_units(self) -> None:
         self.install(self.world.folder)
-        run("systemd-analyze", "verify", "--man=no", *self.units())
+        run("systemd-analyze", "verify", "--man=no", *self.units(), self.world.path("lib/systemd/system/mpreg-bridge-renew.timer"))
         for unit in self.units():
             with self.subTest(os.path.basename(unit)):
                 run("systemd-analyze", "security", "--offline=true", f"--threshold={EXPOSURE_MAX}", unit)

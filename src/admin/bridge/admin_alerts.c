@@ -229,6 +229,44 @@ judge_reloads(struct admin_bridge *admin, struct now now)
     }
 }
 
+/*
+ * `mpregctl cert renew` renews when a third of the lifetime is left. Issuers of short certificates may wait longer; the rule
+ * `certificate` watches those.
+ */
+static void
+judge_renewal(void *owner, const struct tls_expiry *item)
+{
+    const struct round *round = owner;
+    struct reason message;
+    if (item->of_peer || item->kind != TLS_ITEM_CERTIFICATE || item->end.ns <= item->start.ns) {
+        return;
+    }
+    uint64_t lifetime_ns = (uint64_t)item->end.ns - (uint64_t)item->start.ns;
+    if (lifetime_ns < TLS_WARNING_NS ||
+        round->now.wall.ns < item->end.ns - (int64_t)(lifetime_ns / 4)) {
+        return;
+    }
+    reason_set(&message,
+        "Certificate %s has not been renewed and expires at %s; run mpregctl cert renew",
+        item->name, value_write_time(item->end).text);
+    const struct alert_fault fault = { .rule = SPAN("renewal-overdue"),
+        .subject = round->admin->name,
+        .condition = "certificate",
+        .severity = "warning",
+        .message = message.text };
+    alert_book_tell(&round->admin->alerts.book, &fault, round->now);
+}
+
+static void
+judge_renewals(struct admin_bridge *admin, struct now now)
+{
+    const struct admin_source *source = &admin->admin.source;
+    struct round round = { .admin = admin, .now = now };
+    if (source->list_expiries != NULL) {
+        source->list_expiries(source->owner, RUNTIME_CERTIFICATE_LINKS, judge_renewal, &round);
+    }
+}
+
 static void
 strike_link(void *name, const struct tls_expiry *item)
 {
@@ -355,6 +393,7 @@ admin_alerts_notice(struct admin_bridge *admin, struct now now)
     if (alerts->config->enabled) {
         judge_memory(admin, now);
         judge_reloads(admin, now);
+        judge_renewals(admin, now);
         judge_clones(admin, now);
         judge_links(
             &(struct round){ .admin = admin, .rule = &(struct config_alert){ 0 } }, keep_alerts);

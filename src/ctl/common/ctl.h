@@ -89,6 +89,7 @@ int ctl_trace(struct ctl *ctl, int argc, char **argv);
 int ctl_reload(struct ctl *ctl, int argc, char **argv);
 int ctl_cert_ca(struct ctl *ctl, int argc, char **argv);
 int ctl_cert_issue(struct ctl *ctl, int argc, char **argv);
+int ctl_cert_renew(struct ctl *ctl, int argc, char **argv);
 int ctl_init(struct ctl *ctl, int argc, char **argv);
 int ctl_doctor(struct ctl *ctl, int argc, char **argv);
 int ctl_complete(struct ctl *ctl, int argc, char **argv);

@@ -46,10 +46,9 @@ look_at_expiry(void *owner, const struct tls_expiry *item)
 {
     struct reason link = { "" };
     bool soon = tls_ends_soon(item->start, item->end, log_sink_now().wall, TLS_WARNING_NS);
-    const char *help =
-        item->of_peer
-            ? "tell the operator of the far bridge"
-            : "write a new one over it: a running bridge takes it by itself (getting-started.md)";
+    const char *help = item->of_peer ? "tell the operator of the far bridge"
+                                     : "run mpregctl cert renew, or write a new one over it: a "
+                                       "running bridge takes it by itself (getting-started.md)";
     if (item->link != NULL) {
         reason_set(&link, "link %s: ", item->link);
     }

@@ -143,6 +143,12 @@ set_dates(X509 *certificate, struct wall start, struct wall end)
            ASN1_TIME_set(X509_getm_notAfter(certificate), last) != NULL;
 }
 
+bool
+tls_issue_stamp(X509 *certificate, struct wall start, struct wall end)
+{
+    return set_serial(certificate) && set_dates(certificate, start, end);
+}
+
 /* `value` is a constant of this file, in the language of OpenSSL's configuration. */
 static bool
 add_extension(const struct work *work, int nid, const char *value)
@@ -167,8 +173,8 @@ prepare(
     }
     bool done = work->key != NULL && work->certificate != NULL &&
                 X509_set_version(work->certificate, X509_VERSION_3) == 1 &&
-                set_serial(work->certificate) && set_subject(work->certificate, name) &&
-                set_dates(work->certificate, start, end) &&
+                set_subject(work->certificate, name) &&
+                tls_issue_stamp(work->certificate, start, end) &&
                 X509_set_pubkey(work->certificate, work->key) == 1 &&
                 X509_set_issuer_name(work->certificate, X509_get_subject_name(work->issuer)) == 1 &&
                 add_extension(work, NID_subject_key_identifier, "hash") &&

@@ -60,6 +60,11 @@ MUST_CHECK bool tls_issue_create_ca(const struct tls_issue_ca *ca, struct reason
 MUST_CHECK bool tls_issue_create_certificate(
     const struct tls_issue_request *request, struct reason *reason);
 
+struct x509_st;
+
+/* Give a certificate a random serial number and these dates, before it is signed. false: no memory. */
+MUST_CHECK bool tls_issue_stamp(struct x509_st *certificate, struct wall start, struct wall end);
+
 /*
  * Before `path` is replaced or removed, keep it as PATH.~1~, or with the next free number; the two functions above do so. A
  * file gets a second name if the file system allows it; anything else is renamed. true also if there is none.

@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_cert_renew.c - `mpregctl cert renew`: the certificates of each bridge of an installation. */
+#include <errno.h>
+#include <glob.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <unistd.h>
+
+#include "ctl/common/ctl_http.h"
+#include "ctl/common/ctl_local.h"
+#include "ctl/ctl_commands.h"
+#include "host/loop/log_sink.h"
+#include "host/system/whole_file.h"
+#include "host/tls/tls_renew.h"
+#include "host/tls/tls_request.h"
+
+#define REQUEST_SIZE_MAX ((size_t)1024 * 1024)
+#define REQUEST_MODE     0644
+
+struct renewing {
+    struct ctl *ctl;
+    const char *ca_folder; /* NULL: `authority` beside each configuration */
+    bool force;
+    json_t *results;
+    int exit_code;
+};
+
+struct path {
+    char text[PATH_MAX + 32];
+};
+
+/* `name` in the folder of `file`. */
+static struct path
+path_beside(const char *file, const char *name)
+{
+    struct path path;
+    const char *slash = strrchr(file, '/');
+    (void)snprintf(path.text, sizeof(path.text), "%.*s%s",
+        slash == NULL ? 0 : (int)(slash + 1 - file), file, name);
+    return path;
+}
+
+static void
+report(
+    struct renewing *renewing, const char *file, const char *state, int exit_code, const char *text)
+{
+    (void)json_array_append_new(
+        renewing->results, json_pack("{s:s,s:s,s:s}", "file", file, "state", state, "text", text));
+    if (renewing->exit_code != APP_FAILED && exit_code != APP_OK) {
+        renewing->exit_code = exit_code;
+    }
+    if (renewing->ctl->json) {
+        return;
+    }
+    if (exit_code == APP_FAILED) {
+        (void)ctl_fail(renewing->ctl, "%s", text);
+    } else {
+        (void)printf("%s %s\n", file, text);
+    }
+}
+
+/* NAME.pem gets NAME.csr, as from `init`. */
+static void
+write_request(struct renewing *renewing, const struct tls_renewal *renewal)
+{
+    struct mem mem;
+    struct buf request;
+    struct path path;
+    struct reason text;
+    const char *file = renewal->cert_file;
+    const char *dot = strrchr(file, '.');
+    size_t stem_size =
+        dot != NULL && strcmp(dot, ".pem") == 0 ? (size_t)(dot - file) : strlen(file);
+    (void)snprintf(path.text, sizeof(path.text), "%.*s.csr", (int)stem_size, file);
+    mem_init(&mem, 2 * REQUEST_SIZE_MAX);
+    buf_init(&request, &mem, REQUEST_SIZE_MAX);
+    if (!tls_request_make(file, renewal->key_file, &request, &text)) {
+        report(renewing, file, "failed", APP_FAILED, text.text);
+    } else if (!whole_file_write(path.text, buf_span(&request), REQUEST_MODE, true)) {
+        reason_set(&text, "%s cannot be written: %s", path.text, strerror(errno));
+        report(renewing, file, "failed", APP_FAILED, text.text);
+    } else {
+        reason_set(&text,
+            "expires at %s; have your authority sign %s, and replace this file with the result",
+            value_write_time(renewal->end).text, path.text);
+        report(renewing, file, "requested", APP_DIFFERENT, text.text);
+    }
+    buf_destroy(&request);
+}
+
+static void
+renew_certificate(struct renewing *renewing, const char *config_file, const char *cert_file,
+    const char *key_file, bool is_of_links)
+{
+    struct path ca_cert = path_beside(config_file, "authority/ca.pem");
+    struct path ca_key = path_beside(config_file, "authority/ca.key");
+    struct reason text;
+    if (cert_file == NULL || key_file == NULL) {
+        return;
+    }
+    /* One file may serve links, cluster and admin interface. */
+    for (size_t i = 0; i < json_array_size(renewing->results); i++) {
+        if (strcmp(ctl_text(json_array_get(renewing->results, i), "file"), cert_file) == 0) {
+            return;
+        }
+    }
+    if (renewing->ca_folder != NULL) {
+        (void)snprintf(ca_cert.text, sizeof(ca_cert.text), "%s/ca.pem", renewing->ca_folder);
+        (void)snprintf(ca_key.text, sizeof(ca_key.text), "%s/ca.key", renewing->ca_folder);
+    }
+    struct tls_renewal renewal = { .cert_file = cert_file,
+        .key_file = key_file,
+        .ca_cert_file = ca_cert.text,
+        .ca_key_file = ca_key.text,
+        .now = log_sink_now().wall,
+        .force = renewing->force };
+    switch (tls_renew(&renewal, &text)) {
+    case TLS_RENEW_NOT_DUE:
+        reason_set(&text, "is not due before %s", value_write_time(renewal.due).text);
+        report(renewing, cert_file, "valid", APP_OK, text.text);
+        break;
+    case TLS_RENEW_DONE:
+        reason_set(&text, "is renewed until %s", value_write_time(renewal.end).text);
+        report(renewing, cert_file, "renewed", APP_OK, text.text);
+        break;
+    case TLS_RENEW_OTHER_AUTHORITY:
+        if (is_of_links) {
+            write_request(renewing, &renewal);
+        } else {
+            report(
+                renewing, cert_file, "skipped", APP_OK, "is left to the authority that issued it");
+        }
+        break;
+    case TLS_RENEW_FAILED:
+        report(renewing, cert_file, "failed", APP_FAILED, text.text);
+        break;
+    }
+}
+
+/* An error elsewhere in the configuration must not let a certificate expire. */
+static void
+renew_bridge(struct renewing *renewing, const char *path)
+{
+    static struct yaml_errors errors;
+    struct reason text;
+    yaml_errors_init(&errors);
+    struct config_bridge *config = config_bridge_load_partly(path, &errors);
+    if (config != NULL && config->tls.cert_file != NULL && config->tls.key_file != NULL) {
+        renew_certificate(renewing, path, config->tls.cert_file, config->tls.key_file, true);
+    } else if (errors.error_count > 0) {
+        yaml_errors_print(&errors, stderr);
+        reason_set(&text, "cannot find the certificate: %s cannot be used; see --config", path);
+        report(renewing, path, "failed", APP_FAILED, text.text);
+    } else {
+        report(renewing, path, "skipped", APP_OK, "has no certificate for links");
+    }
+    if (config != NULL) {
+        renew_certificate(
+            renewing, path, config->cluster.tls.cert_file, config->cluster.tls.key_file, false);
+        renew_certificate(
+            renewing, path, config->admin.tls.cert_file, config->admin.tls.key_file, false);
+    }
+    config_bridge_free(config);
+    yaml_errors_destroy(&errors);
+}
+
+/* Without --config also the instances, FOLDER/NAME/bridge.yaml. */
+static void
+renew_installation(struct renewing *renewing)
+{
+    glob_t instances = { 0 };
+    const char *path = ctl_local_config_file(renewing->ctl);
+    bool has_instances = renewing->ctl->config_file == NULL &&
+                         glob(path_beside(path, "*/bridge.yaml").text, 0, NULL, &instances) == 0;
+    if (!has_instances || access(path, F_OK) == 0) {
+        renew_bridge(renewing, path);
+    }
+    for (size_t i = 0; has_instances && i < instances.gl_pathc; i++) {
+        renew_bridge(renewing, instances.gl_pathv[i]);
+    }
+    globfree(&instances);
+}
+
+int
+ctl_cert_renew(struct ctl *ctl, int argc, char **argv)
+{
+    struct options line = ctl_read(ctl, argc, argv);
+    struct renewing renewing = { .ctl = ctl };
+    int code = APP_OK;
+    while (ctl_next_option(ctl, &line, &code)) {
+        if (code == CTL_OPTION_CA) {
+            renewing.ca_folder = line.value;
+        } else {
+            renewing.force = true;
+        }
+    }
+    if (code != OPTIONS_END) {
+        return code;
+    }
+    if (renewing.ca_folder != NULL && access(renewing.ca_folder, X_OK) != 0) {
+        return ctl_fail(ctl, "--ca %s: %s", value_quote(renewing.ca_folder).text, strerror(errno));
+    }
+    renewing.results = json_array();
+    renew_installation(&renewing);
+    if (ctl->json) {
+        ctl_print_answer(ctl,
+            json_pack("{s:b,s:O}", "ok", renewing.exit_code != APP_FAILED, "certificates",
+                renewing.results),
+            "certificates");
+    }
+    json_decref(renewing.results);
+    return renewing.exit_code;
+}
