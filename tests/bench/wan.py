@@ -4,7 +4,9 @@ import math
 import os
 import re
 import shutil
+import statistics
 import sys
+import threading
 import time
 from collections.abc import Callable
 from functools import partial
@@ -16,7 +18,9 @@ from wan_clients import Call, wait
 from wan_subjects import FAR, NEAR, Bridges, Network, Shape, Subject, bare_tcp, nats
 from wan_worker import all_records
 
-PATHS = {"A": Shape(80, 100), "B": Shape(200, 10), "C": Shape(300, 2), "L": Shape(80, 100, 10)}
+PATHS = {"A": Shape(80, 100), "B": Shape(200, 10), "C": Shape(300, 2), "L": Shape(80, 100, 10),
+         "G": Shape(80, 1000), "M": Shape(20, 1000), "U": Shape(20, 20, uplink_kbit=256)}
+SIZES = [1_000, 16_000, 100_000, 500_000, 2_000_000, 8_000_000]
 RESULT_SIZE = 16_000
 CALL_TIMEOUT = 30
 FUNCTION_COUNT = 100_000
@@ -33,8 +37,10 @@ def latency(calls: list[Call]) -> str:
 def goodput(subject: Subject) -> str:
     shape = subject.network.shape
     in_path = shape.mbit * 125 * shape.round_trip_ms // RESULT_SIZE
-    for _ in range(in_path * (16 if shape.loss_per_mille else 8)):
-        subject.large.repeat(result=RESULT_SIZE)
+    # Python cannot make enough small calls for a gigabit.
+    factor = 16 if shape.mbit >= 1000 else 1
+    for _ in range(in_path * (16 if shape.loss_per_mille else 8 if factor == 1 else 4) // factor):
+        subject.large.repeat(result=RESULT_SIZE * factor)
     time.sleep(16)  # 4 s to get up to speed, and the measurement
     return f"{subject.large.mbit(12):.1f}"
 
@@ -61,6 +67,63 @@ def lone_argument(subject: Subject) -> str:
     call = subject.large.call(argument=2_000_000)
     wait([call], CALL_TIMEOUT)
     return f"{call.took:.1f}" if call.ok else "failed"
+
+
+def one_call(subject: Subject, rest: float, direction: str, size: int) -> float:
+    time.sleep(rest)  # the idle time that is measured
+    ended = threading.Event()
+    call = subject.large.call(size * (direction == "argument"), size * (direction == "result"), ended.set)
+    ended.wait(CALL_TIMEOUT)
+    return call.took * 1000
+
+
+def by_size(subject: Subject, direction: str, rest: float) -> str:
+    """The median for each of SIZES, after a few calls of that size."""
+    medians = []
+    for size in SIZES:
+        for _ in range(5):
+            one_call(subject, 0, direction, size)
+        medians.append(statistics.median(one_call(subject, rest, direction, size) for _ in range(3 if rest else 9)))
+    return " ".join(f"{it:.0f}" for it in medians)
+
+
+def failures(calls: list[Call]) -> str:
+    wait(calls, CALL_TIMEOUT)
+    return f"{sum(not call.ok for call in calls)} of {len(calls)}, {max((call.took for call in calls if call.ok), default=0):.1f} s"
+
+
+def full_uplink(subject: Subject) -> str:
+    """Downloads that need 0.6 of their direction without compression."""
+    for _ in range(2):
+        subject.small.repeat(argument=200_000)
+    time.sleep(1)  # for the uplink to fill
+    return failures(subject.large.paced(5, 20, result=300_000))
+
+
+def batch(subject: Subject) -> str:
+    return failures(subject.large.paced(30, 6, argument=100_000))
+
+
+def wrong_guess(subject: Subject) -> str:
+    """Two results take longer than their calls may, beside steady small ones. Then the same function has tiny results."""
+    for _ in range(8):
+        subject.small.repeat(result=RESULT_SIZE * 4)
+    time.sleep(4)  # for the link to learn its rate
+    subject.large.call(result=12_000_000)
+    subject.large.call(result=12_000_000)
+    time.sleep(1)  # for both to be executed
+    calls = subject.large.paced(10, 8)
+    wait(calls, CALL_TIMEOUT)
+    return f"{max((call.sent - calls[0].sent + 0.1 for call in calls if not call.ok), default=0):.1f}"
+
+
+def black_hole(subject: Subject) -> str:
+    subject.network.drop(-2)
+    time.sleep(0.1)  # for the path to read that
+    call = subject.large.call(argument=10_000)
+    calls = subject.small.paced(5, 15)
+    wait([call, *calls], 1)
+    return f"{call.took:.1f}" if all(it.ok for it in [call, *calls]) else "over 15"
 
 
 def overload(subject: Subject) -> str:
@@ -128,7 +191,13 @@ class Row(NamedTuple):
     far_bridges: int = 0  # above 0: only bridges are measured
 
 
-ROWS = [*(Row(f"goodput on {path}, Mbit/s", path, goodput) for path in PATHS),
+ROWS = [*(Row(f"goodput on {path}, Mbit/s", path, goodput) for path in "ABCLGM"),
+        *(Row(f"one {direction} of 1 kB to 8 MB, {'after 3 s of rest' if rest else 'back to back'}, G, ms", "G",
+              partial(by_size, direction=direction, rest=rest)) for direction in ("result", "argument") for rest in (0, 3)),
+        Row("downloads beside a full uplink, U: failed, slowest", "U", full_uplink),
+        Row("18 MB of arguments in 6 s, B: failed, slowest", "B", batch),
+        Row("tiny results after two oversize ones, C: refused for s", "C", wrong_guess),
+        Row("packets above 1,400 bytes vanish, A: calls pass after s", "A", black_hole),
         Row("sharing B with a download: own and its Mbit/s", "B", shared),
         Row("small calls beside 12 MB arguments, A", "A", partial(beside, argument=12_000_000)),
         Row("small calls beside 4 MB arguments, B", "B", partial(beside, argument=4_000_000)),
@@ -171,11 +240,20 @@ def show(rig: Rig) -> None:
     print_table("calls over wide-area paths; durations are p50/p99 in ms", ["", *names],
                 [[title, *(figures.get(name, "") for name in names)] for title, figures in table.items()])
     if rig.options.chart:
-        rig.options.chart.write_text(goodput_chart(table))
+        has_goodput = any(row.measure is goodput and row.title in table for row in ROWS)
+        rig.options.chart.write_text(goodput_chart(table) if has_goodput else size_chart(table))
 
 
 def goodput_chart(table: dict[str, dict[str, str]]) -> str:
     ratios = {row.path: {name: float(figure) / PATHS[row.path].mbit for name, figure in table[row.title].items()}
-              for row in ROWS if row.measure is goodput and row.title in table}
+              for row in ROWS if row.measure is goodput and row.title in table and row.path in "ABCL"}
     return str(chart.bars("Goodput of JSON results, relative to the path's rate", ratios,
                           "A: 80 ms, 100 Mbit/s. B: 200 ms, 10 Mbit/s. C: 300 ms, 2 Mbit/s. L: A with 1 % loss"))
+
+
+def size_chart(table: dict[str, dict[str, str]]) -> str:
+    """The first row of calls by size. The limit is a round trip, and the time of the uncompressed bytes on the line."""
+    title = next(title for title in table if "1 kB to 8 MB" in title)
+    series = {name: [float(it) for it in figures.split()] for name, figures in table[title].items()}
+    series["limit"] = [PATHS["G"].round_trip_ms + size * 8e-3 / PATHS["G"].mbit for size in SIZES]
+    return chart.lines("Time of one call against its size", f"{title}; G: 80 ms, 1 Gbit/s; lower is better", SIZES, series)

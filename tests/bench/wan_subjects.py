@@ -25,6 +25,7 @@ class Shape(NamedTuple):
     round_trip_ms: int
     mbit: int
     loss_per_mille: int = 0
+    uplink_kbit: int = 0  # from the near side; 0: as the other direction
 
 
 def enter(namespace: int) -> None:
@@ -62,7 +63,7 @@ class Network:
                 enter(before.fileno())
 
     def drop(self, port: int) -> None:
-        """0: nothing. -1: everything."""
+        """0: nothing. -1: everything. -2: packets above 1,400 bytes."""
         print(port, file=self.process.stdin, flush=True)
 
 
