@@ -78,10 +78,13 @@ struct link_progress {
     char congestion_control[16]; /* NUL-terminated */
     uint64_t segments_sent;
     uint64_t retransmissions;
-    uint64_t queue_us; /* TCP's smoothed round trip, less its minimum */
-    uint64_t busy_us;  /* time with unacknowledged data, which includes: */
+    uint32_t round_trip_us; /* the shortest */
+    uint64_t queue_us;      /* TCP's smoothed round trip, less its minimum */
+    uint64_t busy_us;       /* time with unacknowledged data, which includes: */
     uint64_t send_buffer_limited_us;
     uint64_t receive_window_limited_us;
+    uint32_t unacknowledged; /* segments */
+    bool replaces_bbr;       /* see link_tcp_starves_bbr() */
 };
 
 struct event {

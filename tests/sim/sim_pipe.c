@@ -102,7 +102,9 @@ static void
 transmit_burst(struct sim_world *world, struct sim_pipe *pipe)
 {
     const struct sim_path *path = &world->path;
-    size_t left = max_u64(SEGMENT_SIZE, path->rate * BURST_NS / SEC_NS);
+    bool is_slow = path->slow_sender == &world->hosts[pipe->stream->ends[1 - pipe->to].host];
+    uint64_t rate = is_slow ? path->slow_rate : path->rate;
+    size_t left = max_u64(SEGMENT_SIZE, rate * BURST_NS / SEC_NS);
     pipe->free_at = world->now_ns;
     while (left > 0 && !list_empty(&pipe->unsent)) {
         struct sim_message *message = message_of(pipe->unsent.next);
@@ -111,7 +113,7 @@ transmit_burst(struct sim_world *world, struct sim_pipe *pipe)
         message->unsent -= size;
         pipe->unsent_size -= size;
         pipe->until_drained -= min_u64(size, pipe->until_drained);
-        pipe->free_at += size * SEC_NS / path->rate;
+        pipe->free_at += size * SEC_NS / rate;
         if (message->unsent > 0) {
             message = create_message(world, pipe, 0);
             message->partial = true;

@@ -204,13 +204,92 @@ overload(struct wan *wan)
 {
     struct sim_request request = draw_request(wan, sim_scenario_draw(wan->scenario, 2000, 64000));
     uint64_t percent = sim_scenario_draw(wan->scenario, 150, 600);
+    uint64_t begin_ns = wan->world->now_ns;
     maybe_make_brief(wan, &request);
     sim_scenario_phase(wan->scenario, "overload");
-    apply_load(wan, &request, percent, sim_scenario_draw(wan->scenario, 6, 48) * SEC_NS);
+    apply_load(wan, &request, percent, sim_scenario_draw(wan->scenario, 6, 96) * SEC_NS);
+    /* Until its queue takes half of a call's time, and has grown for as long, a load is a batch. What was accepted is worked off. */
+    uint64_t time_ns = request.function == brief[1 - request.from->federation]
+                           ? BRIEF_TIMEOUT_NS
+                           : SIM_CALL_TIMEOUT_NS;
+    uint64_t lasted_ns = wan->world->now_ns - begin_ns;
+    uint64_t cleared_ns = time_ns / 2 * 100 / min_u64(percent - 100, 100) + time_ns;
+    pass(wan, lasted_ns > cleared_ns ? 0 : min_u64(lasted_ns * (percent - 100) / 100, time_ns));
     /* RECOVERY_NS holds for twice the capacity. The calls accepted before an overload shows are in proportion to its excess. */
     pass(wan, percent > 200 ? RECOVERY_NS * (percent - 200) / 100 : 0);
     sim_scenario_phase(wan->scenario, "after overload");
     check_recovery(wan);
+}
+
+/* Calls that take one and a half to three times the path's rate, and that all fit their time. */
+static void
+batch(struct wan *wan)
+{
+    struct sim_request request = draw_request(wan, sim_scenario_draw(wan->scenario, 20000, 200000));
+    uint64_t percent = sim_scenario_draw(wan->scenario, 150, 300);
+    request.within_ns = SIM_CALL_TIMEOUT_NS;
+    sim_scenario_phase(wan->scenario, "a batch");
+    apply_load(wan, &request, percent, 6 * SEC_NS);
+}
+
+/* After its first few calls of a size, an idle link takes no longer than the path, whatever the pauses. */
+static void
+call_alone(struct wan *wan)
+{
+    uint64_t size = sim_scenario_draw(wan->scenario, 1000, min_u64(wan->world->path.rate, 2000000));
+    struct sim_request request = draw_request(wan, size);
+    sim_scenario_phase(wan->scenario, "lone calls");
+    for (uint32_t i = 0; i < 12; i++) {
+        uint64_t limit_ns = 2 * wan->world->path.delay_ns + wire_time(wan, size);
+        request.within_ns = i < 9 ? SIM_CALL_TIMEOUT_NS : limit_ns * 5 / 4 + 15 * MS_NS;
+        sim_scenario_call(wan->scenario, &request);
+        sim_scenario_settle(wan->scenario);
+        pass(wan, i < 9 ? 0 : sim_scenario_draw(wan->scenario, 1, 20) * SEC_NS);
+    }
+}
+
+/* On a busy link, a function has results that cannot arrive in time, and then tiny ones. */
+static void
+vary_results(struct wan *wan)
+{
+    struct sim_request request = request_from(wan, sim_scenario_one_in(wan->scenario, 2));
+    struct sim_request filler = request;
+    filler.result_size = min_u64(wan->world->path.rate * 8, PAYLOAD_MAX);
+    request.function = brief[1 - request.from->federation];
+    request.result_size = min_u64(wan->world->path.rate * 4, PAYLOAD_MAX);
+    sim_scenario_phase(wan->scenario, "results that vary in size");
+    sim_scenario_call(wan->scenario, &filler);
+    sim_scenario_call(wan->scenario, &request);
+    sim_scenario_call(wan->scenario, &request);
+    pass(wan, 3 * SEC_NS);
+    request.result_size = 100;
+    for (uint64_t at = 0; at < 5 * SEC_NS; at += TURN_NS) {
+        request.within_ns = at < 2 * SEC_NS ? 0 : prompt_ns(wan);
+        sim_scenario_call(wan->scenario, &request);
+        pass(wan, TURN_NS);
+    }
+}
+
+/* Uploads fill a direction that is 20 to 80 times slower. Downloads need half of theirs, and all succeed. */
+static void
+fill_uplink(struct wan *wan)
+{
+    struct sim_path *path = &wan->world->path;
+    struct sim_request upload = request_from(wan, 0);
+    struct sim_request download = request_from(wan, 0);
+    path->slow_sender = wan->bridges[0];
+    path->slow_rate = max_u64(path->rate / sim_scenario_draw(wan->scenario, 20, 80), 20000);
+    upload.args_size = min_u64(path->slow_rate * 20, PAYLOAD_MAX);
+    download.result_size = min_u64(path->rate / 8, 300000);
+    download.within_ns = SIM_CALL_TIMEOUT_NS;
+    /* The window that the link has learned takes seconds to pass the slow direction, which may end the connection. */
+    wan->interrupted = true;
+    sim_scenario_phase(wan->scenario, "a full uplink");
+    sim_scenario_call(wan->scenario, &upload);
+    pass(wan, SEC_NS);
+    apply_load(wan, &download, 50, 15 * SEC_NS);
+    sim_scenario_settle(wan->scenario);
+    path->slow_sender = NULL;
 }
 
 static void
@@ -271,7 +350,8 @@ set_up(struct wan *wan)
 {
     struct sim_scenario *scenario = wan->scenario;
     struct sim_path *path = &wan->world->path;
-    path->rate = sim_scenario_draw(scenario, 100000, 12500000);
+    path->rate =
+        sim_scenario_draw(scenario, 100000, 12500000) * (wan->world->seed % 8 == 5 ? 10 : 1);
     path->delay_ns = sim_scenario_draw(scenario, 10, 150) * MS_NS;
     path->buffer_size = sim_scenario_draw(scenario, 16000, 4000000);
     for (uint32_t side = 0; side < 2; side++) {
@@ -296,14 +376,19 @@ sim_wan_run(struct sim_scenario *scenario)
 {
     static void (*const episodes[])(
         struct wan *) = { transfer_large, transfer_too_large, overload, interrupt };
+    static void (*const further[])(struct wan *) = { batch, call_alone, vary_results, fill_uplink };
     struct wan wan = { .scenario = scenario, .world = &scenario->world };
     set_up(&wan);
-    for (uint32_t i = 0; i < EPISODES && !wan.world->failed; i++) {
+    for (uint32_t i = 0; i < EPISODES + !wan.whole_frames && !wan.world->failed; i++) {
         wan.interrupted = false;
         for (uint32_t side = 0; side < 2; side++) {
             wan.connections[side] = session_of(&wan, side)->flaps + session_of(&wan, side)->resumes;
         }
-        episodes[wan.whole_frames ? 0 : prng_below(&wan.world->prng, COUNT_OF(episodes))](&wan);
+        if (i == EPISODES) {
+            further[prng_below(&wan.world->prng, COUNT_OF(further))](&wan);
+        } else {
+            episodes[wan.whole_frames ? 0 : prng_below(&wan.world->prng, COUNT_OF(episodes))](&wan);
+        }
         sim_scenario_settle(scenario);
         pass(&wan, sim_scenario_draw(scenario, 1, 16) * SEC_NS);
     }

@@ -89,9 +89,11 @@ struct sim_message {
 
 /* The network between bridges. Each connection has the whole rate, in each direction. */
 struct sim_path {
-    uint64_t rate;         /* bytes a second */
-    uint64_t delay_ns;     /* one way; sim_faults.delay_max_ns adds jitter */
-    size_t buffer_size;    /* unsent bytes that the socket and the routers hold */
+    uint64_t rate;                      /* bytes a second */
+    uint64_t delay_ns;                  /* one way; sim_faults.delay_max_ns adds jitter */
+    size_t buffer_size;                 /* unsent bytes that the socket and the routers hold */
+    const struct sim_host *slow_sender; /* or NULL; what it sends has: */
+    uint64_t slow_rate;
     size_t segment_max[2]; /* to this end of a stream; larger TCP segments vanish. 0: none does */
 };
 

@@ -58,7 +58,8 @@ static struct {
     struct pair_end ends[2];
     struct instant now;
     struct instant blocked_until;
-    uint64_t rate; /* bytes a second */
+    uint64_t rate;        /* bytes a second */
+    uint64_t uplink_rate; /* from NEAR; 0: the same */
     uint64_t round_trip_ns;
     struct conn_id conn;
     struct prng prng;
@@ -122,7 +123,8 @@ pair_perform(int from)
         memcpy(frame->bytes, action->parts[0].data, frame->size);
         end->busy_until.ns =
             max_u64(end->busy_until.ns, max_u64(pair.now.ns, pair.blocked_until.ns)) +
-            frame->size * SEC_NS / pair.rate;
+            frame->size * SEC_NS /
+                (from == NEAR && pair.uplink_rate > 0 ? pair.uplink_rate : pair.rate);
         frame->due = instant_after(end->busy_until, pair.round_trip_ns / 2);
         list_push(&pair.ends[1 - from].incoming, &frame->in_path);
         end->tell_drained |= action->tell_drained;
@@ -143,7 +145,8 @@ pair_serve(const struct link_call *asked)
         .uncompressed = asked->uncompressed,
     };
     call->far_deadline = instant_after(pair.now, asked->timeout_ms * MS_NS);
-    if (asked->timeout_ms == 0 || !link_session_admits_reply(pair_session(FAR), asked, now.mono)) {
+    if (asked->timeout_ms == 0 || !link_session_admits_reply(pair_session(FAR), asked->route_id,
+                                      asked->timeout_ms * MS_NS, now.mono)) {
         reply.status = LINK_REPLY_ERROR;
         reply.code = asked->timeout_ms == 0 ? LINK_CODE_DEADLINE_EXCEEDED : LINK_CODE_OVERLOADED;
     } else {

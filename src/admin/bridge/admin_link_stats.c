@@ -71,14 +71,14 @@ describe_socket(const struct admin_link *link)
 {
     const struct link_session_stats *session = link->stats.session;
     const struct link_progress *socket = &session->socket;
-    return json_pack("{s:o,s:b,s:o,s:o,s:o,s:o,s:o,s:o}", "mss",
+    return json_pack("{s:o,s:b,s:o,s:b,s:o,s:o,s:o,s:o,s:o}", "mss",
         session->mss == 0 ? json_null() : admin_u64(session->mss), "mss_guessed",
         session->mss_guessed, "congestion_control",
-        admin_string_or_null(socket->congestion_control), "segments_sent",
-        admin_u64(socket->segments_sent), "retransmissions", admin_u64(socket->retransmissions),
-        "busy_seconds", admin_seconds(socket->busy_us * US_NS), "send_buffer_limited_seconds",
-        admin_seconds(socket->send_buffer_limited_us * US_NS), "receive_window_limited_seconds",
-        admin_seconds(socket->receive_window_limited_us * US_NS));
+        admin_string_or_null(socket->congestion_control), "replaces_bbr", socket->replaces_bbr,
+        "segments_sent", admin_u64(socket->segments_sent), "retransmissions",
+        admin_u64(socket->retransmissions), "busy_seconds", admin_seconds(socket->busy_us * US_NS),
+        "send_buffer_limited_seconds", admin_seconds(socket->send_buffer_limited_us * US_NS),
+        "receive_window_limited_seconds", admin_seconds(socket->receive_window_limited_us * US_NS));
 }
 
 /* ---- Functions ---- */

@@ -128,7 +128,7 @@ may_enter(struct bridge *bridge, uint32_t link, const struct call_request *reque
     struct call_error *error)
 {
     const struct link_call *message = &request->message;
-    if (!link_calls_can_reply(bridge, link, message, error)) {
+    if (!link_calls_can_reply(bridge, link, message, request->exported, error)) {
         return false;
     }
     if (request->exported == NULL) {

@@ -2,6 +2,8 @@
 /* link_calls.c - frames of calls on their way out. */
 #include "bridge/calls/link_calls.h"
 
+#include "base/minmax.h"
+
 /* Heads and tails of a frame around arguments or a result. */
 #define FRAME_SLACK ((size_t)64 * 1024)
 
@@ -53,10 +55,19 @@ link_calls_in_time(struct bridge *bridge, uint32_t link, size_t args_size, struc
 }
 
 bool
-link_calls_can_reply(
-    struct bridge *bridge, uint32_t link, const struct link_call *call, struct call_error *error)
+link_calls_can_reply(struct bridge *bridge, uint32_t link, const struct link_call *call,
+    const struct rib_export *exported, struct call_error *error)
 {
-    return link_session_admits_reply(&bridge->ports[link].session, call, bridge->now.mono) ||
+    struct link_session *session = &bridge->ports[link].session;
+    uint64_t time_ns = call->timeout_ms * MS_NS;
+    if (exported != NULL && session->sender.queue.memory > 0) {
+        const struct call_limit *limit = bridge_find_limit(
+            bridge, link, POLICY_EXPORT, rib_export_rule_id(bridge->rib, exported));
+        bool has_timeout = limit != NULL && limit->limits.timeout_ns > 0;
+        time_ns = min_u64(
+            time_ns, has_timeout ? limit->limits.timeout_ns : bridge->config.call_timeout_ns);
+    }
+    return link_session_admits_reply(session, call->route_id, time_ns, bridge->now.mono) ||
            refuse_overloaded(bridge, link,
                "the link cannot carry the result in time; the call was not executed", error);
 }

@@ -14,8 +14,8 @@ bool link_calls_accepts(
 bool link_calls_in_time(struct bridge *bridge, uint32_t link, size_t args_size,
     struct instant deadline, struct call_error *error);
 /* Likewise for the result of a call of the far side, before it runs. */
-bool link_calls_can_reply(
-    struct bridge *bridge, uint32_t link, const struct link_call *call, struct call_error *error);
+bool link_calls_can_reply(struct bridge *bridge, uint32_t link, const struct link_call *call,
+    const struct rib_export *exported, struct call_error *error);
 /* An answer of the far bridge is overdue. The link still accepts calls, but any other link is better. */
 bool link_calls_is_silent(const struct bridge *bridge, uint32_t link);
 /* Bytes of arguments or of a result that the far side takes in one frame. */

@@ -6,7 +6,10 @@
 
 #define RATE_LIFETIME_NS (10 * SEC_NS)
 
-/* Overload begins after so many samples of growth, and ends when no call has been refused for a while. */
+/* Refused calls bring no new measurement. So an estimate of this age lets a call through, which then corrects it. */
+#define ESTIMATE_OLD_NS (1500 * MS_NS)
+
+/* Overload needs at least so many samples of growth, and ends when no call has been refused for a while. */
 #define OVERLOAD_SAMPLES  4u
 #define OVERLOAD_HOLD_NS  (2 * SEC_NS)
 #define OVERLOAD_DELAY_MS 1000u
@@ -32,11 +35,12 @@ link_admission_sample(struct link_admission *admission, const struct link_queue 
         admission->rate = max_u64(admission->rate, rate);
     }
     bool grew =
-        admission->busy && !falling && queue->backlog > admission->sampled_backlog + bytes / 16;
+        admission->busy && !falling &&
+        (admission->has_refused || queue->backlog > admission->sampled_backlog + bytes / 16);
     admission->growing = grew ? admission->growing + 1 : 0;
-    if (admission->growing >= OVERLOAD_SAMPLES) {
-        admission->overloaded_until = instant_after(now, OVERLOAD_HOLD_NS);
-    }
+    admission->growing_since = grew ? admission->growing_since : now;
+    admission->longest_ns = admission->busy ? admission->longest_ns : 0;
+    admission->has_refused = false;
     admission->busy = queue->memory > 0;
     admission->sampled_at = now;
     admission->sampled_sent = sent;
@@ -56,19 +60,27 @@ link_admission_allows(struct link_admission *admission, const struct link_queue 
     uint64_t time_ns, struct instant now)
 {
     uint64_t rate = link_admission_rate(admission, now);
-    if (rate == 0) {
+    if (rate == 0 ||
+        (queue->memory == 0 && instant_between(admission->sampled_at, now) > ESTIMATE_OLD_NS)) {
         return true;
     }
     uint8_t lane = link_queue_choose_lane(queue, size, rate, now);
     size_t ahead = queue->lanes[lane].backlog;
-    if (!instant_reached(admission->overloaded_until, now) &&
-        link_queue_bytes_until(queue, lane, ahead) * 1000 / rate > OVERLOAD_DELAY_MS) {
+    uint64_t wait_ms = link_queue_bytes_until(queue, lane, ahead) * 1000 / rate;
+    /* A message that expires half sent has wasted the link, so the wait for others gets a margin. */
+    uint64_t bytes = link_queue_bytes_until(queue, lane, ahead + size);
+    bool is_late = (bytes + (bytes - size) / 4) * 1000 / rate > time_ns / MS_NS;
+    admission->longest_ns = max_u64(admission->longest_ns, time_ns);
+    uint64_t half_ns = admission->longest_ns / 2;
+    bool is_overload = !instant_reached(admission->overloaded_until, now) ||
+                       (admission->growing >= OVERLOAD_SAMPLES && wait_ms > half_ns / MS_NS &&
+                           (is_late || instant_between(admission->growing_since, now) > half_ns));
+    if (is_overload && wait_ms > OVERLOAD_DELAY_MS) {
         admission->overloaded_until = instant_after(now, OVERLOAD_HOLD_NS);
         return false;
     }
-    /* A message that expires half sent has wasted the link, so the wait for others gets a margin. */
-    uint64_t bytes = link_queue_bytes_until(queue, lane, ahead + size);
-    return (bytes + (bytes - size) / 4) * 1000 / rate <= time_ns / MS_NS;
+    admission->has_refused = admission->has_refused || is_late;
+    return !is_late;
 }
 
 void
@@ -78,12 +90,30 @@ link_admission_note_result(struct link_admission *admission, uint64_t route_id, 
     result->sizes[1] = result->route_id == route_id ? result->sizes[0] : (uint32_t)size;
     result->sizes[0] = (uint32_t)size;
     result->route_id = route_id;
+    result->is_refused = false;
 }
 
 size_t
-link_admission_expected_result(const struct link_admission *admission, uint64_t route_id)
+link_admission_expected_result(
+    const struct link_admission *admission, uint64_t route_id, struct instant now)
 {
     const struct link_result_sizes *result = &admission->results[route_id % LINK_RESULT_HISTORY];
-    return result->route_id == route_id ? min_u64(result->sizes[0], result->sizes[1])
-                                        : LINK_SMALL_SIZE_MAX + 1;
+    if (result->route_id != route_id) {
+        return LINK_SMALL_SIZE_MAX + 1;
+    }
+    size_t size = min_u64(result->sizes[0], result->sizes[1]);
+    bool is_old =
+        result->is_refused && instant_between(result->refused_since, now) > ESTIMATE_OLD_NS;
+    return is_old ? min_u64(size, LINK_SMALL_SIZE_MAX) : size;
+}
+
+void
+link_admission_note_verdict(
+    struct link_admission *admission, uint64_t route_id, bool admitted, struct instant now)
+{
+    struct link_result_sizes *result = &admission->results[route_id % LINK_RESULT_HISTORY];
+    if (result->route_id == route_id) {
+        result->refused_since = result->is_refused ? result->refused_since : now;
+        result->is_refused = !admitted;
+    }
 }

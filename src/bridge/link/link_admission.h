@@ -2,8 +2,9 @@
 /*
  * link_admission.h - whether a link's queue can take one more call.
  *
- * A call is refused if it would expire in the queue. A burst may fill the queue up to that point. A queue that keeps growing
- * is overload, though, and waiting helps nobody: then the delay is held to a short target until the overload ends.
+ * A call is refused if it would expire in the queue. A batch may fill the queue up to that point. A queue that takes half
+ * of a call's time and keeps growing is overload, though, and waiting helps nobody: then the delay is held to a short target until
+ * the overload ends.
  */
 #ifndef BRIDGE_LINK_LINK_ADMISSION_H
 #define BRIDGE_LINK_LINK_ADMISSION_H
@@ -16,6 +17,8 @@
 struct link_result_sizes {
     uint64_t route_id;
     uint32_t sizes[2];
+    bool is_refused; /* all its calls, since: */
+    struct instant refused_since;
 };
 
 /* Zero is the initial state. Bytes are counted before compression. */
@@ -25,8 +28,11 @@ struct link_admission {
     uint64_t sampled_sent;
     size_t sampled_backlog;
     uint64_t sampled_rate; /* 0: the link was not busy */
-    uint32_t growing;      /* samples in a row in which the backlog grew */
-    uint64_t rate;         /* bytes a second that leave a busy queue; valid until: */
+    uint32_t growing;      /* samples in a row in which the backlog grew, or calls were refused */
+    struct instant growing_since;
+    bool has_refused;    /* since the last sample */
+    uint64_t longest_ns; /* the most time that a call has had since the queue was empty */
+    uint64_t rate;       /* bytes a second that leave a busy queue; valid until: */
     struct instant rate_until;
     struct instant overloaded_until;
     struct link_result_sizes results[LINK_RESULT_HISTORY];
@@ -50,8 +56,14 @@ link_admission_rate(const struct link_admission *admission, struct instant now)
 bool link_admission_allows(struct link_admission *admission, const struct link_queue *queue,
     size_t size, uint64_t time_ns, struct instant now);
 
-/* A call must be refused before it runs, so the size of its result is guessed from earlier ones. */
+/*
+ * A call must be refused before it runs, so the size of its result is guessed from earlier ones. When a function's calls have been
+ * refused for a while, one is expected to be small, so that its result tests the guess.
+ */
 void link_admission_note_result(struct link_admission *admission, uint64_t route_id, size_t size);
-size_t link_admission_expected_result(const struct link_admission *admission, uint64_t route_id);
+size_t link_admission_expected_result(
+    const struct link_admission *admission, uint64_t route_id, struct instant now);
+void link_admission_note_verdict(
+    struct link_admission *admission, uint64_t route_id, bool admitted, struct instant now);
 
 #endif

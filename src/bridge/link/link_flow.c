@@ -201,7 +201,9 @@ link_flow_transmit(struct link_session *session, struct instant now, struct acti
     if (is_call && link_flow_has_segments(session)) {
         sender->flow.watch_until = instant_after(now, WATCH_NS);
     }
-    if ((is_call && instant_between(sender->flow.marked_at, now) > STAMP_NS) ||
+    /* A MARK before a burst sees the path without the burst's own queue. */
+    bool begins_burst = sender->queue.memory > 0 && sender->outbox.in_flight == 0;
+    if (((is_call || begins_burst) && instant_between(sender->flow.marked_at, now) > STAMP_NS) ||
         (sender->path.probing && sender->outbox.in_flight < sender->path.probe_window)) {
         link_flow_mark(session, now, actions);
     }
@@ -286,7 +288,15 @@ link_flow_receive_mark(struct link_session *session, const struct link_mark *mar
     if (mark->echoed_ns > clock_ns(session, now)) {
         return false;
     }
-    link_path_sample(&sender->path, mark, clock_ns(session, now));
+    uint64_t added = session->stats.traffic.compressed_bytes;
+    const struct link_delivered delivered = {
+        .total = added - min_u64(sender->outbox.size, added),
+        .had_backlog = (sender->queue.memory > 0 ||
+                           mark->echoed_ns <= clock_ns(session, sender->backlog_until)) &&
+                       mark->echoed_ns >=
+                           clock_ns(session, sender->backlog_since) + sender->path.round_trip_ns,
+    };
+    link_path_sample(&sender->path, mark, delivered, clock_ns(session, now));
     return true;
 }
 

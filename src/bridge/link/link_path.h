@@ -22,6 +22,19 @@ struct link_base_delay {
     int64_t previous_ns;
 };
 
+/* The MARK at the beginning of a stretch of samples. */
+struct link_burst {
+    uint64_t sent_ns;
+    uint64_t arrived_ns; /* on the far side's clock */
+    uint64_t delivered;
+};
+
+/* What the sender knows when an echo arrives. */
+struct link_delivered {
+    uint64_t total;   /* acknowledged bytes */
+    bool had_backlog; /* messages have waited without a break since a round trip before the MARK */
+};
+
 struct link_path {
     bool measured;
     bool probing; /* the queue is to be emptied for one MARK, which then sees the base delay */
@@ -31,36 +44,46 @@ struct link_path {
     uint64_t round_trip_ns;     /* without queues */
     uint64_t backward_queue_ns; /* smoothed */
     uint64_t rate;              /* bytes a second that the path has been seen to carry */
-    uint64_t round_end_ns;      /* in a round of samples: */
-    uint64_t round_rate;        /* the highest rate */
-    uint64_t round_queue_ns;    /* the shortest forward queue */
-    uint64_t full_rate;         /* `rate` when the path was last seen full; 0: never */
-    uint64_t repair_ns;         /* delay that is put down to retransmissions, not to a queue */
-    uint64_t pace;              /* bytes a second to send at most; 0: no limit */
-    size_t unpaced;             /* bytes in flight up to which `pace` does not apply */
+    uint64_t sampled_ns;
+    struct link_burst burst;
+    uint64_t
+        burst_rate; /* the fastest that part of a transfer has arrived since the path was last seen full */
+    uint64_t round_end_ns;   /* in a round of samples: */
+    uint64_t round_rate;     /* the highest rate */
+    uint64_t round_queue_ns; /* the shortest forward queue */
+    bool round_has_room;     /* the window was the limit, and no queue formed */
+    uint64_t full_rate;      /* `rate` when the path was last seen full; 0: never */
+    uint64_t repair_ns;      /* delay that is put down to retransmissions, not to a queue */
+    uint64_t pace;           /* bytes a second to send at most; 0: no limit */
+    size_t unpaced;          /* bytes in flight up to which `pace` does not apply */
     size_t window;
     size_t probe_window; /* replaces it while `probing` */
 };
 
 void link_path_init(struct link_path *path);
 
-/* Another connection, perhaps over another route: the rate is found anew. The base delays expire by themselves. */
+/* Another connection. Rate and delays stay; if its route differs, samples correct them as after any change of route. */
 void link_path_restart(struct link_path *path);
 
 /* An echo has arrived. echo->echoed_ns <= now_ns. */
-void link_path_sample(struct link_path *path, const struct link_mark *echo, uint64_t now_ns);
+void link_path_sample(struct link_path *path, const struct link_mark *echo,
+    struct link_delivered delivered, uint64_t now_ns);
 
 /* A report of the socket: whether TCP has retransmitted since the last one, and the queue that it sees. */
 void link_path_note_socket(struct link_path *path, bool retransmitted, uint64_t queue_ns);
 
+/* Whether the window has not reached what the path holds. */
+bool link_path_is_growing(const struct link_path *path);
+
 /* How long ago the far side's clock showed `far_ns`; 0: unknown. */
 uint64_t link_path_age_ns(const struct link_path *path, uint64_t far_ns, uint64_t now_ns);
 
-/* The far side is within one site. */
+/* The far side is within one site, and not behind a slow line. */
 static inline bool
 link_path_is_short(const struct link_path *path)
 {
-    return path->measured && path->round_trip_ns < 4 * MS_NS;
+    return path->measured && path->round_trip_ns < 4 * MS_NS &&
+           (path->full_rate == 0 || path->rate > 1000 * 1000);
 }
 
 #endif

@@ -8,8 +8,12 @@
 /* Smaller messages gain less from compression than a segment's head costs. */
 #define COMPRESS_SIZE_MIN ((size_t)512)
 
-/* On a path of so many bytes a second, the compressor would be the bottleneck. */
-#define COMPRESS_RATE_MAX (UINT64_C(60) * 1000 * 1000)
+/* So many bytes a second take the compressor about half of a core. More are sent as they are, unless the path is the limit. */
+#define COMPRESS_RATE_MAX (UINT64_C(200) * 1000 * 1000)
+#define COMPRESS_BURST_NS (100 * MS_NS)
+
+/* A short path counts as fast until messages have had to wait for it at less than this rate. */
+#define SHORT_PATH_RATE (UINT64_C(60) * 1000 * 1000)
 
 /* Checking and forwarding a message of this size holds the far side for tens of milliseconds. */
 #define HEAVY_SIZE ((size_t)4 * 1024 * 1024)
@@ -70,12 +74,13 @@ link_scheduler_compresses(const struct link_session *session, struct instant now
         !link_flow_has_segments(session)) {
         return false;
     }
-    if (bandwidth > 0 && bandwidth < COMPRESS_RATE_MAX) {
-        return true;
+    if (link_path_is_short(&sender->path)) {
+        return (bandwidth > 0 && bandwidth < SHORT_PATH_RATE) ||
+               (sender->path.rate < SHORT_PATH_RATE &&
+                   link_admission_rate(&sender->admission, now) > 0);
     }
-    /* A short path counts as fast until messages have had to wait for it. */
-    return sender->path.rate < COMPRESS_RATE_MAX &&
-           (!link_path_is_short(&sender->path) || link_admission_rate(&sender->admission, now) > 0);
+    return instant_between(now, sender->compressed_until) < COMPRESS_BURST_NS ||
+           sender->outbox.in_flight > sender->path.window * 7 / 8;
 }
 
 /* Whether a message of this size can go as one frame when link_flow_room() is `room`. */
@@ -138,7 +143,7 @@ add_segment(struct link_session *session, const struct link_message *message,
 
 /* Replace the next block by its compressed form, which ends where the block did. */
 static void
-compress_block(struct link_session *session, struct link_message *message)
+compress_block(struct link_session *session, struct link_message *message, struct instant now)
 {
     struct mem *mem = session->sender.queue.mem;
     size_t size = min_u64(message->size - message->offset, LINK_BLOCK_SIZE);
@@ -147,6 +152,9 @@ compress_block(struct link_session *session, struct link_message *message)
     if (output == NULL) {
         return;
     }
+    struct instant *until = &session->sender.compressed_until;
+    until->ns = min_u64(max_u64(until->ns, now.ns), now.ns + COMPRESS_BURST_NS) +
+                size * SEC_NS / COMPRESS_RATE_MAX;
     size_t compressed = session->config.compressor->compress(
         span_from(&message->frame[message->offset], size), output, room);
     if (compressed == 0) {
@@ -167,7 +175,7 @@ add_next(
     if (message->block_end <= message->offset && !message->uncompressed &&
         message->size - message->offset >= COMPRESS_SIZE_MIN &&
         link_scheduler_compresses(session, now)) {
-        compress_block(session, message);
+        compress_block(session, message, now);
     }
     bool in_block = message->block_end > message->offset;
     size_t rest = (in_block ? message->block_end : message->size) - message->offset;
@@ -188,6 +196,7 @@ add_next(
         added = add_piece(session, message, span_from(head, sizeof(head)), size);
     }
     if (added) {
+        session->sender.backlog_until = now;
         session->stats.traffic.message_bytes +=
             link_queue_advance(&session->sender.queue, message, size);
         session->stats.traffic.compressed_bytes += size;
@@ -221,6 +230,7 @@ enqueue(struct link_session *session, const struct link_outgoing *outgoing, stru
         (outgoing->size <= LINK_SMALL_SIZE_MAX &&
             sender->queue.lanes[lane].backlog < SMALL_RESERVE) ||
         share_allows(link_scheduler_pool(session), link_scheduler_memory(session), outgoing->size);
+    sender->backlog_since = sender->queue.memory == 0 ? now : sender->backlog_since;
     return allowed && link_queue_add(&sender->queue, outgoing, lane, now);
 }
 
@@ -297,7 +307,10 @@ sample_queue(struct link_session *session, struct instant now)
             (void)expire(session, CONTAINER_OF(at, struct link_message, in_lane), now);
         }
     }
-    if (link_session_is_greeted(session) && !is_stalled(session, now)) {
+    /* While a growing window holds messages back, their rate says nothing about the path. */
+    bool is_growing = link_flow_has_segments(session) && link_path_is_growing(&sender->path) &&
+                      sender->outbox.in_flight >= sender->path.window;
+    if (link_session_is_greeted(session) && !is_stalled(session, now) && !is_growing) {
         link_admission_sample(
             &sender->admission, &sender->queue, session->stats.traffic.message_bytes, now);
     } else {

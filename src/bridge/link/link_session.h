@@ -253,8 +253,12 @@ struct link_sender {
     struct link_path path;
     struct link_admission admission;
     struct link_flow flow;
-    uint64_t features;         /* LINK_FEATURE_ bits that the far side accepts */
-    struct instant began_at;   /* zero of the session's clock */
+    uint64_t features;            /* LINK_FEATURE_ bits that the far side accepts */
+    struct instant began_at;      /* zero of the session's clock */
+    struct instant backlog_since; /* the queue has had messages from then, */
+    struct instant backlog_until; /* until its last piece left or now */
+    struct instant
+        compressed_until;      /* when the compressor would be done, within its share of the time */
     struct instant sample_at;  /* of the queue; INSTANT_NEVER: it is idle */
     struct instant paid_until; /* when the bytes sent so far would have left at the current pace */
     bool
@@ -385,7 +389,7 @@ bool link_session_has_room(const struct link_session *session, size_t size);
 bool link_session_admits_call(
     struct link_session *session, size_t size, struct instant deadline, struct instant now);
 bool link_session_admits_reply(
-    struct link_session *session, const struct link_call *call, struct instant now);
+    struct link_session *session, uint64_t route_id, uint64_t time_ns, struct instant now);
 
 /* An answer of the far side is overdue, or connections stall. The connection stays until the hold time is over. */
 bool link_session_is_silent(const struct link_session *session, struct instant now);

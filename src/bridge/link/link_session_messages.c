@@ -164,14 +164,16 @@ link_session_admits_call(
 
 bool
 link_session_admits_reply(
-    struct link_session *session, const struct link_call *call, struct instant now)
+    struct link_session *session, uint64_t route_id, uint64_t time_ns, struct instant now)
 {
     if (session->sender.queue.memory == 0) {
         return link_session_has_room(session, 0);
     }
-    size_t size = link_admission_expected_result(&session->sender.admission, call->route_id);
-    return link_session_has_room(session, size) &&
-           admits(session, size, call->timeout_ms * MS_NS, now);
+    struct link_admission *admission = &session->sender.admission;
+    size_t size = link_admission_expected_result(admission, route_id, now);
+    bool admitted = link_session_has_room(session, size) && admits(session, size, time_ns, now);
+    link_admission_note_verdict(admission, route_id, admitted, now);
+    return admitted;
 }
 
 bool

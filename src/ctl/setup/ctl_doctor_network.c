@@ -28,7 +28,12 @@ look_at_algorithm(struct doctor *doctor, const struct config_link *link, const j
             "net.ipv4.tcp_allowed_congestion_control",
             wanted, wanted);
     }
-    if (loss > LOSS_MAX && strncmp(used, "bbr", 3) != 0) {
+    if (json_is_true(json_object_get(socket, "replaces_bbr"))) {
+        doctor_find(doctor, DOCTOR_OK, NULL,
+            "link %s uses the congestion control %s for now, since its acknowledgements wait in a "
+            "long queue",
+            link->name, used);
+    } else if (loss > LOSS_MAX && strncmp(used, "bbr", 3) != 0) {
         doctor_find(doctor, DOCTOR_WARNING, help.text,
             "link %s: %.1f%% of its segments are lost, and %s slows down at each loss", link->name,
             100 * loss, used);

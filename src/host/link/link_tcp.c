@@ -13,6 +13,11 @@
 
 #define REPORT_INTERVAL_MS  100u
 #define RESTART_INTERVAL_MS 5000u
+#define RESTART_IDLE_MS     250u
+#define IDLE_SEGMENTS_MAX   4u /* unacknowledged */
+
+#define STARVING_QUEUE_US 100000u
+#define STARVING_HOLD_MS  10000u
 
 /* What the socket holds but has not sent yet is ahead of every later call. It need only last until the loop's next turn. */
 #define UNSENT_MS  5u
@@ -56,18 +61,43 @@ set_algorithm(const struct link_conn *conn, const char *name)
 }
 
 /*
- * Every 10 s BBR nearly stops sending for 200 ms and a round trip, to empty the queue that it has built. Every call would wait.
- * While the link's own window limits the rate, BBR stays in start-up, and the link empties the queue itself. Selecting BBR
- * anew then only resets that timer (docs/adr/0035-the-link-schedules-its-sending.md).
+ * While the link's own window limits the rate, BBR stays in start-up, and selecting it anew has two effects
+ * (docs/adr/0035-the-link-schedules-its-sending.md). It resets the timer by which BBR nearly stops sending every 10 s to empty a
+ * queue, which the link does itself. And BBR takes its pace from its window again, not from the little that an idle link has sent.
  */
 static void
-postpone_bbr_pause(struct link_conn *conn, uint64_t now_ms)
+restart_bbr(struct link_conn *conn, const struct link_progress *progress, uint64_t now_ms)
 {
-    if (conn->tcp.chose_bbr && now_ms >= conn->tcp.restart_at_ms) {
-        conn->tcp.restart_at_ms = now_ms + RESTART_INTERVAL_MS;
+    bool is_idle = progress->unacknowledged <= IDLE_SEGMENTS_MAX;
+    if (now_ms >= conn->tcp.restarted_at_ms + (is_idle ? RESTART_IDLE_MS : RESTART_INTERVAL_MS)) {
+        conn->tcp.restarted_at_ms = now_ms;
         if (link_tcp_info_bbr_is_starting(descriptor_of(conn)) && set_algorithm(conn, "reno")) {
-            conn->tcp.chose_bbr = set_algorithm(conn, "bbr");
+            conn->tcp.uses_bbr = set_algorithm(conn, "bbr");
         }
+    }
+}
+
+bool
+link_tcp_starves_bbr(struct link_tcp *tcp, const struct link_progress *progress, uint64_t now_ms)
+{
+    if (progress->queue_us > max_u64(2 * (uint64_t)progress->round_trip_us, STARVING_QUEUE_US)) {
+        tcp->starves_until_ms = now_ms + STARVING_HOLD_MS;
+    }
+    return now_ms < tcp->starves_until_ms;
+}
+
+static void
+tend_bbr(struct link_conn *conn, struct link_progress *progress, uint64_t now_ms)
+{
+    struct link_tcp *tcp = &conn->tcp;
+    bool starves = link_tcp_starves_bbr(tcp, progress, now_ms);
+    progress->replaces_bbr = !tcp->uses_bbr;
+    if (starves && tcp->uses_bbr) {
+        tcp->uses_bbr = !set_algorithm(conn, "cubic") && !set_algorithm(conn, "reno");
+    } else if (!starves && !tcp->uses_bbr) {
+        tcp->uses_bbr = set_algorithm(conn, "bbr");
+    } else if (tcp->uses_bbr) {
+        restart_bbr(conn, progress, now_ms);
     }
 }
 
@@ -83,7 +113,9 @@ link_tcp_report(struct link_conn *conn)
     struct link_progress progress;
     conn->tcp.report_at_ms = now_ms + REPORT_INTERVAL_MS;
     limit_unsent(conn, link_tcp_info_read(descriptor_of(conn), &progress) / 1000 * UNSENT_MS);
-    postpone_bbr_pause(conn, now_ms);
+    if (conn->tcp.chose_bbr) {
+        tend_bbr(conn, &progress, now_ms);
+    }
     callbacks->on_progress(callbacks->owner, conn, &progress);
 }
 
@@ -91,4 +123,5 @@ void
 link_conn_set_congestion(struct link_conn *conn, const char *name)
 {
     conn->tcp.chose_bbr = name[0] != '\0' && set_algorithm(conn, name) && strcmp(name, "bbr") == 0;
+    conn->tcp.uses_bbr = conn->tcp.chose_bbr;
 }

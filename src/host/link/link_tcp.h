@@ -7,11 +7,14 @@
 #include <stdint.h>
 
 struct link_conn;
+struct link_progress;
 
 struct link_tcp {
-    uint64_t report_at_ms;  /* by the loop's clock */
-    uint64_t restart_at_ms; /* of BBR */
+    uint64_t report_at_ms;    /* by the loop's clock */
+    uint64_t restarted_at_ms; /* of BBR */
+    uint64_t starves_until_ms;
     bool chose_bbr;
+    bool uses_bbr;
     int unsent_max;
 };
 
@@ -20,6 +23,13 @@ void link_tcp_start(struct link_conn *conn);
 
 /* Bytes have arrived: call on_progress, unless that was done a moment ago. */
 void link_tcp_report(struct link_conn *conn);
+
+/*
+ * BBR keeps at most twice the empty path's capacity in flight. When acknowledgements wait much longer, as behind a full uplink,
+ * that starves a direction that has room. true: an algorithm that goes by loss should take over for now.
+ */
+bool link_tcp_starves_bbr(
+    struct link_tcp *tcp, const struct link_progress *progress, uint64_t now_ms);
 
 /* Use this congestion control algorithm if the kernel allows it. Otherwise, or if `name` is empty, nothing changes. */
 void link_conn_set_congestion(struct link_conn *conn, const char *name);

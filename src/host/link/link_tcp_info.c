@@ -17,6 +17,8 @@ link_tcp_info_read(int descriptor, struct link_progress *progress)
         .segments_sent = info.tcpi_segs_out,
         .retransmissions = info.tcpi_total_retrans,
         .queue_us = info.tcpi_rtt > info.tcpi_min_rtt ? info.tcpi_rtt - info.tcpi_min_rtt : 0,
+        .round_trip_us = info.tcpi_min_rtt,
+        .unacknowledged = info.tcpi_unacked,
         .busy_us = info.tcpi_busy_time,
         .send_buffer_limited_us = info.tcpi_sndbuf_limited,
         .receive_window_limited_us = info.tcpi_rwnd_limited,

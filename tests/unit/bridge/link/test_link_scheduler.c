@@ -90,6 +90,63 @@ START_TEST(window_follows_a_path_that_changes)
 }
 END_TEST
 
+START_TEST(full_uplink_does_not_slow_the_downlink)
+{
+    pair_open(_i == 0 ? 1 : 40, 20);
+    pair.uplink_rate = 32 * KB;
+    for (int i = 0; i < 105; i++) {
+        if (i % 10 == 0) {
+            transfer(NEAR, 68 * KB, 0);
+        }
+        if (i >= 5) {
+            transfer(FAR, 300 * KB, 0);
+        }
+        pair_pass(200);
+    }
+    pair_pass(10000);
+    for (uint32_t i = 0; i < pair.call_count; i++) {
+        expect_done(&pair.calls[i], pair.calls[i].result_size > 0 ? 6000 : 10000);
+    }
+}
+END_TEST
+
+/* The caller waits for each answer, so the path is never busy. */
+START_TEST(lone_transfer_takes_one_round_trip_on_a_fast_path)
+{
+    pair_open(80, 1000);
+    for (int i = 0; i < 4; i++) {
+        transfer(_i, 500 * KB, 0);
+        pair_pass(1000);
+    }
+    for (int i = 0; i < 3; i++) {
+        if (i == 1) {
+            pair_pass(20000);
+        } else if (i == 2) {
+            pair_cut();
+            pair_connect();
+            pair_pass(200);
+        }
+        const struct pair_call *call = transfer(_i, 500 * KB, 0);
+        pair_pass(200);
+        expect_done(call, 85);
+    }
+}
+END_TEST
+
+START_TEST(path_that_was_slow_for_a_while_does_not_hold_later_bursts_back)
+{
+    pair_open(80, 40);
+    transfer(NEAR, 4 * MB, 0);
+    pair_pass(2000);
+    pair.rate = 125 * MB;
+    for (int i = 0; i < 6; i++) {
+        transfer(NEAR, 400 * KB, 0);
+        pair_pass(500);
+    }
+    expect_done(&pair.calls[6], 95);
+}
+END_TEST
+
 START_TEST(bandwidth_caps_the_rate)
 {
     pair_open(20, 100);
@@ -207,7 +264,7 @@ START_TEST(overload_is_refused_unexecuted_and_goodput_stays)
     size_t size = loads[_i / 2].size;
     size_t delivered = 0;
     pair_open(300, 2);
-    while (pair.call_count * size < 2 * pair.rate * 40) {
+    while (pair.call_count * size < 2 * pair.rate * 80) {
         transfer(_i % 2, size, loads[_i / 2].timeout_ms);
         pair_pass(size * 1000 / pair.rate / 2);
     }
@@ -218,7 +275,22 @@ START_TEST(overload_is_refused_unexecuted_and_goodput_stays)
         ck_assert(call->ok || (call->code == LINK_CODE_OVERLOADED && call->runs == 0));
         delivered += call->ok && call->took_ns < call->timeout_ms * MS_NS ? size : 0;
     }
-    ck_assert_uint_gt(delivered, pair.rate * 20 * 9 / 10);
+    ck_assert_uint_gt(delivered, pair.rate * 40 * 9 / 10);
+}
+END_TEST
+
+START_TEST(overload_of_a_short_path_is_refused_too)
+{
+    static const uint64_t mbit[] = { 1, 4, 10, 40 };
+    pair_open(1, mbit[_i]);
+    for (int i = 0; i < 1000; i++) {
+        transfer(NEAR, pair.rate / 50, 4000);
+        pair_pass(10);
+    }
+    pair_pass(4000);
+    for (uint32_t i = 0; i < pair.call_count; i++) {
+        ck_assert(pair.calls[i].ok || pair.calls[i].code == LINK_CODE_OVERLOADED);
+    }
 }
 END_TEST
 
@@ -233,6 +305,54 @@ START_TEST(burst_that_can_be_answered_in_time_is_accepted)
     for (uint32_t i = 0; i < pair.call_count; i++) {
         expect_done(&pair.calls[i], 20000);
     }
+}
+END_TEST
+
+START_TEST(batch_that_can_finish_in_time_is_no_overload)
+{
+    const uint32_t seconds = _i < 2 ? 6 : 12;
+    pair_open(200, 10);
+    for (uint32_t i = 0; i < 30 * seconds; i++) {
+        transfer(_i % 2, 100 * KB, 0);
+        pair_pass(33);
+    }
+    pair_pass(30000);
+    for (uint32_t i = 0; i < pair.call_count; i++) {
+        expect_done(&pair.calls[i], 30000);
+    }
+}
+END_TEST
+
+START_TEST(wrong_guess_of_a_result_ends_within_two_seconds)
+{
+    pair_open(300, 2);
+    transfer(FAR, 4 * MB, 0);
+    pair_pass(5000);
+    link_admission_note_result(&pair_session(FAR)->sender.admission, 2, 16 * MB);
+    link_admission_note_result(&pair_session(FAR)->sender.admission, 2, 16 * MB);
+    for (int i = 0; i < 40; i++) {
+        transfer(FAR, 100, 0);
+        pair_pass(100);
+    }
+    pair_pass(1000);
+    ck_assert_uint_eq(pair.calls[1].code, LINK_CODE_OVERLOADED);
+    for (uint32_t i = 19; i < pair.call_count; i++) {
+        expect_done(&pair.calls[i], 1000);
+    }
+}
+END_TEST
+
+START_TEST(old_rate_of_an_idle_link_refuses_no_call)
+{
+    pair_open(100, 1);
+    transfer(NEAR, 500 * KB, 0);
+    pair_pass(4500);
+    pair.rate = 100 * MB;
+    ck_assert_uint_eq(transfer(NEAR, 4 * MB, 5000)->code, LINK_CODE_OVERLOADED);
+    pair_pass(2000);
+    const struct pair_call *call = transfer(NEAR, 4 * MB, 5000);
+    pair_pass(5000);
+    expect_done(call, 5000);
 }
 END_TEST
 
@@ -396,6 +516,13 @@ main(void)
     tcase_add_loop_test(tcase, transfers_interleave, 0, 2);
     tcase_add_test(tcase, small_calls_do_not_starve_a_transfer);
     tcase_add_loop_test(tcase, window_follows_a_path_that_changes, 0, 2);
+    tcase_add_loop_test(tcase, full_uplink_does_not_slow_the_downlink, 0, 2);
+    tcase_add_loop_test(tcase, lone_transfer_takes_one_round_trip_on_a_fast_path, NEAR, FAR + 1);
+    tcase_add_test(tcase, path_that_was_slow_for_a_while_does_not_hold_later_bursts_back);
+    tcase_add_loop_test(tcase, batch_that_can_finish_in_time_is_no_overload, 0, 4);
+    tcase_add_test(tcase, wrong_guess_of_a_result_ends_within_two_seconds);
+    tcase_add_loop_test(tcase, overload_of_a_short_path_is_refused_too, 0, 4);
+    tcase_add_test(tcase, old_rate_of_an_idle_link_refuses_no_call);
     tcase_add_test(tcase, bandwidth_caps_the_rate);
     tcase_add_test(tcase, full_resume_buffer_holds_messages_back);
     tcase_add_loop_test(tcase, time_in_the_queue_and_in_transit_counts, 0, 2);
