@@ -73,6 +73,7 @@ struct link_port {
     bool interrupted; /* its connection broke, and the session has neither ended nor gone on */
     bool carries;     /* bridge_port_carries() at the last link_port_watch() */
     bool works;       /* and it was not silent */
+    bool was_silent;  /* when a call was dispatched, which may be held for that reason */
     struct instant unreachable_at;  /* see LINK_PORT_OUTAGE_NS; INSTANT_NEVER: no timer */
     struct instant review_calls_at; /* since routes were announced as unreachable; likewise */
     struct instant

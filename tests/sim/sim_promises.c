@@ -147,14 +147,21 @@ may_withdraw(const struct trial *trial, const struct sim_outage *outage)
 static bool
 avoids_holding_hub(const struct trial *trial, const struct sim_outage *outage)
 {
-    uint32_t from = trial->call->journey.from;
-    bool passes =
-        outage->far == NULL || outage->host->federation == from || outage->far->federation == from;
-    for (uint32_t i = 0; !passes && i + 1 < trial->way.count; i++) {
-        const struct sim_host *host = &trial->outages->topology->world->hosts[trial->way.hosts[i]];
-        if (host->federation == outage->host->federation ||
-            host->federation == outage->far->federation) {
-            return host != outage->host && host != outage->far;
+    const struct sim_topology *topology = trial->outages->topology;
+    const struct sim_host *ends[] = { outage->host,
+        outage->far == NULL ? outage->host : outage->far };
+    for (uint32_t i = 0; i + 1 < trial->way.count; i++) {
+        const struct sim_host *hub = &topology->world->hosts[trial->way.hosts[i]];
+        uint32_t next = topology->world->hosts[trial->way.hosts[i + 1]].federation;
+        for (uint32_t end = 0;
+             end < 2 && hub->federation != trial->call->journey.from && hub->federation != next;
+             end++) {
+            if (outage->far == NULL && next == ends[end]->federation) {
+                return (topology->linked[hub->index] & SIM_BIT(ends[end]->index)) == 0;
+            }
+            if (hub->federation == ends[end]->federation && next == ends[1 - end]->federation) {
+                return hub != ends[end];
+            }
         }
     }
     return false;

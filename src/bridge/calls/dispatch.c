@@ -69,12 +69,17 @@ rank_import(void *owner, const struct rib_import *import)
         rib_import_is_stale(bridge->rib, import) || bridge->stopping) {
         return rank_outage(bridge, import->link);
     }
+    if (tried != NULL && awaits_restart(bridge, import->link)) {
+        return HOP_EXPECTED; /* the next process has connected before the last one's end was heard */
+    }
     if (tried != NULL) {
         return tried->may_hold ? HOP_UNREACHABLE : RIB_ROUTE_EXCLUDED;
     }
     const struct breaker_key provider = { .route_id = import->route_id, .link = import->link };
+    bool is_silent = link_calls_is_silent(bridge, import->link);
+    search->bridge->ports[import->link].was_silent |= is_silent;
     return kept_attributes(&import->in)->unreachable                        ? HOP_UNREACHABLE
-           : link_calls_is_silent(bridge, import->link)                     ? HOP_EXPECTED
+           : is_silent                                                      ? HOP_EXPECTED
            : !link_calls_fits(bridge, import->link, call->args_size)        ? HOP_FULL
            : breakers_is_open(bridge->breakers, provider, bridge->now.mono) ? HOP_FAILING
                                                                             : HOP_HEALTHY;
@@ -288,7 +293,7 @@ has_lost_route(const struct bridge *bridge, const struct call *call, struct hop 
 static bool
 awaits_sibling(const struct bridge *bridge, const struct call *call)
 {
-    return call->out.sibling_expects &&
+    return call->out.sibling_expects && !bridge->stopping &&
            (call->out.node_count > 0 ||
                !instant_reached(call->out.siblings_after, bridge->now.mono));
 }
@@ -340,7 +345,8 @@ choose_link_or_sibling(struct search *search, struct hop *best)
     const struct catalog_node *sibling =
         asks_siblings(bridge, call, best, is_outage) ? find_sibling(search) : NULL;
     /* A sibling's call goes on only when its link breaks under it, so it cannot circle. Otherwise it goes back to its sender. */
-    if (sibling != NULL && (!call->in.from_sibling || call->state == CALL_AT_LINK)) {
+    if (sibling != NULL && (!call->in.from_sibling || call->state == CALL_AT_LINK ||
+                               call->out.hop == CALL_AT_SIBLING)) {
         best->kind = CALL_AT_SIBLING;
         best->node = sibling;
         best->rank = HOP_HEALTHY;
@@ -358,10 +364,9 @@ choose_link_or_sibling(struct search *search, struct hop *best)
         struct hop other = { .rank = HOP_CLOSED };
         search->except = best->import;
         search_links(search, &other);
-        /* No sibling lets a call with a target wait, so the hub that has it first must. */
+
         best->has_other_way = call->request->message.has_other_way || other.rank <= HOP_FAILING ||
-                              (call->request->message.target.size == 0 && !call->in.from_sibling &&
-                                  find_sibling(search) != NULL);
+                              (!call->in.from_sibling && find_sibling(search) != NULL);
     }
 }
 

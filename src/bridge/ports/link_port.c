@@ -218,11 +218,14 @@ link_port_watch(struct bridge *bridge, uint32_t link, struct now now)
         port->unreachable_at =
             port->works ? INSTANT_NEVER : instant_after(now.mono, LINK_PORT_OUTAGE_NS);
         rib_mark_unreachable(bridge->rib, link, false);
-        hold_wake(bridge);
     } else if (instant_reached(port->unreachable_at, now.mono)) {
         port->unreachable_at = INSTANT_NEVER;
         rib_mark_unreachable(bridge->rib, link, true);
         retry_link_interrupted(bridge, link);
+    }
+    if (port->was_silent && port->works) {
+        port->was_silent = false;
+        hold_wake(bridge);
     }
     if (instant_reached(port->review_calls_at, now.mono)) {
         port->review_calls_at = INSTANT_NEVER;

@@ -10,7 +10,6 @@ struct lost_name {
     struct identity *identity;
     struct instant until;
     uint32_t link;
-    uint64_t session; /* of the link; a later session has announced all that the far side exports */
     uint32_t policy_number; /* of the link; a later policy might refuse the name */
     bool is_covered;        /* an outage took the name, and a sibling offered it */
 };
@@ -139,15 +138,14 @@ forget_lost(struct bridge *bridge, struct lost_name *lost)
     mem_give(&bridge->mem, lost, sizeof(*lost));
 }
 
-/* Whether the outage that took the name still explains its absence. */
+/* Whether an outage took the name, and no decision of ours can explain its absence since. */
 static bool
 is_still_lost(const struct bridge *bridge, const struct lost_name *lost)
 {
     const struct link_port *port = &bridge->ports[lost->link];
     return lost->is_covered && !instant_reached(lost->until, bridge->now.mono) &&
            lost->policy_number == rib_policy_number(bridge->rib, lost->link) &&
-           !bridge_port_is_blocked(port) &&
-           (port->session.state != LINK_UP || port->session.stats.sessions == lost->session);
+           !bridge_port_is_blocked(port);
 }
 
 void
@@ -176,7 +174,6 @@ siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer)
     lost->until = instant_after(bridge->now.mono, SIBLINGS_CACHE_NS);
     lost->link = link;
     lost->is_covered = is_covered;
-    lost->session = bridge->ports[lost->link].session.stats.sessions;
     lost->policy_number = rib_policy_number(bridge->rib, lost->link);
     list_push(&bridge->siblings.lost_in_order, &lost->in_order);
     if (!map_insert(&bridge->siblings.lost, hash_bytes(&bridge->hash_key, name), lost)) {
