@@ -152,6 +152,7 @@ run_verb(struct peering *peer)
             peer->config_file);
     }
     return strcmp(verb, "invite") == 0   ? peering_invite(peer)
+           : strcmp(verb, "update") == 0 ? peering_update(peer)
            : strcmp(verb, "accept") == 0 ? peering_accept(peer)
                                          : peering_remove(peer);
 }
@@ -231,6 +232,20 @@ static const struct command_option accept_options[] = {
     { .name = NULL },
 };
 
+static const struct command_option update_options[] = {
+    { OPTION_ADDRESS, "address", "HOST:PORT", COMMAND_TEXT, NULL,
+        "where the partner dials this bridge from now on; repeatable" },
+    { OPTION_AUTHORITY, "authority", "FILE", COMMAND_FILE, NULL,
+        "an authority to trust; the only one, once it has issued this bridge's certificate" },
+    { OPTION_OUT, "out", "FILE", COMMAND_FILE, NULL,
+        "the file for the partner (OWN-to-FAR.update)" },
+    { OPTION_EXPIRES, "expires", "TIME", COMMAND_TEXT, NULL,
+        "how long a new update can be accepted (14d)" },
+    FILES_ONLY_OPTION,
+    CONFIG_OPTION,
+    { .name = NULL },
+};
+
 static const struct command_option config_options[] = {
     FILES_ONLY_OPTION,
     CONFIG_OPTION,
@@ -249,7 +264,7 @@ const struct command ctl_peer_verbs[] = {
         .run = run },
     { .name = "accept",
         .usage = "[OPTION]... FILE",
-        .summary = "accept an invitation, or the reply to one",
+        .summary = "accept an invitation, a reply or an update",
         .text = "Writes the link with its own authority and policy into peers_dir, reloads the "
                 "bridge, and prints a code to "
                 "compare with the partner. For an invitation it also writes the reply.\n"
@@ -257,6 +272,14 @@ const struct command ctl_peer_verbs[] = {
                 "come up, 1 not accepted.",
         .options = accept_options,
         .arguments = { { "FILE", COMMAND_FILE, NULL } },
+        .run = run },
+    { .name = "update",
+        .usage = "[OPTION]... NAME",
+        .summary = "write a new address or authority for a partner",
+        .text = "Writes a file and prints its code. The partner runs mpregctl peer accept FILE "
+                "--code CODE, which changes nothing else of the link.",
+        .options = update_options,
+        .arguments = { { "NAME", COMMAND_LINK, NULL } },
         .run = run },
     { .name = "list",
         .usage = "[OPTION]...",

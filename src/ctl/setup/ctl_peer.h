@@ -2,7 +2,7 @@
 /*
  * ctl_peer.h - `mpregctl peer`: what its parts share (docs/peers.md).
  *
- * A card is what one side tells the other, as a JSON file: an invitation, or the reply to one. Functions that return false or
+ * A card is what one side tells the other, as a JSON file: an invitation, the reply to one, or an update. Functions that return false or
  * NULL have reported why.
  */
 #ifndef CTL_SETUP_CTL_PEER_H
@@ -50,6 +50,13 @@ struct peering_code peering_card_code(const json_t *card);
 /* Ours for the federation `far`; a reply if peer->far is set. */
 MUST_CHECK json_t *peering_card_make(struct peering *peer, const char *far);
 
+/* Ours with the addresses and the authority of the command line. */
+MUST_CHECK json_t *peering_card_make_update(struct peering *peer, const char *far);
+bool peering_card_is_update(const json_t *card);
+
+/* If `earlier` differs from peer->own only in its id and times, it takes the place of peer->own. */
+MUST_CHECK bool peering_card_reuse(struct peering *peer, json_t *earlier);
+
 /* Give a card a random id and the time at which it expires. */
 MUST_CHECK bool peering_card_stamp(const struct peering *peer, json_t *card);
 
@@ -74,9 +81,11 @@ struct peering_path peering_path(const struct peering *peer, const char *name, c
 /*
  * The last completed exchange. `own` and `far`: the cards. `options`: those of accept. `invited`: PEERING_PENDING at that time.
  * `written`: the generated policy and link keys, to recognize edits. `removed`: codes of the files of ended partnerships.
+ * `update`: the last update that was accepted.
  */
 #define PEERING_RECORD ".d/exchange.json"
 
+#define PEERING_SENT_UPDATE  ".d/update.json"
 #define PEERING_POLICY       ".d/policy.yaml"
 #define PEERING_REMOVED_LINK ".d/removed-link.yaml"
 
@@ -99,7 +108,7 @@ MUST_CHECK bool peering_write_text(struct peering *peer, const char *path, const
 /* Restore every file that this command has written. */
 void peering_undo(struct peering *peer);
 
-/* The partner's authority, from peer->far. */
+/* The partner's authority, from peer->far: in place of the present ones, or beside them if the card says `keep_authorities`. */
 MUST_CHECK bool peering_write_authority(struct peering *peer, const char *name);
 
 /* The policy from the terms. An edited policy stays, and the generated one is written beside it. */
@@ -109,6 +118,9 @@ MUST_CHECK bool peering_write_policy(struct peering *peer, const char *name);
 
 /* The record and the link, from both cards. The link of a removed partner returns with its edits. */
 MUST_CHECK bool peering_write_link(struct peering *peer, const char *name);
+
+/* Put the addresses of peer->far into the link in `path`, unless its addresses were edited. */
+MUST_CHECK bool peering_write_addresses(struct peering *peer, const char *path);
 
 /* ---- ctl_peer_bridge.c ---- */
 
@@ -125,7 +137,7 @@ enum peering_reload {
 };
 MUST_CHECK enum peering_reload peering_reload(const struct peering *peer);
 
-/* ---- ctl_peer_verbs.c, ctl_peer_accept.c ---- */
+/* ---- ctl_peer_verbs.c, ctl_peer_accept.c, ctl_peer_update.c ---- */
 
 #define PEERING_NOT_RUNNING_TEXT                                                                   \
     "The bridge does not answer. The change takes effect when it is started or reloaded.\n"
@@ -148,6 +160,8 @@ MUST_CHECK enum peering_reload peering_apply(const struct peering *peer);
 /* Each verb returns the exit code. */
 int peering_invite(struct peering *peer);
 int peering_accept(struct peering *peer);
+int peering_update(struct peering *peer);
+int peering_accept_update(struct peering *peer);
 int peering_list(struct peering *peer);
 int peering_remove(struct peering *peer);
 

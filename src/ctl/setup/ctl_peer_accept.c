@@ -241,6 +241,9 @@ peering_accept(struct peering *peer)
     }
     const char *name = ctl_text(peer->far, "from");
     peering_load_partner(peer, name);
+    if (peering_card_is_update(peer->far)) {
+        return peering_accept_update(peer);
+    }
     bool is_repeat = peering_is_partner(peer, name) &&
                      json_object_get(peer->record, "own") != NULL &&
                      json_equal(peer->far, json_object_get(peer->record, "far"));

@@ -16,8 +16,10 @@
 #include "host/tls/tls_export.h"
 #include "host/ws/http_host.h"
 
-#define FORMAT      "mpreg-peer/1"
-#define TIME_FORMAT "%Y-%m-%dT%H:%M:%SZ"
+#define FORMAT "mpreg-peer/1"
+/* A format of its own, so that a program without updates refuses the file. */
+#define UPDATE_FORMAT "mpreg-peer-update/1"
+#define TIME_FORMAT   "%Y-%m-%dT%H:%M:%SZ"
 
 /*
  * The code of a partnership is that of each card in turn. One short digest of both would be too weak: whoever replaces both
@@ -76,6 +78,24 @@ peering_card_expired(const json_t *card)
 {
     return json_object_get(card, "expires") != NULL &&
            read_expiry(card) <= log_sink_now().wall.ns / (int64_t)SEC_NS;
+}
+
+bool
+peering_card_reuse(struct peering *peer, json_t *earlier)
+{
+    json_t *content = json_deep_copy(earlier);
+    (void)json_object_del(content, "id");
+    (void)json_object_del(content, "serial");
+    (void)json_object_del(content, "expires");
+    bool is_same = json_equal(content, peer->own) && json_object_update(peer->own, earlier) == 0;
+    json_decref(content);
+    return is_same;
+}
+
+bool
+peering_card_is_update(const json_t *card)
+{
+    return strcmp(ctl_text(card, "format"), UPDATE_FORMAT) == 0;
 }
 
 /* Into peer->text. Without --authority it is where `init` has put it, or in tls.ca_file. */
@@ -161,6 +181,7 @@ check(struct peering *peer, json_t *card, const char *what)
     const json_t *addresses = json_object_get(card, "addresses");
     struct value_address address;
     struct reason fault = { "" };
+    bool is_update = peering_card_is_update(card);
     const struct {
         const char *key;
         yaml_check check;
@@ -176,20 +197,22 @@ check(struct peering *peer, json_t *card, const char *what)
     }
     for (size_t i = 0; i < COUNT_OF(texts); i++) {
         const char *text = ctl_text(card, texts[i].key);
-        if (texts[i].check(text) != NULL) {
+        if (texts[i].check(text) != NULL && !(is_update && strcmp(texts[i].key, "identity") == 0)) {
             reason_set(&fault, "%s: '%s' %s", texts[i].key,
                 reason_escape(span_from_text(text)).text, texts[i].check(text));
         }
     }
     buf_reset(&peer->text);
-    if (!tls_export_far(
+    if ((!is_update || json_object_get(card, "authority") != NULL) &&
+        !tls_export_far(
             span_from_text(ctl_text(card, "authority")), log_sink_now().wall, &peer->text)) {
         reason_set(&fault, "its authority is damaged or has expired");
     }
     if (json_object_get(card, "expires") != NULL && read_expiry(card) < 0) {
         reason_set(&fault, "expires is not a time such as 2030-01-31T12:00:00Z");
     }
-    if (strcmp(ctl_text(card, "format"), FORMAT) != 0 || !json_is_array(addresses)) {
+    if ((!is_update && strcmp(ctl_text(card, "format"), FORMAT) != 0) ||
+        !json_is_array(addresses)) {
         reason_set(&fault, "it is not a whole invitation or reply of the format " FORMAT);
     }
     if (fault.text[0] == '\0') {
@@ -213,6 +236,46 @@ peering_card_make(struct peering *peer, const char *far)
         (const char *)peer->text.data, peer->text.size);
     if (peer->far != NULL) {
         (void)json_object_set_new(card, "reply_to", json_string(peering_card_code(peer->far).text));
+    }
+    return check(peer, card, "the file for the far side");
+}
+
+/* Into peer->text: the issuer of our certificate if --authority has it, else the first certificate there. */
+static bool
+read_new_authority(struct peering *peer, bool *is_in_use)
+{
+    struct reason name;
+    struct reason reason;
+    buf_reset(&peer->text);
+    *is_in_use =
+        tls_export_own(peer->config->tls.cert_file, peer->authority, &peer->text, &name, &reason);
+    json_t *pem = peering_read_text(peer, peer->authority);
+    bool found =
+        *is_in_use || (pem != NULL && tls_export_far(span_from_text(json_string_value(pem)),
+                                          log_sink_now().wall, &peer->text));
+    if (!found) {
+        (void)ctl_fail(peer->ctl, "cannot use '%s': %s", peer->authority,
+            pem == NULL ? strerror(errno)
+                        : "it is not the certificate of an authority, or has expired");
+    }
+    json_decref(pem);
+    return found;
+}
+
+json_t *
+peering_card_make_update(struct peering *peer, const char *far)
+{
+    bool is_in_use = false;
+    if ((json_array_size(peer->addresses) > 0 && !choose_addresses(peer)) ||
+        (peer->authority != NULL && !read_new_authority(peer, &is_in_use))) {
+        return NULL;
+    }
+    json_t *card = json_pack("{s:s,s:s,s:s,s:s,s:O}", "format", UPDATE_FORMAT, "use",
+        "mpregctl peer accept FILE --code CODE", "from", peer->config->bridge.federation, "to", far,
+        "addresses", peer->addresses);
+    if (peer->authority != NULL) {
+        (void)json_object_set_new(card, "authority", peering_string(&peer->text));
+        (void)json_object_set_new(card, "keep_authorities", json_boolean(!is_in_use));
     }
     return check(peer, card, "the file for the far side");
 }

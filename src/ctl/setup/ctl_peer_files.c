@@ -238,5 +238,18 @@ peering_write_authority(struct peering *peer, const char *name)
         (void)ctl_fail(peer->ctl, "the authority of %s has expired", name);
         return false;
     }
+    if (json_is_true(json_object_get(peer->far, "keep_authorities"))) {
+        json_t *present = peering_read_text(peer, path.text);
+        if (present == NULL) {
+            (void)ctl_fail(peer->ctl, "cannot read '%s': %s", path.text, strerror(errno));
+            return false;
+        }
+        if (memmem(json_string_value(present), json_string_length(present), peer->text.data,
+                peer->text.size) != NULL) {
+            buf_reset(&peer->text);
+        }
+        buf_add_text(&peer->text, json_string_value(present));
+        json_decref(present);
+    }
     return peering_write_text(peer, path.text, path.text);
 }

@@ -41,8 +41,8 @@ find_key(const char *text, const char *key)
                          : (struct span){ (const uint8_t *)start, (size_t)(end - start) };
 }
 
-/* Put the `lines` of a key into the link `text`, unless the operator has edited that key. */
-static void
+/* Put the `lines` of a key into the link `text`, and return true, unless the operator has edited that key. */
+static bool
 merge_key(struct peering *peer, json_t *text, const char *key, const char *lines)
 {
     json_t *written = json_object_get(peer->record, "written");
@@ -55,11 +55,11 @@ merge_key(struct peering *peer, json_t *text, const char *key, const char *lines
                 "%s: warning: the link keeps its edited key '%s'; the partner's file asks for %s%s",
                 peer->ctl->program, key, lines[0] == '\0' ? "none\n" : "this:\n", lines);
         }
-        return;
+        return false;
     }
     /* Without a record, an identity that the card does not need may be the operator's restriction. */
     if (last == NULL && found.size > 0 && lines[0] == '\0' && strcmp(key, "identity") == 0) {
-        return;
+        return false;
     }
     if (last == NULL && found.size > 0 && !span_is(found, lines)) {
         (void)fprintf(stderr, "%s: warning: the link's key '%s' is replaced; it was:\n%.*s",
@@ -73,6 +73,7 @@ merge_key(struct peering *peer, json_t *text, const char *key, const char *lines
     buf_add_text(&peer->text, start + found.size);
     (void)json_object_set_new(written, key, json_string(lines));
     (void)json_string_setn_nocheck(text, (const char *)peer->text.data, peer->text.size);
+    return true;
 }
 
 static unsigned
@@ -85,6 +86,16 @@ count_bridges(const struct peering *peer)
     return places <= RIB_LINKS_MAX ? BRIDGES_DEFAULT : 1;
 }
 
+static void
+add_addresses(struct peering *peer)
+{
+    const json_t *addresses = json_object_get(peer->far, "addresses");
+    for (size_t i = 0; i < json_array_size(addresses); i++) {
+        peering_add_line(&peer->text, i == 0 ? "connect:\n  - " : "  - ",
+            json_string_value(json_array_get(addresses, i)), "\n");
+    }
+}
+
 /* The link as the cards describe it. */
 static json_t *
 generate(struct peering *peer, const char *name)
@@ -92,7 +103,6 @@ generate(struct peering *peer, const char *name)
     struct buf *out = &peer->text;
     struct reason file;
     const char *identity = ctl_text(peer->far, "identity");
-    const json_t *addresses = json_object_get(peer->far, "addresses");
     buf_reset(out);
     buf_add_text(
         out, "# A link, made by mpregctl peer. It takes all keys of `links` in bridge.yaml.\n");
@@ -100,10 +110,7 @@ generate(struct peering *peer, const char *name)
     peering_add_line(out, "federation: ", name, "\nmax_bridges: ");
     buf_add_decimal(out, count_bridges(peer));
     buf_add_u8(out, '\n');
-    for (size_t i = 0; i < json_array_size(addresses); i++) {
-        peering_add_line(out, i == 0 ? "connect:\n  - " : "  - ",
-            json_string_value(json_array_get(addresses, i)), "\n");
-    }
+    add_addresses(peer);
     buf_add_text(out, json_array_size(json_object_get(peer->own, "addresses")) > 0
                           ? "accept: true\n"
                           : "accept: false\n");
@@ -154,7 +161,7 @@ peering_write_link(struct peering *peer, const char *name)
     for (size_t i = 0; text != NULL && i < COUNT_OF(keys); i++) {
         const struct span found = find_key(json_string_value(generated), keys[i]);
         json_t *lines = json_stringn((const char *)found.data, found.size);
-        merge_key(peer, text, keys[i], json_string_value(lines));
+        (void)merge_key(peer, text, keys[i], json_string_value(lines));
         json_decref(lines);
     }
     if (text != NULL && !json_equal(text, generated)) {
@@ -173,4 +180,24 @@ peering_write_link(struct peering *peer, const char *name)
     json_decref(generated);
     json_decref(text);
     return done;
+}
+
+bool
+peering_write_addresses(struct peering *peer, const char *path)
+{
+    buf_reset(&peer->text);
+    add_addresses(peer);
+    json_t *lines = peering_string(&peer->text);
+    json_t *text = read_link(peer, path);
+    bool is_merged = text != NULL && merge_key(peer, text, "connect", json_string_value(lines));
+    if (text != NULL && !is_merged) {
+        (void)ctl_fail(peer->ctl,
+            "nothing was changed: connect was edited in %s; write these addresses there, and "
+            "accept again",
+            path);
+    }
+    json_decref(lines);
+    json_decref(text);
+    /* merge_key() has left the link in peer->text. */
+    return is_merged && peering_write_text(peer, path, path);
 }

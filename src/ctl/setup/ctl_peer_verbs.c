@@ -82,18 +82,6 @@ peering_print_addresses(const json_t *card)
 
 /* ---- invite ---- */
 
-/* If `earlier` differs from peer->own only in its id and time, it takes the place of peer->own. */
-static bool
-reuse_card(struct peering *peer, json_t *earlier)
-{
-    json_t *content = json_deep_copy(earlier);
-    (void)json_object_del(content, "id");
-    (void)json_object_del(content, "expires");
-    bool is_same = json_equal(content, peer->own) && json_object_update(peer->own, earlier) == 0;
-    json_decref(content);
-    return is_same;
-}
-
 /* Sets peer->own. A repeated command gives the same invitation, so that the reply to it stays valid. */
 static bool
 make_invitation(struct peering *peer, const char *name, bool is_partner)
@@ -107,7 +95,7 @@ make_invitation(struct peering *peer, const char *name, bool is_partner)
     if (peer->own == NULL) {
         return false;
     }
-    bool is_reused = (is_partner || !peering_card_expired(card)) && reuse_card(peer, card);
+    bool is_reused = (is_partner || !peering_card_expired(card)) && peering_card_reuse(peer, card);
     (void)json_object_set(peer->terms, "invitation", peer->own);
     if (is_partner) {
         return json_equal(peer->terms, earlier) || peering_check_new(peer, name);
@@ -255,6 +243,8 @@ retire_card(struct peering *peer, const char *name)
             json_object_get(peer->record, "removed"), json_string(peering_card_code(far).text));
     }
     (void)json_object_del(peer->record, "invited");
+    /* The serial stays, so that the last update is refused as old. */
+    (void)json_object_del(json_object_get(peer->record, "update"), "id");
     if (json_object_del(peer->record, "far") == 0 &&
         !peering_write_json(peer, peering_path(peer, name, PEERING_RECORD).text, peer->record)) {
         (void)fprintf(stderr, "%s: warning: the old invitation of %s can still be accepted\n",
@@ -286,6 +276,7 @@ peering_remove(struct peering *peer)
         return APP_FAILED;
     }
     (void)unlink(peering_path(peer, name, PEERING_PENDING).text);
+    (void)unlink(peering_path(peer, name, PEERING_SENT_UPDATE).text);
     retire_card(peer, name);
     if (peer->ctl->json) {
         ctl_print_json(json_pack(

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_peer_update.c - a new address or authority for an existing partner: writing the file, and accepting it. */
+#include <string.h>
+#include <strings.h>
+
+#include <sys/stat.h>
+
+#include "ctl/setup/ctl_peer.h"
+
+/* Sets peer->own. A repeated command gives the same update. */
+static bool
+make_update(struct peering *peer, const char *name)
+{
+    const struct peering_path sent = peering_path(peer, name, PEERING_SENT_UPDATE);
+    peer->own = peering_card_make_update(peer, name);
+    if (peer->own == NULL) {
+        return false;
+    }
+    json_t *earlier = json_load_file(sent.text, 0, NULL);
+    bool is_reused = !peering_card_expired(earlier) && peering_card_reuse(peer, earlier);
+    /* The time orders the updates of several bridges; the count covers a clock that was set back. */
+    json_int_t next = json_integer_value(json_object_get(earlier, "serial")) + 1;
+    json_int_t now_ms = log_sink_now().wall.ns / (int64_t)MS_NS;
+    json_decref(earlier);
+    if (is_reused) {
+        return true;
+    }
+    (void)json_object_set_new(peer->own, "serial", json_integer(now_ms > next ? now_ms : next));
+    return peering_card_stamp(peer, peer->own) && peering_make_folders(peer, name) &&
+           peering_write_json(peer, sent.text, peer->own);
+}
+
+int
+peering_update(struct peering *peer)
+{
+    const char *name = peer->argument;
+    if (!peering_is_partner(peer, name)) {
+        return ctl_fail(peer->ctl, "there is no partner '%s'; see mpregctl peer list", name);
+    }
+    if (json_array_size(peer->addresses) == 0 && peer->authority == NULL) {
+        return ctl_fail(peer->ctl, "name what changes, with --address or --authority");
+    }
+    for (size_t i = 0; json_array_size(peer->addresses) > 0 && i < peer->config->link_count; i++) {
+        const struct config_link *link = &peer->config->links[i];
+        if (strcmp(link->federation, name) == 0 && !link->accept &&
+            yaml_find(link->yaml, "accept") != NULL) {
+            return ctl_fail(peer->ctl, "the link %s refuses dials; set accept: true in %s first",
+                link->name, yaml_doc_name(link->yaml->doc));
+        }
+    }
+    if (!make_update(peer, name) ||
+        !peering_write_json(peer, peering_card_path(peer, "update").text, peer->own)) {
+        peering_undo(peer);
+        return APP_FAILED;
+    }
+    const struct peering_path file = peering_card_path(peer, "update");
+    const struct peering_code code = peering_card_code(peer->own);
+    if (peer->ctl->json) {
+        ctl_print_json(json_pack(
+            "{s:b,s:s,s:s,s:s}", "ok", 1, "peer", name, "file", file.text, "code", code.text));
+        return APP_OK;
+    }
+    peering_print_addresses(peer->own);
+    if (peer->authority != NULL) {
+        (void)printf("%s will trust this authority %s.\n", name,
+            json_is_true(json_object_get(peer->own, "keep_authorities")) ? "beside the present ones"
+                                                                         : "alone");
+    }
+    (void)printf("Code of the update: %s\nSend %s to the operator of %s, and the code over a "
+                 "second channel.\n",
+        code.text, file.text, name);
+    return APP_OK;
+}
+
+static bool
+is_same_file(const char *a, const char *b)
+{
+    struct stat first;
+    struct stat second;
+    return a != NULL && stat(a, &first) == 0 && stat(b, &second) == 0 &&
+           first.st_dev == second.st_dev && first.st_ino == second.st_ino;
+}
+
+/* Why the update cannot be accepted; NULL: it can. */
+static const char *
+check_update(const struct peering *peer, const struct config_link *link, bool is_repeat)
+{
+    const json_t *last = json_object_get(peer->record, "update");
+    const struct peering_path authority =
+        peering_path(peer, ctl_text(peer->far, "from"), ".d/ca.pem");
+    if (link == NULL || link->yaml->doc == peer->config->doc) {
+        return "its sender has no link in peers_dir";
+    }
+    /* Anyone can write such a file, and it takes over a working link. */
+    if (peer->code == NULL || strcasecmp(peer->code, peering_card_code(peer->far).text) != 0) {
+        return "an update needs --code with the code that the partner sees; get it over a second "
+               "channel";
+    }
+    if (peer->authority != NULL || peer->out != NULL || json_array_size(peer->addresses) > 0 ||
+        json_object_get(peer->terms, "prefix") != NULL ||
+        json_array_size(json_object_get(peer->terms, "export")) +
+                json_array_size(json_object_get(peer->terms, "import")) >
+            0) {
+        return "an update takes no policy, --address, --authority or --out";
+    }
+    if (is_repeat) {
+        return NULL;
+    }
+    if (peering_card_expired(peer->far) ||
+        json_integer_value(json_object_get(peer->far, "serial")) <=
+            json_integer_value(json_object_get(last, "serial"))) {
+        return "this update has expired, or a newer one was accepted; ask for a new one";
+    }
+    return json_object_get(peer->far, "authority") != NULL &&
+                   !is_same_file(link->ca_file, authority.text)
+               ? "the link has another ca_file than peer wrote; change that file by hand"
+               : NULL;
+}
+
+int
+peering_accept_update(struct peering *peer)
+{
+    const char *name = ctl_text(peer->far, "from");
+    const struct config_link *link = NULL;
+    for (size_t i = 0; i < peer->config->link_count; i++) {
+        const struct config_link *one = &peer->config->links[i];
+        link = strcmp(one->name, name) == 0 && strcmp(one->federation, name) == 0 ? one : link;
+    }
+    bool is_repeat = json_equal(peer->far, json_object_get(peer->record, "update"));
+    const char *fault = check_update(peer, link, is_repeat);
+    if (fault != NULL) {
+        return ctl_fail(peer->ctl, "nothing was changed: %s", fault);
+    }
+    (void)json_object_set(peer->record, "update", peer->far);
+    bool is_written =
+        is_repeat ||
+        ((json_array_size(json_object_get(peer->far, "addresses")) == 0 ||
+             peering_write_addresses(peer, yaml_doc_name(link->yaml->doc))) &&
+            (json_object_get(peer->far, "authority") == NULL ||
+                peering_write_authority(peer, name)) &&
+            peering_make_folders(peer, name) &&
+            peering_write_json(peer, peering_path(peer, name, PEERING_RECORD).text, peer->record));
+    enum peering_reload result = is_written ? peering_apply(peer) : PEERING_REFUSED;
+    if (result == PEERING_REFUSED) {
+        peering_undo(peer);
+        return APP_FAILED;
+    }
+    if (peer->ctl->json) {
+        ctl_print_json(json_pack(
+            "{s:b,s:s,s:b}", "ok", 1, "peer", name, "in_effect", result == PEERING_RELOADED));
+    } else {
+        peering_print_addresses(peer->far);
+        (void)printf("%s is updated.\n%s", name,
+            result == PEERING_RELOADED ? ""
+            : peer->files_only         ? PEERING_FILES_ONLY_TEXT
+                                       : PEERING_NOT_RUNNING_TEXT);
+    }
+    return result == PEERING_RELOADED || peer->files_only ? APP_OK : APP_DIFFERENT;
+}

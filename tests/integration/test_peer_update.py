@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: Apache-2.0
+"""mpregctl peer update: a partner gets a new address or authority, and nothing else changes."""
+from pathlib import Path
+
+from authority import Authority
+from load import Load
+from peering import PeerCase
+from world import await_that, free_port
+
+
+class PeersUpdate(PeerCase):
+    def read(self, name):
+        return Path(self.world.path(name)).read_text()
+
+    def update(self, bridge, far, *options, out="update", code=0):
+        return self.peer(bridge, "update", far, *options, "--out", self.world.path(out), code=code)
+
+    def accept(self, bridge, update, *options, code=0):
+        return self.peer(bridge, "accept", update["file"], "--code", update["code"], *options, code=code)
+
+    def test_an_authority_is_replaced_without_a_failed_call(self):
+        us, eu = self.side("us", serves=True), self.side("eu", serves=True)
+        self.pair(us, eu, ["--export", "text.*"], ["--import", "text.*", "--prefix", "us."])
+        before = self.read("eu-peers/us.yaml"), self.read("eu-peers/us.d/policy.yaml")
+        eu.node.await_knows("us.text.upper")
+        load = Load(eu.node, "us.text.upper", str.upper)
+        self.addCleanup(load.stop)
+        new = Authority(self.world, "new-ca")
+        self.accept(eu, self.update(us, "eu", "--authority", self.world.path("new-ca.pem")))
+        self.assertEqual(self.read("eu-peers/us.d/ca.pem"), new.text() + self.ca["us"].text())
+        load.await_more(3)
+        new.issue("us-1")
+        self.reload(us)
+        self.accept(eu, self.update(us, "eu", "--authority", self.world.path("new-ca.pem")))
+        self.assertEqual(self.read("eu-peers/us.d/ca.pem"), new.text())
+        load.await_more(20)
+        load.stop()
+        self.assertEqual((load.unanswered(), load.failed), (0, []))
+        self.assertEqual((self.read("eu-peers/us.yaml"), self.read("eu-peers/us.d/policy.yaml")), before)
+        eu.stop()
+        eu.start().await_fact("bridge.ready")
+        await_that("a new handshake succeeds", lambda: self.states(eu) == {"us": "up"})
+
+    def test_a_moved_bridge_is_dialed_at_its_new_address(self):
+        us, eu = self.side("us"), self.side("eu")
+        self.pair(us, eu)
+        old, new = us.config["link_listen"], f"127.0.0.1:{free_port()}"
+        edited = self.read("eu-peers/us.yaml") + "bandwidth: 10Mbit\n"
+        self.world.write("eu-peers/us.yaml", edited)
+        update = self.update(us, "eu", "--address", new)
+        self.assertEqual(self.update(us, "eu", "--address", new), update)
+        for _ in range(2):
+            self.assertTrue(self.accept(eu, update)["in_effect"])
+        self.assertEqual((self.read("eu-peers/us.yaml"), self.read("eu-peers/us.d/ca.pem")), (edited.replace(old, new), self.ca["us"].text()))
+        us.stop()
+        self.world.write(f"{us.name}.yaml", self.read(f"{us.name}.yaml").replace(old, new))
+        us.start().await_fact("bridge.ready")
+        await_that("the link is up", lambda: self.states(us) == {"eu": "up"})
+
+    def test_a_refused_update_changes_nothing(self):
+        us, eu = self.side("us"), self.side("eu")
+        self.pair(us, eu)
+        self.assertIn("no partner", self.update(us, "ap", "--address", "127.0.0.1:1", code=1)["error"])
+        self.assertIn("what changes", self.update(us, "eu", code=1)["error"])
+        self.assertIn("refuses dials", self.update(eu, "us", "--address", "127.0.0.1:1", code=1)["error"])
+        for file in ("us-1.pem", "us-1.key", "absent"):
+            self.assertIn("cannot use", self.update(us, "eu", "--authority", self.world.path(file), code=1)["error"])
+        older = self.update(us, "eu", "--address", "127.0.0.1:1", out="older")
+        self.accept(eu, self.update(us, "eu", "--address", "127.0.0.1:2"))
+        expired = self.update(us, "eu", "--address", "127.0.0.1:3", "--expires", "1ms", out="expired")
+        good = self.update(us, "eu", "--address", "127.0.0.1:4", "--authority", self.world.path("ap-ca.pem"))
+        edited = self.read("eu-peers/us.yaml").replace("127.0.0.1:2", "127.0.0.1:5")
+        self.world.write("eu-peers/us.yaml", edited)
+        self.assertIn("--code", self.peer(eu, "accept", good["file"], code=1)["error"])
+        forged = {**good, "file": self.edit(good["file"], addresses=["127.0.0.1:6"])}
+        for update, words in ((older, "newer one"), (expired, "expired"), (forged, "--code"), (good, "connect was edited")):
+            self.assertIn(words, self.accept(eu, update, code=1)["error"])
+        self.assertIn("takes no policy", self.accept(eu, good, "--export", "**", code=1)["error"])
+        self.assertEqual(self.read("eu-peers/us.yaml"), edited)
+        self.world.write("eu-peers/us.yaml", edited.replace("us.d/ca.pem", "../us-ca.pem"))
+        self.assertIn("another ca_file", self.accept(eu, good, code=1)["error"])
+        self.assertEqual(self.read("eu-peers/us.d/ca.pem"), self.ca["us"].text())
+        self.peer(eu, "remove", "us")
+        self.assertIn("no link", self.accept(eu, good, code=1)["error"])
