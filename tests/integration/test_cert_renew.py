@@ -5,6 +5,7 @@ import os
 import shutil
 import signal
 import subprocess
+import threading
 import time
 
 from authority import DAY, Authority
@@ -79,6 +80,21 @@ class RenewFiles(RenewCase):
         self.assertNotEqual(self.shown("target.pem")["serial"], serial)
         self.assertTrue(self.read("target.pem").endswith(self.ca["us"].text()))
         self.ca["us"].openssl("verify", "-CAfile", "us-ca.pem", "us-1.pem")
+
+    def test_a_certificate_that_becomes_a_link_meanwhile_overwrites_nothing(self):
+        key, other = self.read("us-ca.key"), self.world.write("other", "unchanged")
+        os.remove(self.world.path("authority/ca.key"))
+        os.mkfifo(self.world.path("authority/ca.key"))
+
+        def swap():
+            # The pipe opens after the certificate was read, and before it is written.
+            with open(self.world.path("authority/ca.key"), "w", encoding="ascii") as pipe:
+                os.remove(self.world.path("us-1.pem"))
+                os.symlink(other, self.world.path("us-1.pem"))
+                pipe.write(key)
+        threading.Thread(target=swap, daemon=True).start()
+        self.assertEqual(self.renew(code=1), {"us-1.pem": "failed"})
+        self.assertEqual(self.read("other"), "unchanged")
 
     def test_another_authority_gets_a_signing_request(self):
         self.ca["ap"].issue("us-1", start=-250 * DAY, end=115 * DAY)

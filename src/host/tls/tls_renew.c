@@ -3,7 +3,6 @@
 #include "host/tls/tls_renew.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,15 +29,16 @@ read_dates(struct tls_renewal *renewal, const X509 *certificate)
     return lifetime_ns;
 }
 
-/* Replaces the target if the file is a symbolic link. */
 static bool
 replace_file(const struct tls_renewal *renewal, struct span text, struct reason *reason)
 {
-    char path[PATH_MAX];
+    const char *path = renewal->target;
     struct stat status;
     struct stat key_status;
-    if (realpath(renewal->cert_file, path) == NULL || stat(path, &status) != 0) {
+    if (lstat(path, &status) != 0) {
         reason_set(reason, "%s cannot be read: %s", renewal->cert_file, strerror(errno));
+    } else if (!S_ISREG(status.st_mode)) {
+        reason_set(reason, "%s is not a regular file", path);
     } else if (stat(renewal->key_file, &key_status) == 0 && key_status.st_dev == status.st_dev &&
                key_status.st_ino == status.st_ino) {
         reason_set(reason, "%s also holds the key; move the key to a file of its own", path);
@@ -137,7 +137,12 @@ renew_chain(struct tls_renewal *renewal, STACK_OF(X509) * chain, struct reason *
 enum tls_renew_result
 tls_renew(struct tls_renewal *renewal, struct reason *reason)
 {
-    STACK_OF(X509) *chain = tls_files_read_certificates(renewal->cert_file, "certificate", reason);
+    /* Symbolic links are resolved once, so that a link changed meanwhile cannot redirect the write. */
+    if (realpath(renewal->cert_file, renewal->target) == NULL) {
+        reason_set(reason, "%s cannot be read: %s", renewal->cert_file, strerror(errno));
+        return TLS_RENEW_FAILED;
+    }
+    STACK_OF(X509) *chain = tls_files_read_certificates(renewal->target, "certificate", reason);
     enum tls_renew_result result =
         chain == NULL ? TLS_RENEW_FAILED : renew_chain(renewal, chain, reason);
     tls_files_free_certificates(chain);

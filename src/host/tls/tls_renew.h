@@ -8,6 +8,7 @@
 #ifndef HOST_TLS_TLS_RENEW_H
 #define HOST_TLS_TLS_RENEW_H
 
+#include <limits.h>
 #include <stdbool.h>
 
 #include "base/check.h"
@@ -24,6 +25,7 @@ struct tls_renewal {
     /* Results, for the certificate that is in the file afterwards; not set after a failure. */
     struct wall due;
     struct wall end;
+    char target[PATH_MAX]; /* cert_file without symbolic links */
 };
 
 enum tls_renew_result {
