@@ -347,7 +347,7 @@ class RefusalTest(PartnersCase):
         for name in ("eu~", "eu~2/x", "~2"):
             self.assertIn("NAME ", self.world.ctl("--admin", hub.admin_url, "link", "enable", name).stderr)
 
-    def test_status_does_not_count_a_place_that_links_calls_unused(self):
+    def test_status_and_links_leave_out_an_unused_place(self):
         self.ca["eu"].issue("eu-2")
         _, hub = self.join("us-1", [self.link("eu", max_bridges=2)], link_listen=f"127.0.0.1:{self.port}", resume_window="0s")
         self.partner("eu-1")
@@ -356,7 +356,8 @@ class RefusalTest(PartnersCase):
         await_that("it imports", lambda: hub.link("eu~2")["functions"]["imported"])
         partner.kill()
         hub.await_link("eu~2", "down")
-        self.assertRegex(self.ctl(hub, "links"), r"eu~2 +eu +- +unused")
+        self.assertNotIn("eu~2", self.ctl(hub, "links"))
+        self.assertTrue(hub.link("eu~2")["spare"])
         self.assertIn("1 of 1 up", self.ctl(hub, "status"))
 
     def test_a_function_behind_a_hub_is_missed_with_its_cause(self):
@@ -416,7 +417,7 @@ class RefusalTest(PartnersCase):
         self.partner("eu-1").await_link("us")
         hub.await_link("eu")
         self.assertIn("1 of 1 up", self.world.ctl_ok("--admin", hub.admin_url, "status"))
-        self.assertRegex(self.world.ctl_ok("--admin", hub.admin_url, "links"), r"eu~2 +eu +- +unused")
+        self.assertNotIn("eu~2", self.world.ctl_ok("--admin", hub.admin_url, "links"))
         await_that("it exports", lambda: hub.link("eu")["functions"]["exported"])
         for verb in (["top", "-n", "1"], ["functions"], ["policy", "diff", self.world.write("q.yaml", policy.replace("accept", "reject"))]):
             shown = self.world.ctl("--admin", hub.admin_url, "--token-file", self.world.path("token"), *verb).stdout

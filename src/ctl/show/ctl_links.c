@@ -70,7 +70,7 @@ traffic_in(const json_t *link, const char *name, double factor, int decimals)
 static bool
 has_reason_to_show(const json_t *link)
 {
-    return strcmp(ctl_link_state(link), "up") != 0 && strcmp(ctl_link_state(link), "unused") != 0 &&
+    return strcmp(ctl_link_state(link), "up") != 0 &&
            ctl_text(json_object_get(link, "session"), "last_reason")[0] != '\0';
 }
 
@@ -119,6 +119,9 @@ print_links(const json_t *answer)
     table.state_column = 4;
     table.last_width = is_wide ? LAST_END_WIDTH : 0;
     CTL_EACH (link, json_object_get(answer, "links")) {
+        if (strcmp(ctl_link_state(link), "unused") == 0) {
+            continue;
+        }
         add_row(&table, link);
         if (has_reason_to_show(link)) {
             ranks[COUNT_OF(ranks) - 1] = 0;
@@ -127,7 +130,7 @@ print_links(const json_t *answer)
     ctl_table_show(&table);
     CTL_EACH (link, json_object_get(answer, "links")) {
         const char *remedy = ctl_text(json_object_get(link, "session"), "remedy");
-        if (remedy[0] != '\0') {
+        if (remedy[0] != '\0' && strcmp(ctl_link_state(link), "unused") != 0) {
             ctl_print_line("%s: %s", ctl_text(link, "name"), remedy);
         }
     }
