@@ -178,3 +178,7 @@ class PeersAgain(PeerCase):
         us.federation = "us"
         self.exchange(us, self.side("eu", starts=False))
         self.assertIn("max_bridges: 1\n", self.file("us-peers/eu.yaml").read_text())
+        invitation = self.send(self.side("ap", starts=False), "invite", "us")
+        for verb in (("invite", "ap"), ("accept", invitation["file"])):
+            self.assertRegex(self.send(us, *verb, code=1)["error"], "is full.*lower max_bridges")
+        self.assertFalse(self.file("us-peers/ap.d").exists())

@@ -41,6 +41,14 @@ class PeersUpdate(PeerCase):
         eu.start().await_fact("bridge.ready")
         await_that("a new handshake succeeds", lambda: self.states(eu) == {"us": "up"})
 
+    def test_an_invitation_cannot_keep_the_authority_of_a_removed_partner(self):
+        us, eu = self.side("us"), self.side("eu")
+        self.pair(us, eu)
+        self.peer(us, "remove", "eu")
+        self.peer(eu, "remove", "us")
+        self.send(eu, "accept", self.edit(self.send(us, "invite", "eu")["file"], authority=self.ca["ap"].text(), keep_authorities=True))
+        self.assertEqual(self.read("eu-peers/us.d/ca.pem"), self.ca["ap"].text())
+
     def test_a_moved_bridge_is_dialed_at_its_new_address(self):
         us, eu = self.side("us"), self.side("eu")
         self.pair(us, eu)

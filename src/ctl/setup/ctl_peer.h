@@ -26,8 +26,9 @@ struct peering {
     bool files_only;
     uint64_t wait_ns;
     uint64_t expires_ns;
-    json_t *addresses; /* ours, for the far side */
-    json_t *terms;     /* {"export": [PATTERN], "import": [PATTERN], "prefix": TEXT}; never sent */
+    unsigned bridge_max; /* max_bridges of a new link */
+    json_t *addresses;   /* ours, for the far side */
+    json_t *terms; /* {"export": [PATTERN], "import": [PATTERN], "prefix": TEXT}; never sent */
     struct config_bridge *config;
     json_t *own; /* cards */
     json_t *far;
@@ -50,7 +51,7 @@ struct peering_code peering_card_code(const json_t *card);
 /* Ours for the federation `far`; a reply if peer->far is set. */
 MUST_CHECK json_t *peering_card_make(struct peering *peer, const char *far);
 
-/* Ours with the addresses and the authority of the command line. */
+/* An update with the addresses and the authority of the command line. */
 MUST_CHECK json_t *peering_card_make_update(struct peering *peer, const char *far);
 bool peering_card_is_update(const json_t *card);
 
@@ -108,13 +109,16 @@ MUST_CHECK bool peering_write_text(struct peering *peer, const char *path, const
 /* Restore every file that this command has written. */
 void peering_undo(struct peering *peer);
 
-/* The partner's authority, from peer->far: in place of the present ones, or beside them if the card says `keep_authorities`. */
+/* The partner's authority, from peer->far: in place of the present ones, or beside them if an update says `keep_authorities`. */
 MUST_CHECK bool peering_write_authority(struct peering *peer, const char *name);
 
 /* The policy from the terms. An edited policy stays, and the generated one is written beside it. */
 MUST_CHECK bool peering_write_policy(struct peering *peer, const char *name);
 
 /* ---- ctl_peer_link.c ---- */
+
+/* Whether the bridge has a place for another link. Sets peer->bridge_max. */
+MUST_CHECK bool peering_check_room(struct peering *peer);
 
 /* The record and the link, from both cards. The link of a removed partner returns with its edits. */
 MUST_CHECK bool peering_write_link(struct peering *peer, const char *name);
@@ -147,7 +151,7 @@ MUST_CHECK enum peering_reload peering_reload(const struct peering *peer);
 bool peering_is_partner(const struct peering *peer, const char *name);
 
 /* Whether a link to `name` can be added. */
-MUST_CHECK bool peering_check_new(const struct peering *peer, const char *name);
+MUST_CHECK bool peering_check_new(struct peering *peer, const char *name);
 
 /* The file for the partner: --out, or OWN-to-FAR.KIND. */
 struct peering_path peering_card_path(const struct peering *peer, const char *kind);

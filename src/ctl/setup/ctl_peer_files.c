@@ -238,7 +238,8 @@ peering_write_authority(struct peering *peer, const char *name)
         (void)ctl_fail(peer->ctl, "the authority of %s has expired", name);
         return false;
     }
-    if (json_is_true(json_object_get(peer->far, "keep_authorities"))) {
+    if (peering_card_is_update(peer->far) &&
+        json_is_true(json_object_get(peer->far, "keep_authorities"))) {
         json_t *present = peering_read_text(peer, path.text);
         if (present == NULL) {
             (void)ctl_fail(peer->ctl, "cannot read '%s': %s", path.text, strerror(errno));

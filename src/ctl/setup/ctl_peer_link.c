@@ -15,6 +15,7 @@
 
 /* Two bridges, and room to replace both. */
 #define BRIDGES_DEFAULT 4u
+#define ROOM_REMEDY     "lower max_bridges of other links, remove a partner, or use another bridge"
 
 /* The lines of a top-level key, with those that continue it. An absent key is the empty span at the end. */
 static struct span
@@ -76,14 +77,26 @@ merge_key(struct peering *peer, json_t *text, const char *key, const char *lines
     return true;
 }
 
-static unsigned
-count_bridges(const struct peering *peer)
+bool
+peering_check_room(struct peering *peer)
 {
-    size_t places = BRIDGES_DEFAULT;
+    size_t used = 0;
     for (size_t i = 0; i < peer->config->link_count; i++) {
-        places += peer->config->links[i].bridge_max;
+        used += peer->config->links[i].bridge_max;
     }
-    return places <= RIB_LINKS_MAX ? BRIDGES_DEFAULT : 1;
+    if (used >= RIB_LINKS_MAX) {
+        (void)ctl_fail(peer->ctl, "this bridge is full: its links take all %u places; " ROOM_REMEDY,
+            RIB_LINKS_MAX);
+        return false;
+    }
+    peer->bridge_max = used + BRIDGES_DEFAULT <= RIB_LINKS_MAX ? BRIDGES_DEFAULT : 1;
+    if (peer->bridge_max == 1) {
+        (void)fprintf(stderr,
+            "%s: warning: this bridge is nearly full, so a new link gets max_bridges: "
+            "1; " ROOM_REMEDY "\n",
+            peer->ctl->program);
+    }
+    return true;
 }
 
 static void
@@ -108,7 +121,7 @@ generate(struct peering *peer, const char *name)
         out, "# A link, made by mpregctl peer. It takes all keys of `links` in bridge.yaml.\n");
     peering_add_line(out, "name: ", name, "\n");
     peering_add_line(out, "federation: ", name, "\nmax_bridges: ");
-    buf_add_decimal(out, count_bridges(peer));
+    buf_add_decimal(out, peer->bridge_max);
     buf_add_u8(out, '\n');
     add_addresses(peer);
     buf_add_text(out, json_array_size(json_object_get(peer->own, "addresses")) > 0

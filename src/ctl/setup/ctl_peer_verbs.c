@@ -32,7 +32,7 @@ peering_is_partner(const struct peering *peer, const char *name)
 }
 
 bool
-peering_check_new(const struct peering *peer, const char *name)
+peering_check_new(struct peering *peer, const char *name)
 {
     if (strcmp(name, peer->config->bridge.federation) == 0) {
         (void)ctl_fail(peer->ctl, "'%s' is this bridge's own federation", name);
@@ -42,7 +42,7 @@ peering_check_new(const struct peering *peer, const char *name)
         (void)ctl_fail(peer->ctl, "%s is a partner already; to replace it, remove it first", name);
         return false;
     }
-    return true;
+    return peering_check_room(peer);
 }
 
 enum peering_reload
