@@ -17,7 +17,7 @@
 struct link_result_sizes {
     uint64_t route_id;
     uint32_t sizes[2];
-    bool is_refused; /* all its calls, since: */
+    bool is_refused; /* the function's calls have all been refused since `refused_since` */
     struct instant refused_since;
 };
 
@@ -30,7 +30,7 @@ struct link_admission {
     uint64_t sampled_rate; /* 0: the link was not busy */
     uint32_t growing;      /* samples in a row in which the backlog grew, or calls were refused */
     struct instant growing_since;
-    bool has_refused;    /* since the last sample */
+    bool has_refused;    /* a call was refused as too late since the last sample */
     uint64_t longest_ns; /* the most time that a call has had since the queue was empty */
     uint64_t rate;       /* bytes a second that leave a busy queue; valid until: */
     struct instant rate_until;

@@ -29,7 +29,7 @@ struct link_burst {
     uint64_t delivered;
 };
 
-/* What the sender knows when an echo arrives. */
+/* The sender's state when an echo arrives. */
 struct link_delivered {
     uint64_t total;   /* acknowledged bytes */
     bool had_backlog; /* messages have waited without a break since a round trip before the MARK */
@@ -62,7 +62,7 @@ struct link_path {
 
 void link_path_init(struct link_path *path);
 
-/* Another connection. Rate and delays stay; if its route differs, samples correct them as after any change of route. */
+/* The session has a new connection. Rate and delays stay; if the route differs, samples correct them as after any change of route. */
 void link_path_restart(struct link_path *path);
 
 /* An echo has arrived. echo->echoed_ns <= now_ns. */

@@ -11,7 +11,7 @@ struct link_progress;
 
 struct link_tcp {
     uint64_t report_at_ms;    /* by the loop's clock */
-    uint64_t restarted_at_ms; /* of BBR */
+    uint64_t restarted_at_ms; /* when BBR was last selected anew */
     uint64_t starves_until_ms;
     bool chose_bbr;
     bool uses_bbr;

@@ -239,7 +239,7 @@ struct catalog_load {
     void *owner;
     uint64_t (*score)(void *owner, struct span node_id);
     uint64_t
-        out_of_service; /* a node with this score or more has no precedence over a fallback; 0: none is */
+        out_of_service; /* a node with this score or more has no precedence over a fallback; 0: no limit */
 };
 
 /*
