@@ -75,5 +75,6 @@ class FindsBridge(PartnersCase):
     def test_another_users_file_must_be_named(self):
         os.chown(self.world.path("bridge.yaml"), 54321, 54321)
         self.assertIn("belongs to another user", self.ctl("status", code=1))
+        self.assertIn("belongs to another user", self.ctl("cert", "renew", code=1))
         self.ctl("status", "--config", "bridge.yaml")
         self.ctl("status", SUDO_UID="54321")

@@ -76,6 +76,17 @@ has_trusted_owner(const char *path)
                    sudo_user == status.st_uid));
 }
 
+bool
+ctl_local_check_owner(const struct ctl *ctl)
+{
+    const char *path = ctl_local_config_file(ctl);
+    if (ctl->config_file == NULL && strcmp(path, CONFIG_NAME) == 0 && !has_trusted_owner(path)) {
+        (void)ctl_fail(ctl, "%s belongs to another user; to use it, add --config %s", path, path);
+        return false;
+    }
+    return true;
+}
+
 /* *config stays as it is if there is no file. false: reported. */
 static bool
 load_config(const struct ctl *ctl, const struct config_bridge **config)
@@ -87,8 +98,7 @@ load_config(const struct ctl *ctl, const struct config_bridge **config)
     if (!is_named && access(path, R_OK) != 0) {
         return true;
     }
-    if (!is_named && strcmp(path, CONFIG_NAME) == 0 && !has_trusted_owner(path)) {
-        (void)ctl_fail(ctl, "%s belongs to another user; to use it, add --config %s", path, path);
+    if (!ctl_local_check_owner(ctl)) {
         return false;
     }
     if (found == NULL) {

@@ -22,6 +22,8 @@ MUST_CHECK bool ctl_local_init(
 
 /* The file of --config, else bridge.yaml in this folder, else the one in CTL_LOCAL_CONFIG_FOLDER. */
 const char *ctl_local_config_file(const struct ctl *ctl);
+/* false: reported; that file was found in this folder, and belongs to a stranger. */
+MUST_CHECK bool ctl_local_check_owner(const struct ctl *ctl);
 
 /*
  * For verbs that only talk to a program: the configuration in ctl_local_config_file(). It is read once, without its policies,

@@ -202,6 +202,9 @@ ctl_cert_renew(struct ctl *ctl, int argc, char **argv)
     if (renewing.ca_folder != NULL && access(renewing.ca_folder, X_OK) != 0) {
         return ctl_fail(ctl, "--ca %s: %s", value_quote(renewing.ca_folder).text, strerror(errno));
     }
+    if (!ctl_local_check_owner(ctl)) {
+        return APP_FAILED;
+    }
     renewing.results = json_array();
     renew_installation(&renewing);
     if (ctl->json) {
