@@ -99,7 +99,7 @@ struct call_outbound {
     struct instant sent_at;
     bool counted;         /* in the in_flight of `link` */
     bool runs_on;         /* the node cannot cancel, so the call keeps its limit until the answer */
-    bool has_other_way;   /* as the hub was told */
+    bool has_other_way;   /* the hub was told that the call has another way */
     bool sibling_expects; /* a sibling of the last round expects a way */
     uint8_t node_count;
     uint32_t nodes[CALL_NODES_MAX]; /* catalog_node.number of each that was offered the call */

@@ -364,7 +364,6 @@ choose_link_or_sibling(struct search *search, struct hop *best)
         struct hop other = { .rank = HOP_CLOSED };
         search->except = best->import;
         search_links(search, &other);
-
         best->has_other_way = call->request->message.has_other_way || other.rank <= HOP_FAILING ||
                               (!call->in.from_sibling && find_sibling(search) != NULL);
     }

@@ -24,8 +24,8 @@ struct hop {
     const struct rib_export *exported; /* of a call from a link */
     uint32_t link;                     /* that is charged and counted; or CALL_NO_LINK */
     struct instant until;              /* HOP_EXPECTED: when to choose again */
-    bool is_expected;                  /* HOP_CLOSED: only because the caller has another way */
-    bool has_other_way;                /* AT_LINK: a hub should refuse the call, not hold it */
+    bool is_expected;   /* HOP_CLOSED: a way is expected, but the caller has another one */
+    bool has_other_way; /* AT_LINK: a hub should refuse the call, not hold it */
 };
 
 /* Each ends the attempt before. false: the call is as it was, and *error says why. */

@@ -142,6 +142,7 @@ update_rate(struct link_path *path, const struct link_mark *echo, bool had_backl
     uint64_t took_ns =
         max_u64(max_u64(now_ns - echo->echoed_ns, echo->flight_us * US_NS), QUEUE_MIN_NS / 2);
     uint64_t rate = min_u64(echo->in_flight, WINDOW_MAX) * SEC_NS / took_ns;
+    /* On a slow line even the smallest window makes a long queue. */
     if (queue_ns <= 2 * allowed_ns || rate < LINK_WINDOW_MIN * (SEC_NS / SLOW_WINDOW_NS)) {
         path->rate = max_u64(path->rate, rate);
     }
@@ -201,6 +202,7 @@ link_path_sample(struct link_path *path, const struct link_mark *echo,
     /* Echoes wait behind the far side's data. That must not slow this direction. */
     uint64_t backward_queue_ns =
         min_u64((uint64_t)(backward_ns - base_ns(&path->backward)), BACKWARD_QUEUE_MAX_NS);
+    /* The average follows a clump's wait up quickly and down slowly. */
     uint64_t weight = clumping_ns(path, backward_queue_ns) == 0     ? 8
                       : backward_queue_ns > path->backward_queue_ns ? 2
                                                                     : 64;

@@ -44,7 +44,7 @@ struct link_path {
     uint64_t round_trip_ns;     /* without queues */
     uint64_t backward_queue_ns; /* smoothed */
     uint64_t rate;              /* bytes a second that the path has been seen to carry */
-    uint64_t sampled_ns;
+    uint64_t sampled_ns;        /* when the last echo came */
     struct link_burst burst;
     uint64_t
         burst_rate; /* the fastest that part of a transfer has arrived since the path was last seen full */
