@@ -293,7 +293,7 @@ judge(struct trial *trial, const struct sim_outage **blamed)
         return promise_during(trial, *blamed);
     }
     return has_way(trial, (*blamed)->at, (*blamed)->at - 1) && returns(trial, *blamed, true) &&
-                   !avoids_holding_hub(trial, *blamed)
+                   !avoids_holding_hub(trial, *blamed) && !may_withdraw(trial, *blamed)
                ? PROMISE_HOLD
                : PROMISE_NONE;
 }

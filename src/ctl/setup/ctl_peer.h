@@ -53,7 +53,14 @@ MUST_CHECK json_t *peering_card_make(struct peering *peer, const char *far);
 
 /* An update with the addresses and the authority of the command line. */
 MUST_CHECK json_t *peering_card_make_update(struct peering *peer, const char *far);
-bool peering_card_is_update(const json_t *card);
+
+#define PEERING_UPDATE_FORMAT "mpreg-peer-update/1"
+
+static inline bool
+peering_card_is_update(const json_t *card)
+{
+    return span_is(span_from_text(ctl_text(card, "format")), PEERING_UPDATE_FORMAT);
+}
 
 /* If `earlier` differs from peer->own only in its id and times, it takes the place of peer->own. */
 MUST_CHECK bool peering_card_reuse(struct peering *peer, json_t *earlier);

@@ -18,8 +18,7 @@
 
 #define FORMAT "mpreg-peer/1"
 /* A format of its own, so that a program without updates refuses the file. */
-#define UPDATE_FORMAT "mpreg-peer-update/1"
-#define TIME_FORMAT   "%Y-%m-%dT%H:%M:%SZ"
+#define TIME_FORMAT "%Y-%m-%dT%H:%M:%SZ"
 
 /*
  * The code of a partnership is that of each card in turn. One short digest of both would be too weak: whoever replaces both
@@ -90,12 +89,6 @@ peering_card_reuse(struct peering *peer, json_t *earlier)
     bool is_same = json_equal(content, peer->own) && json_object_update(peer->own, earlier) == 0;
     json_decref(content);
     return is_same;
-}
-
-bool
-peering_card_is_update(const json_t *card)
-{
-    return strcmp(ctl_text(card, "format"), UPDATE_FORMAT) == 0;
 }
 
 /* Into peer->text. Without --authority it is where `init` has put it, or in tls.ca_file. */
@@ -270,7 +263,7 @@ peering_card_make_update(struct peering *peer, const char *far)
         (peer->authority != NULL && !read_new_authority(peer, &is_in_use))) {
         return NULL;
     }
-    json_t *card = json_pack("{s:s,s:s,s:s,s:s,s:O}", "format", UPDATE_FORMAT, "use",
+    json_t *card = json_pack("{s:s,s:s,s:s,s:s,s:O}", "format", PEERING_UPDATE_FORMAT, "use",
         "mpregctl peer accept FILE --code CODE", "from", peer->config->bridge.federation, "to", far,
         "addresses", peer->addresses);
     if (peer->authority != NULL) {

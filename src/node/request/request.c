@@ -345,12 +345,12 @@ request_answered(
             resume(node, command);
             break;
         }
-        if (command->repeatable && bridge_has_no_way(node, body) &&
-            request_repeat_command(node, command)) {
-            break;
-        }
         if (command->reroutable && not_run && request_reroute_command(node, command)) {
             advance(node, request);
+            break;
+        }
+        if (command->repeatable && bridge_has_no_way(node, body) &&
+            request_repeat_command(node, command)) {
             break;
         }
         request_finish_command(node, command, error_value(node, command, body));

@@ -45,6 +45,9 @@ enum command_state {
 
 struct request;
 
+/* How often one command goes to another node because it did not run. */
+#define REROUTES_MAX 3u
+
 struct command {
     struct request *request;
     struct rpc_command asked;   /* args and kwargs of level 0 live for the first step only... */
@@ -59,6 +62,9 @@ struct command {
     struct span node_id;       /* the other node that runs it, or that it was held for; owned */
     bool reroutable;           /* its arguments are kept, in case that node does not run it */
     uint8_t reroute_count;
+    uint8_t refuser_count;
+    uint32_t refusers[REROUTES_MAX +
+                      1];   /* catalog_node.number of those that refused it and will not restart */
     bool awaits_restart;    /* it was last held for a node that restarts */
     bool asks_bridges;      /* in turn, for its target_cluster */
     bool met_outage;        /* one of them had no working link */

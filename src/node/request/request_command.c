@@ -5,9 +5,6 @@
 #include "node/request/route.h"
 #include "node/services.h"
 
-/* How often one command goes to another node because it did not run. */
-#define REROUTES_MAX 2u
-
 void
 request_finish_command(struct node *node, struct command *command, struct span result)
 {
@@ -472,11 +469,18 @@ take_back(struct node *node, struct command *command)
 bool
 request_reroute_command(struct node *node, struct command *command)
 {
-    struct route other = route_find(node, &command->asked, command->node_id);
+    struct route other =
+        route_find_other(node, &command->asked, command->node_id, command->refusers);
     if (command->state != COMMAND_RUNNING ||
         (other.kind != ROUTE_NODE && other.kind != ROUTE_FUNCTION &&
             other.kind != ROUTE_EXPECTED)) {
         return false;
+    }
+    const struct catalog_node *refuser =
+        catalog_find_node(member_catalog(node->member), command->node_id);
+    if (refuser != NULL && command->refuser_count < REROUTES_MAX &&
+        !member_connecting(node->member, command->node_id, node->now)) {
+        command->refusers[command->refuser_count++] = refuser->number;
     }
     take_back(node, command);
     work_end(node, &command->work);

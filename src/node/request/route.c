@@ -126,9 +126,13 @@ find_in_catalog(const struct node *node, const struct catalog_query *query)
         bridged.origin = query->target_cluster;
         bridged.target_cluster = query->local_cluster;
         route = choose(node, &bridged);
-        if (route.entry != NULL && is_ours(node, route.entry)) {
-            route =
-                (struct route){ .kind = ROUTE_NONE }; /* a worker's function with a bridge's tag */
+        /* Ours is a worker's function with a bridge's tag. Beside a silent bridge, another may have a hidden import. */
+        if (route.entry != NULL &&
+            (is_ours(node, route.entry) ||
+                (route.kind == ROUTE_NODE &&
+                    !member_is_answering(
+                        node->member, catalog_endpoint(route.entry).key.node_id, node->now)))) {
+            route = (struct route){ .kind = ROUTE_NONE };
         }
     }
     if (route.kind != ROUTE_NODE) {
@@ -179,6 +183,18 @@ route_find(const struct node *node, const struct rpc_command *command, struct sp
         bool fits = commands_fits(built_in, command, &query.constraint);
         return (struct route){ .kind = fits ? ROUTE_COMMAND : ROUTE_NONE, .command = built_in };
     }
+    return find_in_catalog(node, &query);
+}
+
+struct route
+route_find_other(const struct node *node, const struct rpc_command *command, struct span last,
+    const uint32_t *earlier)
+{
+    struct catalog_query query;
+    if (!make_query(node, command, last, &query)) {
+        return (struct route){ .kind = ROUTE_NONE };
+    }
+    query.except_numbers = earlier;
     return find_in_catalog(node, &query);
 }
 

@@ -36,6 +36,9 @@ bool route_is_foreign(const struct node *node, const struct rpc_command *command
 /* `except_node` could not even be sent the call, or is empty. */
 struct route route_find(
     const struct node *node, const struct rpc_command *command, struct span except_node);
+/* The same after `last` has refused the call, and the nodes of `earlier` (catalog_query.except_numbers) before it. */
+struct route route_find_other(const struct node *node, const struct rpc_command *command,
+    struct span last, const uint32_t *earlier);
 
 /*
  * Who can run it now instead of `failed_node`, which may have run it already or may do so yet: ROUTE_FUNCTION or

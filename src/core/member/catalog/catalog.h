@@ -225,9 +225,10 @@ struct catalog_query {
     struct span target_cluster;
     struct span origin; /* only offers of bridges for this federation */
     struct span target_node;
-    struct span local_cluster; /* entries of it win over all others */
-    struct span except_node;   /* never this one; empty: no exception */
-    uint64_t route_id;         /* with `link`: whose circuit breakers apply; 0: those of the name */
+    struct span local_cluster;      /* entries of it win over all others */
+    struct span except_node;        /* never this one; empty: no exception */
+    const uint32_t *except_numbers; /* further nodes by catalog_node.number, up to a 0; or NULL */
+    uint64_t route_id; /* with `link`: whose circuit breakers apply; 0: those of the name */
     uint32_t link;
     void *filter_owner;
     /* Optional: false means never this endpoint. */

@@ -67,6 +67,16 @@ candidate_is_better(const struct candidate *a, const struct candidate *b)
     return order != 0 ? order < 0 : x.resources.count < y.resources.count;
 }
 
+static bool
+is_excepted(const struct catalog_entry *entry, const struct catalog_query *query)
+{
+    const uint32_t *at = query->except_numbers;
+    while (at != NULL && *at != 0 && *at != entry->node->number) {
+        at++;
+    }
+    return at != NULL && *at != 0;
+}
+
 struct selection {
     const struct catalog *catalog;
     const struct catalog_query *query;
@@ -87,7 +97,7 @@ select_named(struct selection *selection, struct span name)
     bool is_only = entries->next == entries->prev && query->functions.count == 0;
     LIST_EACH (at, entries) {
         const struct catalog_entry *entry = CONTAINER_OF(at, struct catalog_entry, in_name);
-        if (!entry_fits(entry, query, selection->now)) {
+        if (!entry_fits(entry, query, selection->now) || is_excepted(entry, query)) {
             continue;
         }
         if (is_only) {
