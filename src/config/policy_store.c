@@ -47,6 +47,7 @@ struct policy_store {
     bool loading;
     bool handed_over; /* the engine is at the job */
     enum policy_store_outcome outcome;
+    struct policy_store_sequence sequence;
     struct yaml_errors errors; /* of the job; the worker's while it is loading */
     struct reason refusal;
     uint64_t counts[POLICY_STORE_OUTCOMES];
@@ -200,6 +201,12 @@ const char *
 policy_store_state(const struct policy_store *store)
 {
     return store->loading ? "loading" : reload_state_name(bridge_reload(store->bridge)->state);
+}
+
+struct policy_store_sequence
+policy_store_sequence(const struct policy_store *store)
+{
+    return store->sequence;
 }
 
 enum policy_store_outcome
@@ -676,6 +683,7 @@ begin(struct policy_store *store, const struct job *begun, const struct policy_c
     policy_diff_destroy(&store->diff);
     yaml_errors_destroy(&store->errors);
     yaml_errors_init(&store->errors);
+    store->sequence = (struct policy_store_sequence){ store->sequence.number + 1, store->outcome };
     store->outcome = POLICY_STORE_NONE;
     store->loading = true;
     if (!store->beside.run(store->beside.owner, store, load, loaded)) {

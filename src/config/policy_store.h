@@ -147,6 +147,12 @@ const struct policy_version *policy_store_in_use(const struct policy_store *stor
 /* "loading", or what the engine is at. */
 const char *policy_store_state(const struct policy_store *store);
 enum policy_store_outcome policy_store_outcome(const struct policy_store *store);
+/* The next change may begin before a client has seen how its own has ended. */
+struct policy_store_sequence {
+    uint64_t number; /* of the last change that has begun, from 1 */
+    enum policy_store_outcome previous_outcome;
+};
+struct policy_store_sequence policy_store_sequence(const struct policy_store *store);
 /* Of the last change that was loaded: also warnings. */
 struct yaml_errors *policy_store_errors(struct policy_store *store);
 /* Where policy_store_reload() has failed, until the files come into use; else "". */

@@ -99,6 +99,14 @@ class CtlPolicyTest(PolicyCase):
                          "no differences; 0 functions compared, 0 pass today\nversion 3 is in use\n")
         self.assertEqual(sum(path == "/v1/policy" for _, path, *_ in admin.asked), 4)
 
+    def test_the_outcome_of_a_later_change_is_not_taken_for_its_own(self):
+        def overtaken(number, own, later):
+            return self.admin(policy__reload=[(202, {"state": "comparing", "number": 7})], policy__differences=NO_DIFFERENCES,
+                              policy=[state("idle", later, number=number, previous_outcome=own)])
+        self.assertEqual(self.ask(0, overtaken(8, "applied", "guarded"), "policy", "reload").stdout, "version 3 is in use\n")
+        self.assertIn("outcome is guarded", self.ask(1, overtaken(8, "guarded", "applied"), "policy", "reload").stderr)
+        self.assertIn("outcome is unknown", self.ask(1, overtaken(9, "applied", "applied"), "policy", "reload").stderr)
+
     def test_what_a_bridge_could_not_do_is_a_failure(self):
         for outcome, words in (("no_memory", "the bridge has too little memory: version 3 is in use"),
                                ("reverted", "the unconfirmed change was rolled back: version 3 is in use")):

@@ -57,8 +57,11 @@ describe_reload(const struct admin_bridge *admin, struct now now)
 {
     const struct reload *reload = bridge_reload(admin->bridge);
     bool waits = reload->state == RELOAD_CONFIRMING;
-    return json_pack("{s:s,s:s,s:o,s:o,s:o}", "state", policy_store_state(admin->policies),
-        "outcome", policy_store_outcome_name(policy_store_outcome(admin->policies)), "faults",
+    const struct policy_store_sequence sequence = policy_store_sequence(admin->policies);
+    return json_pack("{s:o,s:s,s:s,s:s,s:o,s:o,s:o}", "number", admin_u64(sequence.number),
+        "previous_outcome", policy_store_outcome_name(sequence.previous_outcome), "state",
+        policy_store_state(admin->policies), "outcome",
+        policy_store_outcome_name(policy_store_outcome(admin->policies)), "faults",
         describe_faults(admin), "confirm_seconds_left",
         waits ? admin_seconds(instant_between(now.mono, reload->due)) : json_null(), "guarded",
         describe_guard(admin));

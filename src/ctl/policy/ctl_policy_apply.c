@@ -34,10 +34,7 @@ hand_in(const struct ctl *ctl, const struct ctl_policy_change *change, const cha
     struct ctl_policy_outcome *outcome)
 {
     json_t *body = add_files(ctl, change, json_object());
-    json_t *policy = NULL;
-    if (body != NULL && ctl_policy_change_send(ctl, page, body)) {
-        policy = ctl_policy_change_await(ctl);
-    }
+    json_t *policy = body == NULL ? NULL : ctl_policy_change_perform(ctl, page, body);
     if (policy == NULL) {
         return false;
     }

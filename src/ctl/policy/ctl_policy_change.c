@@ -196,13 +196,43 @@ report_faults(const struct ctl *ctl, const json_t *faults)
 
 /* ---- Waiting ---- */
 
-json_t *
-ctl_policy_change_await(const struct ctl *ctl)
+/* Whether the answer of /v1/policy is about a later change than `number`. Bridges of 0.3.0 give no numbers. */
+static bool
+is_overtaken(const json_t *policy, json_int_t number)
 {
+    return number > 0 && ctl_integer(json_object_get(policy, "reload"), "number") != number;
+}
+
+/* Make the answer describe our change. false: reported; it was not applied, or that is unknown. */
+static bool
+take_previous_outcome(const struct ctl *ctl, json_t *policy, json_int_t number)
+{
+    const json_t *reload = json_object_get(policy, "reload");
+    const char *outcome = ctl_integer(reload, "number") == number + 1
+                              ? ctl_text(reload, "previous_outcome")
+                              : "unknown";
+    if (strcmp(outcome, "applied") != 0) {
+        (void)ctl_fail(ctl,
+            "another change has followed this one, whose outcome is %s; see mpregctl policy "
+            "versions",
+            outcome);
+        return false;
+    }
+    return json_object_set_new(policy, "reload",
+               json_pack(
+                   "{s:s,s:s,s:b}", "state", "idle", "outcome", "applied", "overtaken", true)) == 0;
+}
+
+json_t *
+ctl_policy_change_perform(const struct ctl *ctl, const char *page, json_t *body)
+{
+    json_t *begun = ctl_post(ctl, page, body);
+    json_int_t number = ctl_integer(begun, "number");
     struct instant deadline = instant_after(log_sink_now().mono, AWAIT_MAX_NS);
     uint64_t interval_ns = AWAIT_FIRST_NS;
-    json_t *policy = ctl_get(ctl, "/v1/policy", NULL);
-    while (policy != NULL &&
+    json_t *policy = begun == NULL ? NULL : ctl_get(ctl, "/v1/policy", NULL);
+    json_decref(begun);
+    while (policy != NULL && !is_overtaken(policy, number) &&
            ctl_policy_outcome(policy, log_sink_now().wall).end == CTL_POLICY_UNDER_WAY) {
         json_decref(policy);
         if (instant_reached(deadline, log_sink_now().mono)) {
@@ -214,6 +244,11 @@ ctl_policy_change_await(const struct ctl *ctl)
         ctl_sleep(interval_ns);
         interval_ns = 2 * interval_ns > AWAIT_INTERVAL_MAX ? AWAIT_INTERVAL_MAX : 2 * interval_ns;
         policy = ctl_get(ctl, "/v1/policy", NULL);
+    }
+    if (policy != NULL && is_overtaken(policy, number) &&
+        !take_previous_outcome(ctl, policy, number)) {
+        json_decref(policy);
+        return NULL;
     }
     if (policy != NULL &&
         ctl_policy_outcome(policy, log_sink_now().wall).end == CTL_POLICY_INVALID) {
@@ -309,16 +344,14 @@ int
 ctl_policy_change_run(
     const struct ctl *ctl, const struct ctl_policy_change_plan *plan, json_t *body)
 {
-    json_t *policy = NULL;
-    json_t *differences = NULL;
+    json_t *policy = ctl_policy_change_perform(ctl, plan->page, body);
+    /* After a later change, the bridge has only that one's differences. */
+    bool compares = plan->differences &&
+                    json_object_get(json_object_get(policy, "reload"), "overtaken") == NULL;
+    json_t *differences =
+        policy != NULL && compares ? ctl_get(ctl, "/v1/policy/differences", NULL) : NULL;
     int code = APP_FAILED;
-    if (ctl_policy_change_send(ctl, plan->page, body)) {
-        policy = ctl_policy_change_await(ctl);
-    }
-    if (policy != NULL && plan->differences) {
-        differences = ctl_get(ctl, "/v1/policy/differences", NULL);
-    }
-    if (policy != NULL && (differences != NULL || !plan->differences)) {
+    if (policy != NULL && (differences != NULL || !compares)) {
         code = tell(ctl, policy, plan->may_revert, differences);
     }
     json_decref(differences);

@@ -43,8 +43,8 @@ MUST_CHECK bool ctl_policy_change_send(const struct ctl *ctl, const char *page, 
 /* Errors or warnings that a program found, on stderr: "FILE:LINE:COLUMN: [label]what is wrong; what to do". */
 void ctl_policy_change_print_faults(const json_t *list, const char *label);
 
-/* Wait until the bridge has done what it was asked for: its answer (GET /v1/policy). NULL: reported. */
-MUST_CHECK json_t *ctl_policy_change_await(const struct ctl *ctl);
+/* POST a body, which is taken, and wait until the bridge has done that: its answer (GET /v1/policy). NULL: reported. */
+MUST_CHECK json_t *ctl_policy_change_perform(const struct ctl *ctl, const char *page, json_t *body);
 
 /* GET /v1/policy/differences and print them: APP_OK or APP_DIFFERENT. APP_FAILED: reported. */
 int ctl_policy_change_compare(const struct ctl *ctl);
