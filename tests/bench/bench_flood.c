@@ -289,7 +289,7 @@ main(int argc, char **argv)
     (void)uv_timer_start(&flood.timer, on_timer, 1, 1);
     (void)uv_signal_init(&flood.loop, &flood.term);
     (void)uv_signal_start(&flood.term, on_term, SIGTERM);
-    dial(&flood, argv[2], (uint16_t)atoi(argv[1]));
+    dial(&flood, argv[2], (uint16_t)strtoul(argv[1], NULL, 10));
     (void)uv_run(&flood.loop, UV_RUN_DEFAULT);
     return EXIT_SUCCESS;
 }

@@ -136,22 +136,20 @@ world_is_kept(
     uint32_t step = 7;
     uint32_t index = (uint32_t)prng_below(&scene->world.prng, PROVE_WORLD_SIZE);
     for (uint32_t name = 0; name < scene->world.name_count; name++) {
-        for (uint32_t path = 0; path < scene->path_count; path++) {
-            uint32_t count = name < NAMES_FULL ? PROVE_WORLD_SIZE : REST_PART;
-            for (uint32_t i = 0; i < count; i++) {
-                index = (index + step) % PROVE_WORLD_SIZE;
-                arena_reset(&scene->world.judging);
-                struct advertisement in = prove_world_at(&scene->world, index, name);
-                in.path = scene->paths[path];
-                in.origin = in.path.items[0];
-                if (is_asked_about(scene, asking, &in) &&
-                    (breaks(scene, asking, rules, &in, AT) ||
-                        breaks(scene, asking, rules, &in, (struct wall){ .ns = AT.ns + 1 }))) {
-                    printf("'%.*s' id '%.*s' breaks what is said to hold (path %u, rest %u)\n",
-                        SPAN_ARGS(in.identity.name), SPAN_ARGS(in.identity.function_id), path,
-                        index);
-                    return false;
-                }
+        uint32_t count = name < NAMES_FULL ? PROVE_WORLD_SIZE : REST_PART;
+        for (uint32_t i = 0; i < scene->path_count * count; i++) {
+            uint32_t path = i / count;
+            index = (index + step) % PROVE_WORLD_SIZE;
+            arena_reset(&scene->world.judging);
+            struct advertisement in = prove_world_at(&scene->world, index, name);
+            in.path = scene->paths[path];
+            in.origin = in.path.items[0];
+            if (is_asked_about(scene, asking, &in) &&
+                (breaks(scene, asking, rules, &in, AT) ||
+                    breaks(scene, asking, rules, &in, (struct wall){ .ns = AT.ns + 1 }))) {
+                printf("'%.*s' id '%.*s' breaks what is said to hold (path %u, rest %u)\n",
+                    SPAN_ARGS(in.identity.name), SPAN_ARGS(in.identity.function_id), path, index);
+                return false;
             }
         }
     }

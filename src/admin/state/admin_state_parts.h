@@ -28,7 +28,7 @@ struct admin_state {
     uint64_t submitted;
     uint64_t stored;
     json_t *disabled_links; /* {name: {federation: true}}; {name: true} is for any federation */
-    /* Those of them that are not configured. A block must outlast the absence of its link, as when peers_dir was not mounted. */
+    /* Blocked links that are not configured. A block must outlast the absence of its link, as when peers_dir was not mounted. */
     json_t *absent_links;
     json_t *acknowledged; /* {"RULE:SUBJECT": time} */
     json_t

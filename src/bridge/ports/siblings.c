@@ -159,7 +159,7 @@ siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer)
     if (!is_covered && (!has_room || (lost != NULL && lost->is_covered))) {
         return;
     }
-    /* Of two links that lose the same name, the one that has been down longer is the less likely to return. */
+    /* When two links lose the same name, the link that has been down longer is less likely to return. */
     bool keeps_link = lost != NULL && is_still_lost(bridge, lost) &&
                       bridge->ports[lost->link].session.state != LINK_UP;
     uint32_t link = keeps_link ? lost->link : offer->last_link;

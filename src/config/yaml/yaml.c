@@ -105,7 +105,7 @@ read_file(const char *path, struct mem *mem, struct buf *content)
 {
     mem_init(mem, 2 * YAML_FILE_SIZE_MAX);
     buf_init(content, mem, YAML_FILE_SIZE_MAX + 1);
-    /* Of a larger file, the extra byte makes the loader report the size. */
+    /* The extra byte makes the loader report a file that is too large. */
     return whole_file_read(path, content) || errno == EFBIG;
 }
 

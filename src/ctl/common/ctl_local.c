@@ -186,7 +186,7 @@ ctl_local_link(const json_t *links, const char *name)
     const json_t *link = NULL;
     json_array_foreach(links, index, link)
     {
-        /* Of a group, a member that is up stands for all. */
+        /* A member that is up stands for its group. */
         if (span_is(link_name_of_member(span_from_text(ctl_text(link, "name"))), name) &&
             !json_is_true(json_object_get(link, "spare"))) {
             return link;

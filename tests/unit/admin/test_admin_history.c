@@ -123,8 +123,8 @@ START_TEST(the_newest_slot_has_the_last_note)
     ck_assert_double_eq_tol(newest(series(json, "exported")), 2, 1e-9);
     ck_assert(
         json_is_number(json_array_get(series(json, "rtt_seconds"), slots.last - slots.first)));
-    ck_assert_double_eq_tol(newest(series(json, "rtt_seconds")),
-        (double)(health->rtt_sum_ns / health->rtt_count) / 1e9, 1e-9);
+    uint64_t mean_ns = health->rtt_sum_ns / health->rtt_count;
+    ck_assert_double_eq_tol(newest(series(json, "rtt_seconds")), (double)mean_ns / 1e9, 1e-9);
     ck_assert_ptr_null(json_array_get(series(json, "up"), slots.last - slots.first + 1));
     ck_assert_ptr_null(json_object_get(at(json, "links.0.series"), "none"));
     ck_assert_uint_eq(json_array_size(at(json, "links")), 1);

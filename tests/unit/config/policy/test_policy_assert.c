@@ -268,10 +268,11 @@ END_TEST
 START_TEST(long_asserts_have_their_beginning_for_a_name)
 {
     char assert[TEXT_SIZE_MAX - 512] = "never: {export: {tags: [";
-    while (strlen(assert) < sizeof(assert) - 16) {
-        strcat(assert, "caf\xc3\xa9, ");
+    size_t size = strlen(assert);
+    while (size < sizeof(assert) - 16) {
+        size += (size_t)snprintf(&assert[size], sizeof(assert) - size, "caf\xc3\xa9, ");
     }
-    strcat(assert, "x]}}");
+    (void)snprintf(&assert[size], sizeof(assert) - size, "x]}}");
     struct policy_yaml *loaded = loaded_from(EXPORT, ACCEPT_ALL, assert);
     ck_assert_ptr_nonnull(loaded);
     ck_assert_uint_gt(loaded->asserts[0].name.size, 1000);

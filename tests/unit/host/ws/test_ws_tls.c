@@ -28,7 +28,8 @@ run(const char *command)
 {
     char line[2048];
     (void)snprintf(line, sizeof(line), "cd %s && { %s; } >log 2>&1", folder, command);
-    ck_assert_msg(system(line) == 0, "%s", line);
+    int status = system(line); /* NOLINT(cert-env33-c): the test's own shell commands */
+    ck_assert_msg(status == 0, "%s", line);
 }
 
 static void
@@ -73,7 +74,8 @@ remove_files(void)
 {
     char line[128];
     (void)snprintf(line, sizeof(line), "rm -r %s", folder);
-    ck_assert_int_eq(system(line), 0);
+    int status = system(line); /* NOLINT(cert-env33-c): the test's own shell command */
+    ck_assert_int_eq(status, 0);
 }
 
 static struct ws_tls
