@@ -223,7 +223,7 @@ enum policy_report policy_report(const struct policy *policy);
 
 /* Some rule of its export accepts what other federations serve. */
 bool policy_passes_through(const struct policy *policy);
-/* What may change about a route without any rule noticing. */
+/* The parts of a route, path and origin, that no rule of the policy matches on. */
 enum route_freedom policy_route_freedom(const struct policy *policy);
 
 /* How many percent of the functions may vanish by a reload that nobody forces. 100: all of them. */

@@ -327,7 +327,7 @@ uint64_t rib_last_event(const struct rib *rib);
 /* The number of an event of another kind, which is kept elsewhere. */
 uint64_t rib_take_event_number(struct rib *rib);
 
-/* What the link brings, as its import limits count it: together with the links that share them. */
+/* The imports that count against this limit: those of the link, and of the links that share its limits. */
 uint64_t rib_limit_total(const struct rib *rib, uint32_t link, enum policy_limit_kind kind);
 
 /* More came over the link than its policy foresees (policy_import_limits()); what comes of it is the port's. */

@@ -46,7 +46,7 @@ print_help(const struct ctl *ctl, FILE *out)
     }
 }
 
-/* What a common option did. */
+/* The result of reading an option that all verbs have. */
 enum ctl_common {
     CTL_COMMON_TAKEN = 0,
     CTL_COMMON_HELP,  /* the help of the verb was printed: end with APP_OK */
