@@ -2,6 +2,7 @@
 /* ctl_local.c - see ctl_local.h. */
 #include "ctl/common/ctl_local.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -51,6 +52,26 @@ ctl_local_init(struct ctl_local *local, const struct ctl *given, const struct co
         ctl->token_file = find_token_file(admin);
     }
     return listen->port != 0;
+}
+
+struct ctl_path
+ctl_path(const char *format, ...)
+{
+    struct ctl_path path;
+    va_list arguments;
+    va_start(arguments, format);
+    if (vsnprintf(path.text, sizeof(path.text), format, arguments) >= (int)sizeof(path.text)) {
+        path.text[0] = '\0';
+    }
+    va_end(arguments);
+    return path;
+}
+
+struct ctl_path
+ctl_path_beside(const char *file, const char *name)
+{
+    const char *slash = strrchr(file, '/');
+    return ctl_path("%.*s%s", slash == NULL ? 0 : (int)(slash + 1 - file), file, name);
 }
 
 const char *

@@ -20,6 +20,16 @@ struct ctl_local {
 MUST_CHECK bool ctl_local_init(
     struct ctl_local *local, const struct ctl *given, const struct config_admin *admin);
 
+struct ctl_path {
+    char text[4096];
+};
+
+/* A path that is too long becomes empty, which is the name of no file. */
+struct ctl_path ctl_path(const char *format, ...) PRINTF(1);
+
+/* `name` in the folder of `file`. */
+struct ctl_path ctl_path_beside(const char *file, const char *name);
+
 /* The file of --config, else bridge.yaml in this folder, else the one in CTL_LOCAL_CONFIG_FOLDER. */
 const char *ctl_local_config_file(const struct ctl *ctl);
 /* false: reported; that file was found in this folder, and belongs to a stranger. */

@@ -11,8 +11,7 @@
 
 #include "config/config_common.h"
 #include "config/value/value.h"
-#include "ctl/common/ctl.h"
-#include "ctl/common/ctl_json.h"
+#include "ctl/common/ctl_local.h"
 #include "ctl/ctl_commands.h"
 #include "ctl/setup/ctl_cert_show.h"
 #include "host/loop/log_sink.h"
@@ -20,7 +19,6 @@
 #include "host/tls/tls_issue.h"
 
 #define HOSTS_MAX      64
-#define PATH_SIZE      1024
 #define DOMAIN_DEFAULT "mpreg"
 
 struct cert {
@@ -123,20 +121,9 @@ read_options(struct cert *cert, struct options *line, int *exit_code)
 
 /* ---- Files ---- */
 
-struct path {
-    char text[PATH_SIZE];
-};
-
-/* false: too long. */
-static bool
-join(struct path *path, const char *first, const char *second)
-{
-    int size = snprintf(path->text, sizeof(path->text), "%s%s", first, second);
-    return size >= 0 && (size_t)size < sizeof(path->text);
-}
-
 static int
-report_made(const struct ctl *ctl, const struct path *cert, const struct path *key, const char *uri)
+report_made(
+    const struct ctl *ctl, const struct ctl_path *cert, const struct ctl_path *key, const char *uri)
 {
     if (ctl->json) {
         ctl_print_json(json_pack("{s:b,s:s,s:s,s:s*}", "ok", 1, "cert_file", cert->text, "key_file",
@@ -152,10 +139,10 @@ report_made(const struct ctl *ctl, const struct path *cert, const struct path *k
 static int
 make_ca(struct cert *cert)
 {
-    struct path cert_file;
-    struct path key_file;
+    const struct ctl_path cert_file = ctl_path("%s/ca.pem", cert->out);
+    const struct ctl_path key_file = ctl_path("%s/ca.key", cert->out);
     struct reason reason;
-    if (!join(&cert_file, cert->out, "/ca.pem") || !join(&key_file, cert->out, "/ca.key")) {
+    if (cert_file.text[0] == '\0') {
         return ctl_fail(cert->ctl, "--out is too long");
     }
     if (mkdir(cert->out, 0755) != 0 && errno != EEXIST) {
@@ -218,11 +205,12 @@ static int
 make_certificate(const struct cert *cert)
 {
     char uri[1024];
-    struct path files[4];
+    const struct ctl_path files[] = { ctl_path("%s/ca.pem", cert->ca),
+        ctl_path("%s/ca.key", cert->ca), ctl_path("%s.pem", cert->out),
+        ctl_path("%s.key", cert->out) };
     struct reason reason;
     bool is_bridge = cert->bridge != NULL;
-    if (!join(&files[0], cert->ca, "/ca.pem") || !join(&files[1], cert->ca, "/ca.key") ||
-        !join(&files[2], cert->out, ".pem") || !join(&files[3], cert->out, ".key")) {
+    if (files[0].text[0] == '\0' || files[2].text[0] == '\0') {
         return ctl_fail(cert->ctl, "--ca or --out is too long");
     }
     if (is_bridge && !make_uri(cert, uri, sizeof(uri))) {

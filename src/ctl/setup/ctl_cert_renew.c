@@ -2,7 +2,6 @@
 /* ctl_cert_renew.c - `mpregctl cert renew`: the certificates of each bridge of an installation. */
 #include <errno.h>
 #include <glob.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -26,21 +25,6 @@ struct renewing {
     json_t *results;
     int exit_code;
 };
-
-struct path {
-    char text[PATH_MAX + 32];
-};
-
-/* `name` in the folder of `file`. */
-static struct path
-path_beside(const char *file, const char *name)
-{
-    struct path path;
-    const char *slash = strrchr(file, '/');
-    (void)snprintf(path.text, sizeof(path.text), "%.*s%s",
-        slash == NULL ? 0 : (int)(slash + 1 - file), file, name);
-    return path;
-}
 
 static void
 report(
@@ -67,13 +51,12 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
 {
     struct mem mem;
     struct buf request;
-    struct path path;
     struct reason text;
     const char *file = renewal->cert_file;
     const char *dot = strrchr(file, '.');
     size_t stem_size =
         dot != NULL && strcmp(dot, ".pem") == 0 ? (size_t)(dot - file) : strlen(file);
-    (void)snprintf(path.text, sizeof(path.text), "%.*s.csr", (int)stem_size, file);
+    const struct ctl_path path = ctl_path("%.*s.csr", (int)stem_size, file);
     mem_init(&mem, 2 * REQUEST_SIZE_MAX);
     buf_init(&request, &mem, REQUEST_SIZE_MAX);
     if (!tls_request_make(file, renewal->key_file, &request, &text)) {
@@ -94,8 +77,8 @@ static void
 renew_certificate(struct renewing *renewing, const char *config_file, const char *cert_file,
     const char *key_file, bool is_of_links)
 {
-    struct path ca_cert = path_beside(config_file, "authority/ca.pem");
-    struct path ca_key = path_beside(config_file, "authority/ca.key");
+    struct ctl_path ca_cert = ctl_path_beside(config_file, "authority/ca.pem");
+    struct ctl_path ca_key = ctl_path_beside(config_file, "authority/ca.key");
     struct reason text;
     if (cert_file == NULL || key_file == NULL) {
         return;
@@ -107,8 +90,8 @@ renew_certificate(struct renewing *renewing, const char *config_file, const char
         }
     }
     if (renewing->ca_folder != NULL) {
-        (void)snprintf(ca_cert.text, sizeof(ca_cert.text), "%s/ca.pem", renewing->ca_folder);
-        (void)snprintf(ca_key.text, sizeof(ca_key.text), "%s/ca.key", renewing->ca_folder);
+        ca_cert = ctl_path("%s/ca.pem", renewing->ca_folder);
+        ca_key = ctl_path("%s/ca.key", renewing->ca_folder);
     }
     struct tls_renewal renewal = { .cert_file = cert_file,
         .key_file = key_file,
@@ -172,8 +155,9 @@ renew_installation(struct renewing *renewing)
 {
     glob_t instances = { 0 };
     const char *path = ctl_local_config_file(renewing->ctl);
-    bool has_instances = renewing->ctl->config_file == NULL &&
-                         glob(path_beside(path, "*/bridge.yaml").text, 0, NULL, &instances) == 0;
+    bool has_instances =
+        renewing->ctl->config_file == NULL &&
+        glob(ctl_path_beside(path, "*/bridge.yaml").text, 0, NULL, &instances) == 0;
     if (!has_instances || access(path, F_OK) == 0) {
         renew_bridge(renewing, path);
     }

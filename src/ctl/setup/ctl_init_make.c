@@ -20,6 +20,9 @@
 
 #define TEXT_SIZE_MAX ((size_t)4 * 1024 * 1024)
 
+/* Each name in such a folder fits a path. */
+#define FOLDER_SIZE_MAX 1000
+
 #define MODE_SECRET 0600
 #define MODE_PUBLIC 0644
 
@@ -42,15 +45,11 @@ enum file {
 #define AUTHORITY_FOLDER   "authority"
 #define PROVISIONAL_FOLDER ".provisional"
 
-struct path {
-    char text[1024];
-};
-
 struct making {
     struct ctl *ctl;
     const struct ctl_init *init;
-    struct path files[FILE_COUNT];
-    struct path authority; /* a folder */
+    struct ctl_path files[FILE_COUNT];
+    struct ctl_path authority; /* a folder */
     struct mem mem;
     struct buf text;
     struct buf ca; /* what the far bridge is to believe */
@@ -83,38 +82,26 @@ is_made(const struct ctl_init *init, enum file file)
 
 /* false: too long. */
 static bool
-name_file(struct making *making, enum file file, const char *name, const char *after)
-{
-    struct path *path = &making->files[file];
-    int size =
-        snprintf(path->text, sizeof(path->text), "%s/%s%s", making->init->folder, name, after);
-    return size >= 0 && (size_t)size < sizeof(path->text);
-}
-
-static bool
 name_files(struct making *making)
 {
     const struct ctl_init *init = making->init;
+    const char *folder = init->folder;
     const char *far = init->far == NULL ? "" : init->far;
-    char pair[4][2 * CTL_INIT_NAME_MAX + 16];
-    (void)snprintf(pair[0], sizeof(pair[0]), "%s-%s", init->own, far);
-    (void)snprintf(pair[1], sizeof(pair[1]), "%s-to-%s", init->own, far);
-    (void)snprintf(pair[2], sizeof(pair[2]), "%s-to-%s", far, init->own);
     const char *authority = init->authority == NULL ? AUTHORITY_FOLDER : PROVISIONAL_FOLDER;
-    int size = snprintf(
-        making->authority.text, sizeof(making->authority.text), "%s/%s", init->folder, authority);
-    return size >= 0 && (size_t)size < sizeof(making->authority.text) &&
-           name_file(making, FILE_CONFIG, "bridge", ".yaml") &&
-           name_file(making, FILE_POLICY, pair[0], ".yaml") &&
-           name_file(making, FILE_HANDOVER, pair[1], ".pem") &&
-           name_file(making, FILE_AWAITED, pair[2], ".pem") &&
-           name_file(making, FILE_CERT, init->bridge, ".pem") &&
-           name_file(making, FILE_KEY, init->bridge, ".key") &&
-           name_file(making, FILE_REQUEST, init->bridge, ".csr") &&
-           name_file(making, FILE_COMPANY, "own-authority", ".pem") &&
-           name_file(making, FILE_TOKEN, "token", "") &&
-           name_file(making, FILE_CA_CERT, authority, "/ca.pem") &&
-           name_file(making, FILE_CA_KEY, authority, "/ca.key");
+    struct ctl_path *files = making->files;
+    making->authority = ctl_path("%s/%s", folder, authority);
+    files[FILE_CONFIG] = ctl_path("%s/bridge.yaml", folder);
+    files[FILE_POLICY] = ctl_path("%s/%s-%s.yaml", folder, init->own, far);
+    files[FILE_HANDOVER] = ctl_path("%s/%s-to-%s.pem", folder, init->own, far);
+    files[FILE_AWAITED] = ctl_path("%s/%s-to-%s.pem", folder, far, init->own);
+    files[FILE_CERT] = ctl_path("%s/%s.pem", folder, init->bridge);
+    files[FILE_KEY] = ctl_path("%s/%s.key", folder, init->bridge);
+    files[FILE_REQUEST] = ctl_path("%s/%s.csr", folder, init->bridge);
+    files[FILE_COMPANY] = ctl_path("%s/own-authority.pem", folder);
+    files[FILE_TOKEN] = ctl_path("%s/token", folder);
+    files[FILE_CA_CERT] = ctl_path("%s/%s/ca.pem", folder, authority);
+    files[FILE_CA_KEY] = ctl_path("%s/%s/ca.key", folder, authority);
+    return strlen(folder) < FOLDER_SIZE_MAX;
 }
 
 /* false: reported. */
@@ -308,7 +295,6 @@ static bool
 prepare_for_service(const struct making *making)
 {
     static const enum file secrets[] = { FILE_KEY, FILE_TOKEN };
-    struct path peers;
     const struct passwd *user =
         geteuid() == 0 ? ctl_local_service_user(making->init->folder) : NULL;
     for (size_t i = 0; user != NULL && i < COUNT_OF(secrets); i++) {
@@ -319,8 +305,7 @@ prepare_for_service(const struct making *making)
             return false;
         }
     }
-    (void)snprintf(peers.text, sizeof(peers.text), "%s/peers", making->init->folder);
-    return make_folder(making, peers.text, 0755);
+    return make_folder(making, ctl_path("%s/peers", making->init->folder).text, 0755);
 }
 
 /* ---- What was made ---- */
@@ -344,7 +329,7 @@ static void
 print_steps(const struct making *making)
 {
     const struct ctl_init *init = making->init;
-    const struct path *files = making->files;
+    const struct ctl_path *files = making->files;
     int step = 1;
     if (init->force) {
         (void)printf("Files that were replaced are kept as NAME.~N~. The token is new: restart a "

@@ -6,7 +6,6 @@
 
 #include <unistd.h>
 
-#include "ctl/common/ctl_local.h"
 #include "ctl/setup/ctl_init.h"
 
 /* Longer than the default retry.cap, after which the far bridge dials again. */

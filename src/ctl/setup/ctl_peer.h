@@ -9,8 +9,7 @@
 #define CTL_SETUP_CTL_PEER_H
 
 #include "config/config_bridge.h"
-#include "ctl/common/ctl.h"
-#include "ctl/common/ctl_json.h"
+#include "ctl/common/ctl_local.h"
 
 #define PEERING_TEXT_SIZE_MAX ((size_t)256 * 1024)
 
@@ -76,12 +75,8 @@ MUST_CHECK json_t *peering_card_read(struct peering *peer, const char *path);
 
 /* ---- ctl_peer_files.c ---- */
 
-struct peering_path {
-    char text[4096];
-};
-
 /* In peers_dir: NAME and SUFFIX. */
-struct peering_path peering_path(const struct peering *peer, const char *name, const char *suffix);
+struct ctl_path peering_path(const struct peering *peer, const char *name, const char *suffix);
 
 /* Our invitation and its terms, until the reply comes. */
 #define PEERING_PENDING ".d/invitation.json"
@@ -161,7 +156,7 @@ bool peering_is_partner(const struct peering *peer, const char *name);
 MUST_CHECK bool peering_check_new(struct peering *peer, const char *name);
 
 /* The file for the partner: --out, or OWN-to-FAR.KIND. */
-struct peering_path peering_card_path(const struct peering *peer, const char *kind);
+struct ctl_path peering_card_path(const struct peering *peer, const char *kind);
 
 void peering_print_addresses(const json_t *card);
 

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "ctl/common/ctl_http.h"
-#include "ctl/common/ctl_local.h"
 #include "ctl/setup/ctl_peer.h"
 
 #define POLL_NS (100 * MS_NS)
@@ -250,7 +249,7 @@ peering_accept(struct peering *peer)
     if (!take_card(peer, name, is_repeat) || !check_code(peer, &code)) {
         return APP_FAILED;
     }
-    const struct peering_path reply = peering_card_path(peer, "reply");
+    const struct ctl_path reply = peering_card_path(peer, "reply");
     if ((!is_reply(peer) && !peering_write_json(peer, reply.text, peer->own)) ||
         (!is_repeat && !write_partner(peer, name)) || peering_apply(peer) == PEERING_REFUSED) {
         peering_undo(peer);

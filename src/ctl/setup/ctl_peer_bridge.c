@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "ctl/common/ctl_http.h"
-#include "ctl/common/ctl_local.h"
 #include "ctl/policy/ctl_policy_change.h"
 #include "ctl/policy/ctl_reload.h"
 #include "ctl/setup/ctl_peer.h"

@@ -99,12 +99,10 @@ find_authority(struct peering *peer, struct reason *name)
     const struct config_bridge_tls *tls = &peer->config->tls;
     const char *given = peer->authority != NULL ? peer->authority : tls->ca_file;
     struct reason reason;
-    struct peering_path path;
     buf_reset(&peer->text);
     bool found = given != NULL && tls_export_own(tls->cert_file, given, &peer->text, name, &reason);
     for (size_t i = 0; !found && peer->authority == NULL && i < COUNT_OF(beside); i++) {
-        (void)snprintf(path.text, sizeof(path.text), "%s/%s",
-            config_folder(peer->config->doc, peer->config_file), beside[i]);
+        const struct ctl_path path = ctl_path_beside(peer->config_file, beside[i]);
         found = tls_export_own(tls->cert_file, path.text, &peer->text, name, &reason);
     }
     if (!found && peer->authority == NULL) {

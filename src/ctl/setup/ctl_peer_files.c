@@ -13,15 +13,10 @@
 #include "host/tls/tls_export.h"
 #include "host/tls/tls_issue.h"
 
-struct peering_path
+struct ctl_path
 peering_path(const struct peering *peer, const char *name, const char *suffix)
 {
-    struct peering_path path;
-    if (snprintf(path.text, sizeof(path.text), "%s/%s%s", peer->config->peers_dir, name, suffix) >=
-        (int)sizeof(path.text)) {
-        path.text[0] = '\0'; /* no file has this name */
-    }
-    return path;
+    return ctl_path("%s/%s%s", peer->config->peers_dir, name, suffix);
 }
 
 /* Root gives what it makes to the owner of bridge.yaml. */
@@ -207,8 +202,8 @@ peering_write_policy(struct peering *peer, const char *name)
     add_rules(peer, "export", "");
     add_rules(peer, "import", ctl_text(peer->terms, "prefix"));
 
-    const struct peering_path path = peering_path(peer, name, PEERING_POLICY);
-    const struct peering_path beside = peering_path(peer, name, PEERING_POLICY ".new");
+    const struct ctl_path path = peering_path(peer, name, PEERING_POLICY);
+    const struct ctl_path beside = peering_path(peer, name, PEERING_POLICY ".new");
     json_t *written = json_object_get(peer->record, "written");
     json_t *present = peering_read_text(peer, path.text);
     json_t *generated = peering_string(out);
@@ -231,7 +226,7 @@ peering_write_policy(struct peering *peer, const char *name)
 bool
 peering_write_authority(struct peering *peer, const char *name)
 {
-    const struct peering_path path = peering_path(peer, name, ".d/ca.pem");
+    const struct ctl_path path = peering_path(peer, name, ".d/ca.pem");
     buf_reset(&peer->text);
     if (!tls_export_far(
             span_from_text(ctl_text(peer->far, "authority")), log_sink_now().wall, &peer->text)) {

@@ -161,8 +161,8 @@ bool
 peering_write_link(struct peering *peer, const char *name)
 {
     static const char *const keys[] = { "connect", "accept", "identity", "ca_file" };
-    const struct peering_path path = peering_path(peer, name, ".yaml");
-    const struct peering_path removed = peering_path(peer, name, PEERING_REMOVED_LINK);
+    const struct ctl_path path = peering_path(peer, name, ".yaml");
+    const struct ctl_path removed = peering_path(peer, name, PEERING_REMOVED_LINK);
     json_t *generated = generate(peer, name);
     bool returns = access(removed.text, F_OK) == 0;
     if (!returns) {

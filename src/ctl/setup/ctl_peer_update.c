@@ -11,7 +11,7 @@
 static bool
 make_update(struct peering *peer, const char *name)
 {
-    const struct peering_path sent = peering_path(peer, name, PEERING_SENT_UPDATE);
+    const struct ctl_path sent = peering_path(peer, name, PEERING_SENT_UPDATE);
     peer->own = peering_card_make_update(peer, name);
     if (peer->own == NULL) {
         return false;
@@ -53,7 +53,7 @@ peering_update(struct peering *peer)
         peering_undo(peer);
         return APP_FAILED;
     }
-    const struct peering_path file = peering_card_path(peer, "update");
+    const struct ctl_path file = peering_card_path(peer, "update");
     const struct peering_code code = peering_card_code(peer->own);
     if (peer->ctl->json) {
         ctl_print_json(json_pack(
@@ -86,8 +86,7 @@ static const char *
 check_update(const struct peering *peer, const struct config_link *link, bool is_repeat)
 {
     const json_t *last = json_object_get(peer->record, "update");
-    const struct peering_path authority =
-        peering_path(peer, ctl_text(peer->far, "from"), ".d/ca.pem");
+    const struct ctl_path authority = peering_path(peer, ctl_text(peer->far, "from"), ".d/ca.pem");
     if (link == NULL || link->yaml->doc == peer->config->doc) {
         return "its sender has no link in peers_dir";
     }

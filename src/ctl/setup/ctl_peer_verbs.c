@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "ctl/common/ctl_http.h"
-#include "ctl/common/ctl_local.h"
 #include "ctl/common/ctl_table.h"
 #include "ctl/setup/ctl_peer.h"
 #include "host/tls/tls_issue.h"
@@ -57,17 +56,12 @@ peering_apply(const struct peering *peer)
     return result;
 }
 
-struct peering_path
+struct ctl_path
 peering_card_path(const struct peering *peer, const char *kind)
 {
-    struct peering_path path;
-    if (peer->out != NULL) {
-        (void)snprintf(path.text, sizeof(path.text), "%s", peer->out);
-    } else {
-        (void)snprintf(path.text, sizeof(path.text), "%s-to-%s.%s", ctl_text(peer->own, "from"),
-            ctl_text(peer->own, "to"), kind);
-    }
-    return path;
+    return peer->out != NULL ? ctl_path("%s", peer->out)
+                             : ctl_path("%s-to-%s.%s", ctl_text(peer->own, "from"),
+                                   ctl_text(peer->own, "to"), kind);
 }
 
 void
@@ -115,7 +109,7 @@ peering_invite(struct peering *peer)
         peering_undo(peer);
         return APP_FAILED;
     }
-    const struct peering_path file = peering_card_path(peer, "invitation");
+    const struct ctl_path file = peering_card_path(peer, "invitation");
     const struct peering_code code = peering_card_code(peer->own);
     const char *expires = json_string_value(json_object_get(peer->own, "expires"));
     if (peer->ctl->json) {
@@ -156,7 +150,7 @@ add_invited(const struct peering *peer, json_t *partners)
         if (suffix != NULL && strcmp(suffix, ".d") == 0) {
             *suffix = '\0';
             if (exists(peer, name, PEERING_PENDING)) {
-                const struct peering_path file = peering_path(peer, name, PEERING_PENDING);
+                const struct ctl_path file = peering_path(peer, name, PEERING_PENDING);
                 json_t *pending = json_load_file(file.text, 0, NULL);
                 bool expired = peering_card_expired(json_object_get(pending, "invitation"));
                 add_partner(partners, name, expired ? "expired" : "invited", file.text);
@@ -207,7 +201,7 @@ static enum peering_reload
 remove_link(const struct peering *peer, const struct config_link *link)
 {
     const char *file = yaml_doc_name(link->yaml->doc);
-    const struct peering_path aside = peering_path(peer, link->name, PEERING_REMOVED_LINK);
+    const struct ctl_path aside = peering_path(peer, link->name, PEERING_REMOVED_LINK);
     if (link->yaml->doc == peer->config->doc) {
         (void)ctl_fail(peer->ctl, "the link %s is written in %s; remove it there, and reload",
             link->name, file);
@@ -257,7 +251,7 @@ peering_remove(struct peering *peer)
 {
     const char *name = peer->argument;
     const struct config_link *link = NULL;
-    const struct peering_path folder = peering_path(peer, name, ".d");
+    const struct ctl_path folder = peering_path(peer, name, ".d");
     for (size_t i = 0; i < peer->config->link_count; i++) {
         link = strcmp(peer->config->links[i].name, name) == 0 ? &peer->config->links[i] : link;
     }
