@@ -96,6 +96,26 @@ class RenewFiles(RenewCase):
         self.assertEqual(self.renew(code=1), {"us-1.pem": "failed"})
         self.assertEqual(self.read("other"), "unchanged")
 
+    def test_a_folder_that_becomes_a_link_meanwhile_redirects_nothing(self):
+        key = self.read("us-ca.key")
+        for folder in ("certificates", "other"):
+            os.mkdir(self.world.path(folder))
+        os.rename(self.world.path("us-1.pem"), self.world.path("certificates/us-1.pem"))
+        self.world.write("other/us-1.pem", "unchanged")
+        self.configure(tls={"cert_file": "certificates/us-1.pem", "key_file": "us-1.key"})
+        os.remove(self.world.path("authority/ca.key"))
+        os.mkfifo(self.world.path("authority/ca.key"))
+
+        def swap():
+            with open(self.world.path("authority/ca.key"), "w", encoding="ascii") as pipe:
+                os.rename(self.world.path("certificates"), self.world.path("moved"))
+                os.symlink("other", self.world.path("certificates"))
+                pipe.write(key)
+        threading.Thread(target=swap, daemon=True).start()
+        self.assertEqual(self.renew("--ca", "authority"), {"us-1.pem": "renewed"})
+        self.assertEqual(self.read("other/us-1.pem"), "unchanged")
+        self.assertGreater(self.shown("moved/us-1.pem")["days_left"], 360)
+
     def test_another_authority_gets_a_signing_request(self):
         self.ca["ap"].issue("us-1", start=-250 * DAY, end=115 * DAY)
         before = self.read("us-1.pem")

@@ -76,5 +76,10 @@ class FindsBridge(PartnersCase):
         os.chown(self.world.path("bridge.yaml"), 54321, 54321)
         self.assertIn("belongs to another user", self.ctl("status", code=1))
         self.assertIn("belongs to another user", self.ctl("cert", "renew", code=1))
+        for verb in (["doctor"], ["peer", "list"], ["peer", "remove", "eu"]):
+            self.assertIn("belongs to another user", self.ctl(*verb, code=1))
+        self.ctl("peer", "list", "--config", "bridge.yaml")
+        self.ctl("--config", "bridge.yaml", "peer", "list")
+        self.ctl("peer", "list", SUDO_UID="54321")
         self.ctl("status", "--config", "bridge.yaml")
         self.ctl("status", SUDO_UID="54321")

@@ -3,8 +3,10 @@
 #include <errno.h>
 #include <glob.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include "ctl/common/ctl_http.h"
@@ -59,9 +61,11 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
     const struct ctl_path path = ctl_path("%.*s.csr", (int)stem_size, file);
     mem_init(&mem, 2 * REQUEST_SIZE_MAX);
     buf_init(&request, &mem, REQUEST_SIZE_MAX);
-    if (!tls_request_make(file, renewal->key_file, &request, &text)) {
+    const char *name = whole_file_enter_folder(file);
+    if (name != NULL && !tls_request_make(name, renewal->key_file, &request, &text)) {
         report(renewing, file, "failed", APP_FAILED, text.text);
-    } else if (!whole_file_write(path.text, buf_span(&request), REQUEST_MODE, true)) {
+    } else if (name == NULL ||
+               !whole_file_write(&path.text[name - file], buf_span(&request), REQUEST_MODE, true)) {
         reason_set(&text, "%s cannot be written: %s", path.text, strerror(errno));
         report(renewing, file, "failed", APP_FAILED, text.text);
     } else {
@@ -74,11 +78,11 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
 }
 
 static void
-renew_certificate(struct renewing *renewing, const char *config_file, const char *cert_file,
+renew_certificate(struct renewing *renewing, const char *authority, const char *cert_file,
     const char *key_file, bool is_of_links)
 {
-    struct ctl_path ca_cert = ctl_path_beside(config_file, "authority/ca.pem");
-    struct ctl_path ca_key = ctl_path_beside(config_file, "authority/ca.key");
+    const struct ctl_path ca_cert = ctl_path("%s/ca.pem", authority);
+    const struct ctl_path ca_key = ctl_path("%s/ca.key", authority);
     struct reason text;
     if (cert_file == NULL || key_file == NULL) {
         return;
@@ -88,10 +92,6 @@ renew_certificate(struct renewing *renewing, const char *config_file, const char
         if (strcmp(ctl_text(json_array_get(renewing->results, i), "file"), cert_file) == 0) {
             return;
         }
-    }
-    if (renewing->ca_folder != NULL) {
-        ca_cert = ctl_path("%s/ca.pem", renewing->ca_folder);
-        ca_key = ctl_path("%s/ca.key", renewing->ca_folder);
     }
     struct tls_renewal renewal = { .cert_file = cert_file,
         .key_file = key_file,
@@ -130,8 +130,12 @@ renew_bridge(struct renewing *renewing, const char *path)
     struct reason text;
     yaml_errors_init(&errors);
     struct config_bridge *config = config_bridge_load_partly(path, &errors);
+    const struct ctl_path beside =
+        ctl_path("%s/authority", config == NULL ? "" : config_folder(config->doc, path));
+    const char *authority = renewing->ca_folder != NULL ? renewing->ca_folder : beside.text;
+    int start = open(".", O_PATH | O_CLOEXEC);
     if (config != NULL && config->tls.cert_file != NULL && config->tls.key_file != NULL) {
-        renew_certificate(renewing, path, config->tls.cert_file, config->tls.key_file, true);
+        renew_certificate(renewing, authority, config->tls.cert_file, config->tls.key_file, true);
     } else if (errors.error_count > 0) {
         yaml_errors_print(&errors, stderr);
         reason_set(&text, "cannot find the certificate: %s cannot be used; see --config", path);
@@ -140,10 +144,14 @@ renew_bridge(struct renewing *renewing, const char *path)
         report(renewing, path, "skipped", APP_OK, "has no certificate for links");
     }
     if (config != NULL) {
+        renew_certificate(renewing, authority, config->cluster.tls.cert_file,
+            config->cluster.tls.key_file, false);
         renew_certificate(
-            renewing, path, config->cluster.tls.cert_file, config->cluster.tls.key_file, false);
-        renew_certificate(
-            renewing, path, config->admin.tls.cert_file, config->admin.tls.key_file, false);
+            renewing, authority, config->admin.tls.cert_file, config->admin.tls.key_file, false);
+    }
+    /* Renewing changes the working directory, and the path of the next configuration may be relative. */
+    if (start >= 0 && (fchdir(start) != 0 || close(start) != 0)) {
+        report(renewing, path, "failed", APP_FAILED, "cannot return to the working directory");
     }
     config_bridge_free(config);
     yaml_errors_destroy(&errors);
@@ -172,6 +180,7 @@ ctl_cert_renew(struct ctl *ctl, int argc, char **argv)
 {
     struct options line = ctl_read(ctl, argc, argv);
     struct renewing renewing = { .ctl = ctl };
+    char ca_folder[PATH_MAX];
     int code = APP_OK;
     while (ctl_next_option(ctl, &line, &code)) {
         if (code == CTL_OPTION_CA) {
@@ -183,12 +192,14 @@ ctl_cert_renew(struct ctl *ctl, int argc, char **argv)
     if (code != OPTIONS_END) {
         return code;
     }
-    if (renewing.ca_folder != NULL && access(renewing.ca_folder, X_OK) != 0) {
+    if (renewing.ca_folder != NULL && (access(renewing.ca_folder, X_OK) != 0 ||
+                                          realpath(renewing.ca_folder, ca_folder) == NULL)) {
         return ctl_fail(ctl, "--ca %s: %s", value_quote(renewing.ca_folder).text, strerror(errno));
     }
     if (!ctl_local_check_owner(ctl)) {
         return APP_FAILED;
     }
+    renewing.ca_folder = renewing.ca_folder == NULL ? NULL : ca_folder;
     renewing.results = json_array();
     renew_installation(&renewing);
     if (ctl->json) {

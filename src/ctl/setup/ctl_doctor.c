@@ -68,9 +68,11 @@ ctl_doctor(struct ctl *ctl, int argc, char **argv)
             call[doctor.call_size++] = line.value;
         }
     }
-    if (doctor.path == NULL) {
-        doctor.path = ctl_local_config_file(ctl);
+    if (code != OPTIONS_END) {
+        return code;
     }
+    ctl->config_file = doctor.path != NULL ? doctor.path : ctl->config_file;
+    doctor.path = ctl_local_config_file(ctl);
     doctor.call = call;
-    return code == OPTIONS_END ? examine(&doctor) : code;
+    return ctl_local_check_owner(ctl) ? examine(&doctor) : APP_FAILED;
 }

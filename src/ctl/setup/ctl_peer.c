@@ -56,7 +56,7 @@ take_option(struct peering *peer, const struct options *line, enum option_code c
     enum value_result result = VALUE_OK;
     switch (code) {
     case OPTION_CONFIG:
-        peer->config_file = line->value;
+        peer->ctl->config_file = line->value;
         break;
     case OPTION_ADDRESS:
         result = value_read_address(line->value, &address);
@@ -161,7 +161,6 @@ run(struct ctl *ctl, int argc, char **argv)
 {
     struct options line = ctl_read(ctl, argc, argv);
     struct peering peer = { .ctl = ctl,
-        .config_file = ctl_local_config_file(ctl),
         .wait_ns = WAIT_NS,
         .expires_ns = EXPIRES_NS,
         .addresses = json_array(),
@@ -172,7 +171,8 @@ run(struct ctl *ctl, int argc, char **argv)
     mem_init(&peer.mem, 8 * PEERING_TEXT_SIZE_MAX);
     buf_init(&peer.text, &peer.mem, PEERING_TEXT_SIZE_MAX);
     if (read_options(&peer, &line, &code)) {
-        code = run_verb(&peer);
+        peer.config_file = ctl_local_config_file(ctl);
+        code = ctl_local_check_owner(ctl) ? run_verb(&peer) : APP_FAILED;
     }
     buf_destroy(&peer.text);
     json_decref(peer.addresses);

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -66,6 +67,16 @@ whole_file_write_to(int descriptor, struct span text)
         text = span_after(text, (size_t)written);
     }
     return fsync(descriptor) == 0;
+}
+
+const char *
+whole_file_enter_folder(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    char *folder = slash == NULL ? strdup(".") : strndup(path, (size_t)(slash + 1 - path));
+    bool done = folder != NULL && chdir(folder) == 0;
+    free(folder);
+    return !done ? NULL : slash == NULL ? path : slash + 1;
 }
 
 bool

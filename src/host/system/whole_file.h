@@ -19,4 +19,10 @@ MUST_CHECK bool whole_file_write_to(int descriptor, struct span text);
  */
 MUST_CHECK bool whole_file_write(const char *path, struct span text, mode_t mode, bool replace);
 
+/*
+ * Make the folder of `path` the working directory of the process, and return the file's name there. Reads and writes of that name
+ * then stay in this folder, also if the owner of a parent folder renames it. NULL: errno says why.
+ */
+MUST_CHECK const char *whole_file_enter_folder(const char *path);
+
 #endif

@@ -33,9 +33,10 @@ static bool
 replace_file(const struct tls_renewal *renewal, struct span text, struct reason *reason)
 {
     const char *path = renewal->target;
+    const char *name = strrchr(path, '/') + 1;
     struct stat status;
     struct stat key_status;
-    if (lstat(path, &status) != 0) {
+    if (lstat(name, &status) != 0) {
         reason_set(reason, "%s cannot be read: %s", renewal->cert_file, strerror(errno));
     } else if (!S_ISREG(status.st_mode)) {
         reason_set(reason, "%s is not a regular file", path);
@@ -44,7 +45,7 @@ replace_file(const struct tls_renewal *renewal, struct span text, struct reason 
         reason_set(reason, "%s also holds the key; move the key to a file of its own", path);
     } else if (geteuid() != 0 && geteuid() != status.st_uid) {
         reason_set(reason, "%s belongs to another user; run this as that user or as root", path);
-    } else if (!whole_file_write(path, text, status.st_mode & ACCESSPERMS, true)) {
+    } else if (!whole_file_write(name, text, status.st_mode & ACCESSPERMS, true)) {
         reason_set(reason, "%s cannot be replaced: %s", path, strerror(errno));
     } else {
         return true;
@@ -137,12 +138,15 @@ renew_chain(struct tls_renewal *renewal, STACK_OF(X509) * chain, struct reason *
 enum tls_renew_result
 tls_renew(struct tls_renewal *renewal, struct reason *reason)
 {
-    /* Symbolic links are resolved once, so that a link changed meanwhile cannot redirect the write. */
-    if (realpath(renewal->cert_file, renewal->target) == NULL) {
+    /* The path is resolved once, so that a link or folder changed meanwhile cannot redirect the write. */
+    const char *name = realpath(renewal->cert_file, renewal->target) == NULL
+                           ? NULL
+                           : whole_file_enter_folder(renewal->target);
+    if (name == NULL) {
         reason_set(reason, "%s cannot be read: %s", renewal->cert_file, strerror(errno));
         return TLS_RENEW_FAILED;
     }
-    STACK_OF(X509) *chain = tls_files_read_certificates(renewal->target, "certificate", reason);
+    STACK_OF(X509) *chain = tls_files_read_certificates(name, "certificate", reason);
     enum tls_renew_result result =
         chain == NULL ? TLS_RENEW_FAILED : renew_chain(renewal, chain, reason);
     tls_files_free_certificates(chain);

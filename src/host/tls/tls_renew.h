@@ -35,7 +35,7 @@ enum tls_renew_result {
     TLS_RENEW_FAILED,          /* *reason says why; the file is unchanged */
 };
 
-/* The new certificate ends with its authority at the latest. */
+/* The new certificate ends with its authority at the latest. Changes the working directory, so all paths must be absolute. */
 MUST_CHECK enum tls_renew_result tls_renew(struct tls_renewal *renewal, struct reason *reason);
 
 #endif
