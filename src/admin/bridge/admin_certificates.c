@@ -10,7 +10,7 @@
 
 struct listing {
     struct admin_stream stream;
-    bool lists_refused; /* else "certificates" */
+    size_t list; /* in `lists` of step() */
     size_t ending_count;
     size_t position; /* first the uses, then the links */
     enum runtime_certificate_use use;
@@ -79,6 +79,25 @@ add_certificates(struct listing *listing, const struct runtime *runtime)
 }
 
 static void
+add_anchor(void *owner, const char *bridge, const struct tls_expiry *anchor)
+{
+    struct listing *listing = owner;
+    add(listing,
+        json_pack("{s:o,s:o,s:o}", "bridge", admin_string(bridge), "authority",
+            admin_string(anchor->name), "serial", admin_string(anchor->serial)),
+        listing->link);
+}
+
+static void
+add_far_bridges(struct listing *listing, const struct runtime *runtime)
+{
+    if (listing->link != NULL) {
+        runtime_list_anchors(
+            runtime, listing->position - 1 - RUNTIME_CERTIFICATE_USE_COUNT, add_anchor, listing);
+    }
+}
+
+static void
 add_refused(struct listing *listing, const struct runtime *runtime)
 {
     const char *fault = listing->link == NULL
@@ -90,28 +109,25 @@ add_refused(struct listing *listing, const struct runtime *runtime)
     }
 }
 
-static void
-begin_next_list(struct json_writer *json, const char *key)
-{
-    json_end_array(json);
-    json_put_array(json, key);
-}
-
 static bool
 step(void *state)
 {
+    static const struct {
+        void (*add)(struct listing *listing, const struct runtime *runtime);
+        const char *next_key;
+    } lists[] = { { add_certificates, "far_bridges" }, { add_far_bridges, "refused" },
+        { add_refused, "ending" } };
     struct listing *listing = state;
     const struct runtime *runtime = ((const struct admin *)listing->stream.admin)->runtime;
     if (advance(listing, runtime)) {
-        (listing->lists_refused ? add_refused : add_certificates)(listing, runtime);
+        lists[listing->list].add(listing, runtime);
         return true;
     }
-    if (!listing->lists_refused) {
-        listing->lists_refused = true;
-        begin_next_list(&listing->stream.json, "refused");
+    json_end_array(&listing->stream.json);
+    json_put_array(&listing->stream.json, lists[listing->list++].next_key);
+    if (listing->list < COUNT_OF(lists)) {
         return true;
     }
-    begin_next_list(&listing->stream.json, "ending");
     while (advance(listing, runtime) && listing->link == NULL) {
         runtime_list_expiries(runtime, listing->use, add_ending, listing);
     }

@@ -85,41 +85,32 @@ print_table(const json_t *answer)
         "ENDS", "NAMES" };
     static const uint8_t ranks[COUNT_OF(heads)] = { 0, 0, 0, 3, 4, 0, 1, 2 };
     struct ctl_table table;
-    size_t index = 0;
-    json_t *item = NULL;
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.ranks = ranks;
-    json_array_foreach(json_object_get(answer, "certificates"), index, item)
-    {
+    CTL_EACH (item, json_object_get(answer, "certificates")) {
         add_row(&table, item);
     }
     ctl_table_show(&table);
-    json_array_foreach(json_object_get(answer, "ending"), index, item)
-    {
-        struct reason line;
-        reason_set(&line, "%s: %s %s expires at %s", place_of(item).text, ctl_text(item, "kind"),
-            ctl_text(item, "name"), ctl_text(item, "not_after"));
-        ctl_print_text(line.text);
-        (void)putchar('\n');
+    CTL_EACH (item, json_object_get(answer, "far_bridges")) {
+        ctl_print_line("%s: bridge %s uses the authority %s, serial %s", place_of(item).text,
+            ctl_text(item, "bridge"), ctl_text(item, "authority"), ctl_text(item, "serial"));
     }
-    json_array_foreach(json_object_get(answer, "refused"), index, item)
-    {
-        (void)printf("newer files of %s are not in use: ", place_of(item).text);
-        ctl_print_text(ctl_text(item, "reason"));
-        (void)putchar('\n');
+    CTL_EACH (item, json_object_get(answer, "ending")) {
+        ctl_print_line("%s: %s %s expires at %s", place_of(item).text, ctl_text(item, "kind"),
+            ctl_text(item, "name"), ctl_text(item, "not_after"));
+    }
+    CTL_EACH (item, json_object_get(answer, "refused")) {
+        ctl_print_line(
+            "newer files of %s are not in use: %s", place_of(item).text, ctl_text(item, "reason"));
     }
 }
 
 static bool
 needs_somebody(const json_t *answer)
 {
-    size_t index = 0;
-    const json_t *item = NULL;
     /* A running program knows which of them are in use. */
     const json_t *ending = json_object_get(answer, "ending");
-    json_array_foreach(
-        ending != NULL ? ending : json_object_get(answer, "certificates"), index, item)
-    {
+    CTL_EACH (item, ending != NULL ? ending : json_object_get(answer, "certificates")) {
         struct wall start;
         struct wall end;
         if (value_read_time(ctl_text(item, "not_before"), &start) == VALUE_OK &&

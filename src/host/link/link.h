@@ -244,6 +244,10 @@ void link_host_end_expired(struct link_host *host, struct now now,
 /* The chains in use, own ones and those of peers: at most one item for each link, side and kind. */
 void link_host_list_expiries(const struct link_host *host, tls_visit_expiry visit, void *owner);
 
+/* Each connected bridge of a link, which is an index into the TLS settings, with the authority that vouches for it. */
+void link_host_list_anchors(
+    const struct link_host *host, size_t link, tls_visit_anchor visit, void *owner);
+
 /* Close listeners and connections (each with its callback, reason "shutting down"), then on_stopped. */
 void link_host_stop(struct link_host *host);
 

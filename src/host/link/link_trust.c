@@ -102,3 +102,15 @@ link_host_list_expiries(const struct link_host *host, tls_visit_expiry visit, vo
     }
     tls_context_list_expiries(host->tls, connected, visit, owner);
 }
+
+void
+link_host_list_anchors(
+    const struct link_host *host, size_t link, tls_visit_anchor visit, void *owner)
+{
+    LIST_EACH (item, &host->conns) {
+        const struct link_conn *conn = CONTAINER_OF(item, struct link_conn, link);
+        if (conn->state == LINK_CONN_OPEN && tls_session_link(conn->ssl) == link) {
+            visit(owner, conn->identity.bridge, &link_conn_expiries(conn)->anchor);
+        }
+    }
+}

@@ -103,6 +103,13 @@ runtime_list_certificates(
 }
 
 void
+runtime_list_anchors(
+    const struct runtime *runtime, size_t link, tls_visit_anchor visit, void *owner)
+{
+    link_host_list_anchors(runtime->links, link, visit, owner);
+}
+
+void
 runtime_list_expiries(const struct runtime *runtime, enum runtime_certificate_use use,
     tls_visit_expiry visit, void *owner)
 {

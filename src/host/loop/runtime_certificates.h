@@ -49,6 +49,10 @@ const struct tls_context *runtime_link_certificates(const struct runtime *runtim
 void runtime_list_expiries(const struct runtime *runtime, enum runtime_certificate_use use,
     tls_visit_expiry visit, void *owner);
 
+/* As link_host_list_anchors(). */
+void runtime_list_anchors(
+    const struct runtime *runtime, size_t link, tls_visit_anchor visit, void *owner);
+
 /* What is loaded now, but for the files of single links. Nothing when there is none. */
 void runtime_list_certificates(
     const struct runtime *runtime, enum runtime_certificate_use use, tls_visit visit, void *owner);

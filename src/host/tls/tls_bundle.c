@@ -297,7 +297,10 @@ static void
 note_expiries(const struct tls_bundle *bundle, STACK_OF(X509) * chain, struct wall now,
     struct tls_expiries *expiries)
 {
-    memset(expiries, 0, sizeof(*expiries));
+    struct tls_expiries last = { 0 };
+    tls_list_certificate(
+        sk_X509_value(chain, sk_X509_num(chain) - 1), tls_expiries_keep_first, &last);
+    *expiries = (struct tls_expiries){ .anchor = last.of[TLS_ITEM_AUTHORITY] };
     for (int i = 0; i < sk_X509_num(chain); i++) {
         X509 *certificate = sk_X509_value(chain, i);
         X509_CRL *crl = find_crl(

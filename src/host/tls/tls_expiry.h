@@ -24,7 +24,10 @@ typedef void (*tls_visit_expiry)(void *owner, const struct tls_expiry *expiry);
 /* One item of each kind. Zero is the empty set. */
 struct tls_expiries {
     struct tls_expiry of[TLS_ITEM_REVOCATIONS + 1];
+    struct tls_expiry anchor; /* of a verified chain: the trusted authority at which it ends */
 };
+
+typedef void (*tls_visit_anchor)(void *owner, const char *bridge, const struct tls_expiry *anchor);
 
 /* Two tls_visit functions for a struct tls_expiries: keep the item of each kind that ends first, or last. */
 void tls_expiries_keep_first(void *expiries, const struct tls_item *item);
