@@ -26,6 +26,7 @@ enum option_code {
     OPTION_IMPORT,
     OPTION_OUT,
     OPTION_PREFIX,
+    OPTION_TRANSIT,
     OPTION_WAIT,
 };
 
@@ -46,6 +47,14 @@ take_term(struct peering *peer, const struct options *line, const char *key)
     (void)(is_prefix ? json_object_set_new(peer->terms, key, value)
                      : json_array_append_new(json_object_get(peer->terms, key), value));
     return APP_OK;
+}
+
+static int
+check_name(const struct options *line)
+{
+    const char *fault = ctl_init_check_name(line->value);
+    return fault == NULL ? APP_OK
+                         : options_fault(line, "%s %s", value_quote(line->value).text, fault);
 }
 
 /* APP_OK, or the exit code. */
@@ -83,6 +92,12 @@ take_option(struct peering *peer, const struct options *line, enum option_code c
         return take_term(peer, line, "import");
     case OPTION_PREFIX:
         return take_term(peer, line, "prefix");
+    case OPTION_TRANSIT:
+        /* The key is absent without the option, as in the records of partners that have no transit. */
+        (void)json_object_update_missing_new(peer->terms, json_pack("{s:[]}", "transit"));
+        (void)json_array_append_new(
+            json_object_get(peer->terms, "transit"), json_string(line->value));
+        return check_name(line);
     case OPTION_OUT:
         peer->out = line->value;
         break;
@@ -103,11 +118,8 @@ take_argument(struct peering *peer, const struct options *line)
     if (peer->argument != NULL) {
         return options_fault(line, "unexpected argument '%s'", line->value);
     }
-    bool is_file = peer->ctl->command->arguments[0].kind == COMMAND_FILE;
-    const char *fault = is_file ? NULL : ctl_init_check_name(line->value);
     peer->argument = line->value;
-    return fault == NULL ? APP_OK
-                         : options_fault(line, "%s %s", value_quote(line->value).text, fault);
+    return peer->ctl->command->arguments[0].kind == COMMAND_FILE ? APP_OK : check_name(line);
 }
 
 /* false: end with *exit_code. */
@@ -199,6 +211,8 @@ run(struct ctl *ctl, int argc, char **argv)
         "functions that the partner may call; repeatable (none)" }, \
     { OPTION_IMPORT, "import", "PATTERN", COMMAND_TEXT, NULL, \
         "functions to take from the partner; repeatable (none)" }, \
+    { OPTION_TRANSIT, "transit", "FEDERATION", COMMAND_LINK, NULL, \
+        "also export the functions imported from this federation; repeatable (none)" }, \
     { OPTION_PREFIX, "prefix", "TEXT", COMMAND_TEXT, NULL, \
         "put this before the names of imported functions, such as eu." }, \
     { OPTION_ADDRESS, "address", "HOST:PORT", COMMAND_TEXT, NULL, \

@@ -27,7 +27,7 @@ struct peering {
     uint64_t expires_ns;
     unsigned bridge_max; /* max_bridges of a new link */
     json_t *addresses;   /* ours, for the far side */
-    json_t *terms; /* {"export": [PATTERN], "import": [PATTERN], "prefix": TEXT}; never sent */
+    json_t *terms; /* export and import: [PATTERN], transit: [NAME], prefix: TEXT; never sent */
     struct config_bridge *config;
     json_t *own; /* cards */
     json_t *far;
@@ -53,6 +53,7 @@ MUST_CHECK json_t *peering_card_make(struct peering *peer, const char *far);
 /* An update with the addresses and the authority of the command line. */
 MUST_CHECK json_t *peering_card_make_update(struct peering *peer, const char *far);
 
+/* A format of its own, so that a program without updates refuses the file. */
 #define PEERING_UPDATE_FORMAT "mpreg-peer-update/1"
 
 static inline bool

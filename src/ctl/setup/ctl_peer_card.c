@@ -16,8 +16,7 @@
 #include "host/tls/tls_export.h"
 #include "host/ws/http_host.h"
 
-#define FORMAT "mpreg-peer/1"
-/* A format of its own, so that a program without updates refuses the file. */
+#define FORMAT      "mpreg-peer/1"
 #define TIME_FORMAT "%Y-%m-%dT%H:%M:%SZ"
 
 /*

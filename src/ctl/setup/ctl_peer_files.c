@@ -171,8 +171,11 @@ add_rules(struct peering *peer, const char *direction, const char *prefix)
 {
     struct buf *out = &peer->text;
     const json_t *patterns = json_object_get(peer->terms, direction);
+    const json_t *origins =
+        strcmp(direction, "export") == 0 ? json_object_get(peer->terms, "transit") : NULL;
     peering_add_line(out, "\n", direction,
-        json_array_size(patterns) == 0 ? ":\n  rules: []\n" : ":\n  rules:\n");
+        json_array_size(patterns) + json_array_size(origins) == 0 ? ":\n  rules: []\n"
+                                                                  : ":\n  rules:\n");
     for (size_t i = 0; i < json_array_size(patterns); i++) {
         const char *pattern = json_string_value(json_array_get(patterns, i));
         peering_add_line(out, "    - id: ", direction, "-");
@@ -185,6 +188,13 @@ add_rules(struct peering *peer, const char *direction, const char *prefix)
                 out, "      match: {function: ", pattern == NULL ? "" : pattern, "}\n");
         }
         buf_add_text(out, "      action: accept\n");
+    }
+    for (size_t i = 0; i < json_array_size(origins); i++) {
+        const char *origin = json_string_value(json_array_get(origins, i));
+        buf_add_text(out, "    - id: transit-");
+        buf_add_decimal(out, i + 1);
+        peering_add_line(out, "\n      match: {origin: ", origin == NULL ? "" : origin,
+            "}\n      transit: true\n      action: accept\n");
     }
 }
 

@@ -62,9 +62,13 @@ peering_update(struct peering *peer)
     }
     peering_print_addresses(peer->own);
     if (peer->authority != NULL) {
-        (void)printf("%s will trust this authority %s.\n", name,
-            json_is_true(json_object_get(peer->own, "keep_authorities")) ? "beside the present ones"
-                                                                         : "alone");
+        (void)printf(json_is_true(json_object_get(peer->own, "keep_authorities"))
+                         ? "%s will trust this authority beside the present ones.\nWhen all "
+                           "partners have accepted, give each of your bridges a certificate of it, "
+                           "and repeat this command (docs/peers.md).\n"
+                         : "%s will trust this authority alone.\nBefore it accepts, mpregctl cert "
+                           "show there must list each of your bridges with this authority.\n",
+            name);
     }
     (void)printf("Code of the update: %s\nSend %s to the operator of %s, and the code over a "
                  "second channel.\n",
@@ -97,6 +101,7 @@ check_update(const struct peering *peer, const struct config_link *link, bool is
     }
     if (peer->authority != NULL || peer->out != NULL || json_array_size(peer->addresses) > 0 ||
         json_object_get(peer->terms, "prefix") != NULL ||
+        json_object_get(peer->terms, "transit") != NULL ||
         json_array_size(json_object_get(peer->terms, "export")) +
                 json_array_size(json_object_get(peer->terms, "import")) >
             0) {

@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: Apache-2.0
+"""hosts.py - folders and loopback addresses as hosts, whose files are written by mpregctl alone."""
+import json
+import os
+import random
+import re
+import shlex
+import socket
+import subprocess
+import unittest
+
+from world import PATIENCE_SECONDS, ROOT, Bridge, World, await_that, free_port, program
+
+
+def free_address():
+    """One on which the ports of `init` are free."""
+    while True:
+        address = f"127.{random.randrange(1, 255)}.{random.randrange(255)}.{random.randrange(1, 255)}"
+        try:
+            for port in (9100, 9180, 9443):
+                with socket.socket() as probe:
+                    probe.bind((address, port))
+            return address
+        except OSError:
+            pass
+
+
+def printed_commands(page, heading):
+    """(host, command) of each prompt in a section of the manual."""
+    with open(os.path.join(ROOT, "docs", page), encoding="utf-8") as file:
+        section = file.read().split(f"## {heading}\n")[1].split("\n#")[0]
+    return re.findall(r"(?m)^ {4}([\w-]+)# (.*)$", section)
+
+
+class Host(Bridge):
+    def __init__(self, world, name):
+        super().__init__(world, name, "mpreg-bridge", "", (0, 0))
+        self.folder, self.address, self.environment = world.path(name), free_address(), {}
+        self.url, self.admin_url = f"ws://{self.address}:9100", f"http://{self.address}:9180"
+        self.config_file = self.path("bridge.yaml")
+        os.mkdir(self.folder)
+        world.processes.append(self)
+
+    def path(self, name):
+        return os.path.join(self.folder, name)
+
+    def read(self, name):
+        with open(self.path(name), encoding="utf-8") as file:
+            return file.read()
+
+    def append(self, name, text):
+        with open(self.path(name), "a", encoding="utf-8") as file:
+            file.write(text)
+
+    def files(self):
+        """The contents, mode and owner of each file, but for SQLite's index of its journal."""
+        found = {}
+        for folder, _, names in os.walk(self.folder):
+            for path in (os.path.join(folder, name) for name in names if not name.endswith("-shm")):
+                with open(path, "rb") as file:
+                    status = os.fstat(file.fileno())
+                    found[os.path.relpath(path, self.folder)] = file.read(), status.st_mode, status.st_uid, status.st_gid
+        return found
+
+    def ctl(self, command, code=0):
+        """What mpregctl prints on both outputs."""
+        done = subprocess.run([program("mpregctl", self.programs), *shlex.split(command)], cwd=self.folder, stdin=subprocess.DEVNULL,
+                              env={**os.environ, **self.environment}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                              timeout=PATIENCE_SECONDS, check=False)
+        assert done.returncode == code, f"{self.name}# mpregctl {command}: exit {done.returncode}: {done.stdout}"
+        return done.stdout
+
+    def json(self, command, code=0):
+        return json.loads(self.ctl(f"{command} -o json", code).splitlines()[-1])
+
+    def start(self):
+        super().start(env={**os.environ, **self.environment})
+        await_that(f"{self.name} has started", self.has_started)
+        return self
+
+    def has_started(self):
+        with open(self.log_file, encoding="utf-8") as log:
+            log.seek(self.started_at)
+            text = log.read()
+        assert self.is_running(), text
+        return "bridge.ready" in text
+
+    def links_up(self):
+        return sorted(link["far_bridge"] for link in self.get_json("/v1/links")["links"] if link["state"] == "up")
+
+    def await_far(self, *bridges):
+        await_that(f"{self.name} is linked to {bridges}", lambda: self.links_up() == sorted(bridges))
+
+
+class HostsCase(unittest.TestCase):
+    def setUp(self):
+        self.world = World()
+        self.addCleanup(self.world.close)
+
+    def first_bridge(self, federation, options="", seed=None, programs=None):
+        """With a node that serves math.add and text.upper, unless `seed` names a member of its cluster."""
+        host = Host(self.world, f"{federation}-1")
+        host.programs = programs
+        if seed is None:
+            host.node = self.world.node(f"{federation}-node", federation, free_port(), [], [("math.add", ""), ("text.upper", "")]).start()
+        host.ctl(f"init --federation {federation} --out . --address {host.address} --seed {seed or host.node.url} {options}")
+        return host
+
+    def pair(self, host, guest, of_host="", of_guest=""):
+        own, far = host.name[:2], guest.name[:2]
+        host.ctl(f"peer invite {far} {of_host} --out ../invitation")
+        guest.ctl(f"peer accept ../invitation {of_guest} --out ../{far}-to-{own}.reply")
+        host.ctl(f"peer accept ../{far}-to-{own}.reply")

@@ -1,0 +1,25 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Two federations that only dial are joined through a third, with the commands of docs/peers.md."""
+import glob
+import shutil
+
+from hosts import HostsCase, printed_commands
+
+
+class PeerTransit(HostsCase):
+    def test_the_printed_commands_pass_on_only_what_is_named(self):
+        hosts = {name: self.first_bridge(name).start() for name in ("us", "eu", "ap")}
+        for _ in range(2):
+            for name, command in printed_commands("peers.md", "Two sides that only dial"):
+                if "accept" in command:
+                    file = command.split()[3]
+                    shutil.copy(hosts[file[:2]].path(file), hosts[name].folder)
+                hosts[name].ctl(command.removeprefix("mpregctl "))
+        us, eu, _ = hosts.values()
+        eu.node.await_knows("ap.math.add")
+        self.assertEqual(eu.node.call("ap.math.add", 1, 2), 3)
+        self.assertEqual([one["name"] for one in us.get_json("/v1/functions?side=exported")["functions"]], ["ap.math.add"])
+        self.assertEqual(self.world.executed(hosts["ap"].node), ["math.add"])
+        self.assertIn("other options", us.ctl("peer accept eu-to-us.reply --transit sa", 1))
+        self.assertIn("'a b'", us.ctl("peer invite sa --transit 'a b'", 64))
+        self.assertEqual(glob.glob(us.path("peers/sa*")), [])
