@@ -227,6 +227,16 @@ sync_path(const char *path, int flags)
     return close(descriptor) == 0 && done;
 }
 
+static bool
+create_tables(struct state_db *db)
+{
+    return execute(db,
+        "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; BEGIN; %s"
+        "PRAGMA application_id = %d; PRAGMA user_version = %d; COMMIT;"
+        "PRAGMA journal_mode = WAL",
+        state_schema, STATE_APPLICATION_ID, STATE_SCHEMA_VERSION);
+}
+
 bool
 state_db_create(struct state_db *db)
 {
@@ -234,12 +244,7 @@ state_db_create(struct state_db *db)
     if (!sync_path(fresh.text, O_WRONLY | O_CREAT | O_TRUNC)) {
         return fail(db, strerror(errno));
     }
-    bool done = open_file(db, fresh.text, "mode=rw") &&
-                execute(db,
-                    "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; BEGIN; %s"
-                    "PRAGMA application_id = %d; PRAGMA user_version = %d; COMMIT;"
-                    "PRAGMA journal_mode = WAL",
-                    state_schema, STATE_APPLICATION_ID, STATE_SCHEMA_VERSION);
+    bool done = open_file(db, fresh.text, "mode=rw") && create_tables(db);
     state_db_close(db);
     if (done &&
         (!sync_path(fresh.text, O_WRONLY) || rename(fresh.text, path_of(db, "").text) != 0 ||
@@ -315,6 +320,33 @@ state_db_check(struct state_db *db)
                "it fails SQLite's integrity check") &&
            expect_none(db, "SELECT count(*) FROM settings WHERE checksum != sha256(name || value)",
                "a setting does not match its checksum");
+}
+
+/* ---- Copies ---- */
+
+bool
+state_db_open_snapshot(struct state_db *db)
+{
+    return state_db_open_reader(db) && execute(db, "BEGIN") && state_db_check(db);
+}
+
+bool
+state_db_open_memory(struct state_db *db)
+{
+    return open_file(db, "", "mode=memory") && create_tables(db);
+}
+
+bool
+state_db_serialize(struct state_db *db, struct buf *out)
+{
+    sqlite3_int64 size = 0;
+    unsigned char *image = sqlite3_serialize(db->handle, "main", &size, 0);
+    bool done = image != NULL;
+    if (done) {
+        buf_add(out, span_from(image, (size_t)size));
+    }
+    sqlite3_free(image);
+    return (done && !out->overflowed) || fail(db, "it is too large to be copied in memory");
 }
 
 /* ---- Writing ---- */

@@ -38,6 +38,15 @@ MUST_CHECK bool state_db_open_reader(struct state_db *db);
 MUST_CHECK bool state_db_open_writer(struct state_db *db, uint64_t size_max);
 void state_db_close(struct state_db *db);
 
+/* A checked reader that sees no later change. */
+MUST_CHECK bool state_db_open_snapshot(struct state_db *db);
+
+/* An empty database that has no file. */
+MUST_CHECK bool state_db_open_memory(struct state_db *db);
+
+/* Append all of it, with the changes in its journal, as the contents of a file. */
+MUST_CHECK bool state_db_serialize(struct state_db *db, struct buf *out);
+
 /* Whether it is ours, of this version, and intact. Reads all of it. */
 MUST_CHECK bool state_db_check(struct state_db *db);
 

@@ -5,11 +5,12 @@ import os
 import random
 import re
 import shlex
+import shutil
 import socket
 import subprocess
 import unittest
 
-from world import PATIENCE_SECONDS, ROOT, Bridge, World, await_that, free_port, program
+from world import PATIENCE_SECONDS, ROOT, Bridge, World, await_that, free_port, program, programs_folder
 
 
 def free_address():
@@ -70,6 +71,15 @@ class Host(Bridge):
         assert done.returncode == code, f"{self.name}# mpregctl {command}: exit {done.returncode}: {done.stdout}"
         return done.stdout
 
+    def shell(self, command, code=0):
+        """A line of the manual. `ssh HOST` enters that host's folder."""
+        script = f'set -o pipefail; ssh() (cd "../$1" && shift && "$@"); {command}'
+        environment = {**os.environ, **self.environment, "PATH": f"{programs_folder()}:{os.environ['PATH']}"}
+        done = subprocess.run(["bash", "-c", script], cwd=self.folder, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True, timeout=PATIENCE_SECONDS, check=False)
+        assert done.returncode == code, f"{self.name}# {command}: exit {done.returncode}: {done.stdout}"
+        return done.stdout
+
     def json(self, command, code=0):
         return json.loads(self.ctl(f"{command} -o json", code).splitlines()[-1])
 
@@ -105,6 +115,24 @@ class HostsCase(unittest.TestCase):
             host.node = self.world.node(f"{federation}-node", federation, free_port(), [], [("math.add", ""), ("text.upper", "")]).start()
         host.ctl(f"init --federation {federation} --out . --address {host.address} --seed {seed or host.node.url} {options}")
         return host
+
+    def new_host(self, name):
+        """With the example configuration of the packages, so that no command falls back to /etc/mpreg."""
+        host = Host(self.world, name)
+        shutil.copy(os.path.join(ROOT, "deploy", "examples", "bridge.yaml"), host.folder)
+        return host
+
+    def second_bridge(self, first, code=0):
+        """Set up by the manual's command; not started."""
+        second = self.new_host(f"{first.name[:2]}-2")
+        second.environment = first.environment
+        command = printed_commands("availability.md", "A second bridge")[0][1]
+        second.said = first.shell(command.replace("us-2", second.name).replace("10.0.0.2", second.address), code)
+        return second
+
+    def carry(self, first, options="", code=0):
+        command = printed_commands("availability.md", "A second bridge")[-1][1]
+        return first.shell(f"{command.replace('us-2', first.name[:2] + '-2')} {options}", code)
 
     def pair(self, host, guest, of_host="", of_guest=""):
         own, far = host.name[:2], guest.name[:2]

@@ -203,11 +203,16 @@ issue(const struct making *making)
             .key_file = making->files[FILE_CA_KEY].text,
             .force = init->force },
     };
+    bool is_dns = init->identity != NULL && strchr(init->identity, ':') == NULL;
     const struct tls_issue_request request = {
         .ca_cert_file = ca.files.cert_file,
         .ca_key_file = ca.files.key_file,
         .name = init->bridge,
-        .uri = uri,
+        .uri = is_dns                   ? NULL
+               : init->identity != NULL ? init->identity
+                                        : uri,
+        .hosts = &init->identity,
+        .host_count = is_dns,
         .now = now,
         .files = { .cert_file = making->files[FILE_CERT].text,
             .key_file = making->files[FILE_KEY].text,
@@ -359,6 +364,12 @@ make(struct making *making)
 {
     if (!name_files(making)) {
         return ctl_fail(making->ctl, "--out is too long");
+    }
+    if (making->init->identity != NULL) {
+        return make_folder(making, making->authority.text, 0700) && issue(making) &&
+                       (making->init->authority == NULL || make_request(making))
+                   ? APP_OK
+                   : APP_FAILED;
     }
     if ((making->init->authority != NULL && !read_company_authority(making)) ||
         !look_at_names(making) || !make_folder(making, making->init->folder, 0755) ||

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_peer.c - `mpregctl peer`: its part of the table of commands, and its command line. */
+/* ctl_peer.c - `mpregctl peer`, `backup` and `restore`: their part of the table of commands, and their command line. */
 #include "ctl/setup/ctl_peer.h"
 
 #include <string.h>
 
 #include <unistd.h>
 
+#include "ctl/setup/ctl_bundle.h"
 #include "ctl/setup/ctl_init.h"
 
 /* Longer than the default retry.cap, after which the far bridge dials again. */
@@ -23,9 +24,13 @@ enum option_code {
     OPTION_EXPIRES,
     OPTION_EXPORT,
     OPTION_FILES_ONLY,
+    OPTION_FORCE,
+    OPTION_HOST,
     OPTION_IMPORT,
     OPTION_OUT,
     OPTION_PREFIX,
+    OPTION_SEED,
+    OPTION_SIBLING,
     OPTION_TRANSIT,
     OPTION_WAIT,
 };
@@ -86,6 +91,21 @@ take_option(struct peering *peer, const struct options *line, enum option_code c
     case OPTION_FILES_ONLY:
         peer->files_only = true;
         break;
+    case OPTION_FORCE:
+        peer->force = true;
+        break;
+    case OPTION_HOST:
+        peer->host = line->value;
+        return config_is_numeric(line->value)
+                   ? APP_OK
+                   : options_fault(
+                         line, "--address %s is not an IP address", value_quote(line->value).text);
+    case OPTION_SEED:
+        peer->seed = line->value;
+        break;
+    case OPTION_SIBLING:
+        peer->sibling = line->value;
+        return check_name(line);
     case OPTION_EXPORT:
         return take_term(peer, line, "export");
     case OPTION_IMPORT:
@@ -145,9 +165,15 @@ static int
 run_verb(struct peering *peer)
 {
     const char *verb = peer->ctl->command->name;
+    if (strcmp(verb, "restore") == 0) {
+        return bundle_restore(peer);
+    }
     peer->config = peering_load_config(peer);
     if (peer->config == NULL) {
         return APP_FAILED;
+    }
+    if (strcmp(verb, "backup") == 0) {
+        return bundle_backup(peer);
     }
     if (strcmp(verb, "list") == 0) {
         return peering_list(peer);
@@ -168,8 +194,8 @@ run_verb(struct peering *peer)
                                          : peering_remove(peer);
 }
 
-static int
-run(struct ctl *ctl, int argc, char **argv)
+int
+ctl_peer_run(struct ctl *ctl, int argc, char **argv)
 {
     struct options line = ctl_read(ctl, argc, argv);
     struct peering peer = { .ctl = ctl,
@@ -180,8 +206,11 @@ run(struct ctl *ctl, int argc, char **argv)
         .kept = json_array(),
         .terms = json_pack("{s:[],s:[]}", "export", "import") };
     int code = APP_OK;
-    mem_init(&peer.mem, 8 * PEERING_TEXT_SIZE_MAX);
-    buf_init(&peer.text, &peer.mem, PEERING_TEXT_SIZE_MAX);
+    bool has_bundle =
+        ctl->command->options == ctl_backup_options || ctl->command->options == ctl_restore_options;
+    size_t size_max = has_bundle ? BUNDLE_SIZE_MAX : PEERING_TEXT_SIZE_MAX;
+    mem_init(&peer.mem, has_bundle ? SIZE_MAX : 8 * size_max);
+    buf_init(&peer.text, &peer.mem, size_max);
     if (read_options(&peer, &line, &code)) {
         peer.config_file = ctl_local_config_file(ctl);
         code = ctl_local_check_owner(ctl) ? run_verb(&peer) : APP_FAILED;
@@ -265,6 +294,26 @@ static const struct command_option config_options[] = {
     { .name = NULL },
 };
 
+const struct command_option ctl_backup_options[] = {
+    { OPTION_SIBLING, "sibling", "NAME", COMMAND_TEXT, NULL,
+        "write the files for this further bridge of the federation" },
+    { OPTION_AUTHORITY, "authority", "FILE", COMMAND_FILE, NULL,
+        "with --sibling: the issuer of this bridge's certificate (that of init)" },
+    { OPTION_FORCE, "force", NULL, COMMAND_TEXT, NULL, "replace FILE" },
+    { .name = NULL },
+};
+
+const struct command_option ctl_restore_options[] = {
+    { OPTION_HOST, "address", "IP", COMMAND_TEXT, NULL,
+        "the address of this host, if it is another one" },
+    { OPTION_SEED, "seed", "URL", COMMAND_TEXT, NULL,
+        "a node of the cluster, in place of the first seed" },
+    { OPTION_FORCE, "force", NULL, COMMAND_TEXT, NULL,
+        "replace files that differ, and keep numbered copies" },
+    FILES_ONLY_OPTION,
+    { .name = NULL },
+};
+
 const struct command ctl_peer_verbs[] = {
     { .name = "invite",
         .usage = "[OPTION]... FEDERATION",
@@ -274,7 +323,7 @@ const struct command ctl_peer_verbs[] = {
                 "with mpregctl peer accept. Nothing is trusted until you accept that reply.",
         .options = invite_options,
         .arguments = { { "FEDERATION", COMMAND_TEXT, NULL } },
-        .run = run },
+        .run = ctl_peer_run },
     { .name = "accept",
         .usage = "[OPTION]... FILE",
         .summary = "accept an invitation, a reply or an update",
@@ -285,7 +334,7 @@ const struct command ctl_peer_verbs[] = {
                 "come up, 1 not accepted.",
         .options = accept_options,
         .arguments = { { "FILE", COMMAND_FILE, NULL } },
-        .run = run },
+        .run = ctl_peer_run },
     { .name = "update",
         .usage = "[OPTION]... NAME",
         .summary = "write a new address or authority for a partner",
@@ -293,14 +342,14 @@ const struct command ctl_peer_verbs[] = {
                 "--code CODE, which changes nothing else of the link.",
         .options = update_options,
         .arguments = { { "NAME", COMMAND_LINK, NULL } },
-        .run = run },
+        .run = ctl_peer_run },
     { .name = "list",
         .usage = "[OPTION]...",
         .summary = "partners and open invitations",
         .text = "Shows each link with its state and its file, and the invitations that wait for a "
                 "reply.",
         .options = config_options,
-        .run = run },
+        .run = ctl_peer_run },
     { .name = "remove",
         .usage = "[OPTION]... NAME",
         .summary = "end a partnership, or withdraw an invitation",
@@ -308,6 +357,6 @@ const struct command ctl_peer_verbs[] = {
             "Takes the link out of peers_dir and reloads the bridge. Its files are kept in NAME.d.",
         .options = config_options,
         .arguments = { { "NAME", COMMAND_LINK, NULL } },
-        .run = run },
+        .run = ctl_peer_run },
     { .name = NULL },
 };

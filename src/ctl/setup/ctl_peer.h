@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ctl_peer.h - `mpregctl peer`: what its parts share (docs/peers.md).
+ * ctl_peer.h - `mpregctl peer`, `backup` and `restore`: what their parts share (docs/peers.md).
  *
  * A card is what one side tells the other, as a JSON file: an invitation, the reply to one, or an update. Functions that return false or
  * NULL have reported why.
  */
 #ifndef CTL_SETUP_CTL_PEER_H
 #define CTL_SETUP_CTL_PEER_H
+
+#include <sys/types.h>
 
 #include "config/config_bridge.h"
 #include "ctl/common/ctl_local.h"
@@ -21,6 +23,10 @@ struct peering {
     const char *authority;
     const char *out;
     const char *code;
+    const char *sibling;
+    const char *host; /* --address of restore */
+    const char *seed;
+    bool force;
     bool only_dials;
     bool files_only;
     uint64_t wait_ns;
@@ -33,11 +39,14 @@ struct peering {
     json_t *far;
     json_t *pending; /* PEERING_PENDING of the partner; NULL: none */
     json_t *record;  /* PEERING_RECORD of the partner; empty: none */
-    json_t *undo;    /* {PATH: its text before this command, or null} */
+    json_t *undo;    /* {PATH: the copy of it from before this command, or ""} */
     json_t *kept;    /* [PATH] of files whose edits were preserved */
     struct mem mem;
     struct buf text; /* of the file that is being read or written */
 };
+
+/* Report as ctl_fail() does; the value is false. */
+#define peering_fail(peer_, ...) (ctl_fail((peer_)->ctl, __VA_ARGS__), false)
 
 /* ---- ctl_peer_card.c ---- */
 
@@ -46,6 +55,9 @@ struct peering_code {
     char text[15];
 };
 struct peering_code peering_card_code(const json_t *card);
+
+/* Put the authority that has issued our certificate into peer->text. *name is the certificate's identity. */
+MUST_CHECK bool peering_find_authority(struct peering *peer, struct reason *name);
 
 /* Ours for the federation `far`; a reply if peer->far is set. */
 MUST_CHECK json_t *peering_card_make(struct peering *peer, const char *far);
@@ -100,6 +112,12 @@ void peering_load_partner(struct peering *peer, const char *name);
 MUST_CHECK json_t *peering_read_text(struct peering *peer, const char *path);
 MUST_CHECK json_t *peering_string(const struct buf *text);
 
+static inline struct span
+peering_span(const json_t *string)
+{
+    return span_from(json_string_value(string), json_string_length(string));
+}
+
 /* Append `value` as a YAML scalar between two plain texts. */
 void peering_add_line(struct buf *out, const char *before, const char *value, const char *after);
 
@@ -108,6 +126,10 @@ MUST_CHECK bool peering_write_json(struct peering *peer, const char *path, const
 
 /* Write peer->text, with the permissions of the file `like` if that exists. A file with other contents is kept as a numbered copy. */
 MUST_CHECK bool peering_write_text(struct peering *peer, const char *path, const char *like);
+
+/* Write `text`, or remove the file if that is NULL. The old file is kept as a numbered copy. */
+MUST_CHECK bool peering_replace_file(
+    struct peering *peer, const char *path, const json_t *text, mode_t mode);
 
 /* Restore every file that this command has written. */
 void peering_undo(struct peering *peer);
@@ -175,5 +197,10 @@ int peering_remove(struct peering *peer);
 /* ---- ctl_peer.c ---- */
 
 extern const struct command ctl_peer_verbs[];
+extern const struct command_option ctl_backup_options[];
+extern const struct command_option ctl_restore_options[];
+
+/* The verbs of `peer`, and `backup` and `restore`. */
+int ctl_peer_run(struct ctl *ctl, int argc, char **argv);
 
 #endif

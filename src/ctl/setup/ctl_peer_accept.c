@@ -52,25 +52,22 @@ static bool
 take_reply(struct peering *peer, const char *name)
 {
     if (json_array_size(peer->addresses) > 0 || peer->authority != NULL || peer->out != NULL) {
-        (void)ctl_fail(
-            peer->ctl, "this is a reply: --address, --authority and --out belong to peer invite");
-        return false;
+        return peering_fail(
+            peer, "this is a reply: --address, --authority and --out belong to peer invite");
     }
     peer->own = json_incref(json_object_get(peer->pending, "invitation"));
     if (peer->own == NULL ||
         strcmp(peering_card_code(peer->own).text, ctl_text(peer->far, "reply_to")) != 0) {
-        (void)ctl_fail(peer->ctl,
+        return peering_fail(peer,
             "this is not the reply to an open invitation of %s; if there is one, it was renewed, "
             "or changed on its way",
             name);
-        return false;
     }
     if (peering_card_expired(peer->own)) {
-        (void)ctl_fail(peer->ctl,
+        return peering_fail(peer,
             "the invitation expired at %s; send a new one with mpregctl peer invite %s, "
             "which %s accepts after mpregctl peer remove %s",
             ctl_text(peer->own, "expires"), name, name, peer->config->bridge.federation);
-        return false;
     }
     add_invited_terms(peer);
     return true;
@@ -83,18 +80,16 @@ take_invitation(struct peering *peer, const char *name)
     const char *own_name = peer->config->bridge.federation;
     const json_t *crossed = json_object_get(peer->pending, "invitation");
     if (peering_card_expired(peer->far)) {
-        (void)ctl_fail(peer->ctl, "this invitation expired at %s; ask %s for a new one",
+        return peering_fail(peer, "this invitation expired at %s; ask %s for a new one",
             reason_escape(span_from_text(ctl_text(peer->far, "expires"))).text, name);
-        return false;
     }
     if (crossed != NULL && !peering_card_expired(crossed)) {
         if (strcmp(own_name, name) < 0) {
-            (void)ctl_fail(peer->ctl,
+            return peering_fail(peer,
                 "%s and %s have invited each other; have %s accept your invitation, then accept "
                 "its reply. "
                 "To use this file instead, withdraw yours first: mpregctl peer remove %s",
                 own_name, name, name, name);
-            return false;
         }
         /* The partner may dial the addresses of our invitation, so the link must accept. */
         if (json_array_size(peer->addresses) == 0) {
@@ -130,11 +125,10 @@ take_card(struct peering *peer, const char *name, bool is_repeat)
         return false;
     }
     if (has_text(json_object_get(peer->record, "removed"), peering_card_code(peer->far).text)) {
-        (void)ctl_fail(peer->ctl,
+        return peering_fail(peer,
             "%s was removed after this file was accepted; to restore it, start with a new "
             "invitation",
             name);
-        return false;
     }
     (void)json_object_del(peer->record, "invited");
     return is_reply(peer) ? take_reply(peer, name) : take_invitation(peer, name);
@@ -149,9 +143,8 @@ check_code(const struct peering *peer, struct reason *code)
         code, "%s-%s", first.text, peering_card_code(is_reply(peer) ? peer->far : peer->own).text);
     if (peer->code != NULL &&
         strcasecmp(peer->code, is_reply(peer) ? code->text : first.text) != 0) {
-        (void)ctl_fail(
-            peer->ctl, "nothing was changed: this file does not have the code that --code names");
-        return false;
+        return peering_fail(
+            peer, "nothing was changed: this file does not have the code that --code names");
     }
     return true;
 }

@@ -52,8 +52,7 @@ peering_card_stamp(const struct peering *peer, json_t *card)
     struct tm parts;
     time_t end = (time_t)(wall_after(log_sink_now().wall, peer->expires_ns).ns / (int64_t)SEC_NS);
     if (getrandom(id, sizeof(id), 0) != (ssize_t)sizeof(id)) {
-        (void)ctl_fail(peer->ctl, "cannot get random bytes: %s", strerror(errno));
-        return false;
+        return peering_fail(peer, "cannot get random bytes: %s", strerror(errno));
     }
     CHECK(gmtime_r(&end, &parts) != NULL &&
           strftime(expires, sizeof(expires), TIME_FORMAT, &parts) > 0);
@@ -90,11 +89,11 @@ peering_card_reuse(struct peering *peer, json_t *earlier)
     return is_same;
 }
 
-/* Into peer->text. Without --authority it is where `init` has put it, or in tls.ca_file. */
-static bool
-find_authority(struct peering *peer, struct reason *name)
+/* Without --authority it is where `init` has put it, or in tls.ca_file. */
+bool
+peering_find_authority(struct peering *peer, struct reason *name)
 {
-    static const char *const beside[] = { "authority/ca.pem", "own-authority.pem" };
+    static const char *const beside[] = { "own-authority.pem", "authority/ca.pem" };
     const struct config_bridge_tls *tls = &peer->config->tls;
     const char *given = peer->authority != NULL ? peer->authority : tls->ca_file;
     struct reason reason;
@@ -143,13 +142,11 @@ choose_addresses(struct peering *peer)
     bool can_listen = listen->port != 0 && !peer->only_dials;
     char host[VALUE_HOST_SIZE_MAX + 1] = "";
     if (!can_listen && json_array_size(peer->addresses) > 0) {
-        (void)ctl_fail(
-            peer->ctl, "--address needs link_listen in the configuration, and no --dial");
-        return false;
+        return peering_fail(
+            peer, "--address needs link_listen in the configuration, and no --dial");
     }
     if (!can_listen && peer->far != NULL && !far_listens) {
-        (void)ctl_fail(peer->ctl, "the far bridge only dials, so this one needs link_listen");
-        return false;
+        return peering_fail(peer, "the far bridge only dials, so this one needs link_listen");
     }
     for (size_t i = 0; i < json_array_size(peer->addresses); i++) {
         check_reachable(peer, json_string_value(json_array_get(peer->addresses, i)));
@@ -217,7 +214,7 @@ json_t *
 peering_card_make(struct peering *peer, const char *far)
 {
     struct reason name;
-    if (!choose_addresses(peer) || !find_authority(peer, &name)) {
+    if (!choose_addresses(peer) || !peering_find_authority(peer, &name)) {
         return NULL;
     }
     json_t *card = json_pack("{s:s,s:s,s:s,s:s,s:O,s:s,s:s%}", "format", FORMAT, "use",

@@ -28,8 +28,7 @@ finish(const struct peering *peer, bool is_made, const char *path)
                                           lchown(path, config.st_uid, config.st_gid) == 0))) {
         return true;
     }
-    (void)ctl_fail(peer->ctl, "cannot write '%s': %s", path, strerror(errno));
-    return false;
+    return peering_fail(peer, "cannot write '%s': %s", path, strerror(errno));
 }
 
 static bool
@@ -60,7 +59,7 @@ json_t *
 peering_read_text(struct peering *peer, const char *path)
 {
     struct buf text;
-    buf_init(&text, &peer->mem, PEERING_TEXT_SIZE_MAX);
+    buf_init(&text, &peer->mem, peer->text.size_max);
     json_t *string = whole_file_read(path, &text) ? peering_string(&text) : NULL;
     buf_destroy(&text);
     return string;
@@ -72,36 +71,41 @@ peering_string(const struct buf *text)
     return json_stringn_nocheck(text->size == 0 ? "" : (const char *)text->data, text->size);
 }
 
-static bool
-replace_file(const struct peering *peer, const char *path, const json_t *text, const char *like)
+bool
+peering_replace_file(struct peering *peer, const char *path, const json_t *text, mode_t mode)
 {
+    struct reason reason;
     struct stat status;
-    mode_t mode = stat(like, &status) == 0 ? status.st_mode & 0777 : 0644;
-    const struct span bytes = { (const uint8_t *)json_string_value(text),
-        json_string_length(text) };
-    return finish(peer, whole_file_write(path, bytes, mode, true), path);
+    const struct tls_issue_copy copy = tls_issue_next_copy(path);
+    bool exists = lstat(path, &status) == 0;
+    if (exists && !S_ISREG(status.st_mode)) {
+        return peering_fail(peer, "cannot write '%s': not a regular file", path);
+    }
+    if (!tls_issue_keep_copy(path, &reason)) {
+        return peering_fail(peer, "%s", reason.text);
+    }
+    if (json_object_get(peer->undo, path) == NULL) {
+        (void)json_object_set_new_nocheck(
+            peer->undo, path, json_string_nocheck(exists ? copy.text : ""));
+    }
+    return (text == NULL ? unlink(path) == 0 || errno == ENOENT
+                         : whole_file_write(path, peering_span(text), mode, true)) ||
+           peering_fail(peer, "cannot write '%s': %s", path, strerror(errno));
 }
 
 bool
 peering_write_text(struct peering *peer, const char *path, const char *like)
 {
-    struct reason reason;
     struct stat status;
-    bool exists = lstat(path, &status) == 0;
-    if (peer->text.overflowed || (exists && !S_ISREG(status.st_mode))) {
-        (void)ctl_fail(peer->ctl, "cannot write '%s': %s", path,
-            peer->text.overflowed ? "too large" : "not a regular file");
-        return false;
+    if (peer->text.overflowed) {
+        return peering_fail(peer, "cannot write '%s': too large", path);
     }
-    json_t *before = exists ? peering_read_text(peer, path) : json_null();
+    json_t *before =
+        lstat(path, &status) == 0 && S_ISREG(status.st_mode) ? peering_read_text(peer, path) : NULL;
     json_t *after = peering_string(&peer->text);
-    bool done = json_equal(before, after);
-    if (!done && !tls_issue_keep_copy(path, &reason)) {
-        (void)ctl_fail(peer->ctl, "%s", reason.text);
-    } else if (!done) {
-        (void)json_object_set_nocheck(peer->undo, path, before);
-        done = replace_file(peer, path, after, like);
-    }
+    mode_t mode = stat(like, &status) == 0 ? status.st_mode & 0777 : 0644;
+    bool done = json_equal(before, after) ||
+                (peering_replace_file(peer, path, after, mode) && finish(peer, true, path));
     json_decref(before);
     json_decref(after);
     return done;
@@ -111,14 +115,11 @@ void
 peering_undo(struct peering *peer)
 {
     const char *path = NULL;
-    json_t *before = NULL;
-    json_object_foreach(peer->undo, path, before)
+    json_t *copy = NULL;
+    json_object_foreach(peer->undo, path, copy)
     {
-        if (json_is_null(before)) {
-            (void)unlink(path);
-        } else {
-            (void)replace_file(peer, path, before, path);
-        }
+        (void)(json_string_length(copy) == 0 ? unlink(path)
+                                             : rename(json_string_value(copy), path));
     }
 }
 
@@ -240,15 +241,13 @@ peering_write_authority(struct peering *peer, const char *name)
     buf_reset(&peer->text);
     if (!tls_export_far(
             span_from_text(ctl_text(peer->far, "authority")), log_sink_now().wall, &peer->text)) {
-        (void)ctl_fail(peer->ctl, "the authority of %s has expired", name);
-        return false;
+        return peering_fail(peer, "the authority of %s has expired", name);
     }
     if (peering_card_is_update(peer->far) &&
         json_is_true(json_object_get(peer->far, "keep_authorities"))) {
         json_t *present = peering_read_text(peer, path.text);
         if (present == NULL) {
-            (void)ctl_fail(peer->ctl, "cannot read '%s': %s", path.text, strerror(errno));
-            return false;
+            return peering_fail(peer, "cannot read '%s': %s", path.text, strerror(errno));
         }
         if (memmem(json_string_value(present), json_string_length(present), peer->text.data,
                 peer->text.size) != NULL) {

@@ -85,9 +85,8 @@ peering_check_room(struct peering *peer)
         used += peer->config->links[i].bridge_max;
     }
     if (used >= RIB_LINKS_MAX) {
-        (void)ctl_fail(peer->ctl, "this bridge is full: its links take all %u places; " ROOM_REMEDY,
-            RIB_LINKS_MAX);
-        return false;
+        return peering_fail(
+            peer, "this bridge is full: its links take all %u places; " ROOM_REMEDY, RIB_LINKS_MAX);
     }
     peer->bridge_max = used + BRIDGES_DEFAULT <= RIB_LINKS_MAX ? BRIDGES_DEFAULT : 1;
     if (peer->bridge_max == 1) {

@@ -34,12 +34,10 @@ bool
 peering_check_new(struct peering *peer, const char *name)
 {
     if (strcmp(name, peer->config->bridge.federation) == 0) {
-        (void)ctl_fail(peer->ctl, "'%s' is this bridge's own federation", name);
-        return false;
+        return peering_fail(peer, "'%s' is this bridge's own federation", name);
     }
     if (peering_is_partner(peer, name)) {
-        (void)ctl_fail(peer->ctl, "%s is a partner already; to replace it, remove it first", name);
-        return false;
+        return peering_fail(peer, "%s is a partner already; to replace it, remove it first", name);
     }
     return peering_check_room(peer);
 }

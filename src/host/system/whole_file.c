@@ -15,8 +15,8 @@
 
 #define READ_SIZE ((size_t)16 * 1024)
 
-static bool
-read_rest(int descriptor, struct buf *into)
+bool
+whole_file_read_from(int descriptor, struct buf *into)
 {
     for (;;) {
         /* With a full buffer, one more byte tells whether the file has ended. */
@@ -46,7 +46,7 @@ whole_file_read(const char *path, struct buf *into)
     if (descriptor < 0) {
         return false;
     }
-    bool done = read_rest(descriptor, into);
+    bool done = whole_file_read_from(descriptor, into);
     int error = errno;
     (void)close(descriptor);
     errno = error;

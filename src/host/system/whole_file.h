@@ -9,6 +9,7 @@
 
 /* Append all of a file. false: errno says why; EFBIG: `into` is full. */
 MUST_CHECK bool whole_file_read(const char *path, struct buf *into);
+MUST_CHECK bool whole_file_read_from(int descriptor, struct buf *into);
 
 /* Write all of `text`, and wait until it is on the disk. false: errno says why. */
 MUST_CHECK bool whole_file_write_to(int descriptor, struct span text);

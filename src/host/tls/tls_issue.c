@@ -38,8 +38,9 @@
 struct work {
     EVP_PKEY *key;
     X509 *certificate;
-    EVP_PKEY *issuer_key; /* borrowed by a CA, which signs itself */
-    X509 *issuer;         /* likewise */
+    EVP_PKEY *issuer_key;   /* borrowed by a CA, which signs itself */
+    X509 *issuer;           /* borrowed */
+    STACK_OF(X509) * chain; /* the issuer's file; NULL for a root */
     bool self_signed;
 };
 
@@ -48,7 +49,7 @@ destroy_work(struct work *work)
 {
     if (!work->self_signed) {
         EVP_PKEY_free(work->issuer_key);
-        X509_free(work->issuer);
+        tls_files_free_certificates(work->chain);
     }
     EVP_PKEY_free(work->key);
     X509_free(work->certificate);
@@ -351,15 +352,24 @@ content_of(BIO *pem)
     return span_from(data, (size_t)size);
 }
 
-bool
-tls_issue_keep_copy(const char *path, struct reason *reason)
+struct tls_issue_copy
+tls_issue_next_copy(const char *path)
 {
-    char copy[PATH_SIZE_MAX + 16];
+    struct tls_issue_copy copy;
     struct stat status;
     unsigned number = 0;
     do {
-        (void)snprintf(copy, sizeof(copy), "%.*s.~%u~", (int)PATH_SIZE_MAX, path, ++number);
-    } while (lstat(copy, &status) == 0);
+        (void)snprintf(
+            copy.text, sizeof(copy.text), "%.*s.~%u~", (int)PATH_SIZE_MAX, path, ++number);
+    } while (lstat(copy.text, &status) == 0);
+    return copy;
+}
+
+bool
+tls_issue_keep_copy(const char *path, struct reason *reason)
+{
+    const struct tls_issue_copy next = tls_issue_next_copy(path);
+    const char *copy = next.text;
     if (link(path, copy) == 0 || errno == ENOENT || (errno != EEXIST && rename(path, copy) == 0)) {
         return true;
     }
@@ -407,6 +417,10 @@ sign_and_write(const struct work *work, const struct tls_issue_files *files, str
                 X509_sign(work->certificate, work->issuer_key, EVP_sha256()) > 0 &&
                 PEM_write_bio_PKCS8PrivateKey(key, work->key, NULL, NULL, 0, NULL, NULL) == 1 &&
                 PEM_write_bio_X509(certificate, work->certificate) == 1;
+    for (int i = 0; done && i < sk_X509_num(work->chain); i++) {
+        X509 *issuer = sk_X509_value(work->chain, i);
+        done = X509_self_signed(issuer, 0) == 1 || PEM_write_bio_X509(certificate, issuer) == 1;
+    }
     if (!done) {
         say_openssl("signing the certificate", reason);
     } else {
@@ -429,6 +443,22 @@ backdated(struct wall now)
     return (struct wall){ .ns = now.ns - (int64_t)TLS_ISSUE_BACKDATE_NS };
 }
 
+static bool
+add_usage(const struct work *work, bool is_authority, struct reason *reason)
+{
+    const char *constraints = !is_authority       ? "critical,CA:FALSE"
+                              : work->self_signed ? "critical,CA:TRUE"
+                                                  : "critical,CA:TRUE,pathlen:0";
+    if (add_extension(work, NID_basic_constraints, constraints) &&
+        add_extension(work, NID_key_usage,
+            is_authority ? "critical,keyCertSign,cRLSign" : "critical,digitalSignature") &&
+        (work->self_signed || add_extension(work, NID_ext_key_usage, "serverAuth,clientAuth"))) {
+        return true;
+    }
+    say_openssl("making the certificate", reason);
+    return false;
+}
+
 bool
 tls_issue_create_ca(const struct tls_issue_ca *ca, struct reason *reason)
 {
@@ -438,13 +468,8 @@ tls_issue_create_ca(const struct tls_issue_ca *ca, struct reason *reason)
     }
     struct work work = { .self_signed = true };
     struct wall end = days_after(ca->now, ca->days == 0 ? TLS_ISSUE_CA_DAYS : ca->days);
-    bool done = prepare(&work, ca->name, backdated(ca->now), end, reason);
-    if (done && (!add_extension(&work, NID_basic_constraints, "critical,CA:TRUE") ||
-                    !add_extension(&work, NID_key_usage, "critical,keyCertSign,cRLSign"))) {
-        say_openssl("making the certificate", reason);
-        done = false;
-    }
-    done = done && sign_and_write(&work, &ca->files, reason);
+    bool done = prepare(&work, ca->name, backdated(ca->now), end, reason) &&
+                add_usage(&work, true, reason) && sign_and_write(&work, &ca->files, reason);
     destroy_work(&work);
     return done;
 }
@@ -452,19 +477,24 @@ tls_issue_create_ca(const struct tls_issue_ca *ca, struct reason *reason)
 static bool
 read_issuer(const struct tls_issue_request *request, struct work *work, struct reason *reason)
 {
-    STACK_OF(X509) *list =
-        tls_files_read_certificates(request->ca_cert_file, "authority file", reason);
-    if (list == NULL) {
+    work->chain = tls_files_read_certificates(request->ca_cert_file, "authority file", reason);
+    if (work->chain == NULL) {
         return false;
     }
-    work->issuer = sk_X509_shift(list);
-    tls_files_free_certificates(list);
+    work->issuer = sk_X509_value(work->chain, 0);
     work->issuer_key = tls_files_read_key(request->ca_key_file, reason);
     if (work->issuer_key == NULL) {
         return false;
     }
     if (X509_check_ca(work->issuer) != 1) {
         reason_set(reason, "authority file %s is not an authority's certificate (CA:TRUE)",
+            request->ca_cert_file);
+        return false;
+    }
+    if (request->is_authority && X509_get_pathlen(work->issuer) == 0) {
+        reason_set(reason,
+            "authority %s may not issue another authority; run this on the host that has the "
+            "root's key",
             request->ca_cert_file);
         return false;
     }
@@ -477,18 +507,6 @@ read_issuer(const struct tls_issue_request *request, struct work *work, struct r
 }
 
 static bool
-add_usage(const struct work *work, struct reason *reason)
-{
-    if (add_extension(work, NID_basic_constraints, "critical,CA:FALSE") &&
-        add_extension(work, NID_key_usage, "critical,digitalSignature") &&
-        add_extension(work, NID_ext_key_usage, "serverAuth,clientAuth")) {
-        return true;
-    }
-    say_openssl("making the certificate", reason);
-    return false;
-}
-
-static bool
 issue(const struct tls_issue_request *request, struct work *work, struct reason *reason)
 {
     if (!read_issuer(request, work, reason)) {
@@ -496,19 +514,21 @@ issue(const struct tls_issue_request *request, struct work *work, struct reason 
     }
     struct wall start = backdated(request->now);
     struct wall end = days_after(request->now, request->days == 0 ? TLS_ISSUE_DAYS : request->days);
-    end = request->not_after.ns == 0 ? end : request->not_after;
+    const struct wall limit = tls_files_time(X509_get0_notAfter(work->issuer));
+    end = request->is_authority ? limit : request->not_after.ns == 0 ? end : request->not_after;
     if (end.ns <= start.ns) {
         /* Even an expired certificate was valid once. */
         start.ns = end.ns - (int64_t)DAY_NS;
     }
-    if (end.ns > tls_files_time(X509_get0_notAfter(work->issuer)).ns) {
+    if (end.ns > limit.ns) {
         reason_set(reason,
             "the certificate would outlive its authority %s; ask for fewer days or "
             "renew the authority",
             request->ca_cert_file);
         return false;
     }
-    return prepare(work, request->name, start, end, reason) && add_usage(work, reason) &&
+    return prepare(work, request->name, start, end, reason) &&
+           add_usage(work, request->is_authority, reason) &&
            add_names(work->certificate, request, reason) &&
            sign_and_write(work, &request->files, reason);
 }

@@ -48,13 +48,15 @@ struct tls_issue_request {
     struct wall now;
     unsigned days;         /* 0: TLS_ISSUE_DAYS */
     struct wall not_after; /* .ns != 0: this instead of days; in the past: for tests of refusal */
+    bool
+        is_authority; /* an intermediate one that issues no further authority, and ends with its issuer */
     struct tls_issue_files files;
 };
 
 /*
  * false: *reason names the file or the value that is wrong and what to do. Files are written aside
  * and renamed, the key first: what was there before is whole, or replaced by what is whole.
- * A certificate that would outlive its authority is refused.
+ * A certificate that would outlive its authority is refused. The intermediate authorities of ca_cert_file follow it in its file.
  */
 MUST_CHECK bool tls_issue_create_ca(const struct tls_issue_ca *ca, struct reason *reason);
 MUST_CHECK bool tls_issue_create_certificate(
@@ -70,5 +72,11 @@ MUST_CHECK bool tls_issue_stamp(struct x509_st *certificate, struct wall start, 
  * file gets a second name if the file system allows it; anything else is renamed. true also if there is none.
  */
 MUST_CHECK bool tls_issue_keep_copy(const char *path, struct reason *reason);
+
+/* The name that the next copy of `path` gets. */
+struct tls_issue_copy {
+    char text[4096 + 16];
+};
+struct tls_issue_copy tls_issue_next_copy(const char *path);
 
 #endif

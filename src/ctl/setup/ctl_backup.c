@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_backup.c - `mpregctl backup`: the files that the configuration names, the folders of partners and authority, and the state. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <dirent.h>
+#include <grp.h>
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "ctl/setup/ctl_bundle.h"
+#include "host/tls/tls_export.h"
+#include "host/tls/tls_issue.h"
+
+struct backup {
+    struct peering *peer;
+    struct bundle bundle;
+    const char *folder;
+    json_t *outside; /* [PATH] of files that are left out */
+};
+
+/* An owner goes by name, since numbers differ between hosts, unless it has none. NULL: errno says why. */
+static json_t *
+describe(const char *path)
+{
+    struct stat status;
+    if (stat(path, &status) != 0) {
+        return NULL;
+    }
+    const struct passwd *user = getpwuid(status.st_uid);
+    const struct group *group = getgrgid(status.st_gid);
+    return json_pack("{s:i,s:o,s:o}", "mode", (int)(status.st_mode & ACCESSPERMS), "user",
+        user == NULL ? json_integer(status.st_uid) : json_string(user->pw_name), "group",
+        group == NULL ? json_integer(status.st_gid) : json_string(group->gr_name));
+}
+
+/* Add `name` with the permissions of `path`. Takes `text`; NULL: the contents of `path`, if that is a file. An absent path is skipped. */
+static bool
+add(struct backup *backup, const char *name, const char *path, json_t *text)
+{
+    struct stat status;
+    if (json_object_get(backup->bundle.files, name) != NULL ||
+        (stat(path, &status) != 0 && errno == ENOENT)) {
+        json_decref(text);
+        return true;
+    }
+    json_t *file = describe(path);
+    bool done = json_object_set_new(backup->bundle.files, name, file) == 0;
+    if (done && !S_ISDIR(status.st_mode)) {
+        errno = EINVAL;
+        text =
+            text != NULL || !S_ISREG(status.st_mode) ? text : peering_read_text(backup->peer, path);
+        done = json_object_set(backup->bundle.texts, name, text) == 0 &&
+               json_object_set_new(
+                   file, "size", json_integer((json_int_t)json_string_length(text))) == 0;
+    }
+    json_decref(text);
+    return done || peering_fail(backup->peer, "cannot read '%s': %s", path, strerror(errno));
+}
+
+/* Hidden files and numbered copies are left out. */
+static int
+is_wanted(const struct dirent *entry)
+{
+    return entry->d_name[0] != '.' && entry->d_name[strlen(entry->d_name) - 1] != '~';
+}
+
+/* Add the file or folder at an absolute path or NULL, after the folders that lead to it. */
+static bool
+add_tree(struct backup *backup, const char *path)
+{
+    size_t size = strlen(backup->folder);
+    if (path == NULL) {
+        return true;
+    }
+    bool is_inside = strncmp(path, backup->folder, size) == 0 && path[size] == '/';
+    struct ctl_path rest = ctl_path("%s", is_inside ? &path[size] : "");
+    struct ctl_path name = { "" }; /* with a slash in front */
+    char *next = NULL;
+    bool done = true;
+    for (char *part = strtok_r(rest.text, "/", &next); done && is_inside && part != NULL;
+         part = strtok_r(NULL, "/", &next)) {
+        if (strcmp(part, "..") == 0) {
+            is_inside = name.text[0] != '\0';
+            *(is_inside ? strrchr(name.text, '/') : name.text) = '\0';
+        } else if (strcmp(part, ".") != 0) {
+            name = ctl_path("%s/%s", name.text, part);
+            if (backup->peer->sibling != NULL && strcmp(name.text, "/authority") == 0) {
+                return true; /* the root's key stays here */
+            }
+            done =
+                add(backup, &name.text[1], ctl_path("%s%s", backup->folder, name.text).text, NULL);
+        }
+    }
+    if (!is_inside) {
+        (void)fprintf(stderr, "%s: warning: %s is outside of %s, and is left out\n",
+            backup->peer->ctl->program, path, backup->folder);
+        (void)json_array_append_new(backup->outside, json_string(path));
+        return done;
+    }
+    struct dirent **entries = NULL;
+    int count = done ? scandir(path, &entries, is_wanted, alphasort) : 0;
+    done = done && (count >= 0 || errno == ENOTDIR || errno == ENOENT ||
+                       peering_fail(backup->peer, "cannot read '%s': %s", path, strerror(errno)));
+    for (int i = 0; i < count; i++) {
+        done = done && add_tree(backup, ctl_path("%s/%s", path, entries[i]->d_name).text);
+        free(entries[i]);
+    }
+    free(entries);
+    return done;
+}
+
+static bool
+add_named_files(struct backup *backup)
+{
+    const struct config_bridge *config = backup->peer->config;
+    const char *const files[] = { config->peers_dir, config->tls.ca_file, config->tls.crl_file,
+        config->cluster.tls.cert_file, config->cluster.tls.key_file, config->cluster.tls.ca_file,
+        config->admin.tls.cert_file, config->admin.tls.key_file, config->admin.tls.ca_file,
+        config->admin.token_file, config->alerts.webhook.ca_file };
+    bool done = add(backup, BUNDLE_CONFIG, backup->peer->config_file, NULL);
+    for (size_t i = 0; i < COUNT_OF(files); i++) {
+        done = done && add_tree(backup, files[i]);
+    }
+    for (size_t i = 0; i < config->admin.token_count; i++) {
+        done = done && add_tree(backup, config->admin.tokens[i].file);
+    }
+    for (size_t i = 0; i < config->link_count; i++) {
+        const struct config_link *link = &config->links[i];
+        done = done && add_tree(backup, link->ca_file) && add_tree(backup, link->crl_file) &&
+               add_tree(backup, link->cert_file) && add_tree(backup, link->key_file);
+    }
+    for (size_t i = 0; i < config->policy_set.file_count; i++) {
+        const struct policy_yaml *policy = config->policy_set.files[i]->loaded;
+        done = done && add_tree(backup, yaml_doc_name(policy->doc));
+        for (size_t k = 0; k < policy->included_count; k++) {
+            done = done && add_tree(backup, yaml_doc_name(policy->included[k]));
+        }
+    }
+    return done;
+}
+
+static bool
+add_own_identity(struct backup *backup)
+{
+    const struct config_bridge_tls *tls = &backup->peer->config->tls;
+    return add_tree(backup, tls->cert_file) && add_tree(backup, tls->key_file) &&
+           add_tree(backup, ctl_path("%s/authority", backup->folder).text) &&
+           add_tree(backup, ctl_path("%s/" BUNDLE_ROOT, backup->folder).text) &&
+           add_tree(backup, ctl_path("%s/" BUNDLE_RECORD, backup->folder).text);
+}
+
+/* The sibling's intermediate authority is kept in authority/NAME, so that each bundle has the same one until the root changes. */
+static bool
+add_sibling_authority(struct backup *backup)
+{
+    struct peering *peer = backup->peer;
+    struct reason name;
+    struct reason reason;
+    const struct ctl_path root = ctl_path("%s/authority/ca.pem", backup->folder);
+    const struct ctl_path root_key = ctl_path_beside(root.text, "ca.key");
+    const struct ctl_path folder = ctl_path_beside(root.text, peer->sibling);
+    const struct ctl_path cert = ctl_path("%s/ca.pem", folder.text);
+    const struct ctl_path key = ctl_path("%s/ca.key", folder.text);
+    const struct ctl_path subject = ctl_path("%s authority", peer->sibling);
+    const struct tls_issue_request request = { .ca_cert_file = root.text,
+        .ca_key_file = root_key.text,
+        .name = subject.text,
+        .now = log_sink_now().wall,
+        .is_authority = true,
+        .files = { .cert_file = cert.text, .key_file = key.text, .force = true } };
+    if (access(root_key.text, R_OK) != 0 && errno != ENOENT) {
+        return peering_fail(peer, "cannot read '%s': %s", root_key.text, strerror(errno));
+    }
+    if (access(root_key.text, F_OK) != 0 ||
+        !tls_export_own(peer->config->tls.cert_file, root.text, &peer->text, &name, &reason)) {
+        return true; /* another authority signs the sibling's request */
+    }
+    (void)mkdir(folder.text, 0700);
+    if (!tls_export_own(cert.text, root.text, &peer->text, &name, &reason) &&
+        !tls_issue_create_certificate(&request, &reason)) {
+        (void)rmdir(folder.text);
+        return peering_fail(peer, "%s", reason.text);
+    }
+    return add(backup, "authority", folder.text, NULL) &&
+           add(backup, "authority/ca.pem", cert.text, NULL) &&
+           add(backup, "authority/ca.key", key.text, NULL);
+}
+
+/* The sibling makes its key itself. Its identity is ours, with its name in place of ours at the end. */
+static bool
+add_sibling_identity(struct backup *backup)
+{
+    struct peering *peer = backup->peer;
+    const struct config_bridge *config = peer->config;
+    struct reason identity;
+    if (config->tls.yaml == NULL || strcmp(peer->sibling, config->bridge.name) == 0) {
+        return peering_fail(peer,
+            "--sibling needs a bridge with a certificate, and another name than %s",
+            config->bridge.name);
+    }
+    if (!peering_find_authority(peer, &identity)) {
+        return false;
+    }
+    char *last = strrchr(identity.text, '/');
+    if (last != NULL && strcmp(&last[1], config->bridge.name) == 0) {
+        last[1] = '\0';
+        reason_add(&identity, "%s", peer->sibling);
+    }
+    (void)json_object_update_new(
+        backup->bundle.head, json_pack("{s:s,s:s,s:o*}", "sibling", peer->sibling, "identity",
+                                 identity.text, "key", describe(config->tls.key_file)));
+    return add(backup, BUNDLE_ROOT, config->tls.cert_file, peering_string(&peer->text)) &&
+           add_sibling_authority(backup);
+}
+
+/* A sibling starts with our disabled links, and with no other state. */
+static bool
+add_state(struct backup *backup)
+{
+    struct peering *peer = backup->peer;
+    struct state_db db = { .directory = peer->config->state_dir };
+    json_t *blocks = json_object_get(backup->bundle.head, "blocks");
+    if (db.directory == NULL || !state_db_exists(&db)) {
+        return true;
+    }
+    bool done = bundle_read_blocks(&db, blocks);
+    if (done && peer->sibling != NULL) {
+        char *text = json_dumps(blocks, JSON_COMPACT);
+        CHECK(text != NULL);
+        const struct state_command put = { STATE_PUT_SETTING, 2,
+            { STATE_TEXT("disabled_links"), STATE_TEXT(text) } };
+        state_db_close(&db);
+        done = state_db_open_memory(&db) && state_db_run(&db, &put, NULL, NULL);
+        free(text);
+    }
+    buf_reset(&peer->text);
+    done =
+        (done && state_db_serialize(&db, &peer->text)) || peering_fail(peer, "%s", db.fault.text);
+    state_db_close(&db);
+    /* The empty journal replaces that of another database, which SQLite would apply to this one. */
+    const struct ctl_path path = ctl_path("%s" BUNDLE_STATE, db.directory);
+    return done && add(backup, "/", db.directory, NULL) &&
+           add(backup, BUNDLE_STATE "-wal", path.text, json_string("")) &&
+           add(backup, BUNDLE_STATE, path.text, peering_string(&peer->text));
+}
+
+int
+bundle_backup(struct peering *peer)
+{
+    const struct config_bridge *config = peer->config;
+    bool is_piped = strcmp(peer->argument, "-") == 0;
+    if (is_piped && isatty(STDOUT_FILENO)) {
+        return ctl_fail(peer->ctl, "a backup holds keys and is not written to a terminal");
+    }
+    struct backup backup = { .peer = peer,
+        .folder = config_folder(config->doc, peer->config_file),
+        .outside = json_array() };
+    struct bundle *bundle = &backup.bundle;
+    bundle->head = json_pack("{s:s,s:s,s:s,s:I,s:{},s:{}}", "bridge", config->bridge.name,
+        "federation", config->bridge.federation, "folder", backup.folder, "made",
+        (json_int_t)log_sink_now().wall.ns, "blocks", "files");
+    bundle->files = json_object_get(bundle->head, "files");
+    bundle->texts = json_object();
+    bool done =
+        (peer->sibling == NULL ? add_own_identity(&backup) : add_sibling_identity(&backup)) &&
+        add_named_files(&backup) && add_state(&backup) && bundle_write(peer, bundle);
+    if (done && !is_piped && peer->ctl->json) {
+        ctl_print_json(
+            json_pack("{s:b,s:s,s:O}", "ok", 1, "file", peer->argument, "outside", backup.outside));
+    } else if (done && !is_piped) {
+        (void)printf(
+            "%s holds keys and tokens, unencrypted, and has the mode 0600. Keep it secret.\n",
+            peer->argument);
+    }
+    int code = !done ? APP_FAILED : json_array_size(backup.outside) > 0 ? APP_DIFFERENT : APP_OK;
+    json_decref(backup.outside);
+    json_decref(bundle->head);
+    json_decref(bundle->texts);
+    return code;
+}

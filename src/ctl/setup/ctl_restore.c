@@ -1,0 +1,390 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_restore.c - `mpregctl restore`: all files are compared first, and the changes stay only if the bridge can use the result. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <fcntl.h>
+#include <grp.h>
+#include <pwd.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/sha256.h"
+#include "ctl/setup/ctl_bundle.h"
+#include "ctl/setup/ctl_init.h"
+#include "ctl/show/ctl_view.h"
+#include "host/system/whole_file.h"
+#include "host/tls/tls_export.h"
+
+struct restore {
+    struct peering *peer;
+    struct bundle bundle;
+    struct ctl_path folder;
+    struct ctl_path state_dir;
+    const char *sibling; /* empty: the bundle is a backup */
+    bool is_update;      /* of a sibling that is installed; peer->record is its BUNDLE_RECORD */
+    bool needs_signing;
+    int lock;        /* of state_dir, or -1 */
+    json_t *digests; /* {NAME: digest} for the next record */
+    json_t *changes; /* [NAME] to write, or to remove if the bundle lacks it */
+    json_t *lost;    /* disabled links that the bundle lacks */
+};
+
+static struct ctl_path
+path_of(const struct restore *restore, const char *name)
+{
+    return strcmp(name, BUNDLE_CONFIG) == 0 ? ctl_path("%s", restore->peer->config_file)
+           : name[0] == '/'                 ? ctl_path("%s%s", restore->state_dir.text, name)
+                                            : ctl_path("%s/%s", restore->folder.text, name);
+}
+
+/* An update keeps the address and seed of the last restore. */
+static bool
+prepare(struct restore *restore)
+{
+    struct peering *peer = restore->peer;
+    const json_t *head = restore->bundle.head;
+    const struct ctl_path folder = ctl_path_beside(peer->config_file, "");
+    restore->sibling = ctl_text(head, "sibling");
+    peer->record = json_load_file(ctl_path_beside(peer->config_file, BUNDLE_RECORD).text, 0, NULL);
+    restore->is_update = restore->sibling[0] != '\0' &&
+                         strcmp(restore->sibling, ctl_text(peer->record, "bridge")) == 0;
+    if (restore->is_update) {
+        peer->host = peer->host != NULL
+                         ? peer->host
+                         : json_string_value(json_object_get(peer->record, "address"));
+        peer->seed = peer->seed != NULL ? peer->seed
+                                        : json_string_value(json_object_get(peer->record, "seed"));
+    }
+    if (restore->sibling[0] != '\0' &&
+        (peer->host == NULL || ctl_init_check_name(restore->sibling) != NULL)) {
+        return peering_fail(
+            peer, "a new sibling needs a valid name, and --address with the address of this host");
+    }
+    if (restore->is_update && !peer->force &&
+        ctl_integer(head, "made") < ctl_integer(peer->record, "made")) {
+        return peering_fail(
+            peer, "nothing was changed: newer files were restored here; --force returns to these");
+    }
+    /* Whatever the umask: the service is another user. */
+    if ((mkdir(folder.text, 0755) == 0 && chmod(folder.text, 0755) != 0) ||
+        realpath(folder.text[0] == '\0' ? "." : folder.text, restore->folder.text) == NULL) {
+        return peering_fail(peer, "cannot make the folder '%s': %s", folder.text, strerror(errno));
+    }
+    return bundle_move(peer, &restore->bundle, restore->folder.text, &restore->state_dir);
+}
+
+/* Lock the state that is to be replaced, as a bridge does, and note which of its blocks would be lost. */
+static bool
+take_state(struct restore *restore)
+{
+    struct state_db db = { .directory = restore->state_dir.text };
+    const char *name = NULL;
+    json_t *value = NULL;
+    if (restore->is_update || json_object_get(restore->bundle.texts, BUNDLE_STATE) == NULL) {
+        return true;
+    }
+    if (db.directory[0] == '\0') {
+        return peering_fail(
+            restore->peer, "nothing was changed: state_dir needs a variable that is not set");
+    }
+    restore->lock = open(db.directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (restore->lock >= 0 && flock(restore->lock, LOCK_EX | LOCK_NB) != 0) {
+        return peering_fail(restore->peer,
+            "nothing was changed: a bridge runs with the state_dir %s; stop it first",
+            db.directory);
+    }
+    if (state_db_exists(&db) && !bundle_read_blocks(&db, restore->lost)) {
+        (void)fprintf(stderr, "%s: warning: the blocks here are unknown: %s\n",
+            restore->peer->ctl->program, db.fault.text);
+    }
+    state_db_close(&db);
+    json_object_foreach(json_object_get(restore->bundle.head, "blocks"), name, value)
+    {
+        (void)json_object_del(restore->lost, name);
+    }
+    return true;
+}
+
+/* Compare a file here with that in the bundle, and with the one of the last restore. The digest of an absent file is empty. */
+static void
+compare(struct restore *restore, const char *name)
+{
+    struct peering *peer = restore->peer;
+    struct stat status;
+    char here[SHA256_TEXT_SIZE + 1] = "";
+    char wanted[SHA256_TEXT_SIZE + 1] = "";
+    const struct ctl_path path = path_of(restore, name);
+    const char *last =
+        restore->is_update ? ctl_text(json_object_get(peer->record, "files"), name) : "";
+    const json_t *text = json_object_get(restore->bundle.texts, name);
+    if (text != NULL) {
+        sha256_write(peering_span(text), wanted);
+    }
+    if (lstat(path.text, &status) == 0) {
+        json_t *present = peering_read_text(peer, path.text);
+        sha256_write(present == NULL ? span_from_text(path.text) : peering_span(present), here);
+        json_decref(present);
+    }
+    /* A file that is gone at the source goes here too, edited or not: it may be the link of a removed partner. */
+    bool may_change = peer->force || text == NULL || strcmp(here, last) == 0;
+    bool is_kept = strcmp(here, wanted) != 0 && !may_change && strcmp(wanted, last) != 0;
+    if (is_kept) {
+        (void)json_array_append_new(peer->kept, json_string(path.text));
+    } else if (strcmp(here, wanted) != 0 && may_change) {
+        (void)json_array_append_new(restore->changes, json_string(name));
+    }
+    if (text != NULL && name[0] != '/') {
+        (void)json_object_set_new(restore->digests, name, json_string(is_kept ? last : wanted));
+    }
+}
+
+/* "eu, ap", without the further members of a link. */
+static struct reason
+list_links(json_t *links)
+{
+    struct reason list = { "" };
+    const char *name = NULL;
+    json_t *value = NULL;
+    json_object_foreach(links, name, value)
+    {
+        if (strchr(name, '~') == NULL) {
+            reason_add(&list, "%s%s", list.text[0] == '\0' ? "" : ", ",
+                reason_escape(span_from_text(name)).text);
+        }
+    }
+    reason_add(&list, "%s", list.text[0] == '\0' ? "none" : "");
+    return list;
+}
+
+static bool
+plan(struct restore *restore)
+{
+    struct peering *peer = restore->peer;
+    const char *name = NULL;
+    json_t *file = NULL;
+    struct stat status;
+    json_object_foreach(restore->bundle.files, name, file)
+    {
+        if (name[0] == '/' && restore->is_update) {
+            continue; /* the state is the sibling's own */
+        }
+        if (json_object_get(file, "size") != NULL) {
+            compare(restore, name);
+        } else if (lstat(path_of(restore, name).text, &status) != 0) {
+            (void)json_array_append_new(restore->changes, json_string(name));
+        } else if (!S_ISDIR(status.st_mode)) {
+            return peering_fail(peer,
+                "nothing was changed: %s is a file or a symbolic link, not a folder",
+                path_of(restore, name).text);
+        }
+    }
+    json_object_foreach(
+        restore->is_update ? json_object_get(peer->record, "files") : NULL, name, file)
+    {
+        if (json_object_get(restore->bundle.files, name) == NULL && strstr(name, "../") == NULL &&
+            name[0] != '/') {
+            compare(restore, name);
+        }
+    }
+    return restore->is_update || json_array_size(peer->kept) == 0 ||
+           peering_fail(peer,
+               "nothing was changed: %zu files here differ, such as %s; --force replaces them and "
+               "keeps copies. Blocks that would be lost: %s",
+               json_array_size(peer->kept), json_string_value(json_array_get(peer->kept, 0)),
+               list_links(restore->lost).text);
+}
+
+/* Only root can give files away. An owner that this host lacks becomes root. */
+static bool
+set_permissions(const struct peering *peer, const char *path, const json_t *file)
+{
+    const struct passwd *user = getpwnam(ctl_text(file, "user"));
+    const struct group *group = getgrnam(ctl_text(file, "group"));
+    uid_t uid = user != NULL ? user->pw_uid : (uid_t)ctl_integer(file, "user");
+    gid_t gid = group != NULL ? group->gr_gid : (gid_t)ctl_integer(file, "group");
+    if (geteuid() == 0 && ((user == NULL && ctl_text(file, "user")[0] != '\0') ||
+                              (group == NULL && ctl_text(file, "group")[0] != '\0'))) {
+        (void)fprintf(stderr,
+            "%s: warning: this host lacks the user or group of %s; root takes its place\n",
+            peer->ctl->program, path);
+    }
+    int descriptor = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    bool done = (descriptor >= 0 && (fchown(descriptor, uid, gid) == 0 || geteuid() != 0) &&
+                    fchmod(descriptor, (mode_t)ctl_integer(file, "mode") & ACCESSPERMS) == 0) ||
+                peering_fail(peer, "cannot set the permissions of '%s': %s", path, strerror(errno));
+    if (descriptor >= 0) {
+        (void)close(descriptor);
+    }
+    return done;
+}
+
+static bool
+write_files(struct restore *restore)
+{
+    struct peering *peer = restore->peer;
+    CTL_EACH (change, restore->changes) {
+        const char *name = json_string_value(change);
+        const json_t *file = json_object_get(restore->bundle.files, name);
+        const json_t *text = json_object_get(restore->bundle.texts, name);
+        const struct ctl_path path = path_of(restore, name);
+        bool done = file != NULL && text == NULL
+                        ? mkdir(path.text, 0700) == 0 || errno == EEXIST ||
+                              peering_fail(peer, "cannot make the folder '%s': %s", path.text,
+                                  strerror(errno))
+                        : peering_replace_file(peer, path.text, text, 0600);
+        if (!done || (file != NULL && !set_permissions(peer, path.text, file))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A sibling issues its own certificate, at first and after the root has changed. Without an authority it writes a request. */
+static bool
+make_certificate(struct restore *restore)
+{
+    struct peering *peer = restore->peer;
+    const json_t *head = restore->bundle.head;
+    const struct ctl_path cert = ctl_path("%s/%s.pem", restore->folder.text, restore->sibling);
+    const struct ctl_path key = ctl_path("%s/%s.key", restore->folder.text, restore->sibling);
+    const struct ctl_path root = path_of(restore, BUNDLE_ROOT);
+    struct reason name;
+    struct reason reason;
+    bool has_authority = json_object_get(restore->bundle.texts, "authority/ca.key") != NULL;
+    const struct ctl_init init = { .own = ctl_text(head, "federation"),
+        .bridge = restore->sibling,
+        .identity = ctl_text(head, "identity"),
+        .authority = has_authority ? NULL : root.text,
+        .folder = restore->folder.text,
+        .force = true };
+    buf_reset(&peer->text);
+    if (restore->sibling[0] == '\0' ||
+        tls_export_own(cert.text, root.text, &peer->text, &name, &reason)) {
+        return true;
+    }
+    restore->needs_signing = !has_authority;
+    return (!has_authority && access(cert.text, F_OK) == 0) ||
+           (peering_replace_file(peer, cert.text, NULL, 0) &&
+               peering_replace_file(peer, key.text, NULL, 0) &&
+               ctl_init_make(peer->ctl, &init) == APP_OK &&
+               set_permissions(peer, key.text, json_object_get(head, "key")) &&
+               set_permissions(
+                   peer, cert.text, json_object_get(restore->bundle.files, BUNDLE_ROOT)));
+}
+
+static bool
+write_record(const struct restore *restore)
+{
+    const struct peering *peer = restore->peer;
+    const struct ctl_path path = path_of(restore, BUNDLE_RECORD);
+    json_t *record = json_pack("{s:s,s:I,s:s,s:s*,s:O}", "bridge", restore->sibling, "made",
+        ctl_integer(restore->bundle.head, "made"), "address", peer->host, "seed", peer->seed,
+        "files", restore->digests);
+    char *text = json_dumps(record, JSON_INDENT(2));
+    bool done = (text != NULL && whole_file_write(path.text, span_from_text(text), 0600, true)) ||
+                peering_fail(peer, "cannot write '%s': %s", path.text, strerror(errno));
+    free(text);
+    json_decref(record);
+    return done;
+}
+
+static void
+print_result(const struct restore *restore, json_t *links, enum peering_reload reload)
+{
+    const struct peering *peer = restore->peer;
+    const struct config_bridge *config = peer->config;
+    const struct value_text made = value_write_time((struct wall){
+        .ns = ctl_integer(restore->bundle.head, "made") / (int64_t)SEC_NS * (int64_t)SEC_NS });
+    (void)printf("%s is bridge %s, as of %s.\nLinks: %s\n", peer->config_file, config->bridge.name,
+        made.text, list_links(links).text);
+    CTL_EACH (path, peer->kept) {
+        ctl_print_line(
+            "%s was edited here and stays; --force replaces it.", json_string_value(path));
+    }
+    if (restore->needs_signing) {
+        (void)printf("Have your authority sign %s.csr, and write its certificate to %s.\n",
+            restore->sibling, config->tls.cert_file);
+    }
+    if (restore->is_update) {
+        (void)fputs(reload == PEERING_RELOADED ? ""
+                    : peer->files_only         ? PEERING_FILES_ONLY_TEXT
+                                               : PEERING_NOT_RUNNING_TEXT,
+            stdout);
+        return;
+    }
+    (void)printf("Blocks brought: %s\nBlocks lost here: %s\nBlocks and removals of partners after "
+                 "that time are missing. Repeat them, and start the bridge.\n",
+        list_links(json_object_get(restore->bundle.head, "blocks")).text,
+        list_links(restore->lost).text);
+    if (peer->host != NULL) {
+        (void)printf("A partner that dials a name needs %s under that name; one that dials an "
+                     "address needs mpregctl peer update.\n%s",
+            peer->host,
+            restore->sibling[0] == '\0' ? ""
+                                        : "A partner needs max_bridges of 2 or more on its link to "
+                                          "use both bridges at once.\n");
+    }
+}
+
+static int
+report(const struct restore *restore, enum peering_reload reload)
+{
+    const struct peering *peer = restore->peer;
+    json_t *links = json_object();
+    for (size_t i = 0; i < peer->config->link_count; i++) {
+        (void)json_object_set_new(
+            links, peer->config->links[i].name, json_string(peer->config->links[i].federation));
+    }
+    if (peer->ctl->json) {
+        ctl_print_json(json_pack("{s:b,s:s,s:O,s:O,s:O,s:O*,s:O,s:b,s:b}", "ok", 1, "bridge",
+            peer->config->bridge.name, "links", links, "changed", restore->changes, "kept",
+            peer->kept, "blocks",
+            restore->is_update ? NULL : json_object_get(restore->bundle.head, "blocks"),
+            "lost_blocks", restore->lost, "needs_signing", restore->needs_signing, "in_effect",
+            reload == PEERING_RELOADED));
+    } else {
+        print_result(restore, links, reload);
+    }
+    json_decref(links);
+    return restore->needs_signing ||
+                   json_array_size(peer->kept) + json_object_size(restore->lost) > 0 ||
+                   (restore->is_update && reload != PEERING_RELOADED && !peer->files_only)
+               ? APP_DIFFERENT
+               : APP_OK;
+}
+
+int
+bundle_restore(struct peering *peer)
+{
+    struct restore restore = { .peer = peer,
+        .bundle = { .texts = json_object() },
+        .lock = -1,
+        .digests = json_object(),
+        .changes = json_array(),
+        .lost = json_object() };
+    int code = APP_FAILED;
+    if (bundle_read(peer, &restore.bundle) && prepare(&restore) && take_state(&restore) &&
+        plan(&restore) && write_files(&restore) && make_certificate(&restore)) {
+        peer->config = peering_load_config(peer);
+    }
+    enum peering_reload reload = peer->config == NULL ? PEERING_REFUSED
+                                 : restore.is_update  ? peering_apply(peer)
+                                                      : PEERING_NOT_RUNNING;
+    if (reload == PEERING_REFUSED) {
+        peering_undo(peer);
+    } else if (restore.sibling[0] == '\0' || write_record(&restore)) {
+        code = report(&restore, reload);
+    }
+    if (restore.lock >= 0) {
+        (void)close(restore.lock);
+    }
+    json_decref(restore.bundle.head);
+    json_decref(restore.bundle.texts);
+    json_decref(restore.digests);
+    json_decref(restore.changes);
+    json_decref(restore.lost);
+    return code;
+}

@@ -1,0 +1,168 @@
+# SPDX-License-Identifier: Apache-2.0
+"""mpregctl backup and restore: what a backup holds, and what a restore refuses."""
+import hashlib
+import json
+import os
+import pwd
+import shutil
+import sqlite3
+import unittest
+from pathlib import Path
+
+from hosts import Host, HostsCase, printed_commands
+
+
+class BackupCase(HostsCase):
+    def setUp(self):
+        super().setUp()
+        self.us = self.first_bridge("us", "--far eu", seed="ws://127.0.0.1:1")
+        self.backup = Path(self.world.path("backup"))
+        self.new = Host(self.world, "new")
+
+    def restore(self, options="", code=0):
+        return self.new.ctl(f"restore ../backup --config bridge.yaml {options}", code)
+
+    def rewrite(self, change):
+        """Change the head of the backup, and give it a fitting digest."""
+        _, head, data = self.backup.read_bytes().split(b"\n", 2)
+        head = json.loads(head)
+        change(head)
+        rest = json.dumps(head).encode() + b"\n" + data
+        self.backup.write_bytes(f"mpreg-bundle/1 {hashlib.sha256(rest).hexdigest()}\n".encode() + rest)
+
+
+class BackupOfState(BackupCase):
+    def test_a_running_bridge_moves_to_a_new_host_with_its_block_and_audit(self):
+        self.us.start().ctl("link disable eu")
+        new = self.new_host("us-3")
+        (_, backup), (_, restore) = printed_commands("state.md", "Backup and restore")
+        self.assertIn("Keep it secret", self.us.shell(backup))
+        self.assertEqual(os.stat(self.us.path("us.backup")).st_mode & 0o777, 0o600)
+        shutil.copy(self.us.path("us.backup"), new.folder)
+        self.assertIn("Blocks brought: eu\nBlocks lost here: none\n", new.shell(restore.replace("10.0.0.3", new.address)))
+        self.assertEqual(new.read("bridge.yaml"), self.us.read("bridge.yaml").replace(self.us.address, new.address))
+        self.assertEqual(new.start().link("eu")["state"], "disabled")
+        self.assertIn("disable", new.ctl("audit"))
+        new.ctl("audit verify")
+
+    def test_a_later_block_is_named_before_and_after_it_is_lost(self):
+        self.us.start().ctl("backup ../backup")
+        self.us.ctl("link disable eu")
+        self.assertIn("stop it first", self.us.ctl("restore ../backup --force", 1))
+        self.us.kill()
+        before = self.us.files()
+        self.assertIn("would be lost: eu", self.us.ctl("restore ../backup", 1))
+        self.assertEqual(self.us.files(), before)
+        self.assertEqual(list(self.us.json("restore ../backup --force", 2)["lost_blocks"]), ["eu"])
+        self.assertEqual(self.us.files()["state/state.db.~1~"], before["state/state.db"])
+        self.assertEqual(self.us.json("restore ../backup")["changed"], [])
+        self.assertNotEqual(self.us.start().link("eu")["state"], "disabled")
+
+    def test_the_journal_of_a_killed_bridge_is_in_the_backup(self):
+        self.us.start().kill()
+        writer = sqlite3.connect(self.us.path("state/state.db"))
+        self.addCleanup(writer.close)
+        with writer:
+            writer.execute("INSERT INTO recorded VALUES(1, 2)")
+        self.assertGreater(os.path.getsize(self.us.path("state/state.db-wal")), 0)
+        self.us.ctl("backup ../backup")
+        self.restore()
+        reader = sqlite3.connect(self.new.path("state/state.db"))
+        self.addCleanup(reader.close)
+        self.assertEqual(reader.execute("SELECT until FROM recorded WHERE since = 1").fetchall(), [(2,)])
+
+    def test_a_damaged_database_is_not_saved_but_is_replaced(self):
+        self.us.start().ctl("backup ../backup")
+        self.us.kill()
+        os.remove(self.us.path("state/state.db-wal"))
+        Path(self.us.path("state/state.db")).write_bytes(b"x" * 8192)
+        self.assertIn("is damaged", self.us.ctl("backup ../second", 1))
+        self.assertIn("blocks here are unknown", self.us.ctl("restore ../backup --force"))
+        self.us.start()
+
+
+class BackupOfFiles(BackupCase):
+    def test_files_and_modes_return_and_a_repeat_changes_nothing(self):
+        self.us.ctl("peer invite ap --out ../invitation")
+        os.mkdir(self.us.path("rules"))
+        self.us.append("rules/shared.yaml", "assert: []\n")
+        self.us.append("us-eu.yaml", "include: rules/shared.yaml\n")
+        os.chmod(self.us.path("us-1.key"), 0o640)
+        os.remove(self.us.path("us-to-eu.pem"))
+        self.us.ctl("backup ../backup")
+        self.restore()
+        self.assertEqual(self.new.files(), self.us.files())
+        self.assertEqual(os.stat(self.new.path("authority")).st_mode & 0o777, 0o700)
+        self.restore()
+        self.assertEqual(self.new.files(), self.us.files())
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can give a file away")
+    def test_owners_return_by_name_or_number(self):
+        nobody = pwd.getpwnam("nobody")
+        os.chown(self.us.path("token"), nobody.pw_uid, nobody.pw_gid)
+        os.chown(self.us.path("us-1.key"), 54321, 54322)
+        self.us.ctl("backup ../backup")
+        self.rewrite(lambda head: head["files"]["us-1.pem"].update(user="no-such-user"))
+        self.assertIn("lacks the user or group of", self.restore())
+        for name in ("token", "us-1.key", "us-1.pem"):
+            self.assertEqual(self.new.files()[name], self.us.files()[name])
+
+    def test_nothing_is_replaced_without_force(self):
+        self.us.ctl("backup ../backup")
+        self.assertIn("--force", self.us.ctl("backup ../backup", 1))
+        self.us.ctl("backup ../backup --force")
+        self.new.append("token", "mine")
+        self.assertIn("--force", self.restore(code=1))
+        self.assertEqual(list(self.new.files()), ["token"])
+        self.restore("--force")
+        self.assertEqual((self.new.read("token.~1~"), self.new.read("token")), ("mine", self.us.read("token")))
+
+    def test_absolute_paths_follow_the_folder_and_others_are_named(self):
+        outside = shutil.move(self.us.path("us-eu.yaml"), self.world.folder)
+        config = self.us.read("bridge.yaml").replace("[us-eu.yaml]", "[../us-eu.yaml]")
+        Path(self.us.config_file).write_text(config.replace("token_file: token", f"token_file: {self.us.folder}/token"))
+        self.assertEqual(self.us.json("backup ../backup", 2)["outside"], [self.us.path("../us-eu.yaml")])
+        os.rename(outside, f"{outside}.away")
+        self.new.append("token", "mine")
+        before = self.new.files()
+        self.assertIn("us-eu.yaml", self.restore("--force", 1))
+        self.assertEqual(self.new.files(), before)
+        os.rename(f"{outside}.away", outside)
+        self.restore("--force")
+        self.assertIn(f"token_file: {self.new.folder}/token", self.new.read("bridge.yaml"))
+
+    def test_a_new_address_opens_no_private_port(self):
+        config = self.us.read("bridge.yaml").replace(f"'{self.us.address}:9443'", "0.0.0.0:9443")
+        Path(self.us.config_file).write_text(config.replace(f"'ws://{self.us.address}:9100'", f"ws://{self.us.address}:9100"))
+        self.us.ctl("backup ../backup")
+        self.restore("--address 2001:db8::1 --seed ws://[2001:db8::2]:9101")
+        for line in ("listen: 'ws://[2001:db8::1]:9100'", "seeds: ['ws://[2001:db8::2]:9101']", "link_listen: 0.0.0.0:9443",
+                     f"listen: '{self.us.address}:9180'"):
+            self.assertIn(line, self.new.read("bridge.yaml"))
+        self.assertIn("not an IP address", self.restore("--address example", 64))
+
+    def test_a_damaged_or_cut_file_is_refused(self):
+        self.us.ctl("backup ../backup")
+        whole = self.backup.read_bytes()
+        flipped = [whole[:at] + bytes([whole[at] ^ 1]) + whole[at + 1:] for at in (3, 20, 100, len(whole) - 1)]
+        for text in (*flipped, *(whole[:size] for size in (0, 15, 80, 200, len(whole) - 1)), whole + b"\n"):
+            self.backup.write_bytes(text)
+            self.assertRegex(self.restore(code=1), "damaged or cut short|not a backup")
+        for size in (-1, 1, 10 ** 12):
+            self.backup.write_bytes(whole)
+            self.rewrite(lambda head, size=size: head["files"]["token"].update(size=size))
+            self.assertIn("damaged", self.restore(code=1))
+        self.assertEqual(os.listdir(self.new.folder), [])
+
+    def test_no_path_leaves_the_folder(self):
+        self.us.ctl("backup ../backup")
+        whole = self.backup.read_bytes()
+        for name in ("../out", "peers/../../out", self.world.path("out"), "..", "/../out", "token/out", "", "peers//out"):
+            self.backup.write_bytes(whole)
+            self.rewrite(lambda head, name=name: head["files"].update({name: {"mode": 0o600, "size": 0}}))
+            self.assertIn("leaves the folder", self.restore("--force", 1))
+        self.backup.write_bytes(whole)
+        os.mkdir(self.world.path("elsewhere"))
+        os.symlink("../elsewhere", self.new.path("authority"))
+        self.assertIn("symbolic link", self.restore("--force", 1))
+        self.assertEqual((os.listdir(self.new.folder), os.listdir(self.world.path("elsewhere"))), (["authority"], []))

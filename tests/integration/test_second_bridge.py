@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: Apache-2.0
+"""backup --sibling and restore: a second bridge, and the changes that follow it."""
+import os
+import shutil
+import subprocess
+
+from authority import Authority
+from hosts import HostsCase
+
+
+class SecondBridge(HostsCase):
+    def test_a_partner_that_listens_takes_it_unchanged_and_a_block_comes_along(self):
+        us, eu, ap = (self.first_bridge(name).start() for name in ("us", "eu", "ap"))
+        self.pair(eu, us, "--import 'math.*' --prefix us.", "--export 'math.*'")
+        self.pair(ap, us)
+        us.ctl("link disable ap")
+        second = self.second_bridge(us)
+        self.assertIn("Blocks brought: ap\n", second.said)
+        self.assertNotIn(us.read("authority/ca.key").encode(), b"".join(file[0] for file in second.files().values()))
+        self.assertNotIn("us-1.key", second.files())
+        second.start()
+        eu.await_far("us-1", "us-2")
+        self.assertEqual(second.link("ap")["state"], "disabled")
+        self.assertEqual({one["bridge"]: one["authority"] for one in eu.json("cert show")["far_bridges"]}, {"us-1": "CN=us", "us-2": "CN=us"})
+        self.assertIn("renewed", second.ctl("cert renew --force"))
+        renewed = second.files()
+        self.carry(us)
+        self.assertEqual({name for name, file in second.files().items() if renewed.get(name) != file and "state/" not in name}, {"restored.json"})
+        us.stop()
+        eu.await_far("us-2")
+        eu.node.await_knows("us.math.add")
+        self.assertEqual(eu.node.call("us.math.add", 1, 2), 3)
+        self.assertIn("root's key", second.ctl("backup --sibling us-3 ../bundle", 1))
+
+    def test_one_command_carries_each_change_and_keeps_edits(self):
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        second = self.second_bridge(us).start()
+        self.pair(eu, us)
+        us.ctl("backup --sibling us-2 ../with-eu")
+        self.carry(us)
+        eu.await_far("us-1", "us-2")
+
+        policy = "peers/eu.d/policy.yaml"
+        second.append(policy, "# mine\n")
+        code = eu.json(f"peer update us --address {eu.address}:9443 --address {eu.address}:1 --out ../update")["code"]
+        us.ctl(f"peer accept ../update --code {code}")
+        self.carry(us)
+        self.assertIn(f"{eu.address}:1", second.read("peers/eu.yaml"))
+        us.append(policy, "# theirs\n")
+        for _ in range(2):
+            self.assertIn("policy.yaml was edited here and stays", self.carry(us, code=2))
+        self.assertTrue(second.read(policy).endswith("# mine\n"))
+        self.carry(us, "--force")
+        self.assertEqual((second.read(policy), second.read(f"{policy}.~1~")[-7:]), (us.read(policy), "# mine\n"))
+
+        second.append("peers/eu.yaml", "bandwidth: 10Mbit\n")
+        us.ctl("peer remove eu")
+        self.carry(us)
+        eu.await_far()
+        self.assertIn("10Mbit", second.read("peers/eu.yaml.~2~"))
+        self.assertIn("newer files", second.ctl("restore ../with-eu", 1))
+        self.assertFalse(os.path.exists(second.path("peers/eu.yaml")))
+
+    def test_a_partner_removed_at_the_sibling_does_not_return(self):
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(eu, us)
+        second = self.second_bridge(us)
+        second.ctl("peer remove eu --files-only")
+        self.carry(us, "--files-only")
+        self.assertEqual(second.json("peer list --files-only")["peers"], [])
+
+    def test_a_companys_authority_gets_a_request(self):
+        company = Authority(self.world, "company")
+        us = self.first_bridge("us", "--authority ../company.pem", seed="ws://127.0.0.1:1")
+        company.issue("us-1", out="signed")
+        for kind in ("pem", "key"):
+            shutil.copy(self.world.path(f"signed.{kind}"), us.path(f"us-1.{kind}"))
+        second = self.second_bridge(us, code=2)
+        self.assertIn("sign us-2.csr", second.said)
+        request = subprocess.check_output(["openssl", "req", "-noout", "-text", "-in", second.path("us-2.csr")], text=True)
+        self.assertIn("URI:spiffe://mpreg/federation/us/bridge/us-2", request)
+        self.assertFalse(os.path.exists(second.path("authority")))
+        key = second.read("us-2.key")
+        company.openssl("x509", "-req", "-in", second.path("us-2.csr"), "-CA", "company.pem", "-CAkey", "company.key",
+                        "-copy_extensions", "copy", "-out", second.path("us-2.pem"))
+        self.carry(us, "--files-only")
+        self.assertEqual(second.read("us-2.key"), key)
+
+    def test_mistakes_are_refused(self):
+        us = self.first_bridge("us", seed="ws://127.0.0.1:1")
+        self.assertIn("another name", us.ctl("backup --sibling us-1 ../bundle", 1))
+        self.assertIn("'../x'", us.ctl("backup --sibling ../x ../bundle", 64))
+        us.ctl("backup --sibling us-2 ../bundle")
+        before = us.files()
+        self.assertIn("--address", us.ctl("restore ../bundle", 1))
+        self.assertIn("--force", us.ctl("restore ../bundle --address 127.0.0.2", 1))
+        self.assertEqual(us.files(), before)
