@@ -26,6 +26,9 @@ endif()
 # What __FILE__ says starts at the root, so that a failed CHECK reads alike wherever it was built.
 add_compile_options("-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=")
 
+# Symbols are bound at the start anyway (-z now), so a call into a library need not pass a stub.
+add_compile_options(-fno-plt)
+
 # By hand, since CMake would give the layers' archives -fPIC, which keeps gcc from inlining across functions.
 add_compile_options(-fPIE)
 add_link_options(-pie -Wl,--as-needed -Wl,-z,relro -Wl,-z,now -Wl,-z,noexecstack)

@@ -8,14 +8,16 @@
 #ifndef BASE_CHECK_H
 #define BASE_CHECK_H
 
-#define MUST_CHECK     __attribute__((warn_unused_result))
-#define ALWAYS_INLINE  inline __attribute__((always_inline))
+#define MUST_CHECK    __attribute__((warn_unused_result))
+#define ALWAYS_INLINE inline __attribute__((always_inline))
+/* A path that calls such a function is rare. The compiler moves it away from the code of calls, which then fills fewer pages. */
+#define COLD           __attribute__((cold))
 #define PRINTF(at_)    __attribute__((format(printf, at_, at_ + 1)))
 #define COUNT_OF(list) (sizeof(list) / sizeof((list)[0]))
 
 #define CHECK(claim) ((claim) ? (void)0 : check_failed(#claim, __FILE__, __LINE__))
 
 /* Prints the claim and aborts. Defined by the host, or by a test. */
-_Noreturn void check_failed(const char *claim, const char *file, int line);
+COLD _Noreturn void check_failed(const char *claim, const char *file, int line);
 
 #endif

@@ -45,12 +45,19 @@ struct log {
     ((struct log_field){ .key = (key_), .kind = LOG_KIND_TEXT, .text = (span_) })
 #define LOG_TEXT(key_, text_) LOG_SPAN((key_), span_from_text(text_))
 
+COLD static inline void
+log_write(const struct log *log, enum log_level level, const char *name,
+    const struct log_field *fields, size_t field_count)
+{
+    log->write(log->host, level, name, fields, field_count);
+}
+
 /* The level is tested before the fields are built. */
 #define LOG_AT(log_, level_, name_, ...)                                                           \
     do {                                                                                           \
         if ((level_) <= (log_)->level) {                                                           \
             const struct log_field log_fields_[] = { __VA_ARGS__ };                                \
-            (log_)->write((log_)->host, (level_), (name_), log_fields_, COUNT_OF(log_fields_));    \
+            log_write((log_), (level_), (name_), log_fields_, COUNT_OF(log_fields_));              \
         }                                                                                          \
     } while (0)
 

@@ -3,6 +3,7 @@
 #include "base/pool.h"
 
 #include "base/poison.h"
+#include "base/prefetch.h"
 
 /* AddressSanitizer is to see the use of a record that was given back. */
 #ifdef MPREG_SANITIZED
@@ -10,6 +11,9 @@
 #else
 #define KEEPS_SPARES true
 #endif
+
+/* A longer free list is the rest of a burst, and has left the cache. */
+#define WARM_SPARES 64u
 
 struct pool_spare {
     struct pool_spare *next;
@@ -28,7 +32,9 @@ pop(struct pool *pool)
 {
     struct pool_spare *spare = pool->spares;
     pool->spares = spare->next;
-    pool->spare_count--;
+    if (--pool->spare_count > WARM_SPARES) {
+        prefetch(pool->spares, pool->block_size);
+    }
     return spare;
 }
 

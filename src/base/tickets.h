@@ -9,6 +9,7 @@
 #define BASE_TICKETS_H
 
 #include "base/mem.h"
+#include "base/prefetch.h"
 
 #define TICKETS_ROOM_MIN 128u
 
@@ -35,6 +36,21 @@ void tickets_remove(struct tickets *tickets, struct ticket *ticket);
 
 /* NULL: there is none. */
 struct ticket *tickets_find(const struct tickets *tickets, uint64_t number);
+
+/*
+ * Answers tend to come in the order of their calls. Prefetch the `size` bytes at the ticket that probably has `number`, and return
+ * that ticket. NULL: there is none, or so few tickets are in that they are in the cache anyway.
+ */
+static inline const struct ticket *
+tickets_prefetch(const struct tickets *tickets, uint64_t number, size_t size)
+{
+    if (tickets->many == NULL) {
+        return NULL;
+    }
+    const struct ticket *ticket = tickets->many[number & (tickets->room - 1)];
+    prefetch(ticket, size);
+    return ticket;
+}
 
 /* Each once, in no promised order: start with NULL. A ticket may be removed once the next one is known. */
 struct ticket *tickets_next(const struct tickets *tickets, const struct ticket *ticket);

@@ -6,6 +6,10 @@
 
 /* Longer names of functions are rare. */
 #define FUNCTION_SIZE_USUAL ((size_t)64)
+/* About the size of a member_back with its texts. */
+#define BACK_SIZE_USUAL ((size_t)320)
+/* So many consecutive call ids of a link have neighbouring slots, which share a cache line. */
+#define ID_RUN UINT64_C(8)
 
 static struct call *
 call_of(const struct ticket *ticket)
@@ -159,14 +163,20 @@ call_table_free_spent(struct call_table *table)
 struct call *
 call_table_find(const struct call_table *table, uint64_t ticket)
 {
+    (void)tickets_prefetch(&table->by_ticket, ticket + 2, sizeof(struct call));
+    const struct call *next = call_of(tickets_prefetch(&table->by_ticket, ticket + 1, 0));
+    if (next != NULL && next->origin == CALL_FROM_CLUSTER) {
+        prefetch(next->in.back, BACK_SIZE_USUAL);
+    }
     return call_of(tickets_find(&table->by_ticket, ticket));
 }
 
 static uint64_t
 inbound_number(const struct call_table *table, uint32_t link, uint64_t call_id)
 {
-    uint64_t hash = hash_number(&table->hash_key, call_id ^ hash_number(&table->hash_key, link));
-    return hash | UINT64_C(1) << 63;
+    const struct hash_key *key = &table->hash_key;
+    uint64_t hash = hash_number(key, (call_id / ID_RUN) ^ hash_number(key, link));
+    return (hash * ID_RUN + call_id % ID_RUN) | UINT64_C(1) << 63;
 }
 
 void

@@ -104,14 +104,16 @@ close_malformed(struct member *member, struct peer *peer, const struct message_f
 }
 
 static struct peer_circumstances
-circumstances_of(struct member *member, const struct peer_claim *claim, struct now now)
+circumstances_of(
+    struct member *member, const struct peer *peer, const struct peer_claim *claim, struct now now)
 {
     struct peer_circumstances circumstances = {
         .rules = &member->config.isolation,
         .own_url = member->config.url,
     };
-    const struct roster_node *node =
-        claim->url.size == 0 ? NULL : roster_find(&member->roster, claim->url);
+    const struct roster_node *node = claim->url.size == 0 || peer->state == PEER_UP
+                                         ? NULL
+                                         : roster_find(&member->roster, claim->url);
     if (node == NULL) {
         return circumstances;
     }
@@ -234,7 +236,7 @@ handle(struct member *member, struct peer *peer, const struct received *received
     struct actions *actions)
 {
     enum isolation_reason reason;
-    struct peer_circumstances circumstances = circumstances_of(member, &received->claim, now);
+    struct peer_circumstances circumstances = circumstances_of(member, peer, &received->claim, now);
     const struct peer_claim *claim = &received->claim;
     if (claim->kind == ENVELOPE_STATUS &&
         (peer->state == PEER_FRESH || peer->state == PEER_GREETING)) {
@@ -340,7 +342,7 @@ is_admitted(struct member *member, struct peer *peer, const struct peer_claim *c
     enum peer_verdict wanted, struct now now)
 {
     enum isolation_reason reason;
-    const struct peer_circumstances circumstances = circumstances_of(member, claim, now);
+    const struct peer_circumstances circumstances = circumstances_of(member, peer, claim, now);
     if (peer_judge(peer, claim, &circumstances, &reason) != wanted) {
         return false;
     }

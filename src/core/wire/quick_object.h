@@ -173,7 +173,7 @@ quick_raw(struct quick_object *object, struct span key, uint8_t opener, struct s
 static ALWAYS_INLINE void
 quick_ignore(struct quick_object *object, struct span key)
 {
-    if (quick_value(object, key)) {
+    if (quick_value(object, key) && !quick_take(object, SPAN("[]"))) {
         quick_move(object, json_skip(object->at, object->end));
     }
 }

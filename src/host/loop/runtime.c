@@ -22,19 +22,38 @@
 #include "host/loop/log_writer.h"
 #include "host/loop/runtime_state.h"
 
+/* This clock goes on while the machine is suspended, as the rest of the world does. */
+static struct instant
+read_mono(void)
+{
+    struct timespec mono;
+    clock_gettime(CLOCK_BOOTTIME, &mono);
+    return (struct instant){ .ns = (uint64_t)mono.tv_sec * SEC_NS + (uint64_t)mono.tv_nsec };
+}
+
 struct now
 runtime_now(const struct runtime *runtime)
 {
     (void)runtime;
-    struct timespec mono;
     struct timespec wall;
-    /* Goes on while the machine is suspended, as the rest of the world does. */
-    clock_gettime(CLOCK_BOOTTIME, &mono);
     clock_gettime(CLOCK_REALTIME, &wall);
     return (struct now){
-        .mono = { .ns = (uint64_t)mono.tv_sec * SEC_NS + (uint64_t)mono.tv_nsec },
+        .mono = read_mono(),
         .wall = { .ns = (int64_t)wall.tv_sec * (int64_t)SEC_NS + wall.tv_nsec },
     };
+}
+
+/* Reading a clock costs 2 % of a call, so the wall clock is read at most once a millisecond, and follows the other in between. */
+static struct now
+now_for_engine(struct runtime *runtime)
+{
+    struct instant mono = read_mono();
+    uint64_t since_ns = instant_between(runtime->clocks.mono, mono);
+    if (since_ns < MS_NS) {
+        return (struct now){ .mono = mono, .wall = wall_after(runtime->clocks.wall, since_ns) };
+    }
+    runtime->clocks = runtime_now(runtime);
+    return runtime->clocks;
 }
 
 uint64_t
@@ -56,7 +75,7 @@ runtime_run_event(struct runtime *runtime, const struct event *event)
     }
     const struct runtime_engine *engine = &runtime->config.engine;
     runtime->stats.events++;
-    runtime_perform(runtime, engine->step(engine->self, event, runtime_now(runtime)));
+    runtime_perform(runtime, engine->step(engine->self, event, now_for_engine(runtime)));
 }
 
 /* What is left may never end, so nothing can be freed. */
@@ -148,14 +167,15 @@ on_prepare(uv_prepare_t *prepare)
     }
     tell_refused(runtime);
     runtime_end_retired(runtime);
-    struct now now = runtime_now(runtime);
-    struct yield yield = yield_to(&runtime->loop);
+    struct now now = now_for_engine(runtime);
     struct instant at = engine->deadline(engine->self, now);
-    bool due = instant_reached(at, now.mono) && yield_may_begin(&yield, &runtime->ticked_ns);
+    bool due = instant_reached(at, now.mono);
+    struct yield yield = due ? yield_to(&runtime->loop) : (struct yield){ .loop = NULL };
+    due = due && yield_may_begin(&yield, &runtime->ticked_ns);
     while (due && !runtime->finished) {
         struct event tick = { .kind = EVENT_TICK };
         runtime_run_event(runtime, &tick);
-        now = runtime_now(runtime);
+        now = now_for_engine(runtime);
         at = engine->deadline(engine->self, now);
         due = instant_reached(at, now.mono) && !yield_is_due(&yield);
     }

@@ -68,6 +68,7 @@ struct runtime {
     struct worker **workers; /* RUNTIME_WORKERS_MAX; NULL: a free place */
     struct runtime_place places[RUNTIME_WORKERS_MAX];
     uint32_t last_place;
+    struct now clocks;  /* when both were last read for the engine */
     uint64_t ticked_ns; /* of yield_may_begin() */
     uint64_t leave_time_ns;
     bool started;

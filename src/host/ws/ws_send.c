@@ -2,7 +2,7 @@
 /*
  * ws_send.c - from a message's parts to the socket: one copy, few writes.
  *
- * A message is framed straight into the connection's queue, and masked while it is copied. At the end of the turn the
+ * A message is framed straight into the connection's queue, and masked there. At the end of the turn the
  * system gets the queue, a share of it at a time.
  */
 #include "host/ws/ws_internal.h"
@@ -126,12 +126,13 @@ put_frame(struct ws_conn *conn, uint8_t opcode, const struct span *parts, size_t
     uint8_t *payload = ws_frame_write_head(at, opcode, size, conn->dialed ? key : NULL);
     uint8_t *end = payload;
     for (size_t i = 0; i < part_count; i++) {
-        if (conn->dialed) {
-            (void)ws_frame_mask(end, parts[i].data, parts[i].size, key, (uint64_t)(end - payload));
-        } else if (parts[i].size > 0) {
+        if (parts[i].size > 0) {
             memcpy(end, parts[i].data, parts[i].size);
         }
         end += parts[i].size;
+    }
+    if (conn->dialed) {
+        (void)ws_frame_mask(payload, payload, size, key, 0);
     }
     buf_commit(&conn->out, (size_t)(end - at));
     return true;

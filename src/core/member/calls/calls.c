@@ -154,6 +154,7 @@ calls_find(const struct calls *calls, struct span id)
         !read_hex(span_after(id, HEX_DIGITS + 1), &ticket)) {
         return NULL;
     }
+    (void)tickets_prefetch(&calls->by_ticket, ticket + 1, sizeof(struct waiting_call));
     struct waiting_call *call = calls_find_ticket(calls, ticket);
     return call != NULL && call->alias == NULL ? call : NULL;
 }
