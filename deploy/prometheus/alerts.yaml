@@ -31,6 +31,13 @@ groups:
         annotations:
           summary: Functions of link {{ $labels.link }} of {{ $labels.instance }} differ from the far side's table
           action: mpregctl link refresh {{ $labels.link }} asks for all of them again
+      - alert: MpregSiblingsDiffer
+        expr: mpreg_sibling_differences > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A sibling of {{ $labels.instance }} has another policy, trust or block for a partner
+          action: mpregctl doctor names the partner and the sibling
       - alert: MpregLinkClockDiffers
         expr: abs(mpreg_link_clock_offset_seconds) > 5
         labels: {severity: warning}

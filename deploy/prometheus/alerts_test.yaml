@@ -30,6 +30,7 @@ tests:
       - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="function-lost"}', values: "1x20"}
       - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="bridge-cloned"}', values: "1x20"}
       - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="state-on-network"}', values: "1x20"}
+      - {series: 'mpreg_sibling_differences{instance="us-1"}', values: "1x20"}
       - {series: 'mpreg_link_handshakes_total{instance="us-1", result="failed"}', values: "0+1x20"}
       - {series: 'mpreg_link_handshakes_total{instance="us-1", result="limited"}', values: "0+1x20"}
       - {series: 'mpreg_alert_messages_total{instance="us-1", result="failed"}', values: "0+1x20"}
@@ -57,6 +58,7 @@ tests:
           - {labels: '{alertname="MpregLinkFlaps"}', value: 1}
           - {labels: '{alertname="MpregLinkUnavailable"}', value: 1}
           - {labels: '{alertname="MpregLinkDiverged"}', value: 1}
+          - {labels: '{alertname="MpregSiblingsDiffer"}', value: 1}
           - {labels: '{alertname="MpregLinkClockDiffers"}', value: 1}
           - {labels: '{alertname="MpregProbeFails"}', value: 1}
           - {labels: '{alertname="MpregCertificateEnds"}', value: 1}
@@ -109,6 +111,7 @@ tests:
       - {series: 'mpreg_function_calls_total{instance="us-1", link="eu", direction="import", function="rare", result="failed"}', values: "0+1x20"}
       - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="function-lost"}', values: "0x20"}
       - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="bridge-cloned"}', values: "0x20"}
+      - {series: 'mpreg_sibling_differences{instance="us-1"}', values: "0x9 1x2 0x8"}
       - {series: 'mpreg_link_handshakes_total{instance="us-1", result="opened"}', values: "0+1x20"}
       - {series: 'mpreg_alert_messages_total{instance="us-1", result="sent"}', values: "0+1x20"}
       - {series: 'mpreg_ready{instance="us-node"}', values: "1x20"}

@@ -77,9 +77,10 @@ struct admin_page {
     void (*serve)(
         void *self, const struct admin_call *call); /* GET; NULL: there is nothing to read */
     void (*change)(void *self, const struct admin_call *call); /* POST; NULL: only reading */
-    bool is_open;    /* to everybody, whatever the token */
-    bool is_private; /* reading needs the role change, also on this machine */
-    bool takes_turn; /* its change has an outcome that is read later */
+    bool is_open;      /* to everybody, whatever the token */
+    bool is_private;   /* reading needs the role change, also on this machine */
+    bool for_siblings; /* a sibling bridge may pass requests for it on */
+    bool takes_turn;   /* its change has an outcome that is read later */
 };
 
 /* Find the page and let it answer; 404 (which names the pages), 401, 403 and 405 are answered here. */

@@ -43,6 +43,7 @@ step(void *self, const struct event *event, struct now now)
     bridge_settings_notice(service->settings);
     admin_bridge_note_history(service->admin, now.mono);
     admin_monitor_notice(&service->admin->monitor, &service->admin->admin, now);
+    admin_siblings_notice(service->admin, now.mono);
     admin_alerts_notice(service->admin, now);
     admin_state_notice(service->admin, now);
     return actions;
@@ -55,6 +56,8 @@ deadline(void *self, struct now now)
     struct instant due =
         instant_earlier(service->admin->history.due, service->admin->monitor.monitor.past.due);
     due = instant_earlier(due, service->admin->alerts.due);
+    due = instant_earlier(due, service->admin->siblings.due);
+    due = instant_earlier(due, service->admin->siblings.channel.due);
     due = instant_earlier(due, admin_state_deadline(service->admin));
     return instant_earlier(bridge_deadline(service->bridge, now), due);
 }
@@ -130,6 +133,17 @@ open_links(struct daemon *daemon, const struct config_bridge *config, struct tls
         return false;
     }
     return true;
+}
+
+static bool
+open_siblings(struct daemon *daemon, struct admin_bridge *admin)
+{
+    struct reason reason;
+    bool done = sibling_channel_open(&admin->siblings.channel, daemon->runtime, &reason);
+    if (!done) {
+        daemon_complain(PROGRAM, reason.text);
+    }
+    return done;
 }
 
 static void
@@ -246,6 +260,7 @@ open_and_run(struct daemon *daemon, const struct served *served)
         .name = span_from_text(config->bridge.name),
         .federation = span_from_text(config->bridge.federation),
         .tls = served->tls,
+        .siblings.channel = { &admin.admin, config->cluster.advertise.text, admin_bridge_serve },
     };
     const struct daemon_pages pages = { &admin.admin, &admin.monitor, admin_bridge_serve,
         admin_bridge_serve_monitor };
@@ -264,7 +279,7 @@ open_and_run(struct daemon *daemon, const struct served *served)
         .admin = &admin,
     };
     if (!daemon_open_cluster(daemon) || !open_links(daemon, config, served->tls, &admin) ||
-        !daemon_open_admin(daemon, &pages, &links)) {
+        !daemon_open_admin(daemon, &pages, &links) || !open_siblings(daemon, &admin)) {
         return APP_FAILED;
     }
     admin_monitor_add_listener(&admin.monitor, "federation", "tls", &config->link_listen);
@@ -274,6 +289,7 @@ open_and_run(struct daemon *daemon, const struct served *served)
         create_service(&settings, &service) ? run_bridge(daemon, config, &service) : APP_FAILED;
     admin_state_stop(&admin);
     admin_alerts_end(&admin.alerts);
+    admin_siblings_end(&admin.siblings);
     admin_history_free(&admin.history);
     admin_monitor_free(&admin.monitor);
     bridge_free(service.bridge);

@@ -19,6 +19,7 @@ static const struct yaml_choice conditions[] = {
     { "certificate", CONDITION_CERTIFICATE },
     { "failures", CONDITION_FAILURES },
     { "prunes", CONDITION_PRUNES },
+    { "siblings", CONDITION_SIBLINGS },
     { NULL, 0 },
 };
 static_assert(COUNT_OF(conditions) == CONDITION_COUNT + 1, "each condition has a name");
@@ -154,6 +155,10 @@ static const struct config_alert default_rules[] = {
         .limit_value = 5 * PPM_A_PERCENT,
         .for_ns = 300 * SEC_NS,
         .severity = "warning" },
+    { .name = "siblings-differ",
+        .when = CONDITION_SIBLINGS,
+        .for_ns = 60 * SEC_NS,
+        .severity = "warning" },
 };
 
 /* ---- Limits ---- */
@@ -198,6 +203,7 @@ limit_example(enum config_condition condition)
         return "limit: 100";
     case CONDITION_LINK_DOWN:
     case CONDITION_DIVERGENCE:
+    case CONDITION_SIBLINGS:
         return NULL;
     }
     return NULL;
@@ -216,6 +222,7 @@ read_limit(struct config_alert *rule)
         return value_read_number(rule->limit, &rule->limit_value) == VALUE_OK;
     case CONDITION_LINK_DOWN:
     case CONDITION_DIVERGENCE:
+    case CONDITION_SIBLINGS:
         return false;
     }
     return false;
@@ -277,7 +284,7 @@ check_strays(const struct config_alert *rule, struct yaml_errors *errors)
         bool fits;
     } keys[] = {
         { "reasons", rule->when == CONDITION_PRUNES },
-        { "links", rule->when != CONDITION_CERTIFICATE },
+        { "links", rule->when != CONDITION_CERTIFICATE && rule->when != CONDITION_SIBLINGS },
         { "window", rule->when == CONDITION_AVAILABILITY || rule->when == CONDITION_FAILURES ||
                         rule->when == CONDITION_PRUNES },
     };

@@ -17,8 +17,9 @@ enum config_condition {
     CONDITION_CERTIFICATE,   /* a certificate or list ends within `limit` */
     CONDITION_FAILURES, /* more than `limit` of a link's calls in `window` reached no function */
     CONDITION_PRUNES,   /* more than `limit` functions were removed in `window`, for `reasons` */
+    CONDITION_SIBLINGS, /* a sibling has another policy, trust or block for a partner */
 };
-#define CONDITION_COUNT (CONDITION_PRUNES + 1)
+#define CONDITION_COUNT (CONDITION_SIBLINGS + 1)
 
 struct config_alert {
     const struct yaml_node *yaml;

@@ -20,6 +20,9 @@
 #include "host/loop/runtime.h"
 #include "host/tls/tls.h"
 
+/* In NodeDescriptor.capabilities: the cluster port of this bridge answers siblings. */
+#define CONFIG_CAPABILITY_SIBLINGS "mpreg-siblings"
+
 /* From connection to the far side's HELLO. */
 #define CONFIG_BRIDGE_GREETING_NS (5 * SEC_NS)
 

@@ -107,6 +107,7 @@ config_bridge_engine(
     static const struct span capabilities[] = {
         { (const uint8_t *)"rpc", 3 },
         { (const uint8_t *)BRIDGE_CAPABILITY, sizeof(BRIDGE_CAPABILITY) - 1 },
+        { (const uint8_t *)CONFIG_CAPABILITY_SIBLINGS, sizeof(CONFIG_CAPABILITY_SIBLINGS) - 1 },
     };
     struct bridge_link_config *links =
         yaml_doc_take(config->doc, (config->policy_bridge.link_count + 1) * sizeof(*links));

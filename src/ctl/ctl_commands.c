@@ -67,28 +67,33 @@ static const struct command_option program_options[] = { CONFIG_OPTION, ADMIN_OP
 
 /* ---- A running program ---- */
 
-#define LINK_VERB(verb, what, says)                                                                \
+#define LINK_VERB(verb, takes, what, says)                                                         \
     {                                                                                              \
-        .name = (verb), .usage = "NAME", .summary = (what), .text = (says),                        \
+        .name = (verb), .usage = "NAME", .summary = (what), .text = (says), .options = (takes),    \
         .arguments = { { "NAME", COMMAND_LINK, NULL } }, .run = ctl_link_change                    \
     }
 #define UNTIL_RESTART                                                                              \
     "\nNAME is a link of mpregctl links. With state_dir, a disabled link stays so after a "        \
     "restart; other changes end with it."
 
+static const struct command_option block_options[] = {
+    CTL_ALL_OPTION("all links to this partner, on all bridges; exit code 2: one has not done it"),
+    END
+};
+
 static const struct command link_verbs[] = {
-    LINK_VERB("enable", "start the link again",
+    LINK_VERB("enable", block_options, "start the link again",
         "Starts the link again, even if import.limits has stopped it." UNTIL_RESTART),
-    LINK_VERB("disable", "take the link out of service",
+    LINK_VERB("disable", block_options, "take the link out of service",
         "Ends the session and its calls, removes the imported functions, and refuses "
         "connections." UNTIL_RESTART),
-    LINK_VERB("drain", "take the link out of service when its calls have ended",
+    LINK_VERB("drain", NULL, "take the link out of service when its calls have ended",
         "Removes the imported functions and starts no new call. When the open calls have ended, "
         "the "
         "link is disabled." UNTIL_RESTART),
-    LINK_VERB("refresh", "request the far bridge's whole table again",
+    LINK_VERB("refresh", NULL, "request the far bridge's whole table again",
         "Requests the far bridge's whole table again; the link stays up." UNTIL_RESTART),
-    LINK_VERB("forget", "remove the imported functions",
+    LINK_VERB("forget", NULL, "remove the imported functions",
         "Removes the imported functions, even while the link is down. If it is up, they are "
         "requested again." UNTIL_RESTART),
     { .name = "agree",
@@ -101,10 +106,16 @@ static const struct command link_verbs[] = {
     END,
 };
 
-static const struct command_option watch_options[] = { WATCH_OPTION, END };
+static const struct command_option links_options[] = { CTL_SHOW_ALL_OPTION, WATCH_OPTION, END };
+
+static const struct command_option status_options[] = { CTL_SHOW_ALL_OPTION,
+    { 'F', "forget", "BRIDGE", COMMAND_TEXT, NULL,
+        "first forget a sibling that is gone for good; needs the token" },
+    WATCH_OPTION, END };
 
 static const struct command_option top_options[] = {
     { 'n', "times", "N", COMMAND_TEXT, NULL, "exit after N refreshes" },
+    CTL_SHOW_ALL_OPTION,
     END,
 };
 
@@ -355,7 +366,7 @@ static const struct command verbs[] = {
         .text =
             "Shows a node or bridge at a glance: whether it is ready, and if not why, its cluster "
             "and the nodes of that cluster.",
-        .options = watch_options,
+        .options = status_options,
         .run = ctl_status },
     { .name = "top",
         .usage = "[OPTION]...",
@@ -382,7 +393,7 @@ static const struct command verbs[] = {
             "RETRANS\tTCP segments sent again\n"
             "REFUSED\tcalls that the link could not have carried in time\n"
             "-o json has more: results of calls, and why functions were pruned or rejected.",
-        .options = watch_options,
+        .options = links_options,
         .run = ctl_links },
     { .name = "link",
         .usage = "VERB NAME",

@@ -13,6 +13,7 @@
 enum ctl_option {
     CTL_OPTION_VERSION = 256,
     CTL_OPTION_WIDE,
+    CTL_OPTION_ALL,
     CTL_OPTION_CONFIG,
     CTL_OPTION_ADMIN_CA,
     CTL_OPTION_ADMIN_CERT,
@@ -37,6 +38,13 @@ enum ctl_option {
     CTL_OPTION_SEED,
     CTL_OPTION_AUTHORITY,
 };
+
+#define CTL_ALL_OPTION(what)                                                                       \
+    {                                                                                              \
+        CTL_OPTION_ALL, "all", NULL, COMMAND_TEXT, NULL, (what)                                    \
+    }
+#define CTL_SHOW_ALL_OPTION                                                                        \
+    CTL_ALL_OPTION("show all bridges of the federation; exit code 2: one cannot be asked")
 
 /* mpregctl itself. */
 extern const struct command ctl_program;

@@ -2,6 +2,8 @@
 /* ctl_commands_records.c - the options of those rows. ctl_records_read() knows their codes. */
 #include "ctl/ctl_commands_records.h"
 
+#include "ctl/ctl_commands.h"
+
 const struct command_option ctl_audit_options[] = {
     { 'S', "since", "TIME", COMMAND_TEXT, NULL, "only records since then: 7d, 2026-12-01" },
     { 'n', "limit", "N", COMMAND_TEXT, NULL, "the last N records (100), at most 1000" },
@@ -15,6 +17,7 @@ const struct command_option ctl_usage_options[] = {
     { 'S', "since", "TIME", COMMAND_TEXT, NULL, "calls since then: 7d, 2026-12-01 (24h)" },
     { 'l', "link", "LINK", COMMAND_LINK, NULL, "only this link" },
     { 'n', "limit", "N", COMMAND_TEXT, NULL, "the N functions with the most calls (1000)" },
+    CTL_SHOW_ALL_OPTION,
     { .name = NULL },
 };
 

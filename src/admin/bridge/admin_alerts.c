@@ -193,6 +193,18 @@ judge_certificates(const struct round *round)
     }
 }
 
+static void
+judge_siblings(const struct round *round)
+{
+    size_t index = 0;
+    const json_t *item = NULL;
+    json_array_foreach(round->admin->siblings.differences, index, item)
+    {
+        tell(round, admin_get_span(item, "partner"), (int64_t)SEC_NS, 0, "%s",
+            admin_get_text(item, "message"));
+    }
+}
+
 /* ---- Built in, so that no set of rules misses them ---- */
 
 void
@@ -375,6 +387,9 @@ judge(const struct round *round)
         return;
     case CONDITION_PRUNES:
         judge_links(round, judge_prunes);
+        return;
+    case CONDITION_SIBLINGS:
+        judge_siblings(round);
         return;
     }
 }

@@ -5,6 +5,7 @@
 
 #include "admin/admin.h"
 #include "admin/bridge/admin_alerts.h"
+#include "admin/bridge/admin_siblings.h"
 #include "admin/common/admin_history.h"
 #include "admin/common/admin_monitor.h"
 #include "admin/common/admin_stream.h"
@@ -27,6 +28,7 @@ struct admin_bridge {
     struct admin_history history;
     struct admin_monitor monitor;
     struct admin_alerts alerts;
+    struct admin_siblings siblings;
     struct admin_state *state; /* or NULL */
 };
 

@@ -40,6 +40,7 @@ add_bridge(struct admin_metrics *metrics, const struct admin_bridge *admin, stru
     admin_metrics_one(metrics, "mpreg_functions_dropped_total", "counter",
         "Functions dropped for lack of memory; raise memory_max.", stats.functions_dropped);
     admin_state_add_metrics(metrics, admin);
+    admin_siblings_add_metrics(metrics, &admin->siblings);
     if (admin->alerts.config != NULL) {
         admin_alerts_add_metrics(metrics, &admin->alerts);
     }

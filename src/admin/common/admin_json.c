@@ -111,3 +111,16 @@ admin_counts(const uint64_t *counts, uint32_t count, const char *(*name)(uint32_
     }
     return object;
 }
+
+const char *
+admin_get_text(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text == NULL ? "" : text;
+}
+
+struct span
+admin_get_span(const json_t *object, const char *key)
+{
+    return span_from_text(admin_get_text(object, key));
+}

@@ -29,6 +29,10 @@ json_t *admin_time(struct wall time);
 json_t *admin_time_or_null(struct wall at); /* null: 0 */
 json_t *admin_texts(const struct text_list *list);
 
+/* A member that is a text; otherwise "". */
+struct span admin_get_span(const json_t *object, const char *key);
+const char *admin_get_text(const json_t *object, const char *key);
+
 /* {name: count} of those that are not 0. */
 json_t *admin_counts(const uint64_t *counts, uint32_t count, const char *(*name)(uint32_t index));
 

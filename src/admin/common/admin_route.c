@@ -2,6 +2,8 @@
 /* admin_route.c - which route answers a request, and whether the client may use it now. */
 #include "admin/admin.h"
 
+#include <stdio.h>
+
 /* A client that sends nothing for so long has lost its turn. */
 #define TURN_NS (5 * SEC_NS)
 
@@ -71,6 +73,13 @@ may_pass(const struct admin *admin, const struct admin_page *page, const struct 
     bool reads = request->method == HTTP_GET;
     bool needs_change = !reads || page->is_private;
     bool needs_read = access->token_count > 0 && (access->require_token || !request->is_loopback);
+    if (request->via != NULL) {
+        /* The sibling has checked the client's token. */
+        if (!page->for_siblings) {
+            admin_reply_error(call->response, 403, "a sibling cannot ask for this page");
+        }
+        return page->for_siblings;
+    }
     if (page->is_open && !needs_change) {
         return true;
     }
@@ -209,11 +218,15 @@ admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_cou
         return;
     }
     struct http_arguments arguments = { .count = 0 };
+    struct admin_token of_sibling = { .role = CONFIG_ROLE_CHANGE };
+    (void)snprintf(of_sibling.name, sizeof(of_sibling.name), "%s",
+        request->via == NULL ? "" : request->token_name);
     const struct admin_call call = {
         .request = request,
         .arguments = &arguments,
         .response = response,
-        .token = admin_access_find(&admin->access, request->authorization),
+        .token = request->via != NULL ? &of_sibling
+                                      : admin_access_find(&admin->access, request->authorization),
         .now = admin_now(admin),
     };
     if (may_pass(admin, page, &call)) {
@@ -228,7 +241,8 @@ admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_cou
         admin->log != NULL) {
         LOG_INFO(admin->log, "admin.change", LOG_SPAN("path", request->path),
             LOG_TEXT("token", call.token == NULL ? "" : call.token->name),
-            LOG_TEXT("peer", request->peer), LOG_U64("status", response->status));
+            LOG_TEXT("peer", request->peer), LOG_U64("status", response->status),
+            LOG_TEXT("via", request->via == NULL ? "" : request->via));
     }
     if (admin->on_answered != NULL) {
         admin->on_answered(admin, &call);

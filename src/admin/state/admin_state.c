@@ -57,6 +57,8 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
     if (done) {
         stored_changes_restore(state, settings);
         stored_alerts_restore(state, json_object_get(settings, "firing_alerts"), now);
+        admin_siblings_restore(
+            &state->admin->siblings, json_object_get(settings, "siblings"), now.mono);
         stored_events_restore(state);
         stored_history_restore(state, now);
         lost_functions_restore(state);
@@ -199,6 +201,7 @@ admin_state_stop(struct admin_bridge *admin)
     json_decref(state->saved_files);
     json_decref(state->acknowledged);
     json_decref(state->firing_alerts);
+    json_decref(state->siblings);
     json_decref(state->awaited_alerts);
     json_decref(state->event_reasons);
     json_decref(state->policy_actor);

@@ -56,8 +56,8 @@ void admin_state_serve_policy(void *self, const struct admin_call *call);
 #define ADMIN_STATE_PAGES \
     { .path = "/v1/audit", .serve = admin_state_serve_audit }, \
     { .path = "/v1/audit/verify", .serve = admin_state_serve_verify }, \
-    { .path = "/v1/usage", .serve = admin_state_serve_usage }, \
-    { .path = "/v1/usage/recent", .serve = admin_state_serve_recent }, \
+    { .path = "/v1/usage", .serve = admin_state_serve_usage, .for_siblings = true }, \
+    { .path = "/v1/usage/recent", .serve = admin_state_serve_recent, .for_siblings = true }, \
     { .path = "/v1/policy/source", .serve = admin_state_serve_policy }
 /* clang-format on */
 

@@ -34,6 +34,7 @@ struct admin_state {
     json_t
         *awaited_alerts; /* those of them from before the start whose alert has not returned yet */
     json_t *firing_alerts; /* stored_alerts_list() */
+    json_t *siblings;      /* admin_siblings_list() */
     bool is_remote;        /* state_dir is on a network file system */
     bool was_reloaded;     /* the engine gets the new links in its next step */
     bool policies_changed;
@@ -64,9 +65,7 @@ stored_wall(int64_t time_ms)
 
 /* ---- stored_json.c ---- */
 
-/* A member; "" or 0 if there is none of this type. */
-struct span stored_span(const json_t *object, const char *key);
-const char *stored_text(const json_t *object, const char *key);
+/* A member; 0 if there is none of this type. */
 int64_t stored_number(const json_t *object, const char *key);
 
 /* While restoring: the index of the link with a stored name. false: it is not configured. */

@@ -67,13 +67,14 @@ audit_take(struct audit *audit, json_t *members, struct now now)
     bool is_chained = json_object_update(record, members) == 0 && append(audit, record);
     audit->lost += !is_chained;
     const struct log_field fields[] = { LOG_U64("number", is_chained ? audit->number : 0),
-        LOG_TEXT("action", stored_text(members, "action")),
-        LOG_TEXT("subject", stored_text(members, "subject")),
-        LOG_TEXT("outcome", stored_text(members, "outcome")),
-        LOG_TEXT("token", stored_text(members, "token")),
-        LOG_TEXT("certificate", stored_text(members, "certificate")),
-        LOG_TEXT("address", stored_text(members, "address")),
-        LOG_TEXT("author", stored_text(members, "author")),
+        LOG_TEXT("action", admin_get_text(members, "action")),
+        LOG_TEXT("subject", admin_get_text(members, "subject")),
+        LOG_TEXT("outcome", admin_get_text(members, "outcome")),
+        LOG_TEXT("token", admin_get_text(members, "token")),
+        LOG_TEXT("certificate", admin_get_text(members, "certificate")),
+        LOG_TEXT("address", admin_get_text(members, "address")),
+        LOG_TEXT("author", admin_get_text(members, "author")),
+        LOG_TEXT("via", admin_get_text(members, "via")),
         LOG_TEXT("hash", is_chained ? audit->newest.text : "") };
     /* Whatever log.level says, or a reload could hide what follows it. */
     audit->log->write(audit->log->host, LOG_LEVEL_INFO, "audit.record", fields, COUNT_OF(fields));

@@ -126,8 +126,10 @@ audit_sources_attach(struct admin_state *state)
 static json_t *
 describe_actor(const struct admin_call *call)
 {
-    return json_pack("{s:s?,s:o,s:s?}", "token", call->token == NULL ? NULL : call->token->name,
-        "certificate", text_or_null(call->request->client_name), "address", call->request->peer);
+    return json_pack("{s:s?,s:o,s:s?,s:s*}", "token",
+        call->token == NULL ? NULL : call->token->name, "certificate",
+        text_or_null(call->request->client_name), "address", call->request->peer, "via",
+        call->request->via);
 }
 
 /* "/v1/links/eu/disable" is link.disable of eu, "/v1/policy/apply" is policy.apply. */
@@ -137,22 +139,27 @@ describe_action(const struct http_request *request)
     struct span path = printable_cut(request->path, NAME_SHOWN_MAX);
     struct reason action;
     json_t *subject = NULL;
+    json_t *body = request->body.size > HTTP_BODY_SIZE_MAX
+                       ? NULL
+                       : json_loadb((const char *)request->body.data, request->body.size, 0, NULL);
     path = span_after(path, span_starts_with(path, SPAN("/v1/")) ? 4 : 1);
     reason_set(&action, "%.*s", SPAN_ARGS(path));
-    if (span_starts_with(path, SPAN("links/"))) {
-        path = span_after(path, SPAN("links/").size);
+    if (span_starts_with(path, SPAN("links/")) || span_starts_with(path, SPAN("siblings/"))) {
+        struct span noun = span_part(path, 0, span_find(path, '/') - 1);
+        path = span_after(path, noun.size + 2);
         size_t size = span_find(path, '/');
         subject = text_or_null(span_part(path, 0, size));
-        reason_set(&action, "link%.*s", SPAN_ARGS(span_after(path, size)));
+        reason_set(&action, "%.*s%.*s", SPAN_ARGS(noun), SPAN_ARGS(span_after(path, size)));
     } else if (span_is(path, "alerts/acknowledge")) {
-        json_t *body = json_loadb((const char *)request->body.data, request->body.size, 0, NULL);
-        subject = text_or_null(stored_span(body, "alert_id"));
-        json_decref(body);
+        subject = text_or_null(admin_get_span(body, "alert_id"));
     }
     for (char *slash = strchr(action.text, '/'); slash != NULL; slash = strchr(slash, '/')) {
         *slash = '.';
     }
-    return json_pack("{s:o,s:o?}", "action", admin_string(action.text), "subject", subject);
+    json_t *author = text_or_null(admin_get_span(body, "author"));
+    json_decref(body);
+    return json_pack("{s:o,s:o?,s:o}", "action", admin_string(action.text), "subject", subject,
+        "author", author);
 }
 
 /* A request that is complete with its answer. One that is told to try again is not yet an attempt. */
@@ -163,10 +170,10 @@ add_request(struct admin_state *state, const struct admin_call *call, json_t *ac
     json_t *answer = json_loadb((const char *)response->body->data, response->body->size, 0, NULL);
     if (json_object_get(answer, "retry") == NULL) {
         json_t *record = describe_action(call->request);
-        const char *before = stored_text(answer, "state_before");
+        const char *before = admin_get_text(answer, "state_before");
         (void)json_object_set_new(
             record, "outcome", json_string(response->status < 300 ? "applied" : "refused"));
-        (void)json_object_set_new(record, "reason", text_or_null(stored_span(answer, "error")));
+        (void)json_object_set_new(record, "reason", text_or_null(admin_get_span(answer, "error")));
         if (before[0] != '\0') {
             (void)json_object_set_new(
                 record, "difference", json_pack("[s+]", "the link was ", before));
@@ -182,7 +189,10 @@ is_read_only(const struct admin_call *call)
     struct span path = call->request->path;
     uint64_t dry_run = 0;
     bool is_reload = span_is(path, "/v1/reload") && call->response->status < 300;
-    return span_is(path, "/v1/turn/end") || span_is(path, "/v1/policy/diff") ||
+    /* A request that is passed on gets its record at the sibling. */
+    bool is_passed_on =
+        span_starts_with(path, SPAN("/v1/siblings/")) && call->response->stream != NULL;
+    return is_passed_on || span_is(path, "/v1/turn/end") || span_is(path, "/v1/policy/diff") ||
            span_is(path, "/v1/policy/shadow") ||
            (is_reload && admin_query_number(call, "dry_run", 1, &dry_run) && dry_run == 1);
 }

@@ -99,7 +99,7 @@ add_cause(struct reason *message, const struct bridge *bridge, const struct usag
         rejected != NULL && (event == NULL || rejected->number > event->number) ? rejected : event;
     json_t *key = json_loadb((const char *)row->key.text.data, row->key.text.size, 0, NULL);
     const json_t *facts = json_array_get(json_object_get(key, "facts"), 0);
-    const char *origin = stored_text(facts, "origin");
+    const char *origin = admin_get_text(facts, "origin");
     if (!row->is_withdrawn && is_export) {
         reason_add(message, "the far side rejects it");
     } else if (!row->is_withdrawn) {
@@ -216,21 +216,21 @@ restore_row(void *owner, const struct state_value *columns)
     const uint8_t *link_function = memmem(text.data, text.size, ",\"link_function\":", 17);
     const uint8_t *facts = memmem(text.data, text.size, ",\"facts\":", 9);
     const struct span link =
-        stored_span(json, json_object_get(json, "member") == NULL ? "link" : "member");
+        admin_get_span(json, json_object_get(json, "member") == NULL ? "link" : "member");
     struct call_record first = {
         .direction =
-            span_is(stored_span(json, "direction"), "export") ? POLICY_EXPORT : POLICY_IMPORT,
+            span_is(admin_get_span(json, "direction"), "export") ? POLICY_EXPORT : POLICY_IMPORT,
         .started_at = { state->usage.saved.mono.ns - (uint64_t)columns[2].number * MS_NS },
     };
     if (function != NULL && link_function != NULL && facts != NULL && function < link_function &&
-        stored_span(json, "link_function").size > 0 && stored_link(state, link, &first.link)) {
+        admin_get_span(json, "link_function").size > 0 && stored_link(state, link, &first.link)) {
         const struct usage_key key = { .text = text,
             .names_size = (size_t)(facts - text.data),
             .function_size = (size_t)(link_function - text.data),
             .link_size = (size_t)(function - text.data),
             .link = link,
-            .function = stored_span(json, "function"),
-            .link_function = stored_span(json, "link_function"),
+            .function = admin_get_span(json, "function"),
+            .link_function = admin_get_span(json, "link_function"),
             .is_routed = true };
         usage_restore(&state->usage, &first, &key, (uint64_t)columns[1].number,
             (uint64_t)columns[3].number * MS_NS);

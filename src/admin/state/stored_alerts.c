@@ -27,11 +27,11 @@ stored_alerts_restore(struct admin_state *state, const json_t *alerts, struct no
 {
     for (size_t i = 0; i < json_array_size(alerts); i++) {
         const json_t *alert = json_array_get(alerts, i);
-        const struct alert_fault fault = { .rule = stored_span(alert, "rule"),
-            .subject = stored_span(alert, "subject"),
-            .condition = stored_text(alert, "condition"),
-            .severity = stored_text(alert, "severity"),
-            .message = stored_text(alert, "message") };
+        const struct alert_fault fault = { .rule = admin_get_span(alert, "rule"),
+            .subject = admin_get_span(alert, "subject"),
+            .condition = admin_get_text(alert, "condition"),
+            .severity = admin_get_text(alert, "severity"),
+            .message = admin_get_text(alert, "message") };
         alert_book_restore(
             &state->admin->alerts.book, &fault, stored_wall(stored_number(alert, "fired_at")), now);
     }

@@ -126,6 +126,7 @@ stored_changes_scan(struct admin_state *state, struct now now)
     update(state, &state->disabled_links, list_disabled(state));
     update(state, &state->acknowledged, list_acknowledged(state));
     update(state, &state->firing_alerts, stored_alerts_list(state, false));
+    update(state, &state->siblings, admin_siblings_list(&state->admin->siblings));
     state->changed += state->policies_changed || json_array_size(state->audit.unsaved) > 0;
 }
 
@@ -140,6 +141,7 @@ collect_changes(struct admin_state *state)
     stored_put(batch, STATE_PUT_SETTING, "disabled_links", json_incref(state->disabled_links));
     stored_put(batch, STATE_PUT_SETTING, "acknowledged_alerts", json_incref(state->acknowledged));
     stored_put(batch, STATE_PUT_SETTING, "firing_alerts", stored_alerts_list(state, true));
+    stored_put(batch, STATE_PUT_SETTING, "siblings", json_incref(state->siblings));
     audit_save(&state->audit, batch);
     if (state->policies_changed) {
         stored_policies_save(state, batch);

@@ -103,7 +103,7 @@ restore_function_event(struct bridge *bridge, enum rib_event_kind kind,
         .rule_id = common->rule,
         .rule_reason = common->text,
         .age_ns = (uint64_t)stored_number(json, "age_ns"),
-        .renamed_to = stored_span(json, "renamed_to"),
+        .renamed_to = admin_get_span(json, "renamed_to"),
     };
     for (uint32_t reason = 0; reason < PRUNE_REASON_COUNT; reason++) {
         event.reason = (enum prune_reason)reason;
@@ -121,7 +121,7 @@ keep_reason(struct admin_state *state, const char *reason)
     if (json_object_get(state->event_reasons, reason) == NULL) {
         (void)json_object_set_new(state->event_reasons, reason, json_string(reason));
     }
-    return stored_text(state->event_reasons, reason);
+    return admin_get_text(state->event_reasons, reason);
 }
 
 static void
@@ -132,18 +132,18 @@ restore_event(void *owner, const struct state_value *columns)
     struct bridge_event event = {
         .at = stored_wall(columns[1].number),
         .link = BRIDGE_EVENT_NO_LINK,
-        .reason = keep_reason(state, stored_text(json, "reason")),
-        .text = stored_span(json, "text"),
+        .reason = keep_reason(state, admin_get_text(json, "reason")),
+        .text = admin_get_span(json, "text"),
         .will = (enum bridge_event_will)stored_number(json, "by"),
         .direction = stored_number(json, "import") == 0 ? POLICY_EXPORT : POLICY_IMPORT,
-        .function = stored_span(json, "function"),
-        .rule = stored_span(json, "rule"),
-        .hop = stored_span(json, "hop"),
+        .function = admin_get_span(json, "function"),
+        .rule = admin_get_span(json, "rule"),
+        .hop = admin_get_span(json, "hop"),
         .code = (enum call_code)stored_number(json, "code"),
         .took_ns = (uint64_t)stored_number(json, "took_ns"),
         .more = (uint64_t)stored_number(json, "more"),
     };
-    struct span link = stored_span(json, "link");
+    struct span link = admin_get_span(json, "link");
     bool is_wanted = json != NULL && (link.size == 0 || stored_link(state, link, &event.link));
     uint32_t kind = 0;
     while (kind < ADMIN_EVENT_KIND_COUNT && !span_is(columns[0].bytes, admin_event_kinds[kind])) {

@@ -4,19 +4,6 @@
 
 #include "admin/state/admin_state_parts.h"
 
-const char *
-stored_text(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text == NULL ? "" : text;
-}
-
-struct span
-stored_span(const json_t *object, const char *key)
-{
-    return span_from_text(stored_text(object, key));
-}
-
 int64_t
 stored_number(const json_t *object, const char *key)
 {

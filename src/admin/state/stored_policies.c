@@ -162,7 +162,7 @@ find_entry(const struct restoring *restoring, const json_t *links, size_t index)
 {
     const struct policy_set_link *link = &restoring->configured->bridge->links[index];
     const json_t *entry = json_object_get(links, link->name);
-    const char *federation = stored_text(entry, "federation");
+    const char *federation = admin_get_text(entry, "federation");
     return federation[0] == '\0' || strcmp(federation, link->federation) == 0 ? entry : NULL;
 }
 
@@ -172,7 +172,7 @@ find_file(struct restoring *restoring, const json_t *version, size_t link)
 {
     const char *name = restoring->configured->bridge->links[link].name;
     const json_t *entry = find_entry(restoring, json_object_get(version, "links"), link);
-    const char *digest = stored_text(entry, "digest");
+    const char *digest = admin_get_text(entry, "digest");
     struct policy_file *file = restoring->configured->of_link[link];
     if (entry == NULL || find_entry(restoring, restoring->links, link) == NULL) {
         if (restoring->configured->bridge->links[link].group == NULL) {
@@ -192,7 +192,7 @@ find_file(struct restoring *restoring, const json_t *version, size_t link)
             return file;
         }
     }
-    file = load_file(restoring, stored_text(entry, "file"), digest);
+    file = load_file(restoring, admin_get_text(entry, "file"), digest);
     if (file == NULL) {
         LOG_ERROR(restoring->state->log, "policy.not_restored", LOG_TEXT("link", name),
             LOG_U64("version", (uint64_t)stored_number(version, "number")),
@@ -207,10 +207,10 @@ read_version(struct restoring *restoring, const json_t *json, struct policy_vers
 {
     version->number = (uint32_t)stored_number(json, "number");
     version->applied_at = stored_wall(stored_number(json, "at"));
-    (void)snprintf(version->author, sizeof(version->author), "%s", stored_text(json, "author"));
+    (void)snprintf(version->author, sizeof(version->author), "%s", admin_get_text(json, "author"));
     for (enum policy_origin origin = POLICY_ORIGIN_START; origin <= POLICY_ORIGIN_ROLLBACK;
          origin++) {
-        if (span_is(stored_span(json, "origin"), policy_origin_name(origin))) {
+        if (span_is(admin_get_span(json, "origin"), policy_origin_name(origin))) {
             version->origin = origin;
         }
     }
@@ -233,9 +233,9 @@ hold_absent_links(const struct restoring *restoring, const json_t *version)
         bool is_there = stored_link(restoring->state, span_from_text(name), &link) &&
                         find_entry(restoring, restoring->links, link) != NULL;
         if (used != NULL && !is_there &&
-            strcmp(stored_text(used, "digest"), stored_text(files, "digest")) != 0) {
+            strcmp(admin_get_text(used, "digest"), admin_get_text(files, "digest")) != 0) {
             (void)stored_add_link(
-                restoring->state->absent_links, name, stored_text(files, "federation"));
+                restoring->state->absent_links, name, admin_get_text(files, "federation"));
         }
     }
 }
@@ -261,7 +261,7 @@ read_versions(struct restoring *restoring, const json_t *settings)
     hold_absent_links(restoring, json_object_get(settings, "policy.pending"));
     for (size_t i = 0; i < restoring->configured->bridge->link_count; i++) {
         const json_t *entry = find_entry(restoring, restoring->links, i);
-        const char *digest = stored_text(entry, "digest");
+        const char *digest = admin_get_text(entry, "digest");
         stored->files_changed[i] =
             entry == NULL || strcmp(digest, policy_digest(restoring->configured->of_link[i])) != 0;
         stored->has_new_policy |= entry == NULL && restoring->configured->of_link[i] != NULL &&
@@ -280,7 +280,7 @@ read_pending(struct restoring *restoring, const json_t *json, struct now now)
     /* A wall clock that was set back must not extend the wait. After a reboot such a step has an unknown size, so the wait ends. */
     const struct wall saved_at = stored_wall(stored_number(json, "saved_at"));
     const struct instant saved = { (uint64_t)stored_number(json, "saved_ns") };
-    const char *boot = stored_text(json, "boot");
+    const char *boot = admin_get_text(json, "boot");
     bool is_same_boot = boot[0] != '\0' && strcmp(boot, boot_id().text) == 0;
     const struct wall steady =
         wall_after(saved_at, is_same_boot ? instant_between(saved, now.mono) : 0);

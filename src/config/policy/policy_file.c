@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/hash.h"
+
 /* The size limit of the example that is reported for a broken policy assert. */
 #define EXAMPLE_SIZE_MAX ((size_t)64 * 1024)
 
@@ -19,13 +21,31 @@ measure(struct policy_file *file)
     }
 }
 
+/* The order of items counts; the order of keys does not. `seed` stands for the place of the node. */
+static uint64_t
+hash_node(const struct yaml_node *node, uint64_t seed)
+{
+    uint64_t hash = hash_bytes(&(struct hash_key){ .k0 = seed }, span_from_text(node->text));
+    for (const struct yaml_node *item = node->first; item != NULL; item = item->next) {
+        const struct hash_key place = { seed, item->key == NULL ? item->position + 1 : 0 };
+        const char *key = item->key == NULL ? "" : item->key->text;
+        if (node->parent != NULL || strcmp(key, "define") == 0 || strcmp(key, "export") == 0 ||
+            strcmp(key, "import") == 0) {
+            hash += hash_node(item, hash_bytes(&place, span_from_text(key)));
+        }
+    }
+    return hash;
+}
+
 /* The digest is chained over the texts in the order of `include`. */
 static void
 write_digest(struct policy_file *file)
 {
     sha256_write(yaml_doc_text(file->loaded->doc), file->digest);
+    file->rules_hash = hash_node(yaml_doc_root(file->loaded->doc), 0);
     for (size_t i = 0; i < file->loaded->included_count; i++) {
         char both[2][SHA256_TEXT_SIZE];
+        file->rules_hash += hash_node(yaml_doc_root(file->loaded->included[i]), i + 1);
         memcpy(both[0], file->digest, sizeof(both[0]));
         sha256_write(yaml_doc_text(file->loaded->included[i]), both[1]);
         sha256_write(span_from(both, sizeof(both)), file->digest);

@@ -11,6 +11,9 @@
 #include <string.h>
 #include <time.h>
 
+#include <pwd.h>
+#include <unistd.h>
+
 #include "base/build_info.h"
 #include "base/instant.h"
 #include "base/printable.h"
@@ -92,6 +95,9 @@ take_common(struct ctl *ctl, const struct options *options, int code)
         return CTL_COMMON_TAKEN;
     case 'w':
         ctl->watch = true;
+        return CTL_COMMON_TAKEN;
+    case CTL_OPTION_ALL:
+        ctl->all = true;
         return CTL_COMMON_TAKEN;
     case 'T':
         ctl->token_file = options->value;
@@ -306,4 +312,31 @@ ctl_sleep(uint64_t duration_ns)
     struct timespec time = { .tv_sec = (time_t)(duration_ns / SEC_NS),
         .tv_nsec = (long)(duration_ns % SEC_NS) };
     (void)nanosleep(&time, NULL);
+}
+
+void
+ctl_write_author(char *author, size_t size)
+{
+    char host[256] = "";
+    const char *user = ctl_setting(NULL, "USER");
+    const struct passwd *entry = user == NULL ? getpwuid(geteuid()) : NULL;
+    user = entry != NULL ? entry->pw_name : user != NULL ? user : "unknown";
+    if (snprintf(author, size, "%s@%s", user,
+            gethostname(host, sizeof(host) - 1) == 0 ? host : "unknown") < 0) {
+        author[0] = '\0';
+    }
+}
+
+void
+ctl_print_line(const char *format, ...)
+{
+    char *line = NULL;
+    va_list arguments;
+    va_start(arguments, format);
+    if (vasprintf(&line, format, arguments) >= 0) {
+        ctl_print_text(line);
+        free(line);
+    }
+    va_end(arguments);
+    (void)putchar('\n');
 }

@@ -31,7 +31,11 @@ struct ctl {
     bool json;            /* -o json or lines */
     bool lines;           /* -o lines: each item of a list by itself */
     bool watch;           /* --watch, of verbs that have it */
-    const char *program;  /* "mpregctl links" */
+    bool all;             /* --all, likewise */
+    const char
+        *sibling; /* the address of a sibling to which the bridge passes requests on; or NULL */
+    struct json_t *bridges; /* with --all, while a view is shown: the array of /v1/siblings */
+    const char *program;    /* "mpregctl links" */
     const struct command *command;               /* its row in the table */
     const struct command_option *common_options; /* of every verb */
     bool quiet;                                  /* say nothing when something fails */
@@ -63,11 +67,17 @@ int ctl_value_fault(
 /* On stdout; texts may come from anybody, and are made printable (base/printable.h). */
 void ctl_print_text(const char *text);
 
+/* One line on stdout, made printable as by ctl_print_text(). */
+void ctl_print_line(const char *format, ...) PRINTF(1);
+
 /* "3h12m", "4.2s", "850us": two units at most. */
 struct ctl_duration {
     char text[32];
 };
 struct ctl_duration ctl_duration(double seconds);
+
+/* "user@host", who runs this program; cut to `size`. */
+void ctl_write_author(char *author, size_t size);
 
 /* Between two questions to a program that runs. */
 void ctl_sleep(uint64_t duration_ns);

@@ -76,7 +76,9 @@ make_url(struct ask *ask, const char *path, const char *query)
     bool has_scheme = strstr(base, "://") != NULL;
     int base_size =
         snprintf(ask->base, sizeof(ask->base), "%s%.*s", has_scheme ? "" : scheme, (int)size, base);
-    int url_size = snprintf(ask->url, sizeof(ask->url), "%s%s%s%s", ask->base, path,
+    const char *sibling = ask->ctl->sibling;
+    int url_size = snprintf(ask->url, sizeof(ask->url), "%s%s%s%s%s%s", ask->base,
+        sibling == NULL ? "" : "/v1/siblings/", sibling == NULL ? "" : sibling, path,
         query == NULL ? "" : "?", query == NULL ? "" : query);
     if (base_size < 0 || (size_t)base_size >= sizeof(ask->base) || url_size < 0 ||
         (size_t)url_size >= sizeof(ask->url)) {
@@ -266,7 +268,7 @@ read_answer(struct ask *ask)
         json_decref(json);
         return NULL;
     }
-    const json_t *stored = json_object_get(json, "stored");
+    const json_t *stored = ask->ctl->sibling == NULL ? json_object_get(json, "stored") : NULL;
     is_stored_change = is_stored_change || (stored != NULL && ask->sent != NULL);
     if (is_stored_change && stored != NULL) {
         reason_set(&not_stored, "%s", ctl_text(json, "not_stored"));

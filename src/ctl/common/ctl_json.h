@@ -7,6 +7,13 @@
 
 #include <jansson.h>
 
+/* `item_` walks a JSON array; anything else has no items. */
+#define CTL_EACH(item_, array_)                                                                    \
+    for (const json_t *item_##_all = (array_), *item_ = NULL; item_##_all != NULL;                 \
+         item_##_all = NULL)                                                                       \
+        for (size_t item_##_at = 0; (item_ = json_array_get(item_##_all, item_##_at)) != NULL;     \
+             item_##_at++)
+
 /* A line of JSON on stdout. Takes `json`, which may be NULL: then nothing. */
 void ctl_print_json(json_t *json);
 

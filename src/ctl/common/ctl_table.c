@@ -140,7 +140,7 @@ narrow(const struct ctl_table *table, struct layout *layout, size_t width)
 static struct layout
 make_layout(const struct ctl_table *table, size_t width)
 {
-    struct layout layout = { .last = table->column_count - 1 };
+    struct layout layout = { .hidden[0] = table->omits_first, .last = table->column_count - 1 };
     memcpy(layout.widths, table->widths, sizeof(layout.widths));
     if (table->last_width > 0 && table->last_width < table->widths[layout.last] &&
         table->ranks[layout.last] == 0) {
@@ -234,7 +234,7 @@ tell_hidden(const struct ctl_table *table, const struct ctl_screen *screen,
     static const char head[] = "not shown (--wide):";
     size_t at = 0;
     (void)fputs(ctl_tone_begin(screen, CTL_TONE_FAINT), out);
-    for (size_t i = 0; i < table->column_count; i++) {
+    for (size_t i = table->omits_first; i < table->column_count; i++) {
         if (!layout->hidden[i]) {
             continue;
         }

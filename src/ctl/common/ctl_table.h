@@ -34,7 +34,8 @@ struct ctl_table {
     size_t state_column; /* plus 1: it is coloured (ctl_tone_of_state()) */
     size_t
         last_width; /* the last column, if its rank is 0, is wrapped to this width before others are left out; 0: it is not */
-    bool clips;     /* texts are cut instead of wrapped, so that each row takes one line */
+    bool omits_first; /* the first column is not printed */
+    bool clips;       /* texts are cut instead of wrapped, so that each row takes one line */
 };
 
 /* `heads` has column_count texts. */

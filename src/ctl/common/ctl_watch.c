@@ -6,6 +6,7 @@
 
 #include "base/instant.h"
 #include "ctl/common/ctl_screen.h"
+#include "ctl/common/ctl_siblings.h"
 #include "ctl/common/ctl_terminal.h"
 
 /* One write a picture, so that it does not flicker. */
@@ -26,7 +27,7 @@ ctl_watch(struct ctl *ctl, const struct ctl_view *view)
         } else if (i > 0 && !ctl->json) {
             (void)fputc('\n', stdout);
         }
-        code = view->show(ctl, view->owner);
+        code = ctl_siblings_show(ctl, view->show, view->owner);
         (void)fflush(stdout);
         if (code == APP_FAILED && !is_terminal) {
             break;
@@ -39,5 +40,5 @@ int
 ctl_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), void *owner)
 {
     const struct ctl_view view = { .owner = owner, .show = show };
-    return ctl->watch ? ctl_watch(ctl, &view) : show(ctl, owner);
+    return ctl->watch ? ctl_watch(ctl, &view) : ctl_siblings_show(ctl, show, owner);
 }

@@ -9,9 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <pwd.h>
-#include <unistd.h>
-
 #include "ctl/common/ctl_http.h"
 #include "ctl/policy/ctl_policy_differences.h"
 #include "host/loop/log_sink.h"
@@ -27,31 +24,13 @@
 
 /* ---- The command line ---- */
 
-static const char *
-user_name(void)
-{
-    const char *user = getenv("USER");
-    const struct passwd *entry = user == NULL || user[0] == '\0' ? getpwuid(geteuid()) : NULL;
-    if (entry != NULL) {
-        return entry->pw_name;
-    }
-    return user == NULL || user[0] == '\0' ? "unknown" : user;
-}
-
 static void
 set_author(struct ctl_policy_change *change, const char *name)
 {
-    char host[256] = "";
-    if (name != NULL) {
+    if (name == NULL) {
+        ctl_write_author(change->author, sizeof(change->author));
+    } else {
         (void)snprintf(change->author, sizeof(change->author), "%s", name);
-        return;
-    }
-    if (gethostname(host, sizeof(host) - 1) != 0) {
-        (void)snprintf(host, sizeof(host), "unknown");
-    }
-    /* Cut when it is long. */
-    if (snprintf(change->author, sizeof(change->author), "%s@%s", user_name(), host) < 0) {
-        change->author[0] = '\0';
     }
 }
 

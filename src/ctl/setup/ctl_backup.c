@@ -154,7 +154,7 @@ add_own_identity(struct backup *backup)
 
 /* The sibling's intermediate authority is kept in authority/NAME, so that each bundle has the same one until the root changes. */
 static bool
-add_sibling_authority(struct backup *backup)
+add_sibling_authority(struct backup *backup, const char *identity)
 {
     struct peering *peer = backup->peer;
     struct reason name;
@@ -168,6 +168,7 @@ add_sibling_authority(struct backup *backup)
     const struct tls_issue_request request = { .ca_cert_file = root.text,
         .ca_key_file = root_key.text,
         .name = subject.text,
+        .uri = strchr(identity, ':') == NULL ? NULL : identity, /* siblings refuse it otherwise */
         .now = log_sink_now().wall,
         .is_authority = true,
         .files = { .cert_file = cert.text, .key_file = key.text, .force = true } };
@@ -213,7 +214,7 @@ add_sibling_identity(struct backup *backup)
         backup->bundle.head, json_pack("{s:s,s:s,s:o*}", "sibling", peer->sibling, "identity",
                                  identity.text, "key", describe(config->tls.key_file)));
     return add(backup, BUNDLE_ROOT, config->tls.cert_file, peering_string(&peer->text)) &&
-           add_sibling_authority(backup);
+           add_sibling_authority(backup, identity.text);
 }
 
 /* A sibling starts with our disabled links, and with no other state. */

@@ -87,6 +87,7 @@ void doctor_look_at_policies(struct doctor *doctor);
 /* Functions that the running bridge exports although its operator hardly meant it to; once for each policy file. */
 void doctor_look_at_exports(struct doctor *doctor);
 void doctor_look_at_state(struct doctor *doctor);
+void doctor_look_at_siblings(struct doctor *doctor);
 void doctor_look_at_paths(struct doctor *doctor);
 void doctor_look_at_alerts(struct doctor *doctor);
 void doctor_look_at_calls(struct doctor *doctor);

@@ -127,7 +127,7 @@ doctor_look_at_paths(struct doctor *doctor)
     }
 }
 
-/* Other parts of the doctor report links, ending certificates and the disk. */
+/* Other parts of the doctor report links, ending certificates, siblings and the disk. */
 static void
 look_at_alert(struct doctor *doctor, const json_t *alert)
 {
@@ -138,6 +138,7 @@ look_at_alert(struct doctor *doctor, const json_t *alert)
                            ? directory != NULL && file_system_is_remote(directory)
                            : strcmp(condition, "link_down") == 0 ||
                                  strcmp(condition, "disk") == 0 ||
+                                 strcmp(condition, "siblings") == 0 ||
                                  (strcmp(condition, "certificate") == 0 &&
                                      strcmp(rule, "certificate-refused") != 0);
     struct reason help;
@@ -165,6 +166,29 @@ doctor_look_at_alerts(struct doctor *doctor)
         ctl_text(webhook, "fault")[0] != '\0') {
         doctor_find(doctor, DOCTOR_FAULT, "correct alerts.webhook, or start its receiver",
             "alerts do not reach the webhook: %s", ctl_text(webhook, "fault"));
+    }
+    json_decref(answer);
+}
+
+void
+doctor_look_at_siblings(struct doctor *doctor)
+{
+    json_t *answer = doctor->status == NULL ? NULL : doctor_ask(doctor, "/v1/siblings?fresh=1");
+    doctor_begin(doctor, "siblings");
+    CTL_EACH (bridge, json_object_get(answer, "bridges")) {
+        if (json_object_get(bridge, "error") != NULL) {
+            doctor_find(doctor, DOCTOR_WARNING,
+                "if it is gone for good: mpregctl status --forget BRIDGE", "%s cannot be asked: %s",
+                ctl_text(bridge, "bridge"), ctl_text(bridge, "error"));
+        } else if (bridge_at > 0) {
+            doctor_find(doctor, DOCTOR_OK, NULL, "%s answers", ctl_text(bridge, "bridge"));
+        }
+    }
+    CTL_EACH (item, json_object_get(answer, "differences")) {
+        doctor_find(doctor, DOCTOR_WARNING,
+            "give all bridges the same files and reload them; for a block: mpregctl link "
+            "disable|enable NAME --all",
+            "%s", ctl_text(item, "message"));
     }
     json_decref(answer);
 }

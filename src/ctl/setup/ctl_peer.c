@@ -6,6 +6,7 @@
 
 #include <unistd.h>
 
+#include "ctl/ctl_commands.h"
 #include "ctl/setup/ctl_bundle.h"
 #include "ctl/setup/ctl_init.h"
 
@@ -154,6 +155,9 @@ read_options(struct peering *peer, struct options *line, int *exit_code)
         if (*exit_code != APP_OK) {
             return false;
         }
+    }
+    if (*exit_code == OPTIONS_END && peer->files_only && peer->ctl->all) {
+        *exit_code = options_fault(line, "--all needs the running bridge; leave out --files-only");
     }
     if (*exit_code == OPTIONS_END && wanted != NULL && peer->argument == NULL) {
         *exit_code = options_fault(line, "%s is missing", wanted);
@@ -314,6 +318,14 @@ const struct command_option ctl_restore_options[] = {
     { .name = NULL },
 };
 
+static const struct command_option remove_options[] = {
+    CTL_ALL_OPTION(
+        "also disable the partner on all other bridges; exit code 2: one has not done it"),
+    FILES_ONLY_OPTION,
+    CONFIG_OPTION,
+    { .name = NULL },
+};
+
 const struct command ctl_peer_verbs[] = {
     { .name = "invite",
         .usage = "[OPTION]... FEDERATION",
@@ -355,7 +367,7 @@ const struct command ctl_peer_verbs[] = {
         .summary = "end a partnership, or withdraw an invitation",
         .text =
             "Takes the link out of peers_dir and reloads the bridge. Its files are kept in NAME.d.",
-        .options = config_options,
+        .options = remove_options,
         .arguments = { { "NAME", COMMAND_LINK, NULL } },
         .run = ctl_peer_run },
     { .name = NULL },

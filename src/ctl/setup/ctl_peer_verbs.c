@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "ctl/common/ctl_http.h"
+#include "ctl/common/ctl_siblings.h"
 #include "ctl/common/ctl_table.h"
 #include "ctl/setup/ctl_peer.h"
 #include "host/tls/tls_issue.h"
@@ -270,14 +271,23 @@ peering_remove(struct peering *peer)
     (void)unlink(peering_path(peer, name, PEERING_PENDING).text);
     (void)unlink(peering_path(peer, name, PEERING_SENT_UPDATE).text);
     retire_card(peer, name);
-    if (peer->ctl->json) {
-        ctl_print_json(json_pack(
-            "{s:b,s:s,s:b}", "ok", 1, "peer", name, "in_effect", result == PEERING_RELOADED));
-    } else {
+    json_t *output =
+        json_pack("{s:b,s:s,s:b}", "ok", 1, "peer", name, "in_effect", result == PEERING_RELOADED);
+    if (!peer->ctl->json) {
         (void)printf("%s is removed. Its files are kept in %s.\n%s", name, folder.text,
             result == PEERING_RELOADED ? ""
             : peer->files_only         ? PEERING_FILES_ONLY_TEXT
                                        : PEERING_NOT_RUNNING_TEXT);
     }
-    return result == PEERING_RELOADED || peer->files_only ? APP_OK : APP_DIFFERENT;
+    struct ctl_local local;
+    const struct ctl_block block = { "disable", name, link == NULL ? NULL : link->federation,
+        false };
+    int code = peer->files_only ? APP_OK : APP_DIFFERENT;
+    if (result == PEERING_RELOADED) {
+        bool asks = !peer->files_only && ctl_local_init(&local, peer->ctl, &peer->config->admin);
+        code = asks ? ctl_siblings_block(&local.ctl, &block, output) : APP_OK;
+    }
+    ctl_print_json(peer->ctl->json && code != APP_FAILED ? json_incref(output) : NULL);
+    json_decref(output);
+    return code;
 }

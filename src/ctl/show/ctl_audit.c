@@ -22,6 +22,7 @@ print_record(const json_t *record)
     print_member(record, "  token=", "token");
     print_member(record, "  certificate=", "certificate");
     print_member(record, "  address=", "address");
+    print_member(record, "  via=", "via");
     /* The client chooses the author, who must not pass for one of the members above. */
     print_member(record, "\n     author: ", "author");
     print_member(record, "\n     reason: ", "reason");

@@ -60,43 +60,52 @@ say_state(const char *verb, const char *state)
     return is_new ? "enabled and not connected yet" : state;
 }
 
-/* What the link is now. Whoever asks in a second connection asks after the bridge has done it. */
-static int
-show(const struct ctl *ctl, const char *verb, const char *name)
+/* Change a link of this bridge, and tell what it is now: a second connection asks after the bridge has done it. NULL: reported. */
+static json_t *
+change(const struct ctl *ctl, const char *verb, const char *name, struct reason *federation)
 {
-    json_t *answer = ctl_get(ctl, "/v1/links", NULL);
+    json_t *taken = ctl_post_link_verb(ctl, name, verb);
+    json_t *answer = taken == NULL ? NULL : ctl_get(ctl, "/v1/links", NULL);
     const json_t *link = find_link(answer, name);
-    if (link == NULL) {
-        json_decref(answer);
-        return APP_FAILED;
-    }
-    const json_t *functions = json_object_get(link, "functions");
-    if (ctl->json) {
-        ctl_print_json(json_pack("{s:b,s:s,s:s,s:o}", "ok", true, "link", name, "state",
-            ctl_text(link, "state"), "imported", json_integer(ctl_integer(functions, "imported"))));
-    } else {
+    json_int_t imported = ctl_integer(json_object_get(link, "functions"), "imported");
+    json_t *output = link == NULL ? NULL
+                                  : json_pack("{s:b,s:s,s:s,s:I}", "ok", true, "link", name,
+                                        "state", ctl_text(link, "state"), "imported", imported);
+    if (link != NULL && !ctl->json) {
         (void)printf("link %s is %s, functions imported: %" JSON_INTEGER_FORMAT "\n", name,
-            say_state(verb, ctl_text(link, "state")), ctl_integer(functions, "imported"));
+            say_state(verb, ctl_text(link, "state")), imported);
     }
+    reason_set(federation, "%s", ctl_text(link, "federation"));
+    json_decref(taken);
     json_decref(answer);
-    return APP_OK;
+    return output;
 }
 
-/* argv[0] is the verb, as the bridge knows it. */
+/* argv[0] is the verb, as the bridge knows it. With --all, the link may exist on siblings only. */
 int
 ctl_link_change(struct ctl *ctl, int argc, char **argv)
 {
     int code = APP_OK;
+    struct reason federation;
     const char *name = read_name(ctl, argc, argv, &code);
     if (name == NULL) {
         return code;
     }
-    json_t *answer = ctl_post(ctl, ctl_cell("/v1/links/%s/%s", name, argv[0]).text, json_object());
-    if (answer == NULL) {
-        return APP_FAILED;
+    json_t *links = ctl->all ? ctl_get(ctl, "/v1/links", NULL) : NULL;
+    bool is_here = links == NULL || find_link(links, name) != NULL;
+    json_t *output = ctl->all && links == NULL ? NULL
+                     : is_here                 ? change(ctl, argv[0], name, &federation)
+                                               : json_pack("{s:b,s:s}", "ok", true, "link", name);
+    const struct ctl_block block = { argv[0], name, is_here ? federation.text : NULL, is_here };
+    code = output == NULL                            ? APP_FAILED
+           : command_has_option(ctl->command, "all") ? ctl_siblings_block(ctl, &block, output)
+                                                     : APP_OK;
+    if (ctl->json && code != APP_FAILED) {
+        ctl_print_json(json_incref(output));
     }
-    json_decref(answer);
-    return show(ctl, argv[0], name);
+    json_decref(output);
+    json_decref(links);
+    return code;
 }
 
 int

@@ -82,7 +82,7 @@ add_row(struct ctl_table *table, const json_t *link)
     const json_t *functions = json_object_get(link, "functions");
     const json_t *routes = json_object_get(link, "table");
     const struct ctl_calls calls = ctl_calls_of(link);
-    CTL_ROW(table, ctl_text(link, "name"), ctl_text(link, "federation"),
+    CTL_ROW(table, ctl_text(link, "bridge"), ctl_text(link, "name"), ctl_text(link, "federation"),
         ctl_text(link, "far_bridge"), state_of(link).text,
         ctl_seconds(session, "uptime_seconds").text, availability_in(health).text,
         ctl_seconds(health, "rtt_smoothed_seconds").text, offset_in(health).text,
@@ -104,19 +104,20 @@ add_row(struct ctl_table *table, const json_t *link)
 static void
 print_links(const json_t *answer)
 {
-    static const char *const heads[] = { "LINK", "FEDERATION", "FAR BRIDGE", "STATE", "FOR",
-        "UP 5m/1h/24h", "RTT", "CLOCK", "FLAPS", "DAMPED", "EXPORTED", "DENIED", "IMPORTED",
+    static const char *const heads[] = { "BRIDGE", "LINK", "FEDERATION", "FAR BRIDGE", "STATE",
+        "FOR", "UP 5m/1h/24h", "RTT", "CLOCK", "FLAPS", "DAMPED", "EXPORTED", "DENIED", "IMPORTED",
         "STALE", "REJECTED", "OUT Mbit/s", "IN Mbit/s", "QUEUE ms", "COMPRESSION", "RETRANS",
         "FAILED", "REFUSED", "LAST END" };
     /* What an 80 column terminal keeps: name, state, availability, round trip, functions both ways. */
     bool is_wide = ctl_screen_of(stdout).width >= WIDE_SCREEN;
-    uint8_t ranks[] = { 0, 11, 12, 0, 9, 1, is_wide ? 0 : 2, 18, 14, 13, 0, 10, 0, 4, 3, 7, 8, 6,
+    uint8_t ranks[] = { 0, 0, 11, 12, 0, 9, 1, is_wide ? 0 : 2, 18, 14, 13, 0, 10, 0, 4, 3, 7, 8, 6,
         17, 16, is_wide ? 0 : 15, is_wide ? 0 : 5, 15 };
     static_assert(COUNT_OF(ranks) == COUNT_OF(heads), "one a column");
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.ranks = ranks;
-    table.state_column = 4;
+    table.state_column = 5;
+    table.omits_first = json_object_get(answer, "bridges") == NULL;
     table.last_width = is_wide ? LAST_END_WIDTH : 0;
     CTL_EACH (link, json_object_get(answer, "links")) {
         if (strcmp(ctl_link_state(link), "unused") == 0) {
@@ -131,7 +132,8 @@ print_links(const json_t *answer)
     CTL_EACH (link, json_object_get(answer, "links")) {
         const char *remedy = ctl_text(json_object_get(link, "session"), "remedy");
         if (remedy[0] != '\0' && strcmp(ctl_link_state(link), "unused") != 0) {
-            ctl_print_line("%s: %s", ctl_text(link, "name"), remedy);
+            ctl_print_line("%s%s%s: %s", ctl_text(link, "name"), table.omits_first ? "" : " on ",
+                ctl_text(link, "bridge"), remedy);
         }
     }
 }
@@ -140,7 +142,7 @@ static int
 show(struct ctl *ctl, void *owner)
 {
     (void)owner;
-    return ctl_present(ctl, ctl_get(ctl, "/v1/links", NULL), "links", print_links);
+    return ctl_present(ctl, ctl_gather(ctl, "/v1/links", NULL), "links", print_links);
 }
 
 int

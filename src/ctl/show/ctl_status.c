@@ -127,16 +127,43 @@ print_status(const json_t *status)
     print_nodes(status);
 }
 
+static void
+print_all(const json_t *answer)
+{
+    CTL_EACH (bridge, json_object_get(answer, "bridges")) {
+        if (json_object_get(bridge, "status") != NULL) {
+            print_status(json_object_get(bridge, "status"));
+            (void)putchar('\n');
+        }
+    }
+}
+
 static int
 show(struct ctl *ctl, void *owner)
 {
     (void)owner;
-    return ctl_present(ctl, ctl_get(ctl, "/v1/status", NULL), NULL, print_status);
+    if (!ctl->all) {
+        return ctl_present(ctl, ctl_get(ctl, "/v1/status", NULL), NULL, print_status);
+    }
+    for (size_t i = 0; i < json_array_size(ctl->bridges); i++) {
+        json_t *bridge = json_array_get(ctl->bridges, i);
+        (void)json_object_set_new(
+            bridge, "status", ctl_siblings_get(ctl, bridge, "/v1/status", NULL));
+    }
+    return ctl_present(ctl, json_pack("{s:O}", "bridges", ctl->bridges), "bridges", print_all);
 }
 
 int
 ctl_status(struct ctl *ctl, int argc, char **argv)
 {
+    struct options line = ctl_read(ctl, argc, argv);
+    const char *gone = NULL;
     int code = APP_OK;
-    return ctl_read_no_arguments(ctl, argc, argv, &code) ? ctl_show(ctl, show, NULL) : code;
+    while (ctl_next_option(ctl, &line, &code)) {
+        gone = line.value;
+    }
+    if (code == OPTIONS_END && gone != NULL && !ctl_siblings_forget(ctl, gone)) {
+        return APP_FAILED;
+    }
+    return code == OPTIONS_END ? ctl_show(ctl, show, NULL) : code;
 }

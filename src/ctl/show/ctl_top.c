@@ -59,14 +59,14 @@ find(const json_t *list, const json_t *like, const char *const *keys, size_t key
 static void
 add_link(struct ctl_table *table, const json_t *before, const json_t *link, double seconds)
 {
-    static const char *const keys[] = { "name" };
+    static const char *const keys[] = { "name", "bridge" };
     const json_t *old = find(before, link, keys, COUNT_OF(keys));
     double known = old == NULL ? 0 : seconds;
     const json_t *functions = json_object_get(link, "functions");
     const json_t *health = json_object_get(link, "health");
     const struct ctl_calls then = ctl_calls_of(old);
     const struct ctl_calls calls = ctl_calls_of(link);
-    CTL_ROW(table, ctl_text(link, "name"), ctl_text(link, "state"),
+    CTL_ROW(table, ctl_text(link, "bridge"), ctl_text(link, "name"), ctl_text(link, "state"),
         ctl_cell("%.4g%%", ctl_up_percent(health, "24h")).text,
         ctl_seconds(health, "rtt_smoothed_seconds").text, rate_of(then.out, calls.out, known).text,
         rate_of(then.in, calls.in, known).text, rate_of(then.failed, calls.failed, known).text,
@@ -78,9 +78,9 @@ add_link(struct ctl_table *table, const json_t *before, const json_t *link, doub
 static void
 print_links(const struct top *before, const struct top *now, double seconds, size_t room)
 {
-    static const char *const heads[] = { "LINK", "STATE", "UP 24h", "RTT", "OUT/s", "IN/s",
-        "FAILED/s", "REFUSED/s", "EXPORTED", "IMPORTED" };
-    static const uint8_t ranks[] = { 0, 0, 0, 0, 0, 0, 0, 0, 2, 1 };
+    static const char *const heads[] = { "BRIDGE", "LINK", "STATE", "UP 24h", "RTT", "OUT/s",
+        "IN/s", "FAILED/s", "REFUSED/s", "EXPORTED", "IMPORTED" };
+    static const uint8_t ranks[] = { 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 1 };
     struct ctl_table table;
     const json_t *links = json_object_get(now->links, "links");
     const json_t *old = json_object_get(before->links, "links");
@@ -88,7 +88,8 @@ print_links(const struct top *before, const struct top *now, double seconds, siz
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.clips = true;
     table.ranks = ranks;
-    table.state_column = 2;
+    table.state_column = 3;
+    table.omits_first = json_object_get(now->links, "bridges") == NULL;
     for (int wants_up = 0; wants_up < 2; wants_up++) {
         CTL_EACH (link, links) {
             const char *state = ctl_link_state(link);
@@ -104,25 +105,36 @@ print_links(const struct top *before, const struct top *now, double seconds, siz
     }
 }
 
+static int
+compare_calls(const void *a, const void *b)
+{
+    double more = ctl_real(*(const json_t *const *)b, "recent_calls") -
+                  ctl_real(*(const json_t *const *)a, "recent_calls");
+    return (more > 0) - (more < 0);
+}
+
 static void
 print_busy(const struct top *before, const struct top *now, double seconds, size_t room)
 {
-    static const char *const heads[] = { "FUNCTION", "LINK", "DIRECTION", "CALLS/s", "CALLS" };
-    static const char *const keys[] = { "function", "link", "direction" };
-    const json_t *list = json_object_get(now->busy, "functions");
+    static const char *const heads[] = { "BRIDGE", "FUNCTION", "LINK", "DIRECTION", "CALLS/s",
+        "CALLS" };
+    static const char *const keys[] = { "function", "link", "direction", "bridge" };
+    const json_t **list = ctl_sorted(json_object_get(now->busy, "functions"), compare_calls);
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.clips = true;
-    for (size_t i = 0; i < json_array_size(list) && i < room; i++) {
-        const json_t *function = json_array_get(list, i);
+    table.omits_first = json_object_get(now->busy, "bridges") == NULL;
+    for (size_t i = 0; list != NULL && list[i] != NULL && i < room; i++) {
+        const json_t *function = list[i];
         const json_t *old =
             find(json_object_get(before->busy, "functions"), function, keys, COUNT_OF(keys));
         double known = old == NULL ? 0 : seconds;
-        CTL_ROW(&table, ctl_text(function, "function"), ctl_text(function, "link"),
-            ctl_text(function, "direction"),
+        CTL_ROW(&table, ctl_text(function, "bridge"), ctl_text(function, "function"),
+            ctl_text(function, "link"), ctl_text(function, "direction"),
             rate_of(ctl_real(old, "calls"), ctl_real(function, "calls"), known).text,
             ctl_count(function, "calls").text);
     }
+    free(list);
     ctl_table_show_below(&table);
 }
 
@@ -142,24 +154,26 @@ compare_slowness(const void *a, const void *b)
 static void
 print_slowest(const struct ctl *ctl, size_t room)
 {
-    static const char *const heads[] = { "SLOWEST 5m", "LINK", "DIRECTION", CTL_LATENCY_HEADS };
-    static const uint8_t ranks[] = { 0, 0, 1, 0, 0, 0 };
+    static const char *const heads[] = { "BRIDGE", "SLOWEST 5m", "LINK", "DIRECTION",
+        CTL_LATENCY_HEADS };
+    static const uint8_t ranks[] = { 0, 0, 0, 1, 0, 0, 0 };
     struct ctl quiet = *ctl;
     struct ctl_table table;
     quiet.quiet = true; /* older bridges lack the route */
-    json_t *answer = room == 0 ? NULL : ctl_get(&quiet, "/v1/usage/recent", "details=0");
+    json_t *answer = room == 0 ? NULL : ctl_gather(&quiet, "/v1/usage/recent", "details=0");
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.clips = true;
     table.ranks = ranks;
+    table.omits_first = !ctl->all;
     for (int of_links = 0; of_links <= 1 && json_object_get(answer, "links") != NULL; of_links++) {
         const json_t *list = json_object_get(answer, of_links ? "links" : "functions");
         const json_t **items = ctl_sorted(list, compare_slowness);
         size_t end = room - (of_links ? 0 : room / 3);
         for (size_t i = 0; items != NULL && items[i] != NULL && table.row_count < end; i++) {
             const struct ctl_latency latency = ctl_latency_of(items[i]);
-            CTL_ROW(&table, ctl_latency_subject(items[i]), ctl_latency_link(items[i]),
-                ctl_text(items[i], "direction"), latency.cells[0], latency.cells[1],
-                latency.cells[2]);
+            CTL_ROW(&table, ctl_text(items[i], "bridge"), ctl_latency_subject(items[i]),
+                ctl_latency_link(items[i]), ctl_text(items[i], "direction"), latency.cells[0],
+                latency.cells[1], latency.cells[2]);
         }
         free(items);
     }
@@ -200,7 +214,8 @@ print_bridge(const struct ctl *ctl, const struct top *before, const struct top *
     print_links(before, now, seconds, rows - busy - events - (slowest == 0 ? 0 : slowest + 2));
     print_busy(before, now, seconds, busy);
     print_slowest(ctl, slowest);
-    return print_events(ctl, events);
+    /* With --all the titles of the siblings have the room of the events. */
+    return ctl->all ? APP_OK : print_events(ctl, events);
 }
 
 static void
@@ -212,7 +227,7 @@ print_head(const json_t *status)
     const json_t *memory = json_object_get(status, "memory");
     const char *name = ctl_text(status, "bridge");
     ctl_print_text(name[0] == '\0' ? ctl_text(json_object_get(status, "cluster"), "url") : name);
-    (void)printf("  %s%s%s  up for %s  %.1f MiB\n\n", ctl_tone_begin(&screen, tone),
+    (void)printf("  %s%s%s  up for %s  %.1f MiB\n", ctl_tone_begin(&screen, tone),
         ready ? "ready" : "not ready", ctl_tone_end(&screen, tone),
         ctl_duration(ctl_real(status, "uptime_seconds")).text,
         ctl_real(memory, "used_bytes") / 1048576.0);
@@ -269,13 +284,22 @@ show(struct ctl *ctl, void *owner)
     bool is_bridge = json_object_get(now.status, "bridge") != NULL;
     int code = now.status == NULL ? APP_FAILED : APP_OK;
     if (is_bridge) {
-        now.links = ctl_get(ctl, "/v1/links", NULL);
-        now.busy = ctl_get(ctl, "/v1/busy", NULL);
+        now.links = ctl_gather(ctl, "/v1/links", NULL);
+        now.busy = ctl_gather(ctl, "/v1/busy", NULL);
         code = now.links == NULL || now.busy == NULL ? APP_FAILED : APP_OK;
     }
     if (code == APP_OK) {
         double seconds = before->status == NULL ? 0 : seconds_between(before->status, now.status);
         print_head(now.status);
+        for (size_t i = 1; i < json_array_size(ctl->bridges); i++) {
+            json_t *status =
+                ctl_siblings_get(ctl, json_array_get(ctl->bridges, i), "/v1/status", NULL);
+            if (status != NULL) {
+                print_head(status);
+            }
+            json_decref(status);
+        }
+        (void)putchar('\n');
         if (is_bridge) {
             code = print_bridge(ctl, before, &now, seconds);
         } else {

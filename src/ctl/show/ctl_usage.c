@@ -20,9 +20,10 @@ add_row(struct ctl_table *table, const json_t *row)
 {
     const struct ctl_latency latency = ctl_latency_of(row);
     double calls = ctl_real(row, "calls");
-    CTL_ROW(table, ctl_latency_link(row), ctl_text(row, "direction"), ctl_latency_subject(row),
-        ctl_count(row, "calls").text, ctl_count(row, "failed").text, ctl_count(row, "refused").text,
-        size_of(row, "args_bytes").text, size_of(row, "result_bytes").text,
+    CTL_ROW(table, ctl_text(row, "bridge"), ctl_latency_link(row), ctl_text(row, "direction"),
+        ctl_latency_subject(row), ctl_count(row, "calls").text, ctl_count(row, "failed").text,
+        ctl_count(row, "refused").text, size_of(row, "args_bytes").text,
+        size_of(row, "result_bytes").text,
         ctl_duration(calls > 0 ? ctl_real(row, "seconds") / calls : 0).text,
         ctl_duration(ctl_real(row, "max_seconds")).text, latency.cells[0], latency.cells[1],
         latency.cells[2]);
@@ -31,13 +32,14 @@ add_row(struct ctl_table *table, const json_t *row)
 static void
 print_usage(const json_t *answer)
 {
-    static const char *const heads[] = { "LINK", "DIRECTION", "FUNCTION", "CALLS", "FAILED",
-        "REFUSED", "ARGS", "RESULTS", "MEAN", "MAX", CTL_LATENCY_HEADS };
-    static const uint8_t ranks[] = { 0, 0, 0, 0, 0, 0, 6, 5, 3, 4, 1, 2, 2 };
+    static const char *const heads[] = { "BRIDGE", "LINK", "DIRECTION", "FUNCTION", "CALLS",
+        "FAILED", "REFUSED", "ARGS", "RESULTS", "MEAN", "MAX", CTL_LATENCY_HEADS };
+    static const uint8_t ranks[] = { 0, 0, 0, 0, 0, 0, 0, 6, 5, 3, 4, 1, 2, 2 };
     json_t *gaps = ctl_records_gaps(answer);
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.ranks = ranks;
+    table.omits_first = json_object_get(answer, "bridges") == NULL;
     CTL_EACH (item, json_object_get(answer, "functions")) {
         add_row(&table, item);
     }
@@ -54,13 +56,17 @@ print_usage(const json_t *answer)
     ctl_table_destroy(&table);
 }
 
+static int
+show(struct ctl *ctl, void *query)
+{
+    return ctl_present(ctl, ctl_records_get(ctl, "/v1/usage", query), "functions", print_usage);
+}
+
 int
 ctl_usage(struct ctl *ctl, int argc, char **argv)
 {
     struct ctl_records_query query = { .since = NULL };
     int code = APP_OK;
-    if (!ctl_records_read(ctl, argc, argv, &query, &code)) {
-        return code;
-    }
-    return ctl_present(ctl, ctl_records_get(ctl, "/v1/usage", &query), "functions", print_usage);
+    return ctl_records_read(ctl, argc, argv, &query, &code) ? ctl_siblings_show(ctl, show, &query)
+                                                            : code;
 }

@@ -23,7 +23,7 @@ ctl_get_query(const struct ctl *ctl, const char *path, const char *const (*argum
     if (query.overflowed) {
         (void)ctl_fail(ctl, "%s", too_long);
     } else {
-        answer = ctl_get(ctl, path, (const char *)query.data);
+        answer = ctl_gather(ctl, path, (const char *)query.data);
     }
     buf_destroy(&query);
     return answer;
@@ -45,20 +45,6 @@ ctl_present(
         ctl_print_answer(ctl, answer, list);
     }
     return APP_OK;
-}
-
-void
-ctl_print_line(const char *format, ...)
-{
-    char *line = NULL;
-    va_list arguments;
-    va_start(arguments, format);
-    if (vasprintf(&line, format, arguments) >= 0) {
-        ctl_print_text(line);
-        free(line);
-    }
-    va_end(arguments);
-    (void)putchar('\n');
 }
 
 struct ctl_cell

@@ -3,26 +3,16 @@
 #ifndef CTL_SHOW_CTL_VIEW_H
 #define CTL_SHOW_CTL_VIEW_H
 
-#include "ctl/common/ctl_http.h"
+#include "ctl/common/ctl_siblings.h"
 #include "ctl/common/ctl_table.h"
 
-/* As ctl_get(), with {name, value} arguments; a NULL value is left out. A query above `size_max` bytes fails with `too_long`. */
+/* As ctl_gather(), with {name, value} arguments; a NULL value is left out. A query above `size_max` bytes fails with `too_long`. */
 MUST_CHECK json_t *ctl_get_query(const struct ctl *ctl, const char *path,
     const char *const (*arguments)[2], size_t count, size_t size_max, const char *too_long);
 
 /* Show an answer as JSON, or with `print`, and take it. -o lines shows the items of `list`, unless that is NULL. APP_FAILED: no answer. */
 int ctl_present(
     const struct ctl *ctl, json_t *answer, const char *list, void (*print)(const json_t *answer));
-
-/* `item_` walks a JSON array; anything else has no items. */
-#define CTL_EACH(item_, array_)                                                                    \
-    for (const json_t *item_##_all = (array_), *item_ = NULL; item_##_all != NULL;                 \
-         item_##_all = NULL)                                                                       \
-        for (size_t item_##_at = 0; (item_ = json_array_get(item_##_all, item_##_at)) != NULL;     \
-             item_##_at++)
-
-/* One line on stdout, made printable as by ctl_print_text(). */
-void ctl_print_line(const char *format, ...) PRINTF(1);
 
 struct ctl_cell {
     char text[96];

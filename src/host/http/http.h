@@ -41,6 +41,9 @@ struct http_request {
     const char *peer;        /* "127.0.0.1:40312" */
     bool is_loopback;        /* the peer is on this machine */
     struct span client_name; /* of the verified client certificate; empty: there is none */
+    /* The server leaves these NULL. They are set when a sibling bridge passes a client's request on. */
+    const char *via;        /* the name of that bridge */
+    const char *token_name; /* of the client's token there */
 };
 
 struct http_header {

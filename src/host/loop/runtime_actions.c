@@ -54,26 +54,28 @@ has_scheme(struct span address, struct span scheme)
            strncasecmp((const char *)address.data, (const char *)scheme.data, scheme.size) == 0;
 }
 
+struct ws_dial *
+runtime_dial_url(struct ws_dialer *dialer, struct span url, struct ws_dial_config config)
+{
+    char host[256];
+    bool secure = has_scheme(url, SPAN("wss://"));
+    if ((!secure && !has_scheme(url, SPAN("ws://"))) || dialer == NULL ||
+        !split_address(span_after(url, secure ? 6 : 5), host, sizeof(host), &config.port)) {
+        return NULL;
+    }
+    config.host = host;
+    return ws_dial(dialer, &config);
+}
+
 static bool
 dial_cluster(struct runtime *runtime, struct runtime_dial *dial, const struct action *action)
 {
     bool secure = has_scheme(action->address, SPAN("wss://"));
-    bool plain = has_scheme(action->address, SPAN("ws://"));
-    struct ws_dialer *dialer = secure ? runtime->tls_dialer : runtime->dialer;
-    char host[256];
-    uint16_t port;
-    if ((!secure && !plain) || dialer == NULL ||
-        !split_address(span_after(action->address, secure ? 6 : 5), host, sizeof(host), &port)) {
-        return false;
-    }
-    struct ws_dial_config config = {
-        .after = action->after,
-        .host = host,
-        .port = port,
-        .timeout_ns = action->timeout_ns,
-        .user = dial,
+    const struct ws_dial_config config = {
+        .after = action->after, .timeout_ns = action->timeout_ns, .user = dial
     };
-    return ws_dial(dialer, &config) != NULL;
+    return runtime_dial_url(
+               secure ? runtime->tls_dialer : runtime->dialer, action->address, config) != NULL;
 }
 
 static bool

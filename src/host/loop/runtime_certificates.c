@@ -581,3 +581,32 @@ runtime_keeper_free(struct runtime_keeper *keeper)
     }
     mem_give(keeper->runtime->config.mem, keeper, keeper_size(keeper->watches.max));
 }
+
+/* ---- Siblings ---- */
+
+static struct ssl_st *
+create_sibling_session(void *owner, bool dials)
+{
+    const struct runtime_keeper *keeper = ((const struct runtime *)owner)->keeper;
+    return keeper == NULL || keeper->links == NULL
+               ? NULL
+               : tls_session_create_sibling(keeper->links, dials ? TLS_ROLE_DIAL : TLS_ROLE_ACCEPT);
+}
+
+bool
+runtime_open_siblings(
+    struct runtime *runtime, const struct ws_events *events, struct reason *reason)
+{
+    const struct ws_dialer_config config = { .service = { runtime, create_sibling_session },
+        .events = *events };
+    runtime->sibling_dialer = ws_dialer_open(runtime->ws, &config, reason);
+    ws_listener_add_service(runtime->listener, runtime->sibling_dialer);
+    return runtime->sibling_dialer != NULL;
+}
+
+struct ws_dial *
+runtime_dial_sibling(const struct runtime *runtime, const char *url, void *user)
+{
+    return runtime_dial_url(runtime->finished ? NULL : runtime->sibling_dialer, span_from_text(url),
+        (struct ws_dial_config){ .user = user });
+}

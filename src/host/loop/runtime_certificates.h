@@ -42,6 +42,15 @@ enum runtime_certificate_use {
 #define RUNTIME_CERTIFICATE_USE_COUNT 3u
 const char *runtime_certificate_use_name(enum runtime_certificate_use use);
 
+/*
+ * Connections between the bridges of a federation: on the cluster port, with the shared certificate of the links. Call
+ * the first after runtime_keep_certificates(). The second is as ws_dial(); NULL also for a bad URL, and at the end.
+ */
+MUST_CHECK bool runtime_open_siblings(
+    struct runtime *runtime, const struct ws_events *events, struct reason *reason);
+MUST_CHECK struct ws_dial *runtime_dial_sibling(
+    const struct runtime *runtime, const char *url, void *user);
+
 /* Of the links; NULL: none. Valid until the loop runs again. */
 const struct tls_context *runtime_link_certificates(const struct runtime *runtime);
 

@@ -58,6 +58,7 @@ struct runtime {
     struct ws_listener *tls_listener; /* of the cluster; NULL: it is plain */
     struct ws_dialer *dialer;         /* ws:// */
     struct ws_dialer *tls_dialer;     /* wss:// or NULL */
+    struct ws_dialer *sibling_dialer; /* NULL in a node */
     struct link_host *links;
     struct http_server *tls_admin; /* NULL: there is none, or it is plain */
     struct handover *handover;     /* NULL: connections end with this process */
@@ -131,6 +132,9 @@ void runtime_notifier_close(struct runtime_notifier *notifier);
 void runtime_notifier_free(struct runtime_notifier *notifier);
 
 /* runtime_actions.c */
+/* Dial "ws://HOST:PORT" or "wss://HOST:PORT", whatever `config` has as host and port. NULL: no such URL, or no memory. */
+struct ws_dial *runtime_dial_url(
+    struct ws_dialer *dialer, struct span url, struct ws_dial_config config);
 void runtime_perform(struct runtime *runtime, const struct actions *actions);
 
 #endif

@@ -216,3 +216,11 @@ tls_context_same_own(const struct tls_context *a, const struct tls_context *b, s
 {
     return same_own(tls_own_of(a, tls_link_named(a, link)), tls_own_of(b, tls_link_named(b, link)));
 }
+
+struct span
+tls_context_trust_digest(const struct tls_context *context, struct span link)
+{
+    const struct tls_link *found = tls_link_named(context, link);
+    const struct tls_bundle *bundle = found == NULL ? NULL : tls_bundle_of(context, found);
+    return bundle == NULL ? SPAN_NONE : span_from(bundle->digest, sizeof(bundle->digest));
+}

@@ -27,7 +27,8 @@
 #include "host/tls/tls_identity.h"
 #include "host/tls/tls_list.h"
 
-#define TLS_ALPN "mpreg-link/1"
+#define TLS_ALPN         "mpreg-link/1"
+#define TLS_ALPN_SIBLING "mpreg-sibling/1"
 
 struct ssl_st; /* OpenSSL's SSL */
 struct tls_context;
@@ -124,10 +125,18 @@ bool tls_context_same(const struct tls_context *a, const struct tls_context *b);
 bool tls_context_same_own(
     const struct tls_context *a, const struct tls_context *b, struct span link);
 
+/* A digest of the authorities and revocation lists of a link; empty: there is no such link. */
+struct span tls_context_trust_digest(const struct tls_context *context, struct span link);
+
 /* ---- Sessions ---- */
 
 /* One session, without a BIO yet. It holds a reference to its context. NULL: no memory. Freed with SSL_free(). */
 MUST_CHECK struct ssl_st *tls_session_create(struct tls_context *context, enum tls_role role);
+
+/* A session that accepts only a bridge of our own federation, and after its handshake the name of that bridge. */
+MUST_CHECK struct ssl_st *tls_session_create_sibling(
+    struct tls_context *context, enum tls_role role);
+const char *tls_session_sibling(const struct ssl_st *ssl);
 
 /* Before the handshake of a dial: only the trust of this link counts. false: *reason says why it cannot be dialed. */
 MUST_CHECK bool tls_session_set_link(struct ssl_st *ssl, struct span link, struct reason *reason);

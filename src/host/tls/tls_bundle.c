@@ -313,8 +313,8 @@ note_expiries(const struct tls_bundle *bundle, STACK_OF(X509) * chain, struct wa
 }
 
 /* OpenSSL reads one list for each certificate. Another list of the same issuer must not hide a revocation. */
-static bool
-is_revoked(const struct tls_bundle *bundle, STACK_OF(X509) * chain)
+bool
+tls_bundle_revokes(const struct tls_bundle *bundle, STACK_OF(X509) * chain)
 {
     for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
         X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
@@ -349,7 +349,7 @@ tls_bundle_verify(const struct tls_bundle *bundle, const struct tls_presented *p
             X509_STORE_CTX_set_time(check, 0, (time_t)(now->ns / (int64_t)SEC_NS));
         }
         if (X509_verify_cert(check) == 1) {
-            bool revoked = is_revoked(bundle, X509_STORE_CTX_get0_chain(check));
+            bool revoked = tls_bundle_revokes(bundle, X509_STORE_CTX_get0_chain(check));
             verdict = revoked ? X509_V_ERR_CERT_REVOKED : X509_V_OK;
             note_expiries(bundle, X509_STORE_CTX_get0_chain(check),
                 now == NULL ? (struct wall){ .ns = INT64_MAX } : *now, expiries);

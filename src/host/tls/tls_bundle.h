@@ -40,6 +40,9 @@ void tls_bundle_list(const struct tls_bundle *bundle, tls_visit visit, void *own
 /* Authorities that no other one in the bundle has issued. */
 size_t tls_bundle_root_count(const struct tls_bundle *bundle);
 
+/* Whether a list of the bundle has a certificate of this verified chain. */
+bool tls_bundle_revokes(const struct tls_bundle *bundle, STACK_OF(X509) * chain);
+
 /* What a peer has presented. */
 struct tls_presented {
     X509 *certificate;

@@ -313,6 +313,10 @@ tls_files_use_certificate(SSL_CTX *context, const char *cert_file, const char *k
     if (key != NULL) {
         X509 *leaf = sk_X509_shift(chain);
         const char *const paths[2] = { cert_file, key_file };
+        /* A root that follows the leaf is there for tls_sibling.c; peers have no use for it. */
+        if (sk_X509_num(chain) == 1 && X509_self_signed(sk_X509_value(chain, 0), 0) == 1) {
+            X509_free(sk_X509_pop(chain));
+        }
         done = judge_leaf(leaf, key, paths, now, reason);
         if (done && SSL_CTX_use_cert_and_key(context, leaf, key, chain, 1) != 1) {
             reason_set(reason, "certificate %s is not usable: %s", cert_file,

@@ -41,6 +41,7 @@ struct work {
     EVP_PKEY *issuer_key;   /* borrowed by a CA, which signs itself */
     X509 *issuer;           /* borrowed */
     STACK_OF(X509) * chain; /* the issuer's file; NULL for a root */
+    bool adds_root; /* to the file, if it is the issuer: a bridge recognises its siblings by it */
     bool self_signed;
 };
 
@@ -419,7 +420,8 @@ sign_and_write(const struct work *work, const struct tls_issue_files *files, str
                 PEM_write_bio_X509(certificate, work->certificate) == 1;
     for (int i = 0; done && i < sk_X509_num(work->chain); i++) {
         X509 *issuer = sk_X509_value(work->chain, i);
-        done = X509_self_signed(issuer, 0) == 1 || PEM_write_bio_X509(certificate, issuer) == 1;
+        done = (X509_self_signed(issuer, 0) == 1 && !(i == 0 && work->adds_root)) ||
+               PEM_write_bio_X509(certificate, issuer) == 1;
     }
     if (!done) {
         say_openssl("signing the certificate", reason);
@@ -542,7 +544,7 @@ tls_issue_create_certificate(const struct tls_issue_request *request, struct rea
         !check_files(&request->files, reason)) {
         return false;
     }
-    struct work work = { .self_signed = false };
+    struct work work = { .adds_root = request->uri != NULL && !request->is_authority };
     bool done = issue(request, &work, reason);
     destroy_work(&work);
     return done;

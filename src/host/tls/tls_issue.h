@@ -56,7 +56,8 @@ struct tls_issue_request {
 /*
  * false: *reason names the file or the value that is wrong and what to do. Files are written aside
  * and renamed, the key first: what was there before is whole, or replaced by what is whole.
- * A certificate that would outlive its authority is refused. The intermediate authorities of ca_cert_file follow it in its file.
+ * A certificate that would outlive its authority is refused. The intermediate authorities of ca_cert_file follow it in its file;
+ * so does a root that issues a bridge's certificate.
  */
 MUST_CHECK bool tls_issue_create_ca(const struct tls_issue_ca *ca, struct reason *reason);
 MUST_CHECK bool tls_issue_create_certificate(

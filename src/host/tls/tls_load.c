@@ -241,6 +241,9 @@ read_context(const struct tls_settings *settings, struct wall now)
         note_start(context, context->bundle->next_start);
     }
     read_own(context, settings->cert_file, settings->key_file, &context->own);
+    if (context->own.ssl != NULL) {
+        tls_sibling_set_trust(context);
+    }
     find_mixed_trust(context);
     return context;
 }

@@ -125,10 +125,17 @@ renew_chain(struct tls_renewal *renewal, STACK_OF(X509) * chain, struct reason *
     if (authorities == NULL) {
         return TLS_RENEW_FAILED;
     }
-    const X509 *issuer = sk_X509_value(authorities, 0);
+    X509 *issuer = sk_X509_value(authorities, 0);
     enum tls_renew_result result = TLS_RENEW_OTHER_AUTHORITY;
     /* Without this check, whoever can write the file could have any name signed. */
     if (X509_verify(certificate, X509_get0_pubkey(issuer)) == 1) {
+        struct span uris[TLS_FILES_URIS_MAX];
+        GENERAL_NAMES *names = NULL;
+        /* A bridge recognises its siblings by the issuer in its file. */
+        if (sk_X509_num(chain) == 1 && tls_files_uris(certificate, &names, uris) > 0) {
+            (void)X509_add_cert(chain, issuer, X509_ADD_FLAG_UP_REF);
+        }
+        GENERAL_NAMES_free(names);
         result = reissue(renewal, chain, issuer, reason) ? TLS_RENEW_DONE : TLS_RENEW_FAILED;
     }
     tls_files_free_certificates(authorities);

@@ -28,6 +28,7 @@ struct session {
     struct tls_context *context;
     const struct tls_link *link; /* in `context`; NULL: none, or not known yet */
     bool is_verified;
+    bool is_sibling;
     struct tls_identity claim; /* of the peer; empty texts: it has made none */
     char own_claim[2 * (TLS_IDENTITY_NAME_MAX + 1)];
     struct tls_expiries expiries;
@@ -267,6 +268,15 @@ find_and_verify(struct session *session, const struct tls_presented *peer)
     return verdict;
 }
 
+static bool
+has_protocol(const SSL *ssl, const char *name)
+{
+    const unsigned char *protocol;
+    unsigned size;
+    SSL_get0_alpn_selected(ssl, &protocol, &size);
+    return span_is(span_from(protocol, size), name);
+}
+
 static int
 verify_peer(X509_STORE_CTX *check, void *unused)
 {
@@ -276,8 +286,13 @@ verify_peer(X509_STORE_CTX *check, void *unused)
         .chain = X509_STORE_CTX_get0_untrusted(check),
         .is_client = SSL_is_server(ssl) == 1 };
     (void)unused;
-    int verdict = session->link != NULL ? verify_for_link(session, session->link, &peer)
+    int verdict = X509_V_ERR_INVALID_PURPOSE;
+    if (!session->is_sibling) {
+        verdict = session->link != NULL ? verify_for_link(session, session->link, &peer)
                                         : find_and_verify(session, &peer);
+    } else if (has_protocol(ssl, TLS_ALPN_SIBLING)) {
+        verdict = tls_sibling_verify(session->context, check, &session->claim);
+    }
     session->is_verified = verdict == X509_V_OK;
     X509_STORE_CTX_set_error(check, verdict);
     return session->is_verified;
@@ -336,7 +351,7 @@ on_client_hello(SSL *ssl, int *alert, void *unused)
     }
     const struct tls_own *own =
         tls_own_of(session->context, find_link_to(session->context, &session->claim));
-    if (own->ssl != NULL) {
+    if (own->ssl != NULL && !session->is_sibling) {
         (void)SSL_set_SSL_CTX(ssl, own->ssl);
     }
     return SSL_CLIENT_HELLO_SUCCESS;
@@ -346,12 +361,11 @@ static int
 choose_alpn(SSL *ssl, const unsigned char **chosen, unsigned char *chosen_size,
     const unsigned char *offered, unsigned offered_size, void *unused)
 {
-    (void)ssl;
     (void)unused;
     struct span rest = span_from(offered, offered_size);
     while (rest.size > 0 && rest.data[0] < rest.size) {
         struct span name = span_part(rest, 1, rest.data[0]);
-        if (span_is(name, TLS_ALPN)) {
+        if (span_is(name, session_of(ssl)->is_sibling ? TLS_ALPN_SIBLING : TLS_ALPN)) {
             *chosen = name.data;
             *chosen_size = (unsigned char)name.size;
             return SSL_TLSEXT_ERR_OK;
@@ -423,6 +437,26 @@ tls_session_create(struct tls_context *context, enum tls_role role)
     return ssl;
 }
 
+struct ssl_st *
+tls_session_create_sibling(struct tls_context *context, enum tls_role role)
+{
+    static const unsigned char alpn[] = "\x0f" TLS_ALPN_SIBLING;
+    SSL *ssl = tls_session_create(context, role);
+    if (ssl == NULL || SSL_set_alpn_protos(ssl, alpn, sizeof(alpn) - 1) != 0) {
+        SSL_free(ssl);
+        return NULL;
+    }
+    session_of(ssl)->is_sibling = true;
+    return ssl;
+}
+
+const char *
+tls_session_sibling(const struct ssl_st *ssl)
+{
+    CHECK(session_of(ssl)->is_sibling && session_of(ssl)->is_verified);
+    return session_of(ssl)->claim.bridge;
+}
+
 bool
 tls_session_set_link(struct ssl_st *ssl, struct span link, struct reason *reason)
 {
@@ -454,10 +488,7 @@ bool
 tls_session_identify(const struct tls_context *context, const struct ssl_st *ssl,
     struct span expected, struct tls_identity *identity, struct reason *reason)
 {
-    const unsigned char *protocol;
-    unsigned size;
-    SSL_get0_alpn_selected(ssl, &protocol, &size);
-    if (!span_is(span_from(protocol, size), TLS_ALPN)) {
+    if (!has_protocol(ssl, TLS_ALPN)) {
         reason_set(reason, "the peer does not speak " TLS_ALPN " (ALPN)");
         return false;
     }
@@ -470,6 +501,12 @@ tls_session_identify(const struct tls_context *context, const struct ssl_st *ssl
 static void
 explain_link(const struct session *session, struct reason *reason)
 {
+    if (session != NULL && session->is_sibling) {
+        reason_add(reason, "; a sibling's certificate and its intermediate authorities need a URI "
+                           "of this federation, "
+                           "and our authority must follow our certificate in tls.cert_file");
+        return;
+    }
     if (session == NULL || session->context->settings.link_count == 0) {
         return;
     }

@@ -64,6 +64,13 @@ tls_same_text(const char *a, const char *b)
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
+/* tls_sibling.c: find the authorities of the shared own certificate, which has been read. */
+void tls_sibling_set_trust(const struct tls_context *context);
+
+/* tls_sibling.c: X509_V_OK, or why the peer is no sibling. *identity is set if its certificate names one. */
+MUST_CHECK int tls_sibling_verify(
+    const struct tls_context *context, X509_STORE_CTX *check, struct tls_identity *identity);
+
 /* tls_session.c: a context with the rules and callbacks of a link. NULL: OpenSSL's error queue says why. */
 MUST_CHECK SSL_CTX *tls_session_make_context(void);
 

@@ -63,6 +63,7 @@ struct ws_dialer;
 struct ws_dial;
 struct ws_conn;
 struct ssl_ctx_st; /* OpenSSL's SSL_CTX */
+struct ssl_st;     /* OpenSSL's SSL */
 
 struct ws_events {
     void *owner; /* handed back in each call */
@@ -128,8 +129,20 @@ struct ws_listen_config {
     struct ws_events events;
 };
 
+/*
+ * A second service on the port of a listener, plain or not, with TLS of its own. Its connections begin with the byte
+ * WS_SERVICE_MARK, which begins neither HTTP nor TLS.
+ */
+#define WS_SERVICE_MARK 0x01
+struct ws_service {
+    void *owner;
+    /* A session without a BIO, which verifies the peer by itself. NULL: the connection is closed. */
+    struct ssl_st *(*create_session)(void *owner, bool dials);
+};
+
 struct ws_dialer_config {
-    const struct ws_tls *tls; /* NULL: plain */
+    const struct ws_tls *tls;  /* NULL: plain */
+    struct ws_service service; /* instead of `tls`; zeroed: the ordinary service is dialed */
     struct ws_limits limits;
     struct ws_events events;
 };
@@ -182,6 +195,9 @@ const struct ws_counters *ws_host_counters(const struct ws_host *host);
  */
 MUST_CHECK struct ws_listener *ws_listen(
     struct ws_host *host, const struct ws_listen_config *config, struct reason *reason);
+
+/* Also accept the service of `dialer`, with the events of that dialer, which must stay open. */
+void ws_listener_add_service(struct ws_listener *listener, const struct ws_dialer *dialer);
 
 /* The port that is really bound. */
 uint16_t ws_listener_port(const struct ws_listener *listener);
@@ -255,6 +271,9 @@ size_t ws_conn_queued(const struct ws_conn *conn);
 
 void *ws_conn_user(const struct ws_conn *conn);
 void ws_conn_set_user(struct ws_conn *conn, void *user);
+
+/* NULL: the connection is plain. */
+const struct ssl_st *ws_conn_session(const struct ws_conn *conn);
 
 /* true: we dialed it. */
 bool ws_conn_is_dialed(const struct ws_conn *conn);

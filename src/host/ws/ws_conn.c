@@ -125,6 +125,12 @@ ws_conn_is_dialed(const struct ws_conn *conn)
     return conn->dialed;
 }
 
+const struct ssl_st *
+ws_conn_session(const struct ws_conn *conn)
+{
+    return conn->ssl;
+}
+
 const char *
 ws_conn_peer(const struct ws_conn *conn)
 {
@@ -343,7 +349,7 @@ shake_hands(struct ws_conn *conn)
 void
 ws_conn_start(struct ws_conn *conn)
 {
-    if (conn->door->tls == NULL) {
+    if (conn->door->tls == NULL && conn->service == NULL) {
         greet(conn);
     } else if (ws_io_begin_tls(conn)) {
         conn->state = WS_CONN_SHAKING;
@@ -362,12 +368,31 @@ finish_connecting(struct ws_conn *conn)
     if (getsockopt(conn->descriptor, SOL_SOCKET, SO_ERROR, &error, &size) != 0) {
         error = errno;
     }
+    if (error == 0 && conn->service != NULL &&
+        send(conn->descriptor, &(uint8_t){ WS_SERVICE_MARK }, 1, MSG_NOSIGNAL) != 1) {
+        error = errno;
+    }
     if (error == 0) {
         ws_conn_start(conn);
         return;
     }
     ws_dial_note_error(conn->dial, error);
     ws_conn_lose(conn);
+}
+
+static void
+choose_service(struct ws_conn *conn)
+{
+    const struct ws_dialer *second = CONTAINER_OF(conn->door, struct ws_listener, door)->second;
+    uint8_t first = 0;
+    if (recv(conn->descriptor, &first, 1, MSG_PEEK) < 0 && (errno == EAGAIN || errno == EINTR)) {
+        return;
+    }
+    if (first == WS_SERVICE_MARK && recv(conn->descriptor, &first, 1, 0) == 1) {
+        conn->service = &second->service;
+        conn->events = &second->events;
+    }
+    ws_conn_start(conn);
 }
 
 /* The system has given the connection up; what came before can still be read. */
@@ -388,8 +413,10 @@ on_ready(uv_poll_t *poll, int status, int events)
     if (status < 0 || (events & UV_WRITABLE) != 0) {
         conn->is_full = false;
     }
-    if (conn->state == WS_CONN_CONNECTING) {
+    if (conn->state == WS_CONN_CONNECTING && conn->dialed) {
         finish_connecting(conn);
+    } else if (conn->state == WS_CONN_CONNECTING) {
+        choose_service(conn);
     } else if (status < 0) {
         read_last(conn);
     } else if (conn->state == WS_CONN_SHAKING) {

@@ -246,6 +246,7 @@ try_address(struct ws_dial *dial)
     }
     conn->dialed = true;
     conn->dial = dial;
+    conn->service = dialer->service.create_session == NULL ? NULL : &dialer->service;
     dial->conn = conn;
     dial->state = WS_DIAL_CONNECTING;
     conn->reader.from_client = false;
@@ -386,7 +387,8 @@ ws_dialer_open(struct ws_host *host, const struct ws_dialer_config *config, stru
     }
     dialer->door = (struct ws_door){ .host = host, .on_free = free_dialer };
     dialer->is_tls = config->tls != NULL;
-    dialer->any_host_name = config->tls != NULL && config->tls->any_host_name;
+    dialer->any_host_name = config->tls == NULL || config->tls->any_host_name;
+    dialer->service = config->service;
     dialer->limits = config->limits;
     dialer->events = config->events;
     ws_limits_fill(&dialer->limits);

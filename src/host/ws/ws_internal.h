@@ -51,8 +51,6 @@
 #define WS_READ_SIZE  ((size_t)32 * 1024)
 #define WS_WRITE_SIZE ((size_t)128 * 1024)
 
-struct ssl_st; /* OpenSSL's SSL */
-
 enum ws_phase {
     WS_PHASE_RUNNING = 0,
     WS_PHASE_STOPPING, /* connections say goodbye */
@@ -125,6 +123,7 @@ struct ws_listener {
     struct ws_door door;
     struct ws_socket socket;
     struct http_origins origins;
+    const struct ws_dialer *second; /* has the second service; or NULL */
     struct ws_limits limits;
     struct ws_events events;
 };
@@ -133,6 +132,7 @@ struct ws_dialer {
     struct ws_door door;
     bool is_tls;
     bool any_host_name;
+    struct ws_service service;
     struct ws_limits limits;
     struct ws_events events;
 };
@@ -168,7 +168,7 @@ struct ws_dial {
 };
 
 enum ws_conn_state {
-    WS_CONN_CONNECTING = 0, /* dialed: TCP */
+    WS_CONN_CONNECTING = 0, /* dialed: TCP. Accepted: the first byte will choose the service */
     WS_CONN_SHAKING,        /* TLS */
     WS_CONN_GREETING,       /* HTTP */
     WS_CONN_OPEN,
@@ -204,8 +204,9 @@ struct ws_conn {
     char close_reason[WS_REASON_MAX + 1];
     const struct ws_limits *limits; /* the door's */
     const struct ws_events *events;
-    struct buf greeting; /* what has come of it */
-    struct buf unread;   /* frames that come before those in the socket (ws_handover.c) */
+    const struct ws_service *service; /* NULL: the ordinary one */
+    struct buf greeting;              /* what has come of it */
+    struct buf unread; /* frames that come before those in the socket (ws_handover.c) */
     struct ws_reader reader;
     struct buf out;      /* frames */
     size_t out_start;    /* what is before it was taken by the system */

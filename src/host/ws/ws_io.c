@@ -22,14 +22,19 @@ bool
 ws_io_begin_tls(struct ws_conn *conn)
 {
     static const uint8_t http_1_1[] = "\x08http/1.1";
-    SSL *ssl = SSL_new(conn->door->tls);
+    const struct ws_service *service = conn->service;
+    SSL *ssl = service == NULL ? SSL_new(conn->door->tls)
+                               : service->create_session(service->owner, conn->dialed);
     conn->ssl = ssl;
     if (ssl == NULL || SSL_set_fd(ssl, conn->descriptor) != 1) {
         ERR_clear_error();
         return false;
     }
-    (void)SSL_set_mode(ssl, SSL_MODE_ENABLE_PARTIAL_WRITE);
+    (void)SSL_set_mode(ssl, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     SSL_set_read_ahead(ssl, 1);
+    if (service != NULL) {
+        return true;
+    }
     if (!conn->dialed) {
         SSL_set_accept_state(ssl);
         return true;

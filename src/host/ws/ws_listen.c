@@ -240,7 +240,11 @@ accept_conn(struct ws_door *door, int descriptor, const char *peer)
     if (conn == NULL) {
         return false;
     }
-    ws_conn_start(conn);
+    if (listener->second == NULL) {
+        ws_conn_start(conn);
+    } else {
+        ws_conn_watch(conn);
+    }
     return true;
 }
 
@@ -286,6 +290,12 @@ ws_listen(struct ws_host *host, const struct ws_listen_config *config, struct re
         return NULL;
     }
     return listener;
+}
+
+void
+ws_listener_add_service(struct ws_listener *listener, const struct ws_dialer *dialer)
+{
+    listener->second = dialer;
 }
 
 uint16_t

@@ -86,7 +86,7 @@ START_TEST(without_rules_the_usual_ones_hold)
 {
     load("webhook: 'http://127.0.0.1:1/'\n");
     yaml_support_expect(&errors, "no rules", "");
-    ck_assert_uint_eq(alerts.rule_count, 4);
+    ck_assert_uint_eq(alerts.rule_count, 5);
     ck_assert_str_eq(alerts.rules[0].name, "link-down");
     ck_assert_str_eq(alerts.webhook.url, "http://127.0.0.1:1/");
     load("false\n");
@@ -122,7 +122,7 @@ static const struct wrong {
     { "rules: []", "b.yaml:1:8: rules has 0 items; (allowed: 1 to 64)\n" },
     { "rules: [{name: a, when: link_dwn}]",
         "b.yaml:1:25: rules[0].when cannot be 'link_dwn'; did you mean 'link_down'? (allowed: "
-        "link_down, availability, divergence, certificate, failures, prunes)\n" },
+        "link_down, availability, divergence, certificate, failures, prunes, siblings)\n" },
     { "rules: [{name: a, when: link_down, limit: 5%}]",
         "b.yaml:1:43: rules[0]: link_down has no limit; say with 'for' how long it may last\n" },
     { "rules: [{name: a, when: failures}]",

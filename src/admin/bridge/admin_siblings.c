@@ -1,0 +1,476 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_siblings.c - see admin_siblings.h. */
+#include "admin/bridge/admin_siblings.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "admin/bridge/admin_bridge.h"
+#include "config/policy_store.h"
+
+#define ROUND_NS (5 * SEC_NS)
+#define POLL_MS  5u
+
+/* How long an absent bridge stays known. Any member can claim to be a bridge, so an unproven one goes sooner. */
+#define PROVEN_NS   (UINT64_C(7) * 86400 * SEC_NS)
+#define UNPROVEN_NS (UINT64_C(3600) * SEC_NS)
+
+#define SIBLINGS_EACH(slot_, siblings_)                                                            \
+    for (size_t slot_ = 0; slot_ < ADMIN_SIBLINGS_MAX; slot_++)                                    \
+        if ((siblings_)->slots[slot_].entry != NULL)
+
+/* ---- Partners ---- */
+
+static void
+add_to_set(json_t *partner, const char *set, const char *item)
+{
+    (void)json_object_set_new(json_object_get(partner, set), item, json_true());
+}
+
+/* {federation: {links, policy, trust, blocked}}. Siblings may name and count their links differently, so these are sets. */
+static json_t *
+describe_partners(const struct admin_bridge *admin)
+{
+    const struct policy_set *set = &policy_store_in_use(admin->policies)->set;
+    json_t *partners = json_object();
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        const struct policy_set_link *link = &set->bridge->links[i];
+        size_t index = link->name == NULL || admin->tls == NULL
+                           ? SIZE_MAX
+                           : tls_context_find_link(
+                                 admin->tls, link_name_of_member(span_from_text(link->name)));
+        if (index == SIZE_MAX) {
+            continue; /* a reload is replacing the link */
+        }
+        if (json_object_get(partners, link->federation) == NULL) {
+            (void)json_object_set_new(partners, link->federation,
+                json_pack("{s:{},s:{},s:{},s:b}", "links", "policy", "trust", "blocked", true));
+        }
+        json_t *partner = json_object_get(partners, link->federation);
+        if (!bridge_link_stats(admin->bridge, i).disabled) {
+            (void)json_object_set_new(partner, "blocked", json_false());
+        }
+        if (link->group == NULL) {
+            struct reason hash;
+            add_to_set(partner, "links", link->name);
+            reason_set(
+                &hash, "%016" PRIx64, set->of_link[i] == NULL ? 0 : set->of_link[i]->rules_hash);
+            add_to_set(partner, "policy", hash.text);
+            const char *identity = tls_context_settings(admin->tls)->links[index].identity;
+            reason_set(&hash, "%016" PRIx64 " %s",
+                hash_bytes(&(struct hash_key){ 0 },
+                    tls_context_trust_digest(admin->tls, span_from_text(link->name))),
+                identity == NULL ? "any" : identity);
+            add_to_set(partner, "trust", hash.text);
+        }
+    }
+    return partners;
+}
+
+static json_t *
+describe_self(const struct admin_bridge *admin)
+{
+    return json_pack("{s:o,s:s?,s:o}", "bridge", admin_text(admin->name), "url",
+        admin->siblings.channel.url, "partners", describe_partners(admin));
+}
+
+void
+admin_siblings_serve_partners(void *self, const struct admin_call *call)
+{
+    admin_reply_json(call->response, describe_self(self));
+}
+
+static void
+add_difference(json_t *differences, const char *partner, json_t *message)
+{
+    (void)json_array_append_new(
+        differences, json_pack("{s:s,s:o}", "partner", partner, "message", message));
+}
+
+/* Find the partners that `a` serves and `b` does not; with `rules`, also those whose policy or trust differs. */
+static void
+compare(json_t *differences, const json_t *a, const json_t *b, bool rules)
+{
+    static const char *const sets[] = { "policy", "trust" };
+    const char *names[] = { admin_get_text(a, "bridge"), admin_get_text(b, "bridge") };
+    const char *name = NULL;
+    const json_t *ours = NULL;
+    json_object_foreach(json_object_get(a, "partners"), name, ours)
+    {
+        const json_t *theirs = json_object_get(json_object_get(b, "partners"), name);
+        if (json_is_false(json_object_get(ours, "blocked")) &&
+            !json_is_false(json_object_get(theirs, "blocked"))) {
+            add_difference(differences, name,
+                json_sprintf("Partner %s is served by %s, but %s on %s", name, names[0],
+                    theirs == NULL ? "not configured" : "blocked", names[1]));
+        }
+        for (size_t i = 0; rules && theirs != NULL && i < COUNT_OF(sets); i++) {
+            if (!json_equal(json_object_get(ours, sets[i]), json_object_get(theirs, sets[i]))) {
+                add_difference(differences, name,
+                    json_sprintf("The %s for partner %s differs between %s and %s", sets[i], name,
+                        names[0], names[1]));
+            }
+        }
+    }
+}
+
+/* ---- Known bridges ---- */
+
+static bool
+is_proven(const json_t *entry)
+{
+    return json_is_true(json_object_get(entry, "proven"));
+}
+
+static bool
+has_answered(const json_t *entry)
+{
+    return json_object_get(entry, "partners") != NULL;
+}
+
+static void
+set_fault(json_t *entry, const char *fault)
+{
+    (void)json_object_del(entry, "partners");
+    (void)json_object_set_new(entry, "error", admin_string(fault));
+}
+
+static void
+forget(struct admin_sibling *sibling)
+{
+    sibling_request_end(&sibling->request);
+    json_decref(sibling->entry);
+    sibling->entry = NULL;
+}
+
+/* NULL: no known bridge has this value. */
+static struct admin_sibling *
+find(struct admin_siblings *siblings, const char *key, struct span value)
+{
+    SIBLINGS_EACH (i, siblings) {
+        if (span_equal(admin_get_span(siblings->slots[i].entry, key), value)) {
+            return &siblings->slots[i];
+        }
+    }
+    return NULL;
+}
+
+/* Find or add the bridge at `url`. Until it is proven, its URL stands for its name. NULL: no slot is free. */
+static struct admin_sibling *
+note_seen(struct admin_siblings *siblings, struct span url, struct instant now)
+{
+    struct admin_sibling *sibling = find(siblings, "url", url);
+    size_t slash = span_find(url, '/');
+    struct span address = slash + 2 < url.size ? span_after(url, slash + 2) : url;
+    for (size_t i = 0; sibling == NULL && i < ADMIN_SIBLINGS_MAX; i++) {
+        if (siblings->slots[i].entry == NULL) {
+            sibling = &siblings->slots[i];
+            sibling->entry = json_pack("{s:o,s:o,s:o,s:b,s:s}", "bridge", admin_text(url), "url",
+                admin_text(url), "address",
+                admin_text(span_part(address, 0, span_find(address, '/'))), "proven", false,
+                "error", "it has not been asked yet");
+        }
+    }
+    if (sibling != NULL) {
+        sibling->seen_at = now;
+    }
+    siblings->is_full |= sibling == NULL;
+    return sibling;
+}
+
+json_t *
+admin_siblings_list(const struct admin_siblings *siblings)
+{
+    json_t *list = json_object();
+    SIBLINGS_EACH (i, siblings) {
+        const json_t *entry = siblings->slots[i].entry;
+        (void)json_object_set(list, admin_get_text(entry, "url"),
+            is_proven(entry) ? json_object_get(entry, "bridge") : json_null());
+    }
+    return list;
+}
+
+static void
+set_proven(json_t *entry, json_t *name)
+{
+    (void)json_object_set(entry, "bridge", name);
+    (void)json_object_set_new(entry, "proven", json_true());
+}
+
+void
+admin_siblings_restore(struct admin_siblings *siblings, json_t *list, struct instant now)
+{
+    const char *url = NULL;
+    json_t *name = NULL;
+    json_object_foreach(list, url, name)
+    {
+        struct admin_sibling *sibling = note_seen(siblings, span_from_text(url), now);
+        if (sibling != NULL && json_is_string(name)) {
+            set_proven(sibling->entry, name);
+        }
+    }
+}
+
+void
+admin_siblings_end(struct admin_siblings *siblings)
+{
+    SIBLINGS_EACH (i, siblings) {
+        forget(&siblings->slots[i]);
+    }
+    json_decref(siblings->differences);
+}
+
+/* ---- Rounds ---- */
+
+/* NULL: the bridge can be asked. */
+static const char *
+find_obstacle(const struct admin_bridge *admin, const json_t *entry)
+{
+    const struct catalog_node *node = catalog_find_node(
+        member_catalog(bridge_member(admin->bridge)), admin_get_span(entry, "url"));
+    if (node != NULL &&
+        !text_list_has(&node->descriptor.capabilities, SPAN(CONFIG_CAPABILITY_SIBLINGS))) {
+        return "its version is older than 0.4.0";
+    }
+    return node == NULL && !is_proven(entry) ? "it has left the cluster"
+           : admin->tls == NULL              ? "this bridge has no certificate"
+                                             : NULL;
+}
+
+static void
+begin_round(struct admin_bridge *admin, struct instant now)
+{
+    struct admin_siblings *siblings = &admin->siblings;
+    const struct member *member = bridge_member(admin->bridge);
+    struct member_node node;
+    siblings->rounds_begun++;
+    siblings->is_full = false;
+    for (size_t cursor = 0; member_next_node(member, &cursor, admin_now(admin), &node);) {
+        if (member_is_bridge(member, node.url) &&
+            span_equal(node.cluster_id, member_config_of(member)->cluster_id)) {
+            (void)note_seen(siblings, node.url, now);
+        }
+    }
+    SIBLINGS_EACH (i, siblings) {
+        struct admin_sibling *sibling = &siblings->slots[i];
+        const char *url = admin_get_text(sibling->entry, "url");
+        const char *obstacle = find_obstacle(admin, sibling->entry);
+        if (strcmp(url, siblings->channel.url) == 0 ||
+            instant_between(sibling->seen_at, now) >
+                (is_proven(sibling->entry) ? PROVEN_NS : UNPROVEN_NS)) {
+            forget(sibling);
+        } else if (obstacle != NULL) {
+            set_fault(sibling->entry, obstacle);
+        } else {
+            sibling_request_begin(
+                &sibling->request, &siblings->channel, url, SPAN("/v1/partners"), NULL);
+        }
+    }
+}
+
+static void
+take_answer(struct admin_sibling *sibling, struct instant now)
+{
+    const struct sibling_request *request = &sibling->request;
+    const char *fault = request->fault.text;
+    json_t *answer = fault[0] != '\0' ? NULL
+                                      : json_loadb((const char *)request->message.data,
+                                            request->message.size, 0, NULL);
+    if (json_is_object(json_object_get(answer, "partners")) &&
+        json_is_string(json_object_get(answer, "bridge"))) {
+        set_proven(sibling->entry, json_object_get(answer, "bridge"));
+        (void)json_object_set(sibling->entry, "partners", json_object_get(answer, "partners"));
+        (void)json_object_del(sibling->entry, "error");
+        sibling->seen_at = now;
+    } else {
+        set_fault(sibling->entry, fault[0] == '\0' ? "its answer is not valid" : fault);
+    }
+    json_decref(answer);
+    sibling_request_end(&sibling->request);
+}
+
+/* Whether the bridge is silent at this URL, and its name answers at another. */
+static bool
+has_moved(const struct admin_bridge *admin, const json_t *entry)
+{
+    struct span name = admin_get_span(entry, "bridge");
+    bool is_elsewhere = span_equal(name, admin->name);
+    SIBLINGS_EACH (i, &admin->siblings) {
+        const json_t *other = admin->siblings.slots[i].entry;
+        is_elsewhere |= has_answered(other) && span_equal(admin_get_span(other, "bridge"), name);
+    }
+    return is_elsewhere && !has_answered(entry);
+}
+
+static void
+end_round(struct admin_bridge *admin)
+{
+    struct admin_siblings *siblings = &admin->siblings;
+    json_t *own = NULL;
+    json_decref(siblings->differences);
+    siblings->differences = json_array();
+    siblings->rounds_ended++;
+    SIBLINGS_EACH (i, siblings) {
+        const json_t *entry = siblings->slots[i].entry;
+        if (has_answered(entry)) {
+            own = own == NULL ? describe_self(admin) : own;
+            compare(siblings->differences, own, entry, true);
+            compare(siblings->differences, entry, own, false);
+        } else if (has_moved(admin, entry)) {
+            forget(&siblings->slots[i]);
+        }
+    }
+    json_decref(own);
+}
+
+void
+admin_siblings_notice(struct admin_bridge *admin, struct instant now)
+{
+    struct admin_siblings *siblings = &admin->siblings;
+    bool is_waiting = false;
+    sibling_channel_notice(&siblings->channel, now);
+    if (!instant_reached(siblings->due, now)) {
+        return;
+    }
+    if (siblings->rounds_begun == siblings->rounds_ended) {
+        begin_round(admin, now);
+    }
+    SIBLINGS_EACH (i, siblings) {
+        struct admin_sibling *sibling = &siblings->slots[i];
+        if (!sibling_request_is_done(&sibling->request, now)) {
+            is_waiting = true;
+        } else if (sibling->request.deadline.ns != 0) {
+            take_answer(sibling, now);
+        }
+    }
+    if (!is_waiting) {
+        end_round(admin);
+    }
+    siblings->due = instant_after(
+        now, is_waiting || siblings->rounds_wanted > siblings->rounds_ended ? POLL_MS * MS_NS
+                                                                            : ROUND_NS);
+}
+
+void
+admin_siblings_add_metrics(struct admin_metrics *metrics, const struct admin_siblings *siblings)
+{
+    uint64_t silent = 0;
+    SIBLINGS_EACH (i, siblings) {
+        silent += !has_answered(siblings->slots[i].entry);
+    }
+    admin_metrics_one(metrics, "mpreg_siblings_unreachable", "gauge",
+        "Known bridges of the cluster that cannot be asked.", silent);
+    admin_metrics_one(metrics, "mpreg_sibling_differences", "gauge",
+        "Differences from siblings in the policy, trust or block of a partner.",
+        json_array_size(siblings->differences));
+}
+
+/* ---- Routes ---- */
+
+struct waiting {
+    struct http_stream http;
+    struct admin_bridge *admin;
+    uint64_t round; /* whose end the client waits for */
+    struct sibling_request request;
+};
+
+static void
+release(struct http_stream *http)
+{
+    struct waiting *waiting = CONTAINER_OF(http, struct waiting, http);
+    sibling_request_end(&waiting->request);
+    free(waiting);
+}
+
+/* NULL: answered with 500. */
+static struct waiting *
+begin_waiting(struct admin_bridge *admin, const struct admin_call *call,
+    bool (*next)(struct http_stream *http, struct buf *body))
+{
+    struct waiting *waiting = malloc(sizeof(*waiting));
+    if (waiting == NULL) {
+        admin_reply_json(call->response, NULL);
+        return NULL;
+    }
+    *waiting = (struct waiting){ .http = { .next = next, .release = release }, .admin = admin };
+    call->response->content_type = "application/json";
+    call->response->stream = &waiting->http;
+    return waiting;
+}
+
+static bool
+send_list(struct http_stream *http, struct buf *body)
+{
+    const struct waiting *waiting = CONTAINER_OF(http, struct waiting, http);
+    const struct admin_siblings *siblings = &waiting->admin->siblings;
+    if (siblings->rounds_ended < waiting->round) {
+        http->pause_ms = POLL_MS;
+        return true;
+    }
+    json_t *bridges = json_pack("[o]", describe_self(waiting->admin));
+    SIBLINGS_EACH (i, siblings) {
+        (void)json_array_append(bridges, siblings->slots[i].entry);
+    }
+    if (siblings->is_full) {
+        (void)json_array_append_new(bridges, json_pack("{s:s,s:s}", "bridge", "(further bridges)",
+                                                 "error", "too many members claim to be bridges"));
+    }
+    body->overflowed |= !admin_dump(body,
+        json_pack("{s:o,s:o}", "bridges", bridges, "differences",
+            siblings->differences == NULL ? json_array() : json_incref(siblings->differences)));
+    return false;
+}
+
+void
+admin_siblings_serve(void *self, const struct admin_call *call)
+{
+    struct admin_siblings *siblings = &((struct admin_bridge *)self)->siblings;
+    uint64_t fresh = 0;
+    struct waiting *waiting =
+        admin_query_number(call, "fresh", 1, &fresh) ? begin_waiting(self, call, send_list) : NULL;
+    if (waiting != NULL && fresh == 1) {
+        waiting->round = siblings->rounds_wanted = siblings->rounds_begun + 1;
+        siblings->due.ns = 0;
+    }
+}
+
+/* The status has left before the answer comes, so a fault is told by "error" alone. */
+static bool
+send_answer(struct http_stream *http, struct buf *body)
+{
+    struct waiting *waiting = CONTAINER_OF(http, struct waiting, http);
+    const char *fault = waiting->request.fault.text;
+    if (!sibling_request_is_done(&waiting->request, admin_now(waiting->admin).mono)) {
+        http->pause_ms = POLL_MS;
+        return true;
+    }
+    if (fault[0] == '\0') {
+        buf_add(body, buf_span(&waiting->request.message));
+    } else {
+        body->overflowed |= !admin_dump(body, json_pack("{s:o}", "error", admin_string(fault)));
+    }
+    return false;
+}
+
+void
+admin_siblings_forward(void *self, const struct admin_call *call)
+{
+    struct admin_siblings *siblings = &((struct admin_bridge *)self)->siblings;
+    struct span rest = span_after(call->request->path, strlen("/v1/siblings/"));
+    struct span path = span_after(rest, span_find(rest, '/'));
+    struct admin_sibling *sibling =
+        find(siblings, "address", span_part(rest, 0, span_find(rest, '/')));
+    if (sibling != NULL && span_is(path, "/forget") && call->request->method == HTTP_POST) {
+        forget(sibling);
+        admin_reply_json(call->response, json_pack("{s:b}", "ok", true));
+    } else if (sibling == NULL || !is_proven(sibling->entry)) {
+        admin_reply_error(
+            call->response, 404, "no sibling has answered at this address; see /v1/siblings");
+    } else {
+        struct waiting *waiting = begin_waiting(self, call, send_answer);
+        if (waiting != NULL) {
+            sibling_request_begin(&waiting->request, &siblings->channel,
+                admin_get_text(sibling->entry, "url"), path, call);
+        }
+    }
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_siblings.h - all bridges of a federation, reached through one of them. A `bridge` is an item of /v1/siblings. */
+#ifndef CTL_COMMON_CTL_SIBLINGS_H
+#define CTL_COMMON_CTL_SIBLINGS_H
+
+#include "ctl/common/ctl_http.h"
+
+/*
+ * Call `show` once. With --all it has ctl->bridges; those that could not be asked are named afterwards, and the exit code
+ * is APP_DIFFERENT.
+ */
+int ctl_siblings_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), void *owner);
+
+/* As ctl_get(), from one bridge. NULL: reported, or noted in the member "error" of `bridge`. */
+MUST_CHECK json_t *ctl_siblings_get(
+    const struct ctl *ctl, json_t *bridge, const char *path, const char *query);
+
+/*
+ * As ctl_get(). With ctl->bridges the lists of all their answers are joined, each item gets the member "bridge", and the
+ * answer lists them in "bridges".
+ */
+MUST_CHECK json_t *ctl_gather(const struct ctl *ctl, const char *path, const char *query);
+
+/* Let the bridge forget a sibling of this name. false: reported. */
+MUST_CHECK bool ctl_siblings_forget(const struct ctl *ctl, const char *name);
+
+/* POST a verb to a link, with this user as its author. */
+MUST_CHECK json_t *ctl_post_link_verb(const struct ctl *ctl, const char *link, const char *verb);
+
+/* What is to be told, and with --all done, on the other bridges after a change of this one. */
+struct ctl_block {
+    const char *verb;       /* "disable" or "enable" */
+    const char *link;       /* or a federation */
+    const char *federation; /* NULL: that of `link` on any bridge */
+    bool is_done_here;      /* for `link` */
+};
+
+/* Prints a line for each sibling; with -o json it adds "siblings" to `output` instead. Returns the exit code. */
+int ctl_siblings_block(const struct ctl *ctl, const struct ctl_block *block, json_t *output);
+
+#endif

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * tls_sibling.c - which certificates belong to bridges of our own federation (docs/security.md#siblings).
+ *
+ * The authorities that links trust do not count here. An authority is ours only if its key has signed our own chain.
+ */
+#include <openssl/err.h>
+
+#include "host/tls/tls_state.h"
+
+/* With an RSA exponent of any size, a partner could construct a key that fits an existing signature. */
+static bool
+has_issued(X509 *authority, X509 *certificate)
+{
+    size_t exponent = 0;
+    EVP_PKEY *key = X509_get0_pubkey(authority);
+    return X509_check_issued(authority, certificate) == X509_V_OK &&
+           X509_verify(certificate, key) == 1 &&
+           (EVP_PKEY_is_a(key, "RSA") + EVP_PKEY_is_a(key, "RSA-PSS") == 0 ||
+               EVP_PKEY_get_size_t_param(key, "e", &exponent) == 1);
+}
+
+/* Add the issuers of *top from `candidates` to `store`. *top, which holds a reference, follows them upwards. */
+static void
+trust_issuers(X509_STORE *store, X509 **top, STACK_OF(X509) * candidates)
+{
+    for (int i = 0; i < sk_X509_num(candidates); i++) {
+        X509 *authority = sk_X509_value(candidates, i);
+        if (has_issued(authority, *top) && X509_STORE_add_cert(store, authority) == 1 &&
+            X509_up_ref(authority) == 1) {
+            X509_free(*top);
+            *top = authority;
+        }
+    }
+}
+
+void
+tls_sibling_set_trust(const struct tls_context *context)
+{
+    const char *path = context->settings.cert_file;
+    int folder_size = strrchr(path, '/') == NULL ? 0 : (int)(strrchr(path, '/') - path) + 1;
+    /* The own file, and the places where mpregctl init leaves the authority. */
+    const char *const names[] = { &path[folder_size], "authority/ca.pem", "own-authority.pem" };
+    X509 *top = SSL_CTX_get0_certificate(context->own.ssl);
+    X509_STORE *store = X509_STORE_new();
+    if (store != NULL && X509_STORE_add_cert(store, top) == 1 && X509_up_ref(top) == 1) {
+        for (size_t i = 0; i < COUNT_OF(names); i++) {
+            struct reason file;
+            struct reason ignored;
+            reason_set(&file, "%.*s%s", folder_size, path, names[i]);
+            STACK_OF(X509) *list =
+                tls_files_read_certificates(file.text, "authority file", &ignored);
+            trust_issuers(store, &top, list);
+            tls_files_free_certificates(list);
+        }
+        trust_issuers(store, &top, context->bundle == NULL ? NULL : context->bundle->authorities);
+        (void)SSL_CTX_set1_verify_cert_store(context->own.ssl, store);
+        X509_free(top);
+    }
+    X509_STORE_free(store);
+    ERR_clear_error();
+}
+
+static bool
+names_federation(const struct tls_settings *own, X509 *certificate, struct tls_identity *identity)
+{
+    struct reason ignored;
+    return tls_identify(own->identity, certificate, span_from_text(own->federation), identity,
+               &ignored) == TLS_IDENTITY_OK;
+}
+
+static const ASN1_OCTET_STRING *
+alternative_names(const X509 *certificate)
+{
+    return X509_EXTENSION_get_data(
+        X509_get_ext(certificate, X509_get_ext_by_NID(certificate, NID_subject_alt_name, -1)));
+}
+
+int
+tls_sibling_verify(
+    const struct tls_context *context, X509_STORE_CTX *check, struct tls_identity *identity)
+{
+    struct tls_identity of_authority;
+    X509 *peer = X509_STORE_CTX_get0_cert(check);
+    X509_STORE_CTX_set_flags(check, X509_V_FLAG_PARTIAL_CHAIN);
+    if (X509_verify_cert(check) != 1) {
+        int error = X509_STORE_CTX_get_error(check);
+        return error == X509_V_OK ? X509_V_ERR_UNSPECIFIED : error;
+    }
+    STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(check);
+    if (context->bundle != NULL && tls_bundle_revokes(context->bundle, chain)) {
+        return X509_V_ERR_CERT_REVOKED;
+    }
+    /* A partner may have an intermediate authority under our root. */
+    for (int i = 1; i < X509_STORE_CTX_get_num_untrusted(check); i++) {
+        if (!names_federation(&context->settings, sk_X509_value(chain, i), &of_authority)) {
+            return X509_V_ERR_CERT_UNTRUSTED;
+        }
+    }
+    /* Without a federation in the own certificate, only replicas with the same names are siblings. */
+    const ASN1_OCTET_STRING *names = alternative_names(peer);
+    bool is_ours = context->own.is_named
+                       ? names_federation(&context->settings, peer, identity)
+                       : names != NULL && ASN1_OCTET_STRING_cmp(names,
+                                              alternative_names(
+                                                  SSL_CTX_get0_certificate(context->own.ssl))) == 0;
+    return is_ours ? X509_V_OK : X509_V_ERR_CERT_REJECTED;
+}

@@ -1,0 +1,368 @@
+# SPDX-License-Identifier: Apache-2.0
+"""test_siblings.py - the bridges of a federation are seen and blocked from any one of them, and by nobody else."""
+import contextlib
+import json
+import os
+import select
+import signal
+import socket
+import ssl
+import threading
+import types
+import urllib.error
+import urllib.request
+
+import mpreg
+import ws
+from authority import Authority
+from case import SharedTest
+from world import Bridge, Federations, await_that, free_port, programs_folder
+
+TOKEN = "no-secret-of-anybody"
+RULES = ("export: {rules: [{id: out, match: {function: '{name**}'}, set: {function: 'OWN.{name}'}, action: accept}]}\n"
+         "import: {rules: [{id: in, match: {function: FAR.**}, action: accept}]}\n")
+
+
+class Siblings(Federations):
+    """us-1 and us-2 only dial eu-1, and call that link `eu` and `europe`. `root` is the authority of both federations.
+
+    us-2 has its certificate from an intermediate authority. tls.ca_file also has the authority of another partner.
+    """
+
+    CLUSTER = "ws"
+
+    def _describe(self):
+        self.root, self.partner = Authority(self, "root"), Authority(self, "partner")
+        self.write("ca.pem", self.partner.text() + self.root.text())
+        self.root.sign("second", ["basicConstraints=critical,CA:TRUE", "subjectAltName=URI:spiffe://mpreg/federation/us/bridge/us-2"],
+                       -60, 86400)
+        Authority(self, "second", self.root).issue("us-2")
+        self.root.issue("us-1")
+        self.root.issue("eu-1")
+        self.root.issue("member", names="IP:127.0.0.1")
+        os.chmod(self.write("token", TOKEN), 0o600)
+        self.link_port = free_port()
+        self.us_node = self.node("us-node", "us", free_port(), [], [("math.add", "public")],
+                                 certificate="member" if self.CLUSTER == "wss" else None)
+        self.eu_node = self.node("eu-node", "eu", free_port(), [], [("text.upper", "public")])
+        self.write_policy("eu-1", "us")
+        self.eu = self.bridge("eu-1", "eu", free_port(), [self.eu_node.url], ["{name: us, federation: us, accept: true, max_bridges: 3}"],
+                              self.link_port, ["eu-1.policy.yaml"], token_file="token")
+        self.one, self.two = self.sibling("us-1", "eu"), self.sibling("us-2", "europe")
+
+    def write_policy(self, bridge, link, rules=RULES):
+        own, far = ("eu", "us") if bridge == "eu-1" else ("us", "eu")
+        self.write(f"{bridge}.policy.yaml", f"# For {bridge}.\npolicy: {bridge}\nlinks: {link}\nlink_federations: {{{link}: {far}}}\n" + rules.replace("OWN", own).replace("FAR", far))
+
+    def write_link(self, bridge, link, more=""):
+        os.makedirs(self.path(f"{bridge}.peers"), exist_ok=True)
+        self.write(f"{bridge}.peers/{link}.yaml", f"{{name: {link}, federation: eu, connect: ['127.0.0.1:{self.link_port}'], "
+                                                  f"policy: ../{bridge}.policy.yaml{more}}}\n")
+
+    def sibling(self, name, link):
+        ports = free_port(), free_port()
+        self.write_policy(name, link)
+        self.write_link(name, link)
+        tls = ", tls: {cert_file: member.pem, key_file: member.key, ca_file: ca.pem}" if self.CLUSTER == "wss" else ""
+        bridge = Bridge(self, name, "mpreg-bridge", (
+            f"bridge: {{name: {name}, federation: us}}\n"
+            f"cluster: {{cluster_id: us, listen: '{self.CLUSTER}://127.0.0.1:{ports[0]}', seeds: ['{self.us_node.url}']{tls}}}\n"
+            f"tls: {{cert_file: {name}.pem, key_file: {name}.key, ca_file: ca.pem}}\n"
+            f"peers_dir: {name}.peers\nstate_dir: {name}.state\nlog: {{format: json}}\n"
+            f"admin: {{listen: '127.0.0.1:{ports[1]}', tokens: [{{name: anna, token_file: token, role: change}}]}}\n"
+            "alerts: {rules: [{name: slow, when: siblings, for: 1h}, {name: differ, when: siblings, for: 0s}]}\n"), ports, self.CLUSTER)
+        self.processes.append(bridge)
+        return bridge
+
+    def await_whole(self):
+        self.one.await_link("eu")
+        self.two.await_link("europe")
+        for bridge, other in ((self.one, "us-2"), (self.two, "us-1")):
+            await_that(f"{bridge.name} can ask {other}", lambda bridge=bridge, other=other: self.errors(bridge).get(other, 1) is None)
+
+    def errors(self, bridge):
+        return {one["bridge"]: one.get("error") for one in bridge.get_json("/v1/siblings?fresh=1")["bridges"][1:]}
+
+    def run(self, bridge, *words):
+        return self.ctl(*words, "--config", bridge.config_file, USER="anna")
+
+
+class SiblingsCase(SharedTest):
+    @classmethod
+    def make_world(cls):
+        return Siblings()
+
+    def ctl(self, code, *words, bridge=None):
+        done = self.world.run(bridge or self.world.one, *words)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return json.loads(done.stdout) if "json" in words else done.stdout
+
+    def disable(self, code, *words):
+        self.addCleanup(self.world.await_whole)
+        self.addCleanup(self.world.run, self.world.one, "link", "enable", "eu", "--all")
+        return self.ctl(code, "link", "disable", "eu", *words)
+
+    def differences(self):
+        return [one["message"] for one in self.world.one.get_json("/v1/siblings?fresh=1")["differences"]]
+
+
+class ViewsTest(SiblingsCase):
+    def test_each_view_shows_both_bridges(self):
+        world = self.world
+        world.eu_node.await_knows("us.math.add")
+        def both_have_calls():
+            world.eu_node.call("us.math.add", 1, 2)
+            return {row["bridge"] for row in self.ctl(0, "usage", "--all", "-o", "json")["functions"]} == {"us-1", "us-2"}
+        await_that("both bridges have carried calls", both_have_calls)
+        self.assertRegex(self.ctl(0, "usage", "--all"), r"us-2 +europe +export +math.add")
+        self.assertRegex(self.ctl(0, "links", "--all"), r"^BRIDGE +LINK.*\nus-1 +eu +eu +eu-1 +up .*\nus-2 +europe +eu +eu-1 +up ")
+        self.assertRegex(self.ctl(0, "links"), r"^LINK .*\neu [^\n]*\n$")
+        self.assertRegex(self.ctl(0, "top", "--all", "-n", "1"), r"(?s)^us-1  ready.*\nus-2  ready.*us-2 +europe +up.*us-2 +math.add")
+        self.assertRegex(self.ctl(0, "status", "--all", bridge=world.two), r"(?s)bridge +us-2 of.*bridge +us-1 of")
+        self.assertEqual([one["status"]["bridge"] for one in self.ctl(0, "status", "--all", "-o", "json")["bridges"]], ["us-1", "us-2"])
+
+    def test_link_names_and_comments_are_no_difference(self):
+        self.assertEqual(self.differences(), [])
+        self.assertNotIn("differs", self.world.run(self.world.one, "doctor").stdout)
+
+    def test_another_policy_or_trust_is_a_warning_and_an_alert(self):
+        world = self.world
+        def states():
+            return {one["rule"]: one["state"] for one in world.one.get_json("/v1/alerts")["alerts"] if one["state"] != "resolved"}
+        world.write_policy("us-2", "europe", RULES.replace("FAR.**", "FAR.text.**"))
+        world.write_link("us-2", "europe", ", ca_file: ../root.pem")
+        self.ctl(0, "reload", bridge=world.two)
+        expected = [f"The {what} for partner eu differs between us-1 and us-2" for what in ("policy", "trust")]
+        self.assertEqual(self.differences(), expected)
+        self.assertIn(expected[0], self.ctl(2, "doctor"))
+        self.assertEqual(world.one.metric("mpreg_sibling_differences"), 2)
+        await_that("only the rule without a delay fires", lambda: states() == {"differ": "firing", "slow": "pending"})
+        world.write_policy("us-2", "europe")
+        world.write_link("us-2", "europe")
+        self.ctl(0, "reload", bridge=world.two)
+        self.assertEqual(self.differences(), [])
+        await_that("the alert ends", lambda: not states())
+
+
+class BlocksTest(SiblingsCase):
+    def test_a_block_of_one_bridge_names_the_other(self):
+        self.assertIn("sibling us-2 still serves eu; for all bridges: mpregctl link disable eu --all", self.disable(0))
+        self.assertEqual(self.world.two.link("europe")["state"], "up")
+        self.assertEqual(self.differences(), ["Partner eu is served by us-2, but blocked on us-1"])
+        self.ctl(0, "link", "disable", "europe", bridge=self.world.two)
+        self.assertIn("sibling us-2 still blocks eu", self.ctl(0, "link", "enable", "eu"))
+
+    def test_a_block_of_all_stops_the_calls_is_audited_and_outlasts_a_crash(self):
+        world = self.world
+        world.eu_node.await_knows("us.math.add")
+        sibling, = self.disable(0, "--all", "-o", "json")["siblings"]
+        self.assertEqual((sibling["bridge"], sibling["serves"], sibling["stored"]), ("us-2", False, True))
+        with contextlib.suppress(mpreg.CallError):  # a bridge that still offers the function returns its refusal as a value
+            world.eu_node.call("us.math.add", 1, 2)
+        self.assertEqual(world.executed(world.us_node), [])
+        for bridge, link, via in ((world.one, "eu", None), (world.two, "europe", "us-1")):
+            record = bridge.get_json("/v1/audit")["records"][-1]
+            self.assertEqual((record["action"], record["subject"], record["token"], record["author"].split("@")[0], record.get("via")),
+                             ("link.disable", link, "anna", "anna", via))
+        self.assertIn("via=us-1", self.ctl(0, "audit", bridge=world.two))
+        world.two.kill()
+        world.two.start().await_link("europe", "disabled")
+
+    def test_a_block_covers_all_members_of_a_group(self):
+        eu = self.world.eu
+        self.addCleanup(self.world.await_whole)
+        self.addCleanup(self.world.run, eu, "link", "enable", "us")
+        self.ctl(0, "link", "disable", "us~2", "--all", bridge=eu)
+        self.assertEqual([link["state"] for link in eu.get_json("/v1/links")["links"]], ["disabled"] * 3)
+
+    def test_a_removed_partner_is_blocked_on_the_sibling(self):
+        world = self.world
+        self.assertIn("sibling us-2 still serves eu", self.ctl(0, "peer", "remove", "eu"))
+        self.assertEqual(self.differences(), ["Partner eu is served by us-2, but not configured on us-1"])
+        self.assertIn("sibling us-2 blocks eu", self.ctl(0, "peer", "remove", "eu", "--all"))
+        self.assertEqual((world.two.link("europe")["state"], self.differences()), ("disabled", []))
+        self.assertIn("sibling us-2 serves eu", self.ctl(0, "link", "enable", "eu", "--all"))
+        self.ctl(1, "link", "disable", "asia", "--all")
+        world.write_link("us-1", "eu")
+        self.ctl(0, "reload")
+        world.await_whole()
+
+    def test_a_sibling_that_cannot_store_the_block_is_named(self):
+        world = self.world
+        world.two.kill()
+        world.two.start(env={**os.environ, "LD_PRELOAD": os.path.join(programs_folder(), "tests", "faulty_disk.so"),
+                             "MPREG_FAULTY_DISK": os.path.realpath(world.path("us-2.state"))})
+        world.await_whole()
+        world.write("us-2.state.full", "")
+        self.assertIn("sibling us-2 blocks eu, but has not stored the change", self.disable(2, "--all"))
+        self.assertEqual(world.two.link("europe")["state"], "disabled")
+        os.remove(world.path("us-2.state.full"))
+
+
+class OutageTest(SiblingsCase):
+    def test_a_sibling_that_is_down_is_named_until_it_is_forgotten(self):
+        world = self.world
+        self.addCleanup(self.revive, world.two)
+        for bridge in (world.two, world.one):
+            bridge.popen.send_signal(signal.SIGINT)
+            bridge.popen.wait()
+        world.one.start().await_fact("bridge.ready")
+        self.assertIn("us-2 cannot be asked: connection refused", self.ctl(2, "links", "--all"))
+        self.assertIn("sibling us-2 cannot be asked, and may still serve eu", self.ctl(2, "link", "disable", "eu", "--all"))
+        self.assertEqual(world.one.link("eu")["state"], "disabled")
+        self.assertEqual(world.one.metric("mpreg_siblings_unreachable"), 1)
+        self.ctl(1, "status", "--forget", "us-3")
+        self.ctl(0, "status", "--forget", "us-2")
+        self.ctl(0, "link", "enable", "eu", "--all")
+
+    def test_a_stuck_sibling_is_named_and_calls_go_on(self):
+        world = self.world
+        world.us_node.await_knows("eu.text.upper")
+        world.two.popen.send_signal(signal.SIGSTOP)
+        self.addCleanup(world.two.popen.send_signal, signal.SIGCONT)
+        with socket.create_connection(("127.0.0.1", int(world.one.admin_url.rsplit(":", 1)[1]))) as waiting:
+            waiting.sendall(b"GET /v1/siblings?fresh=1 HTTP/1.0\r\n\r\n")
+            with ws_member(world) as (url, connection):
+                asked = mpreg.request(url, "us", "eu.text.upper", ["a"], request_id="past")
+                connection.send(asked)
+                self.assertIn('"A"', json.dumps(connection.receive_until(mpreg.is_response_to("past"))))
+            self.assertIn(b'"error":"it does not answer in time"', waiting.makefile("rb").read())
+
+
+class SecureClusterTest(SiblingsCase):
+    @classmethod
+    def make_world(cls):
+        return type("SecureSiblings", (Siblings,), {"CLUSTER": "wss"})()
+
+    def test_a_block_reaches_the_sibling(self):
+        self.assertIn("sibling us-2 blocks eu", self.disable(0, "--all"))
+        self.assertEqual(self.world.two.link("europe")["state"], "disabled")
+
+
+@contextlib.contextmanager
+def ws_member(world, port=None, capabilities=()):
+    """A member of the cluster of us-1 without a certificate, at `port`."""
+    url = f"ws://127.0.0.1:{port or free_port()}"
+    connection = ws.connect(world.one.url)
+    connection.send(mpreg.status(url, "us"))
+    connection.send(mpreg.gossip(url, "us", nodes=[{**mpreg.describe_node(url, "us"), "capabilities": ["rpc", *capabilities]}]))
+    try:
+        yield url, connection
+    finally:
+        connection.send(mpreg.goodbye(url, "us"))
+        connection.sock.close()
+
+
+class TrustTest(SiblingsCase):
+    BRIDGE = ("mpreg-bridge", "mpreg-siblings")
+
+    def context(self, side, certificate, protocol="mpreg-sibling/1"):
+        context = ssl.SSLContext(side)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        context.set_alpn_protocols([protocol])
+        if certificate:
+            context.load_cert_chain(self.world.path(f"{certificate}.pem"), self.world.path(f"{certificate}.key"))
+        return context
+
+    def ask(self, certificate, path="/v1/status", protocol="mpreg-sibling/1", **more):
+        """Ask us-1 as a sibling does. None: refused."""
+        context = self.context(ssl.PROTOCOL_TLS_CLIENT, certificate, protocol)
+        def wrap_socket(sock, **options):
+            sock.sendall(b"\x01")
+            return context.wrap_socket(sock, **options)
+        try:
+            connection = ws.connect(self.world.one.url, types.SimpleNamespace(wrap_socket=wrap_socket))
+            with connection.sock:
+                connection.send({"to": self.world.one.url, "path": path, **more})
+                return connection.receive()
+        except (OSError, ws.Closed):
+            return None
+
+    def strangers(self):
+        """Certificates that must not pass for a sibling's."""
+        world = self.world
+        world.partner.issue("us-3", "of-partner")
+        Authority(world, "under-root", world.root).issue("us-3", "of-intermediate")
+        world.root.issue("us-3", "expired", start=-120, end=-60)
+        return "eu-1", "member", "of-partner", "of-intermediate", "expired"
+
+    def test_only_a_certificate_of_the_federation_may_ask(self):
+        self.assertEqual(self.ask("us-2")["bridge"], "us-1")
+        for certificate in (None, *self.strangers()):
+            with self.subTest(certificate):
+                self.assertIsNone(self.ask(certificate))
+                self.assertIsNone(self.ask(certificate, "/v1/links/eu/disable", post=True))
+        self.assertIsNone(self.ask("us-2", protocol="mpreg-link/1"))
+        self.assertEqual(self.world.one.link("eu")["state"], "up")
+
+    def test_only_a_certificate_of_the_federation_is_asked(self):
+        heard = []
+        def serve(listener, context):
+            with contextlib.suppress(OSError):
+                while True:
+                    with listener.accept()[0] as sock, contextlib.suppress(OSError):
+                        if sock.recv(1) == b"\x01":
+                            with context.wrap_socket(sock, server_side=True) as session:
+                                heard.append(session.recv(100))
+        for certificate in self.strangers():
+            port = free_port()
+            with self.subTest(certificate), socket.create_server(("127.0.0.1", port)) as listener, \
+                    ws_member(self.world, port, self.BRIDGE) as (url, _):
+                threading.Thread(target=serve, args=(listener, self.context(ssl.PROTOCOL_TLS_SERVER, certificate)), daemon=True).start()
+                self.assertIn("certificate verify failed", await_that("it is listed", lambda url=url: self.world.errors(self.world.one).get(url)))
+                listener.shutdown(socket.SHUT_RDWR)
+        self.assertEqual(heard, [])
+
+    def test_a_revoked_sibling_is_refused(self):
+        world = self.world
+        world.root.issue("us-4")
+        self.assertIsNotNone(self.ask("us-4"))
+        world.root.revoke("us-4")
+        world.root.make_list()
+        with open(world.one.config_file, encoding="utf-8") as file:
+            world.write("us-1.yaml", file.read().replace("us-1.key,", "us-1.key, crl_file: root.crl,"))
+        self.ctl(0, "reload")
+        self.assertIsNone(self.ask("us-4"))
+        self.assertIsNotNone(self.ask("us-2"))
+
+    def test_a_sibling_gets_only_some_routes(self):
+        for path, post in (("/v1/policy", False), ("/v1/audit", False), ("/v1/reload", True), ("/v1/policy/apply", True),
+                           ("/v1/siblings", False), ("/alerts/acknowledge", True)):
+            self.assertEqual(self.ask("us-2", path, post=post), {"error": "a sibling cannot ask for this page"}, path)
+
+    def test_a_change_through_a_bridge_needs_its_token(self):
+        world = self.world
+        path = f"/v1/siblings/{world.two.url.split('//')[1]}/v1/links/europe/disable"
+        with self.assertRaisesRegex(urllib.error.HTTPError, "401"):
+            urllib.request.urlopen(world.one.admin_url + path, b"{}")
+        self.assertEqual(world.two.link("europe")["state"], "up")
+
+    def test_a_member_that_relays_reads_nothing_and_cannot_replay(self):
+        world, port, recorded = self.world, free_port(), []
+        target = ("127.0.0.1", int(world.two.url.rsplit(":", 1)[1]))
+        def relay(listener):
+            with contextlib.suppress(OSError):
+                while True:
+                    with listener.accept()[0] as near, socket.create_connection(target) as far:
+                        sent = bytearray()
+                        while near.recv(1, socket.MSG_PEEK) == b"\x01" if not sent else True:
+                            source = select.select([near, far], [], [])[0][0]
+                            data = source.recv(65536)
+                            if not data:
+                                recorded.append(bytes(sent))
+                                break
+                            sent += data if source is near else b""
+                            (far if source is near else near).sendall(data)
+        with socket.create_server(("127.0.0.1", port)) as listener, ws_member(world, port, self.BRIDGE) as (url, _):
+            threading.Thread(target=relay, args=(listener,), daemon=True).start()
+            self.assertEqual(await_that("it is listed", lambda: world.errors(world.one).get(url)), "its URL leads to another bridge")
+            sent = await_that("the relay has seen the whole request", lambda: recorded)[0]
+            listener.shutdown(socket.SHUT_RDWR)
+        self.assertNotIn(b"GET /", sent)
+        with socket.create_connection(target, timeout=ws.WAIT_SECONDS) as again, contextlib.suppress(ConnectionResetError):
+            again.sendall(sent)
+            self.assertNotIn(b"HTTP/1.1", again.makefile("rb").read())  # the read ends because us-2 closes
+
+    def test_a_bridge_without_the_capability_is_named_and_not_dialed(self):
+        with ws_member(self.world, capabilities=["mpreg-bridge"]) as (url, _):
+            self.assertEqual(await_that("it is listed", lambda: self.world.errors(self.world.one).get(url)), "its version is older than 0.4.0")
