@@ -168,13 +168,6 @@ class BlocksTest(SiblingsCase):
         world.two.kill()
         world.two.start().await_link("europe", "disabled")
 
-    def test_a_block_covers_all_members_of_a_group(self):
-        eu = self.world.eu
-        self.addCleanup(self.world.await_whole)
-        self.addCleanup(self.world.run, eu, "link", "enable", "us")
-        self.ctl(0, "link", "disable", "us~2", "--all", bridge=eu)
-        self.assertEqual([link["state"] for link in eu.get_json("/v1/links")["links"]], ["disabled"] * 3)
-
     def test_a_removed_partner_is_blocked_on_the_sibling(self):
         world = self.world
         self.assertIn("sibling us-2 still serves eu", self.ctl(0, "peer", "remove", "eu"))
@@ -197,6 +190,13 @@ class BlocksTest(SiblingsCase):
         self.assertIn("sibling us-2 blocks eu, but has not stored the change", self.disable(2, "--all"))
         self.assertEqual(world.two.link("europe")["state"], "disabled")
         os.remove(world.path("us-2.state.full"))
+
+
+class GroupTest(SiblingsCase):
+    def test_a_block_covers_all_members_of_a_group(self):
+        eu = self.world.eu
+        self.ctl(0, "link", "disable", "us~2", "--all", bridge=eu)
+        self.assertEqual([link["state"] for link in eu.get_json("/v1/links")["links"]], ["disabled"] * 3)
 
 
 class OutageTest(SiblingsCase):
