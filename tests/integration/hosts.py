@@ -93,7 +93,7 @@ class Host(Bridge):
             log.seek(self.started_at)
             text = log.read()
         assert self.is_running(), text
-        return "bridge.ready" in text
+        return "bridge.ready" in text and os.path.exists(self.path("state/state.db"))
 
     def links_up(self):
         return sorted(link["far_bridge"] for link in self.get_json("/v1/links")["links"] if link["state"] == "up")

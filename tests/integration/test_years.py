@@ -62,13 +62,15 @@ class Years(HostsCase):
     def announce(self, *bridges):
         addresses = " ".join(f"--address {bridge.address}:9443" for bridge in bridges)
         self.eu.ctl(f"peer accept ../update --code {self.us.json(f'peer update eu {addresses} --out ../update')['code']}")
-        self.eu.await_far("us-1", "us-2")
+        self.carry(self.eu)
+        for host in (self.eu, self.eu_second):
+            host.await_far("us-1", "us-2")
 
     def live_until_renewal(self):
         """Two thirds of a certificate's year pass, and the timer of each host runs."""
         self.days += 250
         set_clock(self.world, self.days * DAY)
-        hosts = self.us, self.second, self.eu
+        hosts = self.us, self.second, self.eu, self.eu_second
         for host in hosts:
             self.assertIn("is renewed", host.ctl("cert renew"))
         soon = time.strftime("%Y-%m-%d", time.gmtime(time.time() + (self.days + 300) * DAY))
@@ -84,10 +86,13 @@ class Years(HostsCase):
             if "accept" in command:
                 shutil.copy(self.us.path("us-to-eu.update"), self.eu.folder)
             if "cert show" in command:
-                await_that("both bridges use the new authority", lambda: self.eu.ctl("cert show").count("uses the authority CN=us-2036") == 2)
+                await_that("all connections use the new authority", lambda: all(
+                    host.ctl("cert show").count("uses the authority CN=us-2036") == 2 for host in (self.eu, self.eu_second)))
             said = getattr(self, name).shell(command.replace("CODE", code))
+            if "accept" in command:
+                self.carry(self.eu)
             code = "".join(re.findall(r"Code of the update: (.*)", said)) or code
-        self.assertEqual(self.eu.read("peers/us.d/ca.pem"), self.us.read("authority/ca.pem"))
+        self.assertEqual(self.eu_second.read("peers/us.d/ca.pem"), self.us.read("authority/ca.pem"))
 
     def move_first_bridge(self):
         new = self.new_host("us-3")
@@ -101,7 +106,7 @@ class Years(HostsCase):
 
     def test_no_call_fails_but_the_blocked_ones(self):
         caller = self.begin_calls()
-        self.second = self.second_bridge(self.us).start()
+        self.second, self.eu_second = (self.second_bridge(host).start() for host in (self.us, self.eu))
         self.announce(self.us, self.second)
         for step in (self.live_until_renewal, self.live_until_renewal, self.replace_authority, self.live_until_renewal,
                      self.move_first_bridge, self.live_until_renewal):

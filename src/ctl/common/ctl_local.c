@@ -182,6 +182,49 @@ ctl_local_find_admin(struct ctl_local *local, const struct ctl *given)
     return is_usable || named != NULL;
 }
 
+/* Each path may be NULL. */
+#define ADD_PATHS(list_, ...)                                                                      \
+    add_paths(list_, (const char *[]){ __VA_ARGS__ }, COUNT_OF(((const char *[]){ __VA_ARGS__ })))
+
+static void
+add_paths(json_t *list, const char *const *paths, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        (void)json_array_append_new(list, json_string_nocheck(paths[i]));
+    }
+}
+
+json_t *
+ctl_local_list_files(const struct config_bridge *config, bool with_own_certificate)
+{
+    json_t *list = json_array();
+    if (with_own_certificate) {
+        ADD_PATHS(list, config->tls.cert_file, config->tls.key_file);
+    }
+    ADD_PATHS(list, config->peers_dir, config->tls.ca_file, config->tls.crl_file,
+        config->cluster.tls.cert_file, config->cluster.tls.key_file, config->cluster.tls.ca_file,
+        config->admin.token_file, config->admin.tls.cert_file, config->admin.tls.key_file,
+        config->admin.tls.ca_file, config->alerts.webhook.ca_file);
+    for (size_t i = 0; i < config->policy_set.file_count; i++) {
+        const struct policy_yaml *policy = config->policy_set.files[i]->loaded;
+        ADD_PATHS(list, yaml_doc_name(policy->doc));
+        for (size_t k = 0; k < policy->included_count; k++) {
+            ADD_PATHS(list, yaml_doc_name(policy->included[k]));
+        }
+    }
+    for (size_t i = 0; i < config->admin.token_count; i++) {
+        ADD_PATHS(list, config->admin.tokens[i].file);
+    }
+    for (size_t i = 0; i < config->peers.count; i++) {
+        ADD_PATHS(list, yaml_doc_name(config->peers.docs[i]));
+    }
+    for (size_t i = 0; i < config->link_count; i++) {
+        const struct config_link *link = &config->links[i];
+        ADD_PATHS(list, link->ca_file, link->crl_file, link->cert_file, link->key_file);
+    }
+    return list;
+}
+
 bool
 ctl_local_is_ours(const struct config_bridge *config, const json_t *status)
 {

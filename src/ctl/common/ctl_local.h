@@ -45,6 +45,10 @@ MUST_CHECK bool ctl_local_find(const struct ctl *ctl, const struct config_bridge
 /* `given`, completed from that configuration unless it names another address. false: reported. */
 MUST_CHECK bool ctl_local_find_admin(struct ctl_local *local, const struct ctl *given);
 
+/* The absolute paths of peers_dir and of the files that a bridge reads besides its configuration, for json_decref(). */
+MUST_CHECK json_t *ctl_local_list_files(
+    const struct config_bridge *config, bool with_own_certificate);
+
 /* Whether an answer of /v1/status comes from the bridge of `config`. */
 bool ctl_local_is_ours(const struct config_bridge *config, const json_t *status);
 

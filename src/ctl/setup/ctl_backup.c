@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "ctl/setup/ctl_bundle.h"
+#include "ctl/show/ctl_view.h"
 #include "host/tls/tls_export.h"
 #include "host/tls/tls_issue.h"
 
@@ -67,14 +68,11 @@ is_wanted(const struct dirent *entry)
     return entry->d_name[0] != '.' && entry->d_name[strlen(entry->d_name) - 1] != '~';
 }
 
-/* Add the file or folder at an absolute path or NULL, after the folders that lead to it. */
+/* Add the file or folder at an absolute path, after the folders that lead to it. */
 static bool
 add_tree(struct backup *backup, const char *path)
 {
     size_t size = strlen(backup->folder);
-    if (path == NULL) {
-        return true;
-    }
     bool is_inside = strncmp(path, backup->folder, size) == 0 && path[size] == '/';
     struct ctl_path rest = ctl_path("%s", is_inside ? &path[size] : "");
     struct ctl_path name = { "" }; /* with a slash in front */
@@ -113,43 +111,20 @@ add_tree(struct backup *backup, const char *path)
 }
 
 static bool
-add_named_files(struct backup *backup)
+add_files(struct backup *backup)
 {
-    const struct config_bridge *config = backup->peer->config;
-    const char *const files[] = { config->peers_dir, config->tls.ca_file, config->tls.crl_file,
-        config->cluster.tls.cert_file, config->cluster.tls.key_file, config->cluster.tls.ca_file,
-        config->admin.tls.cert_file, config->admin.tls.key_file, config->admin.tls.ca_file,
-        config->admin.token_file, config->alerts.webhook.ca_file };
-    bool done = add(backup, BUNDLE_CONFIG, backup->peer->config_file, NULL);
-    for (size_t i = 0; i < COUNT_OF(files); i++) {
-        done = done && add_tree(backup, files[i]);
+    static const char *const own[] = { "authority", BUNDLE_ROOT, BUNDLE_RECORD };
+    const struct peering *peer = backup->peer;
+    json_t *files = ctl_local_list_files(peer->config, peer->sibling == NULL);
+    bool done = add(backup, BUNDLE_CONFIG, peer->config_file, NULL);
+    CTL_EACH (file, files) {
+        done = done && add_tree(backup, json_string_value(file));
     }
-    for (size_t i = 0; i < config->admin.token_count; i++) {
-        done = done && add_tree(backup, config->admin.tokens[i].file);
+    for (size_t i = 0; peer->sibling == NULL && i < COUNT_OF(own); i++) {
+        done = done && add_tree(backup, ctl_path("%s/%s", backup->folder, own[i]).text);
     }
-    for (size_t i = 0; i < config->link_count; i++) {
-        const struct config_link *link = &config->links[i];
-        done = done && add_tree(backup, link->ca_file) && add_tree(backup, link->crl_file) &&
-               add_tree(backup, link->cert_file) && add_tree(backup, link->key_file);
-    }
-    for (size_t i = 0; i < config->policy_set.file_count; i++) {
-        const struct policy_yaml *policy = config->policy_set.files[i]->loaded;
-        done = done && add_tree(backup, yaml_doc_name(policy->doc));
-        for (size_t k = 0; k < policy->included_count; k++) {
-            done = done && add_tree(backup, yaml_doc_name(policy->included[k]));
-        }
-    }
+    json_decref(files);
     return done;
-}
-
-static bool
-add_own_identity(struct backup *backup)
-{
-    const struct config_bridge_tls *tls = &backup->peer->config->tls;
-    return add_tree(backup, tls->cert_file) && add_tree(backup, tls->key_file) &&
-           add_tree(backup, ctl_path("%s/authority", backup->folder).text) &&
-           add_tree(backup, ctl_path("%s/" BUNDLE_ROOT, backup->folder).text) &&
-           add_tree(backup, ctl_path("%s/" BUNDLE_RECORD, backup->folder).text);
 }
 
 /* The sibling's intermediate authority is kept in authority/NAME, so that each bundle has the same one until the root changes. */
@@ -170,6 +145,8 @@ add_sibling_authority(struct backup *backup, const char *identity)
         .name = subject.text,
         .uri = strchr(identity, ':') == NULL ? NULL : identity, /* siblings refuse it otherwise */
         .now = log_sink_now().wall,
+        /* Siblings trust an intermediate authority only if it names their federation. */
+        .uri = strchr(identity, ':') == NULL ? NULL : identity,
         .is_authority = true,
         .files = { .cert_file = cert.text, .key_file = key.text, .force = true } };
     if (access(root_key.text, R_OK) != 0 && errno != ENOENT) {
@@ -265,9 +242,8 @@ bundle_backup(struct peering *peer)
         (json_int_t)log_sink_now().wall.ns, "blocks", "files");
     bundle->files = json_object_get(bundle->head, "files");
     bundle->texts = json_object();
-    bool done =
-        (peer->sibling == NULL ? add_own_identity(&backup) : add_sibling_identity(&backup)) &&
-        add_named_files(&backup) && add_state(&backup) && bundle_write(peer, bundle);
+    bool done = (peer->sibling == NULL || add_sibling_identity(&backup)) && add_files(&backup) &&
+                add_state(&backup) && bundle_write(peer, bundle);
     if (done && !is_piped && peer->ctl->json) {
         ctl_print_json(
             json_pack("{s:b,s:s,s:O}", "ok", 1, "file", peer->argument, "outside", backup.outside));

@@ -110,7 +110,7 @@ move_folder(json_t *text, const char *old, const char *folder)
         size_t offset = (size_t)(at - json_string_value(text));
         bool starts_path = offset > 0 && strchr(" '\"[,", at[-1]) != NULL;
         replace_part(text, at, starts_path ? strlen(old) : 0, starts_path ? folder : "");
-        at = json_string_value(text) + offset + 1;
+        at = json_string_value(text) + offset + 1 + (starts_path ? strlen(folder) : 0);
     }
 }
 

@@ -21,45 +21,6 @@ try_file(struct doctor *doctor, const char *user, const char *path)
     }
 }
 
-static void
-try_files(struct doctor *doctor, const char *user, const char *const *paths, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        try_file(doctor, user, paths[i]);
-    }
-}
-
-static void
-try_all(struct doctor *doctor, const char *user, const char *config_file)
-{
-    const struct config_bridge *config = doctor->config;
-    const char *const paths[] = { config_file, config->peers_dir, config->tls.cert_file,
-        config->tls.key_file, config->tls.ca_file, config->tls.crl_file,
-        config->cluster.tls.cert_file, config->cluster.tls.key_file, config->cluster.tls.ca_file,
-        config->admin.token_file, config->admin.tls.cert_file, config->admin.tls.key_file,
-        config->admin.tls.ca_file, config->alerts.webhook.ca_file };
-    try_files(doctor, user, paths, COUNT_OF(paths));
-    for (size_t i = 0; i < config->policy_set.file_count; i++) {
-        const struct policy_yaml *policy = config->policy_set.files[i]->loaded;
-        try_file(doctor, user, yaml_doc_name(policy->doc));
-        for (size_t j = 0; j < policy->included_count; j++) {
-            try_file(doctor, user, yaml_doc_name(policy->included[j]));
-        }
-    }
-    for (size_t i = 0; i < config->admin.token_count; i++) {
-        try_file(doctor, user, config->admin.tokens[i].file);
-    }
-    for (size_t i = 0; i < config->peers.count; i++) {
-        try_file(doctor, user, yaml_doc_name(config->peers.docs[i]));
-    }
-    for (size_t i = 0; i < config->link_count; i++) {
-        const struct config_link *link = &config->links[i];
-        const char *const of_link[] = { link->ca_file, link->crl_file, link->cert_file,
-            link->key_file };
-        try_files(doctor, user, of_link, COUNT_OF(of_link));
-    }
-}
-
 void
 doctor_look_at_access(struct doctor *doctor)
 {
@@ -82,7 +43,12 @@ doctor_look_at_access(struct doctor *doctor)
         doctor_find(doctor, DOCTOR_SKIPPED, "run this as root",
             "whether the user %s can read the files is not known", name);
     } else {
-        try_all(doctor, name, config_file);
+        json_t *files = ctl_local_list_files(doctor->config, true);
+        try_file(doctor, name, config_file);
+        CTL_EACH (file, files) {
+            try_file(doctor, name, json_string_value(file));
+        }
+        json_decref(files);
         if (doctor->faults == faults) {
             doctor_find(doctor, DOCTOR_OK, NULL, "the user %s can read all files", name);
         }

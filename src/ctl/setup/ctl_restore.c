@@ -305,7 +305,8 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
             "%s was edited here and stays; --force replaces it.", json_string_value(path));
     }
     if (restore->needs_signing) {
-        (void)printf("Have your authority sign %s.csr, and write its certificate to %s.\n",
+        (void)printf("Have your authority sign %s.csr (mpregctl cert renew --force writes it "
+                     "anew), and write its certificate to %s.\n",
             restore->sibling, config->tls.cert_file);
     }
     if (restore->is_update) {
