@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """mpregctl cert renew: what it renews, what it keeps, and that calls do not notice."""
+import contextlib
 import json
 import os
+import select
 import shutil
 import signal
+import socket
 import subprocess
 import threading
 import time
@@ -175,6 +178,26 @@ class RenewFiles(RenewCase):
 
 
 class RenewUnderLoad(RenewCase):
+    def test_a_renewal_during_a_handshake_reaches_the_far_side(self):
+        us = self.hub(self.link("eu"))
+        with socket.create_server(("127.0.0.1", 0)) as listener, socket.create_connection(("127.0.0.1", self.port)) as to_us:
+            listener.settimeout(PATIENCE_SECONDS)
+            eu = self.partner("eu-1", connect=[f"127.0.0.1:{listener.getsockname()[1]}", f"127.0.0.1:{self.port}"])
+            with listener.accept()[0] as to_eu:
+                listener.close()
+                to_us.sendall(to_eu.recv(65536))
+                self.assertTrue(select.select([to_us], [], [], PATIENCE_SECONDS)[0], "the old certificate is on its way")
+                self.ca["us"].issue("us-1", end=100 * DAY)
+                self.reload(us)
+                end = self.shown("us-1.pem")["not_after"]
+
+                def relay():
+                    for source in select.select([to_us, to_eu], [], [], 0)[0]:
+                        with contextlib.suppress(OSError):
+                            (to_eu if source is to_us else to_us).sendall(source.recv(65536))
+                    return eu.link("us")["session"]["far_certificate_ends_at"] == end
+                await_that("eu sees the new certificate", relay)
+
     def test_twenty_renewals_on_both_sides_fail_no_call(self):
         port, sides, nodes = free_port(), {}, {}
         links = {"us": self.link("eu"), "eu": self.link("us", accept=None, connect=f"127.0.0.1:{port}")}

@@ -237,7 +237,10 @@ void link_host_set_options(struct link_host *host, const struct link_options *li
 /* NULL: there is no such link. */
 const struct link_options *link_host_options(const struct link_host *host, struct span name);
 
-/* Call every second. Tells once of each connection whose peer's chain has expired, and closes it LINK_EXPIRED_GRACE_NS later. */
+/*
+ * Call every second. Tells once of each connection whose peer's chain has expired, and closes it LINK_EXPIRED_GRACE_NS later. Also
+ * tells once of one whose handshake began before our certificate was renewed.
+ */
 void link_host_end_expired(struct link_host *host, struct now now,
     void (*on_expired)(void *owner, const char *link), void *owner);
 

@@ -174,16 +174,17 @@ struct link_conn {
     struct tls_keys keys;
     struct tls_identity identity;
     struct wall peer_expiry;
-    struct span arriving; /* ciphertext that TLS has not taken yet; during a turn only */
-    struct buf later;     /* the same, between two turns */
-    struct buf in;        /* plaintext: less than one frame and one record between two turns */
-    struct buf out;       /* plaintext to send */
-    size_t out_used;      /* bytes of `out` that are encrypted */
-    bool tells_drained;   /* link_tell_drained(), after: */
-    size_t until_drained; /* bytes of `out` that are not encrypted yet */
-    struct buf wire;      /* ciphertext to send; TLS writes here at any time */
-    struct buf flying;    /* ciphertext that uv_write() is reading */
-    size_t flying_used;   /* bytes of `flying` that were sent before uv_write() got it */
+    bool has_old_certificate; /* ours was renewed during the handshake */
+    struct span arriving;     /* ciphertext that TLS has not taken yet; during a turn only */
+    struct buf later;         /* the same, between two turns */
+    struct buf in;            /* plaintext: less than one frame and one record between two turns */
+    struct buf out;           /* plaintext to send */
+    size_t out_used;          /* bytes of `out` that are encrypted */
+    bool tells_drained;       /* link_tell_drained(), after: */
+    size_t until_drained;     /* bytes of `out` that are not encrypted yet */
+    struct buf wire;          /* ciphertext to send; TLS writes here at any time */
+    struct buf flying;        /* ciphertext that uv_write() is reading */
+    size_t flying_used;       /* bytes of `flying` that were sent before uv_write() got it */
     struct link_stats stats;
     uint64_t read_at_ms;  /* by the loop's clock */
     uint64_t recent_size; /* bytes read since the connection was last idle */

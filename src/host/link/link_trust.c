@@ -46,6 +46,9 @@ link_host_set_tls(struct link_host *host, struct tls_context *tls)
             conn->state == LINK_CONN_GONE) {
             continue;
         }
+        conn->has_old_certificate |=
+            conn->state != LINK_CONN_OPEN &&
+            !tls_context_same_own(tls, conn->tls, span_from_text(link_conn_link(conn)));
         tls_context_unref(conn->tls);
         conn->tls = tls_context_ref(tls);
         enum tls_standing standing = tls_session_follow(conn->ssl, tls, &reason);
@@ -64,6 +67,10 @@ link_host_end_expired(struct link_host *host, struct now now,
     LIST_EACH (link, &host->conns) {
         struct link_conn *conn = CONTAINER_OF(link, struct link_conn, link);
         struct instant *until = &conn->setup.expired_until;
+        if (conn->state == LINK_CONN_OPEN && conn->has_old_certificate) {
+            conn->has_old_certificate = false;
+            on_expired(owner, link_conn_link(conn));
+        }
         if (conn->state != LINK_CONN_OPEN ||
             tls_expiries_end(link_conn_expiries(conn)).ns > now.wall.ns) {
             until->ns = 0;
