@@ -26,6 +26,11 @@ def free_address():
             pass
 
 
+def absent_node():
+    """A seed for a bridge that needs no cluster."""
+    return f"ws://127.0.0.1:{free_port()}"
+
+
 def printed_commands(page, heading):
     """(host, command) of each prompt in a section of the manual."""
     with open(os.path.join(ROOT, "docs", page), encoding="utf-8") as file:

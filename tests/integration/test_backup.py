@@ -9,13 +9,13 @@ import sqlite3
 import unittest
 from pathlib import Path
 
-from hosts import Host, HostsCase, printed_commands
+from hosts import Host, HostsCase, absent_node, printed_commands
 
 
 class BackupCase(HostsCase):
     def setUp(self):
         super().setUp()
-        self.us = self.first_bridge("us", "--far eu", seed="ws://127.0.0.1:1")
+        self.us = self.first_bridge("us", "--far eu", seed=absent_node())
         self.backup = Path(self.world.path("backup"))
         self.new = Host(self.world, "new")
 

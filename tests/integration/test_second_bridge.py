@@ -5,7 +5,7 @@ import shutil
 import subprocess
 
 from authority import Authority
-from hosts import HostsCase
+from hosts import HostsCase, absent_node
 
 
 class SecondBridge(HostsCase):
@@ -71,7 +71,7 @@ class SecondBridge(HostsCase):
 
     def test_a_companys_authority_gets_a_request(self):
         company = Authority(self.world, "company")
-        us = self.first_bridge("us", "--authority ../company.pem", seed="ws://127.0.0.1:1")
+        us = self.first_bridge("us", "--authority ../company.pem", seed=absent_node())
         company.issue("us-1", out="signed")
         for kind in ("pem", "key"):
             shutil.copy(self.world.path(f"signed.{kind}"), us.path(f"us-1.{kind}"))
@@ -87,7 +87,7 @@ class SecondBridge(HostsCase):
         self.assertEqual(second.read("us-2.key"), key)
 
     def test_mistakes_are_refused(self):
-        us = self.first_bridge("us", seed="ws://127.0.0.1:1")
+        us = self.first_bridge("us", seed=absent_node())
         self.assertIn("another name", us.ctl("backup --sibling us-1 ../bundle", 1))
         self.assertIn("'../x'", us.ctl("backup --sibling ../x ../bundle", 64))
         us.ctl("backup --sibling us-2 ../bundle")

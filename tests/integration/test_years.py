@@ -104,6 +104,17 @@ class Years(HostsCase):
         self.announce(self.us, self.second)
         self.carry(self.us)
 
+    def block_and_enable(self):
+        await_that("us-1 can ask us-2", lambda: "us-2" in self.us.shell("links=$(mpregctl links --all) && echo $links || true"))
+        self.assertIn("sibling us-2 blocks eu", self.us.ctl("link disable eu --all"))
+        for host in (self.eu, self.eu_second):
+            host.await_far()
+        self.assertNotEqual(self.servers["eu"].call("us.job.same", "blocked"), "blocked")
+        self.us.ctl("link enable eu --all")
+        for host in (self.eu, self.eu_second):
+            host.await_far("us-1", "us-2")
+            self.servers["eu"].await_offers(host, "us.job.same")
+
     def test_no_call_fails_but_the_blocked_ones(self):
         caller = self.begin_calls()
         self.second, self.eu_second = (self.second_bridge(host).start() for host in (self.us, self.eu))
@@ -113,4 +124,7 @@ class Years(HostsCase):
             step()
             caller.await_more()
         self.assertEqual(caller.failures(), [])
-        self.assertEqual([arguments[0] for _, arguments in self.world.executed_calls(self.servers["us"])], caller.answers)
+        self.block_and_enable()
+        later = self.begin_calls()
+        self.assertEqual(later.failures(), [])
+        self.assertEqual([arguments[0] for _, arguments in self.world.executed_calls(self.servers["us"])], caller.answers + later.answers)

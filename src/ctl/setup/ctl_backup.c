@@ -143,7 +143,6 @@ add_sibling_authority(struct backup *backup, const char *identity)
     const struct tls_issue_request request = { .ca_cert_file = root.text,
         .ca_key_file = root_key.text,
         .name = subject.text,
-        .uri = strchr(identity, ':') == NULL ? NULL : identity, /* siblings refuse it otherwise */
         .now = log_sink_now().wall,
         /* Siblings trust an intermediate authority only if it names their federation. */
         .uri = strchr(identity, ':') == NULL ? NULL : identity,
