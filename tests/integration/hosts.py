@@ -10,7 +10,16 @@ import socket
 import subprocess
 import unittest
 
-from world import PATIENCE_SECONDS, ROOT, Bridge, World, await_that, free_port, program, programs_folder
+from world import (
+    PATIENCE_SECONDS,
+    ROOT,
+    Bridge,
+    World,
+    await_that,
+    free_port,
+    program,
+    programs_folder,
+)
 
 
 def free_address():

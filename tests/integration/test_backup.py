@@ -58,6 +58,13 @@ class BackupOfState(BackupCase):
         self.assertEqual(self.us.json("restore ../backup")["changed"], [])
         self.assertNotEqual(self.us.start().link("eu")["state"], "disabled")
 
+    def test_state_dir_may_be_a_link_to_another_disk(self):
+        self.us.start().ctl("backup ../backup")
+        os.mkdir(self.world.path("disk"))
+        os.symlink("../disk", self.new.path("state"))
+        self.restore()
+        self.assertIn("state.db", os.listdir(self.world.path("disk")))
+
     def test_the_journal_of_a_killed_bridge_is_in_the_backup(self):
         self.us.start().kill()
         writer = sqlite3.connect(self.us.path("state/state.db"))

@@ -180,23 +180,25 @@ class RenewFiles(RenewCase):
 class RenewUnderLoad(RenewCase):
     def test_a_renewal_during_a_handshake_reaches_the_far_side(self):
         us = self.hub(self.link("eu"))
-        with socket.create_server(("127.0.0.1", 0)) as listener, socket.create_connection(("127.0.0.1", self.port)) as to_us:
-            listener.settimeout(PATIENCE_SECONDS)
-            eu = self.partner("eu-1", connect=[f"127.0.0.1:{listener.getsockname()[1]}", f"127.0.0.1:{self.port}"])
-            with listener.accept()[0] as to_eu:
-                listener.close()
-                to_us.sendall(to_eu.recv(65536))
-                self.assertTrue(select.select([to_us], [], [], PATIENCE_SECONDS)[0], "the old certificate is on its way")
-                self.ca["us"].issue("us-1", end=100 * DAY)
-                self.reload(us)
-                end = self.shown("us-1.pem")["not_after"]
+        listener, other_end = self.enterContext(socket.create_server(("127.0.0.1", 0))), {}
+        eu = self.partner("eu-1", connect=f"127.0.0.1:{listener.getsockname()[1]}")
 
-                def relay():
-                    for source in select.select([to_us, to_eu], [], [], 0)[0]:
-                        with contextlib.suppress(OSError):
-                            (to_eu if source is to_us else to_us).sendall(source.recv(65536))
-                    return eu.link("us")["session"]["far_certificate_ends_at"] == end
-                await_that("eu sees the new certificate", relay)
+        def relay_once(seconds):
+            """A proxy from eu to us that moves only when it is called."""
+            for source in select.select([listener, *other_end], [], [], seconds)[0]:
+                if source is listener:
+                    ends = self.enterContext(listener.accept()[0]), self.enterContext(socket.create_connection(("127.0.0.1", self.port)))
+                    other_end.update(zip(ends, reversed(ends)))
+                else:
+                    with contextlib.suppress(OSError):
+                        other_end[source].sendall(source.recv(65536))
+        relay_once(PATIENCE_SECONDS)  # the connection
+        relay_once(PATIENCE_SECONDS)  # the ClientHello
+        self.assertTrue(select.select(list(other_end), [], [], PATIENCE_SECONDS)[0], "the old certificate is on its way")
+        self.ca["us"].issue("us-1", end=100 * DAY)
+        self.reload(us)
+        end = self.shown("us-1.pem")["not_after"]
+        await_that("eu sees the new certificate", lambda: relay_once(0) or eu.link("us")["session"]["far_certificate_ends_at"] == end)
 
     def test_twenty_renewals_on_both_sides_fail_no_call(self):
         port, sides, nodes = free_port(), {}, {}

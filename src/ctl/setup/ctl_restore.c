@@ -175,7 +175,7 @@ plan(struct restore *restore)
             compare(restore, name);
         } else if (lstat(path_of(restore, name).text, &status) != 0) {
             (void)json_array_append_new(restore->changes, json_string(name));
-        } else if (!S_ISDIR(status.st_mode)) {
+        } else if (!S_ISDIR(status.st_mode) && name[0] != '/') {
             return peering_fail(peer,
                 "nothing was changed: %s is a file or a symbolic link, not a folder",
                 path_of(restore, name).text);
