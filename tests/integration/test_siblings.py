@@ -15,6 +15,7 @@ import urllib.request
 import mpreg
 import ws
 from authority import Authority
+from browser import Browser
 from case import SharedTest
 from world import Bridge, Federations, await_that, free_port, programs_folder
 
@@ -121,6 +122,17 @@ class ViewsTest(SiblingsCase):
         self.assertRegex(self.ctl(0, "status", "--all", bridge=world.two), r"(?s)bridge +us-2 of.*bridge +us-1 of")
         self.assertEqual([one["status"]["bridge"] for one in self.ctl(0, "status", "--all", "-o", "json")["bridges"]], ["us-1", "us-2"])
 
+    def test_the_page_shows_both_bridges(self):
+        browser = Browser()
+        self.addCleanup(browser.close)
+        self.disable(0)
+        self.differences()
+        browser.open(self.world.one.admin_url)
+        browser.await_text("Partner eu is served by us-2, but blocked on us-1")
+        self.assertRegex(browser.run("return document.querySelector('.federation').textContent"),
+                         r"2 bridges, 1 partner.*us-1: disabled.*us-2 to eu-1: up, [\d.]+ .bit/s")
+        self.assertEqual(browser.complaints(), [])
+
     def test_link_names_and_comments_are_no_difference(self):
         self.assertEqual(self.differences(), [])
         self.assertNotIn("differs", self.world.run(self.world.one, "doctor").stdout)
@@ -176,6 +188,7 @@ class BlocksTest(SiblingsCase):
         self.assertEqual((world.two.link("europe")["state"], self.differences()), ("disabled", []))
         self.assertIn("sibling us-2 serves eu", self.ctl(0, "link", "enable", "eu", "--all"))
         self.ctl(1, "link", "disable", "asia", "--all")
+        self.ctl(64, "peer", "remove", "eu", "--all", "--files-only")
         world.write_link("us-1", "eu")
         self.ctl(0, "reload")
         world.await_whole()

@@ -52,8 +52,9 @@ async function request(path, options) {
 /**
  * @param {string} path
  * @param {Record<string, string | number | null | undefined>} query what is null or empty is left out, but `after`
+ * @param {AbortSignal | null} signal
  */
-export function get(path, query = {}) {
+export function get(path, query = {}, signal = null) {
   const search = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
     if (value !== null && value !== undefined && (value !== "" || name === "after")) {
@@ -62,7 +63,7 @@ export function get(path, query = {}) {
   }
   // The interface reads "+" as a plus sign.
   const text = search.toString().replaceAll("+", "%20");
-  return request(text === "" ? path : `${path}?${text}`, {});
+  return request(text === "" ? path : `${path}?${text}`, { signal });
 }
 
 /** @param {string} path @param {object} body */

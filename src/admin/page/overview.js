@@ -1,9 +1,10 @@
-// overview.js - how the links are, and what has happened lately.
+// overview.js - how the federation and the links are, and what has happened lately.
 import { get } from "./api.js";
 import { spanOf, strip } from "./chart.js";
 import { h, row, table } from "./dom.js";
+import { gather, itemsOf, picture } from "./federation.js";
 import { bitRate, count, duration, percent, some, time } from "./format.js";
-import { badge, eventTable, linkTo, policyDiffers, remarks } from "./parts.js";
+import { badge, eventTable, linkTo, needsAttention, policyDiffers, remarks } from "./parts.js";
 import { isFailing, usesOf } from "./usage.js";
 
 /** Of the links that need attention, so many are named above the table. */
@@ -12,8 +13,8 @@ const NAMED_LINKS = 5;
 /** The hour of so many links is small enough to be fetched often. */
 const FEW_LINKS = 32;
 
-/** What links, functions and certificates say by themselves needs no second line. */
-const SHOWN_ANYWAY = ["link_down", "divergence", "certificate", "function_failing"];
+/** What links, functions, siblings and certificates say by themselves needs no second line. */
+const SHOWN_ANYWAY = ["link_down", "divergence", "certificate", "function_failing", "siblings"];
 
 /** @type {{ at: number, range: string, link: string, answer: any }[]} */
 let kept = [];
@@ -42,11 +43,11 @@ export async function history(range, link = "") {
 
 /** @param {string[]} _names @param {any} status */
 export async function load(_names, status) {
-  const [links, past, events, certificates, alerts, usage] = await Promise.all([
-    get("/v1/links"), history(""), get("/v1/events", { limit: 12, fold: 1 }), get("/v1/certificates"), get("/v1/alerts"),
-    get("/v1/usage/recent", { details: 0 }),
+  const [federation, past, events, certificates, alerts, usage] = await Promise.all([
+    gather("/v1/links"), history(""), get("/v1/events", { limit: 12, fold: 1 }), get("/v1/certificates"), get("/v1/alerts"),
+    gather("/v1/usage/recent", { details: 0 }),
   ]);
-  return { links: links.links.filter((/** @type {any} */ link) => !link.spare),
+  return { links: itemsOf(federation.bridges, "links").filter((link) => !link.spare), federation,
     past, events: events.events, certificates, alerts, usage, status };
 }
 
@@ -70,34 +71,40 @@ function alertWorries({ alerts, webhook }) {
   ];
 }
 
-/** @param {any} link */
-const needsAttention = (link) => !["up", "disabled", "drained"].includes(link.state) || remarks(link).length > 0;
-
 /** @param {any[]} links */
 function linkWorries(links) {
   const list = links.filter(needsAttention).map((link) => {
     const told = remarks(link);
-    return h("li", {}, linkTo(link.name), ` is ${link.state}${told.length > 0 ? `: ${told.join("; ")}` : ""}`);
+    return h("li", {}, linkTo(link.name, link.sibling), ` is ${link.state}${told.length > 0 ? `: ${told.join("; ")}` : ""}`);
   });
   const more = list.length - NAMED_LINKS;
   return more <= 1 ? list : [...list.slice(0, NAMED_LINKS), h("li", {}, `${more} more links, first in the table`)];
 }
 
+/** @param {{ bridges: any[], differences: any[] }} federation @returns {string[]} */
+const siblingWorries = ({ bridges, differences }) => [
+  ...bridges.filter((one) => one.error).map((one) => `${one.bridge} cannot be asked: ${one.error}`),
+  ...differences.slice(0, NAMED_LINKS).map((one) => one.message),
+  ...(differences.length > NAMED_LINKS ? [`${some(differences.length - NAMED_LINKS, "more difference")}: see mpregctl doctor`] : []),
+];
+
 /** @param {any} usage */
 function functionWorries(usage) {
-  const failing = usesOf(usage.functions).filter(isFailing).sort((a, b) => b.failed + b.refused - a.failed - a.refused);
+  const failing = usesOf(itemsOf(usage.bridges, "functions")).filter(isFailing).sort((a, b) => b.failed + b.refused - a.failed - a.refused);
   return failing.slice(0, NAMED_LINKS).map((use) => h("li", {}, h("a", { href: "#/usage" }, use.name),
-    `: ${count(use.failed + use.refused)} of ${some(use.calls, "call")}${use.link && ` over link ${use.link}`} ${
-      [use.failed > 0 && "failed", use.refused > 0 && "were refused"].filter(Boolean).join(" or ")} in the last ${duration(usage.seconds)}`));
+    `: ${count(use.failed + use.refused)} of ${some(use.calls, "call")}${use.link && ` over link ${use.link}`}${
+      use.sibling ? ` on ${use.sibling}` : ""} ${
+      [use.failed > 0 && "failed", use.refused > 0 && "were refused"].filter(Boolean).join(" or ")} in the last ${duration(usage.bridges[0].answer.seconds)}`));
 }
 
 /** Why the bridge is not ready, apart from its links, which have lines of their own. @param {any} status @returns {string[]} */
 const readinessWorries = (status) => status.reasons.filter((/** @type {string} */ reason) => !reason.startsWith("link '"));
 
 /** @param {any} data */
-function worries({ links, certificates, alerts, usage, status }) {
+function worries({ links, federation, certificates, alerts, usage, status }) {
   const list = [
     ...readinessWorries(status).map((reason) => h("li", {}, `Not ready: ${reason}`)),
+    ...siblingWorries(federation).map((text) => h("li", {}, text)),
     ...linkWorries(links),
     ...functionWorries(usage),
     ...(policyDiffers(status) ? [h("li", {}, policyDiffers(status))] : []),
@@ -136,10 +143,11 @@ function linkRow(link, past) {
 
 /** @param {any} data */
 export function draw(data) {
-  const links = [...data.links.filter(needsAttention), ...data.links.filter((/** @type {any} */ link) => !needsAttention(link))];
+  const links = [...data.links].filter((link) => !link.sibling).sort((a, b) => Number(needsAttention(b)) - Number(needsAttention(a)));
   return [
     worries(data),
-    data.links.length > 0 && table(`Links, ${spanOf(data.past)}`,
+    data.links.length > 0 && picture(data.federation.bridges, data.links),
+    links.length > 0 && table(`Links of ${data.status.bridge}, ${spanOf(data.past)}`,
       ["Link", "State", "Availability", "Round trip", "Throughput", "Calls", "Exported", "Imported"],
       links.map((link) => linkRow(link, data.past)), ""),
     eventTable(data.events, "Nothing has happened since the start."),

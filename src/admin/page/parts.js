@@ -9,7 +9,10 @@ const tones = {
 };
 
 /** @param {string} state */
-export function badge(state, tone = tones[state] ?? "off") {
+export const toneOf = (state) => tones[state] ?? "off";
+
+/** @param {string} state */
+export function badge(state, tone = toneOf(state)) {
   return h("span", { class: `badge mark-${tone}` }, state);
 }
 
@@ -26,6 +29,9 @@ export function remarks(link) {
     link.session.remedy && `remedy: ${link.session.remedy}`,
   ].filter((text) => typeof text === "string");
 }
+
+/** @param {any} link */
+export const needsAttention = (link) => !["up", "disabled", "drained"].includes(link.state) || remarks(link).length > 0;
 
 /**
  * The cells "What" and "Why".
@@ -57,8 +63,8 @@ export function eventTable(events, empty) {
     ])), empty);
 }
 
-/** @param {string} name */
-export const linkTo = (name) => h("a", { href: `#/link/${encodeURIComponent(name)}` }, name);
+/** A link of a sibling has no view here. @param {string} name @param {string | false} sibling */
+export const linkTo = (name, sibling = false) => sibling ? `${name} on ${sibling}` : h("a", { href: `#/link/${encodeURIComponent(name)}` }, name);
 
 /** Buttons of which one is pressed. @param {Record<string, string>} labels @param {string} chosen @param {(value: string) => void} choose */
 export const choices = (labels, chosen, choose) => h("p", { class: "actions" }, Object.entries(labels).map(([value, label]) =>

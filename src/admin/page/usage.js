@@ -1,10 +1,10 @@
-// usage.js - rate, failures and latency of each function that is called over a link.
-import { get } from "./api.js";
+// usage.js - rate, failures and latency of each function that is called over a link, on all bridges.
 import { h, row, table } from "./dom.js";
+import { gather, itemsOf } from "./federation.js";
 import { count, duration, percent, rate, some, time } from "./format.js";
 import { choices, linkTo } from "./parts.js";
 
-/** @typedef {{ link: string, direction: string, name: string, calls: number, failed: number, refused: number, seconds: number, latency: any }} Use */
+/** @typedef {{ link: string, sibling?: string, direction: string, name: string, calls: number, failed: number, refused: number, seconds: number, latency: any }} Use */
 
 const ROWS_MAX = 200;
 
@@ -42,13 +42,14 @@ export const usesOf = (list) => list.map((one) =>
 /** @param {string[]} _names @param {any} status */
 export async function load(_names, status) {
   const is_stored = Boolean(status.state?.directory);
-  return { is_stored, answer: await (since !== "" && is_stored ? get("/v1/usage", { since }) : get("/v1/usage/recent", { details: 0 })) };
+  const { bridges } = await (since !== "" && is_stored ? gather("/v1/usage", { since }) : gather("/v1/usage/recent", { details: 0 }));
+  return { is_stored, bridges, answer: { ...bridges[0].answer, functions: itemsOf(bridges, "functions"), links: itemsOf(bridges, "links") } };
 }
 
 /** @param {Use} use @param {number} seconds */
 function useRow(use, seconds) {
-  return row(`${use.link} ${use.direction} ${use.name}`, [
-    use.name, use.link === "" ? "–" : linkTo(use.link), use.direction, count(use.calls), rate(use.calls / Math.max(seconds, 1)),
+  return row(`${use.sibling} ${use.link} ${use.direction} ${use.name}`, [
+    use.name, use.link === "" ? use.sibling || "–" : linkTo(use.link, use.sibling), use.direction, count(use.calls), rate(use.calls / Math.max(seconds, 1)),
     [h("span", { class: isFailing(use) && "mark-bad" }, percent(failureShare(use))),
       use.failed > 0 && h("small", {}, `${count(use.failed)} failed`),
       use.refused > 0 && h("small", {}, `${count(use.refused)} refused`)],
@@ -73,7 +74,7 @@ function sortable(element, page) {
 }
 
 /** @param {any} data @param {import("./main.js").Page} page */
-export function draw({ is_stored, answer }, page) {
+export function draw({ is_stored, bridges, answer }, page) {
   const value = columns[order.head] ?? failureShare;
   const uses = usesOf(answer.functions).sort((a, b) => order.sign * (Number(value(a) > value(b)) - Number(value(a) < value(b))));
   /** @param {any} span */
@@ -85,6 +86,7 @@ export function draw({ is_stored, answer }, page) {
     h("h2", {}, "Usage"),
     is_stored ? choices({ "": "5 minutes", "24h": "24 hours", "7d": "7 days", "30d": "30 days" }, since, (one) => { since = one; page.refresh(); })
       : h("p", { class: "hint" }, "Longer times need state_dir in bridge.yaml."),
+    [...bridges].map((one) => one.error && h("p", { class: "hint" }, `Calls of ${one.bridge} are missing: ${one.error}`)),
     gaps.length > 0 && h("p", { class: "hint" },
       `The record has ${some(gaps.length, "gap")}, the last from ${time(gaps.at(-1).from)} to ${time(gaps.at(-1).until)} UTC.`),
     sortable(table(`Calls in ${duration(seconds)}`, Object.keys(columns), uses.slice(0, ROWS_MAX).map((use) => useRow(use, seconds)),

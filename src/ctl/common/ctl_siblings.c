@@ -224,7 +224,7 @@ ctl_siblings_block(const struct ctl *ctl, const struct ctl_block *block, json_t 
     if (ctl->all && code == APP_OK && !is_complete) {
         code = json_object_get(json_array_get(bridges, 0), "error") != NULL ? APP_FAILED
                                                                             : APP_DIFFERENT;
-    } else if (ctl->all && code == APP_OK && federation == NULL) {
+    } else if (ctl->all && code == APP_OK && federation == NULL && !block->may_be_absent) {
         code = ctl_fail(
             ctl, "no bridge has a link or partner '%s'; see mpregctl links --all", block->link);
     }

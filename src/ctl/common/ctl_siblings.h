@@ -33,6 +33,7 @@ struct ctl_block {
     const char *link;       /* or a federation */
     const char *federation; /* NULL: that of `link` on any bridge */
     bool is_done_here;      /* for `link` */
+    bool may_be_absent;     /* on all bridges, as after a removal */
 };
 
 /* Prints a line for each sibling; with -o json it adds "siblings" to `output` instead. Returns the exit code. */

@@ -280,12 +280,18 @@ peering_remove(struct peering *peer)
                                        : PEERING_NOT_RUNNING_TEXT);
     }
     struct ctl_local local;
-    const struct ctl_block block = { "disable", name, link == NULL ? NULL : link->federation,
-        false };
+    const struct ctl_block block = { .verb = "disable",
+        .link = name,
+        .federation = link == NULL ? NULL : link->federation,
+        .may_be_absent = true };
     int code = peer->files_only ? APP_OK : APP_DIFFERENT;
     if (result == PEERING_RELOADED) {
         bool asks = !peer->files_only && ctl_local_init(&local, peer->ctl, &peer->config->admin);
         code = asks ? ctl_siblings_block(&local.ctl, &block, output) : APP_OK;
+    } else if (peer->ctl->all) {
+        (void)fprintf(stderr,
+            "%s: no sibling was asked; on one of them, run mpregctl link disable %s --all\n",
+            peer->ctl->program, name);
     }
     ctl_print_json(peer->ctl->json && code != APP_FAILED ? json_incref(output) : NULL);
     json_decref(output);

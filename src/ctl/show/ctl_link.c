@@ -96,7 +96,10 @@ ctl_link_change(struct ctl *ctl, int argc, char **argv)
     json_t *output = ctl->all && links == NULL ? NULL
                      : is_here                 ? change(ctl, argv[0], name, &federation)
                                                : json_pack("{s:b,s:s}", "ok", true, "link", name);
-    const struct ctl_block block = { argv[0], name, is_here ? federation.text : NULL, is_here };
+    const struct ctl_block block = { .verb = argv[0],
+        .link = name,
+        .federation = is_here ? federation.text : NULL,
+        .is_done_here = is_here };
     code = output == NULL                            ? APP_FAILED
            : command_has_option(ctl->command, "all") ? ctl_siblings_block(ctl, &block, output)
                                                      : APP_OK;

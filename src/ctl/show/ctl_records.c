@@ -70,8 +70,10 @@ ctl_records_gaps(const json_t *usage)
     json_t *lines = json_array();
     for (size_t i = 0; i < json_array_size(gaps) && i < GAPS_SHOWN_MAX; i++) {
         const json_t *gap = json_array_get(gaps, i);
-        (void)json_array_append_new(lines,
-            json_sprintf("no record from %s to %s", ctl_text(gap, "from"), ctl_text(gap, "until")));
+        (void)json_array_append_new(
+            lines, json_sprintf("no record%s%s from %s to %s",
+                       json_object_get(gap, "bridge") == NULL ? "" : " of ",
+                       ctl_text(gap, "bridge"), ctl_text(gap, "from"), ctl_text(gap, "until")));
     }
     if (json_array_size(gaps) > GAPS_SHOWN_MAX) {
         (void)json_array_append_new(lines, json_sprintf("%zu more gaps; see mpregctl -o json usage",
