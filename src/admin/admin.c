@@ -6,6 +6,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -61,6 +62,22 @@ admin_reply_json(struct http_response *response, json_t *json)
         buf_add_text(response->body, "{\"error\":\"no memory for the answer\"}");
     }
     buf_add_u8(response->body, '\n');
+}
+
+void *
+admin_reply_later(const struct admin_call *call, size_t size,
+    bool (*next)(struct http_stream *http, struct buf *body),
+    void (*release)(struct http_stream *http))
+{
+    struct http_stream *stream = calloc(1, size);
+    if (stream == NULL) {
+        admin_reply_json(call->response, NULL);
+        return NULL;
+    }
+    *stream = (struct http_stream){ .next = next, .release = release };
+    call->response->content_type = JSON_TYPE;
+    call->response->stream = stream;
+    return stream;
 }
 
 void

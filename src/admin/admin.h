@@ -92,6 +92,11 @@ void admin_serve(struct admin *admin, const struct admin_page *pages, size_t pag
 /* Takes `json`, which may be NULL: no memory, 500. */
 void admin_reply_json(struct http_response *response, json_t *json);
 
+/* Answer with JSON from a stream. Returns `size` zeroed bytes that begin with it, for `release` to free(). NULL: answered with 500. */
+MUST_CHECK void *admin_reply_later(const struct admin_call *call, size_t size,
+    bool (*next)(struct http_stream *http, struct buf *body),
+    void (*release)(struct http_stream *http));
+
 /* {"error": message} */
 void admin_reply_error(struct http_response *response, uint16_t status, const char *message);
 

@@ -62,10 +62,21 @@ class PageTest(SharedTest):
         self.browser.run("const form = document.querySelector('header form'); form.elements.token.value = arguments[0];"
                          "form.requestSubmit()", TOKEN)
 
+    def forget(self, gone):
+        """Otherwise the page of us-1 would miss this sibling in later tests."""
+        own = self.world.us_bridge
+        def is_forgotten():
+            known = [one["bridge"] for one in own.get_json("/v1/siblings?fresh=1")["bridges"] if one["url"] == gone.url]
+            for name in known:
+                self.world.ctl_ok("--admin", own.admin_url, "--token-file", self.world.token_file, "status", "--forget", name)
+            return not known
+        await_that(f"us-1 forgets {gone.name}", is_forgotten)
+
     def start_another_bridge(self, name, seeds, links, **options):
         self.world.make_certificate("us", name)
         bridge = self.world.bridge(name, "us", free_port(), seeds, links, link_port=free_port(), **options)
         self.addCleanup(self.world.processes.remove, bridge)
+        self.addCleanup(self.forget, bridge)
         self.addCleanup(bridge.end)
         self.addCleanup(self.browser.open, "about:blank")  # the page would poll a bridge that has ended
         bridge.start()

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import re
 import select
 import signal
 import socket
@@ -17,6 +18,7 @@ import ws
 from authority import Authority
 from browser import Browser
 from case import SharedTest
+from hosts import HostsCase
 from world import Bridge, Federations, await_that, free_port, programs_folder
 
 TOKEN = "no-secret-of-anybody"
@@ -252,6 +254,26 @@ class SecureClusterTest(SiblingsCase):
         self.assertEqual(self.world.two.link("europe")["state"], "disabled")
 
 
+class InstallationTest(HostsCase):
+    def test_a_renewal_lets_an_older_certificate_file_recognise_its_sibling(self):
+        """The service cannot read the folder of the authority, and files of 0.3.0 have the certificate alone."""
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(eu, us)
+        second = self.second_bridge(us).start()
+        us.stop()
+        leaf = us.read("us-1.pem").partition("-----END CERTIFICATE-----\n")
+        with open(us.path("us-1.pem"), "w", encoding="ascii") as file:
+            file.write(leaf[0] + leaf[1])
+        os.rename(us.path("authority"), us.path("hidden"))
+        us.start()
+        def others():
+            return json.loads(us.ctl("-o json link enable eu")).get("siblings")
+        self.assertIn("our authority must follow our certificate", await_that("the sibling is known", others)[0]["error"])
+        us.ctl("cert renew --force --ca hidden")
+        await_that("the sibling answers", lambda: "error" not in others()[0])
+        self.assertIn("sibling us-1 blocks eu", second.ctl("link disable eu --all"))
+
+
 @contextlib.contextmanager
 def ws_member(world, port=None, capabilities=()):
     """A member of the cluster of us-1 without a certificate, at `port`."""
@@ -325,6 +347,25 @@ class TrustTest(SiblingsCase):
                 self.assertIn("certificate verify failed", await_that("it is listed", lambda url=url: self.world.errors(self.world.one).get(url)))
                 listener.shutdown(socket.SHUT_RDWR)
         self.assertEqual(heard, [])
+
+    def test_an_answer_is_limited_in_size(self):
+        port, context = free_port(), self.context(ssl.PROTOCOL_TLS_SERVER, "us-2")
+        def serve(listener):
+            with contextlib.suppress(OSError):
+                while True:
+                    with listener.accept()[0] as sock:
+                        if sock.recv(1) == b"\x01":
+                            with context.wrap_socket(sock, server_side=True) as session:
+                                key = re.search(r"Key: (\S+)", ws.read_head(session)[0])[1]
+                                session.sendall(b"HTTP/1.1 101 OK\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+                                                b"Sec-WebSocket-Accept: %s\r\n\r\n" % ws.accept_key(key).encode())
+                                connection = ws.Connection(session, masks=False)
+                                connection.send("x" * 2**24)
+                                connection.receive_close()
+        with socket.create_server(("127.0.0.1", port)) as listener, ws_member(self.world, port, self.BRIDGE) as (url, _):
+            threading.Thread(target=serve, args=(listener,), daemon=True).start()
+            await_that("the answer is refused", lambda: self.world.errors(self.world.one).get(url) == "its answer is too large")
+            listener.shutdown(socket.SHUT_RDWR)
 
     def test_a_revoked_sibling_is_refused(self):
         world = self.world

@@ -18,7 +18,7 @@ static const struct admin_page pages[] = {
         .serve = admin_link_serve,
         .change = admin_link_change,
         .for_siblings = true },
-    { .path = "/v1/partners", .serve = admin_siblings_serve_partners, .for_siblings = true },
+    { .path = "/v1/partners", .serve = admin_partners_serve, .for_siblings = true },
     { .path = "/v1/siblings", .serve = admin_siblings_serve },
     { .path = "/v1/siblings/{address}/{route}",
         .serve = admin_siblings_forward,

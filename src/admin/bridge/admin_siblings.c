@@ -2,11 +2,10 @@
 /* admin_siblings.c - see admin_siblings.h. */
 #include "admin/bridge/admin_siblings.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 #include "admin/bridge/admin_bridge.h"
-#include "config/policy_store.h"
+#include "config/config_bridge.h"
 
 #define ROUND_NS (5 * SEC_NS)
 #define POLL_MS  5u
@@ -18,101 +17,6 @@
 #define SIBLINGS_EACH(slot_, siblings_)                                                            \
     for (size_t slot_ = 0; slot_ < ADMIN_SIBLINGS_MAX; slot_++)                                    \
         if ((siblings_)->slots[slot_].entry != NULL)
-
-/* ---- Partners ---- */
-
-static void
-add_to_set(json_t *partner, const char *set, const char *item)
-{
-    (void)json_object_set_new(json_object_get(partner, set), item, json_true());
-}
-
-/* {federation: {links, policy, trust, blocked}}. Siblings may name and count their links differently, so these are sets. */
-static json_t *
-describe_partners(const struct admin_bridge *admin)
-{
-    const struct policy_set *set = &policy_store_in_use(admin->policies)->set;
-    json_t *partners = json_object();
-    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
-        const struct policy_set_link *link = &set->bridge->links[i];
-        size_t index = link->name == NULL || admin->tls == NULL
-                           ? SIZE_MAX
-                           : tls_context_find_link(
-                                 admin->tls, link_name_of_member(span_from_text(link->name)));
-        if (index == SIZE_MAX) {
-            continue; /* a reload is replacing the link */
-        }
-        if (json_object_get(partners, link->federation) == NULL) {
-            (void)json_object_set_new(partners, link->federation,
-                json_pack("{s:{},s:{},s:{},s:b}", "links", "policy", "trust", "blocked", true));
-        }
-        json_t *partner = json_object_get(partners, link->federation);
-        if (!bridge_link_stats(admin->bridge, i).disabled) {
-            (void)json_object_set_new(partner, "blocked", json_false());
-        }
-        if (link->group == NULL) {
-            struct reason hash;
-            add_to_set(partner, "links", link->name);
-            reason_set(
-                &hash, "%016" PRIx64, set->of_link[i] == NULL ? 0 : set->of_link[i]->rules_hash);
-            add_to_set(partner, "policy", hash.text);
-            const char *identity = tls_context_settings(admin->tls)->links[index].identity;
-            reason_set(&hash, "%016" PRIx64 " %s",
-                hash_bytes(&(struct hash_key){ 0 },
-                    tls_context_trust_digest(admin->tls, span_from_text(link->name))),
-                identity == NULL ? "any" : identity);
-            add_to_set(partner, "trust", hash.text);
-        }
-    }
-    return partners;
-}
-
-static json_t *
-describe_self(const struct admin_bridge *admin)
-{
-    return json_pack("{s:o,s:s?,s:o}", "bridge", admin_text(admin->name), "url",
-        admin->siblings.channel.url, "partners", describe_partners(admin));
-}
-
-void
-admin_siblings_serve_partners(void *self, const struct admin_call *call)
-{
-    admin_reply_json(call->response, describe_self(self));
-}
-
-static void
-add_difference(json_t *differences, const char *partner, json_t *message)
-{
-    (void)json_array_append_new(
-        differences, json_pack("{s:s,s:o}", "partner", partner, "message", message));
-}
-
-/* Find the partners that `a` serves and `b` does not; with `rules`, also those whose policy or trust differs. */
-static void
-compare(json_t *differences, const json_t *a, const json_t *b, bool rules)
-{
-    static const char *const sets[] = { "policy", "trust" };
-    const char *names[] = { admin_get_text(a, "bridge"), admin_get_text(b, "bridge") };
-    const char *name = NULL;
-    const json_t *ours = NULL;
-    json_object_foreach(json_object_get(a, "partners"), name, ours)
-    {
-        const json_t *theirs = json_object_get(json_object_get(b, "partners"), name);
-        if (json_is_false(json_object_get(ours, "blocked")) &&
-            !json_is_false(json_object_get(theirs, "blocked"))) {
-            add_difference(differences, name,
-                json_sprintf("Partner %s is served by %s, but %s on %s", name, names[0],
-                    theirs == NULL ? "not configured" : "blocked", names[1]));
-        }
-        for (size_t i = 0; rules && theirs != NULL && i < COUNT_OF(sets); i++) {
-            if (!json_equal(json_object_get(ours, sets[i]), json_object_get(theirs, sets[i]))) {
-                add_difference(differences, name,
-                    json_sprintf("The %s for partner %s differs between %s and %s", sets[i], name,
-                        names[0], names[1]));
-            }
-        }
-    }
-}
 
 /* ---- Known bridges ---- */
 
@@ -246,7 +150,9 @@ begin_round(struct admin_bridge *admin, struct instant now)
     siblings->rounds_begun++;
     siblings->is_full = false;
     for (size_t cursor = 0; member_next_node(member, &cursor, admin_now(admin), &node);) {
-        if (member_is_bridge(member, node.url) &&
+        /* The descriptor of a lost bridge lingers, and must not bring back one that was forgotten. */
+        bool is_lost = node.lost_at.ns != 0 && !node.dialed_up && !node.inbound_up;
+        if (!is_lost && member_is_bridge(member, node.url) &&
             span_equal(node.cluster_id, member_config_of(member)->cluster_id)) {
             (void)note_seen(siblings, node.url, now);
         }
@@ -313,9 +219,9 @@ end_round(struct admin_bridge *admin)
     SIBLINGS_EACH (i, siblings) {
         const json_t *entry = siblings->slots[i].entry;
         if (has_answered(entry)) {
-            own = own == NULL ? describe_self(admin) : own;
-            compare(siblings->differences, own, entry, true);
-            compare(siblings->differences, entry, own, false);
+            own = own == NULL ? admin_partners_describe(admin) : own;
+            admin_partners_compare(siblings->differences, own, entry, true);
+            admin_partners_compare(siblings->differences, entry, own, false);
         } else if (has_moved(admin, entry)) {
             forget(&siblings->slots[i]);
         }
@@ -382,22 +288,6 @@ release(struct http_stream *http)
     free(waiting);
 }
 
-/* NULL: answered with 500. */
-static struct waiting *
-begin_waiting(struct admin_bridge *admin, const struct admin_call *call,
-    bool (*next)(struct http_stream *http, struct buf *body))
-{
-    struct waiting *waiting = malloc(sizeof(*waiting));
-    if (waiting == NULL) {
-        admin_reply_json(call->response, NULL);
-        return NULL;
-    }
-    *waiting = (struct waiting){ .http = { .next = next, .release = release }, .admin = admin };
-    call->response->content_type = "application/json";
-    call->response->stream = &waiting->http;
-    return waiting;
-}
-
 static bool
 send_list(struct http_stream *http, struct buf *body)
 {
@@ -407,7 +297,7 @@ send_list(struct http_stream *http, struct buf *body)
         http->pause_ms = POLL_MS;
         return true;
     }
-    json_t *bridges = json_pack("[o]", describe_self(waiting->admin));
+    json_t *bridges = json_pack("[o]", admin_partners_describe(waiting->admin));
     SIBLINGS_EACH (i, siblings) {
         (void)json_array_append(bridges, siblings->slots[i].entry);
     }
@@ -426,9 +316,14 @@ admin_siblings_serve(void *self, const struct admin_call *call)
 {
     struct admin_siblings *siblings = &((struct admin_bridge *)self)->siblings;
     uint64_t fresh = 0;
-    struct waiting *waiting =
-        admin_query_number(call, "fresh", 1, &fresh) ? begin_waiting(self, call, send_list) : NULL;
-    if (waiting != NULL && fresh == 1) {
+    struct waiting *waiting = admin_query_number(call, "fresh", 1, &fresh)
+                                  ? admin_reply_later(call, sizeof(*waiting), send_list, release)
+                                  : NULL;
+    if (waiting == NULL) {
+        return;
+    }
+    waiting->admin = self;
+    if (fresh == 1) {
         waiting->round = siblings->rounds_wanted = siblings->rounds_begun + 1;
         siblings->due.ns = 0;
     }
@@ -467,8 +362,9 @@ admin_siblings_forward(void *self, const struct admin_call *call)
         admin_reply_error(
             call->response, 404, "no sibling has answered at this address; see /v1/siblings");
     } else {
-        struct waiting *waiting = begin_waiting(self, call, send_answer);
+        struct waiting *waiting = admin_reply_later(call, sizeof(*waiting), send_answer, release);
         if (waiting != NULL) {
+            waiting->admin = self;
             sibling_request_begin(&waiting->request, &siblings->channel,
                 admin_get_text(sibling->entry, "url"), path, call);
         }

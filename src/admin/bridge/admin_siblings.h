@@ -44,8 +44,12 @@ void admin_siblings_restore(struct admin_siblings *siblings, json_t *list, struc
 void admin_siblings_add_metrics(
     struct admin_metrics *metrics, const struct admin_siblings *siblings);
 
+/* admin_partners.c. The second adds the partners that `a` serves and `b` does not; with `rules`, also another policy or trust. */
+json_t *admin_partners_describe(const struct admin_bridge *admin);
+void admin_partners_compare(json_t *differences, const json_t *a, const json_t *b, bool rules);
+
 /* /v1/partners, /v1/siblings, and /v1/siblings/ADDRESS/...; `self` is a struct admin_bridge. */
-void admin_siblings_serve_partners(void *self, const struct admin_call *call);
+void admin_partners_serve(void *self, const struct admin_call *call);
 void admin_siblings_serve(void *self, const struct admin_call *call);
 void admin_siblings_forward(void *self, const struct admin_call *call);
 

@@ -38,13 +38,12 @@ admin_stream_create(
     const void *admin, const struct admin_call *call, size_t size, bool (*step)(void *state))
 {
     CHECK(size >= sizeof(struct admin_stream));
-    struct admin_stream *stream = calloc(1, size);
+    struct admin_stream *stream = admin_reply_later(call, size, write_piece, release);
     if (stream == NULL) {
-        admin_reply_json(call->response, NULL);
         return NULL;
     }
     *stream = (struct admin_stream){
-        .http = { .next = write_piece, .release = release },
+        .http = stream->http,
         .step = step,
         .admin = admin,
         .now = call->now,
@@ -52,8 +51,6 @@ admin_stream_create(
     };
     mem_init(&stream->mem, MEMORY_MAX);
     arena_init(&stream->arena, &stream->mem);
-    call->response->content_type = "application/json";
-    call->response->stream = &stream->http;
     return stream;
 }
 

@@ -17,25 +17,18 @@ policy_source_json(const struct policy_yaml *loaded)
     return json_pack("{s:o,s:o}", "text", admin_text(sent.text), "includes", includes);
 }
 
-static const char *
-text_of(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text == NULL ? "" : text;
-}
-
 struct policy_yaml_sent
 policy_source_json_read(
     const json_t *source, const char *name, struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX])
 {
     const json_t *includes = json_object_get(source, "includes");
     struct policy_yaml_sent sent = {
-        .name = name, .text = span_from_text(text_of(source, "text")), .includes = parts
+        .name = name, .text = span_from_text(admin_get_text(source, "text")), .includes = parts
     };
     for (size_t i = 0; i < json_array_size(includes) && i < POLICY_YAML_INCLUDES_MAX; i++) {
         const json_t *part = json_array_get(includes, i);
-        parts[sent.include_count++] = (struct policy_yaml_part){ text_of(part, "path"),
-            span_from_text(text_of(part, "text")) };
+        parts[sent.include_count++] = (struct policy_yaml_part){ admin_get_text(part, "path"),
+            span_from_text(admin_get_text(part, "text")) };
     }
     return sent;
 }

@@ -4,7 +4,7 @@ import { gather, itemsOf } from "./federation.js";
 import { count, duration, percent, rate, some, time } from "./format.js";
 import { choices, linkTo } from "./parts.js";
 
-/** @typedef {{ link: string, sibling?: string, direction: string, name: string, calls: number, failed: number, refused: number, seconds: number, latency: any }} Use */
+/** @typedef {{ link: string, from: number, sibling?: string, direction: string, name: string, calls: number, failed: number, refused: number, seconds: number, latency: any }} Use */
 
 const ROWS_MAX = 200;
 
@@ -46,8 +46,15 @@ export async function load(_names, status) {
   return { is_stored, bridges, answer: { ...bridges[0].answer, functions: itemsOf(bridges, "functions"), links: itemsOf(bridges, "links") } };
 }
 
-/** @param {Use} use @param {number} seconds */
-function useRow(use, seconds) {
+/** @param {any} span */
+const length = (span) => (Date.parse(span.until) - Date.parse(span.from)) / 1000;
+
+/** The time for which an answer has records. @param {any} answer @returns {number} */
+const secondsOf = (answer) => answer.seconds ?? [...answer.gaps ?? []].reduce((left, gap) => left - length(gap), length(answer));
+
+/** @param {Use} use @param {any[]} bridges */
+function useRow(use, bridges) {
+  const seconds = secondsOf(bridges[use.from].answer);
   return row(`${use.sibling} ${use.link} ${use.direction} ${use.name}`, [
     use.name, use.link === "" ? use.sibling || "–" : linkTo(use.link, use.sibling), use.direction, count(use.calls), rate(use.calls / Math.max(seconds, 1)),
     [h("span", { class: isFailing(use) && "mark-bad" }, percent(failureShare(use))),
@@ -77,11 +84,8 @@ function sortable(element, page) {
 export function draw({ is_stored, bridges, answer }, page) {
   const value = columns[order.head] ?? failureShare;
   const uses = usesOf(answer.functions).sort((a, b) => order.sign * (Number(value(a) > value(b)) - Number(value(a) < value(b))));
-  /** @param {any} span */
-  const length = (span) => (Date.parse(span.until) - Date.parse(span.from)) / 1000;
   /** @type {any[]} */
   const gaps = answer.gaps ?? [];
-  const seconds = answer.seconds ?? gaps.reduce((left, gap) => left - length(gap), length(answer));
   return [
     h("h2", {}, "Usage"),
     is_stored ? choices({ "": "5 minutes", "24h": "24 hours", "7d": "7 days", "30d": "30 days" }, since, (one) => { since = one; page.refresh(); })
@@ -89,9 +93,9 @@ export function draw({ is_stored, bridges, answer }, page) {
     [...bridges].map((one) => one.error && h("p", { class: "hint" }, `Calls of ${one.bridge} are missing: ${one.error}`)),
     gaps.length > 0 && h("p", { class: "hint" },
       `The record has ${some(gaps.length, "gap")}, the last from ${time(gaps.at(-1).from)} to ${time(gaps.at(-1).until)} UTC.`),
-    sortable(table(`Calls in ${duration(seconds)}`, Object.keys(columns), uses.slice(0, ROWS_MAX).map((use) => useRow(use, seconds)),
+    sortable(table(`Calls in ${duration(secondsOf(answer))}`, Object.keys(columns), uses.slice(0, ROWS_MAX).map((use) => useRow(use, bridges)),
       "No function was called over a link in this time."), page),
     (uses.length > ROWS_MAX || answer.more) && h("p", { class: "hint" }, "More functions were called: see mpregctl usage."),
-    uses.length > 0 && table("Whole links", Object.keys(columns), usesOf(answer.links).map((use) => useRow(use, seconds)), ""),
+    uses.length > 0 && table("Whole links", Object.keys(columns), usesOf(answer.links).map((use) => useRow(use, bridges)), ""),
   ];
 }

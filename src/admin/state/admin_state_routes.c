@@ -42,14 +42,10 @@ static struct waiting *
 begin_waiting(struct admin_state *state, const struct admin_call *call,
     bool (*next)(struct http_stream *http, struct buf *body))
 {
-    struct waiting *waiting = malloc(sizeof(*waiting));
-    if (waiting == NULL) {
-        call->response->body->overflowed = true;
-        return NULL;
+    struct waiting *waiting = admin_reply_later(call, sizeof(*waiting), next, release);
+    if (waiting != NULL) {
+        waiting->state = state;
     }
-    *waiting = (struct waiting){ .http = { .next = next, .release = release }, .state = state };
-    call->response->content_type = "application/json";
-    call->response->stream = &waiting->http;
     return waiting;
 }
 
