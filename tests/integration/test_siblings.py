@@ -102,7 +102,8 @@ class SiblingsCase(SharedTest):
 
     def disable(self, code, *words):
         self.addCleanup(self.world.await_whole)
-        self.addCleanup(self.world.run, self.world.one, "link", "enable", "eu", "--all")
+        self.addCleanup(await_that, "all bridges are enabled",
+                        lambda: self.world.run(self.world.one, "link", "enable", "eu", "--all").returncode == 0)
         return self.ctl(code, "link", "disable", "eu", *words)
 
     def differences(self):

@@ -102,11 +102,10 @@ admin_state_serve_busy(void *self, const struct admin_call *call)
     }
     for (size_t i = 0; i < count; i++) {
         (void)json_array_append_new(
-            list, json_pack("{s:o,s:o,s:s,s:o,s:o}", "function", admin_text(rows[i]->key.function),
+            list, json_pack("{s:o,s:o,s:s,s:o}", "function", admin_text(rows[i]->key.function),
                       "link", admin_text(rows[i]->key.link), "direction",
                       admin_bridge_direction(rows[i]->direction), "calls",
-                      admin_u64(rows[i]->total.calls), "recent_calls",
-                      admin_u64(usage_recent(rows[i]).calls)));
+                      admin_u64(rows[i]->total.calls)));
     }
     admin_reply_json(call->response, json_pack("{s:o}", "functions", list));
 }

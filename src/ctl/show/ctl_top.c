@@ -108,8 +108,8 @@ print_links(const struct top *before, const struct top *now, double seconds, siz
 static int
 compare_calls(const void *a, const void *b)
 {
-    double more = ctl_real(*(const json_t *const *)b, "recent_calls") -
-                  ctl_real(*(const json_t *const *)a, "recent_calls");
+    double more =
+        ctl_real(*(const json_t *const *)b, "calls") - ctl_real(*(const json_t *const *)a, "calls");
     return (more > 0) - (more < 0);
 }
 
@@ -125,7 +125,10 @@ print_busy(const struct top *before, const struct top *now, double seconds, size
     table.clips = true;
     table.omits_first = json_object_get(now->busy, "bridges") == NULL;
     for (size_t i = 0; list != NULL && list[i] != NULL && i < room; i++) {
-        const json_t *function = list[i];
+        /* The list of one bridge is in the order of recent calls already. */
+        const json_t *function = table.omits_first
+                                     ? json_array_get(json_object_get(now->busy, "functions"), i)
+                                     : list[i];
         const json_t *old =
             find(json_object_get(before->busy, "functions"), function, keys, COUNT_OF(keys));
         double known = old == NULL ? 0 : seconds;
