@@ -18,8 +18,7 @@ struct policy_file {
     struct mem mem; /* of its policy: its own, so that it can be loaded beside the loop */
     size_t size;    /* all its memory */
     char digest[SHA256_TEXT_SIZE + 1];
-    uint64_t
-        rules_hash; /* of define, export and import with includes; comments, layout and link names do not count */
+    uint64_t rules_hash;         /* of define, export and import, also in the includes */
     struct yaml_errors warnings; /* of its loading */
     struct policy_period proved; /* in which its tests and asserts are known to hold */
     uint32_t holders;

@@ -32,8 +32,7 @@ struct ctl {
     bool lines;           /* -o lines: each item of a list by itself */
     bool watch;           /* --watch, of verbs that have it */
     bool all;             /* --all, likewise */
-    const char
-        *sibling; /* the address of a sibling to which the bridge passes requests on; or NULL */
+    const char *sibling;  /* the address to which the bridge passes requests on; or NULL */
     struct json_t *bridges; /* with --all, while a view is shown: the array of /v1/siblings */
     const char *program;    /* "mpregctl links" */
     const struct command *command;               /* its row in the table */

@@ -27,13 +27,13 @@ MUST_CHECK bool ctl_siblings_forget(const struct ctl *ctl, const char *name);
 /* POST a verb to a link, with this user as its author. */
 MUST_CHECK json_t *ctl_post_link_verb(const struct ctl *ctl, const char *link, const char *verb);
 
-/* What is to be told, and with --all done, on the other bridges after a change of this one. */
+/* A block or its end. Siblings are asked about the partner, and with --all they get the verb too. */
 struct ctl_block {
     const char *verb;       /* "disable" or "enable" */
     const char *link;       /* or a federation */
     const char *federation; /* NULL: that of `link` on any bridge */
-    bool is_done_here;      /* for `link` */
-    bool may_be_absent;     /* on all bridges, as after a removal */
+    bool is_done_here;      /* this bridge has had the verb for `link` */
+    bool may_be_absent;     /* a partner that no bridge has is no error */
 };
 
 /* Prints a line for each sibling; with -o json it adds "siblings" to `output` instead. Returns the exit code. */
