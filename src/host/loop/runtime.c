@@ -122,6 +122,7 @@ runtime_shut_down(struct runtime *runtime)
     }
     uv_handle_t *handles[] = {
         (uv_handle_t *)&runtime->prepare,
+        (uv_handle_t *)&runtime->last_prepare,
         (uv_handle_t *)&runtime->timer,
     };
     for (size_t i = 0; i < COUNT_OF(handles); i++) {
@@ -186,6 +187,7 @@ on_prepare(uv_prepare_t *prepare)
     if (memory_trim_is_due(&runtime->trim, used, now.mono)) {
         memory_trim();
     }
+    runtime->events_prepared = runtime->stats.events;
     uv_update_time(&runtime->loop);
     if (at.ns == INSTANT_NEVER.ns) {
         uv_timer_stop(&runtime->timer);
@@ -194,6 +196,16 @@ on_prepare(uv_prepare_t *prepare)
     /* Rounded up: a wait that ends before the deadline would only be followed by another. */
     uint64_t wait_ms = (instant_between(now.mono, at) + MS_NS - 1) / MS_NS;
     uv_timer_start(&runtime->timer, on_timer, wait_ms, 0);
+}
+
+/* The transports' prepare handles may have raised events. Those may have moved the deadline, or queued something to send. */
+static void
+on_last_prepare(uv_prepare_t *prepare)
+{
+    struct runtime *runtime = prepare->data;
+    if (runtime->stats.events != runtime->events_prepared) {
+        uv_timer_start(&runtime->timer, on_timer, 0, 0);
+    }
 }
 
 static void
@@ -351,6 +363,10 @@ init_handles(struct runtime *runtime)
     runtime->hard_stop.data = runtime;
     uv_unref((uv_handle_t *)&runtime->hard_stop); /* a limit, and no reason to go on */
     runtime->prepare.data = runtime;
+    /* Started first, so it runs last. */
+    uv_prepare_init(&runtime->loop, &runtime->last_prepare);
+    runtime->last_prepare.data = runtime;
+    uv_prepare_start(&runtime->last_prepare, on_last_prepare);
     runtime->signals = (struct signals){ .owner = runtime, .on_signal = on_signal };
     runtime->watches = (struct file_watches){ .loop = &runtime->loop,
         .items = runtime->watched,

@@ -45,6 +45,8 @@ struct runtime {
     struct runtime_config config;
     uv_loop_t loop;
     uv_prepare_t prepare;
+    uv_prepare_t last_prepare;
+    uint64_t events_prepared; /* stats.events when `timer` was set */
     uv_timer_t timer;
     uv_timer_t hard_stop;
     struct signals signals;

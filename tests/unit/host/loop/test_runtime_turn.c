@@ -27,6 +27,7 @@ struct busy {
     uint64_t turns;
     uint64_t ticks;
     uint64_t took_ns;
+    bool is_idle; /* it has no deadline until the next EVENT_DRAINED */
 };
 
 static struct mem mem;
@@ -50,6 +51,7 @@ step(void *self, const struct event *event, struct now now)
     (void)now;
     arena_reset(&busy.arena);
     actions_begin(&busy.actions, &busy.arena);
+    busy.is_idle = busy.is_idle && event->kind != EVENT_DRAINED;
     if (event->kind == EVENT_TICK) {
         uint64_t now_ns = uv_hrtime();
         busy.began_ns = busy.ticks == 0 ? now_ns : busy.began_ns;
@@ -68,7 +70,7 @@ static struct instant
 deadline(void *self, struct now now)
 {
     (void)self;
-    return now.mono;
+    return busy.is_idle ? INSTANT_NEVER : now.mono;
 }
 
 static size_t
@@ -83,6 +85,9 @@ on_turn(uv_prepare_t *handle)
 {
     (void)handle;
     busy.turns++;
+    if (busy.is_idle) {
+        runtime_run_event(busy.runtime, &(struct event){ .kind = EVENT_DRAINED });
+    }
 }
 
 static void
@@ -131,6 +136,15 @@ START_TEST(there_is_a_little_time_while_somebody_always_wants_something)
 }
 END_TEST
 
+/* A transport raises such an event when it sends, after the runtime has set its timer. */
+START_TEST(a_deadline_that_a_prepare_handle_causes_is_kept)
+{
+    open_busy();
+    busy.is_idle = true;
+    run_to_the_end();
+}
+END_TEST
+
 int
 main(void)
 {
@@ -140,6 +154,7 @@ main(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, every_turn_is_used_while_nobody_wants_anything);
     tcase_add_test(tcase, there_is_a_little_time_while_somebody_always_wants_something);
+    tcase_add_test(tcase, a_deadline_that_a_prepare_handle_causes_is_kept);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);
