@@ -74,7 +74,7 @@ class HealthTest(StateTest):
             with contextlib.suppress(mpreg.CallError):
                 self.world.eu_node.call("us.fail.now", "x")
         [alert] = await_that("it is noticed", lambda: alerts(self.bridge, "function-failing"))
-        self.assertEqual(alert["message"], "fail.now: of 5 recent calls over link eu, 5 failed and 0 were refused")
+        self.assertEqual(alert["message"], "fail.now: of 5 recent calls over link eu, 5 failed and 0 were refused or timed out")
         self.assertIn(alert["message"], complaints(self.world, self.bridge))
 
     def test_doctor_advises_a_restart_for_a_removed_database(self):

@@ -96,7 +96,7 @@ judge_calls(const struct round *round, const struct bridge_link_stats *link)
         tell(round, link->name, (int64_t)(past.lost * SEC_NS / past.calls),
             (int64_t)limit_ppm * 1000,
             "%" PRIu64 " of %" PRIu64
-            " calls over link %.*s in the last %s were refused, more than %s",
+            " calls over link %.*s in the last %s were refused or timed out, more than %s",
             past.lost, past.calls, SPAN_ARGS(link->name), window_name(round), round->rule->limit);
     }
 }

@@ -164,7 +164,8 @@ raise_failing(struct admin_state *state, const struct usage_row *row, struct now
     reason_set(&subject, "%.*s:%s:%.*s", SPAN_ARGS(row->key.link),
         admin_bridge_direction(row->direction), SPAN_ARGS(name));
     reason_set(&message,
-        "%.*s: of %" PRIu64 " recent calls%s%.*s, %" PRIu64 " failed and %" PRIu64 " were refused",
+        "%.*s: of %" PRIu64 " recent calls%s%.*s, %" PRIu64 " failed and %" PRIu64
+        " were refused or timed out",
         SPAN_ARGS(name), sums.calls, row->key.link.size > 0 ? " over link " : "",
         SPAN_ARGS(row->key.link), sums.failed, sums.refused);
     const struct alert_fault fault = { .rule = SPAN("function-failing"),

@@ -99,6 +99,21 @@ describe(const struct end *end, char *text, size_t size)
     }
 }
 
+/* When a change that needs no restart takes effect. */
+static const char *
+effect_of(const char *key)
+{
+    static const char *const of_connection[] = { "].keepalive", "].frame_max",
+        "].congestion_control", "].mss", "].server_name", "].proxy" };
+    const char *last = strrchr(key, ']');
+    for (size_t i = 0; last != NULL && i < COUNT_OF(of_connection); i++) {
+        if (strcmp(last, of_connection[i]) == 0) {
+            return "with the next connection";
+        }
+    }
+    return "at once";
+}
+
 static void
 print_changes(const json_t *changes)
 {
@@ -114,7 +129,8 @@ print_changes(const json_t *changes)
     {
         bool waits = json_is_true(json_object_get(change, "needs_restart"));
         const char *const texts[] = { ctl_text(change, "key"), ctl_text(change, "before"),
-            ctl_text(change, "after"), waits ? "after a restart" : "at once" };
+            ctl_text(change, "after"),
+            waits ? "after a restart" : effect_of(ctl_text(change, "key")) };
         ctl_table_add(&table, texts);
     }
     ctl_table_show(&table);
