@@ -189,11 +189,6 @@ config_link_check(struct config_link *link, const char *folder, struct yaml_erro
         yaml_errors_add(errors, YAML_WARNING, yaml_place(link->yaml),
             "%s: proxy and server_name have no effect without connect", yaml_path(link->yaml).text);
     }
-    if (!connects && link->mss != 0) {
-        yaml_errors_add(errors, YAML_WARNING, yaml_place(yaml_find(link->yaml, "mss")),
-            "%s: mss has no effect without connect", yaml_path(link->yaml).text);
-        yaml_errors_hint(errors, "set it on the bridge that dials; it limits both directions");
-    }
     if ((link->cert_file == NULL) != (link->key_file == NULL)) {
         yaml_errors_add(errors, YAML_ERROR, yaml_place(link->yaml),
             "%s needs both cert_file and key_file, or neither", yaml_path(link->yaml).text);
@@ -301,6 +296,7 @@ config_link_options(const struct config_link *link, struct link_options *options
         .frame_size_max = (size_t)link->frame_size_max,
         .congestion_control =
             strcmp(link->congestion_control, "system") == 0 ? "" : link->congestion_control,
+        .mss = link->connect_count == 0 || link->accept ? link->mss : 0,
         .expects_dials = link->accept,
         .is_group = link->bridge_max > 1,
         .addresses = addresses,

@@ -19,8 +19,8 @@ TEXT = random.Random(1).randbytes(3000).hex()
 class Pair(Federations):
     """us dials eu."""
 
-    def __init__(self, link_keys):
-        self.link_keys = link_keys
+    def __init__(self, link_keys, acceptor_keys):
+        self.link_keys, self.acceptor_keys = link_keys, acceptor_keys
         super().__init__(starts=False)
 
     def _describe(self):
@@ -30,7 +30,8 @@ class Pair(Federations):
             "us", functions, [f'{{name: eu, federation: eu, connect: ["127.0.0.1:{self.port}"]{self.link_keys}}}'],
             [os.path.join(POLICIES, "us-eu.yaml")])
         self.eu_node, self.eu_bridge = self.federation(
-            "eu", functions, ["{name: us, federation: us, accept: true}"], [os.path.join(POLICIES, "eu-us.yaml")], self.port)
+            "eu", functions, [f"{{name: us, federation: us, accept: true{self.acceptor_keys}}}"],
+            [os.path.join(POLICIES, "eu-us.yaml")], self.port)
 
     def await_whole(self):
         self.us_node.await_knows("eu.text.upper")
@@ -48,10 +49,10 @@ class BlackHoleCase(unittest.TestCase):
         # Without segmentation offload, the filter sees packets as a wire does.
         subprocess.run(["ip", "link", "set", "lo", "up", "mtu", "1500", "gso_max_segs", "1"], check=True)
 
-    def make_path(self, mtu, directions, link_keys=""):
+    def make_path(self, mtu, directions, link_keys="", acceptor_keys=""):
         """directions: `dport` is towards eu, `sport` towards us."""
         self.enter_namespace()
-        self.world = Pair(link_keys)
+        self.world = Pair(link_keys, acceptor_keys)
         self.addCleanup(self.world.close)
         rules = "".join(f"tcp {one} {self.world.port} meta length > {mtu} drop\n" for one in directions)
         subprocess.run(["nft", "-f", "-"], text=True, check=True,
@@ -97,6 +98,13 @@ class HoleFromTheDialer(BlackHoleCase):
 
 
 class HoleFromTheAcceptor(BlackHoleCase):
+    def test_the_key_of_the_side_that_accepts_limits_both_directions(self):
+        world = self.make_path(700, ["dport", "sport"], acceptor_keys=", mss: 660")
+        world.start()
+        self.assertEqual(world.us_node.call("eu.text.upper", TEXT), TEXT.upper())
+        link = world.us_bridge.link("eu")
+        self.assertEqual((link["session"]["dials"] - link["session"]["dials_refused"], link["socket"]["mss"]), (1, None))
+
     def test_the_link_is_not_ready_until_the_call_passes(self):
         world = self.make_path(1400, ["sport"])
         world.start()

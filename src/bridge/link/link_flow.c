@@ -258,7 +258,7 @@ overdue_ns(const struct link_session *session)
 {
     const struct link_path *path = &session->sender.path;
     uint64_t round_trip_ns = path->measured ? path->round_trip_ns : session->stats.rtt_ns;
-    return round_trip_ns + max_u64(round_trip_ns, OVERDUE_MIN_NS);
+    return max_u64(round_trip_ns + max_u64(round_trip_ns, OVERDUE_MIN_NS), 2 * path->slow_echo_ns);
 }
 
 bool

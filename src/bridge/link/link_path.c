@@ -24,6 +24,11 @@
 /* TCP delivers in order, so a loss delays acknowledgements by a round trip or more while the path has room. */
 #define LOSSY_ROUND_TRIPS 3u
 
+/* A queue that grows by a step from echo to echo, up to such a length, shows a path that has become much slower. */
+#define SLOWDOWN_STEP_NS  (100 * MS_NS)
+#define SLOWDOWN_STEPS    2u
+#define SLOWDOWN_QUEUE_NS (500 * MS_NS)
+
 void
 link_path_init(struct link_path *path)
 {
@@ -111,7 +116,7 @@ allowed_queue_ns(const struct link_path *path)
 {
     uint64_t allowed_ns = max_u64(path->round_trip_ns * 2 / 5, QUEUE_MIN_NS);
     return allowed_ns - min_u64(path->backward_queue_ns, allowed_ns) / 4 +
-           clumping_ns(path, path->backward_queue_ns) * 2 / 5 + path->repair_ns;
+           clumping_ns(path, path->backward_queue_ns) + path->repair_ns;
 }
 
 /* A transfer that ends within a round trip says little about `rate`. The speed at which it arrives is the best guess for the next one. */
@@ -173,6 +178,27 @@ update_rate(struct link_path *path, const struct link_mark *echo, bool had_backl
     path->round_queue_ns = queue_ns;
 }
 
+/*
+ * After a steep fall of the rate, echoes are too rare for the rounds of update_rate(). An outage or a lost packet differs from it:
+ * the queue is long at once, and then shrinks.
+ */
+static void
+watch_slowdown(
+    struct link_path *path, const struct link_mark *echo, uint64_t queue_ns, uint64_t took_ns)
+{
+    path->queue_steps = queue_ns > path->queue_ns + SLOWDOWN_STEP_NS ? path->queue_steps + 1 : 0;
+    path->queue_ns = queue_ns;
+    bool is_slowdown = path->queue_steps >= SLOWDOWN_STEPS && echo->in_flight >= SLOW_WINDOW_MIN &&
+                       queue_ns > SLOWDOWN_QUEUE_NS + path->round_trip_ns + path->repair_ns;
+    if (is_slowdown) {
+        path->rate = min_u64(path->rate, max_u64(echo->in_flight * SEC_NS / (took_ns + 1), 1));
+        path->full_rate = path->rate;
+        path->burst_rate = 0;
+    }
+    bool lasts = path->slow_echo_ns > 0 && took_ns > SLOWDOWN_QUEUE_NS;
+    path->slow_echo_ns = is_slowdown || lasts ? min_u64(took_ns, ROUND_TRIP_MAX_NS) : 0;
+}
+
 /* Until the path has been seen full at about this rate, window and pace leave more room to grow. */
 static void
 update_limits(struct link_path *path)
@@ -182,7 +208,9 @@ update_limits(struct link_path *path)
     uint64_t allowed_ns = allowed_queue_ns(path);
     path->window = window_for(path,
         empty_ns + (full ? allowed_ns : max_u64(allowed_ns, empty_ns * 2 / 5) + empty_ns * 2 / 5));
-    path->probe_window = window_for(path, empty_ns - empty_ns / 16 + path->repair_ns);
+    /* On a slow line the smallest window would leave a queue, and the base delay would grow with each period. */
+    path->probe_window = max_u64(bytes_in(path, empty_ns - empty_ns / 16 + path->repair_ns),
+        path->full_rate > 0 ? SLOW_WINDOW_MIN / 2 : LINK_WINDOW_MIN);
     /* A whole window at once would overflow the queue of the bottleneck. */
     uint64_t fastest = max_u64(path->rate, path->burst_rate);
     bool is_local = link_path_is_short(path) && empty_ns < SLOW_WINDOW_NS / 2;
@@ -198,6 +226,10 @@ link_path_sample(struct link_path *path, const struct link_mark *echo,
 {
     int64_t forward_ns = (int64_t)echo->clock_ns - (int64_t)echo->echoed_ns;
     int64_t backward_ns = (int64_t)now_ns - (int64_t)echo->clock_ns;
+    /* The queue that a slowdown has left must not become the base delay. */
+    if (path->slow_echo_ns > 0 && echo->in_flight > 2 * path->window) {
+        path->period_end_ns = now_ns + PERIOD_NS;
+    }
     update_base_delays(path, forward_ns, backward_ns, now_ns);
     /* Echoes wait behind the far side's data. That must not slow this direction. */
     uint64_t backward_queue_ns =
@@ -208,8 +240,9 @@ link_path_sample(struct link_path *path, const struct link_mark *echo,
                                                                     : 64;
     path->backward_queue_ns = ((weight - 1) * path->backward_queue_ns + backward_queue_ns) / weight;
     watch_burst(path, echo, delivered);
-    update_rate(path, echo, delivered.had_backlog, (uint64_t)(forward_ns - base_ns(&path->forward)),
-        now_ns);
+    uint64_t queue_ns = (uint64_t)(forward_ns - base_ns(&path->forward));
+    update_rate(path, echo, delivered.had_backlog, queue_ns, now_ns);
+    watch_slowdown(path, echo, queue_ns, now_ns - echo->echoed_ns);
     update_limits(path);
 }
 

@@ -52,6 +52,9 @@ struct link_path {
     uint64_t round_rate;     /* the highest rate */
     uint64_t round_queue_ns; /* the shortest forward queue */
     bool round_has_room;     /* the window was the limit, and no queue formed */
+    uint64_t queue_ns;       /* the forward queue of the last echo */
+    uint32_t queue_steps;    /* echoes in a row that have found it much longer */
+    uint64_t slow_echo_ns;   /* since a slowdown, how long the last echo took; 0: that is over */
     uint64_t full_rate;      /* `rate` when the path was last seen full; 0: never */
     uint64_t repair_ns;      /* delay that is put down to retransmissions, not to a queue */
     uint64_t pace;           /* bytes a second to send at most; 0: no limit */

@@ -307,9 +307,10 @@ sample_queue(struct link_session *session, struct instant now)
             (void)expire(session, CONTAINER_OF(at, struct link_message, in_lane), now);
         }
     }
-    /* While a growing window holds messages back, their rate says nothing about the path. */
+    /* While a growing window or pace holds messages back, their rate says nothing about the path. */
+    bool is_paced = session->config.bandwidth == 0 && !instant_reached(sender->paid_until, now);
     bool is_growing = link_flow_has_segments(session) && link_path_is_growing(&sender->path) &&
-                      sender->outbox.in_flight >= sender->path.window;
+                      (is_paced || sender->outbox.in_flight >= sender->path.window);
     if (link_session_is_greeted(session) && !is_stalled(session, now) && !is_growing) {
         link_admission_sample(
             &sender->admission, &sender->queue, session->stats.traffic.message_bytes, now);

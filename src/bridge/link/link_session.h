@@ -80,8 +80,7 @@
 #define LINK_KEEPALIVE_MIN_NS (100 * MS_NS)
 #define LINK_KEEPALIVE_MAX_NS (60 * SEC_NS)
 
-#define LINK_STALL_ADVICE                                                                          \
-    "if the path drops large packets, correct its MTU, or set links[].mss on the side that dials"
+#define LINK_STALL_ADVICE "if the path drops large packets, correct its MTU, or set links[].mss"
 
 enum link_state {
     LINK_DOWN = 0,
@@ -295,12 +294,13 @@ struct link_session {
     struct instant ping_at;
     struct instant silent_at;
     uint64_t ping_number;
-    struct instant ping_sent_at; /* INSTANT_NEVER: no pong is awaited */
-    struct instant redialed_at;  /* the last dial beside a silent connection */
-    struct instant move_at;      /* to another connection; INSTANT_NEVER: this one is good */
-    uint32_t moves_asked;        /* PINGs that asked the far side to dial again */
-    bool dial_is_outdated;       /* the one under way began before link_session_move() */
-    uint64_t number;             /* of this session, drawn by us: our HELLO's `session` */
+    struct instant ping_sent_at;    /* INSTANT_NEVER: no pong is awaited */
+    struct instant redialed_at;     /* the last dial beside a silent connection */
+    struct instant move_at;         /* to another connection; INSTANT_NEVER: this one is good */
+    struct instant renew_socket_at; /* no move for an outdated socket comes sooner */
+    uint32_t moves_asked;           /* PINGs that asked the far side to dial again */
+    bool dial_is_outdated;          /* the one under way began before link_session_move() */
+    uint64_t number;                /* of this session, drawn by us: our HELLO's `session` */
     bool offers; /* GREETING: our HELLO has offered to go on with the suspended one */
     struct link_suspension suspension;
     struct link_mtu mtu;

@@ -551,6 +551,7 @@ link_session_receive(struct link_session *session, const struct link_turn *turn)
     hear(session, turn->now.mono);
     if (turn->event->progress != NULL) {
         link_flow_receive_progress(session, turn->event->progress);
+        link_session_check_socket(session, turn->now.mono);
         return;
     }
     session->stats.frames_received++;

@@ -8,7 +8,7 @@
  * off after a while, so that it dials and resumes.
  *
  * An end that has dialed also dials again when its connection falls silent: the address may lead to another host by now,
- * or the path may need smaller segments (link_session_mtu.c).
+ * or the path may need smaller segments (link_session_mtu.c). Either end moves when TCP goes by an outdated round trip.
  */
 #include "base/check.h"
 #include "base/minmax.h"
@@ -18,6 +18,9 @@
 /* Silence after a MARK that is more than a few retransmissions; also the pause between two such dials. */
 #define REDIAL_MIN_NS      SEC_NS
 #define REDIAL_ROUND_TRIPS 4u
+
+/* A move repeats what is in flight, so a round trip that keeps changing must not cause many. */
+#define RENEW_SOCKET_PAUSE_NS (60 * SEC_NS)
 
 static bool
 can_move(const struct link_session *session)
@@ -71,6 +74,24 @@ link_session_make_move(struct link_session *session, const struct link_turn *tur
     }
 }
 
+/*
+ * The kernel keeps a connection's shortest round trip for five minutes, and BBR starts from it. So when the wait that starves BBR has
+ * become the path's base delay, as after a change of route, only a new connection can use BBR again.
+ */
+void
+link_session_check_socket(struct link_session *session, struct instant now)
+{
+    const struct link_progress *socket = &session->stats.socket;
+    uint64_t base_us = session->sender.path.round_trip_ns / US_NS;
+    bool is_outdated = socket->replaces_bbr && socket->queue_us > socket->round_trip_us &&
+                       base_us > (socket->round_trip_us + socket->queue_us) * 2 / 3;
+    if (is_outdated && can_move(session) && session->move_at.ns == INSTANT_NEVER.ns &&
+        instant_reached(session->renew_socket_at, now)) {
+        session->renew_socket_at = instant_after(now, RENEW_SOCKET_PAUSE_NS);
+        link_session_move(session);
+    }
+}
+
 void
 link_session_hear_move(struct link_session *session, struct instant now)
 {
@@ -84,7 +105,9 @@ link_session_hear_move(struct link_session *session, struct instant now)
 void
 link_session_redial_if_silent(struct link_session *session, const struct link_turn *turn)
 {
-    uint64_t round_trip_ns = max_u64(session->sender.path.round_trip_ns, session->stats.rtt_ns);
+    const struct link_path *path = &session->sender.path;
+    uint64_t round_trip_ns =
+        max_u64(max_u64(path->round_trip_ns, session->stats.rtt_ns), path->slow_echo_ns);
     const struct link_flow *flow = &session->sender.flow;
     /* The far side is still heard when only our large packets vanish. */
     bool unheard = flow->one_way && session->sender.outbox.in_flight > LINK_MSS_LEAST &&

@@ -6,8 +6,8 @@
  * resume sends that frame again. So a stall is a connection that follows a silent one, and falls silent itself before it has
  * made progress. An outage causes no stall, since no connection opens while it lasts.
  *
- * A hole may also stop the TLS handshake, but so does a frozen far bridge. A smaller size is then only tried. If that
- * connection opens, a dial of the usual size follows: either it stalls too, or the session moves to it.
+ * A hole may also stop the TLS handshake, but so does a frozen far bridge. The smallest size is then only tried. If that
+ * connection opens, dials of the larger sizes follow in turn: either one stalls too, or the session moves to the usual size.
  */
 #include "bridge/link/link_flow.h"
 #include "bridge/link/link_session_parts.h"
@@ -80,10 +80,11 @@ link_session_note_stalled_dial(struct link_session *session, struct instant now)
 {
     struct link_mtu *mtu = &session->mtu;
     if (!link_session_is_greeted(session) || is_unanswered(session, now)) {
-        mtu->trial = next_size(mtu->dialed);
+        mtu->trial = next_size(mtu->dialed) == 0 ? 0 : LINK_MSS_LEAST;
     } else if (smaller_size(session->stats.mss, mtu->dialed) != mtu->dialed) {
         /* The far bridge answers on a connection with smaller segments. */
         mtu->guess = session->stats.mss;
+        mtu->trial = 0;
         report_black_hole(session);
     }
 }
@@ -94,7 +95,10 @@ link_session_note_greeting(struct link_session *session)
     struct link_mtu *mtu = &session->mtu;
     uint32_t usual = smaller_size(session->config.mss, mtu->guess);
     mtu->needs_check = mtu->trial != 0 && smaller_size(session->stats.mss, usual) != usual;
-    mtu->trial = 0;
+    mtu->trial = mtu->needs_check && session->stats.mss < LINK_MSS_TUNNEL &&
+                         smaller_size(usual, LINK_MSS_TUNNEL) != usual
+                     ? LINK_MSS_TUNNEL
+                     : 0;
     if (session->stats.mss == mtu->guess && usual != session->config.mss) {
         report_black_hole(session);
     }

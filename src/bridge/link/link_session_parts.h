@@ -56,6 +56,7 @@ void link_session_redial_if_silent(struct link_session *session, const struct li
 
 /* link_session_move.c: at `move_at`, and when a PING asks for it. Greeted only. */
 void link_session_make_move(struct link_session *session, const struct link_turn *turn);
+void link_session_check_socket(struct link_session *session, struct instant now);
 void link_session_hear_move(struct link_session *session, struct instant now);
 
 /* link_session_mtu.c: the TCP segment size for a dial that begins now; 0: no limit. */

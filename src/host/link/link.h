@@ -155,6 +155,7 @@ struct link_options {
     struct link_proxy proxy;
     size_t frame_size_max;          /* of what the peer sends */
     const char *congestion_control; /* "": the system's */
+    uint32_t mss;                   /* for accepted connections, see link_listen.c; 0: no limit */
     bool expects_dials;             /* otherwise an accepted connection is worth a warning */
     bool is_group;                  /* it takes several bridges, and each dial may try all of: */
     const struct link_address *addresses;

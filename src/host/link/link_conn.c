@@ -138,6 +138,7 @@ link_conn_go(struct link_conn *conn)
     link_conn_leave_handshake(conn);
     link_dial_stop(conn);
     if (conn->socket != NULL) {
+        link_tcp_discard_backlog(conn);
         link_socket_close(conn->socket);
         conn->socket = NULL;
     }

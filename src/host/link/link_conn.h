@@ -102,6 +102,9 @@ struct link_listener {
     bool one_waits;    /* uv has announced another meanwhile */
 };
 
+/* Apply link_options.mss to the connections that it accepts from now on. */
+void link_listener_set_mss(struct link_listener *listener);
+
 /* A dial has one for each address that it tries, until one of them is connected. */
 struct link_socket {
     struct link_conn *conn;

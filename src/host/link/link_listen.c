@@ -182,6 +182,22 @@ parse_address(const char *text, uint16_t port, struct sockaddr_storage *address)
     return false;
 }
 
+/* The segment size is agreed before TLS names the link, so all connections of a listener get the smallest. */
+void
+link_listener_set_mss(struct link_listener *listener)
+{
+    const struct link_config *config = &listener->host->config;
+    uv_os_fd_t descriptor;
+    int least = 0;
+    for (size_t i = 0; i < config->link_count; i++) {
+        int mss = (int)config->links[i].mss;
+        least = least == 0 || (mss != 0 && mss < least) ? mss : least;
+    }
+    if (uv_fileno((const uv_handle_t *)&listener->tcp, &descriptor) == 0) {
+        (void)setsockopt(descriptor, IPPROTO_TCP, TCP_MAXSEG, &least, sizeof(least));
+    }
+}
+
 /* 0, or what the system says. */
 static int
 bind_and_listen(struct link_listener *listener, const struct sockaddr_storage *address)
@@ -190,6 +206,7 @@ bind_and_listen(struct link_listener *listener, const struct sockaddr_storage *a
     /* uv sets SO_REUSEADDR, so that a restart need not wait, and not SO_REUSEPORT. */
     int status = uv_tcp_bind(&listener->tcp, wanted, 0);
     if (status == 0) {
+        link_listener_set_mss(listener);
         status = uv_listen((uv_stream_t *)&listener->tcp, ACCEPT_BACKLOG, on_knock);
     }
     struct sockaddr_storage bound = { 0 };

@@ -3,6 +3,7 @@
 #include "host/link/link_tcp.h"
 
 #include <string.h>
+#include <sys/ioctl.h>
 
 #include "base/minmax.h"
 #include "host/link/link_conn.h"
@@ -23,6 +24,9 @@
 #define UNSENT_MS  5u
 #define UNSENT_MIN ((size_t)8 * 1024)
 #define UNSENT_MAX LINK_WRITE_SIZE
+
+/* A session that ends in order leaves no more than this unacknowledged. */
+#define CLOSED_BACKLOG_MAX (40 * 1024)
 
 /* -1: there is no socket. */
 static int
@@ -53,26 +57,41 @@ link_tcp_start(struct link_conn *conn)
     (void)uv_tcp_keepalive(&conn->socket->tcp, 1, KEEPALIVE_SECONDS);
 }
 
-static bool
-set_algorithm(const struct link_conn *conn, const char *name)
+void
+link_tcp_discard_backlog(const struct link_conn *conn)
 {
-    return setsockopt(descriptor_of(conn), IPPROTO_TCP, TCP_CONGESTION, name,
-               (socklen_t)strlen(name)) == 0;
+    static const struct linger reset = { .l_onoff = 1, .l_linger = 0 };
+    int descriptor = descriptor_of(conn);
+    int backlog = 0;
+    if (ioctl(descriptor, TIOCOUTQ, &backlog) == 0 && backlog > CLOSED_BACKLOG_MAX) {
+        (void)setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+    }
+}
+
+static bool
+set_algorithm(int descriptor, const char *name)
+{
+    return setsockopt(descriptor, IPPROTO_TCP, TCP_CONGESTION, name, (socklen_t)strlen(name)) == 0;
 }
 
 /*
  * While the link's own window limits the rate, BBR stays in start-up, and selecting it anew has two effects
  * (docs/adr/0035-the-link-schedules-its-sending.md). It resets the timer by which BBR nearly stops sending every 10 s to empty a
  * queue, which the link does itself. And BBR takes its pace from its window again, not from the little that an idle link has sent.
+ * If BBR has left start-up without a loss, it has taken the link's window for the path's limit, and would grow slowly.
  */
 static void
-restart_bbr(struct link_conn *conn, const struct link_progress *progress, uint64_t now_ms)
+restart_bbr(
+    struct link_tcp *tcp, int descriptor, const struct link_progress *progress, uint64_t now_ms)
 {
     bool is_idle = progress->unacknowledged <= IDLE_SEGMENTS_MAX;
-    if (now_ms >= conn->tcp.restarted_at_ms + (is_idle ? RESTART_IDLE_MS : RESTART_INTERVAL_MS)) {
-        conn->tcp.restarted_at_ms = now_ms;
-        if (link_tcp_info_bbr_is_starting(descriptor_of(conn)) && set_algorithm(conn, "reno")) {
-            conn->tcp.uses_bbr = set_algorithm(conn, "bbr");
+    if (now_ms >= tcp->restarted_at_ms + (is_idle ? RESTART_IDLE_MS : RESTART_INTERVAL_MS)) {
+        tcp->restarted_at_ms = now_ms;
+        bool has_lost = progress->retransmissions > tcp->retransmissions;
+        tcp->retransmissions = progress->retransmissions;
+        if ((!has_lost || link_tcp_info_bbr_is_starting(descriptor)) &&
+            set_algorithm(descriptor, "reno")) {
+            tcp->uses_bbr = set_algorithm(descriptor, "bbr");
         }
     }
 }
@@ -86,18 +105,23 @@ link_tcp_starves_bbr(struct link_tcp *tcp, const struct link_progress *progress,
     return now_ms < tcp->starves_until_ms;
 }
 
-static void
-tend_bbr(struct link_conn *conn, struct link_progress *progress, uint64_t now_ms)
+void
+link_tcp_tend_bbr(
+    struct link_tcp *tcp, int descriptor, struct link_progress *progress, uint64_t now_ms)
 {
-    struct link_tcp *tcp = &conn->tcp;
     bool starves = link_tcp_starves_bbr(tcp, progress, now_ms);
     progress->replaces_bbr = !tcp->uses_bbr;
     if (starves && tcp->uses_bbr) {
-        tcp->uses_bbr = !set_algorithm(conn, "cubic") && !set_algorithm(conn, "reno");
+        /* CUBIC would end its slow start at once, because of the long wait. It recovers faster from a loss, though. */
+        tcp->uses_bbr = !set_algorithm(descriptor, "reno");
+        tcp->retransmissions = progress->retransmissions;
+    } else if (starves && progress->retransmissions > tcp->retransmissions) {
+        tcp->retransmissions = progress->retransmissions;
+        (void)set_algorithm(descriptor, "cubic");
     } else if (!starves && !tcp->uses_bbr) {
-        tcp->uses_bbr = set_algorithm(conn, "bbr");
+        tcp->uses_bbr = set_algorithm(descriptor, "bbr");
     } else if (tcp->uses_bbr) {
-        restart_bbr(conn, progress, now_ms);
+        restart_bbr(tcp, descriptor, progress, now_ms);
     }
 }
 
@@ -114,7 +138,7 @@ link_tcp_report(struct link_conn *conn)
     conn->tcp.report_at_ms = now_ms + REPORT_INTERVAL_MS;
     limit_unsent(conn, link_tcp_info_read(descriptor_of(conn), &progress) / 1000 * UNSENT_MS);
     if (conn->tcp.chose_bbr) {
-        tend_bbr(conn, &progress, now_ms);
+        link_tcp_tend_bbr(&conn->tcp, descriptor_of(conn), &progress, now_ms);
     }
     callbacks->on_progress(callbacks->owner, conn, &progress);
 }
@@ -122,6 +146,7 @@ link_tcp_report(struct link_conn *conn)
 void
 link_conn_set_congestion(struct link_conn *conn, const char *name)
 {
-    conn->tcp.chose_bbr = name[0] != '\0' && set_algorithm(conn, name) && strcmp(name, "bbr") == 0;
+    conn->tcp.chose_bbr =
+        name[0] != '\0' && set_algorithm(descriptor_of(conn), name) && strcmp(name, "bbr") == 0;
     conn->tcp.uses_bbr = conn->tcp.chose_bbr;
 }

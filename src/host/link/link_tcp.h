@@ -13,6 +13,7 @@ struct link_tcp {
     uint64_t report_at_ms;    /* by the loop's clock */
     uint64_t restarted_at_ms; /* when BBR was last selected anew */
     uint64_t starves_until_ms;
+    uint64_t retransmissions; /* of the socket when the algorithm was last looked at */
     bool chose_bbr;
     bool uses_bbr;
     int unsent_max;
@@ -20,6 +21,9 @@ struct link_tcp {
 
 /* The socket is connected. The options only tune; the connection works without them. */
 void link_tcp_start(struct link_conn *conn);
+
+/* Before the socket is closed. The kernel would go on sending a large rest, which takes a slow path from the next connection. */
+void link_tcp_discard_backlog(const struct link_conn *conn);
 
 /* Bytes have arrived: call on_progress, unless that was done a moment ago. */
 void link_tcp_report(struct link_conn *conn);
@@ -30,6 +34,10 @@ void link_tcp_report(struct link_conn *conn);
  */
 bool link_tcp_starves_bbr(
     struct link_tcp *tcp, const struct link_progress *progress, uint64_t now_ms);
+
+/* With each report of a socket that chose BBR: replace it, return to it, or select it anew. Sets progress->replaces_bbr. */
+void link_tcp_tend_bbr(
+    struct link_tcp *tcp, int descriptor, struct link_progress *progress, uint64_t now_ms);
 
 /* Use this congestion control algorithm if the kernel allows it. Otherwise, or if `name` is empty, nothing changes. */
 void link_conn_set_congestion(struct link_conn *conn, const char *name);

@@ -7,6 +7,9 @@ link_host_set_options(struct link_host *host, const struct link_options *links, 
 {
     host->config.links = links;
     host->config.link_count = count;
+    LIST_EACH (link, &host->listeners) {
+        link_listener_set_mss(CONTAINER_OF(link, struct link_listener, link));
+    }
 }
 
 const struct link_options *

@@ -347,13 +347,11 @@ static const struct wrong {
     { "a link nobody dials", HEAD TLS "links: [{name: eu, federation: eu}]\npolicies: eu.yaml\n",
         "b.yaml:4:9: links[0] has neither connect nor accept; write connect: [host:port] to dial "
         "the far bridge, or accept: true to be dialed by it\n" },
-    { "mss on the side that accepts",
+    { "mss on the side that accepts is no fault",
         HEAD TLS
         "links: [{name: eu, federation: eu, accept: true, mss: 1200}]\npolicies: eu.yaml\n",
         "b.yaml:4:44: links[0].accept: nobody can dial this bridge without link_listen; add "
-        "link_listen: 0.0.0.0:9443\n"
-        "b.yaml:4:55: warning: links[0]: mss has no effect without connect; set it on the bridge "
-        "that dials; it limits both directions\n" },
+        "link_listen: 0.0.0.0:9443\n" },
     { "a link that accepts without a port",
         HEAD TLS "links: [{name: eu, federation: eu, accept: true}]\npolicies: eu.yaml\n",
         "b.yaml:4:44: links[0].accept: nobody can dial this bridge without link_listen; add "

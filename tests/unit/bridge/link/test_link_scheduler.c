@@ -90,6 +90,53 @@ START_TEST(window_follows_a_path_that_changes)
 }
 END_TEST
 
+START_TEST(window_follows_a_rate_that_falls_a_hundredfold)
+{
+    pair_open(40, 20);
+    for (int i = 0; i < 10; i++) {
+        transfer(_i, 4 * MB, 300000);
+    }
+    pair_pass(3000);
+    pair.rate /= 100;
+    pair_pass(3000);
+    ck_assert_uint_le(pair_session(_i)->sender.path.window, LINK_WINDOW_MIN);
+    pair_pass(7000);
+    expect_small_calls(20, 800);
+}
+END_TEST
+
+START_TEST(queue_of_a_slow_path_does_not_creep_up)
+{
+    pair_open(80, 1);
+    for (int i = 0; i < 5; i++) {
+        transfer(NEAR, 4 * MB, 300000);
+    }
+    pair_pass(120000);
+    expect_small_calls(10, 400);
+    ck_assert_uint_le(pair_session(NEAR)->sender.path.round_trip_ns, 120 * MS_NS);
+}
+END_TEST
+
+START_TEST(compressor_gets_a_share_of_the_time_on_a_path_with_room)
+{
+    pair_open(20, 100000);
+    pair_fill(2);
+    const struct link_traffic *traffic = &pair_session(NEAR)->stats.traffic;
+    transfer(NEAR, 4 * MB, 0);
+    pair_pass(2000);
+    ck_assert_uint_lt(traffic->compressed_bytes, traffic->message_bytes / 2);
+    /* 1 GB a second is five times the compressor's share. */
+    for (int i = 0; i < 400; i++) {
+        transfer(NEAR, MB, 0);
+        pair_pass(1);
+    }
+    pair_pass(2000);
+    ck_assert_uint_gt(traffic->message_bytes, 400 * MB);
+    ck_assert_uint_gt(traffic->compressed_bytes, traffic->message_bytes * 2 / 3);
+    ck_assert_uint_lt(traffic->compressed_bytes, traffic->message_bytes * 9 / 10);
+}
+END_TEST
+
 START_TEST(full_uplink_does_not_slow_the_downlink)
 {
     pair_open(_i == 0 ? 1 : 40, 20);
@@ -516,6 +563,9 @@ main(void)
     tcase_add_loop_test(tcase, transfers_interleave, 0, 2);
     tcase_add_test(tcase, small_calls_do_not_starve_a_transfer);
     tcase_add_loop_test(tcase, window_follows_a_path_that_changes, 0, 2);
+    tcase_add_loop_test(tcase, window_follows_a_rate_that_falls_a_hundredfold, 0, 2);
+    tcase_add_test(tcase, queue_of_a_slow_path_does_not_creep_up);
+    tcase_add_test(tcase, compressor_gets_a_share_of_the_time_on_a_path_with_room);
     tcase_add_loop_test(tcase, full_uplink_does_not_slow_the_downlink, 0, 2);
     tcase_add_loop_test(tcase, lone_transfer_takes_one_round_trip_on_a_fast_path, NEAR, FAR + 1);
     tcase_add_test(tcase, path_that_was_slow_for_a_while_does_not_hold_later_bursts_back);

@@ -198,7 +198,7 @@ START_TEST(a_stalled_handshake_is_a_black_hole_only_if_it_repeats_beside_a_live_
     bool is_hole = _i == 0;
     begin_with(0);
     stall_handshake();
-    EXPECT_DIALS(1200);
+    EXPECT_DIALS(536, 1200);
     ck_assert(!session.stats.mss_guessed);
     ck_assert_uint_eq(await_dial(), 0);
     if (is_hole) {
@@ -216,6 +216,53 @@ START_TEST(a_stalled_handshake_is_a_black_hole_only_if_it_repeats_beside_a_live_
 }
 END_TEST
 
+START_TEST(a_hole_below_the_size_of_tunnels_costs_one_stalled_handshake)
+{
+    begin_with(0);
+    stall_handshake();
+    EXPECT_DIALS(536);
+    ck_assert_uint_eq(await_dial(), 1200);
+    pass(5 * SEC_NS);
+    hear_mark(true);
+    stall_handshake();
+    ck_assert(session.stats.mss_guessed && session.stats.mss == 536);
+    ck_assert_uint_eq(await_dial(), 536);
+}
+END_TEST
+
+static void
+report_socket(struct event report)
+{
+    report.conn = session.conn;
+    step(&report);
+    tick();
+}
+
+START_TEST(an_outdated_socket_is_replaced_once_a_minute_at_most)
+{
+    const struct link_progress outdated = {
+        .replaces_bbr = true, .round_trip_us = 20000, .queue_us = 180000
+    };
+    const struct event report = { .kind = EVENT_MESSAGE, .progress = &outdated };
+    begin_with(0);
+    EXPECT_DIALS(0);
+    session.sender.path.round_trip_ns = 20 * MS_NS; /* the wait is a queue */
+    report_socket(report);
+    ck_assert_uint_eq(session.stats.dials, 1);
+    for (int second = 0; second <= 70; second++) {
+        session.sender.path.round_trip_ns = 200 * MS_NS;
+        report_socket(report);
+        if (count_actions(ACTION_DIAL) > 0) {
+            greet();
+        }
+        ck_assert_uint_eq(session.stats.dials, second < 60 ? 2 : 3);
+        pass(SEC_NS);
+        hear_mark(true);
+    }
+    ck_assert_uint_eq(session.stats.flaps, 0);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -230,6 +277,8 @@ main(void)
     tcase_add_loop_test(tcase, a_guess_ends_with_an_old_connection_or_a_new_setting, 0, 2);
     tcase_add_loop_test(tcase,
         a_stalled_handshake_is_a_black_hole_only_if_it_repeats_beside_a_live_connection, 0, 2);
+    tcase_add_test(tcase, a_hole_below_the_size_of_tunnels_costs_one_stalled_handshake);
+    tcase_add_test(tcase, an_outdated_socket_is_replaced_once_a_minute_at_most);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
     int failed = srunner_ntests_failed(runner);

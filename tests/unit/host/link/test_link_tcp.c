@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_tcp.c - when a link's socket gives up BBR. */
 #include <check.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "core/io.h"
 #include "host/link/link_tcp.h"
+#include "host/link/link_tcp_info.h"
 #include "tests/support/check_failed.h"
 
 static bool
@@ -33,6 +38,46 @@ START_TEST(bbr_returns_ten_seconds_after_the_last_long_wait)
 }
 END_TEST
 
+static bool
+kernel_allows(const char *algorithm)
+{
+    int descriptor = socket(AF_INET, SOCK_STREAM, 0);
+    bool allowed = setsockopt(descriptor, IPPROTO_TCP, TCP_CONGESTION, algorithm,
+                       (socklen_t)strlen(algorithm)) == 0;
+    (void)close(descriptor);
+    return allowed;
+}
+
+START_TEST(a_socket_goes_from_bbr_to_reno_to_cubic_and_back)
+{
+    static const struct {
+        uint64_t at_ms;
+        uint64_t queue_ms;
+        uint64_t retransmissions;
+        const char *algorithm;
+    } reports[] = {
+        { 1000, 0, 3, "bbr" },
+        { 2000, 500, 3, "reno" },
+        { 3000, 500, 3, "reno" },
+        { 4000, 500, 4, "cubic" },
+        { 13000, 0, 4, "cubic" },
+        { 14000, 0, 4, "bbr" },
+    };
+    struct link_tcp tcp = { .chose_bbr = true, .uses_bbr = true };
+    int descriptor = socket(AF_INET, SOCK_STREAM, 0);
+    ck_assert_int_eq(setsockopt(descriptor, IPPROTO_TCP, TCP_CONGESTION, "bbr", 3), 0);
+    for (size_t i = 0; i < COUNT_OF(reports); i++) {
+        struct link_progress progress = { .round_trip_us = 20000,
+            .queue_us = reports[i].queue_ms * 1000,
+            .retransmissions = reports[i].retransmissions };
+        link_tcp_tend_bbr(&tcp, descriptor, &progress, reports[i].at_ms);
+        (void)link_tcp_info_read(descriptor, &progress);
+        ck_assert_str_eq(progress.congestion_control, reports[i].algorithm);
+    }
+    (void)close(descriptor);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -40,6 +85,9 @@ main(void)
     TCase *tcase = tcase_create("link_tcp");
     tcase_add_test(tcase, bbr_stays_with_a_queue_of_one_round_trip_or_a_short_delay);
     tcase_add_test(tcase, bbr_returns_ten_seconds_after_the_last_long_wait);
+    if (kernel_allows("bbr") && kernel_allows("cubic")) {
+        tcase_add_test(tcase, a_socket_goes_from_bbr_to_reno_to_cubic_and_back);
+    }
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);
