@@ -116,7 +116,7 @@ allowed_queue_ns(const struct link_path *path)
 {
     uint64_t allowed_ns = max_u64(path->round_trip_ns * 2 / 5, QUEUE_MIN_NS);
     return allowed_ns - min_u64(path->backward_queue_ns, allowed_ns) / 4 +
-           clumping_ns(path, path->backward_queue_ns) + path->repair_ns;
+           clumping_ns(path, path->backward_queue_ns) * 2 / 5 + path->repair_ns;
 }
 
 /* A transfer that ends within a round trip says little about `rate`. The speed at which it arrives is the best guess for the next one. */
@@ -142,7 +142,9 @@ static void
 update_rate(struct link_path *path, const struct link_mark *echo, bool had_backlog,
     uint64_t queue_ns, uint64_t now_ns)
 {
-    uint64_t allowed_ns = allowed_queue_ns(path);
+    /* A clump's burst may wait as long as its echoes did. */
+    uint64_t allowed_ns =
+        allowed_queue_ns(path) + clumping_ns(path, path->backward_queue_ns) * 3 / 5;
     /* The bytes arrived no faster than they were sent, and a burst through a traffic shaper proves little. */
     uint64_t took_ns =
         max_u64(max_u64(now_ns - echo->echoed_ns, echo->flight_us * US_NS), QUEUE_MIN_NS / 2);
