@@ -107,6 +107,11 @@ class CtlPolicyTest(PolicyCase):
         self.assertIn("outcome is guarded", self.ask(1, overtaken(8, "guarded", "applied"), "policy", "reload").stderr)
         self.assertIn("outcome is unknown", self.ask(1, overtaken(9, "applied", "applied"), "policy", "reload").stderr)
 
+    def test_a_rollback_of_an_unconfirmed_change_succeeds_although_another_change_follows(self):
+        admin = self.admin(policy__rollback=[(202, {"state": "reverting", "number": 7})],
+                           policy=[state("idle", "guarded", number=8, previous_outcome="reverted")])
+        self.assertIn("the unconfirmed change was rolled back", self.ask(0, admin, "policy", "rollback").stdout)
+
     def test_what_a_bridge_could_not_do_is_a_failure(self):
         for outcome, words in (("no_memory", "the bridge has too little memory: version 3 is in use"),
                                ("reverted", "the unconfirmed change was rolled back: version 3 is in use")):

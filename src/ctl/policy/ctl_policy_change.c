@@ -182,7 +182,7 @@ is_overtaken(const json_t *policy, json_int_t number)
     return number > 0 && ctl_integer(json_object_get(policy, "reload"), "number") != number;
 }
 
-/* Make the answer describe our change. false: reported; it was not applied, or that is unknown. */
+/* Make the answer describe our change. false: reported; it was neither applied nor reverted, or that is unknown. */
 static bool
 take_previous_outcome(const struct ctl *ctl, json_t *policy, json_int_t number)
 {
@@ -190,16 +190,16 @@ take_previous_outcome(const struct ctl *ctl, json_t *policy, json_int_t number)
     const char *outcome = ctl_integer(reload, "number") == number + 1
                               ? ctl_text(reload, "previous_outcome")
                               : "unknown";
-    if (strcmp(outcome, "applied") != 0) {
+    if (strcmp(outcome, "applied") != 0 && strcmp(outcome, "reverted") != 0) {
         (void)ctl_fail(ctl,
-            "another change has followed this one, whose outcome is %s; see mpregctl policy "
+            "this change's outcome is %s, and another change has followed it; see mpregctl policy "
             "versions",
             outcome);
         return false;
     }
     return json_object_set_new(policy, "reload",
                json_pack(
-                   "{s:s,s:s,s:b}", "state", "idle", "outcome", "applied", "overtaken", true)) == 0;
+                   "{s:s,s:s,s:b}", "state", "idle", "outcome", outcome, "overtaken", true)) == 0;
 }
 
 json_t *
