@@ -13,10 +13,10 @@ static struct rig_peer *server; /* in eu */
 static char large[10 * FRAGMENT + 1];
 
 static void
-open_pair(size_t fragment_size_of_us)
+open_pair_with_export(size_t fragment_size_of_us, const struct policy_rule_source *export_of_eu)
 {
     const struct rig_link us[] = { { "eu", "eu", rig_policy(&rig, all, 1, all, 1) } };
-    const struct rig_link eu[] = { { "us", NULL, rig_policy(&rig, all, 1, all, 1) } };
+    const struct rig_link eu[] = { { "us", NULL, rig_policy(&rig, export_of_eu, 1, all, 1) } };
     rig.resume_window_ns = WINDOW_NS;
     rig.fragment_size = fragment_size_of_us;
     rig_add_bridge(&rig, "us", us, 1);
@@ -34,6 +34,12 @@ open_pair(size_t fragment_size_of_us)
     for (size_t i = 0; i < sizeof(large) - 1; i++) {
         large[i] = (char)(i == 0 || i == sizeof(large) - 2 ? '"' : 'a' + i % 23);
     }
+}
+
+static void
+open_pair(size_t fragment_size_of_us)
+{
+    open_pair_with_export(fragment_size_of_us, all);
 }
 
 static struct span
@@ -82,6 +88,39 @@ START_TEST(small_results_overtake_large_ones)
     ck_assert_ptr_null(rig_peer_answered(&rig, node, second));
     drain_all();
     expect_result(second, large);
+}
+END_TEST
+
+/* At 1,000 bytes a second, a result like the last one takes about 2 s behind the one that waits. */
+static const struct {
+    const char *name;
+    uint32_t call_ms;
+    uint64_t rule_ns; /* 0: the rule has no timeout */
+    bool runs;
+} times[] = {
+    { "both are long", 20000, 20 * SEC_NS, true },
+    { "only call_timeout applies", 20000, 0, true },
+    { "the rule's is short", 20000, 500 * MS_NS, false },
+    { "the call's is short", 500, 20 * SEC_NS, false },
+};
+
+START_TEST(result_must_fit_the_shorter_of_the_calls_and_the_rules_timeout)
+{
+    struct policy_rule_source rule = RULE_ALL;
+    rule.limits.timeout_ns = times[_i].rule_ns;
+    open_pair_with_export(FRAGMENT, &rule);
+    (void)call_for(large);
+    struct link_admission *admission = &rig.bridges[EU].bridge->ports[0].session.sender.admission;
+    admission->rate = 1000;
+    admission->rate_until = INSTANT_NEVER;
+    rig.bridges[US].bridge->config.call_timeout_ns = times[_i].call_ms * MS_NS;
+    uint64_t executions = server->call_count;
+    struct span call = rig_peer_call(&rig, node, "f", "[]");
+    rig_peer_read(&rig, server);
+    ck_assert_msg(server->call_count == executions + times[_i].runs, "%s", times[_i].name);
+    if (!times[_i].runs) {
+        expect_near_error(times[_i].name, call, CALL_OVERLOADED, "eu-1", "far");
+    }
 }
 END_TEST
 
@@ -207,6 +246,8 @@ main(void)
     TCase *tcase = tcase_create("bridge_fragments");
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, small_results_overtake_large_ones);
+    tcase_add_loop_test(tcase, result_must_fit_the_shorter_of_the_calls_and_the_rules_timeout, 0,
+        (int)COUNT_OF(times));
     tcase_add_test(tcase, far_side_without_the_feature_gets_whole_results);
     tcase_add_test(tcase, result_goes_on_where_the_connection_broke);
     tcase_add_test(tcase, new_session_knows_no_half_of_a_result);
