@@ -300,6 +300,19 @@ has_other_bridge(const struct node *node, const struct command *command)
            member_next_bridge(node->member, SPAN_NONE, MEMBER_BRIDGES_EXPECTED, node->now).size > 0;
 }
 
+/* A bridge has lost the route that it showed for a target_cluster. Another bridge may have one that it does not show. */
+static bool
+may_have_hidden_import(struct node *node, const struct command *command, struct span error)
+{
+    struct span first =
+        member_next_bridge(node->member, SPAN_NONE, MEMBER_BRIDGES_ANSWERING, node->now);
+    return route_is_foreign(node, &command->asked) &&
+           ((first.size > 0 && !span_equal(first, command->node_id)) ||
+               has_other_bridge(node, command)) &&
+           (fabric_error_code(error, &node->tape) == REPLY_NOT_FOUND ||
+               bridge_has_no_way(node, error));
+}
+
 /* If the last bridge does not know a function that an earlier one could not reach, *error becomes that outage. */
 static bool
 asks_next_bridge(struct node *node, struct command *command, struct span *error, bool not_run)
@@ -345,7 +358,8 @@ request_answered(
             resume(node, command);
             break;
         }
-        if (command->reroutable && not_run && request_reroute_command(node, command)) {
+        if (command->reroutable && not_run &&
+            request_reroute_command(node, command, may_have_hidden_import(node, command, body))) {
             advance(node, request);
             break;
         }

@@ -279,7 +279,7 @@ call_node(struct node *node, struct command *command, const struct catalog_entry
     note_sent(node, command, &to.key);
     command->repeatable = make_repeatable(node, command, &to);
     const struct list *providers = catalog_named(member_catalog(node->member), ready->function);
-    command->reroutable = providers->next != providers->prev &&
+    command->reroutable = (providers->next != providers->prev || route_is_foreign(node, ready)) &&
                           command->reroute_count < REROUTES_MAX &&
                           request_keep_arguments(node, command);
 }
@@ -351,15 +351,22 @@ await_bridge(struct node *node, struct command *command)
 /*
  * A bridge may reach the target federation without an offer that says so: a local function hides the import, or another
  * federation has the same function. The bridges are asked in turn while they answer "not found", or that the call did not run.
+ * `silent` is the offer of a silent bridge, which comes last; or NULL.
  */
 static void
-ask_bridge(struct node *node, struct command *command, const struct rpc_command *ready)
+ask_bridge(struct node *node, struct command *command, const struct rpc_command *ready,
+    const struct catalog_entry *silent)
 {
     struct span after = command->asks_bridges ? command->node_id : SPAN_NONE;
     struct function_key to = {
         .cluster_id = node->config.member.cluster_id,
         .node_id = member_next_bridge(node->member, after, MEMBER_BRIDGES_ANSWERING, node->now),
     };
+    if (to.node_id.size == 0 && silent != NULL &&
+        member_next_bridge(node->member, SPAN_NONE, MEMBER_BRIDGES_EXPECTED, node->now).size == 0) {
+        call_node(node, command, silent, ready);
+        return;
+    }
     if (to.node_id.size == 0 && after.size == 0) {
         to.node_id = member_next_bridge(node->member, after, MEMBER_BRIDGES_CONNECTED, node->now);
     }
@@ -406,7 +413,7 @@ run(struct node *node, struct command *command, const struct route *route)
             execute(node, command, route->function, &ready);
         }
     } else if (route->kind == ROUTE_NONE) {
-        ask_bridge(node, command, &ready);
+        ask_bridge(node, command, &ready, route->entry);
     } else {
         call_node(node, command, route->entry, &ready);
     }
@@ -421,7 +428,9 @@ request_start_command(struct node *node, struct command *command)
         hold_for(node, command, command->node_id);
         return;
     }
-    struct route route = route_find(node, &command->asked, SPAN_NONE);
+    struct route route = command->asks_bridges
+                             ? route_find_other(node, &command->asked, SPAN_NONE, command->refusers)
+                             : route_find(node, &command->asked, SPAN_NONE);
     switch (route.kind) {
     case ROUTE_COMMAND:
     case ROUTE_FUNCTION:
@@ -467,13 +476,13 @@ take_back(struct node *node, struct command *command)
 }
 
 bool
-request_reroute_command(struct node *node, struct command *command)
+request_reroute_command(struct node *node, struct command *command, bool may_ask_bridges)
 {
     struct route other =
         route_find_other(node, &command->asked, command->node_id, command->refusers);
     if (command->state != COMMAND_RUNNING ||
-        (other.kind != ROUTE_NODE && other.kind != ROUTE_FUNCTION &&
-            other.kind != ROUTE_EXPECTED)) {
+        (other.kind != ROUTE_NODE && other.kind != ROUTE_FUNCTION && other.kind != ROUTE_EXPECTED &&
+            (other.kind != ROUTE_NONE || !may_ask_bridges))) {
         return false;
     }
     const struct catalog_node *refuser =

@@ -20,8 +20,12 @@ void request_start_command(struct node *node, struct command *command);
  */
 MUST_CHECK bool request_repeat_command(struct node *node, struct command *command);
 
-/* Its node did not run it. true: it was started elsewhere, as by request_start_command(). */
-MUST_CHECK bool request_reroute_command(struct node *node, struct command *command);
+/*
+ * Its node did not run it. true: it was started elsewhere, as by request_start_command(). With `may_ask_bridges`, that needs no
+ * other offer.
+ */
+MUST_CHECK bool request_reroute_command(
+    struct node *node, struct command *command, bool may_ask_bridges);
 
 /* Its result, which lives until the next step. */
 void request_finish_command(struct node *node, struct command *command, struct span result);

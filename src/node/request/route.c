@@ -127,12 +127,12 @@ find_in_catalog(const struct node *node, const struct catalog_query *query)
         bridged.target_cluster = query->local_cluster;
         route = choose(node, &bridged);
         /* Ours is a worker's function with a bridge's tag. Beside a silent bridge, another may have a hidden import. */
-        if (route.entry != NULL &&
-            (is_ours(node, route.entry) ||
-                (route.kind == ROUTE_NODE &&
-                    !member_is_answering(
-                        node->member, catalog_endpoint(route.entry).key.node_id, node->now)))) {
+        if (route.entry != NULL && is_ours(node, route.entry)) {
             route = (struct route){ .kind = ROUTE_NONE };
+        } else if (route.kind == ROUTE_NODE &&
+                   !member_is_answering(
+                       node->member, catalog_endpoint(route.entry).key.node_id, node->now)) {
+            route.kind = ROUTE_NONE;
         }
     }
     if (route.kind != ROUTE_NODE) {

@@ -19,7 +19,7 @@ enum route_kind {
     ROUTE_NODE,        /* another node, which is connected */
     ROUTE_EXPECTED,    /* another node, once it is connected: member_connecting() */
     ROUTE_UNREACHABLE, /* another node, which is not connected */
-    ROUTE_NONE,        /* nobody serves it */
+    ROUTE_NONE,        /* nobody serves it; `entry` may be the offer of a silent bridge */
     ROUTE_BAD_VERSION, /* the version constraint is none */
 };
 

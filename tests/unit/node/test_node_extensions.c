@@ -246,6 +246,44 @@ START_TEST(bridge_that_stops_is_not_asked_for_a_target_federation)
 }
 END_TEST
 
+/* Bridge 1 shows an import of q from eu. Bridge 2 shows none. */
+static void
+show_import_at_first_bridge(void)
+{
+    rig_member(&rig, 2, KIND_CURRENT, "g");
+    make_bridge(1);
+    make_bridge(2);
+    rig_tell(&rig, 1, 1, RIG_CLUSTER, "functions",
+        "'identity':{'name':'q','function_id':'q','version':'1.0.0'},"
+        "'tags':['mpreg-bridge:fallback','mpreg-bridge:origin=eu'],");
+}
+
+START_TEST(other_bridges_are_asked_when_a_shown_import_is_gone)
+{
+    show_import_at_first_bridge();
+    ask_for_target();
+    /* First for its offer, then in its turn. */
+    for (int i = 0; i < 2; i++) {
+        const struct rig_json call = rig_copy_sent(&rig, 1);
+        rig_answer(
+            &rig, 1, &call, "'success':false,'error':{'code':1001,'details':{'executed':false}}");
+    }
+    ASSERT_SENT(2, "'args':[4]");
+}
+END_TEST
+
+START_TEST(silent_bridge_gets_the_call_when_no_other_has_the_function)
+{
+    show_import_at_first_bridge();
+    rig_wait(&rig, 20 * SEC_NS);
+    rig_status(&rig, 2, 2, "i", KIND_CURRENT);
+    ask_for_target();
+    const struct rig_json call = rig_copy_sent(&rig, 2);
+    rig_answer(&rig, 2, &call, "'success':false,'error':{'code':1001}");
+    ASSERT_SENT(1, "'args':[4]");
+}
+END_TEST
+
 START_TEST(call_for_a_target_federation_waits_for_the_only_bridge)
 {
     make_bridge(1);
@@ -408,6 +446,8 @@ main(void)
     tcase_add_test(tests, bridges_are_asked_in_turn_for_a_target_federation);
     tcase_add_test(tests, outage_at_one_bridge_is_not_hidden_by_one_without_the_function);
     tcase_add_test(tests, bridge_that_stops_is_not_asked_for_a_target_federation);
+    tcase_add_test(tests, other_bridges_are_asked_when_a_shown_import_is_gone);
+    tcase_add_test(tests, silent_bridge_gets_the_call_when_no_other_has_the_function);
     tcase_add_test(tests, call_for_a_target_federation_waits_for_the_only_bridge);
     tcase_add_test(tests, reference_to_itself_is_found_at_each_offset);
     tcase_add_test(tests, cluster_map_sends_no_client_to_a_bridge);
