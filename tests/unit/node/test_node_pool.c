@@ -229,6 +229,23 @@ START_TEST(server_that_refuses_connections_is_called_on_the_peer_connection)
 }
 END_TEST
 
+/* The dial of the pause still runs, or has failed. */
+START_TEST(pool_grows_at_once_when_its_server_answers_after_a_pause)
+{
+    const struct rig_json first = call_on_new_connection();
+    rig_command(&rig, CLIENT, "f", "1");
+    uint64_t missed = rig_dial_ticket(&rig);
+    rig_wait(&rig, 2 * SEC_NS);
+    if (_i == 1) {
+        rig_dialed(&rig, missed, 0, "");
+    }
+    rig_command(&rig, CLIENT, "f", "2");
+    rig_answer(&rig, SERVER, &first, "'success':true,'result':7");
+    rig_dialed(&rig, rig_dial_ticket(&rig), next_conn, "a");
+    ASSERT_SENT(next_conn, "'args':[2]");
+}
+END_TEST
+
 START_TEST(server_gets_summaries_that_it_does_not_flood)
 {
     rig_say(&rig, 0, rig_json("{'register':[{'name':'g','spec':{'parameters':[]}}]}").text);
@@ -302,6 +319,7 @@ main(void)
     tcase_add_test(tests, broken_connection_fails_its_own_call);
     tcase_add_test(tests, idle_connection_is_closed_before_the_server_does);
     tcase_add_test(tests, server_that_refuses_connections_is_called_on_the_peer_connection);
+    tcase_add_loop_test(tests, pool_grows_at_once_when_its_server_answers_after_a_pause, 0, 2);
     tcase_add_test(tests, server_gets_summaries_that_it_does_not_flood);
     tcase_add_test(tests, large_table_is_refreshed_seldom_and_stays_alive);
     tcase_add_test(tests, oversized_answer_fails_its_call_only);

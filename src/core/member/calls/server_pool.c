@@ -6,9 +6,13 @@
 
 #define CLOSE_NORMAL 1000
 
+/* A server that answers after so long a pause may have been unreachable, and have missed the dials of that time. */
+#define PAUSE_NS SEC_NS
+
 enum slot_state {
     SLOT_UNUSED = 0,
     SLOT_DIALING,
+    SLOT_OVERDUE, /* still dials, but no call waits for that */
     SLOT_IDLE,
     SLOT_BUSY,
 };
@@ -46,6 +50,7 @@ struct server_pool {
     const struct peer *peer;
     struct list shares;
     size_t queued_size;
+    struct instant answered_at;
     bool dial_failed;   /* since the last sweep */
     bool reported_full; /* likewise */
     bool by_seed;       /* dial the address of the peer connection, not the server's own */
@@ -341,6 +346,19 @@ release(struct member *member, struct server_pool *pool, struct slot *slot, stru
     dispatch(member, pool, now, actions);
 }
 
+/* After a pause the pool may grow at once, whatever has become of the dials of that time. */
+static void
+note_answer(struct member *member, struct server_pool *pool, struct instant now)
+{
+    if (instant_between(pool->answered_at, now) >= PAUSE_NS) {
+        pool->dial_failed = false;
+        while (pool->counts[SLOT_DIALING] > 0) {
+            set_state(member, pool, first_slot(pool, SLOT_DIALING), SLOT_OVERDUE);
+        }
+    }
+    pool->answered_at = now;
+}
+
 void
 server_pool_answered(struct member *member, const struct peer *from, struct span request_id,
     struct now now, struct actions *actions)
@@ -352,6 +370,7 @@ server_pool_answered(struct member *member, const struct peer *from, struct span
         struct slot *slot = &pool->slots[i];
         if (slot->state == SLOT_BUSY &&
             span_equal(request_id, span_from(slot->request_id, CALLS_ID_SIZE))) {
+            note_answer(member, pool, now.mono);
             release(member, pool, slot, now, actions);
             return;
         }
@@ -367,7 +386,8 @@ find_slot(
         *pool = CONTAINER_OF(link, struct server_pool, link);
         for (uint32_t i = 0; i < POOL_CONNECTIONS_MAX; i++) {
             struct slot *slot = &(*pool)->slots[i];
-            if (ticket != 0 ? slot->state == SLOT_DIALING && slot->dial_ticket == ticket
+            bool dials = slot->state == SLOT_DIALING || slot->state == SLOT_OVERDUE;
+            if (ticket != 0 ? dials && slot->dial_ticket == ticket
                             : slot->state >= SLOT_IDLE && conn_equal(slot->conn, conn)) {
                 return slot;
             }
@@ -390,8 +410,9 @@ server_pool_dialed(
         release(member, pool, slot, now, actions);
         return true;
     }
+    bool was_overdue = slot->state == SLOT_OVERDUE;
     set_state(member, pool, slot, SLOT_UNUSED);
-    if (!pool->dial_failed) {
+    if (!pool->dial_failed && !was_overdue) {
         pool->dial_failed = true;
         pool->by_seed = !pool->by_seed;
         LOG_WARN(member->log, "pool.dial_failed",
