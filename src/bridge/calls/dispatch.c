@@ -78,11 +78,14 @@ rank_import(void *owner, const struct rib_import *import)
     const struct breaker_key provider = { .route_id = import->route_id, .link = import->link };
     bool is_silent = link_calls_is_silent(bridge, import->link);
     search->bridge->ports[import->link].was_silent |= is_silent;
-    return kept_attributes(&import->in)->unreachable                        ? HOP_UNREACHABLE
-           : is_silent                                                      ? HOP_EXPECTED
-           : !link_calls_fits(bridge, import->link, call->args_size)        ? HOP_FULL
-           : breakers_is_open(bridge->breakers, provider, bridge->now.mono) ? HOP_FAILING
-                                                                            : HOP_HEALTHY;
+    /* A far bridge that has not ended its sync may still be dialing its nodes, and would hold the call. */
+    bool is_syncing = bridge->ports[import->link].session.state == LINK_SYNCING;
+    return kept_attributes(&import->in)->unreachable                 ? HOP_UNREACHABLE
+           : is_silent                                               ? HOP_EXPECTED
+           : !link_calls_fits(bridge, import->link, call->args_size) ? HOP_FULL
+           : is_syncing || breakers_is_open(bridge->breakers, provider, bridge->now.mono)
+               ? HOP_FAILING
+               : HOP_HEALTHY;
 }
 
 /* Calls that arrive together go to the same bridge of a group, which then wakes once for all of them. */
@@ -171,6 +174,32 @@ is_untried_sibling(void *owner, const struct catalog_entry *entry)
                text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT)));
 }
 
+static bool
+is_restarting_sibling(void *owner, const struct catalog_entry *entry)
+{
+    const struct member *member = ((const struct search *)owner)->bridge->member;
+    struct span node_id = entry->node->descriptor.key.node_id;
+    return member_is_restarting(member, node_id) && member_is_bridge(member, node_id);
+}
+
+/* The best sibling that offers the function and passes the filter, or NULL. */
+static const struct catalog_node *
+select_sibling(struct search *search, bool (*filter)(void *, const struct catalog_entry *))
+{
+    struct bridge *bridge = search->bridge;
+    if (bridge->siblings.offers == 0) {
+        return NULL;
+    }
+    struct catalog_query query = query_of(search->call);
+    query.local_cluster = query.target_cluster = bridge->config.member.cluster_id;
+    query.except_node = bridge->config.member.url;
+    query.origin = search->call->request->message.target;
+    query.filter_owner = search;
+    query.filter = filter;
+    const struct catalog_entry *entry = member_select(bridge->member, &query, bridge->now);
+    return entry == NULL ? NULL : entry->node;
+}
+
 /* NULL: there is none, or the call must not go to one. */
 static const struct catalog_node *
 find_sibling(struct search *search)
@@ -197,17 +226,7 @@ find_sibling(struct search *search)
             return node;
         }
     }
-    if (asks_each || bridge->siblings.offers == 0) {
-        return NULL;
-    }
-    struct catalog_query query = query_of(call);
-    query.local_cluster = query.target_cluster = bridge->config.member.cluster_id;
-    query.except_node = bridge->config.member.url;
-    query.origin = call->request->message.target;
-    query.filter_owner = search;
-    query.filter = is_untried_sibling;
-    const struct catalog_entry *entry = member_select(bridge->member, &query, bridge->now);
-    return entry == NULL ? NULL : entry->node;
+    return asks_each ? NULL : select_sibling(search, is_untried_sibling);
 }
 
 /* Nodes. */
@@ -298,6 +317,15 @@ awaits_sibling(const struct bridge *bridge, const struct call *call)
                !instant_reached(call->out.siblings_after, bridge->now.mono));
 }
 
+/* A server's cached route leads here, and the server cannot wait for the sibling that restarts. */
+static bool
+awaits_sibling_restart(struct search *search)
+{
+    const struct call *call = search->call;
+    return call->origin == CALL_FROM_CLUSTER && !call->in.from_sibling && !call->may_have_run &&
+           !search->bridge->stopping && select_sibling(search, is_restarting_sibling) != NULL;
+}
+
 /*
  * Servers may still call what the previous process offered over a link that has had no session yet. No decision of ours
  * refuses that if no link is blocked, and the others are up and have rejected nothing.
@@ -319,7 +347,7 @@ is_new_and_incomplete(const struct bridge *bridge)
     return may_ask && lacks_table;
 }
 
-/* A sibling is better than an outage, an open breaker, or a table that this new process lacks. */
+/* A sibling is better than an outage, HOP_FAILING, or a table that this new process lacks. */
 static bool
 asks_siblings(
     const struct bridge *bridge, const struct call *call, const struct hop *best, bool is_outage)
@@ -342,8 +370,8 @@ choose_link_or_sibling(struct search *search, struct hop *best)
     bool is_outage = best->import != NULL
                          ? best->rank > HOP_FULL
                          : call->origin == CALL_FROM_CLUSTER && has_lost_route(bridge, call, best);
-    const struct catalog_node *sibling =
-        asks_siblings(bridge, call, best, is_outage) ? find_sibling(search) : NULL;
+    bool asks = asks_siblings(bridge, call, best, is_outage);
+    const struct catalog_node *sibling = asks ? find_sibling(search) : NULL;
     /* A sibling's call goes on only when its link breaks under it, so it cannot circle. Otherwise it goes back to its sender. */
     if (sibling != NULL && (!call->in.from_sibling || call->state == CALL_AT_LINK ||
                                call->out.hop == CALL_AT_SIBLING)) {
@@ -360,6 +388,9 @@ choose_link_or_sibling(struct search *search, struct hop *best)
         if (best->link != CALL_NO_LINK && awaits_restart(bridge, best->link)) {
             best->until = bridge->ports[best->link].session.restart_until;
         }
+    } else if (asks && best->rank == HOP_CLOSED && awaits_sibling_restart(search)) {
+        best->rank = HOP_EXPECTED;
+        best->until = instant_after(bridge->now.mono, SIBLINGS_PAUSE_NS);
     } else if (best->import != NULL && kept_attributes(&best->import->in)->path.count > 1) {
         struct hop other = { .rank = HOP_CLOSED };
         search->except = best->import;

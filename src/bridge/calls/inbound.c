@@ -200,6 +200,12 @@ admit(struct bridge *bridge, const struct call_request *request, bool is_duplica
     call->uncompressed = message->uncompressed || out->uncompressed;
     call->idempotent = message->id.size > 0 && is_exported_idempotent(exported);
     bridge->ports[exported->link].stats.from_link.in_flight++;
+    if (bridge->stopping) {
+        /* A session that connects during a stop brings calls before its DRAIN arrives. They get the usual time to finish. */
+        struct bridge_stop *stop = &bridge->stop;
+        stop->phase_ends.ns = max_u64(stop->phase_ends.ns,
+            instant_after(instant_earlier(now, stop->calls_end), BRIDGE_DRAIN_NS).ns);
+    }
     return call;
 }
 

@@ -8,7 +8,7 @@
 /* The health of a next hop, best first. A sibling is preferred to a link of the rank HOP_FAILING, HOP_EXPECTED or worse. */
 enum hop_rank {
     HOP_HEALTHY = 0,
-    HOP_FAILING,  /* its circuit breaker is open */
+    HOP_FAILING,  /* its circuit breaker is open, or its link still syncs */
     HOP_FULL,     /* it works, but has no room for this call */
     HOP_EXPECTED, /* it is silent, resumes, restarts, syncs or is being dialed: the call is held */
     HOP_UNREACHABLE, /* the far bridge is a hub, and says that its own way is broken */

@@ -4,6 +4,7 @@
 
 #include "bridge/ports/link_port.h"
 #include "bridge/ports/siblings.h"
+#include "core/member/member_state.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
 
@@ -135,6 +136,24 @@ START_TEST(call_on_a_cached_route_is_handed_over_after_a_drain)
 }
 END_TEST
 
+START_TEST(call_on_a_cached_route_waits_for_a_restarting_sibling_only_within_its_grace)
+{
+    add_sibling(open_lasting());
+    command(LINK_VERB_DRAIN);
+    struct member *member = rig.bridges[US].bridge->member;
+    struct roster_node *restarts = roster_find(&member->roster, sibling->url);
+    restarts->restart_grace_ns = 3 * SEC_NS;
+    restarts->restart_until = instant_after(rig.now.mono, restarts->restart_grace_ns);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    rig_disconnect(&rig, sibling->conn, SPAN("closed"));
+    rig_pass(&rig, 2 * SEC_NS);
+    ck_assert_ptr_null(rig_peer_answered(&rig, node, call));
+    rig_pass(&rig, 8 * SEC_NS);
+    expect_near_error("not returned", call, CALL_LINK_DOWN, "us-1", "near");
+    ck_assert(member_error_did_not_run(member, rig_peer_answered(&rig, node, call)->error));
+}
+END_TEST
+
 START_TEST(call_that_the_operator_or_the_policy_refuses_is_not_handed_over)
 {
     add_sibling(open_lasting());
@@ -196,6 +215,8 @@ main(void)
     tcase_add_test(tcase, sibling_with_a_target_is_told_that_a_way_is_expected);
     tcase_add_test(tcase, call_waits_while_a_sibling_expects_a_way);
     tcase_add_test(tcase, sibling_is_preferred_to_an_open_breaker);
+    tcase_add_test(
+        tcase, call_on_a_cached_route_waits_for_a_restarting_sibling_only_within_its_grace);
     tcase_add_test(tcase, call_on_a_cached_route_is_handed_over_after_a_drain);
     tcase_add_loop_test(
         tcase, call_that_the_operator_or_the_policy_refuses_is_not_handed_over, 0, 3);
