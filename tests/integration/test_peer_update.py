@@ -29,7 +29,7 @@ class PeersUpdate(PeerCase):
         self.accept(eu, self.update(us, "eu", "--authority", self.world.path("new-ca.pem")))
         self.assertEqual(self.read("eu-peers/us.d/ca.pem"), new.text() + self.ca["us"].text())
         load.await_more(3)
-        self.assertIn("link us: bridge us-1 uses the authority CN=us-ca, serial ", self.world.ctl_ok("cert", "show", "--config", eu.config_file))
+        self.assertRegex(self.world.ctl_ok("cert", "show", "--config", eu.config_file), r"USES AUTHORITY +SERIAL\nus +us-1 +CN=us-ca +\w+")
         new.issue("us-1")
         self.reload(us)
         await_that("eu sees the new authority", lambda: [one["authority"] for one in eu.get_json("/v1/certificates")["far_bridges"]] == ["CN=new-ca"])

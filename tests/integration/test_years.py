@@ -87,7 +87,7 @@ class Years(HostsCase):
                 shutil.copy(self.us.path("us-to-eu.update"), self.eu.folder)
             if "cert show" in command:
                 await_that("all connections use the new authority", lambda: all(
-                    host.ctl("cert show").count("uses the authority CN=us-2036") == 2 for host in (self.eu, self.eu_second)))
+                    len(re.findall(r"(?m)^us\S* +us-\d +CN=us-2036 ", host.ctl("cert show"))) == 2 for host in (self.eu, self.eu_second)))
             said = getattr(self, name).shell(command.replace("CODE", code))
             if "accept" in command:
                 self.carry(self.eu)

@@ -79,6 +79,20 @@ add_row(struct ctl_table *table, const json_t *item)
 }
 
 static void
+print_far_bridges(const json_t *answer)
+{
+    static const char *const heads[] = { "LINK", "FAR BRIDGE", "USES AUTHORITY", "SERIAL" };
+    struct ctl_table table;
+    ctl_table_init(&table, heads, COUNT_OF(heads));
+    CTL_EACH (item, json_object_get(answer, "far_bridges")) {
+        const char *const row[] = { ctl_text(item, "link"), ctl_text(item, "bridge"),
+            ctl_text(item, "authority"), ctl_text(item, "serial") };
+        ctl_table_add(&table, row);
+    }
+    ctl_table_show_below(&table);
+}
+
+static void
 print_table(const json_t *answer)
 {
     static const char *const heads[] = { "IN", "KIND", "SUBJECT", "ISSUER", "SERIAL", "DAYS",
@@ -91,10 +105,7 @@ print_table(const json_t *answer)
         add_row(&table, item);
     }
     ctl_table_show(&table);
-    CTL_EACH (item, json_object_get(answer, "far_bridges")) {
-        ctl_print_line("%s: bridge %s uses the authority %s, serial %s", place_of(item).text,
-            ctl_text(item, "bridge"), ctl_text(item, "authority"), ctl_text(item, "serial"));
-    }
+    print_far_bridges(answer);
     CTL_EACH (item, json_object_get(answer, "ending")) {
         ctl_print_line("%s: %s %s expires at %s", place_of(item).text, ctl_text(item, "kind"),
             ctl_text(item, "name"), ctl_text(item, "not_after"));
