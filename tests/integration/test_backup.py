@@ -138,6 +138,23 @@ class BackupOfFiles(BackupCase):
         self.restore("--force")
         self.assertIn(f"token_file: {self.new.folder}/token", self.new.read("bridge.yaml"))
 
+    def test_a_path_follows_the_folder_in_a_file_that_is_not_utf8(self):
+        os.mkdir(self.us.path("peers/eu.d"))
+        Path(self.us.path("peers/eu.d/old.yaml")).write_bytes(b"# \xe9\nca_file: %s/a\n" % self.us.folder.encode())
+        self.us.ctl("backup ../backup")
+        self.restore()
+        self.assertEqual(self.new.files()["peers/eu.d/old.yaml"][0], b"# \xe9\nca_file: %s/a\n" % self.new.folder.encode())
+
+    def test_a_sibling_keeps_its_authority_while_the_key_of_the_root_is_away(self):
+        second = self.second_bridge(self.us)
+        os.rename(self.us.path("authority/ca.key"), self.world.path("ca.key"))
+        self.carry(self.us, "--files-only")
+        self.assertIn("is renewed", second.ctl("cert renew --force"))
+
+    def test_a_sibling_trusts_the_root_where_the_first_bridge_does(self):
+        """A configuration may name authority/ca.pem as a ca_file."""
+        self.assertIn(self.us.read("authority/ca.pem"), self.second_bridge(self.us).read("authority/ca.pem"))
+
     def test_a_new_address_opens_no_private_port(self):
         config = self.us.read("bridge.yaml").replace(f"'{self.us.address}:9443'", "0.0.0.0:9443")
         Path(self.us.config_file).write_text(config.replace(f"'ws://{self.us.address}:9100'", f"ws://{self.us.address}:9100"))

@@ -151,13 +151,14 @@ add_sibling_authority(struct backup *backup, const char *identity)
     if (access(root_key.text, R_OK) != 0 && errno != ENOENT) {
         return peering_fail(peer, "cannot read '%s': %s", root_key.text, strerror(errno));
     }
-    if (access(root_key.text, F_OK) != 0 ||
+    /* The root's key may be kept elsewhere once the sibling has its authority. */
+    bool is_issued = tls_export_own(cert.text, root.text, &peer->text, &name, &reason);
+    if ((!is_issued && access(root_key.text, F_OK) != 0) ||
         !tls_export_own(peer->config->tls.cert_file, root.text, &peer->text, &name, &reason)) {
         return true; /* another authority signs the sibling's request */
     }
     (void)mkdir(folder.text, 0700);
-    if (!tls_export_own(cert.text, root.text, &peer->text, &name, &reason) &&
-        !tls_issue_create_certificate(&request, &reason)) {
+    if (!is_issued && !tls_issue_create_certificate(&request, &reason)) {
         (void)rmdir(folder.text);
         return peering_fail(peer, "%s", reason.text);
     }

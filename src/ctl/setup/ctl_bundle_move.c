@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_bundle_move.c - a configuration for another host. Values are replaced in its text, so that comments and variables stay. */
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "ctl/setup/ctl_bundle.h"
 #include "host/ws/http_host.h"
 
+/* The text need not be UTF-8. */
 static void
 replace_part(json_t *text, const char *at, size_t size, const char *replacement)
 {
     const char *start = json_string_value(text);
-    json_t *changed = json_sprintf("%.*s%s%s", (int)(at - start), start, replacement, at + size);
-    (void)json_string_set(text, json_string_value(changed));
-    json_decref(changed);
+    char *changed = NULL;
+    CHECK(asprintf(&changed, "%.*s%s%s", (int)(at - start), start, replacement, at + size) >= 0);
+    CHECK(json_string_set_nocheck(text, changed) == 0);
+    free(changed);
 }
 
 struct value {
