@@ -274,11 +274,29 @@ class InstallationTest(HostsCase):
         await_that("the sibling answers", lambda: "error" not in others()[0])
         self.assertIn("sibling us-1 blocks eu", second.ctl("link disable eu --all"))
 
+    def test_a_sibling_under_the_other_root_is_named(self):
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(eu, us)
+        second = self.second_bridge(us).start()
+        def await_answers(expected):
+            for host in (us, second):
+                await_that(f"{host.name} has asked its sibling", lambda host=host: expected == [
+                    "error" not in one for one in host.get_json("/v1/siblings?fresh=1")["bridges"][1:]])
+        await_answers([True])
+        us.shell("mpregctl cert ca --out new --name us-2036 && mv authority old && mv new authority && "
+                 "mpregctl cert issue --ca authority --federation us --bridge us-1 --out us-1 --force")
+        await_answers([False])
+        for host, other in ((us, second), (second, us)):
+            self.assertIn(f"sibling {other.name} cannot be asked, and may still serve eu", host.ctl("link disable eu --all", 2))
+        self.carry(us)
+        await_answers([True])
+        self.assertIn("sibling us-2 serves eu", us.ctl("link enable eu --all"))
+
 
 @contextlib.contextmanager
-def ws_member(world, port=None, capabilities=()):
-    """A member of the cluster of us-1 without a certificate, at `port`."""
-    url = f"ws://127.0.0.1:{port or free_port()}"
+def ws_member(world, port=None, capabilities=(), url=None):
+    """A member of the cluster of us-1 without a certificate, at `port` or `url`."""
+    url = url or f"ws://127.0.0.1:{port or free_port()}"
     connection = ws.connect(world.one.url)
     connection.send(mpreg.status(url, "us"))
     connection.send(mpreg.gossip(url, "us", nodes=[{**mpreg.describe_node(url, "us"), "capabilities": ["rpc", *capabilities]}]))
@@ -289,7 +307,7 @@ def ws_member(world, port=None, capabilities=()):
         connection.sock.close()
 
 
-class TrustTest(SiblingsCase):
+class TrustCase(SiblingsCase):
     BRIDGE = ("mpreg-bridge", "mpreg-siblings")
 
     def context(self, side, certificate, protocol="mpreg-sibling/1"):
@@ -314,6 +332,19 @@ class TrustTest(SiblingsCase):
         except (OSError, ws.Closed):
             return None
 
+
+class OwnAuthorityTest(TrustCase):
+    def test_a_partner_that_signs_our_root_does_not_become_our_authority(self):
+        world = self.world
+        world.partner.issue("us-3", "of-partner")
+        world.write("ca.pem", world.partner.run("-in", "root.csr", "-days", "1") + world.partner.text() + world.root.text())
+        world.one.kill()
+        world.one.start().await_fact("bridge.ready")
+        self.assertIsNone(self.ask("of-partner"))
+        self.assertIsNotNone(self.ask("us-2"))
+
+
+class TrustTest(TrustCase):
     def strangers(self):
         """Certificates that must not pass for a sibling's."""
         world = self.world
@@ -379,6 +410,24 @@ class TrustTest(SiblingsCase):
         self.ctl(0, "reload")
         self.assertIsNone(self.ask("us-4"))
         self.assertIsNotNone(self.ask("us-2"))
+
+    def test_a_refused_handshake_is_logged_and_counted(self):
+        one, name = self.world.one, "mpreg_sibling_handshakes_refused_total"
+        before = one.metric(name)
+        self.assertIsNone(self.ask("eu-1"))
+        self.assertEqual(one.metric(name), before + 1)
+        one.await_fact("sibling.refused")
+
+    def test_a_member_cannot_take_the_address_of_a_sibling(self):
+        world = self.world
+        world.two.popen.send_signal(signal.SIGINT)
+        world.two.popen.wait()
+        await_that("us-2 is forgotten", lambda: world.run(world.one, "status", "--forget", "us-2").returncode == 1)
+        with ws_member(world, capabilities=self.BRIDGE, url=world.two.url.replace("ws:", "wss:")) as (url, _):
+            await_that("the member is listed first", lambda: url in world.errors(world.one))
+            world.two.start()
+            world.await_whole()
+            self.assertRegex(self.ctl(2, "links", "--all"), r"us-2 +europe")
 
     def test_a_sibling_gets_only_some_routes(self):
         for path, post in (("/v1/policy", False), ("/v1/audit", False), ("/v1/reload", True), ("/v1/policy/apply", True),

@@ -47,23 +47,29 @@ forget(struct admin_sibling *sibling)
     sibling->entry = NULL;
 }
 
-/* NULL: no known bridge has this value. */
+/*
+ * NULL: no known bridge has this value. A member can claim a URL with the address of a sibling, so `proven` says which of
+ * several to prefer.
+ */
 static struct admin_sibling *
-find(struct admin_siblings *siblings, const char *key, struct span value)
+find(struct admin_siblings *siblings, const char *key, struct span value, bool proven)
 {
+    struct admin_sibling *found = NULL;
     SIBLINGS_EACH (i, siblings) {
-        if (span_equal(admin_get_span(siblings->slots[i].entry, key), value)) {
-            return &siblings->slots[i];
+        const json_t *entry = siblings->slots[i].entry;
+        if (span_equal(admin_get_span(entry, key), value) &&
+            (found == NULL || is_proven(entry) == proven)) {
+            found = &siblings->slots[i];
         }
     }
-    return NULL;
+    return found;
 }
 
 /* Find or add the bridge at `url`. Until it is proven, its URL stands for its name. NULL: no slot is free. */
 static struct admin_sibling *
 note_seen(struct admin_siblings *siblings, struct span url, struct instant now)
 {
-    struct admin_sibling *sibling = find(siblings, "url", url);
+    struct admin_sibling *sibling = find(siblings, "url", url, true);
     size_t slash = span_find(url, '/');
     struct span address = slash + 2 < url.size ? span_after(url, slash + 2) : url;
     for (size_t i = 0; sibling == NULL && i < ADMIN_SIBLINGS_MAX; i++) {
@@ -266,6 +272,9 @@ admin_siblings_add_metrics(struct admin_metrics *metrics, const struct admin_sib
     }
     admin_metrics_one(metrics, "mpreg_siblings_unreachable", "gauge",
         "Known bridges of the cluster that cannot be asked.", silent);
+    admin_metrics_one(metrics, "mpreg_sibling_handshakes_refused_total", "counter",
+        "Connections to the service for siblings whose TLS handshake was refused.",
+        siblings->channel.handshakes_refused);
     admin_metrics_one(metrics, "mpreg_sibling_differences", "gauge",
         "Differences from siblings in the policy, trust or block of a partner.",
         json_array_size(siblings->differences));
@@ -353,9 +362,10 @@ admin_siblings_forward(void *self, const struct admin_call *call)
     struct admin_siblings *siblings = &((struct admin_bridge *)self)->siblings;
     struct span rest = span_after(call->request->path, strlen("/v1/siblings/"));
     struct span path = span_after(rest, span_find(rest, '/'));
+    bool forgets = span_is(path, "/forget") && call->request->method == HTTP_POST;
     struct admin_sibling *sibling =
-        find(siblings, "address", span_part(rest, 0, span_find(rest, '/')));
-    if (sibling != NULL && span_is(path, "/forget") && call->request->method == HTTP_POST) {
+        find(siblings, "address", span_part(rest, 0, span_find(rest, '/')), !forgets);
+    if (sibling != NULL && forgets) {
         forget(sibling);
         admin_reply_json(call->response, json_pack("{s:b}", "ok", true));
     } else if (sibling == NULL || !is_proven(sibling->entry)) {

@@ -95,6 +95,15 @@ struct sibling_answer {
 };
 
 static void
+on_handshake_refused(void *owner, const char *peer, const char *reason)
+{
+    struct sibling_channel *channel = owner;
+    channel->handshakes_refused++;
+    LOG_WARN(
+        channel->admin->log, "sibling.refused", LOG_TEXT("peer", peer), LOG_TEXT("reason", reason));
+}
+
+static void
 free_answer(struct sibling_channel *channel, struct sibling_answer *answer)
 {
     if (answer->stream != NULL) {
@@ -209,6 +218,7 @@ sibling_channel_open(
     const struct ws_events events = { .owner = channel,
         .on_opened = on_opened,
         .on_refused = on_refused,
+        .on_handshake_refused = on_handshake_refused,
         .on_message = on_message,
         .on_closed = on_closed };
     mem_init(&channel->mem, SIBLING_MEMORY_MAX);

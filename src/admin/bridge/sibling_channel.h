@@ -23,6 +23,7 @@ struct sibling_channel {
     struct mem mem;
     struct list answers; /* that are being produced */
     struct instant due;  /* of their next pieces */
+    uint64_t handshakes_refused;
 };
 
 /* Zeroed, no request is open. It must not move while one is. */

@@ -640,7 +640,9 @@ tls_session_explain(const struct ssl_st *ssl, struct reason *reason)
         reason_set(reason, "certificate verify failed: %s", X509_verify_cert_error_string(verdict));
         explain_link(session_of(ssl), reason);
     } else if (code == SSL_R_CALLBACK_FAILED || code == SSL_R_NO_APPLICATION_PROTOCOL) {
-        reason_set(reason, "the peer does not speak " TLS_ALPN " (ALPN)");
+        bool is_sibling = session_of(ssl) != NULL && session_of(ssl)->is_sibling;
+        reason_set(
+            reason, "the peer does not speak %s (ALPN)", is_sibling ? TLS_ALPN_SIBLING : TLS_ALPN);
     } else if (code == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) {
         reason_set(reason, "the peer sent no certificate");
     } else if (code == SSL_R_WRONG_VERSION_NUMBER || code == SSL_R_HTTP_REQUEST) {

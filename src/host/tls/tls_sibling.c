@@ -20,44 +20,51 @@ has_issued(X509 *authority, X509 *certificate)
                EVP_PKEY_get_size_t_param(key, "e", &exponent) == 1);
 }
 
-/* Add the issuers of *top from `candidates` to `store`. *top, which holds a reference, follows them upwards. */
 static void
-trust_issuers(X509_STORE *store, X509 **top, STACK_OF(X509) * candidates)
+trust_issuers(X509_STORE *store, X509 *certificate, STACK_OF(X509) * candidates)
 {
     for (int i = 0; i < sk_X509_num(candidates); i++) {
-        X509 *authority = sk_X509_value(candidates, i);
-        if (has_issued(authority, *top) && X509_STORE_add_cert(store, authority) == 1 &&
-            X509_up_ref(authority) == 1) {
-            X509_free(*top);
-            *top = authority;
+        if (has_issued(sk_X509_value(candidates, i), certificate)) {
+            (void)X509_STORE_add_cert(store, sk_X509_value(candidates, i));
         }
     }
 }
 
+/*
+ * Other files only supply the direct issuer of the chain in tls.cert_file. Going further up would be unsafe: a partner can
+ * sign the name and key of our authority, and hand us that certificate together with its root.
+ */
 void
 tls_sibling_set_trust(const struct tls_context *context)
 {
+    /* The places where mpregctl init leaves the authority. */
+    static const char *const names[] = { "authority/ca.pem", "own-authority.pem" };
     const char *path = context->settings.cert_file;
     int folder_size = strrchr(path, '/') == NULL ? 0 : (int)(strrchr(path, '/') - path) + 1;
-    /* The own file, and the places where mpregctl init leaves the authority. */
-    const char *const names[] = { &path[folder_size], "authority/ca.pem", "own-authority.pem" };
+    struct reason ignored;
+    STACK_OF(X509) *own = tls_files_read_certificates(path, "certificate", &ignored);
     X509 *top = SSL_CTX_get0_certificate(context->own.ssl);
     X509_STORE *store = X509_STORE_new();
-    if (store != NULL && X509_STORE_add_cert(store, top) == 1 && X509_up_ref(top) == 1) {
+    if (store != NULL && X509_STORE_add_cert(store, top) == 1) {
+        for (int i = 0; i < sk_X509_num(own); i++) {
+            X509 *authority = sk_X509_value(own, i);
+            if (has_issued(authority, top) && X509_STORE_add_cert(store, authority) == 1) {
+                top = authority;
+            }
+        }
         for (size_t i = 0; i < COUNT_OF(names); i++) {
             struct reason file;
-            struct reason ignored;
             reason_set(&file, "%.*s%s", folder_size, path, names[i]);
             STACK_OF(X509) *list =
                 tls_files_read_certificates(file.text, "authority file", &ignored);
-            trust_issuers(store, &top, list);
+            trust_issuers(store, top, list);
             tls_files_free_certificates(list);
         }
-        trust_issuers(store, &top, context->bundle == NULL ? NULL : context->bundle->authorities);
+        trust_issuers(store, top, context->bundle == NULL ? NULL : context->bundle->authorities);
         (void)SSL_CTX_set1_verify_cert_store(context->own.ssl, store);
-        X509_free(top);
     }
     X509_STORE_free(store);
+    tls_files_free_certificates(own);
     ERR_clear_error();
 }
 

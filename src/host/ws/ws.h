@@ -74,6 +74,8 @@ struct ws_events {
     void (*on_refused)(void *owner, void *user, const char *reason);
     /* Optional, listeners only: a web page was refused, see ws_listen_config.origins. */
     void (*on_page_refused)(void *owner, const char *peer, struct span origin);
+    /* Second service only: either side has refused the TLS handshake of an accepted connection. */
+    void (*on_handshake_refused)(void *owner, const char *peer, const char *reason);
     /* One whole message, text or binary; it borrows and dies with the call. */
     void (*on_message)(void *owner, struct ws_conn *conn, struct span message);
     /* Optional. The queue rose above congested_above, or sank below half of it. Its largest message is not counted. */

@@ -72,6 +72,10 @@ judge(struct ws_conn *conn, int status)
         if (conn->dial != NULL && ERR_peek_last_error() != 0) {
             tls_session_explain(conn->ssl, &reason);
             ws_dial_note(conn->dial, reason.text);
+        } else if (conn->service != NULL && conn->state == WS_CONN_SHAKING &&
+                   ERR_peek_last_error() != 0) {
+            tls_session_explain(conn->ssl, &reason);
+            conn->events->on_handshake_refused(conn->events->owner, conn->peer, reason.text);
         }
         ERR_clear_error();
         return WS_IO_FAILED;
