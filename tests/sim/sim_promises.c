@@ -191,6 +191,21 @@ hold_ns(const struct trial *trial, const struct sim_outage *outage)
     return is_callers_bridge(trial, outage) ? 0 : RESUME_WINDOW_NS;
 }
 
+/* An earlier fault that lasts may hold the call at another hub. A silence suspends a session after three keepalives. */
+static bool
+avoids_any_holding_hub(const struct trial *trial, const struct sim_outage *last)
+{
+    uint64_t sent_at = trial->request->sent_at;
+    bool avoids = avoids_holding_hub(trial, last);
+    for (const struct sim_outage *outage = trial->outages->list; outage < last; outage++) {
+        uint64_t held_ns = hold_ns(trial, outage) + (is_silent(outage) ? 3 * KEEPALIVE_NS : 0);
+        avoids = avoids || (concerns(trial, outage) && hold_ns(trial, outage) > 0 &&
+                               sent_at < min_u64(outage->until, outage->at + held_ns) &&
+                               avoids_holding_hub(trial, outage));
+    }
+    return avoids;
+}
+
 /* The promises. */
 
 /* The faults that a call open from `begin` to `end` may have met, and the last of them. */
@@ -293,7 +308,7 @@ judge(struct trial *trial, const struct sim_outage **blamed)
         return promise_during(trial, *blamed);
     }
     return has_way(trial, (*blamed)->at, (*blamed)->at - 1) && returns(trial, *blamed, true) &&
-                   !avoids_holding_hub(trial, *blamed) && !may_withdraw(trial, *blamed)
+                   !avoids_any_holding_hub(trial, *blamed) && !may_withdraw(trial, *blamed)
                ? PROMISE_HOLD
                : PROMISE_NONE;
 }
