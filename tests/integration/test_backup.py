@@ -133,7 +133,7 @@ class BackupOfFiles(BackupCase):
         self.new.append("token", "mine")
         before = self.new.files()
         self.assertIn("us-eu.yaml", self.restore("--force", 1))
-        self.assertEqual(self.new.files(), before)
+        self.assertEqual((self.new.files(), os.listdir(self.new.folder)), (before, ["token"]))
         os.rename(f"{outside}.away", outside)
         self.restore("--force")
         self.assertIn(f"token_file: {self.new.folder}/token", self.new.read("bridge.yaml"))
@@ -154,6 +154,13 @@ class BackupOfFiles(BackupCase):
     def test_a_sibling_trusts_the_root_where_the_first_bridge_does(self):
         """A configuration may name authority/ca.pem as a ca_file."""
         self.assertIn(self.us.read("authority/ca.pem"), self.second_bridge(self.us).read("authority/ca.pem"))
+
+    def test_an_authority_whose_key_could_be_made_to_fit_is_not_taken_for_ours(self):
+        """With a free choice of the RSA exponent, anyone can construct a key that verifies a given signature."""
+        self.us.shell("openssl req -x509 -newkey rsa:2048 -pkeyopt rsa_keygen_pubexp:0x20000000000000001 -nodes -subj /CN=us -days 800 "
+                      "-keyout authority/ca.key -out authority/ca.pem && "
+                      "mpregctl cert issue --ca authority --federation us --bridge us-1 --out us-1 --force")
+        self.assertIn("was not found", self.us.ctl("peer invite ap --out ../invitation", 1))
 
     def test_a_new_address_opens_no_private_port(self):
         config = self.us.read("bridge.yaml").replace(f"'{self.us.address}:9443'", "0.0.0.0:9443")

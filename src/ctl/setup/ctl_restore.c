@@ -242,6 +242,18 @@ write_files(struct restore *restore)
     return true;
 }
 
+static void
+undo(struct restore *restore)
+{
+    peering_undo(restore->peer);
+    for (size_t i = json_array_size(restore->changes); i > 0; i--) {
+        const char *name = json_string_value(json_array_get(restore->changes, i - 1));
+        if (json_object_get(restore->bundle.texts, name) == NULL) {
+            (void)rmdir(path_of(restore, name).text); /* a new folder */
+        }
+    }
+}
+
 /* A sibling issues its own certificate, at first and after the root has changed. Without an authority it writes a request. */
 static bool
 make_certificate(struct restore *restore)
@@ -375,7 +387,7 @@ bundle_restore(struct peering *peer)
                                  : restore.is_update  ? peering_apply(peer)
                                                       : PEERING_NOT_RUNNING;
     if (reload == PEERING_REFUSED) {
-        peering_undo(peer);
+        undo(&restore);
     } else if (restore.sibling[0] == '\0' || write_record(&restore)) {
         code = report(&restore, reload);
     }

@@ -50,8 +50,7 @@ find_anchor(STACK_OF(X509) * own, STACK_OF(X509) * authorities)
     for (int i = sk_X509_num(own) - 1; i >= 0; i--) {
         for (int j = 0; j < sk_X509_num(authorities); j++) {
             X509 *authority = sk_X509_value(authorities, j);
-            if (X509_check_issued(authority, sk_X509_value(own, i)) == X509_V_OK &&
-                X509_verify(sk_X509_value(own, i), X509_get0_pubkey(authority)) == 1) {
+            if (tls_files_has_issued(authority, sk_X509_value(own, i))) {
                 return authority;
             }
         }

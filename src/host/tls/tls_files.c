@@ -387,3 +387,15 @@ tls_files_uris(const X509 *certificate, GENERAL_NAMES **names, struct span uris[
     }
     return count;
 }
+
+/* With an RSA exponent of any size, a partner could construct a key that fits an existing signature. */
+bool
+tls_files_has_issued(X509 *authority, X509 *certificate)
+{
+    size_t exponent = 0;
+    EVP_PKEY *key = X509_get0_pubkey(authority);
+    return X509_check_issued(authority, certificate) == X509_V_OK &&
+           X509_verify(certificate, key) == 1 &&
+           (EVP_PKEY_is_a(key, "RSA") + EVP_PKEY_is_a(key, "RSA-PSS") == 0 ||
+               EVP_PKEY_get_size_t_param(key, "e", &exponent) == 1);
+}

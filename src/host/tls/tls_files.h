@@ -55,4 +55,7 @@ struct wall tls_files_time(const ASN1_TIME *time);
 MUST_CHECK size_t tls_files_uris(
     const X509 *certificate, GENERAL_NAMES **names, struct span uris[TLS_FILES_URIS_MAX]);
 
+/* Whether the key of `authority` has signed `certificate`. The authority may come from a partner. */
+bool tls_files_has_issued(X509 *authority, X509 *certificate);
+
 #endif

@@ -8,23 +8,11 @@
 
 #include "host/tls/tls_state.h"
 
-/* With an RSA exponent of any size, a partner could construct a key that fits an existing signature. */
-static bool
-has_issued(X509 *authority, X509 *certificate)
-{
-    size_t exponent = 0;
-    EVP_PKEY *key = X509_get0_pubkey(authority);
-    return X509_check_issued(authority, certificate) == X509_V_OK &&
-           X509_verify(certificate, key) == 1 &&
-           (EVP_PKEY_is_a(key, "RSA") + EVP_PKEY_is_a(key, "RSA-PSS") == 0 ||
-               EVP_PKEY_get_size_t_param(key, "e", &exponent) == 1);
-}
-
 static void
 trust_issuers(X509_STORE *store, X509 *certificate, STACK_OF(X509) * candidates)
 {
     for (int i = 0; i < sk_X509_num(candidates); i++) {
-        if (has_issued(sk_X509_value(candidates, i), certificate)) {
+        if (tls_files_has_issued(sk_X509_value(candidates, i), certificate)) {
             (void)X509_STORE_add_cert(store, sk_X509_value(candidates, i));
         }
     }
@@ -48,7 +36,8 @@ tls_sibling_set_trust(const struct tls_context *context)
     if (store != NULL && X509_STORE_add_cert(store, top) == 1) {
         for (int i = 0; i < sk_X509_num(own); i++) {
             X509 *authority = sk_X509_value(own, i);
-            if (has_issued(authority, top) && X509_STORE_add_cert(store, authority) == 1) {
+            if (tls_files_has_issued(authority, top) &&
+                X509_STORE_add_cert(store, authority) == 1) {
                 top = authority;
             }
         }
