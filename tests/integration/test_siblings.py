@@ -244,6 +244,22 @@ class OutageTest(SiblingsCase):
                 self.assertIn('"A"', json.dumps(connection.receive_until(mpreg.is_response_to("past"))))
             self.assertIn(b'"error":"it does not answer in time"', waiting.makefile("rb").read())
 
+    def test_open_requests_survive_a_lost_client_a_reload_and_a_stop(self):
+        world = self.world
+        self.addCleanup(self.revive, world.one)
+        world.two.popen.send_signal(signal.SIGSTOP)
+        self.addCleanup(world.two.popen.send_signal, signal.SIGCONT)
+        with contextlib.ExitStack() as clients:
+            for path in ("/v1/siblings?fresh=1", f"/v1/siblings/{world.two.url.split('//')[1]}/v1/links"):
+                for stays in (False, True):
+                    client = clients.enter_context(socket.create_connection(("127.0.0.1", int(world.one.admin_url.rsplit(":", 1)[1]))))
+                    client.sendall(f"GET {path} HTTP/1.0\r\n\r\n".encode())
+                    self.assertIn(b" 200 ", client.recv(4096))
+                    if not stays:
+                        client.close()
+            self.ctl(0, "reload")
+            self.assertEqual(world.one.stop(), 0)
+
 
 class SecureClusterTest(SiblingsCase):
     @classmethod
