@@ -188,6 +188,10 @@ uint32_t bridge_link_count(const struct bridge *bridge);
 /* false: it was removed, and the index waits for another link. */
 bool bridge_link_is_there(const struct bridge *bridge, uint32_t link);
 struct bridge_link_stats bridge_link_stats(const struct bridge *bridge, uint32_t link);
+/* The first link of a group stands for all its members: whether `named` is `link`, or stands for it. */
+bool bridge_link_stands_for(const struct bridge *bridge, uint32_t named, uint32_t link);
+/* The first of those links that has a connection; else `named`. */
+uint32_t bridge_link_in_use(const struct bridge *bridge, uint32_t named);
 /* Whether a member of a group may take this far bridge: false if another member has it, or waits for it. */
 bool bridge_group_may_hold(
     const struct bridge *bridge, struct span member_name, struct span far_bridge);

@@ -53,6 +53,25 @@ until(const struct bridge *bridge, struct instant at)
     return at.ns == INSTANT_NEVER.ns ? 0 : instant_between(bridge->now.mono, at);
 }
 
+bool
+bridge_link_stands_for(const struct bridge *bridge, uint32_t named, uint32_t link)
+{
+    return named == link ||
+           (link < bridge->config.link_count && bridge_group_leader(bridge, link) == named);
+}
+
+uint32_t
+bridge_link_in_use(const struct bridge *bridge, uint32_t named)
+{
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        if (bridge_link_stands_for(bridge, named, i) &&
+            link_session_is_greeted(&bridge->ports[i].session)) {
+            return i;
+        }
+    }
+    return named;
+}
+
 /* A group that is down altogether is reported once, by its first link. */
 static bool
 is_spare(const struct bridge *bridge, uint32_t link)
@@ -61,12 +80,7 @@ is_spare(const struct bridge *bridge, uint32_t link)
     if (group == 0 || link_session_is_greeted(&bridge->ports[link].session)) {
         return false;
     }
-    bool spare = link != group - 1;
-    for (uint32_t i = 0; i < bridge->config.link_count && !spare; i++) {
-        spare =
-            bridge->links[i].group == group && link_session_is_greeted(&bridge->ports[i].session);
-    }
-    return spare;
+    return link != group - 1 || bridge_link_in_use(bridge, link) != link;
 }
 
 struct bridge_link_stats

@@ -33,6 +33,28 @@ class MaxBridges(PartnersCase):
         self.world.ctl_ok("--admin", hub.admin_url, "--token-file", self.world.path("token"), "link", "disable", "eu")
         await_that("all members are disabled", lambda: not held(hub))
 
+    def test_the_name_of_the_link_stands_for_the_member_that_is_connected(self):
+        self.world.write("hub.yaml", "{policy: p, links: eu, import: {rules: [{id: every-import, action: accept}]}}")
+        self.world.write("eu.yaml", "{policy: p, links: us, export: {rules: [{id: all, action: accept}]}}")
+        hub = self.hub(self.link("eu", max_bridges=2, policy="hub.yaml"))
+        first = self.partner("eu-1")
+        first.await_link("us")
+        node = self.world.node("eu-node", "eu", free_port(), [], [("math.add", "")]).start()
+        self.bridge("eu-2", [self.link("us", accept=None, connect=f"127.0.0.1:{self.port}", policy="eu.yaml")],
+                    cluster={"cluster_id": "eu", "listen": f"ws://127.0.0.1:{free_port()}", "seeds": node.url})
+        await_that("the second member imports", lambda: hub.link("eu~2")["functions"]["imported"] == 1)
+        first.stop()
+        await_that("the first member is unused", lambda: hub.link("eu")["spare"])
+
+        def ctl(*words):
+            return self.world.ctl_ok("--admin", hub.admin_url, "--token-file", self.world.path("token"), *words)
+
+        self.assertIn("we accept 1", ctl("link", "agree", "eu"))
+        self.assertIn("math.add", ctl("functions", "--link", "eu"))
+        self.assertIn("every-import", ctl("explain", "math.add", "--import", "eu"))
+        self.assertIn("up with eu-2", ctl("events", "--link", "eu"))
+        self.assertIn("link eu is up, functions imported: 1", ctl("link", "enable", "eu"))
+
     def test_each_bridge_is_held_once_whatever_leads_to_it(self):
         """eu-1 has two addresses, and eu-3 also dials."""
         ports = {name: free_port() for name in ("eu-1", "eu-2", "eu-3")}

@@ -76,8 +76,12 @@ is_wanted(const struct question *question, const struct admin_event *view)
     bool of_function = view->function != NULL;
     bool is_repeated =
         of_function && event->direction == POLICY_EXPORT && question->unused[event->link];
-    return event->number <= question->last &&
-           (question->link == ADMIN_ANY_LINK ? !is_repeated : question->link == event->link) &&
+    bool is_of_link = question->link == ADMIN_ANY_LINK
+                          ? !is_repeated
+                          : question->link == event->link ||
+                                (!is_repeated && bridge_link_stands_for(question->admin->bridge,
+                                                     question->link, event->link));
+    return event->number <= question->last && is_of_link &&
            (question->function.size == 0 || span_equal(event->function, question->function) ||
                (of_function && span_equal(view->function->renamed_to, question->function))) &&
            (question->reason.size == 0 ||

@@ -257,8 +257,13 @@ list_table(struct question *question, const struct place *place)
 static bool
 is_asked(const struct question *question, uint32_t link)
 {
-    return question->link == ADMIN_ANY_LINK ? !admin_bridge_is_unused(question->admin, link)
-                                            : question->link == link;
+    const struct bridge *bridge = question->admin->bridge;
+    bool is_used = !admin_bridge_is_unused(question->admin, link);
+    if (question->link == ADMIN_ANY_LINK) {
+        return is_used;
+    }
+    return is_used ? bridge_link_stands_for(bridge, question->link, link)
+                   : link == bridge_link_in_use(bridge, question->link);
 }
 
 static uint64_t

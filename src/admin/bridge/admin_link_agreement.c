@@ -121,6 +121,7 @@ admin_link_serve(void *self, const struct admin_call *call)
             call->response, 404, "the only page of a link is /v1/links/NAME/agreement");
         return;
     }
+    link = bridge_link_in_use(admin->bridge, link);
     struct bridge_link_stats stats = bridge_link_stats(admin->bridge, link);
     admin_reply_json(call->response,
         json_pack("{s:o,s:o,s:s,s:o,s:o}", "link", admin_text(stats.name), "far_bridge",

@@ -19,10 +19,12 @@ reply_taken(const struct admin_bridge *admin, const struct admin_call *call, uin
     enum link_verb verb)
 {
     struct bridge_link_stats stats = bridge_link_stats(admin->bridge, link);
+    struct bridge_link_stats in_use =
+        bridge_link_stats(admin->bridge, bridge_link_in_use(admin->bridge, link));
     call->response->status = 202;
     admin_reply_json(call->response,
         json_pack("{s:o,s:s,s:s}", "link", admin_text(stats.name), "verb", link_verb_name(verb),
-            "state_before", bridge_link_view_name(bridge_link_view(&stats))));
+            "state_before", bridge_link_view_name(bridge_link_view(&in_use))));
 }
 
 void

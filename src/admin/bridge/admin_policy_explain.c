@@ -145,6 +145,7 @@ read_question(struct question *question, const struct admin_call *call)
         admin_reply_error(call->response, 400, "link is missing; add link=NAME; see /v1/links");
         return false;
     }
+    question->link = bridge_link_in_use(question->admin->bridge, question->link);
     return true;
 }
 

@@ -41,15 +41,22 @@ read_name(struct ctl *ctl, int argc, char **argv, int *exit_code)
     return name;
 }
 
+/* If the first member of a group is unused, another one stands for the group. */
 static const json_t *
 find_link(const json_t *answer, const char *name)
 {
+    const json_t *found = NULL;
+    size_t size = strlen(name);
     CTL_EACH (link, json_object_get(answer, "links")) {
-        if (strcmp(ctl_text(link, "name"), name) == 0) {
-            return link;
+        const char *other = ctl_text(link, "name");
+        if (strncmp(other, name, size) == 0 &&
+            (other[size] == '\0' || other[size] == LINK_MEMBER_MARK) &&
+            (found == NULL || (json_is_true(json_object_get(found, "spare")) &&
+                                  !json_is_true(json_object_get(link, "spare"))))) {
+            found = link;
         }
     }
-    return NULL;
+    return found;
 }
 
 /* A link that was enabled a moment ago has no connection yet, which is no fault. */
