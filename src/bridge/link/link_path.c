@@ -197,7 +197,7 @@ watch_slowdown(
         path->full_rate = path->rate;
         path->burst_rate = 0;
     }
-    bool lasts = path->slow_echo_ns > 0 && took_ns > SLOWDOWN_QUEUE_NS;
+    bool lasts = path->slow_echo_ns > 0 && took_ns > path->round_trip_ns + SLOWDOWN_QUEUE_NS;
     path->slow_echo_ns = is_slowdown || lasts ? min_u64(took_ns, ROUND_TRIP_MAX_NS) : 0;
 }
 
