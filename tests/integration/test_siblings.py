@@ -216,6 +216,13 @@ class GroupTest(SiblingsCase):
 
 
 class OutageTest(SiblingsCase):
+    def test_a_sibling_that_has_stopped_is_not_taken_for_an_old_one(self):
+        world = self.world
+        world.two.popen.send_signal(signal.SIGINT)
+        world.two.popen.wait()
+        world.one.await_fact("node.goodbye")
+        await_that("it is named", lambda: "us-2 cannot be asked: connection refused" in self.ctl(2, "links", "--all"))
+
     def test_a_sibling_that_is_down_is_named_until_it_is_forgotten(self):
         world = self.world
         self.addCleanup(self.revive, world.two)

@@ -138,6 +138,8 @@ find_obstacle(const struct admin_bridge *admin, const json_t *entry)
 {
     const struct catalog_node *node = catalog_find_node(
         member_catalog(bridge_member(admin->bridge)), admin_get_span(entry, "url"));
+    /* The catalog keeps a node without its descriptor for a while after it has gone. */
+    node = node != NULL && node->described ? node : NULL;
     if (node != NULL &&
         !text_list_has(&node->descriptor.capabilities, SPAN(CONFIG_CAPABILITY_SIBLINGS))) {
         return "its version is older than 0.4.0";
