@@ -218,6 +218,7 @@ class GroupTest(SiblingsCase):
 class OutageTest(SiblingsCase):
     def test_a_sibling_that_has_stopped_is_not_taken_for_an_old_one(self):
         world = self.world
+        self.addCleanup(self.revive, world.two)
         world.two.popen.send_signal(signal.SIGINT)
         world.two.popen.wait()
         world.one.await_fact("node.goodbye")
