@@ -100,6 +100,7 @@ class BackupOfFiles(BackupCase):
         self.restore()
         self.assertEqual(self.new.files(), self.us.files())
         self.assertEqual(os.stat(self.new.path("authority")).st_mode & 0o777, 0o700)
+        os.chmod(self.new.path("token"), 0o644)
         self.restore()
         self.assertEqual(self.new.files(), self.us.files())
 

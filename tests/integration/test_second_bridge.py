@@ -86,12 +86,65 @@ class SecondBridge(HostsCase):
         self.carry(us, "--files-only")
         self.assertEqual(second.read("us-2.key"), key)
 
+    def test_a_sibling_that_was_never_met_is_named_by_both(self):
+        us = self.first_bridge("us", "--far eu", seed=absent_node()).start()
+        second = self.second_bridge(us).start()
+        for host, other in ((us, "us-2"), (second, "us-1")):
+            self.assertIn(f"sibling {other} cannot be asked, and may still serve eu", host.ctl("link disable eu --all", 2))
+            self.assertIn(f"{other} cannot be asked: it has not been met", host.shell("mpregctl doctor || true"))
+        self.assertIn("Blocked here: eu\n", self.carry(us))
+        us.ctl("status --forget us-2")
+        us.ctl("link disable eu --all")
+
+    def test_a_seed_on_loopback_does_not_go_to_another_host(self):
+        """No bridge is started, so nothing is sent to these addresses."""
+        us, second = self.first_bridge("us", seed=absent_node()), self.new_host("us-2")
+        command = "mpregctl backup --sibling us-2 - | ssh us-2 mpregctl restore - --address 192.0.2.2 --force"
+        self.assertIn("could never meet", us.shell(command, 1))
+        us.ctl("backup ../backup")
+        self.assertIn("joins the node on this host", us.ctl("restore ../backup --address 192.0.2.1 --force"))
+        us.shell(command)
+        self.assertIn("seeds: ['ws://192.0.2.1:9100']", second.read("bridge.yaml"))
+
+    def test_a_new_token_comes_along_and_the_changes_are_listed(self):
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        second = self.second_bridge(us).start()
+        self.pair(eu, us)
+        self.assertIn("Links added: eu\nLinks removed: none\n", self.carry(us))
+        us.ctl("peer remove eu")
+        us.append("token.new", "a" * 64)
+        os.replace(us.path("token.new"), us.path("token"))
+        self.assertRegex(self.carry(us), r"(?s)Wrote token\n.*Links added: none\nLinks removed: eu\n")
+        shutil.copy(second.path("token"), second.path("given"))
+        us.append("token.new", "b" * 64)
+        os.replace(us.path("token.new"), us.path("token"))
+        self.carry(us, "-T given")
+        second.ctl("reload")
+
+    def test_an_update_from_an_older_backup_or_another_federation_needs_force(self):
+        us, eu = (self.first_bridge(name, seed=absent_node()) for name in ("us", "eu"))
+        us.ctl("backup ../before-sibling")
+        second = self.second_bridge(us)
+        us.ctl("backup ../with-sibling")
+        for backup in ("with-sibling", "before-sibling"):
+            us.shell(f"mpregctl cert ca --out new --name {backup} && rm -r authority && mv new authority && "
+                     "mpregctl cert issue --ca authority --federation us --bridge us-1 --out us-1 --force")
+            self.assertRegex(self.carry(us, "--files-only"), r"(?s)another authority.*a new key")
+            us.ctl(f"restore ../{backup} --force")
+            before = second.files()
+            for _ in range(2):
+                self.assertIn("older backup", self.carry(us, "--files-only", 1))
+            self.assertEqual(second.files(), before)
+            self.carry(us, "--files-only --force")
+        eu.ctl("backup --sibling us-2 ../bundle")
+        self.assertIn("another federation", second.ctl("restore ../bundle", 1))
+
     def test_mistakes_are_refused(self):
         us = self.first_bridge("us", seed=absent_node())
         self.assertIn("another name", us.ctl("backup --sibling us-1 ../bundle", 1))
         self.assertIn("'../x'", us.ctl("backup --sibling ../x ../bundle", 64))
         us.ctl("backup --sibling us-2 ../bundle")
         before = us.files()
-        self.assertIn("--address", us.ctl("restore ../bundle", 1))
+        self.assertRegex(us.ctl("restore ../bundle", 1), "for the bridge us-2, and bridge.yaml is not that bridge.*--address")
         self.assertIn("--force", us.ctl("restore ../bundle --address 127.0.0.2", 1))
         self.assertEqual(us.files(), before)

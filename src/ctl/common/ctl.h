@@ -22,9 +22,10 @@
 struct ctl {
     const char
         *admin; /* NULL: MPREG_ADMIN, else as ctl/common/ctl_local.h says, else CTL_ADMIN_DEFAULT */
-    const char *config_file; /* NULL: as ctl_local_config_file() says */
-    const char *token_file;  /* NULL: as ctl/common/ctl_token.h says */
-    const char *admin_ca;    /* these three: NULL: MPREG_ADMIN_CA, _CERT, _KEY, else none */
+    const char *config_file;  /* NULL: as ctl_local_config_file() says */
+    const char *token_file;   /* NULL: as ctl/common/ctl_token.h says */
+    const char *former_token; /* tried first, while a reload may replace it; or NULL */
+    const char *admin_ca;     /* these three: NULL: MPREG_ADMIN_CA, _CERT, _KEY, else none */
     const char *admin_cert;
     const char *admin_key;
     bool admin_is_pinned; /* admin_ca is the server's own certificate: its names are not compared */

@@ -287,7 +287,17 @@ perform_and_read(struct ask *ask, const char *path, const char *query)
     }
     mem_init(&ask->mem, 2 * CTL_HTTP_BODY_MAX);
     buf_init(&ask->body, &ask->mem, CTL_HTTP_BODY_MAX);
+    const struct ctl_token usual = ask->token;
+    if (ask->ctl->former_token != NULL) {
+        (void)snprintf(ask->token.text, sizeof(ask->token.text), "%s", ask->ctl->former_token);
+    }
     CURLcode code = perform(ask);
+    if (code == CURLE_OK && ask->status == HTTP_UNAUTHORIZED &&
+        strcmp(ask->token.text, usual.text) != 0) {
+        ask->token = usual;
+        buf_reset(&ask->body);
+        code = perform(ask);
+    }
     if (code == CURLE_OK) {
         answer = read_answer(ask);
     } else {

@@ -47,8 +47,10 @@ ctl_local_init(struct ctl_local *local, const struct ctl *given, const struct co
         ctl->admin_ca = admin->tls.cert_file;
         ctl->admin_is_pinned = true;
     }
-    if (ctl->token_file == NULL && getenv("MPREG_TOKEN_FILE") == NULL &&
-        getenv("MPREG_TOKEN") == NULL) {
+    /* A given token is in former_token, if that is set. */
+    if (ctl->former_token != NULL ||
+        (ctl->token_file == NULL && getenv("MPREG_TOKEN_FILE") == NULL &&
+            getenv("MPREG_TOKEN") == NULL)) {
         ctl->token_file = find_token_file(admin);
     }
     return listen->port != 0;

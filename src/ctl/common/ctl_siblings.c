@@ -2,9 +2,52 @@
 /* ctl_siblings.c - see ctl_siblings.h. The first item of /v1/siblings is the bridge that was asked; it has no address. */
 #include "ctl/common/ctl_siblings.h"
 
+#include <errno.h>
 #include <stdio.h>
+#include <string.h>
+
+#include <dirent.h>
+#include <unistd.h>
 
 #include "base/reason.h"
+#include "ctl/common/ctl_local.h"
+
+json_t *
+ctl_siblings_expected(const char *config_file)
+{
+    json_t *names = json_object();
+    DIR *folder = opendir(ctl_path_beside(config_file, CTL_SIBLINGS_FOLDER).text);
+    for (const struct dirent *entry = NULL; folder != NULL && (entry = readdir(folder)) != NULL;) {
+        if (entry->d_name[0] != '.' && strchr(entry->d_name, '~') == NULL) {
+            (void)json_object_set_new(names, entry->d_name, json_true());
+        }
+    }
+    if (folder != NULL) {
+        (void)closedir(folder);
+    }
+    return names;
+}
+
+void
+ctl_siblings_add_unmet(const char *config_file, json_t *bridges)
+{
+    json_t *names = ctl_siblings_expected(config_file);
+    /* --admin may name a bridge of another federation. */
+    bool is_ours = json_object_get(names, ctl_text(json_array_get(bridges, 0), "bridge")) != NULL;
+    const char *name = NULL;
+    const json_t *value = NULL;
+    CTL_EACH (bridge, bridges) {
+        (void)json_object_del(names, ctl_text(bridge, "bridge"));
+    }
+    json_object_foreach(is_ours ? names : NULL, name, value)
+    {
+        (void)json_array_append_new(
+            bridges, json_pack("{s:s,s:s}", "bridge", name, "error",
+                         "it has not been met in the cluster; start it, and check cluster.seeds "
+                         "and cluster.listen of both bridges"));
+    }
+    json_decref(names);
+}
 
 /* NULL: reported. */
 static json_t *
@@ -13,6 +56,7 @@ list_bridges(const struct ctl *ctl)
     json_t *answer = ctl_get(ctl, "/v1/siblings", "fresh=1");
     json_t *bridges = json_incref(json_object_get(answer, "bridges"));
     json_decref(answer);
+    ctl_siblings_add_unmet(ctl_local_config_file(ctl), bridges);
     return bridges;
 }
 
@@ -43,15 +87,25 @@ ctl_siblings_forget(const struct ctl *ctl, const char *name)
 {
     json_t *bridges = list_bridges(ctl);
     struct ctl passed = *ctl;
+    bool is_known = false;
     CTL_EACH (bridge, bridges) {
-        passed = strcmp(ctl_text(bridge, "bridge"), name) == 0 ? through(ctl, bridge) : passed;
+        if (bridge_at > 0 && strcmp(ctl_text(bridge, "bridge"), name) == 0) {
+            passed = through(ctl, bridge);
+            is_known = true;
+        }
     }
-    if (bridges != NULL && passed.sibling == NULL) {
+    if (bridges != NULL && !is_known) {
         (void)ctl_fail(ctl, "there is no sibling '%s'; see mpregctl status --all", name);
     }
     passed.quiet = false;
     json_t *answer = passed.sibling == NULL ? NULL : ctl_post(&passed, "/forget", json_object());
-    bool done = answer != NULL;
+    bool done = answer != NULL || (is_known && passed.sibling == NULL);
+    const struct ctl_path file =
+        ctl_path_beside(ctl_local_config_file(ctl), ctl_path(CTL_SIBLINGS_FOLDER "/%s", name).text);
+    if (done && strchr(name, '/') == NULL && access(file.text, F_OK) == 0 &&
+        unlink(file.text) != 0) {
+        done = ctl_fail(ctl, "cannot remove '%s': %s", file.text, strerror(errno)) == APP_OK;
+    }
     json_decref(answer);
     json_decref(bridges);
     return done;

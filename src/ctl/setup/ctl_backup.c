@@ -10,10 +10,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "ctl/common/ctl_siblings.h"
 #include "ctl/setup/ctl_bundle.h"
 #include "ctl/show/ctl_view.h"
+#include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
 #include "host/tls/tls_issue.h"
+#include "host/ws/http_host.h"
+
+/* A sibling that has missed this many bundles in a row needs --force. */
+#define HISTORY_MAX 1000u
 
 struct backup {
     struct peering *peer;
@@ -113,7 +119,8 @@ add_tree(struct backup *backup, const char *path)
 static bool
 add_files(struct backup *backup)
 {
-    static const char *const own[] = { "authority", BUNDLE_ROOT, BUNDLE_RECORD };
+    static const char *const own[] = { "authority", BUNDLE_ROOT, BUNDLE_RECORD,
+        CTL_SIBLINGS_FOLDER };
     const struct peering *peer = backup->peer;
     json_t *files = ctl_local_list_files(peer->config, peer->sibling == NULL);
     bool done = add(backup, BUNDLE_CONFIG, peer->config_file, NULL);
@@ -194,6 +201,59 @@ add_sibling_identity(struct backup *backup)
            add_sibling_authority(backup, identity.text);
 }
 
+/* The sibling learns the names of all bridges. Its history tells it whether we were restored from an older backup. */
+static bool
+add_sibling_names(struct backup *backup, json_t *history)
+{
+    struct peering *peer = backup->peer;
+    const struct ctl_path folder = ctl_path_beside(peer->config_file, CTL_SIBLINGS_FOLDER);
+    json_t *names = ctl_siblings_expected(peer->config_file);
+    json_t *earlier = json_load_file(ctl_path("%s/%s", folder.text, peer->sibling).text, 0, NULL);
+    const char *name = NULL;
+    const json_t *value = NULL;
+    (void)json_array_extend(history, earlier);
+    (void)json_array_append(history, json_object_get(backup->bundle.head, "made"));
+    if (json_array_size(history) > HISTORY_MAX) {
+        (void)json_array_remove(history, 0);
+    }
+    (void)json_object_set(backup->bundle.head, "history", history);
+    (void)json_object_set_new(names, peer->sibling, json_true());
+    (void)json_object_set_new(names, peer->config->bridge.name, json_true());
+    const struct ctl_path own = ctl_path("%s/%s", folder.text, peer->config->bridge.name);
+    buf_reset(&peer->text);
+    bool done = peering_make_folder(peer, folder.text) &&
+                peering_write_text(peer, own.text, own.text) &&
+                add(backup, CTL_SIBLINGS_FOLDER, folder.text, NULL);
+    json_object_foreach(names, name, value)
+    {
+        done = done && add(backup, ctl_path(CTL_SIBLINGS_FOLDER "/%s", name).text, own.text,
+                           json_string(""));
+    }
+    json_decref(earlier);
+    json_decref(names);
+    return done;
+}
+
+/* From now on the sibling is expected. */
+static bool
+write_history(const struct backup *backup, const json_t *history)
+{
+    const struct ctl_path path =
+        ctl_path("%s/" CTL_SIBLINGS_FOLDER "/%s", backup->folder, backup->peer->sibling);
+    char *text = json_dumps(history, JSON_COMPACT);
+    bool done = (text != NULL && whole_file_write(path.text, span_from_text(text), 0644, true)) ||
+                peering_fail(backup->peer, "cannot write '%s': %s", path.text, strerror(errno));
+    free(text);
+    return done;
+}
+
+static bool
+is_local(const struct value_url *url)
+{
+    return http_host_is_loopback(
+        span_from_text(ctl_path(url->address.is_ipv6 ? "[%s]" : "%s", url->address.host).text));
+}
+
 /* A sibling starts with our disabled links, and with no other state. */
 static bool
 add_state(struct backup *backup)
@@ -237,13 +297,23 @@ bundle_backup(struct peering *peer)
         .folder = config_folder(config->doc, peer->config_file),
         .outside = json_array() };
     struct bundle *bundle = &backup.bundle;
-    bundle->head = json_pack("{s:s,s:s,s:s,s:I,s:{},s:{}}", "bridge", config->bridge.name,
-        "federation", config->bridge.federation, "folder", backup.folder, "made",
+    json_t *history = json_array();
+    const struct config_cluster *cluster = &config->cluster;
+    bool has_local_seeds = cluster->seed_count > 0;
+    for (size_t i = 0; i < cluster->seed_count; i++) {
+        has_local_seeds = has_local_seeds && is_local(&cluster->seeds[i]);
+    }
+    bundle->head = json_pack("{s:s,s:s*,s:b,s:s,s:s,s:I,s:{},s:{}}", "bridge", config->bridge.name,
+        "url", is_local(&cluster->advertise) ? NULL : cluster->advertise.text, "local_seeds",
+        has_local_seeds, "federation", config->bridge.federation, "folder", backup.folder, "made",
         (json_int_t)log_sink_now().wall.ns, "blocks", "files");
     bundle->files = json_object_get(bundle->head, "files");
     bundle->texts = json_object();
-    bool done = (peer->sibling == NULL || add_sibling_identity(&backup)) && add_files(&backup) &&
-                add_state(&backup) && bundle_write(peer, bundle);
+    bool done = (peer->sibling == NULL ||
+                    (add_sibling_identity(&backup) && add_sibling_names(&backup, history))) &&
+                add_files(&backup) && add_state(&backup) && bundle_write(peer, bundle) &&
+                (peer->sibling == NULL || write_history(&backup, history));
+    json_decref(history);
     if (done && !is_piped && peer->ctl->json) {
         ctl_print_json(
             json_pack("{s:b,s:s,s:O}", "ok", 1, "file", peer->argument, "outside", backup.outside));

@@ -17,13 +17,14 @@
 #define BUNDLE_CONFIG "bridge.yaml"
 #define BUNDLE_STATE  "/" STATE_FILE_NAME
 #define BUNDLE_ROOT   "own-authority.pem"
-/* At a sibling: `bridge`, `made`, `address` and `seed` of the last restore, and the digests of its `files`, to recognize edits. */
+/* At a sibling: `bridge`, `federation`, `made`, `address` and `seed` of the last restore, and the digests of its `files`, to recognize edits. */
 #define BUNDLE_RECORD "restored.json"
 
 struct bundle {
     /*
      * `bridge`, `federation`, `folder`, `made` (Unix ns), `blocks` (as stored in state_dir). For a sibling: its name as `sibling`, the
-     * `identity` for its certificate, and the permissions of its `key`.
+     * `identity` for its certificate, the permissions of its `key`, and in `history` the times of its last bundles. `url` is the
+     * bridge's in its cluster, unless that is on loopback; `local_seeds`: all seeds are on loopback.
      */
     json_t *head;
     json_t *

@@ -118,6 +118,40 @@ move_folder(json_t *text, const char *old, const char *folder)
     }
 }
 
+/* On another host, a seed on loopback is a node of another cluster. A sibling joins through the first bridge instead. */
+static bool
+move_seed(const struct peering *peer, const json_t *head, json_t *text)
+{
+    const char *sibling = ctl_text(head, "sibling");
+    const char *url = ctl_text(head, "url");
+    if (peer->seed != NULL) {
+        return set(peer, text, "cluster", "seeds", peer->seed);
+    }
+    const struct value seed = find(text, "cluster", "seeds", NULL);
+    if (peer->host == NULL || !json_is_true(json_object_get(head, "local_seeds")) ||
+        strchr(seed.text.text, '$') != NULL ||
+        http_host_is_loopback(span_from_text(
+            ctl_path(strchr(peer->host, ':') == NULL ? "%s" : "[%s]", peer->host).text))) {
+        return true;
+    }
+    if (sibling[0] != '\0' && url[0] == '\0' &&
+        strcmp(sibling, ctl_text(peer->record, "bridge")) != 0) {
+        return peering_fail(peer,
+            "nothing was changed: %s and its seeds are on loopback, so %s could never meet it. "
+            "Stop that bridge, run "
+            "'mpregctl backup FILE' and 'mpregctl restore FILE --address ITS-IP --force' there, "
+            "start it, and repeat this command",
+            ctl_text(head, "bridge"), sibling);
+    }
+    bool is_replaced = sibling[0] != '\0' && url[0] != '\0';
+    (void)fprintf(stderr,
+        "%s: warning: the seed %s is on loopback, so this bridge joins %s; --seed URL names "
+        "another node\n",
+        peer->ctl->program, reason_escape(span_from_text(seed.text.text)).text,
+        is_replaced ? "through the first bridge" : "the node on this host");
+    return !is_replaced || set(peer, text, "cluster", "seeds", url);
+}
+
 bool
 bundle_move(const struct peering *peer, const struct bundle *bundle, const char *folder,
     struct ctl_path *state_dir)
@@ -137,7 +171,7 @@ bundle_move(const struct peering *peer, const struct bundle *bundle, const char 
     text = json_object_get(bundle->texts, BUNDLE_CONFIG);
     bool done = (sibling[0] == '\0' ||
                     rename_bridge(peer, text, ctl_text(bundle->head, "bridge"), sibling)) &&
-                (peer->seed == NULL || set(peer, text, "cluster", "seeds", peer->seed));
+                move_seed(peer, bundle->head, text);
     for (size_t i = 0; peer->host != NULL && i < COUNT_OF(addresses); i++) {
         done = done && move_address(peer, text, addresses[i][0], addresses[i][1]);
     }

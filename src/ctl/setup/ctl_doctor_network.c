@@ -2,6 +2,7 @@
 /* ctl_doctor_network.c - what the running bridge has seen of the network: damped links, limits of TCP connections, and its alerts. */
 #include <string.h>
 
+#include "ctl/common/ctl_siblings.h"
 #include "ctl/setup/ctl_doctor.h"
 #include "host/system/file_system.h"
 
@@ -175,6 +176,7 @@ doctor_look_at_siblings(struct doctor *doctor)
 {
     json_t *answer = doctor->status == NULL ? NULL : doctor_ask(doctor, "/v1/siblings?fresh=1");
     doctor_begin(doctor, "siblings");
+    ctl_siblings_add_unmet(doctor->path, json_object_get(answer, "bridges"));
     CTL_EACH (bridge, json_object_get(answer, "bridges")) {
         if (json_object_get(bridge, "error") != NULL) {
             doctor_find(doctor, DOCTOR_WARNING,

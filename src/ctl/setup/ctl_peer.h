@@ -121,6 +121,7 @@ peering_span(const json_t *string)
 /* Append `value` as a YAML scalar between two plain texts. */
 void peering_add_line(struct buf *out, const char *before, const char *value, const char *after);
 
+MUST_CHECK bool peering_make_folder(const struct peering *peer, const char *path);
 MUST_CHECK bool peering_make_folders(const struct peering *peer, const char *name);
 MUST_CHECK bool peering_write_json(struct peering *peer, const char *path, const json_t *json);
 

@@ -31,8 +31,8 @@ finish(const struct peering *peer, bool is_made, const char *path)
     return peering_fail(peer, "cannot write '%s': %s", path, strerror(errno));
 }
 
-static bool
-make_folder(const struct peering *peer, const char *path)
+bool
+peering_make_folder(const struct peering *peer, const char *path)
 {
     return access(path, F_OK) == 0 ||
            finish(peer, mkdir(path, 0755) == 0 && chmod(path, 0755) == 0, path);
@@ -41,8 +41,8 @@ make_folder(const struct peering *peer, const char *path)
 bool
 peering_make_folders(const struct peering *peer, const char *name)
 {
-    return make_folder(peer, peer->config->peers_dir) &&
-           make_folder(peer, peering_path(peer, name, ".d").text);
+    return peering_make_folder(peer, peer->config->peers_dir) &&
+           peering_make_folder(peer, peering_path(peer, name, ".d").text);
 }
 
 void

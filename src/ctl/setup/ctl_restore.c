@@ -12,6 +12,8 @@
 #include <unistd.h>
 
 #include "base/sha256.h"
+#include "ctl/common/ctl_siblings.h"
+#include "ctl/common/ctl_token.h"
 #include "ctl/setup/ctl_bundle.h"
 #include "ctl/setup/ctl_init.h"
 #include "ctl/show/ctl_view.h"
@@ -26,10 +28,15 @@ struct restore {
     const char *sibling; /* empty: the bundle is a backup */
     bool is_update;      /* of a sibling that is installed; peer->record is its BUNDLE_RECORD */
     bool needs_signing;
-    int lock;        /* of state_dir, or -1 */
-    json_t *digests; /* {NAME: digest} for the next record */
-    json_t *changes; /* [NAME] to write, or to remove if the bundle lacks it */
-    json_t *lost;    /* disabled links that the bundle lacks */
+    bool has_new_key;
+    struct ctl_token token; /* of the running sibling */
+    json_t *old_links;      /* of the sibling, before the update */
+    json_t *unchanged;      /* [NAME] that only get their permissions */
+    int lock;               /* of state_dir, or -1 */
+    json_t *digests;        /* {NAME: digest} for the next record */
+    json_t *changes;        /* [NAME] to write, or to remove if the bundle lacks it */
+    json_t *lost;           /* disabled links that the bundle lacks */
+    json_t *blocked;        /* disabled links of the sibling, which an update leaves alone */
 };
 
 static struct ctl_path
@@ -38,6 +45,53 @@ path_of(const struct restore *restore, const char *name)
     return strcmp(name, BUNDLE_CONFIG) == 0 ? ctl_path("%s", restore->peer->config_file)
            : name[0] == '/'                 ? ctl_path("%s%s", restore->state_dir.text, name)
                                             : ctl_path("%s/%s", restore->folder.text, name);
+}
+
+static json_t *
+get_links(const struct config_bridge *config)
+{
+    json_t *links = json_object();
+    for (size_t i = 0; config != NULL && i < config->link_count; i++) {
+        (void)json_object_set_new(
+            links, config->links[i].name, json_string(config->links[i].federation));
+    }
+    return links;
+}
+
+/* Note the links and the token of the sibling before its files change. */
+static void
+note_present(struct restore *restore)
+{
+    struct ctl quiet = *restore->peer->ctl;
+    struct ctl_local local;
+    const struct config_bridge *config = NULL;
+    quiet.quiet = true;
+    if (ctl_local_find_admin(&local, &quiet) && ctl_token_read(&local.ctl, &restore->token)) {
+        restore->peer->ctl->former_token = restore->token.text;
+    }
+    quiet.admin = NULL;
+    quiet.config_file = restore->peer->config_file;
+    restore->old_links = ctl_local_find(&quiet, &config) ? get_links(config) : NULL;
+}
+
+/* Why an update needs --force; NULL: it does not. */
+static const char *
+check_source(const struct restore *restore)
+{
+    const json_t *head = restore->bundle.head;
+    const json_t *record = restore->peer->record;
+    bool is_known = false;
+    CTL_EACH (made, json_object_get(head, "history")) {
+        is_known = is_known || json_integer_value(made) == ctl_integer(record, "made");
+    }
+    return strcmp(ctl_text(head, "federation"), ctl_text(record, "federation")) != 0
+               ? "these files are of another federation"
+           : ctl_integer(head, "made") < ctl_integer(record, "made")
+               ? "newer files were restored here"
+           : !is_known && json_array_size(restore->changes) > 0
+               ? "their source does not know the last update here. If it was restored from an "
+                 "older backup, it may bring back a retired authority or a removed partner"
+               : NULL;
 }
 
 /* An update keeps the address and seed of the last restore. */
@@ -52,6 +106,7 @@ prepare(struct restore *restore)
     restore->is_update = restore->sibling[0] != '\0' &&
                          strcmp(restore->sibling, ctl_text(peer->record, "bridge")) == 0;
     if (restore->is_update) {
+        note_present(restore);
         peer->host = peer->host != NULL
                          ? peer->host
                          : json_string_value(json_object_get(peer->record, "address"));
@@ -60,13 +115,10 @@ prepare(struct restore *restore)
     }
     if (restore->sibling[0] != '\0' &&
         (peer->host == NULL || ctl_init_check_name(restore->sibling) != NULL)) {
-        return peering_fail(
-            peer, "a new sibling needs a valid name, and --address with the address of this host");
-    }
-    if (restore->is_update && !peer->force &&
-        ctl_integer(head, "made") < ctl_integer(peer->record, "made")) {
-        return peering_fail(
-            peer, "nothing was changed: newer files were restored here; --force returns to these");
+        return peering_fail(peer,
+            "nothing was changed: these files are for the bridge %s, and %s is not that bridge. "
+            "Restore them on its host; a new host needs --address",
+            reason_escape(span_from_text(restore->sibling)).text, peer->config_file);
     }
     /* Whatever the umask: the service is another user. */
     if ((mkdir(folder.text, 0755) == 0 && chmod(folder.text, 0755) != 0) ||
@@ -83,20 +135,23 @@ take_state(struct restore *restore)
     struct state_db db = { .directory = restore->state_dir.text };
     const char *name = NULL;
     json_t *value = NULL;
-    if (restore->is_update || json_object_get(restore->bundle.texts, BUNDLE_STATE) == NULL) {
+    if (restore->is_update ? db.directory[0] == '\0'
+                           : json_object_get(restore->bundle.texts, BUNDLE_STATE) == NULL) {
         return true;
     }
     if (db.directory[0] == '\0') {
         return peering_fail(
             restore->peer, "nothing was changed: state_dir needs a variable that is not set");
     }
-    restore->lock = open(db.directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    restore->lock =
+        restore->is_update ? -1 : open(db.directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (restore->lock >= 0 && flock(restore->lock, LOCK_EX | LOCK_NB) != 0) {
         return peering_fail(restore->peer,
             "nothing was changed: a bridge runs with the state_dir %s; stop it first",
             db.directory);
     }
-    if (state_db_exists(&db) && !bundle_read_blocks(&db, restore->lost)) {
+    if (state_db_exists(&db) &&
+        !bundle_read_blocks(&db, restore->is_update ? restore->blocked : restore->lost)) {
         (void)fprintf(stderr, "%s: warning: the blocks here are unknown: %s\n",
             restore->peer->ctl->program, db.fault.text);
     }
@@ -135,22 +190,24 @@ compare(struct restore *restore, const char *name)
         (void)json_array_append_new(peer->kept, json_string(path.text));
     } else if (strcmp(here, wanted) != 0 && may_change) {
         (void)json_array_append_new(restore->changes, json_string(name));
+    } else if (text != NULL && strcmp(here, wanted) == 0) {
+        (void)json_array_append_new(restore->unchanged, json_string(name));
     }
     if (text != NULL && name[0] != '/') {
         (void)json_object_set_new(restore->digests, name, json_string(is_kept ? last : wanted));
     }
 }
 
-/* "eu, ap", without the further members of a link. */
+/* "eu, ap", without the further members of a link, and without the links in `except`. */
 static struct reason
-list_links(json_t *links)
+list_links(json_t *links, const json_t *except)
 {
     struct reason list = { "" };
     const char *name = NULL;
     json_t *value = NULL;
     json_object_foreach(links, name, value)
     {
-        if (strchr(name, '~') == NULL) {
+        if (strchr(name, '~') == NULL && json_object_get(except, name) == NULL) {
             reason_add(&list, "%s%s", list.text[0] == '\0' ? "" : ", ",
                 reason_escape(span_from_text(name)).text);
         }
@@ -179,6 +236,8 @@ plan(struct restore *restore)
             return peering_fail(peer,
                 "nothing was changed: %s is a file or a symbolic link, not a folder",
                 path_of(restore, name).text);
+        } else {
+            (void)json_array_append_new(restore->unchanged, json_string(name));
         }
     }
     json_object_foreach(
@@ -189,17 +248,22 @@ plan(struct restore *restore)
             compare(restore, name);
         }
     }
+    const char *fault = restore->is_update && !peer->force ? check_source(restore) : NULL;
+    if (fault != NULL) {
+        return peering_fail(
+            peer, "nothing was changed: %s; --force takes these files all the same", fault);
+    }
     return restore->is_update || json_array_size(peer->kept) == 0 ||
            peering_fail(peer,
                "nothing was changed: %zu files here differ, such as %s; --force replaces them and "
                "keeps copies. Blocks that would be lost: %s",
                json_array_size(peer->kept), json_string_value(json_array_get(peer->kept, 0)),
-               list_links(restore->lost).text);
+               list_links(restore->lost, NULL).text);
 }
 
-/* Only root can give files away. An owner that this host lacks becomes root. */
+/* Only root can give files away. If this host lacks the owner, a new file belongs to root and another stays as it is. */
 static bool
-set_permissions(const struct peering *peer, const char *path, const json_t *file)
+set_permissions(const struct peering *peer, const char *path, const json_t *file, bool is_new)
 {
     const struct passwd *user = getpwnam(ctl_text(file, "user"));
     const struct group *group = getgrnam(ctl_text(file, "group"));
@@ -207,6 +271,9 @@ set_permissions(const struct peering *peer, const char *path, const json_t *file
     gid_t gid = group != NULL ? group->gr_gid : (gid_t)ctl_integer(file, "group");
     if (geteuid() == 0 && ((user == NULL && ctl_text(file, "user")[0] != '\0') ||
                               (group == NULL && ctl_text(file, "group")[0] != '\0'))) {
+        if (!is_new) {
+            return true;
+        }
         (void)fprintf(stderr,
             "%s: warning: this host lacks the user or group of %s; root takes its place\n",
             peer->ctl->program, path);
@@ -235,7 +302,17 @@ write_files(struct restore *restore)
                               peering_fail(peer, "cannot make the folder '%s': %s", path.text,
                                   strerror(errno))
                         : peering_replace_file(peer, path.text, text, 0600);
-        if (!done || (file != NULL && !set_permissions(peer, path.text, file))) {
+        if (!done || (file != NULL && !set_permissions(peer, path.text, file, true))) {
+            return false;
+        }
+    }
+    CTL_EACH (name, restore->unchanged) {
+        struct stat status;
+        const struct ctl_path path = path_of(restore, json_string_value(name));
+        if (lstat(path.text, &status) == 0 && !S_ISLNK(status.st_mode) &&
+            (geteuid() == 0 || geteuid() == status.st_uid) &&
+            !set_permissions(peer, path.text,
+                json_object_get(restore->bundle.files, json_string_value(name)), false)) {
             return false;
         }
     }
@@ -278,13 +355,14 @@ make_certificate(struct restore *restore)
         return true;
     }
     restore->needs_signing = !has_authority;
-    return (!has_authority && access(cert.text, F_OK) == 0) ||
+    restore->has_new_key = has_authority || access(cert.text, F_OK) != 0;
+    return !restore->has_new_key ||
            (peering_replace_file(peer, cert.text, NULL, 0) &&
                peering_replace_file(peer, key.text, NULL, 0) &&
                ctl_init_make(peer->ctl, &init) == APP_OK &&
-               set_permissions(peer, key.text, json_object_get(head, "key")) &&
+               set_permissions(peer, key.text, json_object_get(head, "key"), true) &&
                set_permissions(
-                   peer, cert.text, json_object_get(restore->bundle.files, BUNDLE_ROOT)));
+                   peer, cert.text, json_object_get(restore->bundle.files, BUNDLE_ROOT), true));
 }
 
 static bool
@@ -292,15 +370,51 @@ write_record(const struct restore *restore)
 {
     const struct peering *peer = restore->peer;
     const struct ctl_path path = path_of(restore, BUNDLE_RECORD);
-    json_t *record = json_pack("{s:s,s:I,s:s,s:s*,s:O}", "bridge", restore->sibling, "made",
-        ctl_integer(restore->bundle.head, "made"), "address", peer->host, "seed", peer->seed,
-        "files", restore->digests);
+    json_t *record =
+        json_pack("{s:s,s:s,s:I,s:s,s:s*,s:O}", "bridge", restore->sibling, "federation",
+            peer->config->bridge.federation, "made", ctl_integer(restore->bundle.head, "made"),
+            "address", peer->host, "seed", peer->seed, "files", restore->digests);
     char *text = json_dumps(record, JSON_INDENT(2));
     bool done = (text != NULL && whole_file_write(path.text, span_from_text(text), 0600, true)) ||
                 peering_fail(peer, "cannot write '%s': %s", path.text, strerror(errno));
     free(text);
     json_decref(record);
     return done;
+}
+
+/* Empty the histories that the backup lacks: they are newer than the restored files. */
+static void
+clear_histories(const struct restore *restore)
+{
+    json_t *names = ctl_siblings_expected(restore->peer->config_file);
+    const char *name = NULL;
+    const json_t *value = NULL;
+    json_object_foreach(names, name, value)
+    {
+        const struct ctl_path file = ctl_path(CTL_SIBLINGS_FOLDER "/%s", name);
+        if (json_object_get(restore->bundle.files, file.text) == NULL &&
+            !whole_file_write(path_of(restore, file.text).text, SPAN("[]"), 0644, true)) {
+            (void)fprintf(
+                stderr, "%s: warning: cannot empty %s\n", restore->peer->ctl->program, file.text);
+        }
+    }
+    json_decref(names);
+}
+
+static void
+print_update(const struct restore *restore, json_t *links)
+{
+    CTL_EACH (change, restore->changes) {
+        const char *name = json_string_value(change);
+        ctl_print_line("%s %s%s",
+            json_object_get(restore->bundle.files, name) == NULL ? "Removed" : "Wrote", name,
+            strcmp(name, BUNDLE_ROOT) == 0 ? ": the federation has another authority" : "");
+    }
+    (void)printf("%sLinks added: %s\n",
+        restore->has_new_key ? "This bridge has a new key and certificate.\n" : "",
+        list_links(links, restore->old_links).text);
+    (void)printf("Links removed: %s\nBlocked here: %s\n",
+        list_links(restore->old_links, links).text, list_links(restore->blocked, NULL).text);
 }
 
 static void
@@ -311,7 +425,7 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
     const struct value_text made = value_write_time((struct wall){
         .ns = ctl_integer(restore->bundle.head, "made") / (int64_t)SEC_NS * (int64_t)SEC_NS });
     (void)printf("%s is bridge %s, as of %s.\nLinks: %s\n", peer->config_file, config->bridge.name,
-        made.text, list_links(links).text);
+        made.text, list_links(links, NULL).text);
     CTL_EACH (path, peer->kept) {
         ctl_print_line(
             "%s was edited here and stays; --force replaces it.", json_string_value(path));
@@ -322,6 +436,7 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
             restore->sibling, config->tls.cert_file);
     }
     if (restore->is_update) {
+        print_update(restore, links);
         (void)fputs(reload == PEERING_RELOADED ? ""
                     : peer->files_only         ? PEERING_FILES_ONLY_TEXT
                                                : PEERING_NOT_RUNNING_TEXT,
@@ -330,8 +445,8 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
     }
     (void)printf("Blocks brought: %s\nBlocks lost here: %s\nBlocks and removals of partners after "
                  "that time are missing. Repeat them, and start the bridge.\n",
-        list_links(json_object_get(restore->bundle.head, "blocks")).text,
-        list_links(restore->lost).text);
+        list_links(json_object_get(restore->bundle.head, "blocks"), NULL).text,
+        list_links(restore->lost, NULL).text);
     if (peer->host != NULL) {
         (void)printf("A partner that dials a name needs %s under that name; one that dials an "
                      "address needs mpregctl peer update.\n%s",
@@ -346,16 +461,12 @@ static int
 report(const struct restore *restore, enum peering_reload reload)
 {
     const struct peering *peer = restore->peer;
-    json_t *links = json_object();
-    for (size_t i = 0; i < peer->config->link_count; i++) {
-        (void)json_object_set_new(
-            links, peer->config->links[i].name, json_string(peer->config->links[i].federation));
-    }
+    json_t *links = get_links(peer->config);
     if (peer->ctl->json) {
         ctl_print_json(json_pack("{s:b,s:s,s:O,s:O,s:O,s:O*,s:O,s:b,s:b}", "ok", 1, "bridge",
             peer->config->bridge.name, "links", links, "changed", restore->changes, "kept",
             peer->kept, "blocks",
-            restore->is_update ? NULL : json_object_get(restore->bundle.head, "blocks"),
+            restore->is_update ? restore->blocked : json_object_get(restore->bundle.head, "blocks"),
             "lost_blocks", restore->lost, "needs_signing", restore->needs_signing, "in_effect",
             reload == PEERING_RELOADED));
     } else {
@@ -377,6 +488,8 @@ bundle_restore(struct peering *peer)
         .lock = -1,
         .digests = json_object(),
         .changes = json_array(),
+        .unchanged = json_array(),
+        .blocked = json_object(),
         .lost = json_object() };
     int code = APP_FAILED;
     if (bundle_read(peer, &restore.bundle) && prepare(&restore) && take_state(&restore) &&
@@ -388,7 +501,10 @@ bundle_restore(struct peering *peer)
                                                       : PEERING_NOT_RUNNING;
     if (reload == PEERING_REFUSED) {
         undo(&restore);
-    } else if (restore.sibling[0] == '\0' || write_record(&restore)) {
+    } else if (restore.sibling[0] == '\0') {
+        clear_histories(&restore);
+        code = report(&restore, reload);
+    } else if (write_record(&restore)) {
         code = report(&restore, reload);
     }
     if (restore.lock >= 0) {
@@ -399,5 +515,9 @@ bundle_restore(struct peering *peer)
     json_decref(restore.digests);
     json_decref(restore.changes);
     json_decref(restore.lost);
+    json_decref(restore.blocked);
+    json_decref(restore.unchanged);
+    json_decref(restore.old_links);
+    peer->ctl->former_token = NULL;
     return code;
 }
