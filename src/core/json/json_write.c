@@ -135,6 +135,13 @@ copy_plain(uint8_t *to, struct span text)
     return text.size >= 2 ? copy_ends(to, text, 2) : text.size == 0 || copy_ends(to, text, 1);
 }
 
+bool
+json_copy_string(uint8_t *to, struct span text)
+{
+    to[0] = to[text.size + 1] = '"';
+    return copy_plain(to + 1, text);
+}
+
 void
 json_add_escaped(struct buf *buf, struct span text)
 {
@@ -164,12 +171,10 @@ add_any_string(struct buf *buf, struct span text)
 void
 json_add_string(struct buf *buf, struct span text)
 {
-    uint8_t *at = buf_has_room(buf, text.size + 2) ? &buf->data[buf->size] : NULL;
-    if (at == NULL || !copy_plain(at + 1, text)) {
+    if (!buf_has_room(buf, text.size + 2) || !json_copy_string(&buf->data[buf->size], text)) {
         add_any_string(buf, text);
         return;
     }
-    at[0] = at[text.size + 1] = '"';
     buf->size += text.size + 2;
 }
 

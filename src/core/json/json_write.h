@@ -51,6 +51,8 @@ json_write_part(struct json_writer *writer, struct span part, bool comma)
 
 /* Between such parts: a string, and a piece of a string without its quotes. */
 void json_add_string(struct buf *buf, struct span text);
+/* Write `text` in quotes to the text.size + 2 bytes at `to`. false: it needs escapes, and the bytes are of no use. */
+MUST_CHECK bool json_copy_string(uint8_t *to, struct span text);
 void json_add_escaped(struct buf *buf, struct span text);
 
 #endif

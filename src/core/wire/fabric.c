@@ -237,22 +237,36 @@ fabric_salvage(
     }
 }
 
-/* What is the same in each message is written in one piece: `key` is `,"name":`. */
+COLD static void
+add_any_text(struct buf *buf, struct span key, struct span text)
+{
+    buf_add(buf, key);
+    json_add_string(buf, text);
+}
+
+/* What is the same in each message is written in one piece: `key` is `,"name":`. One test of the room covers both. */
 static ALWAYS_INLINE void
 add_text(struct json_writer *writer, struct span key, struct span text)
 {
-    buf_add_inline(writer->buf, key);
-    json_add_string(writer->buf, text);
+    struct buf *buf = writer->buf;
+    size_t start = buf->size;
+    size_t size = key.size + text.size + 2;
+    if (!buf_has_room(buf, size) || !json_copy_string(&buf->data[start + key.size], text)) {
+        add_any_text(buf, key, text);
+        return;
+    }
+    memcpy(&buf->data[start], key.data, key.size);
+    buf->size = start + size;
 }
 
 static ALWAYS_INLINE void
 add_optional(struct json_writer *writer, struct span key, struct span text)
 {
-    buf_add_inline(writer->buf, key);
     if (text.size == 0) {
+        buf_add_inline(writer->buf, key);
         buf_add_inline(writer->buf, SPAN("null"));
     } else {
-        json_add_string(writer->buf, text);
+        add_text(writer, key, text);
     }
 }
 
