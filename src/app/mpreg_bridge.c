@@ -179,6 +179,10 @@ on_peer_refused(void *owner, const char *reason)
 {
     struct admin_bridge *admin = owner;
     const char *named = strstr(reason, " (link ");
+    if (strstr(reason, "the peer refused with TLS alert") == reason) {
+        reason_set(&admin->last_alert, "%s", reason);
+        admin->last_alert_at = admin_now(admin).mono;
+    }
     if (named == NULL || (strstr(reason, ": certificate has expired (") == NULL &&
                              strstr(reason, ": certificate is not yet valid (") == NULL)) {
         return;

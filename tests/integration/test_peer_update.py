@@ -3,6 +3,7 @@
 from pathlib import Path
 
 from authority import Authority
+from hosts import HostsCase
 from load import Load
 from peering import PeerCase
 from world import await_that, free_port
@@ -72,7 +73,6 @@ class PeersUpdate(PeerCase):
         self.pair(us, eu)
         self.assertIn("no partner", self.update(us, "ap", "--address", "127.0.0.1:1", code=1)["error"])
         self.assertIn("what changes", self.update(us, "eu", code=1)["error"])
-        self.assertIn("refuses dials", self.update(eu, "us", "--address", "127.0.0.1:1", code=1)["error"])
         for file in ("us-1.pem", "us-1.key", "absent"):
             self.assertIn("cannot use", self.update(us, "eu", "--authority", self.world.path(file), code=1)["error"])
         older = self.update(us, "eu", "--address", "127.0.0.1:1", out="older")
@@ -83,7 +83,7 @@ class PeersUpdate(PeerCase):
         self.world.write("eu-peers/us.yaml", edited)
         self.assertIn("--code", self.peer(eu, "accept", good["file"], code=1)["error"])
         forged = {**good, "file": self.edit(good["file"], addresses=["127.0.0.1:6"])}
-        for update, words in ((older, "newer one"), (expired, "expired"), (forged, "--code"), (good, "connect was edited")):
+        for update, words in ((older, "newer one"), (expired, "expired"), (forged, "does not have the code that --code names"), (good, "connect was edited")):
             self.assertIn(words, self.accept(eu, update, code=1)["error"])
         self.assertIn("takes no policy", self.accept(eu, good, "--export", "**", code=1)["error"])
         self.assertEqual(self.read("eu-peers/us.yaml"), edited)
@@ -92,3 +92,75 @@ class PeersUpdate(PeerCase):
         self.assertEqual(self.read("eu-peers/us.d/ca.pem"), self.ca["us"].text())
         self.peer(eu, "remove", "us")
         self.assertIn("no link", self.accept(eu, good, code=1)["error"])
+
+
+class UpdatesOnHosts(HostsCase):
+    def setUp(self):
+        super().setUp()
+        self.us, self.eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(self.us, self.eu)
+        self.us.ctl("cert ca --out new --name us-2036")
+
+    def update(self, options, accept="", code=0):
+        said = self.us.json(f"peer update eu {options} --out ../update")
+        return self.eu.ctl(f"peer accept ../update --code {said['code']} {accept}", code)
+
+    def issue_new(self):
+        self.us.shell("mv authority old && mv new authority && mpregctl cert issue --ca authority --federation us --bridge us-1 --out us-1 --force")
+
+    def test_an_update_carries_what_an_unaccepted_one_said(self):
+        us, eu = self.us, self.eu
+        us.ctl("peer update eu --authority new/ca.pem")
+        self.update(f"--address {us.address}:9443")
+        self.assertEqual(eu.read("peers/us.d/ca.pem"), us.read("new/ca.pem") + us.read("authority/ca.pem"))
+        Path(eu.path("peers/us.yaml")).write_text(eu.read("peers/us.yaml").replace("max_bridges: 4\n", ""))  # as 0.3.0 wrote it
+        us.ctl(f"peer update eu --address {us.address}:9443 --address {us.address}:1")
+        self.update("--authority new/ca.pem")
+        self.assertRegex(eu.read("peers/us.yaml"), rf"(?s){us.address}:1\b.*max_bridges: 4\n")
+        Path(eu.path("peers/us.yaml")).write_text(eu.read("peers/us.yaml").replace(f"{us.address}:1", f"{us.address}:2"))
+        self.update("--authority authority/ca.pem")
+
+    def test_a_partner_of_the_meantime_gets_both_authorities(self):
+        self.update("--authority new/ca.pem")
+        ap = self.first_bridge("ap").start()
+        self.pair(self.us, ap)
+        self.assertEqual(ap.read("peers/us.d/ca.pem"), self.us.read("authority/ca.pem") + self.us.read("new/ca.pem"))
+
+    def test_a_refused_certificate_is_named_and_its_old_authority_is_not_dropped(self):
+        def doctor():
+            return self.us.shell("mpregctl doctor || true")
+        self.issue_new()
+        await_that("the doctor warns", lambda: "bridge eu-1 has not accepted our new certificate" in doctor())
+        await_that("the bridge has seen a refusal", lambda: self.us.get_json("/v1/status")["last_tls_alert"])
+        before = self.eu.read("peers/us.d/ca.pem")
+        self.assertIn("bridge us-1 still uses another authority", self.update("--authority authority/ca.pem", code=1))
+        self.assertEqual(self.eu.read("peers/us.d/ca.pem"), before)
+        self.us.stop()
+        self.us.start()
+        await_that("the doctor names the alert", lambda: "TLS alert 48" in doctor())
+        self.assertNotIn("IPv4", doctor())
+        self.update("--authority authority/ca.pem")
+        self.us.await_far("eu-1")
+        self.assertNotIn("has not accepted", doctor())
+
+    def test_force_cuts_off_a_bridge_of_the_old_authority(self):
+        self.us.shell("mpregctl cert issue --ca new --federation us --bridge us-1 --out other")
+        self.us.shell("sed s/us-1.pem/other.pem/\\;s/us-1.key/other.key/ bridge.yaml > other.yaml")
+        self.update("--authority new/ca.pem --config other.yaml", "--force")
+        self.eu.await_far()
+
+    def test_a_side_that_only_dialed_accepts_once_it_gives_an_address(self):
+        eu, command = self.eu, f"peer update us --address {self.eu.address}:9443"
+        written = eu.read("peers/us.yaml")
+        Path(eu.path("peers/us.yaml")).write_text(written.replace("accept: false", "accept: false # by order"))
+        self.assertIn("refuses dials", eu.ctl(command, 1))
+        Path(eu.path("peers/us.yaml")).write_text(written)
+        self.assertIn("accept dials", eu.ctl(command))
+        self.assertEqual(eu.read("peers/us.yaml"), written.replace("accept: false", "accept: true"))
+
+    def test_an_invitation_warns_of_one_address_for_two_bridges_and_of_an_unknown_transit(self):
+        self.assertNotIn("warning", self.us.ctl("peer invite ap --transit eu"))
+        self.assertIn("--transit ue names no partner", self.us.ctl("peer invite ap --transit ue"))
+        second = self.second_bridge(self.us)
+        self.assertIn("sibling us-2, the link has no redundancy", self.us.ctl("peer invite ap"))
+        self.assertNotIn("warning", self.us.ctl(f"peer invite ap --address {self.us.address}:9443 --address {second.address}:9443"))

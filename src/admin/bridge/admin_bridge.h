@@ -29,6 +29,9 @@ struct admin_bridge {
     struct admin_monitor monitor;
     struct admin_alerts alerts;
     struct admin_siblings siblings;
+    struct reason
+        last_alert; /* the last TLS alert from a far bridge that dialed; its link is unknown */
+    struct instant last_alert_at;
     struct admin_state *state; /* or NULL */
 };
 

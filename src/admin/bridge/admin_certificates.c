@@ -79,12 +79,13 @@ add_certificates(struct listing *listing, const struct runtime *runtime)
 }
 
 static void
-add_anchor(void *owner, const char *bridge, const struct tls_expiry *anchor)
+add_anchor(void *owner, const char *bridge, const struct tls_expiry *anchor, bool is_outdated)
 {
     struct listing *listing = owner;
     add(listing,
-        json_pack("{s:o,s:o,s:o}", "bridge", admin_string(bridge), "authority",
-            admin_string(anchor->name), "serial", admin_string(anchor->serial)),
+        json_pack("{s:o,s:o,s:o,s:b}", "bridge", admin_string(bridge), "authority",
+            admin_string(anchor->name), "serial", admin_string(anchor->serial), "outdated",
+            is_outdated),
         listing->link);
 }
 

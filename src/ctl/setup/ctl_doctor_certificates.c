@@ -81,6 +81,15 @@ look_at_far_chains(struct doctor *doctor)
 {
     struct wall end;
     json_t *answer = doctor->status == NULL ? NULL : doctor_ask(doctor, "/v1/certificates");
+    CTL_EACH (item, json_object_get(answer, "far_bridges")) {
+        if (json_is_true(json_object_get(item, "outdated"))) {
+            doctor_find(doctor, DOCTOR_WARNING,
+                "if this lasts, the partner refuses it, and the link ends with its connection; "
+                "send the authority: mpregctl peer update NAME --authority FILE",
+                "link %s: bridge %s has not accepted our new certificate", ctl_text(item, "link"),
+                ctl_text(item, "bridge"));
+        }
+    }
     CTL_EACH (item, json_object_get(answer, "ending")) {
         if (json_is_true(json_object_get(item, "of_peer")) &&
             doctor_link_is_up(doctor, ctl_text(item, "link")) &&
@@ -139,7 +148,11 @@ look_at_running(struct doctor *doctor, const struct config_link *link)
     struct reason accepting = {
         "run mpregctl doctor on the far host: that side connects, and is told what is wrong"
     };
-    if (listen->port != 0 && config_is_numeric(listen->host) && strcmp(listen->host, "::") != 0) {
+    const char *alert = ctl_text(doctor->status, "last_tls_alert");
+    if (alert[0] != '\0') {
+        reason_add(&accepting, "; at a recent dial of this bridge, %s", alert);
+    } else if (listen->port != 0 && config_is_numeric(listen->host) &&
+               strcmp(listen->host, "::") != 0) {
         reason_add(&accepting, "; link_listen is on %s, so it must dial an %s address",
             listen->host, listen->is_ipv6 ? "IPv6" : "IPv4");
     }

@@ -271,6 +271,8 @@ static const struct command_option accept_options[] = {
     EXCHANGE_OPTIONS,
     { OPTION_CODE, "code", "CODE", COMMAND_TEXT, NULL,
         "change nothing unless this is the code that the partner sees" },
+    { OPTION_FORCE, "force", NULL, COMMAND_TEXT, NULL,
+        "accept an update that ends the trust in a connected bridge" },
     { OPTION_WAIT, "wait", "TIME", COMMAND_TEXT, NULL,
         "how long to wait for the link after a reply (15s)" },
     FILES_ONLY_OPTION,

@@ -62,8 +62,8 @@ MUST_CHECK bool peering_find_authority(struct peering *peer, struct reason *name
 /* Ours for the federation `far`; a reply if peer->far is set. */
 MUST_CHECK json_t *peering_card_make(struct peering *peer, const char *far);
 
-/* An update with the addresses and the authority of the command line. */
-MUST_CHECK json_t *peering_card_make_update(struct peering *peer, const char *far);
+/* An update with the addresses and the authority of the command line, else with those of the `earlier` update. */
+MUST_CHECK json_t *peering_card_make_update(struct peering *peer, const char *far, json_t *earlier);
 
 /* A format of its own, so that a program without updates refuses the file. */
 #define PEERING_UPDATE_FORMAT "mpreg-peer-update/1"
@@ -149,16 +149,19 @@ MUST_CHECK bool peering_check_room(struct peering *peer);
 /* The record and the link, from both cards. The link of a removed partner returns with its edits. */
 MUST_CHECK bool peering_write_link(struct peering *peer, const char *name);
 
-/* Put the addresses of peer->far into the link in `path`, unless its addresses were edited. */
-MUST_CHECK bool peering_write_addresses(struct peering *peer, const char *path);
+/* Put the addresses of peer->far into the link, unless its addresses were edited. */
+MUST_CHECK bool peering_write_addresses(struct peering *peer, const struct config_link *link);
+
+/* Let the link accept dials, unless that key was edited. */
+MUST_CHECK bool peering_write_accept(struct peering *peer, const struct config_link *link);
 
 /* ---- ctl_peer_bridge.c ---- */
 
 /* Read the configuration with its policies; errors are printed. */
 MUST_CHECK struct config_bridge *peering_load_config(const struct peering *peer);
 
-/* The array of links of the running bridge. NULL, and nothing is reported: it does not answer. */
-MUST_CHECK json_t *peering_get_links(const struct peering *peer);
+/* A member of the running bridge's answer. NULL, and nothing is reported: it does not answer, or --files-only is given. */
+MUST_CHECK json_t *peering_get(const struct peering *peer, const char *path, const char *key);
 
 enum peering_reload {
     PEERING_RELOADED = 0,

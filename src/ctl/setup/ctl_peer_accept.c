@@ -164,7 +164,7 @@ await_link(const struct peering *peer, const char *name, uint64_t wait_ns)
 {
     struct instant end = instant_after(log_sink_now().mono, wait_ns);
     for (;;) {
-        json_t *links = peering_get_links(peer);
+        json_t *links = peering_get(peer, "/v1/links", "links");
         json_t *link = json_deep_copy(ctl_local_link(links, name));
         json_decref(links);
         if (link == NULL || strcmp(ctl_text(link, "state"), "up") == 0 ||
@@ -189,8 +189,7 @@ report_accepted(const struct peering *peer, const char *code, const char *reply)
             peering_path(peer, name, PEERING_POLICY).text, code, name, name);
         (void)fflush(stdout);
     }
-    json_t *link =
-        peer->files_only ? NULL : await_link(peer, name, reply == NULL ? peer->wait_ns : 0);
+    json_t *link = await_link(peer, name, reply == NULL ? peer->wait_ns : 0);
     const char *state = link == NULL ? "unknown" : ctl_text(link, "state");
     const char *reason = ctl_text(json_object_get(link, "session"), "last_reason");
     bool is_up = strcmp(state, "up") == 0;

@@ -24,20 +24,20 @@ peering_load_config(const struct peering *peer)
 }
 
 json_t *
-peering_get_links(const struct peering *peer)
+peering_get(const struct peering *peer, const char *path, const char *key)
 {
     struct ctl_local local;
-    if (!ctl_local_init(&local, peer->ctl, &peer->config->admin)) {
+    if (peer->files_only || !ctl_local_init(&local, peer->ctl, &peer->config->admin)) {
         return NULL;
     }
     local.ctl.quiet = true;
     json_t *status = ctl_get(&local.ctl, "/v1/status", NULL);
     json_t *answer =
-        ctl_local_is_ours(peer->config, status) ? ctl_get(&local.ctl, "/v1/links", NULL) : NULL;
-    json_t *links = json_incref(json_object_get(answer, "links"));
+        ctl_local_is_ours(peer->config, status) ? ctl_get(&local.ctl, path, NULL) : NULL;
+    json_t *member = json_incref(json_object_get(answer, key));
     json_decref(answer);
     json_decref(status);
-    return links;
+    return member;
 }
 
 enum peering_reload

@@ -10,6 +10,7 @@
 
 #include "base/decode.h"
 #include "base/sha256.h"
+#include "ctl/common/ctl_siblings.h"
 #include "ctl/setup/ctl_init.h"
 #include "ctl/setup/ctl_peer.h"
 #include "host/system/whole_file.h"
@@ -133,6 +134,23 @@ check_reachable(const struct peering *peer, const char *text)
     }
 }
 
+/* One name may stand for all bridges, so this is only a warning. */
+static void
+check_redundant(const struct peering *peer)
+{
+    json_t *bridges = peering_get(peer, "/v1/siblings", "bridges");
+    bridges = bridges != NULL ? bridges : json_pack("[{s:s}]", "bridge", peer->config->bridge.name);
+    ctl_siblings_add_unmet(peer->config_file, bridges);
+    for (size_t i = 1; i < json_array_size(bridges); i++) {
+        (void)fprintf(stderr,
+            "%s: warning: the partner gets one address. Unless it also leads to the sibling %s, "
+            "the link has no redundancy; give an --address for each bridge\n",
+            peer->ctl->program,
+            reason_escape(span_from_text(ctl_text(json_array_get(bridges, i), "bridge"))).text);
+    }
+    json_decref(bridges);
+}
+
 /* We listen if the far side does not, or if --address says so. */
 static bool
 choose_addresses(struct peering *peer)
@@ -157,6 +175,9 @@ choose_addresses(struct peering *peer)
         (void)json_array_append_new(
             peer->addresses, json_sprintf(listen->is_ipv6 && !is_any ? "[%s]:%u" : "%s:%u",
                                  is_any ? host : listen->host, (unsigned)listen->port));
+    }
+    if (json_array_size(peer->addresses) == 1) {
+        check_redundant(peer);
     }
     return true;
 }
@@ -210,6 +231,31 @@ check(struct peering *peer, json_t *card, const char *what)
     return NULL;
 }
 
+/* During a replacement, a new partner gets the authority that the others were asked to trust beside the present one. */
+static void
+add_next_authority(const struct peering *peer, json_t *card)
+{
+    for (size_t i = 0;
+         i < peer->config->link_count && json_object_get(card, "next_authority") == NULL; i++) {
+        const char *name = peer->config->links[i].federation;
+        json_t *update =
+            json_load_file(peering_path(peer, name, PEERING_SENT_UPDATE).text, 0, NULL);
+        json_t *next = json_object_get(update, "authority");
+        if (json_is_true(json_object_get(update, "keep_authorities")) &&
+            !json_equal(next, json_object_get(card, "authority"))) {
+            /* The authority of an expired update may be a retired one. */
+            bool is_open = !peering_card_expired(update);
+            (void)json_object_set(card, "next_authority", is_open ? next : NULL);
+            (void)fprintf(stderr, "%s: %s the new authority of the last update for %s\n",
+                peer->ctl->program,
+                is_open ? "the partner also gets"
+                        : "warning: the partner may need mpregctl peer update with",
+                name);
+        }
+        json_decref(update);
+    }
+}
+
 json_t *
 peering_card_make(struct peering *peer, const char *far)
 {
@@ -221,6 +267,7 @@ peering_card_make(struct peering *peer, const char *far)
         "mpregctl peer accept FILE", "from", peer->config->bridge.federation, "to", far,
         "addresses", peer->addresses, "identity", name.text, "authority",
         (const char *)peer->text.data, peer->text.size);
+    add_next_authority(peer, card);
     if (peer->far != NULL) {
         (void)json_object_set_new(card, "reply_to", json_string(peering_card_code(peer->far).text));
     }
@@ -250,7 +297,7 @@ read_new_authority(struct peering *peer, bool *is_in_use)
 }
 
 json_t *
-peering_card_make_update(struct peering *peer, const char *far)
+peering_card_make_update(struct peering *peer, const char *far, json_t *earlier)
 {
     bool is_in_use = false;
     if ((json_array_size(peer->addresses) > 0 && !choose_addresses(peer)) ||
@@ -259,10 +306,18 @@ peering_card_make_update(struct peering *peer, const char *far)
     }
     json_t *card = json_pack("{s:s,s:s,s:s,s:s,s:O}", "format", PEERING_UPDATE_FORMAT, "use",
         "mpregctl peer accept FILE --code CODE", "from", peer->config->bridge.federation, "to", far,
-        "addresses", peer->addresses);
+        "addresses",
+        json_array_size(peer->addresses) > 0 ||
+                !json_is_array(json_object_get(earlier, "addresses"))
+            ? peer->addresses
+            : json_object_get(earlier, "addresses"));
     if (peer->authority != NULL) {
         (void)json_object_set_new(card, "authority", peering_string(&peer->text));
         (void)json_object_set_new(card, "keep_authorities", json_boolean(!is_in_use));
+    } else {
+        (void)json_object_set(card, "authority", json_object_get(earlier, "authority"));
+        (void)json_object_set(
+            card, "keep_authorities", json_object_get(earlier, "keep_authorities"));
     }
     return check(peer, card, "the file for the far side");
 }

@@ -239,9 +239,13 @@ peering_write_authority(struct peering *peer, const char *name)
 {
     const struct ctl_path path = peering_path(peer, name, ".d/ca.pem");
     buf_reset(&peer->text);
+    const char *next =
+        peering_card_is_update(peer->far) ? "" : ctl_text(peer->far, "next_authority");
     if (!tls_export_far(
-            span_from_text(ctl_text(peer->far, "authority")), log_sink_now().wall, &peer->text)) {
-        return peering_fail(peer, "the authority of %s has expired", name);
+            span_from_text(ctl_text(peer->far, "authority")), log_sink_now().wall, &peer->text) ||
+        (next[0] != '\0' &&
+            !tls_export_far(span_from_text(next), log_sink_now().wall, &peer->text))) {
+        return peering_fail(peer, "an authority of %s is damaged or has expired", name);
     }
     if (peering_card_is_update(peer->far) &&
         json_is_true(json_object_get(peer->far, "keep_authorities"))) {

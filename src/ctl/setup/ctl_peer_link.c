@@ -77,13 +77,20 @@ merge_key(struct peering *peer, json_t *text, const char *key, const char *lines
     return true;
 }
 
-bool
-peering_check_room(struct peering *peer)
+static size_t
+count_places(const struct peering *peer)
 {
     size_t used = 0;
     for (size_t i = 0; i < peer->config->link_count; i++) {
         used += peer->config->links[i].bridge_max;
     }
+    return used;
+}
+
+bool
+peering_check_room(struct peering *peer)
+{
+    size_t used = count_places(peer);
     if (used >= RIB_LINKS_MAX) {
         return peering_fail(
             peer, "this bridge is full: its links take all %u places; " ROOM_REMEDY, RIB_LINKS_MAX);
@@ -195,8 +202,21 @@ peering_write_link(struct peering *peer, const char *name)
 }
 
 bool
-peering_write_addresses(struct peering *peer, const char *path)
+peering_write_accept(struct peering *peer, const struct config_link *link)
 {
+    const char *path = yaml_doc_name(link->yaml->doc);
+    json_t *text = link->yaml->doc == peer->config->doc ? NULL : read_link(peer, path);
+    bool is_merged = text != NULL && merge_key(peer, text, "accept", "accept: true\n");
+    json_decref(text);
+    return is_merged ? peering_write_text(peer, path, path)
+                     : peering_fail(peer, "the link %s refuses dials; set accept: true in %s first",
+                           link->name, path);
+}
+
+bool
+peering_write_addresses(struct peering *peer, const struct config_link *link)
+{
+    const char *path = yaml_doc_name(link->yaml->doc);
     buf_reset(&peer->text);
     add_addresses(peer);
     json_t *lines = peering_string(&peer->text);
@@ -207,6 +227,16 @@ peering_write_addresses(struct peering *peer, const char *path)
             "nothing was changed: connect was edited in %s; write these addresses there, and "
             "accept again",
             path);
+    }
+    /* A link of 0.3.0 lacks max_bridges, and would use one address at a time. */
+    size_t count = json_array_size(json_object_get(peer->far, "addresses"));
+    if (is_merged && link->bridge_max < count &&
+        (yaml_find(link->yaml, "max_bridges") != NULL || yaml_find(link->yaml, "bridge") != NULL ||
+            count_places(peer) + BRIDGES_DEFAULT > RIB_LINKS_MAX ||
+            !merge_key(
+                peer, text, "max_bridges", ctl_path("max_bridges: %u\n", BRIDGES_DEFAULT).text))) {
+        (void)fprintf(stderr, "%s: warning: max_bridges in %s is less than the %zu addresses\n",
+            peer->ctl->program, path, count);
     }
     json_decref(lines);
     json_decref(text);

@@ -4,19 +4,25 @@
 #include <strings.h>
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "ctl/setup/ctl_peer.h"
+#include "ctl/show/ctl_view.h"
+#include "host/system/whole_file.h"
+#include "host/tls/tls_export.h"
+#include "host/tls/tls_list.h"
 
 /* Sets peer->own. A repeated command gives the same update. */
 static bool
 make_update(struct peering *peer, const char *name)
 {
     const struct ctl_path sent = peering_path(peer, name, PEERING_SENT_UPDATE);
-    peer->own = peering_card_make_update(peer, name);
+    json_t *earlier = json_load_file(sent.text, 0, NULL);
+    peer->own = peering_card_make_update(peer, name, earlier);
     if (peer->own == NULL) {
+        json_decref(earlier);
         return false;
     }
-    json_t *earlier = json_load_file(sent.text, 0, NULL);
     bool is_reused = !peering_card_expired(earlier) && peering_card_reuse(peer, earlier);
     /* The time orders the updates of several bridges; the count covers a clock that was set back. */
     json_int_t next = json_integer_value(json_object_get(earlier, "serial")) + 1;
@@ -40,16 +46,22 @@ peering_update(struct peering *peer)
     if (json_array_size(peer->addresses) == 0 && peer->authority == NULL) {
         return ctl_fail(peer->ctl, "name what changes, with --address or --authority");
     }
-    for (size_t i = 0; json_array_size(peer->addresses) > 0 && i < peer->config->link_count; i++) {
+    peering_load_partner(peer, name);
+    bool done = make_update(peer, name);
+    bool is_opened = false;
+    for (size_t i = 0; done && json_array_size(peer->addresses) > 0 && i < peer->config->link_count;
+         i++) {
         const struct config_link *link = &peer->config->links[i];
         if (strcmp(link->federation, name) == 0 && !link->accept &&
             yaml_find(link->yaml, "accept") != NULL) {
-            return ctl_fail(peer->ctl, "the link %s refuses dials; set accept: true in %s first",
-                link->name, yaml_doc_name(link->yaml->doc));
+            done = peering_write_accept(peer, link) &&
+                   peering_write_json(
+                       peer, peering_path(peer, name, PEERING_RECORD).text, peer->record);
+            is_opened = true;
         }
     }
-    if (!make_update(peer, name) ||
-        !peering_write_json(peer, peering_card_path(peer, "update").text, peer->own)) {
+    if (!done || !peering_write_json(peer, peering_card_path(peer, "update").text, peer->own) ||
+        (is_opened && peering_apply(peer) == PEERING_REFUSED)) {
         peering_undo(peer);
         return APP_FAILED;
     }
@@ -60,6 +72,7 @@ peering_update(struct peering *peer)
             "{s:b,s:s,s:s,s:s}", "ok", 1, "peer", name, "file", file.text, "code", code.text));
         return APP_OK;
     }
+    (void)fputs(is_opened ? "The link is set to accept dials.\n" : "", stdout);
     peering_print_addresses(peer->own);
     if (peer->authority != NULL) {
         (void)printf(json_is_true(json_object_get(peer->own, "keep_authorities"))
@@ -85,6 +98,61 @@ is_same_file(const char *a, const char *b)
            first.st_dev == second.st_dev && first.st_ino == second.st_ino;
 }
 
+/* An update repeats what earlier ones said. A part that is as in the last accepted update is not written again. */
+static bool
+is_news(const struct peering *peer, const char *key)
+{
+    const json_t *last = json_object_get(peer->record, "update");
+    const json_t *value = json_object_get(peer->far, key);
+    return value != NULL &&
+           (json_object_get(last, "id") == NULL || !json_equal(value, json_object_get(last, key)));
+}
+
+static bool
+has_new_authority(const struct peering *peer)
+{
+    return is_news(peer, "authority") || is_news(peer, "keep_authorities");
+}
+
+static void
+copy_item(void *copy, const struct tls_item *item)
+{
+    *(struct tls_item *)copy = *item;
+}
+
+/* Whether all connected bridges of the partner use the authority that is to be its only one. */
+static bool
+check_connected(struct peering *peer, const char *name)
+{
+    struct tls_item authority = { .serial = "" };
+    struct reason reason = { "cannot write it" };
+    /* Not in ca.pem, which a running bridge reads by itself. */
+    const struct ctl_path path = peering_path(peer, name, ".d/.offered.pem");
+    if (peer->force || json_is_true(json_object_get(peer->far, "keep_authorities"))) {
+        return true;
+    }
+    buf_reset(&peer->text);
+    bool done = (tls_export_far(span_from_text(ctl_text(peer->far, "authority")),
+                     log_sink_now().wall, &peer->text) &&
+                    whole_file_write(path.text, buf_span(&peer->text), 0600, true) &&
+                    tls_list_file(path.text, copy_item, &authority, &reason)) ||
+                peering_fail(peer, "%s: %s", path.text, reason.text);
+    (void)unlink(path.text);
+    json_t *bridges = peering_get(peer, "/v1/certificates", "far_bridges");
+    CTL_EACH (bridge, bridges) {
+        if (done && strcmp(ctl_text(bridge, "link"), name) == 0 &&
+            (strcmp(ctl_text(bridge, "serial"), authority.serial) != 0 ||
+                strcmp(ctl_text(bridge, "authority"), authority.subject) != 0)) {
+            done = peering_fail(peer,
+                "nothing was changed: bridge %s still uses another authority (see mpregctl cert "
+                "show); --force cuts it off",
+                reason_escape(span_from_text(ctl_text(bridge, "bridge"))).text);
+        }
+    }
+    json_decref(bridges);
+    return done;
+}
+
 /* Why the update cannot be accepted; NULL: it can. */
 static const char *
 check_update(const struct peering *peer, const struct config_link *link, bool is_repeat)
@@ -95,9 +163,12 @@ check_update(const struct peering *peer, const struct config_link *link, bool is
         return "its sender has no link in peers_dir";
     }
     /* Anyone can write such a file, and it takes over a working link. */
-    if (peer->code == NULL || strcasecmp(peer->code, peering_card_code(peer->far).text) != 0) {
+    if (peer->code == NULL) {
         return "an update needs --code with the code that the partner sees; get it over a second "
                "channel";
+    }
+    if (strcasecmp(peer->code, peering_card_code(peer->far).text) != 0) {
+        return "this file does not have the code that --code names";
     }
     if (peer->authority != NULL || peer->out != NULL || json_array_size(peer->addresses) > 0 ||
         json_object_get(peer->terms, "prefix") != NULL ||
@@ -115,8 +186,7 @@ check_update(const struct peering *peer, const struct config_link *link, bool is
             json_integer_value(json_object_get(last, "serial"))) {
         return "this update has expired, or a newer one was accepted; ask for a new one";
     }
-    return json_object_get(peer->far, "authority") != NULL &&
-                   !is_same_file(link->ca_file, authority.text)
+    return has_new_authority(peer) && !is_same_file(link->ca_file, authority.text)
                ? "the link has another ca_file than peer wrote; change that file by hand"
                : NULL;
 }
@@ -135,14 +205,16 @@ peering_accept_update(struct peering *peer)
     if (fault != NULL) {
         return ctl_fail(peer->ctl, "nothing was changed: %s", fault);
     }
+    bool sets_addresses =
+        is_news(peer, "addresses") && json_array_size(json_object_get(peer->far, "addresses")) > 0;
+    bool sets_authority = has_new_authority(peer);
     (void)json_object_set(peer->record, "update", peer->far);
     bool is_written =
         is_repeat ||
-        ((json_array_size(json_object_get(peer->far, "addresses")) == 0 ||
-             peering_write_addresses(peer, yaml_doc_name(link->yaml->doc))) &&
-            (json_object_get(peer->far, "authority") == NULL ||
-                peering_write_authority(peer, name)) &&
-            peering_make_folders(peer, name) &&
+        (peering_make_folders(peer, name) &&
+            (!sets_addresses || peering_write_addresses(peer, link)) &&
+            (!sets_authority ||
+                (check_connected(peer, name) && peering_write_authority(peer, name))) &&
             peering_write_json(peer, peering_path(peer, name, PEERING_RECORD).text, peer->record));
     enum peering_reload result = is_written ? peering_apply(peer) : PEERING_REFUSED;
     if (result == PEERING_REFUSED) {

@@ -11,6 +11,7 @@
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/common/ctl_table.h"
 #include "ctl/setup/ctl_peer.h"
+#include "ctl/show/ctl_view.h"
 #include "host/tls/tls_issue.h"
 
 static bool
@@ -39,6 +40,15 @@ peering_check_new(struct peering *peer, const char *name)
     }
     if (peering_is_partner(peer, name)) {
         return peering_fail(peer, "%s is a partner already; to replace it, remove it first", name);
+    }
+    CTL_EACH (origin, json_object_get(peer->terms, "transit")) {
+        const char *text = json_string_value(origin);
+        /* Only a warning, since the federation may lie beyond a partner. */
+        if (!peering_is_partner(peer, text) && !exists(peer, text, PEERING_PENDING)) {
+            (void)fprintf(stderr,
+                "%s: warning: --transit %s names no partner and no open invitation\n",
+                peer->ctl->program, text);
+        }
     }
     return peering_check_room(peer);
 }
@@ -167,7 +177,7 @@ peering_list(struct peering *peer)
     static const char *const heads[] = { "PEER", "STATE", "FILE" };
     struct ctl_table table;
     json_t *partners = json_array();
-    json_t *links = peer->files_only ? NULL : peering_get_links(peer);
+    json_t *links = peering_get(peer, "/v1/links", "links");
     for (size_t i = 0; i < peer->config->link_count; i++) {
         const struct config_link *link = &peer->config->links[i];
         const json_t *running = ctl_local_link(links, link->name);

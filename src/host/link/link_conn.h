@@ -177,6 +177,7 @@ struct link_conn {
     struct tls_keys keys;
     struct tls_identity identity;
     struct wall peer_expiry;
+    bool is_outdated;         /* our certificate was renewed after the handshake began */
     bool has_old_certificate; /* ours was renewed during the handshake */
     struct span arriving;     /* ciphertext that TLS has not taken yet; during a turn only */
     struct buf later;         /* the same, between two turns */

@@ -49,9 +49,10 @@ link_host_set_tls(struct link_host *host, struct tls_context *tls)
             conn->state == LINK_CONN_GONE) {
             continue;
         }
-        conn->has_old_certificate |=
-            conn->state != LINK_CONN_OPEN &&
-            !tls_context_same_own(tls, conn->tls, span_from_text(link_conn_link(conn)));
+        if (!tls_context_same_own(tls, conn->tls, span_from_text(link_conn_link(conn)))) {
+            conn->is_outdated = true;
+            conn->has_old_certificate |= conn->state != LINK_CONN_OPEN;
+        }
         tls_context_unref(conn->tls);
         conn->tls = tls_context_ref(tls);
         enum tls_standing standing = tls_session_follow(conn->ssl, tls, &reason);
@@ -120,7 +121,8 @@ link_host_list_anchors(
     LIST_EACH (item, &host->conns) {
         const struct link_conn *conn = CONTAINER_OF(item, struct link_conn, link);
         if (conn->state == LINK_CONN_OPEN && tls_session_link(conn->ssl) == link) {
-            visit(owner, conn->identity.bridge, &link_conn_expiries(conn)->anchor);
+            visit(
+                owner, conn->identity.bridge, &link_conn_expiries(conn)->anchor, conn->is_outdated);
         }
     }
 }

@@ -27,7 +27,9 @@ struct tls_expiries {
     struct tls_expiry anchor; /* of a verified chain: the trusted authority at which it ends */
 };
 
-typedef void (*tls_visit_anchor)(void *owner, const char *bridge, const struct tls_expiry *anchor);
+/* `is_outdated`: the connection was made with a certificate of ours that has been replaced since. */
+typedef void (*tls_visit_anchor)(
+    void *owner, const char *bridge, const struct tls_expiry *anchor, bool is_outdated);
 
 /* Two tls_visit functions for a struct tls_expiries: keep the item of each kind that ends first, or last. */
 void tls_expiries_keep_first(void *expiries, const struct tls_item *item);

@@ -254,7 +254,7 @@ tls_files_judge_dates(
     struct wall end = tls_files_time(X509_get0_notAfter(certificate));
     struct wall start = tls_files_time(X509_get0_notBefore(certificate));
     if (end.ns <= now.ns) {
-        reason_set(reason, "certificate %s has expired on %s; issue a new one", path,
+        reason_set(reason, "certificate %s has expired on %s; renew it (mpregctl cert renew)", path,
             tls_files_show_time(end, text));
         return false;
     }
