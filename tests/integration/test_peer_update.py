@@ -143,6 +143,13 @@ class UpdatesOnHosts(HostsCase):
         self.us.await_far("eu-1")
         self.assertNotIn("has not accepted", doctor())
 
+    def test_a_session_that_cannot_move_is_no_refusal(self):
+        self.us.append("bridge.yaml", "resume_window: 0s\n")
+        self.us.ctl("reload")
+        self.us.ctl("cert renew --force")
+        await_that("the certificate is in use", lambda: self.us.get_json("/v1/certificates")["far_bridges"][0]["outdated"])
+        self.assertNotIn("has not accepted", self.us.shell("mpregctl doctor || true"))
+
     def test_force_cuts_off_a_bridge_of_the_old_authority(self):
         self.us.shell("mpregctl cert issue --ca new --federation us --bridge us-1 --out other")
         self.us.shell("sed s/us-1.pem/other.pem/\\;s/us-1.key/other.key/ bridge.yaml > other.yaml")

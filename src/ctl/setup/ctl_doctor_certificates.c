@@ -82,10 +82,13 @@ look_at_far_chains(struct doctor *doctor)
     struct wall end;
     json_t *answer = doctor->status == NULL ? NULL : doctor_ask(doctor, "/v1/certificates");
     CTL_EACH (item, json_object_get(answer, "far_bridges")) {
-        if (json_is_true(json_object_get(item, "outdated"))) {
+        /* Without a resume window, a session never moves to a new connection. */
+        if (json_is_true(json_object_get(item, "outdated")) &&
+            doctor->config->resume_window_ns > 0) {
             doctor_find(doctor, DOCTOR_WARNING,
-                "if this lasts, the partner refuses it, and the link ends with its connection; "
-                "send the authority: mpregctl peer update NAME --authority FILE",
+                "unless the partner has resume_window: 0s, it refuses the certificate, and the "
+                "link ends with its connection; send it the authority: mpregctl peer update NAME "
+                "--authority FILE",
                 "link %s: bridge %s has not accepted our new certificate", ctl_text(item, "link"),
                 ctl_text(item, "bridge"));
         }
