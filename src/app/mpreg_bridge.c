@@ -264,7 +264,9 @@ open_and_run(struct daemon *daemon, const struct served *served)
         .name = span_from_text(config->bridge.name),
         .federation = span_from_text(config->bridge.federation),
         .tls = served->tls,
-        .siblings.channel = { &admin.admin, config->cluster.advertise.text, admin_bridge_serve },
+        .siblings.channel = { .admin = &admin.admin,
+            .url = config->cluster.advertise.text,
+            .serve = admin_bridge_serve },
     };
     const struct daemon_pages pages = { &admin.admin, &admin.monitor, admin_bridge_serve,
         admin_bridge_serve_monitor };

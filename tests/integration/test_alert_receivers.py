@@ -68,7 +68,8 @@ class AlertReceiverTest(AdminCase):
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
         url = f"url: 'https://127.0.0.1:{server.server_port}/'"
-        self.start(TOKENS, ALERTS % f"{url}, ca_file: client.pem")
+        self.world.ctl_ok("cert", "ca", "--out", self.world.path("stranger"))
+        self.start(TOKENS, ALERTS % f"{url}, ca_file: stranger/ca.pem")
         self.bridge.await_fact("alert.not_sent", reason="certificate")
         self.configure(TOKENS, ALERTS % f"{url}, ca_file: ca.pem")
         self.ctl("reload")
