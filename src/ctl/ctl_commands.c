@@ -231,6 +231,8 @@ static const struct command_option issue_options[] = {
     END,
 };
 
+static const struct command_option cert_show_options[] = { CTL_SHOW_ALL_OPTION, END };
+
 static const struct command_option renew_options[] = {
     { CTL_OPTION_CA, "ca", "DIR", COMMAND_FOLDER, NULL,
         "the folder that cert ca made (authority, beside the configuration)" },
@@ -272,6 +274,7 @@ static const struct command cert_verbs[] = {
             "or, with FILE, those in PEM files.\n"
             "The exit code is 2 when something has expired or expires within 7 days, or when the "
             "program has refused newer files.",
+        .options = cert_show_options,
         .arguments = { { "FILE", COMMAND_FILE, NULL } },
         .run = ctl_cert_show },
     END,
@@ -290,8 +293,7 @@ static const struct command_option init_options[] = {
     { CTL_OPTION_FEDERATION, "federation", "NAME", COMMAND_TEXT, NULL,
         "the local federation, such as us (prompted for)" },
     { CTL_OPTION_FAR, "far", "NAME", COMMAND_TEXT, NULL,
-        "a first far federation, such as eu (prompted for); none: add partners with mpregctl "
-        "peer" },
+        "a first far federation, such as eu (prompted for); mpregctl peer adds partners later" },
     { CTL_OPTION_CONNECT, "connect", "HOST:PORT", COMMAND_TEXT, NULL,
         "address of the far bridge; without it, the far bridge connects to this one, on port "
         "9443" },

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """mpregctl peer update: a partner gets a new address or authority, and nothing else changes."""
+import json
 from pathlib import Path
 
 from authority import Authority
@@ -142,6 +143,19 @@ class UpdatesOnHosts(HostsCase):
         self.update("--authority authority/ca.pem")
         self.us.await_far("eu-1")
         self.assertNotIn("has not accepted", doctor())
+
+    def test_an_authority_that_only_a_sibling_needs_is_not_dropped(self):
+        def connections():
+            shown = json.loads(self.eu.shell("mpregctl cert show --all -o json || true"))
+            return [(one["bridge"], one["far_bridge"], one["authority"]) for one in shown["far_bridges"]]
+        second = self.second_bridge(self.eu).start()
+        self.eu.ctl("link disable us")
+        await_that("only the sibling is connected", lambda: connections() == [("eu-2", "us-1", "CN=us")])
+        self.assertRegex(self.eu.ctl("cert show --all"), r"(?ms)^eu-1 links .*^eu-2 links .*^eu-2 +us\S* +us-1 +CN=us ")
+        self.assertIn("takes no FILE", self.eu.ctl("cert show --all eu-1.pem", 64))
+        self.issue_new()
+        self.assertIn("bridge us-1 still uses another authority", self.update("--authority authority/ca.pem", code=1))
+        self.assertEqual(self.eu.read("peers/us.d/ca.pem"), second.read("peers/us.d/ca.pem"))
 
     def test_a_session_that_cannot_move_is_no_refusal(self):
         self.us.append("bridge.yaml", "resume_window: 0s\n")

@@ -21,7 +21,7 @@ class SecondBridge(HostsCase):
         second.start()
         eu.await_far("us-1", "us-2")
         self.assertEqual(second.link("ap")["state"], "disabled")
-        self.assertEqual({one["bridge"]: one["authority"] for one in eu.json("cert show")["far_bridges"]}, {"us-1": "CN=us", "us-2": "CN=us"})
+        self.assertEqual({one["far_bridge"]: one["authority"] for one in eu.json("cert show")["far_bridges"]}, {"us-1": "CN=us", "us-2": "CN=us"})
         self.assertIn("renewed", second.ctl("cert renew --force"))
         renewed = second.files()
         self.carry(us)

@@ -86,8 +86,8 @@ class Years(HostsCase):
             if "accept" in command:
                 shutil.copy(self.us.path("us-to-eu.update"), self.eu.folder)
             if "cert show" in command:
-                await_that("all connections use the new authority", lambda: all(
-                    len(re.findall(r"(?m)^us\S* +us-\d +CN=us-2036 ", host.ctl("cert show"))) == 2 for host in (self.eu, self.eu_second)))
+                await_that("all connections use the new authority", lambda command=command: len(
+                    re.findall(r"(?m)^eu-\d +us\S* +us-\d +CN=us-2036 ", self.eu.shell(f"{command} || true"))) == 4)
             said = getattr(self, name).shell(command.replace("CODE", code))
             if "accept" in command:
                 self.carry(self.eu)

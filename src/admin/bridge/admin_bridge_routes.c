@@ -11,7 +11,7 @@ static const struct admin_page pages[] = {
     { .path = "/metrics", .serve = admin_bridge_serve_metrics },
     { .path = "/v1/status", .serve = admin_bridge_serve_status, .for_siblings = true },
     { .path = "/v1/history", .serve = admin_bridge_serve_history },
-    { .path = "/v1/certificates", .serve = admin_serve_certificates },
+    { .path = "/v1/certificates", .serve = admin_serve_certificates, .for_siblings = true },
     ADMIN_RELOAD_PAGE,
     { .path = "/v1/links", .serve = admin_bridge_serve_links, .for_siblings = true },
     { .path = "/v1/links/{name}/{what}",

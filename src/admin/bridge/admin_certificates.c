@@ -83,7 +83,7 @@ add_anchor(void *owner, const char *bridge, const struct tls_expiry *anchor, boo
 {
     struct listing *listing = owner;
     add(listing,
-        json_pack("{s:o,s:o,s:o,s:b}", "bridge", admin_string(bridge), "authority",
+        json_pack("{s:o,s:o,s:o,s:b}", "far_bridge", admin_string(bridge), "authority",
             admin_string(anchor->name), "serial", admin_string(anchor->serial), "outdated",
             is_outdated),
         listing->link);

@@ -49,9 +49,8 @@ ctl_siblings_add_unmet(const char *config_file, json_t *bridges)
     json_decref(names);
 }
 
-/* NULL: reported. */
-static json_t *
-list_bridges(const struct ctl *ctl)
+json_t *
+ctl_siblings_list(const struct ctl *ctl)
 {
     json_t *answer = ctl_get(ctl, "/v1/siblings", "fresh=1");
     json_t *bridges = json_incref(json_object_get(answer, "bridges"));
@@ -85,7 +84,7 @@ check_answer(json_t *bridge, json_t *answer)
 bool
 ctl_siblings_forget(const struct ctl *ctl, const char *name)
 {
-    json_t *bridges = list_bridges(ctl);
+    json_t *bridges = ctl_siblings_list(ctl);
     struct ctl passed = *ctl;
     bool is_known = false;
     CTL_EACH (bridge, bridges) {
@@ -154,7 +153,7 @@ ctl_gather(const struct ctl *ctl, const char *path, const char *query)
 int
 ctl_siblings_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), void *owner)
 {
-    ctl->bridges = ctl->all ? list_bridges(ctl) : NULL;
+    ctl->bridges = ctl->all ? ctl_siblings_list(ctl) : NULL;
     CTL_EACH (bridge, ctl->bridges) {
         (void)json_object_del(json_array_get(ctl->bridges, bridge_at), "partners");
     }
@@ -255,7 +254,7 @@ ctl_siblings_block(const struct ctl *ctl, const struct ctl_block *block, json_t 
 {
     struct ctl asking = *ctl;
     asking.quiet = !ctl->all; /* older bridges lack the route */
-    json_t *bridges = list_bridges(&asking);
+    json_t *bridges = ctl_siblings_list(&asking);
     const char *federation =
         block->federation != NULL ? block->federation : find_federation(bridges, block->link);
     int code = bridges == NULL && ctl->all ? APP_FAILED : APP_OK;

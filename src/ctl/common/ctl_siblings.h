@@ -17,6 +17,9 @@ MUST_CHECK json_t *ctl_siblings_expected(const char *config_file);
 /* Append, each with an error, the expected siblings that the first of `bridges` does not know. */
 void ctl_siblings_add_unmet(const char *config_file, json_t *bridges);
 
+/* The bridge that is asked, followed by its known and expected siblings. NULL: reported. */
+MUST_CHECK json_t *ctl_siblings_list(const struct ctl *ctl);
+
 /*
  * Call `show` once. With --all it has ctl->bridges; those that could not be asked are named afterwards, and the exit code
  * is APP_DIFFERENT.

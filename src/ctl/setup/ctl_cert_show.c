@@ -7,6 +7,7 @@
 
 #include "admin/common/certificate_json.h"
 #include "config/value/value.h"
+#include "ctl/common/ctl_siblings.h"
 #include "ctl/show/ctl_view.h"
 #include "host/loop/log_sink.h"
 #include "host/tls/tls_expiry.h"
@@ -46,16 +47,19 @@ read_files(const struct ctl *ctl, const char *const *files, size_t count)
     return json_pack("{s:o,s:[]}", "certificates", listing.certificates, "refused");
 }
 
-/* Its file, its link, or what it is used for. */
+/* The item's file, link or use. With --all, its bridge comes first. */
 static struct reason
 place_of(const json_t *item)
 {
     struct reason place;
     const char *link = ctl_text(item, "link");
+    const char *bridge = ctl_text(item, "bridge");
+    reason_set(
+        &place, "%s%s", reason_escape(span_from_text(bridge)).text, bridge[0] == '\0' ? "" : " ");
     if (link[0] != '\0') {
-        reason_set(&place, "link %s", reason_escape(span_from_text(link)).text);
+        reason_add(&place, "link %s", reason_escape(span_from_text(link)).text);
     } else {
-        reason_set(&place, "%s%s", ctl_text(item, "file"), ctl_text(item, "use"));
+        reason_add(&place, "%s%s", ctl_text(item, "file"), ctl_text(item, "use"));
     }
     return place;
 }
@@ -81,13 +85,14 @@ add_row(struct ctl_table *table, const json_t *item)
 static void
 print_far_bridges(const json_t *answer)
 {
-    static const char *const heads[] = { "LINK", "FAR BRIDGE", "USES AUTHORITY", "SERIAL" };
+    static const char *const heads[] = { "BRIDGE", "LINK", "FAR BRIDGE", "USES AUTHORITY",
+        "SERIAL" };
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));
+    table.omits_first = json_object_get(answer, "bridges") == NULL;
     CTL_EACH (item, json_object_get(answer, "far_bridges")) {
-        const char *const row[] = { ctl_text(item, "link"), ctl_text(item, "bridge"),
-            ctl_text(item, "authority"), ctl_text(item, "serial") };
-        ctl_table_add(&table, row);
+        CTL_ROW(&table, ctl_text(item, "bridge"), ctl_text(item, "link"),
+            ctl_text(item, "far_bridge"), ctl_text(item, "authority"), ctl_text(item, "serial"));
     }
     ctl_table_show_below(&table);
 }
@@ -150,6 +155,13 @@ show(const struct ctl *ctl, json_t *answer)
     return code;
 }
 
+static int
+show_in_use(struct ctl *ctl, void *owner)
+{
+    (void)owner;
+    return show(ctl, ctl_gather(ctl, "/v1/certificates", NULL));
+}
+
 int
 ctl_cert_show(struct ctl *ctl, int argc, char **argv)
 {
@@ -166,6 +178,9 @@ ctl_cert_show(struct ctl *ctl, int argc, char **argv)
     if (code != OPTIONS_END) {
         return code;
     }
-    return show(
-        ctl, count == 0 ? ctl_get(ctl, "/v1/certificates", NULL) : read_files(ctl, files, count));
+    if (count > 0 && ctl->all) {
+        return options_fault(&line, "--all takes no FILE");
+    }
+    return count == 0 ? ctl_siblings_show(ctl, show_in_use, NULL)
+                      : show(ctl, read_files(ctl, files, count));
 }

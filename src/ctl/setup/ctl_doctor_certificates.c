@@ -90,7 +90,7 @@ look_at_far_chains(struct doctor *doctor)
                 "link ends with its connection; send it the authority: mpregctl peer update NAME "
                 "--authority FILE",
                 "link %s: bridge %s has not accepted our new certificate", ctl_text(item, "link"),
-                ctl_text(item, "bridge"));
+                ctl_text(item, "far_bridge"));
         }
     }
     CTL_EACH (item, json_object_get(answer, "ending")) {

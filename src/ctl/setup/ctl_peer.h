@@ -160,8 +160,12 @@ MUST_CHECK bool peering_write_accept(struct peering *peer, const struct config_l
 /* Read the configuration with its policies; errors are printed. */
 MUST_CHECK struct config_bridge *peering_load_config(const struct peering *peer);
 
-/* A member of the running bridge's answer. NULL, and nothing is reported: it does not answer, or --files-only is given. */
-MUST_CHECK json_t *peering_get(const struct peering *peer, const char *path, const char *key);
+/*
+ * A member of the running bridge's answer; `from_all` joins the lists of the siblings that answer. NULL, and nothing is reported:
+ * the bridge does not answer, or --files-only is given.
+ */
+MUST_CHECK json_t *peering_get(
+    const struct peering *peer, const char *path, const char *key, bool from_all);
 
 enum peering_reload {
     PEERING_RELOADED = 0,

@@ -164,7 +164,7 @@ await_link(const struct peering *peer, const char *name, uint64_t wait_ns)
 {
     struct instant end = instant_after(log_sink_now().mono, wait_ns);
     for (;;) {
-        json_t *links = peering_get(peer, "/v1/links", "links");
+        json_t *links = peering_get(peer, "/v1/links", "links", false);
         json_t *link = json_deep_copy(ctl_local_link(links, name));
         json_decref(links);
         if (link == NULL || strcmp(ctl_text(link, "state"), "up") == 0 ||

@@ -2,7 +2,7 @@
 /* ctl_peer_bridge.c - the bridge that gets a partner: its configuration, and the running program. */
 #include <string.h>
 
-#include "ctl/common/ctl_http.h"
+#include "ctl/common/ctl_siblings.h"
 #include "ctl/policy/ctl_policy_change.h"
 #include "ctl/policy/ctl_reload.h"
 #include "ctl/setup/ctl_peer.h"
@@ -24,7 +24,7 @@ peering_load_config(const struct peering *peer)
 }
 
 json_t *
-peering_get(const struct peering *peer, const char *path, const char *key)
+peering_get(const struct peering *peer, const char *path, const char *key, bool from_all)
 {
     struct ctl_local local;
     if (peer->files_only || !ctl_local_init(&local, peer->ctl, &peer->config->admin)) {
@@ -32,9 +32,11 @@ peering_get(const struct peering *peer, const char *path, const char *key)
     }
     local.ctl.quiet = true;
     json_t *status = ctl_get(&local.ctl, "/v1/status", NULL);
-    json_t *answer =
-        ctl_local_is_ours(peer->config, status) ? ctl_get(&local.ctl, path, NULL) : NULL;
+    bool is_ours = ctl_local_is_ours(peer->config, status);
+    local.ctl.bridges = is_ours && from_all ? ctl_siblings_list(&local.ctl) : NULL;
+    json_t *answer = is_ours ? ctl_gather(&local.ctl, path, NULL) : NULL;
     json_t *member = json_incref(json_object_get(answer, key));
+    json_decref(local.ctl.bridges);
     json_decref(answer);
     json_decref(status);
     return member;

@@ -138,7 +138,7 @@ check_reachable(const struct peering *peer, const char *text)
 static void
 check_redundant(const struct peering *peer)
 {
-    json_t *bridges = peering_get(peer, "/v1/siblings", "bridges");
+    json_t *bridges = peering_get(peer, "/v1/siblings", "bridges", false);
     bridges = bridges != NULL ? bridges : json_pack("[{s:s}]", "bridge", peer->config->bridge.name);
     ctl_siblings_add_unmet(peer->config_file, bridges);
     for (size_t i = 1; i < json_array_size(bridges); i++) {

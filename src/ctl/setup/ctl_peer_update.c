@@ -80,7 +80,7 @@ peering_update(struct peering *peer)
                            "partners have accepted, give each of your bridges a certificate of it, "
                            "and repeat this command (docs/peers.md).\n"
                          : "%s will trust this authority alone.\nBefore it accepts, mpregctl cert "
-                           "show there must list each of your bridges with this authority.\n",
+                           "show --all there must list each of your bridges with this authority.\n",
             name);
     }
     (void)printf("Code of the update: %s\nSend %s to the operator of %s, and the code over a "
@@ -120,7 +120,7 @@ copy_item(void *copy, const struct tls_item *item)
     *(struct tls_item *)copy = *item;
 }
 
-/* Whether all connected bridges of the partner use the authority that is to be its only one. */
+/* Whether the partner's bridges that are connected here or to a sibling all use the authority that is to be its only one. */
 static bool
 check_connected(struct peering *peer, const char *name)
 {
@@ -138,15 +138,15 @@ check_connected(struct peering *peer, const char *name)
                     tls_list_file(path.text, copy_item, &authority, &reason)) ||
                 peering_fail(peer, "%s: %s", path.text, reason.text);
     (void)unlink(path.text);
-    json_t *bridges = peering_get(peer, "/v1/certificates", "far_bridges");
+    json_t *bridges = peering_get(peer, "/v1/certificates", "far_bridges", true);
     CTL_EACH (bridge, bridges) {
         if (done && strcmp(ctl_text(bridge, "link"), name) == 0 &&
             (strcmp(ctl_text(bridge, "serial"), authority.serial) != 0 ||
                 strcmp(ctl_text(bridge, "authority"), authority.subject) != 0)) {
             done = peering_fail(peer,
                 "nothing was changed: bridge %s still uses another authority (see mpregctl cert "
-                "show); --force cuts it off",
-                reason_escape(span_from_text(ctl_text(bridge, "bridge"))).text);
+                "show --all); --force cuts it off",
+                reason_escape(span_from_text(ctl_text(bridge, "far_bridge"))).text);
         }
     }
     json_decref(bridges);

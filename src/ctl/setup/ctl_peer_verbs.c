@@ -177,7 +177,7 @@ peering_list(struct peering *peer)
     static const char *const heads[] = { "PEER", "STATE", "FILE" };
     struct ctl_table table;
     json_t *partners = json_array();
-    json_t *links = peering_get(peer, "/v1/links", "links");
+    json_t *links = peering_get(peer, "/v1/links", "links", false);
     for (size_t i = 0; i < peer->config->link_count; i++) {
         const struct config_link *link = &peer->config->links[i];
         const json_t *running = ctl_local_link(links, link->name);
