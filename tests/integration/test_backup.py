@@ -115,6 +115,17 @@ class BackupOfFiles(BackupCase):
         for name in ("token", "us-1.key", "us-1.pem"):
             self.assertEqual(self.new.files()[name], self.us.files()[name])
 
+    def test_a_refused_restore_leaves_permissions_and_makes_no_folder(self):
+        self.us.ctl("backup ../backup")
+        os.chmod(self.us.path("us-1.key"), 0o640)
+        before = self.us.files()
+        self.assertIn("nothing was changed", self.us.ctl("restore ../backup --force --seed nonsense", 1))
+        self.assertEqual(self.us.files(), before)
+        self.new.ctl("restore ../backup --config etc/bridge.yaml --seed nonsense", 1)
+        self.assertEqual(os.listdir(self.new.folder), [])
+        self.us.ctl("restore ../backup")
+        self.assertEqual(os.stat(self.us.path("us-1.key")).st_mode & 0o777, 0o600)
+
     def test_nothing_is_replaced_without_force(self):
         self.us.ctl("backup ../backup")
         self.assertIn("--force", self.us.ctl("backup ../backup", 1))

@@ -106,6 +106,12 @@ class PeersAgain(PeerCase):
         self.send(us, "invite", "eu")
         self.assertIn("not the reply", self.peer(us, "accept", reply["file"], code=1)["error"])
 
+    def test_an_invitation_that_cannot_be_written_leaves_no_partner(self):
+        us = self.sides()[0]
+        failed = self.peer(us, "invite", "eu", "--authority", self.world.path("us-ca.pem"), "--out", self.world.path("missing/file"), code=1)
+        self.assertIn("cannot write", failed["error"])
+        self.assertIn("no partner", self.peer(us, "remove", "eu", code=1)["error"])
+
     def test_an_invitation_expires_on_both_sides(self):
         us, eu = self.sides()
         reply = self.exchange(us, eu)[1]

@@ -64,7 +64,7 @@ add(struct backup *backup, const char *name, const char *path, json_t *text)
                    file, "size", json_integer((json_int_t)json_string_length(text))) == 0;
     }
     json_decref(text);
-    return done || peering_fail(backup->peer, "cannot read '%s': %s", path, strerror(errno));
+    return done || ctl_fail_path(backup->peer->ctl, "read", path);
 }
 
 /* Hidden files and numbered copies are left out. */
@@ -107,7 +107,7 @@ add_tree(struct backup *backup, const char *path)
     struct dirent **entries = NULL;
     int count = done ? scandir(path, &entries, is_wanted, alphasort) : 0;
     done = done && (count >= 0 || errno == ENOTDIR || errno == ENOENT ||
-                       peering_fail(backup->peer, "cannot read '%s': %s", path, strerror(errno)));
+                       ctl_fail_path(backup->peer->ctl, "read", path));
     for (int i = 0; i < count; i++) {
         done = done && add_tree(backup, ctl_path("%s/%s", path, entries[i]->d_name).text);
         free(entries[i]);
@@ -156,7 +156,7 @@ add_sibling_authority(struct backup *backup, const char *identity)
         .is_authority = true,
         .files = { .cert_file = cert.text, .key_file = key.text, .force = true } };
     if (access(root_key.text, R_OK) != 0 && errno != ENOENT) {
-        return peering_fail(peer, "cannot read '%s': %s", root_key.text, strerror(errno));
+        return ctl_fail_path(peer->ctl, "read", root_key.text);
     }
     /* The root's key may be kept elsewhere once the sibling has its authority. */
     bool is_issued = tls_export_own(cert.text, root.text, &peer->text, &name, &reason);
@@ -242,7 +242,7 @@ write_history(const struct backup *backup, const json_t *history)
         ctl_path("%s/" CTL_SIBLINGS_FOLDER "/%s", backup->folder, backup->peer->sibling);
     char *text = json_dumps(history, JSON_COMPACT);
     bool done = (text != NULL && whole_file_write(path.text, span_from_text(text), 0644, true)) ||
-                peering_fail(backup->peer, "cannot write '%s': %s", path.text, strerror(errno));
+                ctl_fail_path(backup->peer->ctl, "write", path.text);
     free(text);
     return done;
 }

@@ -71,7 +71,7 @@ bundle_read(struct peering *peer, struct bundle *bundle)
     json_t *file = NULL;
     if (!(strcmp(path, "-") == 0 ? whole_file_read_from(STDIN_FILENO, &peer->text)
                                  : whole_file_read(path, &peer->text))) {
-        return peering_fail(peer, "cannot read '%s': %s", path, strerror(errno));
+        return ctl_fail_path(peer->ctl, "read", path);
     }
     if (peer->text.size < FIRST_LINE_SIZE ||
         !span_starts_with(buf_span(&peer->text), SPAN(FORMAT))) {

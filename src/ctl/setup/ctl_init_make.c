@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "ctl/common/ctl_json.h"
-#include "ctl/common/ctl_local.h"
+#include "ctl/setup/ctl_changes.h"
 #include "ctl/setup/ctl_init.h"
 #include "host/loop/log_sink.h"
 #include "host/loop/runtime.h"
@@ -48,6 +48,7 @@ enum file {
 struct making {
     struct ctl *ctl;
     const struct ctl_init *init;
+    struct ctl_changes changes;
     struct ctl_path files[FILE_COUNT];
     struct ctl_path authority; /* a folder */
     struct mem mem;
@@ -125,17 +126,6 @@ look_at_names(const struct making *making)
 }
 
 static bool
-make_folder(const struct making *making, const char *path, mode_t mode)
-{
-    /* Whatever the umask: the service is another user. */
-    if (mkdir(path, mode) == 0 ? chmod(path, mode) == 0 : errno == EEXIST) {
-        return true;
-    }
-    (void)ctl_fail(making->ctl, "cannot make the folder '%s': %s", path, strerror(errno));
-    return false;
-}
-
-static bool
 write_file(const struct making *making, enum file file, mode_t mode)
 {
     const char *path = making->files[file].text;
@@ -143,16 +133,8 @@ write_file(const struct making *making, enum file file, mode_t mode)
         (void)ctl_fail(making->ctl, "no memory for '%s'", path);
         return false;
     }
-    struct reason reason;
-    if (!tls_issue_keep_copy(path, &reason)) {
-        (void)ctl_fail(making->ctl, "%s", reason.text);
-        return false;
-    }
-    if (!whole_file_write(path, buf_span(&making->text), mode, making->init->force)) {
-        (void)ctl_fail(making->ctl, "cannot write '%s': %s", path, strerror(errno));
-        return false;
-    }
-    return true;
+    return ctl_changes_write(
+        &making->changes, path, buf_span(&making->text), mode, making->init->force);
 }
 
 /* ---- Certificates ---- */
@@ -169,8 +151,7 @@ read_company_authority(struct making *making)
 {
     const char *path = making->init->authority;
     if (!whole_file_read(path, &making->ca)) {
-        (void)ctl_fail(making->ctl, "cannot read '%s': %s", path, strerror(errno));
-        return false;
+        return ctl_fail_path(making->ctl, "read", path);
     }
     struct span text = buf_span(&making->ca);
     if (!has(text, "-----BEGIN CERTIFICATE-----")) {
@@ -250,7 +231,8 @@ make_request(struct making *making)
 static bool
 make_certificates(struct making *making)
 {
-    if (!make_folder(making, making->authority.text, 0700) || !issue(making)) {
+    if (!ctl_changes_make_folder(&making->changes, making->authority.text, 0700) ||
+        !issue(making)) {
         return false;
     }
     if (making->init->authority != NULL) {
@@ -258,12 +240,8 @@ make_certificates(struct making *making)
         buf_add(&making->text, buf_span(&making->ca));
         return write_file(making, FILE_COMPANY, MODE_PUBLIC) && make_request(making);
     }
-    if (!whole_file_read(making->files[FILE_CA_CERT].text, &making->ca)) {
-        (void)ctl_fail(
-            making->ctl, "cannot read '%s': %s", making->files[FILE_CA_CERT].text, strerror(errno));
-        return false;
-    }
-    return true;
+    const char *path = making->files[FILE_CA_CERT].text;
+    return whole_file_read(path, &making->ca) || ctl_fail_path(making->ctl, "read", path);
 }
 
 /* ---- Texts ---- */
@@ -310,7 +288,8 @@ prepare_for_service(const struct making *making)
             return false;
         }
     }
-    return make_folder(making, ctl_path("%s/peers", making->init->folder).text, 0755);
+    return ctl_changes_make_folder(
+        &making->changes, ctl_path("%s/peers", making->init->folder).text, 0755);
 }
 
 /* ---- What was made ---- */
@@ -366,13 +345,14 @@ make(struct making *making)
         return ctl_fail(making->ctl, "--out is too long");
     }
     if (making->init->identity != NULL) {
-        return make_folder(making, making->authority.text, 0700) && issue(making) &&
-                       (making->init->authority == NULL || make_request(making))
+        return ctl_changes_make_folder(&making->changes, making->authority.text, 0700) &&
+                       issue(making) && (making->init->authority == NULL || make_request(making))
                    ? APP_OK
                    : APP_FAILED;
     }
     if ((making->init->authority != NULL && !read_company_authority(making)) ||
-        !look_at_names(making) || !make_folder(making, making->init->folder, 0755) ||
+        !look_at_names(making) ||
+        !ctl_changes_make_folder(&making->changes, making->init->folder, 0755) ||
         !make_certificates(making) || !make_token(making) || !prepare_for_service(making) ||
         !make_text(making, FILE_HANDOVER, CTL_INIT_HANDOVER) ||
         !make_text(making, FILE_AWAITED, CTL_INIT_AWAITED) ||
@@ -391,7 +371,7 @@ make(struct making *making)
 int
 ctl_init_make(struct ctl *ctl, const struct ctl_init *init)
 {
-    struct making making = { .ctl = ctl, .init = init };
+    struct making making = { .ctl = ctl, .init = init, .changes = { .ctl = ctl } };
     mem_init(&making.mem, 4 * TEXT_SIZE_MAX);
     buf_init(&making.text, &making.mem, TEXT_SIZE_MAX);
     buf_init(&making.ca, &making.mem, TEXT_SIZE_MAX / 2);

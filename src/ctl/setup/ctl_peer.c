@@ -206,7 +206,7 @@ ctl_peer_run(struct ctl *ctl, int argc, char **argv)
         .wait_ns = WAIT_NS,
         .expires_ns = EXPIRES_NS,
         .addresses = json_array(),
-        .undo = json_object(),
+        .changes = { .ctl = ctl, .log = json_array() },
         .kept = json_array(),
         .terms = json_pack("{s:[],s:[]}", "export", "import") };
     int code = APP_OK;
@@ -226,7 +226,7 @@ ctl_peer_run(struct ctl *ctl, int argc, char **argv)
     json_decref(peer.far);
     json_decref(peer.pending);
     json_decref(peer.record);
-    json_decref(peer.undo);
+    json_decref(peer.changes.log);
     json_decref(peer.kept);
     config_bridge_free(peer.config);
     return code;

@@ -11,7 +11,7 @@
 #include <sys/types.h>
 
 #include "config/config_bridge.h"
-#include "ctl/common/ctl_local.h"
+#include "ctl/setup/ctl_changes.h"
 
 #define PEERING_TEXT_SIZE_MAX ((size_t)256 * 1024)
 
@@ -39,8 +39,8 @@ struct peering {
     json_t *far;
     json_t *pending; /* PEERING_PENDING of the partner; NULL: none */
     json_t *record;  /* PEERING_RECORD of the partner; empty: none */
-    json_t *undo;    /* {PATH: the copy of it from before this command, or ""} */
     json_t *kept;    /* [PATH] of files whose edits were preserved */
+    struct ctl_changes changes;
     struct mem mem;
     struct buf text; /* of the file that is being read or written */
 };
@@ -132,9 +132,6 @@ MUST_CHECK bool peering_write_text(struct peering *peer, const char *path, const
 MUST_CHECK bool peering_replace_file(
     struct peering *peer, const char *path, const json_t *text, mode_t mode);
 
-/* Restore every file that this command has written. */
-void peering_undo(struct peering *peer);
-
 /* The partner's authority, from peer->far: in place of the present ones, or beside them if an update says `keep_authorities`. */
 MUST_CHECK bool peering_write_authority(struct peering *peer, const char *name);
 
@@ -172,13 +169,14 @@ enum peering_reload {
     PEERING_NOT_RUNNING,
     PEERING_REFUSED, /* by the check of the files, or by the bridge; reported */
 };
-MUST_CHECK enum peering_reload peering_reload(const struct peering *peer);
+
+/* Check the files, and reload the bridge unless --files-only is given. */
+MUST_CHECK enum peering_reload peering_apply(const struct peering *peer);
+
+/* A line that says when the change takes effect; empty if it has. */
+const char *peering_effect_text(const struct peering *peer, enum peering_reload result);
 
 /* ---- ctl_peer_verbs.c, ctl_peer_accept.c, ctl_peer_update.c ---- */
-
-#define PEERING_NOT_RUNNING_TEXT                                                                   \
-    "The bridge does not answer. The change takes effect when it is started or reloaded.\n"
-#define PEERING_FILES_ONLY_TEXT "The files take effect when the bridge is started or reloaded.\n"
 
 /* Whether the configuration has a link with this name or federation. */
 bool peering_is_partner(const struct peering *peer, const char *name);
@@ -190,9 +188,6 @@ MUST_CHECK bool peering_check_new(struct peering *peer, const char *name);
 struct ctl_path peering_card_path(const struct peering *peer, const char *kind);
 
 void peering_print_addresses(const json_t *card);
-
-/* Check the files, and reload the bridge unless --files-only is given. */
-MUST_CHECK enum peering_reload peering_apply(const struct peering *peer);
 
 /* Each verb returns the exit code. */
 int peering_invite(struct peering *peer);

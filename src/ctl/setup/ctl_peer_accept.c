@@ -199,7 +199,7 @@ report_accepted(const struct peering *peer, const char *code, const char *reply)
         ctl_print_json(json_pack("{s:b,s:s,s:s?,s:s,s:s,s:O}", "ok", 1, "peer", name, "file", reply,
             "code", code, "state", state, "kept", peer->kept));
     } else if (link == NULL) {
-        (void)fputs(peer->files_only ? PEERING_FILES_ONLY_TEXT : PEERING_NOT_RUNNING_TEXT, stdout);
+        (void)fputs(peering_effect_text(peer, PEERING_NOT_RUNNING), stdout);
     } else if (reply == NULL) {
         (void)printf("Link %s is %s%s", name, state, is_up ? "." : ": ");
         ctl_print_text(is_up ? ""
@@ -244,7 +244,7 @@ peering_accept(struct peering *peer)
     const struct ctl_path reply = peering_card_path(peer, "reply");
     if ((!is_reply(peer) && !peering_write_json(peer, reply.text, peer->own)) ||
         (!is_repeat && !write_partner(peer, name)) || peering_apply(peer) == PEERING_REFUSED) {
-        peering_undo(peer);
+        ctl_changes_undo(&peer->changes);
         return APP_FAILED;
     }
     (void)unlink(peering_path(peer, name, PEERING_PENDING).text);

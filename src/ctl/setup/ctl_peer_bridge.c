@@ -43,7 +43,7 @@ peering_get(const struct peering *peer, const char *path, const char *key, bool 
 }
 
 enum peering_reload
-peering_reload(const struct peering *peer)
+peering_apply(const struct peering *peer)
 {
     struct ctl_local local;
     struct config_bridge *changed = peering_load_config(peer);
@@ -51,7 +51,7 @@ peering_reload(const struct peering *peer)
         return PEERING_REFUSED;
     }
     config_bridge_free(changed);
-    if (!ctl_local_init(&local, peer->ctl, &peer->config->admin) ||
+    if (peer->files_only || !ctl_local_init(&local, peer->ctl, &peer->config->admin) ||
         (peer->ctl->admin == NULL && ctl_socket_try_connect(&peer->config->admin.listen) != NULL)) {
         return PEERING_NOT_RUNNING;
     }
@@ -82,4 +82,15 @@ peering_reload(const struct peering *peer)
     }
     json_decref(answer);
     return applied ? PEERING_RELOADED : PEERING_REFUSED;
+}
+
+const char *
+peering_effect_text(const struct peering *peer, enum peering_reload result)
+{
+    if (result == PEERING_RELOADED) {
+        return "";
+    }
+    return peer->files_only ? "The files take effect when the bridge is started or reloaded.\n"
+                            : "The bridge does not answer. The change takes effect when it is "
+                              "started or reloaded.\n";
 }

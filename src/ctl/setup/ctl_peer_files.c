@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_peer_files.c - a partner's files in peers_dir: NAME.yaml, and NAME.d with its authority and policy. None is secret. */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,7 +10,6 @@
 #include "ctl/setup/ctl_peer.h"
 #include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
-#include "host/tls/tls_issue.h"
 
 struct ctl_path
 peering_path(const struct peering *peer, const char *name, const char *suffix)
@@ -21,21 +19,20 @@ peering_path(const struct peering *peer, const char *name, const char *suffix)
 
 /* Root gives what it makes to the owner of bridge.yaml. */
 static bool
-finish(const struct peering *peer, bool is_made, const char *path)
+set_owner(const struct peering *peer, const char *path)
 {
     struct stat config;
-    if (is_made && (geteuid() != 0 || (stat(peer->config_file, &config) == 0 &&
-                                          lchown(path, config.st_uid, config.st_gid) == 0))) {
-        return true;
-    }
-    return peering_fail(peer, "cannot write '%s': %s", path, strerror(errno));
+    return geteuid() != 0 ||
+           (stat(peer->config_file, &config) == 0 &&
+               lchown(path, config.st_uid, config.st_gid) == 0) ||
+           ctl_fail_path(peer->ctl, "write", path);
 }
 
 bool
 peering_make_folder(const struct peering *peer, const char *path)
 {
     return access(path, F_OK) == 0 ||
-           finish(peer, mkdir(path, 0755) == 0 && chmod(path, 0755) == 0, path);
+           (ctl_changes_make_folder(&peer->changes, path, 0755) && set_owner(peer, path));
 }
 
 bool
@@ -74,23 +71,12 @@ peering_string(const struct buf *text)
 bool
 peering_replace_file(struct peering *peer, const char *path, const json_t *text, mode_t mode)
 {
-    struct reason reason;
     struct stat status;
-    const struct tls_issue_copy copy = tls_issue_next_copy(path);
-    bool exists = lstat(path, &status) == 0;
-    if (exists && !S_ISREG(status.st_mode)) {
+    if (lstat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
         return peering_fail(peer, "cannot write '%s': not a regular file", path);
     }
-    if (!tls_issue_keep_copy(path, &reason)) {
-        return peering_fail(peer, "%s", reason.text);
-    }
-    if (json_object_get(peer->undo, path) == NULL) {
-        (void)json_object_set_new_nocheck(
-            peer->undo, path, json_string_nocheck(exists ? copy.text : ""));
-    }
-    return (text == NULL ? unlink(path) == 0 || errno == ENOENT
-                         : whole_file_write(path, peering_span(text), mode, true)) ||
-           peering_fail(peer, "cannot write '%s': %s", path, strerror(errno));
+    return text == NULL ? ctl_changes_remove(&peer->changes, path)
+                        : ctl_changes_write(&peer->changes, path, peering_span(text), mode, true);
 }
 
 bool
@@ -105,22 +91,10 @@ peering_write_text(struct peering *peer, const char *path, const char *like)
     json_t *after = peering_string(&peer->text);
     mode_t mode = stat(like, &status) == 0 ? status.st_mode & 0777 : 0644;
     bool done = json_equal(before, after) ||
-                (peering_replace_file(peer, path, after, mode) && finish(peer, true, path));
+                (peering_replace_file(peer, path, after, mode) && set_owner(peer, path));
     json_decref(before);
     json_decref(after);
     return done;
-}
-
-void
-peering_undo(struct peering *peer)
-{
-    const char *path = NULL;
-    json_t *copy = NULL;
-    json_object_foreach(peer->undo, path, copy)
-    {
-        (void)(json_string_length(copy) == 0 ? unlink(path)
-                                             : rename(json_string_value(copy), path));
-    }
 }
 
 bool
@@ -128,7 +102,7 @@ peering_write_json(struct peering *peer, const char *path, const json_t *json)
 {
     char *text = json_dumps(json, JSON_INDENT(2));
     if (text == NULL) {
-        return finish(peer, false, path);
+        return ctl_fail_path(peer->ctl, "write", path);
     }
     buf_reset(&peer->text);
     buf_add_text(&peer->text, text);
@@ -251,7 +225,7 @@ peering_write_authority(struct peering *peer, const char *name)
         json_is_true(json_object_get(peer->far, "keep_authorities"))) {
         json_t *present = peering_read_text(peer, path.text);
         if (present == NULL) {
-            return peering_fail(peer, "cannot read '%s': %s", path.text, strerror(errno));
+            return ctl_fail_path(peer->ctl, "read", path.text);
         }
         if (memmem(json_string_value(present), json_string_length(present), peer->text.data,
                 peer->text.size) != NULL) {

@@ -62,7 +62,7 @@ peering_update(struct peering *peer)
     }
     if (!done || !peering_write_json(peer, peering_card_path(peer, "update").text, peer->own) ||
         (is_opened && peering_apply(peer) == PEERING_REFUSED)) {
-        peering_undo(peer);
+        ctl_changes_undo(&peer->changes);
         return APP_FAILED;
     }
     const struct ctl_path file = peering_card_path(peer, "update");
@@ -218,7 +218,7 @@ peering_accept_update(struct peering *peer)
             peering_write_json(peer, peering_path(peer, name, PEERING_RECORD).text, peer->record));
     enum peering_reload result = is_written ? peering_apply(peer) : PEERING_REFUSED;
     if (result == PEERING_REFUSED) {
-        peering_undo(peer);
+        ctl_changes_undo(&peer->changes);
         return APP_FAILED;
     }
     if (peer->ctl->json) {
@@ -226,10 +226,7 @@ peering_accept_update(struct peering *peer)
             "{s:b,s:s,s:b}", "ok", 1, "peer", name, "in_effect", result == PEERING_RELOADED));
     } else {
         peering_print_addresses(peer->far);
-        (void)printf("%s is updated.\n%s", name,
-            result == PEERING_RELOADED ? ""
-            : peer->files_only         ? PEERING_FILES_ONLY_TEXT
-                                       : PEERING_NOT_RUNNING_TEXT);
+        (void)printf("%s is updated.\n%s", name, peering_effect_text(peer, result));
     }
     return result == PEERING_RELOADED || peer->files_only ? APP_OK : APP_DIFFERENT;
 }

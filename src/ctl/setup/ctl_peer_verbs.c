@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_peer_verbs.c - invite, list, remove, and what the verbs share. A link's file stays only if the bridge can use the result. */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,7 +11,6 @@
 #include "ctl/common/ctl_table.h"
 #include "ctl/setup/ctl_peer.h"
 #include "ctl/show/ctl_view.h"
-#include "host/tls/tls_issue.h"
 
 static bool
 exists(const struct peering *peer, const char *name, const char *suffix)
@@ -51,18 +49,6 @@ peering_check_new(struct peering *peer, const char *name)
         }
     }
     return peering_check_room(peer);
-}
-
-enum peering_reload
-peering_apply(const struct peering *peer)
-{
-    if (!peer->files_only) {
-        return peering_reload(peer);
-    }
-    struct config_bridge *changed = peering_load_config(peer);
-    enum peering_reload result = changed == NULL ? PEERING_REFUSED : PEERING_NOT_RUNNING;
-    config_bridge_free(changed);
-    return result;
 }
 
 struct ctl_path
@@ -115,7 +101,7 @@ peering_invite(struct peering *peer)
     peering_load_partner(peer, name);
     if (!make_invitation(peer, name, is_partner) ||
         !peering_write_json(peer, peering_card_path(peer, "invitation").text, peer->own)) {
-        peering_undo(peer);
+        ctl_changes_undo(&peer->changes);
         return APP_FAILED;
     }
     const struct ctl_path file = peering_card_path(peer, "invitation");
@@ -216,21 +202,11 @@ remove_link(const struct peering *peer, const struct config_link *link)
             link->name, file);
         return PEERING_REFUSED;
     }
-    if (!peering_make_folders(peer, link->name)) {
-        return PEERING_REFUSED;
-    }
-    struct reason reason;
-    if (!tls_issue_keep_copy(aside.text, &reason)) {
-        (void)ctl_fail(peer->ctl, "%s", reason.text);
-        return PEERING_REFUSED;
-    }
-    if (rename(file, aside.text) != 0) {
-        (void)ctl_fail(peer->ctl, "cannot move '%s': %s", file, strerror(errno));
-        return PEERING_REFUSED;
-    }
-    enum peering_reload result = peering_apply(peer);
-    if (result == PEERING_REFUSED && rename(aside.text, file) != 0) {
-        (void)ctl_fail(peer->ctl, "cannot move '%s' back: %s", aside.text, strerror(errno));
+    bool is_moved = peering_make_folders(peer, link->name) &&
+                    ctl_changes_move(&peer->changes, file, aside.text);
+    enum peering_reload result = is_moved ? peering_apply(peer) : PEERING_REFUSED;
+    if (result == PEERING_REFUSED) {
+        ctl_changes_undo(&peer->changes);
     }
     return result;
 }
@@ -285,9 +261,7 @@ peering_remove(struct peering *peer)
         json_pack("{s:b,s:s,s:b}", "ok", 1, "peer", name, "in_effect", result == PEERING_RELOADED);
     if (!peer->ctl->json) {
         (void)printf("%s is removed. Its files are kept in %s.\n%s", name, folder.text,
-            result == PEERING_RELOADED ? ""
-            : peer->files_only         ? PEERING_FILES_ONLY_TEXT
-                                       : PEERING_NOT_RUNNING_TEXT);
+            peering_effect_text(peer, result));
     }
     struct ctl_local local;
     const struct ctl_block block = { .verb = "disable",

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_restore.c - `mpregctl restore`: all files are compared first, and the changes stay only if the bridge can use the result. */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -120,10 +119,12 @@ prepare(struct restore *restore)
             "Restore them on its host; a new host needs --address",
             reason_escape(span_from_text(restore->sibling)).text, peer->config_file);
     }
-    /* Whatever the umask: the service is another user. */
-    if ((mkdir(folder.text, 0755) == 0 && chmod(folder.text, 0755) != 0) ||
-        realpath(folder.text[0] == '\0' ? "." : folder.text, restore->folder.text) == NULL) {
-        return peering_fail(peer, "cannot make the folder '%s': %s", folder.text, strerror(errno));
+    const char *path = folder.text[0] == '\0' ? "." : folder.text;
+    if (!ctl_changes_make_folder(&peer->changes, path, 0755)) {
+        return false;
+    }
+    if (realpath(path, restore->folder.text) == NULL) {
+        return ctl_fail_path(peer->ctl, "make the folder", path);
     }
     return bundle_move(peer, &restore->bundle, restore->folder.text, &restore->state_dir);
 }
@@ -281,7 +282,7 @@ set_permissions(const struct peering *peer, const char *path, const json_t *file
     int descriptor = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     bool done = (descriptor >= 0 && (fchown(descriptor, uid, gid) == 0 || geteuid() != 0) &&
                     fchmod(descriptor, (mode_t)ctl_integer(file, "mode") & ACCESSPERMS) == 0) ||
-                peering_fail(peer, "cannot set the permissions of '%s': %s", path, strerror(errno));
+                ctl_fail_path(peer->ctl, "set the permissions of", path);
     if (descriptor >= 0) {
         (void)close(descriptor);
     }
@@ -298,14 +299,20 @@ write_files(struct restore *restore)
         const json_t *text = json_object_get(restore->bundle.texts, name);
         const struct ctl_path path = path_of(restore, name);
         bool done = file != NULL && text == NULL
-                        ? mkdir(path.text, 0700) == 0 || errno == EEXIST ||
-                              peering_fail(peer, "cannot make the folder '%s': %s", path.text,
-                                  strerror(errno))
+                        ? ctl_changes_make_folder(&peer->changes, path.text, 0700)
                         : peering_replace_file(peer, path.text, text, 0600);
         if (!done || (file != NULL && !set_permissions(peer, path.text, file, true))) {
             return false;
         }
     }
+    return true;
+}
+
+/* This cannot be undone, so it follows the check of the result. */
+static bool
+set_unchanged_permissions(const struct restore *restore)
+{
+    const struct peering *peer = restore->peer;
     CTL_EACH (name, restore->unchanged) {
         struct stat status;
         const struct ctl_path path = path_of(restore, json_string_value(name));
@@ -317,18 +324,6 @@ write_files(struct restore *restore)
         }
     }
     return true;
-}
-
-static void
-undo(struct restore *restore)
-{
-    peering_undo(restore->peer);
-    for (size_t i = json_array_size(restore->changes); i > 0; i--) {
-        const char *name = json_string_value(json_array_get(restore->changes, i - 1));
-        if (json_object_get(restore->bundle.texts, name) == NULL) {
-            (void)rmdir(path_of(restore, name).text); /* a new folder */
-        }
-    }
 }
 
 /* A sibling issues its own certificate, at first and after the root has changed. Without an authority it writes a request. */
@@ -376,7 +371,7 @@ write_record(const struct restore *restore)
             "address", peer->host, "seed", peer->seed, "files", restore->digests);
     char *text = json_dumps(record, JSON_INDENT(2));
     bool done = (text != NULL && whole_file_write(path.text, span_from_text(text), 0600, true)) ||
-                peering_fail(peer, "cannot write '%s': %s", path.text, strerror(errno));
+                ctl_fail_path(peer->ctl, "write", path.text);
     free(text);
     json_decref(record);
     return done;
@@ -399,6 +394,21 @@ clear_histories(const struct restore *restore)
         }
     }
     json_decref(names);
+}
+
+static bool
+finish(const struct restore *restore)
+{
+    bool is_backup = restore->sibling[0] == '\0';
+    if (is_backup) {
+        clear_histories(restore);
+    }
+    if ((is_backup || write_record(restore)) && set_unchanged_permissions(restore)) {
+        return true;
+    }
+    (void)fprintf(stderr, "%s: the files are restored; correct that error and repeat the command\n",
+        restore->peer->ctl->program);
+    return false;
 }
 
 static void
@@ -437,10 +447,7 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
     }
     if (restore->is_update) {
         print_update(restore, links);
-        (void)fputs(reload == PEERING_RELOADED ? ""
-                    : peer->files_only         ? PEERING_FILES_ONLY_TEXT
-                                               : PEERING_NOT_RUNNING_TEXT,
-            stdout);
+        (void)fputs(peering_effect_text(peer, reload), stdout);
         return;
     }
     (void)printf("Blocks brought: %s\nBlocks lost here: %s\nBlocks and removals of partners after "
@@ -500,11 +507,8 @@ bundle_restore(struct peering *peer)
                                  : restore.is_update  ? peering_apply(peer)
                                                       : PEERING_NOT_RUNNING;
     if (reload == PEERING_REFUSED) {
-        undo(&restore);
-    } else if (restore.sibling[0] == '\0') {
-        clear_histories(&restore);
-        code = report(&restore, reload);
-    } else if (write_record(&restore)) {
+        ctl_changes_undo(&peer->changes);
+    } else if (finish(&restore)) {
         code = report(&restore, reload);
     }
     if (restore.lock >= 0) {

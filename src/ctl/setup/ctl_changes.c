@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_changes.c - each change is logged, so that a rename or a removal undoes it. */
+#include "ctl/setup/ctl_changes.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "host/system/whole_file.h"
+#include "host/tls/tls_issue.h"
+
+bool
+ctl_fail_path(struct ctl *ctl, const char *action, const char *path)
+{
+    (void)ctl_fail(ctl, "cannot %s '%s': %s", action, path, strerror(errno));
+    return false;
+}
+
+/* Paths need not be UTF-8. */
+static void
+log_change(const struct ctl_changes *changes, const char *path, const char *old)
+{
+    (void)json_array_append_new(
+        changes->log, json_pack("{s:o,s:o*}", "path", json_string_nocheck(path), "old",
+                          json_string_nocheck(old)));
+}
+
+static bool
+keep_copy(const struct ctl_changes *changes, const char *path)
+{
+    struct reason reason;
+    struct stat status;
+    const struct tls_issue_copy copy = tls_issue_next_copy(path);
+    bool exists = lstat(path, &status) == 0;
+    if (!tls_issue_keep_copy(path, &reason)) {
+        (void)ctl_fail(changes->ctl, "%s", reason.text);
+        return false;
+    }
+    log_change(changes, path, exists ? copy.text : NULL);
+    return true;
+}
+
+bool
+ctl_changes_make_folder(const struct ctl_changes *changes, const char *path, mode_t mode)
+{
+    if (mkdir(path, mode) != 0) {
+        return errno == EEXIST || ctl_fail_path(changes->ctl, "make the folder", path);
+    }
+    log_change(changes, path, NULL);
+    return chmod(path, mode) == 0 || ctl_fail_path(changes->ctl, "make the folder", path);
+}
+
+bool
+ctl_changes_write(const struct ctl_changes *changes, const char *path, struct span text,
+    mode_t mode, bool replace)
+{
+    return keep_copy(changes, path) && (whole_file_write(path, text, mode, replace) ||
+                                           ctl_fail_path(changes->ctl, "write", path));
+}
+
+bool
+ctl_changes_remove(const struct ctl_changes *changes, const char *path)
+{
+    return keep_copy(changes, path) &&
+           (unlink(path) == 0 || errno == ENOENT || ctl_fail_path(changes->ctl, "remove", path));
+}
+
+bool
+ctl_changes_move(const struct ctl_changes *changes, const char *from, const char *to)
+{
+    if (!keep_copy(changes, to)) {
+        return false;
+    }
+    if (rename(from, to) != 0) {
+        return ctl_fail_path(changes->ctl, "move", from);
+    }
+    log_change(changes, from, to);
+    return true;
+}
+
+void
+ctl_changes_undo(const struct ctl_changes *changes)
+{
+    for (size_t i = json_array_size(changes->log); i > 0; i--) {
+        const json_t *change = json_array_get(changes->log, i - 1);
+        const char *path = ctl_text(change, "path");
+        const char *old = ctl_text(change, "old");
+        if (old[0] == '\0') {
+            (void)remove(path);
+        } else if (rename(old, path) != 0) {
+            /* Earlier steps would remove or overwrite `old`. */
+            (void)ctl_fail(changes->ctl, "cannot move '%s' back: %s", old, strerror(errno));
+            return;
+        }
+    }
+}
