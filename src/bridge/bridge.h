@@ -123,8 +123,9 @@ struct bridge_link_stats {
     struct span far_bridge;      /* empty until greeted */
     struct span last_far_bridge; /* it stays when the connection ends */
     enum link_state state;
-    bool dials; /* we dial; else the far side does */
-    bool spare; /* a member of a group that is down, and that nobody needs to be told of */
+    bool dials;      /* we dial; else the far side does */
+    bool spare;      /* a member of a group that is down, and that nobody needs to be told of */
+    bool group_down; /* this is the first link of a group, and no member has a connection */
     const struct link_session_stats *session;
     uint64_t exported;      /* announced or about to be */
     uint64_t export_denied; /* functions of our cluster that policy keeps in */

@@ -92,6 +92,8 @@ bridge_link_stats(const struct bridge *bridge, uint32_t link)
     struct bridge_link_stats stats = port->stats;
     stats.index = link;
     stats.spare = is_spare(bridge, link);
+    stats.group_down =
+        bridge->links[link].group != 0 && !stats.spare && !link_session_is_greeted(&port->session);
     stats.name = port->session.config.name;
     stats.federation = port->session.config.federation;
     stats.last_far_bridge = port->session.last_bridge;

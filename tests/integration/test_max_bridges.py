@@ -55,6 +55,21 @@ class MaxBridges(PartnersCase):
         self.assertIn("up with eu-2", ctl("events", "--link", "eu"))
         self.assertIn("link eu is up, functions imported: 1", ctl("link", "enable", "eu"))
 
+    def test_a_link_that_is_down_has_the_availability_of_its_best_member(self):
+        hub = self.hub(self.link("eu", max_bridges=2))
+        first = self.partner("eu-1")
+        first.await_link("us")
+        second = self.partner("eu-2")
+        hub.await_link("eu~2")
+        first.stop()
+
+        def availability(name):
+            return hub.link(name)["health"]["availability"]["24h"]
+        await_that("the second member has been up for longer", lambda: availability("eu~2") > 2 * availability("eu"))
+        second.stop()
+        await_that("the first member reports the outage", lambda: not hub.link("eu")["spare"])
+        self.assertGreaterEqual(availability("eu"), availability("eu~2"))
+
     def test_each_bridge_is_held_once_whatever_leads_to_it(self):
         """eu-1 has two addresses, and eu-3 also dials."""
         ports = {name: free_port() for name in ("eu-1", "eu-2", "eu-3")}

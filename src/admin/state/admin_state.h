@@ -40,7 +40,10 @@ struct admin_usage_scrape {
 bool admin_state_add_usage_metrics(
     struct buf *out, const struct admin_bridge *admin, struct admin_usage_scrape *scrape);
 
-/* link_health_availability_ppm(), including what earlier processes stored. Time without a process does not count. */
+/*
+ * link_health_availability_ppm(), including what earlier processes stored. Time without a process does not count. A group that is
+ * down has the value of its best member, since its first link may have been unused.
+ */
 uint32_t admin_state_availability_ppm(const struct admin_bridge *admin,
     const struct bridge_link_stats *link, enum link_window window, struct instant now);
 

@@ -117,8 +117,8 @@ stored_history_restore(struct admin_state *state, struct now now)
     state->saved_history = state->admin->history.due;
 }
 
-uint32_t
-admin_state_availability_ppm(const struct admin_bridge *admin, const struct bridge_link_stats *link,
+static uint32_t
+own_availability_ppm(const struct admin_bridge *admin, const struct bridge_link_stats *link,
     enum link_window window, struct instant now)
 {
     const struct admin_subject *subject = &admin->history.links[link->index];
@@ -143,4 +143,20 @@ admin_state_availability_ppm(const struct admin_bridge *admin, const struct brid
     }
     return known_ms == 0 ? 0
                          : (uint32_t)((up_ms < known_ms ? up_ms : known_ms) * 1000000 / known_ms);
+}
+
+uint32_t
+admin_state_availability_ppm(const struct admin_bridge *admin, const struct bridge_link_stats *link,
+    enum link_window window, struct instant now)
+{
+    uint32_t best = own_availability_ppm(admin, link, window, now);
+    for (uint32_t i = 0; link->group_down && i < bridge_link_count(admin->bridge); i++) {
+        if (bridge_link_stands_for(admin->bridge, link->index, i) &&
+            bridge_link_is_there(admin->bridge, i)) {
+            const struct bridge_link_stats member = bridge_link_stats(admin->bridge, i);
+            uint32_t ppm = own_availability_ppm(admin, &member, window, now);
+            best = ppm > best ? ppm : best;
+        }
+    }
+    return best;
 }
