@@ -155,7 +155,10 @@ class UpdatesOnHosts(HostsCase):
         self.assertIn("takes no FILE", self.eu.ctl("cert show --all eu-1.pem", 64))
         self.issue_new()
         self.assertIn("bridge us-1 still uses another authority", self.update("--authority authority/ca.pem", code=1))
+        second.kill()
+        self.assertIn("sibling eu-2 cannot be asked", self.update("--authority authority/ca.pem", code=1))
         self.assertEqual(self.eu.read("peers/us.d/ca.pem"), second.read("peers/us.d/ca.pem"))
+        self.update("--authority authority/ca.pem", "--force")
 
     def test_a_session_that_cannot_move_is_no_refusal(self):
         self.us.append("bridge.yaml", "resume_window: 0s\n")

@@ -1,11 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """backup --sibling and restore: a second bridge, and the changes that follow it."""
+import ctypes
 import os
 import shutil
 import subprocess
+import unittest
 
 from authority import Authority
 from hosts import HostsCase, absent_node
+from world import Bridge
+
+PR_CAPBSET_DROP, CAP_DAC_OVERRIDE, CAP_DAC_READ_SEARCH = 24, 1, 2
 
 
 class SecondBridge(HostsCase):
@@ -60,6 +65,21 @@ class SecondBridge(HostsCase):
         self.assertIn("10Mbit", second.read("peers/eu.yaml.~2~"))
         self.assertIn("newer files", second.ctl("restore ../with-eu", 1))
         self.assertFalse(os.path.exists(second.path("peers/eu.yaml")))
+
+    @unittest.skipUnless(os.geteuid() == 0, "mpregctl must be able to read a file that the bridge cannot")
+    def test_an_update_repairs_permissions_before_it_reloads(self):
+        def obey_permissions():
+            for capability in (CAP_DAC_OVERRIDE, CAP_DAC_READ_SEARCH):
+                assert ctypes.CDLL(None).prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) == 0
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(eu, us)
+        second = self.second_bridge(us)
+        Bridge.start(second, preexec_fn=obey_permissions)
+        eu.await_far("us-1", "us-2")
+        os.chmod(second.path("peers/eu.yaml"), 0)
+        self.assertIn("Permission denied", second.ctl("reload", 1))
+        self.carry(us)
+        self.assertEqual(second.files()["peers/eu.yaml"], us.files()["peers/eu.yaml"])
 
     def test_a_partner_removed_at_the_sibling_does_not_return(self):
         us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_changes.c - each change is logged, so that a rename or a removal undoes it. */
+/* ctl_changes.c - each change is logged, with what is needed to undo it. */
 #include "ctl/setup/ctl_changes.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -81,6 +82,28 @@ ctl_changes_move(const struct ctl_changes *changes, const char *from, const char
     return true;
 }
 
+bool
+ctl_changes_set_permissions(
+    const struct ctl_changes *changes, const char *path, uid_t user, gid_t group, mode_t mode)
+{
+    struct stat old;
+    int descriptor = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    bool is_open = descriptor >= 0 && fstat(descriptor, &old) == 0;
+    if (is_open) {
+        (void)json_array_append_new(
+            changes->log, json_pack("{s:o,s:I,s:I,s:I}", "path", json_string_nocheck(path), "user",
+                              (json_int_t)old.st_uid, "group", (json_int_t)old.st_gid, "mode",
+                              (json_int_t)(old.st_mode & ALLPERMS)));
+    }
+    bool done = (is_open && (fchown(descriptor, user, group) == 0 || geteuid() != 0) &&
+                    fchmod(descriptor, mode) == 0) ||
+                ctl_fail_path(changes->ctl, "set the permissions of", path);
+    if (descriptor >= 0) {
+        (void)close(descriptor);
+    }
+    return done;
+}
+
 void
 ctl_changes_undo(const struct ctl_changes *changes)
 {
@@ -88,7 +111,11 @@ ctl_changes_undo(const struct ctl_changes *changes)
         const json_t *change = json_array_get(changes->log, i - 1);
         const char *path = ctl_text(change, "path");
         const char *old = ctl_text(change, "old");
-        if (old[0] == '\0') {
+        if (json_object_get(change, "mode") != NULL) {
+            const struct ctl_changes unlogged = { .ctl = changes->ctl };
+            (void)ctl_changes_set_permissions(&unlogged, path, (uid_t)ctl_integer(change, "user"),
+                (gid_t)ctl_integer(change, "group"), (mode_t)ctl_integer(change, "mode"));
+        } else if (old[0] == '\0') {
             (void)remove(path);
         } else if (rename(old, path) != 0) {
             /* Earlier steps would remove or overwrite `old`. */

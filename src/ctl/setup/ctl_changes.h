@@ -9,7 +9,10 @@
 
 struct ctl_changes {
     struct ctl *ctl;
-    /* [{path, old}]. The file `old` has the earlier contents; a new `path` has none. NULL: changes are not logged. */
+    /*
+     * Each item has `path`, and either its earlier `user`, `group` and `mode`, or the file `old` with its earlier contents. A new
+     * path has neither. NULL: changes are not logged.
+     */
     json_t *log;
 };
 
@@ -26,6 +29,10 @@ MUST_CHECK bool ctl_changes_write(const struct ctl_changes *changes, const char 
 MUST_CHECK bool ctl_changes_remove(const struct ctl_changes *changes, const char *path);
 MUST_CHECK bool ctl_changes_move(
     const struct ctl_changes *changes, const char *from, const char *to);
+
+/* A symbolic link is an error. Unless the caller is root, an owner that cannot be set is no error. */
+bool ctl_changes_set_permissions(
+    const struct ctl_changes *changes, const char *path, uid_t user, gid_t group, mode_t mode);
 
 /* Undo all changes, the last one first. Failures are reported. */
 void ctl_changes_undo(const struct ctl_changes *changes);

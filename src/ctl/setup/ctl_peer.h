@@ -158,8 +158,8 @@ MUST_CHECK bool peering_write_accept(struct peering *peer, const struct config_l
 MUST_CHECK struct config_bridge *peering_load_config(const struct peering *peer);
 
 /*
- * A member of the running bridge's answer; `from_all` joins the lists of the siblings that answer. NULL, and nothing is reported:
- * the bridge does not answer, or --files-only is given.
+ * A member of the running bridge's answer; `from_all` adds the siblings' lists, and an item with `bridge` and `error` for each
+ * sibling that cannot be asked. NULL, and nothing is reported: the bridge does not answer, or --files-only is given.
  */
 MUST_CHECK json_t *peering_get(
     const struct peering *peer, const char *path, const char *key, bool from_all);

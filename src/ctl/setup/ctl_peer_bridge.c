@@ -36,6 +36,11 @@ peering_get(const struct peering *peer, const char *path, const char *key, bool 
     local.ctl.bridges = is_ours && from_all ? ctl_siblings_list(&local.ctl) : NULL;
     json_t *answer = is_ours ? ctl_gather(&local.ctl, path, NULL) : NULL;
     json_t *member = json_incref(json_object_get(answer, key));
+    CTL_EACH (bridge, local.ctl.bridges) {
+        if (json_object_get(bridge, "error") != NULL) {
+            (void)json_array_append_new(member, json_deep_copy(bridge));
+        }
+    }
     json_decref(local.ctl.bridges);
     json_decref(answer);
     json_decref(status);

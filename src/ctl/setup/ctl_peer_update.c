@@ -140,9 +140,14 @@ check_connected(struct peering *peer, const char *name)
     (void)unlink(path.text);
     json_t *bridges = peering_get(peer, "/v1/certificates", "far_bridges", true);
     CTL_EACH (bridge, bridges) {
-        if (done && strcmp(ctl_text(bridge, "link"), name) == 0 &&
-            (strcmp(ctl_text(bridge, "serial"), authority.serial) != 0 ||
-                strcmp(ctl_text(bridge, "authority"), authority.subject) != 0)) {
+        if (done && json_object_get(bridge, "error") != NULL) {
+            done = peering_fail(peer,
+                "nothing was changed: sibling %s cannot be asked which authority its connections "
+                "use (see mpregctl cert show --all); --force accepts without that check",
+                reason_escape(span_from_text(ctl_text(bridge, "bridge"))).text);
+        } else if (done && strcmp(ctl_text(bridge, "link"), name) == 0 &&
+                   (strcmp(ctl_text(bridge, "serial"), authority.serial) != 0 ||
+                       strcmp(ctl_text(bridge, "authority"), authority.subject) != 0)) {
             done = peering_fail(peer,
                 "nothing was changed: bridge %s still uses another authority (see mpregctl cert "
                 "show --all); --force cuts it off",

@@ -279,14 +279,8 @@ set_permissions(const struct peering *peer, const char *path, const json_t *file
             "%s: warning: this host lacks the user or group of %s; root takes its place\n",
             peer->ctl->program, path);
     }
-    int descriptor = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    bool done = (descriptor >= 0 && (fchown(descriptor, uid, gid) == 0 || geteuid() != 0) &&
-                    fchmod(descriptor, (mode_t)ctl_integer(file, "mode") & ACCESSPERMS) == 0) ||
-                ctl_fail_path(peer->ctl, "set the permissions of", path);
-    if (descriptor >= 0) {
-        (void)close(descriptor);
-    }
-    return done;
+    return ctl_changes_set_permissions(
+        &peer->changes, path, uid, gid, (mode_t)ctl_integer(file, "mode") & ACCESSPERMS);
 }
 
 static bool
@@ -305,14 +299,6 @@ write_files(struct restore *restore)
             return false;
         }
     }
-    return true;
-}
-
-/* This cannot be undone, so it follows the check of the result. */
-static bool
-set_unchanged_permissions(const struct restore *restore)
-{
-    const struct peering *peer = restore->peer;
     CTL_EACH (name, restore->unchanged) {
         struct stat status;
         const struct ctl_path path = path_of(restore, json_string_value(name));
@@ -399,11 +385,11 @@ clear_histories(const struct restore *restore)
 static bool
 finish(const struct restore *restore)
 {
-    bool is_backup = restore->sibling[0] == '\0';
-    if (is_backup) {
+    if (restore->sibling[0] == '\0') {
         clear_histories(restore);
+        return true;
     }
-    if ((is_backup || write_record(restore)) && set_unchanged_permissions(restore)) {
+    if (write_record(restore)) {
         return true;
     }
     (void)fprintf(stderr, "%s: the files are restored; correct that error and repeat the command\n",
