@@ -12,7 +12,7 @@
 #define KEEPS_SPARES true
 #endif
 
-/* A longer free list is the rest of a burst, and has left the cache. */
+/* A longer free list is left over from a burst, and its records are not in the CPU cache. */
 #define WARM_SPARES 64u
 
 struct pool_spare {

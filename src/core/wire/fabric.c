@@ -244,7 +244,7 @@ add_any_text(struct buf *buf, struct span key, struct span text)
     json_add_string(buf, text);
 }
 
-/* What is the same in each message is written in one piece: `key` is `,"name":`. One test of the room covers both. */
+/* Append a JSON member, with one check of the free space for key and text. `key` is the literal `,"name":`. */
 static ALWAYS_INLINE void
 add_text(struct json_writer *writer, struct span key, struct span text)
 {

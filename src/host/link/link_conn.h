@@ -178,7 +178,7 @@ struct link_conn {
     struct tls_identity identity;
     struct wall peer_expiry;
     bool is_outdated;         /* our certificate was renewed after the handshake began */
-    bool has_old_certificate; /* ours was renewed during the handshake */
+    bool has_old_certificate; /* that happened during the handshake, and is not yet reported */
     struct span arriving;     /* ciphertext that TLS has not taken yet; during a turn only */
     struct buf later;         /* the same, between two turns */
     struct buf in;            /* plaintext: less than one frame and one record between two turns */

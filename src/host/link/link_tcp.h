@@ -22,7 +22,7 @@ struct link_tcp {
 /* The socket is connected. The options only tune; the connection works without them. */
 void link_tcp_start(struct link_conn *conn);
 
-/* Before the socket is closed. The kernel would go on sending a large rest, which takes a slow path from the next connection. */
+/* Call before closing. A socket with a large backlog is reset, so that its data does not delay the next connection on a slow path. */
 void link_tcp_discard_backlog(const struct link_conn *conn);
 
 /* Bytes have arrived: call on_progress, unless that was done a moment ago. */

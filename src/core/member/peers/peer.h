@@ -109,7 +109,7 @@ struct peer_claim {
     enum fabric_kind fabric; /* ENVELOPE_FABRIC */
 };
 
-/* What the rest of the member knows about claim.url. A peer that is UP is judged by its own handshake and `rules` alone. */
+/* The member's knowledge of the node at claim.url. A peer that is UP is judged by its own handshake and `rules` alone. */
 struct peer_circumstances {
     const struct isolation_rules *rules;
     struct span own_url;
