@@ -363,6 +363,7 @@ compile_rule(
     rule->transit = source->transit;
     rule->merge = source->merge;
     rule->retries = source->retries;
+    rule->replies = source->replies;
     rule->uncompressed = source->uncompressed;
     rule->weight = source->has_weight ? source->weight : POLICY_WEIGHT_DEFAULT;
     return check_id(compiler, source->id) &&
@@ -441,7 +442,7 @@ compile_changes(
 static enum policy_result
 compile(const struct policy_source *source, struct policy *policy, struct policy_fault *fault)
 {
-    struct compiler compiler = { .arena = &policy->arena };
+    struct compiler compiler = { .arena = &policy->arena, .fault.subject = source->subject };
     bool done =
         copy_text(&compiler, source->name, &policy->name) &&
         compile_direction(&compiler, source, POLICY_EXPORT, &policy->rules[POLICY_EXPORT]) &&
@@ -461,6 +462,7 @@ compile(const struct policy_source *source, struct policy *policy, struct policy
         }
     }
     policy->import_limits = source->import_limits;
+    policy->subject = source->subject;
     policy->overlap = source->overlap;
     policy->report = source->report;
     policy->withdraw_max_percent = source->has_withdraw_max ? source->withdraw_max_percent : 100;
@@ -504,6 +506,18 @@ policy_create(const struct policy_source *source, struct mem *mem, struct policy
         return NULL;
     }
     CHECK(arena_used(&policy->arena) == size);
+    for (int subject = POLICY_TOPICS; subject < POLICY_SUBJECT_COUNT; subject++) {
+        const struct policy_source *section = source->sections[subject];
+        if (section == NULL) {
+            continue;
+        }
+        CHECK((int)section->subject == subject);
+        policy->sections[subject] = policy_create(section, mem, fault);
+        if (policy->sections[subject] == NULL) {
+            policy_unref(policy);
+            return NULL;
+        }
+    }
     return policy;
 }
 
@@ -534,9 +548,28 @@ policy_unref(struct policy *policy)
     if (policy->holders > 0) {
         return;
     }
+    for (int subject = POLICY_TOPICS; subject < POLICY_SUBJECT_COUNT; subject++) {
+        policy_unref(policy->sections[subject]);
+    }
     struct mem *mem = policy->arena.mem;
     arena_destroy(&policy->arena);
     mem_give(mem, policy, sizeof(*policy));
+}
+
+const struct policy *
+policy_section(const struct policy *policy, enum policy_subject subject)
+{
+    return policy == NULL || subject == POLICY_FUNCTIONS ? policy : policy->sections[subject];
+}
+
+const struct policy_source *
+policy_source_section(const struct policy_source *source, enum policy_subject subject)
+{
+    static const struct policy_source empty[] = { { .subject = POLICY_FUNCTIONS },
+        { .subject = POLICY_TOPICS }, { .subject = POLICY_SERVICES } };
+    const struct policy_source *section =
+        subject == POLICY_FUNCTIONS ? source : source->sections[subject];
+    return section == NULL ? &empty[subject] : section;
 }
 
 struct span
@@ -609,15 +642,32 @@ policy_period(const struct policy *policy, struct wall at)
 {
     struct policy_period period = { .from = POLICY_VALID_FROM_EVER,
         .until = POLICY_VALID_FOR_EVER };
-    for (uint32_t i = 0; i < policy->change_count; i++) {
-        struct wall change = policy->changes[i];
-        if (change.ns > at.ns && change.ns < period.until.ns) {
-            period.until = change;
-        } else if (change.ns <= at.ns && change.ns > period.from.ns) {
-            period.from = change;
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        const struct policy *section = policy_section(policy, subject);
+        for (uint32_t i = 0; section != NULL && i < section->change_count; i++) {
+            struct wall change = section->changes[i];
+            if (change.ns > at.ns && change.ns < period.until.ns) {
+                period.until = change;
+            } else if (change.ns <= at.ns && change.ns > period.from.ns) {
+                period.from = change;
+            }
         }
     }
     return period;
+}
+
+const char *
+policy_subject_name(enum policy_subject subject)
+{
+    static const char *const names[] = { "functions", "topics", "services" };
+    return names[subject];
+}
+
+const char *
+policy_subject_noun(enum policy_subject subject)
+{
+    static const char *const nouns[] = { "function", "topic", "service" };
+    return nouns[subject];
 }
 
 const char *

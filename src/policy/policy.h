@@ -22,6 +22,14 @@ enum policy_direction {
     POLICY_IMPORT,     /* from a link to our cluster */
 };
 
+/* What a set of rules is about. Topics and services each have a section, which is a policy of its own. */
+enum policy_subject {
+    POLICY_FUNCTIONS = 0,
+    POLICY_TOPICS,
+    POLICY_SERVICES, /* named `name.namespace` */
+};
+#define POLICY_SUBJECT_COUNT (POLICY_SERVICES + 1)
+
 enum policy_action {
     POLICY_REJECT = 0,
     POLICY_ACCEPT,
@@ -110,10 +118,14 @@ enum policy_overlap {
 #define POLICY_VALID_FROM_EVER ((struct wall){ .ns = INT64_MIN })
 #define POLICY_VALID_FOR_EVER  ((struct wall){ .ns = INT64_MAX })
 
-/* One rule as it was written. Empty texts and lists are absent keys. */
+/*
+ * One rule as it was written. Empty texts and lists are absent keys. In a section, `functions` and `set_function` hold the
+ * patterns and the template of the topic or service, and `limits.args_size` is the size of a publication.
+ */
 struct policy_rule_source {
     struct span id;
-    uint32_t line; /* place in the file, for errors; 0: none */
+    const char *file; /* with line and column, its place for messages; NULL: none */
+    uint32_t line;
     uint32_t column;
     struct text_list functions;    /* patterns, one of which must match; empty: any name */
     struct text_list function_ids; /* likewise */
@@ -141,9 +153,10 @@ struct policy_rule_source {
     struct policy_call_limits limits;
     /* Import, accept: how often a call goes over another link although it may have been executed; <= POLICY_RETRIES_MAX. */
     uint32_t retries;
-    bool uncompressed; /* accept: arguments and results cross the link without compression */
-    /* Rewrites of an accepted advertisement. */
-    struct span set_function;    /* template */
+    bool uncompressed;        /* accept: arguments and results cross the link without compression */
+    bool replies;             /* accept, topics: a publication may ask for replies */
+                              /* Rewrites of an accepted advertisement. */
+    struct span set_function; /* template */
     struct span set_function_id; /* template; may use captures of function_ids too */
     struct span set_scope;
     struct text_list add_tags;
@@ -164,6 +177,9 @@ struct policy_rule_source {
 
 struct policy_source {
     struct span name;
+    enum policy_subject subject;
+    const struct policy_source
+        *sections[POLICY_SUBJECT_COUNT];       /* NULL: none, as for POLICY_FUNCTIONS */
     const struct policy_rule_source *rules[2]; /* by enum policy_direction */
     uint32_t rule_count[2];
     struct policy_import_limits import_limits;
@@ -188,6 +204,7 @@ enum policy_result {
 
 struct policy_fault {
     enum policy_result result;
+    enum policy_subject subject;
     enum policy_direction direction;
     uint32_t rule;    /* index of the rule */
     struct span text; /* what was wrong: borrows from the source */
@@ -206,6 +223,12 @@ struct policy *policy_ref(struct policy *policy);
 /* One less; the last one frees it. NULL is allowed. */
 void policy_unref(struct policy *policy);
 uint32_t policy_holders(const struct policy *policy);
+
+/* Lives as long as `policy`. NULL: `policy` is NULL or has no such section. POLICY_FUNCTIONS gives the policy itself. */
+const struct policy *policy_section(const struct policy *policy, enum policy_subject subject);
+/* The same for a source, but a missing section is one without rules. */
+const struct policy_source *policy_source_section(
+    const struct policy_source *source, enum policy_subject subject);
 
 struct span policy_name(const struct policy *policy);
 uint32_t policy_rule_count(const struct policy *policy, enum policy_direction direction);
@@ -235,10 +258,13 @@ struct policy_period {
     struct wall until; /* not in it */
 };
 
-/* The longest such period that `at` lies in. Costs as much as there are times in the policy's `valid` keys. */
+/* The longest such period that `at` lies in, for the policy and its sections. Costs as much as they have times in `valid` keys. */
 struct policy_period policy_period(const struct policy *policy, struct wall at);
 
 #define POLICY_NO_RULE UINT32_MAX
+
+/* The rule id in the verdict on a topic that no policy can let pass. Its rule is POLICY_NO_RULE. */
+#define POLICY_RESERVED_ID "reserved"
 
 struct policy_verdict {
     enum policy_action action;
@@ -250,6 +276,7 @@ struct policy_verdict {
     struct advertisement out; /* POLICY_ACCEPT: rewritten; borrows from the input and the arena */
     uint32_t weight;          /* POLICY_ACCEPT: of the rule */
     bool uncompressed;        /* POLICY_ACCEPT: of the rule */
+    bool replies;             /* POLICY_ACCEPT: of the rule */
 };
 
 enum policy_evaluation {
@@ -262,15 +289,48 @@ enum policy_evaluation {
  * Judge one advertisement. When the function is renamed and no set_function_id is given, the id
  * becomes the new name, so that name and id stay 1:1 in the receiving cluster (cluster-protocol.md 4.2).
  * Tags under ADVERTISEMENT_TAG_RESERVED are dropped on export. `at` is the time that rules must be valid at.
+ * A section judges the name alone. A NULL policy denies.
  */
 MUST_CHECK enum policy_evaluation policy_evaluate(const struct policy *policy,
     enum policy_direction direction, const struct advertisement *advertisement, struct wall at,
     struct arena *arena, struct policy_verdict *verdict);
 
+struct policy_name_verdict {
+    enum policy_action action;
+    uint32_t rule; /* these three as in struct policy_verdict */
+    struct span rule_id;
+    struct span reason;
+    struct span name; /* POLICY_ACCEPT: after renaming; borrows from the input or the arena */
+    bool replies;     /* POLICY_ACCEPT: of the rule */
+};
+
+/*
+ * Judge a topic or service by its section; NULL denies. Only a rename takes memory. The topics `mpreg`, `mpreg.**` and
+ * `reply.mpreg-bridge.**` are denied before and after a rename. An accepted service has a name, a dot and a namespace.
+ */
+MUST_CHECK enum policy_evaluation policy_evaluate_name(const struct policy *section,
+    enum policy_direction direction, struct span name, struct wall at, struct arena *arena,
+    struct policy_name_verdict *verdict);
+
+enum policy_topic_side {
+    POLICY_TOPICS_MATCHED = 0,
+    POLICY_TOPICS_RESULTING,
+};
+
+/*
+ * MPREG subscription patterns that cover every name which a rule matches, or makes. They may cover more: a segment with a
+ * wildcard becomes `*`, or `#` if the wildcard can take dots. A rejecting rule has none. They live in `arena`. false: no memory.
+ */
+MUST_CHECK bool policy_rule_topics(const struct policy *section, enum policy_direction direction,
+    uint32_t rule, enum policy_topic_side side, struct arena *arena, struct text_list *patterns);
+
 /* The first time after `at` when a rule that matches the advertisement begins or ends; else POLICY_VALID_FOR_EVER. */
 struct wall policy_next_change(const struct policy *policy, enum policy_direction direction,
     const struct advertisement *advertisement, struct wall at);
 
+/* "topics", as the section is called, and "topic", as its rules call the name. */
+const char *policy_subject_name(enum policy_subject subject);
+const char *policy_subject_noun(enum policy_subject subject);
 const char *policy_limit_kind_name(enum policy_limit_kind kind);
 const char *policy_limit_action_name(enum policy_limit_action action);
 const char *policy_report_name(enum policy_report report);

@@ -14,6 +14,8 @@
 #define REASON_LISTS     SPAN("the rule would leave too many tags or resources")
 #define REASON_MEMORY    SPAN("no memory to judge it")
 #define REASON_TOO_LONG  SPAN("the rule would make a name or id that is too long")
+#define REASON_RESERVED  SPAN("the topic is reserved for servers and bridges")
+#define REASON_NAMESPACE SPAN("the service would lack a name or a namespace")
 
 static bool
 set_matches(const struct policy_set_match *match, const struct text_list *set)
@@ -86,6 +88,7 @@ rule_matches(const struct policy_rule *rule, enum policy_direction direction,
 
 /* The rewriting of one accepted advertisement. A step that cannot be done says why, and is the last. */
 struct judge {
+    enum policy_subject subject;
     enum policy_direction direction;
     const struct policy_rule *rule;
     const struct advertisement *in;
@@ -268,20 +271,47 @@ rewrite(struct judge *judge, struct advertisement *out)
            rewrite_list(judge, gather_resources, &out->resources);
 }
 
+/* A topic or service has nothing but its name. */
+static bool
+rewrite_name(struct judge *judge, struct advertisement *out)
+{
+    *out = *judge->in;
+    if (!rewrite_identity(judge, &out->identity)) {
+        return false;
+    }
+    struct span name = out->identity.name;
+    size_t dot = judge->subject == POLICY_SERVICES ? span_find(name, '.') : 0;
+    return judge->subject != POLICY_SERVICES || (dot > 0 && dot + 1 < name.size) ||
+           refuse(judge, POLICY_EVALUATED, REASON_NAMESPACE);
+}
+
+static enum policy_evaluation
+deny_reserved(struct policy_verdict *verdict)
+{
+    verdict->rule = POLICY_NO_RULE;
+    verdict->rule_id = SPAN(POLICY_RESERVED_ID);
+    verdict->reason = REASON_RESERVED;
+    return POLICY_EVALUATED;
+}
+
 /* `verdict` is a reject by this rule; turn it into an accept if all can be done. */
 static enum policy_evaluation
 accept(struct judge *judge, struct policy_verdict *verdict)
 {
     struct advertisement out;
-    if (!rewrite(judge, &out)) {
+    if (!(judge->subject == POLICY_FUNCTIONS ? rewrite(judge, &out) : rewrite_name(judge, &out))) {
         verdict->reason = judge->reason;
         return judge->evaluation;
+    }
+    if (policy_is_reserved(judge->subject, out.identity.name)) {
+        return deny_reserved(verdict);
     }
     verdict->action = POLICY_ACCEPT;
     verdict->merge = judge->rule->merge;
     verdict->retries = judge->rule->retries;
     verdict->weight = judge->rule->weight;
     verdict->uncompressed = judge->rule->uncompressed;
+    verdict->replies = judge->rule->replies;
     verdict->out = out;
     return POLICY_EVALUATED;
 }
@@ -297,12 +327,19 @@ policy_evaluate(const struct policy *policy, enum policy_direction direction,
         .rule_id = SPAN(POLICY_DEFAULT_ID),
         .reason = REASON_DEFAULT,
     };
+    if (policy == NULL) {
+        return POLICY_EVALUATED;
+    }
+    if (policy_is_reserved(policy->subject, advertisement->identity.name)) {
+        return deny_reserved(verdict);
+    }
     /* The rules it leads to come from memory while the texts are looked at. */
     const struct policy_rules *rules = &policy->rules[direction];
     struct policy_search search;
     policy_index_begin(&search, rules, advertisement);
     const struct function_identity *identity = &advertisement->identity;
-    if (!policy_is_name(identity->name) || !policy_is_name(identity->function_id)) {
+    if (!policy_is_name(identity->name) ||
+        (policy->subject == POLICY_FUNCTIONS && !policy_is_name(identity->function_id))) {
         verdict->reason = REASON_MALFORMED;
         return POLICY_EVALUATED;
     }
@@ -322,10 +359,31 @@ policy_evaluate(const struct policy *policy, enum policy_direction direction,
         return POLICY_EVALUATED;
     }
     verdict->reason = SPAN_NONE;
-    struct judge judge = {
-        .direction = direction, .rule = rule, .in = advertisement, .arena = arena
-    };
+    struct judge judge = { .subject = policy->subject,
+        .direction = direction,
+        .rule = rule,
+        .in = advertisement,
+        .arena = arena };
     return accept(&judge, verdict);
+}
+
+enum policy_evaluation
+policy_evaluate_name(const struct policy *section, enum policy_direction direction,
+    struct span name, struct wall at, struct arena *arena, struct policy_name_verdict *verdict)
+{
+    const struct advertisement named = { .identity = { .name = name } };
+    struct policy_verdict whole;
+    enum policy_evaluation evaluation =
+        policy_evaluate(section, direction, &named, at, arena, &whole);
+    *verdict = (struct policy_name_verdict){
+        .action = whole.action,
+        .rule = whole.rule,
+        .rule_id = whole.rule_id,
+        .reason = whole.reason,
+        .name = whole.out.identity.name,
+        .replies = whole.replies,
+    };
+    return evaluation;
 }
 
 struct wall

@@ -66,6 +66,7 @@ struct policy_rule {
     bool transit;
     bool merge;
     bool uncompressed;
+    bool replies;
     uint32_t retries;
     uint32_t weight;
 };
@@ -134,6 +135,8 @@ struct policy_rules {
 struct policy {
     struct arena arena; /* holds all of it but this struct */
     uint32_t holders;
+    enum policy_subject subject;
+    struct policy *sections[POLICY_SUBJECT_COUNT]; /* owned; NULL: none */
     struct span name;
     struct policy_rules rules[2]; /* by enum policy_direction */
     bool passes_through;
@@ -151,6 +154,15 @@ static inline bool
 policy_is_name(struct span text)
 {
     return text.size > 0 && text.size <= NAME_SIZE_MAX && pattern_is_plain(text);
+}
+
+/* The servers' own topics, and those on which bridges receive replies. */
+static inline bool
+policy_is_reserved(enum policy_subject subject, struct span name)
+{
+    return subject == POLICY_TOPICS &&
+           (span_is(name, "mpreg") || span_starts_with(name, SPAN("mpreg.")) ||
+               span_starts_with(name, SPAN("reply.mpreg-bridge.")));
 }
 
 static inline bool

@@ -103,7 +103,8 @@ want(struct scene *scene, const struct policy_yaml *loaded, enum policy_directio
     uint32_t rule)
 {
     CHECK(scene->wanted_count < FINDINGS_MAX);
-    scene->wanted_lines[scene->wanted_count] = loaded->rule_places[direction][rule].line;
+    scene->wanted_lines[scene->wanted_count] =
+        policy_yaml_rule_place(&loaded->source.rules[direction][rule]).line;
     return scene->wanted[scene->wanted_count++];
 }
 

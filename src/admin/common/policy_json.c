@@ -75,7 +75,8 @@ policy_json_trace(const struct policy_yaml *loaded, enum policy_direction direct
     json_t *trace = json_array();
     for (uint32_t i = 0; i < explanation->step_count; i++) {
         const struct policy_step *step = &explanation->steps[i];
-        struct yaml_place place = loaded->rule_places[direction][step->rule];
+        struct yaml_place place =
+            policy_yaml_rule_place(&loaded->source.rules[direction][step->rule]);
         bool matched = step->failed_on == POLICY_CONDITION_NONE;
         (void)json_array_append_new(
             trace, json_pack("{s:o,s:s,s:I,s:b,s:s?,s:o}", "rule",

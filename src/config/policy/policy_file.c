@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "config/policy/policy_yaml_keys.h"
 
 /* The size limit of the example that is reported for a broken policy assert. */
 #define EXAMPLE_SIZE_MAX ((size_t)64 * 1024)
@@ -29,8 +30,7 @@ hash_node(const struct yaml_node *node, uint64_t seed)
     for (const struct yaml_node *item = node->first; item != NULL; item = item->next) {
         const struct hash_key place = { seed, item->key == NULL ? item->position + 1 : 0 };
         const char *key = item->key == NULL ? "" : item->key->text;
-        if (node->parent != NULL || strcmp(key, "define") == 0 || strcmp(key, "export") == 0 ||
-            strcmp(key, "import") == 0) {
+        if (node->parent != NULL || strcmp(key, "define") == 0 || policy_yaml_holds_rules(key)) {
             hash += hash_node(item, hash_bytes(&place, span_from_text(key)));
         }
     }
@@ -185,7 +185,7 @@ policy_file_compact(struct policy_file *file, size_t size_max)
     compact->tests = NULL;
     compact->asserts = NULL;
     memset(compact->source.rules, 0, sizeof(compact->source.rules));
-    memset(compact->rule_places, 0, sizeof(compact->rule_places));
+    memset(compact->source.sections, 0, sizeof(compact->source.sections));
     compact->source.name = policy_name(compact->policy);
     compact->federation_place.file = yaml_doc_name(doc);
     copy_text(compact, &compact->federation, &failed);

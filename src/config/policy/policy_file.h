@@ -18,7 +18,7 @@ struct policy_file {
     struct mem mem; /* of its policy: its own, so that it can be loaded beside the loop */
     size_t size;    /* all its memory */
     char digest[SHA256_TEXT_SIZE + 1];
-    uint64_t rules_hash;         /* of define, export and import, also in the includes */
+    uint64_t rules_hash;         /* of define and all rules, also in the includes */
     struct yaml_errors warnings; /* of its loading */
     struct policy_period proved; /* in which its tests and asserts are known to hold */
     uint32_t holders;
@@ -45,7 +45,7 @@ bool policy_file_is_current(const struct policy_file *file);
 
 /*
  * Free the parsed form, which is most of a file's memory, unless the file is NULL or takes more than `size_max`. `loaded` keeps
- * the policy, the texts, the name, the federation, the links and all counts. The file was loaded with the process's environment.
+ * the policy, the texts, the name, the federation, the links and the counts of tests, asserts and function rules. The file was loaded with the process's environment.
  */
 void policy_file_compact(struct policy_file *file, size_t size_max);
 

@@ -99,8 +99,10 @@ report_passing_on(const struct policy_files *files, const struct policy_chain *c
 {
     const struct policy_yaml *ours = files->loaded[chain->members[0]];
     const struct policy_yaml *theirs = files->loaded[chain->members[2]];
-    struct yaml_place place = ours->rule_places[POLICY_EXPORT][passage->rules[0]];
-    struct yaml_place there = theirs->rule_places[POLICY_EXPORT][passage->rules[2]];
+    struct yaml_place place =
+        policy_yaml_rule_place(&ours->source.rules[POLICY_EXPORT][passage->rules[0]]);
+    struct yaml_place there =
+        policy_yaml_rule_place(&theirs->source.rules[POLICY_EXPORT][passage->rules[2]]);
     yaml_errors_add(errors, YAML_WARNING, place,
         "what rule '%.*s' exports to '%.*s' is passed on to '%.*s': '%.*s', for example",
         SPAN_ARGS(passage->rule_ids[0]), SPAN_ARGS(chain->federations[1]),

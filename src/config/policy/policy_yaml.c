@@ -82,8 +82,10 @@ load(struct policy_yaml_loader *loader, size_t error_count, struct mem *mem)
     if (loader->errors->error_count == error_count) {
         loaded = compile(loader, mem);
     }
-    map_destroy(&loader->ids[POLICY_EXPORT]);
-    map_destroy(&loader->ids[POLICY_IMPORT]);
+    for (int subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        map_destroy(&loader->ids[subject][POLICY_EXPORT]);
+        map_destroy(&loader->ids[subject][POLICY_IMPORT]);
+    }
     map_destroy(&loader->tests);
     arena_destroy(&loader->scratch);
     CHECK(loader->mem.used == 0);

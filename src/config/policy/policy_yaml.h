@@ -42,7 +42,6 @@ struct policy_yaml {
         link_federations; /* where each leads: what the file says, or the link's name */
     const struct yaml_place *link_federation_places; /* of each; .line 0: not said */
     struct policy_source source;                     /* what the policy was compiled from */
-    const struct yaml_place *rule_places[2];         /* of each rule, by enum policy_direction */
     const struct policy_test *tests; /* in the file's order; they have not been run */
     uint32_t test_count;
     const struct policy_assertion *asserts; /* likewise; they have not been proved */
@@ -63,6 +62,12 @@ MUST_CHECK struct policy_yaml *policy_yaml_load_file(const char *path,
     const struct yaml_environment *environment, struct mem *mem, struct yaml_errors *errors);
 MUST_CHECK struct policy_yaml *policy_yaml_load_text(const char *name, struct span text,
     const struct yaml_environment *environment, struct mem *mem, struct yaml_errors *errors);
+
+static inline struct yaml_place
+policy_yaml_rule_place(const struct policy_rule_source *rule)
+{
+    return (struct yaml_place){ .file = rule->file, .line = rule->line, .column = rule->column };
+}
 
 /* A file that came over the network, with those that it includes. */
 struct policy_yaml_part {

@@ -36,27 +36,30 @@ same_id(const void *item, const void *key)
 static const struct hash_key id_key = { .k0 = 0, .k1 = 0 };
 
 const struct policy_yaml_rule *
-policy_yaml_find_rule(
-    const struct policy_yaml_loader *loader, enum policy_direction direction, const char *id)
+policy_yaml_find_rule(const struct policy_yaml_loader *loader, enum policy_subject subject,
+    enum policy_direction direction, const char *id)
 {
     uint64_t hash = hash_bytes(&id_key, span_from_text(id));
-    return map_find(&loader->ids[direction], hash, id);
+    return map_find(&loader->ids[subject][direction], hash, id);
 }
 
 static void
-check_id(struct policy_yaml_loader *loader, enum policy_direction direction,
-    struct policy_yaml_rule *rule)
+check_id(struct policy_yaml_loader *loader, enum policy_subject subject,
+    enum policy_direction direction, struct policy_yaml_rule *rule)
 {
     if (rule->id == NULL) {
         return;
     }
     struct yaml_place place = yaml_place(id_node(rule));
-    if (strcmp(rule->id, POLICY_YAML_ID_DEFAULT) == 0) {
+    if (policy_yaml_is_builtin_id(subject, rule->id)) {
         yaml_errors_add(loader->errors, YAML_ERROR, place,
-            "rule id '" POLICY_YAML_ID_DEFAULT "' is reserved for functions that no rule matches");
+            "rule id '%s' is reserved for %s that no rule %s", rule->id,
+            policy_subject_name(subject),
+            strcmp(rule->id, POLICY_RESERVED_ID) == 0 ? "can accept" : "matches");
         return;
     }
-    const struct policy_yaml_rule *first = policy_yaml_find_rule(loader, direction, rule->id);
+    const struct policy_yaml_rule *first =
+        policy_yaml_find_rule(loader, subject, direction, rule->id);
     if (first != NULL) {
         struct yaml_place before = yaml_place(id_node(first));
         bool elsewhere = strcmp(before.file, place.file) != 0;
@@ -66,7 +69,7 @@ check_id(struct policy_yaml_loader *loader, enum policy_direction direction,
         return;
     }
     uint64_t hash = hash_bytes(&id_key, span_from_text(rule->id));
-    if (!map_insert(&loader->ids[direction], hash, rule)) {
+    if (!map_insert(&loader->ids[subject][direction], hash, rule)) {
         policy_yaml_report_memory(loader);
     }
 }
@@ -158,18 +161,19 @@ takes_transit(const struct policy_yaml_rule *rule, enum policy_direction directi
 /* Nothing gets past this rule. A condition that was refused counts as one. */
 static bool
 rule_is_catch_all(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
-    enum policy_direction direction)
+    enum policy_subject subject, enum policy_direction direction)
 {
     const struct policy_yaml_match *match = &rule->match;
     if (!policy_yaml_is_mapping(rule->yaml) ||
         (match->yaml != NULL && !policy_yaml_is_mapping(match->yaml))) {
         return false;
     }
-    if (!takes_transit(rule, direction) || yaml_find(rule->yaml, "valid") != NULL) {
+    if ((subject == POLICY_FUNCTIONS && !takes_transit(rule, direction)) ||
+        yaml_find(rule->yaml, "valid") != NULL) {
         return false;
     }
     uint32_t condition_count = match->yaml == NULL ? 0 : match->yaml->count;
-    if (yaml_find(match->yaml, "function") != NULL) {
+    if (yaml_find(match->yaml, policy_subject_noun(subject)) != NULL) {
         if (!has_catch_all(loader, &match->functions)) {
             return false;
         }
@@ -187,22 +191,23 @@ rule_is_catch_all(struct policy_yaml_loader *loader, const struct policy_yaml_ru
 }
 
 static void
-check_side(struct policy_yaml_loader *loader, enum policy_direction direction)
+check_side(
+    struct policy_yaml_loader *loader, enum policy_subject subject, enum policy_direction direction)
 {
-    const struct policy_yaml_side *side = &loader->file.sides[direction];
+    const struct policy_yaml_side *side = &loader->file.sections[subject].sides[direction];
     const struct policy_yaml_rule *catch_all = NULL;
-    map_init(&loader->ids[direction], &loader->mem, same_id);
+    map_init(&loader->ids[subject][direction], &loader->mem, same_id);
     for (size_t i = 0; i < side->rule_count; i++) {
         struct policy_yaml_rule *rule = &side->rules[i];
-        check_id(loader, direction, rule);
+        check_id(loader, subject, direction, rule);
         policy_yaml_check_notation(loader, rule->match.yaml);
-        policy_yaml_check_templates(loader, rule);
-        policy_yaml_check_meaning(loader, rule, direction);
+        policy_yaml_check_templates(loader, rule, subject);
+        policy_yaml_check_meaning(loader, rule, subject, direction);
         if (catch_all != NULL) {
             yaml_errors_add(loader->errors, YAML_WARNING, yaml_place(rule->yaml),
                 "this rule can never match: the rule in line %u matches everything",
                 catch_all->yaml->line);
-        } else if (rule_is_catch_all(loader, rule, direction)) {
+        } else if (rule_is_catch_all(loader, rule, subject, direction)) {
             catch_all = rule;
         }
     }
@@ -213,7 +218,9 @@ policy_yaml_check_rules(struct policy_yaml_loader *loader)
 {
     check_links(loader);
     check_link_federations(loader);
-    check_side(loader, POLICY_EXPORT);
-    check_side(loader, POLICY_IMPORT);
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        check_side(loader, subject, POLICY_EXPORT);
+        check_side(loader, subject, POLICY_IMPORT);
+    }
     policy_yaml_check_import_limits(loader);
 }

@@ -237,8 +237,7 @@ policy_yaml_put_definitions(struct policy_yaml_loader *loader, struct yaml_doc *
         return;
     }
     for (struct yaml_node *section = doc->root->first; section != NULL; section = section->next) {
-        bool takes_definitions = strcmp(section->key->text, "export") == 0 ||
-                                 strcmp(section->key->text, "import") == 0 ||
+        bool takes_definitions = policy_yaml_holds_rules(section->key->text) ||
                                  strcmp(section->key->text, "assert") == 0;
         if (takes_definitions && !section->faulty && section->kind != YAML_SCALAR) {
             put_below(loader, section);

@@ -65,6 +65,7 @@ policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy
     const struct policy_yaml_rewrite *set = &rule->set;
     *source = (struct policy_rule_source){
         .id = span_from_text(rule->id),
+        .file = yaml_place(rule->yaml).file,
         .line = rule->yaml->line,
         .column = rule->yaml->column,
         .version = span_from_text(match->version),
@@ -76,6 +77,7 @@ policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy
         .valid_until = rule->valid.until,
         .transit = rule->transit,
         .merge = rule->merge,
+        .replies = rule->replies,
         .limits = call_limits(&rule->limits),
         .retries = rule->retry.yaml == NULL ? 0 : (uint32_t)rule->retry.max,
         .uncompressed = rule->compression == POLICY_YAML_COMPRESSION_OFF,
@@ -108,29 +110,45 @@ policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy
 }
 
 static bool
-describe_side(
-    struct policy_yaml_loader *loader, enum policy_direction direction, struct policy_yaml *loaded)
+describe_side(struct policy_yaml_loader *loader, enum policy_direction direction,
+    struct policy_source *source)
 {
-    const struct policy_yaml_side *side = &loader->file.sides[direction];
+    const struct policy_yaml_side *side = &loader->file.sections[source->subject].sides[direction];
     if (side->rule_count == 0) {
         return true;
     }
     struct policy_rule_source *rules =
         yaml_doc_take(loader->doc, side->rule_count * sizeof(*rules));
-    struct yaml_place *places = yaml_doc_take(loader->doc, side->rule_count * sizeof(*places));
-    if (rules == NULL || places == NULL) {
+    if (rules == NULL) {
         return false;
     }
     for (size_t i = 0; i < side->rule_count; i++) {
-        places[i] = yaml_place(side->rules[i].yaml);
         if (!policy_yaml_describe_rule(loader, &side->rules[i], &rules[i])) {
             return false;
         }
     }
-    loaded->source.rules[direction] = rules;
-    loaded->source.rule_count[direction] = (uint32_t)side->rule_count;
-    loaded->rule_places[direction] = places;
+    source->rules[direction] = rules;
+    source->rule_count[direction] = (uint32_t)side->rule_count;
     return true;
+}
+
+/* A section without rules is left out. */
+static bool
+describe_section(
+    struct policy_yaml_loader *loader, enum policy_subject subject, struct policy_source *whole)
+{
+    const struct policy_yaml_side *sides = loader->file.sections[subject].sides;
+    if (sides[POLICY_EXPORT].rule_count + sides[POLICY_IMPORT].rule_count == 0) {
+        return true;
+    }
+    struct policy_source *section = yaml_doc_take(loader->doc, sizeof(*section));
+    if (section == NULL) {
+        return false;
+    }
+    *section = (struct policy_source){ .name = whole->name, .subject = subject };
+    whole->sections[subject] = section;
+    return describe_side(loader, POLICY_EXPORT, section) &&
+           describe_side(loader, POLICY_IMPORT, section);
 }
 
 /* Where a link leads; NULL: the file does not say. */
@@ -205,7 +223,7 @@ bool
 policy_yaml_describe_rules(struct policy_yaml_loader *loader, struct policy_yaml *loaded)
 {
     const struct policy_yaml_file *file = &loader->file;
-    const struct policy_yaml_side *import = &file->sides[POLICY_IMPORT];
+    const struct policy_yaml_side *import = &file->sections[POLICY_FUNCTIONS].sides[POLICY_IMPORT];
     loaded->source = (struct policy_source){
         .name = span_from_text(file->name),
         .import_limits = import_limits(&import->limits),
@@ -215,6 +233,9 @@ policy_yaml_describe_rules(struct policy_yaml_loader *loader, struct policy_yaml
         .withdraw_max_percent = file->guard.withdraw_max_percent,
     };
     describe_federation(loader, loaded);
-    return describe_links(loader, loaded) && describe_side(loader, POLICY_EXPORT, loaded) &&
-           describe_side(loader, POLICY_IMPORT, loaded);
+    return describe_links(loader, loaded) &&
+           describe_side(loader, POLICY_EXPORT, &loaded->source) &&
+           describe_side(loader, POLICY_IMPORT, &loaded->source) &&
+           describe_section(loader, POLICY_TOPICS, &loaded->source) &&
+           describe_section(loader, POLICY_SERVICES, &loaded->source);
 }

@@ -142,8 +142,12 @@ policy_yaml_read_included(struct policy_yaml_loader *loader)
         struct policy_yaml_file part;
         const struct yaml_node *root = yaml_doc_root(loader->included[i]);
         yaml_read_mapping(root, &policy_yaml_included_shape, loader->errors, &part);
-        join_rules(loader, &part.sides[POLICY_EXPORT], &file->sides[POLICY_EXPORT]);
-        join_rules(loader, &part.sides[POLICY_IMPORT], &file->sides[POLICY_IMPORT]);
+        for (int subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+            for (int direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
+                join_rules(loader, &part.sections[subject].sides[direction],
+                    &file->sections[subject].sides[direction]);
+            }
+        }
         struct policy_yaml_test *tests = joined(loader, part.tests,
             part.test_count * sizeof(*tests), file->tests, file->test_count * sizeof(*tests));
         if (tests != NULL) {

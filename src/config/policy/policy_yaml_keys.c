@@ -130,6 +130,20 @@ check_template(const char *text)
     return result == PATTERN_OK ? NULL : pattern_result_text(result);
 }
 
+#define NO_HASH "has a '#', which is no wildcard in a policy; write ** for any number of segments"
+
+static const char *
+check_section_pattern(const char *text)
+{
+    return strchr(text, '#') != NULL ? NO_HASH : check_pattern(text);
+}
+
+static const char *
+check_section_template(const char *text)
+{
+    return strchr(text, '#') != NULL ? NO_HASH ", and capture them: {x**}" : check_template(text);
+}
+
 /* Wherever a list of texts stands, one text alone may stand without brackets. A condition on nothing is
  * refused: it would hold for everything, which is hardly what an empty list is meant to say. */
 #define TEXTS(struct_, member_, name_, ...)                                                        \
@@ -165,8 +179,13 @@ static const struct yaml_key match_keys[] = {
     TEXTS(struct policy_yaml_match, spec_digests, "spec_digest", .min = 1, .check = check_digest),
     YAML_GROUP(struct policy_yaml_match, path, &path_shape, "path"),
 };
+static const struct yaml_stray of_sections[] = {
+    { "topic", "rules for topics stand in topics.export and topics.import" },
+    { "service", "rules for services stand in services.export and services.import" },
+    { NULL, NULL },
+};
 static const struct yaml_shape match_shape =
-    YAML_SHAPE(struct policy_yaml_match, match_keys, "match");
+    YAML_SHAPE(struct policy_yaml_match, match_keys, "match", .strays = of_sections);
 
 static const struct yaml_key tags_keys[] = {
     TEXTS(struct policy_yaml_tags, add, "add", .check = check_own_tag, .max = LIST_COUNT_MAX),
@@ -240,20 +259,30 @@ static const struct yaml_choice actions[] = {
     { "reject", POLICY_YAML_REJECT },
     { NULL, 0 },
 };
+
+/* The keys that a rule of any subject begins and ends with. */
+#define RULE_HEAD(match_shape_)                                                                    \
+    YAML_TEXT(struct policy_yaml_rule, id, "id", .required = true, .check = check_id,              \
+        .names_item = true),                                                                       \
+        YAML_GROUP(struct policy_yaml_rule, match, (match_shape_), "match"),                       \
+        YAML_GROUP(struct policy_yaml_rule, valid, &valid_shape, "valid")
+#define RULE_SET(set_shape_)                                                                       \
+    YAML_GROUP(struct policy_yaml_rule, set, (set_shape_), "set"),                                 \
+        YAML_BOOLEAN(struct policy_yaml_rule, merge, "merge", .fallback = "false")
+#define RULE_TAIL                                                                                  \
+    YAML_CHOICE(struct policy_yaml_rule, action, actions, "action", .required = true),             \
+        YAML_TEXT(                                                                                 \
+            struct policy_yaml_rule, reason, "reason", .check = check_label, .free_text = true)
+
 static const struct yaml_key rule_keys[] = {
-    YAML_TEXT(
-        struct policy_yaml_rule, id, "id", .required = true, .check = check_id, .names_item = true),
-    YAML_GROUP(struct policy_yaml_rule, match, &match_shape, "match"),
-    YAML_GROUP(struct policy_yaml_rule, valid, &valid_shape, "valid"),
+    RULE_HEAD(&match_shape),
     YAML_BOOLEAN(struct policy_yaml_rule, transit, "transit", .fallback = "false"),
-    YAML_GROUP(struct policy_yaml_rule, set, &rewrite_shape, "set"),
-    YAML_BOOLEAN(struct policy_yaml_rule, merge, "merge", .fallback = "false"),
+    RULE_SET(&rewrite_shape),
     YAML_GROUP(struct policy_yaml_rule, limits, &limits_shape, "limits"),
     YAML_GROUP(struct policy_yaml_rule, retry, &retry_shape, "retry"),
     YAML_CHOICE(
         struct policy_yaml_rule, compression, compressions, "compression", .fallback = "auto"),
-    YAML_CHOICE(struct policy_yaml_rule, action, actions, "action", .required = true),
-    YAML_TEXT(struct policy_yaml_rule, reason, "reason", .check = check_label, .free_text = true),
+    RULE_TAIL,
 };
 static const struct yaml_shape rule_shape =
     YAML_SHAPE(struct policy_yaml_rule, rule_keys, "this rule");
@@ -316,18 +345,18 @@ static const struct yaml_choice reports[] = {
     { NULL, 0 },
 };
 
-#define RULES_KEY YAML_GROUPS(struct policy_yaml_side, rules, rule_count, &rule_shape, "rules")
+#define RULES_KEY(shape_) YAML_GROUPS(struct policy_yaml_side, rules, rule_count, (shape_), "rules")
 
 static const struct yaml_key import_keys[] = {
     YAML_GROUP(struct policy_yaml_side, limits, &import_limits_shape, "limits"),
     YAML_CHOICE(struct policy_yaml_side, overlap, overlaps, "overlap", .fallback = "prefer_local"),
     YAML_CHOICE(struct policy_yaml_side, report, reports, "report", .fallback = "counts"),
-    RULES_KEY,
+    RULES_KEY(&rule_shape),
 };
 static const struct yaml_shape import_shape =
     YAML_SHAPE(struct policy_yaml_side, import_keys, "import");
 
-static const struct yaml_key rules_keys[] = { RULES_KEY };
+static const struct yaml_key rules_keys[] = { RULES_KEY(&rule_shape) };
 static const struct yaml_stray of_import[] = {
     { "limits", "it limits imported functions: write it into import. Calls of exported functions "
                 "are limited in the rules" },
@@ -346,6 +375,72 @@ static const struct yaml_stray of_whole_file[] = {
 };
 static const struct yaml_shape included_import_shape =
     YAML_SHAPE(struct policy_yaml_side, rules_keys, "import", .strays = of_whole_file);
+
+/* ---- Topics and services ---- */
+
+/* The shapes of `match` and `set`, which have only the name. */
+#define NAME_SHAPES(noun_)                                                                         \
+    static const struct yaml_key noun_##_match_keys[] = { TEXTS(                                   \
+        struct policy_yaml_match, functions, #noun_, .min = 1, .check = check_section_pattern) };  \
+    static const struct yaml_key noun_##_set_keys[] = { YAML_TEXT(                                 \
+        struct policy_yaml_rewrite, function, #noun_, .check = check_section_template) };          \
+    static const struct yaml_shape noun_##_match_shape = YAML_SHAPE(                               \
+        struct policy_yaml_match, noun_##_match_keys, "the match of a " #noun_ " rule");           \
+    static const struct yaml_shape noun_##_set_shape =                                             \
+        YAML_SHAPE(struct policy_yaml_rewrite, noun_##_set_keys, "the set of a " #noun_ " rule")
+
+/* The shape of one direction of a section, from the keys of its rules. */
+#define SIDE_SHAPE(name_, title_, strays_, ...)                                                    \
+    static const struct yaml_key name_##_rule_keys[] = { __VA_ARGS__, RULE_TAIL };                 \
+    static const struct yaml_shape name_##_rule_shape =                                            \
+        YAML_SHAPE(struct policy_yaml_rule, name_##_rule_keys, "this rule", .strays = (strays_));  \
+    static const struct yaml_key name_##_keys[] = { RULES_KEY(&name_##_rule_shape) };              \
+    static const struct yaml_shape name_##_shape =                                                 \
+        YAML_SHAPE(struct policy_yaml_side, name_##_keys, title_)
+
+#define SECTION_SHAPE(name_, export_shape_, import_shape_)                                         \
+    static const struct yaml_key name_##_keys[] = {                                                \
+        YAML_GROUP(struct policy_yaml_section, sides[POLICY_EXPORT], (export_shape_), "export"),   \
+        YAML_GROUP(struct policy_yaml_section, sides[POLICY_IMPORT], (import_shape_), "import"),   \
+    };                                                                                             \
+    static const struct yaml_shape name_##_shape =                                                 \
+        YAML_SHAPE(struct policy_yaml_section, name_##_keys, #name_)
+
+#define NO_PUBLICATIONS "to allow no publications, reject the topic"
+
+static const struct yaml_key topic_limits_keys[] = {
+    YAML_RATE(struct policy_yaml_limits, rate, "rate", .zero = NO_PUBLICATIONS),
+    YAML_NUMBER(struct policy_yaml_limits, burst, "burst", .zero = NO_PUBLICATIONS),
+    YAML_SIZE(struct policy_yaml_limits, args_size, "size", .zero = NO_PUBLICATIONS),
+};
+static const struct yaml_shape topic_limits_shape =
+    YAML_SHAPE(struct policy_yaml_limits, topic_limits_keys, "the limits of a topic rule");
+
+#define TOPIC_RULE(replies_)                                                                       \
+    RULE_HEAD(&topic_match_shape), RULE_SET(&topic_set_shape),                                     \
+        YAML_BOOLEAN(struct policy_yaml_rule, replies, "replies", .fallback = (replies_)),         \
+        YAML_GROUP(struct policy_yaml_rule, limits, &topic_limits_shape, "limits")
+
+static const struct yaml_stray not_of_topics[] = {
+    { "transit", "topics do not pass in transit: link the two federations directly" },
+    { "retry", "a publication is delivered at most once" },
+    { NULL, NULL },
+};
+static const struct yaml_stray not_of_services[] = {
+    { "transit", "services do not pass in transit: link the two federations directly" },
+    { "limits", "only the record of a service crosses the link, not its traffic" },
+    { NULL, NULL },
+};
+
+NAME_SHAPES(topic);
+SIDE_SHAPE(topic_export, "topics.export", not_of_topics, TOPIC_RULE("false"));
+SIDE_SHAPE(topic_import, "topics.import", not_of_topics, TOPIC_RULE("true"));
+SECTION_SHAPE(topics, &topic_export_shape, &topic_import_shape);
+
+NAME_SHAPES(service);
+SIDE_SHAPE(service_side, "services.export or services.import", not_of_services,
+    RULE_HEAD(&service_match_shape), RULE_SET(&service_set_shape));
+SECTION_SHAPE(services, &service_side_shape, &service_side_shape);
 
 /* ---- Tests ---- */
 
@@ -449,8 +544,13 @@ const struct yaml_shape policy_yaml_assert_shape =
 /* What a file and one that it includes have in common. */
 #define SHARED_KEYS(import_shape_)                                                                 \
     YAML_NODE(struct policy_yaml_file, define, "define"),                                          \
-        YAML_GROUP(struct policy_yaml_file, sides[POLICY_EXPORT], &export_shape, "export"),        \
-        YAML_GROUP(struct policy_yaml_file, sides[POLICY_IMPORT], (import_shape_), "import"),      \
+        YAML_GROUP(struct policy_yaml_file, sections[POLICY_FUNCTIONS].sides[POLICY_EXPORT],       \
+            &export_shape, "export"),                                                              \
+        YAML_GROUP(struct policy_yaml_file, sections[POLICY_FUNCTIONS].sides[POLICY_IMPORT],       \
+            (import_shape_), "import"),                                                            \
+        YAML_GROUP(struct policy_yaml_file, sections[POLICY_TOPICS], &topics_shape, "topics"),     \
+        YAML_GROUP(                                                                                \
+            struct policy_yaml_file, sections[POLICY_SERVICES], &services_shape, "services"),      \
         YAML_GROUPS(struct policy_yaml_file, tests, test_count, &test_shape, "tests"),             \
         YAML_GROUPS(                                                                               \
             struct policy_yaml_file, asserts, assert_count, &policy_yaml_assert_shape, "assert")
@@ -487,5 +587,14 @@ static const struct yaml_key included_keys[] = { SHARED_KEYS(&included_import_sh
 const struct yaml_shape policy_yaml_included_shape =
     YAML_SHAPE(struct policy_yaml_file, included_keys, "this included file");
 
+bool
+policy_yaml_holds_rules(const char *key)
+{
+    return strcmp(key, "export") == 0 || strcmp(key, "import") == 0 || strcmp(key, "topics") == 0 ||
+           strcmp(key, "services") == 0;
+}
+
 const char *const policy_yaml_may_be_empty[] = { "define", "link_federations", "export",
-    "export.rules", "import", "import.rules", "tests", "assert", NULL };
+    "export.rules", "import", "import.rules", "topics", "topics.export", "topics.export.rules",
+    "topics.import", "topics.import.rules", "services", "services.export", "services.export.rules",
+    "services.import", "services.import.rules", "tests", "assert", NULL };

@@ -116,6 +116,7 @@ struct policy_yaml_rule {
     bool transit;
     struct policy_yaml_rewrite set;
     bool merge;
+    bool replies;
     struct policy_yaml_limits limits;
     struct policy_yaml_retry retry;
     enum policy_yaml_compression compression;
@@ -150,6 +151,12 @@ struct policy_yaml_side {
     enum policy_report report;
     struct policy_yaml_rule *rules;
     size_t rule_count;
+};
+
+struct policy_yaml_section {
+    const struct yaml_node
+        *yaml; /* NULL: not written; those of functions stand in the file itself */
+    struct policy_yaml_side sides[2]; /* by enum policy_direction */
 };
 
 /* The function that a test asks about. */
@@ -232,7 +239,7 @@ struct policy_yaml_file {
     struct policy_yaml_guard guard;
     struct policy_yaml_texts includes;
     const struct yaml_node *define;
-    struct policy_yaml_side sides[2]; /* by enum policy_direction */
+    struct policy_yaml_section sections[POLICY_SUBJECT_COUNT];
     struct policy_yaml_test *tests;
     size_t test_count;
     struct policy_yaml_assert *asserts;
@@ -247,6 +254,9 @@ extern const struct yaml_shape policy_yaml_included_shape;
 extern const struct yaml_shape policy_yaml_assert_shape;
 /* Of all keys only `include`. */
 extern const struct yaml_shape policy_yaml_includes_shape;
+
+/* Whether a key of the file holds rules. */
+bool policy_yaml_holds_rules(const char *key);
 
 /* For yaml_prune(): keys that may be written without a value, since their absence lets nothing more pass. */
 extern const char *const policy_yaml_may_be_empty[];

@@ -50,7 +50,7 @@ make_views(struct linter *linter)
 static struct yaml_place
 place_of(const struct linter *linter, uint32_t rule)
 {
-    return linter->loaded->rule_places[linter->direction][rule];
+    return policy_yaml_rule_place(linter->views[rule].source);
 }
 
 /* ---- Single rules ---- */
@@ -347,7 +347,7 @@ check_collisions(struct linter *linter, uint32_t rule)
 static bool
 lint_side(struct linter *linter)
 {
-    linter->side = &linter->loaded->file->sides[linter->direction];
+    linter->side = &linter->loaded->file->sections[POLICY_FUNCTIONS].sides[linter->direction];
     arena_reset(&linter->arena);
     if (!make_views(linter)) {
         return false;

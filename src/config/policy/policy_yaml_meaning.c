@@ -62,6 +62,22 @@ check_restrictions(struct policy_yaml_loader *loader, const struct policy_yaml_r
     }
 }
 
+/* A rule of a section has the same keys in both directions. */
+static void
+check_section_rule(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule)
+{
+    static const char *const of_accepting[] = { "set", "merge", "replies", "limits" };
+    for (size_t i = 0; rule->action == POLICY_YAML_REJECT && i < COUNT_OF(of_accepting); i++) {
+        const struct yaml_node *node = yaml_find(rule->yaml, of_accepting[i]);
+        if (node != NULL) {
+            yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node->key),
+                "%s is not allowed in a rejecting rule", of_accepting[i]);
+            yaml_errors_hint(
+                loader->errors, "remove '%s', or write action: accept", of_accepting[i]);
+        }
+    }
+}
+
 /* Who calls tries again. */
 static void
 check_retry(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
@@ -128,7 +144,8 @@ check_valid(struct policy_yaml_loader *loader, const struct policy_yaml_rule *ru
 }
 
 static void
-check_limits(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule)
+check_limits(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
+    enum policy_subject subject)
 {
     const struct yaml_node *limits = rule->limits.yaml;
     if (limits == NULL || !policy_yaml_is_mapping(limits)) {
@@ -136,8 +153,9 @@ check_limits(struct policy_yaml_loader *loader, const struct policy_yaml_rule *r
     }
     const struct yaml_node *burst = yaml_find(limits, "burst");
     if (limits->count == 0) {
-        report(
-            loader, limits, "limits is empty", "add a limit, such as in_flight: 200, or remove it");
+        report(loader, limits, "limits is empty",
+            subject == POLICY_FUNCTIONS ? "add a limit, such as in_flight: 200, or remove it"
+                                        : "add a limit, such as rate: 500/s, or remove it");
     } else if (burst != NULL && yaml_find(limits, "rate") == NULL) {
         report(loader, burst, "burst needs a rate",
             "add a rate, such as rate: 500/s, or remove 'burst'");
@@ -147,7 +165,8 @@ check_limits(struct policy_yaml_loader *loader, const struct policy_yaml_rule *r
 void
 policy_yaml_check_import_limits(struct policy_yaml_loader *loader)
 {
-    const struct yaml_node *limits = loader->file.sides[POLICY_IMPORT].limits.yaml;
+    const struct yaml_node *limits =
+        loader->file.sections[POLICY_FUNCTIONS].sides[POLICY_IMPORT].limits.yaml;
     if (limits != NULL && policy_yaml_is_mapping(limits) && limits->count == 0) {
         report(loader, limits, "import.limits is empty",
             "add a limit, such as functions: {max: 10000}, or remove it");
@@ -174,16 +193,20 @@ check_effect(struct policy_yaml_loader *loader, const struct policy_yaml_rule *r
 
 void
 policy_yaml_check_meaning(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
-    enum policy_direction direction)
+    enum policy_subject subject, enum policy_direction direction)
 {
     if (!policy_yaml_is_mapping(rule->yaml)) {
         return;
     }
-    check_restrictions(loader, rule, direction);
-    check_merge(loader, rule, direction);
-    check_retry(loader, rule, direction);
-    check_weight(loader, rule, direction);
+    if (subject == POLICY_FUNCTIONS) {
+        check_restrictions(loader, rule, direction);
+        check_merge(loader, rule, direction);
+        check_retry(loader, rule, direction);
+        check_weight(loader, rule, direction);
+    } else {
+        check_section_rule(loader, rule);
+    }
     check_valid(loader, rule);
-    check_limits(loader, rule);
+    check_limits(loader, rule, subject);
     check_effect(loader, rule, direction);
 }

@@ -12,13 +12,22 @@ warn(struct policy_yaml_loader *loader, const struct yaml_node *node, char liter
         value_quote(node->text).text);
 }
 
+static bool
+is_of_function(const struct yaml_node *node)
+{
+    const struct yaml_node *key = node->key != NULL ? node->key : node->parent->key;
+    return span_starts_with(span_from_text(key->text), SPAN("function"));
+}
+
 static void
 check_pattern(struct policy_yaml_loader *loader, const struct yaml_node *node)
 {
     const char *text = node->text;
     size_t last = strlen(text) - 1;
     const char *regular = text[last] == '$' ? &text[last] : strpbrk(text, "^\\?");
-    if (strchr("#>+%", text[last]) != NULL && (last == 0 || text[last - 1] == '.')) {
+    /* In a topic or service, '#' is an error, which was reported. */
+    if (strchr(is_of_function(node) ? "#>+%" : ">+%", text[last]) != NULL &&
+        (last == 0 || text[last - 1] == '.')) {
         warn(loader, node, text[last]);
         yaml_errors_hint(loader->errors, "write \"%.*s**\"", (int)last, text);
     } else if (text[0] == '!') {
@@ -56,6 +65,8 @@ policy_yaml_check_notation(struct policy_yaml_loader *loader, const struct yaml_
     } places[] = {
         { "function", NULL, check_pattern },
         { "function_id", NULL, check_pattern },
+        { "topic", NULL, check_pattern },
+        { "service", NULL, check_pattern },
         { "origin", NULL, check_label },
         { "tags", "all", check_label },
         { "tags", "any", check_label },

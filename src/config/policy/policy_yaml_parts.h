@@ -22,10 +22,10 @@
 struct policy_yaml_loader {
     struct yaml_doc *doc;
     struct yaml_errors *errors;
-    struct mem mem;       /* of the three below, which die with the loading */
-    struct arena scratch; /* compiled patterns, for one question at a time */
-    struct map ids[2];    /* of the rules, by enum policy_direction: struct policy_yaml_rule */
-    struct map tests;     /* by name: struct policy_yaml_test */
+    struct mem mem;                          /* of the three below, which die with the loading */
+    struct arena scratch;                    /* compiled patterns, for one question at a time */
+    struct map ids[POLICY_SUBJECT_COUNT][2]; /* by subject and direction: struct policy_yaml_rule */
+    struct map tests;                        /* by name: struct policy_yaml_test */
     struct policy_yaml_file file;
     const struct yaml_environment *environment;
     const struct policy_yaml_sent *sent; /* NULL: files are on the disk */
@@ -56,12 +56,13 @@ const struct yaml_node *policy_yaml_text_node(const struct yaml_node *list, size
 void policy_yaml_check_rules(struct policy_yaml_loader *loader);
 
 /* Templates use what was captured. */
-void policy_yaml_check_templates(
-    struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule);
+void policy_yaml_check_templates(struct policy_yaml_loader *loader,
+    const struct policy_yaml_rule *rule, enum policy_subject subject);
 
 /* No key of a rule is without meaning in its direction, with its action and beside its other keys. */
 void policy_yaml_check_meaning(struct policy_yaml_loader *loader,
-    const struct policy_yaml_rule *rule, enum policy_direction direction);
+    const struct policy_yaml_rule *rule, enum policy_subject subject,
+    enum policy_direction direction);
 
 /* The limits of what comes in say something. */
 void policy_yaml_check_import_limits(struct policy_yaml_loader *loader);
@@ -73,9 +74,17 @@ policy_yaml_is_mapping(const struct yaml_node *node)
     return node->kind == YAML_MAPPING && !node->faulty;
 }
 
+/* The id is one that verdicts have without a rule. */
+static inline bool
+policy_yaml_is_builtin_id(enum policy_subject subject, const char *id)
+{
+    return strcmp(id, POLICY_YAML_ID_DEFAULT) == 0 ||
+           (subject == POLICY_TOPICS && strcmp(id, POLICY_RESERVED_ID) == 0);
+}
+
 /* The rule of this id, or NULL. Of two with the same, the first. */
-const struct policy_yaml_rule *policy_yaml_find_rule(
-    const struct policy_yaml_loader *loader, enum policy_direction direction, const char *id);
+const struct policy_yaml_rule *policy_yaml_find_rule(const struct policy_yaml_loader *loader,
+    enum policy_subject subject, enum policy_direction direction, const char *id);
 
 /* After the rules. Fills `tests`. */
 void policy_yaml_check_tests(struct policy_yaml_loader *loader);

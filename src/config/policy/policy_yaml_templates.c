@@ -166,20 +166,22 @@ check_template(struct policy_yaml_loader *loader, const struct policy_yaml_rule 
             check_capture(loader, node, capture, with_patterns, count);
         } else {
             yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node),
-                "%s: the rule has no match.function%s that captures '%.*s'", yaml_path(node).text,
-                source_count == 2 ? " and no match.function_id" : "", SPAN_ARGS(capture));
+                "%s: the rule has no match.%s%s that captures '%.*s'", yaml_path(node).text,
+                sources[0].key, source_count == 2 ? " and no match.function_id" : "",
+                SPAN_ARGS(capture));
         }
     }
 }
 
 void
-policy_yaml_check_templates(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule)
+policy_yaml_check_templates(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
+    enum policy_subject subject)
 {
     struct source sources[] = {
-        { .key = "function", .texts = &rule->match.functions },
+        { .key = policy_subject_noun(subject), .texts = &rule->match.functions },
         { .key = "function_id", .texts = &rule->match.function_ids },
     };
-    check_template(loader, rule, "function", rule->set.function, sources, 1);
+    check_template(loader, rule, sources[0].key, rule->set.function, sources, 1);
     check_template(loader, rule, "function_id", rule->set.function_id, sources, 2);
     arena_reset(&loader->scratch);
 }

@@ -75,10 +75,10 @@ check_rule(struct policy_yaml_loader *loader, const struct policy_yaml_test *tes
 {
     const char *id = test->expect.rule;
     enum policy_direction direction = direction_of(test);
-    const struct policy_yaml_side *side = &loader->file.sides[direction];
+    const struct policy_yaml_side *side = &loader->file.sections[POLICY_FUNCTIONS].sides[direction];
     struct suggest suggest;
     if (id == NULL || strcmp(id, POLICY_YAML_ID_DEFAULT) == 0 ||
-        policy_yaml_find_rule(loader, direction, id) != NULL) {
+        policy_yaml_find_rule(loader, POLICY_FUNCTIONS, direction, id) != NULL) {
         return;
     }
     yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(yaml_find(test->expect.yaml, "rule")),

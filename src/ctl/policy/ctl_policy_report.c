@@ -58,7 +58,7 @@ static void
 print_uncovered(void *host, const struct ctl_policy_tested *file, enum policy_direction direction,
     uint32_t rule)
 {
-    struct yaml_place place = file->loaded->rule_places[direction][rule];
+    struct yaml_place place = policy_yaml_rule_place(&file->loaded->source.rules[direction][rule]);
     (void)host;
     (void)printf("%s:%" PRIu32 ":%" PRIu32 ": no test hits %s rule '%.*s'\n", place.file,
         place.line, place.column, ctl_policy_direction_name(direction),
@@ -117,7 +117,7 @@ static void
 append_uncovered(void *host, const struct ctl_policy_tested *file, enum policy_direction direction,
     uint32_t rule)
 {
-    struct yaml_place place = file->loaded->rule_places[direction][rule];
+    struct yaml_place place = policy_yaml_rule_place(&file->loaded->source.rules[direction][rule]);
     (void)json_array_append_new(
         host, json_pack("{s:s,s:i,s:s,s:o}", "file", place.file, "line", (int)place.line,
                   "direction", ctl_policy_direction_name(direction), "rule",

@@ -84,7 +84,8 @@ static void
 check_conditions(
     struct survey *survey, uint32_t rule, const struct text_list *texts, const char *key)
 {
-    const struct yaml_place place = survey->policy->rule_places[POLICY_EXPORT][rule];
+    const struct yaml_place place =
+        policy_yaml_rule_place(&survey->policy->source.rules[POLICY_EXPORT][rule]);
     bool is_name = strcmp(key, "name") == 0;
     bool is_pattern = is_name || strcmp(key, "function_id") == 0;
     const char *source_key = is_name ? "source_name" : key;

@@ -270,7 +270,7 @@ START_TEST(included_rules_and_tests_stand_before_the_files_own)
     ck_assert(span_is(policy_rule_id(file->policy, POLICY_EXPORT, 0), "vault"));
     ck_assert(span_is(policy_rule_id(file->policy, POLICY_EXPORT, 1), "b"));
     ck_assert(span_is(policy_rule_id(file->policy, POLICY_EXPORT, 2), "c"));
-    ck_assert_str_eq(file->rule_places[POLICY_EXPORT][1].file, second);
+    ck_assert_str_eq(policy_yaml_rule_place(&file->source.rules[POLICY_EXPORT][1]).file, second);
     ck_assert_uint_eq(file->test_count, 2);
     ck_assert(span_is(file->tests[0].name, "v"));
     policy_yaml_free(file);
