@@ -4,6 +4,7 @@
 It finishes each call before it reads on, caches routes and "not found", takes the provider with the fewest clients, sends
 its whole catalog in one message, and calls only on connections that it opened (docs/cluster-protocol.md).
 HabitsTest in test_servers_bridged.py holds it and the real server to the same behaviour.
+serial_topics.py and serial_services.py have its topics and services.
 """
 import contextlib
 import json
@@ -14,11 +15,14 @@ import threading
 import time
 
 import mpreg
+import serial_services
+import serial_topics
 import server_functions
 import ws
 
 CALL_SECONDS = 30
 STATUS_SECONDS = 5
+REFRESH_SECONDS = 60
 READ_AHEAD = 16
 DIALED_MESSAGE_MAX = 2**20
 
@@ -46,10 +50,16 @@ class Server:
         self.accepted = set()
         self.routes = {}       # what was asked -> (URL or None, expiry)
         self.waiting = {}      # request id -> queue for the answer
+        self.outboxes = {}     # URL -> queue of publications and announcements
+        self.topics = serial_topics.Topics(self)
+        self.services = serial_services.Services(self)
+        self.built_in = {"dns_register": self.services.register, "dns_unregister": self.services.unregister,
+                         "dns_list": self.services.query, "catalog_query": self.query_catalog}
 
     def run(self):
         ws.Listener(self.config["port"], self.accept)
         due = 0
+        refresh_due = time.monotonic() + REFRESH_SECONDS
         while True:
             for url in {*self.config["seeds"], *self.nodes} - {self.url, *self.dialed}:
                 with contextlib.suppress(OSError, ws.Closed, ws.Silent):
@@ -63,6 +73,10 @@ class Server:
                 for connection in [*self.dialed.values()]:
                     self.send(connection, self.status())
                     self.send(connection, mpreg.gossip(self.url, self.cluster_id, functions=self.own(), nodes=[self.descriptor()]))
+            if time.monotonic() > refresh_due:
+                refresh_due += REFRESH_SECONDS
+                self.topics.refresh()
+                self.services.refresh()
             time.sleep(0.2)
 
     # ---- catalog
@@ -81,7 +95,8 @@ class Server:
         return [entry for entry in (*self.own(), *self.catalog.values()) if entry["advertised_at"] + entry["ttl_seconds"] > time.time()]
 
     def snapshot(self):
-        message = mpreg.gossip(self.url, self.cluster_id, functions=self.endpoints(), nodes=[self.descriptor(), *self.nodes.values()])
+        message = mpreg.gossip(self.url, self.cluster_id, functions=self.endpoints(), nodes=[self.descriptor(), *self.nodes.values()],
+                               topics=self.topics.entries())
         message["payload"]["ttl"] = 0
         return message
 
@@ -97,6 +112,18 @@ class Server:
                     and entry["advertised_at"] >= self.catalog.get(key_of(entry), entry)["advertised_at"]):
                 self.catalog[key_of(entry)] = entry
         self.nodes.update({node["node_id"]: node for node in delta.get("nodes", []) if node["node_id"] != self.url})
+        self.topics.believe(delta)
+        self.services.believe(delta)
+
+    def announce(self, **delta):
+        self.believe(delta)
+        for url in {*self.dialed, *self.inbound}:
+            self.post(url, mpreg.gossip(self.url, self.cluster_id, **delta))
+
+    def query_catalog(self, query):
+        if query["entry_type"] != "topics":
+            raise ValueError("the stand-in lists only topics with catalog_query")
+        return serial_services.page(self.topics.entries(), query)
 
     def load(self, url):
         if url == self.url:
@@ -124,6 +151,16 @@ class Server:
                 if known is connection:
                     self.dialed.pop(url, None)
 
+    def post(self, url, message):
+        """Never blocks: messages for a peer that does not read are queued without a limit."""
+        def drain(outbox):
+            while True:
+                self.send(*outbox.get())
+        new = queue.Queue()
+        if self.outboxes.setdefault(url, new) is new:
+            spawn(drain, new)
+        self.outboxes[url].put((self.dialed.get(url) or self.inbound.get(url), message))
+
     def accept(self, connection):
         self.accepted.add(connection)
         self.serve(connection, None)
@@ -142,16 +179,10 @@ class Server:
     def serve(self, connection, dialed):
         messages = queue.Queue(READ_AHEAD)
         spawn(self.read_ahead, connection, dialed, messages)
-        for message in iter(messages.get, None):
-            role = message.get("role")
-            if role == "server":
-                self.hear_peer(connection, message, dialed)
-            elif role == "fabric-gossip":
-                self.believe(message["payload"].get("payload") or {})
-            elif role == "fabric-message":
-                self.hear_call(message["payload"])
-            elif role == "rpc":
-                self.hear_client(connection, message)
+        with contextlib.suppress(serial_topics.InvalidMessage):
+            for message in iter(messages.get, None):
+                self.hear(connection, message, dialed)
+        self.topics.drop_client(connection)
         connection.close()
         for table in (self.dialed, self.inbound):
             for url, known in [*table.items()]:
@@ -159,12 +190,29 @@ class Server:
                     table.pop(url, None)
                     self.statuses.pop(url, None)
 
+    def hear(self, connection, message, dialed):
+        role = message.get("role")
+        if role == "server":
+            self.hear_peer(connection, message, dialed)
+        elif role == "fabric-gossip":
+            self.believe(message["payload"].get("payload") or {})
+        elif role == "fabric-message" and message["payload"].get("message_type") == "pubsub":
+            sender = dialed or next((url for url, known in [*self.inbound.items()] if known is connection), None)
+            self.topics.hear_peer(message["payload"], sender)
+        elif role == "fabric-message":
+            self.hear_call(message["payload"])
+        elif role == "rpc":
+            self.hear_client(connection, message)
+        elif role in ("pubsub-publish", "pubsub-subscribe", "pubsub-unsubscribe"):
+            self.topics.hear_client(connection, message)
+
     def hear_peer(self, connection, message, dialed):
         body = message["server"]
         if body["what"] == "GOODBYE":
             url = body["departing_node_url"]
             self.believe({"function_removals": [entry for entry in self.endpoints() if entry["node_id"] == url],
                           "node_removals": [{"node_id": url}]})
+            self.topics.forget(url)
             spawn(self.close_connections, url)
             return
         self.statuses[body["server_url"]] = body
@@ -185,9 +233,11 @@ class Server:
 
     def execute(self, name, args):
         """Whether it succeeded, and the value or the error."""
-        if all(function["name"] != name for function in self.config["functions"]):
+        if name not in self.built_in and all(function["name"] != name for function in self.config["functions"]):
             return False, {"error": "fabric_route_not_found", "command": name}
         try:
+            if name in self.built_in:
+                return True, self.built_in[name](*args or [{}])
             return True, server_functions.run(self.config, name, *args)
         except ValueError as error:
             return False, {"error": str(error), "command": name, "error_type": "ValueError"}
@@ -197,8 +247,9 @@ class Server:
         if payload.get("kind") == "rpc-response":
             self.waiting.pop(payload["request_id"], queue.Queue()).put(payload["result" if payload["success"] else "error"])
         elif payload.get("kind") == "rpc-request":
-            fits = any(function["name"] == payload["command"] and set(payload["resources"]) <= set(function["resources"])
-                       for function in self.config["functions"])
+            fits = payload["command"] in self.built_in or any(
+                function["name"] == payload["command"] and set(payload["resources"]) <= set(function["resources"])
+                for function in self.config["functions"])
             success, value = self.execute(payload["command"] if fits else None, payload["args"])
             caller = payload["reply_to"]
             self.send(self.dialed.get(caller) or self.inbound.get(caller),
@@ -235,6 +286,8 @@ class Server:
         name, value, error = command["fun"], None, None
         if name == "rpc_list":
             value = {"items": [{"identity": entry["identity"], "node_id": entry["node_id"]} for entry in self.endpoints()]}
+        elif name in self.built_in:
+            value = self.execute(name, command["args"])[1]
         elif (url := self.route(name, frozenset(command.get("locs", ())))) is None:
             error = {"code": 1001, "message": f"Command not found: {name}"}
         else:

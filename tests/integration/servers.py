@@ -13,6 +13,13 @@ REFERENCE = os.environ.get("REFERENCE")
 ROUTE_SECONDS = 30
 
 
+def reference_script(name):
+    """The command and the environment that run a script of tests/reference with the reference's Python."""
+    return ([*shlex.split(os.environ.get("REFERENCE_PYTHON", "python3.14")), os.path.join(ROOT, "tests/reference", name)],
+            {**os.environ, "PYTHONDONTWRITEBYTECODE": "1", "LOGURU_DIAGNOSE": "NO",
+             "PYTHONPATH": os.pathsep.join(filter(None, [REFERENCE, os.environ.get("PYTHONPATH")]))})
+
+
 class Server(Process):
     def __init__(self, world, name, cluster_id, functions, seeds=(), route_seconds=ROUTE_SECONDS):
         """functions: "name resource…" each. route_seconds: only a stand-in can cache routes for another time."""
@@ -27,10 +34,9 @@ class Server(Process):
 
     def start(self):
         command = [sys.executable, os.path.join(HERE, "serial_server.py")]
-        environment = {**os.environ, "PYTHONDONTWRITEBYTECODE": "1", "LOGURU_DIAGNOSE": "NO"}
+        environment = {**os.environ, "PYTHONDONTWRITEBYTECODE": "1"}
         if REFERENCE:
-            command = [*shlex.split(os.environ.get("REFERENCE_PYTHON", "python3.14")), os.path.join(ROOT, "tests/reference/real_server.py")]
-            environment["PYTHONPATH"] = os.pathsep.join(filter(None, [REFERENCE, os.environ.get("PYTHONPATH")]))
+            command, environment = reference_script("real_server.py")
         with open(self.log_file, "ab") as log:
             self.popen = subprocess.Popen([*command, self.config_file], env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         return self
