@@ -153,6 +153,8 @@ static const struct command_option explain_options[] = {
         "explain the export of a local FUNCTION over this link" },
     { 'i', "import", "LINK", COMMAND_LINK, NULL,
         "explain the import of FUNCTION over this link; use its name on the far side" },
+    { 't', "topic", "NAME", COMMAND_TEXT, NULL, "explain a topic instead of a function" },
+    { 's', "service", "NAME", COMMAND_TEXT, NULL, "explain the service NAME.NAMESPACE instead" },
     END,
 };
 
@@ -434,7 +436,7 @@ static const struct command verbs[] = {
     CTL_AUDIT_VERB,
     CTL_USAGE_VERB,
     { .name = "explain",
-        .usage = "FUNCTION --export LINK|--import LINK",
+        .usage = "FUNCTION|--topic NAME|--service NAME --export LINK|--import LINK",
         .summary = "why a function passes or does not",
         .text =
             "Shows each rule that was tried, the first condition that failed, the verdict, the "

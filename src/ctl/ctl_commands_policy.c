@@ -98,7 +98,9 @@ const struct command ctl_policy_verbs[] = {
         .text =
             "Shows each rule that was tried, the first condition that failed, the verdict and the "
             "resulting function.\n"
-            "function=NAME\tname of the function; required\n"
+            "function=NAME\tname of the function\n"
+            "topic=NAME\ta topic instead; of the other keys only at= applies\n"
+            "service=NAME\tlikewise, a service: NAME.NAMESPACE\n"
             "function_id=ID\tits id (NAME)\n"
             "version=1.2.3\tits version (1.0.0)\n"
             "tags=A,B\tits tags (none)\n"

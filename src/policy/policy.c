@@ -671,6 +671,14 @@ policy_subject_noun(enum policy_subject subject)
 }
 
 const char *
+policy_side_name(enum policy_subject subject, enum policy_direction direction)
+{
+    static const char *const names[][2] = { { "export", "import" },
+        { "topics.export", "topics.import" }, { "services.export", "services.import" } };
+    return names[subject][direction];
+}
+
+const char *
 policy_limit_kind_name(enum policy_limit_kind kind)
 {
     switch (kind) {

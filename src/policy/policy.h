@@ -266,6 +266,15 @@ struct policy_period policy_period(const struct policy *policy, struct wall at);
 /* The rule id in the verdict on a topic that no policy can let pass. Its rule is POLICY_NO_RULE. */
 #define POLICY_RESERVED_ID "reserved"
 
+/* The servers' own topics, and those on which bridges receive replies. */
+static inline bool
+policy_is_reserved(enum policy_subject subject, struct span name)
+{
+    return subject == POLICY_TOPICS &&
+           (span_is(name, "mpreg") || span_starts_with(name, SPAN("mpreg.")) ||
+               span_starts_with(name, SPAN("reply.mpreg-bridge.")));
+}
+
 struct policy_verdict {
     enum policy_action action;
     uint32_t rule;       /* the one that matched; POLICY_NO_RULE: none did, the default denies */
@@ -331,6 +340,8 @@ struct wall policy_next_change(const struct policy *policy, enum policy_directio
 /* "topics", as the section is called, and "topic", as its rules call the name. */
 const char *policy_subject_name(enum policy_subject subject);
 const char *policy_subject_noun(enum policy_subject subject);
+/* Where rules stand in a file: "export", "topics.import". */
+const char *policy_side_name(enum policy_subject subject, enum policy_direction direction);
 const char *policy_limit_kind_name(enum policy_limit_kind kind);
 const char *policy_limit_action_name(enum policy_limit_action action);
 const char *policy_report_name(enum policy_report report);

@@ -172,7 +172,8 @@ policy_explain(const struct policy_source *source, enum policy_direction directi
         .action = POLICY_REJECT, .rule = POLICY_NO_RULE, .steps = steps
     };
     if (!policy_is_name(advertisement->identity.name) ||
-        !policy_is_name(advertisement->identity.function_id)) {
+        !policy_is_name(advertisement->identity.function_id) ||
+        policy_is_reserved(source->subject, advertisement->identity.name)) {
         return true;
     }
     struct walk walk = {

@@ -51,7 +51,7 @@ struct policy_explanation {
     uint32_t rule;                   /* POLICY_NO_RULE: none matches, the default denies */
     const struct policy_step *steps; /* in order; the last is the one that matches, if any does */
     uint32_t
-        step_count; /* 0 also when the name or the id is no name, which no rule is asked about */
+        step_count; /* 0 also when the name or the id is no name or reserved, which no rule is asked about */
 };
 
 /*

@@ -108,6 +108,7 @@ keep(struct proving *proving, const struct prove_case *proven, const struct poli
     struct policy_proof *proof = proving->proof;
     *proof = (struct policy_proof){
         .result = PROVE_BROKEN,
+        .subject = proving->prover.subject,
         .in = proven->in,
         .at = proven->at,
         .action = verdict->action,
@@ -461,27 +462,101 @@ search_all(struct proving *proving)
 
 /* ---- Promises ---- */
 
+/* A NULL policy stands for one that accepts all that the question asks about. */
 static void
-prove_query(struct proving *proving, const struct policy_query *query)
+prove_query(const struct policy *policy, const struct policy_assert *assert,
+    const struct policy_border *border, struct arena *arena, struct policy_proof *proof)
 {
-    struct prover *prover = &proving->prover;
-    proving->search =
-        (struct prove_search){ .prover = prover, .is_wanted = breaks, .host = proving };
-    arena_init(&prover->arena, proving->out->mem);
-    arena_init(&prover->scratch, proving->out->mem);
-    if (!compile_question(proving, query)) {
+    struct proving proving = {
+        .prover = { .subject = assert->subject,
+            .border = border,
+            .steps = { { .direction = assert->direction } },
+            .step_count = 1 },
+        .claim = assert->claim,
+        .out = arena,
+        .proof = proof,
+    };
+    struct prover *prover = &proving.prover;
+    proving.search =
+        (struct prove_search){ .prover = prover, .is_wanted = breaks, .host = &proving };
+    arena_init(&prover->arena, arena->mem);
+    arena_init(&prover->scratch, arena->mem);
+    if (!compile_question(&proving, &assert->query)) {
         (void)prove_doubt(prover, PROVE_NO_MEMORY);
     } else {
-        search_all(proving);
+        prover->steps[0].policy = policy == NULL ? proving.question : policy;
+        proving.rules = &prover->steps[0].policy->rules[assert->direction];
+        search_all(&proving);
     }
-    policy_unref(proving->question);
+    policy_unref(proving.question);
     arena_destroy(&prover->scratch);
     arena_destroy(&prover->arena);
-    if (!proving->search.found) {
-        *proving->proof = (struct policy_proof){
+    if (!proving.search.found) {
+        *proof = (struct policy_proof){
             .result = prover->doubt == PROVE_SURE ? PROVE_HOLDS : PROVE_UNDECIDED,
             .doubt = prover->doubt,
         };
+    }
+}
+
+/* Append `more` to a list. false: no memory. */
+static bool
+extend(struct text_list *list, const struct text_list *more, struct arena *arena)
+{
+    struct span *items = arena_take(arena, (list->count + more->count) * sizeof(*items));
+    for (uint32_t i = 0; items != NULL && i < list->count + more->count; i++) {
+        items[i] = i < list->count ? list->items[i] : more->items[i - list->count];
+    }
+    *list = (struct text_list){ .items = items, .count = list->count + more->count };
+    return items != NULL;
+}
+
+/*
+ * policy_evaluate() bars some names of a section whatever its rules say. The search follows only rules, so it gets them as
+ * rules of functions, and the barred names as parts of the question.
+ */
+static void
+prove_section(const struct policy *section, const struct policy_assert *assert,
+    const struct policy_border *border, struct arena *arena, struct policy_proof *proof)
+{
+    const struct span reserved[] = { SPAN("mpreg"), SPAN("mpreg.**"),
+        SPAN("reply.mpreg-bridge.**") };
+    const struct span incomplete[] = { SPAN("*"), SPAN("*."), SPAN(".**") };
+    bool of_topics = assert->subject == POLICY_TOPICS;
+    const struct text_list barred = { .items = of_topics ? reserved : incomplete, .count = 3 };
+    struct policy plain = section == NULL ? (struct policy){ .holders = 0 } : *section;
+    struct policy_assert asked = *assert;
+    struct policy_verdict verdict;
+    plain.subject = POLICY_FUNCTIONS;
+    *proof = (struct policy_proof){ .result = PROVE_HOLDS };
+    bool extended =
+        extend(&asked.query.except, &barred, arena) &&
+        (asked.claim == POLICY_ALWAYS || extend(&asked.query.as_except, &barred, arena));
+    if (!extended) {
+        *proof = (struct policy_proof){ .result = PROVE_UNDECIDED, .doubt = PROVE_NO_MEMORY };
+    } else if (section != NULL) {
+        prove_query(&plain, &asked, border, arena, proof);
+    }
+    if (assert->claim != POLICY_ALWAYS || proof->result != PROVE_HOLDS) {
+        return;
+    }
+    /* A rename to a barred name breaks "always" too, and so does any name if there is no section. */
+    asked.claim = POLICY_NEVER;
+    asked.query.as_functions = section == NULL ? asked.query.as_functions : barred;
+    prove_query(section == NULL ? NULL : &plain, &asked, border, arena, proof);
+    if (of_topics && proof->result == PROVE_HOLDS) {
+        /* So does a reserved topic in the question. An incomplete service name does not, since no service has it. */
+        asked.query.except = assert->query.except;
+        asked.query.as_functions = barred;
+        prove_query(NULL, &asked, border, arena, proof);
+    }
+    if (proof->result == PROVE_BROKEN) {
+        bool judged = policy_evaluate(section, assert->direction, &proof->in, proof->at, arena,
+                          &verdict) == POLICY_EVALUATED;
+        CHECK(!judged || verdict.action == POLICY_REJECT);
+        proof->action = POLICY_REJECT;
+        proof->rule = verdict.rule;
+        proof->rule_id = verdict.rule_id;
     }
 }
 
@@ -489,27 +564,23 @@ void
 policy_prove(const struct policy *policy, const struct policy_assert *assert,
     const struct policy_border *border, struct arena *arena, struct policy_proof *proof)
 {
-    static const struct policy_query anything = { .except = { .count = 0 } };
-    bool only = assert->claim == POLICY_ONLY;
+    if (assert->claim != POLICY_ONLY) {
+        (assert->subject == POLICY_FUNCTIONS ? prove_query : prove_section)(
+            policy_section(policy, assert->subject), assert, border, arena, proof);
+        return;
+    }
     struct span reaches = SPAN_NONE;
-    struct proving proving = {
-        .prover = { .border = border,
-            .steps = { { .policy = policy, .direction = assert->direction } },
-            .step_count = 1 },
-        .rules = &policy->rules[assert->direction],
-        .claim = only ? POLICY_NEVER : assert->claim,
-        .out = arena,
-        .proof = proof,
-    };
-    for (uint32_t i = 0; only && reaches.size == 0 && i < border->far.count; i++) {
+    for (uint32_t i = 0; reaches.size == 0 && i < border->far.count; i++) {
         bool allowed = text_list_has(&assert->federations, border->far.items[i]);
         reaches = allowed ? SPAN_NONE : border->far.items[i];
     }
-    if (only && reaches.size == 0) {
-        *proof = (struct policy_proof){ .result = PROVE_HOLDS };
-        return;
+    struct policy_assert nothing = { .claim = POLICY_NEVER, .direction = assert->direction };
+    *proof = (struct policy_proof){ .result = PROVE_HOLDS };
+    for (;
+         reaches.size > 0 && proof->result == PROVE_HOLDS && nothing.subject < POLICY_SUBJECT_COUNT;
+         nothing.subject++) {
+        policy_prove(policy, &nothing, border, arena, proof);
     }
-    prove_query(&proving, only ? &anything : &assert->query);
     proof->reaches = proof->result == PROVE_BROKEN ? reaches : SPAN_NONE;
 }
 

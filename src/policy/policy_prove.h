@@ -46,6 +46,7 @@ struct policy_query {
 
 struct policy_assert {
     enum policy_claim claim;
+    enum policy_subject subject;     /* POLICY_ONLY is about all of them */
     enum policy_direction direction; /* POLICY_ONLY: export */
     struct policy_query query;       /* not POLICY_ONLY */
     struct text_list federations;    /* POLICY_ONLY */
@@ -80,6 +81,7 @@ struct policy_proof {
     enum prove_result result;
     enum prove_doubt doubt; /* PROVE_UNDECIDED: the first */
     /* PROVE_BROKEN: the example, and who decides on it. */
+    enum policy_subject subject;
     struct advertisement in;
     struct wall at;
     bool

@@ -275,7 +275,8 @@ enum prove_fit
 prove_solve_name(struct prover *prover, struct prove_case *proven)
 {
     enum prove_fit fit = solve_name_once(prover, proven);
-    while (fit == PROVE_MET && built_in_is(proven->in.identity.name)) {
+    while (fit == PROVE_MET && prover->subject == POLICY_FUNCTIONS &&
+           built_in_is(proven->in.identity.name)) {
         fit = prove_pass_over(prover, proven, proven->in.identity.name)
                   ? solve_name_once(prover, proven)
                   : PROVE_DOUBTFUL;

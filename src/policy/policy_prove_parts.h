@@ -117,6 +117,7 @@ struct prove_step {
 };
 
 struct prover {
+    enum policy_subject subject;
     const struct policy_border *border;
     struct prove_step steps[PROVE_STEPS_MAX];
     uint32_t step_count;

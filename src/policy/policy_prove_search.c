@@ -39,7 +39,7 @@ prove_judge(struct prover *prover, const struct prove_case *proven, struct prove
         enum policy_evaluation evaluation = policy_evaluate(
             step->policy, step->direction, &advertisement, proven->at, &prover->scratch, verdict);
         trail->count++;
-        if (is_refused(step, verdict)) {
+        if (prover->subject == POLICY_FUNCTIONS && is_refused(step, verdict)) {
             verdict->action = POLICY_REJECT;
         }
         goes_on = verdict->action == POLICY_ACCEPT;

@@ -156,15 +156,6 @@ policy_is_name(struct span text)
     return text.size > 0 && text.size <= NAME_SIZE_MAX && pattern_is_plain(text);
 }
 
-/* The servers' own topics, and those on which bridges receive replies. */
-static inline bool
-policy_is_reserved(enum policy_subject subject, struct span name)
-{
-    return subject == POLICY_TOPICS &&
-           (span_is(name, "mpreg") || span_starts_with(name, SPAN("mpreg.")) ||
-               span_starts_with(name, SPAN("reply.mpreg-bridge.")));
-}
-
 static inline bool
 policy_lists_meet(const struct text_list *a, const struct text_list *b)
 {

@@ -17,7 +17,7 @@ captures_dots(const struct policy_patterns *patterns, struct span capture)
     return false;
 }
 
-/* One segment of a pattern or template. The rule's patterns say what a capture takes: in a template, {x} may mean {x**}. */
+/* One segment of a pattern or template. `patterns` say what a capture takes: in a template, {x} may mean {x**}. */
 static struct span
 widen_segment(struct span segment, const struct policy_patterns *patterns)
 {
@@ -75,8 +75,13 @@ policy_rule_topics(const struct policy *section, enum policy_direction direction
     struct span *items = arena_take(arena, count * sizeof(*items));
     patterns->items = items;
     for (uint32_t i = 0; items != NULL && i < count; i++) {
-        struct span own = matched->count == 0 ? SPAN("**") : matched->items[i].text;
-        struct span widened = widen(renames ? made->text : own, matched, arena);
+        struct span widened = SPAN("#");
+        if (renames) {
+            widened = widen(made->text, matched, arena);
+        } else if (matched->count > 0) {
+            widened = widen(
+                matched->items[i].text, &(struct policy_patterns){ &matched->items[i], 1 }, arena);
+        }
         if (widened.data == NULL) {
             return false;
         }

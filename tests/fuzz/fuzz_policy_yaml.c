@@ -10,6 +10,7 @@
 #include "config/policy/policy_yaml.h"
 #include "config/yaml/yaml_format.h"
 #include "core/limits.h"
+#include "core/wire/pubsub.h"
 #include "policy/pattern.h"
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"
@@ -30,7 +31,7 @@ static const struct span words[] = { TEXT("public"), TEXT("gpu"), TEXT("a"),
     TEXT("mpreg-bridge:origin=ap"), TEXT("a") };
 static const struct span path[] = { TEXT("us"), TEXT("ap") };
 static const struct span names[] = { TEXT("billing.charge"), TEXT("eu.math.add"), TEXT("a"),
-    TEXT("caf\xc3\xa9.x"), TEXT("") };
+    TEXT("caf\xc3\xa9.x"), TEXT(""), TEXT("orders.new"), TEXT("mpreg.x"), TEXT("x.mpreg") };
 
 static struct advertisement
 advertised(struct span name)
@@ -101,6 +102,38 @@ check_verdicts(const struct policy *policy, struct arena *arena)
     }
 }
 
+static bool
+is_subscribed(const struct policy *section, enum policy_direction direction,
+    const struct policy_name_verdict *verdict, struct arena *arena)
+{
+    struct text_list patterns;
+    bool found = false;
+    CHECK(policy_rule_topics(
+        section, direction, verdict->rule, POLICY_TOPICS_RESULTING, arena, &patterns));
+    for (uint32_t i = 0; i < patterns.count; i++) {
+        found = found || pubsub_topic_matches(patterns.items[i], verdict->name, false);
+    }
+    return found;
+}
+
+static void
+check_section(const struct policy *policy, enum policy_subject subject, struct arena *arena)
+{
+    const struct policy *section = policy_section(policy, subject);
+    for (size_t i = 0; i < 2 * COUNT_OF(names); i++) {
+        enum policy_direction direction = i % 2 == 0 ? POLICY_EXPORT : POLICY_IMPORT;
+        struct policy_name_verdict verdict;
+        CHECK(policy_evaluate_name(section, direction, names[i / 2], AT, arena, &verdict) !=
+              POLICY_OUT_OF_MEMORY);
+        if (verdict.action == POLICY_ACCEPT) {
+            check_name(verdict.name);
+            CHECK(!policy_is_reserved(subject, names[i / 2]));
+            CHECK(!policy_is_reserved(subject, verdict.name));
+            CHECK(is_subscribed(section, direction, &verdict, arena));
+        }
+    }
+}
+
 static void
 check_tests(const struct policy_yaml *loaded, struct arena *arena)
 {
@@ -110,7 +143,8 @@ check_tests(const struct policy_yaml *loaded, struct arena *arena)
         CHECK(policy_test_run(loaded->policy, test, AT, arena, &outcome));
         CHECK(outcome.mismatch_count <= POLICY_TEST_EXPECTATIONS_MAX);
         CHECK(outcome.rule == POLICY_NO_RULE ||
-              outcome.rule < policy_rule_count(loaded->policy, test->direction));
+              outcome.rule < policy_rule_count(
+                                 policy_section(loaded->policy, test->subject), test->direction));
     }
 }
 
@@ -130,8 +164,9 @@ check_asserts(const struct policy_yaml *loaded)
         CHECK(loaded->asserts[i].name.size > 0);
         policy_prove(loaded->policy, assert, &border, &arena, &proof);
         if (proof.result == PROVE_BROKEN) {
-            enum policy_evaluation evaluation = policy_evaluate(
-                loaded->policy, assert->direction, &proof.in, proof.at, &arena, &verdict);
+            enum policy_evaluation evaluation =
+                policy_evaluate(policy_section(loaded->policy, proof.subject), assert->direction,
+                    &proof.in, proof.at, &arena, &verdict);
             check_name(proof.in.identity.name);
             CHECK(proof.at.ns >= AT.ns);
             CHECK(evaluation == POLICY_OUT_OF_MEMORY || verdict.rule == proof.rule);
@@ -198,6 +233,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (loaded != NULL) {
         CHECK(loaded->links.count > 0);
         check_verdicts(loaded->policy, &arena);
+        check_section(loaded->policy, POLICY_TOPICS, &arena);
+        check_section(loaded->policy, POLICY_SERVICES, &arena);
         check_tests(loaded, &arena);
         check_asserts(loaded);
         check_format(loaded, span_from(data, size), &arena);

@@ -46,6 +46,45 @@ class PeersAgain(PeerCase):
         self.assertEqual(self.file("us-peers/eu.d/policy.yaml").read_text(), edited)
         await_that("one function is denied", lambda: us.link("eu")["functions"]["denied"] == 1)
 
+    def verdict(self, policy, direction, question):
+        """The resulting name, or None."""
+        answer = json.loads(self.world.ctl_ok("policy", "explain", "-o", "json", self.world.path(policy), direction, question))
+        return answer["advertisement"] and answer["advertisement"][question.split("=")[0]]
+
+    def test_options_for_topics_and_services_write_their_sections(self):
+        us, eu = self.sides()
+        ours, theirs = "us-peers/eu.d/policy.yaml", "eu-peers/us.d/policy.yaml"
+        of_eu = ["--import-topic", "orders.**", "--import-service", "*.shop", "--prefix", "us."]
+        invitation = self.send(us, "invite", "eu", OFFLINE, "--export-topic", "orders.**", "--export-service", "db.shop")
+        reply = self.send(eu, "accept", invitation["file"], OFFLINE, *of_eu)
+        self.assertNotIn("orders", Path(invitation["file"]).read_text() + Path(reply["file"]).read_text())
+        self.peer(us, "accept", reply["file"], OFFLINE, "--export-topic", "stock")
+        for policy, direction, question, name in (
+                (ours, "export", "topic=orders.new", "orders.new"), (ours, "export", "topic=stock", "stock"),
+                (ours, "export", "service=db.shop", "db.shop"), (ours, "export", "topic=other", None),
+                (ours, "export", "function=orders.new", None), (ours, "import", "topic=orders.new", None),
+                (theirs, "import", "topic=orders.a.b", "us.orders.a.b"), (theirs, "import", "service=db.shop", "us-db.shop"),
+                (theirs, "export", "topic=orders.new", None), (theirs, "export", "service=db.shop", None)):
+            with self.subTest(policy, direction=direction, question=question):
+                self.assertEqual(self.verdict(policy, direction, question), name)
+        self.assertIn("other options", self.send(eu, "accept", invitation["file"], OFFLINE, "--import-topic", "**", code=1)["error"])
+        refused = self.world.ctl("peer", "invite", "ap", "--config", us.config_file, "--export-topic", "orders.#")
+        self.assertEqual((refused.returncode, "write **" in refused.stderr), (64, True))
+
+    def test_topic_rules_follow_the_options_unless_they_were_edited(self):
+        us, eu = self.sides()
+        policy = "us-peers/eu.d/policy.yaml"
+        self.exchange(us, eu, ["--export-topic", "orders.**"])
+        self.part(us, eu)
+        self.exchange(us, eu, ["--export", "**"])
+        self.assertNotIn("topics", self.file(policy).read_text())
+        self.part(us, eu)
+        self.exchange(us, eu, ["--export-topic", "orders.**"])
+        self.change(policy, "orders.**", "orders.public.**")
+        self.part(us, eu)
+        self.exchange(us, eu, ["--export-topic", "**"])
+        self.assertEqual([self.verdict(file, "export", "topic=orders.new") for file in (policy, policy + ".new")], [None, "orders.new"])
+
     def test_other_options_replace_only_a_policy_without_edits(self):
         us, eu = self.sides()
         policy = self.file("us-peers/eu.d/policy.yaml")

@@ -11,7 +11,7 @@ from mpreg import CallError
 from world import POLICIES, Federations, ThreeFederations, await_that, free_port, programs_folder
 
 PAIR = "."
-FOLDERS = (PAIR, "hub-and-spoke", "tenants", "migration", "transit")
+FOLDERS = (PAIR, "hub-and-spoke", "tenants", "migration", "transit", "events")
 
 
 def policies_of(folder):
@@ -69,6 +69,8 @@ MISTAKES = (
     ("transit", "eu-us.yaml", [("links: us\n", "links: [us, ap]\n")], "prove", "broken .* nobody but us gets anything"),
     ("transit", "us-eu.yaml", [(r"only: \[eu, ap\]", "only: eu")], "prove", "broken .* reaches ap through eu"),
     ("transit", "ap-eu.yaml", [idle("of-us-through-eu")], "test", "FAILED .* a function of us comes in through eu"),
+    ("events", "shop-depot.yaml", [(r'(id: cards\n.*orders\.secret\.\*)\*', r"\1")], "prove", "broken .* no card data leaves"),
+    ("events", "depot-shop.yaml", [(r'"shop-{name}', '"{name}')], "prove", "broken .* no service joins a local one"),
 )
 
 # What nothing passes, whatever the policies of all the federations together make of it.

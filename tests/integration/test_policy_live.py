@@ -26,6 +26,9 @@ import:
 """
 USUAL = POLICY % "us"
 RENAMED = POLICY % "america"
+SECTIONS = """topics: {export: {rules: [{id: a, match: {topic: "a.{t}"}, set: {topic: "us.{t}"}, action: accept}]}}
+services: {import: {rules: [{id: db, match: {service: db.shop}, action: accept}]}}
+"""
 
 FAR = """policy: eu-us
 links: [us]
@@ -412,3 +415,16 @@ class FileTest(LiveCase):
         self.assertIn(versions[0], (version + 10, version + 11))
         self.assertEqual(versions, list(range(versions[0], versions[0] - 10, -1)))
         self.assertIn("no such version", self.tell(1, "rollback", str(versions[0] - 10)).stderr)
+
+
+class LiveSectionsTest(LiveCase):
+    def test_explain_judges_a_topic_or_service_by_the_policy_in_use(self):
+        def explained(*arguments):
+            return self.world.ctl_ok("--admin", self.world.us_bridge.admin_url, "explain", *arguments)
+
+        self.assertEqual(explained("--topic", "a.b", "--export", "eu"), "reject by rule 'default': no rule matches it\n")
+        self.tell(0, "apply", self.world.write("sections.yaml", USUAL + SECTIONS))
+        self.assertIn("accept by rule 'a'\n  topic        us.b\n", explained("--topic", "a.b", "--export", "eu"))
+        self.assertIn("reject by rule 'reserved'", explained("--topic", "mpreg", "--export", "eu"))
+        answer = json.loads(explained("-o", "json", "--service", "db.shop", "--import", "eu"))
+        self.assertEqual((answer["service"], answer["explanations"][0]["advertisement"]), ("db.shop", {"service": "db.shop"}))

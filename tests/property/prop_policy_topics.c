@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * prop_policy_topics.c - the subscription patterns of a topic rule cover every name that it matches and every name that it
- * makes, and no reserved topic is accepted. Random rules, with names built from their patterns.
+ * makes, and no reserved topic is accepted. Proofs about a section agree with its verdicts.
+ * Random rules, with names built from their patterns.
  */
 #include "base/buf.h"
 #include "base/prng.h"
 #include "core/wire/pubsub.h"
-#include "policy/policy.h"
+#include "policy/pattern.h"
+#include "policy/policy_prove.h"
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/property.h"
@@ -24,7 +26,7 @@ struct scene {
     struct prng prng;
     struct mem mem;
     struct arena arena;
-    uint64_t accepted_count;
+    uint64_t accepted_count; /* names that were accepted, or asserts that hold */
 };
 
 #define PICK(scene_, list_) ((list_)[prng_below(&(scene_)->prng, COUNT_OF(list_))])
@@ -144,14 +146,97 @@ one_rule_is_covered(struct scene *scene)
 }
 
 static bool
-subscriptions_cover_what_a_rule_accepts(uint64_t seed)
+matches(struct scene *scene, struct span text, struct span name)
+{
+    struct pattern pattern;
+    CHECK(pattern_compile(text, &scene->arena, &pattern) == PATTERN_OK);
+    return pattern_match(&pattern, name, NULL);
+}
+
+/* Whether the verdict on this name contradicts the assert. */
+static bool
+breaks(struct scene *scene, const struct policy *policy, const struct policy_assert *assert,
+    struct span name)
+{
+    const struct policy_query *query = &assert->query;
+    struct policy_name_verdict verdict;
+    CHECK(policy_evaluate_name(policy_section(policy, assert->subject), assert->direction, name, AT,
+              &scene->arena, &verdict) == POLICY_EVALUATED);
+    size_t dot = span_find(name, '.');
+    bool exists = assert->subject == POLICY_TOPICS || (dot > 0 && dot + 1 < name.size);
+    if (!exists || !matches(scene, query->match.functions.items[0], name)) {
+        return false;
+    }
+    if (assert->claim == POLICY_ALWAYS) {
+        return verdict.action == POLICY_REJECT;
+    }
+    return verdict.action == POLICY_ACCEPT &&
+           (query->as_functions.count == 0 ||
+               matches(scene, query->as_functions.items[0], verdict.name));
+}
+
+static bool
+one_proof_agrees(struct scene *scene)
+{
+    static const char *const patterns[] = { "{x**}", "a.{x**}", "{x}", "{x}.b", "mpreg{x**}",
+        "reply.{x**}", "a.{x}", "ech{x}" };
+    static const char *const templates[] = { "", "", "a.{x}", "mpreg.{x}", "m{x}", "reply.{x}",
+        "a.b", "echo" };
+    static const char *const names[] = { "a", "a.", ".a", "a.a", "a.b", "a.b.c", "x.b", "echo",
+        "preg", "preg.b", "mpreg", "mpreg.b", "mpregs", "a.preg", "reply.a", "reply.mpreg-bridge.a",
+        "a.mpreg-bridge.a", "mpreg-bridge.b" };
+    struct span texts[5];
+    struct policy_rule_source rules[3];
+    for (size_t i = 0; i < COUNT_OF(texts); i++) {
+        texts[i] = span_from_text(PICK(scene, patterns));
+    }
+    for (size_t i = 0; i < COUNT_OF(rules); i++) {
+        bool accepts = prng_below(&scene->prng, 4) > 0;
+        rules[i] = (struct policy_rule_source){ .id = span_from(&"abc"[i], 1),
+            .functions = { .items = &texts[i], .count = 1 },
+            .set_function = span_from_text(accepts ? PICK(scene, templates) : ""),
+            .action = accepts ? POLICY_ACCEPT : POLICY_REJECT };
+    }
+    struct policy_assert assert = {
+        .claim = prng_below(&scene->prng, 2) == 0 ? POLICY_NEVER : POLICY_ALWAYS,
+        .subject = prng_below(&scene->prng, 2) == 0 ? POLICY_TOPICS : POLICY_SERVICES,
+        .direction = prng_below(&scene->prng, 2) == 0 ? POLICY_EXPORT : POLICY_IMPORT,
+        .query.match.functions = { .items = &texts[3], .count = 1 },
+    };
+    assert.query.as_functions = (struct text_list){ &texts[4],
+        assert.claim == POLICY_NEVER &&prng_below(&scene->prng, 2) == 0 };
+    uint32_t count = (uint32_t)prng_below(&scene->prng, COUNT_OF(rules) + 1);
+    const struct policy_source section = {
+        .subject = assert.subject, .rules = { rules, rules }, .rule_count = { count, count }
+    };
+    struct policy_source source = { .name = SPAN("p") };
+    source.sections[assert.subject] = count == 0 ? NULL : &section;
+    struct policy_fault fault;
+    struct policy_proof proof;
+    struct policy *policy = policy_create(&source, &scene->mem, &fault);
+    CHECK(policy != NULL);
+    policy_prove(policy, &assert, &(struct policy_border){ .since = AT }, &scene->arena, &proof);
+    bool right =
+        proof.result == PROVE_HOLDS ||
+        (proof.result == PROVE_BROKEN && breaks(scene, policy, &assert, proof.in.identity.name));
+    for (size_t i = 0; right && proof.result == PROVE_HOLDS && i < COUNT_OF(names); i++) {
+        right = !breaks(scene, policy, &assert, span_from_text(names[i]));
+    }
+    scene->accepted_count += proof.result == PROVE_HOLDS;
+    policy_unref(policy);
+    arena_reset(&scene->arena);
+    return right;
+}
+
+static bool
+holds_for_many(uint64_t seed, bool (*holds_once)(struct scene *scene))
 {
     struct scene scene = { .prng = { .state = seed } };
     mem_init(&scene.mem, (size_t)16 * 1024 * 1024);
     arena_init(&scene.arena, &scene.mem);
     bool right = true;
     for (uint32_t i = 0; right && i < RULES; i++) {
-        right = one_rule_is_covered(&scene);
+        right = holds_once(&scene);
     }
     arena_destroy(&scene.arena);
     CHECK(scene.mem.used == 0);
@@ -159,7 +244,20 @@ subscriptions_cover_what_a_rule_accepts(uint64_t seed)
     return right;
 }
 
+static bool
+subscriptions_cover_what_a_rule_accepts(uint64_t seed)
+{
+    return holds_for_many(seed, one_rule_is_covered);
+}
+
+static bool
+proofs_agree_with_verdicts(uint64_t seed)
+{
+    return holds_for_many(seed, one_proof_agrees);
+}
+
 static const struct property properties[] = {
+    { "proofs_agree_with_verdicts", proofs_agree_with_verdicts },
     { "subscriptions_cover_what_a_rule_accepts", subscriptions_cover_what_a_rule_accepts },
 };
 

@@ -7,7 +7,8 @@ struct question {
     const struct admin_bridge *admin;
     uint32_t link;
     enum policy_direction direction;
-    struct span function;
+    enum policy_subject about;
+    struct span function; /* or the topic or service */
     struct now now;
     const struct policy_yaml *loaded; /* of the link; NULL: it has no policy */
     struct mem mem;
@@ -24,49 +25,24 @@ struct subject {
     const struct rib_import *import; /* that policy accepted; NULL: another thing */
 };
 
-static json_t *
-explain_by_rules(struct question *question, const struct subject *subject)
-{
-    const struct policy_yaml *loaded = question->loaded;
-    struct policy_explanation explanation;
-    struct policy_verdict verdict;
-    enum policy_evaluation evaluation = policy_evaluate(loaded->policy, question->direction,
-        subject->in, question->now.wall, &question->arena, &verdict);
-    if (evaluation == POLICY_OUT_OF_MEMORY ||
-        !policy_explain(&loaded->source, question->direction, subject->in, question->now.wall,
-            &question->arena, &explanation)) {
-        return NULL;
-    }
-    bool accepted = verdict.action == POLICY_ACCEPT;
-    const char *compression = verdict.uncompressed ? "off" : "auto";
-    return json_pack("{s:s,s:o,s:o,s:o,s:b,s:o,s:o,s:s?,s:o}", "action",
-        accepted ? "accept" : "reject", "rule", admin_text(verdict.rule_id), "reason",
-        admin_text_or_null(verdict.reason), "advertisement",
-        accepted ? policy_json_advertisement(&verdict.out) : json_null(), "merge",
-        accepted && verdict.merge, "limits",
-        policy_json_limits(
-            accepted ? policy_rule_limits(loaded->policy, question->direction, verdict.rule)
-                     : NULL),
-        "weight",
-        accepted && question->direction == POLICY_IMPORT ? json_integer(verdict.weight)
-                                                         : json_null(),
-        "compression", accepted ? compression : NULL, "trace",
-        policy_json_trace(loaded, question->direction, &explanation));
-}
-
 static void
 explain(struct question *question, const struct subject *subject)
 {
+    const struct policy_json_question asked = { question->loaded, question->about,
+        question->direction, subject->in, question->now.wall };
     json_t *json =
         question->loaded != NULL
-            ? explain_by_rules(question, subject)
+            ? policy_json_explain(&asked, &question->arena)
             : json_pack("{s:s,s:s,s:s,s:n,s:b,s:n,s:n,s:n,s:[]}", "action", "reject", "rule",
                   "default", "reason", "the link has no policy: nothing passes", "advertisement",
                   "merge", false, "limits", "weight", "compression", "trace");
-    (void)json_object_set_new(json, "state", json_string(subject->state));
-    (void)json_object_set_new(json, "state_reason", admin_string_or_null(subject->state_reason));
-    (void)json_object_set_new(json, "state_text", admin_text_or_null(subject->state_text));
-    (void)json_object_set_new(json, "in", policy_json_advertisement(subject->in));
+    if (question->about == POLICY_FUNCTIONS) {
+        (void)json_object_set_new(json, "state", json_string(subject->state));
+        (void)json_object_set_new(
+            json, "state_reason", admin_string_or_null(subject->state_reason));
+        (void)json_object_set_new(json, "state_text", admin_text_or_null(subject->state_text));
+        (void)json_object_set_new(json, "in", policy_json_advertisement(subject->in));
+    }
     if (subject->import != NULL) {
         admin_bridge_describe_choice(question->admin, subject->import, json);
     }
@@ -126,8 +102,13 @@ static bool
 read_question(struct question *question, const struct admin_call *call)
 {
     struct span direction;
-    if (!admin_query(call, "function", &question->function)) {
-        admin_reply_error(call->response, 400, "function is missing; add function=NAME");
+    while (question->about < POLICY_SUBJECT_COUNT &&
+           !admin_query(call, policy_subject_noun(question->about), &question->function)) {
+        question->about++;
+    }
+    if (question->about == POLICY_SUBJECT_COUNT) {
+        admin_reply_error(call->response, 400,
+            "function is missing; add function=NAME, topic=NAME or service=NAME");
         return false;
     }
     bool asked = admin_query(call, "direction", &direction);
@@ -169,7 +150,11 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
     question.list = json_array();
     mem_init(&question.mem, YAML_MEMORY_MAX);
     arena_init(&question.arena, &question.mem);
-    if (question.direction == POLICY_EXPORT) {
+    if (question.about != POLICY_FUNCTIONS) {
+        /* Any topic may be published at any time, so the name need not be known. */
+        const struct advertisement named = policy_test_advertisement(question.function);
+        explain(&question, &(struct subject){ .in = &named });
+    } else if (question.direction == POLICY_EXPORT) {
         explain_exports(&question);
     } else {
         explain_imports(&question);
@@ -186,9 +171,10 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
                   "see mpregctl policy explain");
         return;
     }
-    admin_reply_json(call->response,
-        json_pack("{s:o,s:o,s:s,s:o}", "function", admin_text(question.function), "link",
-            admin_text(bridge_link_stats(admin->bridge, question.link).name), "direction",
-            question.direction == POLICY_EXPORT ? "export" : "import", "explanations",
-            question.list));
+    admin_reply_json(
+        call->response, json_pack("{s:o,s:o,s:s,s:o}", policy_subject_noun(question.about),
+                            admin_text(question.function), "link",
+                            admin_text(bridge_link_stats(admin->bridge, question.link).name),
+                            "direction", question.direction == POLICY_EXPORT ? "export" : "import",
+                            "explanations", question.list));
 }

@@ -49,8 +49,9 @@ count_or_null(uint64_t count)
     return count == 0 ? json_null() : json_integer((json_int_t)count);
 }
 
-json_t *
-policy_json_limits(const struct policy_call_limits *limits)
+/* What is not limited is null in it. */
+static json_t *
+describe_limits(const struct policy_call_limits *limits, enum policy_subject subject)
 {
     if (limits == NULL) {
         return json_null();
@@ -60,6 +61,10 @@ policy_json_limits(const struct policy_call_limits *limits)
     (void)json_object_set_new(
         json, "rate", rate.count == 0 ? json_null() : json_string(value_write_rate(&rate).text));
     (void)json_object_set_new(json, "burst", count_or_null(limits->burst));
+    if (subject == POLICY_TOPICS) {
+        (void)json_object_set_new(json, "size_bytes", count_or_null(limits->args_size));
+        return json;
+    }
     (void)json_object_set_new(json, "in_flight", count_or_null(limits->in_flight));
     (void)json_object_set_new(json, "timeout_seconds",
         limits->timeout_ns == 0 ? json_null() : json_real((double)limits->timeout_ns / 1e9));
@@ -68,22 +73,56 @@ policy_json_limits(const struct policy_call_limits *limits)
     return json;
 }
 
-json_t *
-policy_json_trace(const struct policy_yaml *loaded, enum policy_direction direction,
+static json_t *
+describe_trace(const struct policy_source *source, enum policy_direction direction,
     const struct policy_explanation *explanation)
 {
     json_t *trace = json_array();
     for (uint32_t i = 0; i < explanation->step_count; i++) {
         const struct policy_step *step = &explanation->steps[i];
-        struct yaml_place place =
-            policy_yaml_rule_place(&loaded->source.rules[direction][step->rule]);
+        const struct policy_rule_source *rule = &source->rules[direction][step->rule];
+        const char *condition = step->failed_on == POLICY_CONDITION_FUNCTION
+                                    ? policy_subject_noun(source->subject)
+                                    : policy_condition_name(step->failed_on);
         bool matched = step->failed_on == POLICY_CONDITION_NONE;
         (void)json_array_append_new(
-            trace, json_pack("{s:o,s:s,s:I,s:b,s:s?,s:o}", "rule",
-                       admin_text(loaded->source.rules[direction][step->rule].id), "file",
-                       place.file, "line", (json_int_t)place.line, "matched", matched, "failed_on",
-                       matched ? NULL : policy_condition_name(step->failed_on), "item",
-                       admin_text_or_null(step->item)));
+            trace, json_pack("{s:o,s:s,s:I,s:b,s:s?,s:o}", "rule", admin_text(rule->id), "file",
+                       rule->file, "line", (json_int_t)rule->line, "matched", matched, "failed_on",
+                       matched ? NULL : condition, "item", admin_text_or_null(step->item)));
     }
     return trace;
+}
+
+json_t *
+policy_json_explain(const struct policy_json_question *question, struct arena *arena)
+{
+    const enum policy_subject subject = question->subject;
+    const enum policy_direction direction = question->direction;
+    const struct policy *section = policy_section(question->loaded->policy, subject);
+    const struct policy_source *source = policy_source_section(&question->loaded->source, subject);
+    struct policy_explanation explanation;
+    struct policy_verdict verdict;
+    if (policy_evaluate(section, direction, question->in, question->at, arena, &verdict) ==
+            POLICY_OUT_OF_MEMORY ||
+        !policy_explain(source, direction, question->in, question->at, arena, &explanation)) {
+        return NULL;
+    }
+    CHECK(explanation.rule == verdict.rule || span_is(verdict.rule_id, POLICY_RESERVED_ID));
+    bool accepted = verdict.action == POLICY_ACCEPT;
+    bool is_called = accepted && subject == POLICY_FUNCTIONS;
+    const char *compression = verdict.uncompressed ? "off" : "auto";
+    json_t *out = is_called  ? policy_json_advertisement(&verdict.out)
+                  : accepted ? json_pack("{s:o,s:o*}", policy_subject_noun(subject),
+                                   admin_text(verdict.out.identity.name), "replies",
+                                   subject == POLICY_TOPICS ? json_boolean(verdict.replies) : NULL)
+                             : json_null();
+    return json_pack("{s:s,s:o,s:o,s:o,s:b,s:o,s:s?,s:o,s:o}", "action",
+        accepted ? "accept" : "reject", "rule", admin_text(verdict.rule_id), "reason",
+        admin_text_or_null(verdict.reason), "advertisement", out, "merge",
+        is_called && verdict.merge, "weight",
+        is_called && direction == POLICY_IMPORT ? json_integer(verdict.weight) : json_null(),
+        "compression", is_called ? compression : NULL, "limits",
+        describe_limits(
+            accepted ? policy_rule_limits(section, direction, verdict.rule) : NULL, subject),
+        "trace", describe_trace(source, direction, &explanation));
 }

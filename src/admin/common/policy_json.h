@@ -16,11 +16,16 @@ json_t *policy_json_errors(struct yaml_errors *errors);
 /* {"function", "function_id", "version", "tags", ..., "ttl_seconds": null when no rule limits it}. */
 json_t *policy_json_advertisement(const struct advertisement *out);
 
-/* What is not limited is null in it. NULL: null. */
-json_t *policy_json_limits(const struct policy_call_limits *limits);
+struct policy_json_question {
+    const struct policy_yaml *loaded;
+    enum policy_subject subject;
+    enum policy_direction direction;
+    const struct advertisement
+        *in; /* of a topic or service: as policy_test_advertisement() makes it */
+    struct wall at;
+};
 
-/* [{"rule", "file", "line", "matched", "failed_on", "item"}], the rules that were tried. */
-json_t *policy_json_trace(const struct policy_yaml *loaded, enum policy_direction direction,
-    const struct policy_explanation *explanation);
+/* The verdict and the rules that were tried, as ctl/common/ctl_explanation.h describes them. NULL: no memory. */
+json_t *policy_json_explain(const struct policy_json_question *question, struct arena *arena);
 
 #endif

@@ -89,7 +89,7 @@ policy_assert_write_example(const struct policy_proof *proof, struct wall since,
     const struct advertisement *in = &proof->in;
     const struct function_identity *identity = &in->identity;
     struct advertisement usual = policy_test_advertisement(identity->name);
-    write_text(out, "function", identity->name);
+    write_text(out, policy_subject_noun(proof->subject), identity->name);
     if (!span_equal(identity->function_id, usual.identity.function_id)) {
         write_text(out, "function_id", identity->function_id);
     }

@@ -127,11 +127,17 @@ compression_text(bool uncompressed)
 }
 
 static void
-compare_rewritten(struct comparison *comparison, const struct policy_test_expectation *expect,
+compare_rewritten(struct comparison *comparison, const struct policy_test *test,
     const struct policy_verdict *verdict)
 {
+    const struct policy_test_expectation *expect = &test->expect;
     const struct advertisement *out = &verdict->out;
-    compare_text(comparison, "function", expect->function, out->identity.name);
+    compare_text(
+        comparison, policy_subject_noun(test->subject), expect->function, out->identity.name);
+    if (expect->has_replies) {
+        compare_text(comparison, "replies", expect->replies ? SPAN("true") : SPAN("false"),
+            verdict->replies ? SPAN("true") : SPAN("false"));
+    }
     compare_text(comparison, "function_id", expect->function_id, out->identity.function_id);
     if (expect->has_tags) {
         compare_list(comparison, "tags", &expect->tags, &out->tags);
@@ -164,7 +170,7 @@ expects_rewriting(const struct policy_test_expectation *expect)
     return expect->function.size > 0 || expect->function_id.size > 0 || expect->has_tags ||
            expect->has_resources || expect->scope.size > 0 || expect->has_cost ||
            expect->has_preference || expect->has_weight || expect->has_compression ||
-           expect->ttl_ns > 0;
+           expect->has_replies || expect->ttl_ns > 0;
 }
 
 static struct span
@@ -180,8 +186,8 @@ policy_test_run(const struct policy *policy, const struct policy_test *test, str
     const struct policy_test_expectation *expect = &test->expect;
     struct comparison comparison = { .arena = arena, .outcome = outcome };
     struct policy_verdict verdict;
-    enum policy_evaluation evaluation = policy_evaluate(
-        policy, test->direction, &test->in, test->has_at ? test->at : now, arena, &verdict);
+    enum policy_evaluation evaluation = policy_evaluate(policy_section(policy, test->subject),
+        test->direction, &test->in, test->has_at ? test->at : now, arena, &verdict);
     if (evaluation == POLICY_OUT_OF_MEMORY) {
         return false;
     }
@@ -198,7 +204,7 @@ policy_test_run(const struct policy *policy, const struct policy_test *test, str
     compare_text(&comparison, "rule", expect->rule, verdict.rule_id);
     compare_text(&comparison, "reason", expect->reason, verdict.reason);
     if (accepted && wants_accept) {
-        compare_rewritten(&comparison, expect, &verdict);
+        compare_rewritten(&comparison, test, &verdict);
     }
     return !comparison.out_of_memory;
 }

@@ -18,7 +18,9 @@ struct policy_test_expectation {
     struct span rule;   /* the id of the one that decides, perhaps "default" */
     struct span reason; /* of a reject */
     /* Of what is accepted, as it leaves the policy. Lists are compared as sets. */
-    struct span function;
+    struct span function; /* or the topic or service */
+    bool has_replies;
+    bool replies;
     struct span function_id;
     bool has_tags;
     struct text_list tags;
@@ -39,6 +41,7 @@ struct policy_test_expectation {
 struct policy_test {
     struct span name;
     struct yaml_place place;
+    enum policy_subject subject;
     enum policy_direction direction;
     struct advertisement in;
     bool has_at; /* else it is asked about the time when it is run */

@@ -35,15 +35,37 @@ check_claim(struct policy_yaml_loader *loader, const struct policy_yaml_claim *c
     }
 }
 
+/* The key `except` serves all subjects, so its table cannot refuse a '#'. */
+static void
+check_except(struct policy_yaml_loader *loader, const struct yaml_node *node,
+    const struct policy_yaml_texts *except)
+{
+    for (size_t i = 0; i < except->count; i++) {
+        if (strchr(except->items[i], '#') != NULL) {
+            yaml_errors_add(loader->errors, YAML_ERROR,
+                yaml_place(policy_yaml_text_node(yaml_find(node, "except"), i)),
+                "except: %s " POLICY_YAML_NO_HASH, value_quote(except->items[i]).text);
+        }
+    }
+}
+
 static void
 check_as(struct policy_yaml_loader *loader, const struct policy_yaml_assert *assert,
     const struct policy_yaml_query *query)
 {
     const struct yaml_node *as = yaml_find(query->yaml, "as");
+    enum policy_subject subject = policy_yaml_subject_of(query->yaml);
+    policy_yaml_check_subject(loader, query->yaml, subject);
+    policy_yaml_check_subject(loader, as, subject);
+    if (subject != POLICY_FUNCTIONS) {
+        check_except(loader, query->yaml, &query->except);
+        check_except(loader, as, &query->as.except);
+    }
     if (as != NULL && assert->claims[POLICY_ALWAYS].yaml != NULL) {
         yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(as->key),
-            "'as' is not allowed in always: rejected functions get no name");
-        yaml_errors_hint(loader->errors, "write never: {..., as: {function: \"**\", except: ...}}");
+            "'as' is not allowed in always: rejected %s get no name", policy_subject_name(subject));
+        yaml_errors_hint(loader->errors, "write never: {..., as: {%s: \"**\", except: ...}}",
+            policy_subject_noun(subject));
     } else if (is_sound(as) && as->count == 0) {
         yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(as), "'as' is empty");
         yaml_errors_hint(loader->errors, "add function or except, with patterns");
@@ -89,9 +111,11 @@ describe_query(struct policy_yaml_loader *loader, const struct policy_yaml_query
     struct policy_query *made)
 {
     struct policy_yaml_rule rule = { .yaml = query->yaml, .match = query->match };
+    enum policy_subject subject = policy_yaml_subject_of(query->yaml);
+    rule.match.functions = query->names[subject];
     return policy_yaml_describe_rule(loader, &rule, &made->match) &&
            policy_yaml_describe_texts(loader, &query->except, &made->except) &&
-           policy_yaml_describe_texts(loader, &query->as.functions, &made->as_functions) &&
+           policy_yaml_describe_texts(loader, &query->as.names[subject], &made->as_functions) &&
            policy_yaml_describe_texts(loader, &query->as.except, &made->as_except);
 }
 
@@ -110,6 +134,7 @@ describe_claim(struct policy_yaml_loader *loader, const struct policy_yaml_asser
         .claim = always ? POLICY_ALWAYS : POLICY_NEVER,
         .direction = queries[POLICY_EXPORT].yaml != NULL ? POLICY_EXPORT : POLICY_IMPORT,
     };
+    made->subject = policy_yaml_subject_of(queries[made->direction].yaml);
     return describe_query(loader, &queries[made->direction], &made->query);
 }
 

@@ -130,18 +130,17 @@ check_template(const char *text)
     return result == PATTERN_OK ? NULL : pattern_result_text(result);
 }
 
-#define NO_HASH "has a '#', which is no wildcard in a policy; write ** for any number of segments"
-
 static const char *
 check_section_pattern(const char *text)
 {
-    return strchr(text, '#') != NULL ? NO_HASH : check_pattern(text);
+    return strchr(text, '#') != NULL ? POLICY_YAML_NO_HASH : check_pattern(text);
 }
 
 static const char *
 check_section_template(const char *text)
 {
-    return strchr(text, '#') != NULL ? NO_HASH ", and capture them: {x**}" : check_template(text);
+    return strchr(text, '#') != NULL ? POLICY_YAML_NO_HASH ", and capture them: {x**}"
+                                     : check_template(text);
 }
 
 /* Wherever a list of texts stands, one text alone may stand without brackets. A condition on nothing is
@@ -444,9 +443,13 @@ SECTION_SHAPE(services, &service_side_shape, &service_side_shape);
 
 /* ---- Tests ---- */
 
+#define NAME_KEYS(struct_)                                                                         \
+    YAML_TEXT(struct_, names[POLICY_FUNCTIONS], "function", .check = check_label),                 \
+        YAML_TEXT(struct_, names[POLICY_TOPICS], "topic", .check = check_label),                   \
+        YAML_TEXT(struct_, names[POLICY_SERVICES], "service", .check = check_label)
+
 static const struct yaml_key question_keys[] = {
-    YAML_TEXT(
-        struct policy_yaml_question, function, "function", .required = true, .check = check_label),
+    NAME_KEYS(struct policy_yaml_question),
     YAML_TEXT(struct policy_yaml_question, function_id, "function_id", .check = check_label),
     YAML_TEXT(struct policy_yaml_question, version, "version", .check = check_one_version),
     TEXTS(struct policy_yaml_question, tags, "tags", .check = check_label, .max = LIST_COUNT_MAX),
@@ -467,7 +470,7 @@ static const struct yaml_key expect_keys[] = {
     YAML_CHOICE(struct policy_yaml_expect, action, actions, "action"),
     YAML_TEXT(struct policy_yaml_expect, rule, "rule", .check = check_id),
     YAML_TEXT(struct policy_yaml_expect, reason, "reason", .check = check_label, .free_text = true),
-    YAML_TEXT(struct policy_yaml_expect, function, "function", .check = check_label),
+    NAME_KEYS(struct policy_yaml_expect),
     YAML_TEXT(struct policy_yaml_expect, function_id, "function_id", .check = check_label),
     TEXTS(struct policy_yaml_expect, tags, "tags", .check = check_label),
     TEXTS(struct policy_yaml_expect, resources, "resources", .check = check_label),
@@ -477,6 +480,7 @@ static const struct yaml_key expect_keys[] = {
     YAML_NUMBER(struct policy_yaml_expect, weight, "weight", .max = POLICY_WEIGHT_MAX),
     YAML_DURATION(struct policy_yaml_expect, ttl_ns, "ttl", .min = SEC_NS),
     YAML_CHOICE(struct policy_yaml_expect, compression, compressions, "compression"),
+    YAML_BOOLEAN(struct policy_yaml_expect, replies, "replies"),
 };
 static const struct yaml_shape expect_shape =
     YAML_SHAPE(struct policy_yaml_expect, expect_keys, "expect");
@@ -498,14 +502,20 @@ static const struct yaml_shape query_tags_shape =
 static const struct yaml_shape query_resources_shape =
     YAML_SHAPE(struct policy_yaml_set, set_keys, "resources", .shorthand = &set_keys[SET_ANY]);
 
+#define PATTERN_KEYS(struct_)                                                                      \
+    TEXTS(struct_, names[POLICY_FUNCTIONS], "function", .min = 1, .check = check_pattern),         \
+        TEXTS(struct_, names[POLICY_TOPICS], "topic", .min = 1, .check = check_section_pattern),   \
+        TEXTS(                                                                                     \
+            struct_, names[POLICY_SERVICES], "service", .min = 1, .check = check_section_pattern)
+
 static const struct yaml_key as_keys[] = {
-    TEXTS(struct policy_yaml_as, functions, "function", .min = 1, .check = check_pattern),
+    PATTERN_KEYS(struct policy_yaml_as),
     TEXTS(struct policy_yaml_as, except, "except", .min = 1, .check = check_pattern),
 };
 static const struct yaml_shape as_shape = YAML_SHAPE(struct policy_yaml_as, as_keys, "as");
 
 static const struct yaml_key query_keys[] = {
-    TEXTS(struct policy_yaml_query, match.functions, "function", .min = 1, .check = check_pattern),
+    PATTERN_KEYS(struct policy_yaml_query),
     TEXTS(struct policy_yaml_query, except, "except", .min = 1, .check = check_pattern),
     TEXTS(struct policy_yaml_query, match.function_ids, "function_id", .min = 1,
         .check = check_pattern),

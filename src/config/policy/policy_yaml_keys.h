@@ -11,6 +11,9 @@
 #include "config/yaml/yaml_read.h"
 #include "policy/policy_prove.h"
 
+#define POLICY_YAML_NO_HASH                                                                        \
+    "has a '#', which is no wildcard in a policy; write ** for any number of segments"
+
 struct policy_yaml_texts {
     const char *const *items;
     size_t count;
@@ -159,10 +162,10 @@ struct policy_yaml_section {
     struct policy_yaml_side sides[2]; /* by enum policy_direction */
 };
 
-/* The function that a test asks about. */
+/* What a test asks about. Here and below, `names` has the keys function, topic and service. */
 struct policy_yaml_question {
     const struct yaml_node *yaml; /* NULL: the test does not ask in this direction */
-    const char *function;
+    const char *names[POLICY_SUBJECT_COUNT];
     const char *function_id;
     const char *version;
     struct policy_yaml_texts tags;
@@ -179,7 +182,8 @@ struct policy_yaml_expect {
     enum policy_yaml_action action;
     const char *rule;
     const char *reason;
-    const char *function;
+    const char *names[POLICY_SUBJECT_COUNT];
+    bool replies;
     const char *function_id;
     struct policy_yaml_texts tags;
     struct policy_yaml_texts resources;
@@ -205,14 +209,15 @@ struct policy_yaml_guard {
 
 struct policy_yaml_as {
     const struct yaml_node *yaml;
-    struct policy_yaml_texts functions;
+    struct policy_yaml_texts names[POLICY_SUBJECT_COUNT];
     struct policy_yaml_texts except;
 };
 
 /* What an assert is about. */
 struct policy_yaml_query {
-    const struct yaml_node *yaml;   /* NULL: it is not about this direction */
-    struct policy_yaml_match match; /* its own `yaml` is not set */
+    const struct yaml_node *yaml; /* NULL: it is not about this direction */
+    struct policy_yaml_texts names[POLICY_SUBJECT_COUNT];
+    struct policy_yaml_match match; /* its `yaml` and `functions` are not set */
     struct policy_yaml_texts except;
     struct policy_yaml_as as;
 };

@@ -13,6 +13,8 @@ struct linter {
     struct yaml_errors *errors;
     struct arena arena;   /* the views of one side */
     struct arena scratch; /* of one question */
+    enum policy_subject subject;
+    const struct policy *section;
     enum policy_direction direction;
     const struct policy_yaml_side *side;
     struct policy_rule_view *views;
@@ -33,7 +35,8 @@ is_full(const struct linter *linter)
 static bool
 make_views(struct linter *linter)
 {
-    const struct policy_source *source = &linter->loaded->source;
+    const struct policy_source *source =
+        policy_source_section(&linter->loaded->source, linter->subject);
     linter->count = source->rule_count[linter->direction];
     linter->views = arena_take(&linter->arena, linter->count * sizeof(*linter->views));
     linter->never = arena_take(&linter->arena, linter->count * sizeof(*linter->never));
@@ -42,6 +45,8 @@ make_views(struct linter *linter)
         if (!policy_rule_view_init(rule, linter->direction, &linter->arena, &linter->views[i])) {
             return false;
         }
+        linter->views[i].takes_transit |=
+            linter->subject != POLICY_FUNCTIONS; /* nothing is in transit there */
     }
     return linter->views != NULL && linter->never != NULL &&
            policy_renames_init(&linter->renames, linter->views, linter->count, &linter->arena);
@@ -116,8 +121,25 @@ check_accept_all(struct linter *linter, uint32_t rule)
         yaml_errors_add(linter->errors, YAML_WARNING, place_of(linter, rule),
             "this rule accepts everything%s that no rule before it rejects",
             view->takes_transit ? "" : " of the own cluster");
-        yaml_errors_hint(
-            linter->errors, "name what may pass: match: {function: ..., tags: {any: [...]}}");
+        yaml_errors_hint(linter->errors, "name what may pass: match: {%s: ...%s}",
+            policy_subject_noun(linter->subject),
+            linter->subject == POLICY_FUNCTIONS ? ", tags: {any: [...]}" : "");
+    }
+}
+
+/* A pattern or template of an accepting rule that begins with a reserved topic. */
+static void
+check_reserved(struct linter *linter, uint32_t rule)
+{
+    const struct policy_rule_view *view = &linter->views[rule];
+    for (uint32_t i = 0; view->source->action == POLICY_ACCEPT && i <= view->function_count; i++) {
+        struct span text =
+            i < view->function_count ? view->functions[i].text : view->source->set_function;
+        if (policy_is_reserved(linter->subject, text)) {
+            yaml_errors_add(linter->errors, YAML_WARNING, place_of(linter, rule),
+                "'%.*s' is reserved for servers and bridges, and never crosses a link",
+                SPAN_ARGS(text));
+        }
     }
 }
 
@@ -164,7 +186,7 @@ check_rule_captures(struct linter *linter, uint32_t rule)
 {
     const struct policy_rule_view *view = &linter->views[rule];
     const struct yaml_node *match = linter->side->rules[rule].match.yaml;
-    const struct yaml_node *functions = yaml_find(match, "function");
+    const struct yaml_node *functions = yaml_find(match, policy_subject_noun(linter->subject));
     const struct yaml_node *ids = yaml_find(match, "function_id");
     /* That of the name first: it uses no captures of ids. */
     struct pattern_template templates[2] = { view->set_function, { .part_count = 0 } };
@@ -195,7 +217,7 @@ find_hiding(struct linter *linter, uint32_t rule)
     uint32_t hiding = POLICY_NO_RULE;
     arena_init(&sample, linter->arena.mem);
     bool begun = policy_before_begin(
-        &linter->before, linter->loaded->policy, linter->direction, rule, view, &sample);
+        &linter->before, linter->section, linter->direction, rule, view, &sample);
     bool hidden = false;
     while (begun && !hidden && (hiding = policy_before_next(&linter->before)) != POLICY_NO_RULE) {
         hidden = policy_rule_includes(&linter->views[hiding], view, &linter->scratch);
@@ -230,8 +252,7 @@ static bool
 is_taken_before(struct linter *linter, uint32_t rule, struct span name)
 {
     uint32_t i = 0;
-    policy_before_begin_name(
-        &linter->before, linter->loaded->policy, linter->direction, rule, name);
+    policy_before_begin_name(&linter->before, linter->section, linter->direction, rule, name);
     while ((i = policy_before_next(&linter->before)) != POLICY_NO_RULE) {
         const struct policy_rule_view *view = &linter->views[i];
         bool matches = false;
@@ -278,24 +299,27 @@ report_collision(struct linter *linter, uint32_t first, uint32_t second,
         return false;
     }
     bool is_export = linter->direction == POLICY_EXPORT;
-    enum yaml_severity severity = is_export ? YAML_ERROR : YAML_WARNING;
-    struct yaml_place place =
-        yaml_place(yaml_find(linter->side->rules[second].set.yaml, "function"));
+    bool of_functions = linter->subject == POLICY_FUNCTIONS;
+    const char *subjects = policy_subject_name(linter->subject);
+    enum yaml_severity severity = is_export && of_functions ? YAML_ERROR : YAML_WARNING;
+    struct yaml_place place = yaml_place(
+        yaml_find(linter->side->rules[second].set.yaml, policy_subject_noun(linter->subject)));
     struct span other = linter->views[first].source->id;
     if (first == second) {
         yaml_errors_add(linter->errors, severity, place,
-            "several functions get one name: '%.*s' and '%.*s' both become '%.*s'",
+            "several %s get one name: '%.*s' and '%.*s' both become '%.*s'", subjects,
             SPAN_ARGS(collision->from[0]), SPAN_ARGS(collision->from[1]),
             SPAN_ARGS(collision->name));
     } else {
         yaml_errors_add(linter->errors, severity, place,
-            "several functions get one name: '%.*s' by rule '%.*s' and '%.*s' by this one both "
+            "several %s get one name: '%.*s' by rule '%.*s' and '%.*s' by this one both "
             "become '%.*s'",
-            SPAN_ARGS(collision->from[0]), SPAN_ARGS(other), SPAN_ARGS(collision->from[1]),
-            SPAN_ARGS(collision->name));
+            subjects, SPAN_ARGS(collision->from[0]), SPAN_ARGS(other),
+            SPAN_ARGS(collision->from[1]), SPAN_ARGS(collision->name));
     }
     yaml_errors_hint(linter->errors, "%s",
-        !is_export ? "only one of them can be called under that name"
+        !of_functions ? "if that is intended, add merge: true to their rules"
+        : !is_export  ? "only one of them can be called under that name"
         : first == second
             ? "if they are one service, add merge: true; otherwise give them different names"
             : "if they are one service, add merge: true to both rules; otherwise give them "
@@ -347,7 +371,8 @@ check_collisions(struct linter *linter, uint32_t rule)
 static bool
 lint_side(struct linter *linter)
 {
-    linter->side = &linter->loaded->file->sections[POLICY_FUNCTIONS].sides[linter->direction];
+    linter->section = policy_section(linter->loaded->policy, linter->subject);
+    linter->side = &linter->loaded->file->sections[linter->subject].sides[linter->direction];
     arena_reset(&linter->arena);
     if (!make_views(linter)) {
         return false;
@@ -356,6 +381,7 @@ lint_side(struct linter *linter)
         check_contradiction(linter, i);
         check_transit(linter, i);
         check_accept_all(linter, i);
+        check_reserved(linter, i);
         check_rule_captures(linter, i);
         check_hidden(linter, i);
         check_collisions(linter, i);
@@ -370,9 +396,11 @@ policy_yaml_lint(const struct policy_yaml *loaded, struct mem *mem, struct yaml_
     arena_init(&linter.arena, mem);
     arena_init(&linter.scratch, mem);
     bool whole = true;
-    for (int direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
-        linter.direction = (enum policy_direction)direction;
-        whole = whole && lint_side(&linter);
+    for (; linter.subject < POLICY_SUBJECT_COUNT; linter.subject++) {
+        for (linter.direction = POLICY_EXPORT; linter.direction <= POLICY_IMPORT;
+             linter.direction++) {
+            whole = whole && lint_side(&linter);
+        }
     }
     if (!whole) {
         yaml_errors_add(errors, YAML_WARNING, yaml_place(yaml_doc_root(loaded->doc)),

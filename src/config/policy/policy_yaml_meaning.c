@@ -162,6 +162,47 @@ check_limits(struct policy_yaml_loader *loader, const struct policy_yaml_rule *r
     }
 }
 
+enum policy_subject
+policy_yaml_subject_of(const struct yaml_node *question)
+{
+    enum policy_subject subject = POLICY_SERVICES;
+    while (subject != POLICY_FUNCTIONS &&
+           yaml_find(question, policy_subject_noun(subject)) == NULL &&
+           yaml_find(yaml_find(question, "as"), policy_subject_noun(subject)) == NULL) {
+        subject--;
+    }
+    return subject;
+}
+
+static bool
+is_key_of(const char *key, enum policy_subject subject)
+{
+    static const char *const common[] = { "at", "except", "as", "action", "rule", "reason" };
+    for (size_t i = 0; i < COUNT_OF(common); i++) {
+        if (strcmp(key, common[i]) == 0) {
+            return true;
+        }
+    }
+    bool of_topics = strcmp(key, "topic") == 0 || strcmp(key, "replies") == 0;
+    return subject == (of_topics                        ? POLICY_TOPICS
+                          : strcmp(key, "service") == 0 ? POLICY_SERVICES
+                                                        : POLICY_FUNCTIONS);
+}
+
+void
+policy_yaml_check_subject(
+    struct policy_yaml_loader *loader, const struct yaml_node *node, enum policy_subject subject)
+{
+    node = node != NULL && policy_yaml_is_mapping(node) ? node->first : NULL;
+    for (; node != NULL; node = node->next) {
+        if (!is_key_of(node->key->text, subject)) {
+            yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node->key),
+                "%s does not apply to a %s", value_quote(node->key->text).text,
+                policy_subject_noun(subject));
+        }
+    }
+}
+
 void
 policy_yaml_check_import_limits(struct policy_yaml_loader *loader)
 {

@@ -64,6 +64,13 @@ void policy_yaml_check_meaning(struct policy_yaml_loader *loader,
     const struct policy_yaml_rule *rule, enum policy_subject subject,
     enum policy_direction direction);
 
+/* What the question of a test or assert is about, by its keys or those of its `as`. NULL is allowed. */
+enum policy_subject policy_yaml_subject_of(const struct yaml_node *question);
+
+/* Each key of a question, its `as` or an expectation has a meaning for the subject. NULL is allowed. */
+void policy_yaml_check_subject(
+    struct policy_yaml_loader *loader, const struct yaml_node *node, enum policy_subject subject);
+
 /* The limits of what comes in say something. */
 void policy_yaml_check_import_limits(struct policy_yaml_loader *loader);
 

@@ -14,6 +14,12 @@ direction_of(const struct policy_yaml_test *test)
     return test->questions[POLICY_EXPORT].yaml != NULL ? POLICY_EXPORT : POLICY_IMPORT;
 }
 
+static enum policy_subject
+subject_of(const struct policy_yaml_test *test)
+{
+    return policy_yaml_subject_of(test->questions[direction_of(test)].yaml);
+}
+
 /* ---- Checks ---- */
 
 static bool
@@ -58,6 +64,19 @@ check_direction(struct policy_yaml_loader *loader, const struct policy_yaml_test
 }
 
 static void
+check_question(struct policy_yaml_loader *loader, const struct policy_yaml_test *test)
+{
+    const struct yaml_node *question = test->questions[direction_of(test)].yaml;
+    policy_yaml_check_subject(loader, question, subject_of(test));
+    policy_yaml_check_subject(loader, test->expect.yaml, subject_of(test));
+    if (question != NULL && policy_yaml_is_mapping(question) &&
+        yaml_find(question, policy_subject_noun(subject_of(test))) == NULL) {
+        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(question),
+            "key 'function' is missing in %s", question->key->text);
+    }
+}
+
+static void
 check_path(struct policy_yaml_loader *loader, const struct policy_yaml_question *question)
 {
     bool both = question->origin != NULL && question->path.count > 0;
@@ -75,15 +94,15 @@ check_rule(struct policy_yaml_loader *loader, const struct policy_yaml_test *tes
 {
     const char *id = test->expect.rule;
     enum policy_direction direction = direction_of(test);
-    const struct policy_yaml_side *side = &loader->file.sections[POLICY_FUNCTIONS].sides[direction];
+    enum policy_subject subject = subject_of(test);
+    const struct policy_yaml_side *side = &loader->file.sections[subject].sides[direction];
     struct suggest suggest;
-    if (id == NULL || strcmp(id, POLICY_YAML_ID_DEFAULT) == 0 ||
-        policy_yaml_find_rule(loader, POLICY_FUNCTIONS, direction, id) != NULL) {
+    if (id == NULL || policy_yaml_is_builtin_id(subject, id) ||
+        policy_yaml_find_rule(loader, subject, direction, id) != NULL) {
         return;
     }
     yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(yaml_find(test->expect.yaml, "rule")),
-        "%s has no rule %s", direction == POLICY_EXPORT ? "export" : "import",
-        value_quote(id).text);
+        "%s has no rule %s", policy_side_name(subject, direction), value_quote(id).text);
     suggest_init(&suggest, id);
     bool is_worth_it = loader->errors->last != NULL &&
                        loader->guess_count + side->rule_count <= POLICY_YAML_GUESSES_MAX;
@@ -103,7 +122,8 @@ static void
 check_action(struct policy_yaml_loader *loader, const struct policy_yaml_test *test)
 {
     static const char *const of_accepted[] = { "function", "function_id", "tags", "resources",
-        "scope", "cost", "preference", "weight", "ttl", "compression" };
+        "scope", "cost", "preference", "weight", "ttl", "compression", "topic", "service",
+        "replies" };
     const struct policy_yaml_expect *expect = &test->expect;
     const struct yaml_node *reason = yaml_find(expect->yaml, "reason");
     const struct yaml_node *first = NULL;
@@ -112,11 +132,13 @@ check_action(struct policy_yaml_loader *loader, const struct policy_yaml_test *t
     }
     if (expect->action == POLICY_YAML_REJECT && first != NULL) {
         yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(first->key),
-            "a test of a rejected function cannot expect %s", first->key->text);
+            "a test of a rejected %s cannot expect %s", policy_subject_noun(subject_of(test)),
+            first->key->text);
         yaml_errors_hint(loader->errors, "remove it, or write action: accept");
     } else if (reason != NULL && (expect->action == POLICY_YAML_ACCEPT || first != NULL)) {
         yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(reason->key),
-            "a test of an accepted function cannot expect a reason");
+            "a test of an accepted %s cannot expect a reason",
+            policy_subject_noun(subject_of(test)));
         yaml_errors_hint(loader->errors, "remove it, or write action: reject");
     }
 }
@@ -133,6 +155,7 @@ policy_yaml_check_tests(struct policy_yaml_loader *loader)
         }
         check_name(loader, test);
         check_direction(loader, test);
+        check_question(loader, test);
         check_path(loader, &test->questions[POLICY_EXPORT]);
         check_path(loader, &test->questions[POLICY_IMPORT]);
         check_rule(loader, test);
@@ -152,7 +175,8 @@ describe_question(struct policy_yaml_loader *loader, const struct policy_yaml_qu
     struct advertisement *in)
 {
     struct span *slot = yaml_doc_take(loader->doc, sizeof(*slot));
-    *in = policy_test_advertisement(span_from_text(question->function));
+    *in = policy_test_advertisement(
+        span_from_text(question->names[policy_yaml_subject_of(question->yaml)]));
     if (question->function_id != NULL) {
         in->identity.function_id = span_from_text(question->function_id);
     }
@@ -178,14 +202,16 @@ describe_question(struct policy_yaml_loader *loader, const struct policy_yaml_qu
 
 static bool
 describe_expectation(struct policy_yaml_loader *loader, const struct policy_yaml_expect *expect,
-    struct policy_test_expectation *made)
+    enum policy_subject subject, struct policy_test_expectation *made)
 {
     *made = (struct policy_test_expectation){
         .has_action = expect->action != POLICY_YAML_UNKNOWN,
         .action = expect->action == POLICY_YAML_ACCEPT ? POLICY_ACCEPT : POLICY_REJECT,
         .rule = span_from_text(expect->rule),
         .reason = span_from_text(expect->reason),
-        .function = span_from_text(expect->function),
+        .function = span_from_text(expect->names[subject]),
+        .has_replies = yaml_find(expect->yaml, "replies") != NULL,
+        .replies = expect->replies,
         .function_id = span_from_text(expect->function_id),
         .has_tags = yaml_find(expect->yaml, "tags") != NULL,
         .has_resources = yaml_find(expect->yaml, "resources") != NULL,
@@ -220,11 +246,12 @@ policy_yaml_describe_tests(struct policy_yaml_loader *loader, struct policy_yaml
         const struct policy_yaml_question *question = &test->questions[direction_of(test)];
         tests[i].name = span_from_text(test->name);
         tests[i].place = yaml_place(test->yaml);
+        tests[i].subject = subject_of(test);
         tests[i].direction = direction_of(test);
         tests[i].has_at = yaml_find(question->yaml, "at") != NULL;
         tests[i].at = question->at;
         if (!describe_question(loader, question, &tests[i].in) ||
-            !describe_expectation(loader, &test->expect, &tests[i].expect)) {
+            !describe_expectation(loader, &test->expect, tests[i].subject, &tests[i].expect)) {
             return false;
         }
     }

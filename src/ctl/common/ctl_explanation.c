@@ -73,12 +73,17 @@ write_seconds(double seconds)
 static void
 print_advertisement(const json_t *advertisement)
 {
-    static const char *const keys[] = { "function", "function_id", "version", "tags", "resources",
-        "scope", "path", "cost", "preference" };
+    static const char *const keys[] = { "function", "topic", "service", "replies", "function_id",
+        "version", "tags", "resources", "scope", "path", "cost", "preference" };
     for (size_t i = 0; i < COUNT_OF(keys); i++) {
         const json_t *value = json_object_get(advertisement, keys[i]);
+        if (value == NULL) {
+            continue;
+        }
         (void)printf("  %-12s ", keys[i]);
-        if (json_is_array(value)) {
+        if (json_is_boolean(value)) {
+            (void)fputs(json_is_true(value) ? "true" : "false", stdout);
+        } else if (json_is_array(value)) {
             print_list(value);
         } else if (json_is_integer(value)) {
             (void)printf("%" JSON_INTEGER_FORMAT, json_integer_value(value));
@@ -88,8 +93,10 @@ print_advertisement(const json_t *advertisement)
         (void)putchar('\n');
     }
     const json_t *ttl = json_object_get(advertisement, "ttl_seconds");
-    (void)printf("  %-12s %s\n", "ttl",
-        json_is_number(ttl) ? write_seconds(json_number_value(ttl)).text : "unchanged");
+    if (ttl != NULL) {
+        (void)printf("  %-12s %s\n", "ttl",
+            json_is_number(ttl) ? write_seconds(json_number_value(ttl)).text : "unchanged");
+    }
 }
 
 /* "rate 500/s, in_flight 200" */
@@ -105,6 +112,7 @@ print_limits(const json_t *limits)
         { "in_flight", "in_flight", VALUE_NUMBER },
         { "timeout_seconds", "timeout", VALUE_DURATION },
         { "args_bytes", "args", VALUE_SIZE },
+        { "size_bytes", "size", VALUE_SIZE },
         { "result_bytes", "result", VALUE_SIZE },
     };
     const char *rate = ctl_text(limits, "rate");

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/common/admin_json.h"
 #include "admin/common/policy_json.h"
 #include "config/value/value.h"
 #include "ctl/common/ctl_explanation.h"
@@ -14,7 +13,6 @@
 #include "ctl/policy/ctl_policy.h"
 #include "ctl/policy/ctl_policy_question.h"
 #include "host/loop/log_sink.h"
-#include "policy/policy_explain.h"
 
 struct explaining {
     struct ctl *ctl;
@@ -23,60 +21,29 @@ struct explaining {
     const char *direction_name;
     enum policy_direction direction;
     struct ctl_policy_question question;
-    struct wall at;
-    struct policy_yaml *loaded;
-    struct policy_explanation explanation;
-    struct policy_verdict verdict;
 };
-
-static const struct policy_call_limits *
-limits_of(const struct explaining *explaining)
-{
-    const struct policy_verdict *verdict = &explaining->verdict;
-    return verdict->action == POLICY_ACCEPT ? policy_rule_limits(explaining->loaded->policy,
-                                                  explaining->direction, verdict->rule)
-                                            : NULL;
-}
-
-/* As ctl/common/ctl_explanation.h says. */
-static json_t *
-json_of_explanation(const struct explaining *explaining)
-{
-    const struct policy_verdict *verdict = &explaining->verdict;
-    bool accepted = verdict->action == POLICY_ACCEPT;
-    bool weighted = accepted && explaining->direction == POLICY_IMPORT;
-    const char *compression = verdict->uncompressed ? "off" : "auto";
-    return json_pack("{s:s,s:o,s:o,s:s,s:o,s:b,s:o,s:s?,s:o,s:o}", "action",
-        accepted ? "accept" : "reject", "rule", admin_text(verdict->rule_id), "reason",
-        admin_text(verdict->reason), "at", value_write_time(explaining->at).text, "advertisement",
-        accepted ? policy_json_advertisement(&verdict->out) : json_null(), "merge",
-        accepted && verdict->merge, "weight",
-        weighted ? json_integer(verdict->weight) : json_null(), "compression",
-        accepted ? compression : NULL, "limits", policy_json_limits(limits_of(explaining)), "trace",
-        policy_json_trace(explaining->loaded, explaining->direction, &explaining->explanation));
-}
-
-/* ---- The verb ---- */
 
 static int
 explain(struct explaining *explaining)
 {
     struct ctl *ctl = explaining->ctl;
-    const struct advertisement *in = &explaining->question.in;
-    explaining->loaded = ctl_policy_files_load(&explaining->files, explaining->path);
-    if (explaining->loaded == NULL) {
+    const struct policy_json_question question = {
+        .loaded = ctl_policy_files_load(&explaining->files, explaining->path),
+        .subject = explaining->question.subject,
+        .direction = explaining->direction,
+        .in = &explaining->question.in,
+        .at = explaining->question.has_at ? explaining->question.at : log_sink_now().wall,
+    };
+    if (question.loaded == NULL) {
         return ctl_policy_refuse(ctl, &explaining->files.errors);
     }
-    explaining->at = explaining->question.has_at ? explaining->question.at : log_sink_now().wall;
-    enum policy_evaluation evaluation = policy_evaluate(explaining->loaded->policy,
-        explaining->direction, in, explaining->at, &explaining->files.arena, &explaining->verdict);
-    if (evaluation == POLICY_OUT_OF_MEMORY ||
-        !policy_explain(&explaining->loaded->source, explaining->direction, in, explaining->at,
-            &explaining->files.arena, &explaining->explanation)) {
+    json_t *explanation = policy_json_explain(&question, &explaining->files.arena);
+    if (explanation == NULL) {
         return ctl_fail(ctl, "no memory");
     }
-    CHECK(explaining->explanation.rule == explaining->verdict.rule);
-    json_t *explanation = json_of_explanation(explaining);
+    /* Unlike in the bridge's answer, the reason is never null. */
+    (void)json_object_set_new(explanation, "reason", json_string(ctl_text(explanation, "reason")));
+    (void)json_object_set_new(explanation, "at", json_string(value_write_time(question.at).text));
     if (ctl->json) {
         ctl_print_json(json_incref(explanation));
     } else {

@@ -163,7 +163,11 @@ ctl_policy_print_network(
         .host = &printing };
     ctl_table_init(&printing.table, heads, COUNT_OF(heads));
     bool whole = true;
+    bool has_sections = false;
     for (uint32_t i = 0; i < network->member_count && whole; i++) {
+        const struct policy *policy = network->members[i].policy;
+        has_sections |= policy_section(policy, POLICY_TOPICS) != NULL ||
+                        policy_section(policy, POLICY_SERVICES) != NULL;
         printing.from = network->members[i].federation;
         printing.reached = arena_take(arena, network->member_count * sizeof(bool));
         if (policy_network_is_first(network, i) && printing.reached != NULL) {
@@ -174,6 +178,9 @@ ctl_policy_print_network(
         }
     }
     ctl_table_show_below(&printing.table);
+    if (has_sections && !ctl->json) {
+        (void)puts("These ways are those of functions. Topics and services cross one link only.");
+    }
     if (!whole) {
         (void)fprintf(stderr,
             "%s: these are the first %u chains between federations; name fewer files to see "

@@ -14,7 +14,9 @@
 #include "policy/pattern.h"
 
 enum key {
-    KEY_FUNCTION = 0,
+    KEY_FUNCTION = POLICY_FUNCTIONS,
+    KEY_TOPIC = POLICY_TOPICS,
+    KEY_SERVICE = POLICY_SERVICES,
     KEY_FUNCTION_ID,
     KEY_VERSION,
     KEY_TAGS,
@@ -27,12 +29,12 @@ enum key {
     KEY_COUNT,
 };
 
-static const char *const key_names[KEY_COUNT] = { "function", "function_id", "version", "tags",
-    "resources", "scope", "origin", "path", "spec_digest", "at" };
+static const char *const key_names[KEY_COUNT] = { "function", "topic", "service", "function_id",
+    "version", "tags", "resources", "scope", "origin", "path", "spec_digest", "at" };
 
 #define ALLOWED                                                                                    \
-    "(allowed: function, function_id, version, tags, resources, scope, origin, path, "             \
-    "spec_digest, at)"
+    "(allowed: function, topic, service, function_id, version, tags, resources, scope, "           \
+    "origin, path,spec_digest, at)"
 
 void
 ctl_policy_question_init(struct ctl_policy_question *question)
@@ -157,6 +159,9 @@ ctl_policy_question_take(struct ctl_policy_question *question, const struct opti
     question->given |= 1u << key;
     switch (key) {
     case KEY_FUNCTION:
+    case KEY_TOPIC:
+    case KEY_SERVICE:
+        question->subject = (enum policy_subject)key;
         return take_text(line, key, span_from_text(value), &in->identity.name);
     case KEY_FUNCTION_ID:
         return take_text(line, key, span_from_text(value), &in->identity.function_id);
@@ -187,7 +192,13 @@ ctl_policy_question_complete(struct ctl_policy_question *question, const struct 
 {
     struct function_identity *identity = &question->in.identity;
     if (identity->name.size == 0) {
-        (void)options_fault(line, "function=NAME is missing");
+        (void)options_fault(line, "function=NAME is missing; or give topic= or service=");
+        return false;
+    }
+    unsigned of_sections = 1u << KEY_TOPIC | 1u << KEY_SERVICE;
+    if ((question->given & of_sections) != 0 &&
+        (question->given & ~(1u << KEY_AT)) != 1u << question->subject) {
+        (void)options_fault(line, "only at= goes with topic= or service=");
         return false;
     }
     if (identity->function_id.size == 0) {

@@ -8,9 +8,10 @@
 
 #include "base/arena.h"
 #include "config/options.h"
-#include "policy/advertisement.h"
+#include "policy/policy.h"
 
 struct ctl_policy_question {
+    enum policy_subject subject;
     struct advertisement in;
     struct span origin_slot; /* the path, when only an origin was given */
     bool has_at;

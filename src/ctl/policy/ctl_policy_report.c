@@ -29,16 +29,19 @@ ctl_policy_coverage_reached(const struct ctl_policy_report *report)
 }
 
 /* Calls `visit` for each rule that no test was decided by. */
-typedef void (*visit_rule)(void *host, const struct ctl_policy_tested *file,
-    enum policy_direction direction, uint32_t rule);
+typedef void (*visit_rule)(void *host, const struct policy_rule_source *rule,
+    enum policy_subject subject, enum policy_direction direction);
 
 static void
-each_uncovered_of(const struct ctl_policy_tested *file, enum policy_direction direction,
-    visit_rule visit, void *host)
+each_uncovered_of(
+    const struct ctl_policy_tested *file, enum policy_subject subject, visit_rule visit, void *host)
 {
-    for (uint32_t rule = 0; rule < file->loaded->source.rule_count[direction]; rule++) {
-        if (!file->hit[direction][rule]) {
-            visit(host, file, direction, rule);
+    const struct policy_source *source = policy_source_section(&file->loaded->source, subject);
+    for (enum policy_direction direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
+        for (uint32_t rule = 0; rule < source->rule_count[direction]; rule++) {
+            if (!file->hit[subject][direction][rule]) {
+                visit(host, &source->rules[direction][rule], subject, direction);
+            }
         }
     }
 }
@@ -47,22 +50,21 @@ static void
 each_uncovered(const struct ctl_policy_report *report, visit_rule visit, void *host)
 {
     for (size_t i = 0; i < report->file_count; i++) {
-        each_uncovered_of(&report->files[i], POLICY_EXPORT, visit, host);
-        each_uncovered_of(&report->files[i], POLICY_IMPORT, visit, host);
+        for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+            each_uncovered_of(&report->files[i], subject, visit, host);
+        }
     }
 }
 
 /* ---- The table ---- */
 
 static void
-print_uncovered(void *host, const struct ctl_policy_tested *file, enum policy_direction direction,
-    uint32_t rule)
+print_uncovered(void *host, const struct policy_rule_source *rule, enum policy_subject subject,
+    enum policy_direction direction)
 {
-    struct yaml_place place = policy_yaml_rule_place(&file->loaded->source.rules[direction][rule]);
     (void)host;
-    (void)printf("%s:%" PRIu32 ":%" PRIu32 ": no test hits %s rule '%.*s'\n", place.file,
-        place.line, place.column, ctl_policy_direction_name(direction),
-        SPAN_ARGS(file->loaded->source.rules[direction][rule].id));
+    (void)printf("%s:%" PRIu32 ":%" PRIu32 ": no test hits %s rule '%.*s'\n", rule->file,
+        rule->line, rule->column, policy_side_name(subject, direction), SPAN_ARGS(rule->id));
 }
 
 static void
@@ -114,14 +116,13 @@ ctl_policy_report_table(const struct ctl_policy_report *report)
 /* ---- JSON ---- */
 
 static void
-append_uncovered(void *host, const struct ctl_policy_tested *file, enum policy_direction direction,
-    uint32_t rule)
+append_uncovered(void *host, const struct policy_rule_source *rule, enum policy_subject subject,
+    enum policy_direction direction)
 {
-    struct yaml_place place = policy_yaml_rule_place(&file->loaded->source.rules[direction][rule]);
-    (void)json_array_append_new(
-        host, json_pack("{s:s,s:i,s:s,s:o}", "file", place.file, "line", (int)place.line,
-                  "direction", ctl_policy_direction_name(direction), "rule",
-                  ctl_policy_json(file->loaded->source.rules[direction][rule].id)));
+    (void)json_array_append_new(host,
+        json_pack("{s:s,s:i,s:s*,s:s,s:o}", "file", rule->file, "line", (int)rule->line, "section",
+            subject == POLICY_FUNCTIONS ? NULL : policy_subject_name(subject), "direction",
+            ctl_policy_direction_name(direction), "rule", ctl_policy_json(rule->id)));
 }
 
 static json_t *
@@ -199,7 +200,7 @@ print_case(const struct policy_yaml *loaded, const struct policy_test *test,
 {
     (void)fputs("    <testcase classname=\"", stdout);
     print_xml(loaded->source.name);
-    (void)printf(".%s\" name=\"", ctl_policy_direction_name(test->direction));
+    (void)printf(".%s\" name=\"", policy_side_name(test->subject, test->direction));
     print_xml(test->name);
     if (outcome->mismatch_count == 0) {
         (void)fputs("\"/>\n", stdout);

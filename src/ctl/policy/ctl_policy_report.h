@@ -12,7 +12,8 @@ struct ctl_policy_tested {
     const char *path;
     struct policy_yaml *loaded;
     struct policy_test_outcome *outcomes; /* of loaded->tests */
-    bool *hit[2];                         /* by direction and rule: a test was decided by it */
+    bool *hit[POLICY_SUBJECT_COUNT]
+             [2]; /* by subject, direction and rule: a test was decided by it */
 };
 
 #define CTL_POLICY_COVERAGE_NONE UINT64_MAX

@@ -24,13 +24,15 @@ static bool
 run_tests(struct testing *testing, struct ctl_policy_tested *file)
 {
     const struct policy_yaml *loaded = file->loaded;
-    for (int direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
-        uint32_t count = loaded->source.rule_count[direction];
-        file->hit[direction] = arena_take(&testing->files.arena, count * sizeof(bool));
-        if (file->hit[direction] == NULL) {
-            return false;
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        for (int direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
+            uint32_t count = policy_source_section(&loaded->source, subject)->rule_count[direction];
+            file->hit[subject][direction] = arena_take(&testing->files.arena, count * sizeof(bool));
+            if (file->hit[subject][direction] == NULL) {
+                return false;
+            }
+            testing->report.rule_count += count;
         }
-        testing->report.rule_count += count;
     }
     file->outcomes =
         arena_take(&testing->files.arena, loaded->test_count * sizeof(*file->outcomes));
@@ -42,8 +44,9 @@ run_tests(struct testing *testing, struct ctl_policy_tested *file)
         }
         testing->report.passed_count += outcome->mismatch_count == 0;
         testing->report.failed_count += outcome->mismatch_count > 0;
-        bool *hit =
-            outcome->rule == POLICY_NO_RULE ? NULL : &file->hit[test->direction][outcome->rule];
+        bool *hit = outcome->rule == POLICY_NO_RULE
+                        ? NULL
+                        : &file->hit[test->subject][test->direction][outcome->rule];
         if (hit != NULL && !*hit) {
             *hit = true;
             testing->report.hit_count++;

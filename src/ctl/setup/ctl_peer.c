@@ -24,10 +24,14 @@ enum option_code {
     OPTION_DIAL,
     OPTION_EXPIRES,
     OPTION_EXPORT,
+    OPTION_EXPORT_SERVICE,
+    OPTION_EXPORT_TOPIC,
     OPTION_FILES_ONLY,
     OPTION_FORCE,
     OPTION_HOST,
     OPTION_IMPORT,
+    OPTION_IMPORT_SERVICE,
+    OPTION_IMPORT_TOPIC,
     OPTION_OUT,
     OPTION_PREFIX,
     OPTION_SEED,
@@ -41,6 +45,9 @@ take_term(struct peering *peer, const struct options *line, const char *key)
 {
     const char *text = line->value;
     bool is_prefix = strcmp(key, "prefix") == 0;
+    if (strchr(key, '-') != NULL && strchr(text, '#') != NULL) {
+        return options_fault(line, "--%s has a '#'; write ** for any number of segments", key);
+    }
     json_t *value = json_string(text);
     if (value == NULL || text[0] == '\0' || strlen(text) > PATTERN_TEXT_MAX ||
         config_check_label(text) != NULL || strpbrk(text, is_prefix ? "{}, *" : "{}, ") != NULL ||
@@ -50,6 +57,8 @@ take_term(struct peering *peer, const struct options *line, const char *key)
             is_prefix ? "the start of a name, such as eu."
                       : "one name or pattern, such as 'math.*'; repeat it for more");
     }
+    /* A key is absent without its option, as in the records of older partners. */
+    (void)json_object_update_missing_new(peer->terms, json_pack("{s:[]}", key));
     (void)(is_prefix ? json_object_set_new(peer->terms, key, value)
                      : json_array_append_new(json_object_get(peer->terms, key), value));
     return APP_OK;
@@ -111,14 +120,18 @@ take_option(struct peering *peer, const struct options *line, enum option_code c
         return take_term(peer, line, "export");
     case OPTION_IMPORT:
         return take_term(peer, line, "import");
+    case OPTION_EXPORT_TOPIC:
+        return take_term(peer, line, "export-topic");
+    case OPTION_IMPORT_TOPIC:
+        return take_term(peer, line, "import-topic");
+    case OPTION_EXPORT_SERVICE:
+        return take_term(peer, line, "export-service");
+    case OPTION_IMPORT_SERVICE:
+        return take_term(peer, line, "import-service");
     case OPTION_PREFIX:
         return take_term(peer, line, "prefix");
     case OPTION_TRANSIT:
-        /* The key is absent without the option, as in the records of partners that have no transit. */
-        (void)json_object_update_missing_new(peer->terms, json_pack("{s:[]}", "transit"));
-        (void)json_array_append_new(
-            json_object_get(peer->terms, "transit"), json_string(line->value));
-        return check_name(line);
+        return check_name(line) == APP_OK ? take_term(peer, line, "transit") : APP_USAGE;
     case OPTION_OUT:
         peer->out = line->value;
         break;
@@ -244,10 +257,18 @@ ctl_peer_run(struct ctl *ctl, int argc, char **argv)
         "functions that the partner may call; repeatable (none)" }, \
     { OPTION_IMPORT, "import", "PATTERN", COMMAND_TEXT, NULL, \
         "functions to take from the partner; repeatable (none)" }, \
+    { OPTION_EXPORT_TOPIC, "export-topic", "PATTERN", COMMAND_TEXT, NULL, \
+        "topics that the partner may subscribe to; repeatable (none)" }, \
+    { OPTION_IMPORT_TOPIC, "import-topic", "PATTERN", COMMAND_TEXT, NULL, \
+        "topics to take from the partner; repeatable (none)" }, \
+    { OPTION_EXPORT_SERVICE, "export-service", "PATTERN", COMMAND_TEXT, NULL, \
+        "service records (NAME.NAMESPACE) that the partner may list; repeatable (none)" }, \
+    { OPTION_IMPORT_SERVICE, "import-service", "PATTERN", COMMAND_TEXT, NULL, \
+        "service records to take from the partner; repeatable (none)" }, \
     { OPTION_TRANSIT, "transit", "FEDERATION", COMMAND_LINK, NULL, \
         "also export the functions imported from this federation; repeatable (none)" }, \
     { OPTION_PREFIX, "prefix", "TEXT", COMMAND_TEXT, NULL, \
-        "put this before the names of imported functions, such as eu." }, \
+        "put this before the names of imports, such as eu.; a service gets eu-" }, \
     { OPTION_ADDRESS, "address", "HOST:PORT", COMMAND_TEXT, NULL, \
         "where the partner dials this bridge; repeatable" }, \
     { OPTION_AUTHORITY, "authority", "FILE", COMMAND_FILE, NULL, \

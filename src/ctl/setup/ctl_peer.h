@@ -33,7 +33,7 @@ struct peering {
     uint64_t expires_ns;
     unsigned bridge_max; /* max_bridges of a new link */
     json_t *addresses;   /* ours, for the far side */
-    json_t *terms; /* export and import: [PATTERN], transit: [NAME], prefix: TEXT; never sent */
+    json_t *terms;       /* by option; prefix: TEXT, the others: [TEXT]; never sent */
     struct config_bridge *config;
     json_t *own; /* cards */
     json_t *far;

@@ -32,7 +32,8 @@ has_text(const json_t *array, const char *text)
 static void
 add_invited_terms(struct peering *peer)
 {
-    static const char *const directions[] = { "export", "import", "transit" };
+    static const char *const directions[] = { "export", "import", "transit", "export-topic",
+        "import-topic", "export-service", "import-service" };
     for (size_t i = 0; i < COUNT_OF(directions); i++) {
         json_t *patterns = json_object_get(peer->terms, directions[i]);
         const json_t *invited = json_object_get(peer->pending, directions[i]);

@@ -10,6 +10,7 @@
 #include "ctl/setup/ctl_peer.h"
 #include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
+#include "policy/policy.h"
 
 struct ctl_path
 peering_path(const struct peering *peer, const char *name, const char *suffix)
@@ -119,13 +120,33 @@ peering_add_line(struct buf *out, const char *before, const char *value, const c
     buf_add_text(out, after);
 }
 
+/* Begin a line of a rule with `text`. Those of a section are indented one level more. */
+static void
+add_indented(struct buf *out, enum policy_subject subject, const char *text)
+{
+    buf_add_text(out, subject == POLICY_FUNCTIONS ? "" : "  ");
+    buf_add_text(out, text);
+}
+
+static void
+add_name(struct buf *out, enum policy_subject subject, const char *key, const char *name)
+{
+    add_indented(out, subject, key);
+    buf_add_text(out, policy_subject_noun(subject));
+    peering_add_line(out, ": ", name, "}\n");
+}
+
 /* math.* with the prefix eu. becomes the pattern math.{part1} and the template eu.math.{part1}. */
 static void
-add_renaming(struct buf *out, const char *pattern, const char *prefix)
+add_renaming(struct buf *out, enum policy_subject subject, const char *pattern, const char *prefix)
 {
     struct reason match = { "" };
     struct reason template;
     reason_set(&template, "%s", prefix);
+    /* The first dot of a service ends its name. */
+    for (char *dot; subject == POLICY_SERVICES && (dot = strchr(template.text, '.')) != NULL;) {
+        *dot = '-';
+    }
     for (unsigned part = 1; pattern[0] != '\0'; part++) {
         int size = (int)strcspn(pattern, "*");
         size_t stars = strspn(&pattern[size], "*");
@@ -137,32 +158,43 @@ add_renaming(struct buf *out, const char *pattern, const char *prefix)
         }
         pattern += (size_t)size + stars;
     }
-    peering_add_line(out, "      match: {function: ", match.text, "}\n");
-    peering_add_line(out, "      set: {function: ", template.text, "}\n");
+    add_name(out, subject, "      match: {", match.text);
+    add_name(out, subject, "      set: {", template.text);
+}
+
+/* The patterns of --export, --import-topic and so on. */
+static const json_t *
+patterns_of(const struct peering *peer, enum policy_subject subject, const char *direction)
+{
+    struct reason key;
+    reason_set(&key, "%s-%s", direction, policy_subject_noun(subject));
+    return json_object_get(peer->terms, subject == POLICY_FUNCTIONS ? direction : key.text);
 }
 
 static void
-add_rules(struct peering *peer, const char *direction, const char *prefix)
+add_rules(
+    struct peering *peer, enum policy_subject subject, const char *direction, const char *prefix)
 {
     struct buf *out = &peer->text;
-    const json_t *patterns = json_object_get(peer->terms, direction);
-    const json_t *origins =
-        strcmp(direction, "export") == 0 ? json_object_get(peer->terms, "transit") : NULL;
-    peering_add_line(out, "\n", direction,
-        json_array_size(patterns) + json_array_size(origins) == 0 ? ":\n  rules: []\n"
-                                                                  : ":\n  rules:\n");
+    const json_t *patterns = patterns_of(peer, subject, direction);
+    const json_t *origins = subject == POLICY_FUNCTIONS && strcmp(direction, "export") == 0
+                                ? json_object_get(peer->terms, "transit")
+                                : NULL;
+    peering_add_line(out, subject == POLICY_FUNCTIONS ? "\n" : "  ", direction, ":\n");
+    add_indented(out, subject,
+        json_array_size(patterns) + json_array_size(origins) == 0 ? "  rules: []\n" : "  rules:\n");
     for (size_t i = 0; i < json_array_size(patterns); i++) {
         const char *pattern = json_string_value(json_array_get(patterns, i));
-        peering_add_line(out, "    - id: ", direction, "-");
+        add_indented(out, subject, "    - id: ");
+        peering_add_line(out, "", direction, "-");
         buf_add_decimal(out, i + 1);
         buf_add_u8(out, '\n');
         if (pattern != NULL && prefix[0] != '\0') {
-            add_renaming(out, pattern, prefix);
+            add_renaming(out, subject, pattern, prefix);
         } else {
-            peering_add_line(
-                out, "      match: {function: ", pattern == NULL ? "" : pattern, "}\n");
+            add_name(out, subject, "      match: {", pattern == NULL ? "" : pattern);
         }
-        buf_add_text(out, "      action: accept\n");
+        add_indented(out, subject, "      action: accept\n");
     }
     for (size_t i = 0; i < json_array_size(origins); i++) {
         const char *origin = json_string_value(json_array_get(origins, i));
@@ -184,8 +216,17 @@ peering_write_policy(struct peering *peer, const char *name)
     peering_add_line(out, "policy: ", name, "\n");
     peering_add_line(out, "federation: ", peer->config->bridge.federation, "\n");
     peering_add_line(out, "links: ", name, "\n");
-    add_rules(peer, "export", "");
-    add_rules(peer, "import", ctl_text(peer->terms, "prefix"));
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        if (patterns_of(peer, subject, "export") == NULL &&
+            patterns_of(peer, subject, "import") == NULL) {
+            continue;
+        }
+        if (subject != POLICY_FUNCTIONS) {
+            peering_add_line(out, "\n", policy_subject_name(subject), ":\n");
+        }
+        add_rules(peer, subject, "export", "");
+        add_rules(peer, subject, "import", ctl_text(peer->terms, "prefix"));
+    }
 
     const struct ctl_path path = peering_path(peer, name, PEERING_POLICY);
     const struct ctl_path beside = peering_path(peer, name, PEERING_POLICY ".new");

@@ -176,8 +176,7 @@ check_update(const struct peering *peer, const struct config_link *link, bool is
         return "this file does not have the code that --code names";
     }
     if (peer->authority != NULL || peer->out != NULL || json_array_size(peer->addresses) > 0 ||
-        json_object_get(peer->terms, "prefix") != NULL ||
-        json_object_get(peer->terms, "transit") != NULL ||
+        json_object_size(peer->terms) > 2 || /* export and import are always there */
         json_array_size(json_object_get(peer->terms, "export")) +
                 json_array_size(json_object_get(peer->terms, "import")) >
             0) {

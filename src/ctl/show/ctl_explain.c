@@ -10,7 +10,8 @@
 #include "ctl/show/ctl_view.h"
 
 struct question {
-    const char *function;
+    const char *key; /* "function", "topic" or "service" */
+    const char *name;
     const char *link;
     const char *direction; /* "export" or "import" */
 };
@@ -56,7 +57,9 @@ print_explanations(const json_t *answer)
     for (size_t i = 0; i < json_array_size(explanations); i++) {
         const json_t *explanation = json_array_get(explanations, i);
         (void)fputs(i == 0 ? "" : "\n", stdout);
-        print_state(answer, explanation);
+        if (json_object_get(explanation, "in") != NULL) {
+            print_state(answer, explanation);
+        }
         ctl_explanation_print(explanation);
         print_choice(explanation);
     }
@@ -65,7 +68,7 @@ print_explanations(const json_t *answer)
 static int
 explain(const struct ctl *ctl, const struct question *question)
 {
-    const char *const arguments[][2] = { { "function", question->function },
+    const char *const arguments[][2] = { { question->key, question->name },
         { "link", question->link }, { "direction", question->direction } };
     json_t *answer = ctl_get_query(ctl, "/v1/policy/explain", arguments, COUNT_OF(arguments),
         (size_t)8 * 1024, "the name of the function or of the link is too long");
@@ -76,12 +79,14 @@ int
 ctl_explain(struct ctl *ctl, int argc, char **argv)
 {
     struct options line = ctl_read(ctl, argc, argv);
-    struct question question = { .function = NULL };
+    struct question question = { .name = NULL };
     int code = 0;
     while (ctl_next_option(ctl, &line, &code)) {
-        if (code == OPTIONS_ARGUMENT && question.function == NULL) {
-            question.function = line.value;
-        } else if (code == OPTIONS_ARGUMENT) {
+        bool is_name = code != 'e' && code != 'i';
+        if (is_name && question.name == NULL) {
+            question.key = code == 't' ? "topic" : code == 's' ? "service" : "function";
+            question.name = line.value;
+        } else if (is_name) {
             return options_fault(&line, "unexpected argument '%s'", line.value);
         } else if (question.link == NULL) {
             question.link = line.value;
@@ -93,7 +98,7 @@ ctl_explain(struct ctl *ctl, int argc, char **argv)
     if (code != OPTIONS_END) {
         return code;
     }
-    if (question.function == NULL) {
+    if (question.name == NULL) {
         return options_fault(&line, "FUNCTION is missing");
     }
     return question.link == NULL ? options_fault(&line, "--export LINK or --import LINK is missing")

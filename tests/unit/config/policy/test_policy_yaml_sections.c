@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_policy_yaml_sections.c - the keys of topics and services reach the verdicts that a bridge asks for. */
+#include <check.h>
+#include <stdlib.h>
+
+#include "config/policy/policy_file.h"
+#include "tests/support/at.h"
+#include "tests/support/check_failed.h"
+
+#define HEAD "policy: p\nlinks: eu\n"
+
+static const char sections[] = HEAD
+    "topics:\n"
+    "  export:\n"
+    "    rules:\n"
+    "      - {id: cards, match: {topic: 'orders.secret.**'}, action: reject, reason: stays}\n"
+    "      - {id: orders, match: {topic: 'orders.{t**}'}, set: {topic: 'us.orders.{t}'}, replies: "
+    "true,\n"
+    "         limits: {rate: 500/s, burst: 7, size: 256KiB}, action: accept}\n"
+    "      - {id: strip, match: {topic: ['x.{t**}', 'y.a*.{t}', 'y.b*.{t}']}, set: {topic: '{t}'}, "
+    "action: accept}\n"
+    "      - {id: later, match: {topic: '**.**.z'}, valid: {from: 2200-01-01}, action: accept}\n"
+    "      - {id: all, action: accept}\n"
+    "  import:\n"
+    "    rules: [{id: all, match: {topic: 'eu.**'}, action: accept}]\n"
+    "services:\n"
+    "  import:\n"
+    "    rules:\n"
+    "      - {id: db, match: {service: '{n}.shop'}, set: {service: 'us-{n}.shop'}, action: "
+    "accept}\n"
+    "      - {id: bare, match: {service: '{n}.bare'}, set: {service: '{n}'}, action: accept}\n";
+
+static struct mem mem;
+static struct arena arena;
+static struct list files;
+
+static void
+set_up(void)
+{
+    mem_init(&mem, (size_t)1024 * 1024);
+    arena_init(&arena, &mem);
+    list_init(&files);
+}
+
+static void
+tear_down(void)
+{
+    arena_destroy(&arena);
+    ck_assert_uint_eq(policy_files_sweep(&files), 0);
+}
+
+static struct policy_file *
+load(const char *text)
+{
+    const struct policy_yaml_sent sent = { .name = "p.yaml", .text = span_from_text(text) };
+    struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    struct policy_file *file =
+        policy_file_load_sent(&sent, &yaml_process_environment, &files, &errors);
+    yaml_errors_print(&errors, stdout);
+    yaml_errors_destroy(&errors);
+    ck_assert_ptr_nonnull(file);
+    return file;
+}
+
+static const struct {
+    enum policy_subject subject;
+    enum policy_direction direction;
+    const char *name;
+    const char *rule;
+    const char *becomes; /* NULL: denied */
+    bool replies;
+} verdicts[] = {
+    { POLICY_TOPICS, POLICY_EXPORT, "orders.new", "orders", "us.orders.new", true },
+    { POLICY_TOPICS, POLICY_EXPORT, "orders.secret.visa", "cards", NULL, false },
+    { POLICY_TOPICS, POLICY_EXPORT, "other", "all", "other", false },
+    { POLICY_TOPICS, POLICY_EXPORT, "mpregs.x", "all", "mpregs.x", false },
+    { POLICY_TOPICS, POLICY_EXPORT, "mpreg", "reserved", NULL, false },
+    { POLICY_TOPICS, POLICY_EXPORT, "mpreg.discovery.delta", "reserved", NULL, false },
+    { POLICY_TOPICS, POLICY_EXPORT, "reply.mpreg-bridge.1.2", "reserved", NULL, false },
+    { POLICY_TOPICS, POLICY_EXPORT, "x.mpreg.discovery", "reserved", NULL, false },
+    { POLICY_TOPICS, POLICY_EXPORT, "x.", "strip", NULL, false },
+    { POLICY_TOPICS, POLICY_EXPORT, "", "default", NULL, false },
+    { POLICY_TOPICS, POLICY_EXPORT, "a\nb", "default", NULL, false },
+    { POLICY_TOPICS, POLICY_IMPORT, "eu.news", "all", "eu.news", true },
+    { POLICY_TOPICS, POLICY_IMPORT, "orders.new", "default", NULL, false },
+    { POLICY_SERVICES, POLICY_IMPORT, "db.shop", "db", "us-db.shop", false },
+    { POLICY_SERVICES, POLICY_IMPORT, "mpreg.shop", "db", "us-mpreg.shop", false },
+    { POLICY_SERVICES, POLICY_IMPORT, "db.bare", "bare", NULL, false },
+    { POLICY_SERVICES, POLICY_EXPORT, "db.shop", "default", NULL, false },
+};
+
+START_TEST(a_compacted_file_judges_names)
+{
+    struct policy_file *file = load(sections);
+    struct policy_name_verdict verdict;
+    policy_file_compact(file, SIZE_MAX);
+    ck_assert_int_eq(
+        policy_evaluate_name(policy_section(file->loaded->policy, verdicts[_i].subject),
+            verdicts[_i].direction, span_from_text(verdicts[_i].name), AT, &arena, &verdict),
+        POLICY_EVALUATED);
+    ck_assert(span_is(verdict.rule_id, verdicts[_i].rule));
+    ck_assert_int_eq(verdict.action == POLICY_ACCEPT, verdicts[_i].becomes != NULL);
+    ck_assert(verdicts[_i].becomes == NULL ? verdict.reason.size > 0
+                                           : span_is(verdict.name, verdicts[_i].becomes));
+    ck_assert_int_eq(verdict.replies, verdicts[_i].replies);
+}
+END_TEST
+
+START_TEST(a_policy_without_rules_for_them_has_no_sections)
+{
+    const struct policy *policy = load(HEAD
+        "export: {rules: [{id: all, action: accept}]}\ntopics:\n  export:\n    rules:\nservices:\n")
+                                      ->loaded->policy;
+    struct policy_name_verdict verdict;
+    ck_assert_ptr_eq(policy_section(policy, POLICY_FUNCTIONS), policy);
+    ck_assert_ptr_null(policy_section(policy, POLICY_TOPICS));
+    ck_assert_ptr_null(policy_section(policy, POLICY_SERVICES));
+    ck_assert_ptr_null(policy_section(NULL, POLICY_TOPICS));
+    ck_assert_int_eq(policy_evaluate_name(NULL, POLICY_EXPORT, SPAN("a"), AT, &arena, &verdict),
+        POLICY_EVALUATED);
+    ck_assert_int_eq(verdict.action, POLICY_REJECT);
+}
+END_TEST
+
+START_TEST(limits_and_periods_are_kept)
+{
+    const struct policy *policy = load(sections)->loaded->policy;
+    const struct policy *topics = policy_section(policy, POLICY_TOPICS);
+    const struct policy_call_limits *limits = policy_rule_limits(topics, POLICY_EXPORT, 1);
+    ck_assert_uint_eq(limits->rate, 500);
+    ck_assert_uint_eq(limits->burst, 7);
+    ck_assert_uint_eq(limits->args_size, 262144);
+    ck_assert_int_lt(policy_period(topics, AT).until.ns, INT64_MAX);
+    ck_assert_int_eq(policy_period(policy, AT).until.ns, policy_period(topics, AT).until.ns);
+}
+END_TEST
+
+/* By export rule and enum policy_topic_side. */
+static const char *const subscriptions[][2][2] = {
+    { { NULL }, { NULL } },
+    { { "orders.#" }, { "us.orders.#" } },
+    { { "x.#", "y.*.*" }, { "#" } },
+    { { "#.z" }, { "#.z" } },
+    { { "#" }, { "#" } },
+};
+
+START_TEST(patterns_widen_to_subscriptions)
+{
+    const struct policy *topics = policy_section(load(sections)->loaded->policy, POLICY_TOPICS);
+    const char *const *wanted = subscriptions[_i / 2][_i % 2];
+    struct text_list got;
+    ck_assert(policy_rule_topics(topics, POLICY_EXPORT, (uint32_t)_i / 2,
+        _i % 2 == 0 ? POLICY_TOPICS_MATCHED : POLICY_TOPICS_RESULTING, &arena, &got));
+    ck_assert_int_eq(got.count, (wanted[0] != NULL) + (wanted[1] != NULL));
+    for (uint32_t i = 0; i < got.count; i++) {
+        ck_assert_msg(span_is(got.items[i], wanted[i]), "%.*s", SPAN_ARGS(got.items[i]));
+    }
+}
+END_TEST
+
+START_TEST(the_hash_of_the_rules_covers_both_sections)
+{
+    uint64_t none = load(HEAD)->rules_hash;
+    uint64_t topics = load(HEAD "topics: {export: {rules: [{id: a, action: accept}]}}")->rules_hash;
+    uint64_t services =
+        load(HEAD "services: {export: {rules: [{id: a, action: accept}]}}")->rules_hash;
+    ck_assert(none != topics && none != services && topics != services);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("policy_yaml_sections");
+    TCase *tcase = tcase_create("policy_yaml_sections");
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_loop_test(tcase, a_compacted_file_judges_names, 0, (int)COUNT_OF(verdicts));
+    tcase_add_test(tcase, a_policy_without_rules_for_them_has_no_sections);
+    tcase_add_test(tcase, limits_and_periods_are_kept);
+    tcase_add_loop_test(
+        tcase, patterns_widen_to_subscriptions, 0, 2 * (int)COUNT_OF(subscriptions));
+    tcase_add_test(tcase, the_hash_of_the_rules_covers_both_sections);
+    suite_add_tcase(suite, tcase);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
