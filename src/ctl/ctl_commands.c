@@ -2,6 +2,7 @@
 /* ctl_commands.c - see ctl_commands.h; the verbs of `mpregctl policy` are in ctl_commands_policy.c. */
 #include "ctl/ctl_commands.h"
 
+#include "ctl/call/ctl_call.h"
 #include "ctl/common/ctl.h"
 #include "ctl/ctl_commands_records.h"
 #include "ctl/setup/ctl_cert_show.h"
@@ -167,14 +168,14 @@ static const struct command_option reload_options[] = {
     END,
 };
 
-#define CALL_OPTIONS                                                                               \
-    { 'u', "url", "URL", COMMAND_TEXT, NULL,                                                       \
-        "the node to ask ($MPREG_URL, else the first seed of --config, else " CTL_URL_DEFAULT      \
-        ")" },                                                                                     \
-        { 'k', "kwargs", "JSON", COMMAND_TEXT, NULL, "named arguments: an object" },               \
-        { 'l', "loc", "RESOURCE", COMMAND_TEXT, NULL,                                              \
-            "call only a node that has this resource; may be repeated" },                          \
-        { 't', "timeout", "TIME", COMMAND_TEXT, NULL, "for connection and call together (35s)" },  \
+#define URL_OPTION                                                                                 \
+    {                                                                                              \
+        'u', "url", "URL", COMMAND_TEXT, NULL,                                                     \
+            "the node to ask ($MPREG_URL, else the first seed of --config, else " CTL_URL_DEFAULT  \
+            ")"                                                                                    \
+    }
+#define CLIENT_OPTIONS(timeout_help)                                                               \
+    { 't', "timeout", "TIME", COMMAND_TEXT, NULL, (timeout_help) },                                \
         { CTL_OPTION_CA, "ca", "FILE", COMMAND_FILE, NULL,                                         \
             "with wss://: certificate authorities to trust" },                                     \
         { CTL_OPTION_CERT, "cert", "FILE", COMMAND_FILE, NULL,                                     \
@@ -182,6 +183,20 @@ static const struct command_option reload_options[] = {
     {                                                                                              \
         CTL_OPTION_KEY, "key", "FILE", COMMAND_FILE, NULL, "with wss://: the key of --cert"        \
     }
+#define CALL_OPTIONS                                                                               \
+    URL_OPTION, { 'k', "kwargs", "JSON", COMMAND_TEXT, NULL, "named arguments: an object" },       \
+        { 'l', "loc", "RESOURCE", COMMAND_TEXT, NULL,                                              \
+            "call only a node that has this resource; may be repeated" },                          \
+        CLIENT_OPTIONS("for connection and call together (35s)")
+
+static const struct command_option publish_options[] = { URL_OPTION,
+    { 'H', "header", "KEY=VALUE", COMMAND_TEXT, NULL, "a header of the message; may be repeated" },
+    { 'r', "reply", NULL, COMMAND_TEXT, NULL, "wait for one reply, and print its payload" },
+    CLIENT_OPTIONS("for connection, publication and reply together (35s)"), END };
+
+static const struct command_option subscribe_options[] = { URL_OPTION,
+    { 'n', "count", "N", COMMAND_TEXT, NULL, "exit after N messages" },
+    CLIENT_OPTIONS("until the node has confirmed the subscription (35s)"), END };
 
 static const struct command_option call_options[] = { CALL_OPTIONS, END };
 
@@ -479,6 +494,22 @@ static const struct command verbs[] = {
         .options = trace_options,
         .arguments = { { "FUNCTION", COMMAND_FUNCTION, NULL }, { "ARGUMENT", COMMAND_TEXT, NULL } },
         .run = ctl_trace },
+    { .name = "publish",
+        .usage = "[OPTION]... TOPIC [PAYLOAD]",
+        .summary = "publish a message on a topic",
+        .text = "A PAYLOAD that is valid JSON is sent as it is, any other as a string. Without "
+                "PAYLOAD, one JSON value is read from standard input.",
+        .options = publish_options,
+        .arguments = { { "TOPIC", COMMAND_TEXT, NULL }, { "PAYLOAD", COMMAND_TEXT, NULL } },
+        .run = ctl_publish },
+    { .name = "subscribe",
+        .usage = "[OPTION]... PATTERN...",
+        .summary = "print the messages of topics",
+        .text = "Prints the topic and payload of each new message, until Ctrl-C; with -o json, the "
+                "whole message. In a PATTERN, * is one segment and # is zero or more.",
+        .options = subscribe_options,
+        .arguments = { { "PATTERN", COMMAND_TEXT, NULL } },
+        .run = ctl_subscribe },
     { .name = "cert",
         .usage = "VERB [OPTION]...",
         .summary = "issue, renew and list certificates",

@@ -4,6 +4,7 @@
  */
 #include "ctl/call/client.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -20,6 +21,12 @@
 #define PIECE_SIZE 65536
 #define CLOSING_US 200000
 
+/* A server closes a connection after 60 s without a message; pings do not count. */
+#define KEEPALIVE_NS (20 * SEC_NS)
+#define KEEPALIVE                                                                                  \
+    "{\"role\":\"rpc\",\"u\":\"keepalive\",\"cmds\":[{\"name\":\"k\",\"fun\":\"dns_list\","        \
+    "\"args\":[{\"limit\":1}]}]}"
+
 /* Close codes that stand for none (RFC 6455, 7.4.1). */
 #define CODE_ABSENT 1005
 #define CODE_LOST   1006
@@ -31,7 +38,8 @@ struct client {
     enum client_result result;
     bool done; /* the result stands */
     bool opened;
-    bool sent;
+    struct span unsent;
+    bool silent;  /* since the last keepalive */
     bool closed;  /* or it is too late to wait for that */
     bool refused; /* by this address; `reason` says why */
     struct mem mem;
@@ -41,7 +49,12 @@ struct client {
     struct lws_context *context;
     struct lws *wsi;
     lws_sorted_usec_list_t timer;
+    lws_sorted_usec_list_t keepalive;
 };
+
+/* For the signal handler, which has no argument. */
+static struct lws_context *_Atomic staying;
+static volatile sig_atomic_t interrupted;
 
 /* The first result stands. */
 static void
@@ -60,13 +73,59 @@ left_ns(const struct client *client)
     return now_ns < client->end_ns ? client->end_ns - now_ns : 0;
 }
 
+/* ---- Connections that stay open ---- */
+
+void
+client_send(struct client *client, struct span message)
+{
+    client->unsent = message;
+    (void)lws_callback_on_writable(client->wsi);
+}
+
+static void
+on_keepalive(lws_sorted_usec_list_t *timer)
+{
+    struct client *client = CONTAINER_OF(timer, struct client, keepalive);
+    if (client->silent && !client->done) {
+        reason_set(client->reason, "the connection is lost: the node does not answer");
+        finish(client, CLIENT_CLOSED);
+        lws_cancel_service(client->context);
+    } else if (!client->done) {
+        client->silent = true;
+        client_send(client, client->unsent.size > 0 ? client->unsent : SPAN(KEEPALIVE));
+        lws_sul_schedule(client->context, 0, timer, on_keepalive, KEEPALIVE_NS / US_NS);
+    }
+}
+
+static void
+on_signal(int number)
+{
+    (void)number;
+    interrupted = 1;
+    if (staying != NULL) {
+        lws_cancel_service(staying); /* only writes to a descriptor */
+    }
+}
+
+void
+client_stay(struct client *client)
+{
+    /* A second signal kills, in case standard output blocks. */
+    const struct sigaction action = { .sa_handler = on_signal,
+        .sa_flags = (int)(SA_RESTART | SA_RESETHAND) };
+    staying = client->context;
+    (void)sigaction(SIGINT, &action, NULL);
+    (void)sigaction(SIGTERM, &action, NULL);
+    lws_sul_cancel(&client->timer);
+}
+
 /* ---- What libwebsockets tells ---- */
 
 static int
 send_question(struct client *client)
 {
-    struct span message = client->question->message;
-    client->sent = true;
+    struct span message = client->unsent;
+    client->unsent = SPAN_NONE;
     uint8_t *frame = mem_take(&client->mem, LWS_PRE + message.size);
     if (frame == NULL) {
         reason_set(client->reason, "no memory for a question of %zu bytes", message.size);
@@ -89,8 +148,11 @@ is_answer(struct client *client, struct span message)
     json_tape_init(&tape, &client->mem);
     arena_init(&arena, &client->mem);
     struct message_scratch scratch = { .tape = &tape, .arena = &arena };
+    const struct client_question *question = client->question;
     bool ours = envelope_scan(message, &scratch, &envelope, &fault) == MESSAGE_OK &&
-                envelope.kind == ENVELOPE_RESPONSE && span_equal(envelope.u, client->question->u);
+                (question->hear != NULL ? question->hear(question->owner, client, &envelope)
+                                        : envelope.kind == ENVELOPE_RESPONSE &&
+                                              span_equal(envelope.u, question->u));
     arena_destroy(&arena);
     json_tape_destroy(&tape);
     return ours;
@@ -102,11 +164,14 @@ on_message(struct client *client, struct span message)
     if (client->done || !is_answer(client, message)) {
         return 0;
     }
-    buf_add(client->answer, message);
-    if (client->answer->overflowed) {
-        reason_set(client->reason, "no memory for the answer of %zu bytes", message.size);
+    if (client->question->hear == NULL) {
+        buf_add(client->answer, message);
+        if (client->answer->overflowed) {
+            reason_set(client->reason, "no memory for the answer of %zu bytes", message.size);
+            finish(client, CLIENT_FAILED);
+        }
     }
-    finish(client, client->answer->overflowed ? CLIENT_FAILED : CLIENT_OK);
+    finish(client, CLIENT_OK);
     lws_close_reason(client->wsi, LWS_CLOSE_STATUS_NORMAL, NULL, 0);
     return -1;
 }
@@ -114,6 +179,7 @@ on_message(struct client *client, struct span message)
 static int
 on_piece(struct client *client, struct span piece)
 {
+    client->silent = false;
     buf_add(&client->message, piece);
     if (client->message.overflowed) {
         reason_set(
@@ -189,10 +255,18 @@ on_event(struct lws *wsi, enum lws_callback_reasons event, void *user, void *inp
     case LWS_CALLBACK_CLIENT_ESTABLISHED:
         client->opened = true;
         client->wsi = wsi;
+        if (client->question->hear != NULL) {
+            lws_sul_schedule(
+                client->context, 0, &client->keepalive, on_keepalive, KEEPALIVE_NS / US_NS);
+        }
         return lws_callback_on_writable(wsi) < 0 ? -1 : 0;
     case LWS_CALLBACK_CLIENT_WRITEABLE:
+        if (interrupted) {
+            lws_close_reason(wsi, LWS_CLOSE_STATUS_NORMAL, NULL, 0);
+            return -1;
+        }
         /* libwebsockets reports this again by itself, as when it has written the rest of a large message. */
-        return client->sent ? 0 : send_question(client);
+        return client->unsent.size == 0 ? 0 : send_question(client);
     case LWS_CALLBACK_CLIENT_RECEIVE:
         return on_piece(client, bytes);
     case LWS_CALLBACK_WS_PEER_INITIATED_CLOSE:
@@ -281,7 +355,10 @@ converse_with(struct client *client, const char *address)
         on_refused(client, SPAN_NONE);
     }
     while (!client->done && !client->refused && lws_service(client->context, 0) >= 0) {
-        continue;
+        if (interrupted && !client->done) {
+            finish(client, CLIENT_OK);
+            (void)lws_callback_on_writable(client->wsi);
+        }
     }
 }
 
@@ -306,6 +383,8 @@ converse(struct client *client)
         continue;
     }
     lws_sul_schedule(client->context, 0, &client->timer, on_timeout, LWS_SET_TIMER_USEC_CANCEL);
+    lws_sul_cancel(&client->keepalive);
+    staying = NULL;
 }
 
 /* In the words of dials that nodes make. */
@@ -324,6 +403,7 @@ client_ask(const struct client_question *question, struct buf *answer, struct re
 {
     struct client client = { .question = question,
         .answer = answer,
+        .unsent = question->message,
         .reason = reason,
         .result = CLIENT_FAILED,
         .end_ns = uv_hrtime() + question->timeout_ns };

@@ -21,16 +21,28 @@ enum client_result {
     CLIENT_FAILED, /* on our side: no memory, no sockets, a certificate file */
 };
 
+struct client;
+struct envelope;
+
 struct client_question {
     const struct value_url *url;
     const struct ws_tls *tls; /* for wss:// */
     struct span message;
     struct span u;       /* of the message */
     uint64_t timeout_ns; /* for all of it */
+    /* Optional: gets every message in the place of `u` and `answer`. true ends with CLIENT_OK. */
+    bool (*hear)(void *owner, struct client *client, const struct envelope *envelope);
+    void *owner;
 };
 
 /* CLIENT_OK: the answer is appended to `answer`. Otherwise *reason says why. */
 MUST_CHECK enum client_result client_ask(
     const struct client_question *question, struct buf *answer, struct reason *reason);
+
+/* From `hear`: send one more message, which must stay valid until the node has answered it. */
+void client_send(struct client *client, struct span message);
+
+/* From `hear`: the timeout ends, and SIGINT or SIGTERM end the connection with CLIENT_OK. */
+void client_stay(struct client *client);
 
 #endif

@@ -4,6 +4,8 @@
  *
  * Values are not interpreted on the way: what is printed is byte for byte what the node sent.
  */
+#include "ctl/call/ctl_call.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,8 +15,6 @@
 #include "core/json/json_put.h"
 #include "core/limits.h"
 #include "ctl/call/ctl_trace.h"
-#include "ctl/common/ctl.h"
-#include "ctl/common/ctl_ask.h"
 #include "ctl/common/ctl_local.h"
 #include "ctl/ctl_commands.h"
 
@@ -52,14 +52,36 @@ take_resource(struct call *call, const struct options *line)
 }
 
 static int
-take_timeout(struct call *call, const struct options *line)
+take_timeout(struct ctl_ask *ask, const struct options *line)
 {
-    enum value_result result = value_read_duration(line->value, &call->ask.timeout_ns);
+    enum value_result result = value_read_duration(line->value, &ask->timeout_ns);
     if (result != VALUE_OK) {
         return ctl_value_fault(line, VALUE_DURATION, result, line->value);
     }
-    return call->ask.timeout_ns == 0 ? options_fault(line, "--timeout must be at least 1ms")
-                                     : APP_OK;
+    return ask->timeout_ns == 0 ? options_fault(line, "--timeout must be at least 1ms") : APP_OK;
+}
+
+int
+ctl_call_take_option(struct ctl_ask *ask, const struct options *line, int code)
+{
+    switch (code) {
+    case 'u':
+        ask->url_text = line->value;
+        return APP_OK;
+    case 't':
+        return take_timeout(ask, line);
+    case CTL_OPTION_CA:
+        ask->tls.ca_file = line->value;
+        return APP_OK;
+    case CTL_OPTION_CERT:
+        ask->tls.cert_file = line->value;
+        return APP_OK;
+    case CTL_OPTION_KEY:
+        ask->tls.key_file = line->value;
+        return APP_OK;
+    default:
+        return APP_USAGE;
+    }
 }
 
 /* An option of this verb. APP_OK, or the exit code. */
@@ -67,58 +89,63 @@ static int
 take_option(struct call *call, const struct options *line, int code)
 {
     switch (code) {
-    case 'u':
-        call->ask.url_text = line->value;
-        return APP_OK;
     case 'k':
         return take_kwargs(call, line);
     case 'l':
         return take_resource(call, line);
-    case 't':
-        return take_timeout(call, line);
     case CTL_OPTION_ID:
         if (strlen(line->value) != TRACE_ID_SIZE) {
             return options_fault(line, "--id must have 32 hexadecimal digits");
         }
         (void)snprintf(call->ask.trace_id, sizeof(call->ask.trace_id), "%s", line->value);
         return APP_OK;
-    case CTL_OPTION_CA:
-        call->ask.tls.ca_file = line->value;
-        return APP_OK;
-    case CTL_OPTION_CERT:
-        call->ask.tls.cert_file = line->value;
-        return APP_OK;
-    case CTL_OPTION_KEY:
-        call->ask.tls.key_file = line->value;
-        return APP_OK;
     default:
-        return APP_USAGE;
+        return ctl_call_take_option(&call->ask, line, code);
     }
 }
 
 /* Without --url. The certificate of a configuration goes only to its own seed. false: reported. */
 static bool
-find_node(struct call *call)
+find_node(struct ctl *ctl, struct ctl_ask *ask)
 {
-    struct ws_tls *tls = &call->ask.tls;
+    struct ws_tls *tls = &ask->tls;
     const struct config_bridge *config = NULL;
     const char *variable = ctl_setting(NULL, "MPREG_URL");
-    bool has_variable = variable != NULL && call->ctl->config_file == NULL;
-    if (!has_variable && !ctl_local_find(call->ctl, &config)) {
+    bool has_variable = variable != NULL && ctl->config_file == NULL;
+    if (!has_variable && !ctl_local_find(ctl, &config)) {
         return false;
     }
     if (config == NULL || config->cluster.seed_count == 0 ||
         config->cluster.seeds[0].text == NULL) {
-        call->ask.url_text = variable != NULL ? variable : CTL_URL_DEFAULT;
+        ask->url_text = variable != NULL ? variable : CTL_URL_DEFAULT;
         return true;
     }
-    call->ask.url_text = config->cluster.seeds[0].text;
+    ask->url_text = config->cluster.seeds[0].text;
     tls->ca_file = tls->ca_file != NULL ? tls->ca_file : config->cluster.tls.ca_file;
     if (tls->cert_file == NULL && tls->key_file == NULL) {
         tls->cert_file = config->cluster.tls.cert_file;
         tls->key_file = config->cluster.tls.key_file;
     }
     return true;
+}
+
+int
+ctl_call_choose_node(struct ctl *ctl, struct ctl_ask *ask, const struct options *line)
+{
+    if (ask->url_text == NULL && !find_node(ctl, ask)) {
+        return APP_FAILED;
+    }
+    enum value_result result = value_read_url(ask->url_text, &ask->url);
+    if (result != VALUE_OK) {
+        return ctl_value_fault(line, VALUE_URL, result, ask->url_text);
+    }
+    if (ask->url.secure && ask->tls.ca_file == NULL) {
+        return options_fault(line, "%s needs --ca FILE, the authorities to trust", ask->url_text);
+    }
+    if ((ask->tls.cert_file == NULL) != (ask->tls.key_file == NULL)) {
+        return options_fault(line, "--cert and --key go together");
+    }
+    return APP_OK;
 }
 
 /* What holds between options. */
@@ -129,21 +156,7 @@ check_options(struct call *call, const struct options *line)
         return options_fault(
             line, call->ask.traced ? "give either FUNCTION or --id" : "FUNCTION is missing");
     }
-    if (call->ask.url_text == NULL && !find_node(call)) {
-        return APP_FAILED;
-    }
-    enum value_result result = value_read_url(call->ask.url_text, &call->ask.url);
-    if (result != VALUE_OK) {
-        return ctl_value_fault(line, VALUE_URL, result, call->ask.url_text);
-    }
-    if (call->ask.url.secure && call->ask.tls.ca_file == NULL) {
-        return options_fault(
-            line, "%s needs --ca FILE, the authorities to trust", call->ask.url_text);
-    }
-    if ((call->ask.tls.cert_file == NULL) != (call->ask.tls.key_file == NULL)) {
-        return options_fault(line, "--cert and --key go together");
-    }
-    return APP_OK;
+    return ctl_call_choose_node(call->ctl, &call->ask, line);
 }
 
 /* false: end with *exit_code. */
@@ -235,6 +248,15 @@ print_failure(struct call *call, const struct ctl_ask_failure *failure)
     return APP_FAILED;
 }
 
+int
+ctl_call_fail_to_reach(const struct ctl *ctl, const struct ctl_ask *ask)
+{
+    return ctl_fail(ctl, "cannot reach %s; is the node running? see --url%s", ask->reason.text,
+        ask->url.secure && ask->tls.cert_file == NULL
+            ? "; it may require a certificate: see --cert and --key"
+            : "");
+}
+
 static int
 ask(struct call *call)
 {
@@ -245,11 +267,7 @@ ask(struct call *call)
     case CTL_ASK_FAILURE:
         return print_failure(call, &ask->failure);
     case CTL_ASK_NOT_CONNECTED:
-        return ctl_fail(call->ctl, "cannot reach %s; is the node running? see --url%s",
-            ask->reason.text,
-            ask->url.secure && ask->tls.cert_file == NULL
-                ? "; it may require a certificate: see --cert and --key"
-                : "");
+        return ctl_call_fail_to_reach(call->ctl, ask);
     case CTL_ASK_TIMED_OUT:
         return ctl_fail(call->ctl, "%s; see --timeout", ask->reason.text);
     case CTL_ASK_NO_ANSWER:
