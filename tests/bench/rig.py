@@ -120,7 +120,7 @@ class Rig:
         """What a load generator has measured. A call that was lost or has failed ends the benchmark."""
         line = load.communicate()[0]
         if load.returncode != 0:
-            sys.exit(f"bench: calls were lost or have failed: {line}")
+            sys.exit(f"bench: calls or publications were lost or have failed: {line}")
         if line.startswith("{"):
             return json.loads(line)
         said = {key: float(value) for key, value in re.findall(r"(\S+)=([\d.]+)", line)}

@@ -129,6 +129,7 @@ class NatsPair:
     def __init__(self, rig, server):
         self.rig, self.port = rig, rig.ports()
         far, leaf = rig.ports(), rig.ports()
+        self.far_port = far
         tls = nats_tls(rig, "127.0.0.1")
         rig.write("far.conf", f'listen: "127.0.0.1:{far}"\n'
                               f'leafnodes {{ listen: "127.0.0.1:{leaf}", tls {{ {tls}, verify: true }} }}\n')

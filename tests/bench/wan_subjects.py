@@ -70,8 +70,9 @@ class Network:
 class Subject:
     """Small and large calls have a client and a worker each, so that they meet only in the transport."""
 
-    def __init__(self, network: Network, clients: list[Client], gateways: list[Any]) -> None:
+    def __init__(self, network: Network, clients: list[Client], gateways: list[Any], port: int = 0) -> None:
         self.network, self.gateways = network, gateways
+        self.port = port  # of the NATS server on each side
         self.small, self.large = clients[:2]
         self.crowd = clients[1:]  # for many open calls, since a node limits those of one client
         network.rig.wait_for("the first calls", self.answers)
@@ -136,4 +137,4 @@ def nats(network: Network, server: str, mode: str = "") -> Subject:
             rig.start(None, *WORKER, "nats", port, name)
     with network.at(NEAR):
         near = rig.start(None, server, "-c", "near.conf", listens=port)
-        return Subject(network, [NatsClient("127.0.0.1", port, name) for name in FUNCTIONS], [near, far])
+        return Subject(network, [NatsClient("127.0.0.1", port, name) for name in FUNCTIONS], [near, far], port)

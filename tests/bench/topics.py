@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Delivered publications a second: on loopback, and with records over a wide-area path. A lost one ends the benchmark."""
+import contextlib
+import os
+import re
+import shutil
+import sys
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import wan
+from rig import BUILD, ENDS, Rig, median, print_table, ratio, run
+from subjects import Bridge, NatsPair
+from wan_subjects import ADDRESSES, FAR, NEAR, Network, nats
+from wan_worker import all_records
+
+LOOPBACK = "931-byte publications on loopback"
+WIDE = "16 kB records over path A"
+WINDOWS = {LOOPBACK: [1, 64, 1024], WIDE: [256]}
+WIDE_WARM_SECONDS, WIDE_SECONDS = 4, 12
+
+
+class Way(NamedTuple):
+    """From the publisher to the subscriber."""
+    protocol: str
+    publisher_port: int
+    subscriber_port: int
+    pattern: str
+    watched: dict[str, Any]
+
+    def command(self, window: int, warm_seconds: float, seconds: float) -> list[Any]:
+        return [ENDS / "bench_topics", self.protocol, self.publisher_port, self.subscriber_port, self.pattern, window, warm_seconds, seconds]
+
+
+class TopicBridge(Bridge):
+    def write_policy(self, more_of_import: dict[str, Any]) -> Path:
+        export = {"id": "bench", "match": {"topic": "bench.{t**}"}, "set": {"topic": self.federation + ".bench.{t}"}, "action": "accept"}
+        return self.rig.write(f"{self.port}-policy.yaml", {"policy": "bench", "links": self.links, "topics": {
+            "export": {"rules": [export]},
+            "import": {"rules": [{"id": "far", "match": {"topic": self.links[0] + ".**"}, "action": "accept"}]}}})
+
+
+def start_node(rig: Rig, programs: Path, core: int | None, cluster_id: str, seeds: list[int]) -> tuple[int, Any]:
+    port = rig.ports()
+    config = {"node": {"cluster_id": cluster_id, "listen": f"ws://127.0.0.1:{port}", "seeds": [f"ws://127.0.0.1:{seed}" for seed in seeds]},
+              "log": {"level": "warn"}}
+    return port, rig.start(core, programs / "mpreg-node", "--config", rig.write(f"{port}.yaml", config), listens=port)
+
+
+def bridges(rig: Rig, network: Network | None, programs: Path, link: dict[str, str] | None = None) -> Way:
+    """A node and a bridge on each side. On loopback each side has a core."""
+    host, cores = (ADDRESSES[FAR], [None, None]) if network else ("127.0.0.1", [0, 1])
+    at = network.at if network else contextlib.nullcontext
+    with at(FAR):
+        far = TopicBridge(rig, programs, cores[FAR], "eu", {"us": None}, link_host=host, link=link)
+        far_port, far_node = start_node(rig, programs, cores[FAR], "eu", [far.port])
+    with at(NEAR):
+        near = TopicBridge(rig, programs, cores[NEAR], "us", {"eu": far.link_port}, far_host=host, link=link)
+        near_port, near_node = start_node(rig, programs, cores[NEAR], "us", [near.port])
+    # A change of connection could reorder messages, so each node and its bridge must have dialed each other.
+    for side, bridge in ((NEAR, near), (FAR, far)):
+        with at(side):
+            rig.wait_for("the node's connections", lambda bridge=bridge: any(
+                node["dialed"] and node["inbound"] for node in bridge.page("/v1/status")["cluster"]["nodes"]))
+    return Way("mpreg", near_port, far_port, "us.bench.topic",
+               {"near node": near_node, "near": near.process, "far": far.process, "far node": far_node})
+
+
+def one_node(rig: Rig, _: None) -> Way:
+    port, node = start_node(rig, BUILD, 0, "us", [])
+    return Way("mpreg", port, port, "bench.topic", {"near node": node})
+
+
+def leaf_pair(rig: Rig, network: Network | None, server: str) -> Way:
+    if network:
+        port = nats(network, server).port
+        return Way("nats", port, port, "bench.topic", {})
+    pair = NatsPair(rig, server)
+    return Way("nats", pair.port, pair.far_port, "bench.topic", {side: pair.watched[side] for side in ("near", "far")})
+
+
+def subjects(rig: Rig, more: dict[str, Callable[..., Way]]) -> dict[str, Callable[..., Way]]:
+    chosen = {**{name: partial(bridges, programs=programs) for name, programs in rig.versions("bridge").items()}, **more}
+    installed = shutil.which("nats-server", path=os.environ["PATH"] + ":/usr/sbin")
+    if not rig.options.nats and not installed:
+        print("bench: NATS is left out; install the package nats-server, or use --nats", file=sys.stderr)
+    for server in rig.options.nats or ([installed] if installed else []):
+        chosen["NATS " + re.findall(r"\d+\.\d+", run(server, "--version"))[0]] = partial(leaf_pair, server=os.path.abspath(server))
+    return {name: start for name, start in chosen.items() if re.search(rig.options.subjects, name)}
+
+
+def loopback(rig: Rig) -> None:
+    ways = {name: start(rig, None) for name, start in subjects(rig, {"one node": one_node}).items()}
+    yardstick = next((name for name in ways if name.startswith("NATS")), None)
+    processes = ["caller", "near node", "near", "far", "far node"]
+    rows = []
+    for window in rig.options.window or WINDOWS[LOOPBACK]:
+        rounds = rig.alternate(ways, lambda way, window=window: rig.measure(None, way.command(window, 0, rig.options.seconds), way.watched))
+        rows += [[window, name, f"{median(own, 'rate'):,.0f}", f"{ratio(own, rounds[yardstick]):.2f}" if yardstick else "",
+                  *(f"{median(own, it + ' user'):.2f} + {median(own, it + ' system'):.2f}" if it + " user" in own[0] else "" for it in processes)]
+                 for name, own in rounds.items()]
+    print_table(f"{LOOPBACK}; {rig.method()}; CPU in µs a publication, user + system",
+                ["window", "", "delivered/s", "ratio", "clients", *processes[1:]], rows)
+
+
+def record_lines() -> str:
+    """Arrays of records. Each record occurs once, so that a compressor finds no copy of it nearby."""
+    text, boundary, lines, begin = all_records(), b',{"order_id"', [], 0
+    while (end := text.find(boundary, begin + wan.RESULT_SIZE)) > 0:
+        lines.append(f"[{text[begin + 1:end].decode()}]\n")
+        begin = end
+    return "".join(lines)
+
+
+def wide(rig: Rig) -> None:
+    if os.geteuid() != 0 or not os.path.exists("/dev/net/tun"):
+        print(f"bench: {WIDE} is left out; it needs root and /dev/net/tun", file=sys.stderr)
+        return
+    records, path, rows = rig.write("records", record_lines()), wan.PATHS["A"], []
+    chosen = subjects(rig, {"uncompressed": partial(bridges, programs=BUILD, link={"compression": "off"})})
+    for window in rig.options.window or WINDOWS[WIDE]:
+        for name, start in chosen.items():
+            for algorithm in ["cubic", "bbr"] if name.startswith("NATS") else ["cubic"]:
+                with Rig(rig.options) as own:
+                    network = Network(own, path, algorithm)
+                    command = start(own, network).command(window, WIDE_WARM_SECONDS, WIDE_SECONDS)
+                    figures = own.result(own.start(None, *command, records, *network.namespaces))
+                rows.append([window, name + ", BBR" * (algorithm == "bbr"), f"{figures['rate']:,}", f"{figures['mbit']:.1f}",
+                             f"{figures['mbit'] / path.mbit:.2f}"])
+    print_table(f"{WIDE} ({path.round_trip_ms} ms, {path.mbit} Mbit/s); one run of {WIDE_SECONDS} s",
+                ["window", "", "delivered/s", "Mbit/s", "ratio to the path"], rows)
+
+
+def show(rig: Rig) -> None:
+    for title, benchmark in ((LOOPBACK, loopback), (WIDE, wide)):
+        if re.search(rig.options.rows, title):
+            with Rig(rig.options) as own:
+                benchmark(own)
