@@ -310,13 +310,24 @@ measure(uint64_t window, double warm_seconds, double seconds)
     return flow.lost == 0 && flow.failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
+static double
+number_of(const char *text)
+{
+    char *end;
+    double number = strtod(text, &end);
+    if (end == text || *end != '\0' || !(number >= 0 && number <= 1e9)) {
+        die("ports, window and seconds must be numbers");
+    }
+    return number;
+}
+
 int
 main(int argc, char **argv)
 {
     bool is_wide = argc == 11;
     is_nats = argc > 1 && strcmp(argv[1], "nats") == 0;
     if ((argc != 8 && !is_wide) || (!is_nats && strcmp(argv[1], "mpreg") != 0) ||
-        atoi(argv[5]) < 1) {
+        number_of(argv[5]) < 1) {
         die("usage: mpreg|nats PORT PORT PATTERN WINDOW WARM_SECONDS SECONDS [RECORDS NAMESPACE "
             "NAMESPACE]");
     }
@@ -327,8 +338,8 @@ main(int argc, char **argv)
         (double)ends_clock(CLOCK_REALTIME) / 1e9, getpid());
     ends_open(is_nats ? take_nats : take_mpreg);
     make_bodies(is_wide ? argv[8] : NULL);
-    join(atoi(argv[2]), is_wide ? argv[9] : NULL);
-    join(atoi(argv[3]), is_wide ? argv[10] : NULL);
+    join((int)number_of(argv[2]), is_wide ? argv[9] : NULL);
+    join((int)number_of(argv[3]), is_wide ? argv[10] : NULL);
     subscribe(argv[4]);
-    return measure((uint64_t)atoi(argv[5]), atof(argv[6]), atof(argv[7]));
+    return measure((uint64_t)number_of(argv[5]), number_of(argv[6]), number_of(argv[7]));
 }
