@@ -261,6 +261,18 @@ pattern_compile(struct span text, struct arena *arena, struct pattern *pattern)
     return PATTERN_OK;
 }
 
+const struct pattern *
+pattern_compile_all(const struct span *texts, uint32_t count, struct arena *arena)
+{
+    struct pattern *items = arena_take(arena, count * sizeof(*items));
+    enum pattern_result result = items == NULL ? PATTERN_NO_MEMORY : PATTERN_OK;
+    for (uint32_t i = 0; result == PATTERN_OK && i < count; i++) {
+        result = pattern_compile(texts[i], arena, &items[i]);
+    }
+    CHECK(result == PATTERN_OK || result == PATTERN_NO_MEMORY);
+    return result == PATTERN_OK ? items : NULL;
+}
+
 enum pattern_result
 pattern_template_compile(struct span text, struct arena *arena, struct pattern_template *made)
 {
@@ -547,4 +559,13 @@ pattern_result_text(enum pattern_result result)
         return "does not fit into memory";
     }
     return "unknown";
+}
+
+bool
+pattern_ends_meet(struct span a_head, struct span a_tail, struct span b_head, struct span b_tail)
+{
+    size_t tail = a_tail.size < b_tail.size ? a_tail.size : b_tail.size;
+    return (span_starts_with(a_head, b_head) || span_starts_with(b_head, a_head)) &&
+           span_equal(
+               span_after(a_tail, a_tail.size - tail), span_after(b_tail, b_tail.size - tail));
 }

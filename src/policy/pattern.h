@@ -90,6 +90,10 @@ struct pattern_template {
 MUST_CHECK enum pattern_result pattern_compile(
     struct span text, struct arena *arena, struct pattern *pattern);
 
+/* `count` texts that were checked before. NULL: no memory. */
+MUST_CHECK const struct pattern *pattern_compile_all(
+    const struct span *texts, uint32_t count, struct arena *arena);
+
 /*
  * Does the whole of `name` match? *captures (NULL: not wanted) is filled in when it does, in the
  * pattern's order, and untouched when not. A name above NAME_SIZE_MAX matches nothing. Of a name that
@@ -100,6 +104,10 @@ MUST_CHECK bool pattern_match(
 
 /* Those of another pattern too. Each is of one pattern. */
 void pattern_captures_add(struct pattern_captures *captures, const struct pattern_captures *others);
+
+/* Whether one text can begin with both heads and end with both tails. */
+bool pattern_ends_meet(
+    struct span a_head, struct span a_tail, struct span b_head, struct span b_tail);
 
 bool pattern_has_capture(const struct pattern *pattern, struct span name);
 

@@ -20,15 +20,8 @@ literal_of(const struct pattern_part *part)
 static bool
 are_apart(const struct pattern_template *a, const struct pattern_template *b)
 {
-    struct span a_head = literal_of(&a->parts[0]);
-    struct span b_head = literal_of(&b->parts[0]);
-    struct span a_tail = literal_of(&a->parts[a->part_count - 1]);
-    struct span b_tail = literal_of(&b->parts[b->part_count - 1]);
-    size_t head = a_head.size < b_head.size ? a_head.size : b_head.size;
-    size_t tail = a_tail.size < b_tail.size ? a_tail.size : b_tail.size;
-    return !span_equal(span_part(a_head, 0, head), span_part(b_head, 0, head)) ||
-           !span_equal(
-               span_after(a_tail, a_tail.size - tail), span_after(b_tail, b_tail.size - tail));
+    return !pattern_ends_meet(literal_of(&a->parts[0]), literal_of(&a->parts[a->part_count - 1]),
+        literal_of(&b->parts[0]), literal_of(&b->parts[b->part_count - 1]));
 }
 
 struct side {

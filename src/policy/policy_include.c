@@ -15,19 +15,9 @@ compile_patterns(const struct text_list *texts, struct arena *arena,
     const struct pattern **patterns, uint32_t *count)
 {
     struct span everything = SPAN("**");
-    struct text_list one = { .items = &everything, .count = 1 };
-    const struct text_list *list = texts->count == 0 ? &one : texts;
-    struct pattern *made = arena_take(arena, list->count * sizeof(*made));
-    for (uint32_t i = 0; made != NULL && i < list->count; i++) {
-        enum pattern_result result = pattern_compile(list->items[i], arena, &made[i]);
-        if (result == PATTERN_NO_MEMORY) {
-            return false;
-        }
-        CHECK(result == PATTERN_OK);
-    }
-    *patterns = made;
-    *count = list->count;
-    return made != NULL;
+    *count = texts->count == 0 ? 1 : texts->count;
+    *patterns = pattern_compile_all(texts->count == 0 ? &everything : texts->items, *count, arena);
+    return *patterns != NULL;
 }
 
 /* A pattern has a name in common with itself. NULL: no memory. */
@@ -134,17 +124,6 @@ set_includes(const struct policy_set_match *whole, const struct policy_set_match
            text_list_includes(&part->none, &whole->none);
 }
 
-/* Some name may begin and end as both want. */
-static bool
-may_overlap(const struct pattern *a, const struct pattern *b)
-{
-    size_t head = a->prefix.size < b->prefix.size ? a->prefix.size : b->prefix.size;
-    size_t tail = a->suffix.size < b->suffix.size ? a->suffix.size : b->suffix.size;
-    return span_equal(span_part(a->prefix, 0, head), span_part(b->prefix, 0, head)) &&
-           span_equal(span_after(a->suffix, a->suffix.size - tail),
-               span_after(b->suffix, b->suffix.size - tail));
-}
-
 static bool
 names_include(const struct pattern *whole, uint32_t whole_count, const struct pattern *part,
     uint32_t part_count, struct arena *scratch)
@@ -155,7 +134,8 @@ names_include(const struct pattern *whole, uint32_t whole_count, const struct pa
         struct span witness;
         uint32_t near_count = 0;
         for (uint32_t j = 0; j < whole_count; j++) {
-            if (may_overlap(&whole[j], &part[i])) {
+            if (pattern_ends_meet(
+                    whole[j].prefix, whole[j].suffix, part[i].prefix, part[i].suffix)) {
                 near[near_count] = whole[j];
                 near_count++;
             }

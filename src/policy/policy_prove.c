@@ -34,15 +34,10 @@ static bool
 compile_patterns(
     struct proving *proving, const struct text_list *texts, struct policy_patterns *patterns)
 {
-    struct pattern *items = arena_take(proving->out, texts->count * sizeof(*items));
-    bool made = items != NULL;
-    for (uint32_t i = 0; made && i < texts->count; i++) {
-        enum pattern_result result = pattern_compile(texts->items[i], proving->out, &items[i]);
-        CHECK(result == PATTERN_OK || result == PATTERN_NO_MEMORY);
-        made = result == PATTERN_OK;
-    }
-    *patterns = (struct policy_patterns){ .items = items, .count = texts->count };
-    return made;
+    *patterns =
+        (struct policy_patterns){ pattern_compile_all(texts->items, texts->count, proving->out),
+            texts->count };
+    return patterns->items != NULL;
 }
 
 /* false: no memory. */

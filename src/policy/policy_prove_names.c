@@ -19,15 +19,12 @@ prove_literal(struct span name)
 bool
 prove_patterns_apart(const struct pattern *a, const struct pattern *b)
 {
-    size_t head = a->prefix.size < b->prefix.size ? a->prefix.size : b->prefix.size;
     /* A pattern without wildcards is all prefix. */
     struct span a_end = a->part_count == 0 ? a->prefix : a->suffix;
     struct span b_end = b->part_count == 0 ? b->prefix : b->suffix;
-    size_t tail = a_end.size < b_end.size ? a_end.size : b_end.size;
     return (a->part_count == 0 && a->prefix.size < b->size_min) ||
            (b->part_count == 0 && b->prefix.size < a->size_min) ||
-           !span_equal(span_part(a->prefix, 0, head), span_part(b->prefix, 0, head)) ||
-           !span_equal(span_after(a_end, a_end.size - tail), span_after(b_end, b_end.size - tail));
+           !pattern_ends_meet(a->prefix, a_end, b->prefix, b_end);
 }
 
 /* What is looked for: x, of which the name is before + x + behind. */

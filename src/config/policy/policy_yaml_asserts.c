@@ -10,31 +10,6 @@
 
 /* ---- Checks ---- */
 
-static bool
-is_sound(const struct yaml_node *node)
-{
-    return node != NULL && !node->faulty && node->kind == YAML_MAPPING;
-}
-
-static void
-check_claim(struct policy_yaml_loader *loader, const struct policy_yaml_claim *claim)
-{
-    const struct yaml_node *exported = yaml_find(claim->yaml, "export");
-    const struct yaml_node *imported = yaml_find(claim->yaml, "import");
-    if (!is_sound(claim->yaml)) {
-        return;
-    }
-    if (exported != NULL && imported != NULL) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(imported->key),
-            "an assert has export or import, not both");
-        yaml_errors_hint(loader->errors, "write two asserts");
-    } else if (exported == NULL && imported == NULL) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(claim->yaml),
-            "this assert has neither export nor import");
-        yaml_errors_hint(loader->errors, "add one of them: never: {export: {tags: [internal]}}");
-    }
-}
-
 /* The key `except` serves all subjects, so its table cannot refuse a '#'. */
 static void
 check_except(struct policy_yaml_loader *loader, const struct yaml_node *node,
@@ -66,7 +41,7 @@ check_as(struct policy_yaml_loader *loader, const struct policy_yaml_assert *ass
             "'as' is not allowed in always: rejected %s get no name", policy_subject_name(subject));
         yaml_errors_hint(loader->errors, "write never: {..., as: {%s: \"**\", except: ...}}",
             policy_subject_noun(subject));
-    } else if (is_sound(as) && as->count == 0) {
+    } else if (policy_yaml_is_mapping(as) && as->count == 0) {
         yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(as), "'as' is empty");
         yaml_errors_hint(loader->errors, "add function or except, with patterns");
     }
@@ -87,7 +62,8 @@ check_assert(struct policy_yaml_loader *loader, const struct policy_yaml_assert 
         yaml_errors_hint(loader->errors, "write one of the three");
     }
     for (int claim = POLICY_NEVER; claim <= POLICY_ALWAYS; claim++) {
-        check_claim(loader, &assert->claims[claim]);
+        policy_yaml_check_direction(
+            loader, assert->claims[claim].yaml, "assert", ": never: {export: {tags: [internal]}}");
         check_as(loader, assert, &assert->claims[claim].queries[POLICY_EXPORT]);
         check_as(loader, assert, &assert->claims[claim].queries[POLICY_IMPORT]);
     }
@@ -97,7 +73,7 @@ void
 policy_yaml_check_asserts(struct policy_yaml_loader *loader)
 {
     for (size_t i = 0; i < loader->file.assert_count; i++) {
-        if (is_sound(loader->file.asserts[i].yaml)) {
+        if (policy_yaml_is_mapping(loader->file.asserts[i].yaml)) {
             check_assert(loader, &loader->file.asserts[i]);
         }
     }

@@ -99,35 +99,32 @@ check_version(const char *text)
                  "most 8)";
 }
 
-static void
-scratch_init(struct mem *mem, struct arena *arena)
+static const char *
+check_wildcards(const char *text, bool is_template)
 {
-    mem_init(mem, SIZE_MAX);
-    arena_init(arena, mem);
+    struct mem mem;
+    struct arena arena;
+    struct pattern pattern;
+    struct pattern_template made;
+    mem_init(&mem, SIZE_MAX);
+    arena_init(&arena, &mem);
+    enum pattern_result result = is_template
+                                     ? pattern_template_compile(span_from_text(text), &arena, &made)
+                                     : pattern_compile(span_from_text(text), &arena, &pattern);
+    arena_destroy(&arena);
+    return result == PATTERN_OK ? NULL : pattern_result_text(result);
 }
 
 static const char *
 check_pattern(const char *text)
 {
-    struct mem mem;
-    struct arena arena;
-    struct pattern pattern;
-    scratch_init(&mem, &arena);
-    enum pattern_result result = pattern_compile(span_from_text(text), &arena, &pattern);
-    arena_destroy(&arena);
-    return result == PATTERN_OK ? NULL : pattern_result_text(result);
+    return check_wildcards(text, false);
 }
 
 static const char *
 check_template(const char *text)
 {
-    struct mem mem;
-    struct arena arena;
-    struct pattern_template made;
-    scratch_init(&mem, &arena);
-    enum pattern_result result = pattern_template_compile(span_from_text(text), &arena, &made);
-    arena_destroy(&arena);
-    return result == PATTERN_OK ? NULL : pattern_result_text(result);
+    return check_wildcards(text, true);
 }
 
 static const char *

@@ -162,6 +162,23 @@ check_limits(struct policy_yaml_loader *loader, const struct policy_yaml_rule *r
     }
 }
 
+void
+policy_yaml_check_direction(struct policy_yaml_loader *loader, const struct yaml_node *node,
+    const char *kind, const char *example)
+{
+    const struct yaml_node *exported = yaml_find(node, "export");
+    const struct yaml_node *imported = yaml_find(node, "import");
+    if (policy_yaml_is_mapping(node) && exported != NULL && imported != NULL) {
+        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(imported->key),
+            "%s %s has export or import, not both", kind[0] == 'a' ? "an" : "a", kind);
+        yaml_errors_hint(loader->errors, "write two %ss", kind);
+    } else if (policy_yaml_is_mapping(node) && exported == NULL && imported == NULL) {
+        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node),
+            "this %s has neither export nor import", kind);
+        yaml_errors_hint(loader->errors, "add one of them%s", example);
+    }
+}
+
 enum policy_subject
 policy_yaml_subject_of(const struct yaml_node *question)
 {
@@ -193,7 +210,7 @@ void
 policy_yaml_check_subject(
     struct policy_yaml_loader *loader, const struct yaml_node *node, enum policy_subject subject)
 {
-    node = node != NULL && policy_yaml_is_mapping(node) ? node->first : NULL;
+    node = policy_yaml_is_mapping(node) ? node->first : NULL;
     for (; node != NULL; node = node->next) {
         if (!is_key_of(node->key->text, subject)) {
             yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node->key),

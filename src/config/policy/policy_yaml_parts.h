@@ -71,6 +71,10 @@ enum policy_subject policy_yaml_subject_of(const struct yaml_node *question);
 void policy_yaml_check_subject(
     struct policy_yaml_loader *loader, const struct yaml_node *node, enum policy_subject subject);
 
+/* A test or assert, as `kind` says, has either export or import. `example` goes into the hint. */
+void policy_yaml_check_direction(struct policy_yaml_loader *loader, const struct yaml_node *node,
+    const char *kind, const char *example);
+
 /* The limits of what comes in say something. */
 void policy_yaml_check_import_limits(struct policy_yaml_loader *loader);
 
@@ -78,7 +82,7 @@ void policy_yaml_check_import_limits(struct policy_yaml_loader *loader);
 static inline bool
 policy_yaml_is_mapping(const struct yaml_node *node)
 {
-    return node->kind == YAML_MAPPING && !node->faulty;
+    return node != NULL && node->kind == YAML_MAPPING && !node->faulty;
 }
 
 /* The id is one that verdicts have without a rule. */

@@ -47,29 +47,12 @@ check_name(struct policy_yaml_loader *loader, struct policy_yaml_test *test)
 }
 
 static void
-check_direction(struct policy_yaml_loader *loader, const struct policy_yaml_test *test)
-{
-    const struct yaml_node *exported = yaml_find(test->yaml, "export");
-    const struct yaml_node *imported = yaml_find(test->yaml, "import");
-    if (exported != NULL && imported != NULL) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(imported->key),
-            "a test has export or import, not both");
-        yaml_errors_hint(loader->errors, "write two tests");
-    } else if (exported == NULL && imported == NULL) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(test->yaml),
-            "this test has neither export nor import");
-        yaml_errors_hint(
-            loader->errors, "add one of them with a function: export: {function: a.b}");
-    }
-}
-
-static void
 check_question(struct policy_yaml_loader *loader, const struct policy_yaml_test *test)
 {
     const struct yaml_node *question = test->questions[direction_of(test)].yaml;
     policy_yaml_check_subject(loader, question, subject_of(test));
     policy_yaml_check_subject(loader, test->expect.yaml, subject_of(test));
-    if (question != NULL && policy_yaml_is_mapping(question) &&
+    if (policy_yaml_is_mapping(question) &&
         yaml_find(question, policy_subject_noun(subject_of(test))) == NULL) {
         yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(question),
             "key 'function' is missing in %s", question->key->text);
@@ -154,7 +137,8 @@ policy_yaml_check_tests(struct policy_yaml_loader *loader)
             continue;
         }
         check_name(loader, test);
-        check_direction(loader, test);
+        policy_yaml_check_direction(
+            loader, test->yaml, "test", " with a function: export: {function: a.b}");
         check_question(loader, test);
         check_path(loader, &test->questions[POLICY_EXPORT]);
         check_path(loader, &test->questions[POLICY_IMPORT]);

@@ -56,24 +56,11 @@ ctl_policy_refuse(const struct ctl *ctl, struct yaml_errors *errors)
     return APP_FAILED;
 }
 
-json_t *
-ctl_policy_json(struct span text)
-{
-    /* An empty span may have no data, which jansson takes for a fault. */
-    return text.size == 0 ? json_string("") : json_stringn((const char *)text.data, text.size);
-}
-
 const char *
 ctl_policy_text(struct buf *buf)
 {
     buf_add_u8(buf, '\0');
     return buf->overflowed ? "(too long)" : (const char *)buf->data;
-}
-
-const char *
-ctl_policy_direction_name(enum policy_direction direction)
-{
-    return direction == POLICY_EXPORT ? "export" : "import";
 }
 
 /* ---- check ---- */

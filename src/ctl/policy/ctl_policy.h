@@ -32,13 +32,8 @@ struct policy_yaml *ctl_policy_files_load(struct ctl_policy_files *files, const 
 /* The files have errors: say them, on stdout with -o json, else on stderr. Returns APP_FAILED. */
 int ctl_policy_refuse(const struct ctl *ctl, struct yaml_errors *errors);
 
-/* A text of a policy, which is UTF-8. */
-json_t *ctl_policy_json(struct span text);
-
 /* The content with a NUL behind it; other words when it was too long. */
 const char *ctl_policy_text(struct buf *buf);
-
-const char *ctl_policy_direction_name(enum policy_direction direction);
 
 /* Of files alone. */
 int ctl_policy_check(struct ctl *ctl, int argc, char **argv);

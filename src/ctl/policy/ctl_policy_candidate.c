@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "admin/common/admin_json.h"
 #include "admin/common/policy_source_json.h"
 
 json_t *
@@ -23,7 +24,7 @@ ctl_policy_candidate_read(const struct ctl *ctl, const char *const *paths, size_
         }
         policy_yaml_lint(loaded, &mem, &errors);
         json_t *file = policy_source_json(loaded);
-        if (json_object_set_new(file, "path", ctl_policy_json(span_from_text(paths[i]))) != 0 ||
+        if (json_object_set_new(file, "path", admin_text(span_from_text(paths[i]))) != 0 ||
             json_array_append(files, file) != 0) {
             yaml_errors_add(&errors, YAML_ERROR, (struct yaml_place){ .file = paths[i] },
                 "no memory to send it");

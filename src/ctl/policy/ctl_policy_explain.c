@@ -67,7 +67,7 @@ take_argument(struct explaining *explaining, const struct options *line)
     }
     explaining->direction_name = line->value;
     explaining->direction = strcmp(line->value, "import") == 0 ? POLICY_IMPORT : POLICY_EXPORT;
-    if (strcmp(line->value, ctl_policy_direction_name(explaining->direction)) != 0) {
+    if (strcmp(line->value, policy_side_name(POLICY_FUNCTIONS, explaining->direction)) != 0) {
         (void)options_fault(
             line, "%s is not a direction (allowed: export, import)", value_quote(line->value).text);
         return false;

@@ -8,6 +8,7 @@
 
 #include <sys/stat.h>
 
+#include "admin/common/admin_json.h"
 #include "base/reason.h"
 #include "config/policy/policy_format.h"
 #include "config/yaml/yaml_format.h"
@@ -57,8 +58,8 @@ give(const struct formatting *formatting, struct yaml_comments comments)
     if (!formatting->write) {
         struct span out = buf_span(&formatting->out);
         if (ctl->json) {
-            ctl_print_json(json_pack("{s:o,s:I}", "text", ctl_policy_json(out), "comments_lost",
-                (json_int_t)comments.count));
+            ctl_print_json(json_pack(
+                "{s:o,s:I}", "text", admin_text(out), "comments_lost", (json_int_t)comments.count));
             return APP_OK;
         }
         return fwrite(out.data, 1, out.size, stdout) == out.size ? APP_OK

@@ -2,6 +2,7 @@
 /* ctl_policy_narrow.c - calls are first noted at the rules that carry them; then each rule is replaced. */
 #include "ctl/policy/ctl_policy_narrow.h"
 
+#include "admin/common/admin_json.h"
 #include "ctl/policy/ctl_policy_tree.h"
 #include "policy/pattern.h"
 
@@ -110,7 +111,7 @@ note_function(struct narrowing *narrowing, const json_t *row, json_t *facts, boo
     if (verdict.action == POLICY_ACCEPT) {
         const struct function_identity *out = &verdict.out.identity;
         json_t *use = json_pack("{s:s,s:o,s:o}", "id", ctl_text(facts, "function_id"), "function",
-            ctl_policy_json(out->name), "function_id", ctl_policy_json(out->function_id));
+            admin_text(out->name), "function_id", admin_text(out->function_id));
         if (!span_is(out->name, called)) {
             (void)json_array_append_new(narrowing->calls->incomplete,
                 json_sprintf(
@@ -276,8 +277,8 @@ ctl_policy_narrow(
     json_t *tree = ctl_policy_tree_read(loaded);
     json_t *asserts = json_object_get(tree, "assert");
     for (; narrowing.direction <= POLICY_IMPORT; narrowing.direction++) {
-        narrow_section(
-            &narrowing, json_object_get(tree, ctl_policy_direction_name(narrowing.direction)));
+        narrow_section(&narrowing,
+            json_object_get(tree, policy_side_name(POLICY_FUNCTIONS, narrowing.direction)));
     }
     /* What must always pass does not hold for a narrower policy. */
     for (size_t i = json_array_size(asserts); i-- > 0;) {

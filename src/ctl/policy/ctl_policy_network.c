@@ -9,6 +9,7 @@
 
 #include <stdio.h>
 
+#include "admin/common/admin_json.h"
 #include "ctl/common/ctl_json.h"
 #include "ctl/policy/ctl_policy.h"
 #include "ctl/show/ctl_view.h"
@@ -32,10 +33,10 @@ json_of_steps(const struct policy_chain *chain, const struct policy_passage *pas
     json_t *steps = json_array();
     for (uint32_t i = 0; passage->passing == POLICY_PASSES && i < chain->step_count; i++) {
         struct span where = chain->federations[(i + 1) / 2];
-        (void)json_array_append_new(steps,
-            json_pack("{s:o,s:s,s:o,s:o}", "federation", ctl_policy_json(where), "direction",
-                i % 2 == 0 ? "export" : "import", "rule", ctl_policy_json(passage->rule_ids[i]),
-                "function", ctl_policy_json(passage->names[i])));
+        (void)json_array_append_new(
+            steps, json_pack("{s:o,s:s,s:o,s:o}", "federation", admin_text(where), "direction",
+                       i % 2 == 0 ? "export" : "import", "rule", admin_text(passage->rule_ids[i]),
+                       "function", admin_text(passage->names[i])));
     }
     return steps;
 }
@@ -47,15 +48,15 @@ print_line(const struct policy_chain *chain, const struct policy_passage *passag
     bool passes = passage->passing == POLICY_PASSES;
     json_t *through = json_array();
     for (uint32_t i = 1; i < last; i++) {
-        (void)json_array_append_new(through, ctl_policy_json(chain->federations[i]));
+        (void)json_array_append_new(through, admin_text(chain->federations[i]));
     }
     /* null: it is not known. */
     json_t *known =
         passage->passing == POLICY_PASSES_UNDECIDED ? json_null() : json_boolean(passes);
     ctl_print_json(json_pack("{s:o,s:o,s:o,s:b,s:o,s:o,s:o,s:s?}", "from",
-        ctl_policy_json(chain->federations[0]), "to", ctl_policy_json(chain->federations[last]),
-        "through", through, "loop", is_loop, "passes", known, "function",
-        passes ? ctl_policy_json(passage->in.identity.name) : json_null(), "steps",
+        admin_text(chain->federations[0]), "to", admin_text(chain->federations[last]), "through",
+        through, "loop", is_loop, "passes", known, "function",
+        passes ? admin_text(passage->in.identity.name) : json_null(), "steps",
         json_of_steps(chain, passage), "why",
         passage->passing == POLICY_PASSES_UNDECIDED ? prove_doubt_text(passage->doubt) : NULL));
 }

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "admin/common/admin_json.h"
 #include "config/policy/policy_files.h"
 #include "ctl/common/ctl_json.h"
 #include "ctl/common/ctl_table.h"
@@ -32,7 +33,7 @@ write_example(const struct proving *proving, const struct policy_assertion *asse
 {
     buf_reset(out);
     if (proof->result == PROVE_BROKEN) {
-        buf_add_text(out, ctl_policy_direction_name(assertion->assert.direction));
+        buf_add_text(out, policy_side_name(POLICY_FUNCTIONS, assertion->assert.direction));
         policy_assert_write_example(proof, proving->now, out);
     }
 }
@@ -124,7 +125,7 @@ print_table(struct proving *proving)
 static json_t *
 json_of(struct buf *buf)
 {
-    return buf->size == 0 || buf->overflowed ? json_null() : ctl_policy_json(buf_span(buf));
+    return buf->size == 0 || buf->overflowed ? json_null() : admin_text(buf_span(buf));
 }
 
 static void
@@ -142,7 +143,7 @@ print_line(struct proving *proving, const struct policy_assertion *assertion,
     json_t *holds =
         proof->result == PROVE_UNDECIDED ? json_null() : json_boolean(proof->result == PROVE_HOLDS);
     ctl_print_json(json_pack("{s:o,s:o,s:o,s:s,s:i,s:o}", "holds", holds, "assert",
-        ctl_policy_json(assertion->name), "counterexample", json_of(&example), "file",
+        admin_text(assertion->name), "counterexample", json_of(&example), "file",
         assertion->place.file, "line", (int)assertion->place.line, "why", json_of(&reason)));
     buf_destroy(&example);
     buf_destroy(&reason);

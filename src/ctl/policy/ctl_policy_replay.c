@@ -4,6 +4,7 @@
 
 #include <math.h>
 
+#include "admin/common/admin_json.h"
 #include "ctl/policy/ctl_policy_calls.h"
 #include "ctl/policy/ctl_policy_differences.h"
 #include "ctl/policy/ctl_policy_imports.h"
@@ -30,7 +31,7 @@ add_refused(struct replay *replay, const json_t *row, struct span rule, json_t *
         json_pack("{s:s,s:s,s:s?,s:s,s:s,s:I,s:o,s:o}", "link", ctl_text(row, "link"), "direction",
             ctl_text(row, "direction"), "caller", is_export ? ctl_text(row, "federation") : NULL,
             "function", ctl_text(row, "function"), "called_as", ctl_policy_calls_called_name(row),
-            "calls", ctl_integer(row, "calls"), "rule", ctl_policy_json(rule), "why", why));
+            "calls", ctl_integer(row, "calls"), "rule", admin_text(rule), "why", why));
 }
 
 /* `used` is a maximum, so at least one call exceeded the limit. `allowed` 0: there is no limit. */

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "admin/common/admin_json.h"
 #include "ctl/common/ctl_json.h"
 #include "ctl/common/ctl_table.h"
 
@@ -122,7 +123,7 @@ append_uncovered(void *host, const struct policy_rule_source *rule, enum policy_
     (void)json_array_append_new(host,
         json_pack("{s:s,s:i,s:s*,s:s,s:o}", "file", rule->file, "line", (int)rule->line, "section",
             subject == POLICY_FUNCTIONS ? NULL : policy_subject_name(subject), "direction",
-            ctl_policy_direction_name(direction), "rule", ctl_policy_json(rule->id)));
+            policy_side_name(POLICY_FUNCTIONS, direction), "rule", admin_text(rule->id)));
 }
 
 static json_t *
@@ -133,7 +134,7 @@ describe_mismatches(const struct policy_test_outcome *outcome)
         const struct policy_test_mismatch *mismatch = &outcome->mismatches[i];
         (void)json_array_append_new(
             list, json_pack("{s:s,s:o,s:o}", "what", mismatch->key, "expected",
-                      ctl_policy_json(mismatch->want), "got", ctl_policy_json(mismatch->got)));
+                      admin_text(mismatch->want), "got", admin_text(mismatch->got)));
     }
     return list;
 }
@@ -152,7 +153,7 @@ ctl_policy_report_json(const struct ctl_policy_report *report)
             if (outcome->mismatch_count > 0) {
                 (void)json_array_append_new(
                     failures, json_pack("{s:s,s:i,s:o,s:o}", "file", test->place.file, "line",
-                                  (int)test->place.line, "test", ctl_policy_json(test->name),
+                                  (int)test->place.line, "test", admin_text(test->name),
                                   "mismatches", describe_mismatches(outcome)));
             }
         }
@@ -269,7 +270,7 @@ ctl_policy_report_junit(const struct ctl_policy_report *report)
 static void
 print_quoted(struct span text)
 {
-    json_t *json = ctl_policy_json(text);
+    json_t *json = admin_text(text);
     char *quoted = json_dumps(json, JSON_ENCODE_ANY);
     (void)fputs(quoted == NULL ? "\"\"" : quoted, stdout);
     free(quoted);

@@ -2,6 +2,7 @@
 /* ctl_policy_suggest.c - the output is a policy file; everything else is in its comments. */
 #include "ctl/policy/ctl_policy_suggest.h"
 
+#include "admin/common/admin_json.h"
 #include "admin/common/policy_source_json.h"
 #include "ctl/policy/ctl_policy_narrow.h"
 #include "ctl/policy/ctl_policy_tree.h"
@@ -69,7 +70,7 @@ write_policy(json_t *narrowed, const json_t *policy, struct mem *mem)
     buf_init(&text, mem, CTL_HTTP_BODY_MAX);
     (void)json_object_update_missing(tree, narrowed);
     ctl_policy_tree_write(&text, tree);
-    json_t *written = text.overflowed ? NULL : ctl_policy_json(buf_span(&text));
+    json_t *written = text.overflowed ? NULL : admin_text(buf_span(&text));
     buf_destroy(&text);
     json_decref(tree);
     json_decref(narrowed);

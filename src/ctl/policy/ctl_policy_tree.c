@@ -48,7 +48,7 @@ ctl_policy_tree_read(const struct policy_yaml *loaded)
     (void)json_object_del(tree, "define");
     (void)json_object_del(tree, "tests");
     for (enum policy_direction direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
-        const char *name = ctl_policy_direction_name(direction);
+        const char *name = policy_side_name(POLICY_FUNCTIONS, direction);
         if (!json_is_object(json_object_get(tree, name))) {
             (void)json_object_set_new(tree, name, json_object());
         }
