@@ -56,15 +56,17 @@ create_links(struct bridge *bridge)
     bridge->links = take(bridge, sizeof(struct bridge_link_config));
     bridge->ports = take(bridge, sizeof(struct link_port));
     bridge->looking.touched = take(bridge, sizeof(uint32_t));
-    if (bridge->policies == NULL || bridge->link_federations == NULL || bridge->links == NULL ||
-        bridge->ports == NULL || bridge->looking.touched == NULL) {
+    bridge->topics.exporting = take(bridge, sizeof(uint32_t));
+    if (bridge->topics.exporting == NULL || bridge->policies == NULL ||
+        bridge->link_federations == NULL || bridge->links == NULL || bridge->ports == NULL ||
+        bridge->looking.touched == NULL) {
         return false;
     }
     for (uint32_t i = 0; i < config->link_count; i++) {
         bridge->links[i] = config->links[i];
         bridge->policies[i] = config->links[i].policy;
         bridge->link_federations[i] = config->links[i].session.federation;
-        bridge_port_init(bridge, i);
+        link_port_init(bridge, i);
     }
     config->links = bridge->links;
     return true;
@@ -146,6 +148,8 @@ bridge_create(
     bridge->calls.link_count = config->link_count;
     list_init(&bridge->hold.cursor);
     siblings_init(bridge);
+    topics_init_bridge(bridge);
+    services_init_bridge(bridge);
     fifo_init(&bridge->traces, &bridge->mem);
     repeats_init(&bridge->repeats, &bridge->mem, hash_key);
     bridge_events_init(bridge);
@@ -166,6 +170,7 @@ bridge_free(struct bridge *bridge)
     /* The catalog goes without telling: the RIB is freed whole. */
     specs_free(bridge);
     member_free(bridge->member);
+    bridge->member = NULL;
     bridge->breakers = NULL;
     rib_free(bridge->rib);
     reload_destroy(bridge);
@@ -177,10 +182,13 @@ bridge_free(struct bridge *bridge)
     bridge_events_destroy(bridge);
     for (uint32_t i = 0; bridge->ports != NULL && i < count; i++) {
         if (bridge->ports[i].session.log != NULL) {
-            bridge_port_destroy(bridge, i);
+            link_port_destroy(bridge, i);
         }
     }
+    topics_destroy_bridge(bridge);
+    services_destroy_bridge(bridge);
     heap_destroy(&bridge->looking.due);
+    give(bridge, bridge->topics.exporting, sizeof(uint32_t));
     give(bridge, bridge->looking.touched, sizeof(uint32_t));
     give(bridge, bridge->ports, sizeof(struct link_port));
     give(bridge, bridge->links, sizeof(struct bridge_link_config));
@@ -411,6 +419,8 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     rib_work(bridge->rib, bridge->config.judgements_a_step * (1 + bridge->config.link_count / 16));
     reload_step(bridge, now);
     specs_step(bridge, now);
+    topics_step(bridge);
+    services_step(bridge);
     cluster_port_settle(bridge, now);
     rib_pass_on(bridge->rib);
     hold_step(bridge);
@@ -450,6 +460,7 @@ bridge_deadline(const struct bridge *bridge, struct now now)
     at = instant_earlier(at, bridge_events_deadline(bridge));
     at = instant_earlier(at, reconfigure_deadline(bridge));
     at = instant_earlier(at, specs_deadline(bridge));
+    at = instant_earlier(at, instant_earlier(bridge->topics.due, services_deadline(bridge)));
     at = instant_earlier(at, rib_damping_deadline(bridge->rib));
     at = instant_earlier(at, rib_has_work(bridge->rib) ? now.mono : rules_change_at(bridge, now));
     at = instant_earlier(at, bridge->stop.phase_ends);

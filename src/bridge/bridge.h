@@ -22,6 +22,8 @@
 #include "bridge/reload.h"
 #include "bridge/rib/damping.h"
 #include "bridge/rib/rib.h"
+#include "bridge/services/services.h"
+#include "bridge/topics/topics.h"
 #include "core/member/member.h"
 #include "policy/policy.h"
 
@@ -123,6 +125,7 @@ struct bridge_link_stats {
     struct span far_bridge;      /* empty until greeted */
     struct span last_far_bridge; /* it stays when the connection ends */
     enum link_state state;
+    bool has_topics; /* the session can carry topics and services */
     bool dials;      /* we dial; else the far side does */
     bool spare;      /* a member of a group that is down, and that nobody needs to be told of */
     bool group_down; /* this is the first link of a group, and no member has a connection */

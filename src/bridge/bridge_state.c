@@ -3,41 +3,11 @@
 #include "bridge/bridge_state.h"
 
 void
-bridge_port_init(struct bridge *bridge, uint32_t link)
-{
-    struct link_port *port = &bridge->ports[link];
-    *port = (struct link_port){
-        .stale_until = INSTANT_NEVER,
-        .diverged_since = INSTANT_NEVER,
-        .unreachable_at = INSTANT_NEVER,
-        .review_calls_at = INSTANT_NEVER,
-    };
-    link_session_init(
-        &port->session, &bridge->links[link].session, &bridge->mem, bridge->log, &bridge->prng);
-    arena_init(&port->reporting.heard_arena, &bridge->mem);
-    call_limits_init(&port->limits, &bridge->mem, bridge->hash_key);
-    bridge_port_join_group(bridge, link);
-}
-
-void
 bridge_port_join_group(struct bridge *bridge, uint32_t link)
 {
     struct link_port *leader = &bridge->ports[bridge_group_leader(bridge, link)];
     bridge->ports[link].session.shared_paid_until =
         bridge->links[link].group == 0 ? NULL : &leader->group_paid_until;
-}
-
-void
-bridge_port_destroy(struct bridge *bridge, uint32_t link)
-{
-    struct link_port *port = &bridge->ports[link];
-    heap_remove(&bridge->looking.due, &port->due);
-    if (bridge->breakers != NULL) {
-        breakers_forget_link(bridge->breakers, link);
-    }
-    link_session_destroy(&port->session);
-    call_limits_destroy(&port->limits);
-    arena_destroy(&port->reporting.heard_arena);
 }
 
 void
@@ -47,6 +17,31 @@ bridge_touch(struct bridge *bridge, uint32_t link)
         bridge->ports[link].touched = true;
         bridge->looking.touched[bridge->looking.touched_count++] = link;
     }
+}
+
+void
+bridge_note_sent(struct bridge *bridge, uint32_t link)
+{
+    struct link_port *port = &bridge->ports[link];
+    struct instant at = link_session_send_deadline(&port->session);
+    bridge_touch(bridge, link);
+    if (at.ns < (uint64_t)port->due.at &&
+        !heap_set(&bridge->looking.due, &port->due, (int64_t)at.ns)) {
+        bridge->looking.unordered = true;
+    }
+}
+
+bool
+bridge_send_table(struct bridge *bridge, uint32_t link)
+{
+    struct link_session *session = &bridge->ports[link].session;
+    if (bridge->out.overflowed || !link_session_wants_table(session)) {
+        return false;
+    }
+    bool sent =
+        link_session_send_table(session, buf_span(&bridge->out), 0, bridge->now, &bridge->actions);
+    bridge_note_sent(bridge, link);
+    return sent;
 }
 
 struct span

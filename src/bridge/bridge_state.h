@@ -9,6 +9,7 @@
  *   reload.c         other policies for all links at once       
  *   ports/           the cluster and the links: advertisements in and out, link commands
  *   calls/           calls of every origin; they ask ports/siblings.c for other bridges of our cluster
+ *   topics/          publications                                 services/       service records
  *   unclaimed.c      an engine of its own: calls that waited for a restart in vain
  *   bridge_events.c  the last events            bridge_state.c  ports and composing
  */
@@ -89,6 +90,8 @@ struct link_port {
     bool held;                       /* the session was ended because of that */
     struct instant held_until;
     struct link_reporting reporting;
+    struct link_topics topics;
+    struct link_services services;
     struct retry_budget retry_budget;  /* of calls that fail on this link */
     struct instant failure_told_until; /* bridge_events.calls_until at its last failed call */
     enum link_wish wish;
@@ -107,7 +110,7 @@ struct link_port {
  */
 struct looking {
     bool at_all;          /* whatever the event is; stays until a step has done so */
-    bool is_call;         /* this step has handled a call */
+    bool is_call;         /* this step has handled a call or a publication */
     bool is_news;         /* this step has heard more of a link than calls */
     uint64_t rib_changes; /* rib_changes() at the end of the last step */
     struct heap due;      /* link_port.due: when links have something to do; may be too early */
@@ -201,6 +204,8 @@ struct bridge {
     struct looking looking;
     uint16_t link_of_conn[BRIDGE_GUESSES]; /* a guess, by the id of a connection */
     struct bridge_specs specs;
+    struct bridge_topics topics;
+    struct bridge_services services;
     struct instant started_at;
     struct instant learnt_at; /* a node came, or told of a function that was not known */
     bool reconfigured;        /* the next step is due at once */
@@ -211,9 +216,6 @@ struct bridge {
     struct breakers *breakers; /* the member's */
 };
 
-/* A link's port as it begins, with nothing but its configuration; and its end. */
-void bridge_port_init(struct bridge *bridge, uint32_t link);
-void bridge_port_destroy(struct bridge *bridge, uint32_t link);
 /* After its configuration has changed: pace the link together with its group, if it has one. */
 void bridge_port_join_group(struct bridge *bridge, uint32_t link);
 
@@ -232,11 +234,27 @@ bridge_port_carries(const struct link_port *port)
            (link_session_is_moving(&port->session) && !port->session.far_drains);
 }
 
+/* The link has a session, perhaps without a connection. */
+static inline bool
+bridge_port_has_session(const struct link_port *port)
+{
+    return link_session_is_greeted(&port->session) || link_session_is_suspended(&port->session);
+}
+
 /* A link that its operator disabled, or that a limit holds, refuses calls on purpose. */
 static inline bool
 bridge_port_is_blocked(const struct link_port *port)
 {
     return port->held || port->wish == LINK_WISH_OFF || port->wish == LINK_WISH_GONE;
+}
+
+/* The policy of some link changes. */
+static inline void
+bridge_note_policy(struct bridge *bridge)
+{
+    bridge->specs.wanted = true;
+    bridge->topics.policies_changed = true;
+    services_review(&bridge->services);
 }
 
 /* The first link of its group, or the link itself. */
@@ -259,6 +277,12 @@ uint64_t bridge_call_time(const struct bridge *bridge, const struct call_limit *
 
 /* A call went over the link, or its reply. */
 void bridge_touch(struct bridge *bridge, uint32_t link);
+
+/* bridge_touch(), after sending: a step that only passes a message on does not review the link's timers. */
+void bridge_note_sent(struct bridge *bridge, uint32_t link);
+
+/* Send the INTEREST or SERVICES in bridge->out. false: the link has no room for it now. */
+MUST_CHECK bool bridge_send_table(struct bridge *bridge, uint32_t link);
 
 /* The constraint "==X.Y.Z", in bridge->out; empty when memory ran out. */
 struct span bridge_exact_version(struct bridge *bridge, struct version version);

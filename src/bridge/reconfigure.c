@@ -6,6 +6,7 @@
 #include "bridge/calls/probe_calls.h"
 #include "bridge/ports/link_command.h"
 #include "bridge/ports/link_damping.h"
+#include "bridge/ports/link_port.h"
 #include "bridge/ports/siblings.h"
 
 static bool
@@ -38,7 +39,7 @@ add_index(struct bridge *bridge, const struct bridge_config *config)
         return false;
     }
     bridge->links[link] = config->links[link];
-    bridge_port_init(bridge, link);
+    link_port_init(bridge, link);
     bridge->ports[link].wish = LINK_WISH_GONE;
     bridge->config.link_count++;
     bridge->calls.link_count++;
@@ -55,7 +56,7 @@ comes(const struct bridge *bridge, const struct bridge_config *config, uint32_t 
 static bool
 take_policy(struct bridge *bridge, uint32_t link, struct policy *policy)
 {
-    bridge->specs.wanted = true;
+    bridge_note_policy(bridge);
     return rib_replace_policy(bridge->rib, link, policy) &&
            call_limits_replace(
                &bridge->ports[link].limits, policy, rib_policy_number(bridge->rib, link));
@@ -64,12 +65,12 @@ take_policy(struct bridge *bridge, uint32_t link, struct policy *policy)
 static void
 renew(struct bridge *bridge, uint32_t link, const struct bridge_link_config *config)
 {
-    bridge_port_destroy(bridge, link);
+    link_port_destroy(bridge, link);
     rib_renew_link(bridge->rib, link);
     siblings_forget_link(bridge, link);
     bridge->links[link] = *config;
     bridge->link_federations[link] = config->session.federation;
-    bridge_port_init(bridge, link);
+    link_port_init(bridge, link);
     bridge->ports[link].change = LINK_COMES;
     probe_calls_start(bridge, link, bridge->now);
 }
@@ -86,6 +87,7 @@ leave_index(struct bridge *bridge, uint32_t link)
     bridge->link_federations[link] = SPAN_NONE;
     link_session_rename(&port->session);
     rib_retire_link(bridge->rib, link);
+    bridge_note_policy(bridge);
 }
 
 /* false: no memory, and whoever came goes again. */

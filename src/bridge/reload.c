@@ -160,13 +160,13 @@ replace_all(struct bridge *bridge, struct policy *const *policies)
         if (policies[i] == rib_policy(bridge->rib, i)) {
             continue;
         }
+        bridge_note_policy(bridge);
         if (!rib_replace_policy(bridge->rib, i, policies[i]) ||
             !call_limits_replace(
                 &bridge->ports[i].limits, policies[i], rib_policy_number(bridge->rib, i))) {
             return false;
         }
         link_port_policy_changed(bridge, i);
-        bridge->specs.wanted = true;
     }
     return true;
 }

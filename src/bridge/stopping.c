@@ -18,6 +18,7 @@ enter(struct bridge *bridge, enum stop_phase phase, struct instant until)
     bridge->stop.phase = phase;
     bridge->stop.phase_ends = until;
     bridge->looking.at_all = true;
+    topics_wake(&bridge->topics);
 }
 
 static void
@@ -47,6 +48,7 @@ stopping_begin(struct bridge *bridge, bool for_good, struct now now)
         LOG_U64("calls", call_table_count(&bridge->calls)));
     stop->calls_end = instant_after(now.mono, BRIDGE_DRAIN_NS);
     stop->grace_ns = for_good ? 0 : config->restart_grace_ns;
+    services_review(&bridge->services);
     stop->at_once = for_good || (stop->grace_ns == 0 && config->leave_time_ns == 0 &&
                                     bridge->siblings.offers == 0);
     if (stop->at_once) {

@@ -60,6 +60,23 @@
 #define BACKLOG_COUNT_MAX 10000u
 #define BACKLOG_SIZE_MAX  ((size_t)2 * 1024 * 1024)
 
+/* Publications that wait in a bridge for one link, in both directions together, and for how long. */
+#define PUBLICATIONS_QUEUE_MAX  ((size_t)32 * 1024 * 1024)
+#define PUBLICATION_WAIT_MAX_NS (UINT64_C(30) * 1000 * 1000 * 1000)
+
+/* The headers of a publication that crosses a link. A bridge reads them, and writes them anew. */
+#define PUBLICATION_HEADERS_MAX ((size_t)64 * 1024)
+
+/* Publications with reply_to whose replies a bridge awaits, of all links together; and the replies to one of them. */
+#define REPLY_ROUTES_MAX 131072u
+#define REPLIES_MAX      64u
+
+/* The service records of one link and direction. */
+#define SERVICES_MAX 4096u
+
+/* The topics of one link and direction that operators are shown. */
+#define TOPICS_RECENT_MAX 128u
+
 /* Changes of the catalog that wait for the next step to be published to watchers: more than one message can bring. */
 #define WATCH_SIZE_MAX (2 * MESSAGE_SIZE_MAX)
 

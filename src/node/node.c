@@ -503,7 +503,7 @@ node_stats(const struct node *node)
     stats.functions_known = catalog_count(catalog);
     stats.nodes_known = catalog_node_count(catalog);
     stats.topics.subscriptions_local = node->topics.local.count;
-    stats.topics.subscriptions_remote = node->topics.remote.count;
+    stats.topics.subscriptions_remote = node->topics.remote.table.count;
     stats.topics.backlog_size = node->topics.backlog.size;
     stats.discovery.summaries_cached = node->discovery.summary_cache.by_key.count;
     stats.memory_used = node->mem.used;

@@ -156,6 +156,9 @@ check_delivery(struct world *world)
     case LINK_DELIVERS_REPLY:
     case LINK_DELIVERS_BAD_CALL:
     case LINK_DELIVERS_CANCEL:
+    case LINK_DELIVERS_INTEREST:
+    case LINK_DELIVERS_PUBLISH:
+    case LINK_DELIVERS_SERVICES:
         world->delivered++;
         CHECK(world->greeted);
         break;
@@ -438,7 +441,9 @@ draw_segment(struct world *world)
     struct link_segment segment = {
         .call_id = 1,
         .message_size = odd < 200 ? sizeof(reply) : UINT32_C(1) << odd % 32,
-        .message_type = odd % 16 == 15 ? LINK_FRAME_CALL : LINK_FRAME_REPLY,
+        .message_type = odd % 16 == 15 ? LINK_FRAME_CALL
+                        : odd == 14    ? LINK_FRAME_PUBLISH
+                                       : LINK_FRAME_REPLY,
         .lane = pick / 25,
         .kind = (enum link_segment_kind)(pick % 4),
     };
@@ -458,9 +463,9 @@ static struct link_frame
 draw_mark(struct world *world)
 {
     uint8_t pick = next_byte(world);
-    struct link_mark mark = {
-        .features = pick / 16, .is_echo = pick % 2 == 0, .calls_done = pick % 3 == 0
-    };
+    struct link_mark mark = { .features = pick / 16 | (pick % 5 == 0 ? 0 : LINK_FEATURE_TOPICS),
+        .is_echo = pick % 2 == 0,
+        .calls_done = pick % 3 == 0 };
     mark.received = pick % 8 < 4 ? world->session.stats.sequence_sent
                                  : world->session.stats.sequence_acked + pick % 2;
     mark.clock_ns = UINT64_C(1) << next_byte(world) % 64;
@@ -470,12 +475,20 @@ draw_mark(struct world *world)
     return (struct link_frame){ .type = LINK_FRAME_MARK, .mark = mark };
 }
 
+/* The frames of topics take only the highest picks. */
+static enum link_frame_type
+type_of_pick(uint8_t pick)
+{
+    return (enum link_frame_type)(
+        pick >= 252 ? LINK_FRAME_INTEREST + pick % 3 : pick % LINK_FRAME_INTEREST);
+}
+
 static struct link_frame
 draw_frame(struct world *world)
 {
     static const uint64_t route_ids[] = { 1, 2 };
     uint8_t pick = next_byte(world);
-    struct link_frame frame = { .type = (enum link_frame_type)(pick % (LINK_FRAME_CANCEL + 1)) };
+    struct link_frame frame = { .type = type_of_pick(pick) };
     switch (frame.type) {
     case LINK_FRAME_HELLO:
         return draw_hello(world);
@@ -518,6 +531,17 @@ draw_frame(struct world *world)
         return draw_mark(world);
     case LINK_FRAME_CANCEL:
         frame.cancel = next_byte(world) % 4;
+        break;
+    case LINK_FRAME_INTEREST:
+        frame.interest = (struct link_interest){ .term = pick, .patterns = { far_path, 1 } };
+        break;
+    case LINK_FRAME_PUBLISH:
+        /* Without a topic it cannot be read. */
+        frame.publish =
+            (struct link_publish){ .topic = span_part(far_path[0], 0, next_byte(world) % 3) };
+        break;
+    case LINK_FRAME_SERVICES:
+        frame.services = SPAN("[]");
         break;
     case LINK_FRAME_REPORT:
         frame.report = (struct link_report){ .accepted = pick };

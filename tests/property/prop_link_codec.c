@@ -263,11 +263,56 @@ draw_mark(struct world *world, struct link_mark *mark)
     mark->calls_done = prng_chance(&world->prng, 500);
 }
 
+static void
+draw_interest(struct world *world, struct link_interest *interest)
+{
+    interest->term = draw_number(world);
+    interest->exports = prng_chance(&world->prng, 500);
+    interest->imports = prng_chance(&world->prng, 500);
+    interest->patterns = draw_list(world, 0, 8, 1);
+}
+
+static void
+draw_publish(struct world *world, struct link_publish *publish)
+{
+    *publish =
+        (struct link_publish){ .answers = prng_chance(&world->prng, 300) ? draw_number(world) : 0 };
+    if (publish->answers == 0) {
+        publish->term = draw_number(world);
+        publish->topic = draw_text(world, 1);
+    }
+    publish->token = draw_number(world);
+    publish->message_id = draw_text(world, 0);
+    publish->publisher = draw_text(world, 0);
+    publish->timestamp.ns = (int64_t)draw_number(world);
+    publish->headers = draw_bytes(world);
+    publish->payload = draw_bytes(world);
+}
+
+static void
+draw_ping(struct world *world, struct link_ping *ping)
+{
+    ping->has_table = prng_chance(&world->prng, 500);
+    if (ping->has_table) {
+        ping->table.routes = draw_number(world);
+        ping->table.digest = draw_number(world);
+    }
+    ping->number = draw_number(world);
+}
+
+static void
+draw_error(struct world *world, struct link_error *error)
+{
+    error->code = (uint16_t)draw_number(world);
+    error->text = draw_text(world, 0);
+    error->retry_after_ns = prng_chance(&world->prng, 500) ? draw_number(world) : 0;
+}
+
 static struct link_frame
 draw_frame(struct world *world)
 {
     struct link_frame frame = {
-        .type = (enum link_frame_type)prng_below(&world->prng, LINK_FRAME_CANCEL + 1),
+        .type = (enum link_frame_type)prng_below(&world->prng, LINK_FRAME_SERVICES + 1),
     };
     switch (frame.type) {
     case LINK_FRAME_READY:
@@ -301,6 +346,15 @@ draw_frame(struct world *world)
     case LINK_FRAME_CANCEL:
         frame.cancel = draw_number(world);
         break;
+    case LINK_FRAME_INTEREST:
+        draw_interest(world, &frame.interest);
+        break;
+    case LINK_FRAME_PUBLISH:
+        draw_publish(world, &frame.publish);
+        break;
+    case LINK_FRAME_SERVICES:
+        frame.services = draw_bytes(world);
+        break;
     case LINK_FRAME_REPORT:
         draw_report(world, &frame.report);
         break;
@@ -314,21 +368,14 @@ draw_frame(struct world *world)
         draw_reply(world, &frame.reply);
         break;
     case LINK_FRAME_PING:
-        frame.ping.has_table = prng_chance(&world->prng, 500);
-        if (frame.ping.has_table) {
-            frame.ping.table.routes = draw_number(world);
-            frame.ping.table.digest = draw_number(world);
-        }
-        frame.ping.number = draw_number(world);
+        draw_ping(world, &frame.ping);
         break;
     case LINK_FRAME_PONG:
         frame.pong.number = draw_number(world);
         frame.pong.clock.ns = prng_chance(&world->prng, 500) ? (int64_t)prng_next(&world->prng) : 0;
         break;
     case LINK_FRAME_ERROR:
-        frame.error.code = (uint16_t)draw_number(world);
-        frame.error.text = draw_text(world, 0);
-        frame.error.retry_after_ns = prng_chance(&world->prng, 500) ? draw_number(world) : 0;
+        draw_error(world, &frame.error);
         break;
     }
     return frame;
@@ -501,7 +548,8 @@ static bool
 has_fields(enum link_frame_type type)
 {
     return type != LINK_FRAME_READY && type != LINK_FRAME_CALL && type != LINK_FRAME_REPLY &&
-           type != LINK_FRAME_FRAGMENT && type != LINK_FRAME_SEGMENT && type != LINK_FRAME_MARK;
+           type != LINK_FRAME_FRAGMENT && type != LINK_FRAME_SEGMENT && type != LINK_FRAME_MARK &&
+           type != LINK_FRAME_PUBLISH;
 }
 
 static bool

@@ -31,6 +31,12 @@ static const char *const samples[] = {
          ",'error':{'e':1},'responder':'n',"
          "'reply_to':'o','reply_cluster':'c','routing_path':['o','n']},'headers':{'metadata':{},'"
          "correlation_id':'x'}}}",
+    "{'role':'fabric-message','payload':{'message_id':'m','topic':'t','message_type':'pubsub','"
+    "delivery':'d','payload':"
+    "{'topic':'a.b','payload':" VALUE
+    ",'timestamp':17.25,'message_id':'i','publisher':'p','headers':{'k':[1]},"
+    "'routing_path':null,'current_hop':null},'headers':{'correlation_id':'x','routing_path':['a'],'"
+    "hop_budget':0},'timestamp':1.5}}",
     "{'role':'rpc','cmds':[{'name':'a','fun':'f','args':[1],'kwargs':{},'locs':['l'],'function_id':"
     "'i',"
     "'version_constraint':'1','target_cluster':'c','routing_topic':null}],'u':'u'," TRACE

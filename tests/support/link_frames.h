@@ -77,6 +77,17 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
     case LINK_FRAME_CANCEL:
         link_encode_cancel(out, frame->cancel);
         break;
+    case LINK_FRAME_INTEREST:
+        link_encode_interest(out, &frame->interest);
+        break;
+    case LINK_FRAME_PUBLISH:
+        link_encode_publish_head(out, &frame->publish);
+        buf_add(out, frame->publish.headers);
+        buf_add(out, frame->publish.payload);
+        break;
+    case LINK_FRAME_SERVICES:
+        link_encode_services(out, frame->services);
+        break;
     case LINK_FRAME_SEGMENT:
     case LINK_FRAME_MARK:
     case LINK_FRAME_FRAGMENT:
@@ -144,6 +155,15 @@ link_frames_same_withdraw(const struct link_withdraw *a, const struct link_withd
         same = a->route_ids[i] == b->route_ids[i];
     }
     return same;
+}
+
+static inline bool
+link_frames_same_publish(const struct link_publish *a, const struct link_publish *b)
+{
+    return a->term == b->term && a->token == b->token && a->answers == b->answers &&
+           span_equal(a->topic, b->topic) && span_equal(a->message_id, b->message_id) &&
+           span_equal(a->publisher, b->publisher) && a->timestamp.ns == b->timestamp.ns &&
+           span_equal(a->headers, b->headers) && span_equal(a->payload, b->payload);
 }
 
 static inline bool
@@ -215,6 +235,14 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
                a->mark.is_echo == b->mark.is_echo && a->mark.calls_done == b->mark.calls_done;
     case LINK_FRAME_CANCEL:
         return a->cancel == b->cancel;
+    case LINK_FRAME_INTEREST:
+        return a->interest.term == b->interest.term && a->interest.exports == b->interest.exports &&
+               a->interest.imports == b->interest.imports &&
+               text_list_equal(&a->interest.patterns, &b->interest.patterns);
+    case LINK_FRAME_PUBLISH:
+        return link_frames_same_publish(&a->publish, &b->publish);
+    case LINK_FRAME_SERVICES:
+        return span_equal(a->services, b->services);
     case LINK_FRAME_ACK:
         return a->sequence == b->sequence;
     case LINK_FRAME_CALL:

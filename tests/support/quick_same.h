@@ -48,11 +48,23 @@ quick_same_response(const struct fabric_response *a, const struct fabric_respons
 }
 
 static inline bool
+quick_same_publication(const struct fabric_publication *a, const struct fabric_publication *b)
+{
+    return quick_same_headers(&a->headers, &b->headers) && SAME_TEXT(published.topic) &&
+           SAME_TEXT(published.message_id) && SAME_TEXT(published.publisher) &&
+           SAME_TEXT(published.message) && SAME_TEXT(published.payload) &&
+           SAME_TEXT(published.headers) && a->published.timestamp.ns == b->published.timestamp.ns &&
+           a->published.portable == b->published.portable;
+}
+
+static inline bool
 quick_same_fabric(const struct fabric *a, const struct fabric *b)
 {
     return a->kind == b->kind && SAME_TEXT(message_id) && SAME_TEXT(topic) &&
            (a->kind == FABRIC_REQUEST ? quick_same_request(&a->request, &b->request)
-                                      : quick_same_response(&a->response, &b->response));
+               : a->kind == FABRIC_PUBLICATION
+                   ? quick_same_publication(&a->publication, &b->publication)
+                   : quick_same_response(&a->response, &b->response));
 }
 
 static inline bool

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_bridge_routes.c - the routes of a bridge's admin interface. */
 #include "admin/bridge/admin_policy.h"
+#include "admin/bridge/admin_topics.h"
 #include "admin/common/admin_reload.h"
 #include "admin/state/admin_state.h"
 
@@ -24,6 +25,8 @@ static const struct admin_page pages[] = {
         .serve = admin_siblings_forward,
         .change = admin_siblings_forward },
     { .path = "/v1/functions", .serve = admin_bridge_serve_functions },
+    { .path = "/v1/topics", .serve = admin_topics_serve, .for_siblings = true },
+    { .path = "/v1/services", .serve = admin_services_serve },
     { .path = "/v1/busy", .serve = admin_state_serve_busy, .for_siblings = true },
     { .path = "/v1/paths", .serve = admin_bridge_serve_paths },
     { .path = "/v1/traces", .serve = admin_bridge_serve_traces },

@@ -3,6 +3,7 @@
 #include "admin/bridge/admin_link_stats.h"
 
 #include "admin/bridge/admin_probe.h"
+#include "admin/bridge/admin_topics.h"
 #include "admin/state/admin_state.h"
 
 /* ---- Health ---- */
@@ -289,7 +290,7 @@ const struct admin_link_stat admin_link_stats[] = {
         "Calls refused unexecuted because the link could not carry them in time.",
         SESSION(traffic.calls_refused) },
     { "traffic.messages_expired", "mpreg_link_messages_expired_total",
-        "Calls and results dropped from the queue after their deadline.",
+        "Calls, results and publications dropped from the queue after their deadline.",
         SESSION(traffic.messages_expired) },
     { "socket", .describe = describe_socket },
 
@@ -361,5 +362,20 @@ const struct admin_link_stat admin_link_stats[] = {
         .by_port = true, .add_samples = add_open_breakers },
     { NULL, "mpreg_breakers_opened_total", "Circuit breakers that were closed and have opened.",
         COUNT(stats.breakers_opened), .by_port = true },
+
+    /* Topics and services */
+    { "topics", "mpreg_publications_total", "Publications that a link has judged, by result.",
+        .label = "direction, result", .describe = admin_topics_describe,
+        .add_samples = admin_topics_add_results },
+    { NULL, "mpreg_publication_bytes_total", "Bytes of the payloads and headers that passed.",
+        .label = "direction", .add_samples = admin_topics_add_bytes },
+    { NULL, "mpreg_publications_queued_bytes",
+        "Publications that wait for the link (export) or the cluster (import).",
+        .label = "direction", .add_samples = admin_topics_add_queued },
+    { NULL, "mpreg_topics_carrying",
+        "1 on the one link of a cluster that imports a federation's publications.",
+        .label = "federation", .add_samples = admin_topics_add_carrying },
+    { "services", "mpreg_services", "Service records, by result.", .label = "direction, result",
+        .describe = admin_services_describe, .add_samples = admin_services_add_counts },
 };
 const size_t admin_link_stat_count = COUNT_OF(admin_link_stats);

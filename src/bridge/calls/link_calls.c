@@ -78,31 +78,18 @@ link_calls_is_silent(const struct bridge *bridge, uint32_t link)
     return link_session_is_silent(&bridge->ports[link].session, bridge->now.mono);
 }
 
-/* A step that only passes a call on does not review the link's timers, and sending may have set one. */
-static void
-note_sent(struct bridge *bridge, uint32_t link)
-{
-    struct link_port *port = &bridge->ports[link];
-    struct instant at = link_session_send_deadline(&port->session);
-    bridge_touch(bridge, link);
-    if (at.ns < (uint64_t)port->due.at &&
-        !heap_set(&bridge->looking.due, &port->due, (int64_t)at.ns)) {
-        bridge->looking.unordered = true;
-    }
-}
-
 void
 link_calls_send(struct bridge *bridge, uint32_t link, const struct link_call *call)
 {
     link_session_send_call(&bridge->ports[link].session, call, bridge->now, &bridge->actions);
-    note_sent(bridge, link);
+    bridge_note_sent(bridge, link);
 }
 
 void
 link_calls_reply(struct bridge *bridge, uint32_t link, const struct link_reply *reply)
 {
     link_session_send_reply(&bridge->ports[link].session, reply, bridge->now, &bridge->actions);
-    note_sent(bridge, link);
+    bridge_note_sent(bridge, link);
 }
 
 bool
@@ -110,7 +97,7 @@ link_calls_cancel(struct bridge *bridge, uint32_t link, uint64_t call_id)
 {
     bool unsent =
         link_session_cancel(&bridge->ports[link].session, call_id, bridge->now, &bridge->actions);
-    note_sent(bridge, link);
+    bridge_note_sent(bridge, link);
     return unsent;
 }
 

@@ -112,6 +112,9 @@ link_frame_is_numbered(enum link_frame_type type)
     case LINK_FRAME_FRAGMENT:
     case LINK_FRAME_SEGMENT:
     case LINK_FRAME_CANCEL:
+    case LINK_FRAME_INTEREST:
+    case LINK_FRAME_PUBLISH:
+    case LINK_FRAME_SERVICES:
         return true;
     case LINK_FRAME_READY:
     case LINK_FRAME_HELLO:
@@ -168,6 +171,12 @@ link_frame_type_name(enum link_frame_type type)
         return "mark";
     case LINK_FRAME_CANCEL:
         return "cancel";
+    case LINK_FRAME_INTEREST:
+        return "interest";
+    case LINK_FRAME_PUBLISH:
+        return "publish";
+    case LINK_FRAME_SERVICES:
+        return "services";
     }
     return "unknown";
 }

@@ -39,7 +39,13 @@
 #define LINK_LARGE_BATCH_MAX 128u
 
 /* Messages that may be in transit in segments at one time, in each direction. */
-#define LINK_LANES 9u
+#define LINK_LANES 10u
+/* The patterns of one INTEREST. Each publication is compared with all of them. */
+#define LINK_INTEREST_COUNT_MAX 256u
+#define LINK_INTEREST_SIZE_MAX  ((size_t)16 * 1024)
+/* The records of one SERVICES. */
+#define LINK_SERVICES_SIZE_MAX ((size_t)1024 * 1024)
+
 /* What a compressed block expands to, unless its message ends sooner. */
 #define LINK_BLOCK_SIZE ((size_t)128 * 1024)
 
@@ -62,13 +68,17 @@ enum link_frame_type {
     LINK_FRAME_SEGMENT,
     LINK_FRAME_MARK,
     LINK_FRAME_CANCEL,
+    LINK_FRAME_INTEREST,
+    LINK_FRAME_PUBLISH,
+    LINK_FRAME_SERVICES,
 };
 
 /* What the sender of a HELLO or MARK accepts. */
-#define LINK_FEATURE_FRAGMENTS     UINT64_C(1) /* FRAGMENT */
-#define LINK_FEATURE_SEGMENTS      UINT64_C(2) /* SEGMENT, MARK and CANCEL */
-#define LINK_FEATURE_ZSTD          UINT64_C(4) /* compressed segments */
-#define LINK_FEATURE_LARGE_BATCHES UINT64_C(8) /* LINK_LARGE_BATCH_MAX */
+#define LINK_FEATURE_FRAGMENTS     UINT64_C(1)  /* FRAGMENT */
+#define LINK_FEATURE_SEGMENTS      UINT64_C(2)  /* SEGMENT, MARK and CANCEL */
+#define LINK_FEATURE_ZSTD          UINT64_C(4)  /* compressed segments */
+#define LINK_FEATURE_LARGE_BATCHES UINT64_C(8)  /* LINK_LARGE_BATCH_MAX */
+#define LINK_FEATURE_TOPICS        UINT64_C(16) /* INTEREST, PUBLISH, SERVICES and the last lane */
 
 /* Bit n: nobody waits for frames of type n as for a call (host/link/link.h, patient_frames). */
 #define LINK_FRAMES_PATIENT ((1u << LINK_FRAME_ANNOUNCE) | (1u << LINK_FRAME_WITHDRAW))
@@ -241,7 +251,7 @@ enum link_segment_kind {
 
 #define LINK_SEGMENT_HEAD_SIZE (LINK_FRAME_HEADER_SIZE + 20u)
 
-/* The next piece of a message: a whole CALL, REPLY or ANNOUNCE frame. */
+/* The next piece of a message: a whole frame for which link_frame_is_divisible(). */
 struct link_segment {
     uint64_t call_id;
     uint32_t message_size; /* uncompressed, with the frame header */
@@ -268,6 +278,26 @@ struct link_mark {
     bool calls_done; /* the sender has received DRAIN, and has sent its last call */
 };
 
+/* Which publications the sender wants. It replaces the last one of the session. */
+struct link_interest {
+    uint64_t term; /* counts how often the sender began to carry over this link; 0: it does not */
+    bool exports;  /* the sender has export rules for topics, and has joined its cluster */
+    bool imports;  /* the sender has import rules for topics */
+    struct text_list patterns; /* as in subscriptions, in the names that cross the link */
+};
+
+struct link_publish {
+    uint64_t term;     /* of the INTEREST that asked for it; 0 in a reply */
+    uint64_t token;    /* the receiver may send replies with this token; 0: it may not */
+    uint64_t answers;  /* the token of the request; 0: this is not a reply */
+    struct span topic; /* empty in a reply */
+    struct span message_id;
+    struct span publisher;
+    struct wall timestamp;
+    struct span headers; /* JSON object */
+    struct span payload; /* JSON value */
+};
+
 /* One decoded frame. Spans borrow from the input, lists from the arena. */
 struct link_frame {
     enum link_frame_type type;
@@ -290,14 +320,17 @@ struct link_frame {
         struct link_segment segment;
         struct link_mark mark;
         uint64_t cancel; /* the call_id */
+        struct link_interest interest;
+        struct link_publish publish;
+        struct span services; /* a JSON array of all records that the sender exports */
     };
 };
 
 /*
  * Decode one whole frame, header included. LINK_OK: *frame is filled in. Otherwise it is untouched.
  * Names, ids and the like are checked to be UTF-8 without control characters and within their caps; a
- * call's args and kwargs, a reply's body and a route's spec are NOT checked here: whoever forwards them into a
- * cluster scans them first.
+ * call's args and kwargs, a reply's body, a route's spec, a publication and service records are NOT checked here:
+ * whoever forwards them into a cluster scans them first.
  */
 MUST_CHECK enum link_result link_decode(
     struct span bytes, struct arena *arena, struct link_frame *frame);
@@ -329,11 +362,15 @@ void link_encode_drain(struct buf *out, uint64_t restart_ns);
 void link_encode_error(struct buf *out, const struct link_error *error);
 void link_encode_refresh(struct buf *out, uint64_t number);
 void link_encode_report(struct buf *out, const struct link_report *report);
+void link_encode_interest(struct buf *out, const struct link_interest *interest);
+void link_encode_services(struct buf *out, struct span records);
 
 /* The head only: the frame is head, args, kwargs; and head, body. Their sizes are in the head.
  * A trace context or rule id that the receiver would refuse is left out. */
 void link_encode_call_head(struct buf *out, const struct link_call *call);
 void link_encode_reply_head(struct buf *out, const struct link_reply *reply);
+/* The frame is head, headers, payload. */
+void link_encode_publish_head(struct buf *out, const struct link_publish *publish);
 
 void link_encode_fragment_head(uint8_t head[LINK_FRAME_HEADER_SIZE], size_t payload_size);
 void link_encode_segment_head(
@@ -359,6 +396,14 @@ size_t link_frame_expire(uint8_t *frame);
 
 /* Frames that both ends count, so that a session can go on over another connection: they come once and in order. */
 bool link_frame_is_numbered(enum link_frame_type type);
+
+/* Frames that may be sent in segments. */
+static inline bool
+link_frame_is_divisible(enum link_frame_type type)
+{
+    return type == LINK_FRAME_CALL || type == LINK_FRAME_REPLY || type == LINK_FRAME_ANNOUNCE ||
+           type == LINK_FRAME_PUBLISH || type == LINK_FRAME_SERVICES;
+}
 
 const char *link_frame_type_name(enum link_frame_type type);
 const char *link_result_name(enum link_result result);

@@ -1,211 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * link_decode.c - bytes to frames.
- *
- * A sequence of fields is walked once to judge it and to note where each value is; then the values
- * are taken by tag. Faults stick: the first one is the verdict. Repeated fields are counted in the
- * first walk and collected in a second one, so a list takes exactly the memory it needs.
- */
-#include "base/cursor.h"
-#include "bridge/link/link_codec.h"
-#include "bridge/link/link_field.h"
+/* link_decode.c - bytes to frames. */
+#include "bridge/link/link_field_read.h"
 #include "core/limits.h"
 #include "core/wire/function_spec.h"
-
-#define TAG_BIT(tag_) (1u << (tag_))
 
 static_assert(LINK_TAG_ROUTE_UNCOMPRESSED < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(LINK_TAG_HELLO_STALE < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(PATH_COUNT_MAX <= UINT8_MAX, "CALL counts its path in one byte");
 static_assert(NAME_SIZE_MAX <= UINT16_MAX, "CALL and REPLY give texts two bytes of size");
-
-/* Which tags a sequence may have. */
-struct field_set {
-    uint32_t known;
-    uint32_t repeated; /* of the known ones */
-};
-
-struct fields {
-    struct span payload;
-    struct span value[LINK_TAG_LIMIT]; /* the last one, for repeated tags */
-    uint32_t count[LINK_TAG_LIMIT];
-    enum link_result result;
-};
-
-static void
-fault(struct fields *fields, enum link_result result)
-{
-    if (fields->result == LINK_OK) {
-        fields->result = result;
-    }
-}
-
-/* Past the end: cursor->failed. */
-static struct span
-next_field(struct cursor *cursor, uint8_t *tag)
-{
-    *tag = cursor_u8(cursor);
-    uint32_t size = cursor_u32(cursor);
-    return cursor_bytes(cursor, size);
-}
-
-static void
-note_field(struct fields *fields, const struct field_set *set, uint8_t tag, struct span value)
-{
-    if (tag >= LINK_TAG_LIMIT || (set->known & TAG_BIT(tag)) == 0) {
-        if ((tag & LINK_TAG_CRITICAL) != 0) {
-            fault(fields, LINK_UNKNOWN_FIELD);
-        }
-        return;
-    }
-    if (fields->count[tag] > 0 && (set->repeated & TAG_BIT(tag)) == 0) {
-        fault(fields, LINK_BAD_FIELD);
-        return;
-    }
-    fields->value[tag] = value;
-    fields->count[tag]++;
-}
-
-static void
-read_fields(struct fields *fields, const struct field_set *set, struct span payload)
-{
-    *fields = (struct fields){ .payload = payload };
-    struct cursor cursor = cursor_over(payload);
-    while (cursor.rest.size > 0 && fields->result == LINK_OK) {
-        uint8_t tag;
-        struct span value = next_field(&cursor, &tag);
-        if (cursor.failed) {
-            fault(fields, LINK_TRUNCATED);
-            return;
-        }
-        note_field(fields, set, tag, value);
-    }
-}
-
-static bool
-has(const struct fields *fields, uint8_t tag)
-{
-    return fields->count[tag] > 0;
-}
-
-static uint64_t
-take_number(struct fields *fields, uint8_t tag, size_t size)
-{
-    if (!has(fields, tag)) {
-        fault(fields, LINK_MISSING_FIELD);
-        return 0;
-    }
-    if (fields->value[tag].size != size) {
-        fault(fields, LINK_BAD_FIELD);
-        return 0;
-    }
-    struct cursor cursor = cursor_over(fields->value[tag]);
-    return cursor_number(&cursor, size);
-}
-
-static uint16_t
-take_u16(struct fields *fields, uint8_t tag)
-{
-    return (uint16_t)take_number(fields, tag, sizeof(uint16_t));
-}
-
-static uint32_t
-take_u32(struct fields *fields, uint8_t tag)
-{
-    return (uint32_t)take_number(fields, tag, sizeof(uint32_t));
-}
-
-static uint64_t
-take_u64(struct fields *fields, uint8_t tag)
-{
-    return take_number(fields, tag, sizeof(uint64_t));
-}
-
-static struct span
-take_text(struct fields *fields, uint8_t tag, enum link_text_rule rule)
-{
-    if (!has(fields, tag)) {
-        fault(fields, LINK_MISSING_FIELD);
-        return SPAN_NONE;
-    }
-    enum link_result result = link_check_text(fields->value[tag], rule);
-    if (result != LINK_OK) {
-        fault(fields, result);
-    }
-    return fields->value[tag];
-}
-
-static struct span
-take_name(struct fields *fields, uint8_t tag)
-{
-    return take_text(fields, tag, LINK_TEXT_NOT_EMPTY);
-}
-
-/* Sequences are numbered from 1. */
-static uint64_t
-take_sequence(struct fields *fields)
-{
-    uint64_t sequence = take_u64(fields, LINK_TAG_TABLE_SEQUENCE);
-    if (sequence == 0) {
-        fault(fields, LINK_BAD_FIELD);
-    }
-    return sequence;
-}
-
-/* All values of one repeated tag, in their order; `count` of them, as the first walk has counted. */
-static void
-collect(const struct fields *fields, uint8_t wanted, struct span *items)
-{
-    struct cursor cursor = cursor_over(fields->payload);
-    uint32_t count = 0;
-    while (cursor.rest.size > 0) {
-        uint8_t tag;
-        struct span value = next_field(&cursor, &tag);
-        if (tag == wanted) {
-            items[count++] = value;
-        }
-    }
-    CHECK(!cursor.failed);
-    CHECK(count == fields->count[wanted]);
-}
-
-/* NULL: none there, or a fault. */
-static const struct span *
-take_repeated(struct fields *fields, uint8_t tag, uint32_t count_max, struct arena *arena)
-{
-    uint32_t count = fields->count[tag];
-    if (count > count_max) {
-        fault(fields, LINK_TOO_LARGE);
-    }
-    if (fields->result != LINK_OK || count == 0) {
-        return NULL;
-    }
-    struct span *items = arena_take(arena, count * sizeof(*items));
-    if (items == NULL) {
-        fault(fields, LINK_NO_MEMORY);
-        return NULL;
-    }
-    collect(fields, tag, items);
-    return items;
-}
-
-static struct text_list
-take_list(struct fields *fields, uint8_t tag, enum link_text_rule rule, uint32_t count_max,
-    struct arena *arena)
-{
-    const struct span *items = take_repeated(fields, tag, count_max, arena);
-    if (items == NULL) {
-        return (struct text_list){ 0 };
-    }
-    struct text_list list = { .items = items, .count = fields->count[tag] };
-    for (uint32_t i = 0; i < list.count; i++) {
-        enum link_result result = link_check_text(items[i], rule);
-        if (result != LINK_OK) {
-            fault(fields, result);
-        }
-    }
-    return list;
-}
 
 static enum link_result
 decode_hello(struct span payload, struct link_hello *hello)
@@ -729,6 +531,63 @@ decode_reply(struct span payload, struct link_reply *reply)
 }
 
 static enum link_result
+decode_interest(struct span payload, struct arena *arena, struct link_interest *interest)
+{
+    const struct field_set set = {
+        .known = (TAG_BIT(LINK_TAG_INTEREST_PATTERN + 1) - 1) & ~1u,
+        .repeated = TAG_BIT(LINK_TAG_INTEREST_PATTERN),
+    };
+    struct fields fields;
+    read_fields(&fields, &set, payload);
+    interest->term = take_u64(&fields, LINK_TAG_INTEREST_TERM);
+    interest->exports = has(&fields, LINK_TAG_INTEREST_EXPORTS);
+    interest->imports = has(&fields, LINK_TAG_INTEREST_IMPORTS);
+    interest->patterns = take_list(
+        &fields, LINK_TAG_INTEREST_PATTERN, LINK_TEXT_NOT_EMPTY, LINK_INTEREST_COUNT_MAX, arena);
+    if (text_list_text_size(&interest->patterns) > LINK_INTEREST_SIZE_MAX) {
+        fault(&fields, LINK_TOO_LARGE);
+    }
+    return fields.result;
+}
+
+static enum link_result
+decode_publish(struct span payload, struct link_publish *publish)
+{
+    const struct field_set set = { .known = (TAG_BIT(LINK_TAG_PUBLISH_ANSWERS + 1) - 1) & ~1u };
+    struct cursor cursor = cursor_over(payload);
+    uint32_t fields_size = cursor_u32(&cursor);
+    uint32_t headers_size = cursor_u32(&cursor);
+    struct fields fields;
+    read_fields(&fields, &set, cursor_bytes(&cursor, fields_size));
+    publish->headers = cursor_bytes(&cursor, headers_size);
+    publish->payload = cursor.rest;
+    if (has(&fields, LINK_TAG_PUBLISH_ANSWERS)) {
+        publish->answers = take_u64(&fields, LINK_TAG_PUBLISH_ANSWERS);
+    }
+    if (publish->answers == 0) {
+        publish->term = take_u64(&fields, LINK_TAG_PUBLISH_TERM);
+        publish->topic = take_name(&fields, LINK_TAG_PUBLISH_TOPIC);
+    }
+    publish->message_id = take_bytes(&fields, LINK_TAG_PUBLISH_MESSAGE_ID, NAME_SIZE_MAX);
+    publish->publisher = take_bytes(&fields, LINK_TAG_PUBLISH_PUBLISHER, NAME_SIZE_MAX);
+    publish->timestamp.ns = (int64_t)take_u64(&fields, LINK_TAG_PUBLISH_TIMESTAMP);
+    if (has(&fields, LINK_TAG_PUBLISH_TOKEN)) {
+        publish->token = take_u64(&fields, LINK_TAG_PUBLISH_TOKEN);
+    }
+    return cursor.failed ? LINK_TRUNCATED : fields.result;
+}
+
+static enum link_result
+decode_services(struct span payload, struct span *records)
+{
+    const struct field_set set = { .known = TAG_BIT(LINK_TAG_SERVICES_RECORDS) };
+    struct fields fields;
+    read_fields(&fields, &set, payload);
+    *records = take_bytes(&fields, LINK_TAG_SERVICES_RECORDS, LINK_SERVICES_SIZE_MAX);
+    return fields.result;
+}
+
+static enum link_result
 decode_segment(struct span payload, struct link_segment *segment)
 {
     struct cursor cursor = cursor_over(payload);
@@ -742,9 +601,9 @@ decode_segment(struct span payload, struct link_segment *segment)
     if (cursor.failed || (segment->data.size == 0 && kind != LINK_SEGMENT_ABORT)) {
         return LINK_TRUNCATED;
     }
-    if ((type != LINK_FRAME_CALL && type != LINK_FRAME_REPLY && type != LINK_FRAME_ANNOUNCE) ||
-        segment->lane >= LINK_LANES || segment->message_size < LINK_FRAME_HEADER_SIZE ||
-        kind > LINK_SEGMENT_ABORT || (kind == LINK_SEGMENT_ABORT && segment->data.size > 0)) {
+    if (!link_frame_is_divisible((enum link_frame_type)type) || segment->lane >= LINK_LANES ||
+        segment->message_size < LINK_FRAME_HEADER_SIZE || kind > LINK_SEGMENT_ABORT ||
+        (kind == LINK_SEGMENT_ABORT && segment->data.size > 0)) {
         return LINK_BAD_FIELD;
     }
     segment->message_type = (enum link_frame_type)type;
@@ -811,6 +670,12 @@ decode_payload(
         return decode_mark(payload, &frame->mark);
     case LINK_FRAME_CANCEL:
         return decode_number(payload, LINK_TAG_CANCEL_CALL_ID, &frame->cancel);
+    case LINK_FRAME_INTEREST:
+        return decode_interest(payload, arena, &frame->interest);
+    case LINK_FRAME_PUBLISH:
+        return decode_publish(payload, &frame->publish);
+    case LINK_FRAME_SERVICES:
+        return decode_services(payload, &frame->services);
     }
     return LINK_UNKNOWN_TYPE;
 }
@@ -834,7 +699,7 @@ decode_frame(struct span bytes, uint32_t batch_max, struct arena *arena, struct 
     if (result != LINK_OK) {
         return result;
     }
-    if (type > LINK_FRAME_CANCEL) {
+    if (type > LINK_FRAME_SERVICES) {
         return LINK_UNKNOWN_TYPE;
     }
     if (flags != 0 || zero != 0) {

@@ -420,6 +420,55 @@ link_encode_cancel(struct buf *out, uint64_t call_id)
     encode_number(out, LINK_FRAME_CANCEL, LINK_TAG_CANCEL_CALL_ID, call_id);
 }
 
+void
+link_encode_interest(struct buf *out, const struct link_interest *interest)
+{
+    CHECK(interest->patterns.count <= LINK_INTEREST_COUNT_MAX);
+    size_t start = begin_frame(out, LINK_FRAME_INTEREST);
+    add_u64(out, LINK_TAG_INTEREST_TERM, interest->term);
+    if (interest->exports) {
+        add_field(out, LINK_TAG_INTEREST_EXPORTS, 0);
+    }
+    if (interest->imports) {
+        add_field(out, LINK_TAG_INTEREST_IMPORTS, 0);
+    }
+    add_list(out, LINK_TAG_INTEREST_PATTERN, &interest->patterns);
+    end_frame(out, start, 0);
+}
+
+void
+link_encode_publish_head(struct buf *out, const struct link_publish *publish)
+{
+    size_t start = begin_frame(out, LINK_FRAME_PUBLISH);
+    buf_add_u64(out, announced_size(publish->headers)); /* after the size of the fields */
+    size_t fields_at = out->size;
+    if (publish->answers != 0) {
+        add_u64(out, LINK_TAG_PUBLISH_ANSWERS, publish->answers);
+    } else {
+        add_u64(out, LINK_TAG_PUBLISH_TERM, publish->term);
+        add_text(out, LINK_TAG_PUBLISH_TOPIC, publish->topic);
+    }
+    add_text(out, LINK_TAG_PUBLISH_MESSAGE_ID, publish->message_id);
+    add_text(out, LINK_TAG_PUBLISH_PUBLISHER, publish->publisher);
+    add_u64(out, LINK_TAG_PUBLISH_TIMESTAMP, (uint64_t)publish->timestamp.ns);
+    if (publish->token != 0) {
+        add_u64(out, LINK_TAG_PUBLISH_TOKEN, publish->token);
+    }
+    if (!out->overflowed) {
+        buf_put_u32(out, start + LINK_FRAME_HEADER_SIZE, (uint32_t)(out->size - fields_at));
+    }
+    end_frame(out, start, publish->headers.size + publish->payload.size);
+}
+
+void
+link_encode_services(struct buf *out, struct span records)
+{
+    CHECK(records.size <= LINK_SERVICES_SIZE_MAX);
+    size_t start = begin_frame(out, LINK_FRAME_SERVICES);
+    add_text(out, LINK_TAG_SERVICES_RECORDS, records);
+    end_frame(out, start, 0);
+}
+
 /* Returns the position after the number. */
 static uint8_t *
 put(uint8_t *at, uint64_t number, size_t size)

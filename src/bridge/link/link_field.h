@@ -88,6 +88,27 @@ enum link_tag_cancel {
     LINK_TAG_CANCEL_CALL_ID = 1,
 };
 
+enum link_tag_interest {
+    LINK_TAG_INTEREST_TERM = 1,
+    LINK_TAG_INTEREST_EXPORTS,
+    LINK_TAG_INTEREST_IMPORTS,
+    LINK_TAG_INTEREST_PATTERN, /* repeated */
+};
+
+enum link_tag_publish {
+    LINK_TAG_PUBLISH_TERM = 1,
+    LINK_TAG_PUBLISH_TOPIC,
+    LINK_TAG_PUBLISH_MESSAGE_ID,
+    LINK_TAG_PUBLISH_PUBLISHER,
+    LINK_TAG_PUBLISH_TIMESTAMP,
+    LINK_TAG_PUBLISH_TOKEN,
+    LINK_TAG_PUBLISH_ANSWERS,
+};
+
+enum link_tag_services {
+    LINK_TAG_SERVICES_RECORDS = 1,
+};
+
 #define LINK_MARK_ECHO       1u
 #define LINK_MARK_CALLS_DONE 2u
 

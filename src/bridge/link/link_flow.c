@@ -34,7 +34,7 @@ clock_ns(const struct link_session *session, struct instant now)
 uint64_t
 link_flow_offer_features(struct link_session *session)
 {
-    uint64_t features = LINK_FEATURE_FRAGMENTS | LINK_FEATURE_SEGMENTS;
+    uint64_t features = LINK_FEATURE_FRAGMENTS | LINK_FEATURE_SEGMENTS | LINK_FEATURE_TOPICS;
     if (session->config.fragment_size == 0) {
         return 0;
     }
@@ -193,13 +193,21 @@ count_sent(struct link_session *session, size_t size, struct instant now, struct
 }
 
 void
+link_session_watch(struct link_session *session, struct instant now)
+{
+    if (link_flow_has_segments(session)) {
+        session->sender.flow.watch_until = instant_after(now, WATCH_NS);
+    }
+}
+
+void
 link_flow_transmit(struct link_session *session, struct instant now, struct actions *actions)
 {
     struct link_sender *sender = &session->sender;
     struct link_kept *kept = sender->outbox.unsent;
     bool is_call = link_frame_set_timeout(kept->frame, instant_between(now, kept->deadline));
-    if (is_call && link_flow_has_segments(session)) {
-        sender->flow.watch_until = instant_after(now, WATCH_NS);
+    if (is_call) {
+        link_session_watch(session, now);
     }
     /* A MARK before a burst sees the path without the burst's own queue. */
     bool begins_burst = sender->queue.memory > 0 && sender->outbox.in_flight == 0;

@@ -85,7 +85,7 @@ link_queue_choose_lane(
     size_t emptiest = LINK_LANE_LARGE;
     size_t fullest = LINK_LANE_LARGE;
     bool harms = false;
-    for (size_t i = LINK_LANE_LARGE; i < LINK_LANES; i++) {
+    for (size_t i = LINK_LANE_LARGE; i < LINK_LANE_TOPICS; i++) {
         const struct link_lane *lane = &queue->lanes[i];
         const struct link_message *first = first_of(lane);
         if (first != NULL && rate > 0) {
@@ -141,7 +141,10 @@ link_queue_add(struct link_queue *queue, const struct link_outgoing *outgoing, u
         max_u64(into->served, queue->served - (lane == LINK_LANE_SMALL ? SMALL_CREDIT : 0));
     into->backlog += message->size;
     list_push(&into->messages, &message->in_lane);
-    list_push(bucket_of(queue, message->call_id), &message->in_bucket);
+    list_init(&message->in_bucket);
+    if (lane != LINK_LANE_TOPICS) {
+        list_push(bucket_of(queue, message->call_id), &message->in_bucket);
+    }
     queue->memory += sizeof(*message) + message->size;
     queue->backlog += message->size;
     queue->call_count += message->type == LINK_FRAME_CALL;

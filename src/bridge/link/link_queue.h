@@ -3,7 +3,8 @@
  * link_queue.h - the messages that wait for a link, and whose turn it is.
  *
  * Messages wait in lanes, each first in, first out. Lanes get equal shares of bytes (start-time fair queueing). Small and
- * medium messages have one lane each: interleaving them would make all of them finish late. Large ones spread over the rest.
+ * medium messages have one lane each: interleaving them would make all of them finish late. Large ones spread over several.
+ * Publications of all sizes share one lane, which keeps their order.
  */
 #ifndef BRIDGE_LINK_LINK_QUEUE_H
 #define BRIDGE_LINK_LINK_QUEUE_H
@@ -19,6 +20,7 @@ enum {
     LINK_LANE_MEDIUM,
     LINK_LANE_TABLE,
     LINK_LANE_LARGE, /* the first of several */
+    LINK_LANE_TOPICS = LINK_LANES - 1,
 };
 
 /* A message as it is handed over. The parts are borrowed; together they are one frame. */

@@ -34,6 +34,7 @@ link_scheduler_reset(struct link_session *session, struct arena *step)
             if (message->type == LINK_FRAME_CALL) {
                 buf_add_u64(&session->unsent_calls, message->call_id);
             }
+            session->stats.traffic.publications_lost += i == LINK_LANE_TOPICS;
         }
     }
     link_queue_clear(&sender->queue);
@@ -92,9 +93,7 @@ fits_whole(const struct link_session *session, enum link_frame_type type, size_t
         return !above_two_pieces || type != LINK_FRAME_REPLY ||
                (session->sender.features & LINK_FEATURE_FRAGMENTS) == 0;
     }
-    bool divisible =
-        type == LINK_FRAME_CALL || type == LINK_FRAME_REPLY || type == LINK_FRAME_ANNOUNCE;
-    return !divisible || (size <= room && !above_two_pieces);
+    return !link_frame_is_divisible(type) || (size <= room && !above_two_pieces);
 }
 
 static bool
@@ -211,7 +210,7 @@ choose_lane(
     const struct link_sender *sender = &session->sender;
     enum link_frame_type type = outgoing->type;
     if (type != LINK_FRAME_CALL && type != LINK_FRAME_REPLY && type != LINK_FRAME_CANCEL) {
-        return LINK_LANE_TABLE;
+        return type == LINK_FRAME_PUBLISH ? LINK_LANE_TOPICS : LINK_LANE_TABLE;
     }
     if (!link_flow_has_segments(session) && !fits_whole(session, type, outgoing->size, 0)) {
         return LINK_LANE_LARGE; /* FRAGMENTs of two replies cannot interleave */
@@ -225,8 +224,9 @@ enqueue(struct link_session *session, const struct link_outgoing *outgoing, stru
 {
     struct link_sender *sender = &session->sender;
     uint8_t lane = choose_lane(session, outgoing, now);
+    /* link_session_has_room_for_publication() has admitted a publication. */
     bool allowed =
-        lane == LINK_LANE_TABLE ||
+        lane == LINK_LANE_TABLE || lane == LINK_LANE_TOPICS ||
         (outgoing->size <= LINK_SMALL_SIZE_MAX &&
             sender->queue.lanes[lane].backlog < SMALL_RESERVE) ||
         share_allows(link_scheduler_pool(session), link_scheduler_memory(session), outgoing->size);
@@ -274,11 +274,13 @@ static bool
 expire(struct link_session *session, struct link_message *message, struct instant now)
 {
     bool is_reply = message->type == LINK_FRAME_REPLY;
+    bool is_publication = message->type == LINK_FRAME_PUBLISH;
     uint64_t call_id = message->call_id;
     if (!instant_reached(message->deadline, now) || !link_scheduler_drop(session, message)) {
         return false;
     }
     session->stats.traffic.messages_expired++;
+    session->stats.traffic.publications_expired += is_publication;
     if (is_reply) {
         /* An export rule's timeout may be shorter than the caller's. */
         link_scheduler_queue_error(session, call_id, LINK_CODE_DEADLINE_EXCEEDED,

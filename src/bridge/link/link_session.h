@@ -143,6 +143,9 @@ enum link_delivery_kind {
     LINK_DELIVERS_REPLY,    /* frame */
     LINK_DELIVERS_BAD_CALL, /* frame: the REPLY to send for a CALL that could not be read */
     LINK_DELIVERS_CANCEL,   /* frame */
+    LINK_DELIVERS_INTEREST, /* frame */
+    LINK_DELIVERS_PUBLISH,  /* frame; all zero if it could not be read */
+    LINK_DELIVERS_SERVICES, /* frame */
     LINK_DELIVERS_DRAIN,    /* the far side said DRAIN: no call starts any more, either way */
     LINK_DELIVERS_CUT,      /* the connection broke, the session is suspended; reason */
     LINK_DELIVERS_MOVING, /* likewise, but another connection takes its place: RESUMED, or CUT, GREETED or DOWN, follows soon */
@@ -370,7 +373,27 @@ void link_session_send_call(struct link_session *session, const struct link_call
 void link_session_send_reply(struct link_session *session, const struct link_reply *reply,
     struct now now, struct actions *actions);
 
-/* An ANNOUNCE, WITHDRAW or END_OF_SYNC. These keep their order, and get their numbers when they leave. false: no memory. */
+/* Whether the far side accepts INTEREST, PUBLISH and SERVICES in this session. */
+bool link_session_has_topics(const struct link_session *session);
+
+/* Whether the link's share has room for another publication. `queued_inbound`: bytes that wait for our cluster. */
+bool link_session_has_room_for_publication(
+    const struct link_session *session, size_t queued_inbound, size_t size);
+
+/* Publications keep their order, and expire after PUBLICATION_WAIT_MAX_NS. false: no memory. */
+MUST_CHECK bool link_session_send_publication(struct link_session *session,
+    const struct link_publish *publish, struct now now, struct actions *actions);
+
+/* The publications that are queued now expire at `deadline` at the latest. */
+void link_session_limit_publications(struct link_session *session, struct instant deadline);
+
+/* Test the link often for a while, as after a call, so that its silent loss shows within a second. */
+void link_session_watch(struct link_session *session, struct instant now);
+
+/*
+ * An ANNOUNCE, WITHDRAW, END_OF_SYNC, INTEREST or SERVICES. These keep their order, and get their numbers when they leave.
+ * false: no memory.
+ */
 MUST_CHECK bool link_session_send_table(struct link_session *session, struct span frame,
     uint32_t route_count, struct now now, struct actions *actions);
 

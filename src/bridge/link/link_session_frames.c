@@ -337,7 +337,21 @@ deliver_call(const struct link_session *session, const struct link_turn *turn,
         link_flow_remaining_ms(session, timeout_ms, turn->now.mono);
 }
 
-/* A CALL or REPLY that cannot be read fails its own call. Any other such frame ends the session. */
+/* A whole or joined frame that was counted. */
+static void
+deliver_message(const struct link_turn *turn, const struct link_frame *frame)
+{
+    static const enum link_delivery_kind kinds[] = {
+        [LINK_FRAME_ANNOUNCE] = LINK_DELIVERS_ANNOUNCE,
+        [LINK_FRAME_REPLY] = LINK_DELIVERS_REPLY,
+        [LINK_FRAME_INTEREST] = LINK_DELIVERS_INTEREST,
+        [LINK_FRAME_PUBLISH] = LINK_DELIVERS_PUBLISH,
+        [LINK_FRAME_SERVICES] = LINK_DELIVERS_SERVICES,
+    };
+    deliver(turn, kinds[frame->type], frame);
+}
+
+/* A CALL, REPLY or PUBLISH that cannot be read fails alone. Any other such frame ends the session. */
 static void
 receive_unreadable(struct link_session *session, const struct link_turn *turn,
     enum link_frame_type type, uint64_t call_id, enum link_result result)
@@ -356,6 +370,8 @@ receive_unreadable(struct link_session *session, const struct link_turn *turn,
         frame.reply.body = no_memory ? SPAN("the call was executed, but the bridge that received "
                                             "its result had no memory for it")
                                      : SPAN("the reply of the far bridge cannot be decoded");
+    } else if (type == LINK_FRAME_PUBLISH && link_session_has_topics(session)) {
+        frame = (struct link_frame){ .type = type, .publish = { .term = 0 } };
     } else if (no_memory) {
         link_session_refuse_frame(
             session, turn, LINK_ERROR_OVERLOADED, SPAN("no memory for a frame"), SPAN_NONE);
@@ -367,7 +383,11 @@ receive_unreadable(struct link_session *session, const struct link_turn *turn,
     }
     session->stats.frames_refused++;
     count_numbered(session, turn);
-    deliver(turn, type == LINK_FRAME_CALL ? LINK_DELIVERS_BAD_CALL : LINK_DELIVERS_REPLY, &frame);
+    if (type == LINK_FRAME_CALL) {
+        deliver(turn, LINK_DELIVERS_BAD_CALL, &frame);
+    } else {
+        deliver_message(turn, &frame);
+    }
 }
 
 /* SEGMENT or FRAGMENT. */
@@ -410,8 +430,7 @@ receive_piece(
     if (frame.type == LINK_FRAME_CALL) {
         deliver_call(session, turn, &frame, segment.timeout_ms);
     } else if (message.size > 0) {
-        deliver(turn, frame.type == LINK_FRAME_REPLY ? LINK_DELIVERS_REPLY : LINK_DELIVERS_ANNOUNCE,
-            &frame);
+        deliver_message(turn, &frame);
     }
 }
 
@@ -433,10 +452,16 @@ static void
 receive_negotiated(
     struct link_session *session, const struct link_turn *turn, const struct link_frame *frame)
 {
-    bool agreed = frame->type == LINK_FRAME_FRAGMENT ? session->config.fragment_size > 0
-                                                     : link_flow_has_segments(session);
+    enum link_frame_type type =
+        frame->type == LINK_FRAME_SEGMENT ? frame->segment.message_type : frame->type;
+    bool agreed = type == LINK_FRAME_FRAGMENT   ? session->config.fragment_size > 0
+                  : type >= LINK_FRAME_INTEREST ? link_session_has_topics(session)
+                                                : link_flow_has_segments(session);
     if (!agreed) {
         refuse_type(session, turn, frame);
+    } else if (frame->type >= LINK_FRAME_INTEREST) {
+        count_numbered(session, turn);
+        deliver_message(turn, frame);
     } else if (frame->type == LINK_FRAME_CANCEL) {
         receive_cancel(session, turn, frame);
     } else if (frame->type != LINK_FRAME_MARK) {
@@ -478,6 +503,9 @@ receive_greeting_frame(
     case LINK_FRAME_SEGMENT:
     case LINK_FRAME_MARK:
     case LINK_FRAME_CANCEL:
+    case LINK_FRAME_INTEREST:
+    case LINK_FRAME_PUBLISH:
+    case LINK_FRAME_SERVICES:
         refuse_type(session, turn, frame);
         break;
     }
@@ -516,6 +544,9 @@ receive_greeted_frame(
     case LINK_FRAME_SEGMENT:
     case LINK_FRAME_MARK:
     case LINK_FRAME_CANCEL:
+    case LINK_FRAME_INTEREST:
+    case LINK_FRAME_PUBLISH:
+    case LINK_FRAME_SERVICES:
         receive_negotiated(session, turn, frame);
         break;
     case LINK_FRAME_REFRESH:

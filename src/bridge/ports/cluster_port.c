@@ -12,6 +12,7 @@
 #include "bridge/calls/retry.h"
 #include "bridge/ports/siblings.h"
 #include "bridge/ports/specs.h"
+#include "bridge/services/service_lists.h"
 #include "core/limits.h"
 #include "core/wire/envelope.h"
 #include "core/wire/function_share.h"
@@ -77,6 +78,16 @@ changed(void *owner, const struct catalog_change *change)
     }
 }
 
+static void
+item_changed(void *owner, enum item_change change, const struct item *item)
+{
+    if (item->is.key.kind == ITEM_TOPIC) {
+        topics_notice_item(owner, change, item);
+    } else if (item->is.key.kind == ITEM_SERVICE) {
+        services_notice_item(owner, change, item);
+    }
+}
+
 bool
 cluster_port_is_exact(void *owner, struct span node_id)
 {
@@ -115,6 +126,8 @@ reached(void *owner, struct span node_id)
     while (node != NULL && (entry = catalog_next_of_node(node, entry)) != NULL) {
         rib_reconsider(bridge->rib, identity_name(entry->identity));
     }
+    topics_wake(&bridge->topics);
+    service_lists_want(bridge, node_id);
     hold_wake(bridge);
 }
 
@@ -304,7 +317,8 @@ answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span 
 {
     (void)now;
     (void)actions;
-    if (!specs_answered(owner, ticket, outcome, body)) {
+    if (!specs_answered(owner, ticket, outcome, body) &&
+        !service_lists_answered(owner, ticket, outcome, body)) {
         retry_take_answer(owner, ticket, outcome, body);
     }
 }
@@ -324,5 +338,7 @@ cluster_port_events(struct bridge *bridge)
         .reached = reached,
         .dial_failed = dial_failed,
         .catalog = { .owner = bridge, .changed = changed },
+        .items = { .owner = bridge, .changed = item_changed },
+        .published = topic_export,
     };
 }

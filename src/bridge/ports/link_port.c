@@ -15,6 +15,7 @@
 #include "bridge/ports/link_damping.h"
 #include "bridge/ports/link_hear.h"
 #include "bridge/ports/link_report.h"
+#include "bridge/topics/interest.h"
 #include "core/limits.h"
 
 /* A neighbour that announced too much is left alone for so long before it may try again. */
@@ -25,6 +26,40 @@
  * So LINK_BATCH_MAX updates come in that time, however low the rate.
  */
 #define UPDATE_PAUSE_MAX_NS (500 * MS_NS)
+
+void
+link_port_init(struct bridge *bridge, uint32_t link)
+{
+    struct link_port *port = &bridge->ports[link];
+    *port = (struct link_port){
+        .stale_until = INSTANT_NEVER,
+        .diverged_since = INSTANT_NEVER,
+        .unreachable_at = INSTANT_NEVER,
+        .review_calls_at = INSTANT_NEVER,
+    };
+    link_session_init(
+        &port->session, &bridge->links[link].session, &bridge->mem, bridge->log, &bridge->prng);
+    arena_init(&port->reporting.heard_arena, &bridge->mem);
+    call_limits_init(&port->limits, &bridge->mem, bridge->hash_key);
+    topics_init_link(bridge, link);
+    services_init_link(bridge, link);
+    bridge_port_join_group(bridge, link);
+}
+
+void
+link_port_destroy(struct bridge *bridge, uint32_t link)
+{
+    struct link_port *port = &bridge->ports[link];
+    heap_remove(&bridge->looking.due, &port->due);
+    if (bridge->breakers != NULL) {
+        breakers_forget_link(bridge->breakers, link);
+    }
+    topics_destroy_link(bridge, link);
+    services_destroy_link(bridge, link);
+    link_session_destroy(&port->session);
+    call_limits_destroy(&port->limits);
+    arena_destroy(&port->reporting.heard_arena);
+}
 
 /* The bucket of the policy in use; a new policy begins with a full one. The links of a group share that of the first. */
 static struct token_bucket *
@@ -80,6 +115,8 @@ link_port_go_down(struct bridge *bridge, uint32_t link, enum link_error_code err
     link_hear_down(bridge, link, error, now);
     link_announce_end(bridge, link);
     link_report_forget(bridge, link);
+    services_reset_link(bridge, link);
+    topics_wake(&bridge->topics);
     retry_session_ended(bridge, link);
     hold_wake(bridge);
 }
@@ -98,6 +135,8 @@ begin(struct bridge *bridge, uint32_t link, const struct link_hello *hello, stru
     retry_session_ended(bridge, link);
     link_announce_begin(bridge, link, hello);
     link_report_begin(bridge, link);
+    interest_hear(bridge, link, NULL);
+    services_reset_link(bridge, link);
     if (bridge->stopping) {
         link_session_drain(&port->session, &bridge->actions);
     }
@@ -129,20 +168,15 @@ concerns_one_link(enum link_delivery_kind kind)
 {
     return kind == LINK_DELIVERS_NOTHING || kind == LINK_DELIVERS_CALL ||
            kind == LINK_DELIVERS_REPLY || kind == LINK_DELIVERS_BAD_CALL ||
-           kind == LINK_DELIVERS_CANCEL || kind == LINK_DELIVERS_TABLE;
+           kind == LINK_DELIVERS_CANCEL || kind == LINK_DELIVERS_TABLE ||
+           kind == LINK_DELIVERS_INTEREST || kind == LINK_DELIVERS_PUBLISH ||
+           kind == LINK_DELIVERS_SERVICES;
 }
 
 static void
-act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *delivery, struct now now)
+dispatch(struct bridge *bridge, uint32_t link, const struct link_delivery *delivery, struct now now)
 {
     const struct link_frame *frame = &delivery->frame;
-    bridge->looking.is_news = bridge->looking.is_news || !concerns_one_link(delivery->kind);
-    if (is_deaf_to(bridge, link, delivery->kind)) {
-        return;
-    }
-    if (delivery->stalled) {
-        link_damping_flap(bridge, link, now);
-    }
     switch (delivery->kind) {
     case LINK_DELIVERS_NOTHING:
     case LINK_DELIVERS_DRAIN:
@@ -183,6 +217,15 @@ act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *deliver
     case LINK_DELIVERS_REPLY:
         retry_take_reply(bridge, link, &frame->reply);
         break;
+    case LINK_DELIVERS_INTEREST:
+        interest_hear(bridge, link, &frame->interest);
+        break;
+    case LINK_DELIVERS_PUBLISH:
+        topic_import(bridge, link, &frame->publish);
+        break;
+    case LINK_DELIVERS_SERVICES:
+        services_hear(bridge, link, frame->services);
+        break;
     case LINK_DELIVERS_CUT:
         cut(bridge, link, now);
         break;
@@ -202,12 +245,26 @@ act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *deliver
     }
 }
 
+static void
+act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *delivery, struct now now)
+{
+    bridge->looking.is_news = bridge->looking.is_news || !concerns_one_link(delivery->kind);
+    if (is_deaf_to(bridge, link, delivery->kind)) {
+        return;
+    }
+    if (delivery->stalled) {
+        link_damping_flap(bridge, link, now);
+    }
+    dispatch(bridge, link, delivery, now);
+}
+
 void
 link_port_watch(struct bridge *bridge, uint32_t link, struct now now)
 {
     struct link_port *port = &bridge->ports[link];
     if (port->carries != bridge_port_carries(port)) {
         port->carries = !port->carries;
+        topics_wake(&bridge->topics);
         hold_wake(bridge);
         if (bridge->siblings.offers > 0) {
             rib_review_link(bridge->rib, link);
@@ -215,6 +272,7 @@ link_port_watch(struct bridge *bridge, uint32_t link, struct now now)
     }
     if (port->works != (port->carries && !link_calls_is_silent(bridge, link))) {
         port->works = !port->works;
+        topics_wake(&bridge->topics);
         port->unreachable_at =
             port->works ? INSTANT_NEVER : instant_after(now.mono, LINK_PORT_OUTAGE_NS);
         rib_mark_unreachable(bridge->rib, link, false);

@@ -11,6 +11,10 @@
 /* A link that has been down, draining or silent for so long is unreachable, and partners and siblings are told. */
 #define LINK_PORT_OUTAGE_NS SEC_NS
 
+/* A link's port as it begins, with nothing but its configuration; and its end. */
+void link_port_init(struct bridge *bridge, uint32_t link);
+void link_port_destroy(struct bridge *bridge, uint32_t link);
+
 /* Once a step: notice that the link has begun or ceased to work. */
 void link_port_watch(struct bridge *bridge, uint32_t link, struct now now);
 void link_port_step(

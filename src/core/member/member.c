@@ -3,6 +3,7 @@
 #include "core/member/member.h"
 
 #include "core/member/member_state.h"
+#include "core/member/topics/feeds.h"
 
 /* What we compose: a batch of gossip, a STATUS, the envelope of an answer. */
 #define MEMBER_COMPOSE_MAX (DIALED_MESSAGE_SIZE_MAX * 2)
@@ -71,6 +72,7 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
     list_init(&member->taken_back_items);
     list_init(&member->snapshots);
     list_init(&member->pools);
+    list_init(&member->feeds);
     list_init(&member->former);
     list_init(&member->deferred);
     arena_init(&member->unavailable_memory, mem);
@@ -183,6 +185,7 @@ statuses_due(struct member *member, struct now now, struct actions *actions)
     }
     member->status_changed = false;
     server_pool_sweep(member, now, actions);
+    feeds_sweep(member, now, actions);
     member_watch_silence(member, now, actions);
     member_sync_roster(member, now);
     watch_catalog_size(member);
@@ -241,6 +244,9 @@ member_step(
         /* Whatever comes first after a suspension meets neither offers nor others that are over. */
         tick(member, now, actions);
     }
+    if (event->kind != EVENT_MESSAGE && feeds_step(member, event, now, actions)) {
+        return;
+    }
     switch (event->kind) {
     case EVENT_START:
         start(member, now);
@@ -274,6 +280,7 @@ member_step(
         if (peer != NULL) {
             member_end_congestion(member, peer);
             member_note_congestion(member, peer, event->kind == EVENT_CONGESTED);
+            member->feeds_due = !list_empty(&member->feeds);
         }
         break;
     }
@@ -309,7 +316,7 @@ member_deadline(const struct member *member, struct now now)
     at = instant_earlier(at, heap_deadline(&member->refreshes));
     at = instant_earlier(at, heap_deadline(&member->item_refreshes));
     if (!list_empty(&member->untold) || !list_empty(&member->taken_back) ||
-        member_items_untold(member) || member_owes_snapshot(member)) {
+        member_items_untold(member) || member_owes_snapshot(member) || member->feeds_due) {
         at = now.mono;
     }
     return instant_earlier(at, member->dial_at_known ? member->dial_at : first_dial(member));

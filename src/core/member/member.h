@@ -220,6 +220,8 @@ MUST_CHECK enum items_result member_advertise(struct member *member, enum item_k
     struct span members, uint64_t ttl_ns, struct now now);
 /* ITEMS_OK or ITEMS_UNKNOWN. key->node_id is not looked at. */
 enum items_result member_unadvertise(struct member *member, const struct item_key *key);
+/* A connected node has named an item of its own in an answer: take it as if it had come by gossip. */
+void member_learn_item(struct member *member, const struct catalog_item *item, struct now now);
 /* All that is known in the cluster, ours too. Only to be read. */
 struct items *member_items(struct member *member);
 
@@ -357,6 +359,9 @@ void *member_find_offer(
  * Known once the node has been met; look again upon `reached`.
  */
 bool member_runs_exactly(const struct member *member, struct span node_id);
+
+/* The instance_id of a connected node; else empty. Borrowed until the next step. */
+struct span member_instance_of(const struct member *member, struct span node_id);
 
 /* Whether the node has announced a restart, and is still awaited. It is then member_connecting(). */
 bool member_is_restarting(const struct member *member, struct span node_id);

@@ -91,6 +91,8 @@ struct member {
     uint32_t owed_count;
     struct map owed_by_id; /* filled only when a cancellation comes */
     struct list pools;     /* of struct server_pool */
+    struct list feeds;     /* of feeds.c */
+    bool feeds_due;        /* one of them can send more at once */
     uint64_t turn;         /* counts calls, so that equal nodes take turns */
     struct peer_load own_load;
     struct breakers breakers;

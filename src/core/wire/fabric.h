@@ -141,6 +141,9 @@ void fabric_notice_encode(
 
 /* The whole message; its id is headers.correlation_id. */
 void fabric_publication_encode(struct buf *out, const struct fabric_publication *publication);
+/* The same without published.message, which goes between the two. */
+void fabric_publication_encode_head(struct buf *out, const struct fabric_publication *publication);
+void fabric_publication_encode_tail(struct buf *out, const struct fabric_publication *publication);
 
 /* {"error":text,"command":command,"error_type":type}: the error object of a response. */
 void fabric_error_encode(

@@ -23,23 +23,31 @@ write_headers(struct json_writer *writer, const struct fabric_headers *headers)
 }
 
 void
-fabric_publication_encode(struct buf *out, const struct fabric_publication *publication)
+fabric_publication_encode_head(struct buf *out, const struct fabric_publication *publication)
+{
+    buf_add_inline(out, SPAN("{\"role\":\"fabric-message\",\"payload\":{\"message_id\":"));
+    json_add_string(out, publication->headers.correlation_id);
+    buf_add_inline(out, SPAN(",\"topic\":"));
+    json_add_string(out, publication->published.topic);
+    buf_add_inline(
+        out, SPAN(",\"message_type\":\"pubsub\",\"delivery\":\"broadcast\",\"payload\":"));
+}
+
+void
+fabric_publication_encode_tail(struct buf *out, const struct fabric_publication *publication)
 {
     struct json_writer writer = json_write_into(out);
-    json_begin_object(&writer);
-    message_write_text(&writer, "role", SPAN("fabric-message"));
-    json_write_key(&writer, "payload");
-    json_begin_object(&writer);
-    message_write_text(&writer, "message_id", publication->headers.correlation_id);
-    message_write_text(&writer, "topic", publication->published.topic);
-    message_write_text(&writer, "message_type", SPAN("pubsub"));
-    message_write_text(&writer, "delivery", SPAN("broadcast"));
-    json_write_key(&writer, "payload");
-    json_write_raw(&writer, publication->published.message);
-    json_write_key(&writer, "headers");
+    json_write_part(&writer, SPAN(",\"headers\":"), false);
     write_headers(&writer, &publication->headers);
-    json_write_key(&writer, "timestamp");
+    json_write_part(&writer, SPAN(",\"timestamp\":"), false);
     json_write_seconds(&writer, publication->published.timestamp.ns);
-    json_end_object(&writer);
-    json_end_object(&writer);
+    buf_add_inline(out, SPAN("}}"));
+}
+
+void
+fabric_publication_encode(struct buf *out, const struct fabric_publication *publication)
+{
+    fabric_publication_encode_head(out, publication);
+    buf_add(out, publication->published.message);
+    fabric_publication_encode_tail(out, publication);
 }

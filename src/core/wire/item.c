@@ -88,14 +88,14 @@ item_is_refresh(const struct catalog_item *before, const struct catalog_item *af
 }
 
 bool
-item_read_patterns(
-    const struct catalog_item *item, struct message_scratch *scratch, struct text_list *patterns)
+item_read_list(const struct catalog_item *item, const char *key, struct message_scratch *scratch,
+    struct text_list *list)
 {
     struct json_doc doc;
     struct message_fault fault;
     const struct message_reader reader = { &doc, scratch->arena, &fault };
-    const struct field fields[] = { { FIELD_TEXTS("patterns", patterns, CLUSTER_LIST_COUNT_MAX) } };
-    *patterns = (struct text_list){ .count = 0 };
+    const struct field fields[] = { { FIELD_TEXTS(key, list, CLUSTER_LIST_COUNT_MAX) } };
+    *list = (struct text_list){ .count = 0 };
     return json_scan(item->json, NULL, 0, scratch->tape, &doc, NULL) == JSON_OK &&
            message_read(&reader, 0, "topics", fields, COUNT_OF(fields)) == MESSAGE_OK;
 }

@@ -50,9 +50,9 @@ const char *item_kind_removal_key(enum item_kind kind);
 /* Whether two items differ in nothing but advertised_at. */
 bool item_is_refresh(const struct catalog_item *before, const struct catalog_item *after);
 
-/* The patterns of an ITEM_TOPIC, which borrow from it and from the arena. false: no memory. */
-MUST_CHECK bool item_read_patterns(
-    const struct catalog_item *item, struct message_scratch *scratch, struct text_list *patterns);
+/* A list of texts in an item, such as "patterns". It borrows from the item and the arena. false: no memory, or no such list. */
+MUST_CHECK bool item_read_list(const struct catalog_item *item, const char *key,
+    struct message_scratch *scratch, struct text_list *list);
 
 /* One item that stands alone: see item_read(). */
 MUST_CHECK enum message_result item_decode(const struct json_doc *doc, enum item_kind kind,

@@ -13,14 +13,13 @@ enum message_result
 pubsub_message_read(
     const struct message_reader *reader, uint32_t message, struct pubsub_publish *publish)
 {
-    struct span payload;
     uint32_t headers = 0;
     struct text_list routing_path;
     int64_t current_hop;
     /* Subscribers get the message as it is and close on one that is ill-formed: all of it is checked. */
     const struct field fields[] = {
         { FIELD_TEXT("topic", &publish->topic), FIELD_REQUIRED },
-        { FIELD_RAW("payload", &payload), FIELD_REQUIRED },
+        { FIELD_RAW("payload", &publish->payload), FIELD_REQUIRED },
         { FIELD_TIME("timestamp", &publish->timestamp), FIELD_REQUIRED },
         { FIELD_TEXT("message_id", &publish->message_id), FIELD_REQUIRED },
         { FIELD_TEXT("publisher", &publish->publisher), FIELD_REQUIRED },
@@ -37,9 +36,34 @@ pubsub_message_read(
         return message_refuse(reader, MESSAGE_NOT_OBJECT, "headers");
     }
     publish->message = json_raw(reader->doc, message);
+    publish->headers =
+        headers != 0 && kind == JSON_KIND_OBJECT ? json_raw(reader->doc, headers) : SPAN("{}");
     publish->portable =
         publish->topic.size > 0 && publish->message_id.size > 0 && kind == JSON_KIND_OBJECT;
     return MESSAGE_OK;
+}
+
+void
+pubsub_message_encode_head(struct buf *out, const struct pubsub_publish *publish)
+{
+    buf_add_inline(out, SPAN("{\"topic\":"));
+    json_add_string(out, publish->topic);
+    buf_add_inline(out, SPAN(",\"payload\":"));
+}
+
+void
+pubsub_message_encode_tail(struct buf *out, const struct pubsub_publish *publish)
+{
+    struct json_writer writer = json_write_into(out);
+    json_write_part(&writer, SPAN(",\"timestamp\":"), false);
+    json_write_seconds(&writer, publish->timestamp.ns);
+    buf_add_inline(out, SPAN(",\"message_id\":"));
+    json_add_string(out, publish->message_id);
+    buf_add_inline(out, SPAN(",\"publisher\":"));
+    json_add_string(out, publish->publisher);
+    buf_add_inline(out, SPAN(",\"headers\":"));
+    buf_add_inline(out, publish->headers);
+    buf_add_inline(out, SPAN(",\"routing_path\":null,\"current_hop\":null}"));
 }
 
 enum message_result
@@ -161,10 +185,11 @@ take_segment(struct segments *segments)
 
 /*
  * Only the last `#` ever needs another try: what an earlier one could still swallow, the last can too. So the time is
- * at most the product of the two lengths, whatever a client writes.
+ * at most the product of the two lengths, whatever a client writes. With `topic_has_stars`, a `*` in the topic stands for any
+ * segment too.
  */
 static bool
-match_segments(struct segments pattern, struct segments topic)
+match_segments(struct segments pattern, struct segments topic, bool topic_has_stars)
 {
     bool can_retry = false;
     struct segments retry_pattern = pattern;
@@ -180,7 +205,8 @@ match_segments(struct segments pattern, struct segments topic)
             retry_pattern = after_pattern;
             retry_topic = topic;
         } else if (pattern.more && topic.more &&
-                   (span_is(wanted, "*") || span_equal(wanted, found))) {
+                   (span_is(wanted, "*") || span_equal(wanted, found) ||
+                       (topic_has_stars && span_is(found, "*")))) {
             pattern = after_pattern;
             topic = after_topic;
         } else if (can_retry && retry_topic.more) {
@@ -212,7 +238,65 @@ bool
 pubsub_topic_matches(struct span pattern, struct span topic, bool exact)
 {
     return exact ? span_equal(pattern, topic)
-                 : match_segments(segments_of(pattern), segments_of(topic));
+                 : match_segments(segments_of(pattern), segments_of(topic), false);
+}
+
+/* The segments of a pattern outside its first and last `#`. */
+struct pattern_ends {
+    bool has_hash;
+    uint32_t head_count;
+    uint32_t tail_count;
+    struct segments tail;
+};
+
+static struct pattern_ends
+ends_of(struct span pattern)
+{
+    struct pattern_ends ends = { .has_hash = false };
+    struct segments segments = segments_of(pattern);
+    while (segments.more) {
+        if (span_is(take_segment(&segments), "#")) {
+            ends = (struct pattern_ends){ true, ends.head_count, 0, segments };
+        } else {
+            ends.head_count += !ends.has_hash;
+            ends.tail_count++;
+        }
+    }
+    return ends;
+}
+
+/* Whether the next `count` segments of two patterns can be the same. */
+static bool
+segments_agree(struct segments a, struct segments b, uint32_t count)
+{
+    bool agree = true;
+    for (uint32_t i = 0; i < count && agree; i++) {
+        struct span of_a = take_segment(&a);
+        struct span of_b = take_segment(&b);
+        agree = span_equal(of_a, of_b) || span_is(of_a, "*") || span_is(of_b, "*");
+    }
+    return agree;
+}
+
+bool
+pubsub_patterns_overlap(struct span a, struct span b)
+{
+    struct pattern_ends of_a = ends_of(a);
+    struct pattern_ends of_b = ends_of(b);
+    if (!of_a.has_hash || !of_b.has_hash) {
+        return match_segments(
+            segments_of(of_a.has_hash ? a : b), segments_of(of_a.has_hash ? b : a), true);
+    }
+    /* The `#` of each takes the middle of the other, so only their ends must agree. */
+    for (; of_a.tail_count > of_b.tail_count; of_a.tail_count--) {
+        (void)take_segment(&of_a.tail);
+    }
+    for (; of_b.tail_count > of_a.tail_count; of_b.tail_count--) {
+        (void)take_segment(&of_b.tail);
+    }
+    return segments_agree(of_a.tail, of_b.tail, of_a.tail_count) &&
+           segments_agree(segments_of(a), segments_of(b),
+               of_a.head_count < of_b.head_count ? of_a.head_count : of_b.head_count);
 }
 
 void

@@ -13,6 +13,8 @@ struct pubsub_publish {
     struct span message_id;
     struct span publisher;
     struct span message; /* the whole message object, raw: what subscribers are sent */
+    struct span payload; /* raw */
+    struct span headers; /* a raw object; "{}" if there is none */
     struct wall timestamp;
     bool
         portable; /* false: a real server closes the connection on it (no topic, no id, or null headers) */
@@ -46,11 +48,18 @@ struct message_reader;
 MUST_CHECK enum message_result pubsub_message_read(
     const struct message_reader *reader, uint32_t message, struct pubsub_publish *publish);
 
+/* A message object from its parts: the head, the payload, the tail. `message` and `u` are not read. */
+void pubsub_message_encode_head(struct buf *out, const struct pubsub_publish *publish);
+void pubsub_message_encode_tail(struct buf *out, const struct pubsub_publish *publish);
+
 /* The segments of a pattern before its first wildcard: "a.b" of "a.b.*.c". */
 struct span pubsub_pattern_prefix(struct span pattern);
 
 /* Whether `topic` matches `pattern` by segments. */
 bool pubsub_topic_matches(struct span pattern, struct span topic, bool exact);
+
+/* Whether some topic matches both patterns. */
+bool pubsub_patterns_overlap(struct span a, struct span b);
 
 /* role pubsub-ack: operation_id is the request's u. */
 void pubsub_ack_encode(struct buf *out, bool success, struct span error, struct span u);

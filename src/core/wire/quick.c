@@ -123,13 +123,52 @@ read_response(
     return response->request_id.size > 0 ? quick_close(&object) : NULL;
 }
 
-/* The payload, which names its kind first, and the headers directly behind it. */
+/* A published message. */
 static const uint8_t *
-read_call(const uint8_t *at, const uint8_t *end, struct arena *arena, struct fabric *fabric)
+read_message(const uint8_t *at, const uint8_t *end, struct pubsub_publish *message)
+{
+    struct quick_object object = quick_open(at, end, '{');
+    struct span seconds = SPAN_NONE;
+    *message = (struct pubsub_publish){ .headers = SPAN("{}"), .portable = true };
+    while (quick_pass(&object)) {
+        quick_text(&object, QUICK_KEY("topic"), &message->topic);
+        quick_raw(&object, QUICK_KEY("payload"), 0, &message->payload);
+        quick_raw(&object, QUICK_KEY("timestamp"), 0, &seconds);
+        quick_text(&object, QUICK_KEY("message_id"), &message->message_id);
+        quick_text(&object, QUICK_KEY("publisher"), &message->publisher);
+        if (quick_member(&object, QUICK_KEY("headers"))) {
+            const uint8_t *start = object.at;
+            quick_move(&object, *start == '{' ? json_skip(start, end) : NULL);
+            message->headers = (struct span){ start, (size_t)(object.at - start) };
+        }
+        (void)quick_member(&object, SPAN("\"routing_path\":null"));
+        (void)quick_member(&object, SPAN("\"current_hop\":null"));
+    }
+    const struct json_token token = { .size = (uint32_t)seconds.size, .kind = JSON_KIND_NUMBER };
+    /* A larger message may have more values than json_scan() takes. */
+    bool valid =
+        quick_close(&object) != NULL && (size_t)(end - at) < JSON_TOKENS_MAX &&
+        message->topic.size > 0 && message->payload.size > 0 && message->message_id.size > 0 &&
+        message->publisher.size > 0 && seconds.size > 0 && seconds.data[0] >= '0' &&
+        seconds.data[0] <= '9' &&
+        json_read_nanoseconds(&(struct json_doc){ seconds, &token, 1 }, 0, &message->timestamp.ns);
+    message->message = (struct span){ at, (size_t)(object.at - at) };
+    return valid ? object.at : NULL;
+}
+
+/* The payload, a publication or a call that names its kind first, and the headers directly behind it. */
+static const uint8_t *
+read_payload(const uint8_t *at, const uint8_t *end, bool is_pubsub, struct arena *arena,
+    struct fabric *fabric)
 {
     struct quick_object object = quick_open(at, end, ',');
     struct fabric_headers *headers;
-    if (quick_take(&object, SPAN("{\"kind\":\"rpc-request\""))) {
+    if (is_pubsub) {
+        fabric->kind = FABRIC_PUBLICATION;
+        headers = &fabric->publication.headers;
+        *headers = (struct fabric_headers){ .has_hop_budget = false };
+        quick_move(&object, read_message(at, end, &fabric->publication.published));
+    } else if (quick_take(&object, SPAN("{\"kind\":\"rpc-request\""))) {
         fabric->kind = FABRIC_REQUEST;
         headers = &fabric->request.headers;
         quick_move(&object, read_request(object.at, end, arena, &fabric->request));
@@ -155,20 +194,23 @@ quick_fabric(struct span message, struct arena *arena, struct fabric *fabric)
     struct quick_object object = quick_open(message.data + head.size, end, '{');
     struct span delivery;
     bool is_rpc = false;
+    bool is_pubsub = false;
     fabric->kind = FABRIC_OTHER;
     fabric->message_id = fabric->topic = SPAN_NONE;
     while (quick_pass(&object)) {
         quick_text(&object, QUICK_KEY("message_id"), &fabric->message_id);
         quick_text(&object, QUICK_KEY("topic"), &fabric->topic);
         is_rpc |= quick_member(&object, SPAN("\"message_type\":\"rpc\""));
+        is_pubsub |= quick_member(&object, SPAN("\"message_type\":\"pubsub\""));
         quick_text(&object, QUICK_KEY("delivery"), &delivery);
         if (quick_member(&object, QUICK_KEY("payload"))) {
-            quick_move(&object, read_call(object.at, end, arena, fabric));
+            quick_move(&object, read_payload(object.at, end, is_pubsub, arena, fabric));
         }
         quick_ignore(&object, QUICK_KEY("timestamp"));
     }
-    return is_rpc && fabric->kind != FABRIC_OTHER && fabric->message_id.size > 0 &&
-           fabric->topic.size > 0 && quick_take(&object, SPAN("}}")) && object.at == end;
+    return is_rpc != is_pubsub && is_pubsub == (fabric->kind == FABRIC_PUBLICATION) &&
+           fabric->kind != FABRIC_OTHER && fabric->message_id.size > 0 && fabric->topic.size > 0 &&
+           quick_take(&object, SPAN("}}")) && object.at == end;
 }
 
 /* Of clients. */

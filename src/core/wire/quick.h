@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * quick.h - calls and their answers, decoded in one pass without tokens (docs/adr/0029-calls-have-a-fast-path.md).
+ * quick.h - calls, answers and publications, decoded in one pass without tokens (docs/adr/0029-calls-have-a-fast-path.md).
  *
  * It reads what servers and clients usually write: `role` first, known keys, no white space outside of arguments and results,
  * names in plain ASCII. It refuses nothing: any other message, valid or not, is left to envelope_scan() and the decoders.
@@ -12,7 +12,7 @@
 #include "core/wire/fabric.h"
 #include "core/wire/rpc.h"
 
-/* true: a request or a response; only that part of *fabric is set. It borrows from `message` and `arena`. */
+/* true: a request, a response or a publication; only that part of *fabric is set. It borrows from `message` and `arena`. */
 MUST_CHECK bool quick_fabric(struct span message, struct arena *arena, struct fabric *fabric);
 
 /* true: a client's request with one command. */

@@ -29,7 +29,7 @@ names_of_patterns(struct node *node, const struct catalog_item *item, struct tex
 {
     struct message_scratch scratch = node_scratch(node);
     struct text_list patterns;
-    if (!item_read_patterns(item, &scratch, &patterns)) {
+    if (!item_read_list(item, "patterns", &scratch, &patterns)) {
         return false;
     }
     struct span *prefixes = arena_take(&node->arena, patterns.count * sizeof(*prefixes));

@@ -3,17 +3,10 @@
 #include "node/topics/topics.h"
 
 #include "core/member/gossip/seen.h"
-#include "core/wire/message_fields.h"
 #include "node/clients.h"
 
 /* The backlog takes no more than this part of the node's memory. */
 #define BACKLOG_MEMORY_DIVISOR 16u
-
-static bool
-is_of_item(const void *subscription, const void *item)
-{
-    return ((const struct subscription *)subscription)->owner == item;
-}
 
 void
 topics_init(struct node *node)
@@ -26,8 +19,7 @@ topics_init(struct node *node)
         .age_ns = TOPICS_BACKLOG_NS,
     };
     subscriptions_init(&topics->local, &node->mem, node->hash_key);
-    subscriptions_init(&topics->remote, &node->mem, node->hash_key);
-    map_init(&topics->by_item, &node->mem, is_of_item);
+    subscribers_init(&topics->remote, &node->mem, node->hash_key);
     backlog_init(&topics->backlog, &node->mem, &limits);
 }
 
@@ -36,8 +28,7 @@ topics_destroy(struct node *node)
 {
     struct topics *topics = &node->topics;
     subscriptions_destroy(&topics->local);
-    subscriptions_destroy(&topics->remote);
-    map_destroy(&topics->by_item);
+    subscribers_destroy(&topics->remote);
     backlog_destroy(&topics->backlog);
     mem_give(&node->mem, topics->seen, topics->seen == NULL ? 0 : sizeof(*topics->seen));
 }
@@ -63,13 +54,7 @@ enum items_result
 topics_advertise(struct node *node, struct span id, const struct text_list *patterns)
 {
     buf_reset(&node->out);
-    struct json_writer writer = json_write_into(&node->out);
-    json_begin_object(&writer);
-    message_write_text(&writer, "subscription_id", id);
-    message_write_list(&writer, "patterns", patterns);
-    message_write_text(&writer, "scope", SPAN("zone"));
-    message_write_list(&writer, "tags", &(struct text_list){ .count = 0 });
-    json_end_object(&writer);
+    subscribers_write_item(&node->out, id, patterns, &(struct text_list){ .count = 0 });
     struct span members = node_composed(node);
     return members.data == NULL ? ITEMS_FULL
                                 : member_advertise(node->member, ITEM_TOPIC, members, 0, node->now);

@@ -9,9 +9,8 @@
 #ifndef NODE_TOPICS_H
 #define NODE_TOPICS_H
 
-#include "core/member/member.h"
+#include "core/member/topics/subscribers.h"
 #include "node/topics/backlog.h"
-#include "node/topics/subscriptions.h"
 
 /* As long as the reference keeps messages. */
 #define TOPICS_BACKLOG_NS (UINT64_C(3600) * SEC_NS)
@@ -43,9 +42,8 @@ struct topics_stats {
 };
 
 struct topics {
-    struct subscriptions local;  /* owner: struct client */
-    struct subscriptions remote; /* owner: struct item */
-    struct map by_item;          /* the remote ones */
+    struct subscriptions local; /* owner: struct client */
+    struct subscribers remote;
     struct backlog backlog;
     struct seen *seen; /* publications of other nodes; NULL until the first */
 };

@@ -27,47 +27,13 @@ topics_drop_name(enum topics_drop drop)
     return drops[drop].name;
 }
 
-/* Subscriptions of other nodes. */
-
-/* false: no memory. */
-static bool
-follow(struct node *node, const struct item *item, uint64_t hash)
-{
-    struct topics *topics = &node->topics;
-    struct message_scratch scratch = node_scratch(node);
-    struct pubsub_subscribe wanted = { .pattern_exact = NULL };
-    if (!item_read_patterns(&item->is, &scratch, &wanted.patterns)) {
-        return false;
-    }
-    struct subscription *added =
-        subscriptions_add(&topics->remote, &wanted, SPAN_NONE, (void *)(uintptr_t)item);
-    if (added != NULL && !map_insert(&topics->by_item, hash, added)) {
-        subscriptions_remove(&topics->remote, added);
-        return false;
-    }
-    return added != NULL;
-}
-
 void
 topics_notice(struct node *node, enum item_change change, const struct item *item)
 {
-    struct topics *topics = &node->topics;
     const struct item_key *key = &item->is.key;
-    if (key->kind != ITEM_TOPIC || span_equal(key->node_id, node->config.member.url)) {
-        return;
-    }
-    uint64_t hash = item_key_hash(&node->hash_key, key);
-    if (change == ITEM_REFRESHED && map_find(&topics->by_item, hash, item) != NULL) {
-        return;
-    }
-    struct subscription *known = map_remove(&topics->by_item, hash, item);
-    if (known != NULL) {
-        subscriptions_remove(&topics->remote, known);
-    }
-    if (change != ITEM_GOES && !follow(node, item, hash)) {
-        /* Its next refresh is another attempt. */
-        LOG_WARN(node->log, "pubsub.not_followed", LOG_SPAN("subscription", key->name),
-            LOG_SPAN("node", key->node_id), LOG_TEXT("reason", "out of memory"));
+    struct message_scratch scratch = node_scratch(node);
+    if (key->kind == ITEM_TOPIC && !span_equal(key->node_id, node->config.member.url)) {
+        subscribers_notice(&node->topics.remote, change, item, &scratch, node->log);
     }
 }
 
@@ -98,6 +64,10 @@ note_drop(struct sending *sending, struct span node_id, enum topics_drop drop)
     LOG_WARN(node->log, "pubsub.not_forwarded",
         LOG_SPAN("topic", sending->publication.published.topic), LOG_SPAN("node", node_id),
         LOG_TEXT("reason", drops[drop].text));
+    /* A bridge subscribes whether or not a partner listens, so its absence is no failure of the publisher. */
+    if (member_is_bridge(node->member, node_id)) {
+        return;
+    }
     struct span reason = span_from_text(drops[drop].text);
     struct span error =
         NODE_JOIN(node, SPAN("not sent to the subscribers on "), node_id, SPAN(": "), reason);
@@ -205,7 +175,7 @@ send_to_all(struct sending sending)
     headers->federation_path =
         fabric_path_extend(clusters, &headers->federation_path, node->config.member.cluster_id);
     const struct subscription *match =
-        subscriptions_match(&node->topics.remote, sending.publication.published.topic);
+        subscriptions_match(&node->topics.remote.table, sending.publication.published.topic);
     for (; match != NULL; match = match->next_match) {
         const struct item *item = match->owner;
         add_hop(&sending, &(struct node_key){ item->is.cluster_id, item->is.key.node_id });

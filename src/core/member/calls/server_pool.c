@@ -105,24 +105,34 @@ is_host_local(struct span url)
            span_starts_with(host, SPAN("::"));
 }
 
-/* The server's own URL comes first, since a seed's name may stand for several servers. false: no memory. */
+uint64_t
+server_pool_dial(
+    struct member *member, const struct peer *peer, bool by_seed, struct actions *actions)
+{
+    struct span url = peer_text_span(&peer->url);
+    struct span address = arena_copy(
+        actions->arena, by_seed || is_host_local(url) ? peer_text_span(&peer->address) : url);
+    struct action *action = address.data == NULL ? NULL : actions_add(actions, ACTION_DIAL);
+    if (action == NULL) {
+        return 0;
+    }
+    action->port = PORT_CLUSTER;
+    action->ticket = member->next_ticket++;
+    action->timeout_ns = MEMBER_DIAL_TIMEOUT_NS;
+    action->address = address;
+    return action->ticket;
+}
+
+/* false: no memory. */
 static bool
 dial(struct member *member, struct server_pool *pool, struct actions *actions)
 {
-    struct span url = peer_text_span(&pool->peer->url);
-    struct span address = arena_copy(actions->arena,
-        pool->by_seed || is_host_local(url) ? peer_text_span(&pool->peer->address) : url);
-    struct action *action = address.data == NULL ? NULL : actions_add(actions, ACTION_DIAL);
-    if (action == NULL) {
-        return false;
-    }
     struct slot *slot = first_slot(pool, SLOT_UNUSED);
-    set_state(member, pool, slot, SLOT_DIALING);
-    action->port = PORT_CLUSTER;
-    action->ticket = slot->dial_ticket = member->next_ticket++;
-    action->timeout_ns = MEMBER_DIAL_TIMEOUT_NS;
-    action->address = address;
-    return true;
+    slot->dial_ticket = server_pool_dial(member, pool->peer, pool->by_seed, actions);
+    if (slot->dial_ticket != 0) {
+        set_state(member, pool, slot, SLOT_DIALING);
+    }
+    return slot->dial_ticket != 0;
 }
 
 /* Calls. */

@@ -427,6 +427,17 @@ apply_item(
     return false;
 }
 
+void
+member_learn_item(struct member *member, const struct catalog_item *item, struct now now)
+{
+    const struct roster_node *node = roster_find(&member->roster, item->key.node_id);
+    const struct peer *peer =
+        node == NULL ? NULL : member_peer(member, member_connection(member, node));
+    if (peer != NULL) {
+        (void)apply_item(member, peer, item, now);
+    }
+}
+
 bool
 member_apply_items(struct member *member, const struct peer *peer, const struct delta *delta,
     struct now now, struct member_news *news)

@@ -16,6 +16,13 @@ member_connected(const struct member *member, struct span node_id)
     return peer != NULL && peer->state == PEER_UP;
 }
 
+struct span
+member_instance_of(const struct member *member, struct span node_id)
+{
+    const struct peer *peer = member_peer(member, connection_to(member, node_id));
+    return peer == NULL ? SPAN_NONE : peer_text_span(&peer->instance_id);
+}
+
 bool
 member_connecting(const struct member *member, struct span node_id, struct now now)
 {

@@ -6,6 +6,7 @@
  */
 #include "core/json/json_write.h"
 #include "core/member/member_state.h"
+#include "core/member/topics/feeds.h"
 
 /* An error text: two cluster ids and the words around them. */
 #define REFUSAL_TEXT_MAX ((size_t)4 * NAME_SIZE_MAX)
@@ -565,6 +566,7 @@ void
 member_free_peer(struct member *member, struct peer *peer, struct actions *actions)
 {
     server_pool_free(member, peer, actions);
+    feeds_free(member, peer, actions);
     member_end_congestion(member, peer);
     member_end_snapshot(peer);
     mem_give(member->mem, peer, sizeof(*peer));

@@ -5,8 +5,8 @@
  * Patterns are indexed by their segments before the first wildcard. A search costs one lookup for each segment of the topic,
  * and a comparison only with the patterns that begin as the topic does.
  */
-#ifndef NODE_SUBSCRIPTIONS_H
-#define NODE_SUBSCRIPTIONS_H
+#ifndef CORE_MEMBER_SUBSCRIPTIONS_H
+#define CORE_MEMBER_SUBSCRIPTIONS_H
 
 #include "base/hash.h"
 #include "base/list.h"
@@ -50,5 +50,8 @@ void subscriptions_remove(struct subscriptions *table, struct subscription *subs
 struct subscription *subscriptions_match(struct subscriptions *table, struct span topic);
 
 bool subscription_wants(const struct subscription *subscription, struct span topic);
+
+/* Whether some topic matches both `pattern` and a pattern of the subscription. */
+bool subscription_overlaps(const struct subscription *subscription, struct span pattern);
 
 #endif

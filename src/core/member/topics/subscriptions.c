@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* subscriptions.c - patterns with the same prefix form a ring, and the map holds one member of each ring. */
-#include "node/topics/subscriptions.h"
+#include "core/member/topics/subscriptions.h"
 
 struct subscription_pattern {
     struct list ring;
@@ -160,4 +160,14 @@ subscription_wants(const struct subscription *subscription, struct span topic)
         }
     }
     return false;
+}
+
+bool
+subscription_overlaps(const struct subscription *subscription, struct span pattern)
+{
+    bool overlaps = false;
+    for (uint32_t i = 0; i < subscription->pattern_count && !overlaps; i++) {
+        overlaps = pubsub_patterns_overlap(subscription->patterns[i].text, pattern);
+    }
+    return overlaps;
 }

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_topic_stats.c - topics and services in the statistics of a link. */
+#include "admin/bridge/admin_topics.h"
+
+bool
+admin_topics_is_used(const struct admin_link *link)
+{
+    const struct link_topics *topics = admin_topics_of(link);
+    return admin_section_of(link, POLICY_TOPICS) != NULL || topics->heard.exports ||
+           topics->heard.imports ||
+           topics->sides[POLICY_EXPORT].seen.count + topics->sides[POLICY_IMPORT].seen.count > 0;
+}
+
+static bool
+is_carrying(const struct admin_link *link)
+{
+    return admin_topics_of(link)->carrier != NULL &&
+           admin_topics_of(link)->carrier->link == link->stats.index;
+}
+
+/* ---- Metrics ---- */
+
+static void
+add_sample(struct admin_metrics *metrics, const struct admin_link *link,
+    enum policy_direction direction, const char *result, uint64_t value)
+{
+    const struct admin_label name = { "link", link->stats.name };
+    const struct admin_label way = { "direction",
+        span_from_text(admin_bridge_direction(direction)) };
+    if (result == NULL) {
+        admin_metrics_sample(metrics, ADMIN_LABELS(name, way), value);
+    } else {
+        admin_metrics_sample(
+            metrics, ADMIN_LABELS(name, way, { "result", span_from_text(result) }), value);
+    }
+}
+
+/* Every result has a sample from the start, so that the first drop is an increase. */
+void
+admin_topics_add_results(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    EACH_DIRECTION (direction) {
+        for (enum topic_result i = 0; admin_topics_is_used(link) && i < TOPIC_RESULT_COUNT; i++) {
+            add_sample(metrics, link, direction, topic_result_name(i),
+                bridge_topic_count(link->admin->bridge, link->stats.index, direction, i));
+        }
+    }
+}
+
+void
+admin_topics_add_bytes(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    EACH_DIRECTION (direction) {
+        if (admin_topics_is_used(link)) {
+            add_sample(
+                metrics, link, direction, NULL, admin_topics_of(link)->sides[direction].bytes);
+        }
+    }
+}
+
+void
+admin_topics_add_queued(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    EACH_DIRECTION (direction) {
+        if (admin_topics_is_used(link)) {
+            add_sample(metrics, link, direction, NULL,
+                bridge_topics_queued(link->admin->bridge, link->stats.index, direction));
+        }
+    }
+}
+
+void
+admin_topics_add_carrying(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    if (admin_topics_of(link)->carrier != NULL) {
+        admin_metrics_sample(metrics,
+            ADMIN_LABELS({ "link", link->stats.name }, { "federation", link->stats.federation }),
+            is_carrying(link));
+    }
+}
+
+void
+admin_services_add_counts(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    EACH_DIRECTION (direction) {
+        const uint64_t *counts =
+            bridge_link_services(link->admin->bridge, link->stats.index, direction)->counts;
+        for (enum service_result i = 0; i < SERVICE_RESULT_COUNT; i++) {
+            if (counts[i] > 0 ||
+                (i == SERVICE_PASSED && admin_section_of(link, POLICY_SERVICES) != NULL)) {
+                add_sample(metrics, link, direction, service_result_name(i), counts[i]);
+            }
+        }
+    }
+}
+
+/* ---- Members of /v1/links ---- */
+
+static json_t *
+describe_side(const struct admin_link *link, enum policy_direction direction)
+{
+    const struct bridge *bridge = link->admin->bridge;
+    const struct topic_side *side = &admin_topics_of(link)->sides[direction];
+    uint64_t counts[TOPIC_RESULT_COUNT];
+    uint64_t lost = 0;
+    for (enum topic_result i = 0; i < TOPIC_RESULT_COUNT; i++) {
+        counts[i] = bridge_topic_count(bridge, link->stats.index, direction, i);
+        lost += i >= TOPIC_RATE_LIMITED ? counts[i] : 0;
+    }
+    return json_pack("{s:b,s:o,s:o,s:o,s:o}", "accepts", side->accepts, "results",
+        admin_counts(counts, TOPIC_RESULT_COUNT, topic_result_name), "lost", admin_u64(lost),
+        "bytes", admin_u64(side->bytes), "queued_bytes",
+        admin_u64(bridge_topics_queued(bridge, link->stats.index, direction)));
+}
+
+json_t *
+admin_topics_describe(const struct admin_link *link)
+{
+    const struct link_topics *topics = admin_topics_of(link);
+    const struct carrier *carrier = topics->carrier;
+    if (!admin_topics_is_used(link)) {
+        return json_null();
+    }
+    bool is_here = carrier != NULL && carrier->link != TOPICS_NO_LINK;
+    struct span url = is_here           ? member_config_of(bridge_member(link->admin->bridge))->url
+                      : carrier != NULL ? carrier->sibling
+                                        : SPAN_NONE;
+    return json_pack("{s:b,s:o,s:{s:b,s:b,s:b,s:b,s:o},s:o,s:o}", "carrying", is_carrying(link),
+        "carrier", admin_text_or_null(url), "partner", "supports", link->stats.has_topics,
+        "exports", topics->heard.exports, "imports", topics->heard.imports, "carrying",
+        topics->heard.term != 0, "wants", admin_texts(&topics->heard.patterns), "export",
+        describe_side(link, POLICY_EXPORT), "import", describe_side(link, POLICY_IMPORT));
+}
+
+json_t *
+admin_services_describe(const struct admin_link *link)
+{
+    json_t *json = json_object();
+    bool has_services = admin_section_of(link, POLICY_SERVICES) != NULL;
+    EACH_DIRECTION (direction) {
+        json_t *counts = admin_counts(
+            bridge_link_services(link->admin->bridge, link->stats.index, direction)->counts,
+            SERVICE_RESULT_COUNT, service_result_name);
+        has_services = has_services || json_object_size(counts) > 0;
+        (void)json_object_set_new(json, admin_bridge_direction(direction), counts);
+    }
+    if (!has_services) {
+        json_decref(json);
+    }
+    return has_services ? json : json_null();
+}

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_topics.c - /v1/topics and /v1/services. */
+#include "admin/bridge/admin_topics.h"
+
+/* Records in one step of /v1/services. */
+#define SERVICES_A_STEP 128u
+
+/* ---- /v1/topics ---- */
+
+static json_t *
+with_use(json_t *json, const struct topic_use *use)
+{
+    (void)json_object_update_new(
+        json, json_pack("{s:o,s:o,s:o}", "passed", admin_u64(use->passed), "bytes",
+                  admin_u64(use->bytes), "dropped", admin_u64(use->dropped)));
+    return json;
+}
+
+static json_t *
+describe_rules(const struct topic_side *side, enum policy_direction direction)
+{
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < side->rule_count; i++) {
+        const struct topic_rule *rule = &side->rules[i];
+        (void)json_array_append_new(list,
+            with_use(json_pack("{s:o,s:s,s:o,s:o}", "rule", admin_text(rule->id), "action",
+                         rule->matched.count > 0 ? "accept" : "reject", "patterns",
+                         admin_texts(&rule->matched), "subscribers",
+                         direction == POLICY_IMPORT ? admin_u64(rule->subscribers) : json_null()),
+                &rule->use));
+    }
+    return list;
+}
+
+/* `rule` and `as` are those of the present policy. */
+static json_t *
+describe_recent(const struct admin_link *link, enum policy_direction direction, struct mem *mem)
+{
+    json_t *list = json_array();
+    const struct topic_seen *seen = NULL;
+    struct arena arena;
+    arena_init(&arena, mem);
+    while ((seen = bridge_next_topic(link->admin->bridge, link->stats.index, direction, seen)) !=
+           NULL) {
+        struct policy_name_verdict verdict;
+        bool accepts = policy_evaluate_name(admin_section_of(link, POLICY_TOPICS), direction,
+                           seen->topic, link->now.wall, &arena, &verdict) == POLICY_EVALUATED &&
+                       verdict.action == POLICY_ACCEPT;
+        (void)json_array_append_new(list,
+            with_use(json_pack("{s:o,s:o,s:o,s:s,s:o,s:o}", "topic", admin_text(seen->topic), "as",
+                         admin_text_or_null(accepts ? verdict.name : SPAN_NONE), "rule",
+                         admin_text(verdict.rule_id), "result", topic_result_name(seen->result),
+                         "reason",
+                         seen->result == TOPIC_DENIED && verdict.reason.size > 0
+                             ? admin_text(verdict.reason)
+                             : admin_string(topic_result_text(seen->result)),
+                         "seconds_ago", admin_seconds(instant_between(seen->at, link->now.mono))),
+                &seen->use));
+    }
+    arena_destroy(&arena);
+    return list;
+}
+
+static bool
+list_topics(void *state)
+{
+    struct admin_link_stream *links = state;
+    const struct admin_bridge *admin = links->stream.admin;
+    if (!admin_bridge_seek_link(admin, &links->link)) {
+        return admin_stream_end_list(&links->stream, json_object());
+    }
+    const struct admin_link link = admin_link_read(admin, links->link++, links->stream.now);
+    if (!admin_topics_is_used(&link) || admin_bridge_is_unused(admin, link.stats.index)) {
+        return true;
+    }
+    json_t *json = json_pack("{s:o,s:o,s:s}", "name", admin_text(link.stats.name), "federation",
+        admin_text(link.stats.federation), "state",
+        bridge_link_view_name(bridge_link_view(&link.stats)));
+    (void)json_object_update_new(json, admin_topics_describe(&link));
+    EACH_DIRECTION (direction) {
+        (void)json_object_update_new(json_object_get(json, admin_bridge_direction(direction)),
+            json_pack("{s:o,s:o}", "rules",
+                describe_rules(&admin_topics_of(&link)->sides[direction], direction), "topics",
+                describe_recent(&link, direction, &links->stream.mem)));
+    }
+    admin_stream_add(&links->stream, json);
+    return true;
+}
+
+void
+admin_topics_serve(void *self, const struct admin_call *call)
+{
+    struct admin_link_stream *links = admin_stream_create(self, call, sizeof(*links), list_topics);
+    if (links != NULL) {
+        admin_stream_begin_list(&links->stream, json_object(), "links");
+    }
+}
+
+/* ---- /v1/services ---- */
+
+static bool
+list_services(void *state)
+{
+    struct admin_link_stream *links = state;
+    const struct admin_bridge *admin = links->stream.admin;
+    if (!admin_bridge_seek_link(admin, &links->link)) {
+        return admin_stream_end_list(&links->stream, json_object());
+    }
+    struct span name = bridge_link_stats(admin->bridge, links->link).name;
+    uint32_t index = 0;
+    EACH_DIRECTION (direction) {
+        const struct service_entry *entry =
+            bridge_link_services(admin->bridge, links->link, direction)->entries;
+        for (; entry != NULL && index < links->item + SERVICES_A_STEP; entry = entry->next) {
+            if (index++ >= links->item) {
+                admin_stream_add(&links->stream,
+                    json_pack("{s:o,s:s,s:o,s:o,s:o,s:I,s:o,s:o,s:s,s:s}", "link", admin_text(name),
+                        "direction", admin_bridge_direction(direction), "service",
+                        admin_text(entry->service), "as", admin_text_or_null(entry->as), "protocol",
+                        admin_text(entry->protocol), "port", (json_int_t)entry->port, "targets",
+                        admin_text(entry->targets), "rule", admin_text(entry->rule_id), "result",
+                        service_result_name(entry->result), "reason",
+                        service_result_text(entry->result)));
+            }
+        }
+    }
+    bool has_more = index == links->item + SERVICES_A_STEP;
+    links->item = has_more ? index : 0;
+    links->link += !has_more;
+    return true;
+}
+
+void
+admin_services_serve(void *self, const struct admin_call *call)
+{
+    struct admin_link_stream *links =
+        admin_stream_create(self, call, sizeof(*links), list_services);
+    if (links != NULL) {
+        admin_stream_begin_list(&links->stream, json_object(), "services");
+    }
+}

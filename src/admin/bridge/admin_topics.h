@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_topics.h - topics and services of the links: /v1/topics, /v1/services, and their rows of the link statistics. */
+#ifndef ADMIN_BRIDGE_ADMIN_TOPICS_H
+#define ADMIN_BRIDGE_ADMIN_TOPICS_H
+
+#include "admin/bridge/admin_link_stats.h"
+
+#define EACH_DIRECTION(direction_)                                                                 \
+    for (enum policy_direction direction_ = POLICY_EXPORT; (direction_) <= POLICY_IMPORT;          \
+         (direction_)++)
+
+static inline const struct link_topics *
+admin_topics_of(const struct admin_link *link)
+{
+    return bridge_link_topics(link->admin->bridge, link->stats.index);
+}
+
+static inline const struct policy *
+admin_section_of(const struct admin_link *link, enum policy_subject subject)
+{
+    return policy_section(rib_policy(bridge_rib(link->admin->bridge), link->stats.index), subject);
+}
+
+void admin_topics_serve(void *self, const struct admin_call *call);
+void admin_services_serve(void *self, const struct admin_call *call);
+
+/* admin_topic_stats.c */
+
+/* Whether either side of the link has rules for topics, or had. */
+bool admin_topics_is_used(const struct admin_link *link);
+
+/* Null, and no samples, for a link that has neither rules nor traffic of that kind. */
+json_t *admin_topics_describe(const struct admin_link *link);
+json_t *admin_services_describe(const struct admin_link *link);
+void admin_topics_add_results(struct admin_metrics *metrics, const struct admin_link *link);
+void admin_topics_add_bytes(struct admin_metrics *metrics, const struct admin_link *link);
+void admin_topics_add_queued(struct admin_metrics *metrics, const struct admin_link *link);
+void admin_topics_add_carrying(struct admin_metrics *metrics, const struct admin_link *link);
+void admin_services_add_counts(struct admin_metrics *metrics, const struct admin_link *link);
+
+#endif

@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * link_field_read.h - reading a sequence of fields, for link_decode.c.
+ *
+ * A sequence of fields is walked once to judge it and to note where each value is; then the values
+ * are taken by tag. Faults stick: the first one is the verdict. Repeated fields are counted in the
+ * first walk and collected in a second one, so a list takes exactly the memory it needs.
+ */
+#ifndef BRIDGE_LINK_LINK_FIELD_READ_H
+#define BRIDGE_LINK_LINK_FIELD_READ_H
+
+#include "base/cursor.h"
+#include "bridge/link/link_field.h"
+
+#define TAG_BIT(tag_) (1u << (tag_))
+
+/* Which tags a sequence may have. */
+struct field_set {
+    uint32_t known;
+    uint32_t repeated; /* of the known ones */
+};
+
+struct fields {
+    struct span payload;
+    struct span value[LINK_TAG_LIMIT]; /* the last one, for repeated tags */
+    uint32_t count[LINK_TAG_LIMIT];
+    enum link_result result;
+};
+
+static inline void
+fault(struct fields *fields, enum link_result result)
+{
+    if (fields->result == LINK_OK) {
+        fields->result = result;
+    }
+}
+
+/* Past the end: cursor->failed. */
+static inline struct span
+next_field(struct cursor *cursor, uint8_t *tag)
+{
+    *tag = cursor_u8(cursor);
+    uint32_t size = cursor_u32(cursor);
+    return cursor_bytes(cursor, size);
+}
+
+static inline void
+note_field(struct fields *fields, const struct field_set *set, uint8_t tag, struct span value)
+{
+    if (tag >= LINK_TAG_LIMIT || (set->known & TAG_BIT(tag)) == 0) {
+        if ((tag & LINK_TAG_CRITICAL) != 0) {
+            fault(fields, LINK_UNKNOWN_FIELD);
+        }
+        return;
+    }
+    if (fields->count[tag] > 0 && (set->repeated & TAG_BIT(tag)) == 0) {
+        fault(fields, LINK_BAD_FIELD);
+        return;
+    }
+    fields->value[tag] = value;
+    fields->count[tag]++;
+}
+
+static inline void
+read_fields(struct fields *fields, const struct field_set *set, struct span payload)
+{
+    *fields = (struct fields){ .payload = payload };
+    struct cursor cursor = cursor_over(payload);
+    while (cursor.rest.size > 0 && fields->result == LINK_OK) {
+        uint8_t tag;
+        struct span value = next_field(&cursor, &tag);
+        if (cursor.failed) {
+            fault(fields, LINK_TRUNCATED);
+            return;
+        }
+        note_field(fields, set, tag, value);
+    }
+}
+
+static inline bool
+has(const struct fields *fields, uint8_t tag)
+{
+    return fields->count[tag] > 0;
+}
+
+static inline uint64_t
+take_number(struct fields *fields, uint8_t tag, size_t size)
+{
+    if (!has(fields, tag)) {
+        fault(fields, LINK_MISSING_FIELD);
+        return 0;
+    }
+    if (fields->value[tag].size != size) {
+        fault(fields, LINK_BAD_FIELD);
+        return 0;
+    }
+    struct cursor cursor = cursor_over(fields->value[tag]);
+    return cursor_number(&cursor, size);
+}
+
+static inline uint16_t
+take_u16(struct fields *fields, uint8_t tag)
+{
+    return (uint16_t)take_number(fields, tag, sizeof(uint16_t));
+}
+
+static inline uint32_t
+take_u32(struct fields *fields, uint8_t tag)
+{
+    return (uint32_t)take_number(fields, tag, sizeof(uint32_t));
+}
+
+static inline uint64_t
+take_u64(struct fields *fields, uint8_t tag)
+{
+    return take_number(fields, tag, sizeof(uint64_t));
+}
+
+static inline struct span
+take_bytes(struct fields *fields, uint8_t tag, size_t size_max)
+{
+    if (!has(fields, tag) || fields->value[tag].size > size_max) {
+        fault(fields, has(fields, tag) ? LINK_TOO_LARGE : LINK_MISSING_FIELD);
+    }
+    return fields->value[tag];
+}
+
+static inline struct span
+take_text(struct fields *fields, uint8_t tag, enum link_text_rule rule)
+{
+    if (!has(fields, tag)) {
+        fault(fields, LINK_MISSING_FIELD);
+        return SPAN_NONE;
+    }
+    enum link_result result = link_check_text(fields->value[tag], rule);
+    if (result != LINK_OK) {
+        fault(fields, result);
+    }
+    return fields->value[tag];
+}
+
+static inline struct span
+take_name(struct fields *fields, uint8_t tag)
+{
+    return take_text(fields, tag, LINK_TEXT_NOT_EMPTY);
+}
+
+/* Sequences are numbered from 1. */
+static inline uint64_t
+take_sequence(struct fields *fields)
+{
+    uint64_t sequence = take_u64(fields, LINK_TAG_TABLE_SEQUENCE);
+    if (sequence == 0) {
+        fault(fields, LINK_BAD_FIELD);
+    }
+    return sequence;
+}
+
+/* All values of one repeated tag, in their order; `count` of them, as the first walk has counted. */
+static inline void
+collect(const struct fields *fields, uint8_t wanted, struct span *items)
+{
+    struct cursor cursor = cursor_over(fields->payload);
+    uint32_t count = 0;
+    while (cursor.rest.size > 0) {
+        uint8_t tag;
+        struct span value = next_field(&cursor, &tag);
+        if (tag == wanted) {
+            items[count++] = value;
+        }
+    }
+    CHECK(!cursor.failed);
+    CHECK(count == fields->count[wanted]);
+}
+
+/* NULL: none there, or a fault. */
+static inline const struct span *
+take_repeated(struct fields *fields, uint8_t tag, uint32_t count_max, struct arena *arena)
+{
+    uint32_t count = fields->count[tag];
+    if (count > count_max) {
+        fault(fields, LINK_TOO_LARGE);
+    }
+    if (fields->result != LINK_OK || count == 0) {
+        return NULL;
+    }
+    struct span *items = arena_take(arena, count * sizeof(*items));
+    if (items == NULL) {
+        fault(fields, LINK_NO_MEMORY);
+        return NULL;
+    }
+    collect(fields, tag, items);
+    return items;
+}
+
+static inline struct text_list
+take_list(struct fields *fields, uint8_t tag, enum link_text_rule rule, uint32_t count_max,
+    struct arena *arena)
+{
+    const struct span *items = take_repeated(fields, tag, count_max, arena);
+    if (items == NULL) {
+        return (struct text_list){ 0 };
+    }
+    struct text_list list = { .items = items, .count = fields->count[tag] };
+    for (uint32_t i = 0; i < list.count; i++) {
+        enum link_result result = link_check_text(items[i], rule);
+        if (result != LINK_OK) {
+            fault(fields, result);
+        }
+    }
+    return list;
+}
+
+#endif

@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * service_import.c - see service_import.h.
+ *
+ * A node can advertise one record for each name, protocol and port, so far providers that share them become one record with all
+ * their targets. DNS answers a short name from every namespace, so an import must not have that of a local service.
+ */
+#include "bridge/services/service_import.h"
+
+struct offer {
+    struct service_record record;
+    struct span origin;
+    struct offer *next;
+};
+
+struct import {
+    struct bridge *bridge;
+    struct arena *arena;
+    struct map local_names; /* of struct span */
+    struct map by_service;  /* the first offer of each name */
+    struct map by_key;
+    struct offer *offers;
+    bool whole;
+};
+
+static bool
+is_text(const void *item, const void *text)
+{
+    return span_equal(*(const struct span *)item, *(const struct span *)text);
+}
+
+static bool
+has_service(const void *offer, const void *service)
+{
+    return is_text(&((const struct offer *)offer)->record.service, service);
+}
+
+static bool
+has_key(const void *offer, const void *key)
+{
+    return item_key_equal(&((const struct offer *)offer)->record.key, key);
+}
+
+static bool
+add_targets(struct import *import, struct text_list *targets, const struct text_list *more)
+{
+    uint32_t room = targets->count + more->count;
+    struct span *items =
+        room > CLUSTER_LIST_COUNT_MAX ? NULL : arena_take(import->arena, room * sizeof(*items));
+    if (items == NULL) {
+        return false;
+    }
+    struct text_list all = { .items = items };
+    for (uint32_t i = 0; i < room; i++) {
+        struct span target =
+            i < targets->count ? targets->items[i] : more->items[i - targets->count];
+        if (i < targets->count || !text_list_has(targets, target)) {
+            items[all.count++] = target;
+        }
+    }
+    *targets = all;
+    return true;
+}
+
+static enum service_result
+add_offer(struct import *import, const struct service_crossing *crossing)
+{
+    const struct hash_key *secret = &import->bridge->hash_key;
+    const struct service_record *record = &crossing->out;
+    struct span origin = import->bridge->link_federations[crossing->link];
+    uint64_t service_hash = hash_bytes(secret, record->service);
+    const struct offer *first = map_find(&import->by_service, service_hash, &record->service);
+    if (!crossing->merge && map_find(&import->local_names, hash_bytes(secret, record->key.name),
+                                &record->key.name) != NULL) {
+        return SERVICE_LOCAL_NAME;
+    }
+    if (!crossing->merge && first != NULL && !span_equal(first->origin, origin)) {
+        return SERVICE_OTHER_PARTNER;
+    }
+    uint64_t key_hash = item_key_hash(secret, &record->key);
+    struct offer *offer = map_find(&import->by_key, key_hash, &record->key);
+    if (offer != NULL) {
+        return add_targets(import, &offer->record.targets, &record->targets) ? SERVICE_PASSED
+                                                                             : SERVICE_NO_ROOM;
+    }
+    offer = arena_take(import->arena, sizeof(*offer));
+    if (offer != NULL) {
+        *offer = (struct offer){ *record, origin, import->offers };
+    }
+    if (offer == NULL || (first == NULL && !map_insert(&import->by_service, service_hash, offer)) ||
+        !map_insert(&import->by_key, key_hash, offer)) {
+        import->whole = false;
+        return SERVICE_NO_ROOM;
+    }
+    import->offers = offer;
+    return SERVICE_PASSED;
+}
+
+static void
+import_link(struct import *import, uint32_t link)
+{
+    struct bridge *bridge = import->bridge;
+    struct link_services *services = &bridge->ports[link].services;
+    struct service_side *side = &services->sides[POLICY_IMPORT];
+    struct json_doc doc;
+    enum json_result scanned =
+        json_scan(buf_span(&services->heard), NULL, 0, &bridge->tape, &doc, NULL);
+    if (scanned != JSON_OK || json_kind_of(&doc, 0) != JSON_KIND_ARRAY) {
+        import->whole = import->whole && scanned != JSON_NO_MEMORY;
+        side->counts[scanned == JSON_NO_MEMORY ? SERVICE_NO_ROOM : SERVICE_INVALID]++;
+        return;
+    }
+    uint32_t count = 0;
+    JSON_EACH_ITEM (&doc, 0, item) {
+        struct service_crossing crossing = { .link = link, .direction = POLICY_IMPORT };
+        crossing.record = ++count > SERVICES_MAX ? NULL : service_read(&doc, item, import->arena);
+        if (crossing.record == NULL) {
+            import->whole = import->whole && count > SERVICES_MAX;
+            side->counts[SERVICE_NO_ROOM]++;
+            continue;
+        }
+        enum service_result result = service_judge(bridge, &crossing, import->arena);
+        service_note(
+            bridge, &crossing, result == SERVICE_PASSED ? add_offer(import, &crossing) : result);
+    }
+}
+
+static void
+advertise(struct import *import, const struct offer *offer)
+{
+    struct bridge *bridge = import->bridge;
+    buf_reset(&bridge->out);
+    struct json_writer writer = json_write_into(&bridge->out);
+    service_write(&writer, &offer->record, offer->origin);
+    struct span members = buf_span(&bridge->out);
+    struct item_key key = offer->record.key;
+    key.node_id = bridge->config.member.url;
+    const struct item *known = items_find(member_items(bridge->member), &key);
+    if (bridge->out.overflowed) {
+        import->whole = false;
+        return;
+    }
+    /* An item is its members without the closing brace, a comma, and more. */
+    if (known != NULL && known->is.json.size > members.size &&
+        known->is.json.data[members.size - 1] == ',' &&
+        span_starts_with(known->is.json, span_part(members, 0, members.size - 1))) {
+        return;
+    }
+    enum items_result result =
+        member_advertise(bridge->member, ITEM_SERVICE, members, 0, bridge->now);
+    import->whole = import->whole && result != ITEMS_FULL;
+    if (result != ITEMS_OK) {
+        LOG_WARN(bridge->log, "service.not_advertised", LOG_SPAN("service", offer->record.service),
+            LOG_SPAN("federation", offer->origin), LOG_TEXT("reason", items_result_name(result)));
+        (void)member_unadvertise(bridge->member, &key);
+    }
+}
+
+static void
+withdraw_others(struct import *import)
+{
+    struct member *member = import->bridge->member;
+    struct span url = import->bridge->config.member.url;
+    const struct item *item = items_next_of_node(member_items(member), url, NULL);
+    while (item != NULL) {
+        struct item_key key = item->is.key;
+        item = items_next_of_node(member_items(member), url, item);
+        key.node_id = SPAN_NONE;
+        if (key.kind == ITEM_SERVICE &&
+            map_find(&import->by_key, item_key_hash(&import->bridge->hash_key, &key), &key) ==
+                NULL) {
+            (void)member_unadvertise(member, &key);
+        }
+    }
+}
+
+bool
+service_import_all(struct bridge *bridge, const struct service_record *locals, struct arena *arena)
+{
+    struct import import = { .bridge = bridge, .arena = arena, .whole = true };
+    map_init(&import.local_names, &bridge->mem, is_text);
+    map_init(&import.by_service, &bridge->mem, has_service);
+    map_init(&import.by_key, &bridge->mem, has_key);
+    for (const struct service_record *local = locals; local != NULL && import.whole;
+         local = local->next) {
+        uint64_t hash = hash_bytes(&bridge->hash_key, local->key.name);
+        import.whole = map_find(&import.local_names, hash, &local->key.name) != NULL ||
+                       map_insert(&import.local_names, hash, (void *)(uintptr_t)&local->key.name);
+    }
+    /* A bridge that stops for good takes its records back while it is still connected. */
+    bool imports = import.whole && (bridge->stop.phase == STOP_NONE || bridge->stop.grace_ns > 0);
+    for (uint32_t i = 0; imports && i < bridge->config.link_count; i++) {
+        if (bridge->ports[i].services.heard.size > 0) {
+            import_link(&import, i);
+        }
+    }
+    withdraw_others(&import);
+    for (const struct offer *offer = import.offers; offer != NULL; offer = offer->next) {
+        advertise(&import, offer);
+    }
+    map_destroy(&import.local_names);
+    map_destroy(&import.by_service);
+    map_destroy(&import.by_key);
+    return import.whole;
+}

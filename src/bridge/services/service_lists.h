@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * service_lists.h - asking MPREG servers for their service records with dns_list.
+ *
+ * A server's snapshot has no services, and it repeats them only every 60 to 90 s.
+ */
+#ifndef BRIDGE_SERVICES_SERVICE_LISTS_H
+#define BRIDGE_SERVICES_SERVICE_LISTS_H
+
+#include "bridge/bridge_state.h"
+
+/* Ask the node in the next service_lists_step(), if it is a connected server and some link has rules for services. */
+void service_lists_want(struct bridge *bridge, struct span node_id);
+
+/* Send the questions that are due. Returns when the next one is. */
+struct instant service_lists_step(struct bridge *bridge);
+
+/* false: the ticket is not one of these questions. */
+bool service_lists_answered(
+    struct bridge *bridge, uint64_t ticket, enum member_outcome outcome, struct span body);
+
+void service_lists_free(struct bridge *bridge);
+
+#endif

@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* service_record.c - see service_record.h. */
+#include "bridge/services/service_record.h"
+
+#include "core/json/json_skip.h"
+#include "policy/pattern.h"
+
+#define DNS_NAME_MAX 253u
+
+static const struct {
+    const char *name;
+    const char *text;
+} results[SERVICE_RESULT_COUNT] = {
+    [SERVICE_PASSED] = { "passed", "passed" },
+    [SERVICE_DENIED] = { "denied", "the policy denies the service" },
+    [SERVICE_LOCAL_NAME] = { "local_name",
+        "a local service has the same short name; rename it, or set merge in the rule" },
+    [SERVICE_OTHER_PARTNER] = { "other_partner",
+        "another partner's service has this name; rename it, or set merge in the rule" },
+    [SERVICE_INVALID] = { "invalid", "the record is not valid for DNS" },
+    [SERVICE_NO_ROOM] = { "no_room", "too many records, or the bridge has reached memory_max" },
+};
+
+const char *
+service_result_name(uint32_t result)
+{
+    return results[result].name;
+}
+
+const char *
+service_result_text(enum service_result result)
+{
+    return results[result].text;
+}
+
+/* The texts with `separator` between them. .data NULL: no memory. */
+static struct span
+join(struct arena *arena, const struct text_list *texts, struct span separator)
+{
+    size_t size = text_list_text_size(texts) + texts->count * separator.size;
+    uint8_t *start = arena_take_raw(arena, size);
+    if (start == NULL) {
+        return SPAN_NONE;
+    }
+    struct packer packer = pack_into(start, size);
+    for (uint32_t i = 0; i < texts->count; i++) {
+        (void)pack_text(&packer, i > 0 ? separator : SPAN_NONE);
+        (void)pack_text(&packer, texts->items[i]);
+    }
+    return span_from(start, (size_t)(packer.at - start));
+}
+
+static bool
+is_dns_name(struct span text)
+{
+    return text.size > 0 && text.size <= DNS_NAME_MAX && pattern_is_plain(text);
+}
+
+static bool
+is_valid(const struct service_record *record)
+{
+    const uint8_t *metadata_end = record->metadata.data + record->metadata.size;
+    const int64_t numbers[] = { record->key.port, record->priority, record->weight };
+    bool valid = record->key.name.size > 0 && is_dns_name(record->service) &&
+                 pattern_is_plain(record->key.protocol) &&
+                 json_skip(record->metadata.data, metadata_end) == metadata_end;
+    for (size_t i = 0; i < COUNT_OF(numbers); i++) {
+        valid = valid && numbers[i] >= 0 && numbers[i] <= UINT16_MAX;
+    }
+    for (uint32_t i = 0; i < record->targets.count; i++) {
+        valid = valid && is_dns_name(record->targets.items[i]);
+    }
+    return valid;
+}
+
+struct service_record *
+service_read(const struct json_doc *doc, uint32_t object, struct arena *arena)
+{
+    struct service_record *record = arena_take(arena, sizeof(*record));
+    if (record == NULL) {
+        return NULL;
+    }
+    struct text_list tags = { .count = 0 };
+    struct message_fault fault;
+    const struct message_reader reader = { doc, arena, &fault };
+    const struct field fields[] = {
+        { FIELD_TEXT("name", &record->key.name) },
+        { FIELD_TEXT("namespace", &record->key.namespace) },
+        { FIELD_TEXT("protocol", &record->key.protocol) },
+        { FIELD_INTEGER("port", &record->key.port) },
+        { FIELD_TEXTS("targets", &record->targets, CLUSTER_LIST_COUNT_MAX) },
+        { FIELD_TEXT("scope", &record->scope) },
+        { FIELD_TEXTS("tags", &tags, CLUSTER_LIST_COUNT_MAX) },
+        { FIELD_TEXTS("capabilities", &record->capabilities, CLUSTER_LIST_COUNT_MAX) },
+        { FIELD_RAW_OBJECT("metadata", &record->metadata) },
+        { FIELD_INTEGER("priority", &record->priority) },
+        { FIELD_INTEGER("weight", &record->weight) },
+    };
+    record->key.kind = ITEM_SERVICE;
+    record->metadata = SPAN("{}");
+    enum message_result result = message_read(&reader, object, "service", fields, COUNT_OF(fields));
+    const struct span parts[] = { record->key.name, record->key.namespace };
+    record->service =
+        join(arena, &(struct text_list){ parts, parts[1].size > 0 ? 2 : 1 }, SPAN("."));
+    struct span *kept = arena_take(arena, tags.count * sizeof(*kept));
+    if (result == MESSAGE_NO_MEMORY || record->service.data == NULL || kept == NULL) {
+        return NULL;
+    }
+    record->tags.items = kept;
+    for (uint32_t i = 0; i < tags.count; i++) {
+        record->is_import =
+            record->is_import || span_starts_with(tags.items[i], SPAN(ADVERTISEMENT_TAG_ORIGIN));
+        if (!span_starts_with(tags.items[i], SPAN(ADVERTISEMENT_TAG_RESERVED))) {
+            kept[record->tags.count++] = tags.items[i];
+        }
+    }
+    record->scope = function_is_scope(record->scope) ? record->scope : SPAN("zone");
+    record->is_valid = result == MESSAGE_OK && is_valid(record);
+    return record;
+}
+
+enum service_result
+service_judge(struct bridge *bridge, struct service_crossing *crossing, struct arena *arena)
+{
+    const struct advertisement named = { .identity.name = crossing->record->service };
+    struct policy_verdict verdict;
+    enum policy_evaluation evaluation =
+        policy_evaluate(policy_section(rib_policy(bridge->rib, crossing->link), POLICY_SERVICES),
+            crossing->direction, &named, bridge->now.wall, arena, &verdict);
+    struct service_record *out = &crossing->out;
+    *out = *crossing->record;
+    out->service = verdict.action == POLICY_ACCEPT ? verdict.out.identity.name : SPAN_NONE;
+    crossing->rule_id = verdict.rule_id;
+    crossing->merge = verdict.merge;
+    if (verdict.action != POLICY_ACCEPT) {
+        return evaluation == POLICY_OUT_OF_MEMORY ? SERVICE_NO_ROOM : SERVICE_DENIED;
+    }
+    /* As in DNS, the first label is the short name, however the partner has divided the name. */
+    size_t dot = span_find(out->service, '.');
+    out->key.name = span_part(out->service, 0, dot);
+    out->key.namespace = span_after(out->service, dot + (dot < out->service.size));
+    return out->is_valid && is_valid(out) ? SERVICE_PASSED : SERVICE_INVALID;
+}
+
+void
+service_write(struct json_writer *writer, const struct service_record *record, struct span origin)
+{
+    json_begin_object(writer);
+    message_write_text(writer, "name", record->key.name);
+    message_write_text(writer, "namespace", record->key.namespace);
+    message_write_text(writer, "protocol", record->key.protocol);
+    message_write_i64(writer, "port", record->key.port);
+    message_write_list(writer, "targets", &record->targets);
+    message_write_text(writer, "scope", record->scope);
+    json_write_key(writer, "tags");
+    json_begin_array(writer);
+    for (uint32_t i = 0; i < record->tags.count; i++) {
+        json_write_string(writer, record->tags.items[i]);
+    }
+    if (origin.size > 0) {
+        message_write_joined(writer, (struct span[]){ SPAN(ADVERTISEMENT_TAG_ORIGIN), origin }, 2);
+    }
+    json_end_array(writer);
+    message_write_list(writer, "capabilities", &record->capabilities);
+    message_write_raw(writer, "metadata", record->metadata);
+    message_write_i64(writer, "priority", record->priority);
+    message_write_i64(writer, "weight", record->weight);
+    json_end_object(writer);
+}
+
+void
+service_note(
+    struct bridge *bridge, const struct service_crossing *crossing, enum service_result result)
+{
+    struct service_side *side = &bridge->ports[crossing->link].services.sides[crossing->direction];
+    struct arena *arena = &bridge->services.entries;
+    const struct service_record *record = crossing->record;
+    struct service_entry *entry =
+        ++side->counts[result] > SERVICES_MAX ? NULL : arena_take(arena, sizeof(*entry));
+    if (entry != NULL) {
+        *entry = (struct service_entry){
+            .service = arena_copy(arena, record->service),
+            .as = arena_copy(arena, crossing->out.service),
+            .protocol = arena_copy(arena, record->key.protocol),
+            .port = record->key.port,
+            .targets = join(arena, &record->targets, SPAN(" ")),
+            .rule_id = arena_copy(arena, crossing->rule_id),
+            .result = result,
+        };
+        *side->end = entry;
+        side->end = &entry->next;
+    }
+}

@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* services.c - see services.h. */
+#include "bridge/services/services.h"
+
+#include "base/minmax.h"
+#include "bridge/services/service_import.h"
+#include "bridge/services/service_lists.h"
+
+/* Tables are made at most so often, however often a record or a partner changes. */
+#define PAUSE_NS (200 * MS_NS)
+/* Rules may begin or cease to be valid, and the clock may be set. */
+#define REVIEW_NS (10 * SEC_NS)
+
+static void
+forget_entries(struct link_services *services)
+{
+    for (size_t i = 0; i < COUNT_OF(services->sides); i++) {
+        services->sides[i] = (struct service_side){ .end = &services->sides[i].entries };
+    }
+}
+
+void
+services_init_bridge(struct bridge *bridge)
+{
+    bridge->services.needs_review = true;
+    bridge->services.due = INSTANT_NEVER;
+    arena_init(&bridge->services.entries, &bridge->mem);
+    list_init(&bridge->services.asks);
+}
+
+void
+services_destroy_bridge(struct bridge *bridge)
+{
+    service_lists_free(bridge);
+    arena_destroy(&bridge->services.entries);
+}
+
+void
+services_init_link(struct bridge *bridge, uint32_t link)
+{
+    struct link_services *services = &bridge->ports[link].services;
+    forget_entries(services);
+    buf_init(&services->heard, &bridge->mem, LINK_SERVICES_SIZE_MAX);
+    services->heard_until = INSTANT_NEVER;
+}
+
+void
+services_destroy_link(struct bridge *bridge, uint32_t link)
+{
+    buf_destroy(&bridge->ports[link].services.heard);
+}
+
+const struct service_side *
+bridge_link_services(const struct bridge *bridge, uint32_t link, enum policy_direction direction)
+{
+    return &bridge->ports[link].services.sides[direction];
+}
+
+/* ---- Changes ---- */
+
+void
+services_reset_link(struct bridge *bridge, uint32_t link)
+{
+    struct link_port *port = &bridge->ports[link];
+    struct instant until =
+        port->wish == LINK_WISH_ON ? port->session.restart_until : bridge->now.mono;
+    port->services.heard_until = instant_earlier(port->services.heard_until, until);
+    port->services.told_digest = 0;
+    if (bridge->services.has_rules || port->services.heard.size > 0) {
+        bridge->services.due.ns = 0;
+    }
+}
+
+void
+services_hear(struct bridge *bridge, uint32_t link, struct span records)
+{
+    struct link_services *services = &bridge->ports[link].services;
+    buf_reset(&services->heard);
+    buf_add(&services->heard, records);
+    services->heard_until = INSTANT_NEVER;
+    bridge->services.due.ns = 0;
+    if (services->heard.overflowed) {
+        LOG_WARN(bridge->log, "services.dropped",
+            LOG_SPAN("link", bridge->links[link].session.name),
+            LOG_TEXT("reason", "the bridge has reached memory_max"));
+    }
+}
+
+void
+services_notice_item(struct bridge *bridge, enum item_change change, const struct item *item)
+{
+    if (bridge->services.has_rules && change != ITEM_REFRESHED &&
+        !span_equal(item->is.key.node_id, bridge->config.member.url)) {
+        bridge->services.due.ns = 0;
+    }
+}
+
+static const struct policy *
+section_of(const struct bridge *bridge, uint32_t link)
+{
+    return policy_section(rib_policy(bridge->rib, link), POLICY_SERVICES);
+}
+
+static void
+review(struct bridge *bridge)
+{
+    struct bridge_services *services = &bridge->services;
+    bool had_rules = services->has_rules;
+    bool has_records = false;
+    services->needs_review = false;
+    services->has_rules = false;
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        services->has_rules = services->has_rules || section_of(bridge, i) != NULL;
+        has_records = has_records || bridge->ports[i].services.heard.size > 0;
+    }
+    /* A block must not wait for the pause. */
+    if (had_rules || services->has_rules || has_records) {
+        services->due.ns = 0;
+        services->made_at.ns = 0;
+    }
+    size_t cursor = 0;
+    struct member_node node;
+    services->knows_cluster = services->knows_cluster && (had_rules || !services->has_rules);
+    while (!had_rules && services->has_rules &&
+           member_next_node(bridge->member, &cursor, bridge->now, &node)) {
+        service_lists_want(bridge, node.url);
+    }
+}
+
+/* ---- Making the tables ---- */
+
+/* The records that our cluster provides itself. false: no memory. */
+static bool
+read_locals(struct bridge *bridge, struct arena *arena, struct service_record **end)
+{
+    const struct item *item = NULL;
+    while (bridge->services.has_rules &&
+           (item = items_next(member_items(bridge->member), ITEM_SERVICE, item)) != NULL) {
+        struct json_doc doc;
+        bool scanned = json_scan(item->is.json, NULL, 0, &bridge->tape, &doc, NULL) == JSON_OK;
+        struct service_record *record = scanned ? service_read(&doc, 0, arena) : NULL;
+        if (record == NULL) {
+            return false;
+        }
+        if (!record->is_import &&
+            span_equal(item->is.cluster_id, bridge->config.member.cluster_id)) {
+            *end = record;
+            end = &record->next;
+        }
+    }
+    return true;
+}
+
+/* Write the records that pass as a JSON array. */
+static void
+write_exports(
+    struct bridge *bridge, uint32_t link, const struct service_record *record, struct buf *table)
+{
+    const uint64_t *counts = bridge->ports[link].services.sides[POLICY_EXPORT].counts;
+    struct json_writer writer = json_write_into(table);
+    struct arena arena;
+    arena_init(&arena, &bridge->mem);
+    json_begin_array(&writer);
+    for (; record != NULL && section_of(bridge, link) != NULL; record = record->next) {
+        struct service_crossing crossing = {
+            .link = link, .direction = POLICY_EXPORT, .record = record
+        };
+        enum service_result result = service_judge(bridge, &crossing, &arena);
+        /* An item is about as large as its record. */
+        if (result == SERVICE_PASSED &&
+            (counts[SERVICE_PASSED] == SERVICES_MAX ||
+                table->size + 2 * ITEM_SIZE_MAX > LINK_SERVICES_SIZE_MAX)) {
+            result = SERVICE_NO_ROOM;
+        }
+        if (result == SERVICE_PASSED) {
+            service_write(&writer, &crossing.out, SPAN_NONE);
+        }
+        service_note(bridge, &crossing, result);
+    }
+    json_end_array(&writer);
+    arena_destroy(&arena);
+}
+
+/* false: it has to wait for memory, or for the link. */
+static bool
+export_to(struct bridge *bridge, uint32_t link, const struct service_record *locals)
+{
+    struct link_port *port = &bridge->ports[link];
+    struct buf table;
+    buf_init(&table, &bridge->mem, LINK_SERVICES_SIZE_MAX);
+    write_exports(bridge, link, locals, &table);
+    uint64_t digest = hash_bytes(&bridge->hash_key, buf_span(&table)) | 1;
+    bool is_told = !link_session_has_topics(&port->session) ||
+                   digest == port->services.told_digest ||
+                   (section_of(bridge, link) == NULL && port->services.told_digest == 0);
+    if (!is_told && !table.overflowed) {
+        buf_reset(&bridge->out);
+        link_encode_services(&bridge->out, buf_span(&table));
+        is_told = bridge_send_table(bridge, link);
+        port->services.told_digest = is_told ? digest : port->services.told_digest;
+    }
+    buf_destroy(&table);
+    return is_told;
+}
+
+/* Returns when they have to be made again, if nothing changes. */
+static struct instant
+make_tables(struct bridge *bridge)
+{
+    struct now now = bridge->now;
+    struct instant due = INSTANT_NEVER;
+    struct service_record *locals = NULL;
+    struct arena arena;
+    arena_init(&arena, &bridge->mem);
+    arena_destroy(&bridge->services.entries);
+    bool has_locals = read_locals(bridge, &arena, &locals);
+    bool is_done = has_locals;
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        struct link_services *services = &bridge->ports[i].services;
+        forget_entries(services);
+        if (instant_reached(services->heard_until, now.mono)) {
+            buf_destroy(&services->heard);
+            services_init_link(bridge, i);
+        }
+        due = instant_earlier(due, services->heard_until);
+        struct wall change = section_of(bridge, i) == NULL
+                                 ? POLICY_VALID_FOR_EVER
+                                 : policy_period(section_of(bridge, i), now.wall).until;
+        if (change.ns != POLICY_VALID_FOR_EVER.ns) {
+            due = instant_earlier(
+                due, instant_after(now.mono, min_u64(wall_between(now.wall, change), REVIEW_NS)));
+        }
+        is_done = has_locals && export_to(bridge, i, locals) && is_done;
+    }
+    is_done = has_locals && service_import_all(bridge, locals, &arena) && is_done;
+    arena_destroy(&arena);
+    return is_done ? due : instant_earlier(due, instant_after(now.mono, SEC_NS));
+}
+
+void
+services_step(struct bridge *bridge)
+{
+    struct bridge_services *services = &bridge->services;
+    struct instant now = bridge->now.mono;
+    if (services->needs_review) {
+        review(bridge);
+    }
+    if (!instant_reached(services_deadline(bridge), now)) {
+        return;
+    }
+    struct instant due = service_lists_step(bridge);
+    /* A table that is sent sooner would take records from the partner. */
+    bool has_joined =
+        (member_ready(bridge->member) && instant_between(bridge->learnt_at, now) >= PAUSE_NS) ||
+        instant_between(bridge->started_at, now) > BRIDGE_STARTUP_NS;
+    services->knows_cluster = services->knows_cluster || !services->has_rules ||
+                              (has_joined && list_empty(&services->asks));
+    services->made_at = now;
+    services->due = instant_earlier(due, services->knows_cluster ? make_tables(bridge) : now);
+}
+
+struct instant
+services_deadline(const struct bridge *bridge)
+{
+    const struct bridge_services *services = &bridge->services;
+    uint64_t pause_ends = services->made_at.ns == 0 ? 0 : services->made_at.ns + PAUSE_NS;
+    return bridge->left ? INSTANT_NEVER : (struct instant){ max_u64(services->due.ns, pause_ends) };
+}

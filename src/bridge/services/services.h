@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * services.h - service records across links (docs/topics.md). Only the record crosses, not the traffic.
+ *
+ * Tables are small and rarely change, so each change makes all of them anew: the SERVICES of each link from our cluster's
+ * records, and our advertisements from those of all links.
+ *
+ *   services.c  when that happens, and the export    service_import.c  the import
+ *   service_lists.c  asking MPREG servers for their records    service_record.c  one record
+ */
+#ifndef BRIDGE_SERVICES_SERVICES_H
+#define BRIDGE_SERVICES_SERVICES_H
+
+#include "core/member/member.h"
+#include "policy/policy.h"
+
+enum service_result {
+    SERVICE_PASSED = 0,
+    SERVICE_DENIED,
+    SERVICE_LOCAL_NAME,    /* import: a service of our cluster has the same short name */
+    SERVICE_OTHER_PARTNER, /* import: another federation's service has the same name */
+    SERVICE_INVALID,
+    SERVICE_NO_ROOM,
+};
+#define SERVICE_RESULT_COUNT (SERVICE_NO_ROOM + 1)
+
+/* One record on one link. */
+struct service_entry {
+    struct service_entry *next;
+    struct span service; /* name.namespace, before our rules rename it */
+    struct span as;      /* after that; empty if it is denied */
+    struct span protocol;
+    int64_t port;
+    struct span targets; /* separated by spaces */
+    struct span rule_id;
+    enum service_result result;
+};
+
+/* One direction of one link. */
+struct service_side {
+    struct service_entry *entries; /* those that pass, and at most SERVICES_MAX others */
+    struct service_entry **end;
+    uint64_t counts[SERVICE_RESULT_COUNT]; /* now */
+};
+
+struct link_services {
+    struct service_side sides[2]; /* by enum policy_direction */
+    struct buf heard;             /* the records of the partner's last SERVICES */
+    struct instant heard_until;   /* after the end of their session; else INSTANT_NEVER */
+    uint64_t told_digest;         /* of our last SERVICES in this session; 0: none */
+};
+
+struct bridge_services {
+    bool needs_review;
+    bool has_rules;     /* some link has */
+    bool knows_cluster; /* servers have been asked for their records */
+    struct instant due; /* of services_step(); 0: a table has changed */
+    struct instant made_at;
+    struct arena entries;
+    struct list asks; /* of service_lists.c */
+    uint64_t asked;
+};
+
+struct bridge;
+
+/* For operators; borrowed until the next step. */
+const struct service_side *bridge_link_services(
+    const struct bridge *bridge, uint32_t link, enum policy_direction direction);
+const char *service_result_name(uint32_t result);
+const char *service_result_text(enum service_result result);
+
+/* ---- For the engine ---- */
+
+void services_init_bridge(struct bridge *bridge);
+void services_destroy_bridge(struct bridge *bridge);
+void services_init_link(struct bridge *bridge, uint32_t link);
+void services_destroy_link(struct bridge *bridge, uint32_t link);
+
+/* A session of the link has begun or ended. The records of a partner that has announced a restart stay for that time. */
+void services_reset_link(struct bridge *bridge, uint32_t link);
+void services_hear(struct bridge *bridge, uint32_t link, struct span records);
+
+/* An ITEM_SERVICE of the cluster's catalog has changed. */
+void services_notice_item(struct bridge *bridge, enum item_change change, const struct item *item);
+
+/* A policy has changed, or the bridge stops: the next step makes the tables, without a pause. */
+static inline void
+services_review(struct bridge_services *services)
+{
+    services->needs_review = true;
+}
+
+/* Once a step, after policies and links have changed. */
+void services_step(struct bridge *bridge);
+struct instant services_deadline(const struct bridge *bridge);
+
+#endif

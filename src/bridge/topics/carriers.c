@@ -1,0 +1,353 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* carriers.c - see carriers.h. */
+#include "bridge/topics/carriers.h"
+
+#include "bridge/topics/interest.h"
+
+#define CLAIM_ID    "carrier/"
+#define TAG_ABLE    ADVERTISEMENT_TAG_RESERVED "able"
+#define TAG_CARRIES ADVERTISEMENT_TAG_RESERVED "carries"
+
+/* A bridge that has become able waits so long, so that siblings which became able with it have heard of each other. */
+#define START_DELAY_NS (100 * MS_NS)
+
+/* An interrupted link, or a carrier that we have lost sight of, has so long to return. A change of carrier loses messages. */
+#define GRACE_NS SEC_NS
+/* After an outage of all ways, the carrier's link is probably about to resume, with what has waited for it. */
+#define COMMON_OUTAGE_GRACE_NS (5 * SEC_NS)
+
+/* Elections are held each second. A bridge that has missed them for so long was stopped, and may have been replaced. */
+#define STALL_NS (3 * SEC_NS)
+
+struct claim {
+    struct list in_carrier;
+    const struct item *item;
+    bool able;
+    bool carries;
+    uint64_t instance; /* a hash; a claim outlives the process that made it */
+    struct instant absent_since;
+};
+
+/* What the siblings say. */
+struct survey {
+    struct span carrier; /* the lowest URL, or empty */
+    struct span able;    /* likewise */
+};
+
+/* ---- Carriers and claims ---- */
+
+static bool
+has_federation(const void *carrier, const void *federation)
+{
+    return span_equal(
+        ((const struct carrier *)carrier)->federation, *(const struct span *)federation);
+}
+
+void
+carriers_init(struct bridge *bridge)
+{
+    list_init(&bridge->topics.carriers);
+    map_init(&bridge->topics.carriers_by_federation, &bridge->mem, has_federation);
+}
+
+static void
+free_claim(struct bridge *bridge, struct claim *claim)
+{
+    list_remove(&claim->in_carrier);
+    mem_give(&bridge->mem, claim, sizeof(*claim));
+}
+
+static void
+free_carrier(struct bridge *bridge, struct carrier *carrier)
+{
+    LIST_EACH (at, &carrier->claims) {
+        free_claim(bridge, CONTAINER_OF(at, struct claim, in_carrier));
+    }
+    map_remove(&bridge->topics.carriers_by_federation,
+        hash_bytes(&bridge->hash_key, carrier->federation), &carrier->federation);
+    list_remove(&carrier->in_all);
+    mem_give(&bridge->mem, carrier, sizeof(*carrier) + carrier->federation.size);
+}
+
+void
+carriers_destroy(struct bridge *bridge)
+{
+    LIST_EACH (at, &bridge->topics.carriers) {
+        free_carrier(bridge, CONTAINER_OF(at, struct carrier, in_all));
+    }
+    map_destroy(&bridge->topics.carriers_by_federation);
+}
+
+/* An election frees a carrier without links and claims. NULL: no memory. */
+static struct carrier *
+ensure_carrier(struct bridge *bridge, struct span federation)
+{
+    uint64_t hash = hash_bytes(&bridge->hash_key, federation);
+    struct carrier *carrier = map_find(&bridge->topics.carriers_by_federation, hash, &federation);
+    if (carrier != NULL) {
+        return carrier;
+    }
+    carrier = mem_take(&bridge->mem, sizeof(*carrier) + federation.size);
+    if (carrier == NULL) {
+        return NULL;
+    }
+    struct packer packer = pack_into(carrier + 1, federation.size);
+    carrier->federation = pack_text(&packer, federation);
+    carrier->link = TOPICS_NO_LINK;
+    carrier->candidate = TOPICS_NO_LINK;
+    carrier->able_since = INSTANT_NEVER;
+    list_init(&carrier->claims);
+    list_push(&bridge->topics.carriers, &carrier->in_all);
+    if (!map_insert(&bridge->topics.carriers_by_federation, hash, carrier)) {
+        free_carrier(bridge, carrier);
+        return NULL;
+    }
+    return carrier;
+}
+
+bool
+carriers_assign(struct bridge *bridge, uint32_t link, bool imports)
+{
+    struct link_topics *topics = &bridge->ports[link].topics;
+    struct carrier *carrier =
+        imports ? ensure_carrier(bridge, bridge->link_federations[link]) : NULL;
+    if (topics->carrier != NULL && topics->carrier != carrier && topics->carrier->link == link) {
+        topics->carrier->link = TOPICS_NO_LINK;
+    }
+    topics->carrier = carrier;
+    return carrier != NULL || !imports;
+}
+
+void
+carriers_notice(
+    struct bridge *bridge, enum item_change change, const struct item *item, struct span what)
+{
+    struct carrier *carrier = span_starts_with(what, SPAN(CLAIM_ID))
+                                  ? ensure_carrier(bridge, span_after(what, SPAN(CLAIM_ID).size))
+                                  : NULL;
+    if (carrier == NULL) {
+        return;
+    }
+    LIST_EACH (at, &carrier->claims) {
+        struct claim *claim = CONTAINER_OF(at, struct claim, in_carrier);
+        if (claim->item == item && change == ITEM_REFRESHED) {
+            return;
+        }
+        if (claim->item == item) {
+            free_claim(bridge, claim);
+        }
+    }
+    carrier->sibling = SPAN_NONE;
+    topics_wake(&bridge->topics);
+    struct message_scratch scratch = { .tape = &bridge->tape, .arena = &bridge->arena };
+    struct text_list tags;
+    /* Without memory, the next refresh is another attempt. */
+    bool is_claim =
+        change != ITEM_GOES && item_read_list(&item->is, "tags", &scratch, &tags) && tags.count > 0;
+    struct claim *claim = is_claim ? mem_take(&bridge->mem, sizeof(*claim)) : NULL;
+    if (claim == NULL) {
+        return;
+    }
+    *claim = (struct claim){ .item = item, .absent_since = INSTANT_NEVER };
+    for (uint32_t i = 0; i < tags.count; i++) {
+        claim->able = claim->able || span_is(tags.items[i], TAG_ABLE);
+        claim->carries = claim->carries || span_is(tags.items[i], TAG_CARRIES);
+        if (!span_starts_with(tags.items[i], SPAN(ADVERTISEMENT_TAG_RESERVED))) {
+            claim->instance = hash_bytes(&bridge->hash_key, tags.items[i]);
+        }
+    }
+    list_push(&carrier->claims, &claim->in_carrier);
+}
+
+static bool
+advertise(struct bridge *bridge, struct carrier *carrier)
+{
+    struct span id = interest_own_id(bridge, SPAN(CLAIM_ID), carrier->federation);
+    struct span tags[3] = { bridge->config.member.instance_id };
+    uint32_t count = 1;
+    if (carrier->able_since.ns != INSTANT_NEVER.ns) {
+        tags[count++] = SPAN(TAG_ABLE);
+    }
+    if (carrier->link != TOPICS_NO_LINK) {
+        tags[count++] = SPAN(TAG_CARRIES);
+    }
+    if (!carrier->has_links) {
+        interest_withdraw(bridge, id, &carrier->told_digest);
+        return true;
+    }
+    return interest_advertise(bridge, id, &(struct text_list){ .count = 0 },
+        &(struct text_list){ tags, count }, &carrier->told_digest);
+}
+
+/* ---- The election ---- */
+
+static void
+keep_lower(struct span *lowest, struct span url)
+{
+    *lowest = lowest->size == 0 || span_compare(url, *lowest) < 0 ? url : *lowest;
+}
+
+static bool
+is_below_us(const struct bridge *bridge, struct span url)
+{
+    return url.size > 0 && span_compare(url, bridge->config.member.url) < 0;
+}
+
+static struct survey
+survey_siblings(struct bridge *bridge, const struct carrier *carrier, struct instant *due)
+{
+    struct survey survey = { .carrier = SPAN_NONE };
+    LIST_EACH (at, &carrier->claims) {
+        struct claim *claim = CONTAINER_OF(at, struct claim, in_carrier);
+        struct span url = claim->item->is.key.node_id;
+        bool is_present = member_connected(bridge->member, url) &&
+                          member_is_answering(bridge->member, url, bridge->now);
+        if (is_present && claim->instance != hash_bytes(&bridge->hash_key,
+                                                 member_instance_of(bridge->member, url))) {
+            continue;
+        }
+        claim->absent_since =
+            is_present ? INSTANT_NEVER : instant_earlier(claim->absent_since, bridge->now.mono);
+        struct instant counts_until =
+            is_present ? INSTANT_NEVER : instant_after(claim->absent_since, GRACE_NS);
+        if (claim->carries && !instant_reached(counts_until, bridge->now.mono)) {
+            keep_lower(&survey.carrier, url);
+            *due = instant_earlier(*due, counts_until);
+        }
+        if (claim->able && is_present) {
+            keep_lower(&survey.able, url);
+        }
+    }
+    return survey;
+}
+
+static bool
+can_carry(const struct bridge *bridge, uint32_t link)
+{
+    const struct link_port *port = &bridge->ports[link];
+    return port->works && port->wish == LINK_WISH_ON && port->topics.heard.exports &&
+           bridge->stop.phase == STOP_NONE;
+}
+
+static bool
+was_stalled(const struct bridge *bridge, const struct carrier *carrier)
+{
+    return instant_between(bridge->topics.reviewed_at, bridge->now.mono) > STALL_NS &&
+           !list_empty(&carrier->claims);
+}
+
+/* Whether a carrier whose link has a session gives way. */
+static bool
+gives_way(struct bridge *bridge, struct carrier *carrier, const struct survey *survey)
+{
+    const struct link_port *port = &bridge->ports[carrier->link];
+    if (can_carry(bridge, carrier->link)) {
+        carrier->handover_at = INSTANT_NEVER;
+        carrier->was_alone = false;
+        return is_below_us(bridge, survey->carrier);
+    }
+    if (survey->able.size == 0 && carrier->candidate == TOPICS_NO_LINK) {
+        carrier->handover_at = INSTANT_NEVER;
+        carrier->was_alone = true;
+        return survey->carrier.size > 0;
+    }
+    carrier->handover_at = instant_earlier(carrier->handover_at,
+        instant_after(bridge->now.mono, carrier->was_alone ? COMMON_OUTAGE_GRACE_NS : GRACE_NS));
+    bool may_return = port->session.state != LINK_DRAINING && port->topics.heard.exports &&
+                      bridge->stop.phase == STOP_NONE;
+    return !may_return || survey->carrier.size > 0 ||
+           instant_reached(carrier->handover_at, bridge->now.mono);
+}
+
+static void
+change_link(struct bridge *bridge, struct carrier *carrier, uint32_t link)
+{
+    bool begins = link != TOPICS_NO_LINK;
+    LOG_INFO(bridge->log, begins ? "topics.carrying" : "topics.not_carrying",
+        LOG_SPAN("federation", carrier->federation),
+        LOG_SPAN("link", bridge->links[begins ? link : carrier->link].session.name));
+    if (begins) {
+        bridge->ports[link].topics.term++;
+    }
+    carrier->link = link;
+    carrier->handover_at = INSTANT_NEVER;
+    carrier->was_alone = false;
+}
+
+static void
+elect(struct bridge *bridge, struct carrier *carrier, bool has_joined, struct instant *due)
+{
+    const struct survey survey = survey_siblings(bridge, carrier, due);
+    bool stalled = was_stalled(bridge, carrier);
+    bool able = carrier->candidate != TOPICS_NO_LINK && has_joined && !stalled;
+    carrier->able_since =
+        able ? instant_earlier(carrier->able_since, bridge->now.mono) : INSTANT_NEVER;
+    carrier->sibling = survey.carrier;
+    uint32_t link = carrier->link;
+    if (link != TOPICS_NO_LINK) {
+        bool is_over = stalled || !has_joined || !bridge_port_has_session(&bridge->ports[link]);
+        if (is_over || gives_way(bridge, carrier, &survey)) {
+            /* What waits here would arrive after the next carrier's first publications. */
+            if (survey.able.size > 0 || survey.carrier.size > 0 || able) {
+                feeds_drop(bridge->member, &bridge->ports[link].topics.feed);
+            }
+            change_link(bridge, carrier, TOPICS_NO_LINK);
+        }
+        *due = instant_earlier(*due, carrier->handover_at);
+    }
+    *due = stalled ? bridge->now.mono : *due;
+    if (able && carrier->link == TOPICS_NO_LINK && survey.carrier.size == 0 &&
+        !is_below_us(bridge, survey.able)) {
+        struct instant starts_at = instant_after(carrier->able_since, START_DELAY_NS);
+        if (instant_reached(starts_at, bridge->now.mono)) {
+            change_link(bridge, carrier, carrier->candidate);
+        } else {
+            *due = instant_earlier(*due, starts_at);
+        }
+    }
+}
+
+struct instant
+carriers_elect(struct bridge *bridge, bool has_joined)
+{
+    struct instant due = INSTANT_NEVER;
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        struct carrier *carrier = bridge->ports[i].topics.carrier;
+        if (carrier == NULL) {
+            continue;
+        }
+        /* With several ways, all must notice a common outage at the same time. */
+        if (carrier->has_links || bridge->links[i].group != 0 || !list_empty(&carrier->claims)) {
+            link_session_watch(&bridge->ports[i].session, bridge->now.mono);
+            bridge_note_sent(bridge, i);
+        }
+        carrier->has_links = true;
+        if (carrier->candidate == TOPICS_NO_LINK && can_carry(bridge, i)) {
+            carrier->candidate = i;
+        }
+    }
+    LIST_EACH (at, &bridge->topics.carriers) {
+        struct carrier *carrier = CONTAINER_OF(at, struct carrier, in_all);
+        elect(bridge, carrier, has_joined, &due);
+        if (!advertise(bridge, carrier) && carrier->link != TOPICS_NO_LINK &&
+            !list_empty(&carrier->claims)) {
+            /* Siblings that do not hear of us would carry too. */
+            change_link(bridge, carrier, TOPICS_NO_LINK);
+        }
+        bool is_unused = !carrier->has_links && list_empty(&carrier->claims);
+        carrier->has_links = false;
+        carrier->candidate = TOPICS_NO_LINK;
+        if (is_unused) {
+            free_carrier(bridge, carrier);
+        }
+    }
+    return due;
+}
+
+bool
+carriers_take(const struct bridge *bridge, uint32_t link, uint64_t term)
+{
+    const struct link_topics *topics = &bridge->ports[link].topics;
+    return topics->carrier != NULL && topics->carrier->link == link && topics->term == term &&
+           !was_stalled(bridge, topics->carrier);
+}

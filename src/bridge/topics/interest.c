@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* interest.c - see interest.h. */
+#include "bridge/topics/interest.h"
+
+#define ID_PREFIX ADVERTISEMENT_TAG_RESERVED
+
+/* Distinct patterns. If they do not fit, the set is `#`: the rules still judge each publication. */
+struct pattern_set {
+    struct span items[LINK_INTEREST_COUNT_MAX];
+    struct text_list list;
+    size_t size;
+    bool is_all;
+};
+
+static void
+add_patterns(struct pattern_set *set, const struct text_list *patterns)
+{
+    set->list.items = set->items;
+    for (uint32_t i = 0; i < patterns->count && !set->is_all; i++) {
+        struct span pattern = patterns->items[i];
+        if (text_list_has(&set->list, pattern)) {
+            continue;
+        }
+        set->size += pattern.size;
+        set->is_all = set->list.count == COUNT_OF(set->items) || set->size > LINK_INTEREST_SIZE_MAX;
+        set->list.count = set->is_all ? 0 : set->list.count;
+        set->items[set->list.count++] = set->is_all ? SPAN("#") : pattern;
+    }
+}
+
+/* ---- Subscriptions of bridges ---- */
+
+struct span
+interest_own_id(struct bridge *bridge, struct span what, struct span federation)
+{
+    const struct span parts[] = { SPAN(ID_PREFIX), bridge->config.member.url, SPAN("/"), what,
+        federation };
+    buf_reset(&bridge->out);
+    for (size_t i = 0; i < COUNT_OF(parts); i++) {
+        buf_add(&bridge->out, parts[i]);
+    }
+    return bridge_composed(bridge);
+}
+
+bool
+interest_is_of_bridge(const struct item *item, struct span *what)
+{
+    const struct item_key *key = &item->is.key;
+    size_t prefix_size = SPAN(ID_PREFIX).size;
+    if (!span_starts_with(key->name, SPAN(ID_PREFIX)) ||
+        !span_starts_with(span_after(key->name, prefix_size), key->node_id) ||
+        key->name.size == prefix_size + key->node_id.size) {
+        return false;
+    }
+    *what = span_after(key->name, prefix_size + key->node_id.size + 1);
+    return true;
+}
+
+bool
+interest_advertise(struct bridge *bridge, struct span id, const struct text_list *patterns,
+    const struct text_list *tags, uint64_t *digest)
+{
+    buf_reset(&bridge->out);
+    subscribers_write_item(&bridge->out, id, patterns, tags);
+    struct span members = bridge_composed(bridge);
+    uint64_t fresh = hash_bytes(&bridge->hash_key, members) | 1;
+    if (id.size == 0 || members.size == 0 ||
+        (fresh != *digest &&
+            member_advertise(bridge->member, ITEM_TOPIC, members, 0, bridge->now) != ITEMS_OK)) {
+        return false;
+    }
+    *digest = fresh;
+    return true;
+}
+
+void
+interest_withdraw(struct bridge *bridge, struct span id, uint64_t *digest)
+{
+    if (*digest != 0) {
+        (void)member_unadvertise(
+            bridge->member, &(struct item_key){ .kind = ITEM_TOPIC, .name = id });
+        *digest = 0;
+    }
+}
+
+/* ---- Subscriptions of our cluster ---- */
+
+static void
+count_on_link(
+    struct bridge *bridge, uint32_t link, const struct subscription *subscription, bool comes)
+{
+    const struct topic_side *side = &bridge->ports[link].topics.sides[POLICY_IMPORT];
+    for (uint32_t i = 0; i < side->rule_count; i++) {
+        struct topic_rule *rule = &side->rules[i];
+        bool overlaps = false;
+        for (uint32_t k = 0; k < rule->resulting.count && !overlaps; k++) {
+            overlaps = subscription_overlaps(subscription, rule->resulting.items[k]);
+        }
+        if (!overlaps) {
+            continue;
+        }
+        rule->subscribers = comes ? rule->subscribers + 1 : rule->subscribers - 1;
+        if (rule->subscribers == (comes ? 1u : 0u)) {
+            topics_wake(&bridge->topics);
+        }
+    }
+}
+
+static void
+count_on_links(struct bridge *bridge, const struct item *item, bool comes)
+{
+    const struct subscription *subscription = subscribers_find(&bridge->topics.subscribers, item);
+    for (uint32_t i = 0; subscription != NULL && i < bridge->config.link_count; i++) {
+        count_on_link(bridge, i, subscription, comes);
+    }
+}
+
+void
+interest_count_subscribers(struct bridge *bridge, uint32_t link)
+{
+    LIST_EACH (at, &bridge->topics.subscribers.table.all) {
+        count_on_link(bridge, link, CONTAINER_OF(at, struct subscription, link), true);
+    }
+}
+
+void
+interest_notice(struct bridge *bridge, enum item_change change, const struct item *item)
+{
+    struct subscribers *subscribers = &bridge->topics.subscribers;
+    struct message_scratch scratch = { .tape = &bridge->tape, .arena = &bridge->arena };
+    change = interest_own_change(bridge, change, item);
+    if (!bridge->topics.follows_subscribers ||
+        (change == ITEM_REFRESHED && subscribers_find(subscribers, item) != NULL)) {
+        return;
+    }
+    count_on_links(bridge, item, false);
+    subscribers_notice(subscribers, change, item, &scratch, bridge->log);
+    count_on_links(bridge, item, true);
+}
+
+static void
+follow_subscribers(struct bridge *bridge)
+{
+    const struct item *item = NULL;
+    struct span what;
+    bridge->topics.follows_subscribers = true;
+    while ((item = items_next(member_items(bridge->member), ITEM_TOPIC, item)) != NULL) {
+        if (!interest_is_of_bridge(item, &what)) {
+            interest_notice(bridge, ITEM_COMES, item);
+        }
+    }
+}
+
+bool
+interest_subscribe(struct bridge *bridge)
+{
+    struct bridge_topics *topics = &bridge->topics;
+    struct pattern_set set = { .size = 0 };
+    char reply_pattern[sizeof(topics->reply_prefix) + 1] = { 0 };
+    size_t prefix_size = strlen(topics->reply_prefix);
+    memcpy(reply_pattern, topics->reply_prefix, prefix_size);
+    reply_pattern[prefix_size] = '*';
+    const struct span replies = span_from_text(reply_pattern);
+    for (uint32_t link = 0; link < bridge->config.link_count; link++) {
+        const struct topic_side *sides = bridge->ports[link].topics.sides;
+        for (uint32_t i = 0; i < sides[POLICY_EXPORT].rule_count; i++) {
+            add_patterns(&set, &sides[POLICY_EXPORT].rules[i].matched);
+        }
+        add_patterns(&set, &(struct text_list){ &replies, sides[POLICY_IMPORT].accepts ? 1 : 0 });
+    }
+    if (set.list.count == 0 && topics->subscription_digest == 0) {
+        return true;
+    }
+    if (!topics->follows_subscribers) {
+        follow_subscribers(bridge);
+    }
+    struct span id = interest_own_id(bridge, SPAN("exports"), SPAN_NONE);
+    if (set.list.count == 0) {
+        interest_withdraw(bridge, id, &topics->subscription_digest);
+        return true;
+    }
+    return interest_advertise(
+        bridge, id, &set.list, &(struct text_list){ .count = 0 }, &topics->subscription_digest);
+}
+
+/* ---- On the links ---- */
+
+bool
+interest_tell(struct bridge *bridge, uint32_t link, bool has_joined)
+{
+    struct link_port *port = &bridge->ports[link];
+    struct link_topics *topics = &port->topics;
+    const struct topic_side *imports = &topics->sides[POLICY_IMPORT];
+    struct link_interest interest = {
+        .term = topics->carrier != NULL && topics->carrier->link == link ? topics->term : 0,
+        .exports = topics->sides[POLICY_EXPORT].accepts && has_joined,
+        .imports = imports->accepts,
+    };
+    if (!link_session_is_greeted(&port->session) || !link_session_has_topics(&port->session) ||
+        (!interest.exports && !interest.imports && topics->told_digest == 0)) {
+        return true;
+    }
+    struct pattern_set set = { .size = 0 };
+    for (uint32_t i = 0; interest.term != 0 && i < imports->rule_count; i++) {
+        if (imports->rules[i].subscribers > 0) {
+            add_patterns(&set, &imports->rules[i].matched);
+        }
+    }
+    interest.patterns = set.list;
+    buf_reset(&bridge->out);
+    link_encode_interest(&bridge->out, &interest);
+    uint64_t digest = hash_bytes(&bridge->hash_key, buf_span(&bridge->out)) | 1;
+    if (digest != topics->told_digest && bridge_send_table(bridge, link)) {
+        topics->told_digest = digest;
+    }
+    return digest == topics->told_digest;
+}
+
+void
+interest_hear(struct bridge *bridge, uint32_t link, const struct link_interest *interest)
+{
+    static const struct link_interest none = { .term = 0 };
+    static const struct span everything = { (const uint8_t *)"#", 1 };
+    struct link_topics *topics = &bridge->ports[link].topics;
+    const struct link_interest *fresh = interest == NULL ? &none : interest;
+    topics->told_digest = interest == NULL ? 0 : topics->told_digest;
+    if (fresh->term != topics->heard.term) {
+        link_session_limit_publications(&bridge->ports[link].session, bridge->now.mono);
+    }
+    if (interest == NULL || fresh->exports != topics->heard.exports) {
+        topics_wake(&bridge->topics);
+    }
+    arena_destroy(&topics->heard_memory);
+    topics->heard = *fresh;
+    size_t size = text_list_size(&fresh->patterns);
+    void *memory = size == 0 ? NULL : arena_take(&topics->heard_memory, size);
+    if (memory == NULL) {
+        /* Without memory the partner gets more than it has asked for, and drops it. */
+        topics->heard.patterns = (struct text_list){ &everything, size == 0 ? 0 : 1 };
+        return;
+    }
+    struct packer packer = pack_into(memory, size);
+    topics->heard.patterns =
+        text_list_pack(&packer, pack_spans(&packer, fresh->patterns.count), &fresh->patterns);
+}
+
+bool
+interest_wants(const struct link_topics *topics, struct span topic)
+{
+    const struct text_list *patterns = &topics->heard.patterns;
+    bool wants = false;
+    for (uint32_t i = 0; i < patterns->count && !wants; i++) {
+        wants = pubsub_topic_matches(patterns->items[i], topic, false);
+    }
+    return wants;
+}

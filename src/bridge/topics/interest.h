@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * interest.h - who wants which publications.
+ *
+ * A server remembers for 30 s where a topic goes, also "nowhere". So the bridge always subscribes to all that its export rules
+ * could accept, and a far subscriber waits only for the link. The importing bridge asks for the patterns of those import rules
+ * whose topics have a subscriber, so no subscriber's pattern leaves the cluster.
+ */
+#ifndef BRIDGE_TOPICS_INTEREST_H
+#define BRIDGE_TOPICS_INTEREST_H
+
+#include "bridge/bridge_state.h"
+
+/* The id of a subscription of this bridge: "mpreg-bridge:URL/WHAT". It lives for the step; empty: no memory. */
+struct span interest_own_id(struct bridge *bridge, struct span what, struct span federation);
+
+/* Whether a bridge made the subscription for itself. *what is the rest of its id. */
+bool interest_is_of_bridge(const struct item *item, struct span *what);
+
+/* A bridge may know nodes of other clusters as direct peers. Their subscriptions count as gone. */
+static inline enum item_change
+interest_own_change(const struct bridge *bridge, enum item_change change, const struct item *item)
+{
+    return span_equal(item->is.cluster_id, bridge->config.member.cluster_id) ? change : ITEM_GOES;
+}
+
+/* Advertise a subscription of this bridge, unless *digest shows that it is unchanged. false: no memory. */
+MUST_CHECK bool interest_advertise(struct bridge *bridge, struct span id,
+    const struct text_list *patterns, const struct text_list *tags, uint64_t *digest);
+/* Withdraw it, if *digest shows that it exists. */
+void interest_withdraw(struct bridge *bridge, struct span id, uint64_t *digest);
+
+/* Policies have changed: renew our subscription, and begin to follow the cluster's if a link needs them. false: no memory. */
+MUST_CHECK bool interest_subscribe(struct bridge *bridge);
+
+/* The link has new rules. */
+void interest_count_subscribers(struct bridge *bridge, uint32_t link);
+
+/* A subscription of a client has changed. */
+void interest_notice(struct bridge *bridge, enum item_change change, const struct item *item);
+
+/* Send INTEREST if it has changed. false: that has to wait. */
+bool interest_tell(struct bridge *bridge, uint32_t link, bool has_joined);
+
+/* The partner's INTEREST. With NULL a new session has begun, in which neither side has sent one. */
+void interest_hear(struct bridge *bridge, uint32_t link, const struct link_interest *interest);
+
+/* Whether the partner has asked for the topic over this link. */
+bool interest_wants(const struct link_topics *topics, struct span topic);
+
+#endif

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* replies.c - see replies.h. */
+#include "bridge/topics/replies.h"
+
+#include "core/json/json_put.h"
+
+#define TOKEN_DIGITS 16u
+
+static const char digits[] = "0123456789abcdef";
+
+static void
+write_hex(char *to, uint64_t number)
+{
+    for (uint32_t i = 0; i < TOKEN_DIGITS; i++) {
+        to[i] = digits[number >> (60 - 4 * i) & 15];
+    }
+}
+
+static bool
+has_token(const void *route, const void *token)
+{
+    return ((const struct reply_route *)route)->token == *(const uint64_t *)token;
+}
+
+void
+replies_init(struct bridge *bridge)
+{
+    /* The prefix is the same after a restart, so the servers' subscription stays right. */
+    static const struct hash_key open_key = { .k0 = 0, .k1 = 0 };
+    const size_t size = sizeof(REPLIES_TOPIC_PREFIX) - 1;
+    char *prefix = bridge->topics.reply_prefix;
+    static_assert(
+        sizeof(REPLIES_TOPIC_PREFIX) + TOKEN_DIGITS + 1 <= sizeof(bridge->topics.reply_prefix),
+        "the prefix fits");
+    memcpy(prefix, REPLIES_TOPIC_PREFIX, size);
+    write_hex(&prefix[size], hash_bytes(&open_key, bridge->config.member.url));
+    prefix[size + TOKEN_DIGITS] = '.';
+    map_init(&bridge->topics.replies, &bridge->mem, has_token);
+}
+
+static size_t
+text_size(const struct reply_route *route)
+{
+    return route->request_topic.size + route->reply_topic.size + route->node_id.size;
+}
+
+static void
+forget(struct bridge *bridge, struct reply_route *route)
+{
+    map_remove(&bridge->topics.replies, route->token, &route->token);
+    list_remove(&route->in_link);
+    bridge->ports[route->link].topics.reply_count--;
+    mem_give(&bridge->mem, route, sizeof(*route) + text_size(route));
+}
+
+void
+replies_expire(struct bridge *bridge, uint32_t link, struct instant now)
+{
+    LIST_EACH (at, &bridge->ports[link].topics.replies) {
+        struct reply_route *route = CONTAINER_OF(at, struct reply_route, in_link);
+        if (route->expires_at.ns > now.ns) {
+            break;
+        }
+        forget(bridge, route);
+    }
+}
+
+uint64_t
+replies_add(struct bridge *bridge, const struct reply_route *route)
+{
+    struct link_topics *topics = &bridge->ports[route->link].topics;
+    const struct share_pool pool = {
+        .capacity = REPLY_ROUTES_MAX,
+        .used = bridge->topics.replies.count,
+        .parties = bridge->config.link_count,
+    };
+    if (topics->reply_count > 0 &&
+        (!share_allows(pool, topics->reply_count, 1) || bridge->mem.used > bridge->mem.cap / 2)) {
+        forget(bridge, CONTAINER_OF(topics->replies.next, struct reply_route, in_link));
+    }
+    struct reply_route *kept = mem_take(&bridge->mem, sizeof(*kept) + text_size(route));
+    if (kept == NULL) {
+        return 0;
+    }
+    /* A keyed hash, so that one token tells a partner nothing about another. */
+    uint64_t serial = ++bridge->topics.reply_serial;
+    struct packer packer = pack_into(kept + 1, text_size(route));
+    *kept = *route;
+    kept->request_topic = pack_text(&packer, route->request_topic);
+    kept->reply_topic = pack_text(&packer, route->reply_topic);
+    kept->node_id = pack_text(&packer, route->node_id);
+    kept->token = hash_bytes(&bridge->hash_key, span_from(&serial, sizeof(serial))) | UINT64_C(1)
+                                                                                          << 63;
+    kept->replies_left = REPLIES_MAX;
+    kept->expires_at = instant_after(bridge->now.mono, REPLIES_WAIT_NS);
+    list_push(&topics->replies, &kept->in_link);
+    topics->reply_count++;
+    if (!map_insert(&bridge->topics.replies, kept->token, kept)) {
+        forget(bridge, kept);
+        return 0;
+    }
+    return kept->token;
+}
+
+struct span
+replies_topic(struct bridge *bridge, uint64_t token)
+{
+    char topic[sizeof(bridge->topics.reply_prefix) + TOKEN_DIGITS];
+    size_t size = strlen(bridge->topics.reply_prefix);
+    memcpy(topic, bridge->topics.reply_prefix, size);
+    write_hex(&topic[size], token);
+    return arena_copy(&bridge->arena, span_from(topic, size + TOKEN_DIGITS));
+}
+
+uint64_t
+replies_token(const struct bridge *bridge, struct span topic)
+{
+    struct span prefix = span_from_text(bridge->topics.reply_prefix);
+    if (topic.size != prefix.size + TOKEN_DIGITS || !span_starts_with(topic, prefix)) {
+        return 0;
+    }
+    uint64_t token = 0;
+    for (size_t i = prefix.size; i < topic.size; i++) {
+        size_t digit = span_find(span_from(digits, 16), topic.data[i]);
+        if (digit == 16) {
+            return 0;
+        }
+        token = token << 4 | digit;
+    }
+    return token;
+}
+
+struct reply_route *
+replies_find(const struct bridge *bridge, uint64_t token)
+{
+    return map_find(&bridge->topics.replies, token, &token);
+}
+
+bool
+replies_take(struct reply_route *route, struct instant now)
+{
+    bool is_open = route->replies_left > 0 && !instant_reached(route->expires_at, now);
+    route->replies_left -= is_open;
+    return is_open;
+}
+
+enum topic_result
+replies_rewrite(
+    struct bridge *bridge, struct span *headers, struct span reply_to, struct span *former)
+{
+    struct json_doc doc;
+    *former = SPAN_NONE;
+    if (reply_to.size == 0 && span_equal(*headers, SPAN("{}"))) {
+        return TOPIC_PASSED;
+    }
+    if (headers->size > PUBLICATION_HEADERS_MAX) {
+        return TOPIC_TOO_LARGE;
+    }
+    enum json_result scanned = json_scan(*headers, NULL, 0, &bridge->tape, &doc, NULL);
+    if (scanned != JSON_OK || json_kind_of(&doc, 0) != JSON_KIND_OBJECT) {
+        return scanned == JSON_NO_MEMORY ? TOPIC_NO_MEMORY : TOPIC_INVALID;
+    }
+    buf_reset(&bridge->out);
+    struct json_writer writer = json_write_into(&bridge->out);
+    json_begin_object(&writer);
+    JSON_EACH_MEMBER (&doc, 0, key, value) {
+        if (!json_text_is(&doc, key, SPAN("reply_to"))) {
+            json_write_raw(&writer, json_raw(&doc, key));
+            json_write_part(&writer, SPAN(":"), false);
+            json_write_raw(&writer, json_raw(&doc, value));
+        } else if (json_kind_of(&doc, value) == JSON_KIND_STRING) {
+            *former = json_read_text(&doc, value, &bridge->arena);
+        }
+    }
+    if (reply_to.size > 0) {
+        json_put_string(&writer, "reply_to", reply_to);
+    }
+    json_end_object(&writer);
+    *headers = bridge_composed(bridge);
+    return headers->size > 0 ? TOPIC_PASSED : TOPIC_NO_MEMORY;
+}

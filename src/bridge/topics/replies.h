@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * replies.h - the way back of a publication with `reply_to`.
+ *
+ * A partner never sees or chooses a reply topic. The exporting bridge keeps the topic and sends a token. The importing bridge
+ * keeps that token and gives responders a topic of its own.
+ */
+#ifndef BRIDGE_TOPICS_REPLIES_H
+#define BRIDGE_TOPICS_REPLIES_H
+
+#include "bridge/bridge_state.h"
+
+#define REPLIES_TOPIC_PREFIX "reply.mpreg-bridge."
+#define REPLIES_WAIT_NS      (60 * SEC_NS)
+
+struct reply_route {
+    uint32_t link;
+    struct span request_topic; /* as our rules judged it */
+    uint64_t far_token;        /* of a request that we imported; else 0, and: */
+    struct span reply_topic;
+    struct span node_id; /* of the requester */
+    /* Set by replies_add(): */
+    uint64_t token;
+    uint32_t replies_left;
+    struct instant expires_at;
+    struct list in_link;
+};
+
+void replies_init(struct bridge *bridge);
+
+/* Keep a copy of the route, and return its token. 0: no memory. A full link forgets its oldest route. */
+uint64_t replies_add(struct bridge *bridge, const struct reply_route *route);
+
+/* The topic on which responders answer the request with this token. It lives for the step; empty: no memory. */
+struct span replies_topic(struct bridge *bridge, uint64_t token);
+/* The token in such a topic; 0: it is not one of this bridge. */
+uint64_t replies_token(const struct bridge *bridge, struct span topic);
+
+/* NULL: the token is unknown. */
+struct reply_route *replies_find(const struct bridge *bridge, uint64_t token);
+
+/* Count a reply. false: the route has expired, or has had too many. */
+bool replies_take(struct reply_route *route, struct instant now);
+
+/* Forget the link's routes that have expired by then. */
+void replies_expire(struct bridge *bridge, uint32_t link, struct instant now);
+
+/*
+ * Replace the member `reply_to` of a JSON object by `reply_to`, or remove it if that is empty. *former is its text, if it had
+ * one. Both results live for the step. TOPIC_PASSED, _INVALID, _TOO_LARGE or _NO_MEMORY.
+ */
+enum topic_result replies_rewrite(
+    struct bridge *bridge, struct span *headers, struct span reply_to, struct span *former);
+
+#endif

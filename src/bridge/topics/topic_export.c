@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* topic_export.c - a publication of our cluster goes to each link whose policy accepts it and whose partner wants it. */
+#include "bridge/topics/interest.h"
+#include "bridge/topics/replies.h"
+#include "bridge/topics/topic_rules.h"
+
+/* More than the head of any PUBLISH. */
+#define HEAD_SIZE_MAX (4 * NAME_SIZE_MAX)
+
+/* A publication that has been prepared once for all links. */
+struct export
+{
+    struct link_publish frame;
+    enum topic_result prepared;
+    struct span reply_to;
+    struct span node_id;
+};
+
+/* A link that drains takes replies, but no further publications: its queue has to become empty. */
+static enum topic_result
+check_link(const struct bridge *bridge, const struct crossing *crossing)
+{
+    const struct link_port *port = &bridge->ports[crossing->link];
+    const struct link_session *session = &port->session;
+    bool drains = session->drains || session->far_drains;
+    if (!bridge_port_has_session(port) || !link_session_has_topics(session) ||
+        (drains && crossing->topic.size > 0)) {
+        return TOPIC_LINK_DOWN;
+    }
+    if (crossing->size + HEAD_SIZE_MAX > link_session_frame_size_max(session)) {
+        return TOPIC_TOO_LARGE;
+    }
+    return link_session_has_room_for_publication(
+               session, port->topics.feed.queued_size, crossing->size)
+               ? TOPIC_PASSED
+               : TOPIC_QUEUE_FULL;
+}
+
+static enum topic_result
+send_frame(struct bridge *bridge, uint32_t link, const struct link_publish *frame)
+{
+    bool sent = link_session_send_publication(
+        &bridge->ports[link].session, frame, bridge->now, &bridge->actions);
+    bridge_note_sent(bridge, link);
+    return sent ? TOPIC_PASSED : TOPIC_NO_MEMORY;
+}
+
+/* A reply must not reach a reserved topic either. */
+static bool
+may_reply_to(struct span topic)
+{
+    return topic.size > 0 && topic.size <= NAME_SIZE_MAX &&
+           !policy_is_reserved(POLICY_TOPICS, topic);
+}
+
+static enum topic_result
+export_to(struct bridge *bridge, const struct export *export, struct crossing *crossing)
+{
+    const struct link_topics *topics = &bridge->ports[crossing->link].topics;
+    enum topic_result result = topic_judge(bridge, crossing);
+    if (result == TOPIC_PASSED) {
+        result =
+            interest_wants(topics, crossing->verdict.name) ? export->prepared : TOPIC_NO_INTEREST;
+    }
+    result = result == TOPIC_PASSED ? check_link(bridge, crossing) : result;
+    result = result == TOPIC_PASSED ? topic_admit(bridge, crossing) : result;
+    if (result != TOPIC_PASSED) {
+        return result;
+    }
+    struct link_publish frame = export->frame;
+    frame.term = topics->heard.term;
+    frame.topic = crossing->verdict.name;
+    if (crossing->verdict.replies && may_reply_to(export->reply_to)) {
+        const struct reply_route route = {
+            .link = crossing->link,
+            .request_topic = crossing->topic,
+            .reply_topic = export->reply_to,
+            .node_id = export->node_id,
+        };
+        frame.token = replies_add(bridge, &route);
+        if (frame.token == 0) {
+            return TOPIC_NO_MEMORY;
+        }
+    }
+    return send_frame(bridge, crossing->link, &frame);
+}
+
+/* A responder of our cluster answers a request that we imported. */
+static void
+export_reply(struct bridge *bridge, struct export *export, struct crossing *reply, uint64_t token)
+{
+    struct reply_route *route = replies_find(bridge, token);
+    if (route == NULL || route->far_token == 0) {
+        bridge->topics.unknown_replies++;
+        return;
+    }
+    reply->link = route->link;
+    export->frame.answers = route->far_token;
+    enum topic_result result =
+        replies_take(route, bridge->now.mono) ? export->prepared : TOPIC_LATE_REPLY;
+    result =
+        result == TOPIC_PASSED ? topic_judge_reply(bridge, reply, route->request_topic) : result;
+    result = result == TOPIC_PASSED ? check_link(bridge, reply) : result;
+    topic_count(bridge, reply,
+        result == TOPIC_PASSED ? send_frame(bridge, reply->link, &export->frame) : result);
+}
+
+/*
+ * Each server with a subscriber relays a copy, but only one copy comes straight from the publisher's server, and in the
+ * publisher's order. What a bridge has brought into the cluster never leaves it, so nothing loops.
+ */
+static bool
+is_original(const struct bridge *bridge, const struct fabric_headers *headers, struct span from_url)
+{
+    return headers->routing_path.count == 1 &&
+           !span_starts_with(headers->correlation_id, SPAN(FEED_ID_PREFIX)) &&
+           !member_is_bridge(bridge->member, from_url) &&
+           span_equal(member_source_cluster(bridge->member, from_url, headers->source_cluster),
+               bridge->config.member.cluster_id);
+}
+
+void
+topic_export(void *owner, const struct fabric_publication *publication, struct span from_url)
+{
+    struct bridge *bridge = owner;
+    const struct pubsub_publish *message = &publication->published;
+    bridge->looking.is_call = true;
+    if (!is_original(bridge, &publication->headers, from_url)) {
+        return;
+    }
+    struct export export = {
+        .frame = {
+            .message_id = message->message_id,
+            .publisher = message->publisher,
+            .timestamp = message->timestamp,
+            .headers = message->headers,
+            .payload = message->payload,
+        },
+        .node_id = from_url,
+    };
+    export.prepared = replies_rewrite(bridge, &export.frame.headers, SPAN_NONE, &export.reply_to);
+    struct crossing crossing = {
+        .direction = POLICY_EXPORT,
+        .size = message->payload.size + export.frame.headers.size,
+    };
+    uint64_t token = replies_token(bridge, message->topic);
+    if (token != 0) {
+        export_reply(bridge, &export, &crossing, token);
+        return;
+    }
+    crossing.topic = message->topic;
+    for (uint32_t i = 0; i < bridge->topics.exporting_count; i++) {
+        crossing.link = bridge->topics.exporting[i];
+        bool is_unused = bridge_group_leader(bridge, crossing.link) != crossing.link &&
+                         bridge->ports[crossing.link].session.stats.sessions == 0;
+        if (!is_unused) {
+            topic_count(bridge, &crossing, export_to(bridge, &export, &crossing));
+        }
+    }
+}

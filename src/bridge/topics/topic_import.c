@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * topic_import.c - a publication from a link goes once to each node with a subscriber.
+ *
+ * A server closes the connection on a message that it cannot read. So the message is composed anew from checked parts.
+ */
+#include "bridge/topics/carriers.h"
+#include "bridge/topics/replies.h"
+#include "bridge/topics/topic_rules.h"
+#include "core/json/json_skip.h"
+
+/* Servers keep a message for an hour from its timestamp, so one that is further ahead becomes the present. */
+#define TIMESTAMP_AHEAD_MAX_NS (60 * SEC_NS)
+
+/* The values of a message's envelope, besides those of its payload and headers. */
+#define ENVELOPE_TOKENS 128u
+
+/* The nodes that a publication goes to. */
+struct receivers {
+    struct span *nodes;
+    uint32_t count;
+    uint32_t room;
+};
+
+static bool
+is_shallow_value(struct span json)
+{
+    return json.size > 0 && json_skip(json.data, json.data + json.size) == json.data + json.size;
+}
+
+/* A node closes the connection on a message with more values than it can scan. */
+static bool
+has_few_values(struct bridge *bridge, const struct link_publish *publish)
+{
+    size_t others = publish->headers.size + ENVELOPE_TOKENS;
+    if (publish->payload.size + others < JSON_TOKENS_MAX) {
+        return true;
+    }
+    struct json_tape tape;
+    struct json_doc doc;
+    json_tape_init(&tape, &bridge->mem);
+    bool fits = json_scan(publish->payload, NULL, 0, &tape, &doc, NULL) == JSON_OK &&
+                doc.count + others < JSON_TOKENS_MAX;
+    json_tape_destroy(&tape);
+    return fits;
+}
+
+static enum topic_result
+check_message(struct bridge *bridge, const struct link_publish *publish)
+{
+    if (publish->message_id.size == 0 || !is_shallow_value(publish->payload) ||
+        !is_shallow_value(publish->headers)) {
+        return TOPIC_INVALID;
+    }
+    return has_few_values(bridge, publish) ? TOPIC_PASSED : TOPIC_TOO_LARGE;
+}
+
+/* false: no memory. */
+static bool
+add_receiver(struct bridge *bridge, struct receivers *receivers, struct span node_id)
+{
+    if (text_list_has(&(struct text_list){ receivers->nodes, receivers->count }, node_id)) {
+        return true;
+    }
+    if (receivers->count == receivers->room) {
+        receivers->room = 2 * receivers->room + 4;
+        struct span *nodes = arena_take_raw(&bridge->arena, receivers->room * sizeof(*nodes));
+        if (nodes == NULL) {
+            return false;
+        }
+        for (uint32_t i = 0; i < receivers->count; i++) {
+            nodes[i] = receivers->nodes[i];
+        }
+        receivers->nodes = nodes;
+    }
+    receivers->nodes[receivers->count++] = node_id;
+    return true;
+}
+
+static enum topic_result
+add_subscribers(struct bridge *bridge, struct receivers *receivers, struct span topic)
+{
+    const struct subscription *match =
+        subscriptions_match(&bridge->topics.subscribers.table, topic);
+    for (; match != NULL; match = match->next_match) {
+        const struct item *item = match->owner;
+        if (!add_receiver(bridge, receivers, item->is.key.node_id)) {
+            return TOPIC_NO_MEMORY;
+        }
+    }
+    return receivers->count > 0 ? TOPIC_PASSED : TOPIC_NO_INTEREST;
+}
+
+/* `publish` has its topic in our cluster. If some receivers miss it, the result is that of the last of them. */
+static enum topic_result
+deliver(struct bridge *bridge, uint32_t link, const struct link_publish *publish,
+    const struct receivers *receivers, struct span reply_to)
+{
+    static const enum topic_result results[] = {
+        [MEMBER_CALL_OK] = TOPIC_PASSED,
+        [MEMBER_CALL_NOT_CONNECTED] = TOPIC_NODE_DOWN,
+        [MEMBER_CALL_CONGESTED] = TOPIC_QUEUE_FULL,
+        [MEMBER_CALL_TOO_LARGE] = TOPIC_TOO_LARGE,
+        [MEMBER_CALL_TOO_MANY] = TOPIC_NO_MEMORY,
+        [MEMBER_CALL_OVERLOADED] = TOPIC_QUEUE_FULL,
+    };
+    struct link_port *port = &bridge->ports[link];
+    bool is_ahead = publish->timestamp.ns > wall_after(bridge->now.wall, TIMESTAMP_AHEAD_MAX_NS).ns;
+    struct feed_publication publication = {
+        .message = {
+            .topic = publish->topic,
+            .message_id = publish->message_id,
+            .publisher = publish->publisher,
+            .timestamp = is_ahead || publish->timestamp.ns < 0 ? bridge->now.wall : publish->timestamp,
+            .payload = publish->payload,
+            .headers = publish->headers,
+        },
+        .account = &port->topics.feed,
+    };
+    struct span ignored;
+    enum topic_result result =
+        replies_rewrite(bridge, &publication.message.headers, reply_to, &ignored);
+    uint32_t count = result == TOPIC_PASSED ? receivers->count : 0;
+    for (uint32_t i = 0; i < count; i++) {
+        publication.may_queue = link_session_has_room_for_publication(
+            &port->session, port->topics.feed.queued_size, publish->payload.size);
+        enum member_call_result sent = feeds_send(
+            bridge->member, receivers->nodes[i], &publication, bridge->now, &bridge->actions);
+        result = sent == MEMBER_CALL_OK ? result : results[sent];
+    }
+    return result;
+}
+
+static enum topic_result
+import_publication(struct bridge *bridge, struct link_publish *publish, struct crossing *crossing)
+{
+    struct receivers receivers = { .count = 0 };
+    enum topic_result result = topic_judge(bridge, crossing);
+    if (result == TOPIC_PASSED) {
+        publish->topic = crossing->verdict.name;
+        result = carriers_take(bridge, crossing->link, publish->term)
+                     ? add_subscribers(bridge, &receivers, publish->topic)
+                     : TOPIC_NOT_CARRIER;
+    }
+    result = result == TOPIC_PASSED ? topic_admit(bridge, crossing) : result;
+    result = result == TOPIC_PASSED ? check_message(bridge, publish) : result;
+    struct span reply_to = SPAN_NONE;
+    if (result == TOPIC_PASSED && publish->token != 0 && crossing->verdict.replies) {
+        const struct reply_route route = {
+            .link = crossing->link, .request_topic = crossing->topic, .far_token = publish->token
+        };
+        uint64_t token = replies_add(bridge, &route);
+        reply_to = token == 0 ? SPAN_NONE : replies_topic(bridge, token);
+        result = reply_to.size == 0 ? TOPIC_NO_MEMORY : result;
+    }
+    return result == TOPIC_PASSED ? deliver(bridge, crossing->link, publish, &receivers, reply_to)
+                                  : result;
+}
+
+/* The requester's subscription may be so new that only its own node knows it. */
+static enum topic_result
+import_reply(struct bridge *bridge, struct link_publish *publish, const struct crossing *crossing)
+{
+    struct reply_route *route = replies_find(bridge, publish->answers);
+    if (route == NULL || route->link != crossing->link || route->far_token != 0 ||
+        !replies_take(route, bridge->now.mono)) {
+        return TOPIC_LATE_REPLY;
+    }
+    struct receivers receivers = { .count = 0 };
+    publish->topic = route->reply_topic;
+    enum topic_result result = topic_judge_reply(bridge, crossing, route->request_topic);
+    if (result == TOPIC_PASSED) {
+        result = add_receiver(bridge, &receivers, route->node_id)
+                     ? add_subscribers(bridge, &receivers, publish->topic)
+                     : TOPIC_NO_MEMORY;
+    }
+    result = result == TOPIC_PASSED ? check_message(bridge, publish) : result;
+    return result == TOPIC_PASSED ? deliver(bridge, crossing->link, publish, &receivers, SPAN_NONE)
+                                  : result;
+}
+
+void
+topic_import(struct bridge *bridge, uint32_t link, const struct link_publish *publish)
+{
+    struct link_publish renamed = *publish;
+    struct crossing crossing = {
+        .link = link,
+        .direction = POLICY_IMPORT,
+        .topic = publish->topic,
+        .size = publish->payload.size + publish->headers.size,
+    };
+    bridge->looking.is_call = true;
+    enum topic_result result = publish->answers != 0 ? import_reply(bridge, &renamed, &crossing)
+                               : publish->topic.size > 0
+                                   ? import_publication(bridge, &renamed, &crossing)
+                                   : TOPIC_INVALID;
+    topic_count(bridge, &crossing, result);
+}

@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* topic_rules.c - see topic_rules.h. */
+#include "bridge/topics/topic_rules.h"
+
+#define WARN_PAUSE_NS (10 * SEC_NS)
+
+static const struct {
+    const char *name;
+    const char *text;
+} results[TOPIC_RESULT_COUNT] = {
+    [TOPIC_PASSED] = { "passed", "passed" },
+    [TOPIC_DENIED] = { "denied", "the policy denies the topic" },
+    [TOPIC_NO_INTEREST] = { "no_interest", "no subscriber wants it over this link" },
+    [TOPIC_LINK_DOWN] = { "link_down", "the link is down or draining" },
+    [TOPIC_NOT_CARRIER] = { "not_carrier", "another link or a sibling carries these topics" },
+    [TOPIC_RATE_LIMITED] = { "rate_limited",
+        "more publications than limits.rate of the rule allows" },
+    [TOPIC_TOO_LARGE] = { "too_large",
+        "larger than limits.size of the rule, or than the receiver takes" },
+    [TOPIC_QUEUE_FULL] = { "queue_full",
+        "the queue is full: the link or a subscriber is too slow" },
+    [TOPIC_EXPIRED] = { "expired", "it waited too long: the link or a subscriber is too slow" },
+    [TOPIC_NODE_DOWN] = { "node_down", "a subscriber's server or node is not connected" },
+    [TOPIC_INVALID] = { "invalid", "not a valid message, or nested too deeply" },
+    [TOPIC_LATE_REPLY] = { "late_reply",
+        "a reply to a request that is unknown, too old or answered too often" },
+    [TOPIC_NO_MEMORY] = { "no_memory", "the bridge has reached memory_max" },
+};
+
+const char *
+topic_result_name(uint32_t result)
+{
+    return results[result].name;
+}
+
+const char *
+topic_result_text(enum topic_result result)
+{
+    return results[result].text;
+}
+
+static const struct policy *
+section_of(const struct bridge *bridge, uint32_t link)
+{
+    return policy_section(rib_policy(bridge->rib, link), POLICY_TOPICS);
+}
+
+/* ---- The rules of a link ---- */
+
+/* Rules rarely move, so the search begins at the same place. */
+static struct topic_use
+former_use(const struct topic_side *old, uint32_t index, struct span id)
+{
+    for (uint32_t i = 0; i < old->rule_count; i++) {
+        const struct topic_rule *rule = &old->rules[(index + i) % old->rule_count];
+        if (span_equal(rule->id, id)) {
+            return rule->use;
+        }
+    }
+    return (struct topic_use){ .passed = 0 };
+}
+
+/* false: no memory. */
+static bool
+load_side(struct topic_side *side, const struct policy *section, enum policy_direction direction,
+    struct arena *arena)
+{
+    uint32_t count = section == NULL ? 0 : policy_rule_count(section, direction);
+    struct topic_rule *rules = count == 0 ? NULL : arena_take(arena, count * sizeof(*rules));
+    bool whole = count == 0 || rules != NULL;
+    side->accepts = false;
+    for (uint32_t i = 0; whole && i < count; i++) {
+        struct topic_rule *rule = &rules[i];
+        rule->id = arena_copy(arena, policy_rule_id(section, direction, i));
+        whole = rule->id.data != NULL &&
+                policy_rule_topics(
+                    section, direction, i, POLICY_TOPICS_MATCHED, arena, &rule->matched) &&
+                policy_rule_topics(
+                    section, direction, i, POLICY_TOPICS_RESULTING, arena, &rule->resulting);
+        rule->use = former_use(side, i, rule->id);
+        side->accepts = side->accepts || rule->matched.count > 0;
+    }
+    side->rules = rules;
+    side->rule_count = whole ? count : 0;
+    return whole;
+}
+
+bool
+topic_rules_load(struct bridge *bridge, uint32_t link)
+{
+    struct link_topics *topics = &bridge->ports[link].topics;
+    const struct policy *section = section_of(bridge, link);
+    struct arena arena;
+    arena_init(&arena, &bridge->mem);
+    bool has_export = load_side(&topics->sides[POLICY_EXPORT], section, POLICY_EXPORT, &arena);
+    bool has_import = load_side(&topics->sides[POLICY_IMPORT], section, POLICY_IMPORT, &arena);
+    arena_destroy(&topics->rule_memory);
+    topics->rule_memory = arena;
+    bool whole = has_export && has_import &&
+                 call_limits_replace(&topics->limits, section, topics->limits.generation + 1);
+    if (whole) {
+        topics->policy_number = rib_policy_number(bridge->rib, link);
+    }
+    return whole;
+}
+
+/* ---- Judging ---- */
+
+enum topic_result
+topic_judge(struct bridge *bridge, struct crossing *crossing)
+{
+    uint32_t link = crossing->link;
+    enum policy_evaluation evaluation = policy_evaluate_name(section_of(bridge, link),
+        crossing->direction, crossing->topic, bridge->now.wall, &bridge->arena, &crossing->verdict);
+    if (evaluation == POLICY_OUT_OF_MEMORY ||
+        bridge->ports[link].topics.policy_number != rib_policy_number(bridge->rib, link)) {
+        crossing->verdict.rule = POLICY_NO_RULE;
+        return TOPIC_NO_MEMORY;
+    }
+    return crossing->verdict.action == POLICY_ACCEPT ? TOPIC_PASSED : TOPIC_DENIED;
+}
+
+enum topic_result
+topic_admit(struct bridge *bridge, const struct crossing *crossing)
+{
+    struct call_limits *limits =
+        &bridge->ports[bridge_group_leader(bridge, crossing->link)].topics.limits;
+    const struct call_rule rule = { crossing->direction, crossing->verdict.rule_id,
+        limits->generation };
+    struct call_limit *limit;
+    enum call_limit_result result =
+        call_limits_admit(limits, &rule, crossing->size, bridge->now.mono, &limit);
+    if (result != CALL_LIMIT_OK) {
+        return result == CALL_LIMIT_ARGS ? TOPIC_TOO_LARGE : TOPIC_RATE_LIMITED;
+    }
+    call_limit_release(limit);
+    return TOPIC_PASSED;
+}
+
+enum topic_result
+topic_judge_reply(struct bridge *bridge, const struct crossing *reply, struct span request_topic)
+{
+    struct crossing request = {
+        .link = reply->link,
+        .direction = reply->direction == POLICY_EXPORT ? POLICY_IMPORT : POLICY_EXPORT,
+        .topic = request_topic,
+    };
+    enum topic_result result = topic_judge(bridge, &request);
+    if (result != TOPIC_PASSED || !request.verdict.replies) {
+        return result == TOPIC_PASSED ? TOPIC_DENIED : result;
+    }
+    const struct policy_call_limits *limits = policy_rule_limits(
+        section_of(bridge, reply->link), request.direction, request.verdict.rule);
+    bool fits = limits == NULL || limits->args_size == 0 || reply->size <= limits->args_size;
+    return fits ? TOPIC_PASSED : TOPIC_TOO_LARGE;
+}
+
+/* ---- Counting ---- */
+
+static bool
+has_topic(const void *seen, const void *topic)
+{
+    return span_equal(((const struct topic_seen *)seen)->topic, *(const struct span *)topic);
+}
+
+void
+topic_side_init(struct bridge *bridge, struct topic_side *side)
+{
+    map_init(&side->seen, &bridge->mem, has_topic);
+    list_init(&side->recent);
+}
+
+static void
+forget_seen(struct bridge *bridge, struct topic_side *side, struct topic_seen *seen)
+{
+    map_remove(&side->seen, hash_bytes(&bridge->hash_key, seen->topic), &seen->topic);
+    list_remove(&seen->in_recent);
+    mem_give(&bridge->mem, seen, sizeof(*seen) + seen->topic.size);
+}
+
+void
+topic_side_destroy(struct bridge *bridge, struct topic_side *side)
+{
+    LIST_EACH (at, &side->recent) {
+        forget_seen(bridge, side, CONTAINER_OF(at, struct topic_seen, in_recent));
+    }
+    map_destroy(&side->seen);
+}
+
+/* The topic's entry, which is the newest from now on. NULL: no memory. */
+static struct topic_seen *
+touch_seen(struct bridge *bridge, struct topic_side *side, struct span topic)
+{
+    uint64_t hash = hash_bytes(&bridge->hash_key, topic);
+    struct topic_seen *seen = map_find(&side->seen, hash, &topic);
+    if (seen != NULL) {
+        list_remove(&seen->in_recent);
+        list_push(&side->recent, &seen->in_recent);
+        return seen;
+    }
+    if (side->seen.count == TOPICS_RECENT_MAX) {
+        forget_seen(bridge, side, CONTAINER_OF(side->recent.next, struct topic_seen, in_recent));
+    }
+    seen = mem_take(&bridge->mem, sizeof(*seen) + topic.size);
+    if (seen == NULL) {
+        return NULL;
+    }
+    struct packer packer = pack_into(seen + 1, topic.size);
+    seen->topic = pack_text(&packer, topic);
+    list_push(&side->recent, &seen->in_recent);
+    if (!map_insert(&side->seen, hash, seen)) {
+        forget_seen(bridge, side, seen);
+        return NULL;
+    }
+    return seen;
+}
+
+static void
+add_use(struct topic_use *use, enum topic_result result, size_t size)
+{
+    use->passed += result == TOPIC_PASSED;
+    use->bytes += result == TOPIC_PASSED ? size : 0;
+    use->dropped += result == TOPIC_DENIED || result >= TOPIC_RATE_LIMITED;
+}
+
+void
+topic_count(struct bridge *bridge, const struct crossing *crossing, enum topic_result result)
+{
+    struct link_topics *topics = &bridge->ports[crossing->link].topics;
+    struct topic_side *side = &topics->sides[crossing->direction];
+    side->results[result]++;
+    side->bytes += result == TOPIC_PASSED ? crossing->size : 0;
+    if (result >= TOPIC_RATE_LIMITED && instant_reached(topics->warn_at, bridge->now.mono)) {
+        topics->warn_at = instant_after(bridge->now.mono, WARN_PAUSE_NS);
+        LOG_WARN(bridge->log, "topic.dropped",
+            LOG_SPAN("link", bridge->links[crossing->link].session.name),
+            LOG_TEXT("direction", crossing->direction == POLICY_EXPORT ? "export" : "import"),
+            LOG_SPAN("topic", crossing->topic), LOG_TEXT("reason", results[result].text));
+    }
+    if (crossing->topic.size == 0) {
+        return;
+    }
+    if (crossing->verdict.rule < side->rule_count) {
+        add_use(&side->rules[crossing->verdict.rule].use, result, crossing->size);
+    }
+    struct topic_seen *seen = touch_seen(bridge, side, crossing->topic);
+    if (seen != NULL) {
+        add_use(&seen->use, result, crossing->size);
+        seen->result = result;
+        seen->at = bridge->now.mono;
+    }
+}

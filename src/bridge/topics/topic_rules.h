@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* topic_rules.h - what both directions do with a publication: judge it, hold it to the limits, count it. */
+#ifndef BRIDGE_TOPICS_TOPIC_RULES_H
+#define BRIDGE_TOPICS_TOPIC_RULES_H
+
+#include "bridge/bridge_state.h"
+
+/* One publication on one link. */
+struct crossing {
+    uint32_t link;
+    enum policy_direction direction;
+    struct span topic; /* before our rules rename it; empty for a reply */
+    size_t size;       /* of payload and headers */
+    struct policy_name_verdict verdict;
+};
+
+/* Make the link's rules those of its policy. false: no memory, and nothing passes. */
+MUST_CHECK bool topic_rules_load(struct bridge *bridge, uint32_t link);
+
+void topic_side_init(struct bridge *bridge, struct topic_side *side);
+void topic_side_destroy(struct bridge *bridge, struct topic_side *side);
+
+/* Set crossing->verdict. TOPIC_PASSED: the policy accepts it. */
+enum topic_result topic_judge(struct bridge *bridge, struct crossing *crossing);
+
+/* Hold an accepted publication to its rule's limits. The links of a group share them. */
+enum topic_result topic_admit(struct bridge *bridge, const struct crossing *crossing);
+
+/* Judge a reply by the present rule of its request, which went the other way. */
+enum topic_result topic_judge_reply(
+    struct bridge *bridge, const struct crossing *reply, struct span request_topic);
+
+/* The only place that counts a publication. */
+void topic_count(struct bridge *bridge, const struct crossing *crossing, enum topic_result result);
+
+#endif

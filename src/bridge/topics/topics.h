@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * topics.h - publications across links (docs/topics.md): the state, and what the engine and operators ask of it.
+ *
+ *   topics.c        the order of work, and what a new policy changes
+ *   topic_export.c  from our cluster to the links       topic_import.c  from a link to our cluster
+ *   carriers.c      which bridge of our cluster takes a partner's publications, over which link
+ *   interest.c      who wants what: our subscription in the cluster, and INTEREST on the links
+ *   replies.c       the way back of publish_with_reply
+ *   topic_rules.c   judging and counting a publication
+ */
+#ifndef BRIDGE_TOPICS_TOPICS_H
+#define BRIDGE_TOPICS_TOPICS_H
+
+#include "bridge/calls/call_limits.h"
+#include "bridge/link/link_codec.h"
+#include "core/member/topics/feeds.h"
+#include "core/member/topics/subscribers.h"
+
+#define TOPICS_NO_LINK UINT32_MAX
+
+/* What became of a publication on one link. */
+enum topic_result {
+    TOPIC_PASSED = 0,
+    TOPIC_DENIED,
+    TOPIC_NO_INTEREST, /* export: the partner has not asked for it on this link; import: no subscriber */
+    TOPIC_LINK_DOWN,
+    TOPIC_NOT_CARRIER, /* it arrived after another link or a sibling took over */
+    /* From here on, a subscriber misses the publication. */
+    TOPIC_RATE_LIMITED,
+    TOPIC_TOO_LARGE,
+    TOPIC_QUEUE_FULL,
+    TOPIC_EXPIRED,
+    TOPIC_NODE_DOWN,
+    TOPIC_INVALID,
+    TOPIC_LATE_REPLY, /* its request is unknown or too old, or has had too many replies */
+    TOPIC_NO_MEMORY,
+};
+#define TOPIC_RESULT_COUNT (TOPIC_NO_MEMORY + 1)
+
+struct topic_use {
+    uint64_t passed;
+    uint64_t bytes; /* of the payloads and headers that passed */
+    uint64_t dropped;
+};
+
+struct topic_rule {
+    struct span id;
+    struct text_list matched;   /* policy_rule_topics(); empty for a rule that rejects */
+    struct text_list resulting; /* of an import rule */
+    uint32_t subscribers;       /* of an import rule: subscriptions that overlap `resulting` */
+    struct topic_use use;       /* since the start; a rule keeps it over a reload */
+};
+
+/* One of the last TOPICS_RECENT_MAX topics of a link and direction. */
+struct topic_seen {
+    struct list in_recent;
+    struct span topic; /* before our rules rename it; behind the struct */
+    struct topic_use use;
+    enum topic_result result; /* of the last publication, at: */
+    struct instant at;
+};
+
+/* One direction of one link. */
+struct topic_side {
+    struct topic_rule *rules;
+    uint32_t rule_count;
+    bool accepts; /* some rule does */
+    uint64_t results[TOPIC_RESULT_COUNT];
+    uint64_t bytes;
+    struct map seen;
+    struct list recent; /* the newest is last */
+};
+
+/* The election for one far federation. */
+struct carrier {
+    struct list in_all;
+    struct span federation; /* behind the struct */
+    struct list claims;     /* of siblings */
+    uint32_t link;          /* that carries; TOPICS_NO_LINK: this bridge does not */
+    struct span sibling;    /* that carries, or empty; borrowed from its claim */
+    /* Private to carriers.c. */
+    bool has_links;
+    uint32_t candidate;         /* a link that could carry */
+    struct instant able_since;  /* INSTANT_NEVER: this bridge could not carry */
+    struct instant handover_at; /* while `link` is interrupted; INSTANT_NEVER: no timer */
+    bool was_alone;             /* during this interruption there was no other way either */
+    uint64_t told_digest;
+};
+
+struct link_topics {
+    uint32_t policy_number; /* rib_policy_number() of the rules */
+    struct arena rule_memory;
+    struct topic_side sides[2]; /* by enum policy_direction */
+    struct call_limits limits;
+    struct link_interest heard; /* the last; it stays when the session ends */
+    struct arena heard_memory;
+    uint64_t told_digest;    /* of our last INTEREST in this session; 0: none */
+    uint64_t term;           /* see link_interest.term */
+    struct carrier *carrier; /* NULL: the link imports no topics */
+    struct feed_account feed;
+    struct list replies; /* the oldest first */
+    uint32_t reply_count;
+    struct instant warn_at;
+};
+
+struct bridge_topics {
+    bool policies_changed;
+    struct instant due;         /* of topics_step(); 0: at once */
+    struct instant reviewed_at; /* by the last one that had work */
+    bool knows_cluster;         /* the claims of siblings have had time to arrive */
+    bool follows_subscribers;
+    uint32_t *exporting; /* the links with export rules; room for config.link_room */
+    uint32_t exporting_count;
+    struct subscribers subscribers; /* but for those of bridges */
+    uint64_t subscription_digest;   /* of our own; 0: there is none */
+    struct list carriers;
+    struct map carriers_by_federation;
+    struct map replies;
+    uint64_t reply_serial;
+    uint64_t unknown_replies; /* of our cluster, to requests that we have forgotten */
+    char reply_prefix[40];    /* of the topics on which responders answer this bridge */
+};
+
+struct bridge;
+
+/* ---- For operators. All is borrowed until the next step. ---- */
+
+const struct link_topics *bridge_link_topics(const struct bridge *bridge, uint32_t link);
+
+/* The count of a result. A publication that passed and was then lost in a queue counts in both results. */
+uint64_t bridge_topic_count(const struct bridge *bridge, uint32_t link,
+    enum policy_direction direction, enum topic_result result);
+
+/* Bytes of publications that wait for the link, or for our cluster. */
+size_t bridge_topics_queued(
+    const struct bridge *bridge, uint32_t link, enum policy_direction direction);
+
+/* The recent topics, the newest first: start with NULL, until NULL. */
+const struct topic_seen *bridge_next_topic(const struct bridge *bridge, uint32_t link,
+    enum policy_direction direction, const struct topic_seen *after);
+
+/* "rate_limited", and the same for people. */
+const char *topic_result_name(uint32_t result);
+const char *topic_result_text(enum topic_result result);
+
+/* ---- For the engine ---- */
+
+void topics_init_bridge(struct bridge *bridge);
+void topics_destroy_bridge(struct bridge *bridge);
+void topics_init_link(struct bridge *bridge, uint32_t link);
+void topics_destroy_link(struct bridge *bridge, uint32_t link);
+
+/* An ITEM_TOPIC of the cluster's catalog has changed. */
+void topics_notice_item(struct bridge *bridge, enum item_change change, const struct item *item);
+
+/* Once a step, after policies and links have changed. */
+void topics_step(struct bridge *bridge);
+
+/* For member_events.published. */
+void topic_export(void *owner, const struct fabric_publication *publication, struct span from_url);
+void topic_import(struct bridge *bridge, uint32_t link, const struct link_publish *publish);
+
+/* The next topics_step() has work. */
+static inline void
+topics_wake(struct bridge_topics *topics)
+{
+    topics->due.ns = 0;
+}
+
+#endif

@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* feeds.c - see feeds.h. */
+#include "core/member/topics/feeds.h"
+
+#include "core/member/member_state.h"
+
+#define CLOSE_NORMAL 1000
+
+/* A queue is handed to the host in pieces, so that the host can report congestion in between. */
+#define FLUSH_SIZE_MAX ((size_t)1024 * 1024)
+
+struct feed_message {
+    struct list in_queue;
+    struct instant expires_at;
+    size_t size; /* of the message, which follows */
+};
+
+struct feed {
+    struct list in_member;
+    const struct peer *peer;
+    struct feed_account *account; /* NULL: dropped */
+    struct list queue;
+    /* The connection of its own, to a server: */
+    struct conn_id conn;
+    uint64_t dial_ticket; /* 0: no dial is under way */
+    bool dial_failed;     /* since the last sweep */
+    bool by_seed;         /* see server_pool_dial() */
+    bool congested;
+    struct instant sent_at;
+};
+
+/* CONN_NONE: the feed has to wait. */
+static struct conn_id
+open_connection(const struct feed *feed)
+{
+    if (!feed->peer->serial) {
+        return feed->peer->congested ? CONN_NONE : feed->peer->conn;
+    }
+    return feed->congested ? CONN_NONE : feed->conn;
+}
+
+static struct feed_message *
+oldest(const struct feed *feed)
+{
+    return list_empty(&feed->queue) ? NULL
+                                    : CONTAINER_OF(feed->queue.next, struct feed_message, in_queue);
+}
+
+static void
+unqueue(struct member *member, struct feed *feed, struct feed_message *message)
+{
+    feed->account->queued_size -= message->size;
+    list_remove(&message->in_queue);
+    mem_give(member->mem, message, sizeof(*message) + message->size);
+}
+
+static void
+lose_queue(struct member *member, struct feed *feed)
+{
+    LIST_EACH (at, &feed->queue) {
+        feed->account->lost++;
+        unqueue(member, feed, CONTAINER_OF(at, struct feed_message, in_queue));
+    }
+}
+
+static void
+flush(struct member *member, struct feed *feed, struct now now, struct actions *actions)
+{
+    struct conn_id conn = open_connection(feed);
+    struct feed_message *message;
+    size_t flushed = 0;
+    while ((message = oldest(feed)) != NULL) {
+        if (instant_reached(message->expires_at, now.mono)) {
+            feed->account->expired++;
+            unqueue(member, feed, message);
+            continue;
+        }
+        member->feeds_due = member->feeds_due || flushed >= FLUSH_SIZE_MAX;
+        struct span copy = conn.v == 0 || flushed >= FLUSH_SIZE_MAX
+                               ? SPAN_NONE
+                               : arena_copy(actions->arena, span_from(message + 1, message->size));
+        if (copy.data == NULL) {
+            break;
+        }
+        actions_send(actions, conn, copy);
+        flushed += copy.size;
+        feed->sent_at = now.mono;
+        unqueue(member, feed, message);
+    }
+    if (message != NULL && feed->peer->serial && feed->conn.v == 0 && feed->dial_ticket == 0 &&
+        !feed->dial_failed) {
+        feed->dial_ticket = server_pool_dial(member, feed->peer, feed->by_seed, actions);
+    }
+}
+
+/* NULL: no memory. */
+static struct feed *
+ensure_feed(struct member *member, const struct peer *peer, struct feed_account *account)
+{
+    LIST_EACH (at, &member->feeds) {
+        struct feed *feed = CONTAINER_OF(at, struct feed, in_member);
+        if (feed->peer == peer && feed->account == account) {
+            return feed;
+        }
+    }
+    struct feed *feed = mem_take(member->mem, sizeof(*feed));
+    if (feed != NULL) {
+        feed->peer = peer;
+        feed->account = account;
+        list_init(&feed->queue);
+        list_push(&member->feeds, &feed->in_member);
+    }
+    return feed;
+}
+
+/* parts[0] and parts[2] become the text before and after the payload. false: no memory. */
+static bool
+compose(struct member *member, const struct peer *peer, const struct pubsub_publish *message,
+    struct span *parts, struct actions *actions)
+{
+    uint8_t id[sizeof(FEED_ID_PREFIX) + 32];
+    struct packer packer = pack_into(id, sizeof(id));
+    size_t id_size = pack_text(&packer, SPAN(FEED_ID_PREFIX)).size;
+    id_size += pack_text(&packer, member_unique(member, actions->arena)).size;
+    /* With a path, a server would take the connection for a peer's. Without one, it relays a budget of 0. */
+    const struct fabric_publication publication = {
+        .headers = {
+            .correlation_id = span_from(id, id_size),
+            .source_cluster = member->config.cluster_id,
+            .routing_path = { &member->config.url, peer->serial ? 0 : 1 },
+            .federation_path = { &member->config.cluster_id, 1 },
+            .has_hop_budget = true,
+            .hop_budget = peer->serial ? -1 : 0,
+        },
+        .published = *message,
+    };
+    buf_reset(&member->out);
+    fabric_publication_encode_head(&member->out, &publication);
+    pubsub_message_encode_head(&member->out, message);
+    size_t head_size = member->out.size;
+    pubsub_message_encode_tail(&member->out, message);
+    fabric_publication_encode_tail(&member->out, &publication);
+    struct span text = member_composed(member, actions);
+    if (text.size > 0) {
+        parts[0] = span_part(text, 0, head_size);
+        parts[2] = span_after(text, head_size);
+    }
+    return text.size > 0;
+}
+
+enum member_call_result
+feeds_send(struct member *member, struct span node_id, const struct feed_publication *publication,
+    struct now now, struct actions *actions)
+{
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    const struct peer *peer =
+        node == NULL ? NULL : member_peer(member, member_connection(member, node));
+    if (peer == NULL || (peer->serial && !peer->dialed)) {
+        return MEMBER_CALL_NOT_CONNECTED;
+    }
+    struct span parts[3] = { [1] = publication->message.payload };
+    struct feed *feed = ensure_feed(member, peer, publication->account);
+    if (feed == NULL || !compose(member, peer, &publication->message, parts, actions)) {
+        return MEMBER_CALL_TOO_MANY;
+    }
+    size_t size = parts[0].size + parts[1].size + parts[2].size;
+    if (size > member_size_limit(member, peer->conn)) {
+        return MEMBER_CALL_TOO_LARGE;
+    }
+    if (list_empty(&feed->queue) && open_connection(feed).v != 0) {
+        uint64_t lost = actions->lost;
+        feed->sent_at = now.mono;
+        actions_send_parts(actions, open_connection(feed), parts, COUNT_OF(parts));
+        return actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
+    }
+    struct feed_message *message =
+        publication->may_queue ? mem_resize(member->mem, NULL, 0, sizeof(*message) + size) : NULL;
+    if (message == NULL) {
+        return publication->may_queue ? MEMBER_CALL_TOO_MANY : MEMBER_CALL_CONGESTED;
+    }
+    message->expires_at = instant_after(now.mono, PUBLICATION_WAIT_MAX_NS);
+    message->size = size;
+    struct packer packer = pack_into(message + 1, size);
+    for (size_t i = 0; i < COUNT_OF(parts); i++) {
+        (void)pack_text(&packer, parts[i]);
+    }
+    list_push(&feed->queue, &message->in_queue);
+    feed->account->queued_size += size;
+    flush(member, feed, now, actions);
+    return MEMBER_CALL_OK;
+}
+
+void
+feeds_drop(struct member *member, struct feed_account *account)
+{
+    LIST_EACH (at, &member->feeds) {
+        struct feed *feed = CONTAINER_OF(at, struct feed, in_member);
+        if (feed->account == account) {
+            lose_queue(member, feed);
+            feed->account = NULL;
+        }
+    }
+}
+
+static void
+take_event(struct member *member, struct feed *feed, const struct event *event, struct now now)
+{
+    feed->dial_ticket = 0;
+    feed->congested = event->kind == EVENT_CONGESTED;
+    if (event->kind == EVENT_OPENED) {
+        feed->conn = event->conn;
+        feed->sent_at = now.mono;
+    } else if (event->kind == EVENT_REFUSED || event->kind == EVENT_CLOSED) {
+        feed->conn = CONN_NONE;
+        feed->dial_failed = event->kind == EVENT_REFUSED;
+        feed->by_seed = feed->by_seed != feed->dial_failed;
+        LOG_WARN(member->log, "feed.interrupted",
+            LOG_SPAN("node", peer_text_span(&feed->peer->url)), LOG_SPAN("reason", event->reason),
+            LOG_TEXT("advice", "publications may be lost; look for a subscriber of this server "
+                               "that does not read"));
+    }
+}
+
+bool
+feeds_step(
+    struct member *member, const struct event *event, struct now now, struct actions *actions)
+{
+    bool is_dial = event->kind == EVENT_OPENED || event->kind == EVENT_REFUSED;
+    bool is_own = false;
+    member->feeds_due = member->feeds_due && event->kind != EVENT_TICK;
+    LIST_EACH (at, &member->feeds) {
+        struct feed *feed = CONTAINER_OF(at, struct feed, in_member);
+        if (is_dial ? event->ticket == feed->dial_ticket
+                    : feed->conn.v != 0 && conn_equal(event->conn, feed->conn)) {
+            take_event(member, feed, event, now);
+            is_own = true;
+        }
+        /* The member notes the congestion of a peer connection after this, and a tick follows. */
+        if (!conn_equal(event->conn, feed->peer->conn)) {
+            flush(member, feed, now, actions);
+        }
+    }
+    return is_own;
+}
+
+static void
+free_feed(struct member *member, struct feed *feed, struct actions *actions)
+{
+    if (actions != NULL && feed->conn.v != 0) {
+        actions_close(actions, feed->conn, CLOSE_NORMAL, SPAN("not needed any more"));
+    }
+    lose_queue(member, feed);
+    list_remove(&feed->in_member);
+    mem_give(member->mem, feed, sizeof(*feed));
+}
+
+void
+feeds_sweep(struct member *member, struct now now, struct actions *actions)
+{
+    LIST_EACH (at, &member->feeds) {
+        struct feed *feed = CONTAINER_OF(at, struct feed, in_member);
+        feed->dial_failed = false;
+        flush(member, feed, now, actions);
+        if (list_empty(&feed->queue) && !feed->congested && feed->dial_ticket == 0 &&
+            instant_between(feed->sent_at, now.mono) > POOL_IDLE_NS) {
+            free_feed(member, feed, actions);
+        }
+    }
+}
+
+void
+feeds_free(struct member *member, const struct peer *peer, struct actions *actions)
+{
+    LIST_EACH (at, &member->feeds) {
+        struct feed *feed = CONTAINER_OF(at, struct feed, in_member);
+        if (feed->peer == peer) {
+            free_feed(member, feed, actions);
+        }
+    }
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* subscribers.h - the subscriptions that other nodes advertise, searched by topic; and advertising our own. */
+#ifndef CORE_MEMBER_SUBSCRIBERS_H
+#define CORE_MEMBER_SUBSCRIBERS_H
+
+#include "core/member/member.h"
+#include "core/member/topics/subscriptions.h"
+
+struct subscribers {
+    struct subscriptions table; /* owner: struct item */
+    struct map by_item;
+};
+
+void subscribers_init(struct subscribers *subscribers, struct mem *mem, struct hash_key hash_key);
+void subscribers_destroy(struct subscribers *subscribers);
+
+/* NULL: the item is not in the table. */
+struct subscription *subscribers_find(
+    const struct subscribers *subscribers, const struct item *item);
+
+/* Follow a change of an ITEM_TOPIC. Without memory this is logged, and the item's next refresh is another attempt. */
+void subscribers_notice(struct subscribers *subscribers, enum item_change change,
+    const struct item *item, struct message_scratch *scratch, struct log *log);
+
+/* Write the `members` of a subscription for member_advertise(). */
+void subscribers_write_item(struct buf *out, struct span id, const struct text_list *patterns,
+    const struct text_list *tags);
+
+#endif
