@@ -321,6 +321,9 @@ static const struct command_option init_options[] = {
         "an authority" },
     { CTL_OPTION_BRIDGE, "bridge", "NAME", COMMAND_TEXT, NULL,
         "name of the bridge (FEDERATION-1)" },
+    { CTL_OPTION_DNS, "identity", "NAME", COMMAND_TEXT, NULL,
+        "DNS name that the certificate has in place of the bridge's name, so that replicas can "
+        "share it" },
     { CTL_OPTION_CLUSTER, "cluster", "ID", COMMAND_TEXT, NULL,
         "cluster_id of the nodes (the name of the local federation)" },
     { CTL_OPTION_ADDRESS, "address", "IP", COMMAND_TEXT, NULL,

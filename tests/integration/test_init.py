@@ -53,6 +53,22 @@ class InitTest(unittest.TestCase):
                 self.init("--federation", own, "--far", far, *more)
                 self.expect_good(own, far)
 
+    def test_replicas_share_a_certificate_with_an_identity(self):
+        self.init("--federation", "us", "--identity", "bridge.us.example")
+        self.init("--federation", "eu", answers="\n")
+        self.run_program("mpregctl", "--config", "us/bridge.yaml", "peer", "invite", "eu", "--address", "us.example:9443", "--files-only")
+        self.run_program("mpregctl", "--config", "eu/bridge.yaml", "peer", "accept", "us-to-eu.invitation", "--files-only")
+        self.assertIn("identity: bridge.us.example\n", self.read("eu", "peers", "us.yaml"))
+        with open(os.path.join(self.folder, "us", "replica.yaml"), "w", encoding="utf-8") as file:
+            file.write(self.read("us", "bridge.yaml").replace("name: us-1", "name: us-7"))
+        self.run_program("mpreg-bridge", "--config", "us/replica.yaml", "--check")
+
+    def test_an_identity_is_a_dns_name_for_peer(self):
+        for name in ("", "a b", "*.example", "10.0.0.1", "us.example:9443", "spiffe://a/b"):
+            self.assertIn("is not a DNS name", self.init("--federation", "us", "--identity", name, code=64).stderr)
+        self.assertIn("mpregctl peer", self.init("--federation", "us", "--identity", "us.example", "--far", "eu", code=64).stderr)
+        self.assertEqual(self.contents(), {})
+
     def test_nothing_passes_until_the_rules_are_uncommented(self):
         self.init("--federation", "us", "--far", "eu")
         path = os.path.join(self.folder, "us", "us-eu.yaml")

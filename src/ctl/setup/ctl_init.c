@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "config/config_common.h"
+#include "config/config_link.h"
 #include "ctl/common/ctl_json.h"
 #include "ctl/ctl_commands.h"
 
@@ -45,6 +46,8 @@ place_of(struct ctl_init *init, int code)
         return &init->seed;
     case CTL_OPTION_AUTHORITY:
         return &init->authority;
+    case CTL_OPTION_DNS:
+        return &init->identity;
     case CTL_OPTION_OUT:
         return &init->folder;
     default:
@@ -95,10 +98,11 @@ ask_questions(struct asking *asking, const struct options *line)
         }
         init->own = asking->own;
     }
-    if (init->far == NULL && ask("A first far federation, such as eu, or eu eu.example:9443 if "
-                                 "this bridge connects to it.\n"
-                                 "Press Enter to add partners later, with mpregctl peer: ",
-                                 asking->far)) {
+    if (init->far == NULL && init->identity == NULL &&
+        ask("A first far federation, such as eu, or eu eu.example:9443 if "
+            "this bridge connects to it.\n"
+            "Press Enter to add partners later, with mpregctl peer: ",
+            asking->far)) {
         split_far(asking);
     }
     if (init->far == NULL && init->connect != NULL) {
@@ -133,6 +137,16 @@ check_addresses(const struct ctl_init *init, const struct options *line)
         if (result != VALUE_OK) {
             return ctl_value_fault(line, VALUE_URL, result, init->seed);
         }
+    }
+    if (init->identity != NULL &&
+        (strpbrk(init->identity, ":*") != NULL || config_is_numeric(init->identity) ||
+            config_check_identity(init->identity) != NULL)) {
+        return options_fault(
+            line, "--identity %s is not a DNS name", value_quote(init->identity).text);
+    }
+    if (init->identity != NULL && init->far != NULL) {
+        return options_fault(
+            line, "with --identity, leave out the far federation, and add it with mpregctl peer");
     }
     if (init->address != NULL && !config_is_numeric(init->address)) {
         return options_fault(

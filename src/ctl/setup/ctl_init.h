@@ -27,10 +27,10 @@ struct ctl_init {
     const char *connect;   /* HOST:PORT of the far bridge; NULL: it connects to this one */
     const char *authority; /* file of the company's; NULL: an own one is made */
     const char *folder;
-    const char *
-        identity; /* not NULL: make only a certificate with this URI or DNS name, and with `authority` its request */
-    bool force;       /* replace files */
-    bool is_packaged; /* the packaged service will run it */
+    const char *identity;  /* URI or DNS name in the certificate; NULL: the default URI */
+    bool certificate_only; /* make only the certificate, and with `authority` its request */
+    bool force;            /* replace files */
+    bool is_packaged;      /* the packaged service will run it */
 };
 
 enum ctl_init_text {

@@ -344,7 +344,7 @@ make(struct making *making)
     if (!name_files(making)) {
         return ctl_fail(making->ctl, "--out is too long");
     }
-    if (making->init->identity != NULL) {
+    if (making->init->certificate_only) {
         return ctl_changes_make_folder(&making->changes, making->authority.text, 0700) &&
                        issue(making) && (making->init->authority == NULL || make_request(making))
                    ? APP_OK

@@ -327,6 +327,7 @@ make_certificate(struct restore *restore)
     const struct ctl_init init = { .own = ctl_text(head, "federation"),
         .bridge = restore->sibling,
         .identity = ctl_text(head, "identity"),
+        .certificate_only = true,
         .authority = has_authority ? NULL : root.text,
         .folder = restore->folder.text,
         .force = true };
