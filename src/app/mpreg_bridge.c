@@ -13,6 +13,7 @@
 #include "bridge/ports/link_command.h"
 #include "config/config_bridge.h"
 #include "config/policy_store.h"
+#include "host/link/link_remedy.h"
 
 #define PROGRAM "mpreg-bridge"
 
@@ -175,10 +176,18 @@ on_peer_expired(void *owner, const char *link)
 
 /* Anybody can claim a link's name. Only a certificate from the link's authority is refused for its dates. */
 static void
-on_peer_refused(void *owner, const char *reason)
+on_peer_refused(void *owner, const char *reason, bool dialed)
 {
     struct admin_bridge *admin = owner;
     const char *named = strstr(reason, " (link ");
+    bool by_peer = strstr(reason, "the peer refused") == reason;
+    /* Refusing a dialer that has no link here, such as a former partner, says nothing about this bridge. */
+    if ((dialed || by_peer || named != NULL) && link_remedy_is_distrust(reason)) {
+        admin->distrusted_until = instant_after(admin_now(admin).mono, ADMIN_DISTRUST_NS);
+    }
+    if (dialed) {
+        return;
+    }
     if (strstr(reason, "the peer refused with TLS alert") == reason) {
         reason_set(&admin->last_alert, "%s", reason);
         admin->last_alert_at = admin_now(admin).mono;

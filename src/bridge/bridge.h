@@ -30,8 +30,8 @@
 /* How long calls under way may still take after EVENT_STOP. */
 #define BRIDGE_DRAIN_NS (UINT64_C(5) * SEC_NS)
 
-/* After its start a bridge waits this long for its links. */
-#define BRIDGE_STARTUP_NS (UINT64_C(10) * SEC_NS)
+/* After its start a bridge waits this long for its links: a partner's default dial_timeout and retry.cap, and a margin. */
+#define BRIDGE_STARTUP_NS (UINT64_C(20) * SEC_NS)
 
 /* What a new policy leaves to be judged again is done in pieces of a millisecond or two, so that nobody else waits. */
 #define BRIDGE_JUDGEMENTS_A_STEP 16u

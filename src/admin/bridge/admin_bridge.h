@@ -18,6 +18,9 @@
 
 struct admin_state;
 
+/* How long a refused certificate holds /readyz/rollout back. A refused bridge dials again after about 30 s. */
+#define ADMIN_DISTRUST_NS (60 * SEC_NS)
+
 struct admin_bridge {
     struct admin admin;
     struct bridge *bridge;
@@ -32,6 +35,7 @@ struct admin_bridge {
     struct reason
         last_alert; /* the last TLS alert from a far bridge that dialed; its link is unknown */
     struct instant last_alert_at;
+    struct instant distrusted_until;
     struct admin_state *state; /* or NULL */
 };
 

@@ -49,11 +49,16 @@ void
 admin_bridge_serve_rollout(void *self, const struct admin_call *call)
 {
     const struct admin_bridge *admin = self;
-    bool ready = bridge_has_tried(admin->bridge);
-    const char *reason = member_ready(bridge_member(admin->bridge))
-                             ? "a link has not been tried yet, or the bridge is stopping"
-                             : "no other node of the cluster is connected";
-    admin_reply_ready(call->response, ready, ready ? json_array() : json_pack("[s]", reason));
+    const char *reason = NULL;
+    if (!member_ready(bridge_member(admin->bridge))) {
+        reason = "no other node of the cluster is connected";
+    } else if (!bridge_ready(admin->bridge) &&
+               !instant_reached(admin->distrusted_until, call->now.mono)) {
+        reason = "a link is down, and a certificate was refused; run mpregctl doctor";
+    } else if (!bridge_has_tried(admin->bridge)) {
+        reason = "a link has not been tried yet, or the bridge is stopping";
+    }
+    admin_reply_ready(call->response, reason == NULL, json_pack("[s*]", reason));
 }
 
 /* ---- Status ---- */

@@ -6,47 +6,61 @@
 
 /* The first row with a phrase of the reason applies. */
 /* clang-format off */
-static const struct {
+static const struct row {
     const char *phrases[4];
     const char *remedy;
+    bool is_distrust;
 } rows[] = {
     { { "the link is full", "link already held" },
-        "raise max_bridges of this link on the side that refuses, or stop a surplus bridge" },
+        "raise max_bridges of this link on the side that refuses, or stop a surplus bridge", false },
     { { "replaced by a newer connection" },
-        "if this repeats, two processes run as the same bridge: give each its own name and certificate" },
+        "if this repeats, two processes run as the same bridge: give each its own name and certificate", false },
     { { "no link is configured", "no link expects", "link is no longer configured" },
-        "add a link for this federation on the side that refuses: mpregctl peer accept" },
-    { { "has accept: false" }, "set accept: true in the link on that side, or let it dial" },
+        "add a link for this federation on the side that refuses: mpregctl peer accept", true },
+    { { "has accept: false" }, "set accept: true in the link on that side, or let it dial", true },
     { { "names another bridge", "does not lead to", "is for another bridge" },
-        "correct or remove `bridge` in the link on the side that refuses" },
+        "correct or remove `bridge` in the link on the side that refuses", true },
     { { "certificate names", "HELLO names", "does not have the name", "certificate's name" },
-        "`federation` and `identity` of each link must match the other side's certificate: mpregctl cert show FILE" },
+        "`federation` and `identity` of each link must match the other side's certificate: mpregctl cert show FILE", true },
     { { "CRL", "trusts no certificate" },
-        "renew the revocation list in `crl_file` of the side that refuses; each authority needs a valid one" },
-    { { "expired" }, "renew the expired certificate or authority, and check both clocks: mpregctl cert show FILE" },
-    { { "not yet valid", "not be valid yet" }, "set the clocks of both hosts, or wait until the certificate is valid" },
-    { { "revoked" }, "issue a new certificate for the revoked bridge" },
+        "renew the revocation list in `crl_file` of the side that refuses; each authority needs a valid one", true },
+    { { "expired" }, "renew the expired certificate or authority, and check both clocks: mpregctl cert show FILE", true },
+    { { "not yet valid", "not be valid yet" }, "set the clocks of both hosts, or wait until the certificate is valid", true },
+    { { "revoked" }, "issue a new certificate for the revoked bridge", true },
     { { "certificate verify failed", "does not trust", "not trusted", "sent no certificate" },
-        "each side needs the other one's authority in the `ca_file` of its link, and its whole chain in `cert_file`" },
-    { { "proxy" }, "check `proxy` of this link" },
-    { { "does not speak" }, "that port is no bridge's link_listen: correct `connect`, and let TLS pass unopened" },
-    { { "cannot be looked up", "looking up the name" }, "correct the name, or add it to the DNS or to /etc/hosts" },
-    { { "no common version" }, "upgrade the older bridge" },
-    { { "import.limits", "import policy" }, "export fewer functions, or raise import.limits on the importing side" },
-    { { "enabled" }, "wait: the side that dials tries again by itself" },
-    { { "disabled", "drained" }, "the operator who closed the link can reopen it with mpregctl link enable" },
-    { { "stopped by", "shutting down" }, "wait for the far bridge, or start it" },
-    { { "no memory", "out of memory", "no room" }, "raise memory_max on the side that reports it" },
-    { { "cluster_id mismatch", "another federation; use" }, "set cluster.cluster_id to that of the nodes" },
+        "each side needs the other one's authority in the `ca_file` of its link, and its whole chain in `cert_file`", true },
+    { { "proxy" }, "check `proxy` of this link", false },
+    { { "does not speak" }, "that port is no bridge's link_listen: correct `connect`, and let TLS pass unopened", false },
+    { { "cannot be looked up", "looking up the name" }, "correct the name, or add it to the DNS or to /etc/hosts", false },
+    { { "no common version" }, "upgrade the older bridge", false },
+    { { "import.limits", "import policy" }, "export fewer functions, or raise import.limits on the importing side", false },
+    { { "enabled" }, "wait: the side that dials tries again by itself", false },
+    { { "disabled", "drained" }, "the operator who closed the link can reopen it with mpregctl link enable", false },
+    { { "stopped by", "shutting down" }, "wait for the far bridge, or start it", false },
+    { { "no memory", "out of memory", "no room" }, "raise memory_max on the side that reports it", false },
+    { { "cluster_id mismatch", "another federation; use" }, "set cluster.cluster_id to that of the nodes", false },
     { { "nothing heard", "no HELLO came", "handshake was not over", "slow reader" },
-        "check the network for loss and for its MTU (links[].mss), and the far host for overload" },
-    { { "onnection refused" }, "start the program at that address, or correct the address; a firewall may also reject it" },
+        "check the network for loss and for its MTU (links[].mss), and the far host for overload", false },
+    { { "onnection refused" }, "start the program at that address, or correct the address; a firewall may also reject it", false },
     { { "no answer within", "timed out", "unreachable", "no route" },
-        "check the address, and let its port through the firewalls on the way" },
+        "check the address, and let its port through the firewalls on the way", false },
     { { "frame", "sequence", "invalid fragments", "without its" },
-        "one bridge breaks the link protocol: report it with the logs of both" },
+        "one bridge breaks the link protocol: report it with the logs of both", false },
 };
 /* clang-format on */
+
+static const struct row *
+find_row(const char *reason)
+{
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        for (size_t j = 0; j < COUNT_OF(rows[i].phrases) && rows[i].phrases[j] != NULL; j++) {
+            if (strstr(reason, rows[i].phrases[j]) != NULL) {
+                return &rows[i];
+            }
+        }
+    }
+    return NULL;
+}
 
 const char *
 link_remedy(const char *reason)
@@ -55,13 +69,17 @@ link_remedy(const char *reason)
         return "start the program at that address, or let it listen on [::]: 0.0.0.0 takes no "
                "IPv6; a firewall may also reject it";
     }
-    for (size_t i = 0; i < COUNT_OF(rows); i++) {
-        for (size_t j = 0; j < COUNT_OF(rows[i].phrases) && rows[i].phrases[j] != NULL; j++) {
-            if (strstr(reason, rows[i].phrases[j]) != NULL) {
-                return rows[i].remedy;
-            }
-        }
+    const struct row *row = find_row(reason);
+    if (row != NULL) {
+        return row->remedy;
     }
     return reason[0] == '\0' ? NULL
                              : "see the log of the other side for why it ended the connection";
+}
+
+bool
+link_remedy_is_distrust(const char *reason)
+{
+    const struct row *row = find_row(reason);
+    return row != NULL && row->is_distrust;
 }

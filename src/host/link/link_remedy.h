@@ -3,7 +3,12 @@
 #ifndef HOST_LINK_LINK_REMEDY_H
 #define HOST_LINK_LINK_REMEDY_H
 
+#include <stdbool.h>
+
 /* The advice for a reason as the bridge words it. NULL: there is none. */
 const char *link_remedy(const char *reason);
+
+/* Whether the reason says that both bridges are there, but one does not accept the other's certificate or identity. */
+bool link_remedy_is_distrust(const char *reason);
 
 #endif

@@ -176,10 +176,10 @@ runtime_warn_of_peer(const struct runtime *runtime, const struct link_conn *conn
 }
 
 void
-runtime_tell_refusal(const struct runtime *runtime, const char *reason)
+runtime_tell_refusal(const struct runtime *runtime, const char *reason, bool dialed)
 {
     if (runtime->keeper != NULL && runtime->keeper->config.on_peer_refused != NULL) {
-        runtime->keeper->config.on_peer_refused(runtime->keeper->config.owner, reason);
+        runtime->keeper->config.on_peer_refused(runtime->keeper->config.owner, reason, dialed);
     }
 }
 

@@ -23,8 +23,8 @@ struct runtime_certificates {
     void (*on_links_renewed)(
         void *owner, const struct tls_context *tls, const struct tls_context *before);
     void (*on_peer_expired)(void *owner, const char *link);
-    /* An accepted connection has failed its handshake. */
-    void (*on_peer_refused)(void *owner, const char *reason);
+    /* A dial of a link has failed, or the handshake of an accepted connection. */
+    void (*on_peer_refused)(void *owner, const char *reason, bool dialed);
 };
 
 /* After the ports are open, before running. false: *reason says why. */

@@ -48,6 +48,9 @@ dial_refused(void *owner, void *user, const char *reason, uint64_t retry_after_n
         .retry_after_ns = retry_after_ns,
         .stalled = stalled,
     };
+    if (dial->port == PORT_LINK) {
+        runtime_tell_refusal(runtime, reason, true);
+    }
     list_remove(&dial->link);
     mem_give(&runtime->dial_mem, dial, sizeof(*dial));
     runtime_run_event(runtime, &event);
@@ -185,7 +188,7 @@ link_rejected(void *owner, const char *address, const char *reason)
     struct runtime *runtime = owner;
     LOG_WARN(runtime->config.log, "link.rejected", LOG_TEXT("address", address),
         LOG_TEXT("reason", reason));
-    runtime_tell_refusal(runtime, reason);
+    runtime_tell_refusal(runtime, reason, false);
 }
 
 static void

@@ -125,7 +125,7 @@ void runtime_keeper_free(struct runtime_keeper *keeper);
 
 /* runtime_certificates.c: log what ends soon in the chain of a new connection; call on_peer_refused. */
 void runtime_warn_of_peer(const struct runtime *runtime, const struct link_conn *conn);
-void runtime_tell_refusal(const struct runtime *runtime, const char *reason);
+void runtime_tell_refusal(const struct runtime *runtime, const char *reason, bool dialed);
 
 /* runtime_notify.c; NULL is allowed. Closed on a loop that still runs, freed after it. */
 void runtime_notifier_start(struct runtime_notifier *notifier);

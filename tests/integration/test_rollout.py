@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: Apache-2.0
+"""/readyz/rollout: a refused certificate stops a rollout, and a partner that is down does not."""
+import json
+import urllib.error
+
+from authority import Authority
+from partners import PartnersCase
+from world import await_that, free_port
+
+
+def obstacles(bridge):
+    try:
+        return bridge.get_json("/readyz/rollout")["reasons"]
+    except urllib.error.HTTPError as error:
+        with error:
+            return json.load(error)["reasons"]
+
+
+class Rollout(PartnersCase):
+    def setUp(self):
+        super().setUp()
+        stranger = Authority(self.world, "other-ca")
+        stranger.issue("us-1", out="us-foreign")
+        stranger.issue("eu-1", out="eu-foreign")
+
+    def await_refused(self, bridge):
+        await_that("the refusal stops the rollout", lambda: "certificate was refused" in "".join(obstacles(bridge)))
+
+    def test_a_dialer_with_a_foreign_certificate_stops_it(self):
+        self.hub(self.link("eu"))
+        self.await_refused(self.partner("eu-1", "eu-foreign"))
+
+    def test_a_listener_with_a_foreign_certificate_stops_it(self):
+        hub = self.hub(self.link("eu"), certificate="us-foreign")
+        self.partner("eu-1")
+        self.await_refused(hub)
+
+    def test_a_listener_with_another_identity_stops_it(self):
+        hub = self.hub(self.link("eu"))
+        self.partner("eu-1", identity="bridge.us.example")
+        self.await_refused(hub)
+
+    def test_a_listener_with_the_wrong_authority_for_its_partner_stops_it(self):
+        hub = self.hub(self.link("eu", ca_file="ap-ca.pem"))
+        self.partner("eu-1")
+        self.await_refused(hub)
+
+    def test_a_dead_address_does_not_hide_the_refusal(self):
+        self.hub(self.link("eu"))
+        bridge = self.partner("eu-1", "eu-foreign", connect=[f"127.0.0.1:{self.port}", f"127.0.0.1:{free_port()}"])
+        self.await_refused(bridge)
+        for _ in range(3):
+            self.await_reason(bridge, "us", "TLS alert")
+            self.await_reason(bridge, "us", "onnection refused")
+            self.assertTrue(obstacles(bridge))
+
+    def test_it_goes_on_when_the_link_is_up_or_disabled(self):
+        hub = self.hub(self.link("eu"))
+        bridge = self.partner("eu-1", "eu-foreign")
+        self.await_refused(bridge)
+        link = ("--admin", bridge.admin_url, "--token-file", self.world.path("token"), "link")
+        self.world.ctl_ok(*link, "disable", "us")
+        self.assertEqual(obstacles(bridge), [])
+        self.world.ctl_ok(*link, "enable", "us")
+        self.await_refused(bridge)
+        hub.config["links"][0]["ca_file"] = "other-ca.pem"
+        self.reload(hub)
+        bridge.await_link("us")
+        self.assertEqual(obstacles(bridge), [])
+
+    def test_a_partner_that_is_down_does_not_stop_it_nor_a_stranger_that_dials(self):
+        hub = self.hub(self.link("eu", connect=f"127.0.0.1:{free_port()}"))
+        self.partner("ap-1")
+        hub.await_fact("link.rejected")
+        self.await_reason(hub, "eu", "onnection refused")
+        self.assertEqual(obstacles(hub), [])
+        self.assertFalse(hub.is_ready())
