@@ -2,8 +2,8 @@
 #
 #   docker build -f docker/Dockerfile -t mpreg-bridge .
 #   docker run mpreg-bridge --version                                      options go to mpreg-bridge
-#   docker run -v ./conf:/etc/mpreg mpreg-bridge mpreg-node --config /etc/mpreg/node.yaml
 #
+# docs/installation.md shows how to run a bridge or a node.
 # BASE is any Debian 12; EXTRA_PACKAGES is what the functions of a node need, such as python3.
 ARG BASE=debian:12-slim
 
@@ -27,7 +27,7 @@ FROM ${BASE}
 ARG EXTRA_PACKAGES=""
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-        ca-certificates libcurl4 libjansson4 libssl3 libuv1 libwebsockets17 libyaml-0-2 libzstd1 \
+        ca-certificates curl libcurl4 libjansson4 libssl3 libuv1 libwebsockets17 libyaml-0-2 libzstd1 \
         libsqlite3-0 ${EXTRA_PACKAGES} \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --uid 10001 --user-group --home-dir /var/lib/mpreg --create-home --shell /usr/sbin/nologin mpreg \
@@ -36,11 +36,10 @@ RUN apt-get update \
 COPY --from=build /image/ /
 COPY docker/entrypoint docker/healthcheck /usr/local/lib/mpreg/
 
-USER mpreg
+# By number, so that Kubernetes can verify runAsNonRoot.
+USER 10001:10001
 WORKDIR /var/lib/mpreg
 STOPSIGNAL SIGTERM
-# Where the admin listener is, for the health check.
-ENV MPREG_ADMIN=127.0.0.1:9180
-HEALTHCHECK --interval=10s --timeout=3s --start-period=5s --retries=3 CMD ["/usr/local/lib/mpreg/healthcheck"]
+HEALTHCHECK --interval=10s --timeout=5s --start-period=5s --retries=3 CMD ["/usr/local/lib/mpreg/healthcheck"]
 ENTRYPOINT ["/usr/local/lib/mpreg/entrypoint"]
 CMD ["mpreg-bridge", "--config", "/etc/mpreg/bridge.yaml"]

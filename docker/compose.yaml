@@ -10,6 +10,8 @@ x-program: &program
   image: mpreg-bridge
   init: true
   restart: unless-stopped
+  # A stop takes leave_time and at most 50 s more.
+  stop_grace_period: 90s
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]

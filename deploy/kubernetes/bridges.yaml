@@ -1,28 +1,36 @@
+# Made from deploy/helm by tools/render_manifests.py.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: mpreg-bridge
-  labels: {app.kubernetes.io/name: mpreg-bridge, app.kubernetes.io/part-of: mpreg}
+  labels:
+    app.kubernetes.io/name: mpreg-bridge
+    app.kubernetes.io/part-of: mpreg
 spec:
   replicas: 2
   serviceName: mpreg-bridge
-  # Both start at once; an update restarts the second one when the first has tried its links.
+  # All start at once; an update restarts the next one when the last is ready.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {app.kubernetes.io/name: mpreg-bridge}
+    matchLabels:
+      app.kubernetes.io/name: mpreg-bridge
   template:
     metadata:
-      labels: {app.kubernetes.io/name: mpreg-bridge, app.kubernetes.io/part-of: mpreg}
+      labels:
+        app.kubernetes.io/name: mpreg-bridge
+        app.kubernetes.io/part-of: mpreg
     spec:
       automountServiceAccountToken: false
       # A stop takes leave_time and at most 50 s more.
       terminationGracePeriodSeconds: 90
+      enableServiceLinks: false
       securityContext:
+        fsGroup: 10001
+        runAsGroup: 10001
         runAsNonRoot: true
         runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        seccompProfile: {type: RuntimeDefault}
+        seccompProfile:
+          type: RuntimeDefault
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -30,7 +38,8 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {app.kubernetes.io/name: mpreg-bridge}
+                  matchLabels:
+                    app.kubernetes.io/name: mpreg-bridge
       containers:
         - name: mpreg-bridge
           image: mpreg-bridge
@@ -38,25 +47,31 @@ spec:
           env:
             - name: NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            # For mpregctl in the pod.
-            - {name: MPREG_ADMIN, value: "https://127.0.0.1:9180"}
-            - {name: MPREG_ADMIN_CA, value: /etc/mpreg/admin-ca.pem}
+            - name: POD_IP
+              valueFrom: {fieldRef: {fieldPath: status.podIP}}
           ports:
             - {name: cluster, containerPort: 9100}
             - {name: link, containerPort: 9443}
             - {name: admin, containerPort: 9180}
-          # Ready: the cluster is joined, and each link was tried. Calls reach a bridge that is not ready, too.
+          # Ready: the cluster is joined, each link was tried, and no certificate is refused. Calls reach a bridge that is not ready, too.
           readinessProbe:
             httpGet: {path: /readyz/rollout, port: admin, scheme: HTTPS}
-            periodSeconds: 5
+            periodSeconds: 2
+            timeoutSeconds: 2
+            # One address of a partner may fail before another has refused the certificate.
+            successThreshold: 2
           livenessProbe:
             httpGet: {path: /healthz, port: admin, scheme: HTTPS}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          # The limit of memory is for memory_max, as much again for queues, and the program.
           resources:
-            requests: {cpu: 100m, memory: 128Mi}
-            limits: {memory: 1280Mi}
+            limits:
+              memory: 1280Mi
+            requests:
+              cpu: 100m
+              memory: 128Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

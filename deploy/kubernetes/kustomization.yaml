@@ -15,10 +15,8 @@ secretGenerator:
   - name: mpreg-bridge
     files:
       - secret/ca.pem
-      - secret/mpreg-bridge-0.pem
-      - secret/mpreg-bridge-0.key
-      - secret/mpreg-bridge-1.pem
-      - secret/mpreg-bridge-1.key
+      - tls.crt=secret/tls.pem
+      - secret/tls.key
       - secret/token
       - secret/read-token
       - secret/admin.pem

@@ -1,12 +1,16 @@
-# For the operator of Prometheus. Where it is not installed, take this file out of kustomization.yaml.
+# Made from deploy/helm by tools/render_manifests.py.
+# Needs the Prometheus Operator.
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: mpreg-bridge
-  labels: {app.kubernetes.io/name: mpreg-bridge, app.kubernetes.io/part-of: mpreg}
+  labels:
+    app.kubernetes.io/name: mpreg-bridge
+    app.kubernetes.io/part-of: mpreg
 spec:
   selector:
-    matchLabels: {app.kubernetes.io/name: mpreg-bridge}
+    matchLabels:
+      app.kubernetes.io/name: mpreg-bridge
   endpoints:
     - port: admin
       path: /metrics

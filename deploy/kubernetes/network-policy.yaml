@@ -1,30 +1,48 @@
-# Who may talk with the bridges. Nodes and clients of the cluster are pods with the label app.kubernetes.io/part-of: mpreg.
+# Made from deploy/helm by tools/render_manifests.py.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: mpreg-bridge
-  labels: {app.kubernetes.io/name: mpreg-bridge, app.kubernetes.io/part-of: mpreg}
+  labels:
+    app.kubernetes.io/name: mpreg-bridge
+    app.kubernetes.io/part-of: mpreg
 spec:
   podSelector:
-    matchLabels: {app.kubernetes.io/name: mpreg-bridge}
+    matchLabels:
+      app.kubernetes.io/name: mpreg-bridge
   policyTypes: [Ingress, Egress]
   ingress:
+    # Nodes of the MPREG cluster, and siblings.
     - from:
         - podSelector:
-            matchLabels: {app.kubernetes.io/part-of: mpreg}
+            matchLabels:
+              app.kubernetes.io/part-of: mpreg
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: mpreg-bridge
       ports: [{port: cluster}]
-    # Far bridges; each needs a certificate.
+    # Partners; each needs a certificate.
     - ports: [{port: link}]
-    # Prometheus, in any namespace.
+    # Monitoring.
     - from:
         - namespaceSelector: {}
           podSelector:
-            matchLabels: {app.kubernetes.io/name: prometheus}
-      ports: [{port: admin}]
+            matchLabels:
+              app.kubernetes.io/name: prometheus
+      ports:
+        - port: admin
   egress:
     - to:
         - podSelector:
-            matchLabels: {app.kubernetes.io/part-of: mpreg}
-    # Names, and far bridges.
+            matchLabels:
+              app.kubernetes.io/part-of: mpreg
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: mpreg-bridge
+    # DNS.
     - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
-    - ports: [{port: 9443}]
+    # Partners, proxies and the webhook.
+    - ports:
+        - port: 9443
+        - port: 443
+        - port: 3128

@@ -1,23 +1,29 @@
-# Names for the bridges in the cluster: mpreg-bridge-0.mpreg-bridge. Nodes need them also while a link is down.
+# Made from deploy/helm by tools/render_manifests.py.
+# Names for the bridges in the cluster: mpreg-bridge-0.mpreg-bridge. They resolve also while a link is down.
 apiVersion: v1
 kind: Service
 metadata:
   name: mpreg-bridge
-  labels: {app.kubernetes.io/name: mpreg-bridge, app.kubernetes.io/part-of: mpreg}
+  labels:
+    app.kubernetes.io/name: mpreg-bridge
+    app.kubernetes.io/part-of: mpreg
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {app.kubernetes.io/name: mpreg-bridge}
+  selector:
+    app.kubernetes.io/name: mpreg-bridge
   ports:
     - {name: cluster, port: 9100, targetPort: cluster}
     - {name: admin, port: 9180, targetPort: admin}
 ---
-# An address of its own for each bridge, where far bridges dial it. Without these two, only the bridges here dial.
+# Where partners dial bridge 0. A bridge without such a Service only dials.
 apiVersion: v1
 kind: Service
 metadata:
   name: mpreg-link-0
-  labels: {app.kubernetes.io/name: mpreg-link, app.kubernetes.io/part-of: mpreg}
+  labels:
+    app.kubernetes.io/name: mpreg-link
+    app.kubernetes.io/part-of: mpreg
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true
@@ -25,11 +31,14 @@ spec:
   ports:
     - {name: link, port: 9443, targetPort: link}
 ---
+# Where partners dial bridge 1. A bridge without such a Service only dials.
 apiVersion: v1
 kind: Service
 metadata:
   name: mpreg-link-1
-  labels: {app.kubernetes.io/name: mpreg-link, app.kubernetes.io/part-of: mpreg}
+  labels:
+    app.kubernetes.io/name: mpreg-link
+    app.kubernetes.io/part-of: mpreg
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true

@@ -67,7 +67,7 @@ class KubernetesTest(unittest.TestCase):
     @classmethod
     def generated(cls, kind: str) -> dict[str, dict[str, str]]:
         """Name of the object -> its keys, with the file of each."""
-        return {item["name"]: {os.path.basename(file): os.path.join(cls.folder, file) for file in item["files"]}
+        return {item["name"]: {os.path.basename(file.split("=")[0]): os.path.join(cls.folder, file.split("=")[-1]) for file in item["files"]}
                 for item in cls.kustomization[kind]}
 
     def mount(self, pod: str) -> tuple[str, dict[str, str]]:
@@ -81,7 +81,7 @@ class KubernetesTest(unittest.TestCase):
                 self.assertFalse(os.path.exists(os.path.join(folder, key)), f"two sources have the file {key}")
                 shutil.copy(file, os.path.join(folder, key))
                 os.chmod(os.path.join(folder, key), volume["projected"]["defaultMode"])
-        fields = {"metadata.name": pod}
+        fields = {"metadata.name": pod, "status.podIP": "127.0.0.7"}
         return folder, {item["name"]: item.get("value") or fields[item["valueFrom"]["fieldRef"]["fieldPath"]]
                         for item in self.container["env"]}
 
@@ -110,7 +110,7 @@ class KubernetesTest(unittest.TestCase):
         option, config = self.container["args"]
         self.assertEqual(option, "--config")
         self.assertEqual(os.path.dirname(config), path)
-        for pod in self.pods:
+        for pod in (*self.pods, "mpreg-bridge-7"):
             with self.subTest(pod):
                 folder, environment = self.mount(pod)
                 done = subprocess.run([program("mpreg-bridge"), "--config", os.path.join(folder, os.path.basename(config)),
@@ -123,8 +123,7 @@ class KubernetesTest(unittest.TestCase):
                     "cluster": int(known["cluster"]["listen"].rpartition(":")[2]),
                     "link": int(known["link_listen"].rpartition(":")[2]),
                     "admin": int(known["admin"]["listen"].rpartition(":")[2])})
-                service = self.bridges["spec"]["serviceName"]
-                self.assertEqual(known["cluster"]["advertise"], f"ws://{pod}.{service}:{self.ports['cluster']}")
+                self.assertEqual(known["cluster"]["advertise"], f"ws://127.0.0.7:{self.ports['cluster']}")
 
     def test_services_lead_to_the_bridges(self) -> None:
         labels = self.pod["metadata"]["labels"]
@@ -193,7 +192,7 @@ class KubernetesTest(unittest.TestCase):
     def test_a_bridge_outside_its_cluster_stops_a_rollout(self) -> None:
         bridge = self.world.bridge("mpreg-bridge-1", "us", free_port(), [f"ws://127.0.0.1:{free_port()}"],
                                    ["{name: eu, federation: eu, accept: true}"], link_port=free_port(),
-                                   certificate="kubernetes/secret/mpreg-bridge-1")
+                                   certificate="kubernetes/secret/tls")
         shutil.copy(os.path.join(self.folder, "secret", "ca.pem"), self.world.folder)
         bridge.start().await_fact("bridge.ready")
         with self.assertRaisesRegex(OSError, "503"):

@@ -1,0 +1,29 @@
+#!/bin/sh
+# Keep a valid certificate for IDENTITY in the Secret SECRET: issue it for DAYS, and renew it when it is due.
+set -eu
+cd /tmp
+mkdir authority
+cp /authority/tls.crt authority/ca.pem
+(umask 077 && cp /authority/tls.key authority/ca.key)
+settings="$IDENTITY $DAYS $(sha256sum <authority/ca.pem | cut -c 1-64)"
+
+renew() {
+    [ "$(cat /current/settings 2>/dev/null)" = "$settings" ] &&
+        install -m 600 /current/tls.crt tls.pem && install -m 600 /current/tls.key tls.key &&
+        echo 'tls: {cert_file: tls.pem, key_file: tls.key}' >bridge.yaml &&
+        mpregctl --config bridge.yaml cert renew
+}
+
+if ! renew; then
+    mpregctl cert issue --ca authority --name bridge --dns "$IDENTITY" --days "$DAYS" --out tls --force
+elif cmp -s tls.pem /current/tls.crt; then
+    exit 0
+fi
+
+account=/var/run/secrets/kubernetes.io/serviceaccount
+printf '{"data": {"tls.crt": "%s", "tls.key": "%s", "settings": "%s"}}' \
+    "$(base64 -w 0 tls.pem)" "$(base64 -w 0 tls.key)" "$(echo "$settings" | base64 -w 0)" >patch.json
+curl --silent --show-error --fail --output /dev/null --max-time 20 --retry 3 --cacert $account/ca.crt \
+    --header "Authorization: Bearer $(cat $account/token)" --header 'Content-Type: application/merge-patch+json' \
+    --request PATCH --data @patch.json "https://kubernetes.default.svc/api/v1/namespaces/$(cat $account/namespace)/secrets/$SECRET"
+echo "the Secret $SECRET has the new certificate"

@@ -1,0 +1,144 @@
+{{/* A list as JSON, {"items": […]}, from a key that takes a list, one item or nothing. */}}
+{{- define "mpreg.items" -}}
+{{ dict "items" (kindIs "slice" . | ternary . (compact (list .))) | toJson }}
+{{- end }}
+
+{{/* The operator's configuration as JSON, without the keys that the chart sets. */}}
+{{- define "mpreg.config" -}}
+{{- $file := get .Values.files "bridge.yaml" | fromYaml }}
+{{- with $file.Error }}{{ fail (print "bridge.yaml is not valid YAML: " .) }}{{ end }}
+{{- $defaults := dict "bridge" dict "cluster" dict "tls" dict "leave_time" "35s" "memory_max" "512MiB" "log" (dict "format" "json") }}
+{{- $config := mergeOverwrite $defaults $file (deepCopy .Values.config) }}
+{{- if not $config.bridge.federation }}
+{{- fail "the federation is missing: pass the output of values-from, or set config.bridge.federation" }}
+{{- end }}
+{{- $seeds := list }}
+{{- if .Values.node.enabled }}
+{{- $seeds = list (printf "%s://%s-node.%s.svc:9101" (include "mpreg.scheme" .) .Release.Name .Release.Namespace) }}
+{{- end }}
+{{- range (include "mpreg.items" $config.cluster.seeds | fromJson).items }}
+{{- if not (regexMatch `^wss?://(127\.[0-9.]+|localhost|\[::1\])(:|/|$)` .) }}{{ $seeds = append $seeds . }}{{ end }}
+{{- end }}
+{{- if not $seeds }}
+{{- fail "the bridges have no node to join: set config.cluster.seeds to nodes of the MPREG cluster, or node.enabled=true" }}
+{{- end }}
+{{- if and $config.cluster.tls (not .Values.cluster.tlsSecret) }}
+{{- fail "the configuration has cluster.tls: put its files into a Secret, and name that in cluster.tlsSecret" }}
+{{- end }}
+{{- $cluster := omit $config.cluster "listen" "advertise" "tls" }}
+{{- $_ := set $cluster "seeds" $seeds }}
+{{- $_ = set $cluster "cluster_id" ($cluster.cluster_id | default $config.bridge.federation) }}
+{{- $_ = set $config "cluster" $cluster }}
+{{- $_ = set $config "bridge" (omit $config.bridge "name") }}
+{{- $_ = set $config "tls" (omit $config.tls "cert_file" "key_file") }}
+{{- omit $config "link_listen" "admin" "state_dir" "watch_files" | toJson }}
+{{- end }}
+
+{{- define "mpreg.scheme" -}}
+{{ empty .Values.cluster.tlsSecret | ternary "ws" "wss" }}
+{{- end }}
+
+{{- define "mpreg.anyAddress" -}}
+{{ eq .Values.cluster.ipFamily "IPv6" | ternary "[::]" "0.0.0.0" }}
+{{- end }}
+
+{{/* How a pod takes part in the MPREG cluster: (list $ HEADLESS-SERVICE PORT). */}}
+{{- define "mpreg.member" -}}
+{{- $root := first . -}}
+listen: "{{ include "mpreg.scheme" $root }}://{{ include "mpreg.anyAddress" $root }}:{{ last . }}"
+{{- if $root.Values.cluster.tlsSecret }}
+# A certificate cannot know a pod's address.
+advertise: "wss://${NAME}.{{ index . 1 }}.{{ $root.Release.Namespace }}.svc:{{ last . }}"
+tls: {cert_file: cluster/tls.crt, key_file: cluster/tls.key, ca_file: cluster/ca.crt}
+{{- else }}
+# Not the pod's name: after a restart, the cluster's DNS gives the old address for up to 30 s.
+advertise: "ws://{{ eq $root.Values.cluster.ipFamily "IPv6" | ternary "[${POD_IP}]" "${POD_IP}" }}:{{ last . }}"
+{{- end }}
+{{- end }}
+
+{{- define "mpreg.bridgeYaml" -}}
+{{- $config := include "mpreg.config" . | fromJson -}}
+# The configuration of all replicas. NAME and POD_IP are those of the pod.
+bridge:
+  name: "${NAME}"
+  {{- toYaml $config.bridge | nindent 2 }}
+cluster:
+  {{- toYaml $config.cluster | nindent 2 }}
+  {{- include "mpreg.member" (list . .Release.Name 9100) | nindent 2 }}
+tls:
+  cert_file: tls.crt
+  key_file: tls.key
+  {{- with $config.tls }}{{ toYaml . | nindent 2 }}{{ end }}
+link_listen: "{{ include "mpreg.anyAddress" . }}:9443"
+admin:
+  listen: "{{ include "mpreg.anyAddress" . }}:9180"
+  tls: {cert_file: admin.pem, key_file: admin.key}
+  tokens:
+    - {name: operator, role: change, token_file: token}
+    - {name: prometheus, role: read, token_file: read-token}
+state_dir: /var/lib/mpreg-bridge/state
+# Changed files of the ConfigMap and the Secrets are in use as soon as they are in the pod.
+watch_files: true
+
+{{ omit $config "bridge" "cluster" "tls" | toYaml }}
+{{ end }}
+
+{{/* The data of the ConfigMap. Its keys cannot have a slash. */}}
+{{- define "mpreg.files" -}}
+bridge.yaml: |
+  {{- include "mpreg.bridgeYaml" . | trim | nindent 2 }}
+{{- range $path, $text := omit .Values.files "bridge.yaml" }}
+{{ toYaml (dict (replace "/" "__" $path) $text) }}
+{{- end }}
+{{- end }}
+
+{{/* The sources of a projected volume for those files and the operator's Secrets: (list $ CONFIGMAP). */}}
+{{- define "mpreg.sources" -}}
+{{- $root := first . -}}
+- configMap:
+    name: {{ last . }}
+    # The pods of the last revision may still list a removed file.
+    optional: true
+    items:
+      - {key: bridge.yaml, path: bridge.yaml}
+      {{- range $path, $_ := omit $root.Values.files "bridge.yaml" }}
+      - {key: {{ replace "/" "__" $path | quote }}, path: {{ quote $path }}}
+      {{- end }}
+{{- range $root.Values.secrets }}
+- secret: {name: {{ quote . }}}
+{{- end }}
+{{- include "mpreg.clusterSource" $root }}
+{{- end }}
+
+{{- define "mpreg.clusterSource" -}}
+{{- with .Values.cluster.tlsSecret }}
+- secret:
+    name: {{ quote . }}
+    items: [{key: tls.crt, path: cluster/tls.crt}, {key: tls.key, path: cluster/tls.key}, {key: ca.crt, path: cluster/ca.crt}]
+{{- end }}
+{{- end }}
+
+{{/* The TCP ports that the bridges dial outside their cluster, as JSON. 9443 is also where a Service in this Kubernetes leads. */}}
+{{- define "mpreg.egressPorts" -}}
+{{- $config := include "mpreg.config" . | fromJson }}
+{{- $links := (include "mpreg.items" $config.links | fromJson).items }}
+{{- range $path, $text := .Values.files }}
+{{- if and $config.peers_dir (eq (dir $path) (clean (toString $config.peers_dir))) (has (ext $path) (list ".yaml" ".yml")) }}
+{{- $links = append $links (fromYaml $text) }}
+{{- end }}
+{{- end }}
+{{- $targets := list }}
+{{- range $links }}
+{{- $targets = concat $targets (include "mpreg.items" (.proxy | default .connect) | fromJson).items }}
+{{- end }}
+{{- if kindIs "map" $config.alerts }}
+{{- with $config.alerts.webhook }}{{ $targets = append $targets (kindIs "map" . | ternary . (dict "url" .)).url }}{{ end }}
+{{- end }}
+{{- $ports := list 9443 }}
+{{- range $targets }}
+{{- $host := regexReplaceAll `^([a-z]+://)?([^/]*@)?([^/?]*).*$` (toString .) "${3}" }}
+{{- $ports = append $ports (regexFind `:[0-9]+$` $host | trimPrefix ":" | default (hasPrefix "http://" (toString .) | ternary 80 443) | int) }}
+{{- end }}
+{{- range .Values.networkPolicy.egressPorts }}{{ $ports = append $ports (int .) }}{{ end }}
+{{- dict "ports" (uniq $ports) | toJson }}
+{{- end }}

@@ -1,0 +1,11 @@
+# Machines are emptied one bridge at a time. A bridge that is not ready may always be evicted.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  {{- include "mpreg.metadata" (list . "" "mpreg-bridge") | nindent 2 }}
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      {{- include "mpreg.selector" (list . "mpreg-bridge") | nindent 6 }}

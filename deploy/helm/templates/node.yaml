@@ -1,0 +1,101 @@
+{{- if .Values.node.enabled }}
+{{- $cluster := (include "mpreg.config" . | fromJson).cluster }}
+{{- $seeds := rest $cluster.seeds }}
+{{- range until (min .Values.replicas 2 | int) }}
+{{- $seeds = append $seeds (printf "%s://%s-%d.%s.%s.svc:9100" (include "mpreg.scheme" $) $.Release.Name . $.Release.Name $.Release.Namespace) }}
+{{- end }}
+{{- $config := merge (deepCopy .Values.node.config) (dict "node" dict "leave_time" "35s" "log" (dict "format" "json")) }}
+{{- $metadata := include "mpreg.metadata" (list . "-node" "mpreg-node") }}
+{{- $selector := include "mpreg.selector" (list . "mpreg-node") }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- $metadata | nindent 2 }}
+data:
+  node.yaml: |
+    node:
+      {{- merge (dict "cluster_id" $cluster.cluster_id "seeds" $seeds) (omit $config.node "listen" "advertise" "tls") | toYaml | nindent 6 }}
+      {{- include "mpreg.member" (list . (print .Release.Name "-nodes") 9101) | nindent 6 }}
+    admin: {listen: "127.0.0.1:9180"}
+    watch_files: true
+    {{- omit $config "node" "admin" "watch_files" | toYaml | nindent 4 }}
+  {{- with .Values.node.files }}{{ toYaml . | nindent 2 }}{{ end }}
+---
+# For clients, and the bridges' seed. A node becomes ready only after it has met another member.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- $metadata | nindent 2 }}
+spec:
+  publishNotReadyAddresses: true
+  selector:
+    {{- $selector | nindent 4 }}
+  ports:
+    - {name: cluster, port: 9101, targetPort: cluster}
+---
+# A name for each node.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "mpreg.metadata" (list . "-nodes" "mpreg-node") | nindent 2 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    {{- $selector | nindent 4 }}
+  ports:
+    - {name: cluster, port: 9101, targetPort: cluster}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  {{- $metadata | nindent 2 }}
+spec:
+  replicas: {{ .Values.node.replicas }}
+  serviceName: {{ .Release.Name }}-nodes
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels:
+      {{- $selector | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- include "mpreg.labels" (list . "mpreg-node") | nindent 8 }}
+        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
+      annotations:
+        # What a reload does not apply: a worker does not read its program again.
+        checksum/restart: {{ list $cluster.cluster_id .Values.cluster .Values.node.files (omit $config "functions" "workers" "log") | toJson | sha256sum }}
+        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+    spec:
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
+      {{- include "mpreg.pod" . | nindent 6 }}
+      containers:
+        - name: mpreg-node
+          image: {{ .Values.node.image | default (include "mpreg.image" .) }}
+          command: [mpreg-node, --config, /etc/mpreg/node.yaml]
+          env:
+            {{- include "mpreg.podVariables" . | nindent 12 }}
+            {{- with .Values.node.env }}{{ toYaml . | nindent 12 }}{{ end }}
+          ports:
+            - {name: cluster, containerPort: 9101}
+          readinessProbe:
+            exec:
+              command: [curl, --silent, --fail-with-body, "http://127.0.0.1:9180/readyz"]
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            {{- toYaml .Values.node.resources | nindent 12 }}
+          {{- include "mpreg.container" . | nindent 10 }}
+          volumeMounts:
+            - {name: files, mountPath: /etc/mpreg, readOnly: true}
+            - {name: scratch, mountPath: /tmp}
+      volumes:
+        - name: files
+          projected:
+            defaultMode: 0550
+            sources:
+              - configMap: {name: {{ .Release.Name }}-node}
+              {{- include "mpreg.clusterSource" . | indent 14 }}
+        - {name: scratch, emptyDir: {}}
+{{- end }}

@@ -1,0 +1,129 @@
+# docs/kubernetes.md shows how to install the chart. `values-from FOLDER` prints files, certificate.identity and authority.
+
+image:
+  repository: mpreg-bridge
+  # Default: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# A partner takes as many bridges as max_bridges in its link says; `mpregctl peer` writes 4.
+replicas: 2
+
+# The text of bridge.yaml, policies, partners and their authorities, by path.
+files: {}
+# Keys that replace those of bridge.yaml. The chart sets bridge.name, cluster.listen, cluster.advertise, cluster.tls, tls.cert_file,
+# tls.key_file, link_listen, admin, state_dir and watch_files itself, and drops seeds on loopback addresses.
+config: {}
+# Variables for ${NAME} in these files, as in a container's `env`.
+env: []
+# Secrets whose keys appear as files beside bridge.yaml.
+secrets: []
+
+# The certificate for links, which all replicas share.
+certificate:
+  # Its DNS name, as given to `mpregctl init --identity`.
+  identity: ""
+  # Who issues and renews it: cronjob, cert-manager, or auto for cert-manager where it is installed.
+  issuer: auto
+  days: 90
+  # When the CronJob checks whether two thirds of the lifetime are over.
+  schedule: "17 * * * *"
+  # An issuer of cert-manager to use instead of `authority`: {name, kind, group}.
+  issuerRef: {}
+  # A kubernetes.io/tls Secret that you renew yourself. Nothing is issued then.
+  existingSecret: ""
+
+# The federation's authority, in PEM. No bridge can read its key.
+authority:
+  cert: ""
+  key: ""
+  # A kubernetes.io/tls Secret that has both. The key then stays out of Helm's release records.
+  existingSecret: ""
+
+admin:
+  # A Secret with token, read-token, admin.pem, admin.key and admin-ca.pem. The certificate needs the release's name and 127.0.0.1.
+  # Without it the chart makes them once, which needs `helm install`: `helm template` makes new ones each time.
+  existingSecret: ""
+
+cluster:
+  # The family of the pods' primary addresses: IPv4 or IPv6.
+  ipFamily: IPv4
+  # For wss://, a Secret with tls.crt, tls.key and ca.crt. Bridges then advertise POD.RELEASE.NAMESPACE.svc instead of their address.
+  tlsSecret: ""
+
+# A Service for each bridge, RELEASE-link-N, where partners dial it.
+service:
+  enabled: true
+  type: LoadBalancer
+  port: 9443
+  # {ordinal} in a value becomes the number of the bridge.
+  annotations: {}
+  # More keys of the Service's spec, such as loadBalancerClass or loadBalancerSourceRanges.
+  spec: {}
+
+# For state_dir. Without a volume, a replaced pod forgets disabled links, audit records and history.
+persistence:
+  enabled: true
+  size: 1Gi
+  storageClass: ""
+
+# Egress to partners, proxies and the webhook follows the ports in the configuration.
+networkPolicy:
+  enabled: true
+  # The nodes of the MPREG cluster, as NetworkPolicy peers. Default: all pods of the namespace.
+  cluster:
+    - podSelector: {}
+  # Who may reach the admin port.
+  admin:
+    - namespaceSelector: {}
+      podSelector:
+        matchLabels: {app.kubernetes.io/name: prometheus}
+  # More TCP ports to dial, such as those in variables.
+  egressPorts: []
+
+# The first two need the Prometheus Operator. Rules and dashboard cover all releases, so enable them in one.
+monitoring:
+  serviceMonitor: false
+  prometheusRule: false
+  dashboard: false
+  labels: {}
+
+# The limit of memory is for memory_max, as much again for queues, and the program.
+resources:
+  requests: {cpu: 100m, memory: 128Mi}
+  limits: {memory: 1280Mi}
+# A stop takes leave_time and at most 50 s more.
+terminationGracePeriodSeconds: 90
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  seccompProfile: {type: RuntimeDefault}
+podAnnotations: {}
+podLabels: {}
+nodeSelector: {}
+tolerations: []
+# Default: bridges prefer different machines.
+affinity: {}
+priorityClassName: ""
+
+# Nodes for functions of your own. Clients reach them at RELEASE-node:9101.
+node:
+  enabled: false
+  replicas: 1
+  # An image that is built on the bridge's, with the programs of the functions. Default: the bridge's.
+  image: ""
+  # Keys of node.yaml. The chart sets node.cluster_id, node.listen, node.advertise, node.seeds, node.tls, admin and watch_files.
+  config:
+    functions:
+      - {name: example.hello, exec: [sed, -u, 's/,.*/,"result":"hello"}/']}
+  # Files beside node.yaml, by name.
+  files: {}
+  env: []
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+
+# Render the objects of deploy/kubernetes, with the names and labels that they have always had.
+plain: false
