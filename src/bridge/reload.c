@@ -21,6 +21,7 @@ bool
 reload_init(struct bridge *bridge)
 {
     bridge->reload.due = INSTANT_NEVER;
+    arena_init(&bridge->reload.differences, &bridge->mem);
     bridge->reload.wanted = mem_take(&bridge->mem, list_size(bridge));
     bridge->reload.before = mem_take(&bridge->mem, list_size(bridge));
     return bridge->reload.wanted != NULL && bridge->reload.before != NULL;
@@ -49,6 +50,7 @@ reload_destroy(struct bridge *bridge)
 {
     give_list(bridge, bridge->reload.wanted);
     give_list(bridge, bridge->reload.before);
+    arena_destroy(&bridge->reload.differences);
     mem_refund(&bridge->mem, bridge->reload.policy_size);
 }
 
@@ -96,6 +98,165 @@ end(struct bridge *bridge, enum reload_outcome outcome)
     LOG_INFO(bridge->log, "policy.reload_ended", LOG_TEXT("outcome", reload_outcome_name(outcome)));
 }
 
+/* ---- Comparing topics and services ---- */
+
+struct section_comparer {
+    const struct policy *sections[2]; /* in use, and wanted */
+    enum policy_direction direction;
+    struct wall now;
+    struct arena scratch;
+    struct arena *kept;
+    struct rib_comparison *counted;
+    struct rib_difference *items;
+    bool failed; /* no memory for a verdict */
+};
+
+/* A difference that does not fit is counted, but not listed. */
+static void
+keep_difference(struct section_comparer *comparer, struct rib_difference found)
+{
+    struct rib_comparison *counted = comparer->counted;
+    struct span *texts[] = { &found.function, &found.before, &found.after, &found.rule_before,
+        &found.rule_after };
+    counted->counts[found.kind]++;
+    if (counted->items == NULL) {
+        counted->items = comparer->items =
+            arena_take(comparer->kept, RIB_DIFFERENCES_MAX * sizeof(found));
+    }
+    bool fits = counted->items != NULL && counted->item_count < RIB_DIFFERENCES_MAX;
+    for (size_t i = 0; fits && i < COUNT_OF(texts); i++) {
+        *texts[i] = arena_copy(comparer->kept, *texts[i]);
+        fits = texts[i]->data != NULL;
+    }
+    if (fits) {
+        comparer->items[counted->item_count++] = found;
+    }
+}
+
+/* Compare now, and whenever a matching rule begins or ends. The first loss counts, else the first difference. */
+static void
+compare_name(struct section_comparer *comparer, struct span name)
+{
+    const struct advertisement named = { .identity.name = name };
+    struct rib_difference found = { .function = SPAN_NONE };
+    bool passes = false;
+    bool is_loss = false;
+    for (struct wall at = comparer->now, next; !is_loss && at.ns != POLICY_VALID_FOR_EVER.ns;
+         at = next) {
+        struct policy_name_verdict by[2];
+        next = POLICY_VALID_FOR_EVER;
+        for (size_t i = 0; i < COUNT_OF(by); i++) {
+            const struct policy *section = comparer->sections[i];
+            struct wall change = policy_next_change(section, comparer->direction, &named, at);
+            next = change.ns < next.ns ? change : next;
+            comparer->failed |= policy_evaluate_name(section, comparer->direction, name, at,
+                                    &comparer->scratch, &by[i]) == POLICY_OUT_OF_MEMORY;
+        }
+        bool is_now = at.ns == comparer->now.ns;
+        passes |= is_now && by[0].action == POLICY_ACCEPT;
+        enum rib_difference_kind kind = span_equal(by[0].name, by[1].name) ? RIB_ALTERED
+                                        : by[0].action == POLICY_REJECT    ? RIB_APPEARS
+                                        : by[1].action == POLICY_REJECT    ? RIB_VANISHES
+                                                                           : RIB_RENAMED;
+        bool differs = (kind != RIB_ALTERED || by[0].replies != by[1].replies) &&
+                       (passes || kind == RIB_APPEARS);
+        is_loss = differs && (kind == RIB_VANISHES || kind == RIB_RENAMED);
+        if (is_loss || (differs && found.function.size == 0)) {
+            found = (struct rib_difference){ .kind = kind,
+                .direction = comparer->direction,
+                .function = name,
+                .before = by[0].name,
+                .after = by[1].name,
+                .rule_before = by[0].rule_id,
+                .rule_after = by[1].rule_id,
+                .at.ns = is_now ? 0 : at.ns };
+        }
+    }
+    comparer->counted->compared++;
+    comparer->counted->accepted += passes;
+    if (found.function.size > 0) {
+        keep_difference(comparer, found);
+    }
+    arena_reset(&comparer->scratch);
+}
+
+/* false: no memory. */
+static bool
+compare_section(struct bridge *bridge, uint32_t link, enum policy_subject subject, struct wall now)
+{
+    struct reload *reload = &bridge->reload;
+    struct section_comparer comparer = {
+        .sections = { policy_section(rib_policy(bridge->rib, link), subject),
+            policy_section(reload->wanted[link], subject) },
+        .now = now,
+        .kept = &reload->differences,
+    };
+    if (comparer.sections[0] == comparer.sections[1]) {
+        return true;
+    }
+    if (reload->sections == NULL) {
+        reload->sections = arena_take(comparer.kept,
+            bridge->config.link_room * POLICY_SUBJECT_COUNT * sizeof(*reload->sections));
+    }
+    if (reload->sections == NULL) {
+        return false;
+    }
+    comparer.counted = &reload->sections[link * POLICY_SUBJECT_COUNT + subject];
+    arena_init(&comparer.scratch, &bridge->mem);
+    for (; comparer.direction <= POLICY_IMPORT; comparer.direction++) {
+        const struct topic_seen *seen = NULL;
+        const struct service_entry *entry =
+            bridge_link_services(bridge, link, comparer.direction)->entries;
+        while (subject == POLICY_TOPICS &&
+               (seen = bridge_next_topic(bridge, link, comparer.direction, seen)) != NULL) {
+            compare_name(&comparer, seen->topic);
+        }
+        for (; subject == POLICY_SERVICES && entry != NULL; entry = entry->next) {
+            compare_name(&comparer, entry->service);
+        }
+    }
+    arena_destroy(&comparer.scratch);
+    return !comparer.failed;
+}
+
+static void
+forget_sections(struct bridge *bridge)
+{
+    arena_destroy(&bridge->reload.differences);
+    arena_init(&bridge->reload.differences, &bridge->mem);
+    bridge->reload.sections = NULL;
+}
+
+/* In one step, since a link has few recent topics and services. false: no memory. */
+static bool
+compare_sections(struct bridge *bridge, struct wall now)
+{
+    bool done = true;
+    forget_sections(bridge);
+    for (uint32_t i = 0; done && i < bridge->config.link_count; i++) {
+        done = compare_section(bridge, i, POLICY_TOPICS, now) &&
+               compare_section(bridge, i, POLICY_SERVICES, now);
+    }
+    return done;
+}
+
+void
+bridge_shadow_refresh(struct bridge *bridge, struct now now)
+{
+    if (bridge->reload.state == RELOAD_SHADOWING) {
+        (void)compare_sections(bridge, now.wall); /* without memory it shows less */
+    }
+}
+
+struct rib_comparison
+bridge_comparison(const struct bridge *bridge, uint32_t link, enum policy_subject subject)
+{
+    const struct rib_comparison *sections = bridge->reload.sections;
+    return subject == POLICY_FUNCTIONS ? rib_comparison(bridge->rib, link)
+           : sections == NULL          ? (struct rib_comparison){ .compared = 0 }
+                                       : sections[link * POLICY_SUBJECT_COUNT + subject];
+}
+
 /* ---- Comparing ---- */
 
 static bool
@@ -117,9 +278,9 @@ withdraw_max_percent(const struct policy *policy)
 
 /* A name that is another one from now on vanishes for whoever calls it. The stricter of both policies holds. */
 static bool
-is_guarded(struct bridge *bridge, uint32_t link)
+is_guarded(struct bridge *bridge, uint32_t link, enum policy_subject subject)
 {
-    struct rib_comparison comparison = rib_comparison(bridge->rib, link);
+    struct rib_comparison comparison = bridge_comparison(bridge, link, subject);
     uint32_t now = withdraw_max_percent(rib_policy(bridge->rib, link));
     uint32_t then = withdraw_max_percent(bridge->reload.wanted[link]);
     uint64_t gone = comparison.counts[RIB_VANISHES] + comparison.counts[RIB_RENAMED];
@@ -131,9 +292,12 @@ static bool
 find_guarded(struct bridge *bridge)
 {
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        if (is_guarded(bridge, i)) {
-            bridge->reload.guarded_link = i;
-            return true;
+        for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+            if (is_guarded(bridge, i, subject)) {
+                bridge->reload.guarded_link = i;
+                bridge->reload.guarded_subject = subject;
+                return true;
+            }
         }
     }
     return false;
@@ -202,10 +366,12 @@ apply(struct bridge *bridge)
 }
 
 static void
-on_compared(struct bridge *bridge)
+on_compared(struct bridge *bridge, struct now now)
 {
     struct reload *reload = &bridge->reload;
-    if (!reload->request.apply) {
+    if (!compare_sections(bridge, now.wall) && !reload->request.force) {
+        end(bridge, RELOAD_NO_MEMORY);
+    } else if (!reload->request.apply) {
         end(bridge, RELOAD_COMPARED);
     } else if (!reload->request.force && find_guarded(bridge)) {
         end(bridge, RELOAD_GUARDED);
@@ -261,7 +427,7 @@ reload_step(struct bridge *bridge, struct now now)
         break;
     case RELOAD_COMPARING:
         if (all_compared(bridge)) {
-            on_compared(bridge);
+            on_compared(bridge, now);
         }
         break;
     case RELOAD_APPLYING:
@@ -302,6 +468,7 @@ compare_all(struct bridge *bridge, struct policy *const *policies, enum reload_s
             rib_compare_policy(bridge->rib, i, policies[i]);
         }
     }
+    forget_sections(bridge);
     reload->state = state;
     reload->outcome = RELOAD_NONE;
     reload->due = AT_ONCE;
@@ -350,6 +517,7 @@ bridge_forget_differences(struct bridge *bridge)
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
         rib_forget_candidate(bridge->rib, i);
     }
+    forget_sections(bridge);
     release(bridge, bridge->reload.wanted);
     bridge->reload.state = RELOAD_IDLE;
     return true;

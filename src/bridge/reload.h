@@ -36,7 +36,7 @@ enum reload_outcome {
     RELOAD_NONE = 0,
     RELOAD_COMPARED,  /* only the differences were asked for */
     RELOAD_APPLIED,   /* and confirmed, where that was wanted */
-    RELOAD_GUARDED,   /* more functions would vanish than guard.withdraw_max allows */
+    RELOAD_GUARDED,   /* more names would vanish than guard.withdraw_max allows */
     RELOAD_REVERTED,  /* nobody confirmed in time, or somebody said so */
     RELOAD_NO_MEMORY, /* it was not applied, or taken back */
 };
@@ -51,13 +51,17 @@ struct reload_request {
 struct reload {
     enum reload_state state;
     enum reload_outcome outcome;
-    struct reload_request request; /* its policies are `wanted` */
-    struct policy **wanted;        /* one a link; held while they may be needed */
-    struct policy **before;        /* likewise; what to go back to */
-    struct instant due;            /* it goes on by itself; while CONFIRMING, back */
-    uint32_t guarded_link;         /* GUARDED: the first link with too many */
-    uint32_t guarded_percent;      /* and how many percent may vanish there */
-    size_t policy_size;            /* bridge_count_policy_memory() */
+    struct reload_request request;       /* its policies are `wanted` */
+    struct policy **wanted;              /* one a link; held while they may be needed */
+    struct policy **before;              /* likewise; what to go back to */
+    struct instant due;                  /* it goes on by itself; while CONFIRMING, back */
+    uint32_t guarded_link;               /* GUARDED: the first link with too many */
+    enum policy_subject guarded_subject; /* of what */
+    uint32_t guarded_percent;            /* and how many percent may vanish there */
+    struct rib_comparison
+        *sections; /* by link and subject, in `differences`; NULL: none was compared */
+    struct arena differences;
+    size_t policy_size; /* bridge_count_policy_memory() */
 };
 
 MUST_CHECK bool reload_init(struct bridge *bridge);
@@ -91,7 +95,14 @@ bool bridge_reload_revert(struct bridge *bridge);
 /* The host's policies take so much memory, which counts against memory_max. This never fails: a block must get through. */
 void bridge_count_policy_memory(struct bridge *bridge, size_t size);
 
-/* Read it: state, outcome, due. The differences are rib_comparison()'s, until the next one begins. */
+/* While shadowing, compare the recent topics and the services anew. The RIB compares functions as they come. */
+void bridge_shadow_refresh(struct bridge *bridge, struct now now);
+
+/* The differences in one subject, until the next comparison begins. `function` in an item holds the topic or service. */
+struct rib_comparison bridge_comparison(
+    const struct bridge *bridge, uint32_t link, enum policy_subject subject);
+
+/* Read it: state, outcome, due. */
 const struct reload *bridge_reload(const struct bridge *bridge);
 
 const char *reload_state_name(enum reload_state state);

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """mpregctl doctor: what goes wrong between two federations, each with its name and what to do."""
 import json
+import os
 import re
 import shutil
 import socket
 
 from authority import DAY, Authority
 from case import SharedTest
-from world import await_that
+from world import POLICIES, await_that
 
 
 class DoctorTest(SharedTest):
@@ -48,6 +49,13 @@ class DoctorTest(SharedTest):
         self.expect(found, "certificates", "ok", "bridge eu-1 and this one accept each other")
         self.expect(found, "policies", "ok", r"the far side accepts (\d+) of \1 functions")
         self.expect(found, "calls", "ok", "eu.text.upper answers")
+
+    def test_a_policy_for_topics_alone_lets_something_pass(self):
+        for rules, state in (("topics: {export: {rules: [{id: a, action: accept}]}}", "ok"), ("", "warning")):
+            policy = self.world.write("topics.yaml", f"policy: p\nlinks: eu\n{rules}\n")
+            _, found = self.doctor(self.config("topics-only.yaml", {os.path.join(POLICIES, "us-eu.yaml"): policy}))
+            self.expect(found, "policies", state, "our policy lets functions neither out nor in")
+            self.assertEqual(any("our policy lets topics out, and none in" in text for _, _, text in found), state == "ok")
 
     def test_the_side_that_is_dialed(self):
         _, found = self.doctor(self.world.eu_bridge.config_file)

@@ -5,6 +5,7 @@ import os
 import re
 import signal
 
+import pubsub
 from case import SharedTest
 from mpreg import CallError
 from world import Federations, Watch, await_that, free_port
@@ -27,7 +28,12 @@ import:
 USUAL = POLICY % "us"
 RENAMED = POLICY % "america"
 SECTIONS = """topics: {export: {rules: [{id: a, match: {topic: "a.{t}"}, set: {topic: "us.{t}"}, action: accept}]}}
-services: {import: {rules: [{id: db, match: {service: db.shop}, action: accept}]}}
+services:
+  export: {rules: [{id: shop, match: {service: '*.shop'}, action: accept}]}
+  import: {rules: [{id: db, match: {service: db.shop}, action: accept}]}
+"""
+FAR_SECTIONS = """topics: {import: {rules: [{id: all, action: accept}]}}
+services: {import: {rules: [{id: all, action: accept}]}}
 """
 
 FAR = """policy: eu-us
@@ -425,6 +431,46 @@ class LiveSectionsTest(LiveCase):
         self.assertEqual(explained("--topic", "a.b", "--export", "eu"), "reject by rule 'default': no rule matches it\n")
         self.tell(0, "apply", self.world.write("sections.yaml", USUAL + SECTIONS))
         self.assertIn("accept by rule 'a'\n  topic        us.b\n", explained("--topic", "a.b", "--export", "eu"))
+        self.assertEqual(self.shown()["policies"][0]["rules"], {"export": 4, "import": 3})
         self.assertIn("reject by rule 'reserved'", explained("--topic", "mpreg", "--export", "eu"))
         answer = json.loads(explained("-o", "json", "--service", "db.shop", "--import", "eu"))
         self.assertEqual((answer["service"], answer["explanations"][0]["advertisement"]), ("db.shop", {"service": "db.shop"}))
+
+    def carry(self):
+        """Put SECTIONS into use, and return once the bridge of us has exported the topic a.b and the service db.shop."""
+        world = self.world
+        self.tell(0, "apply", "--force", self.candidate(USUAL + SECTIONS))
+        world.write("eu-us.yaml", FAR + FAR_SECTIONS)
+        world.eu_bridge.popen.send_signal(signal.SIGHUP)
+        pubsub.register_service(world.us_node, "db", "shop")
+        with pubsub.Subscriber(world.eu_node, "us.b") as subscriber:
+            await_that("the topic crosses", lambda: pubsub.publish(world.us_node, "a.b", 1) and subscriber.messages)
+        await_that("the service crosses", lambda: pubsub.list_services(world.eu_node))
+
+    def test_a_preview_lists_the_topics_and_services_that_change(self):
+        self.carry()
+        for old, new, kind, wanted in (
+                ('"us.{t}"', '"america.{t}"', "change", ("topics", "a.b", "us.b", "america.b", False)),
+                ("set: {topic", "replies: true, set: {topic", "alter", ("topics", "a.b", "us.b", "us.b", False)),
+                ("set: {topic", "valid: {until: 2200-01-01}, set: {topic", "vanish", ("topics", "a.b", "us.b", None, True)),
+                ("'*.shop'", "'*.depot'", "vanish", ("services", "db.shop", "db.shop", None, False))):
+            with self.subTest(new):
+                answer = self.tell_json(2, "diff", self.candidate(USUAL + SECTIONS.replace(old, new)))
+                self.assertEqual([(one["section"], one["function"], one["before"], one["after"], "at" in one) for one in answer[kind]], [wanted])
+                self.assertEqual(sum(answer["counts"].values()), 1)
+        self.assertRegex(self.tell(2, "diff", self.candidate(RENAMED)).stdout,
+                         r"(?s)export +renamed +math.square.*services.export +vanishes +db.shop.*topics.export +vanishes +a.b.*6 names compared, 5 pass")
+        self.tell(0, "shadow", self.candidate(USUAL))
+        await_that("the shadow shows the topic", lambda: "a.b" in self.ask("shadow").stdout)
+
+    def test_the_guard_holds_for_each_section_apart(self):
+        self.carry()
+        version = self.version()
+        # One name in five would vanish, which 20% allows for the link as a whole.
+        for old, section in (('"a.{t}"', "topics"), ("'*.shop'", "services")):
+            changed = self.candidate(USUAL + SECTIONS.replace(old, '"other.{t}"'))
+            self.assertIn(f"1 of 1 {section} would vanish", self.tell(1, "apply", changed).stderr)
+            self.assertEqual(self.version(), version)
+        self.tell(0, "apply", "--force", changed)
+        await_that("the service is withdrawn", lambda: not pubsub.list_services(self.world.eu_node))
+        self.assertEqual([one["function"] for one in self.tell_json(2, "diff", self.candidate(USUAL + SECTIONS))["appear"]], ["db.shop"])

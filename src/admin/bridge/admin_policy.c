@@ -12,6 +12,17 @@
 
 /* ---- What is in use ---- */
 
+static json_int_t
+count_rules(const struct policy *policy, enum policy_direction direction)
+{
+    json_int_t count = 0;
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        const struct policy *section = policy_section(policy, subject);
+        count += section == NULL ? 0 : policy_rule_count(section, direction);
+    }
+    return count;
+}
+
 static json_t *
 describe_policies(const struct policy_version *version)
 {
@@ -21,10 +32,17 @@ describe_policies(const struct policy_version *version)
         (void)json_array_append_new(
             list, json_pack("{s:o,s:s,s:o,s:{s:I,s:I}}", "policy", admin_text(loaded->source.name),
                       "file", yaml_doc_name(loaded->doc), "links", admin_texts(&loaded->links),
-                      "rules", "export", (json_int_t)loaded->source.rule_count[POLICY_EXPORT],
-                      "import", (json_int_t)loaded->source.rule_count[POLICY_IMPORT]));
+                      "rules", "export", count_rules(loaded->policy, POLICY_EXPORT), "import",
+                      count_rules(loaded->policy, POLICY_IMPORT)));
     }
     return list;
+}
+
+/* NULL for functions, which have no key `section`. */
+static const char *
+section_name(enum policy_subject subject)
+{
+    return subject == POLICY_FUNCTIONS ? NULL : policy_subject_name(subject);
 }
 
 /* What the guard found; null when it did not refuse. */
@@ -36,9 +54,10 @@ describe_guard(const struct admin_bridge *admin)
         return json_null();
     }
     uint32_t link = reload->guarded_link;
-    struct rib_comparison comparison = rib_comparison(bridge_rib(admin->bridge), link);
-    return json_pack("{s:o,s:o,s:o,s:I}", "link",
-        admin_text(bridge_link_stats(admin->bridge, link).name), "vanish",
+    struct rib_comparison comparison =
+        bridge_comparison(admin->bridge, link, reload->guarded_subject);
+    return json_pack("{s:s*,s:o,s:o,s:o,s:I}", "section", section_name(reload->guarded_subject),
+        "link", admin_text(bridge_link_stats(admin->bridge, link).name), "vanish",
         admin_u64(comparison.counts[RIB_VANISHES] + comparison.counts[RIB_RENAMED]), "of",
         admin_u64(comparison.accepted), "withdraw_max_percent",
         (json_int_t)reload->guarded_percent);
@@ -116,14 +135,14 @@ describe_counts(const struct rib_comparison *comparison)
 }
 
 static json_t *
-describe_difference(const struct rib_difference *item)
+describe_difference(const struct rib_difference *item, enum policy_subject subject)
 {
-    return json_pack("{s:s,s:s,s:o,s:o,s:o,s:o,s:o,s:o*}", "kind",
-        rib_difference_kind_name(item->kind), "direction", admin_bridge_direction(item->direction),
-        "function", admin_text(item->function), "before", admin_text_or_null(item->before), "after",
-        admin_text_or_null(item->after), "rule_before", admin_text_or_null(item->rule_before),
-        "rule_after", admin_text_or_null(item->rule_after), "at",
-        item->at.ns == 0 ? NULL : admin_time(item->at));
+    return json_pack("{s:s*,s:s,s:s,s:o,s:o,s:o,s:o,s:o,s:o*}", "section", section_name(subject),
+        "kind", rib_difference_kind_name(item->kind), "direction",
+        admin_bridge_direction(item->direction), "function", admin_text(item->function), "before",
+        admin_text_or_null(item->before), "after", admin_text_or_null(item->after), "rule_before",
+        admin_text_or_null(item->rule_before), "rule_after", admin_text_or_null(item->rule_after),
+        "at", item->at.ns == 0 ? NULL : admin_time(item->at));
 }
 
 static json_t *
@@ -169,19 +188,40 @@ list_difference(void *state)
     if (at->item == 0 && !admin_bridge_seek_link(admin, &at->link)) {
         return admin_stream_end_list(&at->stream, json_object());
     }
-    const struct rib_comparison comparison = rib_comparison(bridge_rib(admin->bridge), at->link);
+    /* The counts are the sums of all subjects, whose items follow each other. */
+    struct rib_comparison comparison = bridge_comparison(admin->bridge, at->link, POLICY_FUNCTIONS);
+    const struct rib_difference *item =
+        at->item > 0 && at->item <= comparison.item_count ? &comparison.items[at->item - 1] : NULL;
+    enum policy_subject subject = POLICY_FUNCTIONS;
+    uint64_t in_sections = 0;
+    for (enum policy_subject each = POLICY_TOPICS; each < POLICY_SUBJECT_COUNT; each++) {
+        const struct rib_comparison section = bridge_comparison(admin->bridge, at->link, each);
+        if (at->item > comparison.item_count &&
+            at->item <= comparison.item_count + section.item_count) {
+            item = &section.items[at->item - 1 - comparison.item_count];
+            subject = each;
+        }
+        comparison.item_count += section.item_count;
+        in_sections += section.compared;
+        comparison.accepted += section.accepted;
+        for (uint32_t i = 0; i < RIB_DIFFERENCE_KIND_COUNT; i++) {
+            comparison.counts[i] += section.counts[i];
+        }
+    }
     if (at->item == 0 && (!comparison.is_there || admin_bridge_is_unused(admin, at->link))) {
         at->link++;
     } else if (at->item == 0) {
         admin_stream_begin_list(&at->stream,
-            json_pack("{s:o,s:b,s:o,s:o,s:o}", "link",
+            json_pack("{s:o,s:b,s:o,s:o,s:o,s:o}", "link",
                 admin_text(bridge_link_stats(admin->bridge, at->link).name), "whole",
-                comparison.whole, "compared", admin_u64(comparison.compared), "accepted",
+                comparison.whole, "compared", admin_u64(comparison.compared + in_sections),
+                "compared_in_sections", admin_u64(in_sections), "accepted",
                 admin_u64(comparison.accepted), "counts", describe_counts(&comparison)),
             "differences");
         at->item++;
-    } else if (at->item <= comparison.item_count) {
-        admin_stream_add(&at->stream, describe_difference(&comparison.items[at->item++ - 1]));
+    } else if (item != NULL) {
+        admin_stream_add(&at->stream, describe_difference(item, subject));
+        at->item++;
     } else {
         json_end_array(&at->stream.json);
         json_end_object(&at->stream.json);
@@ -195,6 +235,7 @@ void
 admin_policy_serve_differences(void *self, const struct admin_call *call)
 {
     const struct admin_bridge *admin = self;
+    bridge_shadow_refresh(admin->bridge, call->now);
     struct admin_link_stream *at = admin_stream_create(self, call, sizeof(*at), list_difference);
     if (at != NULL) {
         admin_stream_begin_list(&at->stream,

@@ -51,6 +51,10 @@ compare(const void *a, const void *b)
     const struct item *second = b;
     int order = strcmp(first->link, second->link);
     if (order == 0) {
+        order =
+            strcmp(ctl_text(first->difference, "section"), ctl_text(second->difference, "section"));
+    }
+    if (order == 0) {
         order = strcmp(
             ctl_text(first->difference, "direction"), ctl_text(second->difference, "direction"));
     }
@@ -181,6 +185,7 @@ describe(const struct item *item)
         json_t *value = json_object_get(item->difference, keys[i]);
         (void)json_object_set_new(json, keys[i], value == NULL ? json_null() : json_incref(value));
     }
+    (void)json_object_set(json, "section", json_object_get(item->difference, "section"));
     (void)json_object_set(json, "at", json_object_get(item->difference, "at"));
     return json;
 }
@@ -227,10 +232,12 @@ print_table(const struct items *items, FILE *out)
         const char *at = ctl_text(difference, "at");
         const struct ctl_cell change =
             ctl_cell("%s%s%s", kinds[item->kind].word, at[0] == '\0' ? "" : " at ", at);
-        const char *row[] = { item->link, ctl_text(difference, "direction"), change.text,
-            ctl_text(difference, "function"), ctl_text(difference, "before"),
-            ctl_text(difference, "after"), ctl_text(difference, "rule_before"),
-            ctl_text(difference, "rule_after") };
+        const char *section = ctl_text(difference, "section");
+        const struct ctl_cell side = ctl_cell(
+            "%s%s%s", section, section[0] == '\0' ? "" : ".", ctl_text(difference, "direction"));
+        const char *row[] = { item->link, side.text, change.text, ctl_text(difference, "function"),
+            ctl_text(difference, "before"), ctl_text(difference, "after"),
+            ctl_text(difference, "rule_before"), ctl_text(difference, "rule_after") };
         ctl_table_add(&table, row);
     }
     ctl_table_print(&table, out);
@@ -290,7 +297,9 @@ ctl_policy_differences_print(const json_t *answer, FILE *out)
         (void)fputs("no differences", out);
     }
     (void)fprintf(out,
-        "; %" JSON_INTEGER_FORMAT " functions compared, %" JSON_INTEGER_FORMAT " pass today\n",
-        sum(answer, NULL, "compared"), sum(answer, NULL, "accepted"));
+        "; %" JSON_INTEGER_FORMAT " %s compared, %" JSON_INTEGER_FORMAT " pass today\n",
+        sum(answer, NULL, "compared"),
+        sum(answer, NULL, "compared_in_sections") > 0 ? "names" : "functions",
+        sum(answer, NULL, "accepted"));
     free(items.list);
 }

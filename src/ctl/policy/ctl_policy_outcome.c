@@ -64,12 +64,14 @@ end_of(const json_t *reload)
 static void
 tell_guarded(const json_t *guarded, struct reason *text)
 {
+    const char *section = ctl_text(guarded, "section");
     reason_set(text,
         "nothing was changed: %" JSON_INTEGER_FORMAT " of %" JSON_INTEGER_FORMAT
-        " functions would vanish or change their name over link %s, more than guard.withdraw_max "
+        " %s would vanish or change their name over link %s, more than guard.withdraw_max "
         "%" JSON_INTEGER_FORMAT "%% allows; see the differences, or repeat it with --force",
         ctl_integer(guarded, "vanish"), ctl_integer(guarded, "of"),
-        value_quote(ctl_text(guarded, "link")).text, ctl_integer(guarded, "withdraw_max_percent"));
+        section[0] == '\0' ? "functions" : section, value_quote(ctl_text(guarded, "link")).text,
+        ctl_integer(guarded, "withdraw_max_percent"));
 }
 
 static void

@@ -54,9 +54,10 @@ doctor_look_at_clocks(struct doctor *doctor)
 /* ---- Policies ---- */
 
 static bool
-accepts(const struct policy_file *file, enum policy_direction direction)
+accepts(
+    const struct policy_file *file, enum policy_subject subject, enum policy_direction direction)
 {
-    const struct policy_source *source = &file->loaded->source;
+    const struct policy_source *source = policy_source_section(&file->loaded->source, subject);
     for (uint32_t i = 0; i < source->rule_count[direction]; i++) {
         if (source->rules[direction][i].action == POLICY_ACCEPT) {
             return true;
@@ -76,17 +77,24 @@ look_at_file(struct doctor *doctor, size_t index)
             "link %s has no policy, so nothing passes", name);
         return;
     }
-    bool out = accepts(file, POLICY_EXPORT);
-    bool in = accepts(file, POLICY_IMPORT);
-    doctor_find(doctor, out || in ? DOCTOR_OK : DOCTOR_WARNING,
-        out || in ? NULL
-                  : "write rules that accept something (policy.md); in a policy of mpregctl init, "
-                    "remove the # before them",
-        "link %s: our policy lets functions %s", name,
-        out && in ? "out and in"
-        : out     ? "out, and none in"
-        : in      ? "in, and none out"
-                  : "neither out nor in");
+    bool any = false;
+    for (enum policy_subject subject = POLICY_SUBJECT_COUNT; subject-- > 0;) {
+        bool out = accepts(file, subject, POLICY_EXPORT);
+        bool in = accepts(file, subject, POLICY_IMPORT);
+        any = any || out || in;
+        if (subject != POLICY_FUNCTIONS && !out && !in) {
+            continue;
+        }
+        doctor_find(doctor, any ? DOCTOR_OK : DOCTOR_WARNING,
+            any ? NULL
+                : "write rules that accept something (policy.md); in a policy of mpregctl init, "
+                  "remove the # before them",
+            "link %s: our policy lets %s %s", name, policy_subject_name(subject),
+            out && in ? "out and in"
+            : out     ? "out, and none in"
+            : in      ? "in, and none out"
+                      : "neither out nor in");
+    }
 }
 
 /* "eu accepts 3 of 4 functions": what the other policy makes of what the first one let through. */
