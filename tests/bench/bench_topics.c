@@ -4,6 +4,8 @@
  *
  *   bench_topics mpreg|nats PUBLISHER_PORT SUBSCRIBER_PORT PATTERN WINDOW WARM_SECONDS SECONDS
  *                [RECORDS_FILE PUBLISHER_NAMESPACE SUBSCRIBER_NAMESPACE]
+ *   bench_topics nodes:OWN_PORT US_BRIDGE_PORT EU_BRIDGE_PORT PATTERN WINDOW WARM_SECONDS SECONDS
+ *       Both ends are nodes, named by OWN_PORT and the next one, so that only the bridges are measured.
  *
  * It publishes on bench.topic, and keeps WINDOW messages undelivered. So both ends are in one process. A publication has
  * 931 bytes, or carries one line of RECORDS_FILE. The namespaces are files for setns().
@@ -27,8 +29,10 @@ enum { PUBLISHER, SUBSCRIBER };
 
 static const uint8_t mask[4] = { 0x37, 0xfa, 0x21, 0x3d };
 static bool is_nats;
+static int own_port; /* 0: the ends are clients */
 static bool upgraded[2];
-static char head[256]; /* of an MPREG publication, up to the number in its id */
+static char head[512];        /* of an MPREG publication, up to the number in its id */
+static char tail[512] = "}}"; /* after its payload */
 static struct span bodies[BODIES_MAX];
 static size_t body_count;
 
@@ -80,7 +84,7 @@ put_publication(struct end *end, uint64_t number, struct span body)
     }
     const struct span parts[] = { span_from_text(head), span_from(digits, DIGITS),
         SPAN("\",\"payload\":"), SPAN(NUMBER_KEY), span_from(digits, DIGITS), SPAN("\",\"data\":"),
-        body, SPAN("}"), SPAN("}}") };
+        body, SPAN("}"), span_from_text(tail) };
     /* NATS gets the payload alone. */
     const struct span *own = is_nats ? &parts[3] : parts;
     size_t count = is_nats ? 5 : COUNT_OF(parts);
@@ -156,10 +160,11 @@ take_mpreg(struct end *end, uint8_t *data, size_t size)
     struct span message = span_part(bytes, frame.head_size, frame.size);
     if (frame.opcode == WS_FRAME_PING) {
         put_frame(end, WS_FRAME_PONG, &message, 1);
-    } else if (span_starts_with(message, SPAN("{\"role\":\"pubsub-notification\""))) {
+    } else if (span_starts_with(message, SPAN("{\"role\":\"pubsub-notification\"")) ||
+               span_starts_with(message, SPAN("{\"role\":\"fabric-message\""))) {
         take_delivery(message);
-    } else if (find(message, SPAN("\"success\":true")) == NULL && flow.window > 0 &&
-               flow.failed++ == 0) {
+    } else if (own_port == 0 && find(message, SPAN("\"success\":true")) == NULL &&
+               flow.window > 0 && flow.failed++ == 0) {
         fprintf(stderr, "bench_topics: the node says: %.*s\n", SPAN_ARGS(message));
     }
     return frame.head_size + message.size;
@@ -190,6 +195,27 @@ take_nats(struct end *end, uint8_t *data, size_t size)
 
 /* ---- The run ---- */
 
+static void
+put_text(struct end *end, const char *text)
+{
+    const struct span message = span_from_text(text);
+    put_frame(end, WS_FRAME_BINARY, &message, 1);
+    end_flush(end);
+}
+
+static void
+greet_as_node(struct end *end)
+{
+    char text[1024];
+    snprintf(text, sizeof(text),
+        "{\"role\":\"server\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"ws://127.0.0.1:%d\","
+        "\"cluster_id\":\"%s\",\"instance_id\":\"bench-%d\",\"timestamp\":%.6f,\"status\":\"ok\"},"
+        "\"u\":\"bench\"}",
+        own_port + (int)end->index, end->index == PUBLISHER ? "us" : "eu", getpid(),
+        (double)ends_clock(CLOCK_REALTIME) / 1e9);
+    put_text(end, text);
+}
+
 /* `namespace` may be NULL. */
 static void
 join(int port, const char *namespace)
@@ -214,6 +240,9 @@ join(int port, const char *namespace)
             die("the node does not answer");
         }
     }
+    if (own_port != 0) {
+        greet_as_node(end);
+    }
 }
 
 /* Publications are dropped until the subscription has reached the publisher's side, so it probes until one arrives. */
@@ -225,6 +254,18 @@ subscribe(const char *pattern)
     if (is_nats) {
         snprintf(text, sizeof(text), "SUB %s 1\r\n", pattern);
         buf_add_text(&end->out, text);
+    } else if (own_port != 0) {
+        snprintf(text, sizeof(text),
+            "{\"role\":\"fabric-gossip\",\"payload\":{\"message_id\":\"%d\",\"message_type\":"
+            "\"catalog_update\","
+            "\"sender_id\":\"ws://"
+            "127.0.0.1:%d\",\"payload\":{\"topics\":[{\"subscription_id\":\"bench\",\"patterns\":["
+            "\"%s\"],"
+            "\"node_id\":\"ws://"
+            "127.0.0.1:%d\",\"cluster_id\":\"eu\",\"ttl_seconds\":120.0}]},\"ttl\":0,\"max_hops\":"
+            "0}}",
+            getpid(), own_port + SUBSCRIBER, pattern, own_port + SUBSCRIBER);
+        put_text(end, text);
     } else {
         snprintf(text, sizeof(text),
             "{\"role\":\"pubsub-subscribe\",\"u\":\"s\",\"subscription\":{\"subscription_id\":"
@@ -232,8 +273,7 @@ subscribe(const char *pattern)
             "\"patterns\":[{\"pattern\":\"%s\"}],\"subscriber\":\"bench\",\"created_at\":0,\"get_"
             "backlog\":false}}",
             getpid(), pattern);
-        const struct span request = span_from_text(text);
-        put_frame(end, WS_FRAME_BINARY, &request, 1);
+        put_text(end, text);
     }
     end_flush(end);
     uint64_t end_ns = ends.now_ns + WAIT_NS;
@@ -310,6 +350,27 @@ measure(uint64_t window, double warm_seconds, double seconds)
     return flow.lost == 0 && flow.failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
+static void
+make_envelope(void)
+{
+    double now = (double)ends_clock(CLOCK_REALTIME) / 1e9;
+    snprintf(head, sizeof(head),
+        "%s{\"topic\":\"bench.topic\",\"timestamp\":%.6f,\"publisher\":\"bench\",\"headers\":{},"
+        "\"message_id\":\"%d-",
+        own_port == 0 ? "{\"role\":\"pubsub-publish\",\"u\":\"p\",\"message\":"
+                      : "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"m\",\"topic\":"
+                        "\"bench.topic\","
+                        "\"message_type\":\"pubsub\",\"delivery\":\"broadcast\",\"payload\":",
+        now, getpid());
+    if (own_port != 0) {
+        snprintf(tail, sizeof(tail),
+            "},\"headers\":{\"correlation_id\":\"m\",\"source_cluster\":\"us\",\"routing_path\":["
+            "\"ws://127.0.0.1:%d\"],"
+            "\"federation_path\":[\"us\"],\"hop_budget\":5},\"timestamp\":%.6f}}",
+            own_port, now);
+    }
+}
+
 static double
 number_of(const char *text)
 {
@@ -326,16 +387,14 @@ main(int argc, char **argv)
 {
     bool is_wide = argc == 11;
     is_nats = argc > 1 && strcmp(argv[1], "nats") == 0;
-    if ((argc != 8 && !is_wide) || (!is_nats && strcmp(argv[1], "mpreg") != 0) ||
+    own_port = argc > 1 && strncmp(argv[1], "nodes:", 6) == 0 ? (int)number_of(&argv[1][6]) : 0;
+    if ((argc != 8 && !is_wide) || (!is_nats && own_port == 0 && strcmp(argv[1], "mpreg") != 0) ||
         number_of(argv[5]) < 1) {
-        die("usage: mpreg|nats PORT PORT PATTERN WINDOW WARM_SECONDS SECONDS [RECORDS NAMESPACE "
+        die("usage: mpreg|nats|nodes:PORT PORT PORT PATTERN WINDOW WARM_SECONDS SECONDS [RECORDS "
+            "NAMESPACE "
             "NAMESPACE]");
     }
-    snprintf(head, sizeof(head),
-        "{\"role\":\"pubsub-publish\",\"u\":\"p\",\"message\":{\"topic\":\"bench.topic\","
-        "\"timestamp\":%.6f,"
-        "\"publisher\":\"bench\",\"headers\":{},\"message_id\":\"%d-",
-        (double)ends_clock(CLOCK_REALTIME) / 1e9, getpid());
+    make_envelope();
     ends_open(is_nats ? take_nats : take_mpreg);
     make_bodies(is_wide ? argv[8] : NULL);
     join((int)number_of(argv[2]), is_wide ? argv[9] : NULL);

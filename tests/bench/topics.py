@@ -68,6 +68,13 @@ def bridges(rig: Rig, network: Network | None, programs: Path, link: dict[str, s
                {"near node": near_node, "near": near.process, "far": far.process, "far node": far_node})
 
 
+def bridges_alone(rig: Rig, _: None) -> Way:
+    """The benchmark's ends are the nodes, as in the benchmark of calls."""
+    far = TopicBridge(rig, BUILD, 1, "eu", {"us": None})
+    near = TopicBridge(rig, BUILD, 0, "us", {"eu": far.link_port})
+    return Way(f"nodes:{near.callers}", near.port, far.port, "us.bench.topic", {"near": near.process, "far": far.process})
+
+
 def one_node(rig: Rig, _: None) -> Way:
     port, node = start_node(rig, BUILD, 0, "us", [])
     return Way("mpreg", port, port, "bench.topic", {"near node": node})
@@ -92,7 +99,7 @@ def subjects(rig: Rig, more: dict[str, Callable[..., Way]]) -> dict[str, Callabl
 
 
 def loopback(rig: Rig) -> None:
-    ways = {name: start(rig, None) for name, start in subjects(rig, {"one node": one_node}).items()}
+    ways = {name: start(rig, None) for name, start in subjects(rig, {"bridges alone": bridges_alone, "one node": one_node}).items()}
     yardstick = next((name for name in ways if name.startswith("NATS")), None)
     processes = ["caller", "near node", "near", "far", "far node"]
     rows = []

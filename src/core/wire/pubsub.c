@@ -237,8 +237,15 @@ pubsub_pattern_prefix(struct span pattern)
 bool
 pubsub_topic_matches(struct span pattern, struct span topic, bool exact)
 {
-    return exact ? span_equal(pattern, topic)
-                 : match_segments(segments_of(pattern), segments_of(topic), false);
+    /* Most patterns are a topic, or the first segments of one and `#`. */
+    size_t stem = pattern.size - 1;
+    bool is_tree =
+        !exact && pattern.size > 2 && pattern.data[stem] == '#' && pattern.data[stem - 1] == '.';
+    if (span_equal(pattern, topic) ||
+        (is_tree && span_starts_with(topic, span_part(pattern, 0, stem)))) {
+        return true;
+    }
+    return !exact && match_segments(segments_of(pattern), segments_of(topic), false);
 }
 
 /* The segments of a pattern outside its first and last `#`. */
