@@ -156,6 +156,13 @@ class ServerTopicsTest(Crossing, SharedTest):
             self.await_flowing(requester, "orders.client", responder)
             self.assertEqual(requester.publish_with_reply("orders.client", 5), {"success": True, "payload": 5, "error": None})
 
+    @unittest.skipUnless(REFERENCE, "needs the reference's queues")
+    def test_the_manuals_function_enqueues(self):
+        us, eu = self.world.us, self.world.eu
+        us[0].await_offers(self.world.pairs[0][0], "eu.enqueue")
+        self.assertIs(us[0].call("eu.enqueue", {"n": 1}), True)
+        await_that("the job is consumed", lambda: any(("job.consumed", [{"n": 1}]) in self.world.executed_calls(server) for server in eu))
+
 
 class NodeTopicsTest(Crossing, SharedTest):
     @classmethod

@@ -56,7 +56,7 @@ class TopicWorld(ServerFederations):
         members = []
         for number in range(count):
             seeds = [member.url for member in members]
-            members.append(Server(self, f"{name}{number}", name, ["job.same"], seeds) if servers
+            members.append(Server(self, f"{name}{number}", name, ["job.same", "job.enqueue"], seeds) if servers
                            else self.node(f"{name}{number}", name, free_port(), seeds, [("job.same", "")]))
         return members
 

@@ -7,6 +7,7 @@ import pathlib
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
+from mpreg.core.message_queue_manager import create_standard_queue_manager
 from mpreg.server import MPREGServer, MPREGSettings
 
 # Last in the path: that folder has an mpreg.py of its own.
@@ -24,6 +25,24 @@ def implement(name):
 
 server = MPREGServer(MPREGSettings(host="127.0.0.1", port=config["port"], cluster_id=config["cluster_id"], peers=config["seeds"],
                                    monitoring_enabled=False, log_level="ERROR"))
-for function in config["functions"]:
-    server.register_command(function["name"], implement(function["name"]), function["resources"])
-asyncio.run(server.server())
+
+
+async def offer_queue():
+    """The example of docs/topics.md. The consumer notes each job as a call of job.consumed."""
+    queues = create_standard_queue_manager()
+    await queues.create_queue("jobs")
+    queues.subscribe_to_queue("jobs", "worker", "jobs.*", lambda message: functions.run(config, "job.consumed", message.payload))
+    page = (pathlib.Path(__file__).parents[2] / "docs/topics.md").read_text(encoding="utf-8")
+    exec(page.split("```python\n")[1].split("```")[0], {"queues": queues, "server": server})  # noqa: S102 - our own manual
+
+
+async def main():
+    for function in config["functions"]:
+        if function["name"] == "job.enqueue":
+            await offer_queue()
+        else:
+            server.register_command(function["name"], implement(function["name"]), function["resources"])
+    await server.server()
+
+
+asyncio.run(main())

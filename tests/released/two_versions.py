@@ -3,11 +3,14 @@
 import json
 import os
 import subprocess
+import unittest
 
+import pubsub
 import yaml
 from case import SharedTest
 from record import Items, compare
 from test_resume import CutFederations
+from topic_world import RULES, TopicWorld, count, topics
 from world import PATIENCE_SECONDS, await_that, program
 
 CALLS = 20
@@ -162,3 +165,49 @@ class TodayDialsReleasedTest(Tests, SharedTest):
     @classmethod
     def make_world(cls):
         return TwoVersions("eu")
+
+
+class TopicsWithReleased(TopicWorld):
+    """The processes with these names have released programs. A released bridge has only the rules for functions."""
+
+    def __init__(self, *released):
+        self.released = released
+        super().__init__(servers=False)
+
+    def _describe(self):
+        super()._describe()
+        for process in self.processes:
+            process.programs = os.environ["RELEASED_PROGRAMS"] if process.name in self.released else None
+        if "eu-1" in self.released:
+            self.write("eu-us.yaml", ("policy: eu-us\nlinks: us\n" + RULES[:RULES.index("topics:")]).replace("OWN", "eu").replace("FAR", "us"))
+
+    def await_whole(self):
+        self.us[0].await_knows("eu.same")
+        self.eu[0].await_knows("us.same")
+
+
+class TopicsTest(unittest.TestCase):
+    def begin(self, *released):
+        world = TopicsWithReleased(*released)
+        self.addCleanup(world.close)
+        return world
+
+    def test_a_released_bridge_gets_no_frame_of_topics_or_services(self):
+        world = self.begin("eu-1")
+        near, _ = world.pairs[0]
+        pubsub.await_subscription(world.us[0], "news.#")
+        pubsub.register_service(world.us[0], "db", "shop")
+        pubsub.publish(world.us[0], "news.new", 1)
+        await_that("the bridge has judged both",
+                   lambda: count(near, "export", "no_interest") and near.metric("mpreg_services", direction="export"))
+        self.assertFalse(topics(near)["partner"]["supports"])
+        self.assertEqual((near.link("eu")["state"], near.metric("mpreg_link_sessions_total")), ("up", 1))
+
+    def test_publications_cross_between_released_nodes(self):
+        world = self.begin("us0", "eu0")
+        if "subscriptions" not in world.us[0].get("/metrics"):
+            self.skipTest("this release's node has no topics")
+        with pubsub.Responder(world.eu[0], "us.orders.ask"):
+            world.await_interest("us.orders.#")
+            pubsub.await_subscription(world.us[0], "orders.#")
+            self.assertEqual(pubsub.publish_with_reply(world.us[0], "orders.ask", 7)["payload"], 7)

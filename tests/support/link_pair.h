@@ -65,6 +65,10 @@ static struct {
     struct prng prng;
     struct pair_call calls[PAIR_CALLS_MAX];
     uint32_t call_count;
+    uint32_t published; /* by NEAR; the number of each is its term */
+    uint32_t delivered;
+    uint32_t unreadable;
+    uint64_t last_delivered;
     uint64_t payload[5 * MB / 8];
 } pair;
 
@@ -133,6 +137,20 @@ pair_perform(int from)
     actions_begin(&end->actions, &end->arena);
 }
 
+/* Publications must arrive once, in order and unchanged. */
+static inline void
+pair_take_publication(const struct link_publish *publish)
+{
+    if (publish->topic.size == 0) {
+        pair.unreadable++;
+        return;
+    }
+    CHECK(publish->term > pair.last_delivered);
+    CHECK(span_equal(publish->payload, pair_payload(publish->term, publish->payload.size)));
+    pair.last_delivered = publish->term;
+    pair.delivered++;
+}
+
 static inline void
 pair_serve(const struct link_call *asked)
 {
@@ -169,6 +187,8 @@ pair_step(int end, struct event event)
     } else if (delivery.kind == LINK_DELIVERS_BAD_CALL) {
         link_session_send_reply(
             pair_session(end), &frame->reply, pair_now(end), &pair.ends[end].actions);
+    } else if (delivery.kind == LINK_DELIVERS_PUBLISH) {
+        pair_take_publication(&frame->publish);
     } else if (delivery.kind == LINK_DELIVERS_CANCEL) {
         pair.calls[frame->cancel].cancelled = true;
     } else if (delivery.kind == LINK_DELIVERS_REPLY) {
