@@ -256,7 +256,7 @@ sim_liveness_run(struct sim_scenario *scenario)
     liveness->outages.topology = topology;
     scenario->events =
         (struct sim_scenario_events){ .owner = liveness, .sent = on_sent, .answered = on_answered };
-    sim_topology_generate(topology, scenario);
+    sim_topology_generate(topology, scenario, SIM_TOPOLOGY_FEDERATIONS);
     liveness->call_prng.state = prng_next(&topology->prng);
     liveness->calm_pause_ns = (100 * MS_NS) << sim_topology_draw(topology, 4);
     find_ways(liveness);

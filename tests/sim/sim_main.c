@@ -47,6 +47,8 @@ static const struct sim_scenario_kind scenarios[] = {
     { "failover", sim_failover_run },
     { "liveness", sim_liveness_run },
     { "hole", sim_hole_run },
+    { "topics", sim_topics_run },
+    { "churn", sim_churn_run },
 };
 
 struct outcome {

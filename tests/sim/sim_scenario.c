@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "config/policy/policy_yaml.h"
+#include "tests/sim/sim_pubsub.h"
 
 #define MIB ((size_t)1024 * 1024)
 
@@ -161,6 +162,10 @@ static void
 on_message(void *owner, uint32_t client, struct span bytes)
 {
     struct sim_scenario *scenario = owner;
+    if (client > SIM_OTHER_CLIENT) {
+        sim_pubsub_message(scenario->pubsub, client, bytes);
+        return;
+    }
     if (client == SIM_OTHER_CLIENT) {
         scenario->events.message(scenario->events.owner, bytes);
         return;
@@ -177,6 +182,10 @@ static void
 on_closed(void *owner, uint32_t client)
 {
     struct sim_scenario *scenario = owner;
+    if (client > SIM_OTHER_CLIENT) {
+        sim_pubsub_closed(scenario->pubsub, client);
+        return;
+    }
     if (client == SIM_OTHER_CLIENT) {
         scenario->events.closed(scenario->events.owner);
         return;
@@ -194,6 +203,9 @@ static void
 on_sent(void *owner, struct sim_stream *stream, uint32_t to, struct span bytes)
 {
     const struct sim_scenario *scenario = owner;
+    if (scenario->pubsub != NULL) {
+        sim_pubsub_sent(scenario->pubsub, stream, to, bytes);
+    }
     if (scenario->events.sent != NULL) {
         scenario->events.sent(scenario->events.owner, stream, to, bytes);
     }
@@ -234,6 +246,7 @@ sim_scenario_create(const char *name, uint64_t seed, bool trace)
 void
 sim_scenario_free(struct sim_scenario *scenario)
 {
+    sim_pubsub_free(scenario->pubsub);
     buf_destroy(&scenario->text);
     sim_world_destroy(&scenario->world);
     free(scenario);
@@ -300,6 +313,9 @@ sim_scenario_reload_policy(
         }
     }
     policy_unref(policy);
+    if (!bridge->alive) {
+        return;
+    }
     const struct reload_request request = { .policies = bridge->policies, .apply = true };
     bool begun = bridge_reload_begin(bridge->bridge, &request);
     CHECK(begun);

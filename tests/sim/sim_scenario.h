@@ -18,7 +18,7 @@
 
 /* A node limits the open requests of one connection, so calls are spread over several. */
 #define SIM_CLIENTS_A_NODE 8u
-/* Index of a client that is not one of a node. */
+/* Index of a client that is not one of a node. Those above it belong to sim_pubsub.h. */
 #define SIM_OTHER_CLIENT (SIM_HOSTS_MAX * SIM_CLIENTS_A_NODE)
 
 /* One call. Its arguments are [ID,"PAYLOAD"], its result is {"call":ID,"data":"PAYLOAD"}. */
@@ -56,9 +56,12 @@ struct sim_scenario_events {
     void (*answered)(void *owner, const struct sim_request *request, struct span bytes);
 };
 
+struct sim_pubsub;
+
 struct sim_scenario {
     struct sim_world world;
     struct sim_scenario_events events;
+    struct sim_pubsub *pubsub; /* NULL: nobody publishes */
     const char *phase;
     struct sim_stream *clients[SIM_OTHER_CLIENT]; /* NULL: not connected */
     struct buf text;
@@ -78,6 +81,8 @@ void sim_border_run(struct sim_scenario *scenario);
 void sim_servers_run(struct sim_scenario *scenario);
 void sim_failover_run(struct sim_scenario *scenario);
 void sim_liveness_run(struct sim_scenario *scenario);
+void sim_topics_run(struct sim_scenario *scenario);
+void sim_churn_run(struct sim_scenario *scenario);
 
 struct sim_scenario *sim_scenario_create(const char *name, uint64_t seed, bool trace);
 void sim_scenario_free(struct sim_scenario *scenario);
@@ -126,7 +131,7 @@ void sim_scenario_fail(struct sim_scenario *scenario, const struct sim_request *
 /* The rest of `bytes` after the first `text`; .data is NULL if there is none. */
 struct span sim_text_after(struct span bytes, const char *text);
 
-/* Give all links of a running bridge to that federation other rules. */
+/* Give all links of a bridge to that federation other rules. A running bridge reloads. */
 void sim_scenario_reload_policy(
     struct sim_scenario *scenario, struct sim_host *bridge, uint32_t federation, const char *rules);
 

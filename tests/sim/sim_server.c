@@ -4,12 +4,17 @@
 
 #include <string.h>
 
+#include "core/member/topics/subscribers.h"
 #include "core/wire/status.h"
-#include "tests/sim/sim_server_catalog.h"
+#include "tests/sim/sim_server_items.h"
 
 #define TICK_NS       SEC_NS
 #define STATUS_TICKS  5u
 #define REFRESH_TICKS 10u
+#define ITEM_TICKS    60u
+
+#define PUBLICATION_NS (300 * US_NS)
+#define HOP_BUDGET     5
 
 /* A message that waits behind a call. */
 struct unread {
@@ -48,6 +53,7 @@ struct sim_server {
     const struct sim_host *host;
     const struct member_config *config;
     struct sim_catalog catalog;
+    struct sim_items items;
     struct server_peer peers[SIM_HOSTS_MAX];
     struct connection connections[SIM_STREAMS_MAX];
     int64_t accepted_count;
@@ -58,6 +64,7 @@ struct sim_server {
     struct now now;
     struct arena arena;
     struct json_tape tape;
+    struct json_tape item_tape;
     struct message_scratch scratch;
     struct message_fault fault;
     struct buf out;
@@ -116,6 +123,29 @@ send_status(struct sim_server *server, struct conn_id conn)
     send_output(server, conn);
 }
 
+static struct delta
+begin_delta(const struct sim_server *server, struct span id)
+{
+    return (struct delta){ .update_id = id,
+        .cluster_id = server->config->cluster_id,
+        .sent_at = server->now.wall,
+        .has_sent_at = true };
+}
+
+static void
+write_snapshot(struct sim_server *server)
+{
+    struct catalog_item topics[COUNT_OF(server->items.all)];
+    struct delta delta = begin_delta(server, SPAN("snapshot"));
+    delta.items = topics;
+    for (uint32_t i = 0; i < server->items.count; i++) {
+        if (server->items.all[i].is.key.kind == ITEM_TOPIC) {
+            topics[delta.item_count++] = server->items.all[i].is;
+        }
+    }
+    sim_catalog_encode(&server->catalog, delta, &server->out);
+}
+
 /* Without `delta`, a snapshot. */
 static void
 write_gossip(struct sim_server *server, const struct delta *delta)
@@ -134,8 +164,7 @@ write_gossip(struct sim_server *server, const struct delta *delta)
     if (delta != NULL) {
         delta_encode(&server->out, delta);
     } else {
-        sim_catalog_encode(
-            &server->catalog, server->config->cluster_id, server->now.wall, &server->out);
+        write_snapshot(server);
         uint8_t *padding = buf_reserve(&server->out, server->host->snapshot_padding + 1);
         CHECK(padding != NULL);
         memset(padding, ' ', server->host->snapshot_padding);
@@ -260,11 +289,147 @@ read_gossip(struct sim_server *server, const struct envelope *envelope)
     }
     require(delta_decode(
         envelope, &gossip, server->now.wall, &server->scratch, &delta, &server->fault));
-    if (sim_catalog_apply(&server->catalog, &delta) &&
+    /* The envelope still needs the first tape. */
+    struct message_scratch scratch = { .tape = &server->item_tape, .arena = &server->arena };
+    bool changed = sim_items_apply(&server->items, &delta, server->config->url, &scratch);
+    if ((sim_catalog_apply(&server->catalog, &delta) || changed) &&
         gossip_may_travel(&gossip, server->config->url, server->now.wall)) {
         gossip_encode_passed_on(&server->out, envelope, &gossip, server->config->url);
         broadcast_output(server, gossip.sender_id);
     }
+}
+
+/* Topics and services. */
+
+static struct catalog_item
+compose_item(struct sim_server *server, enum item_kind kind, struct span members)
+{
+    struct json_doc doc;
+    struct catalog_item item = {
+        .key.node_id = server->config->url,
+        .cluster_id = server->config->cluster_id,
+        .advertised_at = server->now.wall,
+        .ttl_ns = MEMBER_TTL_NS,
+    };
+    item_encode(&server->out, members, &item);
+    enum json_result scanned =
+        json_scan(take_output(server), NULL, 0, &server->item_tape, &doc, NULL);
+    CHECK(scanned == JSON_OK);
+    require(item_decode(&doc, kind, &server->arena, &item, &server->fault));
+    return item;
+}
+
+static void
+advertise_item(
+    struct sim_server *server, enum item_kind kind, struct span members, struct conn_id client)
+{
+    struct message_scratch scratch = { .tape = &server->item_tape, .arena = &server->arena };
+    const struct catalog_item item = compose_item(server, kind, members);
+    struct sim_item *own = sim_items_put(&server->items, &item, &scratch);
+    if (own != NULL) {
+        struct delta delta = begin_delta(server, SPAN("item"));
+        sim_catalog_keep(&server->catalog, &members);
+        own->members = members;
+        own->client = client;
+        delta.items = &item;
+        delta.item_count = 1;
+        write_gossip(server, &delta);
+        broadcast_output(server, SPAN_NONE);
+    }
+}
+
+static void
+withdraw_item(struct sim_server *server, struct sim_item *item)
+{
+    if (item != NULL) {
+        struct delta delta = begin_delta(server, SPAN("removal"));
+        delta.item_removals = &item->is.key;
+        delta.item_removal_count = 1;
+        write_gossip(server, &delta);
+        broadcast_output(server, SPAN_NONE);
+        sim_items_remove(&server->items, item);
+    }
+}
+
+static void
+read_subscribe(struct sim_server *server, struct conn_id conn, const struct envelope *envelope)
+{
+    struct pubsub_subscribe wanted;
+    require(pubsub_subscribe_decode(envelope, &server->scratch, &wanted, &server->fault));
+    subscribers_write_item(
+        &server->out, wanted.subscription_id, &wanted.patterns, &(struct text_list){ .count = 0 });
+    advertise_item(server, ITEM_TOPIC, take_output(server), conn);
+}
+
+/* `publication` is a copy: its path points into this frame. */
+static void
+publish(struct sim_server *server, struct conn_id conn, struct fabric_publication publication)
+{
+    const struct pubsub_publish *message = &publication.published;
+    struct fabric_headers *headers = &publication.headers;
+    uint64_t takes_ns = PUBLICATION_NS;
+    for (uint32_t i = 0; i < server->items.count; i++) {
+        const struct sim_item *item = &server->items.all[i];
+        if (item->client.v != 0 && sim_item_wants(item, message->topic)) {
+            takes_ns = span_is(item->is.key.name, SIM_STUCK_ID) ? SIM_STUCK_NS : takes_ns;
+            pubsub_notification_encode(
+                &server->out, message->message, message->message_id, item->is.key.name);
+            send_output(server, item->client);
+        }
+    }
+    struct action *pause = actions_add(&server->actions, ACTION_PAUSE);
+    CHECK(pause != NULL);
+    pause->conn = conn;
+    pause->timeout_ns = takes_ns;
+    if (headers->has_hop_budget && headers->hop_budget < headers->routing_path.count) {
+        return;
+    }
+    struct span path[PATH_COUNT_MAX + 1];
+    uint64_t hosts = sim_items_route(&server->items, message->topic, server->now.mono);
+    headers->routing_path = fabric_path_extend(path, &headers->routing_path, server->config->url);
+    fabric_publication_encode(&server->out, &publication);
+    struct span bytes = take_output(server);
+    for (uint32_t i = 0; i < server->world->host_count; i++) {
+        if ((hosts >> i & 1) != 0 && connection_to(server, i).v != 0 &&
+            !text_list_has(&headers->routing_path, span_from_text(server->world->hosts[i].url))) {
+            actions_send(&server->actions, connection_to(server, i), bytes);
+        }
+    }
+}
+
+static void
+read_publish(struct sim_server *server, struct conn_id conn, const struct envelope *envelope)
+{
+    struct fabric_publication publication = {
+        .headers = {
+            .source_cluster = server->config->cluster_id,
+            .federation_path = { &server->config->cluster_id, 1 },
+            .has_hop_budget = true,
+            .hop_budget = HOP_BUDGET,
+        },
+    };
+    require(
+        pubsub_publish_decode(envelope, &server->scratch, &publication.published, &server->fault));
+    publication.headers.correlation_id = publication.published.message_id;
+    publish(server, conn, publication);
+}
+
+/* The result of dns_list, dns_register or dns_unregister; empty for another function. */
+static struct span
+run_dns_function(struct sim_server *server, struct span function, struct span args)
+{
+    if (!span_starts_with(function, SPAN("dns_"))) {
+        return SPAN_NONE;
+    }
+    struct span members = span_part(args, 1, args.size - 2);
+    if (span_is(function, "dns_register")) {
+        advertise_item(server, ITEM_SERVICE, members, CONN_NONE);
+    } else if (span_is(function, "dns_unregister")) {
+        const struct catalog_item item = compose_item(server, ITEM_SERVICE, members);
+        withdraw_item(server, sim_items_find(&server->items, &item.key));
+    }
+    sim_items_list_services(&server->items, &server->out);
+    return take_output(server);
 }
 
 /* Calls. */
@@ -331,12 +496,17 @@ end_call(struct sim_server *server, struct server_call *call, bool success, stru
     free_call(server, call);
 }
 
-/* false: there is no such function, and the call has ended. */
+/* false: the call has ended already. */
 static bool
 execute(struct sim_server *server, struct server_call *call, const struct fabric_request *request)
 {
     const struct node_function *best = NULL;
     struct span constraint = request->version_constraint;
+    struct span listed = run_dns_function(server, request->command, request->args);
+    if (listed.size > 0) {
+        end_call(server, call, true, listed);
+        return false;
+    }
     CHECK(constraint.size == 0 || span_starts_with(constraint, SPAN("==")));
     for (uint32_t i = 0; i < server->host->node_config.function_count; i++) {
         const struct function_identity *own = &server->host->node_functions[i].identity;
@@ -384,7 +554,9 @@ read_rpc(struct sim_server *server, struct conn_id conn, const struct envelope *
     struct server_call *call = begin_call(server, conn, SIM_NO_HOST, rpc.u);
     server->catalog.loads[server->host->index].score = server->accepted_count;
     server->catalog.loads[server->host->index].at = server->now.mono;
-    call->provider = sim_catalog_route(&server->catalog, command, server->now);
+    call->provider = span_starts_with(command->function, SPAN("dns_"))
+                         ? server->host->index
+                         : sim_catalog_route(&server->catalog, command, server->now);
     if (call->provider == SIM_NO_HOST) {
         end_call(server, call, false, SPAN("\"Command not found\""));
         return;
@@ -442,6 +614,17 @@ read_fabric(
         }
         connection->busy = execute(
             server, begin_call(server, connection->id, caller, request->request_id), request);
+    } else if (fabric.kind == FABRIC_PUBLICATION) {
+        const struct text_list *path = &fabric.publication.headers.routing_path;
+        if (!fabric.publication.published.portable) {
+            sim_world_fail(server->world, "%s closes a connection on an invalid publication",
+                server->host->name);
+        }
+        if (path->count > 0) {
+            adopt(server, connection,
+                sim_catalog_host(&server->catalog, path->items[path->count - 1]));
+        }
+        publish(server, connection->id, fabric.publication);
     } else {
         sim_world_fail(server->world, "%s gets an extension: %.*s", server->host->name,
             SPAN_ARGS(fabric.topic));
@@ -465,6 +648,10 @@ read_message(struct sim_server *server, struct connection *connection, struct sp
         read_rpc(server, connection->id, &envelope);
     } else if (envelope.kind == ENVELOPE_FABRIC) {
         read_fabric(server, connection, &envelope);
+    } else if (envelope.kind == ENVELOPE_SUBSCRIBE) {
+        read_subscribe(server, connection->id, &envelope);
+    } else if (envelope.kind == ENVELOPE_PUBLISH) {
+        read_publish(server, connection->id, &envelope);
     }
 }
 
@@ -552,6 +739,13 @@ on_tick(struct sim_server *server)
     if (server->ticks % REFRESH_TICKS == 0) {
         advertise(server);
     }
+    sim_items_expire(&server->items, server->now.wall);
+    for (uint32_t i = 0; server->ticks % ITEM_TICKS == 0 && i < server->items.count; i++) {
+        const struct sim_item *item = &server->items.all[i];
+        if (item->members.size > 0) {
+            advertise_item(server, item->is.key.kind, item->members, item->client);
+        }
+    }
     for (uint32_t i = 0; i < server->world->host_count; i++) {
         if (server->peers[i].wanted || server->catalog.nodes[i].ttl_ns > 0) {
             dial(server, i);
@@ -588,6 +782,10 @@ sim_server_step(struct sim_server *server, const struct event *event, struct now
     } else if (event->kind == EVENT_MESSAGE) {
         on_message(server, connection, event->bytes);
     } else if (event->kind == EVENT_CLOSED) {
+        for (uint32_t i = server->items.count; i-- > 0;) {
+            struct sim_item *item = &server->items.all[i];
+            withdraw_item(server, conn_equal(item->client, event->conn) ? item : NULL);
+        }
         on_closed(server, connection);
     } else if (event->kind == EVENT_RESULT) {
         on_result(server, event);
@@ -609,11 +807,13 @@ sim_server_create(struct sim_world *world, const struct sim_host *host)
     server->host = host;
     server->config = &host->node_config.member;
     server->catalog.world = world;
+    server->items.catalog = &server->catalog;
     server->scratch = (struct message_scratch){ .tape = &server->tape, .arena = &server->arena };
     list_init(&server->calls);
     arena_init(&server->catalog.texts, &world->mem);
     arena_init(&server->arena, &world->mem);
     json_tape_init(&server->tape, &world->mem);
+    json_tape_init(&server->item_tape, &world->mem);
     buf_init(&server->out, &world->mem, SIZE_MAX);
     for (uint32_t i = 0; i < host->seed_count; i++) {
         server->peers[sim_catalog_host(&server->catalog, host->seeds[i])].wanted = true;
@@ -638,6 +838,7 @@ sim_server_free(struct sim_server *server)
     arena_destroy(&server->catalog.texts);
     arena_destroy(&server->arena);
     json_tape_destroy(&server->tape);
+    json_tape_destroy(&server->item_tape);
     buf_destroy(&server->out);
     mem_give(&server->world->mem, server, sizeof(*server));
 }

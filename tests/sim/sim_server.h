@@ -10,11 +10,18 @@
  *   - Of its own functions with one name, it runs the highest version that fits, whatever their resources.
  *   - It sends its whole catalog in one message, and keeps the entries of a lost peer until they expire.
  *   - It calls only on connections that it dialed, and accepts 1 MiB there.
+ *   - It caches the route of each topic for 30 s, relays the publications of other nodes, and drops no duplicate.
+ *   - Each publication holds up its connection for a moment, and for long if a subscriber does not read.
+ *   - Its snapshot has no services, and GOODBYE removes none.
  */
 #ifndef TESTS_SIM_SIM_SERVER_H
 #define TESTS_SIM_SIM_SERVER_H
 
 #include "tests/sim/sim_world.h"
+
+/* The id of a subscription whose client reads one message in SIM_STUCK_NS. */
+#define SIM_STUCK_ID "stuck"
+#define SIM_STUCK_NS (500 * MS_NS)
 
 /* It has the functions and seeds of host->node_config. */
 struct sim_server *sim_server_create(struct sim_world *world, const struct sim_host *host);

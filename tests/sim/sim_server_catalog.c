@@ -17,8 +17,8 @@ sim_catalog_host(const struct sim_catalog *catalog, struct span url)
     return host;
 }
 
-static void
-keep(struct sim_catalog *catalog, struct span *text)
+void
+sim_catalog_keep(struct sim_catalog *catalog, struct span *text)
 {
     if (text->size > 0) {
         void *copy = arena_take(&catalog->texts, text->size);
@@ -27,14 +27,14 @@ keep(struct sim_catalog *catalog, struct span *text)
     }
 }
 
-static void
-keep_list(struct sim_catalog *catalog, struct text_list *list)
+void
+sim_catalog_keep_list(struct sim_catalog *catalog, struct text_list *list)
 {
     struct span *items = arena_take(&catalog->texts, (list->count + 1) * sizeof(*items));
     CHECK(items != NULL);
     for (uint32_t i = 0; i < list->count; i++) {
         items[i] = list->items[i];
-        keep(catalog, &items[i]);
+        sim_catalog_keep(catalog, &items[i]);
     }
     list->items = items;
 }
@@ -69,10 +69,10 @@ put_function(struct sim_catalog *catalog, const struct function_endpoint *functi
         &entry->key.identity.function_id, &entry->key.identity.version_text, &entry->scope,
         &entry->rpc_summary, &entry->rpc_spec, &entry->spec_digest };
     for (size_t i = 0; i < COUNT_OF(texts); i++) {
-        keep(catalog, texts[i]);
+        sim_catalog_keep(catalog, texts[i]);
     }
-    keep_list(catalog, &entry->key.resources);
-    keep_list(catalog, &entry->tags);
+    sim_catalog_keep_list(catalog, &entry->key.resources);
+    sim_catalog_keep_list(catalog, &entry->tags);
     return true;
 }
 
@@ -90,9 +90,9 @@ put_node(struct sim_catalog *catalog, const struct node_descriptor *node)
         .advertised_at = node->advertised_at,
         .ttl_ns = node->ttl_ns,
     };
-    keep(catalog, &entry->key.cluster_id);
-    keep(catalog, &entry->key.node_id);
-    keep_list(catalog, &entry->capabilities);
+    sim_catalog_keep(catalog, &entry->key.cluster_id);
+    sim_catalog_keep(catalog, &entry->key.node_id);
+    sim_catalog_keep_list(catalog, &entry->capabilities);
     return true;
 }
 
@@ -128,19 +128,12 @@ sim_catalog_remove_node(struct sim_catalog *catalog, uint32_t host)
 }
 
 void
-sim_catalog_encode(
-    const struct sim_catalog *catalog, struct span cluster, struct wall now, struct buf *out)
+sim_catalog_encode(const struct sim_catalog *catalog, struct delta delta, struct buf *out)
 {
     struct node_descriptor nodes[SIM_HOSTS_MAX];
-    struct delta delta = {
-        .update_id = SPAN("snapshot"),
-        .cluster_id = cluster,
-        .sent_at = now,
-        .has_sent_at = true,
-        .functions = catalog->functions,
-        .function_count = catalog->function_count,
-        .nodes = nodes,
-    };
+    delta.functions = catalog->functions;
+    delta.function_count = catalog->function_count;
+    delta.nodes = nodes;
     for (uint32_t i = 0; i < catalog->world->host_count; i++) {
         if (catalog->nodes[i].ttl_ns > 0) {
             nodes[delta.node_count++] = catalog->nodes[i];
@@ -194,8 +187,8 @@ sim_catalog_route(struct sim_catalog *catalog, const struct rpc_command *command
         catalog->route_count++;
         *route =
             (struct sim_route){ .function = command->function, .resources = command->resources };
-        keep(catalog, &route->function);
-        keep_list(catalog, &route->resources);
+        sim_catalog_keep(catalog, &route->function);
+        sim_catalog_keep_list(catalog, &route->resources);
     }
     if (now.mono.ns >= route->until.ns) {
         route->host = choose(catalog, command, now);

@@ -32,12 +32,15 @@ struct sim_catalog {
 
 uint32_t sim_catalog_host(const struct sim_catalog *catalog, struct span url);
 
+/* Replace the texts by copies that live as long as the catalog. */
+void sim_catalog_keep(struct sim_catalog *catalog, struct span *text);
+void sim_catalog_keep_list(struct sim_catalog *catalog, struct text_list *list);
+
 /* Whether anything changed. */
 bool sim_catalog_apply(struct sim_catalog *catalog, const struct delta *delta);
 void sim_catalog_remove_node(struct sim_catalog *catalog, uint32_t host);
-/* The payload of a snapshot. */
-void sim_catalog_encode(
-    const struct sim_catalog *catalog, struct span cluster, struct wall now, struct buf *out);
+/* The payload of a snapshot: `delta` with all functions and nodes. */
+void sim_catalog_encode(const struct sim_catalog *catalog, struct delta delta, struct buf *out);
 
 /* SIM_NO_HOST: not found. */
 uint32_t sim_catalog_route(

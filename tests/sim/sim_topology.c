@@ -104,10 +104,11 @@ add_hubs(struct sim_topology *topology, uint32_t hubs)
 }
 
 static void
-add_shape(struct sim_topology *topology)
+add_shape(struct sim_topology *topology, uint32_t count_max)
 {
     static const uint32_t counts[] = { 2, 2, 2, 3, 3, 3, 4, 4, 4, 5, 6 };
     uint32_t count = counts[sim_topology_draw(topology, COUNT_OF(counts))];
+    count = count < count_max ? count : count_max;
     uint32_t choice = count == 2 ? 0 : sim_topology_draw(topology, count == 3 ? 3 : 6);
     topology->world->federation_count = count;
     topology->shape = choice == 0   ? "line"
@@ -217,7 +218,8 @@ add_links(struct sim_topology *topology, uint32_t own, uint32_t number, uint32_t
 }
 
 void
-sim_topology_generate(struct sim_topology *topology, struct sim_scenario *scenario)
+sim_topology_generate(
+    struct sim_topology *topology, struct sim_scenario *scenario, uint32_t federations_max)
 {
     struct sim_world *world = &scenario->world;
     *topology = (struct sim_topology){ .scenario = scenario, .world = world };
@@ -231,7 +233,7 @@ sim_topology_generate(struct sim_topology *topology, struct sim_scenario *scenar
         .suppress = 3000,
         .reuse = 1000,
     };
-    add_shape(topology);
+    add_shape(topology, federations_max);
     for (uint32_t i = 0; i < world->federation_count; i++) {
         add_federation(topology, i);
     }

@@ -59,7 +59,8 @@ struct sim_topology {
 };
 
 /* Add the hosts and links of the scenario's seed. They are not started. */
-void sim_topology_generate(struct sim_topology *topology, struct sim_scenario *scenario);
+void sim_topology_generate(
+    struct sim_topology *topology, struct sim_scenario *scenario, uint32_t federations_max);
 void sim_topology_print(const struct sim_topology *topology, FILE *out);
 
 /* Below `count`. */

@@ -317,7 +317,8 @@ carriers_elect(struct bridge *bridge, bool has_joined)
             continue;
         }
         /* With several ways, all must notice a common outage at the same time. */
-        if (carrier->has_links || bridge->links[i].group != 0 || !list_empty(&carrier->claims)) {
+        if (link_session_is_greeted(&bridge->ports[i].session) &&
+            (carrier->has_links || bridge->links[i].group != 0 || !list_empty(&carrier->claims))) {
             link_session_watch(&bridge->ports[i].session, bridge->now.mono);
             bridge_note_sent(bridge, i);
         }

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * sim_pubsub.h - publishers, subscribers and service records in a generated world, and the account of each publication.
+ *
+ * Each node has one publisher and at most one subscriber, which answers the requests of other federations.
+ * sim_pubsub_judge.c checks at all times:
+ *
+ *   - Nothing crosses a link or reaches a subscriber that the policy of either side denies, or under another name.
+ *   - Nothing returns to its federation or passes in transit. A reply reaches only the topic of its request.
+ *   - A PUBLISH matches an INTEREST of its term, and an INTEREST has only the patterns of import rules.
+ *   - A subscriber gets a far publication once, and in its publisher's order, except as enum sim_excuse says.
+ */
+#ifndef TESTS_SIM_SIM_PUBSUB_H
+#define TESTS_SIM_SIM_PUBSUB_H
+
+#include "tests/sim/sim_topic_policy.h"
+#include "tests/sim/sim_topology.h"
+
+#define SIM_PUBSUB_FEDERATIONS 3u
+#define SIM_PUBSUB_HOSTS       (SIM_PUBSUB_FEDERATIONS * (3 + SIM_BRIDGES_MAX))
+#define SIM_PUBLICATIONS_MAX   32768u
+#define SIM_TOPIC_USES_MAX     16u
+#define SIM_INTERESTS_MAX      4096u
+
+#define SIM_SERVICE_NAMES 3u /* the last one is denied */
+extern const char *const sim_service_names[SIM_SERVICE_NAMES];
+
+/* Why a subscriber may get a publication twice, or after a later one of its publisher. */
+enum sim_excuse {
+    SIM_EXCUSE_NONE = 0,
+    /* Both: two siblings carried while they could not reach each other. */
+    SIM_EXCUSE_SIBLINGS_APART,
+    /* Both: the carrier changed while the publication was held up between its node and an exporting bridge. */
+    SIM_EXCUSE_EXPORTER_LAGS,
+    /* Order: the carrier changed while the publication was held up between the former carrier and the subscriber's node. */
+    SIM_EXCUSE_FEED_LAGS,
+    /* Order: a node and a bridge changed their connection while the former one still had publications. */
+    SIM_EXCUSE_NEW_CONNECTION,
+};
+
+/* A publication as a bridge has sent it to one node. */
+struct sim_feeding {
+    uint32_t bridge;
+    uint64_t term;       /* differs for each process, link and term; 0: it was not sent */
+    uint64_t connection; /* when that was opened */
+};
+
+struct sim_publication {
+    uint32_t id;
+    uint32_t from; /* host */
+    char topic[SIM_TEXT_MAX];
+    uint64_t at;
+    bool asks;                             /* it has reply_to */
+    const struct sim_publication *answers; /* or NULL */
+    bool crossed;                          /* some link, in one piece */
+    uint64_t received;                     /* a bit for the subscriber of each host */
+    uint64_t replied;                      /* likewise: its reply has reached the publisher */
+    uint64_t connections;                  /* a sum over those on which it went to bridges */
+    struct sim_feeding feedings[SIM_PUBSUB_HOSTS][2]; /* the first and the last */
+};
+
+struct sim_subscriber {
+    struct sim_stream *stream; /* NULL: not connected */
+    const char *pattern;       /* NULL: none is wanted */
+    uint64_t since;
+    uint64_t first_at; /* of its first far publication; 0: none yet */
+    const struct sim_publication *newest[SIM_PUBSUB_HOSTS]; /* by publisher */
+};
+
+/* The policies that a bridge has had for one federation. The last one is configured now. */
+struct sim_topic_uses {
+    struct sim_topic_rules rules[SIM_TOPIC_USES_MAX];
+    uint64_t until[SIM_TOPIC_USES_MAX]; /* UINT64_MAX: it may still decide */
+    uint32_t count;
+};
+
+struct sim_interest {
+    uint32_t from; /* hosts */
+    uint32_t to;
+    uint64_t term;
+    char pattern[16];
+};
+
+struct sim_pubsub {
+    struct sim_scenario *scenario;
+    struct sim_world *world;
+    struct sim_topology topology;
+    struct sim_topic_uses uses[SIM_PUBSUB_HOSTS][SIM_PUBSUB_FEDERATIONS];
+    struct sim_stream *publishers[SIM_PUBSUB_HOSTS];
+    struct sim_subscriber subscribers[SIM_PUBSUB_HOSTS];
+    bool provides[SIM_PUBSUB_HOSTS][SIM_SERVICE_NAMES];
+    struct buf listings[SIM_PUBSUB_HOSTS];                 /* the last answers to dns_list */
+    uint64_t apart_at[SIM_PUBSUB_HOSTS][SIM_PUBSUB_HOSTS]; /* the last time, within a cluster */
+    struct sim_interest interests[SIM_INTERESTS_MAX];
+    uint32_t interest_count;
+    uint32_t serial; /* of subscriptions */
+    struct arena arena;
+    struct buf text;
+    uint32_t count;
+    struct sim_publication publications[SIM_PUBLICATIONS_MAX];
+};
+
+/* Generate the scenario's world with drawn policies, and start it. With `open`, orders.new passes each border. */
+struct sim_pubsub *sim_pubsub_create(struct sim_scenario *scenario, bool open);
+/* NULL is allowed. */
+void sim_pubsub_free(struct sim_pubsub *pubsub);
+
+/* As sim_scenario_wait(); it also notes which policies decide and which hosts are apart. */
+void sim_pubsub_wait(struct sim_pubsub *pubsub, uint64_t duration_ns);
+
+struct sim_host *sim_pubsub_draw_node(struct sim_pubsub *pubsub, uint32_t federation);
+struct sim_host *sim_pubsub_draw_bridge(struct sim_pubsub *pubsub, uint32_t federation);
+bool sim_pubsub_are_linked(const struct sim_pubsub *pubsub, uint32_t own, uint32_t far);
+
+/* Give the bridge these rules for rules->far. false: it cannot take them now. */
+bool sim_pubsub_reload(
+    struct sim_pubsub *pubsub, struct sim_host *bridge, const struct sim_topic_rules *rules);
+
+/* Replace the node's subscriber; NULL: remove it. */
+void sim_pubsub_subscribe(struct sim_pubsub *pubsub, struct sim_host *node, const char *pattern);
+/* One more subscriber, which hardly reads and is not judged. The caller resets its stream. */
+struct sim_stream *sim_pubsub_subscribe_stuck(
+    struct sim_pubsub *pubsub, struct sim_host *node, const char *pattern);
+/* NULL: the node is not there. */
+struct sim_publication *sim_pubsub_publish(
+    struct sim_pubsub *pubsub, struct sim_host *node, const char *topic, size_t size, bool asks);
+/* One of the drawn topics, from a drawn node. */
+void sim_pubsub_publish_any(struct sim_pubsub *pubsub);
+/* Register the service with this number on the node, or remove it. */
+void sim_pubsub_provide(
+    struct sim_pubsub *pubsub, struct sim_host *node, uint32_t service, bool provides);
+
+/* Whether the publication, or the reply to it, has not arrived although the present policies and subscribers ask for it. */
+bool sim_pubsub_is_lost(const struct sim_pubsub *pubsub, const struct sim_publication *publication);
+/* No publication from number `first` on is lost. */
+void sim_pubsub_check_delivered(struct sim_pubsub *pubsub, uint32_t first);
+/* Each node lists just the far services that the policies pass. Those of the federations in the mask `cut_off` are gone. */
+void sim_pubsub_check_services(struct sim_pubsub *pubsub, uint64_t cut_off);
+
+/* For sim_scenario.c. */
+void sim_pubsub_message(struct sim_pubsub *pubsub, uint32_t client, struct span bytes);
+void sim_pubsub_closed(struct sim_pubsub *pubsub, uint32_t client);
+void sim_pubsub_sent(
+    struct sim_pubsub *pubsub, struct sim_stream *stream, uint32_t to, struct span bytes);
+
+/* For sim_pubsub.c. */
+#define SIM_PAYLOAD_HEAD "{\"publication\":"
+/* The publication whose payload is in `bytes`; or NULL. */
+struct sim_publication *sim_pubsub_find(struct sim_pubsub *pubsub, struct span bytes);
+/* A client of the node gets a publication of another federation. `reply_to` may be empty. */
+void sim_pubsub_judge(struct sim_pubsub *pubsub, const struct sim_publication *publication,
+    uint32_t node, const char *topic, const char *reply_to);
+/* The client is the node's subscriber. */
+void sim_pubsub_judge_order(
+    struct sim_pubsub *pubsub, struct sim_publication *publication, uint32_t node);
+void sim_pubsub_reply_topic(const struct sim_publication *request, char out[SIM_TEXT_MAX]);
+
+#endif

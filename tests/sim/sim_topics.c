@@ -1,0 +1,391 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * sim_topics.c - the scenario "topics": publications and services in a generated world, with one disturbance at a time.
+ * Besides the checks of sim_pubsub.h, publications must arrive while a way exists. --trace prints the measured gaps.
+ */
+#include "base/minmax.h"
+#include "bridge/topics/topics.h"
+#include "tests/sim/sim_pipe.h"
+#include "tests/sim/sim_pubsub.h"
+#include "tests/sim/sim_server.h"
+#include "tests/sim/sim_server_catalog.h"
+
+#define EPISODES 3u
+#define TOPIC    "orders.new"
+#define RATE     1250000u /* bytes a second */
+#define PATTERN  "#.orders.new"
+
+/* Publications follow each other closely around an event, so that a gap can be measured. */
+#define BUSY_PAUSE_NS (2 * MS_NS)
+#define CALM_PAUSE_NS (40 * MS_NS)
+
+/* For the messages within both clusters, and the pause between two publications. */
+#define SLACK_NS (10 * MS_NS)
+
+/* The window of a link allows a small queue however short the path is, so a shorter round trip counts as this. */
+#define SHORT_ROUND_TRIP_NS (20 * MS_NS)
+
+/* Longer than a dial, the pause before the next one, and a server's cache of routes. */
+#define RETURN_NS (15 * SEC_NS + SIM_ROUTE_CACHE_NS)
+
+/* Publications go from `source` to `target`, in two linked federations. */
+struct episode {
+    struct sim_pubsub *pubsub;
+    struct sim_scenario *scenario;
+    struct sim_world *world;
+    struct sim_host *source;
+    struct sim_host *target;
+    uint32_t first; /* publication */
+    uint64_t round_trip_ns;
+};
+
+static uint32_t
+draw(const struct episode *episode, uint64_t count)
+{
+    return sim_topology_draw(&episode->pubsub->topology, count);
+}
+
+static void
+publish_for(struct episode *episode, uint64_t duration_ns, uint64_t pause_ns)
+{
+    uint64_t end = episode->world->now_ns + duration_ns;
+    while (episode->world->now_ns < end && !episode->world->failed) {
+        (void)sim_pubsub_publish(episode->pubsub, episode->source, TOPIC, 0, false);
+        sim_pubsub_wait(episode->pubsub, pause_ns);
+    }
+}
+
+static void
+begin(struct episode *episode, const char *phase)
+{
+    sim_scenario_phase(episode->scenario, phase);
+    sim_pubsub_subscribe(episode->pubsub, episode->target, PATTERN);
+    sim_pubsub_wait(episode->pubsub, SEC_NS);
+    episode->first = episode->pubsub->count;
+}
+
+static void
+expect_all(struct episode *episode)
+{
+    sim_pubsub_wait(episode->pubsub, 2 * SEC_NS);
+    sim_pubsub_check_delivered(episode->pubsub, episode->first);
+}
+
+/* All lost publications were made within `limit_ns`. */
+static void
+expect_gap(struct episode *episode, uint64_t limit_ns)
+{
+    const struct sim_pubsub *pubsub = episode->pubsub;
+    uint64_t first_at = UINT64_MAX;
+    uint64_t gap_ns = 0;
+    sim_pubsub_wait(episode->pubsub, 2 * SEC_NS);
+    for (uint32_t i = episode->first; i < pubsub->count; i++) {
+        if (sim_pubsub_is_lost(pubsub, &pubsub->publications[i])) {
+            first_at = min_u64(first_at, pubsub->publications[i].at);
+            gap_ns = pubsub->publications[i].at - first_at + BUSY_PAUSE_NS;
+        }
+    }
+    if (episode->world->trace) {
+        printf("gap: %s: %.0f ms, %.2f round trips of %.0f ms\n", episode->scenario->phase,
+            (double)gap_ns / 1e6, (double)gap_ns / (double)episode->round_trip_ns,
+            (double)episode->round_trip_ns / 1e6);
+    }
+    if (gap_ns > limit_ns) {
+        sim_scenario_fail(episode->scenario, NULL,
+            "the publications of %.3f s are lost, from %.3f s on; the limit is %.3f s",
+            (double)gap_ns / 1e9, (double)first_at / 1e9, (double)limit_ns / 1e9);
+    }
+}
+
+static bool
+carries_from(const struct sim_host *own, const struct sim_host *far)
+{
+    bool carries = false;
+    for (uint32_t link = 0; link < own->bridge_config.link_count; link++) {
+        const struct carrier *carrier = bridge_link_topics(own->bridge, link)->carrier;
+        carries |= carrier != NULL && carrier->link == link &&
+                   span_is(bridge_link_stats(own->bridge, link).far_bridge, far->name);
+    }
+    return carries;
+}
+
+/* The connection over which the publications come now. */
+static struct sim_stream *
+find_carrying(struct episode *episode)
+{
+    struct sim_world *world = episode->world;
+    LIST_EACH (at, &world->streams) {
+        struct sim_stream *stream = CONTAINER_OF(at, struct sim_stream, link);
+        for (uint32_t end = 0; end < 2 && stream->port == PORT_LINK; end++) {
+            const struct sim_host *own = &world->hosts[stream->ends[end].host];
+            const struct sim_host *far = &world->hosts[stream->ends[1 - end].host];
+            if (!stream->closing[end] && own->federation == episode->target->federation &&
+                far->federation == episode->source->federation && carries_from(own, far)) {
+                return stream;
+            }
+        }
+    }
+    sim_scenario_fail(episode->scenario, NULL, "no bridge carries");
+    return NULL;
+}
+
+/* Whether the two federations have a link that does not touch `bridge`. */
+static bool
+has_other_way(const struct episode *episode, const struct sim_host *bridge)
+{
+    const struct sim_world *world = episode->world;
+    uint64_t both = SIM_BIT(episode->source->federation) | SIM_BIT(episode->target->federation);
+    LIST_EACH (at, &episode->world->streams) {
+        const struct sim_stream *stream = CONTAINER_OF(at, struct sim_stream, link);
+        const struct sim_host *a = &world->hosts[stream->ends[0].host];
+        const struct sim_host *b = &world->hosts[stream->ends[1].host];
+        if (stream->port == PORT_LINK && a != bridge && b != bridge &&
+            (SIM_BIT(a->federation) | SIM_BIT(b->federation)) == both) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Episodes. */
+
+static void
+publish_everywhere(struct episode *episode)
+{
+    struct sim_world *world = episode->world;
+    begin(episode, "all nodes publish and subscribe");
+    for (uint32_t i = 0; i < world->host_count; i++) {
+        if (!world->hosts[i].is_bridge) {
+            sim_pubsub_subscribe(episode->pubsub, &world->hosts[i], "#");
+        }
+    }
+    sim_pubsub_wait(episode->pubsub, SEC_NS);
+    for (uint32_t i = 0; i < 200; i++) {
+        sim_pubsub_publish_any(episode->pubsub);
+        sim_pubsub_wait(episode->pubsub, draw(episode, 10 * MS_NS));
+    }
+    expect_all(episode);
+}
+
+static void
+subscribe_late(struct episode *episode)
+{
+    struct sim_pubsub *pubsub = episode->pubsub;
+    const struct sim_subscriber *subscriber = &pubsub->subscribers[episode->target->index];
+    sim_scenario_phase(episode->scenario, "a new subscription to a busy topic");
+    /* The subscriptions of publishers to their replies are interest too. A removal may be overtaken, and leave one to its ttl. */
+    for (uint32_t i = 0; i < episode->world->host_count; i++) {
+        if (pubsub->publishers[i] != NULL) {
+            sim_world_reset(episode->world, pubsub->publishers[i]);
+        }
+    }
+    sim_pubsub_wait(pubsub, pubsub->count > 0 ? MEMBER_TTL_NS + 5 * SEC_NS : SEC_NS);
+    episode->first = pubsub->count;
+    publish_for(episode, 2 * SEC_NS, CALM_PAUSE_NS);
+    for (uint32_t i = episode->first; i < pubsub->count; i++) {
+        if (pubsub->publications[i].crossed) {
+            sim_scenario_fail(
+                episode->scenario, NULL, "a publication crosses without a subscriber");
+        }
+    }
+    sim_pubsub_subscribe(pubsub, episode->target, PATTERN);
+    publish_for(episode, SEC_NS, CALM_PAUSE_NS);
+    if (subscriber->first_at == 0 || subscriber->first_at > subscriber->since + SEC_NS) {
+        sim_scenario_fail(episode->scenario, NULL, "it gets nothing within 1 s");
+    }
+}
+
+static void
+cut_connection(struct episode *episode)
+{
+    begin(episode, "the carrying connection is cut");
+    publish_for(episode, 200 * MS_NS, BUSY_PAUSE_NS);
+    struct sim_stream *stream = find_carrying(episode);
+    if (stream != NULL) {
+        sim_world_reset(episode->world, stream);
+    }
+    publish_for(episode, 200 * MS_NS, BUSY_PAUSE_NS);
+    publish_for(episode, 3 * SEC_NS, CALM_PAUSE_NS);
+    expect_all(episode);
+    sim_pubsub_wait(episode->pubsub, RETURN_NS);
+}
+
+static void
+end_carrier(struct episode *episode, bool kills)
+{
+    static const char *const phases[2][2] = {
+        { "the importing carrier stops", "the exporting carrier stops" },
+        { "the importing carrier is killed", "the exporting carrier is killed" },
+    };
+    struct sim_world *world = episode->world;
+    bool exports = draw(episode, 2) == 0;
+    const struct sim_stream *stream = find_carrying(episode);
+    if (stream == NULL) {
+        return;
+    }
+    uint32_t federation = (exports ? episode->source : episode->target)->federation;
+    struct sim_host *bridge =
+        &world->hosts[stream->ends[world->hosts[stream->ends[0].host].federation != federation]
+                          .host];
+    if (!has_other_way(episode, bridge)) {
+        return;
+    }
+    begin(episode, phases[kills][exports]);
+    publish_for(episode, 200 * MS_NS, BUSY_PAUSE_NS);
+    if (kills) {
+        sim_world_crash(world, bridge);
+    } else {
+        sim_world_stop(world, bridge, draw(episode, 4) == 0);
+    }
+    publish_for(episode, kills ? 2 * SEC_NS : SEC_NS, BUSY_PAUSE_NS);
+    while (bridge->alive && !world->failed) {
+        publish_for(episode, SEC_NS, CALM_PAUSE_NS);
+    }
+    publish_for(episode, SEC_NS, CALM_PAUSE_NS);
+    expect_gap(episode, kills ? 2 * SEC_NS : episode->round_trip_ns + SLACK_NS);
+    if (!world->failed) {
+        sim_scenario_phase(episode->scenario, "the former carrier returns");
+        episode->first = episode->pubsub->count;
+        sim_world_start(world, bridge);
+        publish_for(episode, 5 * SEC_NS, CALM_PAUSE_NS);
+        expect_all(episode);
+        sim_pubsub_wait(episode->pubsub, RETURN_NS);
+    }
+}
+
+static void
+stop_carrier(struct episode *episode)
+{
+    end_carrier(episode, false);
+}
+
+static void
+kill_carrier(struct episode *episode)
+{
+    end_carrier(episode, true);
+}
+
+/* A call in the direction of the publications, or against it. */
+static void
+call(struct episode *episode, uint64_t within_ns)
+{
+    bool along = draw(episode, 2) == 0;
+    const struct sim_host *from = along ? episode->source : episode->target;
+    uint32_t far = (along ? episode->target : episode->source)->federation;
+    const struct sim_request request = {
+        .from = from,
+        .function = episode->pubsub->topology.names[far][SIM_SERVICE_WORK],
+        .within_ns = within_ns,
+    };
+    sim_scenario_call(episode->scenario, &request);
+}
+
+/* Twice what the path carries. */
+static void
+flood_link(struct episode *episode)
+{
+    struct sim_world *world = episode->world;
+    begin(episode, "calls beside a flood");
+    for (uint32_t i = 0; i < 400 && !world->failed; i++) {
+        (void)sim_pubsub_publish(episode->pubsub, episode->source, TOPIC, 2 * RATE / 100, false);
+        if (i % 10 == 0) {
+            call(episode, max_u64(episode->round_trip_ns, SHORT_ROUND_TRIP_NS) * 5 / 2 + SLACK_NS);
+        }
+        sim_pubsub_wait(episode->pubsub, 10 * MS_NS);
+    }
+    sim_pubsub_wait(episode->pubsub, 8 * SEC_NS);
+    expect_all(episode);
+}
+
+static void
+stall_subscriber(struct episode *episode)
+{
+    struct sim_pubsub *pubsub = episode->pubsub;
+    struct sim_world *world = episode->world;
+    struct sim_host *target = episode->target;
+    uint32_t third = 3 - episode->source->federation - target->federation;
+    bool has_third =
+        third < world->federation_count && sim_pubsub_are_linked(pubsub, third, target->federation);
+    size_t congested_above = world->congested_above[PORT_CLUSTER];
+    struct sim_stream *stuck = sim_pubsub_subscribe_stuck(pubsub, target, "#.orders.slow");
+    begin(episode, "a subscriber does not read");
+    sim_pipe_pause(world, &stuck->pipes[0], world->now_ns + 10 * SEC_NS);
+    world->congested_above[PORT_CLUSTER] = 100000;
+    for (uint32_t i = 0; i < 20 && !world->failed; i++) {
+        (void)sim_pubsub_publish(pubsub, episode->source, "orders.slow", 16000, false);
+        call(episode, episode->round_trip_ns * 5 / 2 + SLACK_NS);
+        episode->first = pubsub->count;
+        if (has_third) {
+            (void)sim_pubsub_publish(pubsub, sim_pubsub_draw_node(pubsub, third), TOPIC, 0, false);
+        }
+        sim_pubsub_wait(pubsub, episode->round_trip_ns + SLACK_NS);
+        sim_pubsub_check_delivered(pubsub, episode->first);
+    }
+    sim_world_reset(world, stuck);
+    sim_pubsub_wait(pubsub, 5 * SEC_NS);
+    world->congested_above[PORT_CLUSTER] = congested_above;
+}
+
+static void
+command_links(struct episode *episode, enum link_verb verb)
+{
+    const struct sim_federation *own = &episode->world->federations[episode->source->federation];
+    for (uint32_t i = 0; i < own->bridge_count; i++) {
+        struct sim_host *bridge = &episode->world->hosts[own->bridges[i]];
+        for (uint32_t link = 0; link < bridge->bridge_config.link_count; link++) {
+            enum link_verb_result result = bridge_link_command(bridge->bridge, link, verb);
+            CHECK(result == LINK_VERB_TAKEN);
+        }
+        sim_world_wake(episode->world, bridge);
+    }
+}
+
+static void
+change_services(struct episode *episode)
+{
+    struct sim_pubsub *pubsub = episode->pubsub;
+    sim_scenario_phase(episode->scenario, "services come and go");
+    for (uint32_t i = 0; i < 12; i++) {
+        struct sim_host *node =
+            sim_pubsub_draw_node(pubsub, draw(episode, episode->world->federation_count));
+        uint32_t service = draw(episode, SIM_SERVICE_NAMES);
+        sim_pubsub_provide(pubsub, node, service, !pubsub->provides[node->index][service]);
+        sim_pubsub_wait(pubsub, SEC_NS);
+        sim_pubsub_check_services(pubsub, 0);
+    }
+    sim_scenario_phase(episode->scenario, "services go with their links");
+    command_links(episode, LINK_VERB_DISABLE);
+    sim_pubsub_wait(pubsub, SEC_NS);
+    sim_pubsub_check_services(pubsub, SIM_BIT(episode->source->federation));
+    sim_scenario_phase(episode->scenario, "services return with their links");
+    command_links(episode, LINK_VERB_ENABLE);
+    sim_pubsub_wait(pubsub, RETURN_NS);
+    sim_pubsub_check_services(pubsub, 0);
+}
+
+void
+sim_topics_run(struct sim_scenario *scenario)
+{
+    static void (*const episodes[])(struct episode *) = { publish_everywhere, subscribe_late,
+        cut_connection, stop_carrier, stop_carrier, kill_carrier, flood_link, stall_subscriber,
+        change_services };
+    struct sim_world *world = &scenario->world;
+    world->path.rate = RATE;
+    struct sim_pubsub *pubsub = sim_pubsub_create(scenario, true);
+    for (uint32_t i = 0; i < EPISODES && !world->failed; i++) {
+        struct episode episode = { .pubsub = pubsub, .scenario = scenario, .world = world };
+        uint32_t from = draw(&episode, world->federation_count);
+        uint32_t to = from;
+        while (!sim_pubsub_are_linked(pubsub, from, to)) {
+            to = draw(&episode, world->federation_count);
+        }
+        episode.source = sim_pubsub_draw_node(pubsub, from);
+        episode.target = sim_pubsub_draw_node(pubsub, to);
+        episode.round_trip_ns = 2 * world->path.delay_ns;
+        episodes[draw(&episode, COUNT_OF(episodes))](&episode);
+        sim_scenario_settle(scenario);
+        for (uint32_t host = 0; host < world->host_count; host++) {
+            sim_pubsub_subscribe(pubsub, &world->hosts[host], NULL);
+        }
+    }
+}
