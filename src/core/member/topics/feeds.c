@@ -9,6 +9,12 @@
 /* A queue is handed to the host in pieces, so that the host can report congestion in between. */
 #define FLUSH_SIZE_MAX ((size_t)1024 * 1024)
 
+/*
+ * A server that is blocked by a subscriber misses its pings, and the connection closes after 20 to 40 s. The server gives the
+ * subscriber up after 60 s, and then delivers what it had read. A new connection must not overtake that.
+ */
+#define BLOCKED_PAUSE_NS (45 * SEC_NS)
+
 struct feed_message {
     struct list in_queue;
     struct instant expires_at;
@@ -22,11 +28,12 @@ struct feed {
     struct list queue;
     /* The connection of its own, to a server: */
     struct conn_id conn;
-    uint64_t dial_ticket; /* 0: no dial is under way */
-    bool dial_failed;     /* since the last sweep */
-    bool by_seed;         /* see server_pool_dial() */
+    uint64_t dial_ticket;   /* 0: no dial is under way */
+    struct instant dial_at; /* no dial begins sooner */
+    bool by_seed;           /* see server_pool_dial() */
     bool congested;
     struct instant sent_at;
+    uint64_t unconfirmed; /* publications sent since the last sweep without congestion */
 };
 
 /* CONN_NONE: the feed has to wait. */
@@ -85,10 +92,11 @@ flush(struct member *member, struct feed *feed, struct now now, struct actions *
         actions_send(actions, conn, copy);
         flushed += copy.size;
         feed->sent_at = now.mono;
+        feed->unconfirmed++;
         unqueue(member, feed, message);
     }
     if (message != NULL && feed->peer->serial && feed->conn.v == 0 && feed->dial_ticket == 0 &&
-        !feed->dial_failed) {
+        instant_reached(feed->dial_at, now.mono)) {
         feed->dial_ticket = server_pool_dial(member, feed->peer, feed->by_seed, actions);
     }
 }
@@ -170,6 +178,7 @@ feeds_send(struct member *member, struct span node_id, const struct feed_publica
     if (list_empty(&feed->queue) && open_connection(feed).v != 0) {
         uint64_t lost = actions->lost;
         feed->sent_at = now.mono;
+        feed->unconfirmed++;
         actions_send_parts(actions, open_connection(feed), parts, COUNT_OF(parts));
         return actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
     }
@@ -211,9 +220,18 @@ take_event(struct member *member, struct feed *feed, const struct event *event, 
         feed->conn = event->conn;
         feed->sent_at = now.mono;
     } else if (event->kind == EVENT_REFUSED || event->kind == EVENT_CLOSED) {
+        bool was_blocked = span_starts_with(event->reason, SPAN("keepalive ping timeout")) ||
+                           span_starts_with(event->reason, SPAN("nothing heard"));
+        bool refused = event->kind == EVENT_REFUSED;
+        if (was_blocked && feed->account != NULL) {
+            feed->account->lost += feed->unconfirmed;
+        }
+        feed->unconfirmed = 0;
         feed->conn = CONN_NONE;
-        feed->dial_failed = event->kind == EVENT_REFUSED;
-        feed->by_seed = feed->by_seed != feed->dial_failed;
+        feed->dial_at = instant_after(now.mono, refused       ? SEC_NS
+                                                : was_blocked ? BLOCKED_PAUSE_NS
+                                                              : 0);
+        feed->by_seed = feed->by_seed != refused;
         LOG_WARN(member->log, "feed.interrupted",
             LOG_SPAN("node", peer_text_span(&feed->peer->url)), LOG_SPAN("reason", event->reason),
             LOG_TEXT("advice", "publications may be lost; look for a subscriber of this server "
@@ -259,9 +277,10 @@ feeds_sweep(struct member *member, struct now now, struct actions *actions)
 {
     LIST_EACH (at, &member->feeds) {
         struct feed *feed = CONTAINER_OF(at, struct feed, in_member);
-        feed->dial_failed = false;
+        feed->unconfirmed = feed->congested ? feed->unconfirmed : 0;
         flush(member, feed, now, actions);
         if (list_empty(&feed->queue) && !feed->congested && feed->dial_ticket == 0 &&
+            instant_reached(feed->dial_at, now.mono) &&
             instant_between(feed->sent_at, now.mono) > POOL_IDLE_NS) {
             free_feed(member, feed, actions);
         }

@@ -18,7 +18,8 @@
 struct feed_account {
     size_t queued_size; /* bytes now */
     uint64_t expired;   /* queued publications that waited for PUBLICATION_WAIT_MAX_NS */
-    uint64_t lost;      /* queued publications whose node went, or that were dropped */
+    uint64_t
+        lost; /* queued publications that were dropped, and an estimate for blocked connections */
 };
 
 struct feed_publication {

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_feeds.c - the connection of a feed to an MPREG server: congestion, failures and idleness. */
+#include <check.h>
+#include <stdlib.h>
+
+#include "core/member/topics/feeds.h"
+#include "tests/support/check_failed.h"
+#include "tests/support/member_rig.h"
+
+#define SERVER "ws://server:1"
+#define STATUS_OF_SERVER                                                                           \
+    "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"" SERVER    \
+    "\",\"cluster_id\":\"" RIG_CLUSTER "\",\"metrics\":{\"route_metrics\":{}}}}"
+
+static struct rig rig;
+static struct conn_id peer;
+static struct conn_id own;
+static struct feed_account account;
+
+static enum member_call_result
+publish(const char *payload, bool may_queue)
+{
+    const struct feed_publication publication = {
+        .message = { .topic = SPAN("t"),
+            .message_id = SPAN("m"),
+            .headers = SPAN("{}"),
+            .payload = span_from_text(payload) },
+        .account = &account,
+        .may_queue = may_queue,
+    };
+    rig_begin(&rig);
+    enum member_call_result result =
+        feeds_send(rig.member, SPAN(SERVER), &publication, rig.now, &rig.actions);
+    rig_perform(&rig);
+    return result;
+}
+
+/* The server's peer connection stays alive. */
+static void
+run_seconds(int seconds)
+{
+    for (int i = 0; i < seconds; i++) {
+        rig_hear_span(&rig, peer, SPAN(STATUS_OF_SERVER));
+        rig_run(&rig, SEC_NS);
+    }
+}
+
+static void
+tell(enum event_kind kind, const char *reason)
+{
+    rig_conn(&rig, own)->open = kind != EVENT_CLOSED;
+    rig_step(&rig, &(struct event){ .kind = kind, .conn = own, .reason = span_from_text(reason) });
+}
+
+static void
+start(void)
+{
+    static const struct span seed = { (const uint8_t *)SERVER, sizeof(SERVER) - 1 };
+    rig_init(&rig);
+    rig.config.seeds = (struct text_list){ &seed, 1 };
+    rig_start(&rig);
+    account = (struct feed_account){ .lost = 0 };
+    peer = rig_open(&rig, SERVER);
+    run_seconds(1);
+    ck_assert_int_eq(publish("\"first\"", true), MEMBER_CALL_OK);
+    own = rig_open(&rig, SERVER);
+}
+
+static void
+stop(void)
+{
+    rig_destroy(&rig);
+    ck_assert_uint_eq(account.queued_size, 0);
+}
+
+START_TEST(a_server_is_fed_on_a_connection_of_its_own_and_relays_nothing)
+{
+    ck_assert_uint_eq(rig_count(&rig, peer, "\"first\""), 0);
+    ck_assert_ptr_nonnull(strstr(rig_last(&rig, own, "\"first\"")->text,
+        "\"routing_path\":[],\"federation_path\":[\"c1\"],\"hop_budget\":-1"));
+}
+END_TEST
+
+START_TEST(congestion_queues_within_the_allowance_and_expires)
+{
+    tell(EVENT_CONGESTED, NULL);
+    ck_assert_int_eq(publish("\"old\"", true), MEMBER_CALL_OK);
+    ck_assert_int_eq(publish("\"refused\"", false), MEMBER_CALL_CONGESTED);
+    run_seconds(31);
+    ck_assert_int_eq(publish("\"new\"", true), MEMBER_CALL_OK);
+    tell(EVENT_DRAINED, NULL);
+    ck_assert_uint_eq(rig_count(&rig, own, "pubsub"), 2);
+    ck_assert_uint_eq(rig_count(&rig, own, "\"new\""), 1);
+    ck_assert_uint_eq(account.expired, 1);
+}
+END_TEST
+
+START_TEST(a_blocked_server_gets_time_to_deliver_what_it_has_read)
+{
+    run_seconds(6);
+    ck_assert_int_eq(publish("\"blocked\"", true), MEMBER_CALL_OK);
+    tell(EVENT_CONGESTED, NULL);
+    run_seconds(40);
+    tell(EVENT_CLOSED,
+        _i == 0 ? "keepalive ping timeout" : "nothing heard for 40 s, not even a pong");
+    ck_assert_uint_eq(account.lost, 1);
+    run_seconds(40);
+    ck_assert_int_eq(publish("\"later\"", true), MEMBER_CALL_OK);
+    ck_assert_ptr_null(rig_dial(&rig, SERVER));
+    run_seconds(6);
+    ck_assert_uint_eq(rig_count(&rig, rig_open(&rig, SERVER), "\"later\""), 1);
+}
+END_TEST
+
+START_TEST(another_close_and_a_refused_dial_are_followed_by_a_dial)
+{
+    tell(EVENT_CLOSED, "reset");
+    ck_assert_int_eq(publish("\"later\"", true), MEMBER_CALL_OK);
+    ck_assert_ptr_nonnull(rig_dial(&rig, SERVER));
+    rig_refuse(&rig, SERVER);
+    ck_assert_ptr_null(rig_dial(&rig, SERVER));
+    ck_assert_uint_eq(rig_count(&rig, rig_open(&rig, SERVER), "\"later\""), 1);
+}
+END_TEST
+
+START_TEST(an_idle_connection_closes_before_the_server_would_close_it)
+{
+    run_seconds(40);
+    ck_assert(!rig_conn(&rig, own)->closing);
+    run_seconds(15);
+    ck_assert(rig_conn(&rig, own)->closing);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("feeds");
+    TCase *tcase = tcase_create("feeds");
+    tcase_add_checked_fixture(tcase, start, stop);
+    tcase_add_test(tcase, a_server_is_fed_on_a_connection_of_its_own_and_relays_nothing);
+    tcase_add_test(tcase, congestion_queues_within_the_allowance_and_expires);
+    tcase_add_loop_test(tcase, a_blocked_server_gets_time_to_deliver_what_it_has_read, 0, 2);
+    tcase_add_test(tcase, another_close_and_a_refused_dial_are_followed_by_a_dial);
+    tcase_add_test(tcase, an_idle_connection_closes_before_the_server_would_close_it);
+    suite_add_tcase(suite, tcase);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
