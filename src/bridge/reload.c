@@ -100,130 +100,59 @@ end(struct bridge *bridge, enum reload_outcome outcome)
 
 /* ---- Comparing topics and services ---- */
 
-struct section_comparer {
-    const struct policy *sections[2]; /* in use, and wanted */
-    enum policy_direction direction;
-    struct wall now;
-    struct arena scratch;
-    struct arena *kept;
-    struct rib_comparison *counted;
-    struct rib_difference *items;
-    bool failed; /* no memory for a verdict */
-};
-
-/* A difference that does not fit is counted, but not listed. */
 static void
-keep_difference(struct section_comparer *comparer, struct rib_difference found)
-{
-    struct rib_comparison *counted = comparer->counted;
-    struct span *texts[] = { &found.function, &found.before, &found.after, &found.rule_before,
-        &found.rule_after };
-    counted->counts[found.kind]++;
-    if (counted->items == NULL) {
-        counted->items = comparer->items =
-            arena_take(comparer->kept, RIB_DIFFERENCES_MAX * sizeof(found));
-    }
-    bool fits = counted->items != NULL && counted->item_count < RIB_DIFFERENCES_MAX;
-    for (size_t i = 0; fits && i < COUNT_OF(texts); i++) {
-        *texts[i] = arena_copy(comparer->kept, *texts[i]);
-        fits = texts[i]->data != NULL;
-    }
-    if (fits) {
-        comparer->items[counted->item_count++] = found;
-    }
-}
-
-/* Compare now, and whenever a matching rule begins or ends. The first loss counts, else the first difference. */
-static void
-compare_name(struct section_comparer *comparer, struct span name)
+compare_name(struct reload *reload, const struct rib_comparer *comparer,
+    struct rib_comparison *counted, struct span name)
 {
     const struct advertisement named = { .identity.name = name };
-    struct rib_difference found = { .function = SPAN_NONE };
-    bool passes = false;
-    bool is_loss = false;
-    for (struct wall at = comparer->now, next; !is_loss && at.ns != POLICY_VALID_FOR_EVER.ns;
-         at = next) {
-        struct policy_name_verdict by[2];
-        next = POLICY_VALID_FOR_EVER;
-        for (size_t i = 0; i < COUNT_OF(by); i++) {
-            const struct policy *section = comparer->sections[i];
-            struct wall change = policy_next_change(section, comparer->direction, &named, at);
-            next = change.ns < next.ns ? change : next;
-            comparer->failed |= policy_evaluate_name(section, comparer->direction, name, at,
-                                    &comparer->scratch, &by[i]) == POLICY_OUT_OF_MEMORY;
-        }
-        bool is_now = at.ns == comparer->now.ns;
-        passes |= is_now && by[0].action == POLICY_ACCEPT;
-        enum rib_difference_kind kind = span_equal(by[0].name, by[1].name) ? RIB_ALTERED
-                                        : by[0].action == POLICY_REJECT    ? RIB_APPEARS
-                                        : by[1].action == POLICY_REJECT    ? RIB_VANISHES
-                                                                           : RIB_RENAMED;
-        bool differs = (kind != RIB_ALTERED || by[0].replies != by[1].replies) &&
-                       (passes || kind == RIB_APPEARS);
-        is_loss = differs && (kind == RIB_VANISHES || kind == RIB_RENAMED);
-        if (is_loss || (differs && found.function.size == 0)) {
-            found = (struct rib_difference){ .kind = kind,
-                .direction = comparer->direction,
-                .function = name,
-                .before = by[0].name,
-                .after = by[1].name,
-                .rule_before = by[0].rule_id,
-                .rule_after = by[1].rule_id,
-                .at.ns = is_now ? 0 : at.ns };
-        }
+    struct policy_verdict today;
+    if (policy_evaluate(comparer->in_use, comparer->direction, &named, comparer->now,
+            comparer->scratch, &today) != POLICY_OUT_OF_MEMORY) {
+        rib_count_difference(
+            counted, &reload->differences, &today, rib_find_difference(comparer, &named, &today));
     }
-    comparer->counted->compared++;
-    comparer->counted->accepted += passes;
-    if (found.function.size > 0) {
-        keep_difference(comparer, found);
-    }
-    arena_reset(&comparer->scratch);
+    arena_reset(comparer->scratch);
 }
 
-/* false: no memory. */
-static bool
+static void
 compare_section(struct bridge *bridge, uint32_t link, enum policy_subject subject, struct wall now)
 {
     struct reload *reload = &bridge->reload;
-    struct section_comparer comparer = {
-        .sections = { policy_section(rib_policy(bridge->rib, link), subject),
-            policy_section(reload->wanted[link], subject) },
+    struct arena scratch;
+    struct rib_comparer comparer = {
+        .in_use = policy_section(rib_policy(bridge->rib, link), subject),
+        .wanted = policy_section(reload->wanted[link], subject),
         .now = now,
-        .kept = &reload->differences,
+        .scratch = &scratch,
     };
-    if (comparer.sections[0] == comparer.sections[1]) {
-        return true;
-    }
-    if (reload->sections == NULL) {
-        reload->sections = arena_take(comparer.kept,
+    if (comparer.in_use != comparer.wanted && reload->sections == NULL) {
+        reload->sections = arena_take(&reload->differences,
             bridge->config.link_room * POLICY_SUBJECT_COUNT * sizeof(*reload->sections));
     }
-    if (reload->sections == NULL) {
-        return false;
+    if (comparer.in_use == comparer.wanted || reload->sections == NULL) {
+        return;
     }
-    comparer.counted = &reload->sections[link * POLICY_SUBJECT_COUNT + subject];
-    arena_init(&comparer.scratch, &bridge->mem);
+    struct rib_comparison *counted = &reload->sections[link * POLICY_SUBJECT_COUNT + subject];
+    arena_init(&scratch, &bridge->mem);
     for (; comparer.direction <= POLICY_IMPORT; comparer.direction++) {
         const struct topic_seen *seen = NULL;
         const struct service_entry *entry =
             bridge_link_services(bridge, link, comparer.direction)->entries;
         while (subject == POLICY_TOPICS &&
                (seen = bridge_next_topic(bridge, link, comparer.direction, seen)) != NULL) {
-            compare_name(&comparer, seen->topic);
+            compare_name(reload, &comparer, counted, seen->topic);
         }
         for (; subject == POLICY_SERVICES && entry != NULL; entry = entry->next) {
-            compare_name(&comparer, entry->service);
+            compare_name(reload, &comparer, counted, entry->service);
         }
     }
-    arena_destroy(&comparer.scratch);
-    return !comparer.failed;
+    arena_destroy(&scratch);
 }
 
 static void
 forget_sections(struct bridge *bridge)
 {
     arena_destroy(&bridge->reload.differences);
-    arena_init(&bridge->reload.differences, &bridge->mem);
     bridge->reload.sections = NULL;
 }
 
@@ -231,13 +160,13 @@ forget_sections(struct bridge *bridge)
 static bool
 compare_sections(struct bridge *bridge, struct wall now)
 {
-    bool done = true;
+    uint64_t denied = bridge->mem.denied;
     forget_sections(bridge);
-    for (uint32_t i = 0; done && i < bridge->config.link_count; i++) {
-        done = compare_section(bridge, i, POLICY_TOPICS, now) &&
-               compare_section(bridge, i, POLICY_SERVICES, now);
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        compare_section(bridge, i, POLICY_TOPICS, now);
+        compare_section(bridge, i, POLICY_SERVICES, now);
     }
-    return done;
+    return bridge->mem.denied == denied;
 }
 
 void

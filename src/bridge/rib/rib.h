@@ -253,10 +253,29 @@ struct rib_comparison {
     uint64_t compared; /* judgements, also of the same function again when it changed */
     uint64_t accepted; /* of them today */
     uint64_t counts[RIB_DIFFERENCE_KIND_COUNT];
-    const struct rib_difference *items; /* the first RIB_DIFFERENCES_MAX of them */
+    struct rib_difference *items; /* the first RIB_DIFFERENCES_MAX of them */
     uint32_t item_count;
 };
 struct rib_comparison rib_comparison(const struct rib *rib, uint32_t link);
+
+/* Two policies, or two sections. Either may be NULL. */
+struct rib_comparer {
+    const struct policy *in_use;
+    const struct policy *wanted;
+    enum policy_direction direction;
+    struct wall now;
+    struct arena *scratch; /* of the result's texts */
+};
+
+/*
+ * Compare now, and whenever a matching rule of either policy begins or ends. The result is the first loss of the name, else the first
+ * appearance, else the first alteration. Of a name that is rejected now, only its appearance counts. .function is empty: they agree.
+ */
+struct rib_difference rib_find_difference(const struct rib_comparer *comparer,
+    const struct advertisement *facts, const struct policy_verdict *today);
+/* A difference whose texts do not fit into `kept` is counted, but not listed. */
+void rib_count_difference(struct rib_comparison *counted, struct arena *kept,
+    const struct policy_verdict *today, struct rib_difference found);
 const char *rib_difference_kind_name(enum rib_difference_kind kind);
 
 /*

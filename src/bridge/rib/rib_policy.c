@@ -230,7 +230,7 @@ rib_deadline(const struct rib *rib)
 /* ---- Judging ---- */
 
 static enum prune_reason
-evaluate(struct wall at, struct policy *policy, enum policy_direction direction,
+evaluate(struct wall at, const struct policy *policy, enum policy_direction direction,
     const struct advertisement *facts, struct arena *arena, struct policy_verdict *verdict)
 {
     *verdict = (struct policy_verdict){ .rule = POLICY_NO_RULE };
@@ -281,32 +281,6 @@ is_comparing(const struct rib_candidate *candidate)
     return candidate->is_there && !candidate->ended;
 }
 
-/* Texts that no longer fit make an item that says less, not one that lies. */
-static void
-keep_difference(struct rib_candidate *candidate, const struct rib_difference *found)
-{
-    struct arena *arena = &candidate->arena;
-    if (candidate->items == NULL) {
-        candidate->items = arena_take(arena, RIB_DIFFERENCES_MAX * sizeof(*candidate->items));
-    }
-    if (candidate->counted.item_count == RIB_DIFFERENCES_MAX || candidate->items == NULL) {
-        return;
-    }
-    struct rib_difference kept = *found;
-    kept.function = arena_copy(arena, found->function);
-    kept.before = arena_copy(arena, found->before);
-    kept.after = arena_copy(arena, found->after);
-    kept.rule_before = arena_copy(arena, found->rule_before);
-    kept.rule_after = arena_copy(arena, found->rule_after);
-    bool whole = kept.function.data != NULL && kept.before.data != NULL &&
-                 kept.after.data != NULL && kept.rule_before.data != NULL &&
-                 kept.rule_after.data != NULL;
-    if (whole) {
-        candidate->items[candidate->counted.item_count] = kept;
-        candidate->counted.item_count++;
-    }
-}
-
 /* false: they agree. */
 static bool
 differ(const struct policy_verdict *today, const struct policy_verdict *then,
@@ -319,7 +293,7 @@ differ(const struct policy_verdict *today, const struct policy_verdict *then,
     }
     if (!accepted ||
         (rib_advertisement_equal(&today->out, &then->out) && today->weight == then->weight &&
-            today->uncompressed == then->uncompressed)) {
+            today->uncompressed == then->uncompressed && today->replies == then->replies)) {
         return false;
     }
     bool same_name = span_equal(today->out.identity.name, then->out.identity.name);
@@ -327,22 +301,17 @@ differ(const struct policy_verdict *today, const struct policy_verdict *then,
     return true;
 }
 
-/*
- * Compare now, and whenever a matching rule of either policy begins or ends. The result is the first loss of the name, else the first
- * appearance, else the first alteration. Of a function that is rejected now, only its appearance counts. .function is empty: they agree.
- */
-static struct rib_difference
-find_difference(struct rib *rib, const struct rib_link *port, enum policy_direction direction,
-    const struct advertisement *facts, const struct policy_verdict *today)
+struct rib_difference
+rib_find_difference(const struct rib_comparer *comparer, const struct advertisement *facts,
+    const struct policy_verdict *today)
 {
+    enum policy_direction direction = comparer->direction;
     struct rib_difference found = { .function = SPAN_NONE };
     struct policy_verdict before = *today;
     struct policy_verdict after;
-    arena_reset(&rib->candidate_scratch);
-    for (struct wall at = rib->now;;) {
+    for (struct wall at = comparer->now;;) {
         enum rib_difference_kind kind = RIB_ALTERED;
-        (void)evaluate(
-            at, port->candidate.policy, direction, facts, &rib->candidate_scratch, &after);
+        (void)evaluate(at, comparer->wanted, direction, facts, comparer->scratch, &after);
         bool differs = differ(&before, &after, &kind) &&
                        (today->action == POLICY_ACCEPT || kind == RIB_APPEARS);
         bool is_loss = differs && (kind == RIB_VANISHES || kind == RIB_RENAMED);
@@ -356,28 +325,51 @@ find_difference(struct rib *rib, const struct rib_link *port, enum policy_direct
                 .after = after.action == POLICY_ACCEPT ? after.out.identity.name : SPAN_NONE,
                 .rule_before = before.rule_id,
                 .rule_after = after.rule_id,
-                .at.ns = at.ns == rib->now.ns ? 0 : at.ns };
+                .at.ns = at.ns == comparer->now.ns ? 0 : at.ns };
         }
-        const struct wall next = policy_next_change(port->policy, direction, facts, at);
-        at = policy_next_change(port->candidate.policy, direction, facts, at);
+        const struct wall next = policy_next_change(comparer->in_use, direction, facts, at);
+        at = policy_next_change(comparer->wanted, direction, facts, at);
         at = next.ns < at.ns ? next : at;
         if (is_loss || at.ns == POLICY_VALID_FOR_EVER.ns) {
             return found;
         }
-        (void)evaluate(at, port->policy, direction, facts, &rib->candidate_scratch, &before);
+        (void)evaluate(at, comparer->in_use, direction, facts, comparer->scratch, &before);
     }
 }
 
-static void
-count_difference(struct rib_candidate *candidate, const struct policy_verdict *today,
-    struct rib_difference found)
+void
+rib_count_difference(struct rib_comparison *counted, struct arena *kept,
+    const struct policy_verdict *today, struct rib_difference found)
 {
-    candidate->counted.compared++;
-    candidate->counted.accepted += today->action == POLICY_ACCEPT;
-    if (found.function.size > 0) {
-        candidate->counted.counts[found.kind]++;
-        keep_difference(candidate, &found);
+    counted->compared++;
+    counted->accepted += today->action == POLICY_ACCEPT;
+    if (found.function.size == 0) {
+        return;
     }
+    counted->counts[found.kind]++;
+    if (counted->items == NULL) {
+        counted->items = arena_take(kept, RIB_DIFFERENCES_MAX * sizeof(found));
+    }
+    struct span *texts[] = { &found.function, &found.before, &found.after, &found.rule_before,
+        &found.rule_after };
+    bool fits = counted->items != NULL && counted->item_count < RIB_DIFFERENCES_MAX;
+    for (size_t i = 0; fits && i < COUNT_OF(texts); i++) {
+        *texts[i] = arena_copy(kept, *texts[i]);
+        fits = texts[i]->data != NULL;
+    }
+    if (fits) {
+        counted->items[counted->item_count++] = found;
+    }
+}
+
+static struct rib_difference
+find_difference(struct rib *rib, const struct rib_link *port, enum policy_direction direction,
+    const struct advertisement *facts, const struct policy_verdict *today)
+{
+    const struct rib_comparer comparer = { port->policy, port->candidate.policy, direction,
+        rib->now, &rib->candidate_scratch };
+    arena_reset(&rib->candidate_scratch);
+    return rib_find_difference(&comparer, facts, today);
 }
 
 uint32_t
@@ -395,7 +387,7 @@ rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *se
             !is_comparing(&port->candidate) || !rib_flag_get(port, RIB_UNCOMPARED, service)) {
             break;
         }
-        count_difference(&port->candidate, &today, found);
+        rib_count_difference(&port->candidate.counted, &port->candidate.arena, &today, found);
         rib_service_compared(rib, next, service);
     }
     return next - link;
@@ -425,8 +417,8 @@ rib_count_verdict(struct rib *rib, uint32_t link, enum policy_direction directio
         use->last_hit = rib->now;
     }
     if (is_comparing(&port->candidate)) {
-        count_difference(
-            &port->candidate, verdict, find_difference(rib, port, direction, facts, verdict));
+        rib_count_difference(&port->candidate.counted, &port->candidate.arena, verdict,
+            find_difference(rib, port, direction, facts, verdict));
     }
 }
 
@@ -437,8 +429,8 @@ rib_compare(struct rib *rib, uint32_t link, enum policy_direction direction,
     struct rib_link *port = &rib->links[link];
     struct policy_verdict today;
     (void)evaluate_now(rib, port->policy, direction, facts, &today);
-    count_difference(
-        &port->candidate, &today, find_difference(rib, port, direction, facts, &today));
+    rib_count_difference(&port->candidate.counted, &port->candidate.arena, &today,
+        find_difference(rib, port, direction, facts, &today));
 }
 
 void
@@ -484,7 +476,6 @@ rib_comparison(const struct rib *rib, uint32_t link)
     struct rib_comparison comparison = candidate->counted;
     comparison.is_there = candidate->is_there;
     comparison.whole = candidate->is_there && candidate->left == 0;
-    comparison.items = candidate->items;
     return comparison;
 }
 

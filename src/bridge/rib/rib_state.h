@@ -85,9 +85,8 @@ struct rib_candidate {
     struct policy *policy; /* NULL: nothing would pass */
     uint32_t stamp;        /* of what was compared with it */
     uint64_t left;         /* slots and imports that were not */
-    struct arena arena;    /* of `items` and their texts */
-    struct rib_difference *items;
-    struct rib_comparison counted; /* its counts */
+    struct arena arena;    /* of counted.items and their texts */
+    struct rib_comparison counted;
 };
 
 /* Where one of the two walks over the tables stands. Tables change meanwhile, so it may have to come round again. */
