@@ -113,6 +113,12 @@ groups:
         annotations:
           summary: Link {{ $labels.link }} of {{ $labels.instance }} refuses calls that it cannot carry in time
           action: mpregctl links shows its throughput, mpregctl doctor what limits it
+      - alert: MpregPublicationsLost
+        expr: increase(mpreg_publications_total{result=~"rate_limited|too_large|queue_full|expired|node_down|invalid|late_reply|no_memory"}[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Link {{ $labels.link }} of {{ $labels.instance }} loses publications on {{ $labels.direction }} ({{ $labels.result }})
+          action: mpregctl topics names the topics and the remedy
       - alert: MpregFunctionsDropped
         expr: increase(mpreg_functions_dropped_total[1h]) > 0 or (mpreg_functions_dropped_total > 0 and time() - process_start_time_seconds < 3600)
         labels: {severity: critical}

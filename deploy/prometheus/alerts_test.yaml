@@ -20,6 +20,7 @@ tests:
       - {series: 'mpreg_chain_lifetime_seconds{instance="us-1", kind="certificate"}', values: "31536000x20"}
       - {series: 'mpreg_breakers_open{instance="us-1", port="eu"}', values: "1x20"}
       - {series: 'mpreg_link_calls_refused_total{instance="us-1", link="eu"}', values: "0+1x20"}
+      - {series: 'mpreg_publications_total{instance="us-1", link="eu", direction="export", result="queue_full"}', values: "0+1x20"}
       - {series: 'mpreg_functions_dropped_total{instance="us-1"}', values: "5x20"}
       - {series: 'process_start_time_seconds{instance="us-1"}', values: "0x20"}
       - {series: 'mpreg_calls_total{instance="us-1", port="eu", direction="out", result="ok"}', values: "0+90x20"}
@@ -52,6 +53,7 @@ tests:
           - {labels: '{alertname="MpregStateNotStored"}', value: 1}
           - {labels: '{alertname="MpregBreakersOpen"}', value: 1}
           - {labels: '{alertname="MpregLinkOverloaded"}', value: 1}
+          - {labels: '{alertname="MpregPublicationsLost"}', value: 1}
           - {labels: '{alertname="MpregFunctionsDropped"}', value: 1}
           - {labels: '{alertname="MpregAbsent"}', value: 1}
           - {labels: '{alertname="MpregLinkDown"}', value: 1}
@@ -112,6 +114,9 @@ tests:
       - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="function-lost"}', values: "0x20"}
       - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="bridge-cloned"}', values: "0x20"}
       - {series: 'mpreg_sibling_differences{instance="us-1"}', values: "0x9 1x2 0x8"}
+      - {series: 'mpreg_publications_total{instance="us-1", link="eu", direction="export", result="passed"}', values: "0+1x20"}
+      - {series: 'mpreg_publications_total{instance="us-1", link="eu", direction="export", result="denied"}', values: "0+1x20"}
+      - {series: 'mpreg_publications_total{instance="us-1", link="eu", direction="export", result="no_interest"}', values: "0+1x20"}
       - {series: 'mpreg_link_handshakes_total{instance="us-1", result="opened"}', values: "0+1x20"}
       - {series: 'mpreg_alert_messages_total{instance="us-1", result="sent"}', values: "0+1x20"}
       - {series: 'mpreg_ready{instance="us-node"}', values: "1x20"}

@@ -130,6 +130,12 @@ static const struct command_option functions_options[] = {
     END,
 };
 
+/* Services have all but the first. */
+static const struct command_option topics_options[] = { CTL_SHOW_ALL_OPTION,
+    { 'l', "link", "LINK", COMMAND_LINK, NULL, "only this link" },
+    { 'S', "search", "TEXT", COMMAND_TEXT, NULL, "only names that contain TEXT" }, WATCH_OPTION,
+    END };
+
 static const struct command_option events_options[] = {
     { 'w', "watch", NULL, COMMAND_TEXT, NULL, "continue with new events, until Ctrl-C" },
     { 'n', "limit", "N", COMMAND_TEXT, NULL, "begin with the last N events (100), at most 20000" },
@@ -434,6 +440,22 @@ static const struct command verbs[] = {
                 "rejected\tfunctions of the far side, not accepted",
         .options = functions_options,
         .run = ctl_functions },
+    { .name = "topics",
+        .usage = "[OPTION]... [NAME]",
+        .summary = "which topics pass, and why others do not",
+        .text = "Shows the state of each link, its topic rules and its recent topics. With NAME, "
+                "shows whether that topic would cross, even if it was never published.",
+        .options = topics_options,
+        .arguments = { { "NAME", COMMAND_TEXT, NULL } },
+        .run = ctl_topics },
+    { .name = "services",
+        .usage = "[OPTION]... [NAME]",
+        .summary = "which service records pass, and why others do not",
+        .text = "Lists the service records of each link. With NAME, such as db.shop, shows whether "
+                "that service would cross, even if it is not registered.",
+        .options = &topics_options[1],
+        .arguments = { { "NAME", COMMAND_TEXT, NULL } },
+        .run = ctl_topics },
     { .name = "events",
         .usage = "[OPTION]...",
         .summary = "what happened to functions, links and calls",

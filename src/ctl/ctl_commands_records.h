@@ -26,7 +26,7 @@ extern const struct command_option ctl_policy_suggest_options[];
 #define CTL_USAGE_VERB \
     { .name = "usage", \
         .usage = "[OPTION]...", \
-        .summary = "calls by link and function", \
+        .summary = "calls by link and function, publications by rule", \
         .text = "Shows calls, failures, bytes and latency from the hourly sums of a bridge with " \
                 "state_dir (docs/usage.md).", \
         .options = ctl_usage_options, \

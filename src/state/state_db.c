@@ -383,11 +383,11 @@ delete_before(struct state_db *db, int64_t before_ms)
     db->has_uncached_days = true;
     return execute(db,
         "BEGIN IMMEDIATE; DELETE FROM history WHERE at < %lld; DELETE FROM events WHERE at < %lld;"
-        "DELETE FROM usage WHERE at < %lld;"
+        "DELETE FROM usage_topics WHERE at < %lld; DELETE FROM usage WHERE at < %lld;"
         "DELETE FROM usage_keys WHERE changes() > 0 AND id NOT IN (SELECT id FROM usage);"
         "DELETE FROM recorded WHERE until <= %lld;"
         "UPDATE OR REPLACE recorded SET since = %lld WHERE since < %lld; COMMIT",
-        hour, hour, hour, hour, hour, hour);
+        hour, hour, hour, hour, hour, hour, hour);
 }
 
 /* A wrong clock must delete nothing, so a record goes only when the bridge has recorded STATE_KEEP_DAYS since. */
@@ -440,7 +440,7 @@ trim_oldest(struct state_db *db, uint64_t size_max)
     /* At most two days at once, since a wrong clock may have left records far in the future. */
     return read_number(db,
                "SELECT min(at) + min((max(at) - min(at)) / 16, 172800000) FROM (SELECT at FROM "
-               "usage"
+               "usage UNION ALL SELECT at FROM usage_topics"
                " UNION ALL SELECT at FROM history UNION ALL SELECT at FROM events)",
                &before_ms) &&
            delete_before(db, before_ms + HOUR_MS);

@@ -45,6 +45,10 @@ static const char add_latency[] =
     "INSERT INTO usage_latency SELECT ?2, id, ?3 FROM usage_keys WHERE key = ?1"
     " ON CONFLICT DO UPDATE SET latency = latency_add(latency, ?3)";
 
+static const char add_topic_usage[] =
+    "INSERT INTO usage_topics VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8) ON CONFLICT DO UPDATE SET"
+    " passed = passed + ?6, bytes = bytes + ?7, dropped = dropped + ?8";
+
 static const char get_recent_usage[] =
     "WITH clock(ms) AS (SELECT unixepoch() * 1000) SELECT key, sum(calls), ms - min(at),"
     " max(0, ms - max(at) - 3600000) FROM clock CROSS JOIN usage ON at > ms - 7200000 AND at <= ms"
@@ -120,6 +124,9 @@ static const char query_usage[] =
     " 'gaps', json((SELECT json_group_array(json_object('from', " TIME_TEXT("begins") ","
     "  'until', " TIME_TEXT("ends") ")) FROM gaps WHERE begins < ends)),"
     " 'more', json(iif((SELECT count(*) FROM items) > ?4, 'true', 'false')),"
+    " 'topics', json((SELECT json_group_array(json(item)) FROM (SELECT json_object('link', link, 'member', nullif(member, link),"
+    "  'direction', direction, 'rule', rule, 'passed', sum(passed), 'bytes', sum(bytes), 'dropped', sum(dropped)) AS item"
+    "  FROM usage_topics WHERE at >= ?1 AND ?3 IN ('', link, member) GROUP BY member, direction, rule))),"
     " 'links', json((SELECT json_group_array(json(item)) FROM (SELECT " USAGE_ITEM("json_object("
     "  'link', link, 'member', member, 'direction', direction)") " FROM named GROUP BY link, member, direction)))), '}')"
     " || ',\"functions\":['"
@@ -146,6 +153,7 @@ const char *const state_statements[STATE_STATEMENT_COUNT] = {
     [STATE_PUT_USAGE_KEY] = "INSERT OR IGNORE INTO usage_keys(key) VALUES(?)",
     [STATE_ADD_USAGE] = add_usage,
     [STATE_ADD_LATENCY] = add_latency,
+    [STATE_ADD_TOPIC_USAGE] = add_topic_usage,
     [STATE_GET_RECENT_USAGE] = get_recent_usage,
     [STATE_ADD_RECORDED] = add_recorded,
     [STATE_QUERY_AUDIT] = query_audit,

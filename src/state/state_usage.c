@@ -24,7 +24,10 @@
 #define TABLES(schema_)                                                                            \
     "CREATE TABLE IF NOT EXISTS " schema_ ".usage_days" DAY_COLUMNS                                \
     "CREATE TABLE IF NOT EXISTS " schema_ ".usage_latency(at, id, latency, PRIMARY KEY(at, id))"   \
-    " WITHOUT ROWID;"
+    " WITHOUT ROWID;"                                                                              \
+    "CREATE TABLE IF NOT EXISTS " schema_                                                          \
+    ".usage_topics(at, link, member, direction, rule, passed,"                                     \
+    " bytes, dropped, PRIMARY KEY(at, member, direction, rule)) WITHOUT ROWID;"
 
 /* Triggers keep the added tables right, also while an older version writes. */
 #define TRIGGER(event_, row_)                                                                      \
@@ -243,8 +246,8 @@ int
 state_usage_sum(sqlite3 *handle, int64_t from_ms)
 {
     /* A database on a read-only disk may never have been migrated. */
-    bool is_migrated =
-        sqlite3_exec(handle, "SELECT 1 FROM usage_days LIMIT 0", NULL, NULL, NULL) == SQLITE_OK;
+    bool is_migrated = sqlite3_exec(handle, "SELECT 1 FROM usage_days, usage_topics LIMIT 0", NULL,
+                           NULL, NULL) == SQLITE_OK;
     int code = sqlite3_exec(handle,
         is_migrated ? "BEGIN; CREATE TABLE temp.sums" DAY_COLUMNS
                     : "BEGIN; CREATE TABLE temp.sums" DAY_COLUMNS TABLES("temp"),

@@ -95,8 +95,10 @@ class DemoTest(unittest.TestCase):
     def assert_story(self, result):
         code, out, err = result
         self.assertEqual((code, err), (0, ""), out)
-        for words in ("HELLO FROM US", "\n  5\n", "(1001)", "vault.open .*not for export", "demo: all of it was seen"):
+        for words in ("HELLO FROM US", "\n  5\n", "(1001)", "vault.open .*not for export", "demo: all of it was seen",
+                      r"orders\.secret\.card .*card data stays in us"):
             self.assertRegex(out, words)
+        self.assertEqual(re.findall(r"received in eu: (\S+)", out), ["us.orders.new"])
         self.assertEqual(len(re.findall(r"(eu-1|us-1) +up ", out)), 2, out)
 
     def test_once_shows_everything_and_leaves_nothing(self):

@@ -47,6 +47,15 @@ class UsageStoreTest(StateTest):
         self.start()
         self.assertEqual(self.calls("30d"), 2 * 700 * 3)
 
+    def test_publications_expire_with_the_calls(self):
+        self.record(1, 800)
+        self.sql("INSERT INTO usage_topics SELECT at, 'eu', 'eu~2', 'export', 'news', 2, 20, 1 FROM usage")
+        self.start()
+        await_that("the oldest hours are deleted", lambda: self.sql("SELECT count(*) < 800 FROM usage_topics") == [(1,)])
+        (hours,), = self.sql("SELECT count(*) FROM usage")
+        self.assertEqual(self.ask("usage", "--since", "40d", "--link", "eu")["topics"], [
+            {"link": "eu", "member": "eu~2", "direction": "export", "rule": "news", "passed": 2 * hours, "bytes": 20 * hours, "dropped": hours}])
+
     def test_time_that_the_clock_skips_is_a_gap(self):
         self.start_with_clock(0)
         self.ctl("usage")

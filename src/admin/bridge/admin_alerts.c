@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admin/bridge/admin_bridge.h"
+#include "admin/bridge/admin_topics.h"
 #include "admin/state/admin_state.h"
 #include "config/policy_store.h"
 #include "host/link/link.h"
@@ -416,6 +416,7 @@ admin_alerts_notice(struct admin_bridge *admin, struct now now)
             alerts->judge_state(admin, now);
         }
     }
+    admin_topics_notice(admin, now);
     alert_book_end_round(&alerts->book, now);
     alert_sender_notice(&alerts->sender, now);
 }
@@ -459,6 +460,7 @@ admin_alerts_stop(struct admin_alerts *alerts)
 void
 admin_alerts_end(struct admin_alerts *alerts)
 {
+    json_decref(CONTAINER_OF(alerts, struct admin_bridge, alerts)->topic_counters);
     alert_sender_destroy(&alerts->sender);
     alert_book_destroy(&alerts->book);
 }

@@ -32,6 +32,7 @@ struct admin_bridge {
     struct admin_monitor monitor;
     struct admin_alerts alerts;
     struct admin_siblings siblings;
+    json_t *topic_counters; /* {key: [count, time of its last change]}; see admin_topics_notice() */
     struct reason
         last_alert; /* the last TLS alert from a far bridge that dialed; its link is unknown */
     struct instant last_alert_at;

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "admin/bridge/admin_topics.h"
 #include "admin/common/policy_json.h"
 #include "base/printable.h"
 
@@ -248,25 +249,52 @@ admin_policy_serve_differences(void *self, const struct admin_call *call)
 
 /* ---- Rules ---- */
 
-static json_t *
-describe_rule(
-    const struct admin_bridge *admin, uint32_t link, enum policy_direction direction, uint32_t rule)
+/* A topic rule counts publications since the start. A service rule counts the records that it decides now. */
+static struct rib_rule_use
+use_of(const struct admin_link *link, enum policy_subject subject, enum policy_direction direction,
+    uint32_t rule, struct span id)
 {
-    const struct rib *rib = bridge_rib(admin->bridge);
-    struct policy *policy = rib_policy(rib, link);
-    struct rib_rule_use use = rib_rule_use(rib, link, direction, rule);
-    json_t *json =
-        json_pack("{s:o,s:o,s:s,s:o,s:o,s:o,s:o}", "policy", admin_text(policy_name(policy)),
-            "link", admin_text(bridge_link_stats(admin->bridge, link).name), "direction",
-            admin_bridge_direction(direction), "rule",
-            rule == POLICY_NO_RULE ? json_string("default")
-                                   : admin_text(policy_rule_id(policy, direction, rule)),
-            "hits", admin_u64(use.hits), "last_hit", admin_time_or_null(use.last_hit), "since",
-            admin_time(rib_policy_since(rib, link)));
-    return json;
+    const struct bridge *bridge = link->admin->bridge;
+    const struct topic_side *side = &admin_topics_of(link)->sides[direction];
+    struct rib_rule_use use = { .hits = 0 };
+    if (subject == POLICY_FUNCTIONS) {
+        use = rib_rule_use(bridge_rib(bridge), link->stats.index, direction, rule);
+    } else if (subject == POLICY_SERVICES) {
+        for (const struct service_entry *entry =
+                 bridge_link_services(bridge, link->stats.index, direction)->entries;
+             entry != NULL; entry = entry->next) {
+            use.hits += span_equal(entry->rule_id, id);
+        }
+        use.last_hit.ns = use.hits == 0 ? 0 : link->now.wall.ns;
+    } else if (rule < side->rule_count) {
+        use.hits = side->rules[rule].use.passed + side->rules[rule].use.dropped;
+        use.last_hit.ns = use.hits == 0
+                              ? 0
+                              : link->now.wall.ns - (int64_t)admin_topics_rule_age(
+                                                        link, direction, &side->rules[rule], NULL);
+    }
+    return use;
 }
 
-/* The items of a link: its export rules, their default, its import rules, their default. */
+static json_t *
+describe_rule(const struct admin_link *link, enum policy_subject subject,
+    enum policy_direction direction, uint32_t rule)
+{
+    const struct rib *rib = bridge_rib(link->admin->bridge);
+    struct span id = rule == POLICY_NO_RULE
+                         ? SPAN("default")
+                         : policy_rule_id(admin_section_of(link, subject), direction, rule);
+    struct rib_rule_use use = use_of(link, subject, direction, rule, id);
+    return json_pack("{s:o,s:o,s:s*,s:s,s:o,s:o,s:o,s:o}", "policy",
+        admin_text(policy_name(rib_policy(rib, link->stats.index))), "link",
+        admin_text(link->stats.name), "section", section_name(subject), "direction",
+        admin_bridge_direction(direction), "rule", admin_text(id), "hits", admin_u64(use.hits),
+        "last_hit", admin_time_or_null(use.last_hit), "since",
+        admin_time(subject == POLICY_TOPICS ? link->admin->admin.started.wall
+                                            : rib_policy_since(rib, link->stats.index)));
+}
+
+/* The items of each section of a link: export rules, their default, import rules, their default. That of topics is not counted. */
 static bool
 list_rule(void *state)
 {
@@ -277,15 +305,20 @@ list_rule(void *state)
     }
     struct policy *policy = rib_policy(bridge_rib(admin->bridge), at->link);
     uint32_t rule = at->item++;
-    for (enum policy_direction direction = POLICY_EXPORT;
-         policy != NULL && direction <= POLICY_IMPORT; direction++) {
-        uint32_t count = policy_rule_count(policy, direction);
-        if (rule <= count) {
-            admin_stream_add(&at->stream,
-                describe_rule(admin, at->link, direction, rule == count ? POLICY_NO_RULE : rule));
-            return true;
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        const struct policy *section = policy_section(policy, subject);
+        for (enum policy_direction direction = POLICY_EXPORT;
+             section != NULL && direction <= POLICY_IMPORT; direction++) {
+            uint32_t count = policy_rule_count(section, direction);
+            uint32_t item_count = count + (subject != POLICY_TOPICS);
+            if (rule < item_count) {
+                const struct admin_link link = admin_link_read(admin, at->link, at->stream.now);
+                admin_stream_add(&at->stream, describe_rule(&link, subject, direction,
+                                                  rule == count ? POLICY_NO_RULE : rule));
+                return true;
+            }
+            rule -= item_count;
         }
-        rule -= count + 1;
     }
     at->link++;
     at->item = 0;

@@ -107,7 +107,9 @@ describe_side(const struct admin_link *link, enum policy_direction direction)
         counts[i] = bridge_topic_count(bridge, link->stats.index, direction, i);
         lost += i >= TOPIC_RATE_LIMITED ? counts[i] : 0;
     }
-    return json_pack("{s:b,s:o,s:o,s:o,s:o}", "accepts", side->accepts, "results",
+    return json_pack("{s:b,s:o,s:o,s:o,s:o,s:o,s:o}", "accepts", side->accepts, "obstacle",
+        admin_topics_obstacle(link, direction), "losses",
+        admin_topics_losses(link, direction, NULL), "results",
         admin_counts(counts, TOPIC_RESULT_COUNT, topic_result_name), "lost", admin_u64(lost),
         "bytes", admin_u64(side->bytes), "queued_bytes",
         admin_u64(bridge_topics_queued(bridge, link->stats.index, direction)));
@@ -135,7 +137,7 @@ admin_topics_describe(const struct admin_link *link)
 json_t *
 admin_services_describe(const struct admin_link *link)
 {
-    json_t *json = json_object();
+    json_t *json = json_pack("{s:o}", "obstacle", admin_link_obstacle(link));
     bool has_services = admin_section_of(link, POLICY_SERVICES) != NULL;
     EACH_DIRECTION (direction) {
         json_t *counts = admin_counts(

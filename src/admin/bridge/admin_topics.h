@@ -38,4 +38,21 @@ void admin_topics_add_queued(struct admin_metrics *metrics, const struct admin_l
 void admin_topics_add_carrying(struct admin_metrics *metrics, const struct admin_link *link);
 void admin_services_add_counts(struct admin_metrics *metrics, const struct admin_link *link);
 
+/* admin_topic_health.c */
+
+/* Why nothing passes now: {name, reason, remedy}, or null. The first also applies to service records. */
+json_t *admin_link_obstacle(const struct admin_link *link);
+json_t *admin_topics_obstacle(const struct admin_link *link, enum policy_direction direction);
+
+/* Each second: note when the counters last grew, and raise the alert publications-lost. */
+void admin_topics_notice(struct admin_bridge *admin, struct now now);
+struct reason admin_topics_key(const struct admin_link *link, enum policy_direction direction,
+    const char *kind, struct span name);
+
+/* The losses of the last 5 minutes; the time since a rule's last publication, or UINT64_MAX. Readers pass NULL for `notes`. */
+json_t *admin_topics_losses(
+    const struct admin_link *link, enum policy_direction direction, json_t *notes);
+uint64_t admin_topics_rule_age(const struct admin_link *link, enum policy_direction direction,
+    const struct topic_rule *rule, json_t *notes);
+
 #endif

@@ -101,6 +101,19 @@ function facts(link) {
   return h("dl", {}, list.map(([name, value]) => h("div", {}, h("dt", {}, name), h("dd", {}, value))));
 }
 
+/** @param {any} link */
+function topicsAndServices({ topics, services }) {
+  const rows = ["export", "import"].map((direction) => {
+    const side = topics?.[direction];
+    const interest = direction === "export" ? `the partner wants ${topics?.partner.wants.join(", ")}` : "this link carries";
+    return row(direction, [direction, side ? side.obstacle?.reason ?? interest : "no rules", count(side && (side.results.passed ?? 0)),
+      [count(side?.lost), side?.losses.map((/** @type {any} */ one) => h("small", { class: "mark-bad" }, `${one.reason}: ${one.remedy}`))],
+      services?.obstacle?.reason ?? (Object.entries(services?.[direction] ?? {}).map(([result, amount]) =>
+        `${count(amount)} ${result.replace(/local_name|other_partner/, "held back by a name conflict")}`).join(", ") || "–")]);
+  });
+  return (topics || services) && table("Topics and services", ["Direction", "Topics", "Passed", "Lost", "Service records"], rows, "");
+}
+
 /** @param {any} data @param {import("./main.js").Page} page */
 export function draw({ link, past, agreement, events }, page) {
   if (link === undefined) {
@@ -116,6 +129,7 @@ export function draw({ link, past, agreement, events }, page) {
     told.length > 0 && h("p", { class: "worries" }, told.join("; ")),
     actions(link, page),
     facts(link),
+    topicsAndServices(link),
     h("h3", {}, "Past"),
     choices({ hour: "1 hour", day: "24 hours", month: "30 days" }, past.range, (one) => { range = one; page.refresh(); }),
     strip(past, series, `When link ${link.name} was up`),

@@ -98,8 +98,8 @@ export function draw({ policy, versions, stats, status }, page) {
     table("Versions", ["Version", "Applied (UTC)", "Author", "Origin", "In use"], versions.map((/** @type {any} */ one) => row(String(one.version), [
       String(one.version), time(one.applied_at), one.author || "–", one.origin, one.current ? "yes" : "no"])), "None."),
     table(`Rules, counted since ${time(stats.since)}`, ["Rule", "Policy", "Link", "Direction", "Hits", "Last hit (UTC)"],
-      stats.rules.map((/** @type {any} */ one) => row([one.policy, one.link, one.direction, one.rule].join(" "), [
-        h("code", {}, one.rule), one.policy, one.link, one.direction, count(one.hits), time(one.last_hit)])), "There is no rule."),
+      stats.rules.map((/** @type {any} */ one) => row([one.policy, one.link, one.section, one.direction, one.rule].join(" "), [
+        h("code", {}, one.rule), one.policy, one.link, one.section ? `${one.section}.${one.direction}` : one.direction, count(one.hits), time(one.last_hit)])), "There is no rule."),
     token.get() === null ? h("p", { class: "hint" }, "Sign in with the admin token to compare and apply other policies.")
       : comparison(page),
   ];

@@ -4,9 +4,11 @@
 
 #include <stdlib.h>
 
+#include "admin/bridge/admin_topics.h"
 #include "base/minmax.h"
 #include "base/pack.h"
 #include "base/share.h"
+#include "host/link/link.h"
 #include "host/loop/runtime.h"
 
 #define ROUTES_MAX       32768u
@@ -118,6 +120,7 @@ usage_destroy(struct usage *usage)
     map_destroy(&usage->routes);
     arena_destroy(&usage->route_memory);
     buf_destroy(&usage->scratch);
+    json_decref(usage->saved_topics);
 }
 
 /* ---- Counting ---- */
@@ -439,6 +442,35 @@ usage_turn(struct usage *usage, struct now now)
     }
 }
 
+/* Store how far the counters of topic rules have grown, and note them in `saved`. */
+static void
+save_topics(const struct usage *usage, struct state_batch *batch, const struct admin_link *link,
+    enum policy_direction direction, json_t *saved)
+{
+    const struct topic_side *side = &admin_topics_of(link)->sides[direction];
+    for (uint32_t i = 0; i < side->rule_count; i++) {
+        const struct topic_use use = side->rules[i].use;
+        const json_int_t now[] = { (json_int_t)use.passed, (json_int_t)use.bytes,
+            (json_int_t)use.dropped };
+        const struct reason key = admin_topics_key(link, direction, "rule", side->rules[i].id);
+        json_int_t old[3] = { 0 };
+        (void)json_unpack(
+            json_object_get(usage->saved_topics, key.text), "[III]", &old[0], &old[1], &old[2]);
+        (void)json_object_set_new(saved, key.text, json_pack("[III]", now[0], now[1], now[2]));
+        /* A rule that was removed and added again counts from 0. */
+        if (now[0] < old[0] || now[1] < old[1] || now[2] < old[2]) {
+            memset(old, 0, sizeof(old));
+        }
+        if (memcmp(now, old, sizeof(old)) != 0) {
+            STATE_ADD(batch, STATE_ADD_TOPIC_USAGE, STATE_NUMBER(usage->hour * USAGE_HOUR_MS),
+                STATE_SPAN(link_name_of_member(link->stats.name)), STATE_SPAN(link->stats.name),
+                STATE_TEXT(admin_bridge_direction(direction)), STATE_SPAN(side->rules[i].id),
+                STATE_NUMBER(now[0] - old[0]), STATE_NUMBER(now[1] - old[1]),
+                STATE_NUMBER(now[2] - old[2]));
+        }
+    }
+}
+
 void
 usage_save(struct usage *usage, struct state_batch *batch, struct now now)
 {
@@ -463,6 +495,15 @@ usage_save(struct usage *usage, struct state_batch *batch, struct now now)
         row->saved = row->total;
         memset(&row->unsaved, 0, sizeof(row->unsaved));
     }
+    json_t *saved = json_object();
+    for (uint32_t i = 0; admin_bridge_seek_link(usage->admin, &i); i++) {
+        const struct admin_link link = { .admin = usage->admin,
+            .stats = bridge_link_stats(usage->admin->bridge, i) };
+        save_topics(usage, batch, &link, POLICY_EXPORT, saved);
+        save_topics(usage, batch, &link, POLICY_IMPORT, saved);
+    }
+    json_decref(usage->saved_topics);
+    usage->saved_topics = saved;
     /* Time that the wall clock has skipped is not recorded. */
     int64_t from_ms = usage->saved.wall.ns / (int64_t)MS_NS;
     int64_t now_ms = now.wall.ns / (int64_t)MS_NS;

@@ -92,6 +92,7 @@ struct usage {
     struct instant period_start[2];
     int64_t hour; /* since 1970 */
     struct now saved;
+    json_t *saved_topics; /* {admin_topics_key(): [passed, bytes, dropped]} as of then */
 };
 
 void usage_init(

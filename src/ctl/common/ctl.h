@@ -91,6 +91,7 @@ int ctl_link_change(struct ctl *ctl, int argc,
     char **argv); /* argv[0]: enable, disable, drain, refresh or forget */
 int ctl_link_agreement(struct ctl *ctl, int argc, char **argv);
 int ctl_functions(struct ctl *ctl, int argc, char **argv);
+int ctl_topics(struct ctl *ctl, int argc, char **argv); /* also services */
 int ctl_events(struct ctl *ctl, int argc, char **argv);
 int ctl_alerts(struct ctl *ctl, int argc, char **argv);
 int ctl_explain(struct ctl *ctl, int argc, char **argv);

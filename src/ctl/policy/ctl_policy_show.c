@@ -12,65 +12,22 @@
 #include "ctl/show/ctl_view.h"
 #include "host/loop/log_sink.h"
 
-/* "a, b" */
-static const char *
-join(const json_t *list, char *text, size_t size)
-{
-    size_t used = 0;
-    size_t index = 0;
-    const json_t *item = NULL;
-    text[0] = '\0';
-    json_array_foreach(list, index, item)
-    {
-        const char *word = json_is_string(item) ? json_string_value(item) : "";
-        int added = snprintf(&text[used], size - used, "%s%s", index == 0 ? "" : ", ", word);
-        if (added < 0 || (size_t)added >= size - used) {
-            break;
-        }
-        used += (size_t)added;
-    }
-    return text;
-}
-
 /* ---- show ---- */
-
-static void
-print_policies(const json_t *answer)
-{
-    static const char *const heads[] = { "POLICY", "FILE", "LINKS", "EXPORT RULES",
-        "IMPORT RULES" };
-    size_t index = 0;
-    const json_t *policy = NULL;
-    struct ctl_table table;
-    ctl_table_init(&table, heads, COUNT_OF(heads));
-    json_array_foreach(json_object_get(answer, "policies"), index, policy)
-    {
-        char links[4096];
-        const json_t *rules = json_object_get(policy, "rules");
-        struct ctl_cell exported = ctl_count(rules, "export");
-        struct ctl_cell imported = ctl_count(rules, "import");
-        const char *row[] = { ctl_text(policy, "policy"), ctl_text(policy, "file"),
-            join(json_object_get(policy, "links"), links, sizeof(links)), exported.text,
-            imported.text };
-        ctl_table_add(&table, row);
-    }
-    ctl_table_show_below(&table);
-}
 
 static void
 print_show(const json_t *answer)
 {
-    static const char *const heads[] = { "VERSION", "IN USE SINCE", "AUTHOR", "ORIGIN", "CHANGE" };
+    static const struct ctl_column version_columns[] = { { "VERSION", "version", 0 },
+        { "IN USE SINCE", "applied_at", 0 }, { "AUTHOR", "author", 0 }, { "ORIGIN", "origin", 0 },
+        { "CHANGE", "reload.state", 0 }, { NULL } };
+    static const struct ctl_column columns[] = { { "POLICY", "policy", 0 }, { "FILE", "file", 0 },
+        { "LINKS", "links", 0 }, { "EXPORT RULES", "rules.export", 0 },
+        { "IMPORT RULES", "rules.import", 0 }, { NULL } };
     struct ctl_policy_outcome outcome = ctl_policy_outcome(answer, log_sink_now().wall);
-    struct ctl_cell version = ctl_count(answer, "version");
-    const json_t *reload = json_object_get(answer, "reload");
-    const char *row[] = { version.text, ctl_text(answer, "applied_at"), ctl_text(answer, "author"),
-        ctl_text(answer, "origin"), ctl_text(reload, "state") };
-    struct ctl_table table;
-    ctl_table_init(&table, heads, COUNT_OF(heads));
-    ctl_table_add(&table, row);
-    ctl_table_show(&table);
-    print_policies(answer);
+    json_t *rows = json_pack("[O]", answer);
+    ctl_print_rows(rows, version_columns, false);
+    json_decref(rows);
+    ctl_print_rows(json_object_get(answer, "policies"), columns, true);
     if (outcome.end == CTL_POLICY_UNCONFIRMED) {
         (void)printf("\n%s\n", outcome.text.text);
     }
@@ -90,24 +47,10 @@ ctl_policy_show(struct ctl *ctl, int argc, char **argv)
 static void
 print_versions(const json_t *answer)
 {
-    static const char *const heads[] = { "VERSION", "APPLIED AT", "AUTHOR", "ORIGIN", "POLICIES",
-        "IN USE" };
-    size_t index = 0;
-    const json_t *version = NULL;
-    struct ctl_table table;
-    ctl_table_init(&table, heads, COUNT_OF(heads));
-    json_array_foreach(json_object_get(answer, "versions"), index, version)
-    {
-        char policies[4096];
-        struct ctl_cell number = ctl_count(version, "version");
-        bool is_current = json_is_true(json_object_get(version, "current"));
-        const char *row[] = { number.text, ctl_text(version, "applied_at"),
-            ctl_text(version, "author"), ctl_text(version, "origin"),
-            join(json_object_get(version, "policies"), policies, sizeof(policies)),
-            is_current ? "yes" : "no" };
-        ctl_table_add(&table, row);
-    }
-    ctl_table_show(&table);
+    static const struct ctl_column columns[] = { { "VERSION", "version", 0 },
+        { "APPLIED AT", "applied_at", 0 }, { "AUTHOR", "author", 0 }, { "ORIGIN", "origin", 0 },
+        { "POLICIES", "policies", 0 }, { "IN USE", "current", 0 }, { NULL } };
+    ctl_print_rows(json_object_get(answer, "versions"), columns, false);
 }
 
 int
@@ -159,21 +102,17 @@ without_hit(const json_t *answer, struct wall since)
 static void
 print_stats(const json_t *answer)
 {
-    static const char *const heads[] = { "POLICY", "LINK", "DIRECTION", "RULE", "HITS",
-        "LAST HIT" };
-    size_t index = 0;
-    const json_t *rule = NULL;
-    struct ctl_table table;
-    ctl_table_init(&table, heads, COUNT_OF(heads));
-    json_array_foreach(json_object_get(answer, "rules"), index, rule)
-    {
-        struct ctl_cell hits = ctl_count(rule, "hits");
-        const char *row[] = { ctl_text(rule, "policy"), ctl_text(rule, "link"),
-            ctl_text(rule, "direction"), ctl_text(rule, "rule"), hits.text,
-            ctl_text(rule, "last_hit") };
-        ctl_table_add(&table, row);
+    static const struct ctl_column columns[] = { { "POLICY", "policy", 0 }, { "LINK", "link", 0 },
+        { "DIRECTION", "direction", 0 }, { "RULE", "rule", 0 }, { "HITS", "hits", 0 },
+        { "LAST HIT", "last_hit", 0 }, { NULL } };
+    const json_t *rules = json_object_get(answer, "rules");
+    CTL_EACH (rule, rules) {
+        const char *section = ctl_text(rule, "section");
+        (void)json_object_set_new(json_array_get(rules, rule_at), "direction",
+            json_sprintf(
+                "%s%s%s", section, section[0] == '\0' ? "" : ".", ctl_text(rule, "direction")));
     }
-    ctl_table_show(&table);
+    ctl_print_rows(rules, columns, false);
     (void)printf("counted since %s\n", ctl_text(answer, "since"));
 }
 

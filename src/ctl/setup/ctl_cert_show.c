@@ -83,26 +83,14 @@ add_row(struct ctl_table *table, const json_t *item)
 }
 
 static void
-print_far_bridges(const json_t *answer)
-{
-    static const char *const heads[] = { "BRIDGE", "LINK", "FAR BRIDGE", "USES AUTHORITY",
-        "SERIAL" };
-    struct ctl_table table;
-    ctl_table_init(&table, heads, COUNT_OF(heads));
-    table.omits_first = json_object_get(answer, "bridges") == NULL;
-    CTL_EACH (item, json_object_get(answer, "far_bridges")) {
-        CTL_ROW(&table, ctl_text(item, "bridge"), ctl_text(item, "link"),
-            ctl_text(item, "far_bridge"), ctl_text(item, "authority"), ctl_text(item, "serial"));
-    }
-    ctl_table_show_below(&table);
-}
-
-static void
 print_table(const json_t *answer)
 {
     static const char *const heads[] = { "IN", "KIND", "SUBJECT", "ISSUER", "SERIAL", "DAYS",
         "ENDS", "NAMES" };
     static const uint8_t ranks[COUNT_OF(heads)] = { 0, 0, 0, 3, 4, 0, 1, 2 };
+    static const struct ctl_column far_columns[] = { { "BRIDGE", "bridge", 0 },
+        { "LINK", "link", 0 }, { "FAR BRIDGE", "far_bridge", 0 },
+        { "USES AUTHORITY", "authority", 0 }, { "SERIAL", "serial", 0 }, { NULL } };
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.ranks = ranks;
@@ -110,7 +98,7 @@ print_table(const json_t *answer)
         add_row(&table, item);
     }
     ctl_table_show(&table);
-    print_far_bridges(answer);
+    ctl_print_rows(json_object_get(answer, "far_bridges"), far_columns, true);
     CTL_EACH (item, json_object_get(answer, "ending")) {
         ctl_print_line("%s: %s %s expires at %s", place_of(item).text, ctl_text(item, "kind"),
             ctl_text(item, "name"), ctl_text(item, "not_after"));

@@ -88,6 +88,10 @@ void doctor_look_at_policies(struct doctor *doctor);
 void doctor_look_at_exports(struct doctor *doctor);
 void doctor_look_at_state(struct doctor *doctor);
 void doctor_look_at_siblings(struct doctor *doctor);
+void doctor_look_at_topics(struct doctor *doctor);
+
+/* Whether a sibling, an item of /v1/siblings, carries the same topics as this bridge. */
+void doctor_look_at_carriers(struct doctor *doctor, const json_t *sibling);
 void doctor_look_at_paths(struct doctor *doctor);
 void doctor_look_at_alerts(struct doctor *doctor);
 void doctor_look_at_calls(struct doctor *doctor);

@@ -135,13 +135,13 @@ look_at_alert(struct doctor *doctor, const json_t *alert)
     const char *condition = ctl_text(alert, "condition");
     const char *rule = ctl_text(alert, "rule");
     const char *directory = doctor->config->state_dir;
-    bool is_reported = strcmp(rule, "state-on-network") == 0
-                           ? directory != NULL && file_system_is_remote(directory)
-                           : strcmp(condition, "link_down") == 0 ||
-                                 strcmp(condition, "disk") == 0 ||
-                                 strcmp(condition, "siblings") == 0 ||
-                                 (strcmp(condition, "certificate") == 0 &&
-                                     strcmp(rule, "certificate-refused") != 0);
+    bool is_reported =
+        strcmp(rule, "state-on-network") == 0
+            ? directory != NULL && file_system_is_remote(directory)
+            : strcmp(condition, "link_down") == 0 || strcmp(condition, "disk") == 0 ||
+                  strcmp(condition, "siblings") == 0 || strcmp(condition, "publications") == 0 ||
+                  (strcmp(condition, "certificate") == 0 &&
+                      strcmp(rule, "certificate-refused") != 0);
     struct reason help;
     reason_set(&help,
         "see mpregctl %s; to silence it once it fires: mpregctl alerts --acknowledge %s",
@@ -184,6 +184,9 @@ doctor_look_at_siblings(struct doctor *doctor)
                 ctl_text(bridge, "bridge"), ctl_text(bridge, "error"));
         } else if (bridge_at > 0) {
             doctor_find(doctor, DOCTOR_OK, NULL, "%s answers", ctl_text(bridge, "bridge"));
+        }
+        if (bridge_at > 0) {
+            doctor_look_at_carriers(doctor, bridge);
         }
     }
     CTL_EACH (item, json_object_get(answer, "differences")) {

@@ -160,8 +160,8 @@ add_invited(const struct peering *peer, json_t *partners)
 int
 peering_list(struct peering *peer)
 {
-    static const char *const heads[] = { "PEER", "STATE", "FILE" };
-    struct ctl_table table;
+    static const struct ctl_column columns[] = { { "PEER", "name", 0 }, { "STATE", "state", 0 },
+        { "FILE", "file", 0 }, { NULL } };
     json_t *partners = json_array();
     json_t *links = peering_get(peer, "/v1/links", "links", false);
     for (size_t i = 0; i < peer->config->link_count; i++) {
@@ -176,15 +176,7 @@ peering_list(struct peering *peer)
         ctl_print_answer(peer->ctl, json_pack("{s:o}", "peers", partners), "peers");
         return APP_OK;
     }
-    ctl_table_init(&table, heads, COUNT_OF(heads));
-    for (size_t i = 0; i < json_array_size(partners); i++) {
-        const json_t *partner = json_array_get(partners, i);
-        const char *const row[] = { ctl_text(partner, "name"), ctl_text(partner, "state"),
-            ctl_text(partner, "file") };
-        ctl_table_add(&table, row);
-    }
-    ctl_table_print(&table, stdout);
-    ctl_table_destroy(&table);
+    ctl_print_rows(partners, columns, false);
     json_decref(partners);
     return APP_OK;
 }

@@ -56,6 +56,15 @@ find(const json_t *list, const json_t *like, const char *const *keys, size_t key
     return NULL;
 }
 
+/* The sum of a member of both directions of topics or services. */
+static double
+both_ways(const json_t *link, const char *section, const char *path)
+{
+    const json_t *sides = json_object_get(link, section);
+    return json_number_value(ctl_at(ctl_at(sides, "export"), path)) +
+           json_number_value(ctl_at(ctl_at(sides, "import"), path));
+}
+
 static void
 add_link(struct ctl_table *table, const json_t *before, const json_t *link, double seconds)
 {
@@ -71,7 +80,12 @@ add_link(struct ctl_table *table, const json_t *before, const json_t *link, doub
         ctl_seconds(health, "rtt_smoothed_seconds").text, rate_of(then.out, calls.out, known).text,
         rate_of(then.in, calls.in, known).text, rate_of(then.failed, calls.failed, known).text,
         rate_of(then.refused, calls.refused, known).text, ctl_count(functions, "exported").text,
-        ctl_count(functions, "imported").text);
+        ctl_count(functions, "imported").text,
+        rate_of(both_ways(old, "topics", "results.passed"),
+            both_ways(link, "topics", "results.passed"), known)
+            .text,
+        rate_of(both_ways(old, "topics", "lost"), both_ways(link, "topics", "lost"), known).text,
+        ctl_cell("%.0f", both_ways(link, "services", "passed")).text);
 }
 
 /* Links that are not up come first, when there is no room for all. */
@@ -79,13 +93,19 @@ static void
 print_links(const struct top *before, const struct top *now, double seconds, size_t room)
 {
     static const char *const heads[] = { "BRIDGE", "LINK", "STATE", "UP 24h", "RTT", "OUT/s",
-        "IN/s", "FAILED/s", "REFUSED/s", "EXPORTED", "IMPORTED" };
-    static const uint8_t ranks[] = { 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 1 };
+        "IN/s", "FAILED/s", "REFUSED/s", "EXPORTED", "IMPORTED", "PUB/s", "LOST/s", "SERVICES" };
+    static const uint8_t ranks[] = { 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 1, 0, 0, 3 };
     struct ctl_table table;
     const json_t *links = json_object_get(now->links, "links");
     const json_t *old = json_object_get(before->links, "links");
     size_t used = 0;
-    ctl_table_init(&table, heads, COUNT_OF(heads));
+    bool has_topics = false;
+    CTL_EACH (link, links) {
+        has_topics = has_topics || json_is_object(ctl_at(link, "topics")) ||
+                     json_is_object(ctl_at(link, "services"));
+    }
+    room -= has_topics && room > 1; /* for the line that names hidden columns */
+    ctl_table_init(&table, heads, COUNT_OF(heads) - (has_topics ? 0 : 3));
     table.clips = true;
     table.ranks = ranks;
     table.state_column = 3;

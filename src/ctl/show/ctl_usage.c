@@ -3,18 +3,6 @@
 #include "ctl/show/ctl_figures.h"
 #include "ctl/show/ctl_records.h"
 
-static struct ctl_cell
-size_of(const json_t *row, const char *key)
-{
-    static const char *const units[] = { "B", "KiB", "MiB", "GiB", "TiB" };
-    double size = ctl_real(row, key);
-    size_t unit = 0;
-    for (; size >= 1024 && unit + 1 < COUNT_OF(units); unit++) {
-        size /= 1024;
-    }
-    return ctl_cell("%.*f%s", unit > 0, size, units[unit]);
-}
-
 static void
 add_row(struct ctl_table *table, const json_t *row)
 {
@@ -22,8 +10,8 @@ add_row(struct ctl_table *table, const json_t *row)
     double calls = ctl_real(row, "calls");
     CTL_ROW(table, ctl_text(row, "bridge"), ctl_latency_link(row), ctl_text(row, "direction"),
         ctl_latency_subject(row), ctl_count(row, "calls").text, ctl_count(row, "failed").text,
-        ctl_count(row, "refused").text, size_of(row, "args_bytes").text,
-        size_of(row, "result_bytes").text,
+        ctl_count(row, "refused").text, ctl_size(row, "args_bytes").text,
+        ctl_size(row, "result_bytes").text,
         ctl_duration(calls > 0 ? ctl_real(row, "seconds") / calls : 0).text,
         ctl_duration(ctl_real(row, "max_seconds")).text, latency.cells[0], latency.cells[1],
         latency.cells[2]);
@@ -35,6 +23,11 @@ print_usage(const json_t *answer)
     static const char *const heads[] = { "BRIDGE", "LINK", "DIRECTION", "FUNCTION", "CALLS",
         "FAILED", "REFUSED", "ARGS", "RESULTS", "MEAN", "MAX", CTL_LATENCY_HEADS };
     static const uint8_t ranks[] = { 0, 0, 0, 0, 0, 0, 0, 6, 5, 3, 4, 1, 2, 2 };
+    static const struct ctl_column topic_columns[] = { { "BRIDGE", "bridge", 0 },
+        { "LINK", "link", 0 }, { "DIRECTION", "direction", 0 }, { "TOPIC RULE", "rule", 0 },
+        { "PUBLICATIONS", "passed", 0 }, { "BYTES", "bytes", 0 }, { "DROPPED", "dropped", 0 },
+        { NULL } };
+    const json_t *topics = json_object_get(answer, "topics");
     json_t *gaps = ctl_records_gaps(answer);
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));
@@ -51,6 +44,11 @@ print_usage(const json_t *answer)
     if (table.row_count > 0) {
         ctl_table_print(&table, stdout);
     }
+    CTL_EACH (item, topics) {
+        (void)json_object_set_new(
+            json_array_get(topics, item_at), "link", json_string(ctl_latency_link(item)));
+    }
+    ctl_print_rows(topics, topic_columns, true);
     ctl_records_print_lines("incomplete: ", gaps);
     json_decref(gaps);
     ctl_table_destroy(&table);

@@ -88,6 +88,78 @@ ctl_table_show_below(struct ctl_table *table)
     ctl_table_destroy(table);
 }
 
+json_t *
+ctl_at(const json_t *object, const char *path)
+{
+    size_t size = strcspn(path, ".");
+    json_t *member = json_object_getn(object, path, size);
+    for (; path[size] == '.'; member = json_object_getn(member, path, size)) {
+        path += size + 1;
+        size = strcspn(path, ".");
+    }
+    return member;
+}
+
+struct ctl_cell
+ctl_size(const json_t *object, const char *key)
+{
+    static const char *const units[] = { "B", "KiB", "MiB", "GiB", "TiB" };
+    double size = json_number_value(ctl_at(object, key));
+    size_t unit = 0;
+    for (; size >= 1024 && unit + 1 < COUNT_OF(units); unit++) {
+        size /= 1024;
+    }
+    return ctl_cell("%.*f%s", unit > 0, size, units[unit]);
+}
+
+#define CELL_SIZE 4096
+
+/* The result may be in `cell`. */
+static const char *
+text_at(const json_t *row, const char *path, char cell[CELL_SIZE])
+{
+    const json_t *value = ctl_at(row, path);
+    (void)snprintf(cell, CELL_SIZE, "%s",
+        json_is_boolean(value)   ? (json_is_true(value) ? "yes" : "no")
+        : !json_is_number(value) ? ""
+        : json_is_real(value)    ? ctl_duration(json_real_value(value)).text
+        : strstr(path, "bytes") != NULL
+            ? ctl_size(row, path).text
+            : ctl_cell("%" JSON_INTEGER_FORMAT, json_integer_value(value)).text);
+    CTL_EACH (item, value) {
+        size_t used = strlen(cell);
+        (void)snprintf(&cell[used], CELL_SIZE - used, "%s%s", item_at == 0 ? "" : ", ",
+            json_is_string(item) ? json_string_value(item) : "");
+    }
+    return json_is_string(value) ? json_string_value(value) : cell;
+}
+
+void
+ctl_print_rows(const json_t *rows, const struct ctl_column *columns, bool is_below)
+{
+    const char *texts[CTL_TABLE_COLUMNS_MAX];
+    char cells[CTL_TABLE_COLUMNS_MAX][CELL_SIZE];
+    uint8_t ranks[CTL_TABLE_COLUMNS_MAX];
+    struct ctl_table table;
+    size_t count = 0;
+    for (; columns[count].head != NULL; count++) {
+        texts[count] = columns[count].head;
+        ranks[count] = columns[count].rank;
+    }
+    ctl_table_init(&table, texts, count);
+    table.ranks = ranks;
+    table.last_width = 24;
+    table.omits_first =
+        strcmp(columns[0].path, "bridge") == 0 && ctl_at(json_array_get(rows, 0), "bridge") == NULL;
+    CTL_EACH (row, rows) {
+        for (size_t i = 0; i < count; i++) {
+            texts[i] = text_at(row, columns[i].path, cells[i]);
+        }
+        ctl_table_add(&table, texts);
+    }
+    (is_below ? ctl_table_show_below : ctl_table_show)(&table);
+}
+
 const json_t **
 ctl_sorted(const json_t *list, int (*compare)(const void *a, const void *b))
 {

@@ -32,6 +32,22 @@ struct ctl_duration ctl_seconds(const json_t *object, const char *key);
 void ctl_table_show(struct ctl_table *table);
 void ctl_table_show_below(struct ctl_table *table);
 
+/* The member at a path such as "partner.wants"; NULL if there is none. */
+json_t *ctl_at(const json_t *object, const char *path);
+
+/* A member in bytes, as "1.5KiB". */
+struct ctl_cell ctl_size(const json_t *object, const char *key);
+
+/* Shows the member at `path`: a real as a duration, a name that ends in "bytes" as a size, a list with commas, a flag as yes or no. */
+struct ctl_column {
+    const char *head; /* NULL ends the columns */
+    const char *path;
+    uint8_t rank; /* see ctl_table.ranks */
+};
+
+/* A table of the objects in `rows`; `is_below` as ctl_table_show_below(). A first column "bridge" is left out if they lack it. */
+void ctl_print_rows(const json_t *rows, const struct ctl_column *columns, bool is_below);
+
 /* The items of an array in the order of qsort()'s `compare`, followed by NULL; for free(). NULL: no memory. */
 const json_t **ctl_sorted(const json_t *list, int (*compare)(const void *a, const void *b));
 

@@ -1,0 +1,6 @@
+
+# script/demo appends this to its copy of policies/eu-us.yaml.
+topics:
+  import:
+    rules:
+      - {id: orders-of-us, match: {topic: "us.orders.**"}, action: accept}

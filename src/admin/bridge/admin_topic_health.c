@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_topic_health.c - why publications do not pass or are lost. mpregctl, the page and the alert all show these texts. */
+#include "admin/bridge/admin_topics.h"
+
+/* A loss is reported for this long. */
+#define LOSS_NS (300 * SEC_NS)
+
+/* ---- Obstacles ---- */
+
+/* `remedy` is NULL for a state that is normal, or that is reported elsewhere. */
+static json_t *
+obstacle(const char *name, const char *reason, const char *remedy)
+{
+    return json_pack(
+        "{s:s,s:o,s:s?}", "name", name, "reason", admin_string(reason), "remedy", remedy);
+}
+
+json_t *
+admin_link_obstacle(const struct admin_link *link)
+{
+    return !link->is_up ? obstacle("link_down", "the link is not up", NULL)
+           : link->stats.has_topics
+               ? json_null()
+               : obstacle("partner_too_old", "the far bridge is too old for topics and services",
+                     "ask the far operator to upgrade to 0.4.0");
+}
+
+json_t *
+admin_topics_obstacle(const struct admin_link *link, enum policy_direction direction)
+{
+    const struct link_topics *topics = admin_topics_of(link);
+    const struct carrier *carrier = topics->carrier;
+    bool is_export = direction == POLICY_EXPORT;
+    if (!topics->sides[direction].accepts) {
+        return obstacle("no_rules", "no rule accepts topics", NULL);
+    }
+    if (!link->is_up || !link->stats.has_topics) {
+        return admin_link_obstacle(link);
+    }
+    if (!(is_export ? topics->heard.imports : topics->heard.exports)) {
+        return obstacle("partner_has_no_rules",
+            is_export ? "the partner imports no topics" : "the partner exports no topics",
+            "ask the far operator to check the section topics of the policy, and that the bridge "
+            "is ready");
+    }
+    if (is_export && topics->heard.term == 0) {
+        return obstacle("not_carrier", "the partner does not carry over this link", NULL);
+    }
+    if (!is_export &&
+        (carrier == NULL || (carrier->link == TOPICS_NO_LINK && carrier->sibling.size == 0))) {
+        return obstacle("no_carrier", "no bridge carries the partner's topics",
+            "mpregctl status --all shows whether the bridges have joined the cluster");
+    }
+    if (!is_export && carrier->link != link->stats.index) {
+        struct reason reason;
+        bool is_here = carrier->link != TOPICS_NO_LINK;
+        struct span other =
+            is_here ? bridge_link_stats(link->admin->bridge, carrier->link).name : carrier->sibling;
+        reason_set(&reason, "%s %.*s carries", is_here ? "link" : "sibling", SPAN_ARGS(other));
+        return obstacle("not_carrier", reason.text, NULL);
+    }
+    bool is_wanted = is_export && topics->heard.patterns.count > 0;
+    for (uint32_t i = 0; i < topics->sides[direction].rule_count; i++) {
+        is_wanted = is_wanted || (!is_export && topics->sides[direction].rules[i].subscribers > 0);
+    }
+    return is_wanted
+               ? json_null()
+               : obstacle("no_interest",
+                     is_export ? "the partner has no subscriber" : "our cluster has no subscriber",
+                     NULL);
+}
+
+/* ---- When counters grew ---- */
+
+struct reason
+admin_topics_key(const struct admin_link *link, enum policy_direction direction, const char *kind,
+    struct span name)
+{
+    struct reason key;
+    reason_set(&key, "%.*s %d %s %.*s", SPAN_ARGS(link->stats.name), (int)direction, kind,
+        SPAN_ARGS(name));
+    return key;
+}
+
+/* The time since a counter last changed; UINT64_MAX if it is 0. `notes` gets the counter, unless it is NULL. */
+static uint64_t
+age_of(const struct admin_link *link, struct reason key, uint64_t count, json_t *notes)
+{
+    if (count == 0) {
+        return UINT64_MAX;
+    }
+    const json_t *old = json_object_get(link->admin->topic_counters, key.text);
+    bool is_same = (uint64_t)json_integer_value(json_array_get(old, 0)) == count;
+    const struct instant at = { is_same ? (uint64_t)json_integer_value(json_array_get(old, 1))
+                                        : link->now.mono.ns };
+    (void)json_object_set_new(
+        notes, key.text, json_pack("[I,I]", (json_int_t)count, (json_int_t)at.ns));
+    return instant_between(at, link->now.mono);
+}
+
+uint64_t
+admin_topics_rule_age(const struct admin_link *link, enum policy_direction direction,
+    const struct topic_rule *rule, json_t *notes)
+{
+    return age_of(link, admin_topics_key(link, direction, "rule", rule->id),
+        rule->use.passed + rule->use.dropped, notes);
+}
+
+json_t *
+admin_topics_losses(const struct admin_link *link, enum policy_direction direction, json_t *notes)
+{
+    static const char slow[] = "publish less; mpregctl links shows a slow link, and a server's log "
+                               "a subscriber that does not read";
+    static const char *const remedies[TOPIC_RESULT_COUNT] = {
+        [TOPIC_RATE_LIMITED] = "publish less, or raise limits.rate; mpregctl topics names the rule",
+        [TOPIC_TOO_LARGE] = "send smaller messages, or raise limits.size of the rule or frame_max",
+        [TOPIC_QUEUE_FULL] = slow,
+        [TOPIC_EXPIRED] = slow,
+        [TOPIC_NODE_DOWN] = "mpregctl status shows which node is not connected",
+        [TOPIC_INVALID] = "correct the publisher; the log names the topic (topic.dropped)",
+        [TOPIC_LATE_REPLY] = "reply within 60 s, and at most 64 times",
+        [TOPIC_NO_MEMORY] = "raise memory_max",
+    };
+    json_t *list = json_array();
+    for (enum topic_result i = TOPIC_RATE_LIMITED; i < TOPIC_RESULT_COUNT; i++) {
+        const char *name = topic_result_name(i);
+        uint64_t count = bridge_topic_count(link->admin->bridge, link->stats.index, direction, i);
+        if (count > 0 && age_of(link, admin_topics_key(link, direction, name, SPAN("")), count,
+                             notes) < LOSS_NS) {
+            (void)json_array_append_new(
+                list, json_pack("{s:s,s:o,s:s,s:s?}", "result", name, "count", admin_u64(count),
+                          "reason", topic_result_text(i), "remedy", remedies[i]));
+        }
+    }
+    return list;
+}
+
+/* ---- Each second ---- */
+
+static void
+note_link(struct admin_bridge *admin, const struct admin_link *link, json_t *notes)
+{
+    struct reason message;
+    size_t loss_count = 0;
+    reason_set(
+        &message, "Link %.*s has lost publications in the last 5m", SPAN_ARGS(link->stats.name));
+    EACH_DIRECTION (direction) {
+        const struct topic_side *side = &admin_topics_of(link)->sides[direction];
+        json_t *losses = admin_topics_losses(link, direction, notes);
+        for (size_t i = 0; i < json_array_size(losses); i++) {
+            reason_add(&message, "%s %s on %s", loss_count++ == 0 ? ":" : ",",
+                admin_get_text(json_array_get(losses, i), "result"),
+                admin_bridge_direction(direction));
+        }
+        json_decref(losses);
+        for (uint32_t i = 0; i < side->rule_count; i++) {
+            (void)admin_topics_rule_age(link, direction, &side->rules[i], notes);
+        }
+    }
+    reason_add(&message, "; see mpregctl doctor");
+    const struct alert_fault fault = { .rule = SPAN("publications-lost"),
+        .subject = link->stats.name,
+        .condition = "publications",
+        .severity = "warning",
+        .message = message.text };
+    if (loss_count > 0 && admin->alerts.config->enabled) {
+        alert_book_tell(&admin->alerts.book, &fault, link->now);
+    }
+}
+
+void
+admin_topics_notice(struct admin_bridge *admin, struct now now)
+{
+    json_t *notes = json_object();
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        struct admin_link link = { .admin = admin, .stats.index = i };
+        if (admin_topics_is_used(&link)) {
+            link = admin_link_read(admin, i, now);
+            note_link(admin, &link, notes);
+        }
+    }
+    json_decref(admin->topic_counters);
+    admin->topic_counters = notes;
+}

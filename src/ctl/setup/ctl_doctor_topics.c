@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_doctor_topics.c - publications and service records that do not arrive, or arrive twice. */
+#include "ctl/setup/ctl_doctor.h"
+
+/* The bridge gives an obstacle a remedy if it is a fault. */
+static void
+look_at_obstacle(struct doctor *doctor, const char *link, const char *what, const json_t *owner)
+{
+    const json_t *obstacle = ctl_at(owner, "obstacle");
+    if (ctl_text(obstacle, "remedy")[0] != '\0') {
+        doctor_find(doctor, DOCTOR_WARNING, ctl_text(obstacle, "remedy"), "link %s: no %s: %s",
+            link, what, ctl_text(obstacle, "reason"));
+    }
+}
+
+void
+doctor_look_at_topics(struct doctor *doctor)
+{
+    doctor_begin(doctor, "topics");
+    CTL_EACH (link, doctor->links) {
+        const char *name = ctl_text(link, "name");
+        const json_t *imports = ctl_at(link, "services.import");
+        json_int_t held =
+            ctl_integer(imports, "local_name") + ctl_integer(imports, "other_partner");
+        for (int in = 0; in <= 1; in++) {
+            const json_t *side = ctl_at(link, in ? "topics.import" : "topics.export");
+            look_at_obstacle(doctor, name, in ? "topic is imported" : "topic is exported", side);
+            CTL_EACH (loss, ctl_at(side, "losses")) {
+                doctor_find(doctor, DOCTOR_WARNING, ctl_text(loss, "remedy"),
+                    "link %s: publications are lost on %s (%s since the start): %s", name,
+                    in ? "import" : "export", ctl_count(loss, "count").text,
+                    ctl_text(loss, "reason"));
+            }
+        }
+        if (json_is_true(ctl_at(link, "topics.carrying"))) {
+            doctor_find(doctor, DOCTOR_OK, NULL, "link %s carries the topics of %s", name,
+                ctl_text(link, "federation"));
+        }
+        look_at_obstacle(doctor, name, "service record passes", ctl_at(link, "services"));
+        if (held > 0) {
+            doctor_find(doctor, DOCTOR_WARNING,
+                "mpregctl services names them; rename them in the import rule, or set merge: true",
+                "link %s: service records held back for a name conflict: %" JSON_INTEGER_FORMAT,
+                name, held);
+        }
+    }
+}
+
+void
+doctor_look_at_carriers(struct doctor *doctor, const json_t *sibling)
+{
+    static const char help[] =
+        "let the bridges reach each other at cluster.listen; see mpregctl status --all";
+    const char *name = ctl_text(sibling, "bridge");
+    bool is_unreachable = ctl_at(sibling, "error") != NULL;
+    struct reason page;
+    json_t *answer = NULL;
+    reason_set(&page, "/v1/siblings/%s/v1/links", ctl_text(sibling, "address"));
+    CTL_EACH (link, doctor->links) {
+        const char *federation = ctl_text(link, "federation");
+        if (!json_is_true(ctl_at(link, "topics.carrying"))) {
+            continue;
+        }
+        if (is_unreachable) {
+            doctor_find(doctor, DOCTOR_WARNING, help,
+                "if %s runs, it may carry the topics of %s too, and subscribers get two copies",
+                name, federation);
+        }
+        answer = answer != NULL || is_unreachable ? answer : doctor_ask(doctor, page.text);
+        CTL_EACH (other, ctl_at(answer, "links")) {
+            if (json_is_true(ctl_at(other, "topics.carrying")) &&
+                strcmp(ctl_text(other, "federation"), federation) == 0) {
+                doctor_find(doctor, DOCTOR_FAULT, help,
+                    "%s carries the topics of %s too, so subscribers get two copies", name,
+                    federation);
+            }
+        }
+    }
+    json_decref(answer);
+}

@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_topics.c - `mpregctl topics` and `services`: what passes over links, and what does not and why. */
+#include <string.h>
+
+#include "core/wire/pubsub.h"
+#include "ctl/common/ctl_watch.h"
+#include "ctl/show/ctl_view.h"
+#include "host/link/link.h"
+
+static const char *const directions[] = { "export", "import" };
+
+/* NULL: not given. */
+struct question {
+    const char *noun; /* "topic" or "service" */
+    const char *link;
+    const char *search;
+    const char *name;
+};
+
+/* ---- Selection ---- */
+
+/* "eu" for "eu~2". */
+static struct span
+group_of(const json_t *item, const char *key)
+{
+    return link_name_of_member(span_from_text(ctl_text(item, key)));
+}
+
+/* Remove the items whose member `key` is not `wanted`. For a link, `key` is "name" or "link". */
+static void
+select_link(json_t *list, const char *key, const char *wanted)
+{
+    for (size_t i = json_array_size(list); wanted != NULL && i-- > 0;) {
+        const json_t *item = json_array_get(list, i);
+        if (strcmp(ctl_text(item, key), wanted) != 0 && !span_is(group_of(item, key), wanted)) {
+            (void)json_array_remove(list, i);
+        }
+    }
+}
+
+static bool
+is_asked(const struct question *question, const char *name)
+{
+    return (question->search == NULL || strcasestr(name, question->search) != NULL) &&
+           (question->name == NULL || strcmp(name, question->name) == 0);
+}
+
+static void
+select_names(json_t *list, const struct question *question)
+{
+    for (size_t i = json_array_size(list); i-- > 0;) {
+        const json_t *item = json_array_get(list, i);
+        if (!is_asked(question, ctl_text(item, question->noun)) &&
+            !is_asked(question, ctl_text(item, "as"))) {
+            (void)json_array_remove(list, i);
+        }
+    }
+}
+
+/* `link` is an item of /v1/links or of /v1/topics. */
+static int
+rank_of(const json_t *link, size_t direction)
+{
+    const json_t *topics =
+        json_object_get(link, "topics") == NULL ? link : json_object_get(link, "topics");
+    return 2 * json_is_true(ctl_at(topics, direction == 0 ? "partner.carrying" : "carrying")) +
+           (strcmp(ctl_text(link, "state"), "up") == 0);
+}
+
+/* A link with max_bridges is shown once: by the member that carries, else by the first one that is up. */
+static bool
+is_shown(const json_t *links, size_t index, size_t direction)
+{
+    const json_t *link = json_array_get(links, index);
+    CTL_EACH (other, links) {
+        if (span_equal(group_of(other, "name"), group_of(link, "name")) &&
+            strcmp(ctl_text(other, "bridge"), ctl_text(link, "bridge")) == 0 &&
+            rank_of(other, direction) + (other_at < index) > rank_of(link, direction)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- Verdicts on one name ---- */
+
+/* Why a name does not cross a link of /v1/links; empty if it does. */
+static const char *
+find_obstacle(const json_t *link, size_t direction, const json_t *explanation)
+{
+    const char *topic = json_string_value(ctl_at(explanation, "advertisement.topic"));
+    const json_t *owner = topic == NULL ? ctl_at(link, "services")
+                                        : ctl_at(ctl_at(link, "topics"), directions[direction]);
+    const char *reason = ctl_text(ctl_at(owner, "obstacle"), "reason");
+    if (strcmp(ctl_text(explanation, "action"), "accept") != 0) {
+        return ctl_text(explanation, "reason")[0] != '\0' ? ctl_text(explanation, "reason")
+                                                          : "the rule rejects it";
+    }
+    bool is_wanted = topic == NULL || direction != 0;
+    CTL_EACH (pattern, is_wanted ? NULL : ctl_at(link, "topics.partner.wants")) {
+        is_wanted =
+            is_wanted || (json_is_string(pattern) &&
+                             pubsub_topic_matches(span_from_text(json_string_value(pattern)),
+                                 span_from_text(topic), false));
+    }
+    return reason[0] != '\0' || is_wanted ? reason : "the partner has no subscriber for it";
+}
+
+/* NULL: reported. */
+static json_t *
+ask_verdicts(const struct ctl *ctl, const struct question *question, const json_t *links)
+{
+    struct ctl own = *ctl;
+    json_t *verdicts = json_array();
+    own.bridges = NULL;
+    for (size_t i = 0; i < 2 * json_array_size(links); i++) {
+        const json_t *link = json_array_get(links, i / 2);
+        const char *const arguments[][2] = { { question->noun, question->name },
+            { "link", ctl_text(link, "name") }, { "direction", directions[i % 2] } };
+        if (!is_shown(links, i / 2, i % 2)) {
+            continue;
+        }
+        json_t *answer = ctl_get_query(
+            &own, "/v1/policy/explain", arguments, COUNT_OF(arguments), 4096, "NAME is too long");
+        const json_t *explanation = json_array_get(ctl_at(answer, "explanations"), 0);
+        if (answer == NULL) {
+            json_decref(verdicts);
+            return NULL;
+        }
+        (void)json_array_append_new(
+            verdicts, json_pack("{s:s,s:s,s:s,s:s,s:O?,s:s}", "link", ctl_text(link, "name"),
+                          "direction", directions[i % 2], "action", ctl_text(explanation, "action"),
+                          "rule", ctl_text(explanation, "rule"), "as",
+                          ctl_at(ctl_at(explanation, "advertisement"), question->noun), "reason",
+                          find_obstacle(link, i % 2, explanation)));
+        json_decref(answer);
+    }
+    return verdicts;
+}
+
+/* ---- Tables ---- */
+
+/* clang-format off */
+#define PLACE { "BRIDGE", "bridge", 0 }, { "LINK", "link", 0 }, { "DIRECTION", "direction", 0 }
+static const struct ctl_column verdict_columns[] = { PLACE, { "VERDICT", "action", 0 }, { "RULE", "rule", 0 },
+    { "AS", "as", 0 }, { "WHY NOT", "reason", 0 }, { NULL } };
+static const struct ctl_column side_columns[] = { PLACE, { "CARRIER", "carrier", 2 }, { "PARTNER WANTS", "wants", 1 },
+    { "PASSED", "results.passed", 4 }, { "LOST", "lost", 0 }, { "QUEUED", "queued_bytes", 3 },
+    { "WHY NOT", "obstacle.reason", 0 }, { NULL } };
+static const struct ctl_column loss_columns[] = { PLACE, { "LOST", "count", 0 }, { "RESULT", "result", 0 },
+    { "REMEDY", "remedy", 0 }, { NULL } };
+static const struct ctl_column rule_columns[] = { PLACE, { "RULE", "rule", 0 }, { "ACTION", "action", 2 },
+    { "PATTERNS", "patterns", 0 }, { "SUBSCRIBERS", "subscribers", 0 }, { "PASSED", "passed", 0 },
+    { "BYTES", "bytes", 3 }, { "DROPPED", "dropped", 1 }, { NULL } };
+static const struct ctl_column topic_columns[] = { PLACE, { "TOPIC", "topic", 0 }, { "AS", "as", 4 },
+    { "RULE", "rule", 0 }, { "PASSED", "passed", 1 }, { "DROPPED", "dropped", 2 }, { "AGO", "seconds_ago", 3 },
+    { "LAST RESULT", "reason", 0 }, { NULL } };
+static const struct ctl_column service_columns[] = { PLACE, { "SERVICE", "service", 0 }, { "AS", "as", 1 },
+    { "PROTOCOL", "protocol", 4 }, { "PORT", "port", 2 }, { "TARGETS", "targets", 3 }, { "RULE", "rule", 0 },
+    { "RESULT", "reason", 0 }, { NULL } };
+/* clang-format on */
+
+/* One table of all links and directions. `list` names a list of each direction; NULL: a row for the direction itself. */
+static void
+print_sides(const json_t *links, const char *list, const struct ctl_column *columns, bool is_below)
+{
+    json_t *rows = json_array();
+    for (size_t i = 0; i < 2 * json_array_size(links); i++) {
+        const json_t *link = json_array_get(links, i / 2);
+        json_t *side = ctl_at(link, directions[i % 2]);
+        json_t *items = list == NULL ? json_pack("[O]", side) : json_incref(ctl_at(side, list));
+        CTL_EACH (item, is_shown(links, i / 2, i % 2) ? items : NULL) {
+            json_t *row = json_pack("{s:O*,s:s,s:s,s:O*,s:O*}", "bridge", ctl_at(link, "bridge"),
+                "link", ctl_text(link, "name"), "direction", directions[i % 2], "wants",
+                i % 2 == 0 ? ctl_at(link, "partner.wants") : NULL, "carrier",
+                i % 2 == 1 ? ctl_at(link, "carrier") : NULL);
+            (void)json_object_update(row, json_array_get(items, item_at));
+            (void)json_array_append_new(rows, row);
+        }
+        json_decref(items);
+    }
+    ctl_print_rows(rows, columns, is_below);
+    json_decref(rows);
+}
+
+static void
+print_topics(const json_t *answer)
+{
+    const json_t *links = ctl_at(answer, "links");
+    const json_t *verdicts = ctl_at(answer, "verdicts");
+    if (verdicts != NULL) {
+        ctl_print_rows(verdicts, verdict_columns, false);
+    } else if (json_array_size(links) == 0) {
+        ctl_print_line("no topics pass: the policy has no section topics (docs/topics.md)");
+    } else {
+        print_sides(links, NULL, side_columns, false);
+    }
+    print_sides(links, "losses", loss_columns, true);
+    print_sides(links, "rules", rule_columns, true);
+    print_sides(links, "topics", topic_columns, true);
+}
+
+/* The members of a link with max_bridges have the same records, which are shown once. */
+static void
+print_services(const json_t *answer)
+{
+    const json_t *verdicts = ctl_at(answer, "verdicts");
+    json_t *rows = json_array();
+    json_t *seen = json_object();
+    CTL_EACH (item, ctl_at(answer, "services")) {
+        json_t *row = json_deep_copy(item);
+        (void)json_object_set_new(
+            row, "link", json_sprintf("%.*s", SPAN_ARGS(group_of(item, "link"))));
+        char *key = json_dumps(row, 0);
+        if (json_object_get(seen, key) == NULL) {
+            (void)json_object_set_new(seen, key, json_true());
+            (void)json_array_append(rows, row);
+        }
+        free(key);
+        json_decref(row);
+    }
+    ctl_print_rows(verdicts == NULL ? rows : verdicts,
+        verdicts == NULL ? service_columns : verdict_columns, false);
+    ctl_print_rows(verdicts == NULL ? NULL : rows, service_columns, true);
+    CTL_EACH (item, ctl_at(answer, "obstacles")) {
+        ctl_print_line("%s: %s", ctl_text(item, "link"), ctl_text(item, "reason"));
+    }
+    json_decref(seen);
+    json_decref(rows);
+}
+
+/* ---- The verbs ---- */
+
+/* The bridge's answer about the selected `links` and names. NULL: reported. */
+static json_t *
+ask(const struct ctl *ctl, const struct question *question, const json_t *links, bool of_topics)
+{
+    json_t *answer = ctl_gather(ctl, of_topics ? "/v1/topics" : "/v1/services", NULL);
+    select_link(ctl_at(answer, "links"), "name", question->link);
+    select_link(ctl_at(answer, "services"), "link", question->link);
+    select_names(ctl_at(answer, "services"), question);
+    CTL_EACH (link, ctl_at(answer, "links")) {
+        select_names(ctl_at(link, "export.topics"), question);
+        select_names(ctl_at(link, "import.topics"), question);
+    }
+    (void)json_object_set_new(answer, "obstacles", of_topics ? NULL : json_array());
+    CTL_EACH (link, of_topics ? NULL : links) {
+        json_t *reason =
+            is_shown(links, link_at, 0) ? ctl_at(link, "services.obstacle.reason") : NULL;
+        (void)json_array_append_new(ctl_at(answer, "obstacles"),
+            json_pack("{s:s,s:O}", "link", ctl_text(link, "name"), "reason", reason));
+    }
+    if (answer != NULL && question->name != NULL &&
+        json_object_set_new(answer, "verdicts", ask_verdicts(ctl, question, links)) != 0) {
+        json_decref(answer);
+        return NULL;
+    }
+    return answer;
+}
+
+static int
+show(struct ctl *ctl, void *owner)
+{
+    const struct question *question = owner;
+    bool of_topics = strcmp(question->noun, "topic") == 0;
+    json_t *all = ctl_get(ctl, "/v1/links", NULL);
+    json_t *links = ctl_at(all, "links");
+    int code = APP_FAILED;
+    select_link(links, "name", question->link);
+    if (all != NULL && question->link != NULL && json_array_size(links) == 0) {
+        (void)ctl_fail(
+            ctl, "there is no link %s; see mpregctl links", value_quote(question->link).text);
+    } else if (all != NULL) {
+        code = ctl_present(ctl, ask(ctl, question, links, of_topics),
+            of_topics ? "links" : "services", of_topics ? print_topics : print_services);
+    }
+    json_decref(all);
+    return code;
+}
+
+int
+ctl_topics(struct ctl *ctl, int argc, char **argv)
+{
+    struct question question = { .noun = strcmp(ctl->command->name, "topics") == 0 ? "topic"
+                                                                                   : "service" };
+    struct options line = ctl_read(ctl, argc, argv);
+    int code = APP_OK;
+    while (ctl_next_option(ctl, &line, &code)) {
+        if (code == OPTIONS_ARGUMENT && question.name != NULL) {
+            return options_fault(&line, "unexpected argument '%s'", line.value);
+        }
+        *(code == 'l'     ? &question.link
+            : code == 'S' ? &question.search
+                          : &question.name) = line.value;
+    }
+    return code == OPTIONS_END ? ctl_show(ctl, show, &question) : code;
+}
