@@ -201,6 +201,7 @@ class TopicsTest(unittest.TestCase):
         await_that("the bridge has judged both",
                    lambda: count(near, "export", "no_interest") and near.metric("mpreg_services", direction="export"))
         self.assertFalse(topics(near)["partner"]["supports"])
+        self.assertIn("too old", str(topics(near)["import"]["obstacle"]))
         self.assertEqual((near.link("eu")["state"], near.metric("mpreg_link_sessions_total")), ("up", 1))
 
     def test_publications_cross_between_released_nodes(self):
