@@ -7,9 +7,13 @@
  */
 #include "bridge/services/service_import.h"
 
+/* What an item has besides its record: node, cluster and times. */
+#define ITEM_EXTRA_SIZE (3 * NAME_SIZE_MAX)
+
 struct offer {
     struct service_record record;
     struct span origin;
+    size_t size; /* of its item, at most */
     struct offer *next;
 };
 
@@ -20,7 +24,6 @@ struct import {
     struct map by_service;  /* the first offer of each name */
     struct map by_key;
     struct offer *offers;
-    bool whole;
 };
 
 static bool
@@ -41,12 +44,26 @@ has_key(const void *offer, const void *key)
     return item_key_equal(&((const struct offer *)offer)->record.key, key);
 }
 
-static bool
-add_targets(struct import *import, struct text_list *targets, const struct text_list *more)
+/* In bridge->out. */
+static struct span
+compose(struct bridge *bridge, const struct offer *offer)
 {
+    buf_reset(&bridge->out);
+    struct json_writer writer = json_write_into(&bridge->out);
+    service_write(&writer, &offer->record, offer->origin);
+    return buf_span(&bridge->out);
+}
+
+static bool
+add_targets(struct import *import, struct offer *offer, const struct text_list *more)
+{
+    struct text_list *targets = &offer->record.targets;
     uint32_t room = targets->count + more->count;
-    struct span *items =
-        room > CLUSTER_LIST_COUNT_MAX ? NULL : arena_take(import->arena, room * sizeof(*items));
+    /* Each byte may need an escape, and each target has quotes and a comma. */
+    size_t size = offer->size + 2 * text_list_text_size(more) + 3 * (size_t)more->count;
+    struct span *items = room > CLUSTER_LIST_COUNT_MAX || size > ITEM_SIZE_MAX
+                             ? NULL
+                             : arena_take(import->arena, room * sizeof(*items));
     if (items == NULL) {
         return false;
     }
@@ -59,6 +76,7 @@ add_targets(struct import *import, struct text_list *targets, const struct text_
         }
     }
     *targets = all;
+    offer->size = size;
     return true;
 }
 
@@ -80,16 +98,18 @@ add_offer(struct import *import, const struct service_crossing *crossing)
     uint64_t key_hash = item_key_hash(secret, &record->key);
     struct offer *offer = map_find(&import->by_key, key_hash, &record->key);
     if (offer != NULL) {
-        return add_targets(import, &offer->record.targets, &record->targets) ? SERVICE_PASSED
-                                                                             : SERVICE_NO_ROOM;
+        return add_targets(import, offer, &record->targets) ? SERVICE_PASSED : SERVICE_NO_ROOM;
     }
     offer = arena_take(import->arena, sizeof(*offer));
     if (offer != NULL) {
-        *offer = (struct offer){ *record, origin, import->offers };
+        *offer = (struct offer){ *record, origin, 0, import->offers };
+        offer->size = compose(import->bridge, offer).size + ITEM_EXTRA_SIZE;
     }
-    if (offer == NULL || (first == NULL && !map_insert(&import->by_service, service_hash, offer)) ||
+    /* The origin is one more tag. */
+    if (offer == NULL || offer->size > ITEM_SIZE_MAX ||
+        record->tags.count == CLUSTER_LIST_COUNT_MAX ||
+        (first == NULL && !map_insert(&import->by_service, service_hash, offer)) ||
         !map_insert(&import->by_key, key_hash, offer)) {
-        import->whole = false;
         return SERVICE_NO_ROOM;
     }
     import->offers = offer;
@@ -106,7 +126,6 @@ import_link(struct import *import, uint32_t link)
     enum json_result scanned =
         json_scan(buf_span(&services->heard), NULL, 0, &bridge->tape, &doc, NULL);
     if (scanned != JSON_OK || json_kind_of(&doc, 0) != JSON_KIND_ARRAY) {
-        import->whole = import->whole && scanned != JSON_NO_MEMORY;
         side->counts[scanned == JSON_NO_MEMORY ? SERVICE_NO_ROOM : SERVICE_INVALID]++;
         return;
     }
@@ -115,7 +134,6 @@ import_link(struct import *import, uint32_t link)
         struct service_crossing crossing = { .link = link, .direction = POLICY_IMPORT };
         crossing.record = ++count > SERVICES_MAX ? NULL : service_read(&doc, item, import->arena);
         if (crossing.record == NULL) {
-            import->whole = import->whole && count > SERVICES_MAX;
             side->counts[SERVICE_NO_ROOM]++;
             continue;
         }
@@ -125,35 +143,31 @@ import_link(struct import *import, uint32_t link)
     }
 }
 
-static void
-advertise(struct import *import, const struct offer *offer)
+/* false: there is no room for it now. */
+static bool
+advertise(struct bridge *bridge, const struct offer *offer)
 {
-    struct bridge *bridge = import->bridge;
-    buf_reset(&bridge->out);
-    struct json_writer writer = json_write_into(&bridge->out);
-    service_write(&writer, &offer->record, offer->origin);
-    struct span members = buf_span(&bridge->out);
+    struct span members = compose(bridge, offer);
     struct item_key key = offer->record.key;
     key.node_id = bridge->config.member.url;
     const struct item *known = items_find(member_items(bridge->member), &key);
     if (bridge->out.overflowed) {
-        import->whole = false;
-        return;
+        return false;
     }
     /* An item is its members without the closing brace, a comma, and more. */
     if (known != NULL && known->is.json.size > members.size &&
         known->is.json.data[members.size - 1] == ',' &&
         span_starts_with(known->is.json, span_part(members, 0, members.size - 1))) {
-        return;
+        return true;
     }
     enum items_result result =
         member_advertise(bridge->member, ITEM_SERVICE, members, 0, bridge->now);
-    import->whole = import->whole && result != ITEMS_FULL;
     if (result != ITEMS_OK) {
         LOG_WARN(bridge->log, "service.not_advertised", LOG_SPAN("service", offer->record.service),
             LOG_SPAN("federation", offer->origin), LOG_TEXT("reason", items_result_name(result)));
         (void)member_unadvertise(bridge->member, &key);
     }
+    return result != ITEMS_FULL;
 }
 
 static void
@@ -177,29 +191,34 @@ withdraw_others(struct import *import)
 bool
 service_import_all(struct bridge *bridge, const struct service_record *locals, struct arena *arena)
 {
-    struct import import = { .bridge = bridge, .arena = arena, .whole = true };
+    struct import import = { .bridge = bridge, .arena = arena };
+    uint64_t denied = bridge->mem.denied;
+    bool whole = true;
     map_init(&import.local_names, &bridge->mem, is_text);
     map_init(&import.by_service, &bridge->mem, has_service);
     map_init(&import.by_key, &bridge->mem, has_key);
-    for (const struct service_record *local = locals; local != NULL && import.whole;
-         local = local->next) {
+    for (const struct service_record *local = locals; local != NULL && whole; local = local->next) {
         uint64_t hash = hash_bytes(&bridge->hash_key, local->key.name);
-        import.whole = map_find(&import.local_names, hash, &local->key.name) != NULL ||
-                       map_insert(&import.local_names, hash, (void *)(uintptr_t)&local->key.name);
+        whole = map_find(&import.local_names, hash, &local->key.name) != NULL ||
+                map_insert(&import.local_names, hash, (void *)(uintptr_t)&local->key.name);
     }
     /* A bridge that stops for good takes its records back while it is still connected. */
-    bool imports = import.whole && (bridge->stop.phase == STOP_NONE || bridge->stop.grace_ns > 0);
+    bool imports = whole && (bridge->stop.phase == STOP_NONE || bridge->stop.grace_ns > 0);
     for (uint32_t i = 0; imports && i < bridge->config.link_count; i++) {
         if (bridge->ports[i].services.heard.size > 0) {
             import_link(&import, i);
         }
     }
-    withdraw_others(&import);
-    for (const struct offer *offer = import.offers; offer != NULL; offer = offer->next) {
-        advertise(&import, offer);
+    /* A record that found no memory has not gone. */
+    whole = bridge->mem.denied == denied;
+    if (whole) {
+        withdraw_others(&import);
+    }
+    for (const struct offer *offer = import.offers; offer != NULL && whole; offer = offer->next) {
+        whole = advertise(bridge, offer);
     }
     map_destroy(&import.local_names);
     map_destroy(&import.by_service);
     map_destroy(&import.by_key);
-    return import.whole;
+    return whole;
 }

@@ -5,7 +5,7 @@
 
 #include "bridge/services/service_record.h"
 
-/* `locals` are the records of our cluster. false: memory ran out, and some records are missing. */
+/* `locals` are the records of our cluster. false: memory ran out, and some records are as they were. */
 MUST_CHECK bool service_import_all(
     struct bridge *bridge, const struct service_record *locals, struct arena *arena);
 

@@ -3,6 +3,7 @@
 #include "bridge/services/services.h"
 
 #include "base/minmax.h"
+#include "bridge/ports/link_port.h"
 #include "bridge/services/service_import.h"
 #include "bridge/services/service_lists.h"
 
@@ -80,9 +81,9 @@ services_hear(struct bridge *bridge, uint32_t link, struct span records)
     services->heard_until = INSTANT_NEVER;
     bridge->services.due.ns = 0;
     if (services->heard.overflowed) {
-        LOG_WARN(bridge->log, "services.dropped",
-            LOG_SPAN("link", bridge->links[link].session.name),
-            LOG_TEXT("reason", "the bridge has reached memory_max"));
+        /* The partner sends its table again only in another session. */
+        link_port_break_off(
+            bridge, link, LINK_ERROR_OVERLOADED, SPAN("no memory for the services"), bridge->now);
     }
 }
 
@@ -186,6 +187,7 @@ static bool
 export_to(struct bridge *bridge, uint32_t link, const struct service_record *locals)
 {
     struct link_port *port = &bridge->ports[link];
+    uint64_t denied = bridge->mem.denied;
     struct buf table;
     buf_init(&table, &bridge->mem, LINK_SERVICES_SIZE_MAX);
     write_exports(bridge, link, locals, &table);
@@ -193,14 +195,15 @@ export_to(struct bridge *bridge, uint32_t link, const struct service_record *loc
     bool is_told = !link_session_has_topics(&port->session) ||
                    digest == port->services.told_digest ||
                    (section_of(bridge, link) == NULL && port->services.told_digest == 0);
-    if (!is_told && !table.overflowed) {
+    /* A table without the records that found no memory would take them from the partner. */
+    if (!is_told && !table.overflowed && bridge->mem.denied == denied) {
         buf_reset(&bridge->out);
         link_encode_services(&bridge->out, buf_span(&table));
         is_told = bridge_send_table(bridge, link);
         port->services.told_digest = is_told ? digest : port->services.told_digest;
     }
     buf_destroy(&table);
-    return is_told;
+    return is_told && bridge->mem.denied == denied;
 }
 
 /* Returns when they have to be made again, if nothing changes. */

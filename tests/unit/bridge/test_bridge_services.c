@@ -1,0 +1,312 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_services.c - each result of a service record, merging, limits, listings of servers, and want of memory. */
+#include "tests/support/check_failed.h"
+#include "tests/support/topic_world.h"
+
+#define SIDE(merge)                                                                                \
+    "    rules:\n"                                                                                 \
+    "      - {id: vault, match: {service: 'vault.*'}, action: reject}\n"                           \
+    "      - {id: shop, match: {service: '*.shop'}, " merge "action: accept}\n"
+#define RULES(merge) "services:\n  export:\n" SIDE("") "  import:\n" SIDE(merge)
+
+#define RECORD(name, more)                                                                         \
+    "{\"name\":\"" name "\",\"namespace\":\"shop\",\"protocol\":\"tcp\"," more "}"
+#define PLAIN(name, target) RECORD(name, "\"port\":80,\"targets\":[\"" target "\"]")
+
+static uint64_t
+count_of(uint32_t link, enum policy_direction direction, enum service_result result)
+{
+    return bridge_link_services(us(), link, direction)->counts[result];
+}
+
+static void
+hear(uint32_t link, struct span records)
+{
+    rig_far_services(&rig, far[link], records);
+    pass(300 * MS_NS);
+}
+
+static struct item_key
+provide(const char *record)
+{
+    struct item_key key = rig_peer_advertise(&rig, node, ITEM_SERVICE, span_from_text(record));
+    pass(300 * MS_NS);
+    return key;
+}
+
+static bool
+contains(struct span text, const char *part)
+{
+    return text.size > 0 && memmem(text.data, text.size, part, strlen(part)) != NULL;
+}
+
+/* How many of the records that the bridge advertises contain the text. */
+static uint32_t
+advertised(const char *text)
+{
+    const struct item *item = NULL;
+    uint32_t count = 0;
+    while ((item = items_next_of_node(member_items(us()->member), us()->config.member.url, item)) !=
+           NULL) {
+        count += item->is.key.kind == ITEM_SERVICE && contains(item->is.json, text);
+    }
+    return count;
+}
+
+static bool
+is_exported(const char *text)
+{
+    return rig_far_heard(&rig, far[TO_EU], LINK_FRAME_SERVICES, &frame) > 0 &&
+           contains(frame.services, text);
+}
+
+/* `count` numbers, each between `before` and `after`, and all between `open` and `close`. */
+static struct span
+repeat(const char *open, const char *before, const char *after, uint32_t count, const char *close)
+{
+    struct buf *out = &rig.wire.out;
+    buf_reset(out);
+    buf_add_text(out, open);
+    for (uint32_t i = 0; i < count; i++) {
+        buf_add_text(out, i > 0 ? "," : "");
+        buf_add_text(out, before);
+        buf_add_decimal(out, i);
+        buf_add_text(out, after);
+    }
+    buf_add_text(out, close);
+    return rig_keep(&rig, buf_span(out));
+}
+
+static const struct {
+    const char *name;
+    const char *records;
+    enum service_result result;
+} imports[] = {
+    { "plain", "[" PLAIN("db", "a") "]", SERVICE_PASSED },
+    { "name divided elsewhere", "[{\"name\":\"db.shop\",\"port\":1}]", SERVICE_PASSED },
+    { "rejected", "[" PLAIN("vault", "a") "]", SERVICE_DENIED },
+    { "no rule", "[{\"name\":\"db\",\"namespace\":\"other\"}]", SERVICE_DENIED },
+    { "no object", "[5]", SERVICE_DENIED },
+    { "local short name", "[" PLAIN("local", "a") "]", SERVICE_LOCAL_NAME },
+    { "local short name, divided elsewhere", "[{\"name\":\"local.shop\"}]", SERVICE_LOCAL_NAME },
+    { "port out of range", "[" RECORD("db", "\"port\":65536") "]", SERVICE_INVALID },
+    { "negative weight", "[" RECORD("db", "\"weight\":-1") "]", SERVICE_INVALID },
+    { "empty target", "[" PLAIN("db", "") "]", SERVICE_INVALID },
+    { "targets that are no list", "[" RECORD("db", "\"targets\":5") "]", SERVICE_INVALID },
+    { "no array", "{}", SERVICE_INVALID },
+    { "no JSON", "[", SERVICE_INVALID },
+};
+
+START_TEST(import_has_its_result)
+{
+    open_world(RULES(""));
+    provide("{\"name\":\"local\",\"namespace\":\"elsewhere\"}");
+    hear(TO_EU, span_from_text(imports[_i].records));
+    ck_assert_msg(count_of(TO_EU, POLICY_IMPORT, imports[_i].result) == 1, "%s", imports[_i].name);
+    ck_assert_uint_eq(advertised("origin=eu"), imports[_i].result == SERVICE_PASSED);
+    ck_assert(!rig.conns[far[TO_EU]].closing);
+}
+END_TEST
+
+START_TEST(each_result_has_a_name_and_a_text)
+{
+    for (uint32_t i = 0; i < SERVICE_RESULT_COUNT; i++) {
+        ck_assert_uint_gt(strlen(service_result_name(i)), 0);
+        ck_assert_uint_gt(strlen(service_result_text((enum service_result)i)), 0);
+    }
+}
+END_TEST
+
+START_TEST(export_has_neither_denied_nor_invalid_nor_imported_records)
+{
+    open_world(RULES(""));
+    struct item_key key = provide(PLAIN("db", "a"));
+    provide(PLAIN("vault", "a"));
+    provide(RECORD("odd", "\"port\":-1"));
+    provide(RECORD("sibling", "\"tags\":[\"mpreg-bridge:origin=sa\"]"));
+    hear(TO_AP, SPAN("[" PLAIN("far", "a") "]"));
+    ck_assert(is_exported("\"db\""));
+    ck_assert(!is_exported("vault") && !is_exported("odd") && !is_exported("sibling") &&
+              !is_exported("far"));
+    ck_assert_uint_eq(count_of(TO_EU, POLICY_EXPORT, SERVICE_DENIED), 1);
+    ck_assert_uint_eq(count_of(TO_EU, POLICY_EXPORT, SERVICE_INVALID), 1);
+    rig_peer_unadvertise(&rig, node, key);
+    pass(300 * MS_NS);
+    ck_assert(is_exported("[]"));
+}
+END_TEST
+
+START_TEST(services_mix_only_if_the_rule_merges)
+{
+    open_world(RULES(""));
+    hear(TO_EU, SPAN("[" PLAIN("db", "a") "," PLAIN("db", "b") "," PLAIN("local", "a") "]"));
+    hear(TO_AP, SPAN("[" PLAIN("db", "c") "]"));
+    provide(PLAIN("local", "a"));
+    ck_assert_uint_eq(count_of(TO_AP, POLICY_IMPORT, SERVICE_OTHER_PARTNER), 1);
+    ck_assert_uint_eq(advertised("[\"a\",\"b\"]"), 1);
+    ck_assert_uint_eq(advertised("local"), 0);
+    reload(RULES("merge: true, "));
+    ck_assert_uint_eq(advertised("[\"a\",\"b\",\"c\"]"), 1);
+    ck_assert_uint_eq(advertised("local"), 1);
+    reload("");
+    ck_assert_uint_eq(advertised("shop"), 0);
+    ck_assert(is_exported("[]"));
+}
+END_TEST
+
+START_TEST(partner_cannot_set_tags_of_bridges)
+{
+    open_world(RULES(""));
+    hear(TO_EU, SPAN("[" RECORD("db", "\"tags\":[\"mpreg-bridge:origin=ap\",\"x\"]") "]"));
+    ck_assert_uint_eq(advertised("\"tags\":[\"x\",\"mpreg-bridge:origin=eu\"]"), 1);
+}
+END_TEST
+
+START_TEST(records_go_with_the_session_but_not_with_a_connection)
+{
+    rig.resume_window_ns = WINDOW_NS;
+    open_world(RULES(""));
+    hear(TO_EU, SPAN("[" PLAIN("db", "a") "]"));
+    rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
+    pass(WINDOW_NS - SEC_NS);
+    ck_assert_uint_eq(advertised("db"), 1);
+    pass(2 * SEC_NS);
+    ck_assert_uint_eq(advertised("db"), 0);
+}
+END_TEST
+
+START_TEST(records_beyond_the_most_have_no_room)
+{
+    open_world(RULES(""));
+    hear(TO_EU, repeat("[", "{\"name\":\"s", ".shop\"}", SERVICES_MAX + 2, "]"));
+    ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_NO_ROOM), 2);
+    ck_assert_uint_eq(advertised("shop"), SERVICES_MAX);
+}
+END_TEST
+
+START_TEST(export_beyond_the_size_of_a_frame_has_no_room)
+{
+    char head[64];
+    open_world(RULES(""));
+    for (uint32_t i = 0; i < LINK_SERVICES_SIZE_MAX / 50000 + 1; i++) {
+        snprintf(head, sizeof(head), "{\"name\":\"s%u.shop\",\"metadata\":{\"k\":\"", i);
+        rig_peer_advertise(&rig, node, ITEM_SERVICE, padded(head, 50000, "\"}}"));
+    }
+    pass(300 * MS_NS);
+    ck_assert_uint_gt(count_of(TO_EU, POLICY_EXPORT, SERVICE_PASSED), 0);
+    ck_assert_uint_gt(count_of(TO_EU, POLICY_EXPORT, SERVICE_NO_ROOM), 0);
+    ck_assert(!rig.conns[far[TO_EU]].closing);
+}
+END_TEST
+
+/* Too large for an item; no room for the origin among its tags; too many targets to merge, and too long ones. */
+START_TEST(record_that_cannot_be_advertised_does_not_count_as_passed)
+{
+    open_world(RULES(""));
+    const struct span tables[] = {
+        padded("[{\"name\":\"db.shop\",\"metadata\":{\"k\":\"", ITEM_SIZE_MAX + 100, "\"}}]"),
+        repeat("[{\"name\":\"db.shop\",\"tags\":[", "\"t", "\"", CLUSTER_LIST_COUNT_MAX, "]}]"),
+        repeat(
+            "[", "{\"name\":\"db.shop\",\"targets\":[\"t", "\"]}", CLUSTER_LIST_COUNT_MAX + 1, "]"),
+        repeat("[",
+            "{\"name\":\"db.shop\",\"targets\":[\""
+            "0123456789012345678901234567890123456789012345678901234567890123456789"
+            "t",
+            "\"]}", 1000, "]"),
+    };
+    hear(TO_EU, tables[_i]);
+    ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_PASSED) > 0, advertised("shop") > 0);
+    ck_assert_uint_eq(advertised("shop"), _i >= 2);
+    ck_assert_uint_gt(count_of(TO_EU, POLICY_IMPORT, SERVICE_NO_ROOM), 0);
+}
+END_TEST
+
+/* The newest dns_list call on this conn is answered. */
+static struct span
+answer_listing(uint32_t conn, const char *result)
+{
+    struct rig_peer reader = { .conn = conn, .url = server.url, .view = rig_peer_view(&rig) };
+    const struct fabric_request *call = rig_peer_called(&rig, &reader);
+    ck_assert_ptr_nonnull(call);
+    ck_assert(span_is(call->command, "dns_list"));
+    rig_peer_answer(&rig, &server, call, true, span_from_text(result));
+    catalog_free(reader.view);
+    pass(300 * MS_NS);
+    return call->args;
+}
+
+#define OF(url) "\"node_id\":\"" url "\",\"cluster_id\":\"us\",\"ttl_seconds\":120"
+
+START_TEST(server_is_asked_for_all_pages_of_its_own_records)
+{
+    open_world(RULES(""));
+    add_server("ws://us-server:1");
+    pass(300 * MS_NS);
+    uint32_t conn = rig.dial_count > 0 ? accept_dial() : server.conn;
+    answer_listing(conn, "{\"items\":[" RECORD("db", OF("ws://us-server:1")) "," RECORD(
+                             "foreign", OF("ws://us-node:1")) "],\"next_page_token\":\"p2\"}");
+    ck_assert(contains(
+        answer_listing(conn, "{\"items\":[" RECORD("cache", OF("ws://us-server:1")) "]}"), "p2"));
+    ck_assert(is_exported("\"db\"") && is_exported("\"cache\"") && !is_exported("foreign"));
+}
+END_TEST
+
+START_TEST(server_that_does_not_answer_is_given_up)
+{
+    open_world(RULES(""));
+    add_server("ws://us-server:1");
+    ck_assert(!list_empty(&us()->services.asks));
+    pass(20 * SEC_NS);
+    ck_assert(list_empty(&us()->services.asks));
+}
+END_TEST
+
+START_TEST(want_of_memory_passes_nothing_denied_and_ends_with_it)
+{
+    const struct span records =
+        SPAN("[" PLAIN("db", "a") "," PLAIN("db", "b") "," PLAIN("vault", "a") "]");
+    bool was_denied = true;
+    for (size_t room = 0; was_denied; room += room < 4096 ? 32 : 256) {
+        open_world(RULES(""));
+        provide(PLAIN("vault", "a"));
+        rig_peer_advertise(&rig, node, ITEM_SERVICE, SPAN(PLAIN("early", "a")));
+        hear(TO_AP, SPAN("[" PLAIN("kept", "a") "]"));
+        rig_peer_advertise(&rig, node, ITEM_SERVICE, SPAN(PLAIN("own", "a")));
+        size_t cap = us()->mem.cap;
+        us()->mem.cap = us()->mem.used + room;
+        hear(TO_EU, records);
+        was_denied = us()->mem.denied > 0;
+        ck_assert_msg(advertised("vault") == 0 && !is_exported("vault"), "room %zu", room);
+        ck_assert_msg(advertised("kept") == 1 && is_exported("early"), "room %zu", room);
+        us()->mem.cap = cap;
+        pass(2 * SEC_NS);
+        /* A partner sends its table again only in a new session. */
+        ck_assert_msg(rig.conns[far[TO_EU]].closing ||
+                          (advertised("[\"a\",\"b\"]") == 1 && is_exported("own")),
+            "room %zu", room);
+        tear_down();
+        set_up();
+    }
+}
+END_TEST
+
+int
+main(void)
+{
+    TCase *tcase = tcase_create("bridge_services");
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_set_timeout(tcase, 120);
+    tcase_add_loop_test(tcase, import_has_its_result, 0, COUNT_OF(imports));
+    tcase_add_test(tcase, each_result_has_a_name_and_a_text);
+    tcase_add_test(tcase, export_has_neither_denied_nor_invalid_nor_imported_records);
+    tcase_add_test(tcase, services_mix_only_if_the_rule_merges);
+    tcase_add_test(tcase, partner_cannot_set_tags_of_bridges);
+    tcase_add_test(tcase, records_go_with_the_session_but_not_with_a_connection);
+    tcase_add_test(tcase, records_beyond_the_most_have_no_room);
+    tcase_add_test(tcase, export_beyond_the_size_of_a_frame_has_no_room);
+    tcase_add_loop_test(tcase, record_that_cannot_be_advertised_does_not_count_as_passed, 0, 4);
+    tcase_add_test(tcase, server_is_asked_for_all_pages_of_its_own_records);
+    tcase_add_test(tcase, server_that_does_not_answer_is_given_up);
+    tcase_add_test(tcase, want_of_memory_passes_nothing_denied_and_ends_with_it);
+    return run_suite("bridge_services", tcase);
+}
