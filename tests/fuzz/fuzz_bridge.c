@@ -6,12 +6,15 @@
  * After each event: nothing that policy denies is offered into the cluster, announced on a link or called on
  * a node; nothing is offered of a link that is down; each call is answered once; of each rule no more are under
  * way than it allows, and just as many as the link counts. At the end all memory came
- * back. Each event is a letter and its parameters, see the table at the end; other letters are skipped.
+ * back. With topics and services, nothing denied reaches a link or a node, no reply_to of a partner does, and each message to a
+ * node is valid. Each event is a letter and its parameters, see the table at the end; other letters are skipped.
  */
 #include <stdint.h>
 
 #include "base/cursor.h"
-#include "tests/support/bridge_peers.h"
+#include "bridge/bridge_state.h"
+#include "bridge/topics/replies.h"
+#include "tests/support/bridge_topics.h"
 #include "tests/support/check_failed.h"
 
 #define EVENTS_MAX 100u
@@ -42,6 +45,47 @@ static const struct policy_rule_source imports[] = {
         .functions = LIST(T("in.**")),
         .limits = CALL_LIMITS,
         .action = POLICY_ACCEPT },
+};
+
+/* Topics: t.* leaves as us.*, and raw.* without its prefix; in.* comes as it is, and eu.* without its prefix. */
+static const struct policy_rule_source topic_exports[] = {
+    { .id = T("secret"), .functions = LIST(T("t.secret")), .action = POLICY_REJECT },
+    { .id = T("t"),
+        .functions = LIST(T("t.{t**}")),
+        .set_function = T("us.{t}"),
+        .replies = true,
+        .limits = { .rate = 3, .rate_per_ns = SEC_NS, .burst = 5, .args_size = 200 },
+        .action = POLICY_ACCEPT },
+    { .id = T("raw"),
+        .functions = LIST(T("raw.{t**}")),
+        .set_function = T("{t}"),
+        .action = POLICY_ACCEPT },
+};
+static const struct policy_rule_source topic_imports[] = {
+    { .id = T("secret"),
+        .functions = LIST(T("in.secret"), T("eu.in.secret")),
+        .action = POLICY_REJECT },
+    { .id = T("in"), .functions = LIST(T("in.**")), .replies = true, .action = POLICY_ACCEPT },
+    { .id = T("eu"),
+        .functions = LIST(T("eu.{t**}")),
+        .set_function = T("{t}"),
+        .action = POLICY_ACCEPT },
+};
+static const struct policy_rule_source service_rules[] = {
+    { .id = T("vault"), .functions = LIST(T("vault.**")), .action = POLICY_REJECT },
+    { .id = T("merged"), .functions = LIST(T("db.shop")), .merge = true, .action = POLICY_ACCEPT },
+    { .id = T("shop"), .functions = LIST(T("**.shop")), .action = POLICY_ACCEPT },
+};
+
+static const char *const topics[] = { "t.a", "t.secret", "raw.a", "raw.mpreg.a", "in.a",
+    "in.secret", "eu.a", "eu.mpreg.a", "mpreg.a", "reply.1" };
+static const struct text_list pattern_sets[] = { LIST(T("#")), LIST(T("in.*"), T("us.#")),
+    LIST(T("*"), T("reply.*")), { .count = 0 } };
+static const char *const header_sets[] = { "{}", "{\"reply_to\":\"reply.1\"}",
+    "{\"a\":[1],\"reply_to\":\"mpreg.a\"}", "{\"reply_to\":null}" };
+static const char *const records[] = {
+    "{\"name\":\"db\",\"namespace\":\"shop\",\"targets\":[\"a\"]}",
+    "{\"name\":\"web.shop\",\"port\":80}", "{\"name\":\"vault\",\"namespace\":\"shop\"}"
 };
 
 /* Its calls are among those that are counted, limited and answered by anything. */
@@ -82,6 +126,13 @@ static uint32_t far[LINKS]; /* conns */
 static uint64_t sequence[LINKS];
 static uint32_t client;
 static uint32_t frames_seen[RIG_CONNS_MAX];
+
+/* The newest that the bridge has sent. */
+static uint64_t own_term;
+static uint64_t own_token;
+static struct span own_reply_topic;
+
+static bool has_topics; /* the links have agreed on their frames */
 
 static const char *const federations[LINKS] = { "eu", "ap" };
 
@@ -172,6 +223,81 @@ check_announcement(const struct link_announce *announce)
     }
 }
 
+static bool
+contains(struct span text, const char *part)
+{
+    return text.size > 0 && memmem(text.data, text.size, part, strlen(part)) != NULL;
+}
+
+static bool
+is_reserved(struct span topic)
+{
+    return span_is(topic, "mpreg") || span_starts_with(topic, SPAN("mpreg.")) ||
+           span_starts_with(topic, SPAN("reply.mpreg-bridge."));
+}
+
+/* Its reply_to, or empty. There is at most one. */
+static struct span
+reply_topic_of(struct span headers)
+{
+    struct json_doc doc;
+    struct span topic = SPAN_NONE;
+    uint32_t count = 0;
+    enum json_result scanned = json_scan(headers, NULL, 0, &rig.wire.tape, &doc, NULL);
+    CHECK(scanned == JSON_OK && json_kind_of(&doc, 0) == JSON_KIND_OBJECT);
+    JSON_EACH_MEMBER (&doc, 0, key, value) {
+        if (json_text_is(&doc, key, SPAN("reply_to"))) {
+            CHECK(++count == 1 && json_kind_of(&doc, value) == JSON_KIND_STRING);
+            topic = json_read_text(&doc, value, &rig.wire.arena);
+        }
+    }
+    return topic;
+}
+
+static void
+check_topic_frame(uint32_t link, const struct link_frame *frame)
+{
+    const struct link_publish *publish = &frame->publish;
+    if (frame->type == LINK_FRAME_INTEREST) {
+        CHECK(link == 0);
+        own_term = frame->interest.term;
+    } else if (frame->type == LINK_FRAME_SERVICES) {
+        CHECK(link == 0 && !contains(frame->services, "{\"name\":\"vault\""));
+    } else if (frame->type == LINK_FRAME_PUBLISH) {
+        CHECK(
+            link == 0 && !is_reserved(publish->topic) && !span_is(publish->payload, "\"denied\""));
+        CHECK(reply_topic_of(publish->headers).size == 0);
+        own_token = publish->token != 0 ? publish->token : own_token;
+    }
+}
+
+static void
+check_publications(uint32_t conn)
+{
+    for (uint32_t *i = &frames_seen[conn]; *i < rig.conns[conn].inbox_count; (*i)++) {
+        struct fabric_publication got;
+        if (rig_read_publication(&rig, rig.conns[conn].inbox[*i], &got)) {
+            struct span reply_to = reply_topic_of(got.published.headers);
+            CHECK(!is_reserved(got.published.topic) && !span_is(got.published.topic, "in.secret"));
+            CHECK(reply_to.size == 0 || span_starts_with(reply_to, SPAN(REPLIES_TOPIC_PREFIX)));
+            own_reply_topic = reply_to.size > 0 ? reply_to : own_reply_topic;
+        }
+    }
+}
+
+static void
+check_services(struct bridge *bridge)
+{
+    const struct item *item = NULL;
+    while ((item = items_next_of_node(
+                member_items(bridge->member), bridge->config.member.url, item)) != NULL) {
+        if (item->is.key.kind == ITEM_SERVICE) {
+            CHECK(!span_is(item->is.key.name, "vault") && contains(item->is.key.namespace, "shop"));
+            CHECK(contains(item->is.json, "\"mpreg-bridge:origin=eu\""));
+        }
+    }
+}
+
 static void
 check_frames(uint32_t link)
 {
@@ -184,6 +310,7 @@ check_frames(uint32_t link)
             CHECK(link == 0);
             check_announcement(&frame.announce);
         }
+        check_topic_frame(link, &frame);
     }
 }
 
@@ -195,8 +322,8 @@ check_call(const struct catalog *catalog, struct span url, const struct fabric_r
     const struct catalog_entry *entry = NULL;
     struct version_constraint constraint;
     uint32_t meant = 0;
-    /* The bridge's own request for specs. No function of `names` is called so. */
-    if (span_is(call->command, "rpc_describe_local")) {
+    /* The bridge's own requests for specs and services. No function of `names` is called so. */
+    if (span_is(call->command, "rpc_describe_local") || span_is(call->command, "dns_list")) {
         return;
     }
     CHECK(node != NULL);
@@ -226,6 +353,7 @@ check_everything(void)
     struct bridge *bridge = rig.bridges[0].bridge;
     check_offers(bridge);
     check_limits(bridge);
+    check_services(bridge);
     for (uint32_t i = 0; i < LINKS; i++) {
         check_frames(i);
         struct bridge_link_stats stats = bridge_link_stats(bridge, i);
@@ -233,6 +361,7 @@ check_everything(void)
         CHECK(stats.from_link.in_flight < EVENTS_MAX);
     }
     for (uint32_t i = 0; i < PEERS; i++) {
+        check_publications(peers[i]->conn);
         rig_peer_read(&rig, peers[i]);
         for (; calls_seen[i] < peers[i]->call_count; calls_seen[i]++) {
             check_call(member_catalog(bridge_member(bridge)), peers[i]->url,
@@ -408,7 +537,8 @@ join_far(void)
     far[link] = rig_far_connect(&rig, 0, federations[link], choose(3) == 0 ? "other" : "far");
     sequence[link] = 1;
     if (greets) {
-        rig_far_hello(&rig, far[link], federations[link], "far");
+        rig_far_greet(&rig, far[link], federations[link], "far",
+            (struct link_hello){ .features = has_topics ? RIG_TOPIC_FEATURES : 0 });
     }
 }
 
@@ -473,6 +603,122 @@ client_bytes(void)
     rig_say(&rig, client, chunk());
 }
 
+/* One of `texts`, or bytes of the input. */
+static struct span
+draw_text(const char *const *texts, size_t count)
+{
+    uint32_t at = choose(count + 1);
+    return at < count ? span_from_text(texts[at]) : rig_keep(&rig, chunk());
+}
+
+static void
+peer_subscribe(void)
+{
+    static const char *const ids[] = { "a", "b", "mpreg-bridge:ws://n1:1/carrier/eu",
+        "mpreg-bridge:ws://n2:1/carrier/ap" };
+    const struct text_list claims[] = { LIST(T("ws://n1:1"), T("mpreg-bridge:able")),
+        LIST(T("ws://n1:1"), T("mpreg-bridge:carries")), { .count = 0 } };
+    const struct rig_peer *peer = peers[choose(PEERS)];
+    const char *id = ids[choose(COUNT_OF(ids))];
+    const struct text_list patterns = pattern_sets[choose(COUNT_OF(pattern_sets))];
+    struct item_key key =
+        rig_peer_subscribe(&rig, peer, id, patterns, claims[choose(COUNT_OF(claims))]);
+    if (choose(4) == 0) {
+        rig_peer_unadvertise(&rig, peer, key);
+    }
+}
+
+static void
+peer_publish(void)
+{
+    const struct rig_peer *peer = peers[choose(PEERS)];
+    struct fabric_publication publication = { .published.topic = own_reply_topic };
+    struct pubsub_publish *message = &publication.published;
+    if (choose(4) != 0) {
+        message->topic = draw_text(topics, COUNT_OF(topics));
+        bool is_allowed = span_starts_with(message->topic, SPAN("t.")) ||
+                          span_starts_with(message->topic, SPAN("raw.")) ||
+                          is_reserved(message->topic);
+        message->payload =
+            is_allowed && !span_is(message->topic, "t.secret") ? SPAN("1") : SPAN("\"denied\"");
+    }
+    message->headers = span_from_text(header_sets[choose(COUNT_OF(header_sets))]);
+    rig_peer_publish(&rig, peer, publication);
+}
+
+static void
+peer_provide(void)
+{
+    const struct rig_peer *peer = peers[choose(PEERS)];
+    struct span record = span_from_text(records[choose(COUNT_OF(records))]);
+    struct item_key key = rig_peer_advertise(&rig, peer, ITEM_SERVICE, record);
+    if (choose(4) == 0) {
+        rig_peer_unadvertise(&rig, peer, key);
+    }
+}
+
+static void
+peer_bytes(void)
+{
+    uint32_t conn = peers[choose(PEERS)]->conn;
+    struct span bytes = chunk();
+    /* Only a publication, since the oracles take other messages of a node for true. */
+    const struct span parts[] = {
+        SPAN("{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"m\","
+             "\"topic\":\"t.a\",\"message_type\":\"pubsub\",\"delivery\":\"broadcast\","
+             "\"timestamp\":1,"),
+        bytes, SPAN("}}")
+    };
+    if (!contains(bytes, "denied") && !contains(bytes, "message_type") &&
+        !contains(bytes, "role")) {
+        rig_say(&rig, conn, rig_join(&rig, parts, COUNT_OF(parts)));
+    }
+}
+
+static void
+far_interest(void)
+{
+    uint32_t link = choose(LINKS);
+    struct link_interest interest = { .term = choose(3) };
+    interest.exports = choose(4) != 0;
+    interest.patterns = pattern_sets[choose(COUNT_OF(pattern_sets))];
+    rig_far_interest(&rig, far[link], interest);
+}
+
+static void
+far_publish(void)
+{
+    static const char *const payloads[] = { "1", "{\"a\":[]}" };
+    uint32_t link = choose(LINKS);
+    struct link_publish publish = { .term = own_term + (choose(8) == 0) };
+    publish.token = choose(2);
+    publish.answers = choose(4) == 0 ? own_token : 0;
+    publish.topic = draw_text(topics, COUNT_OF(topics));
+    publish.headers = draw_text(header_sets, COUNT_OF(header_sets));
+    publish.payload = draw_text(payloads, COUNT_OF(payloads));
+    publish.publisher = draw_text(names, COUNT_OF(names));
+    if (publish.topic.size <= NAME_SIZE_MAX && publish.publisher.size <= NAME_SIZE_MAX) {
+        rig_far_publish(&rig, far[link], publish);
+    }
+}
+
+static void
+far_services(void)
+{
+    uint32_t link = choose(LINKS);
+    struct span parts[] = { SPAN("["), SPAN_NONE, SPAN(","), SPAN_NONE, SPAN("]") };
+    parts[1] = draw_text(records, COUNT_OF(records));
+    parts[3] = draw_text(records, COUNT_OF(records));
+    rig_far_services(&rig, far[link], rig_join(&rig, parts, COUNT_OF(parts)));
+}
+
+/* Enough for an election or for the tables of services, and too short for a link to fall silent. */
+static void
+let_a_moment_pass(void)
+{
+    rig_pass(&rig, 250 * MS_NS);
+}
+
 static void
 let_time_pass(void)
 {
@@ -511,18 +757,50 @@ static const struct {
     { 'x', client_bytes },
     { 't', let_time_pass },
     { 's', stop },
+    { 'S', peer_subscribe },
+    { 'P', peer_publish },
+    { 'D', peer_provide },
+    { 'B', peer_bytes },
+    { 'i', far_interest },
+    { 'u', far_publish },
+    { 'v', far_services },
+    { 'T', let_a_moment_pass },
 };
 
+static struct policy *
+make_policy(void)
+{
+    const struct policy_source topic_section = { .name = T("test"),
+        .subject = POLICY_TOPICS,
+        .rules = { topic_exports, topic_imports },
+        .rule_count = { COUNT_OF(topic_exports), COUNT_OF(topic_imports) } };
+    const struct policy_source service_section = { .name = T("test"),
+        .subject = POLICY_SERVICES,
+        .rules = { service_rules, service_rules },
+        .rule_count = { COUNT_OF(service_rules), COUNT_OF(service_rules) } };
+    struct policy_source source = { .name = T("test"),
+        .rules = { exports, imports },
+        .rule_count = { COUNT_OF(exports), COUNT_OF(imports) } };
+    source.sections[POLICY_TOPICS] = has_topics ? &topic_section : NULL;
+    source.sections[POLICY_SERVICES] = has_topics ? &service_section : NULL;
+    return rig.policies[rig.policy_count++] = rib_rig_policy_with(&rig.wire.mem, &source);
+}
+
+/* The first byte chooses the memory, and whether there are topics and services. */
 static void
 open_world(void)
 {
     static const size_t memory_max[] = { (size_t)64 * 1024 * 1024, (size_t)640 * 1024,
         (size_t)400 * 1024, (size_t)320 * 1024 };
     rig_open(&rig);
-    rig.memory_max = memory_max[choose(COUNT_OF(memory_max))];
+    uint8_t choice = cursor_u8(&input);
+    rig.memory_max = memory_max[choice % COUNT_OF(memory_max)];
+    has_topics = choice >= 128;
+    rig.fragment_size = has_topics ? LINK_FRAGMENT_SIZE : 0;
+    own_term = own_token = 0;
+    own_reply_topic = SPAN("reply.2");
     const struct rig_link links[LINKS] = {
-        { federations[0], NULL,
-            rig_policy(&rig, exports, COUNT_OF(exports), imports, COUNT_OF(imports)) },
+        { federations[0], NULL, make_policy() },
         { federations[1], NULL, NULL },
     };
     rig.probes = probes;
@@ -535,7 +813,7 @@ open_world(void)
     peers[1] = rig_peer_join(&rig, 0, "ws://n2:1");
     client = rig_client_connect(&rig, 0);
     for (uint32_t i = 0; i < LINKS; i++) {
-        far[i] = rig_far_join(&rig, 0, federations[i], "far");
+        far[i] = (has_topics ? rig_far_join_topics : rig_far_join)(&rig, 0, federations[i], "far");
         sequence[i] = 2;
     }
 }
