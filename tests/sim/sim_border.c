@@ -9,7 +9,7 @@
  */
 #include <string.h>
 
-#include "tests/sim/sim_partner.h"
+#include "tests/sim/sim_border_topics.h"
 #include "tests/sim/sim_pipe.h"
 
 #define EPISODES  4u
@@ -456,6 +456,9 @@ sim_border_run(struct sim_scenario *scenario)
         floods[last](&border);
     }
     sim_scenario_settle(scenario);
+    if (!has_flood && !border.world->failed) {
+        sim_border_topics_run(&border.partner, border.hub_node);
+    }
     const struct link_session_stats *session = bridge_link_stats(border.hub->bridge, 0).session;
     if (session->sessions != 1 || session->flaps != 0) {
         sim_scenario_fail(scenario, NULL, "the neighbour's link broke: %s", session->last_reason);

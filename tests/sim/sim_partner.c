@@ -22,8 +22,8 @@ sim_partner_destroy(struct sim_partner *partner)
     arena_destroy(&partner->arena);
 }
 
-static void
-send_frame(struct sim_partner *partner)
+void
+sim_partner_send(struct sim_partner *partner)
 {
     CHECK(!partner->out.overflowed);
     partner->sent += link_frame_is_numbered((enum link_frame_type)partner->out.data[4]);
@@ -72,9 +72,9 @@ sim_partner_connect(struct sim_partner *partner, const struct link_hello *hello)
     partner->received = 0;
     partner->route_count = 0;
     link_encode_hello(&partner->out, hello);
-    send_frame(partner);
+    sim_partner_send(partner);
     link_encode_end_of_sync(&partner->out, &(struct link_end_of_sync){ .sequence = 1 });
-    send_frame(partner);
+    sim_partner_send(partner);
 }
 
 struct link_frame
@@ -102,12 +102,12 @@ sim_partner_receive(struct sim_partner *partner, const struct link_frame *frame)
     }
     if (frame->type == LINK_FRAME_PING) {
         link_encode_pong(&partner->out, &(struct link_pong){ .number = frame->ping.number });
-        send_frame(partner);
+        sim_partner_send(partner);
     }
     if (partner->acknowledges &&
         (frame->type == LINK_FRAME_PING || (numbered && partner->received % 8 == 0))) {
         link_encode_ack(&partner->out, partner->received);
-        send_frame(partner);
+        sim_partner_send(partner);
     }
 }
 
@@ -139,7 +139,7 @@ sim_partner_call(struct sim_partner *partner, struct sim_request request, struct
     link_encode_call_head(&partner->out, &call);
     buf_add(&partner->out, call.args);
     buf_add(&partner->out, call.kwargs);
-    send_frame(partner);
+    sim_partner_send(partner);
     return made;
 }
 
@@ -147,7 +147,7 @@ void
 sim_partner_cancel(struct sim_partner *partner, uint64_t call_id)
 {
     link_encode_cancel(&partner->out, call_id);
-    send_frame(partner);
+    sim_partner_send(partner);
 }
 
 void
@@ -155,7 +155,7 @@ sim_partner_reply(struct sim_partner *partner, const struct link_reply *reply)
 {
     link_encode_reply_head(&partner->out, reply);
     buf_add(&partner->out, reply->body);
-    send_frame(partner);
+    sim_partner_send(partner);
 }
 
 void
@@ -172,12 +172,12 @@ sim_partner_announce(struct sim_partner *partner, uint64_t route_id, const char 
     const struct link_route route = { .route_id = route_id, .advertisement = advertisement };
     link_encode_announce(
         &partner->out, &(struct link_announce){ partner->sent + 1, &route, 1 }, NULL);
-    send_frame(partner);
+    sim_partner_send(partner);
 }
 
 void
 sim_partner_withdraw(struct sim_partner *partner, uint64_t route_id)
 {
     link_encode_withdraw(&partner->out, &(struct link_withdraw){ partner->sent + 1, &route_id, 1 });
-    send_frame(partner);
+    sim_partner_send(partner);
 }

@@ -37,6 +37,9 @@ struct link_hello sim_partner_hello(struct sim_partner *partner);
 /* End the connection, if there is one, and greet on a new one. */
 void sim_partner_connect(struct sim_partner *partner, const struct link_hello *hello);
 
+/* Send the frame in partner->out. */
+void sim_partner_send(struct sim_partner *partner);
+
 /* Decode a frame of any link. It lives until the next one is decoded. */
 struct link_frame sim_partner_decode(struct sim_partner *partner, struct span bytes);
 /* Do what the session needs for a frame from the bridge. */

@@ -431,7 +431,8 @@ sim_pubsub_check_services(struct sim_pubsub *pubsub, uint64_t cut_off)
     }
     sim_pubsub_wait(pubsub, 10 * MS_NS);
     for (uint32_t i = 0; i < world->host_count; i++) {
-        for (uint32_t k = 0; k < world->host_count && !world->hosts[i].is_bridge; k++) {
+        for (uint32_t k = 0;
+             k < world->host_count && !world->hosts[i].is_bridge && world->hosts[i].alive; k++) {
             if (world->hosts[k].federation != world->hosts[i].federation) {
                 check_listing(pubsub, &world->hosts[i], &world->hosts[k], cut_off);
             }

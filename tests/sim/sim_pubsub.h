@@ -34,14 +34,14 @@ enum sim_excuse {
     SIM_EXCUSE_EXPORTER_LAGS,
     /* Order: the carrier changed while the publication was held up between the former carrier and the subscriber's node. */
     SIM_EXCUSE_FEED_LAGS,
-    /* Order: a node and a bridge changed their connection while the former one still had publications. */
+    /* Order: a node and a bridge changed their connection while the publication was held up on the former one. */
     SIM_EXCUSE_NEW_CONNECTION,
 };
 
 /* A publication as a bridge has sent it to one node. */
 struct sim_feeding {
     uint32_t bridge;
-    uint64_t term;       /* differs for each process, link and term; 0: it was not sent */
+    uint64_t term;       /* differs for each process, term and session; 0: it was not sent */
     uint64_t connection; /* when that was opened */
 };
 
@@ -50,12 +50,12 @@ struct sim_publication {
     uint32_t from; /* host */
     char topic[SIM_TEXT_MAX];
     uint64_t at;
-    bool asks;                             /* it has reply_to */
-    const struct sim_publication *answers; /* or NULL */
-    bool crossed;                          /* some link, in one piece */
-    uint64_t received;                     /* a bit for the subscriber of each host */
-    uint64_t replied;                      /* likewise: its reply has reached the publisher */
-    uint64_t connections;                  /* a sum over those on which it went to bridges */
+    bool asks;                              /* it has reply_to */
+    const struct sim_publication *answers;  /* or NULL */
+    bool crossed;                           /* some link, in one piece */
+    uint64_t received;                      /* a bit for the subscriber of each host */
+    uint64_t replied;                       /* likewise: its reply has reached the publisher */
+    uint64_t connections[SIM_PUBSUB_HOSTS]; /* on which its node sent it to each host; 0: none */
     struct sim_feeding feedings[SIM_PUBSUB_HOSTS][2]; /* the first and the last */
 };
 

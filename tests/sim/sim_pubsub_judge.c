@@ -132,8 +132,14 @@ find_excuse(const struct sim_pubsub *pubsub, const struct sim_publication *early
     const struct sim_federation *origin =
         &pubsub->world->federations[federation_of(pubsub, late->from)];
     bool exporter_lags = false;
+    bool has_moved = false;
     for (uint32_t i = 0; i < origin->bridge_count; i++) {
-        exporter_lags |= were_apart(pubsub, late->from, origin->bridges[i], late->at);
+        uint32_t exporter = origin->bridges[i];
+        bool lags = were_apart(pubsub, late->from, exporter, late->at);
+        exporter_lags |= lags;
+        has_moved |= lags && late->connections[exporter] != 0 &&
+                     early->connections[exporter] != 0 &&
+                     late->connections[exporter] != early->connections[exporter];
     }
     for (uint32_t i = 0; i < 4; i++) {
         const struct sim_feeding *a = &early->feedings[node][i / 2];
@@ -144,11 +150,11 @@ find_excuse(const struct sim_pubsub *pubsub, const struct sim_publication *early
         if (a->term != b->term && exporter_lags && origin->bridge_count > 1) {
             return SIM_EXCUSE_EXPORTER_LAGS;
         }
-        if (early != late && a->term != b->term && were_apart(pubsub, b->bridge, node, late->at)) {
+        bool feed_lags = early != late && were_apart(pubsub, b->bridge, node, late->at);
+        if (a->term != b->term && feed_lags) {
             return SIM_EXCUSE_FEED_LAGS;
         }
-        if (early != late && a->bridge == b->bridge &&
-            (a->connection != b->connection || early->connections != late->connections)) {
+        if (has_moved || (a->connection != b->connection && feed_lags)) {
             return SIM_EXCUSE_NEW_CONNECTION;
         }
     }
@@ -284,8 +290,9 @@ term_of(const struct sim_host *bridge, uint32_t far)
 {
     uint64_t term = 1 + bridge->index + (bridge->life << 8);
     for (uint32_t link = 0; link < bridge->bridge_config.link_count; link++) {
-        term += bridge->link_far[link] == far ? bridge_link_topics(bridge->bridge, link)->term << 16
-                                              : 0;
+        uint64_t changes = bridge_link_topics(bridge->bridge, link)->term +
+                           bridge_link_stats(bridge->bridge, link).session->sessions;
+        term += bridge->link_far[link] == far ? changes << 16 : 0;
     }
     return term;
 }
@@ -309,8 +316,9 @@ sim_pubsub_sent(
     }
     uint32_t origin = federation_of(pubsub, publication->from);
     if (!sender->is_bridge) {
-        bool is_original = receiver->is_bridge && sender->index == publication->from;
-        publication->connections += is_original ? stream->opened_at : 0;
+        if (sender->index == publication->from) {
+            publication->connections[receiver->index] = stream->opened_at;
+        }
     } else if (origin == sender->federation) {
         fail(pubsub, publication, sender->index, "brings a publication back to its cluster");
     } else {

@@ -163,7 +163,9 @@ on_message(void *owner, uint32_t client, struct span bytes)
 {
     struct sim_scenario *scenario = owner;
     if (client > SIM_OTHER_CLIENT) {
-        sim_pubsub_message(scenario->pubsub, client, bytes);
+        if (scenario->pubsub != NULL) {
+            sim_pubsub_message(scenario->pubsub, client, bytes);
+        }
         return;
     }
     if (client == SIM_OTHER_CLIENT) {
@@ -183,7 +185,9 @@ on_closed(void *owner, uint32_t client)
 {
     struct sim_scenario *scenario = owner;
     if (client > SIM_OTHER_CLIENT) {
-        sim_pubsub_closed(scenario->pubsub, client);
+        if (scenario->pubsub != NULL) {
+            sim_pubsub_closed(scenario->pubsub, client);
+        }
         return;
     }
     if (client == SIM_OTHER_CLIENT) {

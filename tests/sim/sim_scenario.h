@@ -18,7 +18,7 @@
 
 /* A node limits the open requests of one connection, so calls are spread over several. */
 #define SIM_CLIENTS_A_NODE 8u
-/* Index of a client that is not one of a node. Those above it belong to sim_pubsub.h. */
+/* Index of a client that is not one of a node. Those above it belong to sim_pubsub.h, or are not listened to. */
 #define SIM_OTHER_CLIENT (SIM_HOSTS_MAX * SIM_CLIENTS_A_NODE)
 
 /* One call. Its arguments are [ID,"PAYLOAD"], its result is {"call":ID,"data":"PAYLOAD"}. */

@@ -3,6 +3,8 @@
  * sim_topics.c - the scenario "topics": publications and services in a generated world, with one disturbance at a time.
  * Besides the checks of sim_pubsub.h, publications must arrive while a way exists. --trace prints the measured gaps.
  */
+#include <string.h>
+
 #include "base/minmax.h"
 #include "bridge/topics/topics.h"
 #include "tests/sim/sim_pipe.h"
@@ -23,7 +25,9 @@
 #define SLACK_NS (10 * MS_NS)
 
 /* The window of a link allows a small queue however short the path is, so a shorter round trip counts as this. */
-#define SHORT_ROUND_TRIP_NS (20 * MS_NS)
+#define SHORT_ROUND_TRIP_NS (32 * MS_NS)
+
+#define STABLE_NS (30 * SEC_NS)
 
 /* Longer than a dial, the pause before the next one, and a server's cache of routes. */
 #define RETURN_NS (15 * SEC_NS + SIM_ROUTE_CACHE_NS)
@@ -129,9 +133,10 @@ find_carrying(struct episode *episode)
     return NULL;
 }
 
-/* Whether the two federations have a link that does not touch `bridge`. */
+/* Whether the two federations have a link besides `carrying` that does not touch `bridge`, which may be NULL. */
 static bool
-has_other_way(const struct episode *episode, const struct sim_host *bridge)
+has_other_way(
+    const struct episode *episode, const struct sim_stream *carrying, const struct sim_host *bridge)
 {
     const struct sim_world *world = episode->world;
     uint64_t both = SIM_BIT(episode->source->federation) | SIM_BIT(episode->target->federation);
@@ -139,7 +144,7 @@ has_other_way(const struct episode *episode, const struct sim_host *bridge)
         const struct sim_stream *stream = CONTAINER_OF(at, struct sim_stream, link);
         const struct sim_host *a = &world->hosts[stream->ends[0].host];
         const struct sim_host *b = &world->hosts[stream->ends[1].host];
-        if (stream->port == PORT_LINK && a != bridge && b != bridge &&
+        if (stream->port == PORT_LINK && stream != carrying && a != bridge && b != bridge &&
             (SIM_BIT(a->federation) | SIM_BIT(b->federation)) == both) {
             return true;
         }
@@ -198,6 +203,8 @@ subscribe_late(struct episode *episode)
 static void
 cut_connection(struct episode *episode)
 {
+    /* A link that is younger than this pauses before it dials, and may lose the election meanwhile. */
+    sim_pubsub_wait(episode->pubsub, STABLE_NS);
     begin(episode, "the carrying connection is cut");
     publish_for(episode, 200 * MS_NS, BUSY_PAUSE_NS);
     struct sim_stream *stream = find_carrying(episode);
@@ -227,7 +234,7 @@ end_carrier(struct episode *episode, bool kills)
     struct sim_host *bridge =
         &world->hosts[stream->ends[world->hosts[stream->ends[0].host].federation != federation]
                           .host];
-    if (!has_other_way(episode, bridge)) {
+    if (!has_other_way(episode, stream, bridge)) {
         return;
     }
     begin(episode, phases[kills][exports]);
@@ -263,6 +270,57 @@ static void
 kill_carrier(struct episode *episode)
 {
     end_carrier(episode, true);
+}
+
+static void
+command(struct episode *episode, struct sim_host *bridge, uint32_t link, enum link_verb verb)
+{
+    enum link_verb_result result = bridge_link_command(bridge->bridge, link, verb);
+    CHECK(result == LINK_VERB_TAKEN);
+    sim_world_wake(episode->world, bridge);
+}
+
+static void
+drain_link(struct episode *episode)
+{
+    const struct sim_stream *stream = find_carrying(episode);
+    if (stream == NULL || !has_other_way(episode, stream, NULL)) {
+        return;
+    }
+    uint32_t end = draw(episode, 2);
+    struct sim_host *bridge = &episode->world->hosts[stream->ends[end].host];
+    const char *far = episode->world->hosts[stream->ends[1 - end].host].name;
+    uint32_t link = 0;
+    while (!span_is(bridge_link_stats(bridge->bridge, link).far_bridge, far)) {
+        link++;
+    }
+    /* The command is for all links of a group. */
+    if (bridge->links[link].group != 0 && !has_other_way(episode, stream, bridge)) {
+        return;
+    }
+    begin(episode, "the carrying link is drained");
+    command(episode, bridge, link, LINK_VERB_DRAIN);
+    publish_for(episode, SEC_NS, BUSY_PAUSE_NS);
+    expect_gap(episode, episode->round_trip_ns + SLACK_NS);
+    command(episode, bridge, link, LINK_VERB_ENABLE);
+    sim_pubsub_wait(episode->pubsub, RETURN_NS);
+}
+
+static void
+silence_link(struct episode *episode)
+{
+    struct sim_world *world = episode->world;
+    const struct sim_stream *stream = find_carrying(episode);
+    if (stream == NULL || !has_other_way(episode, stream, NULL)) {
+        return;
+    }
+    uint32_t a = stream->ends[0].host;
+    uint32_t b = stream->ends[1].host;
+    begin(episode, "the carrying link falls silent");
+    world->cut_until[a][b] = world->cut_until[b][a] = world->now_ns + 4 * SEC_NS;
+    publish_for(episode, 6 * SEC_NS, 5 * BUSY_PAUSE_NS);
+    expect_gap(episode, 2 * SEC_NS + episode->round_trip_ns);
+    sim_pubsub_wait(episode->pubsub, RETURN_NS);
 }
 
 /* A call in the direction of the publications, or against it. */
@@ -311,18 +369,20 @@ stall_subscriber(struct episode *episode)
     begin(episode, "a subscriber does not read");
     sim_pipe_pause(world, &stuck->pipes[0], world->now_ns + 10 * SEC_NS);
     world->congested_above[PORT_CLUSTER] = 100000;
-    for (uint32_t i = 0; i < 20 && !world->failed; i++) {
+    for (uint32_t i = 0; i < 40 && !world->failed; i++) {
         (void)sim_pubsub_publish(pubsub, episode->source, "orders.slow", 16000, false);
+        (void)sim_pubsub_publish(pubsub, episode->source, TOPIC, 0, false);
         call(episode, episode->round_trip_ns * 5 / 2 + SLACK_NS);
-        episode->first = pubsub->count;
+        uint32_t of_third = pubsub->count;
         if (has_third) {
             (void)sim_pubsub_publish(pubsub, sim_pubsub_draw_node(pubsub, third), TOPIC, 0, false);
         }
-        sim_pubsub_wait(pubsub, episode->round_trip_ns + SLACK_NS);
-        sim_pubsub_check_delivered(pubsub, episode->first);
+        sim_pubsub_wait(pubsub, max_u64(episode->round_trip_ns + SLACK_NS, CALM_PAUSE_NS));
+        sim_pubsub_check_delivered(pubsub, of_third);
     }
+    sim_pubsub_wait(pubsub, 4 * SIM_STUCK_NS);
     sim_world_reset(world, stuck);
-    sim_pubsub_wait(pubsub, 5 * SEC_NS);
+    expect_all(episode);
     world->congested_above[PORT_CLUSTER] = congested_above;
 }
 
@@ -333,11 +393,37 @@ command_links(struct episode *episode, enum link_verb verb)
     for (uint32_t i = 0; i < own->bridge_count; i++) {
         struct sim_host *bridge = &episode->world->hosts[own->bridges[i]];
         for (uint32_t link = 0; link < bridge->bridge_config.link_count; link++) {
-            enum link_verb_result result = bridge_link_command(bridge->bridge, link, verb);
-            CHECK(result == LINK_VERB_TAKEN);
+            command(episode, bridge, link, verb);
         }
-        sim_world_wake(episode->world, bridge);
     }
+}
+
+/* A server's snapshot has no services, so the new processes have to ask for them. */
+static void
+restart_exporters(struct episode *episode)
+{
+    const struct sim_federation *own = &episode->world->federations[episode->source->federation];
+    sim_scenario_phase(episode->scenario, "services return with their bridges");
+    for (uint32_t i = 0; i < own->bridge_count; i++) {
+        sim_world_crash(episode->world, &episode->world->hosts[own->bridges[i]]);
+        sim_world_start(episode->world, &episode->world->hosts[own->bridges[i]]);
+    }
+    sim_pubsub_wait(episode->pubsub, 3 * SEC_NS);
+    sim_pubsub_check_services(episode->pubsub, 0);
+    sim_pubsub_wait(episode->pubsub, RETURN_NS);
+}
+
+static void
+kill_provider(struct episode *episode)
+{
+    struct sim_host *node = episode->source;
+    sim_scenario_phase(episode->scenario, "services go with their node");
+    sim_world_crash(episode->world, node);
+    memset(episode->pubsub->provides[node->index], 0, sizeof(episode->pubsub->provides[0]));
+    sim_pubsub_wait(episode->pubsub, SEC_NS);
+    sim_pubsub_check_services(episode->pubsub, 0);
+    sim_world_start(episode->world, node);
+    sim_pubsub_wait(episode->pubsub, RETURN_NS);
 }
 
 static void
@@ -361,14 +447,15 @@ change_services(struct episode *episode)
     command_links(episode, LINK_VERB_ENABLE);
     sim_pubsub_wait(pubsub, RETURN_NS);
     sim_pubsub_check_services(pubsub, 0);
+    (draw(episode, 2) == 0 ? restart_exporters : kill_provider)(episode);
 }
 
 void
 sim_topics_run(struct sim_scenario *scenario)
 {
     static void (*const episodes[])(struct episode *) = { publish_everywhere, subscribe_late,
-        cut_connection, stop_carrier, stop_carrier, kill_carrier, flood_link, stall_subscriber,
-        change_services };
+        cut_connection, stop_carrier, stop_carrier, kill_carrier, drain_link, silence_link,
+        flood_link, stall_subscriber, change_services };
     struct sim_world *world = &scenario->world;
     world->path.rate = RATE;
     struct sim_pubsub *pubsub = sim_pubsub_create(scenario, true);

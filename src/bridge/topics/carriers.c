@@ -114,6 +114,12 @@ carriers_assign(struct bridge *bridge, uint32_t link, bool imports)
     if (topics->carrier != NULL && topics->carrier != carrier && topics->carrier->link == link) {
         topics->carrier->link = TOPICS_NO_LINK;
     }
+    if (topics->carrier != NULL) {
+        topics->carrier->link_count--;
+    }
+    if (carrier != NULL) {
+        carrier->link_count++;
+    }
     topics->carrier = carrier;
     return carrier != NULL || !imports;
 }
@@ -171,7 +177,7 @@ advertise(struct bridge *bridge, struct carrier *carrier)
     if (carrier->link != TOPICS_NO_LINK) {
         tags[count++] = SPAN(TAG_CARRIES);
     }
-    if (!carrier->has_links) {
+    if (carrier->link_count == 0) {
         interest_withdraw(bridge, id, &carrier->told_digest);
         return true;
     }
@@ -318,11 +324,10 @@ carriers_elect(struct bridge *bridge, bool has_joined)
         }
         /* With several ways, all must notice a common outage at the same time. */
         if (link_session_is_greeted(&bridge->ports[i].session) &&
-            (carrier->has_links || bridge->links[i].group != 0 || !list_empty(&carrier->claims))) {
+            (carrier->link_count > 1 || !list_empty(&carrier->claims))) {
             link_session_watch(&bridge->ports[i].session, bridge->now.mono);
             bridge_note_sent(bridge, i);
         }
-        carrier->has_links = true;
         if (carrier->candidate == TOPICS_NO_LINK && can_carry(bridge, i)) {
             carrier->candidate = i;
         }
@@ -335,10 +340,8 @@ carriers_elect(struct bridge *bridge, bool has_joined)
             /* Siblings that do not hear of us would carry too. */
             change_link(bridge, carrier, TOPICS_NO_LINK);
         }
-        bool is_unused = !carrier->has_links && list_empty(&carrier->claims);
-        carrier->has_links = false;
         carrier->candidate = TOPICS_NO_LINK;
-        if (is_unused) {
+        if (carrier->link_count == 0 && list_empty(&carrier->claims)) {
             free_carrier(bridge, carrier);
         }
     }

@@ -80,7 +80,7 @@ struct carrier {
     uint32_t link;          /* that carries; TOPICS_NO_LINK: this bridge does not */
     struct span sibling;    /* that carries, or empty; borrowed from its claim */
     /* Private to carriers.c. */
-    bool has_links;
+    uint32_t link_count;        /* of ours that import topics from the federation */
     uint32_t candidate;         /* a link that could carry */
     struct instant able_since;  /* INSTANT_NEVER: this bridge could not carry */
     struct instant handover_at; /* while `link` is interrupted; INSTANT_NEVER: no timer */
