@@ -323,6 +323,32 @@ silence_link(struct episode *episode)
     sim_pubsub_wait(episode->pubsub, RETURN_NS);
 }
 
+/* Its siblings still have the connections that they dialed. */
+static void
+refuse_carrier(struct episode *episode)
+{
+    struct sim_world *world = episode->world;
+    const struct sim_stream *carrying = find_carrying(episode);
+    if (carrying == NULL) {
+        return;
+    }
+    bool accepts = world->hosts[carrying->ends[0].host].federation != episode->target->federation;
+    uint32_t carrier = carrying->ends[accepts].host;
+    begin(episode, "the carrier cannot dial its siblings");
+    LIST_EACH (at, &world->streams) {
+        struct sim_stream *stream = CONTAINER_OF(at, struct sim_stream, link);
+        uint32_t dialed = stream->ends[1].host;
+        if (stream->port == PORT_CLUSTER && stream->ends[0].kind == SIM_END_HOST &&
+            stream->ends[0].host == carrier && world->hosts[dialed].is_bridge) {
+            world->refused_until[carrier][dialed] = world->now_ns + 20 * SEC_NS;
+            sim_world_reset(world, stream);
+        }
+    }
+    publish_for(episode, 20 * SEC_NS, 5 * CALM_PAUSE_NS);
+    expect_all(episode);
+    sim_pubsub_wait(episode->pubsub, RETURN_NS);
+}
+
 /* A call in the direction of the publications, or against it. */
 static void
 call(struct episode *episode, uint64_t within_ns)
@@ -455,7 +481,7 @@ sim_topics_run(struct sim_scenario *scenario)
 {
     static void (*const episodes[])(struct episode *) = { publish_everywhere, subscribe_late,
         cut_connection, stop_carrier, stop_carrier, kill_carrier, drain_link, silence_link,
-        flood_link, stall_subscriber, change_services };
+        refuse_carrier, flood_link, stall_subscriber, change_services };
     struct sim_world *world = &scenario->world;
     world->path.rate = RATE;
     struct sim_pubsub *pubsub = sim_pubsub_create(scenario, true);

@@ -32,6 +32,7 @@ static inline void
 set_up(void)
 {
     rig_open(&rig);
+    memset(echoed, 0, sizeof(echoed));
 }
 
 static inline void
@@ -79,6 +80,10 @@ echo(uint32_t conn)
         }
     }
     echoed[conn] = rig.conns[conn].inbox_count;
+    if (rig.conns[conn].tell_drained) {
+        rig.conns[conn].tell_drained = false;
+        rig_push_event(&rig, conn, 0, (struct event){ .kind = EVENT_DRAINED });
+    }
     rig_far_send(&rig, conn,
         mark.is_echo ? &(struct link_frame){ .type = LINK_FRAME_MARK, .mark = mark }
                      : &(struct link_frame){ .type = LINK_FRAME_PING });
@@ -105,7 +110,6 @@ open_world(const char *sections)
 {
     struct policy *policy = load_policy(sections);
     const struct rig_link links[] = { { "eu", NULL, policy }, { "ap", NULL, policy } };
-    memset(echoed, 0, sizeof(echoed));
     rig.fragment_size = LINK_FRAGMENT_SIZE;
     rig_add_bridge(&rig, "us", links, COUNT_OF(links));
     rig_start(&rig);

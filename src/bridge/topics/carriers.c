@@ -16,6 +16,9 @@
 /* After an outage of all ways, the carrier's link is probably about to resume, with what has waited for it. */
 #define COMMON_OUTAGE_GRACE_NS (5 * SEC_NS)
 
+/* Siblings send or answer a STATUS every 5 s. Any message counts, since a STATUS comes only from a sibling that can dial us. */
+#define SILENCE_NS (15 * SEC_NS)
+
 /* Elections are held each second. A bridge that has missed them for so long was stopped, and may have been replaced. */
 #define STALL_NS (3 * SEC_NS)
 
@@ -207,7 +210,7 @@ survey_siblings(struct bridge *bridge, const struct carrier *carrier, struct ins
         struct claim *claim = CONTAINER_OF(at, struct claim, in_carrier);
         struct span url = claim->item->is.key.node_id;
         bool is_present = member_connected(bridge->member, url) &&
-                          member_is_answering(bridge->member, url, bridge->now);
+                          member_silence_ns(bridge->member, url, bridge->now) < SILENCE_NS;
         if (is_present && claim->instance != hash_bytes(&bridge->hash_key,
                                                  member_instance_of(bridge->member, url))) {
             continue;

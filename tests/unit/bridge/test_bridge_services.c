@@ -175,6 +175,19 @@ START_TEST(records_go_with_the_session_but_not_with_a_connection)
 }
 END_TEST
 
+START_TEST(records_go_when_their_rule_ceases_to_be_valid)
+{
+    /* RIG_EPOCH_NS is 08:19:15 on that day. */
+    open_world("services:\n  import:\n    rules:\n"
+               "    - {id: all, match: {service: '**'}, valid: {until: 2026-11-22T08:19:30Z}, "
+               "action: accept}\n");
+    hear(TO_EU, SPAN("[" PLAIN("db", "a") "]"));
+    ck_assert_uint_eq(advertised("db"), 1);
+    pass(15 * SEC_NS);
+    ck_assert_uint_eq(advertised("db"), 0);
+}
+END_TEST
+
 START_TEST(records_beyond_the_most_have_no_room)
 {
     open_world(RULES(""));
@@ -251,6 +264,19 @@ START_TEST(server_is_asked_for_all_pages_of_its_own_records)
 }
 END_TEST
 
+START_TEST(server_is_asked_again_after_an_answer_that_is_no_page)
+{
+    open_world(RULES(""));
+    add_server("ws://us-server:1");
+    pass(300 * MS_NS);
+    uint32_t conn = rig.dial_count > 0 ? accept_dial() : server.conn;
+    answer_listing(conn, "5");
+    pass(SEC_NS);
+    answer_listing(conn, "{\"items\":[" RECORD("db", OF("ws://us-server:1")) "]}");
+    ck_assert(is_exported("\"db\""));
+}
+END_TEST
+
 START_TEST(server_that_does_not_answer_is_given_up)
 {
     open_world(RULES(""));
@@ -266,10 +292,12 @@ START_TEST(want_of_memory_passes_nothing_denied_and_ends_with_it)
     const struct span records =
         SPAN("[" PLAIN("db", "a") "," PLAIN("db", "b") "," PLAIN("vault", "a") "]");
     bool was_denied = true;
-    for (size_t room = 0; was_denied; room += room < 4096 ? 32 : 256) {
+    for (size_t room = 0; was_denied; room += room < 1024 ? 32 : 512) {
         open_world(RULES(""));
         provide(PLAIN("vault", "a"));
-        rig_peer_advertise(&rig, node, ITEM_SERVICE, SPAN(PLAIN("early", "a")));
+        /* Its list does not fit into the memory that an arena begins with. */
+        rig_peer_advertise(&rig, node, ITEM_SERVICE,
+            repeat("{\"name\":\"early.shop\",\"tags\":[", "\"t", "\"", 200, "]}"));
         hear(TO_AP, SPAN("[" PLAIN("kept", "a") "]"));
         rig_peer_advertise(&rig, node, ITEM_SERVICE, SPAN(PLAIN("own", "a")));
         size_t cap = us()->mem.cap;
@@ -308,5 +336,7 @@ main(void)
     tcase_add_test(tcase, server_is_asked_for_all_pages_of_its_own_records);
     tcase_add_test(tcase, server_that_does_not_answer_is_given_up);
     tcase_add_test(tcase, want_of_memory_passes_nothing_denied_and_ends_with_it);
+    tcase_add_test(tcase, records_go_when_their_rule_ceases_to_be_valid);
+    tcase_add_test(tcase, server_is_asked_again_after_an_answer_that_is_no_page);
     return run_suite("bridge_services", tcase);
 }

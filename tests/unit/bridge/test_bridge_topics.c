@@ -285,6 +285,39 @@ START_TEST(server_gets_each_link_on_a_connection_of_its_own)
 }
 END_TEST
 
+START_TEST(blocked_server_is_not_overtaken_by_a_new_connection)
+{
+    open_topics();
+    add_server("ws://us-server:1");
+    rig_peer_subscribe(&rig, &server, "t", (struct text_list)LIST(T("b.#")), NO_TEXTS);
+    send_in((struct link_publish){ .topic = SPAN("b.x") });
+    rig_disconnect(&rig, accept_dial(), SPAN("keepalive ping timeout"));
+    send_in((struct link_publish){ .topic = SPAN("b.x") });
+    ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_NODE_DOWN), 1);
+    pass(20 * SEC_NS);
+    for (uint32_t i = 0; i < rig.dial_count; i++) {
+        ck_assert(!span_equal(rig.dials[i].address, server.url));
+    }
+}
+END_TEST
+
+START_TEST(each_node_with_subscribers_gets_one_copy)
+{
+    static const char *const urls[] = { "ws://n1:1", "ws://n2:1", "ws://n3:1", "ws://n4:1",
+        "ws://n5:1" };
+    open_topics();
+    for (size_t i = 0; i < COUNT_OF(urls); i++) {
+        rig_peer_subscribe(&rig, rig_peer_join(&rig, US, urls[i]), urls[i],
+            (struct text_list)LIST(T("a.*"), T("#")), NO_TEXTS);
+    }
+    rig_peer_subscribe(&rig, node, "second", (struct text_list)LIST(T("#")), NO_TEXTS);
+    send_in((struct link_publish){ .payload = SPAN("1") });
+    for (uint32_t i = 0; i < rig.peer_count; i++) {
+        ck_assert_uint_eq(count_got(rig.peers[i].conn), 1);
+    }
+}
+END_TEST
+
 START_TEST(link_that_is_removed_frees_what_waits_for_it)
 {
     open_topics();
@@ -515,6 +548,30 @@ START_TEST(interrupted_link_of_a_bridge_with_siblings_needs_few_steps)
 }
 END_TEST
 
+START_TEST(each_of_two_links_to_a_federation_is_watched)
+{
+    static const char *const names[] = { "eu-1", "eu-2" };
+    struct policy *policy = load_policy(RULES("true"));
+    const struct rig_link links[] = { { "eu", NULL, policy }, { "eu", NULL, policy } };
+    uint32_t marks[LINK_COUNT];
+    rig.fragment_size = LINK_FRAGMENT_SIZE;
+    rig.far_bridges = names;
+    rig_add_bridge(&rig, "us", links, LINK_COUNT);
+    rig_start(&rig);
+    for (uint32_t link = 0; link < LINK_COUNT; link++) {
+        far[link] = rig_far_join_topics(&rig, US, "eu", names[link]);
+    }
+    pass(5 * SEC_NS);
+    for (uint32_t link = 0; link < LINK_COUNT; link++) {
+        marks[link] = rig_far_heard(&rig, far[link], LINK_FRAME_MARK, &frame);
+    }
+    pass(2 * SEC_NS);
+    for (uint32_t link = 0; link < LINK_COUNT; link++) {
+        ck_assert_uint_ge(rig_far_heard(&rig, far[link], LINK_FRAME_MARK, &frame), marks[link] + 4);
+    }
+}
+END_TEST
+
 /* Interest and limits. */
 
 START_TEST(interest_has_the_patterns_of_rules_with_subscribers)
@@ -526,6 +583,19 @@ START_TEST(interest_has_the_patterns_of_rules_with_subscribers)
     rig_peer_unadvertise(&rig, node, subscription);
     ck_assert_uint_eq(term(), 1);
     ck_assert_uint_eq(frame.interest.patterns.count, 0);
+}
+END_TEST
+
+START_TEST(first_rules_find_the_subscriptions_that_are_there)
+{
+    open_world("");
+    rig_peer_subscribe(&rig, node, "s", (struct text_list)LIST(T("a.#")), NO_TEXTS);
+    rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
+    ck_assert_uint_eq(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_INTEREST, &frame), 0);
+    reload(RULES("true"));
+    pass(SEC_NS);
+    send_in((struct link_publish){ .payload = SPAN("1") });
+    ck_assert_uint_eq(count_got(node->conn), 1);
 }
 END_TEST
 
@@ -569,6 +639,26 @@ START_TEST(publication_above_the_size_of_its_receiver_is_too_large)
     ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_TOO_LARGE), 1);
     send_in((struct link_publish){ .payload = padded("\"", DIALED_MESSAGE_SIZE_MAX, "\"") });
     ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_TOO_LARGE), 1);
+}
+END_TEST
+
+START_TEST(payload_with_more_values_than_a_node_scans_is_too_large)
+{
+    open_topics();
+    buf_reset(&rig.wire.out);
+    for (uint32_t i = 0; i < JSON_TOKENS_MAX - 8; i++) {
+        buf_add_text(&rig.wire.out, i == 0 ? "[0" : ",0");
+    }
+    buf_add_text(&rig.wire.out, "]");
+    struct span payload = rig_keep(&rig, buf_span(&rig.wire.out));
+    /* A server takes 20 MiB, so the size is not the reason. */
+    add_server("ws://us-server:1");
+    rig_peer_subscribe(&rig, &server, "t", (struct text_list)LIST(T("b.#")), NO_TEXTS);
+    send_in((struct link_publish){ .topic = SPAN("b.x"), .payload = payload });
+    send_in(
+        (struct link_publish){ .topic = SPAN("b.x"), .payload = padded("\"", payload.size, "\"") });
+    ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_TOO_LARGE), 1);
+    ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_PASSED), 1);
 }
 END_TEST
 
@@ -621,6 +711,17 @@ use_other_rules(void)
     use_everything();
 }
 
+/* A sibling's claim for a federation that we have no link to. */
+static void
+use_a_claim(void)
+{
+    rig_peer_subscribe(&rig, node, "mpreg-bridge:ws://us-node:1/carrier/sa", NO_TEXTS,
+        (struct text_list)LIST(T("mpreg-bridge:able")));
+    use_everything();
+}
+
+static void (*const uses[])(void) = { use_everything, use_other_rules, use_a_claim };
+
 static void
 expect_recovery(void)
 {
@@ -637,23 +738,31 @@ expect_recovery(void)
     rig_far_interest(&rig, far[TO_EU],
         (struct link_interest){ .term = 9, .exports = true, .patterns = LIST(T("a.#")) });
     pass(2 * SEC_NS);
+    uint64_t passed = count_of(POLICY_EXPORT, TOPIC_PASSED);
     send_in((struct link_publish){ .payload = SPAN("77") });
     send_out((struct pubsub_publish){ .payload = SPAN("78") });
+    pass(SEC_NS);
     ck_assert_uint_gt(count_got(node->conn), 0);
     ck_assert(span_is(got.published.payload, "77"));
-    ck_assert_uint_gt(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_PUBLISH, &frame), 0);
-    ck_assert(span_is(frame.publish.payload, "78"));
+    /* It may have left in a segment. */
+    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_PASSED), passed + 1);
+    ck_assert_uint_eq(bridge_topics_queued(us(), TO_EU, POLICY_EXPORT), 0);
 }
 
 START_TEST(want_of_memory_passes_nothing_denied_and_ends_with_it)
 {
     uint64_t counted = 0;
     bool was_denied = true;
-    for (size_t room = 0; was_denied; room += room < 4096 ? 16 : 512) {
+    for (size_t room = 0; was_denied; room += room < 2048 ? 32 : 1024) {
         open_topics();
+        /* Buffers that stay are there already in half of the cases, so that later allocations fail first. */
+        if (_i % 2 == 1) {
+            use_everything();
+            pass(SEC_NS);
+        }
         size_t cap = us()->mem.cap;
         us()->mem.cap = us()->mem.used + room;
-        (_i == 0 ? use_everything : use_other_rules)();
+        uses[_i / 2]();
         was_denied = us()->mem.denied > 0;
         us()->mem.cap = cap;
         counted +=
@@ -666,7 +775,8 @@ START_TEST(want_of_memory_passes_nothing_denied_and_ends_with_it)
         tear_down();
         set_up();
     }
-    ck_assert_uint_gt(counted, 0);
+    /* With its buffers there, the bridge finds the queue full before an allocation for a publication fails. */
+    ck_assert(counted > 0 || _i % 2 == 1);
 }
 END_TEST
 
@@ -704,6 +814,12 @@ main(void)
     tcase_add_test(tcase, headers_have_a_limit);
     tcase_add_test(tcase, publication_above_the_size_of_its_receiver_is_too_large);
     tcase_add_test(tcase, only_the_most_recent_topics_are_kept);
-    tcase_add_loop_test(tcase, want_of_memory_passes_nothing_denied_and_ends_with_it, 0, 2);
+    tcase_add_loop_test(
+        tcase, want_of_memory_passes_nothing_denied_and_ends_with_it, 0, 2 * COUNT_OF(uses));
+    tcase_add_test(tcase, blocked_server_is_not_overtaken_by_a_new_connection);
+    tcase_add_test(tcase, each_node_with_subscribers_gets_one_copy);
+    tcase_add_test(tcase, first_rules_find_the_subscriptions_that_are_there);
+    tcase_add_test(tcase, payload_with_more_values_than_a_node_scans_is_too_large);
+    tcase_add_test(tcase, each_of_two_links_to_a_federation_is_watched);
     return run_suite("bridge_topics", tcase);
 }
