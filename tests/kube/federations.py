@@ -11,7 +11,7 @@ import subprocess
 import time
 
 from commands import REPOSITORY, ROOT, VERSION, attempt, documented, edit, sh, until
-from traffic import Calls, call
+from traffic import Calls, Publications, call
 
 REFERENCE = os.environ.get("REFERENCE")
 RELEASE = "8a71192"  # 0.3.0
@@ -73,7 +73,7 @@ def make_namespace(name):
 class Federations:
     def __init__(self, images):
         self.images = images
-        self.traffic = []
+        self.calls, self.publications = [], []
         self.options = {release: " --set cluster.ipFamily=IPv6" if IPV6 else "" for release in ("us", "eu")}
         self.commands = [re.sub(r"(us|eu)-(\d)\.example", r"\1-link-\2.mpreg", command[4:]).replace("registry.example/mpreg-bridge", REPOSITORY)
                          for command in documented("docs/kubernetes.md", "Install", r"(?:us|eu)\$ ")]
@@ -106,10 +106,13 @@ class Federations:
     def _start_server(self):
         address = in_url(get("node sandbox")["status"]["addresses"][0]["address"])
         seed = f"ws://{in_url(get('pod us-node-0')['status']['podIP'])}:9101"
+        path = os.pathsep.join(filter(None, [REFERENCE, os.environ.get("PYTHONPATH")]))
         with open("/var/log/server.log", "wb") as log:
             subprocess.Popen([*shlex.split(os.environ.get("REFERENCE_PYTHON", "python3.14")), ROOT / "tests/kube/server.py", address, "us", seed],
-                             env={**os.environ, "PYTHONPATH": REFERENCE, "LOGURU_DIAGNOSE": "NO"}, stdout=log, stderr=log)
-        self.traffic += [Calls(f"ws://{address}:9101", "eu.example.hello", 5), Calls(service_url("eu-node"), "us.example.server", 5)]
+                             env={**os.environ, "PYTHONPATH": path, "LOGURU_DIAGNOSE": "NO"}, stdout=log, stderr=log)
+        server, far = f"ws://{address}:9101", service_url("eu-node")
+        self.calls += [Calls(server, "eu.example.hello", 5), Calls(far, "us.example.server", 5)]
+        self.publications += [Publications(server, "news.server", far, "us.news.server", 5), Publications(far, "news.server", server, "eu.news.server", 5)]
 
     def install(self):
         sh(f"{ROOT}/tests/kube/cluster {self.images}; ln -s {ROOT}/deploy deploy")
@@ -118,10 +121,13 @@ class Federations:
         assert len(self.commands) <= 8
         for command in self.commands[:-1]:
             release = re.search(r"helm install (\w+)", command)
-            sh(self._helm(release[1], "install") if release else command)
+            topics = " --export-topic 'news.*' --import-topic 'news.*'" if "--export" in command else ""
+            sh(self._helm(release[1], "install") if release else command + topics)
         assert until("the documented call", lambda: sh(self.commands[-1]), 30) == '"hello"\n'
         self._await_mesh()
-        self.traffic += [Calls(service_url("us-node"), "eu.example.hello", 20), Calls(service_url("eu-node"), "us.example.hello", 20)]
+        self.calls += [Calls(service_url("us-node"), "eu.example.hello", 20), Calls(service_url("eu-node"), "us.example.hello", 20)]
+        self.publications += [Publications(service_url(f"{own}-node"), "news.node", service_url(f"{far}-node"), f"{own}.news.node", 20)
+                              for own, far in (("us", "eu"), ("eu", "us"))]
         if REFERENCE:
             self._start_server()
 
@@ -168,8 +174,8 @@ class Federations:
     def policy(self):
         """A second name for an import, without a restart."""
         before = processes("us")
-        edit("us/peers/eu.d/policy.yaml", "import:\n  rules:\n",
-             "import:\n  rules:\n    - {id: second, match: {function: example.second}, set: {function: renamed.second}, action: accept}\n")
+        edit("us/peers/eu.d/policy.yaml", "\nimport:\n  rules:\n",
+             "\nimport:\n  rules:\n    - {id: second, match: {function: example.second}, set: {function: renamed.second}, action: accept}\n")
         functions = [{"name": f"example.{name}", "exec": ["sed", "-u", 's/,.*/,"result":"hello"}/']} for name in ("hello", "second")]
         self._upgrade("eu", f"--set-json {shlex.quote('node.config.functions=' + json.dumps(functions))}")
         self._upgrade("us")
@@ -277,7 +283,7 @@ class Federations:
         sh("kubectl -n ap rollout status statefulset mpreg-bridge --timeout 5m")
         for pod in ("mpreg-bridge-0", "mpreg-bridge-1"):
             until(f"{pod} has its link", lambda pod=pod: far_bridges(f"-n ap {pod}", "eu"))
-        self.traffic.append(Calls(service_url("-n ap mpreg-node"), "eu.example.hello", 20))
+        self.calls.append(Calls(service_url("-n ap mpreg-node"), "eu.example.hello", 20))
 
         sh("cp deploy/kubernetes/{bridges,services,disruption-budget,network-policy}.yaml ap")
         edit("ap/bridge.yaml", "ws://${NAME}.mpreg-bridge:9100", '"ws://[${POD_IP}]:9100"' if IPV6 else "ws://${POD_IP}:9100")
@@ -311,5 +317,5 @@ class Federations:
         os.kill(int(re.search(rf"{container} +(\d+)", sh("ctr --namespace k8s.io tasks list"))[1]), signal.SIGKILL)
         until("the container has restarted", lambda: processes("us")["us-0"] == (before[0], before[1] + 1) and is_ready("us-0"))
         self._settle()
-        for calls in self.traffic:
+        for calls in self.calls:
             until(calls.name, calls.works)

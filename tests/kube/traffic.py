@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""traffic.py - steady calls beside the steps, and their counts."""
+"""traffic.py - steady calls and publications beside the steps, and their counts."""
+import contextlib
+import itertools
 import threading
 import time
+import types
 
 import mpreg
+import pubsub
 import ws
 from commands import until
 
@@ -23,7 +27,6 @@ class Calls:
         self.url, self.function = url, function
         self.name = f"{function} at {url}"
         self.threads, self.ended = [], []
-        self.stopped = threading.Event()
         until(self.name, self.works)
         threading.Thread(target=self.run, args=(rate,), daemon=True).start()
 
@@ -34,7 +37,8 @@ class Calls:
             raise AssertionError(error) from error
 
     def run(self, rate):
-        while not self.stopped.wait(1 / rate):
+        while True:
+            time.sleep(1 / rate)
             thread = threading.Thread(target=self.call_once, daemon=True)
             thread.start()
             self.threads.append(thread)
@@ -54,3 +58,35 @@ class Calls:
         for _ in range(len(self.threads)):
             self.threads.pop(0).join()
         return [self.ended.pop(0) for _ in range(len(self.ended))]
+
+
+class Publications:
+    """Rising numbers on one topic, to a subscriber in the other federation. Delivery is at most once, and in order."""
+
+    def __init__(self, publisher_url, topic, subscriber_url, far_topic, rate):
+        self.name = f"{far_topic} at {subscriber_url}"
+        self.subscriber = pubsub.Subscriber(types.SimpleNamespace(url=subscriber_url), far_topic)
+        self.sent = 0
+        threading.Thread(target=self.run, args=(publisher_url, topic, rate), daemon=True).start()
+        self.counted = until(self.name, self.subscriber.payloads)[0]  # the last number of the last collection
+        self.checked = 1  # messages whose order is known
+
+    def run(self, url, topic, rate):
+        with pubsub.Publisher(types.SimpleNamespace(url=url)) as publisher:
+            for number in itertools.count(1):
+                publisher.publish(topic, number)
+                self.sent = number
+                time.sleep(1 / rate)
+
+    def collect(self):
+        """How many were sent since the last collection, how many of those were lost, and the faults."""
+        last, faults = self.sent, []
+        with contextlib.suppress(AssertionError):
+            until("a later one", lambda: max(self.subscriber.payloads()) > last, 60)
+        numbers = self.subscriber.payloads()
+        if max(numbers) <= last:
+            faults.append(f"{self.name}: nothing has arrived since {max(numbers)}; {self.subscriber.ended or 'still connected'}")
+        faults += [f"{self.name}: {after} came after {before}" for before, after in itertools.pairwise(numbers[self.checked - 1:]) if after <= before]
+        expected = set(range(self.counted + 1, last + 1))
+        self.counted, self.checked = max(last, self.counted), len(numbers)
+        return len(expected), len(expected - set(numbers)), faults
