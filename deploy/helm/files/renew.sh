@@ -21,8 +21,9 @@ elif cmp -s tls.pem /current/tls.crt; then
 fi
 
 account=/var/run/secrets/kubernetes.io/serviceaccount
-printf '{"data": {"tls.crt": "%s", "tls.key": "%s", "settings": "%s"}}' \
-    "$(base64 -w 0 tls.pem)" "$(base64 -w 0 tls.key)" "$(echo "$settings" | base64 -w 0)" >patch.json
+printf '{"data": {"tls.crt": "%s", "tls.key": "%s", "ca.crt": "%s", "settings": "%s"}}' \
+    "$(base64 -w 0 tls.pem)" "$(base64 -w 0 tls.key)" "$(base64 -w 0 authority/ca.pem)" \
+    "$(echo "$settings" | base64 -w 0)" >patch.json
 curl --silent --show-error --fail --output /dev/null --max-time 20 --retry 3 --cacert $account/ca.crt \
     --header "Authorization: Bearer $(cat $account/token)" --header 'Content-Type: application/merge-patch+json' \
     --request PATCH --data @patch.json "https://kubernetes.default.svc/api/v1/namespaces/$(cat $account/namespace)/secrets/$SECRET"
