@@ -169,7 +169,7 @@ on_peer_expired(void *owner, const char *link)
     for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
         if (bridge_link_is_there(admin->bridge, i) &&
             span_is(link_name_of_member(bridge_link_stats(admin->bridge, i).name), link)) {
-            bridge_move_link(admin->bridge, i);
+            bridge_note_expiry(admin->bridge, i);
         }
     }
 }
@@ -184,6 +184,9 @@ on_peer_refused(void *owner, const char *reason, bool dialed)
     /* Refusing a dialer that has no link here, such as a former partner, says nothing about this bridge. */
     if ((dialed || by_peer || named != NULL) && link_remedy_is_distrust(reason)) {
         admin->distrusted_until = instant_after(admin_now(admin).mono, ADMIN_DISTRUST_NS);
+        if (by_peer && !dialed) {
+            bridge_postpone_moves(admin->bridge, admin->distrusted_until);
+        }
     }
     if (dialed) {
         return;

@@ -237,6 +237,11 @@ const char *link_verb_name(enum link_verb verb);
 /* Links go over to new connections, made with the certificates as they are now. Nothing is lost. Between two steps. */
 void bridge_move_links(struct bridge *bridge);
 
+/* The far bridge's certificate has expired: the link moves, or else loses its connection. */
+void bridge_note_expiry(struct bridge *bridge, uint32_t link);
+/* A dialer has refused our certificate: links that wait for a dial with the new one keep their connections until then. */
+void bridge_postpone_moves(struct bridge *bridge, struct instant until);
+
 /* The host has refused the certificate of a bridge that dialed this link. A link that is down shows the reason. */
 void bridge_note_refusal(struct bridge *bridge, uint32_t link, struct span reason);
 

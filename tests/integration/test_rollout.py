@@ -45,6 +45,28 @@ class Rollout(PartnersCase):
         self.partner("eu-1")
         self.await_refused(hub)
 
+    def refuse_renewal(self, hub):
+        """The hub takes a foreign certificate, and is refused more often than it would ask before it cuts a connection."""
+        hub.await_link("eu")
+        hub.config["tls"] = {"cert_file": "us-foreign.pem", "key_file": "us-foreign.key"}
+        self.reload(hub)
+        await_that("the partner has tried for a while", lambda: len(hub.facts("link.rejected")) > 15)
+
+    def test_a_listener_keeps_its_link_while_its_new_certificate_is_refused(self):
+        hub = self.hub(self.link("eu"), keepalive="500ms")
+        self.partner("eu-1")
+        self.refuse_renewal(hub)
+        self.assertEqual(hub.facts("link.moving"), [])
+        self.assert_undisturbed(hub, "eu")
+        self.assertEqual(obstacles(hub), [])
+
+    def test_a_partner_that_expires_meanwhile_loses_its_link(self):
+        hub = self.hub(self.link("eu"), keepalive="500ms")
+        self.ca["eu"].issue("eu-1", out="eu-short", end=10)
+        self.partner("eu-1", "eu-short")
+        self.refuse_renewal(hub)
+        await_that("the connection is closed", lambda: hub.link("eu")["state"] != "up")
+
     def test_a_dead_address_does_not_hide_the_refusal(self):
         self.hub(self.link("eu"))
         bridge = self.partner("eu-1", "eu-foreign", connect=[f"127.0.0.1:{self.port}", f"127.0.0.1:{free_port()}"])

@@ -239,7 +239,7 @@ class Federations:
         until("the new pod is refused", lambda: "certificate was refused" in sh("kubectl exec us-1 -- curl -sk https://localhost:9180/readyz/rollout")
               and processes("us")["us-1"] != before["us-1"])
         assert attempt("kubectl rollout status statefulset us --timeout 45s").returncode != 0
-        assert not is_ready("us-1")
+        assert not is_ready("us-1") and far_bridges("us-0", "eu") == {"eu-0", "eu-1"}
         assert processes("us")["us-0"] == before["us-0"] and "deletionTimestamp" not in pods_of("us")["us-0"]["metadata"]
         assert "does not trust" in attempt("kubectl exec us-1 -- mpregctl doctor").stdout
         patch_secret("us-tls", good)

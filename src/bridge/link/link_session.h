@@ -302,9 +302,10 @@ struct link_session {
     struct instant move_at;         /* to another connection; INSTANT_NEVER: this one is good */
     struct instant renew_socket_at; /* no move for an outdated socket comes sooner */
     uint32_t moves_asked;           /* PINGs that asked the far side to dial again */
-    bool dial_is_outdated;          /* the one under way began before link_session_move() */
-    uint64_t number;                /* of this session, drawn by us: our HELLO's `session` */
-    bool offers; /* GREETING: our HELLO has offered to go on with the suspended one */
+    bool must_move;        /* the far certificate has expired, so the move cannot be postponed */
+    bool dial_is_outdated; /* the one under way began before link_session_move() */
+    uint64_t number;       /* of this session, drawn by us: our HELLO's `session` */
+    bool offers;           /* GREETING: our HELLO has offered to go on with the suspended one */
     struct link_suspension suspension;
     struct link_mtu mtu;
     struct link_sender sender;
@@ -455,6 +456,8 @@ void link_session_pause(
  * session that could not resume stays where it is. A connection that has not greeted yet is replaced when it has.
  */
 void link_session_move(struct link_session *session);
+/* A session that asks the far side to dial again goes on asking, but keeps its connection until then. */
+void link_session_postpone_move(struct link_session *session, struct instant until);
 
 /* Payload of the largest frame that the far side takes. */
 size_t link_session_frame_size_max(const struct link_session *session);

@@ -39,6 +39,14 @@ link_session_move(struct link_session *session)
     }
 }
 
+void
+link_session_postpone_move(struct link_session *session, struct instant until)
+{
+    if (session->moves_asked > 0 && !session->must_move) {
+        session->move_at = until;
+    }
+}
+
 /* A reload may have removed the addresses of a connection that we dialed. */
 static bool
 can_dial_again(const struct link_session *session)

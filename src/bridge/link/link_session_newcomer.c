@@ -63,6 +63,7 @@ greet_newcomer(struct link_session *session, const struct link_turn *turn)
     bool is_outdated = session->dialed && session->dial_is_outdated;
     session->move_at = is_outdated ? (struct instant){ .ns = 0 } : INSTANT_NEVER;
     session->moves_asked = 0;
+    session->must_move = false;
     session->greet_by = instant_after(turn->now.mono, session->config.greeting_timeout_ns);
     session->stats.mss = session->dialed ? session->mtu.dialed : 0;
     session->stats.heard_at = turn->now.mono;

@@ -60,6 +60,22 @@ bridge_move_link(struct bridge *bridge, uint32_t link)
 }
 
 void
+bridge_note_expiry(struct bridge *bridge, uint32_t link)
+{
+    bridge->ports[link].session.must_move = true;
+    bridge_move_link(bridge, link);
+}
+
+void
+bridge_postpone_moves(struct bridge *bridge, struct instant until)
+{
+    bridge->looking.at_all = true;
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        link_session_postpone_move(&bridge->ports[i].session, until);
+    }
+}
+
+void
 bridge_note_refusal(struct bridge *bridge, uint32_t link, struct span reason)
 {
     link_session_note_refusal(&bridge->ports[link].session, reason);
