@@ -572,6 +572,41 @@ START_TEST(each_of_two_links_to_a_federation_is_watched)
 }
 END_TEST
 
+START_TEST(changes_of_carrier_open_no_further_connections)
+{
+    static const char *const names[] = { "eu-1", "eu-2" };
+    struct policy *policy = load_policy(RULES("true"));
+    const struct rig_link links[] = { { "eu", NULL, policy }, { "eu", NULL, policy } };
+    rig.fragment_size = LINK_FRAGMENT_SIZE;
+    rig.far_bridges = names;
+    rig_add_bridge(&rig, "us", links, LINK_COUNT);
+    rig_start(&rig);
+    node = rig_peer_join(&rig, US, "ws://us-node:1");
+    for (uint32_t link = 0; link < LINK_COUNT; link++) {
+        far[link] = rig_far_join_topics(&rig, US, "eu", names[link]);
+    }
+    rig_far_interest(&rig, far[0], (struct link_interest){ .exports = true });
+    pass(SEC_NS);
+    add_server("ws://us-server:1");
+    rig_peer_subscribe(&rig, &server, "t", (struct text_list)LIST(T("a.#")), NO_TEXTS);
+    pass(SEC_NS);
+    uint32_t feeds[LINK_COUNT];
+    for (uint32_t turn = 0; turn < 3 * LINK_COUNT; turn++) {
+        uint32_t link = turn % LINK_COUNT;
+        uint32_t round = 1 + turn / LINK_COUNT;
+        rig_far_publish(
+            &rig, far[link], (struct link_publish){ .term = round, .topic = SPAN("a.x") });
+        if (round == 1) {
+            feeds[link] = accept_dial();
+        }
+        ck_assert_uint_eq(bridge_topic_count(us(), link, POLICY_IMPORT, TOPIC_PASSED), round);
+        ck_assert_uint_eq(count_got(feeds[link]), round);
+        rig_far_interest(&rig, far[1 - link], (struct link_interest){ .exports = true });
+        rig_far_interest(&rig, far[link], (struct link_interest){ .exports = false });
+    }
+}
+END_TEST
+
 /* Interest and limits. */
 
 START_TEST(interest_has_the_patterns_of_rules_with_subscribers)
@@ -821,5 +856,6 @@ main(void)
     tcase_add_test(tcase, first_rules_find_the_subscriptions_that_are_there);
     tcase_add_test(tcase, payload_with_more_values_than_a_node_scans_is_too_large);
     tcase_add_test(tcase, each_of_two_links_to_a_federation_is_watched);
+    tcase_add_test(tcase, changes_of_carrier_open_no_further_connections);
     return run_suite("bridge_topics", tcase);
 }

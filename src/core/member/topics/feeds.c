@@ -24,7 +24,7 @@ struct feed_message {
 struct feed {
     struct list in_member;
     const struct peer *peer;
-    struct feed_account *account; /* NULL: dropped */
+    struct feed_account *account;
     struct list queue;
     /* The connection of its own, to a server: */
     struct conn_id conn;
@@ -206,7 +206,6 @@ feeds_drop(struct member *member, struct feed_account *account)
         struct feed *feed = CONTAINER_OF(at, struct feed, in_member);
         if (feed->account == account) {
             lose_queue(member, feed);
-            feed->account = NULL;
         }
     }
 }
@@ -223,9 +222,7 @@ take_event(struct member *member, struct feed *feed, const struct event *event, 
         bool was_blocked = span_starts_with(event->reason, SPAN("keepalive ping timeout")) ||
                            span_starts_with(event->reason, SPAN("nothing heard"));
         bool refused = event->kind == EVENT_REFUSED;
-        if (was_blocked && feed->account != NULL) {
-            feed->account->lost += feed->unconfirmed;
-        }
+        feed->account->lost += was_blocked ? feed->unconfirmed : 0;
         feed->unconfirmed = 0;
         feed->conn = CONN_NONE;
         feed->dial_at = instant_after(now.mono, refused       ? SEC_NS

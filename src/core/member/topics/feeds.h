@@ -14,7 +14,7 @@
 /* The start of the correlation_id of each publication in a feed. */
 #define FEED_ID_PREFIX "mpreg-bridge:"
 
-/* The caller's, and zero at first. It must live until feeds_drop(), or as long as the member. */
+/* The caller's, and zero at first. It must live as long as the member. */
 struct feed_account {
     size_t queued_size; /* bytes now */
     uint64_t expired;   /* queued publications that waited for PUBLICATION_WAIT_MAX_NS */
@@ -32,7 +32,7 @@ struct feed_publication {
 MUST_CHECK enum member_call_result feeds_send(struct member *member, struct span node_id,
     const struct feed_publication *publication, struct now now, struct actions *actions);
 
-/* Drop what waits for the account, and forget it. Its connections close when they are idle. */
+/* Drop what waits for the account. Its connections stay until they are idle, so a link never has two to one server. */
 void feeds_drop(struct member *member, struct feed_account *account);
 
 /* ---- For the member ---- */
