@@ -6,6 +6,9 @@
 
 #define TOKEN_DIGITS 16u
 
+/* Above half of memory_max, a link's routes grow only up to this count. */
+#define ROUTES_WHEN_SCARCE 256u
+
 static const char digits[] = "0123456789abcdef";
 
 static void
@@ -74,8 +77,8 @@ replies_add(struct bridge *bridge, const struct reply_route *route)
         .used = bridge->topics.replies.count,
         .parties = bridge->config.link_count,
     };
-    if (topics->reply_count > 0 &&
-        (!share_allows(pool, topics->reply_count, 1) || bridge->mem.used > bridge->mem.cap / 2)) {
+    if ((topics->reply_count > 0 && !share_allows(pool, topics->reply_count, 1)) ||
+        (topics->reply_count >= ROUTES_WHEN_SCARCE && bridge->mem.used > bridge->mem.cap / 2)) {
         forget(bridge, CONTAINER_OF(topics->replies.next, struct reply_route, in_link));
     }
     struct reply_route *kept = mem_take(&bridge->mem, sizeof(*kept) + text_size(route));

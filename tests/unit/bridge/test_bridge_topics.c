@@ -475,6 +475,20 @@ START_TEST(full_link_forgets_its_own_oldest_request)
 }
 END_TEST
 
+START_TEST(concurrent_requests_get_replies_above_half_of_memory_max)
+{
+    open_topics();
+    const size_t size = us()->mem.cap / 2;
+    void *ballast = mem_resize(&us()->mem, NULL, 0, size);
+    ck_assert_ptr_nonnull(ballast);
+    uint64_t first = ask("a.x", ASKING);
+    (void)ask("a.x", ASKING);
+    send_in((struct link_publish){ .answers = first });
+    mem_give(&us()->mem, ballast, size);
+    ck_assert_uint_eq(count_got(node->conn), 1);
+}
+END_TEST
+
 /* The election. */
 
 #define SIBLING "ws://us-0:1" /* below ours */
@@ -840,6 +854,7 @@ main(void)
     tcase_add_test(tcase, reply_is_judged_by_the_present_rule_of_its_request);
     tcase_add_test(tcase, reserved_reply_topic_gets_no_token);
     tcase_add_test(tcase, full_link_forgets_its_own_oldest_request);
+    tcase_add_test(tcase, concurrent_requests_get_replies_above_half_of_memory_max);
     tcase_add_test(tcase, claim_of_an_earlier_process_does_not_count);
     tcase_add_test(tcase, carrier_stays_beside_an_able_sibling);
     tcase_add_loop_test(tcase, stalled_carrier_delivers_nothing_that_has_waited, 0, 2);
