@@ -15,6 +15,8 @@ struct offer {
     struct span origin;
     size_t size; /* of its item, at most */
     struct offer *next;
+    struct span *merged; /* record.targets of several providers, with `room` places; else NULL */
+    uint32_t room;
 };
 
 struct import {
@@ -54,30 +56,51 @@ compose(struct bridge *bridge, const struct offer *offer)
     return buf_span(&bridge->out);
 }
 
+/* Repeated targets stay until drop_repeated_targets(), so the cost of a table is linear in its size. */
 static bool
 add_targets(struct import *import, struct offer *offer, const struct text_list *more)
 {
     struct text_list *targets = &offer->record.targets;
-    uint32_t room = targets->count + more->count;
+    uint32_t count = targets->count + more->count;
     /* Each byte may need an escape, and each target has quotes and a comma. */
     size_t size = offer->size + 2 * text_list_text_size(more) + 3 * (size_t)more->count;
-    struct span *items = room > CLUSTER_LIST_COUNT_MAX || size > ITEM_SIZE_MAX
-                             ? NULL
-                             : arena_take(import->arena, room * sizeof(*items));
-    if (items == NULL) {
+    if (count > CLUSTER_LIST_COUNT_MAX || size > ITEM_SIZE_MAX) {
         return false;
     }
-    struct text_list all = { .items = items };
-    for (uint32_t i = 0; i < room; i++) {
-        struct span target =
-            i < targets->count ? targets->items[i] : more->items[i - targets->count];
-        if (i < targets->count || !text_list_has(targets, target)) {
-            items[all.count++] = target;
+    if (count > offer->room) {
+        struct span *items = arena_take(import->arena, 2 * (size_t)count * sizeof(*items));
+        if (items == NULL) {
+            return false;
         }
+        for (uint32_t i = 0; i < targets->count; i++) {
+            items[i] = targets->items[i];
+        }
+        targets->items = offer->merged = items;
+        offer->room = 2 * count;
     }
-    *targets = all;
+    for (uint32_t i = 0; i < more->count; i++) {
+        offer->merged[targets->count++] = more->items[i];
+    }
     offer->size = size;
     return true;
+}
+
+/* false: no memory. */
+static bool
+drop_repeated_targets(struct bridge *bridge, struct offer *offer)
+{
+    struct map kept;
+    bool whole = true;
+    map_init(&kept, &bridge->mem, is_text);
+    for (uint32_t i = 0; whole && i < offer->record.targets.count; i++) {
+        struct span *target = &offer->merged[kept.count];
+        *target = offer->merged[i];
+        uint64_t hash = hash_bytes(&bridge->hash_key, *target);
+        whole = map_find(&kept, hash, target) != NULL || map_insert(&kept, hash, target);
+    }
+    offer->record.targets.count = (uint32_t)kept.count;
+    map_destroy(&kept);
+    return whole;
 }
 
 static enum service_result
@@ -102,7 +125,7 @@ add_offer(struct import *import, const struct service_crossing *crossing)
     }
     offer = arena_take(import->arena, sizeof(*offer));
     if (offer != NULL) {
-        *offer = (struct offer){ *record, origin, 0, import->offers };
+        *offer = (struct offer){ .record = *record, .origin = origin, .next = import->offers };
         offer->size = compose(import->bridge, offer).size + ITEM_EXTRA_SIZE;
     }
     /* The origin is one more tag. */
@@ -214,8 +237,9 @@ service_import_all(struct bridge *bridge, const struct service_record *locals, s
     if (whole) {
         withdraw_others(&import);
     }
-    for (const struct offer *offer = import.offers; offer != NULL && whole; offer = offer->next) {
-        whole = advertise(bridge, offer);
+    for (struct offer *offer = import.offers; offer != NULL && whole; offer = offer->next) {
+        whole = (offer->merged == NULL || drop_repeated_targets(bridge, offer)) &&
+                advertise(bridge, offer);
     }
     map_destroy(&import.local_names);
     map_destroy(&import.by_service);

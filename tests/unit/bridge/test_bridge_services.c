@@ -234,6 +234,22 @@ START_TEST(record_that_cannot_be_advertised_does_not_count_as_passed)
 }
 END_TEST
 
+START_TEST(many_providers_of_one_service_need_little_memory)
+{
+    open_world(RULES(""));
+    const struct span parts[] = {
+        repeat("[{\"name\":\"db.shop\",\"targets\":[", "\"t", "\"", 1000, "]},"),
+        repeat("", "{\"name\":\"db.shop\",\"weight\":", "}", 4000, ","),
+        SPAN("{\"name\":\"db.shop\",\"targets\":[\"t999\",\"u\"]}]"),
+    };
+    us()->mem.cap = us()->mem.used + (size_t)16 * 1024 * 1024;
+    hear(TO_EU, rig_join(&rig, parts, COUNT_OF(parts)));
+    hear(TO_AP, SPAN("[" PLAIN("other", "a") "]"));
+    ck_assert_uint_eq(advertised("other"), 1);
+    ck_assert_uint_eq(advertised("\"t998\",\"t999\",\"u\"]"), 1);
+}
+END_TEST
+
 /* The newest dns_list call on this conn is answered. */
 static struct span
 answer_listing(uint32_t conn, const char *result)
@@ -333,6 +349,7 @@ main(void)
     tcase_add_test(tcase, records_beyond_the_most_have_no_room);
     tcase_add_test(tcase, export_beyond_the_size_of_a_frame_has_no_room);
     tcase_add_loop_test(tcase, record_that_cannot_be_advertised_does_not_count_as_passed, 0, 4);
+    tcase_add_test(tcase, many_providers_of_one_service_need_little_memory);
     tcase_add_test(tcase, server_is_asked_for_all_pages_of_its_own_records);
     tcase_add_test(tcase, server_that_does_not_answer_is_given_up);
     tcase_add_test(tcase, want_of_memory_passes_nothing_denied_and_ends_with_it);
