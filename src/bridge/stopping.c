@@ -55,7 +55,12 @@ stopping_begin(struct bridge *bridge, bool for_good, struct now now)
         drain_links(bridge);
         return;
     }
-    bool waits = bridge->siblings.offers > 0 && member_has_servers(bridge->member);
+    /* A sibling that has just started may not get busy topics yet. */
+    bool shares_topics =
+        bridge->topics.exporting_count > 0 &&
+        member_next_bridge(bridge->member, SPAN_NONE, MEMBER_BRIDGES_CONNECTED, now).size > 0;
+    bool waits =
+        (bridge->siblings.offers > 0 || shares_topics) && member_has_servers(bridge->member);
     enter(bridge, STOP_WITHDRAWING, instant_after(now.mono, waits ? config->leave_time_ns : 0));
     stop->calls_end = instant_after(stop->phase_ends,
         waits || config->leave_time_ns < BRIDGE_DRAIN_NS ? BRIDGE_DRAIN_NS : config->leave_time_ns);
@@ -127,7 +132,9 @@ stopping_step(struct bridge *bridge, struct now now)
     if (stop->phase == STOP_WITHDRAWING &&
         instant_reached(rib_has_work(bridge->rib) ? stop->calls_end : stop->phase_ends, now.mono)) {
         /* Until the tables have arrived, the cluster has the offers of the previous process. */
-        bool keeps_offers = rib_counts(bridge->rib)->offers_made > 0 || !bridge->hold.has_tables;
+        bool keeps_offers = rib_counts(bridge->rib)->offers_made > 0 || !bridge->hold.has_tables ||
+                            items_next_of_node(member_items(bridge->member),
+                                bridge->config.member.url, NULL) != NULL;
         member_announce_stop(
             bridge->member, keeps_offers ? stop->grace_ns : 0, now, &bridge->actions);
         enter(bridge, STOP_CONFIRMING, instant_after(now.mono, CONFIRM_NS));

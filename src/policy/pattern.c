@@ -553,8 +553,8 @@ pattern_result_text(enum pattern_result result)
     case PATTERN_DUPLICATE_CAPTURE:
         return "has two captures of the same name";
     case PATTERN_STAR_IN_TEMPLATE:
-        return "has a wildcard, but makes a name; capture with {name} in match.function and write "
-               "{name} here";
+        return "has a wildcard, but makes a name; capture with {name} in match and write {name} "
+               "here";
     case PATTERN_NO_MEMORY:
         return "does not fit into memory";
     }

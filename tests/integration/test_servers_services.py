@@ -44,6 +44,18 @@ class Records:
         pubsub.unregister_service(self.world.us[0], "web", "shop")
         await_targets(self.world.eu[0], "us-web", "192.0.2.1", "web.internal")
 
+    def test_a_standby_is_advertised_only_when_the_primary_has_gone(self):
+        us, eu = self.world.us, self.world.eu[0]
+        pubsub.register_service(us[1], "pg", "shop", targets=["192.0.2.71"], priority=10)
+        await_targets(eu, "us-pg", "192.0.2.71")
+        pubsub.register_service(us[0], "pg", "shop", targets=["192.0.2.70"], priority=0)
+        await_targets(eu, "us-pg", "192.0.2.70")
+        entries = self.world.pairs[0][1].get_json("/v1/services")["services"]
+        self.assertEqual([entry["result"] for entry in entries if entry["service"] == "pg.shop"], ["standby", "passed"])
+        self.assertEqual(imported(eu, "us-pg")[0]["priority"], 0)
+        pubsub.unregister_service(us[0], "pg", "shop")
+        await_targets(eu, "us-pg", "192.0.2.71")
+
     def test_denied_invalid_and_imported_records_stay_in(self):
         near, far = self.world.pairs[0]
         pubsub.register_service(self.world.us[0], "payroll", "office")
@@ -81,8 +93,8 @@ class NodeServicesTest(Records, SharedTest):
 
 
 class ServiceLifeTest(unittest.TestCase):
-    def begin(self, count=1, more=""):
-        world = self.world = TopicWorld(more=more)
+    def begin(self, count=1, **shape):
+        world = self.world = TopicWorld(**shape)
         self.addCleanup(world.close)
         for number in range(count):
             pubsub.register_service(world.us[0], f"s{number}", "shop")
@@ -93,7 +105,7 @@ class ServiceLifeTest(unittest.TestCase):
         await_that(f"eu has {count} records", lambda: len(pubsub.list_services(self.world.eu[0])) == count)
 
     def test_a_new_bridge_asks_the_servers_for_all_pages(self):
-        near, _ = self.begin(230, "resume_window: 0s\n")
+        near, _ = self.begin(230, more="resume_window: 0s\n")
         near.kill()
         self.await_count(0)
         near.start()
@@ -111,6 +123,11 @@ class ServiceLifeTest(unittest.TestCase):
                 self.await_count(count)
 
     def test_a_bridge_that_stops_for_good_takes_all_its_records_back(self):
-        _, far = self.begin(230, "restart_grace: 0s\nleave_time: 0s\n")
+        _, far = self.begin(230, more="restart_grace: 0s\nleave_time: 0s\n")
         self.assertEqual(far.stop(), 0)
         self.await_count(0)
+
+    def test_a_bridge_without_functions_leaves_its_records_for_a_restart(self):
+        _, far = self.begin(rules=RULES[RULES.index("topics:"):])
+        self.assertEqual(far.stop(), 0)
+        self.assertEqual(len(pubsub.list_services(self.world.eu[0])), 1)

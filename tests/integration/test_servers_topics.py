@@ -115,19 +115,8 @@ class Crossing:
         publisher.publish("news.ask", 1, {"reply_to": "orders.new", "k": "v"})
         publisher.publish("orders.reserved", 2, {"reply_to": "mpreg.discovery.delta"})
         self.assertEqual([message["headers"] for message in subscriber.await_count(2)], [{"k": "v"}, {}])
-
-    def test_a_broken_connection_loses_nothing(self):
-        subscriber = self.subscribe(self.world.eu[0], "us.news.cut")
-        self.await_flowing(self.publisher(self.world.us[0]), "news.cut", subscriber)
-        near, _ = pair = self.world.carrying_pair()
-        with counting(self.world.us[0], "news.cut") as sent:
-            for _ in range(3):
-                subscriber.await_count(len(sent) + 20)
-                resumes = near.link("eu")["session"]["resumes"]
-                self.world.wires[self.world.pairs.index(pair)].cut()
-                await_that("the session resumes", lambda resumes=resumes: near.link("eu")["session"]["resumes"] > resumes)
-        subscriber.await_payload(sent[-1])
-        self.assertEqual(subscriber.payloads(), sent)
+        seen = topics(self.world.carrying_pair()[0])["export"]["topics"]
+        self.assertIn("without reply_to", next(entry["reason"] for entry in seen if entry["topic"] == "news.ask"))
 
 
 class ServerTopicsTest(Crossing, SharedTest):
@@ -146,6 +135,9 @@ class ServerTopicsTest(Crossing, SharedTest):
             sent += publisher.flood("news.stuck", ["x" * 100_000] * 20, window=4)
         self.assertLess(sent, 1000)
         self.assertEqual([self.world.us[0].call("eu.same", number) for number in range(12)], list(range(12)))
+        publisher.flood("news.stuck", ["x" * 100_000] * 20, window=4)
+        sent += 20
+        await_that("the stall is named", lambda: (topics(far)["import"]["obstacle"] or {}).get("name") == "slow_subscriber")
         stuck.resume_reading()
         stuck.await_count(sent)
 
@@ -232,6 +224,16 @@ class TopicInterestTest(OwnWorld):
         self.assertEqual((subscriber.payloads(), requester.payloads()), (["asked", "end"], []))
         self.assertEqual(topics(near)["export"]["rules"][1]["passed"], passed)
 
+    def test_rules_that_do_not_meet_are_named_and_an_import_is_found_by_its_own_name(self):
+        rules = RULES.replace('match: {topic: "FAR.**"}', 'match: {topic: "FAR.{t**}"}, set: {topic: "far.{t}"}')
+        world = self.begin(servers=False, rules=rules)
+        near, far = world.pairs[0]
+        self.await_flowing(self.publisher(world.us[0]), "news.a", self.subscribe(world.eu[0], "far.news.a"))
+        self.assertRegex(world.ctl_ok("--admin", far.admin_url, "topics", "far.news.a"), r"import +accept +rest")
+        world.write_policies(rules.replace('"OWN.', '"typo.'))
+        world.reload(near)
+        self.assertEqual(topics(near)["export"]["obstacle"]["name"], "no_common_topic")
+
     def test_a_publisher_on_a_node_does_not_notice_a_restart_of_the_bridge(self):
         world = self.begin(servers=False)
         near, _ = world.pairs[0]
@@ -245,6 +247,21 @@ class TopicInterestTest(OwnWorld):
 
 
 class TopicFailoverTest(OwnWorld):
+    def test_a_broken_connection_loses_nothing(self):
+        """With one link. Another link would take over from one that resumes slowly."""
+        self.begin()
+        subscriber = self.subscribe(self.world.eu[0], "us.news.cut")
+        self.await_flowing(self.publisher(self.world.us[0]), "news.cut", subscriber)
+        near, _ = self.world.pairs[0]
+        with counting(self.world.us[0], "news.cut") as sent:
+            for _ in range(3):
+                subscriber.await_count(len(sent) + 20)
+                resumes = near.link("eu")["session"]["resumes"]
+                self.world.wires[0].cut()
+                await_that("the session resumes", lambda resumes=resumes: near.link("eu")["session"]["resumes"] > resumes)
+        subscriber.await_payload(sent[-1])
+        self.assertEqual(subscriber.payloads(), sent)
+
     def check_failover(self, side, disturb):
         """The stream goes on over the other pair, in order and without a repetition."""
         world = self.begin(pairs=2, more="leave_time: 0s\n")
@@ -271,6 +288,21 @@ class TopicFailoverTest(OwnWorld):
 
     def test_the_exporting_bridge_is_killed(self):
         self.check_failover(0, lambda bridge, _: bridge.kill())
+
+    def test_an_exporter_without_functions_goes_on_for_its_leave_time(self):
+        world = self.begin(pairs=2, rules=RULES[RULES.index("topics:"):], more="leave_time: 60s\n")
+        subscriber = self.subscribe(world.eu[0], "us.news.leaving")
+        publisher = self.publisher(world.us[0])
+        self.await_flowing(publisher, "news.leaving", subscriber)
+        near, _ = world.carrying_pair()
+        passed = count(near, "export", "passed")
+        near.popen.terminate()
+        near.await_fact("bridge.draining")
+        publisher.flood("news.leaving", range(200), window=1)
+        subscriber.await_count(200)
+        self.assertEqual(count(near, "export", "passed"), passed + 200)
+        for process in world.processes:
+            process.kill()
 
     def test_the_link_falls_silent(self):
         self.check_failover(0, lambda _, wire: wire.stall())

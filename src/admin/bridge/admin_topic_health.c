@@ -5,6 +5,9 @@
 /* A loss is reported for this long. */
 #define LOSS_NS (300 * SEC_NS)
 
+/* More than waits while a connection to a server is being opened. */
+#define STALLED_SIZE ((size_t)1024 * 1024)
+
 /* ---- Obstacles ---- */
 
 /* `remedy` is NULL for a state that is normal, or that is reported elsewhere. */
@@ -25,17 +28,65 @@ admin_link_obstacle(const struct admin_link *link)
                      "ask the far operator to upgrade to 0.4.0");
 }
 
+/* The link carries. */
+static json_t *
+export_obstacle(const struct link_topics *topics)
+{
+    const struct topic_side *side = &topics->sides[POLICY_EXPORT];
+    const struct text_list *wanted = &topics->heard.patterns;
+    for (uint32_t i = 0; i < side->rule_count; i++) {
+        const struct text_list *made = &side->rules[i].resulting;
+        for (uint32_t k = 0; k < made->count * wanted->count; k++) {
+            if (pubsub_patterns_overlap(
+                    made->items[k / wanted->count], wanted->items[k % wanted->count])) {
+                return json_null();
+            }
+        }
+    }
+    return wanted->count == 0
+               ? obstacle("no_interest", "the partner has no subscriber", NULL)
+               : obstacle("no_common_topic", "no export rule makes a topic that the partner wants",
+                     "compare the rules with PARTNER WANTS in mpregctl topics");
+}
+
+/* Likewise. */
+static json_t *
+import_obstacle(const struct link_topics *topics)
+{
+    if (topics->feed.queued_size > STALLED_SIZE) {
+        return obstacle("slow_subscriber", "publications wait for a server or node of our cluster",
+            "look for a subscriber that does not read; the log names its server "
+            "(feed.interrupted)");
+    }
+    for (uint32_t i = 0; i < topics->sides[POLICY_IMPORT].rule_count; i++) {
+        if (topics->sides[POLICY_IMPORT].rules[i].subscribers > 0) {
+            return json_null();
+        }
+    }
+    return obstacle("no_interest", "our cluster has no subscriber", NULL);
+}
+
 json_t *
 admin_topics_obstacle(const struct admin_link *link, enum policy_direction direction)
 {
     const struct link_topics *topics = admin_topics_of(link);
     const struct carrier *carrier = topics->carrier;
     bool is_export = direction == POLICY_EXPORT;
+    bool has_carrier =
+        carrier != NULL && (carrier->link != TOPICS_NO_LINK || carrier->sibling.size > 0);
     if (!topics->sides[direction].accepts) {
         return obstacle("no_rules", "no rule accepts topics", NULL);
     }
     if (!link->is_up || !link->stats.has_topics) {
         return admin_link_obstacle(link);
+    }
+    if (!is_export && has_carrier && carrier->link != link->stats.index) {
+        struct reason reason;
+        bool is_here = carrier->link != TOPICS_NO_LINK;
+        struct span other =
+            is_here ? bridge_link_stats(link->admin->bridge, carrier->link).name : carrier->sibling;
+        reason_set(&reason, "%s %.*s carries", is_here ? "link" : "sibling", SPAN_ARGS(other));
+        return obstacle("not_carrier", reason.text, NULL);
     }
     if (!(is_export ? topics->heard.imports : topics->heard.exports)) {
         return obstacle("partner_has_no_rules",
@@ -46,28 +97,11 @@ admin_topics_obstacle(const struct admin_link *link, enum policy_direction direc
     if (is_export && topics->heard.term == 0) {
         return obstacle("not_carrier", "the partner does not carry over this link", NULL);
     }
-    if (!is_export &&
-        (carrier == NULL || (carrier->link == TOPICS_NO_LINK && carrier->sibling.size == 0))) {
+    if (!is_export && !has_carrier) {
         return obstacle("no_carrier", "no bridge carries the partner's topics",
             "mpregctl status --all shows whether the bridges have joined the cluster");
     }
-    if (!is_export && carrier->link != link->stats.index) {
-        struct reason reason;
-        bool is_here = carrier->link != TOPICS_NO_LINK;
-        struct span other =
-            is_here ? bridge_link_stats(link->admin->bridge, carrier->link).name : carrier->sibling;
-        reason_set(&reason, "%s %.*s carries", is_here ? "link" : "sibling", SPAN_ARGS(other));
-        return obstacle("not_carrier", reason.text, NULL);
-    }
-    bool is_wanted = is_export && topics->heard.patterns.count > 0;
-    for (uint32_t i = 0; i < topics->sides[direction].rule_count; i++) {
-        is_wanted = is_wanted || (!is_export && topics->sides[direction].rules[i].subscribers > 0);
-    }
-    return is_wanted
-               ? json_null()
-               : obstacle("no_interest",
-                     is_export ? "the partner has no subscriber" : "our cluster has no subscriber",
-                     NULL);
+    return is_export ? export_obstacle(topics) : import_obstacle(topics);
 }
 
 /* ---- When counters grew ---- */
@@ -109,11 +143,12 @@ admin_topics_rule_age(const struct admin_link *link, enum policy_direction direc
 json_t *
 admin_topics_losses(const struct admin_link *link, enum policy_direction direction, json_t *notes)
 {
-    static const char slow[] = "publish less; mpregctl links shows a slow link, and a server's log "
-                               "a subscriber that does not read";
+    static const char slow[] = "publish less; mpregctl links shows a slow link, and the log a "
+                               "server whose subscriber does not read (feed.interrupted)";
     static const char *const remedies[TOPIC_RESULT_COUNT] = {
         [TOPIC_RATE_LIMITED] = "publish less, or raise limits.rate; mpregctl topics names the rule",
-        [TOPIC_TOO_LARGE] = "send smaller messages, or raise limits.size of the rule or frame_max",
+        [TOPIC_TOO_LARGE] = "send smaller messages, or raise limits.size of the rule; see the "
+                            "limits in docs/topics.md",
         [TOPIC_QUEUE_FULL] = slow,
         [TOPIC_EXPIRED] = slow,
         [TOPIC_NODE_DOWN] = "mpregctl status shows which node is not connected",

@@ -47,14 +47,17 @@ describe_recent(const struct admin_link *link, enum policy_direction direction, 
                            seen->topic, link->now.wall, &arena, &verdict) == POLICY_EVALUATED &&
                        verdict.action == POLICY_ACCEPT;
         (void)json_array_append_new(list,
-            with_use(json_pack("{s:o,s:o,s:o,s:s,s:o,s:o}", "topic", admin_text(seen->topic), "as",
-                         admin_text_or_null(accepts ? verdict.name : SPAN_NONE), "rule",
-                         admin_text(verdict.rule_id), "result", topic_result_name(seen->result),
-                         "reason",
-                         seen->result == TOPIC_DENIED && verdict.reason.size > 0
-                             ? admin_text(verdict.reason)
-                             : admin_string(topic_result_text(seen->result)),
-                         "seconds_ago", admin_seconds(instant_between(seen->at, link->now.mono))),
+            with_use(
+                json_pack("{s:o,s:o,s:o,s:s,s:o,s:o}", "topic", admin_text(seen->topic), "as",
+                    admin_text_or_null(accepts ? verdict.name : SPAN_NONE), "rule",
+                    admin_text(verdict.rule_id), "result", topic_result_name(seen->result),
+                    "reason",
+                    seen->result == TOPIC_DENIED && verdict.reason.size > 0
+                        ? admin_text(verdict.reason)
+                        : admin_string(seen->result == TOPIC_PASSED && seen->lost_reply_to
+                                           ? "passed without reply_to: the rule needs replies: true"
+                                           : topic_result_text(seen->result)),
+                    "seconds_ago", admin_seconds(instant_between(seen->at, link->now.mono))),
                 &seen->use));
     }
     arena_destroy(&arena);

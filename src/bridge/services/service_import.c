@@ -2,8 +2,8 @@
 /*
  * service_import.c - see service_import.h.
  *
- * A node can advertise one record for each name, protocol and port, so far providers that share them become one record with all
- * their targets. DNS answers a short name from every namespace, so an import must not have that of a local service.
+ * A node can advertise one record for each name, protocol and port, so far providers that share them become one record with the
+ * targets of those that have the best priority. DNS answers a short name from every namespace, so an import must not have that of a local service.
  */
 #include "bridge/services/service_import.h"
 
@@ -19,6 +19,14 @@ struct offer {
     uint32_t room;
 };
 
+/* A record of a link. Its result is known when all have been added. */
+struct judged {
+    struct service_crossing crossing;
+    enum service_result result;
+    const struct offer *offer;
+    struct judged *next;
+};
+
 struct import {
     struct bridge *bridge;
     struct arena *arena;
@@ -26,6 +34,8 @@ struct import {
     struct map by_service;  /* the first offer of each name */
     struct map by_key;
     struct offer *offers;
+    struct judged *judged;
+    struct judged **judged_end;
 };
 
 static bool
@@ -104,8 +114,9 @@ drop_repeated_targets(struct bridge *bridge, struct offer *offer)
 }
 
 static enum service_result
-add_offer(struct import *import, const struct service_crossing *crossing)
+add_offer(struct import *import, struct judged *judged)
 {
+    const struct service_crossing *crossing = &judged->crossing;
     const struct hash_key *secret = &import->bridge->hash_key;
     const struct service_record *record = &crossing->out;
     struct span origin = import->bridge->link_federations[crossing->link];
@@ -119,23 +130,30 @@ add_offer(struct import *import, const struct service_crossing *crossing)
         return SERVICE_OTHER_PARTNER;
     }
     uint64_t key_hash = item_key_hash(secret, &record->key);
-    struct offer *offer = map_find(&import->by_key, key_hash, &record->key);
-    if (offer != NULL) {
-        return add_targets(import, offer, &record->targets) ? SERVICE_PASSED : SERVICE_NO_ROOM;
+    struct offer *known = map_find(&import->by_key, key_hash, &record->key);
+    judged->offer = known;
+    if (known != NULL && record->priority >= known->record.priority) {
+        bool fits = record->priority > known->record.priority ||
+                    add_targets(import, known, &record->targets);
+        return fits ? SERVICE_PASSED : SERVICE_NO_ROOM;
     }
-    offer = arena_take(import->arena, sizeof(*offer));
-    if (offer != NULL) {
-        *offer = (struct offer){ .record = *record, .origin = origin, .next = import->offers };
-        offer->size = compose(import->bridge, offer).size + ITEM_EXTRA_SIZE;
-    }
+    struct offer fresh = { .record = *record, .origin = origin };
+    fresh.next = known != NULL ? known->next : import->offers;
+    fresh.size = compose(import->bridge, &fresh).size + ITEM_EXTRA_SIZE;
+    struct offer *offer = known != NULL ? known : arena_take(import->arena, sizeof(*offer));
     /* The origin is one more tag. */
-    if (offer == NULL || offer->size > ITEM_SIZE_MAX ||
-        record->tags.count == CLUSTER_LIST_COUNT_MAX ||
-        (first == NULL && !map_insert(&import->by_service, service_hash, offer)) ||
-        !map_insert(&import->by_key, key_hash, offer)) {
+    if (offer == NULL || fresh.size > ITEM_SIZE_MAX ||
+        record->tags.count == CLUSTER_LIST_COUNT_MAX) {
         return SERVICE_NO_ROOM;
     }
-    import->offers = offer;
+    *offer = fresh;
+    if (known == NULL &&
+        ((first == NULL && !map_insert(&import->by_service, service_hash, offer)) ||
+            !map_insert(&import->by_key, key_hash, offer))) {
+        return SERVICE_NO_ROOM;
+    }
+    import->offers = known == NULL ? offer : import->offers;
+    judged->offer = offer;
     return SERVICE_PASSED;
 }
 
@@ -154,15 +172,31 @@ import_link(struct import *import, uint32_t link)
     }
     uint32_t count = 0;
     JSON_EACH_ITEM (&doc, 0, item) {
-        struct service_crossing crossing = { .link = link, .direction = POLICY_IMPORT };
-        crossing.record = ++count > SERVICES_MAX ? NULL : service_read(&doc, item, import->arena);
-        if (crossing.record == NULL) {
+        const struct service_record *record =
+            ++count > SERVICES_MAX ? NULL : service_read(&doc, item, import->arena);
+        struct judged *judged = record == NULL ? NULL : arena_take(import->arena, sizeof(*judged));
+        if (judged == NULL) {
             side->counts[SERVICE_NO_ROOM]++;
             continue;
         }
-        enum service_result result = service_judge(bridge, &crossing, import->arena);
+        judged->crossing =
+            (struct service_crossing){ .link = link, .direction = POLICY_IMPORT, .record = record };
+        judged->result = service_judge(bridge, &judged->crossing, import->arena);
+        judged->result =
+            judged->result == SERVICE_PASSED ? add_offer(import, judged) : judged->result;
+        *import->judged_end = judged;
+        import->judged_end = &judged->next;
+    }
+}
+
+static void
+note_results(const struct import *import)
+{
+    for (const struct judged *judged = import->judged; judged != NULL; judged = judged->next) {
+        bool is_standby = judged->result == SERVICE_PASSED &&
+                          judged->crossing.out.priority > judged->offer->record.priority;
         service_note(
-            bridge, &crossing, result == SERVICE_PASSED ? add_offer(import, &crossing) : result);
+            import->bridge, &judged->crossing, is_standby ? SERVICE_STANDBY : judged->result);
     }
 }
 
@@ -217,6 +251,7 @@ service_import_all(struct bridge *bridge, const struct service_record *locals, s
     struct import import = { .bridge = bridge, .arena = arena };
     uint64_t denied = bridge->mem.denied;
     bool whole = true;
+    import.judged_end = &import.judged;
     map_init(&import.local_names, &bridge->mem, is_text);
     map_init(&import.by_service, &bridge->mem, has_service);
     map_init(&import.by_key, &bridge->mem, has_key);
@@ -232,6 +267,7 @@ service_import_all(struct bridge *bridge, const struct service_record *locals, s
             import_link(&import, i);
         }
     }
+    note_results(&import);
     /* A record that found no memory has not gone. */
     whole = bridge->mem.denied == denied;
     if (whole) {

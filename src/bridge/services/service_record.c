@@ -17,6 +17,8 @@ static const struct {
         "a local service has the same short name; rename it, or set merge in the rule" },
     [SERVICE_OTHER_PARTNER] = { "other_partner",
         "another partner's service has this name; rename it, or set merge in the rule" },
+    [SERVICE_STANDBY] = { "standby",
+        "another provider has a better priority; this one follows when that goes" },
     [SERVICE_INVALID] = { "invalid", "the record is not valid for DNS" },
     [SERVICE_NO_ROOM] = { "no_room", "too many records, or the bridge has reached memory_max" },
 };

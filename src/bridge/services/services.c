@@ -12,6 +12,9 @@
 /* Rules may begin or cease to be valid, and the clock may be set. */
 #define REVIEW_NS (10 * SEC_NS)
 
+/* The records of a session stay so long in the next one, whose partner may still be asking its servers. */
+#define TABLE_WAIT_NS (5 * SEC_NS)
+
 static void
 forget_entries(struct link_services *services)
 {
@@ -63,8 +66,10 @@ void
 services_reset_link(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
-    struct instant until =
-        port->wish == LINK_WISH_ON ? port->session.restart_until : bridge->now.mono;
+    struct instant until = port->wish != LINK_WISH_ON ? bridge->now.mono
+                           : link_session_is_greeted(&port->session)
+                               ? instant_after(bridge->now.mono, TABLE_WAIT_NS)
+                               : port->session.restart_until;
     port->services.heard_until = instant_earlier(port->services.heard_until, until);
     port->services.told_digest = 0;
     if (bridge->services.has_rules || port->services.heard.size > 0) {
@@ -80,6 +85,8 @@ services_hear(struct bridge *bridge, uint32_t link, struct span records)
     buf_add(&services->heard, records);
     services->heard_until = INSTANT_NEVER;
     bridge->services.due.ns = 0;
+    LOG_INFO(bridge->log, "services.received", LOG_SPAN("link", bridge->links[link].session.name),
+        LOG_U64("bytes", records.size));
     if (services->heard.overflowed) {
         /* The partner sends its table again only in another session. */
         link_port_break_off(

@@ -19,6 +19,7 @@ enum service_result {
     SERVICE_DENIED,
     SERVICE_LOCAL_NAME,    /* import: a service of our cluster has the same short name */
     SERVICE_OTHER_PARTNER, /* import: another federation's service has the same name */
+    SERVICE_STANDBY,       /* import: another provider of the service has a better priority */
     SERVICE_INVALID,
     SERVICE_NO_ROOM,
 };

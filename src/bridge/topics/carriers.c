@@ -11,8 +11,10 @@
 /* A bridge that has become able waits so long, so that siblings which became able with it have heard of each other. */
 #define START_DELAY_NS (100 * MS_NS)
 
-/* An interrupted link, or a carrier that we have lost sight of, has so long to return. A change of carrier loses messages. */
+/* A silent link, or a carrier that we have lost sight of, has so long to return. A change of carrier loses messages. */
 #define GRACE_NS SEC_NS
+/* A broken link has the time of its first redial and handshake, yet a killed partner is replaced within 2 s. */
+#define REDIAL_GRACE_NS (1600 * MS_NS)
 /* After an outage of all ways, the carrier's link is probably about to resume, with what has waited for it. */
 #define COMMON_OUTAGE_GRACE_NS (5 * SEC_NS)
 
@@ -261,7 +263,10 @@ gives_way(struct bridge *bridge, struct carrier *carrier, const struct survey *s
         return survey->carrier.size > 0;
     }
     carrier->handover_at = instant_earlier(carrier->handover_at,
-        instant_after(bridge->now.mono, carrier->was_alone ? COMMON_OUTAGE_GRACE_NS : GRACE_NS));
+        instant_after(bridge->now.mono, carrier->was_alone ? COMMON_OUTAGE_GRACE_NS
+                                        : link_session_is_suspended(&port->session)
+                                            ? REDIAL_GRACE_NS
+                                            : GRACE_NS));
     bool may_return = port->session.state != LINK_DRAINING && port->topics.heard.exports &&
                       bridge->stop.phase == STOP_NONE;
     return !may_return || survey->carrier.size > 0 ||

@@ -141,6 +141,7 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
     export.prepared = replies_rewrite(bridge, &export.frame.headers, SPAN_NONE, &export.reply_to);
     struct crossing crossing = {
         .direction = POLICY_EXPORT,
+        .is_request = export.reply_to.size > 0,
         .size = message->payload.size + export.frame.headers.size,
     };
     uint64_t token = replies_token(bridge, message->topic);

@@ -186,6 +186,7 @@ topic_import(struct bridge *bridge, uint32_t link, const struct link_publish *pu
     struct crossing crossing = {
         .link = link,
         .direction = POLICY_IMPORT,
+        .is_request = publish->token != 0,
         .topic = publish->topic,
         .size = publish->payload.size + publish->headers.size,
     };

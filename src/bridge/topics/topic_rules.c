@@ -247,6 +247,7 @@ topic_count(struct bridge *bridge, const struct crossing *crossing, enum topic_r
     if (seen != NULL) {
         add_use(&seen->use, result, crossing->size);
         seen->result = result;
+        seen->lost_reply_to = crossing->is_request && !crossing->verdict.replies;
         seen->at = bridge->now.mono;
     }
 }

@@ -11,6 +11,7 @@ struct crossing {
     enum policy_direction direction;
     struct span topic; /* before our rules rename it; empty for a reply */
     size_t size;       /* of payload and headers */
+    bool is_request;   /* it has a reply_to, or a token */
     struct policy_name_verdict verdict;
 };
 

@@ -57,6 +57,7 @@ struct topic_seen {
     struct list in_recent;
     struct span topic; /* before our rules rename it; behind the struct */
     struct topic_use use;
+    bool lost_reply_to; /* the last publication asked for replies, which its rule does not allow */
     enum topic_result result; /* of the last publication, at: */
     struct instant at;
 };

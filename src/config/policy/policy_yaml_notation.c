@@ -29,7 +29,8 @@ check_pattern(struct policy_yaml_loader *loader, const struct yaml_node *node)
     if (strchr(is_of_function(node) ? "#>+%" : ">+%", text[last]) != NULL &&
         (last == 0 || text[last - 1] == '.')) {
         warn(loader, node, text[last]);
-        yaml_errors_hint(loader->errors, "write \"%.*s**\"", (int)last, text);
+        yaml_errors_hint(loader->errors, "write \"%.*s%s\"", (int)last, text,
+            text[last] == '+' && !is_of_function(node) ? "*" : "**");
     } else if (text[0] == '!') {
         warn(loader, node, '!');
         yaml_errors_hint(

@@ -230,8 +230,9 @@ advise(const struct ask *ask, const json_t *answer)
             "; add it, restart the program, and give the token with --token-file FILE");
     } else if (json_object_get(answer, "pages") != NULL) {
         (void)snprintf(advice.text, sizeof(advice.text),
-            strstr(ask->url, "/v1/siblings") == NULL ? "; only a bridge has this page"
-                                                     : "; --all needs a bridge of 0.4.0 or later");
+            strstr(ask->url, "/v1/siblings") == NULL
+                ? "; only a bridge has this page, or this one is too old for it"
+                : "; --all needs a bridge of 0.4.0 or later");
     }
     return advice;
 }

@@ -19,10 +19,10 @@ print_show(const json_t *answer)
 {
     static const struct ctl_column version_columns[] = { { "VERSION", "version", 0 },
         { "IN USE SINCE", "applied_at", 0 }, { "AUTHOR", "author", 0 }, { "ORIGIN", "origin", 0 },
-        { "CHANGE", "reload.state", 0 }, { NULL } };
+        { "CHANGE", "reload.state", 0 }, { 0 } };
     static const struct ctl_column columns[] = { { "POLICY", "policy", 0 }, { "FILE", "file", 0 },
         { "LINKS", "links", 0 }, { "EXPORT RULES", "rules.export", 0 },
-        { "IMPORT RULES", "rules.import", 0 }, { NULL } };
+        { "IMPORT RULES", "rules.import", 0 }, { 0 } };
     struct ctl_policy_outcome outcome = ctl_policy_outcome(answer, log_sink_now().wall);
     json_t *rows = json_pack("[O]", answer);
     ctl_print_rows(rows, version_columns, false);
@@ -49,7 +49,7 @@ print_versions(const json_t *answer)
 {
     static const struct ctl_column columns[] = { { "VERSION", "version", 0 },
         { "APPLIED AT", "applied_at", 0 }, { "AUTHOR", "author", 0 }, { "ORIGIN", "origin", 0 },
-        { "POLICIES", "policies", 0 }, { "IN USE", "current", 0 }, { NULL } };
+        { "POLICIES", "policies", 0 }, { "IN USE", "current", 0 }, { 0 } };
     ctl_print_rows(json_object_get(answer, "versions"), columns, false);
 }
 
@@ -104,7 +104,7 @@ print_stats(const json_t *answer)
 {
     static const struct ctl_column columns[] = { { "POLICY", "policy", 0 }, { "LINK", "link", 0 },
         { "DIRECTION", "direction", 0 }, { "RULE", "rule", 0 }, { "HITS", "hits", 0 },
-        { "LAST HIT", "last_hit", 0 }, { NULL } };
+        { "LAST HIT", "last_hit", 0 }, { 0 } };
     const json_t *rules = json_object_get(answer, "rules");
     CTL_EACH (rule, rules) {
         const char *section = ctl_text(rule, "section");

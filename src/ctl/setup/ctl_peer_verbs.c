@@ -161,7 +161,7 @@ int
 peering_list(struct peering *peer)
 {
     static const struct ctl_column columns[] = { { "PEER", "name", 0 }, { "STATE", "state", 0 },
-        { "FILE", "file", 0 }, { NULL } };
+        { "FILE", "file", 0 }, { 0 } };
     json_t *partners = json_array();
     json_t *links = peering_get(peer, "/v1/links", "links", false);
     for (size_t i = 0; i < peer->config->link_count; i++) {

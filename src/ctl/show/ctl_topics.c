@@ -106,17 +106,37 @@ find_obstacle(const json_t *link, size_t direction, const json_t *explanation)
     return reason[0] != '\0' || is_wanted ? reason : "the partner has no subscriber for it";
 }
 
+/* Import rules judge the partner's name, but operators know an import by its name here. */
+static const char *
+far_name(const struct question *question, const json_t *listed)
+{
+    const json_t *items = ctl_at(listed, "services");
+    CTL_EACH (link, ctl_at(listed, "links")) {
+        items = json_array_size(items) > 0 ? items : ctl_at(link, "import.topics");
+    }
+    CTL_EACH (item, items) {
+        if (strcmp(ctl_text(item, "direction"), "export") != 0 &&
+            strcmp(ctl_text(item, "as"), question->name) == 0) {
+            return ctl_text(item, question->noun);
+        }
+    }
+    return question->name;
+}
+
 /* NULL: reported. */
 static json_t *
-ask_verdicts(const struct ctl *ctl, const struct question *question, const json_t *links)
+ask_verdicts(const struct ctl *ctl, const struct question *question, const json_t *links,
+    const json_t *listed)
 {
     struct ctl own = *ctl;
     json_t *verdicts = json_array();
     own.bridges = NULL;
     for (size_t i = 0; i < 2 * json_array_size(links); i++) {
         const json_t *link = json_array_get(links, i / 2);
-        const char *const arguments[][2] = { { question->noun, question->name },
-            { "link", ctl_text(link, "name") }, { "direction", directions[i % 2] } };
+        const char *const arguments[][2] = {
+            { question->noun, i % 2 == 0 ? question->name : far_name(question, listed) },
+            { "link", ctl_text(link, "name") }, { "direction", directions[i % 2] }
+        };
         if (!is_shown(links, i / 2, i % 2)) {
             continue;
         }
@@ -143,21 +163,21 @@ ask_verdicts(const struct ctl *ctl, const struct question *question, const json_
 /* clang-format off */
 #define PLACE { "BRIDGE", "bridge", 0 }, { "LINK", "link", 0 }, { "DIRECTION", "direction", 0 }
 static const struct ctl_column verdict_columns[] = { PLACE, { "VERDICT", "action", 0 }, { "RULE", "rule", 0 },
-    { "AS", "as", 0 }, { "WHY NOT", "reason", 0 }, { NULL } };
+    { "AS", "as", 0 }, { "WHY NOT", "reason", 0 }, { 0 } };
 static const struct ctl_column side_columns[] = { PLACE, { "CARRIER", "carrier", 2 }, { "PARTNER WANTS", "wants", 1 },
     { "PASSED", "results.passed", 4 }, { "LOST", "lost", 0 }, { "QUEUED", "queued_bytes", 3 },
-    { "WHY NOT", "obstacle.reason", 0 }, { NULL } };
+    { "WHY NOT", "obstacle.reason", 0 }, { 0 } };
 static const struct ctl_column loss_columns[] = { PLACE, { "LOST", "count", 0 }, { "RESULT", "result", 0 },
-    { "REMEDY", "remedy", 0 }, { NULL } };
+    { "REMEDY", "remedy", 0 }, { 0 } };
 static const struct ctl_column rule_columns[] = { PLACE, { "RULE", "rule", 0 }, { "ACTION", "action", 2 },
     { "PATTERNS", "patterns", 0 }, { "SUBSCRIBERS", "subscribers", 0 }, { "PASSED", "passed", 0 },
-    { "BYTES", "bytes", 3 }, { "DROPPED", "dropped", 1 }, { NULL } };
+    { "BYTES", "bytes", 3 }, { "DROPPED", "dropped", 1 }, { 0 } };
 static const struct ctl_column topic_columns[] = { PLACE, { "TOPIC", "topic", 0 }, { "AS", "as", 4 },
     { "RULE", "rule", 0 }, { "PASSED", "passed", 1 }, { "DROPPED", "dropped", 2 }, { "AGO", "seconds_ago", 3 },
-    { "LAST RESULT", "reason", 0 }, { NULL } };
+    { "LAST RESULT", "reason", 0 }, { 0 } };
 static const struct ctl_column service_columns[] = { PLACE, { "SERVICE", "service", 0 }, { "AS", "as", 1 },
     { "PROTOCOL", "protocol", 4 }, { "PORT", "port", 2 }, { "TARGETS", "targets", 3 }, { "RULE", "rule", 0 },
-    { "RESULT", "reason", 0 }, { NULL } };
+    { "RESULT", "reason", 0 }, { 0 } };
 /* clang-format on */
 
 /* One table of all links and directions. `list` names a list of each direction; NULL: a row for the direction itself. */
@@ -251,7 +271,7 @@ ask(const struct ctl *ctl, const struct question *question, const json_t *links,
             json_pack("{s:s,s:O}", "link", ctl_text(link, "name"), "reason", reason));
     }
     if (answer != NULL && question->name != NULL &&
-        json_object_set_new(answer, "verdicts", ask_verdicts(ctl, question, links)) != 0) {
+        json_object_set_new(answer, "verdicts", ask_verdicts(ctl, question, links, answer)) != 0) {
         json_decref(answer);
         return NULL;
     }

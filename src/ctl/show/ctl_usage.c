@@ -26,7 +26,7 @@ print_usage(const json_t *answer)
     static const struct ctl_column topic_columns[] = { { "BRIDGE", "bridge", 0 },
         { "LINK", "link", 0 }, { "DIRECTION", "direction", 0 }, { "TOPIC RULE", "rule", 0 },
         { "PUBLICATIONS", "passed", 0 }, { "BYTES", "bytes", 0 }, { "DROPPED", "dropped", 0 },
-        { NULL } };
+        { 0 } };
     const json_t *topics = json_object_get(answer, "topics");
     json_t *gaps = ctl_records_gaps(answer);
     struct ctl_table table;

@@ -293,7 +293,7 @@ START_TEST(blocked_server_is_not_overtaken_by_a_new_connection)
     send_in((struct link_publish){ .topic = SPAN("b.x") });
     rig_disconnect(&rig, accept_dial(), SPAN("keepalive ping timeout"));
     send_in((struct link_publish){ .topic = SPAN("b.x") });
-    ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_NODE_DOWN), 1);
+    ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_EXPIRED), 1);
     pass(20 * SEC_NS);
     for (uint32_t i = 0; i < rig.dial_count; i++) {
         ck_assert(!span_equal(rig.dials[i].address, server.url));

@@ -222,7 +222,7 @@ take_event(struct member *member, struct feed *feed, const struct event *event, 
         bool was_blocked = span_starts_with(event->reason, SPAN("keepalive ping timeout")) ||
                            span_starts_with(event->reason, SPAN("nothing heard"));
         bool refused = event->kind == EVENT_REFUSED;
-        feed->account->lost += was_blocked ? feed->unconfirmed : 0;
+        feed->account->expired += was_blocked ? feed->unconfirmed : 0;
         feed->unconfirmed = 0;
         feed->conn = CONN_NONE;
         feed->dial_at = instant_after(now.mono, refused       ? SEC_NS
@@ -231,8 +231,9 @@ take_event(struct member *member, struct feed *feed, const struct event *event, 
         feed->by_seed = feed->by_seed != refused;
         LOG_WARN(member->log, "feed.interrupted",
             LOG_SPAN("node", peer_text_span(&feed->peer->url)), LOG_SPAN("reason", event->reason),
-            LOG_TEXT("advice", "publications may be lost; look for a subscriber of this server "
-                               "that does not read"));
+            LOG_TEXT("advice", was_blocked
+                                   ? "look for a subscriber of this server that does not read"
+                                   : "check that the server runs"));
     }
 }
 

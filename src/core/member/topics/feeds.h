@@ -17,9 +17,8 @@
 /* The caller's, and zero at first. It must live as long as the member. */
 struct feed_account {
     size_t queued_size; /* bytes now */
-    uint64_t expired;   /* queued publications that waited for PUBLICATION_WAIT_MAX_NS */
-    uint64_t
-        lost; /* queued publications that were dropped, and an estimate for blocked connections */
+    uint64_t expired;   /* publications that waited too long, here or at a blocked server */
+    uint64_t lost;      /* queued publications that were dropped */
 };
 
 struct feed_publication {

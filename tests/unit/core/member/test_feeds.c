@@ -103,7 +103,7 @@ START_TEST(a_blocked_server_gets_time_to_deliver_what_it_has_read)
     run_seconds(40);
     tell(EVENT_CLOSED,
         _i == 0 ? "keepalive ping timeout" : "nothing heard for 40 s, not even a pong");
-    ck_assert_uint_eq(account.lost, 1);
+    ck_assert_uint_eq(account.expired, 1);
     run_seconds(40);
     ck_assert_int_eq(publish("\"later\"", true), MEMBER_CALL_OK);
     ck_assert_ptr_null(rig_dial(&rig, SERVER));
