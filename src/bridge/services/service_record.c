@@ -5,7 +5,8 @@
 #include "core/json/json_skip.h"
 #include "policy/pattern.h"
 
-#define DNS_NAME_MAX 253u
+#define DNS_NAME_MAX  253u
+#define DNS_LABEL_MAX 63u
 
 static const struct {
     const char *name;
@@ -55,6 +56,14 @@ join(struct arena *arena, const struct text_list *texts, struct span separator)
 static bool
 is_dns_name(struct span text)
 {
+    size_t label = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        bool is_dot = text.data[i] == '.';
+        if (is_dot ? label == 0 : label == DNS_LABEL_MAX) {
+            return false;
+        }
+        label = is_dot ? 0 : label + 1;
+    }
     return text.size > 0 && text.size <= DNS_NAME_MAX && pattern_is_plain(text);
 }
 

@@ -4,6 +4,7 @@
  *
  * A server closes the connection on a message that it cannot read. So the message is composed anew from checked parts.
  */
+#include "base/utf8.h"
 #include "bridge/topics/carriers.h"
 #include "bridge/topics/replies.h"
 #include "bridge/topics/topic_rules.h"
@@ -48,7 +49,8 @@ has_few_values(struct bridge *bridge, const struct link_publish *publish)
 static enum topic_result
 check_message(struct bridge *bridge, const struct link_publish *publish)
 {
-    if (publish->message_id.size == 0 || !is_shallow_value(publish->payload) ||
+    if (publish->message_id.size == 0 || !utf8_valid(publish->message_id) ||
+        !utf8_valid(publish->publisher) || !is_shallow_value(publish->payload) ||
         !is_shallow_value(publish->headers)) {
         return TOPIC_INVALID;
     }

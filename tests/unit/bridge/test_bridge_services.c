@@ -77,6 +77,8 @@ repeat(const char *open, const char *before, const char *after, uint32_t count, 
     return rig_keep(&rig, buf_span(out));
 }
 
+#define LONGEST_LABEL "123456789012345678901234567890123456789012345678901234567890123"
+
 static const struct {
     const char *name;
     const char *records;
@@ -91,6 +93,10 @@ static const struct {
     { "local short name, divided elsewhere", "[{\"name\":\"local.shop\"}]", SERVICE_LOCAL_NAME },
     { "port out of range", "[" RECORD("db", "\"port\":65536") "]", SERVICE_INVALID },
     { "negative weight", "[" RECORD("db", "\"weight\":-1") "]", SERVICE_INVALID },
+    { "target with a final dot", "[" PLAIN("db", "a.example.") "]", SERVICE_PASSED },
+    { "empty label", "[" PLAIN("db", "a..example") "]", SERVICE_INVALID },
+    { "label of 63 bytes", "[" PLAIN("db", LONGEST_LABEL ".example") "]", SERVICE_PASSED },
+    { "label of 64 bytes", "[" PLAIN("db", LONGEST_LABEL "x.example") "]", SERVICE_INVALID },
     { "empty target", "[" PLAIN("db", "") "]", SERVICE_INVALID },
     { "targets that are no list", "[" RECORD("db", "\"targets\":5") "]", SERVICE_INVALID },
     { "no array", "{}", SERVICE_INVALID },
@@ -223,7 +229,7 @@ START_TEST(record_that_cannot_be_advertised_does_not_count_as_passed)
             "[", "{\"name\":\"db.shop\",\"targets\":[\"t", "\"]}", CLUSTER_LIST_COUNT_MAX + 1, "]"),
         repeat("[",
             "{\"name\":\"db.shop\",\"targets\":[\""
-            "0123456789012345678901234567890123456789012345678901234567890123456789"
+            "0123456789012345678901234567890123456789.12345678901234567890123456789"
             "t",
             "\"]}", 1000, "]"),
     };

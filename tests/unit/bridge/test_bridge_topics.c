@@ -93,8 +93,8 @@ static const struct {
 } imports[] = {
     { "plain", { .topic = T("a.x") }, TOPIC_PASSED },
     { "renamed", { .topic = T("wrap.a.x") }, TOPIC_PASSED },
-    { "id that is not UTF-8", { .message_id = T("\xff"), .publisher = T("\xed\xa0\x80") },
-        TOPIC_PASSED },
+    { "id that is not UTF-8", { .message_id = T("\xff") }, TOPIC_INVALID },
+    { "publisher that is not UTF-8", { .publisher = T("\xed\xa0\x80") }, TOPIC_INVALID },
     { "rejected", { .topic = T("secret.x") }, TOPIC_DENIED },
     { "no rule", { .topic = T("other") }, TOPIC_DENIED },
     { "reserved after the rename", { .topic = T("wrap.mpreg.discovery.delta") }, TOPIC_DENIED },
