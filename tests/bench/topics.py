@@ -18,7 +18,7 @@ from wan_worker import all_records
 
 LOOPBACK = "931-byte publications on loopback"
 WIDE = "16 kB records over path A"
-WINDOWS = {LOOPBACK: [1, 64, 1024], WIDE: [256]}
+WINDOWS = {LOOPBACK: [1, 64, 1024], WIDE: [1024]}
 WIDE_WARM_SECONDS, WIDE_SECONDS = 4, 12
 
 

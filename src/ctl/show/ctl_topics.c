@@ -108,14 +108,18 @@ find_obstacle(const json_t *link, size_t direction, const json_t *explanation)
 
 /* Import rules judge the partner's name, but operators know an import by its name here. */
 static const char *
-far_name(const struct question *question, const json_t *listed)
+far_name(const struct question *question, const json_t *listed, const char *link_name)
 {
     const json_t *items = ctl_at(listed, "services");
     CTL_EACH (link, ctl_at(listed, "links")) {
-        items = json_array_size(items) > 0 ? items : ctl_at(link, "import.topics");
+        if (json_array_size(items) == 0 && strcmp(ctl_text(link, "name"), link_name) == 0) {
+            items = ctl_at(link, "import.topics");
+        }
     }
     CTL_EACH (item, items) {
-        if (strcmp(ctl_text(item, "direction"), "export") != 0 &&
+        bool is_of_link =
+            ctl_at(item, "link") == NULL || strcmp(ctl_text(item, "link"), link_name) == 0;
+        if (is_of_link && strcmp(ctl_text(item, "direction"), "export") != 0 &&
             strcmp(ctl_text(item, "as"), question->name) == 0) {
             return ctl_text(item, question->noun);
         }
@@ -134,7 +138,8 @@ ask_verdicts(const struct ctl *ctl, const struct question *question, const json_
     for (size_t i = 0; i < 2 * json_array_size(links); i++) {
         const json_t *link = json_array_get(links, i / 2);
         const char *const arguments[][2] = {
-            { question->noun, i % 2 == 0 ? question->name : far_name(question, listed) },
+            { question->noun,
+                i % 2 == 0 ? question->name : far_name(question, listed, ctl_text(link, "name")) },
             { "link", ctl_text(link, "name") }, { "direction", directions[i % 2] }
         };
         if (!is_shown(links, i / 2, i % 2)) {
