@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: Apache-2.0
+"""going_back.py - "Going back to 0.3.0" of docs/availability.md: today's bridge, that of 0.3.0 and today's again use one folder."""
+import os
+import subprocess
+import unittest
+from pathlib import Path
+
+import pubsub
+from stored import ADDRESSES, APPLIED, Site
+from world import PATIENCE_SECONDS, Bridge, await_that, program
+
+TOPICS = 'topics: {export: {rules: [{id: news, match: {topic: "news.*"}, action: accept}]}}\n'
+POLICY = "us/peers/eu.d/policy.yaml"
+
+
+def run_released(name: str, *arguments: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([program(name, os.environ["RELEASED_PROGRAMS"]), *arguments], capture_output=True, text=True,
+                          stdin=subprocess.DEVNULL, timeout=PATIENCE_SECONDS, check=False)
+
+
+class GoingBackTest(unittest.TestCase):
+    """us exports math.* and the topics news.* to eu, and has a link to af. Today's `init` and `peer` have written all files."""
+
+    def setUp(self) -> None:
+        if "0.3.0" not in run_released("mpreg-bridge", "--version").stdout.split():
+            self.skipTest("the manual describes going back to 0.3.0 only")
+        self.world = site = Site()
+        self.addCleanup(site.close)
+        for name in ("us", "eu", "af"):
+            site.run("init", "--federation", name, "--address", ADDRESSES[name])
+        self.add_partner("eu", ["--export-topic", "news.*", "--export-service", "db.shop"], ["--import-topic", "news.*"])
+        self.add_partner("af", [], [])
+
+    def add_partner(self, name: str, exports: list[str], imports: list[str]) -> None:
+        site = self.world
+        invitation = site.peer("us", "invite", name, "--files-only", "--export", "math.*", *exports)
+        reply = site.peer(name, "accept", invitation["file"], "--files-only", "--import", "math.*", *imports)
+        site.peer("us", "accept", reply["file"], "--files-only")
+
+    def start(self) -> None:
+        self.us_node, self.us = self.world.start("us")
+        self.eu_node, self.eu = self.world.start("eu")
+        self.eu_node.await_knows("math.add", "math.square")
+
+    def refusal(self) -> str:
+        """Why 0.3.0 does not take the configuration of us; empty if it does."""
+        done = run_released("mpreg-bridge", "--check", "--config", self.world.path("us/bridge.yaml"))
+        self.assertIn(done.returncode, (0, 2), done.stderr)
+        return done.stderr if done.returncode else ""
+
+    def remove_sections(self) -> None:
+        """`peer` writes topics and services last."""
+        policy = Path(self.world.path(POLICY))
+        policy.write_text(policy.read_text(encoding="utf-8").partition("\ntopics:")[0], encoding="utf-8")
+
+    def apply(self, text: str) -> None:
+        self.world.ask("us", "policy", "apply", self.world.write("applied.yaml", text), "--force")
+
+    def restart(self, bridge: Bridge, released: bool) -> None:
+        self.assertEqual(bridge.stop(), 0)
+        bridge.programs = os.environ["RELEASED_PROGRAMS"] if released else None
+        bridge.start()
+        await_that("the bridge answers", lambda: bridge.get("/v1/status"))
+
+    def await_exports(self, exported: int, denied: int) -> None:
+        def probe() -> bool:
+            members = [link for link in self.us.get_json("/v1/links")["links"] if link["federation"] == "eu" and link["state"] == "up"]
+            return [(link["functions"]["exported"], link["functions"]["denied"]) for link in members] == [(exported, denied)]
+        await_that(f"us exports {exported} functions to eu and denies {denied}", probe)
+
+    def call_under_the_applied_policy(self, calls: int) -> None:
+        """calls: how many the bridge has recorded with this one."""
+        self.await_exports(1, 1)
+        self.eu_node.await_knows("math.add")
+        self.assertEqual(self.eu_node.call("math.add", 1, 2), 3)
+        self.assertEqual(self.us.link("af")["state"], "disabled")
+        await_that(f"usage has {calls} calls", lambda: [(row["function"], row["calls"]) for row in self.usage()["functions"]]
+                   == [("math.add", calls)])
+
+    def usage(self) -> dict:
+        return self.world.ask("us", "usage", "--since", "1d")
+
+    def test_the_keys_that_the_manual_lists_are_refused(self) -> None:
+        for section in ("topics", "services"):
+            self.assertIn(f"unknown key '{section}'", self.refusal())
+        self.remove_sections()
+        self.assertEqual(self.refusal(), "")
+        for name, addition, word in (
+                (POLICY, "tests: [{name: t, export: {topic: a.b}, expect: {action: reject}}]", "topic"),
+                (POLICY, "assert: [{never: {export: {service: a.b}}}]", "service"),
+                ("us/peers/eu.yaml", "mss: 1200", "mss"),
+                ("us/bridge.yaml", "alerts: {rules: [{name: differ, when: siblings}]}", "siblings")):
+            with self.subTest(addition):
+                file = Path(self.world.path(name))
+                before = file.read_text(encoding="utf-8")
+                file.write_text(f"{before}\n{addition}\n", encoding="utf-8")
+                self.world.peer("us", "list", "--files-only")  # fails unless today's version takes the file
+                self.assertIn(f"'{word}'", self.refusal())
+                file.write_text(before, encoding="utf-8")
+
+    def test_blocks_policies_audit_and_usage_survive_both_changes(self) -> None:
+        site = self.world
+        self.start()
+        site.ask("us", "link", "disable", "af")
+        with pubsub.Subscriber(self.eu_node, "news.#") as subscriber:
+            await_that("a publication crosses", lambda: pubsub.publish(self.us_node, "news.new", 1) and subscriber.payloads())
+        self.apply(APPLIED + TOPICS)
+        self.call_under_the_applied_policy(1)
+
+        self.remove_sections()
+        site.ask("us", "reload", "--force")
+        self.await_exports(2, 0)  # the edited file has replaced the applied policy
+        self.apply(APPLIED)
+        self.assertEqual(self.refusal(), "")
+        publications = await_that("usage has the publications", lambda: self.usage()["topics"])
+        audit = self.us.get_json("/v1/audit?limit=1000")["records"]
+
+        self.restart(self.us, released=True)
+        self.assertIn("policy.not_restored", self.us.text())  # the older versions, which have topics
+        self.call_under_the_applied_policy(2)
+        listed = run_released("mpregctl", "peer", "list", "--config", site.path("us/bridge.yaml"))
+        self.assertEqual(listed.returncode, 0, listed.stderr)
+
+        self.restart(self.us, released=False)
+        self.assertNotIn("policy.not_restored", self.us.text())
+        self.call_under_the_applied_policy(3)
+        self.assertEqual(self.usage()["topics"], publications)
+        now = self.us.get_json("/v1/audit?limit=1000")["records"]
+        self.assertEqual([record for record in audit if record not in now], [])
+        site.ask("us", "audit", "verify")
+
+    def test_a_stored_policy_with_topics_passes_nothing_until_the_policies_are_reloaded(self) -> None:
+        self.remove_sections()
+        self.start()
+        self.apply(APPLIED + TOPICS)
+        self.restart(self.us, released=True)
+        self.assertIn("policy.not_restored", self.us.text())
+        self.await_exports(0, 2)
+        self.world.ask("us", "policy", "reload", "--force")
+        self.await_exports(2, 0)
+        self.world.ask("us", "policy", "rollback")
+        self.await_exports(0, 2)
