@@ -2,15 +2,6 @@
 /* admin_topic_stats.c - topics and services in the statistics of a link. */
 #include "admin/bridge/admin_topics.h"
 
-bool
-admin_topics_is_used(const struct admin_link *link)
-{
-    const struct link_topics *topics = admin_topics_of(link);
-    return admin_section_of(link, POLICY_TOPICS) != NULL || topics->heard.exports ||
-           topics->heard.imports ||
-           topics->sides[POLICY_EXPORT].seen.count + topics->sides[POLICY_IMPORT].seen.count > 0;
-}
-
 static bool
 is_carrying(const struct admin_link *link)
 {

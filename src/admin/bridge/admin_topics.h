@@ -21,13 +21,20 @@ admin_section_of(const struct admin_link *link, enum policy_subject subject)
     return policy_section(rib_policy(bridge_rib(link->admin->bridge), link->stats.index), subject);
 }
 
+/* Whether either side of the link has rules for topics, or had. */
+static inline bool
+admin_topics_is_used(const struct admin_link *link)
+{
+    const struct link_topics *topics = admin_topics_of(link);
+    return admin_section_of(link, POLICY_TOPICS) != NULL || topics->heard.exports ||
+           topics->heard.imports ||
+           topics->sides[POLICY_EXPORT].seen.count + topics->sides[POLICY_IMPORT].seen.count > 0;
+}
+
 void admin_topics_serve(void *self, const struct admin_call *call);
 void admin_services_serve(void *self, const struct admin_call *call);
 
 /* admin_topic_stats.c */
-
-/* Whether either side of the link has rules for topics, or had. */
-bool admin_topics_is_used(const struct admin_link *link);
 
 /* Null, and no samples, for a link that has neither rules nor traffic of that kind. */
 json_t *admin_topics_describe(const struct admin_link *link);

@@ -224,7 +224,10 @@ dispatch(struct bridge *bridge, uint32_t link, const struct link_delivery *deliv
         topic_import(bridge, link, &frame->publish);
         break;
     case LINK_DELIVERS_SERVICES:
-        services_hear(bridge, link, frame->services);
+        if (!services_hear(bridge, link, frame->services)) {
+            link_port_break_off(
+                bridge, link, LINK_ERROR_OVERLOADED, SPAN("no memory for the services"), now);
+        }
         break;
     case LINK_DELIVERS_CUT:
         cut(bridge, link, now);

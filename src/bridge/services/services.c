@@ -3,7 +3,6 @@
 #include "bridge/services/services.h"
 
 #include "base/minmax.h"
-#include "bridge/ports/link_port.h"
 #include "bridge/services/service_import.h"
 #include "bridge/services/service_lists.h"
 
@@ -77,7 +76,7 @@ services_reset_link(struct bridge *bridge, uint32_t link)
     }
 }
 
-void
+bool
 services_hear(struct bridge *bridge, uint32_t link, struct span records)
 {
     struct link_services *services = &bridge->ports[link].services;
@@ -87,11 +86,7 @@ services_hear(struct bridge *bridge, uint32_t link, struct span records)
     bridge->services.due.ns = 0;
     LOG_INFO(bridge->log, "services.received", LOG_SPAN("link", bridge->links[link].session.name),
         LOG_U64("bytes", records.size));
-    if (services->heard.overflowed) {
-        /* The partner sends its table again only in another session. */
-        link_port_break_off(
-            bridge, link, LINK_ERROR_OVERLOADED, SPAN("no memory for the services"), bridge->now);
-    }
+    return !services->heard.overflowed;
 }
 
 void

@@ -79,7 +79,9 @@ void services_destroy_link(struct bridge *bridge, uint32_t link);
 
 /* A session of the link has begun or ended. The records of a partner that has announced a restart stay for that time. */
 void services_reset_link(struct bridge *bridge, uint32_t link);
-void services_hear(struct bridge *bridge, uint32_t link, struct span records);
+
+/* false: no memory. The partner sends its table again only in another session. */
+bool services_hear(struct bridge *bridge, uint32_t link, struct span records);
 
 /* An ITEM_SERVICE of the cluster's catalog has changed. */
 void services_notice_item(struct bridge *bridge, enum item_change change, const struct item *item);
