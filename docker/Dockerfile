@@ -28,7 +28,7 @@ ARG EXTRA_PACKAGES=""
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
         ca-certificates curl libcurl4 libjansson4 libssl3 libuv1 libwebsockets17 libyaml-0-2 libzstd1 \
-        libsqlite3-0 ${EXTRA_PACKAGES} \
+        libsqlite3-0 openssl ${EXTRA_PACKAGES} \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --uid 10001 --user-group --home-dir /var/lib/mpreg --create-home --shell /usr/sbin/nologin mpreg \
     && cd /var/lib/mpreg && mkdir -p /etc/mpreg authority state tls tls-us tls-eu \

@@ -38,7 +38,7 @@ certificate:
 authority:
   cert: ""
   key: ""
-  # A kubernetes.io/tls Secret that has both. The key then stays out of Helm's release records.
+  # A kubernetes.io/tls Secret that has both. `key` must then be empty, so that it stays out of Helm's release records.
   existingSecret: ""
 
 admin:

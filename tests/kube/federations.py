@@ -304,7 +304,7 @@ class Federations:
            "secret() { kubectl create secret generic $1 --type kubernetes.io/tls --from-file tls.crt=$2,tls.key=$3,ca.crt=af/authority/ca.pem; };"
            "secret af-cluster cluster.pem cluster.key; secret af-own leaf.pem af/af-1.key;"
            f"deploy/helm/values-from af | helm install af deploy/helm -f - --wait --set image.repository={REPOSITORY},node.enabled=true,node.replicas=2"
-           f" --set service.enabled=false,persistence.enabled=false,cluster.tlsSecret=af-cluster,certificate.existingSecret=af-own"
+           f" --set service.enabled=false,persistence.enabled=false,cluster.tlsSecret=af-cluster,certificate.existingSecret=af-own,authority.key="
            f"{',cluster.ipFamily=IPv6' * IPV6}")
         assert sh("kubectl exec af-0 -- mpregctl call example.hello") == '"hello"\n'
         until("the siblings answer", lambda: "af-1" in sh("kubectl exec af-0 -- mpregctl status --all"))

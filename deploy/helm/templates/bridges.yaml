@@ -1,6 +1,8 @@
 {{- $config := include "mpreg.config" . | fromJson -}}
 {{- if not (regexMatch "^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$" .Release.Name) }}
 {{- fail "the release's name becomes that of Services and Jobs: use at most 40 letters, digits and hyphens, and begin with a letter" }}
+{{- else if has .Release.Name (list "y" "n" "yes" "no" "on" "off" "true" "false" "null") }}
+{{- fail (printf "the release's name %q is not text in YAML: choose another, such as %s-bridge" .Release.Name .Release.Name) }}
 {{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet

@@ -7,7 +7,11 @@
 {{- fail "certificate.issuerRef needs cert-manager, but certificate.issuer is cronjob" }}
 {{- end }}
 
-{{- if not (or (eq $issuer "nobody") $certificate.issuerRef .Values.authority.existingSecret) }}
+{{- if or (eq $issuer "nobody") $certificate.issuerRef .Values.authority.existingSecret }}
+{{- if .Values.authority.key }}
+{{- fail "authority.key is not used, but Helm would store it in its release records: add --set authority.key=" }}
+{{- end }}
+{{- else }}
 {{- if not (and .Values.authority.cert .Values.authority.key) }}
 {{- fail "nobody can issue the certificate: set authority.cert and authority.key, authority.existingSecret, certificate.issuerRef or certificate.existingSecret" }}
 {{- end }}
