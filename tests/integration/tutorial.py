@@ -1,0 +1,205 @@
+# SPDX-License-Identifier: Apache-2.0
+"""tutorial.py - runs a page of the manual: its commands, its files, and what it says that they print.
+
+Three loopback addresses and three folders are the hosts. What would change this machine has a stand-in of the same name here
+(Host.apt and so on); tests of the packages install them.
+"""
+import os
+import random
+import re
+import shlex
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+import unittest
+
+from world import PATIENCE_SECONDS, ROOT, NotYet, await_that, program, programs_folder
+
+PORTS = (9100, 9101, 9180, 9181, 9443)
+# Asked again until they say what the page says: a link takes its time to come up.
+QUESTIONS = re.compile(r"mpregctl (links|call|functions|doctor|topics)\b")
+PROMPT = re.compile(r"(us|eu|ap|all)# (.*)")
+FILE = re.compile(r"On the host of (\w+), `/etc/mpreg/(\S+)`")
+
+
+def free_addresses():
+    """Three, whose ports of the page nobody uses."""
+    while True:
+        net = f"127.{random.randrange(1, 255)}.{random.randrange(255)}"
+        try:
+            for last in (1, 2, 3):
+                for port in PORTS:
+                    with socket.socket() as probe:
+                        probe.bind((f"{net}.{last}", port))
+            return f"{net}.1", f"{net}.2", f"{net}.3"
+        except OSError:
+            pass
+
+
+def blocks_of(page):
+    """(heading, paragraph before it, lines) of each block of code."""
+    heading, before, found = "", "", []
+    for part in re.split(r"\n\n+", page):
+        if part.startswith("    "):
+            lines = [line[4:] for line in part.splitlines()]
+            if before is None:
+                found[-1][2].extend(["", *lines])  # the same block, with an empty line
+            else:
+                found.append((heading, before, lines))
+            before = None
+        elif part.startswith("## "):
+            heading, before = part.splitlines()[0][3:], part
+        else:
+            before = part
+    return found
+
+
+def matches(expected, text):
+    """… stands for anything, on a line of its own for any lines."""
+    pattern = "\n".join(re.escape(line).replace("…", ".*") for line in expected)
+    pattern = re.sub(r"(?m)^\.\*$\n?", r"(?:.*\\n)*?", pattern)
+    return re.fullmatch(pattern, text if expected[-1] == "…" else text.rstrip("\n"))
+
+
+def finish(process: subprocess.Popen[str]) -> subprocess.CompletedProcess[str]:
+    output, errors = process.communicate(timeout=PATIENCE_SECONDS * 2)
+    return subprocess.CompletedProcess(process.args, process.returncode, output, errors)
+
+
+class Host:
+    def __init__(self, name, folder, address):
+        self.name, self.folder, self.address = name, folder, address
+        self.services = {}
+        self.commands = []
+        os.mkdir(folder)
+
+    def begin(self, command: str) -> subprocess.Popen[str]:
+        """mpregctl finds bridge.yaml in the current folder, which stands for /etc/mpreg."""
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("MPREG_")}
+        environment.update(LC_ALL="C.UTF-8", PATH=f"{programs_folder()}:{os.environ['PATH']}")
+        process = subprocess.Popen(["bash", "-c", command], cwd=self.folder, stdin=subprocess.DEVNULL, env=environment,
+                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.commands.append(process)
+        return process
+
+    def run(self, command):
+        return finish(self.begin(command))
+
+    def close(self) -> None:
+        """INT, since TERM would leave a process that keeps the connections of MPREG servers."""
+        for process in self.commands:
+            with process:
+                process.kill()
+        for service in self.services.values():
+            service.send_signal(signal.SIGINT)
+            service.wait(PATIENCE_SECONDS)
+
+    # ---- stand-ins
+
+    def apt(self, install, *packages):
+        """A package starts an example of its service; a newer one restarts what runs."""
+        assert install == "install"
+        assert set(packages) - {"./mpreg-node_*.deb"} == {"./mpreg-bridge_*.deb", "./mpregctl_*.deb"}
+        for name in ("node", "bridge"):
+            if f"./mpreg-{name}_*.deb" not in packages:
+                continue
+            if f"mpreg-{name}" in self.services:
+                self.stop(f"mpreg-{name}")
+            else:
+                with open(os.path.join(ROOT, "deploy", "examples", f"{name}.yaml"), encoding="utf-8") as example:
+                    self.write(f"{name}.yaml", example.read())
+            self.start(f"mpreg-{name}")
+
+    def write(self, name, text):
+        with open(os.path.join(self.folder, name), "w", encoding="utf-8") as file:
+            file.write(text.replace("127.0.0.1", self.address).replace("/var/lib", self.folder).replace("/mpreg-bridge/", "/"))
+
+    def systemctl(self, verb, *arguments):
+        unit = arguments[-1]
+        self.services[unit].send_signal({"reload": signal.SIGHUP, "restart": signal.SIGTERM, "kill": signal.SIGKILL}[verb])
+        if verb != "reload":
+            self.services[unit].wait(PATIENCE_SECONDS)
+            self.start(unit)
+
+    # ---- services
+
+    def log(self, unit):
+        return os.path.join(self.folder, f"{unit}.log")
+
+    def start(self, unit):
+        config = os.path.join(self.folder, f"{unit.removeprefix('mpreg-')}.yaml")
+        with open(self.log(unit), "wb") as log:
+            process = subprocess.Popen([program(unit), "--config", config], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.services[unit] = process
+
+        def is_ready():
+            with open(self.log(unit), encoding="utf-8", errors="replace") as log:
+                text = log.read()
+            if process.poll() is not None:
+                raise AssertionError(f"{unit} ended: {text}")
+            return re.search(r"\b(bridge|node)\.ready\b", text)
+        await_that(f"{unit} is ready", is_ready)
+
+    def stop(self, unit):
+        self.services[unit].terminate()
+        self.services[unit].wait(PATIENCE_SECONDS)
+
+
+class TutorialTest(unittest.TestCase):
+    """A subclass names its page and its hosts."""
+
+    PAGE = ""
+    HOSTS = ()
+    maxDiff = None
+
+    def setUp(self):
+        self.folder = tempfile.mkdtemp(prefix="mpreg-test.")
+        self.addCleanup(shutil.rmtree, self.folder)
+        self.hosts = {name: Host(name, os.path.join(self.folder, name), address)
+                      for name, address in zip(self.HOSTS, free_addresses())}
+        for host in self.hosts.values():
+            self.addCleanup(host.close)
+        with open(os.path.join(ROOT, "docs", self.PAGE), encoding="utf-8") as file:
+            self.page = file.read()
+        self.blocks = blocks_of(self.page)
+        self.commands = 0
+
+    def here(self, text, host):
+        """What is meant on this machine."""
+        for other in self.hosts.values():
+            text = text.replace(f"{other.name}.example:9443", f"{other.address}:9443").replace(f"{other.name}.example:", other.folder)
+        return text.replace("/etc/mpreg", host.folder)
+
+    def do(self, host, command, expected):
+        self.commands += not command.startswith(("apt", "scp"))
+        words = shlex.split(command, comments=True)
+        if words[0] == "scp":
+            words[0] = "cp"
+            command = shlex.join(words)
+        elif hasattr(Host, words[0]):
+            getattr(host, words[0])(*words[1:])
+            return
+
+        def probe():
+            done = host.run(command)
+            if done.returncode == 0 and (not expected or matches(expected, done.stdout)):
+                return True
+            seen = f"{host.name}# {command}\n{done.stdout}{done.stderr}exit {done.returncode}"
+            if QUESTIONS.match(command):
+                raise NotYet(seen)
+            self.fail(seen)
+        await_that(command, probe)
+
+    def type(self, lines):
+        """The commands of a block, with what each prints."""
+        typed = []
+        for line in lines:
+            if prompt := PROMPT.fullmatch(line):
+                typed.append((prompt[1], prompt[2], []))
+            else:
+                typed[-1][2].append(line)
+        for name, command, expected in typed:
+            for host in self.hosts.values() if name == "all" else [self.hosts[name]]:
+                self.do(host, self.here(command, host), expected)
