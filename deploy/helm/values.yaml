@@ -1,6 +1,7 @@
 # docs/kubernetes.md shows how to install the chart. `values-from FOLDER` prints files, certificate.identity and authority.
 
 image:
+  # With a tag or a digest of its own, such as NAME@sha256:…, `tag` is not used.
   repository: mpreg-bridge
   # Default: the chart's appVersion.
   tag: ""
@@ -62,7 +63,7 @@ service:
   # More keys of the Service's spec, such as loadBalancerClass or loadBalancerSourceRanges.
   spec: {}
 
-# For state_dir. Without a volume, a replaced pod forgets disabled links, audit records and history.
+# For state_dir. Without a volume, a replaced pod forgets disabled links, audit records and history. Fixed after the install.
 persistence:
   enabled: true
   size: 1Gi
@@ -101,6 +102,7 @@ podSecurityContext:
   runAsGroup: 10001
   fsGroup: 10001
   seccompProfile: {type: RuntimeDefault}
+# These keys apply to all pods, also to those of jobs.
 podAnnotations: {}
 podLabels: {}
 nodeSelector: {}

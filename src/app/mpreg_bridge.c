@@ -183,9 +183,10 @@ on_peer_refused(void *owner, const char *reason, bool dialed)
     bool by_peer = strstr(reason, "the peer refused") == reason;
     /* Refusing a dialer that has no link here, such as a former partner, says nothing about this bridge. */
     if ((dialed || by_peer || named != NULL) && link_remedy_is_distrust(reason)) {
-        admin->distrusted_until = instant_after(admin_now(admin).mono, ADMIN_DISTRUST_NS);
+        struct instant now = admin_now(admin).mono;
+        admin_bridge_note_distrust(admin, now);
         if (by_peer && !dialed) {
-            bridge_postpone_moves(admin->bridge, admin->distrusted_until);
+            bridge_postpone_moves(admin->bridge, instant_after(now, ADMIN_DISTRUST_NS));
         }
     }
     if (dialed) {

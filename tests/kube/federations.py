@@ -45,6 +45,11 @@ def processes(release):
     return {name: (pod["metadata"]["uid"], pod["status"]["containerStatuses"][0]["restartCount"]) for name, pod in pods_of(release).items()}
 
 
+def files_of(release):
+    volume = get(f"statefulset {release}")["spec"]["template"]["spec"]["volumes"][0]
+    return get(f"configmap {volume['projected']['sources'][0]['configMap']['name']}")["data"]
+
+
 def is_ready(pod):
     return any(item["type"] == "Ready" and item["status"] == "True" for item in get(f"pod {pod}")["status"]["conditions"])
 
@@ -78,14 +83,14 @@ class Federations:
         self.commands = [re.sub(r"(us|eu)-(\d)\.example", r"\1-link-\2.mpreg", command[4:]).replace("registry.example/mpreg-bridge", REPOSITORY)
                          for command in documented("docs/kubernetes.md", "Install", r"(?:us|eu)\$ ")]
 
-    def _helm(self, release, verb):
-        command = next(command for command in self.commands if f"helm install {release} " in command)
+    def _helm(self, release):
+        command = next(command for command in self.commands if f"--install {release} " in command)
         # No load balancer gives a Service an address here, and --wait would wait for one.
-        return f"{command.replace('helm install', f'helm {verb}')} --set service.type=ClusterIP{self.options[release]}"
+        return f"{command} --set service.type=ClusterIP{self.options[release]}"
 
     def _upgrade(self, release, more=""):
         self.options[release] += f" {more}"
-        sh(self._helm(release, "upgrade"))
+        sh(self._helm(release))
 
     def _await_mesh(self):
         """Each bridge has links to the two that its partner has named."""
@@ -120,9 +125,9 @@ class Federations:
         sh("kubectl config set-context --current --namespace mpreg")
         assert len(self.commands) <= 8
         for command in self.commands[:-1]:
-            release = re.search(r"helm install (\w+)", command)
+            release = re.search(r"--install (\w+)", command)
             topics = " --export-topic 'news.*' --import-topic 'news.*'" if "--export" in command else ""
-            sh(self._helm(release[1], "install") if release else command + topics)
+            sh(self._helm(release[1]) if release else command + topics)
         assert until("the documented call", lambda: sh(self.commands[-1]), 30) == '"hello"\n'
         self._await_mesh()
         self.calls += [Calls(service_url("us-node"), "eu.example.hello", 20), Calls(service_url("eu-node"), "us.example.hello", 20)]
@@ -187,7 +192,7 @@ class Federations:
         assert processes("us") == before
 
     def invalid_policy(self):
-        before = get("configmap us")["data"]
+        before = files_of("us")
         for name, change, error in (
                 ("policy.yaml", lambda text: text.replace("action: accept", "action: acept"), "acept"),
                 ("policy.yaml", lambda text: text + "tests: [{name: wrong, export: {function: example.a}, expect: {action: reject}}]", "1 failed"),
@@ -196,10 +201,40 @@ class Federations:
             path = pathlib.Path("us/peers/eu.d", name)
             good = path.read_text()
             path.write_text(change(good))
-            assert attempt(self._helm("us", "upgrade")).returncode != 0
-            assert error in sh("kubectl logs job/us-check")
-            assert get("configmap us")["data"] == before
+            assert attempt(self._helm("us")).returncode != 0
+            assert error in sh("kubectl logs job/us-check --all-containers")
+            assert files_of("us") == before
             path.write_text(good)
+
+    def mistakes(self):
+        """A typo for the nodes, a rollback to that revision, the partner's folder, and another volume."""
+        before = files_of("us"), get("configmap us-node")["data"]
+        assert attempt(f"{self._helm('us')} --set node.config.functons=1").returncode != 0
+        assert "functons" in sh("kubectl logs job/us-check --all-containers")
+        revisions = {item["status"]: item["revision"] for item in json.loads(sh("helm history us -o json"))}
+        assert attempt(f"helm rollback us {revisions['failed']}").returncode != 0
+        assert (files_of("us"), get("configmap us-node")["data"]) == before
+        sh(f"helm rollback us {revisions['deployed']}")
+        for command in (self._helm("us").replace("values-from us", "values-from eu"), f"{self._helm('us')} --set persistence.size=2Gi"):
+            assert "cannot change" in attempt(command).stdout
+        assert (files_of("us"), get("configmap us-node")["data"]) == before
+
+    def renamed_file(self):
+        """The first new pod cannot be scheduled, and the old one goes on with its old files."""
+        before = processes("us")
+        sh("mv us/peers/eu.d/ca.pem us/peers/eu.d/next.pem")
+        edit("us/peers/eu.yaml", "ca.pem", "next.pem")
+        sh(f"{self._helm('us').replace(' --wait', '')} --set resources.requests.cpu=1000")
+        until("the new pod is pending", lambda: get("pod us-1")["status"]["phase"] == "Pending")
+        sync_files("us")
+        until("the kubelet has tried to update us-0",
+              lambda: 'configmap "us-' in sh("kubectl get events --field-selector involvedObject.name=us-0,reason=FailedMount"))
+        sh("kubectl exec us-0 -- sh -ec 'test -s /etc/mpreg/peers/eu.d/ca.pem; mpregctl reload'")
+        assert far_bridges("us-0", "eu") == {"eu-0", "eu-1"}
+        sh("mv us/peers/eu.d/next.pem us/peers/eu.d/ca.pem; cp us/peers/eu.d/ca.pem us/peers/eu.d/next.pem")
+        self._upgrade("us")
+        self._await_rollout("us", before)
+        self._settle()
 
     def renewal(self):
         """The CronJob finds a certificate that is due, by its schedule."""

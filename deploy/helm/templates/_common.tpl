@@ -23,11 +23,23 @@ labels:
   {{- include "mpreg.labels" (list $root (last .)) | nindent 2 }}
 {{- end }}
 
+{{/* The labels and annotations of a pod: (list $ TEMPLATE-OF-LABELS "mpreg-bridge"). */}}
+{{- define "mpreg.podMetadata" -}}
+{{- $root := first . -}}
+labels:
+  {{- include (index . 1) (list $root (last .)) | nindent 2 }}
+  {{- with $root.Values.podLabels }}{{ toYaml . | nindent 2 }}{{ end }}
+{{- with $root.Values.podAnnotations }}
+annotations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
 {{- define "mpreg.image" -}}
-{{- if .Values.plain -}}
+{{- if or .Values.plain (regexMatch ":[^/]*$" .Values.image.repository) -}}
 {{ .Values.image.repository }}
 {{- else -}}
-{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion | toJson | trimAll "\"" }}
 {{- end }}
 {{- end }}
 

@@ -92,13 +92,23 @@ bridge.yaml: |
 {{- end }}
 {{- end }}
 
+{{/*
+The ConfigMap's name changes with everything that needs a rollout. A pod that is not replaced yet then keeps its files, since the
+kubelet leaves a volume as it is when a source is gone.
+*/}}
+{{- define "mpreg.configMap" -}}
+{{- $config := include "mpreg.config" . | fromJson }}
+{{- $restart := pick $config "bridge" "link_handshakes" "proxy_protocol_from" "monitoring" "state_max" }}
+{{- $identity := list .Values.certificate.identity .Values.authority.cert }}
+{{- $version := list (keys .Values.files | sortAlpha) (omit $config.cluster "seeds") .Values.cluster $restart $identity | toJson | sha256sum }}
+{{- .Release.Name }}{{ if not .Values.plain }}-{{ trunc 8 $version }}{{ end }}
+{{- end }}
+
 {{/* The sources of a projected volume for those files and the operator's Secrets: (list $ CONFIGMAP). */}}
 {{- define "mpreg.sources" -}}
 {{- $root := first . -}}
 - configMap:
     name: {{ last . }}
-    # The pods of the last revision may still list a removed file.
-    optional: true
     items:
       - {key: bridge.yaml, path: bridge.yaml}
       {{- range $path, $_ := omit $root.Values.files "bridge.yaml" }}

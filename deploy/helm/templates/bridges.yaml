@@ -3,11 +3,19 @@
 {{- fail "the release's name becomes that of Services and Jobs: use at most 40 letters, digits and hyphens, and begin with a letter" }}
 {{- else if has .Release.Name (list "y" "n" "yes" "no" "on" "off" "true" "false" "null") }}
 {{- fail (printf "the release's name %q is not text in YAML: choose another, such as %s-bridge" .Release.Name .Release.Name) }}
+{{- end }}
+{{- $fixed := dict "federation" $config.bridge.federation "persistence" .Values.persistence | toJson }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "metadata" "annotations" "mpreg-bridge/fixed" $fixed }}
+{{- if ne $installed $fixed }}
+{{- fail (printf "the federation and persistence of a release cannot change: %s has %s, and these values have %s" .Release.Name $installed $fixed) }}
 {{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "mpreg.metadata" (list . "" "mpreg-bridge") | nindent 2 }}
+  {{- if not .Values.plain }}
+  annotations: {mpreg-bridge/fixed: {{ quote $fixed }}}
+  {{- end }}
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ .Release.Name }}
@@ -18,15 +26,7 @@ spec:
       {{- include "mpreg.selector" (list . "mpreg-bridge") | nindent 6 }}
   template:
     metadata:
-      labels:
-        {{- include "mpreg.labels" (list . "mpreg-bridge") | nindent 8 }}
-        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
-      {{- if not .Values.plain }}
-      annotations:
-        # Keys that a reload does not apply.
-        checksum/restart: {{ list (omit $config.cluster "seeds") .Values.cluster (pick $config "bridge" "link_handshakes" "proxy_protocol_from" "monitoring" "state_max") | toJson | sha256sum }}
-        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
-      {{- end }}
+      {{- include "mpreg.podMetadata" (list . "mpreg.labels" "mpreg-bridge") | nindent 6 }}
     spec:
       automountServiceAccountToken: false
       # A stop takes leave_time and at most 50 s more.
@@ -84,7 +84,7 @@ spec:
               - configMap: {name: {{ .Release.Name }}}
               - secret: {name: {{ .Release.Name }}}
               {{- else }}
-              {{- include "mpreg.sources" (list . .Release.Name) | nindent 14 }}
+              {{- include "mpreg.sources" (list . (include "mpreg.configMap" .)) | nindent 14 }}
               - secret:
                   name: {{ include "mpreg.adminSecret" . }}
                   items:

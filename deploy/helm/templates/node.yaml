@@ -1,10 +1,23 @@
-{{- if .Values.node.enabled }}
+{{/* The data of the nodes' ConfigMap. */}}
+{{- define "mpreg.nodeFiles" -}}
 {{- $cluster := (include "mpreg.config" . | fromJson).cluster }}
 {{- $seeds := rest $cluster.seeds }}
 {{- range until (min .Values.replicas 2 | int) }}
 {{- $seeds = append $seeds (printf "%s://%s-%d.%s.%s.svc:9100" (include "mpreg.scheme" $) $.Release.Name . $.Release.Name $.Release.Namespace) }}
 {{- end }}
-{{- $config := merge (deepCopy .Values.node.config) (dict "node" dict "leave_time" "35s" "log" (dict "format" "json")) }}
+{{- $config := merge (deepCopy .Values.node.config) (dict "node" dict "leave_time" "35s" "log" (dict "format" "json")) -}}
+node.yaml: |
+  node:
+    {{- merge (dict "cluster_id" $cluster.cluster_id "seeds" $seeds) (omit $config.node "listen" "advertise" "tls") | toYaml | nindent 4 }}
+    {{- include "mpreg.member" (list . (print .Release.Name "-nodes") 9101) | nindent 4 }}
+  admin: {listen: "127.0.0.1:9180"}
+  watch_files: true
+  {{- omit $config "node" "admin" "watch_files" | toYaml | nindent 2 }}
+{{- with .Values.node.files }}{{ toYaml . | nindent 0 }}{{ end }}
+{{- end }}
+
+{{- if .Values.node.enabled }}
+{{- $cluster := (include "mpreg.config" . | fromJson).cluster }}
 {{- $metadata := include "mpreg.metadata" (list . "-node" "mpreg-node") }}
 {{- $selector := include "mpreg.selector" (list . "mpreg-node") }}
 apiVersion: v1
@@ -12,14 +25,7 @@ kind: ConfigMap
 metadata:
   {{- $metadata | nindent 2 }}
 data:
-  node.yaml: |
-    node:
-      {{- merge (dict "cluster_id" $cluster.cluster_id "seeds" $seeds) (omit $config.node "listen" "advertise" "tls") | toYaml | nindent 6 }}
-      {{- include "mpreg.member" (list . (print .Release.Name "-nodes") 9101) | nindent 6 }}
-    admin: {listen: "127.0.0.1:9180"}
-    watch_files: true
-    {{- omit $config "node" "admin" "watch_files" | toYaml | nindent 4 }}
-  {{- with .Values.node.files }}{{ toYaml . | nindent 2 }}{{ end }}
+  {{- include "mpreg.nodeFiles" . | nindent 2 }}
 ---
 # For clients, and the bridges' seed. A node becomes ready only after it has met another member.
 apiVersion: v1
@@ -64,7 +70,7 @@ spec:
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
         # What a reload does not apply: a worker does not read its program again.
-        checksum/restart: {{ list $cluster.cluster_id .Values.cluster .Values.node.files (omit $config "functions" "workers" "log") | toJson | sha256sum }}
+        checksum/restart: {{ list $cluster.cluster_id .Values.cluster .Values.node.files (omit .Values.node.config "functions" "workers" "log") | toJson | sha256sum }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       automountServiceAccountToken: false

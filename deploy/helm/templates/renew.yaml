@@ -3,8 +3,7 @@ backoffLimit: 4
 activeDeadlineSeconds: 1800
 template:
   metadata:
-    labels:
-      {{- include "mpreg.selector" (list . "mpreg-renew") | nindent 6 }}
+    {{- include "mpreg.podMetadata" (list . "mpreg.selector" "mpreg-renew") | nindent 4 }}
   spec:
     restartPolicy: Never
     serviceAccountName: {{ .Release.Name }}-renew

@@ -1,9 +1,11 @@
-# `helm test`: each bridge has joined its cluster, and all its links are up.
+# `helm test`: each bridge has joined its cluster, and all its enabled links are up.
 apiVersion: v1
 kind: Pod
 metadata:
   {{- include "mpreg.metadata" (list . "-test" "mpreg-test") | nindent 2 }}
+    {{- with .Values.podLabels }}{{ toYaml . | nindent 4 }}{{ end }}
   annotations:
+    {{- with .Values.podAnnotations }}{{ toYaml . | nindent 4 }}{{ end }}
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
 spec:

@@ -101,6 +101,9 @@ struct admin_link_past {
 struct admin_link_past admin_bridge_link_past(
     const struct admin_bridge *admin, uint32_t link, enum link_window window, struct instant now);
 
+/* This bridge or a partner has refused the other's certificate. */
+void admin_bridge_note_distrust(struct admin_bridge *admin, struct instant now);
+
 /* Pages of the other files. `self` is a struct admin_bridge. */
 void admin_bridge_serve_ready(void *self, const struct admin_call *call);
 void admin_bridge_serve_rollout(void *self, const struct admin_call *call);

@@ -44,6 +44,16 @@ admin_bridge_serve_ready(void *self, const struct admin_call *call)
     admin_reply_ready(call->response, ready, reasons);
 }
 
+/* Only refusals that begin soon after the start concern a rollout. Later ones would make all replicas unready together. */
+void
+admin_bridge_note_distrust(struct admin_bridge *admin, struct instant now)
+{
+    if (instant_between(admin->admin.started.mono, now) < 2 * ADMIN_DISTRUST_NS ||
+        !instant_reached(admin->distrusted_until, now)) {
+        admin->distrusted_until = instant_after(now, ADMIN_DISTRUST_NS);
+    }
+}
+
 /* Open to everybody, so it names no link. */
 void
 admin_bridge_serve_rollout(void *self, const struct admin_call *call)

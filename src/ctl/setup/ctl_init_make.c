@@ -329,6 +329,10 @@ print_steps(const struct making *making)
         (void)printf("%d. Start or restart the bridge.\n%d. mpregctl peer invite NAME --config %s, "
                      "or peer accept with an invitation.\n",
             step, step + 1, files[FILE_CONFIG].text);
+        if (init->identity != NULL) {
+            (void)printf("\nFor Kubernetes, start nothing, and give peer --files-only "
+                         "(docs/kubernetes.md).\n");
+        }
         return;
     }
     (void)printf("%d. Give %s to the operator of %s, and put the file that you get from there in "

@@ -22,6 +22,7 @@ static const struct row {
         "correct or remove `bridge` in the link on the side that refuses", true },
     { { "certificate names", "HELLO names", "does not have the name", "certificate's name" },
         "`federation` and `identity` of each link must match the other side's certificate: mpregctl cert show FILE", true },
+    { { "trusts no certificate: authority" }, "repair the `ca_file` of this link on the side that refuses", true },
     { { "CRL", "trusts no certificate" },
         "renew the revocation list in `crl_file` of the side that refuses; each authority needs a valid one", true },
     { { "expired" }, "renew the expired certificate or authority, and check both clocks: mpregctl cert show FILE", true },

@@ -52,6 +52,30 @@ START_TEST(a_link_that_is_interrupted_is_shown_as_suspended)
 }
 END_TEST
 
+static bool
+refusal_stops_rollout(void)
+{
+    admin_bridge_note_distrust(&admin_us, rig->now.mono);
+    ask_with(admin_bridge_serve, &admin_us,
+        &(struct http_request){ .method = HTTP_GET, .path = SPAN("/readyz/rollout") });
+    return desk.response.status == 503;
+}
+
+START_TEST(only_refusals_that_begin_at_the_start_stop_a_rollout)
+{
+    join_both();
+    admin_us.admin.started = rig->now;
+    rig->bridges[EU].unreachable = true;
+    cut_links();
+    for (int i = 0; i < 6; i++) {
+        ck_assert(refusal_stops_rollout());
+        rig_pass(rig, 30 * SEC_NS);
+    }
+    rig_pass(rig, ADMIN_DISTRUST_NS);
+    ck_assert(!refusal_stops_rollout());
+}
+END_TEST
+
 /* ---- What is done to links ---- */
 
 static void
@@ -159,6 +183,7 @@ main(void)
     TCase *tests = tcase_create("link");
     tcase_add_checked_fixture(tests, set_up, tear_down);
     tcase_add_test(tests, a_link_that_is_interrupted_is_shown_as_suspended);
+    tcase_add_test(tests, only_refusals_that_begin_at_the_start_stop_a_rollout);
     tcase_add_test(tests, verb_is_taken_and_done_in_the_next_step);
     tcase_add_test(tests, agreement_shows_both_directions);
     tcase_add_test(tests, agreement_of_a_link_that_is_down_says_that_nothing_was_told);

@@ -29,6 +29,7 @@ static const struct {
     { "the certificate names another bridge than the link does: eu-2", "`bridge`" },
     { "the certificate names another federation: ap", "`federation`" },
     { DIAL "certificate does not have the name DNS:eu.example", "`identity`" },
+    { "link eu trusts no certificate: authority file ca.pem cannot be read", "`ca_file`" },
     { DIAL "certificate verify failed: CRL has expired", "revocation list" },
     { DIAL "certificate verify failed: certificate has expired", "renew the expired" },
     { DIAL "the peer refused with TLS alert 45: our certificate has expired, or the peer's clock "
