@@ -174,6 +174,15 @@ concerns_one_link(enum link_delivery_kind kind)
 }
 
 static void
+hear_services(struct bridge *bridge, uint32_t link, struct span records, struct now now)
+{
+    if (!services_hear(bridge, link, records)) {
+        link_port_break_off(
+            bridge, link, LINK_ERROR_OVERLOADED, SPAN("no memory for the services"), now);
+    }
+}
+
+static void
 dispatch(struct bridge *bridge, uint32_t link, const struct link_delivery *delivery, struct now now)
 {
     const struct link_frame *frame = &delivery->frame;
@@ -224,10 +233,7 @@ dispatch(struct bridge *bridge, uint32_t link, const struct link_delivery *deliv
         topic_import(bridge, link, &frame->publish);
         break;
     case LINK_DELIVERS_SERVICES:
-        if (!services_hear(bridge, link, frame->services)) {
-            link_port_break_off(
-                bridge, link, LINK_ERROR_OVERLOADED, SPAN("no memory for the services"), now);
-        }
+        hear_services(bridge, link, frame->services, now);
         break;
     case LINK_DELIVERS_CUT:
         cut(bridge, link, now);
