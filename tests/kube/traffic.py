@@ -66,7 +66,7 @@ class Publications:
     def __init__(self, publisher_url, topic, subscriber_url, far_topic, rate):
         self.name = f"{far_topic} at {subscriber_url}"
         self.subscriber = pubsub.Subscriber(types.SimpleNamespace(url=subscriber_url), far_topic)
-        self.sent = 0
+        self.sent, self.refusals = 0, []
         threading.Thread(target=self.run, args=(publisher_url, topic, rate), daemon=True).start()
         self.counted = until(self.name, self.subscriber.payloads)[0]  # the last number of the last collection
         self.checked = 1  # messages whose order is known
@@ -74,13 +74,16 @@ class Publications:
     def run(self, url, topic, rate):
         with pubsub.Publisher(types.SimpleNamespace(url=url)) as publisher:
             for number in itertools.count(1):
-                publisher.publish(topic, number)
+                try:
+                    publisher.publish(topic, number)
+                except AssertionError as error:
+                    self.refusals.append(f"{self.name}: {error}")
                 self.sent = number
                 time.sleep(1 / rate)
 
     def collect(self):
         """How many were sent since the last collection, how many of those were lost, and the faults."""
-        last, faults = self.sent, []
+        last, faults = self.sent, [self.refusals.pop(0) for _ in range(len(self.refusals))]
         with contextlib.suppress(AssertionError):
             until("a later one", lambda: max(self.subscriber.payloads()) > last, 60)
         numbers = self.subscriber.payloads()

@@ -2,8 +2,6 @@
 /* interest.c - see interest.h. */
 #include "bridge/topics/interest.h"
 
-#define ID_PREFIX ADVERTISEMENT_TAG_RESERVED
-
 /* Distinct patterns. If they do not fit, the set is `#`: the rules still judge each publication. */
 struct pattern_set {
     struct span items[LINK_INTEREST_COUNT_MAX];
@@ -33,27 +31,13 @@ add_patterns(struct pattern_set *set, const struct text_list *patterns)
 struct span
 interest_own_id(struct bridge *bridge, struct span what, struct span federation)
 {
-    const struct span parts[] = { SPAN(ID_PREFIX), bridge->config.member.url, SPAN("/"), what,
+    const struct span parts[] = { SPAN(FEED_ID_PREFIX), bridge->config.member.url, SPAN("/"), what,
         federation };
     buf_reset(&bridge->out);
     for (size_t i = 0; i < COUNT_OF(parts); i++) {
         buf_add(&bridge->out, parts[i]);
     }
     return bridge_composed(bridge);
-}
-
-bool
-interest_is_of_bridge(const struct item *item, struct span *what)
-{
-    const struct item_key *key = &item->is.key;
-    size_t prefix_size = SPAN(ID_PREFIX).size;
-    if (!span_starts_with(key->name, SPAN(ID_PREFIX)) ||
-        !span_starts_with(span_after(key->name, prefix_size), key->node_id) ||
-        key->name.size == prefix_size + key->node_id.size) {
-        return false;
-    }
-    *what = span_after(key->name, prefix_size + key->node_id.size + 1);
-    return true;
 }
 
 bool
@@ -145,7 +129,7 @@ follow_subscribers(struct bridge *bridge)
     struct span what;
     bridge->topics.follows_subscribers = true;
     while ((item = items_next(member_items(bridge->member), ITEM_TOPIC, item)) != NULL) {
-        if (!interest_is_of_bridge(item, &what)) {
+        if (!subscribers_is_of_bridge(item, &what)) {
             interest_notice(bridge, ITEM_COMES, item);
         }
     }

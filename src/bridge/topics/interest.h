@@ -14,9 +14,6 @@
 /* The id of a subscription of this bridge: "mpreg-bridge:URL/WHAT". It lives for the step; empty: no memory. */
 struct span interest_own_id(struct bridge *bridge, struct span what, struct span federation);
 
-/* Whether a bridge made the subscription for itself. *what is the rest of its id. */
-bool interest_is_of_bridge(const struct item *item, struct span *what);
-
 /* A bridge may know nodes of other clusters as direct peers. Their subscriptions count as gone. */
 static inline enum item_change
 interest_own_change(const struct bridge *bridge, enum item_change change, const struct item *item)

@@ -67,7 +67,7 @@ void
 topics_notice_item(struct bridge *bridge, enum item_change change, const struct item *item)
 {
     struct span what;
-    if (!interest_is_of_bridge(item, &what)) {
+    if (!subscribers_is_of_bridge(item, &what)) {
         interest_notice(bridge, change, item);
     } else if (!span_equal(item->is.key.node_id, bridge->config.member.url)) {
         carriers_notice(bridge, interest_own_change(bridge, change, item), item, what);

@@ -42,7 +42,9 @@ topics_notice(struct node *node, enum item_change change, const struct item *ite
 struct hop {
     struct hop *next;
     struct conn_id conn; /* CONN_NONE: stands for all nodes without a path */
-    struct span node_id; /* the first subscriber's node behind it */
+    struct span
+        node_id;     /* the first node behind it; if there is one, with a client's subscription */
+    bool has_client; /* not only subscriptions of bridges lie behind it */
     bool relays;
 };
 
@@ -57,15 +59,16 @@ struct sending {
 };
 
 static void
-note_drop(struct sending *sending, struct span node_id, enum topics_drop drop)
+note_drop(struct sending *sending, const struct hop *hop, enum topics_drop drop)
 {
+    struct span node_id = hop->node_id;
     struct node *node = sending->node;
     node->stats.topics.drops[drop]++;
     LOG_WARN(node->log, "pubsub.not_forwarded",
         LOG_SPAN("topic", sending->publication.published.topic), LOG_SPAN("node", node_id),
         LOG_TEXT("reason", drops[drop].text));
     /* A bridge subscribes whether or not a partner listens, so its absence is no failure of the publisher. */
-    if (member_is_bridge(node->member, node_id)) {
+    if (!hop->has_client) {
         return;
     }
     struct span reason = span_from_text(drops[drop].text);
@@ -75,7 +78,7 @@ note_drop(struct sending *sending, struct span node_id, enum topics_drop drop)
 }
 
 static void
-add_hop(struct sending *sending, const struct node_key *to)
+add_hop(struct sending *sending, const struct node_key *to, bool has_client)
 {
     struct node *node = sending->node;
     const struct fabric_headers *passed_on = sending->passed_on;
@@ -86,6 +89,7 @@ add_hop(struct sending *sending, const struct node_key *to)
         return;
     }
     struct conn_id conn = member_next_hop(node->member, to, own ? NULL : passed_on);
+    const struct hop fresh = { .conn = conn, .node_id = to->node_id, .has_client = has_client };
     struct hop **link = &sending->hops;
     while (*link != NULL && !conn_equal((*link)->conn, conn)) {
         link = &(*link)->next;
@@ -93,10 +97,14 @@ add_hop(struct sending *sending, const struct node_key *to)
     if (*link == NULL) {
         *link = arena_take(&node->arena, sizeof(**link));
         if (*link == NULL) {
-            note_drop(sending, to->node_id, TOPICS_DROP_NO_MEMORY);
+            note_drop(sending, &fresh, TOPICS_DROP_NO_MEMORY);
             return;
         }
-        **link = (struct hop){ .conn = conn, .node_id = to->node_id };
+        **link = fresh;
+    }
+    if (has_client && !(*link)->has_client) {
+        (*link)->has_client = true;
+        (*link)->node_id = to->node_id;
     }
     (*link)->relays |= !member_connected(node->member, to->node_id);
 }
@@ -134,7 +142,7 @@ send_to(struct sending *sending, const struct hop *hop)
 {
     struct node *node = sending->node;
     if (!sending->publication.published.portable) {
-        note_drop(sending, hop->node_id, TOPICS_DROP_NOT_PORTABLE);
+        note_drop(sending, hop, TOPICS_DROP_NOT_PORTABLE);
         return;
     }
     struct span message = compose(sending, hop->relays);
@@ -146,17 +154,17 @@ send_to(struct sending *sending, const struct hop *hop)
         node->stats.topics.sent++;
         break;
     case MEMBER_CALL_NOT_CONNECTED:
-        note_drop(sending, hop->node_id, TOPICS_DROP_NO_PATH);
+        note_drop(sending, hop, TOPICS_DROP_NO_PATH);
         break;
     case MEMBER_CALL_CONGESTED:
     case MEMBER_CALL_OVERLOADED:
-        note_drop(sending, hop->node_id, TOPICS_DROP_SLOW_NODE);
+        note_drop(sending, hop, TOPICS_DROP_SLOW_NODE);
         break;
     case MEMBER_CALL_TOO_LARGE:
-        note_drop(sending, hop->node_id, TOPICS_DROP_TOO_LARGE);
+        note_drop(sending, hop, TOPICS_DROP_TOO_LARGE);
         break;
     case MEMBER_CALL_TOO_MANY:
-        note_drop(sending, hop->node_id, TOPICS_DROP_NO_MEMORY);
+        note_drop(sending, hop, TOPICS_DROP_NO_MEMORY);
         break;
     }
 }
@@ -178,7 +186,9 @@ send_to_all(struct sending sending)
         subscriptions_match(&node->topics.remote.table, sending.publication.published.topic);
     for (; match != NULL; match = match->next_match) {
         const struct item *item = match->owner;
-        add_hop(&sending, &(struct node_key){ item->is.cluster_id, item->is.key.node_id });
+        struct span what;
+        add_hop(&sending, &(struct node_key){ item->is.cluster_id, item->is.key.node_id },
+            !subscribers_is_of_bridge(item, &what));
     }
     for (const struct hop *hop = sending.hops; hop != NULL; hop = hop->next) {
         send_to(&sending, hop);

@@ -157,6 +157,19 @@ assert_dropped(enum topics_drop drop)
     ck_assert_uint_eq(node_stats(rig.node).topics.drops[drop], 1);
 }
 
+/* The subscription of a bridge can outlive its entry in the catalog of nodes. */
+START_TEST(an_absent_bridge_is_no_failure_and_hides_none)
+{
+    enum { BRIDGE = DISTANT + 1 };
+    advertise(NEAR, BRIDGE, "c1", "mpreg-bridge:ws://n7:1/exports", "#");
+    publish("a");
+    ASSERT_SENT(CLIENT, "'success':true");
+    advertise(NEAR, DISTANT, "c1", "t", _i == 0 ? "b" : "#");
+    publish("b");
+    ASSERT_SENT(CLIENT, "'success':false,'error':'not sent to the subscribers on ws://n6");
+}
+END_TEST
+
 START_TEST(the_publisher_hears_of_a_node_that_was_left_out)
 {
     enum { DEPTH = JSON_DEPTH_MAX - 2 };
@@ -232,6 +245,7 @@ main(void)
     tcase_add_test(all, copies_are_delivered_once_and_relayed_once);
     tcase_add_test(all, a_foreign_message_stays_foreign_and_a_strict_node_refuses_it);
     tcase_add_test(all, the_publisher_hears_of_a_node_that_was_left_out);
+    tcase_add_loop_test(all, an_absent_bridge_is_no_failure_and_hides_none, 0, 2);
     tcase_add_test(all, a_malformed_publication_costs_no_connection);
     tcase_add_loop_test(all, the_backlog_follows_the_acknowledgement, 0, COUNT_OF(backlogs));
     tcase_add_test(all, the_backlog_is_bounded_in_size_and_age);

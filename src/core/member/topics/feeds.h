@@ -11,7 +11,7 @@
 
 #include "core/member/member.h"
 
-/* The start of the correlation_id of each publication in a feed. */
+/* The start of the correlation_id of each publication in a feed, and of the ids of a bridge's own subscriptions. */
 #define FEED_ID_PREFIX "mpreg-bridge:"
 
 /* The caller's, and zero at first. It must live as long as the member. */

@@ -2,6 +2,7 @@
 /* subscribers.c - see subscribers.h. */
 #include "core/member/topics/subscribers.h"
 
+#include "core/member/topics/feeds.h"
 #include "core/wire/message_fields.h"
 
 static bool
@@ -79,4 +80,18 @@ subscribers_write_item(
     message_write_text(&writer, "scope", SPAN("zone"));
     message_write_list(&writer, "tags", tags);
     json_end_object(&writer);
+}
+
+bool
+subscribers_is_of_bridge(const struct item *item, struct span *what)
+{
+    const struct item_key *key = &item->is.key;
+    size_t prefix_size = SPAN(FEED_ID_PREFIX).size;
+    if (!span_starts_with(key->name, SPAN(FEED_ID_PREFIX)) ||
+        !span_starts_with(span_after(key->name, prefix_size), key->node_id) ||
+        key->name.size == prefix_size + key->node_id.size) {
+        return false;
+    }
+    *what = span_after(key->name, prefix_size + key->node_id.size + 1);
+    return true;
 }

@@ -22,6 +22,9 @@ struct subscription *subscribers_find(
 void subscribers_notice(struct subscribers *subscribers, enum item_change change,
     const struct item *item, struct message_scratch *scratch, struct log *log);
 
+/* Whether a bridge made the subscription for itself. *what is the rest of its id. */
+bool subscribers_is_of_bridge(const struct item *item, struct span *what);
+
 /* Write the `members` of a subscription for member_advertise(). */
 void subscribers_write_item(struct buf *out, struct span id, const struct text_list *patterns,
     const struct text_list *tags);
