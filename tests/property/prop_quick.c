@@ -79,7 +79,9 @@ damage(struct text *text, struct prng *prng)
     char with[ROOM];
     size_t from = prng_below(prng, text->size + 1);
     size_t to = from + (from < text->size && prng_below(prng, 2) == 0);
-    size_t size = strlen(strcpy(with, scraps[prng_below(prng, COUNT_OF(scraps))]));
+    const char *scrap = scraps[prng_below(prng, COUNT_OF(scraps))];
+    size_t size = strlen(scrap);
+    memcpy(with, scrap, size + 1);
     uint64_t kind = prng_below(prng, 10);
     if (kind < 3) {
         from = next_of(text, from, ":");
