@@ -22,7 +22,7 @@ enum policy_direction {
     POLICY_IMPORT,     /* from a link to our cluster */
 };
 
-/* What a set of rules is about. Topics and services each have a section, which is a policy of its own. */
+/* The kind of name that rules judge. Topics and services each have a section, which is a policy of its own. */
 enum policy_subject {
     POLICY_FUNCTIONS = 0,
     POLICY_TOPICS,

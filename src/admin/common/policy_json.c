@@ -49,7 +49,7 @@ count_or_null(uint64_t count)
     return count == 0 ? json_null() : json_integer((json_int_t)count);
 }
 
-/* What is not limited is null in it. */
+/* A limit that is not set becomes null. */
 static json_t *
 describe_limits(const struct policy_call_limits *limits, enum policy_subject subject)
 {

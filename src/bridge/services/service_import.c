@@ -7,7 +7,7 @@
  */
 #include "bridge/services/service_import.h"
 
-/* What an item has besides its record: node, cluster and times. */
+/* The size of a catalog item beyond its record: node, cluster and times. */
 #define ITEM_EXTRA_SIZE (3 * NAME_SIZE_MAX)
 
 struct offer {

@@ -33,7 +33,7 @@ struct claim {
     struct instant absent_since;
 };
 
-/* What the siblings say. */
+/* The carrier state that the siblings advertise. */
 struct survey {
     struct span carrier; /* the lowest URL, or empty */
     struct span able;    /* likewise */
@@ -301,7 +301,7 @@ elect(struct bridge *bridge, struct carrier *carrier, bool has_joined, struct in
     if (link != TOPICS_NO_LINK) {
         bool is_over = stalled || !has_joined || !bridge_port_has_session(&bridge->ports[link]);
         if (is_over || gives_way(bridge, carrier, &survey)) {
-            /* What waits here would arrive after the next carrier's first publications. */
+            /* Queued publications would arrive after the next carrier's first ones. */
             if (survey.able.size > 0 || survey.carrier.size > 0 || able) {
                 feeds_drop(bridge->member, &bridge->ports[link].topics.feed);
             }

@@ -19,7 +19,7 @@
 
 #define TOPICS_NO_LINK UINT32_MAX
 
-/* What became of a publication on one link. */
+/* The result of a publication on one link. */
 enum topic_result {
     TOPIC_PASSED = 0,
     TOPIC_DENIED,

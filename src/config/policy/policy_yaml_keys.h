@@ -162,7 +162,7 @@ struct policy_yaml_section {
     struct policy_yaml_side sides[2]; /* by enum policy_direction */
 };
 
-/* What a test asks about. Here and below, `names` has the keys function, topic and service. */
+/* The question of a policy test. Here and below, `names` has the keys function, topic and service. */
 struct policy_yaml_question {
     const struct yaml_node *yaml; /* NULL: the test does not ask in this direction */
     const char *names[POLICY_SUBJECT_COUNT];

@@ -64,7 +64,7 @@ void policy_yaml_check_meaning(struct policy_yaml_loader *loader,
     const struct policy_yaml_rule *rule, enum policy_subject subject,
     enum policy_direction direction);
 
-/* What the question of a test or assert is about, by its keys or those of its `as`. NULL is allowed. */
+/* The subject of a question in a test or assert, by its keys or those of its `as`. NULL is allowed. */
 enum policy_subject policy_yaml_subject_of(const struct yaml_node *question);
 
 /* Each key of a question, its `as` or an expectation has a meaning for the subject. NULL is allowed. */

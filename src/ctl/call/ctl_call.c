@@ -148,7 +148,7 @@ ctl_call_choose_node(struct ctl *ctl, struct ctl_ask *ask, const struct options 
     return APP_OK;
 }
 
-/* What holds between options. */
+/* Check that the options fit together. */
 static int
 check_options(struct call *call, const struct options *line)
 {
