@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""functions.py - the demo's functions, as a worker of mpreg-node (docs/exec-workers.md).
+"""functions.py - the demo's functions, as a worker of mpreg-node (docs/node/exec-workers.md).
 
 It begins with a line that tells what its functions take, by their signatures. Then it reads one JSON object a line from
 standard input, {"id", "function", "args", "kwargs"}, and writes one a line to standard output, {"id", "result"} or

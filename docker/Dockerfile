@@ -3,7 +3,7 @@
 #   docker build -f docker/Dockerfile -t mpreg-bridge .
 #   docker run mpreg-bridge --version                                      options go to mpreg-bridge
 #
-# docs/installation.md shows how to run a bridge or a node.
+# docs/tasks/installation.md shows how to run a bridge or a node.
 # BASE is any Debian 12; EXTRA_PACKAGES is what the functions of a node need, such as python3.
 ARG BASE=debian:12-slim
 

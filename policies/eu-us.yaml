@@ -3,7 +3,7 @@
 # The far bridge has a policy of its own (us-eu.yaml), and a function passes only if both agree: what
 # leaves eu must be accepted by `export` here and by `import` there.
 #
-# How to read it (docs/policy.md has every key):
+# How to read it (docs/reference/policy.md has every key):
 #   * Rules are tried from top to bottom; the first one that matches decides, the others are not asked.
 #   * What no rule matches is rejected. Without rules, nothing passes.
 #   * A rule without an action, a wrong key, a typing error in a pattern: the bridge tells the line and

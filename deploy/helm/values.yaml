@@ -1,4 +1,4 @@
-# docs/kubernetes.md shows how to install the chart. `values-from FOLDER` prints files, certificate.identity and authority.
+# docs/tasks/kubernetes.md shows how to install the chart. `values-from FOLDER` prints files, certificate.identity and authority.
 
 image:
   # With a tag or a digest of its own, such as NAME@sha256:…, `tag` is not used.

@@ -1,5 +1,5 @@
-# Alert rules for Prometheus: what is worth a look at mpreg-bridge and mpreg-node. docs/alerts.md says how to load them,
-# docs/metrics.md what the metrics mean. alerts_test.yaml has their tests: promtool test rules alerts_test.yaml
+# Alert rules for Prometheus: what is worth a look at mpreg-bridge and mpreg-node. docs/runbook/alerts.md says how to load them,
+# docs/reference/metrics.md what the metrics mean. alerts_test.yaml has their tests: promtool test rules alerts_test.yaml
 
 groups:
   - name: mpreg-links

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * admin.h - the admin interface: pages over http.h that show what the engine's snapshot says
- * (docs/mpregctl.md has the keys, docs/metrics.md the metrics).
+ * (docs/reference/mpregctl.md has the keys, docs/reference/metrics.md the metrics).
  *
  * Every page is made from the same structs (node_stats, bridge_stats, bridge_link_stats). GET and HEAD read. A change is a
  * POST, and needs a bearer token (RFC 6750) with the role change. If tokens are configured, reading from another machine needs

@@ -117,7 +117,7 @@ enum bridge_link_view {
     BRIDGE_LINK_DRAINED,   /* or after its calls had ended */
 };
 
-/* One link as every view of it shows it (docs/architecture.md: state does not lie). Borrowed. */
+/* One link as every view of it shows it (docs/internals/architecture.md: state does not lie). Borrowed. */
 struct bridge_link_stats {
     uint32_t index; /* of the link */
     struct span name;

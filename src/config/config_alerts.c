@@ -52,7 +52,7 @@ check_reason(const char *text)
             return NULL;
         }
     }
-    return "is no reason; docs/metrics.md lists them";
+    return "is no reason; docs/reference/metrics.md lists them";
 }
 
 /* LINK_WINDOW_COUNT: there is none of this name. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * config_bridge.h - bridge.yaml and the policy files that it names: reads them, checks all of them,
- * and describes the engine (docs/configuration.md, docs/policy.md).
+ * and describes the engine (docs/reference/configuration.md, docs/reference/policy.md).
  */
 #ifndef CONFIG_CONFIG_BRIDGE_H
 #define CONFIG_CONFIG_BRIDGE_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * config_node.h - node.yaml: reads it, checks all of it, and describes the engine and its workers
- * (docs/configuration.md).
+ * (docs/reference/configuration.md).
  */
 #ifndef CONFIG_CONFIG_NODE_H
 #define CONFIG_CONFIG_NODE_H

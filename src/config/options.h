@@ -11,7 +11,7 @@
 
 #include "base/check.h"
 
-/* Exit codes of all programs (docs/mpregctl.md). */
+/* Exit codes of all programs (docs/reference/mpregctl.md). */
 enum app_exit {
     APP_OK = 0,
     APP_FAILED = 1,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* execution.h - what the node's engine tells its host about a call for a worker (core/io.h, docs/exec-workers.md). */
+/* execution.h - what the node's engine tells its host about a call for a worker (core/io.h, docs/node/exec-workers.md). */
 #ifndef CORE_EXECUTION_H
 #define CORE_EXECUTION_H
 

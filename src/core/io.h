@@ -47,7 +47,7 @@ conn_equal(struct conn_id a, struct conn_id b)
 /* What speaks on a connection. */
 enum port_kind {
     PORT_CLUSTER = 0, /* MPREG: WebSocket messages, each a JSON document */
-    PORT_LINK,        /* bridge to bridge: frames of docs/link-protocol.md */
+    PORT_LINK,        /* bridge to bridge: frames of docs/internals/link-protocol.md */
 };
 
 enum event_kind {
@@ -61,7 +61,7 @@ enum event_kind {
     EVENT_CONGESTED, /* conn, port: much is queued; the engine should hold back what can wait */
     EVENT_DRAINED,   /* conn, port: little is queued again */
     EVENT_RESULT, /* ticket of ACTION_EXECUTE, success; bytes: result JSON, or error_type and reason */
-    EVENT_WORKER_SAID, /* worker, bytes: a JSON object that answers no call (docs/exec-workers.md) */
+    EVENT_WORKER_SAID, /* worker, bytes: a JSON object that answers no call (docs/node/exec-workers.md) */
     EVENT_WORKER_ENDED, /* worker: its program ended; it is started again */
     EVENT_STOP,         /* say goodbye, finish calls, then ACTION_FINISHED */
 };

@@ -77,7 +77,7 @@ const struct command ctl_policy_verbs[] = {
     { .name = "check",
         .usage = "FILE...",
         .summary = "look for errors and likely mistakes in files",
-        .text = "Checks policy files (docs/policy.md).\n"
+        .text = "Checks policy files (docs/reference/policy.md).\n"
                 "Exit codes: 0 no errors, 2 only warnings, 1 errors.",
         .arguments = FILES,
         .run = ctl_policy_check },
@@ -85,7 +85,8 @@ const struct command ctl_policy_verbs[] = {
         .usage = "[OPTION]... FILE...",
         .summary = "run the tests in files",
         .text =
-            "Runs the tests in policy files (docs/policy.md). A test hits the rule that decides "
+            "Runs the tests in policy files (docs/reference/policy.md). A test hits the rule that "
+            "decides "
             "it.\n"
             "Exit codes: 0 all passed, 1 a test failed, a file has errors, or the coverage is too "
             "low.",
@@ -116,7 +117,8 @@ const struct command ctl_policy_verbs[] = {
         .usage = "FILE...",
         .summary = "prove the asserts in files for every possible function",
         .text =
-            "Proves the asserts in policy files for every possible function (docs/policy.md), or "
+            "Proves the asserts in policy files for every possible function "
+            "(docs/reference/policy.md), or "
             "shows a function that breaks them, as arguments for mpregctl policy explain FILE. "
             "With several files it also shows which federation can reach which. With -o json, "
             "each assert and each path from one federation to another is one line.\n"
@@ -126,9 +128,9 @@ const struct command ctl_policy_verbs[] = {
     { .name = "fmt",
         .usage = "[OPTION]... FILE",
         .summary = "print a file in canonical form",
-        .text =
-            "Prints a policy file in its canonical form (docs/policy.md), which has no comments.\n"
-            "Exit codes: 0 done, 1 the file has errors or was not written.",
+        .text = "Prints a policy file in its canonical form (docs/reference/policy.md), which has "
+                "no comments.\n"
+                "Exit codes: 0 done, 1 the file has errors or was not written.",
         .options = fmt_options,
         .arguments = FILES,
         .run = ctl_policy_fmt },

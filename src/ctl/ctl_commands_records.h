@@ -16,7 +16,7 @@ extern const struct command_option ctl_policy_suggest_options[];
     { .name = "audit", \
         .usage = "[OPTION]... [verify]", \
         .summary = "who changed what, and who was refused", \
-        .text = "Shows the audit records of a bridge with state_dir (docs/audit.md). With " \
+        .text = "Shows the audit records of a bridge with state_dir (docs/reference/audit.md). With " \
                 "verify, checks their hash chain.\n" \
                 "Exit codes: 0 success, 2 the chain is broken, 1 failure.", \
         .options = ctl_audit_options, \
@@ -28,7 +28,7 @@ extern const struct command_option ctl_policy_suggest_options[];
         .usage = "[OPTION]...", \
         .summary = "calls by link and function, publications by rule", \
         .text = "Shows calls, failures, bytes and latency from the hourly sums of a bridge with " \
-                "state_dir (docs/usage.md).", \
+                "state_dir (docs/reference/usage.md).", \
         .options = ctl_usage_options, \
         .run = ctl_usage }
 
@@ -37,7 +37,7 @@ extern const struct command_option ctl_policy_suggest_options[];
         .usage = "[OPTION]...", \
         .summary = "the narrowest policy for the recorded calls", \
         .text = "Prints the policy of a link narrowed to the functions that were called, with " \
-                "tests, and lists exports that nobody called (docs/usage.md).", \
+                "tests, and lists exports that nobody called (docs/reference/usage.md).", \
         .options = ctl_policy_suggest_options, \
         .run = ctl_policy_suggest }
 /* clang-format on */

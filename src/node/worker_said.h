@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * worker_said.h - what workers say by themselves (docs/exec-workers.md): what their functions take, and functions that
+ * worker_said.h - what workers say by themselves (docs/node/exec-workers.md): what their functions take, and functions that
  * come and go while the node runs. Private to src/node.
  *
  *     {"describe":[{"name":"math.add","spec":{...}}]}

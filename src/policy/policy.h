@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * policy.h - what may cross a border, under which name: ordered rules, first match wins, default
- * deny (docs/policy.md).
+ * deny (docs/reference/policy.md).
  *
  * A policy is compiled once from a plain description (struct policy_source, filled by the YAML
  * loader or by a test) into an immutable thing; evaluating it has no side effect. Several links may

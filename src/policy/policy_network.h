@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * policy_network.h - the policies of several federations together: what can reach whom, through which transit, and what
- * would come back (docs/policy.md, "Several federations").
+ * would come back (docs/reference/policy.md, "Several federations").
  *
  * A border is crossed when the export of one side and the import of the other accept. A chain is several borders in a row; each
  * export but the first needs a rule with transit. Names are followed through the renames. As with asserts

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * policy_prove.h - does a policy keep a promise for every advertisement that there can be? Without data: by reasoning
- * on patterns and sets (docs/policy.md, "Asserts").
+ * on patterns and sets (docs/reference/policy.md, "Asserts").
  *
  * The search keeps demands on each part of an advertisement apart (name, id, version, tags, resources, scope,
  * origin and path, time) and one example of each part that meets them. The example is judged by policy_evaluate(); if a rule

@@ -48,7 +48,7 @@ def ratio(rounds, others, key="rate"):
 
 
 def print_table(title, head, rows):
-    """As Markdown, so that it can go into docs/performance.md."""
+    """As Markdown, so that it can go into docs/reference/performance.md."""
     lines = [[str(cell) for cell in row] for row in [head, *rows]]
     widths = [max(map(len, column)) for column in zip(*lines)]
     lines.insert(1, ["-" * width for width in widths])

@@ -2,7 +2,7 @@
 /*
  * test_link_golden.c - one frame of every type, byte for byte, against tests/golden/link.
  *
- * The dumps are the examples of docs/link-protocol.md: a changed byte is a changed protocol. Run it
+ * The dumps are the examples of docs/internals/link-protocol.md: a changed byte is a changed protocol. Run it
  * from the root; UPDATE=1 in the environment writes the dumps anew, and the diff is to be reviewed and
  * brought into that page.
  */
@@ -16,7 +16,7 @@
 #include "tests/support/link_frames.h"
 
 #define FOLDER        "tests/golden/link"
-#define PAGE          "docs/link-protocol.md"
+#define PAGE          "docs/internals/link-protocol.md"
 #define DUMP_SIZE_MAX ((size_t)256 * 1024)
 #define LINE_BYTES    16u
 

@@ -2,7 +2,7 @@
 """serial_server.py CONFIG - a stand-in for the reference's server, with the habits that a bridge must cope with.
 
 It finishes each call before it reads on, caches routes and "not found", takes the provider with the fewest clients, sends
-its whole catalog in one message, and calls only on connections that it opened (docs/cluster-protocol.md).
+its whole catalog in one message, and calls only on connections that it opened (docs/internals/cluster-protocol.md).
 HabitsTest in test_servers_bridged.py holds it and the real server to the same behaviour.
 serial_topics.py and serial_services.py have its topics and services.
 """

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""storm.py - hundreds of bridges that dial one, as far as the greeting (docs/link-protocol.md).
+"""storm.py - hundreds of bridges that dial one, as far as the greeting (docs/internals/link-protocol.md).
 
 Each dials for ever, as a bridge does: after a random pause that grows, and not before it was asked to. What becomes of it
 is its state: dialing, up (both have said HELLO), or refused (the other side has said why).

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Bridges stop, restart and drain while both federations call a function that must not run twice (docs/availability.md).
+"""Bridges stop, restart and drain while both federations call a function that must not run twice (docs/concepts/availability.md).
 
 ROLLING_STOPS sets the number of stops of the rolling restart.
 """

@@ -35,7 +35,7 @@ class BackupOfState(BackupCase):
     def test_a_running_bridge_moves_to_a_new_host_with_its_block_and_audit(self):
         self.us.start().ctl("link disable eu")
         new = self.new_host("us-3")
-        (_, backup), (_, restore) = printed_commands("state.md", "Backup and restore")
+        (_, backup), (_, restore) = printed_commands("reference/state.md", "Backup and restore")
         self.assertIn("Keep it secret", self.us.shell(backup))
         self.assertEqual(os.stat(self.us.path("us.backup")).st_mode & 0o777, 0o600)
         shutil.copy(self.us.path("us.backup"), new.folder)

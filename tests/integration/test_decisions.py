@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An operator's decisions hold: random commands, edits, reloads and restarts of a real bridge, beside a model of docs/state.md.
+"""An operator's decisions hold: random commands, edits, reloads and restarts of a real bridge, beside a model of docs/reference/state.md.
 
 The model has one rule for reading the files, so a reload must end where a restart would. DECISION_SEEDS="7 8" runs other seeds.
 """

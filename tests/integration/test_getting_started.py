@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""docs/getting-started.md, typed: its commands, its files, and what it says that they print."""
+"""docs/node/getting-started.md, typed: its commands, its files, and what it says that they print."""
 import re
 
 from tutorial import FILE, PROMPT, TutorialTest
 
 
 class GettingStartedTest(TutorialTest):
-    PAGE = "getting-started.md"
+    PAGE = "node/getting-started.md"
     HOSTS = ("us", "eu", "ap")
 
     def here(self, text, host):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Two federations that only dial are joined through a third, with the commands of docs/peers.md."""
+"""Two federations that only dial are joined through a third, with the commands of docs/tasks/partners.md."""
 import glob
 import shutil
 
@@ -10,7 +10,7 @@ class PeerTransit(HostsCase):
     def test_the_printed_commands_pass_on_only_what_is_named(self):
         hosts = {name: self.first_bridge(name).start() for name in ("us", "eu", "ap")}
         for _ in range(2):
-            for name, command in printed_commands("peers.md", "Two sides that only dial"):
+            for name, command in printed_commands("tasks/partners.md", "Two sides that only dial"):
                 if "accept" in command:
                     file = command.split()[3]
                     shutil.copy(hosts[file[:2]].path(file), hosts[name].folder)

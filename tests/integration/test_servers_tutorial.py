@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""docs/existing-clusters.md, typed beside MPREG servers: stand-ins, or real ones if REFERENCE is set."""
+"""docs/tutorial.md, typed beside MPREG servers: stand-ins, or real ones if REFERENCE is set."""
 from pathlib import Path
 
 import pubsub
@@ -12,7 +12,7 @@ FUNCTIONS = {"us": ["model"], "eu": ["orders.get", "model", "vault.open"]}
 
 
 class ExistingClustersTest(TutorialTest):
-    PAGE = "existing-clusters.md"
+    PAGE = "tutorial.md"
     HOSTS = ("us", "eu")
 
     def setUp(self) -> None:

@@ -40,10 +40,10 @@ def await_healthy(name):
 
 
 def docker(images):
-    """The commands of docs/installation.md, on a folder of an ordinary user."""
+    """The commands of docs/tasks/installation.md, on a folder of an ordinary user."""
     start_podman(images)
     assert inspect("mpreg-bridge")["Config"]["User"] == "10001:10001"
-    init, run, status = documented("docs/installation.md", "Containers", "mpregctl|docker run|docker exec")
+    init, run, status = documented("docs/tasks/installation.md", "Containers", "mpregctl|docker run|docker exec")
     sh(f"{init}; chown -R 1000:1000 us")
     sh("id() { echo 1000; }; " + run.replace("docker", "podman"))
     await_healthy("us")

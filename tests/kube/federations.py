@@ -81,7 +81,7 @@ class Federations:
         self.calls, self.publications = [], []
         self.options = {release: " --set cluster.ipFamily=IPv6" if IPV6 else "" for release in ("us", "eu")}
         self.commands = [re.sub(r"(us|eu)-(\d)\.example", r"\1-link-\2.mpreg", command[4:]).replace("registry.example/mpreg-bridge", REPOSITORY)
-                         for command in documented("docs/kubernetes.md", "Install", r"(?:us|eu)\$ ")]
+                         for command in documented("docs/tasks/kubernetes.md", "Install", r"(?:us|eu)\$ ")]
 
     def _helm(self, release):
         command = next(command for command in self.commands if f"--install {release} " in command)
@@ -137,7 +137,7 @@ class Federations:
             self._start_server()
 
     def tools(self):
-        for command in documented("docs/kubernetes.md", "Check", "helm|kubectl exec us-0 -- mpregctl links"):
+        for command in documented("docs/tasks/kubernetes.md", "Check", "helm|kubectl exec us-0 -- mpregctl links"):
             sh(command)
         # The sandbox has no NTP.
         faults = [check for check in ctl("us-0", "doctor")["checks"] if check["state"] in ("failed", "warning") and check["group"] != "clocks"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""guide.py - follows docs/getting-started.md, on three hosts that have only network cables in common.
+"""guide.py - follows docs/node/getting-started.md, on three hosts that have only network cables in common.
 
 A host is a small Debian in a folder and a network namespace. The commands, files and outputs come from the document; what is
 not the product's is done by hand: apt, scp and systemctl.
@@ -146,5 +146,5 @@ def can_have_networks() -> bool:
 
 
 def read(root: str) -> str:
-    with open(os.path.join(root, "docs", "getting-started.md"), encoding="utf-8") as file:
+    with open(os.path.join(root, "docs", "node", "getting-started.md"), encoding="utf-8") as file:
         return file.read()

@@ -28,11 +28,11 @@ server = MPREGServer(MPREGSettings(host="127.0.0.1", port=config["port"], cluste
 
 
 async def offer_queue():
-    """The example of docs/topics.md. The consumer notes each job as a call of job.consumed."""
+    """The example of docs/concepts/topics.md. The consumer notes each job as a call of job.consumed."""
     queues = create_standard_queue_manager()
     await queues.create_queue("jobs")
     queues.subscribe_to_queue("jobs", "worker", "jobs.*", lambda message: functions.run(config, "job.consumed", message.payload))
-    page = (pathlib.Path(__file__).parents[2] / "docs/topics.md").read_text(encoding="utf-8")
+    page = (pathlib.Path(__file__).parents[2] / "docs/concepts/topics.md").read_text(encoding="utf-8")
     exec(page.split("```python\n")[1].split("```")[0], {"queues": queues, "server": server})  # noqa: S102 - our own manual
 
 

@@ -128,7 +128,7 @@ draw_functions(struct sim_world *world, struct sim_host *host)
         snprintf(function->name, sizeof(function->name), "%s.f%u",
             sim_verbs[(verb + i) % SIM_VERBS], which);
         uint64_t kind = (verb + i) % SIM_VERBS;
-        /* What leaves under one name is one thing in this, too: see docs/policy.md, `merge`. */
+        /* What leaves under one name is one thing in this, too: see docs/reference/policy.md, `merge`. */
         kind = strcmp(sim_verbs[kind], "draw") == 0 ? verb_of("copy") : kind;
         function->repeats = (world->repeat_verbs >> kind & 1) != 0;
         host->tags[i][0] = function->is_public ? SPAN("public") : SPAN("internal");

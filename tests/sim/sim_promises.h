@@ -10,7 +10,7 @@
  *   policy     A call runs only in the federation that it names, and only if policies allow a way.
  *   reconnect  Hosts that can reach each other connect.
  *
- * The exceptions are the list "What cannot be saved" of docs/availability.md.
+ * The exceptions are the list "What cannot be saved" of docs/concepts/availability.md.
  */
 #ifndef TESTS_SIM_SIM_PROMISES_H
 #define TESTS_SIM_SIM_PROMISES_H

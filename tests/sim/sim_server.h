@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sim_server.h - a server with the habits of the reference (docs/cluster-protocol.md). It shares only the wire codec with
+ * sim_server.h - a server with the habits of the reference (docs/internals/cluster-protocol.md). It shares only the wire codec with
  * our engines.
  *
  *   - While it runs a call, it reads nothing more from the call's connection. Clients are exempt, as if each of their calls

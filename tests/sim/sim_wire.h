@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sim_wire.h - who listens on the links: calls and their replies, read as docs/link-protocol.md writes them, without the
+ * sim_wire.h - who listens on the links: calls and their replies, read as docs/internals/link-protocol.md writes them, without the
  * engine's codec.
  */
 #ifndef TESTS_SIM_SIM_WIRE_H

@@ -203,7 +203,7 @@ read_reason(struct question *question, const struct admin_call *call)
     }
     if (!found) {
         admin_reply_error(
-            call->response, 400, "there is no such reason; docs/metrics.md lists them");
+            call->response, 400, "there is no such reason; docs/reference/metrics.md lists them");
     }
     return found;
 }

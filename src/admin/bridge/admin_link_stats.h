@@ -2,7 +2,7 @@
 /*
  * admin_link_stats.h - the statistics of a link, as one table.
  *
- * A row gives a value its member in /v1/links, its sample in /metrics and its line in docs/metrics.md. To add a statistic,
+ * A row gives a value its member in /v1/links, its sample in /metrics and its line in docs/reference/metrics.md. To add a statistic,
  * add a row and run test_admin_link_stats with UPDATE=1.
  */
 #ifndef ADMIN_BRIDGE_ADMIN_LINK_STATS_H

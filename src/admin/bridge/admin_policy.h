@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * admin_policy.h - the admin pages about policies: what is in use and was, what another would change, how often each
- * rule decided, why a function is let through or not; and how policies are changed (docs/mpregctl.md has the keys).
+ * rule decided, why a function is let through or not; and how policies are changed (docs/reference/mpregctl.md has the keys).
  *
  * A change is begun by POST, which answers 202 when nothing speaks against it; how it goes on is told by /v1/policy.
  * `self` is a struct admin_bridge everywhere.

@@ -147,7 +147,7 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
                                "server whose subscriber does not read (feed.interrupted)";
     static const char *const remedies[TOPIC_RESULT_COUNT] = {
         [TOPIC_RATE_LIMITED] = "publish less, or raise limits.rate; mpregctl topics names the rule",
-        [TOPIC_TOO_LARGE] = "send smaller messages, or raise limits.size (docs/topics.md)",
+        [TOPIC_TOO_LARGE] = "send smaller messages, or raise limits.size (docs/concepts/topics.md)",
         [TOPIC_QUEUE_FULL] = slow,
         [TOPIC_EXPIRED] = slow,
         [TOPIC_NODE_DOWN] = "mpregctl status shows which node is not connected",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * admin_metrics.h - the Prometheus text format 0.0.4, and the metrics both programs have
- * (docs/metrics.md).
+ * (docs/reference/metrics.md).
  *
  * A family is announced once, then its samples follow. Values are exact: no floating point.
  */

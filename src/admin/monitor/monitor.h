@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * monitor.h - the monitoring pages that the reference implementation has (docs/monitoring.md), and the view of a program
+ * monitor.h - the monitoring pages that the reference implementation has (docs/tasks/monitoring.md), and the view of a program
  * that they are written from.
  *
  * A node and a bridge fill the same view. The pages know neither: whatever a program does not have stays empty, and is

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * admin_state.h - what a bridge remembers (docs/state.md) and records (docs/audit.md, docs/usage.md).
+ * admin_state.h - what a bridge remembers (docs/reference/state.md) and records (docs/reference/audit.md, docs/reference/usage.md).
  *
  * A change takes effect in memory first. Only the answer to its request waits for the disk. All functions may be called
  * without admin_state_start().

@@ -3,7 +3,7 @@
  * call.h - one call in the bridge, from its arrival to its end.
  *
  * A call has one origin, which waits for the answer, and makes attempts at next hops, one at a time. A call in transit is one
- * call whose origin and next hop are both links. docs/architecture.md has the table of its states.
+ * call whose origin and next hop are both links. docs/internals/architecture.md has the table of its states.
  */
 #ifndef BRIDGE_CALLS_CALL_H
 #define BRIDGE_CALLS_CALL_H

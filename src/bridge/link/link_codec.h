@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * link_codec.h - the frames between two bridges, byte for byte (docs/link-protocol.md).
+ * link_codec.h - the frames between two bridges, byte for byte (docs/internals/link-protocol.md).
  *
  * A frame is an 8-byte header { u32 payload size, u8 type, u8 flags, u16 zero } and its payload, all
  * big-endian. Control payloads are sequences of fields { u8 tag, u32 size, bytes }: an unknown tag
@@ -202,7 +202,7 @@ enum link_reply_status {
 struct link_reply {
     uint64_t call_id;
     enum link_reply_status status;
-    uint16_t code;    /* LINK_REPLY_ERROR: one of the "Error codes" of docs/mpregctl.md */
+    uint16_t code;    /* LINK_REPLY_ERROR: one of the "Error codes" of docs/reference/mpregctl.md */
     struct span rule; /* LINK_REPLY_ERROR: the rule's id, or empty */
     struct span hops; /* of a traced call: link_hop.h; or empty */
     bool not_run;     /* LINK_REPLY_ERROR: the function did not run, so the call may go elsewhere */

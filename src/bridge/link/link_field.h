@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * link_field.h - the tags inside the frames of a link: what link_encode.c writes and link_decode.c
- * reads. docs/link-protocol.md says what each of them means; a number once given is never reused.
+ * reads. docs/internals/link-protocol.md says what each of them means; a number once given is never reused.
  */
 #ifndef BRIDGE_LINK_LINK_FIELD_H
 #define BRIDGE_LINK_LINK_FIELD_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * link_hop.h - what a bridge tells of a traced call: REPLY has one a bridge, the sender's own first (docs/link-protocol.md 4.7).
+ * link_hop.h - what a bridge tells of a traced call: REPLY has one a bridge, the sender's own first (docs/internals/link-protocol.md 4.7).
  */
 #ifndef BRIDGE_LINK_LINK_HOP_H
 #define BRIDGE_LINK_LINK_HOP_H

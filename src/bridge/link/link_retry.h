@@ -7,7 +7,7 @@
  * the cap itself, and dialers that an outage has brought into step would stay in step. After a session of more
  * than `stable` the pauses start small again.
  *
- * The far side may ask for a longer pause (docs/link-protocol.md 3.2). It gets at least that, and a random part of
+ * The far side may ask for a longer pause (docs/internals/link-protocol.md 3.2). It gets at least that, and a random part of
  * up to half of it more, so that those who were refused together do not come back together. More than
  * LINK_RETRY_ASKED_MAX_NS is not heard: nobody may keep a link down by a word.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * siblings.h - the other bridges of our cluster, which cover for routes that this one has lost (docs/availability.md).
+ * siblings.h - the other bridges of our cluster, which cover for routes that this one has lost (docs/concepts/availability.md).
  *
  * An offer without a working route is first marked stale, and withdrawn LINK_PORT_OUTAGE_NS later if a sibling offers it
  * unmarked. The delay lets siblings that lose their routes together see each other's marks, so they do not all withdraw.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * services.h - service records across links (docs/topics.md). Only the record crosses, not the traffic.
+ * services.h - service records across links (docs/concepts/topics.md). Only the record crosses, not the traffic.
  *
  * Tables are small and rarely change, so each change makes all of them anew: the SERVICES of each link from our cluster's
  * records, and our advertisements from those of all links.

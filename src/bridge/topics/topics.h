@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * topics.h - publications across links (docs/topics.md): the state, and what the engine and operators ask of it.
+ * topics.h - publications across links (docs/concepts/topics.md): the state, and what the engine and operators ask of it.
  *
  *   topics.c        the order of work, and what a new policy changes
  *   topic_export.c  from our cluster to the links       topic_import.c  from a link to our cluster

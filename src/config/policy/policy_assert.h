@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * policy_assert.h - the asserts in a policy file: what must hold for every function that there can be (docs/policy.md).
+ * policy_assert.h - the asserts in a policy file: what must hold for every function that there can be (docs/reference/policy.md).
  *
  * Proving them needs nothing but the policy and the time from which on they must hold.
  */

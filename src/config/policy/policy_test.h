@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * policy_test.h - the tests in a policy file: a function, and what must become of it (docs/policy.md).
+ * policy_test.h - the tests in a policy file: a function, and what must become of it (docs/reference/policy.md).
  *
  * Running them needs nothing but the policy, and changes nothing. A rule is covered when it decided at least
  * one of the tests, passed or failed.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * policy_yaml.h - loads a policy file: reads it, checks all of it, compiles it (docs/policy.md).
+ * policy_yaml.h - loads a policy file: reads it, checks all of it, compiles it (docs/reference/policy.md).
  *
  * Everything that is wrong is in `errors` after one run, with file, line and column; so are warnings
  * about what is allowed but hardly meant: a rule that no function can reach, a setting that has no effect.

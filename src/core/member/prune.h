@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * prune.h - why an advertisement disappeared or was never let in: the closed list
- * (docs/metrics.md, "Reasons").
+ * (docs/reference/metrics.md, "Reasons").
  *
  * Nothing is dropped for any other reason, and nothing without one: each has a counter, a log line
  * and the metric label prune_reason_name() gives.

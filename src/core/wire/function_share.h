@@ -2,7 +2,7 @@
 /*
  * function_share.h - specs that cross a border between federations: what the function takes, without who and where it is.
  *
- * They are written as workers tell them (docs/exec-workers.md). On the other side function_spec_encode() makes a RpcSpec of
+ * They are written as workers tell them (docs/node/exec-workers.md). On the other side function_spec_encode() makes a RpcSpec of
  * them again, under the name that the function has there.
  */
 #ifndef CORE_WIRE_FUNCTION_SHARE_H

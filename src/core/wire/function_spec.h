@@ -66,7 +66,7 @@ MUST_CHECK struct function_spec *function_spec_copy(
     struct mem *mem, const struct function_spec *spec, size_t *size);
 
 /*
- * A spec as workers tell it (docs/exec-workers.md), from an object of `doc`. What is not a spec is refused with a fault; a
+ * A spec as workers tell it (docs/node/exec-workers.md), from an object of `doc`. What is not a spec is refused with a fault; a
  * text of function_spec_fault() is left to the caller.
  */
 MUST_CHECK enum message_result function_spec_read(const struct json_doc *doc, uint32_t object,

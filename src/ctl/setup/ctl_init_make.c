@@ -331,7 +331,7 @@ print_steps(const struct making *making)
             step, step + 1, files[FILE_CONFIG].text);
         if (init->identity != NULL) {
             (void)printf("\nFor Kubernetes, start nothing, and give peer --files-only "
-                         "(docs/kubernetes.md).\n");
+                         "(docs/tasks/kubernetes.md).\n");
         }
         return;
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ctl_peer.h - `mpregctl peer`, `backup` and `restore`: what their parts share (docs/peers.md).
+ * ctl_peer.h - `mpregctl peer`, `backup` and `restore`: what their parts share (docs/tasks/partners.md).
  *
  * A card is what one side tells the other, as a JSON file: an invitation, the reply to one, or an update. Functions that return false or
  * NULL have reported why.

@@ -78,7 +78,7 @@ peering_update(struct peering *peer)
         (void)printf(json_is_true(json_object_get(peer->own, "keep_authorities"))
                          ? "%s will trust this authority beside the present ones.\nWhen all "
                            "partners have accepted, give each of your bridges a certificate of it, "
-                           "and repeat this command (docs/peers.md).\n"
+                           "and repeat this command (docs/tasks/partners.md).\n"
                          : "%s will trust this authority alone.\nBefore it accepts, mpregctl cert "
                            "show --all there must list each of your bridges with this authority.\n",
             name);

@@ -43,7 +43,7 @@ take_reason(struct question *question, const struct options *line)
             return true;
         }
     }
-    (void)options_fault(line, "%s is not a reason%s%s%s (docs/metrics.md lists them)",
+    (void)options_fault(line, "%s is not a reason%s%s%s (docs/reference/metrics.md lists them)",
         value_quote(line->value).text, suggest.best == NULL ? "" : "; did you mean '",
         suggest.best == NULL ? "" : suggest.best, suggest.best == NULL ? "" : "'?");
     return false;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * link_refusal.h - the payload of REFUSED (docs/link-protocol.md 1): why, and when to come back. Pure.
+ * link_refusal.h - the payload of REFUSED (docs/internals/link-protocol.md 1): why, and when to come back. Pure.
  *
  *      text [ 0 fields ]
  *

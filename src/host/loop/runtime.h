@@ -42,7 +42,7 @@ struct log_writer;
 struct tls_context;
 struct runtime;
 
-/* One exec worker: a program that speaks JSON lines (docs/exec-workers.md). NULL-terminated arguments. */
+/* One exec worker: a program that speaks JSON lines (docs/node/exec-workers.md). NULL-terminated arguments. */
 struct runtime_worker {
     const char *const *arguments;
     const char *directory; /* where it runs; NULL: ours */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * worker.h - exec workers: programs that run functions, spoken to in JSON lines (docs/exec-workers.md).
+ * worker.h - exec workers: programs that run functions, spoken to in JSON lines (docs/node/exec-workers.md).
  *
  *   to stdin:     {"id":7,"function":"math.add","args":[2,3],"kwargs":{}}
  *   from stdout:  {"id":7,"result":5}   or   {"id":7,"error":{"type":"ValueError","message":"..."}}

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * tls_sibling.c - which certificates belong to bridges of our own federation (docs/security.md#siblings).
+ * tls_sibling.c - which certificates belong to bridges of our own federation (docs/concepts/security.md#siblings).
  *
  * The authorities that links trust do not count here. An authority is ours only if its key has signed our own chain.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * topics.h - publish and subscribe (docs/topics.md).
+ * topics.h - publish and subscribe (docs/concepts/topics.md).
  *
  * Each subscription of a client is advertised in the catalog. A message goes to the subscribers here (topics.c) and once to
  * each node that advertises a matching subscription (topics_peers.c). Delivery is at most once: a message that cannot be

@@ -260,7 +260,7 @@ static const struct event_question {
     { "limit=0", 200, 0, NULL },
     { "link=ap", 404, 0, "there is no link of this name; see /v1/links" },
     { "kind=gone", 400, 0, "kind must be rejected, pruned, link, call, reload or clock" },
-    { "reason=", 400, 0, "there is no such reason; docs/metrics.md lists them" },
+    { "reason=", 400, 0, "there is no such reason; docs/reference/metrics.md lists them" },
     { "limit=20001", 400, 0, "limit must be a number up to 20000" },
     { "after=-1", 400, 0, "after must be a number up to 18446744073709551615" },
 };

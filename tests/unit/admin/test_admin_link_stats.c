@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_admin_link_stats.c - the table of link statistics feeds JSON, metrics and docs/metrics.md. UPDATE=1 rewrites the last. */
+/* test_admin_link_stats.c - the table of link statistics feeds JSON, metrics and docs/reference/metrics.md. UPDATE=1 rewrites the last. */
 #include <stdio.h>
 
 #include "admin/bridge/admin_link_stats.h"
 #include "tests/support/admin_world.h"
 
-#define DOCUMENT   "docs/metrics.md"
+#define DOCUMENT   "docs/reference/metrics.md"
 #define TABLE_HEAD "| metric | type | labels | in `/v1/links` | |\n|---|---|---|---|---|\n"
 
 START_TEST(each_row_is_in_the_json_and_in_the_metrics)
@@ -64,8 +64,8 @@ START_TEST(the_documented_list_is_the_table)
     }
     buf_add_text(&desk.body, strstr(table, "\n\n") + 1);
     if (getenv("UPDATE") == NULL) {
-        ck_assert_msg(
-            span_is(buf_span(&desk.body), text), "docs/metrics.md is outdated; run with UPDATE=1");
+        ck_assert_msg(span_is(buf_span(&desk.body), text),
+            "docs/reference/metrics.md is outdated; run with UPDATE=1");
         return;
     }
     file = fopen(DOCUMENT, "we");

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * isolation.h - who may become a peer, and the refusals when not (docs/security.md, "Isolation of a cluster"; the
+ * isolation.h - who may become a peer, and the refusals when not (docs/concepts/security.md, "Isolation of a cluster"; the
  * reference's own messages are in cluster-protocol.md 2).
  *
  * Strict: only the own cluster. Bridging: also clusters that are listed, or that a listed bridge

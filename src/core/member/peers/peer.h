@@ -8,7 +8,7 @@
  *     GREETING -- STATUS of an admitted node ----> UP      (we dialed, our STATUS is out)
  *     any ------- a refusal ---------------------> CLOSING
  *
- * The first message decides and nothing slips past it (docs/security.md, "Isolation of a cluster"; the reference's
+ * The first message decides and nothing slips past it (docs/concepts/security.md, "Isolation of a cluster"; the reference's
  * loopholes are in cluster-protocol.md 2). BORROWED is the one exception that real servers need: a server that has no
  * connection of its own yet opens one it never reads, calls on it, and from then on says everything
  * there (cluster-protocol.md 6.3, docs/adr/0019-a-borrowed-connection.md). It is heard in the name of one
