@@ -17,10 +17,24 @@ struct list {
 /* The struct of type type_ that contains the link `link_` as member_. */
 #define CONTAINER_OF(link_, type_, member_) ((type_ *)((uintptr_t)(link_)-offsetof(type_, member_)))
 
-/* `link_` walks the list; the body may remove the item that it is at. */
-#define LIST_EACH(link_, list_)                                                                    \
-    for (struct list *link_ = (list_)->next, *link_##_next = link_->next; link_ != (list_);        \
-         link_ = link_##_next, link_##_next = link_->next)
+/* The item after `item_`, which is linked by its member_; after NULL comes the first. NULL: there is none. */
+#define LIST_NEXT(type_, item_, list_, member_)                                                    \
+    ((type_ *)list_next((list_), (item_), offsetof(type_, member_)))
+#define LIST_FIRST(type_, list_, member_) LIST_NEXT(type_, NULL, list_, member_)
+
+/* Declares `item_`, which walks the list; the body may remove the item that it is at. */
+#define LIST_EACH(type_, item_, list_, member_)                                                    \
+    for (type_ *item_ = LIST_FIRST(type_, list_, member_),                                         \
+               *item_##_next = LIST_NEXT(type_, item_, list_, member_);                            \
+         item_ != NULL;                                                                            \
+         item_ = item_##_next, item_##_next = LIST_NEXT(type_, item_, list_, member_))
+
+static inline void *
+list_next(const struct list *list, const void *item, size_t offset)
+{
+    const struct list *link = item == NULL ? list : (const struct list *)((uintptr_t)item + offset);
+    return link->next == list ? NULL : (void *)((uintptr_t)link->next - offset);
+}
 
 /* Makes an empty head, or an unlinked link. */
 static inline void
@@ -53,6 +67,26 @@ list_remove(struct list *link)
     link->prev->next = link->next;
     link->next->prev = link->prev;
     list_init(link);
+}
+
+/* Unlink all items. */
+static inline void
+list_clear(struct list *list)
+{
+    while (!list_empty(list)) {
+        list_remove(list->next);
+    }
+}
+
+/* Move all items of `from` to the end of `to`. */
+static inline void
+list_move_all(struct list *to, struct list *from)
+{
+    while (!list_empty(from)) {
+        struct list *link = from->next;
+        list_remove(link);
+        list_push(to, link);
+    }
 }
 
 #endif

@@ -538,10 +538,7 @@ policy_store_restore(struct policy_store *store, struct policy_stored *stored, s
     struct policy *policies[RIB_LINKS_MAX];
     CHECK(store->version_count == 1);
     store->keeps_applied = true;
-    LIST_EACH (at, &stored->files) {
-        list_remove(at);
-        list_push(&store->files, at);
-    }
+    list_move_all(&store->files, &stored->files);
     if (stored->version_count > 0) {
         policy_set_destroy(&store->versions[0].set);
         memcpy(store->versions, stored->versions, sizeof(store->versions));
@@ -642,10 +639,7 @@ loaded(void *self)
     struct policy_store *store = self;
     struct job *job = &store->job;
     store->loading = false;
-    LIST_EACH (at, &job->files) {
-        list_remove(at);
-        list_push(&store->files, at);
-    }
+    list_move_all(&store->files, &job->files);
     if (job->sent.release != NULL) {
         job->sent.release(job->sent.owner);
         job->sent = (struct policy_sent){ .file_count = 0 };

@@ -51,8 +51,8 @@ void
 clients_remove(struct node *node, struct client *client)
 {
     CHECK(client->request_count == 0);
-    LIST_EACH (link, &client->subscriptions) {
-        topics_unsubscribe(node, CONTAINER_OF(link, struct subscription, of_owner));
+    LIST_EACH (struct subscription, subscription, &client->subscriptions, of_owner) {
+        topics_unsubscribe(node, subscription);
     }
     client->subscription_count = 0;
     clients_forget_if_idle(node, client);
@@ -65,9 +65,8 @@ clients_free_all(struct node *node)
     struct client *client;
     while ((client = map_next(&node->clients, &cursor)) != NULL) {
         CHECK(client->request_count == 0);
-        LIST_EACH (link, &client->subscriptions) {
-            subscriptions_remove(
-                &node->topics.local, CONTAINER_OF(link, struct subscription, of_owner));
+        LIST_EACH (struct subscription, subscription, &client->subscriptions, of_owner) {
+            subscriptions_remove(&node->topics.local, subscription);
         }
         mem_give(&node->mem, client, sizeof(*client));
     }
@@ -90,8 +89,7 @@ acknowledge(struct node *node, struct conn_id conn, struct span error, struct sp
 static struct subscription *
 find_subscription(const struct client *client, struct span id)
 {
-    LIST_EACH (link, &client->subscriptions) {
-        struct subscription *subscription = CONTAINER_OF(link, struct subscription, of_owner);
+    LIST_EACH (struct subscription, subscription, &client->subscriptions, of_owner) {
         if (span_equal(subscription->id, id)) {
             return subscription;
         }

@@ -176,8 +176,7 @@ served_expire(struct node *node)
 void
 served_refuse_all(struct node *node)
 {
-    LIST_EACH (link, &node->served) {
-        struct served *served = CONTAINER_OF(link, struct served, link);
+    LIST_EACH (struct served, served, &node->served, link) {
         struct member_back *back = served->back;
         bool bypassed = member_can_be_bypassed(node->member, served->work.ticket);
         if (bypassed) {
@@ -195,7 +194,7 @@ served_refuse_all(struct node *node)
 void
 served_free_all(struct node *node)
 {
-    LIST_EACH (link, &node->served) {
-        forget(node, CONTAINER_OF(link, struct served, link));
+    LIST_EACH (struct served, served, &node->served, link) {
+        forget(node, served);
     }
 }

@@ -133,8 +133,7 @@ is_same(const struct node_function *a, const struct node_function *b)
 static struct told_function *
 find_function(const struct node *node, const struct node_function *function)
 {
-    LIST_EACH (link, &node->told_functions) {
-        struct told_function *told = CONTAINER_OF(link, struct told_function, link);
+    LIST_EACH (struct told_function, told, &node->told_functions, link) {
         if (told->function.worker == function->worker && is_same(&told->function, function)) {
             return told;
         }
@@ -179,8 +178,7 @@ withdraw_function(struct node *node, struct told_function *told)
 void
 worker_said_make_room(struct node *node, const struct node_function *function)
 {
-    LIST_EACH (link, &node->told_functions) {
-        struct told_function *told = CONTAINER_OF(link, struct told_function, link);
+    LIST_EACH (struct told_function, told, &node->told_functions, link) {
         if (is_same(&told->function, function)) {
             withdraw_function(node, told);
         }
@@ -321,8 +319,7 @@ hear_withdrawn(const struct hearing *hearing, uint32_t item)
         refuse(hearing, name, "cannot be withdrawn: its name or version is none", "withdraw");
         return;
     }
-    LIST_EACH (link, &node->told_functions) {
-        struct told_function *told = CONTAINER_OF(link, struct told_function, link);
+    LIST_EACH (struct told_function, told, &node->told_functions, link) {
         const struct function_identity *identity = &told->function.identity;
         if (told->function.worker == hearing->worker && span_equal(identity->name, name) &&
             (version_text.size == 0 || version_compare(identity->version, version) == 0)) {
@@ -380,8 +377,7 @@ worker_said(struct node *node, uint32_t worker, struct span line)
 static void
 forget_specs(struct node *node, uint32_t worker)
 {
-    LIST_EACH (link, &node->told_spec_list) {
-        struct told_spec *told = CONTAINER_OF(link, struct told_spec, link);
+    LIST_EACH (struct told_spec, told, &node->told_spec_list, link) {
         const struct spec_key key = { told->worker, told->name };
         if (told->worker == worker) {
             map_remove(&node->told_specs, hash_spec(node, &key), &key);
@@ -393,8 +389,7 @@ forget_specs(struct node *node, uint32_t worker)
 void
 worker_said_end(struct node *node, uint32_t worker, bool for_ever)
 {
-    LIST_EACH (link, &node->told_functions) {
-        struct told_function *told = CONTAINER_OF(link, struct told_function, link);
+    LIST_EACH (struct told_function, told, &node->told_functions, link) {
         if (told->function.worker == worker) {
             withdraw_function(node, told);
         }
@@ -415,11 +410,11 @@ worker_said_init(struct node *node)
 void
 worker_said_free(struct node *node)
 {
-    LIST_EACH (link, &node->told_functions) {
-        free_function(node, CONTAINER_OF(link, struct told_function, link));
+    LIST_EACH (struct told_function, function, &node->told_functions, link) {
+        free_function(node, function);
     }
-    LIST_EACH (link, &node->told_spec_list) {
-        free_spec(node, CONTAINER_OF(link, struct told_spec, link));
+    LIST_EACH (struct told_spec, spec, &node->told_spec_list, link) {
+        free_spec(node, spec);
     }
     map_destroy(&node->told_specs);
 }

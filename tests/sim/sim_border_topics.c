@@ -181,8 +181,7 @@ static uint32_t
 count_cluster_connections(struct sim_world *world, uint64_t opened_by)
 {
     uint32_t count = 0;
-    LIST_EACH (at, &world->streams) {
-        const struct sim_stream *stream = CONTAINER_OF(at, struct sim_stream, link);
+    LIST_EACH (const struct sim_stream, stream, &world->streams, link) {
         count += stream->port == PORT_CLUSTER && stream->opened_at <= opened_by;
     }
     return count;

@@ -25,8 +25,7 @@ static const struct rib_import *
 find_better_way(const struct sim_host *host, const struct rib_import *import)
 {
     const struct rib *rib = bridge_rib(host->bridge);
-    LIST_EACH (at, &import->offer->candidates) {
-        const struct rib_import *other = CONTAINER_OF(at, struct rib_import, in_offer);
+    LIST_EACH (const struct rib_import, other, &import->offer->candidates, in_offer) {
         bool fresh = !rib_link_is_damped(rib, other->link) &&
                      !rib_link_is_doubted(rib, other->link) && !rib_import_in(other).doubted &&
                      !rib_import_is_lost(rib, other);

@@ -48,12 +48,11 @@ any_stream(struct sim_world *world)
 {
     bool links_only = prng_below(&world->prng, 2) == 0;
     uint64_t count = 0;
-    LIST_EACH (link, &world->streams) {
-        count += is_wanted(CONTAINER_OF(link, struct sim_stream, link), links_only);
+    LIST_EACH (struct sim_stream, stream, &world->streams, link) {
+        count += is_wanted(stream, links_only);
     }
     uint64_t skip = count == 0 ? 0 : prng_below(&world->prng, count);
-    LIST_EACH (link, &world->streams) {
-        struct sim_stream *stream = CONTAINER_OF(link, struct sim_stream, link);
+    LIST_EACH (struct sim_stream, stream, &world->streams, link) {
         if (is_wanted(stream, links_only) && skip-- == 0) {
             return stream;
         }

@@ -29,8 +29,7 @@ sim_group_begin(const struct sim_host *host, struct sim_dial *dial, const struct
 static bool
 fits_streams(const struct sim_world *world, const struct sim_dial *dial)
 {
-    LIST_EACH (link, &world->streams) {
-        const struct sim_stream *stream = CONTAINER_OF(link, struct sim_stream, link);
+    LIST_EACH (const struct sim_stream, stream, &world->streams, link) {
         uint32_t own = stream->ends[0].host == dial->host ? 0 : 1;
         bool same_member = own == 0 && stream->member == dial->member;
         if (stream->port == PORT_LINK && stream->ends[own].host == dial->host &&
@@ -45,8 +44,7 @@ fits_streams(const struct sim_world *world, const struct sim_dial *dial)
 static bool
 fits_dials(const struct sim_world *world, const struct sim_dial *dial)
 {
-    LIST_EACH (link, &world->dials) {
-        const struct sim_dial *other = CONTAINER_OF(link, struct sim_dial, link);
+    LIST_EACH (const struct sim_dial, other, &world->dials, link) {
         if (other != dial && other->host == dial->host && other->life == dial->life &&
             other->target == dial->target) {
             return false;

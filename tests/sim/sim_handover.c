@@ -57,8 +57,7 @@ void
 sim_handover_stepped(struct sim_world *world, struct sim_host *host)
 {
     host->handover_due = false;
-    LIST_EACH (link, &world->streams) {
-        struct sim_stream *stream = CONTAINER_OF(link, struct sim_stream, link);
+    LIST_EACH (struct sim_stream, stream, &world->streams, link) {
         struct sim_end *end = &stream->ends[1];
         struct event event = { .kind = EVENT_CLOSED, .conn = end->conn };
         if (end->host != host->index) {

@@ -46,8 +46,7 @@ static void
 reset_streams(struct sim_world *world, const struct sim_outage *outage)
 {
     uint64_t pair = SIM_BIT(outage->host->index) | SIM_BIT(outage->far->index);
-    LIST_EACH (link, &world->streams) {
-        struct sim_stream *stream = CONTAINER_OF(link, struct sim_stream, link);
+    LIST_EACH (struct sim_stream, stream, &world->streams, link) {
         if (stream->port == PORT_LINK &&
             (SIM_BIT(stream->ends[0].host) | SIM_BIT(stream->ends[1].host)) == pair) {
             sim_world_reset(world, stream);
@@ -187,8 +186,7 @@ find_reachable(const struct sim_outages *outages, struct sim_epoch *epoch)
 static void
 find_connected(const struct sim_world *world, struct sim_epoch *epoch)
 {
-    LIST_EACH (link, &world->streams) {
-        const struct sim_stream *stream = CONTAINER_OF(link, struct sim_stream, link);
+    LIST_EACH (const struct sim_stream, stream, &world->streams, link) {
         uint32_t dialer = stream->ends[0].host;
         uint32_t listener = stream->ends[1].host;
         /* A server sends only on connections that it has dialed. */

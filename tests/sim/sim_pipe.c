@@ -34,13 +34,12 @@ static void
 drop_messages(
     struct sim_world *world, struct sim_pipe *pipe, struct list *messages, bool closes_too)
 {
-    LIST_EACH (link, messages) {
-        struct sim_message *message = message_of(link);
+    LIST_EACH (struct sim_message, message, messages, link) {
         if (closes_too || !message->closes) {
             pipe->unsent_size -= message->unsent;
             pipe->flying_size -= message->in_flight;
             heap_remove(&world->due, &message->due.node);
-            list_remove(link);
+            list_remove(&message->link);
             mem_give(&world->mem, message, sizeof(*message) + message->size);
         }
     }
@@ -219,8 +218,7 @@ void
 sim_pipe_pause(struct sim_world *world, struct sim_pipe *pipe, uint64_t until)
 {
     until += until & 1;
-    LIST_EACH (link, &pipe->flying) {
-        struct sim_message *message = message_of(link);
+    LIST_EACH (struct sim_message, message, &pipe->flying, link) {
         if (sim_due_at(&message->due) <= until) {
             sim_world_schedule(world, &message->due, SIM_DUE_MESSAGE, until);
         }

@@ -117,8 +117,7 @@ sim_renewal_check(struct sim_world *world, const struct sim_account *before)
             check_link(world, host, link, &before->links[i][link], steady);
         }
     }
-    LIST_EACH (link, &world->streams) {
-        const struct sim_stream *stream = CONTAINER_OF(link, struct sim_stream, link);
+    LIST_EACH (const struct sim_stream, stream, &world->streams, link) {
         if (stream->port == PORT_LINK && !stream->closing[0] && !stream->closing[1]) {
             check_stream(world, stream);
         }

@@ -588,8 +588,7 @@ read_rpc(struct sim_server *server, struct conn_id conn, const struct envelope *
 static void
 read_response(struct sim_server *server, const struct fabric_response *response)
 {
-    LIST_EACH (link, &server->calls) {
-        struct server_call *call = CONTAINER_OF(link, struct server_call, link);
+    LIST_EACH (struct server_call, call, &server->calls, link) {
         if (call->caller == SIM_NO_HOST && span_is(response->request_id, call->id)) {
             end_call(server, call, response->success,
                 response->success ? response->result : response->error);
@@ -683,8 +682,7 @@ take_unread(struct sim_server *server, struct connection *connection)
 static void
 on_result(struct sim_server *server, const struct event *event)
 {
-    LIST_EACH (link, &server->calls) {
-        struct server_call *call = CONTAINER_OF(link, struct server_call, link);
+    LIST_EACH (struct server_call, call, &server->calls, link) {
         if (call->ticket != event->ticket) {
             continue;
         }
@@ -713,8 +711,8 @@ on_opened(struct sim_server *server, struct connection *connection, const struct
     send_status(server, event->conn);
     write_gossip(server, NULL);
     send_output(server, event->conn);
-    LIST_EACH (link, &server->calls) {
-        forward(server, CONTAINER_OF(link, struct server_call, link));
+    LIST_EACH (struct server_call, call, &server->calls, link) {
+        forward(server, call);
     }
 }
 
@@ -754,8 +752,7 @@ on_tick(struct sim_server *server)
             send_status(server, server->peers[i].dialed);
         }
     }
-    LIST_EACH (link, &server->calls) {
-        struct server_call *call = CONTAINER_OF(link, struct server_call, link);
+    LIST_EACH (struct server_call, call, &server->calls, link) {
         if (server->now.mono.ns >= call->deadline.ns) {
             end_call(server, call, false, SPAN("\"RPC execution timed out\""));
         } else {
@@ -832,8 +829,8 @@ sim_server_free(struct sim_server *server)
             on_closed(server, &server->connections[i]);
         }
     }
-    LIST_EACH (link, &server->calls) {
-        free_call(server, CONTAINER_OF(link, struct server_call, link));
+    LIST_EACH (struct server_call, call, &server->calls, link) {
+        free_call(server, call);
     }
     arena_destroy(&server->catalog.texts);
     arena_destroy(&server->arena);

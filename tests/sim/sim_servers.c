@@ -45,8 +45,7 @@ static void
 finish_work(struct sim_scenario *scenario, const struct sim_request *request)
 {
     struct sim_world *world = &scenario->world;
-    LIST_EACH (link, &world->works) {
-        struct sim_work *work = CONTAINER_OF(link, struct sim_work, link);
+    LIST_EACH (struct sim_work, work, &world->works, link) {
         if (sim_scenario_result_in(scenario, span_from(work->result, work->size)) == request) {
             sim_world_schedule(world, &work->due, SIM_DUE_WORK, world->now_ns);
         }

@@ -118,8 +118,7 @@ static struct sim_stream *
 find_carrying(struct episode *episode)
 {
     struct sim_world *world = episode->world;
-    LIST_EACH (at, &world->streams) {
-        struct sim_stream *stream = CONTAINER_OF(at, struct sim_stream, link);
+    LIST_EACH (struct sim_stream, stream, &world->streams, link) {
         for (uint32_t end = 0; end < 2 && stream->port == PORT_LINK; end++) {
             const struct sim_host *own = &world->hosts[stream->ends[end].host];
             const struct sim_host *far = &world->hosts[stream->ends[1 - end].host];
@@ -140,8 +139,7 @@ has_other_way(
 {
     const struct sim_world *world = episode->world;
     uint64_t both = SIM_BIT(episode->source->federation) | SIM_BIT(episode->target->federation);
-    LIST_EACH (at, &episode->world->streams) {
-        const struct sim_stream *stream = CONTAINER_OF(at, struct sim_stream, link);
+    LIST_EACH (const struct sim_stream, stream, &episode->world->streams, link) {
         const struct sim_host *a = &world->hosts[stream->ends[0].host];
         const struct sim_host *b = &world->hosts[stream->ends[1].host];
         if (stream->port == PORT_LINK && stream != carrying && a != bridge && b != bridge &&
@@ -335,8 +333,7 @@ refuse_carrier(struct episode *episode)
     bool accepts = world->hosts[carrying->ends[0].host].federation != episode->target->federation;
     uint32_t carrier = carrying->ends[accepts].host;
     begin(episode, "the carrier cannot dial its siblings");
-    LIST_EACH (at, &world->streams) {
-        struct sim_stream *stream = CONTAINER_OF(at, struct sim_stream, link);
+    LIST_EACH (struct sim_stream, stream, &world->streams, link) {
         uint32_t dialed = stream->ends[1].host;
         if (stream->port == PORT_CLUSTER && stream->ends[0].kind == SIM_END_HOST &&
             stream->ends[0].host == carrier && world->hosts[dialed].is_bridge) {

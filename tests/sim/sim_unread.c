@@ -27,8 +27,7 @@ says(const struct action *action, const char *text)
 static struct sim_stream *
 find_unread(const struct sim_world *world, const struct sim_host *host, uint32_t target)
 {
-    LIST_EACH (link, &world->streams) {
-        struct sim_stream *stream = CONTAINER_OF(link, struct sim_stream, link);
+    LIST_EACH (struct sim_stream, stream, &world->streams, link) {
         const struct sim_end *own = &stream->ends[0];
         if (own->kind == SIM_END_UNREAD && own->host == host->index && own->life == host->life &&
             stream->ends[1].host == target && !stream->closing[0]) {

@@ -307,8 +307,7 @@ black_out(const struct wan *wan, uint64_t duration_ns)
 static void
 reset_links(struct sim_world *world)
 {
-    LIST_EACH (link, &world->streams) {
-        struct sim_stream *stream = CONTAINER_OF(link, struct sim_stream, link);
+    LIST_EACH (struct sim_stream, stream, &world->streams, link) {
         if (stream->port == PORT_LINK) {
             sim_world_reset(world, stream);
         }

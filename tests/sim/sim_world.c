@@ -805,8 +805,7 @@ sim_world_crash(struct sim_world *world, struct sim_host *host)
     host->node = NULL;
     host->server = NULL;
     host->bridge = NULL;
-    LIST_EACH (link, &world->streams) {
-        struct sim_stream *stream = CONTAINER_OF(link, struct sim_stream, link);
+    LIST_EACH (struct sim_stream, stream, &world->streams, link) {
         for (uint32_t i = 0; i < 2; i++) {
             struct sim_end *end = &stream->ends[i];
             if (end->kind == SIM_END_CLIENT || end->host != host->index ||
@@ -883,15 +882,13 @@ sim_world_destroy(struct sim_world *world)
                 SIM_USES_MAX * sizeof(struct sim_policy_use));
         }
     }
-    LIST_EACH (stream, &world->streams) {
-        free_stream(world, CONTAINER_OF(stream, struct sim_stream, link));
+    LIST_EACH (struct sim_stream, stream, &world->streams, link) {
+        free_stream(world, stream);
     }
-    LIST_EACH (dial, &world->dials) {
-        struct sim_dial *gone = CONTAINER_OF(dial, struct sim_dial, link);
+    LIST_EACH (struct sim_dial, gone, &world->dials, link) {
         mem_give(&world->mem, gone, sizeof(*gone));
     }
-    LIST_EACH (work, &world->works) {
-        struct sim_work *gone = CONTAINER_OF(work, struct sim_work, link);
+    LIST_EACH (struct sim_work, gone, &world->works, link) {
         mem_give(&world->mem, gone, sizeof(*gone) + gone->size);
     }
     heap_destroy(&world->due);

@@ -245,8 +245,8 @@ static inline void
 pair_cut(void)
 {
     for (int i = NEAR; i <= FAR; i++) {
-        LIST_EACH (at, &pair.ends[i].incoming) {
-            free(CONTAINER_OF(at, struct pair_frame, in_path));
+        LIST_EACH (struct pair_frame, frame, &pair.ends[i].incoming, in_path) {
+            free(frame);
         }
         list_init(&pair.ends[i].incoming);
         pair.ends[i].busy_until = pair.now;

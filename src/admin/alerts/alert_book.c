@@ -152,8 +152,7 @@ resolve(struct alert_book *book, struct alert *alert, struct now now)
 void
 alert_book_end_round(struct alert_book *book, struct now now)
 {
-    LIST_EACH (link, &book->now) {
-        struct alert *alert = CONTAINER_OF(link, struct alert, link);
+    LIST_EACH (struct alert, alert, &book->now, link) {
         /* The wall clock may be set back, and receivers reject an alert that ends before it starts. */
         alert->began_at = alert->began_at.ns > now.wall.ns ? now.wall : alert->began_at;
         alert->fired_at = alert->fired_at.ns > now.wall.ns ? now.wall : alert->fired_at;

@@ -167,8 +167,7 @@ sibling_channel_notice(struct sibling_channel *channel, struct instant now)
         return;
     }
     channel->due = INSTANT_NEVER;
-    LIST_EACH (at, &channel->answers) {
-        struct sibling_answer *answer = CONTAINER_OF(at, struct sibling_answer, link);
+    LIST_EACH (struct sibling_answer, answer, &channel->answers, link) {
         if (answer->stream != NULL && add_piece(channel, answer)) {
             channel->due =
                 instant_earlier(channel->due, instant_after(now, answer->stream->pause_ms * MS_NS));

@@ -184,8 +184,7 @@ lost_functions_judge(struct admin_state *state, struct now now)
     struct bridge *bridge = state->admin->bridge;
     uint32_t counts[RIB_LINKS_MAX] = { 0 };
     uint32_t failing_counts[RIB_LINKS_MAX + 1] = { 0 };
-    LIST_EACH (at, &state->usage.all) {
-        struct usage_row *row = CONTAINER_OF(at, struct usage_row, in_all);
+    LIST_EACH (struct usage_row, row, &state->usage.all, in_all) {
         if (row->level == USAGE_FUNCTION && failing_counts[row->link] < NAMED_MAX) {
             failing_counts[row->link] += raise_failing(state, row, now);
         }

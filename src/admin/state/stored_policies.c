@@ -186,10 +186,9 @@ find_file(struct restoring *restoring, const json_t *version, size_t link)
     if (digest[0] == '\0') {
         return NULL;
     }
-    LIST_EACH (at, &restoring->stored.files) {
-        file = CONTAINER_OF(at, struct policy_file, link);
-        if (strcmp(policy_digest(file), digest) == 0) {
-            return file;
+    LIST_EACH (struct policy_file, known, &restoring->stored.files, link) {
+        if (strcmp(policy_digest(known), digest) == 0) {
+            return known;
         }
     }
     file = load_file(restoring, admin_get_text(entry, "file"), digest);

@@ -110,8 +110,7 @@ free_row(struct usage *usage, struct usage_row *row)
 void
 usage_destroy(struct usage *usage)
 {
-    LIST_EACH (at, &usage->all) {
-        struct usage_row *row = CONTAINER_OF(at, struct usage_row, in_all);
+    LIST_EACH (struct usage_row, row, &usage->all, in_all) {
         if (row->level == USAGE_ROUTE) {
             free_row(usage, row);
         }
@@ -424,8 +423,7 @@ usage_turn(struct usage *usage, struct now now)
     usage->period_start[0] = usage->period_start[1];
     usage->period_start[1] = now.mono;
     size_t size = usage->size;
-    LIST_EACH (at, &usage->all) {
-        struct usage_row *row = CONTAINER_OF(at, struct usage_row, in_all);
+    LIST_EACH (struct usage_row, row, &usage->all, in_all) {
         row->period_start[0] = row->period_start[1];
         row->period_start[1] = row->total;
         row->idle_periods = usage_recent(row).calls == 0 ? row->idle_periods + 1 : 0;
@@ -474,8 +472,7 @@ save_topics(const struct usage *usage, struct state_batch *batch, const struct a
 void
 usage_save(struct usage *usage, struct state_batch *batch, struct now now)
 {
-    LIST_EACH (at, &usage->all) {
-        struct usage_row *row = CONTAINER_OF(at, struct usage_row, in_all);
+    LIST_EACH (struct usage_row, row, &usage->all, in_all) {
         const struct usage_sums sums = growth(row, &row->saved);
         if (row->level != USAGE_ROUTE || sums.calls == 0) {
             continue;

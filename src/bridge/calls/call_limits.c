@@ -65,8 +65,7 @@ forget(struct call_limits *limits, struct call_limit *limit)
 static void
 forget_before(struct call_limits *limits, uint32_t generation)
 {
-    LIST_EACH (link, &limits->list) {
-        struct call_limit *limit = CONTAINER_OF(link, struct call_limit, in_list);
+    LIST_EACH (struct call_limit, limit, &limits->list, in_list) {
         if (limit->generation < generation) {
             forget(limits, limit);
         }
@@ -84,8 +83,7 @@ call_limits_init(struct call_limits *limits, struct mem *mem, struct hash_key ha
 void
 call_limits_destroy(struct call_limits *limits)
 {
-    LIST_EACH (link, &limits->list) {
-        struct call_limit *limit = CONTAINER_OF(link, struct call_limit, in_list);
+    LIST_EACH (struct call_limit, limit, &limits->list, in_list) {
         CHECK(limit->in_flight == 0);
         forget(limits, limit);
     }

@@ -153,9 +153,8 @@ call_table_copy(struct call_table *table, struct call *call)
 void
 call_table_free_spent(struct call_table *table)
 {
-    LIST_EACH (at, &table->spent) {
-        struct call_copy *copy = CONTAINER_OF(at, struct call_copy, in_spent);
-        list_remove(at);
+    LIST_EACH (struct call_copy, copy, &table->spent, in_spent) {
+        list_remove(&copy->in_spent);
         mem_give(table->mem, copy, copy->size);
     }
 }

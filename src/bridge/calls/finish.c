@@ -280,8 +280,7 @@ reply_to_all(struct bridge *bridge, struct call *call, const struct link_reply *
         reply.body = body.size > 0 ? body : SPAN("{}");
     }
     bool passed = reply_result(bridge, call, reply);
-    LIST_EACH (at, &call->joined) {
-        struct call *duplicate = CONTAINER_OF(at, struct call, queue);
+    LIST_EACH (struct call, duplicate, &call->joined, queue) {
         (void)reply_result(bridge, duplicate, reply);
         remove_call(bridge, duplicate);
     }
@@ -327,8 +326,7 @@ finish_with_error(struct bridge *bridge, struct call *call, const struct call_er
     }
     outbound_leave(bridge, call, true);
     answer_error(bridge, call, &told);
-    LIST_EACH (at, &call->joined) {
-        struct call *duplicate = CONTAINER_OF(at, struct call, queue);
+    LIST_EACH (struct call, duplicate, &call->joined, queue) {
         reply_error(bridge, duplicate, &told);
         remove_call(bridge, duplicate);
     }

@@ -90,7 +90,7 @@ static struct repeat *
 oldest_answered(const struct repeats *repeats)
 {
     const struct list *answered = &repeats->answered;
-    return list_empty(answered) ? NULL : CONTAINER_OF(answered->next, struct repeat, in_order);
+    return LIST_FIRST(struct repeat, answered, in_order);
 }
 
 static bool

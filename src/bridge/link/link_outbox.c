@@ -34,8 +34,8 @@ link_outbox_init(struct link_outbox *outbox, struct mem *mem)
 void
 link_outbox_reset(struct link_outbox *outbox, struct arena *step)
 {
-    LIST_EACH (at, &outbox->chunks) {
-        arena_adopt(step, &chunk_of(at)->arena);
+    LIST_EACH (struct chunk, chunk, &outbox->chunks, in_chunks) {
+        arena_adopt(step, &chunk->arena);
     }
     link_outbox_init(outbox, outbox->mem);
 }

@@ -48,9 +48,7 @@ link_outgoing_copy(const struct link_outgoing *outgoing, uint8_t *to)
 static struct link_message *
 first_of(const struct link_lane *lane)
 {
-    return list_empty(&lane->messages)
-               ? NULL
-               : CONTAINER_OF(lane->messages.next, struct link_message, in_lane);
+    return LIST_FIRST(struct link_message, &lane->messages, in_lane);
 }
 
 uint64_t
@@ -170,8 +168,7 @@ link_queue_find(const struct link_queue *queue, enum link_frame_type type, uint6
         return NULL;
     }
     struct list *bucket = bucket_of(queue, call_id);
-    LIST_EACH (at, bucket) {
-        struct link_message *message = CONTAINER_OF(at, struct link_message, in_bucket);
+    LIST_EACH (struct link_message, message, bucket, in_bucket) {
         if (message->call_id == call_id && message->type == type) {
             return message;
         }

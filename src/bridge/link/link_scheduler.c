@@ -29,8 +29,7 @@ link_scheduler_reset(struct link_session *session, struct arena *step)
     struct link_sender *sender = &session->sender;
     buf_reset(&session->unsent_calls);
     for (size_t i = 0; i < LINK_LANES; i++) {
-        LIST_EACH (at, &sender->queue.lanes[i].messages) {
-            const struct link_message *message = CONTAINER_OF(at, struct link_message, in_lane);
+        LIST_EACH (const struct link_message, message, &sender->queue.lanes[i].messages, in_lane) {
             if (message->type == LINK_FRAME_CALL) {
                 buf_add_u64(&session->unsent_calls, message->call_id);
             }
@@ -305,8 +304,8 @@ sample_queue(struct link_session *session, struct instant now)
 {
     struct link_sender *sender = &session->sender;
     for (size_t i = 0; i < LINK_LANES; i++) {
-        LIST_EACH (at, &sender->queue.lanes[i].messages) {
-            (void)expire(session, CONTAINER_OF(at, struct link_message, in_lane), now);
+        LIST_EACH (struct link_message, message, &sender->queue.lanes[i].messages, in_lane) {
+            (void)expire(session, message, now);
         }
     }
     /* While a growing window or pace holds messages back, their rate says nothing about the path. */

@@ -126,8 +126,8 @@ link_session_send_publication(struct link_session *session, const struct link_pu
 void
 link_session_limit_publications(struct link_session *session, struct instant deadline)
 {
-    LIST_EACH (at, &session->sender.queue.lanes[LINK_LANE_TOPICS].messages) {
-        struct link_message *message = CONTAINER_OF(at, struct link_message, in_lane);
+    LIST_EACH (struct link_message, message,
+        &session->sender.queue.lanes[LINK_LANE_TOPICS].messages, in_lane) {
         message->deadline = instant_earlier(message->deadline, deadline);
     }
 }

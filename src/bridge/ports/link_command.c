@@ -154,9 +154,9 @@ last_deadline(struct bridge *bridge, uint32_t link, struct now now)
     struct instant last = instant_after(now.mono, bridge->config.call_timeout_ns);
     struct list calls;
     call_table_gather(&bridge->calls, link, &calls);
-    LIST_EACH (at, &calls) {
-        last.ns = max_u64(last.ns, CONTAINER_OF(at, struct call, gathered)->deadline.ns);
-        list_remove(at);
+    LIST_EACH (struct call, call, &calls, gathered) {
+        last.ns = max_u64(last.ns, call->deadline.ns);
+        list_remove(&call->gathered);
     }
     return last;
 }

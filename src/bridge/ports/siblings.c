@@ -203,8 +203,7 @@ siblings_last_link(const struct bridge *bridge, struct span name)
 void
 siblings_forget_link(struct bridge *bridge, uint32_t link)
 {
-    LIST_EACH (at, &bridge->siblings.lost_in_order) {
-        struct lost_name *lost = CONTAINER_OF(at, struct lost_name, in_order);
+    LIST_EACH (struct lost_name, lost, &bridge->siblings.lost_in_order, in_order) {
         if (lost->link == link) {
             forget_lost(bridge, lost);
         }
@@ -214,8 +213,7 @@ siblings_forget_link(struct bridge *bridge, uint32_t link)
 void
 siblings_expire(struct bridge *bridge, struct instant now)
 {
-    LIST_EACH (at, &bridge->siblings.lost_in_order) {
-        struct lost_name *lost = CONTAINER_OF(at, struct lost_name, in_order);
+    LIST_EACH (struct lost_name, lost, &bridge->siblings.lost_in_order, in_order) {
         if (lost->until.ns > now.ns) {
             break;
         }

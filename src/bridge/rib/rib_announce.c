@@ -84,8 +84,8 @@ rib_end_announcing(struct rib *rib, uint32_t link)
     announcing->next = NULL;
     announcing->table = (struct link_table){ .routes = 0 };
     /* Withdrawals that this session did not carry mean nothing to another one. */
-    LIST_EACH (change, &announcing->withdrawals) {
-        rib_export_free(rib, CONTAINER_OF(change, struct rib_export, change));
+    LIST_EACH (struct rib_export, export, &announcing->withdrawals, change) {
+        rib_export_free(rib, export);
     }
 }
 

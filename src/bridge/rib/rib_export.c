@@ -293,11 +293,10 @@ export_rewrite(struct rib *rib, struct rib_export *old, const struct policy_verd
     exported->epoch = old->epoch;
     exported->digest = old->digest;
     exported->told_at = old->told_at;
-    LIST_EACH (at, &old->slots) {
-        struct rib_slot *slot = CONTAINER_OF(at, struct rib_slot, in_export);
+    LIST_EACH (struct rib_slot, slot, &old->slots, in_export) {
         slot->exported = exported;
-        list_remove(at);
-        list_push(&exported->slots, at);
+        list_remove(&slot->in_export);
+        list_push(&exported->slots, &slot->in_export);
     }
     export_replace(rib, old, exported);
     queue_change(rib, exported);
@@ -504,10 +503,10 @@ serve_waiting(struct rib *rib, uint32_t link, uint64_t freed)
 {
     struct list again;
     list_init(&again);
-    LIST_EACH (at, &rib->links[link].waiting) {
-        if (CONTAINER_OF(at, struct rib_slot, in_export)->wanted == freed) {
-            list_remove(at);
-            list_push(&again, at);
+    LIST_EACH (struct rib_slot, slot, &rib->links[link].waiting, in_export) {
+        if (slot->wanted == freed) {
+            list_remove(&slot->in_export);
+            list_push(&again, &slot->in_export);
         }
     }
     place_all_again(rib, link, &again);
@@ -801,10 +800,8 @@ rib_export_named(const struct rib *rib, uint32_t link, struct span source, struc
          service = service->next_of_name) {
         found = exported_as(rib, link, service, name);
     }
-    LIST_EACH (at, &known->offers) {
-        found = found != NULL ? found
-                              : exported_as(rib, link,
-                                    CONTAINER_OF(at, struct rib_offer, in_name)->transit, name);
+    LIST_EACH (struct rib_offer, offer, &known->offers, in_name) {
+        found = found != NULL ? found : exported_as(rib, link, offer->transit, name);
     }
     return found;
 }

@@ -149,8 +149,7 @@ static struct rib_import *
 best_candidate(const struct rib *rib, const struct rib_offer *offer)
 {
     struct rib_import *best = NULL;
-    LIST_EACH (link, &offer->candidates) {
-        struct rib_import *import = CONTAINER_OF(link, struct rib_import, in_offer);
+    LIST_EACH (struct rib_import, import, &offer->candidates, in_offer) {
         bool wins = is_eligible(rib, import, offer->name) && is_better(rib, import, best);
         best = wins ? import : best;
     }
@@ -228,8 +227,8 @@ void
 rib_reconsider_name(struct rib *rib, struct rib_name *name)
 {
     name->pins++;
-    LIST_EACH (link, &name->offers) {
-        rib_offer_decide(rib, CONTAINER_OF(link, struct rib_offer, in_name));
+    LIST_EACH (struct rib_offer, offer, &name->offers, in_name) {
+        rib_offer_decide(rib, offer);
     }
     name->pins--;
 }
@@ -242,8 +241,7 @@ rib_offer_decided_by(const struct rib *rib, const struct rib_offer *offer)
         return 0;
     }
     struct rib_rank chosen = rib_rank_of(rib, offer->chosen);
-    LIST_EACH (link, &offer->candidates) {
-        const struct rib_import *import = CONTAINER_OF(link, struct rib_import, in_offer);
+    LIST_EACH (const struct rib_import, import, &offer->candidates, in_offer) {
         if (is_eligible(rib, import, offer->name)) {
             bool wins;
             struct rib_rank other = rib_rank_of(rib, import);
@@ -258,7 +256,7 @@ struct rib_offer *
 rib_next_offer(struct rib *rib)
 {
     struct list *changes = &rib->offer_changes;
-    return list_empty(changes) ? NULL : CONTAINER_OF(changes->next, struct rib_offer, change);
+    return LIST_FIRST(struct rib_offer, changes, change);
 }
 
 void
@@ -294,10 +292,10 @@ void
 rib_retry_offers(struct rib *rib)
 {
     rib->changes++;
-    LIST_EACH (at, &rib->offers_waiting) {
-        if (CONTAINER_OF(at, struct rib_offer, change)->chosen != NULL) {
-            list_remove(at);
-            list_push(&rib->offer_changes, at);
+    LIST_EACH (struct rib_offer, offer, &rib->offers_waiting, change) {
+        if (offer->chosen != NULL) {
+            list_remove(&offer->change);
+            list_push(&rib->offer_changes, &offer->change);
         }
     }
 }

@@ -105,8 +105,7 @@ rib_export_sources(const struct rib_export *exported, struct arena *arena)
         return sources;
     }
     sources.items = names;
-    LIST_EACH (at, &exported->slots) {
-        const struct rib_slot *slot = CONTAINER_OF(at, struct rib_slot, in_export);
+    LIST_EACH (const struct rib_slot, slot, &exported->slots, in_export) {
         struct span name = identity_name(slot->service->facts.identity);
         if (sources.count < RIB_SOURCES_MAX && !text_list_has(&sources, name)) {
             names[sources.count] = name;
@@ -120,8 +119,8 @@ const struct rib_import *
 rib_export_import(const struct rib_export *exported)
 {
     const struct rib_import *import = NULL;
-    LIST_EACH (at, &exported->slots) {
-        const struct rib_service *service = CONTAINER_OF(at, struct rib_slot, in_export)->service;
+    LIST_EACH (struct rib_slot, slot, &exported->slots, in_export) {
+        const struct rib_service *service = slot->service;
         if (service->import == NULL) {
             return NULL;
         }
@@ -198,9 +197,9 @@ uint32_t
 rib_export_facts(const struct rib_export *exported, struct advertisement *facts, uint32_t max)
 {
     uint32_t count = 0;
-    LIST_EACH (at, &exported->slots) {
+    LIST_EACH (struct rib_slot, slot, &exported->slots, in_export) {
         if (count < max) {
-            facts[count] = kept_view(&CONTAINER_OF(at, struct rib_slot, in_export)->service->facts);
+            facts[count] = kept_view(&slot->service->facts);
         }
         count++;
     }

@@ -105,12 +105,11 @@ rib_report_missed(struct rib *rib, uint32_t link, struct span name)
 {
     struct rib_reporting *reporting = &rib->links[link].reporting;
     const uint64_t changes = reporting->changes;
-    LIST_EACH (at, &reporting->rejected) {
-        struct rib_import *import = CONTAINER_OF(at, struct rib_import, in_offer);
+    LIST_EACH (struct rib_import, import, &reporting->rejected, in_offer) {
         if (!import->is_missed && span_equal(identity_name(import->in.identity), name)) {
             /* Missed imports go to the front of the list, where a report begins. */
-            list_remove(at);
-            list_push(reporting->rejected.next, at);
+            list_remove(&import->in_offer);
+            list_push(reporting->rejected.next, &import->in_offer);
             import->is_missed = true;
             reporting->changes++;
         }
@@ -167,8 +166,7 @@ fill_routes(const struct rib_reporting *reporting, struct link_report_route *rou
     const uint8_t *indexes, bool names, struct link_report *report)
 {
     uint32_t seen = 0;
-    LIST_EACH (link, &reporting->rejected) {
-        const struct rib_import *import = CONTAINER_OF(link, struct rib_import, in_offer);
+    LIST_EACH (const struct rib_import, import, &reporting->rejected, in_offer) {
         if (seen++ == LINK_REPORT_ROUTES_MAX || (!names && !import->is_missed)) {
             break;
         }

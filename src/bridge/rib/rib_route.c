@@ -169,8 +169,7 @@ rib_route_over(const struct rib *rib, struct span name, uint32_t link)
     if (known == NULL) {
         return NULL;
     }
-    LIST_EACH (offer_at, &known->offers) {
-        const struct rib_offer *offer = CONTAINER_OF(offer_at, struct rib_offer, in_name);
+    LIST_EACH (const struct rib_offer, offer, &known->offers, in_name) {
         const struct rib_import *import;
         const struct list *at = NULL;
         uint32_t looked_at = 0;

@@ -86,8 +86,7 @@ has_twin(const struct rib *rib, uint32_t link, const struct catalog_entry *entry
     const struct advertisement asked = { .identity = endpoint.key.identity,
         .resources = endpoint.key.resources };
     const struct list *named = catalog_named(rib->catalog, asked.identity.name);
-    LIST_EACH (at, named) {
-        const struct catalog_entry *other = CONTAINER_OF(at, struct catalog_entry, in_name);
+    LIST_EACH (const struct catalog_entry, other, named, in_name) {
         if (other == entry || other->node != entry->node) {
             continue;
         }

@@ -32,8 +32,8 @@ end_ask(struct bridge *bridge, struct ask *ask)
 void
 service_lists_free(struct bridge *bridge)
 {
-    LIST_EACH (at, &bridge->services.asks) {
-        end_ask(bridge, CONTAINER_OF(at, struct ask, in_asks));
+    LIST_EACH (struct ask, ask, &bridge->services.asks, in_asks) {
+        end_ask(bridge, ask);
     }
 }
 
@@ -43,10 +43,8 @@ service_lists_want(struct bridge *bridge, struct span node_id)
     bool is_wanted = bridge->services.has_rules && member_connected(bridge->member, node_id) &&
                      !member_runs_exactly(bridge->member, node_id) &&
                      !member_is_bridge(bridge->member, node_id);
-    LIST_EACH (at, &bridge->services.asks) {
-        is_wanted =
-            is_wanted &&
-            !span_equal(peer_text_span(&CONTAINER_OF(at, struct ask, in_asks)->node_id), node_id);
+    LIST_EACH (struct ask, ask, &bridge->services.asks, in_asks) {
+        is_wanted = is_wanted && !span_equal(peer_text_span(&ask->node_id), node_id);
     }
     struct ask *ask = is_wanted ? mem_take(&bridge->mem, sizeof(*ask)) : NULL;
     if (ask != NULL) {
@@ -99,8 +97,7 @@ struct instant
 service_lists_step(struct bridge *bridge)
 {
     struct instant due = INSTANT_NEVER;
-    LIST_EACH (at, &bridge->services.asks) {
-        struct ask *ask = CONTAINER_OF(at, struct ask, in_asks);
+    LIST_EACH (struct ask, ask, &bridge->services.asks, in_asks) {
         if (ask->ticket == 0) {
             bool is_due = instant_reached(ask->due, bridge->now.mono);
             due =
@@ -149,8 +146,7 @@ service_lists_answered(
         return false;
     }
     bridge->services.due.ns = 0;
-    LIST_EACH (at, &bridge->services.asks) {
-        struct ask *ask = CONTAINER_OF(at, struct ask, in_asks);
+    LIST_EACH (struct ask, ask, &bridge->services.asks, in_asks) {
         if (ask->ticket != ticket) {
             continue;
         }

@@ -65,8 +65,8 @@ free_claim(struct bridge *bridge, struct claim *claim)
 static void
 free_carrier(struct bridge *bridge, struct carrier *carrier)
 {
-    LIST_EACH (at, &carrier->claims) {
-        free_claim(bridge, CONTAINER_OF(at, struct claim, in_carrier));
+    LIST_EACH (struct claim, claim, &carrier->claims, in_carrier) {
+        free_claim(bridge, claim);
     }
     map_remove(&bridge->topics.carriers_by_federation,
         hash_bytes(&bridge->hash_key, carrier->federation), &carrier->federation);
@@ -77,8 +77,8 @@ free_carrier(struct bridge *bridge, struct carrier *carrier)
 void
 carriers_destroy(struct bridge *bridge)
 {
-    LIST_EACH (at, &bridge->topics.carriers) {
-        free_carrier(bridge, CONTAINER_OF(at, struct carrier, in_all));
+    LIST_EACH (struct carrier, carrier, &bridge->topics.carriers, in_all) {
+        free_carrier(bridge, carrier);
     }
     map_destroy(&bridge->topics.carriers_by_federation);
 }
@@ -139,8 +139,7 @@ carriers_notice(
     if (carrier == NULL) {
         return;
     }
-    LIST_EACH (at, &carrier->claims) {
-        struct claim *claim = CONTAINER_OF(at, struct claim, in_carrier);
+    LIST_EACH (struct claim, claim, &carrier->claims, in_carrier) {
         if (claim->item == item && change == ITEM_REFRESHED) {
             return;
         }
@@ -208,8 +207,7 @@ static struct survey
 survey_siblings(struct bridge *bridge, const struct carrier *carrier, struct instant *due)
 {
     struct survey survey = { .carrier = SPAN_NONE };
-    LIST_EACH (at, &carrier->claims) {
-        struct claim *claim = CONTAINER_OF(at, struct claim, in_carrier);
+    LIST_EACH (struct claim, claim, &carrier->claims, in_carrier) {
         struct span url = claim->item->is.key.node_id;
         bool is_present = member_connected(bridge->member, url) &&
                           member_silence_ns(bridge->member, url, bridge->now) < SILENCE_NS;
@@ -340,8 +338,7 @@ carriers_elect(struct bridge *bridge, bool has_joined)
             carrier->candidate = i;
         }
     }
-    LIST_EACH (at, &bridge->topics.carriers) {
-        struct carrier *carrier = CONTAINER_OF(at, struct carrier, in_all);
+    LIST_EACH (struct carrier, carrier, &bridge->topics.carriers, in_all) {
         elect(bridge, carrier, has_joined, &due);
         if (!advertise(bridge, carrier) && carrier->link != TOPICS_NO_LINK &&
             !list_empty(&carrier->claims)) {

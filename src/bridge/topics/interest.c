@@ -102,8 +102,8 @@ count_on_links(struct bridge *bridge, const struct item *item, bool comes)
 void
 interest_count_subscribers(struct bridge *bridge, uint32_t link)
 {
-    LIST_EACH (at, &bridge->topics.subscribers.table.all) {
-        count_on_link(bridge, link, CONTAINER_OF(at, struct subscription, link), true);
+    LIST_EACH (struct subscription, subscription, &bridge->topics.subscribers.table.all, link) {
+        count_on_link(bridge, link, subscription, true);
     }
 }
 

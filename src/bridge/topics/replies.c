@@ -59,8 +59,7 @@ forget(struct bridge *bridge, struct reply_route *route)
 void
 replies_expire(struct bridge *bridge, uint32_t link, struct instant now)
 {
-    LIST_EACH (at, &bridge->ports[link].topics.replies) {
-        struct reply_route *route = CONTAINER_OF(at, struct reply_route, in_link);
+    LIST_EACH (struct reply_route, route, &bridge->ports[link].topics.replies, in_link) {
         if (route->expires_at.ns > now.ns) {
             break;
         }

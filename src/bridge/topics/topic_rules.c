@@ -182,8 +182,8 @@ forget_seen(struct bridge *bridge, struct topic_side *side, struct topic_seen *s
 void
 topic_side_destroy(struct bridge *bridge, struct topic_side *side)
 {
-    LIST_EACH (at, &side->recent) {
-        forget_seen(bridge, side, CONTAINER_OF(at, struct topic_seen, in_recent));
+    LIST_EACH (struct topic_seen, seen, &side->recent, in_recent) {
+        forget_seen(bridge, side, seen);
     }
     map_destroy(&side->seen);
 }

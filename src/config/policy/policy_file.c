@@ -105,11 +105,10 @@ size_t
 policy_files_sweep(struct list *files)
 {
     size_t size = 0;
-    LIST_EACH (at, files) {
-        struct policy_file *file = CONTAINER_OF(at, struct policy_file, link);
+    LIST_EACH (struct policy_file, file, files, link) {
         /* An engine may still judge by it, or have what it judged. */
         if (file->holders == 0 && policy_holders(file->loaded->policy) == 1) {
-            list_remove(at);
+            list_remove(&file->link);
             free_file(file);
         } else {
             size += file->size;

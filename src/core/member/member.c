@@ -195,8 +195,7 @@ static struct instant
 first_dial(const struct member *member)
 {
     struct instant at = INSTANT_NEVER;
-    LIST_EACH (link, &member->roster.nodes) {
-        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
         at = instant_earlier(at, roster_dial_deadline(&member->roster, node));
     }
     return at;

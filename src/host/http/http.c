@@ -683,8 +683,7 @@ http_server_close(struct http_server *server)
     bool host_stops = server->door.host->phase != WS_PHASE_RUNNING;
     ws_socket_close(&server->socket);
     ws_door_close(&server->door);
-    LIST_EACH (link, &server->conns) {
-        struct http_conn *conn = CONTAINER_OF(link, struct http_conn, link);
+    LIST_EACH (struct http_conn, conn, &server->conns, link) {
         if (conn->phase == READING || (conn->phase == LINGERING && host_stops)) {
             close_conn(conn);
         } else if (host_stops) {

@@ -106,10 +106,7 @@ take_turn(struct link_host *host)
     /* What a turn makes dirty again waits for the next one: others must get theirs. */
     struct list turn;
     list_init(&turn);
-    LIST_EACH (link, &host->dirty) {
-        list_remove(link);
-        list_push(&turn, link);
-    }
+    list_move_all(&turn, &host->dirty);
     while (!list_empty(&turn)) {
         struct link_conn *conn = CONTAINER_OF(turn.next, struct link_conn, dirty);
         list_remove(&conn->dirty);
@@ -250,11 +247,11 @@ link_host_stop(struct link_host *host)
         return;
     }
     host->stopping = true;
-    LIST_EACH (link, &host->listeners) {
-        link_listener_close(CONTAINER_OF(link, struct link_listener, link));
+    LIST_EACH (struct link_listener, listener, &host->listeners, link) {
+        link_listener_close(listener);
     }
-    LIST_EACH (link, &host->conns) {
-        link_conn_end(CONTAINER_OF(link, struct link_conn, link), "shutting down");
+    LIST_EACH (struct link_conn, conn, &host->conns, link) {
+        link_conn_end(conn, "shutting down");
     }
     link_host_settle(host);
 }

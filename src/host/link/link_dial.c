@@ -184,8 +184,7 @@ static void
 give_up_late(struct link_conn *conn, struct instant now)
 {
     struct reason reason;
-    LIST_EACH (link, &conn->racing) {
-        struct link_socket *socket = CONTAINER_OF(link, struct link_socket, racing);
+    LIST_EACH (struct link_socket, socket, &conn->racing, racing) {
         if (instant_reached(socket->give_up_at, now)) {
             reason_set(&reason, "no answer within %llu ms", in_ms(conn->connect_timeout_ns));
             note_failure(socket, reason.text);
@@ -197,8 +196,8 @@ static void
 arm(struct link_conn *conn, struct instant now)
 {
     struct instant at = conn->place_next < conn->place_count ? conn->next_at : INSTANT_NEVER;
-    LIST_EACH (link, &conn->racing) {
-        at = instant_earlier(at, CONTAINER_OF(link, struct link_socket, racing)->give_up_at);
+    LIST_EACH (struct link_socket, socket, &conn->racing, racing) {
+        at = instant_earlier(at, socket->give_up_at);
     }
     link_conn_arm(conn, instant_between(now, at));
 }
@@ -226,8 +225,8 @@ proceed(struct link_conn *conn)
 void
 link_dial_stop(struct link_conn *conn)
 {
-    LIST_EACH (link, &conn->racing) {
-        link_socket_close(CONTAINER_OF(link, struct link_socket, racing));
+    LIST_EACH (struct link_socket, socket, &conn->racing, racing) {
+        link_socket_close(socket);
     }
 }
 

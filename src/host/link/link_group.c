@@ -46,8 +46,7 @@ bool
 link_group_claim(struct link_conn *conn, const char *address)
 {
     uint64_t place = place_of(address);
-    LIST_EACH (link, &conn->host->conns) {
-        const struct link_conn *other = CONTAINER_OF(link, struct link_conn, link);
+    LIST_EACH (const struct link_conn, other, &conn->host->conns, link) {
         /* A member that dials while it is connected moves its session, and must reach the same bridge. */
         if (conn->setup.is_grouped && is_sibling(conn, other) &&
             is_at(other, place) != is_same_member(conn, other)) {
@@ -65,8 +64,7 @@ is_needed(const struct link_conn *conn)
     /* When dials cross, that of the federation that orders lower survives, as in the session. */
     bool ours_survives =
         strcmp(tls_context_settings(conn->tls)->federation, conn->identity.federation) < 0;
-    LIST_EACH (link, &conn->host->conns) {
-        struct link_conn *other = CONTAINER_OF(link, struct link_conn, link);
+    LIST_EACH (struct link_conn, other, &conn->host->conns, link) {
         if (!is_sibling(conn, other) || !is_identified(other) || is_same_member(conn, other) ||
             strcmp(conn->identity.bridge, other->identity.bridge) != 0) {
             continue;

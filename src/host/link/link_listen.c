@@ -158,8 +158,7 @@ link_listener_close(struct link_listener *listener)
     if (uv_is_closing(handle) == 0) {
         uv_close(handle, on_listener_closed);
     }
-    LIST_EACH (link, &listener->host->conns) {
-        struct link_conn *conn = CONTAINER_OF(link, struct link_conn, link);
+    LIST_EACH (struct link_conn, conn, &listener->host->conns, link) {
         if (conn->setup.state == LINK_SETUP_HEADER && conn->setup.gate == listener->gate) {
             link_conn_drop(conn, "the listener has closed");
         }

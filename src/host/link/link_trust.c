@@ -7,8 +7,8 @@ link_host_set_options(struct link_host *host, const struct link_options *links, 
 {
     host->config.links = links;
     host->config.link_count = count;
-    LIST_EACH (link, &host->listeners) {
-        link_listener_set_mss(CONTAINER_OF(link, struct link_listener, link));
+    LIST_EACH (struct link_listener, listener, &host->listeners, link) {
+        link_listener_set_mss(listener);
     }
 }
 
@@ -43,8 +43,7 @@ link_host_set_tls(struct link_host *host, struct tls_context *tls)
     struct reason reason;
     host->tls = tls_context_ref(tls);
     tls_context_unref(before);
-    LIST_EACH (link, &host->conns) {
-        struct link_conn *conn = CONTAINER_OF(link, struct link_conn, link);
+    LIST_EACH (struct link_conn, conn, &host->conns, link) {
         if (conn->ssl == NULL || conn->state == LINK_CONN_CLOSING ||
             conn->state == LINK_CONN_GONE) {
             continue;
@@ -68,8 +67,7 @@ void
 link_host_end_expired(struct link_host *host, struct now now,
     void (*on_expired)(void *owner, const char *link), void *owner)
 {
-    LIST_EACH (link, &host->conns) {
-        struct link_conn *conn = CONTAINER_OF(link, struct link_conn, link);
+    LIST_EACH (struct link_conn, conn, &host->conns, link) {
         struct instant *until = &conn->setup.expired_until;
         if (conn->state == LINK_CONN_OPEN && conn->has_old_certificate) {
             conn->has_old_certificate = false;
@@ -96,8 +94,7 @@ link_host_list_expiries(const struct link_host *host, tls_visit_expiry visit, vo
     bool connected[LINK_LINKS_MAX];
     CHECK(settings->link_count <= LINK_LINKS_MAX);
     /* Of a link's connections, the one that ends first. */
-    LIST_EACH (item, &host->conns) {
-        const struct link_conn *conn = CONTAINER_OF(item, struct link_conn, link);
+    LIST_EACH (const struct link_conn, conn, &host->conns, link) {
         size_t link = conn->state == LINK_CONN_OPEN ? tls_session_link(conn->ssl) : SIZE_MAX;
         if (link != SIZE_MAX &&
             (first[link] == NULL ||
@@ -118,8 +115,7 @@ void
 link_host_list_anchors(
     const struct link_host *host, size_t link, tls_visit_anchor visit, void *owner)
 {
-    LIST_EACH (item, &host->conns) {
-        const struct link_conn *conn = CONTAINER_OF(item, struct link_conn, link);
+    LIST_EACH (const struct link_conn, conn, &host->conns, link) {
         if (conn->state == LINK_CONN_OPEN && tls_session_link(conn->ssl) == link) {
             visit(
                 owner, conn->identity.bridge, &link_conn_expiries(conn)->anchor, conn->is_outdated);

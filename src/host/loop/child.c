@@ -20,8 +20,7 @@
 static struct child *
 find_child(const struct children *children, pid_t pid)
 {
-    LIST_EACH (link, &children->list) {
-        struct child *child = CONTAINER_OF(link, struct child, link);
+    LIST_EACH (struct child, child, &children->list, link) {
         if (child->pid == pid) {
             return child;
         }
@@ -53,8 +52,7 @@ end_child(struct child *child, const siginfo_t *info)
 static void
 reap_children(struct children *children)
 {
-    LIST_EACH (link, &children->list) {
-        struct child *child = CONTAINER_OF(link, struct child, link);
+    LIST_EACH (struct child, child, &children->list, link) {
         siginfo_t info = { .si_pid = 0 };
         if (waitid(P_PID, (id_t)child->pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
             info.si_pid != 0) {

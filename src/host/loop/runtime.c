@@ -535,9 +535,8 @@ close_unused(uv_handle_t *handle, void *unused)
 static void
 free_dials(struct runtime *runtime, struct list *dials)
 {
-    LIST_EACH (link, dials) {
-        struct runtime_dial *dial = CONTAINER_OF(link, struct runtime_dial, link);
-        list_remove(link);
+    LIST_EACH (struct runtime_dial, dial, dials, link) {
+        list_remove(&dial->link);
         mem_give(&runtime->dial_mem, dial, sizeof(*dial));
     }
 }

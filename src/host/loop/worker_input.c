@@ -134,8 +134,8 @@ drop(struct worker_input *input, struct worker_line *line)
 void
 worker_input_close(struct worker_input *input)
 {
-    LIST_EACH (link, &input->waiting) {
-        drop(input, CONTAINER_OF(link, struct worker_line, link));
+    LIST_EACH (struct worker_line, line, &input->waiting, link) {
+        drop(input, line);
     }
     if (input->read_end >= 0) {
         (void)close(input->read_end);

@@ -58,8 +58,8 @@ void
 handover_destroy(struct handover *handover)
 {
     close_descriptor(&handover->listener);
-    LIST_EACH (link, &handover->connections) {
-        handover_remove(handover, CONTAINER_OF(link, struct handover_connection, link));
+    LIST_EACH (struct handover_connection, connection, &handover->connections, link) {
+        handover_remove(handover, connection);
     }
 }
 
@@ -94,9 +94,7 @@ handover_add(struct handover *handover, int descriptor)
 struct handover_connection *
 handover_first(const struct handover *handover)
 {
-    return list_empty(&handover->connections)
-               ? NULL
-               : CONTAINER_OF(handover->connections.next, struct handover_connection, link);
+    return LIST_FIRST(struct handover_connection, &handover->connections, link);
 }
 
 void
@@ -252,8 +250,8 @@ static const int stop_signals[] = { SIGTERM, SIGINT, SIGALRM };
 static bool
 is_own_socket(const struct handover *handover, int descriptor)
 {
-    LIST_EACH (link, &handover->connections) {
-        if (CONTAINER_OF(link, struct handover_connection, link)->descriptor == descriptor) {
+    LIST_EACH (struct handover_connection, connection, &handover->connections, link) {
+        if (connection->descriptor == descriptor) {
             return true;
         }
     }
@@ -266,8 +264,8 @@ close_others(const struct handover *handover, int last)
 {
     int highest = last > handover->listener ? last : handover->listener;
     highest = highest > LOW_DESCRIPTORS ? highest : LOW_DESCRIPTORS;
-    LIST_EACH (link, &handover->connections) {
-        int descriptor = CONTAINER_OF(link, struct handover_connection, link)->descriptor;
+    LIST_EACH (struct handover_connection, connection, &handover->connections, link) {
+        int descriptor = connection->descriptor;
         highest = descriptor > highest ? descriptor : highest;
     }
     closefrom(highest + 1);
@@ -316,7 +314,7 @@ static bool
 wait_for(struct handover *handover, const sigset_t *blocked)
 {
     size_t count = 1;
-    LIST_EACH (link, &handover->connections) {
+    LIST_EACH (struct handover_connection, connection, &handover->connections, link) {
         count++;
     }
     struct pollfd *waits = mem_take(handover->mem, count * sizeof(*waits));
@@ -325,17 +323,17 @@ wait_for(struct handover *handover, const sigset_t *blocked)
     }
     struct pollfd *next = &waits[1];
     waits[0] = (struct pollfd){ .fd = handover->listener, .events = POLLIN };
-    LIST_EACH (link, &handover->connections) {
-        next->fd = CONTAINER_OF(link, struct handover_connection, link)->descriptor;
+    LIST_EACH (struct handover_connection, connection, &handover->connections, link) {
+        next->fd = connection->descriptor;
         next++->events = POLLRDHUP;
     }
     /* A ppoll() that finds a ready socket leaves signals pending, so a busy listener would put off the end. */
     bool waited = ppoll(NULL, 0, &(struct timespec){ 0 }, blocked) == 0 &&
                   ppoll(waits, count, NULL, blocked) > 0;
     next = &waits[1];
-    LIST_EACH (link, &handover->connections) {
+    LIST_EACH (struct handover_connection, connection, &handover->connections, link) {
         if (next++->revents != 0) {
-            handover_remove(handover, CONTAINER_OF(link, struct handover_connection, link));
+            handover_remove(handover, connection);
         }
     }
     mem_give(handover->mem, waits, count * sizeof(*waits));

@@ -96,15 +96,14 @@ ask_system(void *self)
 static struct question *
 next_without_thread(struct names *names)
 {
-    LIST_EACH (link, &names->questions) {
-        struct question *question = CONTAINER_OF(link, struct question, link);
+    LIST_EACH (struct question, question, &names->questions, link) {
         if (question->has_thread) {
             continue;
         }
         if (!list_empty(&question->lookups)) {
             return question;
         }
-        list_remove(link); /* all who asked have gone */
+        list_remove(&question->link); /* all who asked have gone */
         free_question(question);
     }
     return NULL;
@@ -233,13 +232,10 @@ close_post(struct names *names)
     /* Threads free their questions as soon as they can see that nobody listens. */
     (void)pthread_mutex_lock(&post->mutex);
     post->listener = NULL;
-    LIST_EACH (link, &names->questions) {
-        struct question *question = CONTAINER_OF(link, struct question, link);
+    LIST_EACH (struct question, question, &names->questions, link) {
         bool is_ours = !question->has_thread || !list_empty(&question->answered);
-        LIST_EACH (waits, &question->lookups) {
-            list_remove(waits);
-        }
-        list_remove(link);
+        list_clear(&question->lookups);
+        list_remove(&question->link);
         list_remove(&question->answered);
         if (is_ours) {
             free_question(question);
@@ -261,8 +257,7 @@ names_close(struct names *names, void (*on_closed)(struct names *names))
 static struct question *
 find_question(const struct names *names, const char *host)
 {
-    LIST_EACH (link, &names->questions) {
-        struct question *question = CONTAINER_OF(link, struct question, link);
+    LIST_EACH (struct question, question, &names->questions, link) {
         if (strcmp(question->host, host) == 0) {
             return question;
         }

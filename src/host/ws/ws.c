@@ -108,8 +108,7 @@ leave(struct ws_host *host)
     if (host->phase == WS_PHASE_STOPPING && list_empty(&host->conns) && list_empty(&host->dials)) {
         host->phase = WS_PHASE_LEAVING;
         /* Dialers stay open until here: an owner may dial again when it hears that a dial was refused. */
-        LIST_EACH (link, &host->doors) {
-            struct ws_door *door = CONTAINER_OF(link, struct ws_door, link);
+        LIST_EACH (struct ws_door, door, &host->doors, link) {
             if (!door->closed) {
                 ws_door_close(door);
             }
@@ -221,14 +220,12 @@ ws_host_stop(struct ws_host *host)
     }
     host->phase = WS_PHASE_STOPPING;
     host->dials_due = true;
-    LIST_EACH (link, &host->doors) {
-        struct ws_door *door = CONTAINER_OF(link, struct ws_door, link);
+    LIST_EACH (struct ws_door, door, &host->doors, link) {
         if (!door->closed && door->on_stop != NULL) {
             door->on_stop(door);
         }
     }
-    LIST_EACH (link, &host->conns) {
-        struct ws_conn *conn = CONTAINER_OF(link, struct ws_conn, link);
+    LIST_EACH (struct ws_conn, conn, &host->conns, link) {
         ws_close(conn, WS_CODE_GOING_AWAY, "shutting down");
         if (!conn->was_open && conn->dial == NULL) {
             ws_conn_give_up(conn);

@@ -292,8 +292,7 @@ arm_timer(struct ws_host *host)
 {
     uint64_t now_ms = uv_now(host->loop);
     uint64_t first_ms = UINT64_MAX;
-    LIST_EACH (link, &host->dials) {
-        const struct ws_dial *dial = CONTAINER_OF(link, struct ws_dial, link);
+    LIST_EACH (const struct ws_dial, dial, &host->dials, link) {
         first_ms = dial->deadline_ms < first_ms ? dial->deadline_ms : first_ms;
     }
     if (first_ms == UINT64_MAX) {
@@ -307,8 +306,7 @@ arm_timer(struct ws_host *host)
 static struct ws_dial *
 find_due(struct ws_host *host)
 {
-    LIST_EACH (link, &host->dials) {
-        struct ws_dial *dial = CONTAINER_OF(link, struct ws_dial, link);
+    LIST_EACH (struct ws_dial, dial, &host->dials, link) {
         if (dial->turn != host->dial_turn) {
             return dial;
         }
@@ -409,8 +407,7 @@ ws_dialer_renew(struct ws_dialer *dialer, struct ssl_ctx_st *fresh, struct reaso
 void
 ws_dialer_close(struct ws_dialer *dialer)
 {
-    LIST_EACH (link, &dialer->door.host->dials) {
-        struct ws_dial *dial = CONTAINER_OF(link, struct ws_dial, link);
+    LIST_EACH (struct ws_dial, dial, &dialer->door.host->dials, link) {
         if (dial->dialer == dialer) {
             ws_dial_cancel(dial);
         }

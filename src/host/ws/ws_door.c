@@ -103,8 +103,7 @@ ws_door_handle_closed(struct ws_door *door)
 void
 ws_door_sweep(struct ws_host *host)
 {
-    LIST_EACH (link, &host->doors) {
-        struct ws_door *door = CONTAINER_OF(link, struct ws_door, link);
+    LIST_EACH (struct ws_door, door, &host->doors, link) {
         if (door->closed && door->guest_count == 0 && door->handle_count == 0) {
             list_remove(&door->link);
             tls_peer_context_free(door->tls);

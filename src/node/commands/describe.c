@@ -29,8 +29,8 @@ struct question {
 static void
 fetch_free(struct node *node, struct fetch *fetch)
 {
-    LIST_EACH (link, &fetch->questions) {
-        work_end(node, &CONTAINER_OF(link, struct question, link)->work);
+    LIST_EACH (struct question, question, &fetch->questions, link) {
+        work_end(node, &question->work);
     }
     list_remove(&fetch->link);
     arena_destroy(&fetch->arena);
@@ -40,8 +40,8 @@ fetch_free(struct node *node, struct fetch *fetch)
 void
 describe_free_all(struct node *node)
 {
-    LIST_EACH (link, &node->fetches) {
-        fetch_free(node, CONTAINER_OF(link, struct fetch, link));
+    LIST_EACH (struct fetch, fetch, &node->fetches, link) {
+        fetch_free(node, fetch);
     }
 }
 
@@ -51,8 +51,7 @@ run_again(struct node *node, const struct fetch *fetch)
     buf_reset(&node->out);
     struct json_writer writer = json_write_into(&node->out);
     json_begin_array(&writer);
-    LIST_EACH (link, &fetch->questions) {
-        const struct question *question = CONTAINER_OF(link, const struct question, link);
+    LIST_EACH (const struct question, question, &fetch->questions, link) {
         if (question->error != NULL) {
             json_begin_object(&writer);
             message_write_text(&writer, "node_id", question->to.node_id);

@@ -62,8 +62,7 @@ journal_write(const struct journal *journal, uint64_t limit, struct json_writer 
 {
     uint64_t skipped = journal->count > limit ? journal->count - limit : 0;
     json_begin_array(writer);
-    LIST_EACH (link, &journal->entries) {
-        const struct entry *entry = CONTAINER_OF(link, const struct entry, link);
+    LIST_EACH (const struct entry, entry, &journal->entries, link) {
         if (skipped > 0) {
             skipped--;
             continue;

@@ -638,8 +638,8 @@ namespaces_ask(struct namespaces *namespaces, const char *command, struct span n
 void
 namespaces_destroy(struct namespaces *namespaces)
 {
-    while (!list_empty(&namespaces->latest)) {
-        drop_asker(namespaces, CONTAINER_OF(namespaces->latest.next, struct asker, link));
+    LIST_EACH (struct asker, asker, &namespaces->latest, link) {
+        drop_asker(namespaces, asker);
     }
     map_destroy(&namespaces->askers);
     journal_destroy(&namespaces->changes);

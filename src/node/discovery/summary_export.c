@@ -51,8 +51,8 @@ forget(struct node *node, struct exported *exported)
 static void
 forget_all(struct node *node, struct list *namespaces)
 {
-    LIST_EACH (link, namespaces) {
-        forget(node, CONTAINER_OF(link, struct exported, link));
+    LIST_EACH (struct exported, exported, namespaces, link) {
+        forget(node, exported);
     }
 }
 
@@ -153,8 +153,7 @@ stays(struct node *node, const struct exported *known, const struct run *run)
 static struct exported *
 advance_to(struct node *node, struct list *before, struct span namespace)
 {
-    LIST_EACH (link, before) {
-        struct exported *known = CONTAINER_OF(link, struct exported, link);
+    LIST_EACH (struct exported, known, before, link) {
         int order = span_compare(known->namespace, namespace);
         if (order >= 0) {
             return order == 0 ? known : NULL;
@@ -263,8 +262,7 @@ publish_round(struct node *node)
 {
     struct summary_export *export = &node->discovery.summary_export;
     struct batch all = { .count = 0 };
-    LIST_EACH (link, &export->namespaces) {
-        const struct exported *exported = CONTAINER_OF(link, const struct exported, link);
+    LIST_EACH (const struct exported, exported, &export->namespaces, link) {
         struct batch one = { .namespace = exported->namespace };
         for (size_t i = 0; i < exported->count; i++) {
             add(node, &one, &exported->summaries[i]);
@@ -301,8 +299,7 @@ uint64_t
 summary_export_count(const struct summary_export *export, struct span name)
 {
     uint64_t count = 0;
-    LIST_EACH (link, &export->namespaces) {
-        const struct exported *exported = CONTAINER_OF(link, const struct exported, link);
+    LIST_EACH (const struct exported, exported, &export->namespaces, link) {
         count += commands_in_namespace(name, exported->namespace) ? exported->total : 0;
     }
     return count;
@@ -328,13 +325,12 @@ summary_export_write_status(const struct node *node, struct json_writer *writer)
     message_write_u64(writer, "exports_total", node->stats.discovery.exports);
     message_write_u64(writer, "summaries_exported", node->stats.discovery.summaries_exported);
     json_put_array(writer, "last_export_namespaces");
-    LIST_EACH (link, &export->namespaces) {
-        json_write_string(writer, CONTAINER_OF(link, const struct exported, link)->namespace);
+    LIST_EACH (const struct exported, exported, &export->namespaces, link) {
+        json_write_string(writer, exported->namespace);
     }
     json_end_array(writer);
     json_put_array(writer, "per_namespace");
-    LIST_EACH (link, &export->namespaces) {
-        const struct exported *exported = CONTAINER_OF(link, const struct exported, link);
+    LIST_EACH (const struct exported, exported, &export->namespaces, link) {
         json_begin_object(writer);
         message_write_text(writer, "namespace", exported->namespace);
         message_write_u64(writer, "exports_total", exported->rounds);

@@ -338,8 +338,7 @@ watch_publish(struct node *node)
     while (!list_empty(&watch->changes)) {
         struct batch batch = { .count = 0 };
         bool adds = false;
-        LIST_EACH (link, &watch->changes) {
-            struct change *change = CONTAINER_OF(link, struct change, link);
+        LIST_EACH (struct change, change, &watch->changes, link) {
             /* A reader applies removals first, so one that follows an addition begins the next delta. */
             if (batch.count == BATCH_COUNT_MAX || (adds && change->removes)) {
                 break;
@@ -357,7 +356,7 @@ watch_publish(struct node *node)
 void
 watch_destroy(struct node *node)
 {
-    LIST_EACH (link, &node->discovery.watch.changes) {
-        forget(node, CONTAINER_OF(link, struct change, link));
+    LIST_EACH (struct change, change, &node->discovery.watch.changes, link) {
+        forget(node, change);
     }
 }

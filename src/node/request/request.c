@@ -444,16 +444,16 @@ request_client_gone(struct node *node, struct client *client)
 void
 request_fail_all(struct node *node, struct span details)
 {
-    LIST_EACH (link, &node->requests) {
-        request_fail_with(node, CONTAINER_OF(link, struct request, link), details);
+    LIST_EACH (struct request, request, &node->requests, link) {
+        request_fail_with(node, request, details);
     }
 }
 
 void
 request_free_all(struct node *node)
 {
-    LIST_EACH (link, &node->requests) {
-        request_end(node, CONTAINER_OF(link, struct request, link));
+    LIST_EACH (struct request, request, &node->requests, link) {
+        request_end(node, request);
     }
     request_free_ended(node);
 }

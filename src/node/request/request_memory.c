@@ -180,9 +180,8 @@ request_set_node(struct node *node, struct command *command, struct span node_id
 void
 request_free_ended(struct node *node)
 {
-    LIST_EACH (link, &node->ended) {
-        struct request *request = CONTAINER_OF(link, struct request, link);
-        list_remove(link);
+    LIST_EACH (struct request, request, &node->ended, link) {
+        list_remove(&request->link);
         for (uint32_t i = 0; i < request->count; i++) {
             const struct command *command = &request->commands[i];
             give_text(node, command->node_id);

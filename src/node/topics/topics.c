@@ -141,8 +141,7 @@ topics_replay(struct node *node, const struct subscription *subscription, struct
         return;
     }
     backlog_expire(backlog, node->now.mono);
-    LIST_EACH (link, &backlog->entries) {
-        const struct backlog_entry *entry = CONTAINER_OF(link, const struct backlog_entry, link);
+    LIST_EACH (const struct backlog_entry, entry, &backlog->entries, link) {
         if (instant_between(entry->stored_at, node->now.mono) <= age_ns &&
             subscription_wants(subscription, entry->topic)) {
             /* A copy: the backlog may change before the host has sent it. */

@@ -85,8 +85,8 @@ member_drop(struct member *member, struct member_back *back)
 void
 member_free_owed(struct member *member)
 {
-    LIST_EACH (link, &member->owed) {
-        member_drop(member, CONTAINER_OF(link, struct member_back, link));
+    LIST_EACH (struct member_back, back, &member->owed, link) {
+        member_drop(member, back);
     }
     map_destroy(&member->owed_by_id);
 }
@@ -341,12 +341,11 @@ member_caller_lost(
     struct list lost;
     list_init(&lost);
     index_owed(member);
-    LIST_EACH (link, &member->owed) {
-        const struct member_back *back = CONTAINER_OF(link, struct member_back, link);
+    LIST_EACH (struct member_back, back, &member->owed, link) {
         /* With another kind of id, the answer may still reach the caller by a detour. */
         if (conn_equal(back->conn, conn) && calls_id_is_counted(back->request_id)) {
-            list_remove(link);
-            list_push(&lost, link);
+            list_remove(&back->link);
+            list_push(&lost, &back->link);
         }
     }
     while (!list_empty(&lost)) {

@@ -54,8 +54,7 @@ member_next_hop(
         return best;
     }
     uint32_t best_rank = 0;
-    LIST_EACH (link, &member->roster.nodes) {
-        const struct roster_node *neighbour = CONTAINER_OF(link, const struct roster_node, link);
+    LIST_EACH (const struct roster_node, neighbour, &member->roster.nodes, link) {
         struct conn_id conn = member_connection(member, neighbour);
         uint32_t its_rank = conn.v == 0 ? 0 : rank(member, neighbour, to, target);
         struct span url = peer_text_span(&neighbour->url);
@@ -117,8 +116,7 @@ bool
 member_has_other_way(
     const struct member *member, const struct peer *next, const struct fabric_headers *passed_on)
 {
-    LIST_EACH (link, &member->roster.nodes) {
-        const struct roster_node *neighbour = CONTAINER_OF(link, const struct roster_node, link);
+    LIST_EACH (const struct roster_node, neighbour, &member->roster.nodes, link) {
         struct span url = peer_text_span(&neighbour->url);
         if (member_connection(member, neighbour).v != 0 &&
             !is_own_cluster(member, peer_text_span(&neighbour->cluster_id)) &&

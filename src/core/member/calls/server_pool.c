@@ -191,13 +191,11 @@ static struct pool_call *
 next_call(const struct server_pool *pool, struct now now)
 {
     struct pool_call *best = NULL;
-    LIST_EACH (link, &pool->shares) {
-        const struct pool_share *share = CONTAINER_OF(link, struct pool_share, link);
+    LIST_EACH (const struct pool_share, share, &pool->shares, link) {
         if (allowance(share) == 0 || (best != NULL && best->share->busy <= share->busy)) {
             continue;
         }
-        LIST_EACH (at, &share->queue) {
-            struct pool_call *queued = CONTAINER_OF(at, struct pool_call, link);
+        LIST_EACH (struct pool_call, queued, &share->queue, link) {
             if (!instant_reached(queued->deadline, now.mono)) {
                 best = queued;
                 break;
@@ -211,8 +209,7 @@ static void
 grow(struct member *member, struct server_pool *pool, struct actions *actions)
 {
     uint32_t wanted = 0;
-    LIST_EACH (link, &pool->shares) {
-        const struct pool_share *share = CONTAINER_OF(link, struct pool_share, link);
+    LIST_EACH (const struct pool_share, share, &pool->shares, link) {
         uint32_t allowed = allowance(share);
         wanted += share->queued_count < allowed ? share->queued_count : allowed;
     }
@@ -258,8 +255,7 @@ ensure_share(struct member *member, struct peer *peer, uint32_t index)
         list_init(&peer->pool->shares);
         list_push(&member->pools, &peer->pool->link);
     }
-    LIST_EACH (link, &peer->pool->shares) {
-        struct pool_share *share = CONTAINER_OF(link, struct pool_share, link);
+    LIST_EACH (struct pool_share, share, &peer->pool->shares, link) {
         if (share->index == index) {
             return share;
         }
@@ -392,8 +388,8 @@ static struct slot *
 find_slot(
     const struct member *member, uint64_t ticket, struct conn_id conn, struct server_pool **pool)
 {
-    LIST_EACH (link, &member->pools) {
-        *pool = CONTAINER_OF(link, struct server_pool, link);
+    LIST_EACH (struct server_pool, each, &member->pools, link) {
+        *pool = each;
         for (uint32_t i = 0; i < POOL_CONNECTIONS_MAX; i++) {
             struct slot *slot = &(*pool)->slots[i];
             bool dials = slot->state == SLOT_DIALING || slot->state == SLOT_OVERDUE;
@@ -454,10 +450,9 @@ server_pool_closed(
 static void
 free_unused_shares(struct member *member, struct server_pool *pool)
 {
-    LIST_EACH (link, &pool->shares) {
-        struct pool_share *share = CONTAINER_OF(link, struct pool_share, link);
+    LIST_EACH (struct pool_share, share, &pool->shares, link) {
         if (share->busy == 0 && share->queued_count == 0) {
-            list_remove(link);
+            list_remove(&share->link);
             mem_give(member->mem, share, sizeof(*share));
         }
     }
@@ -466,8 +461,7 @@ free_unused_shares(struct member *member, struct server_pool *pool)
 void
 server_pool_sweep(struct member *member, struct now now, struct actions *actions)
 {
-    LIST_EACH (link, &member->pools) {
-        struct server_pool *pool = CONTAINER_OF(link, struct server_pool, link);
+    LIST_EACH (struct server_pool, pool, &member->pools, link) {
         for (uint32_t i = 0; i < POOL_CONNECTIONS_MAX; i++) {
             struct slot *slot = &pool->slots[i];
             if (slot->state >= SLOT_IDLE && instant_reached(slot->close_at, now.mono)) {
@@ -493,9 +487,9 @@ server_pool_free(struct member *member, struct peer *peer, struct actions *actio
             close_slot(member, pool, &pool->slots[i], actions);
         }
     }
-    LIST_EACH (link, &pool->shares) {
-        LIST_EACH (at, &CONTAINER_OF(link, struct pool_share, link)->queue) {
-            server_pool_unqueue(member, CONTAINER_OF(at, struct pool_call, link));
+    LIST_EACH (struct pool_share, share, &pool->shares, link) {
+        LIST_EACH (struct pool_call, call, &share->queue, link) {
+            server_pool_unqueue(member, call);
         }
     }
     free_unused_shares(member, pool);

@@ -336,8 +336,7 @@ tell(struct catalog *catalog, struct catalog_change change)
 static void
 turn_walks(struct catalog *catalog, const struct catalog_entry *entry, struct list *next)
 {
-    LIST_EACH (link, &catalog->walks) {
-        struct catalog_walk *walk = CONTAINER_OF(link, struct catalog_walk, in_catalog);
+    LIST_EACH (struct catalog_walk, walk, &catalog->walks, in_catalog) {
         walk->at = walk->at == &entry->in_catalog ? next : walk->at;
     }
 }
@@ -735,8 +734,8 @@ catalog_remove_node(
     if (node == NULL || (!node->described && list_empty(&node->functions))) {
         return CATALOG_UNKNOWN;
     }
-    LIST_EACH (link, &node->functions) {
-        drop_entry(catalog, CONTAINER_OF(link, struct catalog_entry, in_node), reason);
+    LIST_EACH (struct catalog_entry, entry, &node->functions, in_node) {
+        drop_entry(catalog, entry, reason);
     }
     undescribe(catalog, node);
     node_bury(catalog, node, now);

@@ -95,8 +95,7 @@ select_named(struct selection *selection, struct span name)
         return;
     }
     bool is_only = entries->next == entries->prev && query->functions.count == 0;
-    LIST_EACH (at, entries) {
-        const struct catalog_entry *entry = CONTAINER_OF(at, struct catalog_entry, in_name);
+    LIST_EACH (const struct catalog_entry, entry, entries, in_name) {
         if (!entry_fits(entry, query, selection->now) || is_excepted(entry, query)) {
             continue;
         }
@@ -138,9 +137,5 @@ catalog_next_named(
     const struct catalog *catalog, struct span name, const struct catalog_entry *entry)
 {
     const struct list *entries = catalog_named(catalog, name);
-    if (entries == NULL) {
-        return NULL;
-    }
-    const struct list *link = entry == NULL ? entries->next : entry->in_name.next;
-    return link == entries ? NULL : CONTAINER_OF(link, const struct catalog_entry, in_name);
+    return entries == NULL ? NULL : LIST_NEXT(const struct catalog_entry, entry, entries, in_name);
 }

@@ -26,9 +26,7 @@ catalog_endpoint(const struct catalog_entry *entry)
 const struct catalog_entry *
 catalog_next_of_node(const struct catalog_node *node, const struct catalog_entry *entry)
 {
-    const struct list *link = entry == NULL ? node->functions.next : entry->in_node.next;
-    return link == &node->functions ? NULL
-                                    : CONTAINER_OF(link, const struct catalog_entry, in_node);
+    return LIST_NEXT(const struct catalog_entry, entry, &node->functions, in_node);
 }
 
 /* Alive to its end and with it (cluster-protocol.md 4.3). */

@@ -273,8 +273,7 @@ static void
 drop_item(struct items *items, struct item *item)
 {
     tell(items, ITEM_GOES, item);
-    LIST_EACH (link, &items->walks) {
-        struct items_walk *walk = CONTAINER_OF(link, struct items_walk, in_items);
+    LIST_EACH (struct items_walk, walk, &items->walks, in_items) {
         walk->at = walk->at == &item->in_kind ? item->in_kind.next : walk->at;
     }
     const struct item_key *key = &item->is.key;
@@ -308,8 +307,8 @@ items_remove_node(struct items *items, struct span node_id)
     if (node == NULL) {
         return false;
     }
-    LIST_EACH (link, &node->items) {
-        drop_item(items, CONTAINER_OF(link, struct item, in_node));
+    LIST_EACH (struct item, item, &node->items, in_node) {
+        drop_item(items, item);
     }
     node_drop_if_empty(items, node);
     return true;
@@ -346,19 +345,14 @@ items_find(const struct items *items, const struct item_key *key)
 const struct item *
 items_next(const struct items *items, enum item_kind kind, const struct item *item)
 {
-    const struct list *link = item == NULL ? items->kinds[kind].next : item->in_kind.next;
-    return link == &items->kinds[kind] ? NULL : CONTAINER_OF(link, const struct item, in_kind);
+    return LIST_NEXT(const struct item, item, &items->kinds[kind], in_kind);
 }
 
 const struct item *
 items_next_of_node(const struct items *items, struct span node_id, const struct item *item)
 {
     const struct items_node *node = item != NULL ? item->node : find_node(items, node_id);
-    if (node == NULL) {
-        return NULL;
-    }
-    const struct list *link = item == NULL ? node->items.next : item->in_node.next;
-    return link == &node->items ? NULL : CONTAINER_OF(link, const struct item, in_node);
+    return node == NULL ? NULL : LIST_NEXT(const struct item, item, &node->items, in_node);
 }
 
 uint32_t

@@ -364,8 +364,7 @@ member_gossip(struct member *member, struct peer *peer, const struct envelope *e
 void
 member_sync_roster(struct member *member, struct now now)
 {
-    LIST_EACH (link, &member->roster.nodes) {
-        struct roster_node *node = CONTAINER_OF(link, struct roster_node, link);
+    LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
         const struct catalog_node *known =
             catalog_find_node(member->catalog, peer_text_span(&node->url));
         node->described = node->described && known != NULL && known->described;

@@ -52,8 +52,8 @@ member_free_items(struct member *member)
     while ((item = items_next_of_node(member->items, member->config.url, item)) != NULL) {
         own_free(member, item->context);
     }
-    LIST_EACH (link, &member->taken_back_items) {
-        own_free(member, CONTAINER_OF(link, struct own_item, untold));
+    LIST_EACH (struct own_item, own, &member->taken_back_items, untold) {
+        own_free(member, own);
     }
 }
 
@@ -238,11 +238,11 @@ flush_taken_back(struct member *member, bool heard, struct now now, struct actio
         return false;
     }
     uint32_t count = 0;
-    LIST_EACH (link, &member->taken_back_items) {
+    LIST_EACH (const struct own_item, item, &member->taken_back_items, untold) {
         if (count == GOSSIP_BATCH_COUNT) {
             break;
         }
-        keys[count++] = CONTAINER_OF(link, const struct own_item, untold)->key;
+        keys[count++] = item->key;
     }
     if (heard) {
         const struct delta delta = { .item_removals = keys, .item_removal_count = count };
@@ -263,11 +263,10 @@ flush_untold(struct member *member, struct now now, struct actions *actions)
         return false;
     }
     uint32_t count = 0;
-    LIST_EACH (link, &member->untold_items) {
+    LIST_EACH (struct own_item, own, &member->untold_items, untold) {
         if (count == GOSSIP_BATCH_COUNT) {
             break;
         }
-        struct own_item *own = CONTAINER_OF(link, struct own_item, untold);
         told[count++] = items_find(member->items, &own->key)->is;
         list_remove(&own->untold);
     }
@@ -292,9 +291,7 @@ member_flush_items(struct member *member, bool heard, struct now now, struct act
         }
     }
     if (!heard) {
-        LIST_EACH (link, &member->untold_items) {
-            list_remove(link);
-        }
+        list_clear(&member->untold_items);
     }
     while (!list_empty(&member->untold_items) && batches++ < MEMBER_FLUSH_BATCHES_MAX) {
         if (!flush_untold(member, now, actions)) {

@@ -40,8 +40,7 @@ void
 member_news_tell(struct member *member, const struct peer *from, const struct member_news *news,
     struct now now, struct actions *actions)
 {
-    LIST_EACH (link, &member->roster.nodes) {
-        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
         struct peer *peer = member_peer(member, member_connection(member, node));
         if (peer == NULL ||
             span_equal(peer_text_span(&peer->cluster_id), peer_text_span(&from->cluster_id))) {

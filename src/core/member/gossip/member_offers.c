@@ -77,8 +77,8 @@ member_free_offers(struct member *member)
     while (self != NULL && (entry = catalog_next_of_node(self, entry)) != NULL) {
         offer_free(member, entry->context);
     }
-    LIST_EACH (link, &member->taken_back) {
-        offer_free(member, CONTAINER_OF(link, struct offer, untold));
+    LIST_EACH (struct offer, offer, &member->taken_back, untold) {
+        offer_free(member, offer);
     }
 }
 
@@ -193,14 +193,13 @@ void
 member_withdraw_former(struct member *member)
 {
     member->former_withdrawn = true;
-    LIST_EACH (link, &member->former) {
-        struct offer *offer = CONTAINER_OF(link, struct offer, untold);
+    LIST_EACH (struct offer, offer, &member->former, untold) {
         const struct function_key key = key_of(member, offer);
         if (catalog_find(member->catalog, &key) != NULL) {
             offer_free(member, offer);
         } else {
-            list_remove(link);
-            list_push(&member->taken_back, link);
+            list_remove(&offer->untold);
+            list_push(&member->taken_back, &offer->untold);
         }
     }
 }
@@ -269,8 +268,7 @@ member_refresh_due(struct member *member, struct now now)
 static bool
 anybody_up(const struct member *member)
 {
-    LIST_EACH (link, &member->roster.nodes) {
-        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
         if (member_connection(member, node).v != 0) {
             return true;
         }
@@ -343,11 +341,10 @@ flush_taken_back(struct member *member, bool heard, struct now now, struct actio
         return false;
     }
     uint32_t count = 0;
-    LIST_EACH (link, &member->taken_back) {
+    LIST_EACH (const struct offer, offer, &member->taken_back, untold) {
         if (count == GOSSIP_BATCH_COUNT) {
             break;
         }
-        const struct offer *offer = CONTAINER_OF(link, const struct offer, untold);
         keys[count++] = key_of(member, offer);
     }
     if (heard) {
@@ -370,11 +367,10 @@ flush_untold(struct member *member, struct now now, struct actions *actions)
         return false;
     }
     uint32_t count = 0;
-    LIST_EACH (link, &member->untold) {
+    LIST_EACH (struct offer, offer, &member->untold, untold) {
         if (count == GOSSIP_BATCH_COUNT) {
             break;
         }
-        struct offer *offer = CONTAINER_OF(link, struct offer, untold);
         struct function_key key = key_of(member, offer);
         const struct catalog_entry *entry = catalog_find(member->catalog, &key);
         CHECK(entry != NULL);
@@ -409,9 +405,7 @@ member_flush(struct member *member, struct now now, struct actions *actions)
         }
     }
     if (!heard) {
-        LIST_EACH (link, &member->untold) {
-            list_remove(link);
-        }
+        list_clear(&member->untold);
     }
     while (!list_empty(&member->untold) && batches++ < MEMBER_FLUSH_BATCHES_MAX) {
         if (!flush_untold(member, now, actions)) {
@@ -543,8 +537,7 @@ member_begin_snapshot(
 static struct peer *
 next_snapshot(const struct member *member)
 {
-    LIST_EACH (link, &member->snapshots) {
-        struct peer *peer = CONTAINER_OF(link, struct peer, in_snapshots);
+    LIST_EACH (struct peer, peer, &member->snapshots, in_snapshots) {
         if (!peer->congested) {
             return peer;
         }

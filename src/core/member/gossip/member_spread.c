@@ -16,8 +16,7 @@ member_recipients(const struct member *member, struct arena *arena)
     struct span *urls = arena_take_raw(arena, member->roster.count * sizeof(*urls));
     uint32_t count = 0;
     size_t size = 0;
-    LIST_EACH (link, &member->roster.nodes) {
-        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
         if (urls != NULL && size + node->url.size <= SENT_TO_SIZE_MAX &&
             member_connection(member, node).v != 0) {
             urls[count++] = peer_text_span(&node->url);
@@ -67,8 +66,7 @@ member_pass_on(struct member *member, const struct peer *from, const struct enve
     mark(member, &gossip->propagation_path);
     mark(member, &gossip->seen_by);
     mark(member, &gossip->sent_to);
-    LIST_EACH (link, &member->roster.nodes) {
-        struct roster_node *node = CONTAINER_OF(link, struct roster_node, link);
+    LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
         struct conn_id conn = node->has_message ? CONN_NONE : member_connection(member, node);
         node->has_message = false;
         if (conn.v == 0) {
@@ -151,8 +149,7 @@ member_broadcast(struct member *member, struct span message, bool can_wait, stru
     if (message.size == 0) {
         return;
     }
-    LIST_EACH (link, &member->roster.nodes) {
-        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
         struct peer *peer = member_peer(member, member_connection(member, node));
         if (peer != NULL && peer->congested && can_wait) {
             peer->behind = true;
@@ -230,8 +227,7 @@ audience_of(const struct member *member, struct conn_id conn)
     }
     struct audience audience = { .is_whole_cluster =
                                      member->config.isolation.mode == ISOLATION_STRICT };
-    LIST_EACH (link, &member->roster.nodes) {
-        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
         const struct peer *peer = member_peer(member, member_connection(member, node));
         audience.has_server |= peer != NULL && peer->serial;
         audience.is_whole_cluster &= peer != NULL || !node->described;

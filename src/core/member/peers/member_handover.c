@@ -84,8 +84,7 @@ member_hand_over(
     action->parts = calls;
     action->timeout_ns =
         member->restart_grace_ns < KEEP_MAX_NS ? member->restart_grace_ns : KEEP_MAX_NS;
-    LIST_EACH (link, &member->deferred) {
-        const struct deferred_call *call = CONTAINER_OF(link, const struct deferred_call, link);
+    LIST_EACH (const struct deferred_call, call, &member->deferred, link) {
         if (conn_equal(call->conn, peer->conn) &&
             instant_between(call->arrived_at, now.mono) < SERVER_TIMEOUT_NS) {
             calls[action->part_count++] = span_from(call->message, call->size);
@@ -98,9 +97,8 @@ member_hand_over(
 void
 member_free_deferred(struct member *member)
 {
-    LIST_EACH (link, &member->deferred) {
-        struct deferred_call *call = CONTAINER_OF(link, struct deferred_call, link);
-        list_remove(link);
+    LIST_EACH (struct deferred_call, call, &member->deferred, link) {
+        list_remove(&call->link);
         mem_give(member->mem, call, sizeof(*call) + call->size);
     }
 }

@@ -135,8 +135,7 @@ member_next_bridge(
     const struct member *member, struct span after, enum member_bridges which, struct now now)
 {
     struct span next = SPAN_NONE;
-    LIST_EACH (link, &member->roster.nodes) {
-        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
         struct span url = peer_text_span(&node->url);
         if (node->status.extended && span_compare(url, after) > 0 &&
             (next.size == 0 || span_compare(url, next) < 0) &&

@@ -85,8 +85,7 @@ member_accept(
 static struct roster_node *
 node_dialing(struct member *member, uint64_t ticket)
 {
-    LIST_EACH (link, &member->roster.nodes) {
-        struct roster_node *node = CONTAINER_OF(link, struct roster_node, link);
+    LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
         if (ticket != 0 && node->dial_ticket == ticket) {
             return node;
         }
@@ -617,8 +616,7 @@ member_closed(
 void
 member_dial_due(struct member *member, struct now now, struct actions *actions)
 {
-    LIST_EACH (link, &member->roster.nodes) {
-        struct roster_node *node = CONTAINER_OF(link, struct roster_node, link);
+    LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
         if (!roster_wants_dial(&member->roster, node, now.mono)) {
             continue;
         }

@@ -32,8 +32,7 @@ member_stop_due(struct member *member, struct now now, struct actions *actions)
     if (tells && member->confirm_until.ns == 0) {
         member->confirm_until = instant_after(now.mono, CONFIRM_NS);
     }
-    LIST_EACH (link, &member->roster.nodes) {
-        struct roster_node *node = CONTAINER_OF(link, struct roster_node, link);
+    LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
         struct conn_id conn = tells ? member_connection(member, node) : CONN_NONE;
         if (conn.v != 0 && node->status.extended && !node->told_stop) {
             node->told_stop = true;
@@ -128,8 +127,7 @@ static bool
 awaits_confirmation(const struct member *member)
 {
     bool unconfirmed = member->hung_up_count > 0;
-    LIST_EACH (link, &member->roster.nodes) {
-        const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
         unconfirmed |=
             node->told_stop && !node->confirmed_stop && member_connection(member, node).v != 0;
     }
@@ -186,8 +184,7 @@ shorten_offers(struct member *member, struct now now, struct actions *actions)
             endpoint->advertised_at = member_advertising_time(member, now.wall);
             endpoint->ttl_ns = member->restart_grace_ns + DRAIN_NS;
         }
-        LIST_EACH (link, &member->roster.nodes) {
-            const struct roster_node *node = CONTAINER_OF(link, const struct roster_node, link);
+        LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
             const struct peer *peer = member_peer(member, member_connection(member, node));
             if (peer != NULL && peer->serial) {
                 member_tell(member, peer->conn, &delta, now, actions);

@@ -56,8 +56,8 @@ node_free(struct roster *roster, struct roster_node *node)
 void
 roster_destroy(struct roster *roster)
 {
-    LIST_EACH (link, &roster->nodes) {
-        node_free(roster, CONTAINER_OF(link, struct roster_node, link));
+    LIST_EACH (struct roster_node, node, &roster->nodes, link) {
+        node_free(roster, node);
     }
     map_destroy(&roster->by_url);
 }

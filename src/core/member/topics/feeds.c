@@ -49,8 +49,7 @@ open_connection(const struct feed *feed)
 static struct feed_message *
 oldest(const struct feed *feed)
 {
-    return list_empty(&feed->queue) ? NULL
-                                    : CONTAINER_OF(feed->queue.next, struct feed_message, in_queue);
+    return LIST_FIRST(struct feed_message, &feed->queue, in_queue);
 }
 
 static void
@@ -64,9 +63,9 @@ unqueue(struct member *member, struct feed *feed, struct feed_message *message)
 static void
 lose_queue(struct member *member, struct feed *feed)
 {
-    LIST_EACH (at, &feed->queue) {
+    LIST_EACH (struct feed_message, message, &feed->queue, in_queue) {
         feed->account->lost++;
-        unqueue(member, feed, CONTAINER_OF(at, struct feed_message, in_queue));
+        unqueue(member, feed, message);
     }
 }
 
@@ -105,8 +104,7 @@ flush(struct member *member, struct feed *feed, struct now now, struct actions *
 static struct feed *
 ensure_feed(struct member *member, const struct peer *peer, struct feed_account *account)
 {
-    LIST_EACH (at, &member->feeds) {
-        struct feed *feed = CONTAINER_OF(at, struct feed, in_member);
+    LIST_EACH (struct feed, feed, &member->feeds, in_member) {
         if (feed->peer == peer && feed->account == account) {
             return feed;
         }
@@ -202,8 +200,7 @@ feeds_send(struct member *member, struct span node_id, const struct feed_publica
 void
 feeds_drop(struct member *member, struct feed_account *account)
 {
-    LIST_EACH (at, &member->feeds) {
-        struct feed *feed = CONTAINER_OF(at, struct feed, in_member);
+    LIST_EACH (struct feed, feed, &member->feeds, in_member) {
         if (feed->account == account) {
             lose_queue(member, feed);
         }
@@ -244,8 +241,7 @@ feeds_step(
     bool is_dial = event->kind == EVENT_OPENED || event->kind == EVENT_REFUSED;
     bool is_own = false;
     member->feeds_due = member->feeds_due && event->kind != EVENT_TICK;
-    LIST_EACH (at, &member->feeds) {
-        struct feed *feed = CONTAINER_OF(at, struct feed, in_member);
+    LIST_EACH (struct feed, feed, &member->feeds, in_member) {
         if (is_dial ? event->ticket == feed->dial_ticket
                     : feed->conn.v != 0 && conn_equal(event->conn, feed->conn)) {
             take_event(member, feed, event, now);
@@ -273,8 +269,7 @@ free_feed(struct member *member, struct feed *feed, struct actions *actions)
 void
 feeds_sweep(struct member *member, struct now now, struct actions *actions)
 {
-    LIST_EACH (at, &member->feeds) {
-        struct feed *feed = CONTAINER_OF(at, struct feed, in_member);
+    LIST_EACH (struct feed, feed, &member->feeds, in_member) {
         feed->unconfirmed = feed->congested ? feed->unconfirmed : 0;
         flush(member, feed, now, actions);
         if (list_empty(&feed->queue) && !feed->congested && feed->dial_ticket == 0 &&
@@ -288,8 +283,7 @@ feeds_sweep(struct member *member, struct now now, struct actions *actions)
 void
 feeds_free(struct member *member, const struct peer *peer, struct actions *actions)
 {
-    LIST_EACH (at, &member->feeds) {
-        struct feed *feed = CONTAINER_OF(at, struct feed, in_member);
+    LIST_EACH (struct feed, feed, &member->feeds, in_member) {
         if (feed->peer == peer) {
             free_feed(member, feed, actions);
         }

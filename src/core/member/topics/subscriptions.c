@@ -28,8 +28,8 @@ subscriptions_init(struct subscriptions *table, struct mem *mem, struct hash_key
 void
 subscriptions_destroy(struct subscriptions *table)
 {
-    LIST_EACH (link, &table->all) {
-        subscriptions_remove(table, CONTAINER_OF(link, struct subscription, link));
+    LIST_EACH (struct subscription, subscription, &table->all, link) {
+        subscriptions_remove(table, subscription);
     }
     map_destroy(&table->by_prefix);
 }
