@@ -139,14 +139,14 @@ compose_error(struct node *node, enum forward_result result, struct span functio
     buf_reset(&node->out);
     struct json_writer writer = json_write_into(&node->out);
     json_begin_object(&writer);
-    message_write_text(&writer, "error", span_from_text(results[result].error));
-    message_write_text(&writer, "command", function);
+    json_put_text(&writer, "error", results[result].error);
+    json_put_string(&writer, "command", function);
     if (results[result].error_type != NULL) {
-        message_write_text(&writer, "error_type", span_from_text(results[result].error_type));
+        json_put_text(&writer, "error_type", results[result].error_type);
     }
     if (results[result].reason != NULL) {
-        message_write_text(&writer, "target_cluster", cluster_id);
-        message_write_text(&writer, "reason", span_from_text(results[result].reason));
+        json_put_string(&writer, "target_cluster", cluster_id);
+        json_put_text(&writer, "reason", results[result].reason);
     }
     if (says_not_run) {
         json_write_part(&writer, SPAN(",\"details\":{\"executed\":false}"), true);

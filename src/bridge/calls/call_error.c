@@ -2,7 +2,7 @@
 /* call_error.c - codes, names and the error object. */
 #include "bridge/calls/call_error.h"
 
-#include "core/json/json_write.h"
+#include "core/json/json_put.h"
 
 static const enum call_code codes[] = {
     CALL_NOT_FOUND,
@@ -39,31 +39,20 @@ call_error_encode(struct buf *out, const struct call_error *error, struct span c
 {
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
-    json_write_key(&writer, "error");
-    json_write_string(&writer, error->text);
-    json_write_key(&writer, "command");
-    json_write_string(&writer, command);
-    json_write_key(&writer, "error_type");
-    json_write_text(&writer, call_code_name(error->code));
-    json_write_key(&writer, "code");
-    json_write_u64(&writer, (uint64_t)error->code);
-    json_write_key(&writer, "details");
-    json_begin_object(&writer);
-    json_write_key(&writer, "hop");
-    json_write_string(&writer, error->hop);
-    json_write_key(&writer, "side");
-    json_write_text(&writer, error->side == CALL_NEAR ? "near" : "far");
-    json_write_key(&writer, "reason");
-    json_write_text(&writer, call_code_name(error->code));
-    json_write_key(&writer, "rule");
-    json_write_string(&writer, error->rule);
+    json_put_string(&writer, "error", error->text);
+    json_put_string(&writer, "command", command);
+    json_put_text(&writer, "error_type", call_code_name(error->code));
+    json_put_u64(&writer, "code", (uint64_t)error->code);
+    json_put_object(&writer, "details");
+    json_put_string(&writer, "hop", error->hop);
+    json_put_text(&writer, "side", error->side == CALL_NEAR ? "near" : "far");
+    json_put_text(&writer, "reason", call_code_name(error->code));
+    json_put_string(&writer, "rule", error->rule);
     if (error->not_run) {
-        json_write_key(&writer, "executed");
-        json_write_bool(&writer, false);
+        json_put_bool(&writer, "executed", false);
     }
     if (error->expects_way) {
-        json_write_key(&writer, "expected");
-        json_write_bool(&writer, true);
+        json_put_bool(&writer, "expected", true);
     }
     json_end_object(&writer);
     json_end_object(&writer);

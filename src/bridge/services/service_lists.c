@@ -75,8 +75,8 @@ send_question(struct bridge *bridge, struct ask *ask)
     buf_reset(&bridge->out);
     struct json_writer writer = json_write_into(&bridge->out);
     json_write_part(&writer, SPAN("[{"), false);
-    message_write_text(&writer, "node_id", peer_text_span(&ask->node_id));
-    message_write_nonempty(&writer, "page_token", peer_text_span(&ask->page_token));
+    json_put_string(&writer, "node_id", peer_text_span(&ask->node_id));
+    json_put_nonempty(&writer, "page_token", peer_text_span(&ask->page_token));
     json_write_part(&writer, SPAN("}]"), true);
     ask->ticket = TICKET_BIT | ++bridge->services.asked;
     const struct member_call call = {

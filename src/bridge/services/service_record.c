@@ -2,6 +2,7 @@
 /* service_record.c - see service_record.h. */
 #include "bridge/services/service_record.h"
 
+#include "core/json/json_put.h"
 #include "core/json/json_skip.h"
 #include "policy/pattern.h"
 
@@ -157,14 +158,13 @@ void
 service_write(struct json_writer *writer, const struct service_record *record, struct span origin)
 {
     json_begin_object(writer);
-    message_write_text(writer, "name", record->key.name);
-    message_write_text(writer, "namespace", record->key.namespace);
-    message_write_text(writer, "protocol", record->key.protocol);
-    message_write_i64(writer, "port", record->key.port);
+    json_put_string(writer, "name", record->key.name);
+    json_put_string(writer, "namespace", record->key.namespace);
+    json_put_string(writer, "protocol", record->key.protocol);
+    json_put_i64(writer, "port", record->key.port);
     message_write_list(writer, "targets", &record->targets);
-    message_write_text(writer, "scope", record->scope);
-    json_write_key(writer, "tags");
-    json_begin_array(writer);
+    json_put_string(writer, "scope", record->scope);
+    json_put_array(writer, "tags");
     for (uint32_t i = 0; i < record->tags.count; i++) {
         json_write_string(writer, record->tags.items[i]);
     }
@@ -173,9 +173,9 @@ service_write(struct json_writer *writer, const struct service_record *record, s
     }
     json_end_array(writer);
     message_write_list(writer, "capabilities", &record->capabilities);
-    message_write_raw(writer, "metadata", record->metadata);
-    message_write_i64(writer, "priority", record->priority);
-    message_write_i64(writer, "weight", record->weight);
+    json_put_raw(writer, "metadata", record->metadata);
+    json_put_i64(writer, "priority", record->priority);
+    json_put_i64(writer, "weight", record->weight);
     json_end_object(writer);
 }
 

@@ -24,6 +24,35 @@ json_put_optional(struct json_writer *json, const char *key, struct span text)
     }
 }
 
+/* An empty text is left out, with its key. */
+static inline void
+json_put_nonempty(struct json_writer *json, const char *key, struct span text)
+{
+    if (text.size > 0) {
+        json_put_string(json, key, text);
+    }
+}
+
+static inline void
+json_put_text(struct json_writer *json, const char *key, const char *text)
+{
+    json_put_string(json, key, span_from_text(text));
+}
+
+static inline void
+json_put_raw(struct json_writer *json, const char *key, struct span value)
+{
+    json_write_key(json, key);
+    json_write_raw(json, value);
+}
+
+static inline void
+json_put_i64(struct json_writer *json, const char *key, int64_t value)
+{
+    json_write_key(json, key);
+    json_write_i64(json, value);
+}
+
 static inline void
 json_put_u64(struct json_writer *json, const char *key, uint64_t value)
 {

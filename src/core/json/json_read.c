@@ -233,3 +233,21 @@ json_pick(const struct json_doc *doc, uint32_t object, const struct json_want *w
     }
     return JSON_PICK_OK;
 }
+
+uint32_t
+json_member(const struct json_doc *doc, uint32_t object, struct span key)
+{
+    uint32_t value;
+    const struct json_want want = { key, &value };
+    return json_pick(doc, object, &want, 1, NULL) == JSON_PICK_OK ? value : 0;
+}
+
+uint32_t
+json_count_items(const struct json_doc *doc, uint32_t array)
+{
+    uint32_t count = 0;
+    JSON_EACH_ITEM (doc, array, item) {
+        count++;
+    }
+    return count;
+}

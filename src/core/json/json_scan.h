@@ -184,4 +184,10 @@ enum json_pick_result {
 MUST_CHECK enum json_pick_result json_pick(const struct json_doc *doc, uint32_t object,
     const struct json_want *wants, size_t want_count, struct span *which);
 
+/* The token of one member. 0: `object` is no object, or has the key not exactly once. */
+uint32_t json_member(const struct json_doc *doc, uint32_t object, struct span key);
+
+/* The items of an array that is not opaque. */
+uint32_t json_count_items(const struct json_doc *doc, uint32_t array);
+
 #endif

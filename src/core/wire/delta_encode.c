@@ -10,17 +10,17 @@
 static void
 encode_life(struct json_writer *writer, struct wall advertised_at, uint64_t ttl_ns)
 {
-    message_write_seconds(writer, "advertised_at", advertised_at.ns);
-    message_write_seconds(writer, "ttl_seconds", ttl_ns > INT64_MAX ? INT64_MAX : (int64_t)ttl_ns);
+    json_put_seconds(writer, "advertised_at", advertised_at.ns);
+    json_put_seconds(writer, "ttl_seconds", ttl_ns > INT64_MAX ? INT64_MAX : (int64_t)ttl_ns);
 }
 
 void
 function_identity_encode(struct json_writer *writer, const struct function_identity *identity)
 {
     json_begin_object(writer);
-    message_write_text(writer, "name", identity->name);
-    message_write_text(writer, "function_id", identity->function_id);
-    message_write_text(writer, "version", identity->version_text);
+    json_put_string(writer, "name", identity->name);
+    json_put_string(writer, "function_id", identity->function_id);
+    json_put_string(writer, "version", identity->version_text);
     json_end_object(writer);
 }
 
@@ -31,18 +31,18 @@ function_endpoint_encode(struct json_writer *writer, const struct function_endpo
     json_write_key(writer, "identity");
     function_identity_encode(writer, &endpoint->key.identity);
     message_write_list(writer, "resources", &endpoint->key.resources);
-    message_write_text(writer, "node_id", endpoint->key.node_id);
-    message_write_text(writer, "cluster_id", endpoint->key.cluster_id);
-    message_write_text(writer, "scope", endpoint->scope);
+    json_put_string(writer, "node_id", endpoint->key.node_id);
+    json_put_string(writer, "cluster_id", endpoint->key.cluster_id);
+    json_put_string(writer, "scope", endpoint->scope);
     message_write_list(writer, "tags", &endpoint->tags);
     encode_life(writer, endpoint->advertised_at, endpoint->ttl_ns);
     if (endpoint->rpc_summary.size > 0) {
-        message_write_raw(writer, "rpc_summary", endpoint->rpc_summary);
+        json_put_raw(writer, "rpc_summary", endpoint->rpc_summary);
     }
     if (endpoint->rpc_spec.size > 0) {
-        message_write_raw(writer, "rpc_spec", endpoint->rpc_spec);
+        json_put_raw(writer, "rpc_spec", endpoint->rpc_spec);
     }
-    message_write_nonempty(writer, "spec_digest", endpoint->spec_digest);
+    json_put_nonempty(writer, "spec_digest", endpoint->spec_digest);
     json_end_object(writer);
 }
 
@@ -50,16 +50,16 @@ void
 node_descriptor_encode(struct json_writer *writer, const struct node_descriptor *node)
 {
     json_begin_object(writer);
-    message_write_text(writer, "node_id", node->key.node_id);
-    message_write_text(writer, "cluster_id", node->key.cluster_id);
-    message_write_text(writer, "scope", node->scope);
+    json_put_string(writer, "node_id", node->key.node_id);
+    json_put_string(writer, "cluster_id", node->key.cluster_id);
+    json_put_string(writer, "scope", node->scope);
     message_write_list(writer, "resources", &node->resources);
     message_write_list(writer, "capabilities", &node->capabilities);
-    message_write_raw(writer, "transport_endpoints",
+    json_put_raw(writer, "transport_endpoints",
         node->transport_endpoints.size == 0 ? SPAN("[]") : node->transport_endpoints);
     message_write_list(writer, "tags", &node->tags);
     encode_life(writer, node->advertised_at, node->ttl_ns);
-    message_write_nonempty(writer, "region", node->region);
+    json_put_nonempty(writer, "region", node->region);
     json_end_object(writer);
 }
 
@@ -67,8 +67,8 @@ void
 function_key_encode(struct json_writer *writer, const struct function_key *key)
 {
     json_begin_object(writer);
-    message_write_text(writer, "cluster_id", key->cluster_id);
-    message_write_text(writer, "node_id", key->node_id);
+    json_put_string(writer, "cluster_id", key->cluster_id);
+    json_put_string(writer, "node_id", key->node_id);
     json_write_key(writer, "identity");
     function_identity_encode(writer, &key->identity);
     message_write_list(writer, "resources", &key->resources);
@@ -79,16 +79,15 @@ void
 node_key_encode(struct json_writer *writer, const struct node_key *key)
 {
     json_begin_object(writer);
-    message_write_text(writer, "cluster_id", key->cluster_id);
-    message_write_text(writer, "node_id", key->node_id);
+    json_put_string(writer, "cluster_id", key->cluster_id);
+    json_put_string(writer, "node_id", key->node_id);
     json_end_object(writer);
 }
 
 static void
 encode_functions(struct json_writer *writer, const struct delta *delta)
 {
-    json_write_key(writer, "functions");
-    json_begin_array(writer);
+    json_put_array(writer, "functions");
     for (uint32_t i = 0; i < delta->function_count; i++) {
         struct function_endpoint endpoint = delta->functions[i];
         if (delta->without_specs && endpoint.spec_digest.size > 0) {
@@ -97,8 +96,7 @@ encode_functions(struct json_writer *writer, const struct delta *delta)
         function_endpoint_encode(writer, &endpoint);
     }
     json_end_array(writer);
-    json_write_key(writer, "function_removals");
-    json_begin_array(writer);
+    json_put_array(writer, "function_removals");
     for (uint32_t i = 0; i < delta->function_removal_count; i++) {
         function_key_encode(writer, &delta->function_removals[i]);
     }
@@ -108,14 +106,12 @@ encode_functions(struct json_writer *writer, const struct delta *delta)
 static void
 encode_nodes(struct json_writer *writer, const struct delta *delta)
 {
-    json_write_key(writer, "nodes");
-    json_begin_array(writer);
+    json_put_array(writer, "nodes");
     for (uint32_t i = 0; i < delta->node_count; i++) {
         node_descriptor_encode(writer, &delta->nodes[i]);
     }
     json_end_array(writer);
-    json_write_key(writer, "node_removals");
-    json_begin_array(writer);
+    json_put_array(writer, "node_removals");
     for (uint32_t i = 0; i < delta->node_removal_count; i++) {
         node_key_encode(writer, &delta->node_removals[i]);
     }
@@ -125,16 +121,14 @@ encode_nodes(struct json_writer *writer, const struct delta *delta)
 static void
 encode_items(struct json_writer *writer, const struct delta *delta, enum item_kind kind)
 {
-    json_write_key(writer, item_kind_key(kind));
-    json_begin_array(writer);
+    json_put_array(writer, item_kind_key(kind));
     for (uint32_t i = 0; i < delta->item_count; i++) {
         if (delta->items[i].key.kind == kind) {
             json_write_raw(writer, delta->items[i].json);
         }
     }
     json_end_array(writer);
-    json_write_key(writer, item_kind_removal_key(kind));
-    json_begin_array(writer);
+    json_put_array(writer, item_kind_removal_key(kind));
     for (uint32_t i = 0; i < delta->item_removal_count; i++) {
         if (delta->item_removals[i].kind == kind) {
             item_key_encode(writer, &delta->item_removals[i], delta->cluster_id);
@@ -148,9 +142,9 @@ delta_encode(struct buf *out, const struct delta *delta)
 {
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
-    message_write_text(&writer, "update_id", delta->update_id);
-    message_write_text(&writer, "cluster_id", delta->cluster_id);
-    message_write_seconds(&writer, "sent_at", delta->sent_at.ns);
+    json_put_string(&writer, "update_id", delta->update_id);
+    json_put_string(&writer, "cluster_id", delta->cluster_id);
+    json_put_seconds(&writer, "sent_at", delta->sent_at.ns);
     encode_functions(&writer, delta);
     for (enum item_kind kind = ITEM_TOPIC; kind < ITEM_KIND_COUNT; kind++) {
         encode_items(&writer, delta, kind);
@@ -167,18 +161,18 @@ function_description_encode(
     json_begin_object(writer);
     json_write_key(writer, "identity");
     function_identity_encode(writer, &endpoint->key.identity);
-    message_write_nonempty(writer, "namespace", namespace);
-    message_write_text(writer, "node_id", endpoint->key.node_id);
-    message_write_text(writer, "cluster_id", endpoint->key.cluster_id);
+    json_put_nonempty(writer, "namespace", namespace);
+    json_put_string(writer, "node_id", endpoint->key.node_id);
+    json_put_string(writer, "cluster_id", endpoint->key.cluster_id);
     message_write_list(writer, "resources", &endpoint->key.resources);
     message_write_list(writer, "tags", &endpoint->tags);
-    message_write_text(writer, "scope", endpoint->scope);
+    json_put_string(writer, "scope", endpoint->scope);
     if (endpoint->rpc_summary.size > 0) {
-        message_write_raw(writer, "summary", endpoint->rpc_summary);
+        json_put_raw(writer, "summary", endpoint->rpc_summary);
     }
     if (with_spec && endpoint->rpc_spec.size > 0) {
-        message_write_raw(writer, "spec", endpoint->rpc_spec);
+        json_put_raw(writer, "spec", endpoint->rpc_spec);
     }
-    message_write_nonempty(writer, "spec_digest", endpoint->spec_digest);
+    json_put_nonempty(writer, "spec_digest", endpoint->spec_digest);
     json_end_object(writer);
 }

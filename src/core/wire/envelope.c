@@ -302,13 +302,9 @@ answer_decode(const struct envelope *envelope, struct message_scratch *scratch,
 static void
 encode_answer_end(struct json_writer *writer, struct span u)
 {
-    json_write_key(writer, "u");
-    json_write_string(writer, u);
-    json_write_key(writer, "intermediate_results");
-    json_begin_array(writer);
-    json_end_array(writer);
-    json_write_key(writer, "execution_summary");
-    json_write_null(writer);
+    json_put_string(writer, "u", u);
+    json_put_raw(writer, "intermediate_results", SPAN("[]"));
+    json_put_raw(writer, "execution_summary", SPAN("null"));
     json_end_object(writer);
 }
 
@@ -317,10 +313,8 @@ answer_encode(struct buf *out, struct span r, struct span u)
 {
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
-    json_write_key(&writer, "r");
-    json_write_raw(&writer, r);
-    json_write_key(&writer, "error");
-    json_write_null(&writer);
+    json_put_raw(&writer, "r", r);
+    json_put_raw(&writer, "error", SPAN("null"));
     encode_answer_end(&writer, u);
 }
 
@@ -330,16 +324,11 @@ answer_encode_error(
 {
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
-    json_write_key(&writer, "r");
-    json_write_null(&writer);
-    json_write_key(&writer, "error");
-    json_begin_object(&writer);
-    json_write_key(&writer, "code");
-    json_write_i64(&writer, code);
-    json_write_key(&writer, "message");
-    json_write_string(&writer, message);
-    json_write_key(&writer, "details");
-    json_write_raw(&writer, details.size == 0 ? SPAN("null") : details);
+    json_put_raw(&writer, "r", SPAN("null"));
+    json_put_object(&writer, "error");
+    json_put_i64(&writer, "code", code);
+    json_put_string(&writer, "message", message);
+    json_put_raw(&writer, "details", details.size == 0 ? SPAN("null") : details);
     json_end_object(&writer);
     encode_answer_end(&writer, u);
 }

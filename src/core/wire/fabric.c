@@ -24,17 +24,15 @@ static void
 read_metadata(
     const struct message_reader *reader, uint32_t metadata, struct fabric_headers *headers)
 {
-    uint32_t timeout = 0;
+    uint32_t timeout = json_member(reader->doc, metadata, SPAN("timeout_ms"));
     int64_t ms = 0;
-    const struct json_want want = { SPAN("timeout_ms"), &timeout };
     headers->traceparent = traceparent_read(find_text(reader, metadata, "traceparent")).text;
     if (headers->traceparent.size > 0) {
         headers->tracestate = tracestate_read(find_text(reader, metadata, "tracestate"));
     }
     headers->federation = find_text(reader, metadata, "federation");
     headers->target_federation = find_text(reader, metadata, "target_federation");
-    if (json_pick(reader->doc, metadata, &want, 1, NULL) == JSON_PICK_OK && timeout != 0 &&
-        json_read_integer(reader->doc, timeout, &ms) && ms > 0) {
+    if (timeout != 0 && json_read_integer(reader->doc, timeout, &ms) && ms > 0) {
         headers->timeout_ms = ms < FABRIC_TIMEOUT_MAX_MS ? (uint32_t)ms : FABRIC_TIMEOUT_MAX_MS;
     }
 }
@@ -325,8 +323,7 @@ add_last_headers(struct json_writer *writer, const struct fabric_headers *header
     add_metadata(writer, SPAN(",\"federation\":"), headers->federation);
     add_metadata(writer, SPAN(",\"target_federation\":"), headers->target_federation);
     if (headers->timeout_ms > 0) {
-        json_write_key(writer, "timeout_ms");
-        json_write_u64(writer, headers->timeout_ms);
+        json_put_u64(writer, "timeout_ms", headers->timeout_ms);
     }
     json_write_part(writer, SPAN("}},\"timestamp\":"), false);
 }
@@ -354,13 +351,6 @@ end_message(struct json_writer *writer, const struct fabric_headers *headers, st
     json_write_part(writer, SPAN("}}"), true);
 }
 
-/* The size of a piece that began at `start`. */
-static size_t
-piece_size(const struct buf *out, size_t start)
-{
-    return out->size - start;
-}
-
 void
 fabric_request_encode(struct buf *out, const struct fabric_request *request, struct wall now,
     struct fabric_request_split *split)
@@ -371,12 +361,12 @@ fabric_request_encode(struct buf *out, const struct fabric_request *request, str
     add_text(&writer, SPAN("\"kind\":\"rpc-request\",\"request_id\":"), request->request_id);
     add_text(&writer, SPAN(",\"command\":"), request->command);
     json_write_part(&writer, SPAN(",\"args\":"), false);
-    split->head_size = piece_size(out, start);
+    split->head_size = out->size - start;
 
     start = out->size;
     json_write_part(
         &writer, SPAN(",\"kwargs\":"), false); /* behind the args, which somebody else puts there */
-    split->middle_size = piece_size(out, start);
+    split->middle_size = out->size - start;
 
     start = out->size;
     add_list(&writer, SPAN(",\"resources\":"), &request->resources);
@@ -392,14 +382,7 @@ fabric_request_encode(struct buf *out, const struct fabric_request *request, str
         json_write_part(&writer, SPAN(",\"federation_remaining_hops\":null"), true);
     }
     end_message(&writer, &request->headers, now);
-    split->tail_size = piece_size(out, start);
-}
-
-static void
-encode_error(struct json_writer *writer, struct span error)
-{
-    json_write_part(writer, SPAN(",\"error\":"), false);
-    json_write_raw(writer, error.size == 0 ? SPAN("null") : error);
+    split->tail_size = out->size - start;
 }
 
 void
@@ -416,9 +399,9 @@ fabric_response_encode(struct buf *out, const struct fabric_response *response, 
         false);
     if (!response->success) {
         json_write_null(&writer);
-        encode_error(&writer, response->error);
+        json_put_raw(&writer, "error", response->error.size == 0 ? SPAN("null") : response->error);
     }
-    split->head_size = piece_size(out, start);
+    split->head_size = out->size - start;
 
     start = out->size;
     /* Behind the result. */
@@ -431,7 +414,7 @@ fabric_response_encode(struct buf *out, const struct fabric_response *response, 
     add_optional(&writer, SPAN(",\"reply_cluster\":"), response->reply_cluster);
     add_list(&writer, SPAN(",\"routing_path\":"), &response->routing_path);
     end_message(&writer, &response->headers, now);
-    split->tail_size = piece_size(out, start);
+    split->tail_size = out->size - start;
 }
 
 void
@@ -448,10 +431,17 @@ fabric_error_encode(struct buf *out, struct span error, struct span command, str
 {
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
-    message_write_text(&writer, "error", error);
-    message_write_text(&writer, "command", command);
-    message_write_text(&writer, "error_type", error_type);
+    json_put_string(&writer, "error", error);
+    json_put_string(&writer, "command", command);
+    json_put_string(&writer, "error_type", error_type);
     json_end_object(&writer);
+}
+
+/* The token of a member of an error object; 0: there is none. */
+static uint32_t
+error_member(struct span error, struct span key, struct json_tape *tape, struct json_doc *doc)
+{
+    return json_scan(error, NULL, 0, tape, doc, NULL) == JSON_OK ? json_member(doc, 0, key) : 0;
 }
 
 int64_t
@@ -459,23 +449,16 @@ fabric_error_code(struct span error, struct json_tape *tape)
 {
     struct json_doc doc;
     int64_t code = 0;
-    uint32_t index = 0;
-    const struct json_want want = { .key = SPAN("code"), .index = &index };
-    bool found = json_scan(error, NULL, 0, tape, &doc, NULL) == JSON_OK &&
-                 json_pick(&doc, 0, &want, 1, NULL) == JSON_PICK_OK && index != 0 &&
-                 json_kind_of(&doc, index) == JSON_KIND_NUMBER;
-    return found && json_read_integer(&doc, index, &code) ? code : 0;
+    uint32_t index = error_member(error, SPAN("code"), tape, &doc);
+    return index != 0 && json_read_integer(&doc, index, &code) ? code : 0;
 }
 
 struct span
 fabric_error_type(struct span error, struct json_tape *tape)
 {
     struct json_doc doc;
-    uint32_t index = 0;
-    const struct json_want want = { .key = SPAN("error_type"), .index = &index };
-    bool found = json_scan(error, NULL, 0, tape, &doc, NULL) == JSON_OK &&
-                 json_pick(&doc, 0, &want, 1, NULL) == JSON_PICK_OK && index != 0 &&
-                 json_kind_of(&doc, index) == JSON_KIND_STRING;
+    uint32_t index = error_member(error, SPAN("error_type"), tape, &doc);
+    bool found = index != 0 && json_kind_of(&doc, index) == JSON_KIND_STRING;
     return found ? span_part(json_raw(&doc, index), 1, json_raw(&doc, index).size - 2) : SPAN_NONE;
 }
 
@@ -493,20 +476,18 @@ fabric_error_did_not_run(struct span error, struct json_tape *tape)
     uint32_t text = 0;
     uint32_t type = 0;
     uint32_t details = 0;
-    uint32_t executed = 0;
     const struct json_want wants[] = {
         { SPAN("error"), &text },
         { SPAN("error_type"), &type },
         { SPAN("details"), &details },
     };
-    const struct json_want detail = { SPAN("executed"), &executed };
     if (json_scan(error, NULL, 0, tape, &doc, NULL) != JSON_OK ||
         json_pick(&doc, 0, wants, COUNT_OF(wants), NULL) != JSON_PICK_OK) {
         return false;
     }
     if (details != 0) {
-        return json_pick(&doc, details, &detail, 1, NULL) == JSON_PICK_OK && executed != 0 &&
-               span_is(json_raw(&doc, executed), "false");
+        uint32_t executed = json_member(&doc, details, SPAN("executed"));
+        return executed != 0 && span_is(json_raw(&doc, executed), "false");
     }
     /* An error that a function raised always has a type, and may have any text. */
     return type == 0 && text != 0 && span_is(json_raw(&doc, text), "\"fabric_route_not_found\"");

@@ -7,9 +7,9 @@ static void
 write_headers(struct json_writer *writer, const struct fabric_headers *headers)
 {
     json_begin_object(writer);
-    message_write_text(writer, "correlation_id", headers->correlation_id);
-    message_write_optional(writer, "source_cluster", headers->source_cluster);
-    message_write_optional(writer, "target_cluster", headers->target_cluster);
+    json_put_string(writer, "correlation_id", headers->correlation_id);
+    json_put_optional(writer, "source_cluster", headers->source_cluster);
+    json_put_optional(writer, "target_cluster", headers->target_cluster);
     message_write_list(writer, "routing_path", &headers->routing_path);
     message_write_list(writer, "federation_path", &headers->federation_path);
     json_write_key(writer, "hop_budget");

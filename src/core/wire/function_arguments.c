@@ -77,16 +77,6 @@ refuse_too_many(const struct binding *binding, uint32_t given)
     return false;
 }
 
-static uint32_t
-count_items(const struct json_doc *doc)
-{
-    uint32_t count = 0;
-    JSON_EACH_ITEM (doc, 0, item) {
-        count++;
-    }
-    return count;
-}
-
 static bool
 bind_placed(const struct binding *binding, const struct json_doc *doc)
 {
@@ -97,7 +87,7 @@ bind_placed(const struct binding *binding, const struct json_doc *doc)
         bool own = at < spec->parameter_count && is_placed(&spec->parameters[at]);
         const struct function_parameter *parameter = own ? &spec->parameters[at] : rest;
         if (parameter == NULL) {
-            return refuse_too_many(binding, count_items(doc));
+            return refuse_too_many(binding, json_count_items(doc, 0));
         }
         if (!check_type(binding, parameter, doc, item)) {
             return false;

@@ -153,28 +153,19 @@ read_spec(const struct message_reader *reader, struct function_spec *spec)
 /* ---- As workers tell it ---- */
 
 static void
-write_some(struct json_writer *writer, const char *key, struct span text)
-{
-    if (text.size > 0) {
-        message_write_text(writer, key, text);
-    }
-}
-
-static void
 write_parameter(struct json_writer *writer, const struct function_parameter *parameter)
 {
     json_begin_object(writer);
-    message_write_text(writer, "name", parameter->name);
+    json_put_string(writer, "name", parameter->name);
     if (parameter->kind != PARAMETER_ORDINARY) {
-        json_write_key(writer, "kind");
-        json_write_text(writer, parameter_kind_name(parameter->kind));
+        json_put_text(writer, "kind", parameter_kind_name(parameter->kind));
     }
-    write_some(writer, "type", parameter->type);
+    json_put_nonempty(writer, "type", parameter->type);
     if (parameter->default_value.size > 0) {
-        message_write_raw(writer, "default", parameter->default_value);
+        json_put_raw(writer, "default", parameter->default_value);
     }
-    write_some(writer, "default_text", parameter->default_text);
-    write_some(writer, "doc", parameter->doc);
+    json_put_nonempty(writer, "default_text", parameter->default_text);
+    json_put_nonempty(writer, "doc", parameter->doc);
     json_end_object(writer);
 }
 
@@ -182,17 +173,15 @@ static void
 write_spec(struct json_writer *writer, const struct function_spec *spec)
 {
     json_begin_object(writer);
-    write_some(writer, "doc", spec->doc);
-    json_write_key(writer, "parameters");
-    json_begin_array(writer);
+    json_put_nonempty(writer, "doc", spec->doc);
+    json_put_array(writer, "parameters");
     for (uint32_t i = 0; i < spec->parameter_count; i++) {
         write_parameter(writer, &spec->parameters[i]);
     }
     json_end_array(writer);
-    json_write_key(writer, "returns");
-    json_begin_object(writer);
-    write_some(writer, "type", spec->returns);
-    write_some(writer, "doc", spec->returns_doc);
+    json_put_object(writer, "returns");
+    json_put_nonempty(writer, "type", spec->returns);
+    json_put_nonempty(writer, "doc", spec->returns_doc);
     json_end_object(writer);
     json_end_object(writer);
 }

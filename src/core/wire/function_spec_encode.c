@@ -93,23 +93,21 @@ write_documentation(struct encoding *encoding)
 {
     struct json_writer *writer = &encoding->writer;
     const struct function_spec *spec = encoding->spec;
-    json_write_key(writer, "doc");
-    json_begin_object(writer);
-    message_write_text(writer, "summary", encoding->summary);
+    json_put_object(writer, "doc");
+    json_put_string(writer, "summary", encoding->summary);
     json_write_key(writer, "description");
     write_description(writer, encoding->description, encoding->arena);
-    json_write_key(writer, "param_docs");
-    json_begin_array(writer);
+    json_put_array(writer, "param_docs");
     for (uint32_t i = 0; i < spec->parameter_count; i++) {
         if (spec->parameters[i].doc.size > 0) {
             json_begin_object(writer);
-            message_write_text(writer, "name", spec->parameters[i].name);
-            message_write_text(writer, "description", spec->parameters[i].doc);
+            json_put_string(writer, "name", spec->parameters[i].name);
+            json_put_string(writer, "description", spec->parameters[i].doc);
             json_end_object(writer);
         }
     }
     json_end_array(writer);
-    message_write_text(writer, "return_doc", spec->returns_doc);
+    json_put_string(writer, "return_doc", spec->returns_doc);
     json_end_object(writer);
 }
 
@@ -118,15 +116,13 @@ write_default(struct json_writer *writer, const struct function_parameter *param
 {
     bool is_json = parameter->default_value.size > 0;
     bool is_text = !is_json && parameter->default_text.size > 0;
-    json_write_key(writer, "default");
-    json_begin_object(writer);
-    message_write_flag(writer, "has_default", is_json || is_text);
-    json_write_key(writer, "encoding");
-    json_write_text(writer, is_json ? "json" : is_text ? "repr" : "none");
+    json_put_object(writer, "default");
+    json_put_bool(writer, "has_default", is_json || is_text);
+    json_put_text(writer, "encoding", is_json ? "json" : is_text ? "repr" : "none");
     if (is_json) {
-        message_write_raw(writer, "json_value", parameter->default_value);
+        json_put_raw(writer, "json_value", parameter->default_value);
     } else if (is_text) {
-        message_write_text(writer, "repr_value", parameter->default_text);
+        json_put_string(writer, "repr_value", parameter->default_text);
     }
     json_end_object(writer);
 }
@@ -135,19 +131,17 @@ static void
 write_parameters(struct encoding *encoding)
 {
     struct json_writer *writer = &encoding->writer;
-    json_write_key(writer, "parameters");
-    json_begin_array(writer);
+    json_put_array(writer, "parameters");
     for (uint32_t i = 0; i < encoding->spec->parameter_count; i++) {
         const struct function_parameter *parameter = &encoding->spec->parameters[i];
         json_begin_object(writer);
-        message_write_text(writer, "name", parameter->name);
-        json_write_key(writer, "kind");
-        json_write_text(writer, parameter_kind_name(parameter->kind));
+        json_put_string(writer, "name", parameter->name);
+        json_put_text(writer, "kind", parameter_kind_name(parameter->kind));
         json_write_key(writer, "type_spec");
         function_type_encode(writer, parameter->type);
-        message_write_flag(writer, "required", parameter_is_required(parameter));
+        json_put_bool(writer, "required", parameter_is_required(parameter));
         write_default(writer, parameter);
-        message_write_text(writer, "doc", parameter->doc);
+        json_put_string(writer, "doc", parameter->doc);
         json_end_object(writer);
     }
     json_end_array(writer);
@@ -186,22 +180,20 @@ write_spec(struct encoding *encoding)
     json_begin_object(writer);
     json_write_key(writer, "identity");
     function_identity_encode(writer, subject->identity);
-    message_write_text(writer, "namespace", encoding->namespace);
+    json_put_string(writer, "namespace", encoding->namespace);
     write_documentation(encoding);
     write_parameters(encoding);
-    json_write_key(writer, "return_spec");
-    json_begin_object(writer);
+    json_put_object(writer, "return_spec");
     json_write_key(writer, "type_spec");
     function_type_encode(writer, encoding->spec->returns);
-    message_write_text(writer, "doc", encoding->spec->returns_doc);
+    json_put_string(writer, "doc", encoding->spec->returns_doc);
     json_end_object(writer);
     write_set(encoding, "resources", subject->resources);
     write_set(encoding, "tags", subject->tags);
-    message_write_text(writer, "scope", subject->scope);
+    json_put_string(writer, "scope", subject->scope);
     message_write_list(writer, "capabilities", &none);
     message_write_list(writer, "examples", &none);
-    json_write_key(writer, "spec_version");
-    json_write_text(writer, SPEC_VERSION);
+    json_put_text(writer, "spec_version", SPEC_VERSION);
 }
 
 /* Of the spec in `text`, which is an open object. .data NULL: no memory. */
@@ -242,15 +234,14 @@ encode_summary(struct encoding *encoding, struct span digest)
     json_begin_object(&writer);
     json_write_key(&writer, "identity");
     function_identity_encode(&writer, encoding->subject->identity);
-    message_write_text(&writer, "namespace", encoding->namespace);
-    message_write_text(&writer, "summary", encoding->summary);
-    message_write_u64(&writer, "parameter_count", spec->parameter_count);
-    message_write_u64(&writer, "required_parameter_count", required);
+    json_put_string(&writer, "namespace", encoding->namespace);
+    json_put_string(&writer, "summary", encoding->summary);
+    json_put_u64(&writer, "parameter_count", spec->parameter_count);
+    json_put_u64(&writer, "required_parameter_count", required);
     json_write_key(&writer, "return_type");
     function_type_encode(&writer, spec->returns);
-    json_write_key(&writer, "spec_version");
-    json_write_text(&writer, SPEC_VERSION);
-    message_write_text(&writer, "spec_digest", digest);
+    json_put_text(&writer, "spec_version", SPEC_VERSION);
+    json_put_string(&writer, "spec_digest", digest);
     json_end_object(&writer);
     return text->overflowed ? SPAN_NONE : arena_copy(encoding->arena, buf_span(text));
 }
@@ -276,7 +267,7 @@ function_spec_encode(const struct function_spec *spec, const struct function_sub
     }
     write_spec(&encoding);
     texts->digest = subject->digest.size > 0 ? subject->digest : make_digest(&text, mem, arena);
-    message_write_text(&encoding.writer, "spec_digest", texts->digest);
+    json_put_string(&encoding.writer, "spec_digest", texts->digest);
     json_end_object(&encoding.writer);
     texts->spec = text.overflowed ? SPAN_NONE : arena_copy(arena, buf_span(&text));
     texts->summary = encode_summary(&encoding, texts->digest);

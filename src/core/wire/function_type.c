@@ -310,21 +310,21 @@ write_origin(struct json_writer *writer, struct span name, bool is_union, bool h
         known = known || span_is(name, built_in[i]);
     }
     if (is_union) {
-        message_write_text(writer, "module", SPAN("typing"));
-        message_write_text(writer, "qualname", SPAN("Union"));
-        message_write_text(writer, "origin", SPAN("Union"));
+        json_put_string(writer, "module", SPAN("typing"));
+        json_put_string(writer, "qualname", SPAN("Union"));
+        json_put_string(writer, "origin", SPAN("Union"));
     } else if (span_is(name, "None")) {
-        message_write_text(writer, "module", SPAN("builtins"));
-        message_write_text(writer, "qualname", SPAN("NoneType"));
+        json_put_string(writer, "module", SPAN("builtins"));
+        json_put_string(writer, "qualname", SPAN("NoneType"));
     } else if (span_is(name, "Any")) {
-        message_write_text(writer, "module", SPAN("typing"));
-        message_write_text(writer, "qualname", name);
+        json_put_string(writer, "module", SPAN("typing"));
+        json_put_string(writer, "qualname", name);
     } else if (known) {
-        message_write_text(writer, "module", SPAN("builtins"));
-        message_write_text(writer, "qualname", name);
+        json_put_string(writer, "module", SPAN("builtins"));
+        json_put_string(writer, "qualname", name);
     }
     if (known && has_parts) {
-        message_write_text(writer, "origin", name);
+        json_put_string(writer, "origin", name);
     }
 }
 
@@ -339,15 +339,14 @@ function_type_encode(struct json_writer *writer, struct span type)
     bool optional = false;
     struct span rest = is_union ? shown : inside;
     json_begin_object(writer);
-    message_write_text(writer, "display", shown);
-    json_write_key(writer, "args");
-    json_begin_array(writer);
+    json_put_string(writer, "display", shown);
+    json_put_array(writer, "args");
     while (next_piece(&rest, is_union ? '|' : ',', &piece)) {
         json_write_string(writer, piece);
         optional = optional || (is_union && span_is(piece, "None"));
     }
     json_end_array(writer);
-    message_write_flag(writer, "is_optional", optional);
+    json_put_bool(writer, "is_optional", optional);
     write_origin(writer, name, is_union, inside.size > 0);
     json_end_object(writer);
 }

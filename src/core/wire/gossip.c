@@ -116,28 +116,19 @@ begin_message(struct buf *out, struct span message_id, struct span type_text, st
 {
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
-    json_write_key(&writer, "role");
-    json_write_text(&writer, "fabric-gossip");
-    json_write_key(&writer, "payload");
-    json_begin_object(&writer);
-    message_write_text(&writer, "message_id", message_id);
-    message_write_text(&writer, "message_type", type_text);
-    message_write_text(&writer, "sender_id", sender_id);
+    json_put_text(&writer, "role", "fabric-gossip");
+    json_put_object(&writer, "payload");
+    json_put_string(&writer, "message_id", message_id);
+    json_put_string(&writer, "message_type", type_text);
+    json_put_string(&writer, "sender_id", sender_id);
     json_write_key(&writer, "payload");
     return writer;
 }
 
 static void
-encode_time(struct json_writer *writer, const char *key, struct wall time)
-{
-    message_write_seconds(writer, key, time.ns);
-}
-
-static void
 encode_path(struct json_writer *writer, const struct text_list *path, struct span own_url)
 {
-    json_write_key(writer, "propagation_path");
-    json_begin_array(writer);
+    json_put_array(writer, "propagation_path");
     for (uint32_t i = 0; i < path->count; i++) {
         json_write_string(writer, path->items[i]);
     }
@@ -164,17 +155,17 @@ gossip_encode_passed_on(struct buf *out, const struct envelope *envelope,
     struct json_writer writer = begin_message(out, gossip->message_id, gossip->type_text, own_url);
     json_write_raw(
         &writer, gossip->payload == 0 ? SPAN("null") : json_raw(&envelope->doc, gossip->payload));
-    message_write_raw(&writer, "vector_clock",
+    json_put_raw(&writer, "vector_clock",
         gossip->vector_clock.size == 0 ? SPAN("{}") : gossip->vector_clock);
-    message_write_i64(&writer, "sequence_number", gossip->sequence_number);
-    message_write_i64(&writer, "ttl", gossip->ttl - 1);
-    message_write_i64(&writer, "hop_count", gossip->hop_count + 1);
-    message_write_i64(&writer, "max_hops", gossip->max_hops);
+    json_put_i64(&writer, "sequence_number", gossip->sequence_number);
+    json_put_i64(&writer, "ttl", gossip->ttl - 1);
+    json_put_i64(&writer, "hop_count", gossip->hop_count + 1);
+    json_put_i64(&writer, "max_hops", gossip->max_hops);
     if (gossip->created_at.ns != 0) {
-        encode_time(&writer, "created_at", gossip->created_at);
+        json_put_seconds(&writer, "created_at", gossip->created_at.ns);
     }
     if (gossip->has_expiry) {
-        encode_time(&writer, "expires_at", gossip->expires_at);
+        json_put_seconds(&writer, "expires_at", gossip->expires_at.ns);
     }
     encode_path(&writer, &gossip->propagation_path, own_url);
     end_message(&writer, &gossip->seen_by, &gossip->sent_to);
@@ -194,19 +185,18 @@ gossip_encode_end(struct buf *out, const struct gossip_header *header)
     const struct text_list empty = { .count = 0 };
     int64_t max_hops = header->max_hops > 0 ? header->max_hops : GOSSIP_HOPS_MAX;
     int64_t ttl = max_hops > GOSSIP_TTL ? max_hops : GOSSIP_TTL;
-    json_write_key(&writer, "vector_clock");
-    json_begin_object(&writer);
+    json_put_object(&writer, "vector_clock");
     if (header->travels) {
         json_write_key_span(&writer, header->sender_id);
         json_write_i64(&writer, header->sequence_number);
     }
     json_end_object(&writer);
-    message_write_i64(&writer, "sequence_number", header->sequence_number);
-    message_write_i64(&writer, "ttl", header->travels ? ttl : 0);
-    message_write_i64(&writer, "hop_count", 0);
-    message_write_i64(&writer, "max_hops", header->travels ? max_hops : 0);
-    encode_time(&writer, "created_at", header->now);
-    encode_time(&writer, "expires_at", wall_after(header->now, GOSSIP_EXPIRES_NS));
+    json_put_i64(&writer, "sequence_number", header->sequence_number);
+    json_put_i64(&writer, "ttl", header->travels ? ttl : 0);
+    json_put_i64(&writer, "hop_count", 0);
+    json_put_i64(&writer, "max_hops", header->travels ? max_hops : 0);
+    json_put_seconds(&writer, "created_at", header->now.ns);
+    json_put_seconds(&writer, "expires_at", wall_after(header->now, GOSSIP_EXPIRES_NS).ns);
     if (header->travels) {
         encode_path(&writer, &empty, header->sender_id);
     } else {

@@ -273,17 +273,17 @@ item_key_encode(struct json_writer *writer, const struct item_key *key, struct s
         return;
     }
     json_begin_object(writer);
-    message_write_text(writer, "cluster_id", cluster_id);
-    message_write_text(writer, "node_id", key->node_id);
+    json_put_string(writer, "cluster_id", cluster_id);
+    json_put_string(writer, "node_id", key->node_id);
     if (key->kind == ITEM_QUEUE) {
-        message_write_text(writer, "queue_name", key->name);
+        json_put_string(writer, "queue_name", key->name);
     } else if (key->kind == ITEM_CACHE) {
-        message_write_text(writer, "role", key->name);
+        json_put_string(writer, "role", key->name);
     } else if (key->kind == ITEM_SERVICE) {
-        message_write_text(writer, "namespace", key->namespace);
-        message_write_text(writer, "name", key->name);
-        message_write_text(writer, "protocol", key->protocol);
-        message_write_i64(writer, "port", key->port);
+        json_put_string(writer, "namespace", key->namespace);
+        json_put_string(writer, "name", key->name);
+        json_put_string(writer, "protocol", key->protocol);
+        json_put_i64(writer, "port", key->port);
     }
     json_end_object(writer);
 }
@@ -295,10 +295,10 @@ item_encode(struct buf *out, struct span members, const struct catalog_item *ite
     struct json_writer writer = json_write_into(out);
     json_write_raw(&writer, span_part(members, 0, members.size - 1));
     writer.comma = members.size > 2;
-    message_write_text(&writer, "node_id", item->key.node_id);
-    message_write_text(&writer, "cluster_id", item->cluster_id);
-    message_write_seconds(&writer, "advertised_at", item->advertised_at.ns);
-    message_write_seconds(
+    json_put_string(&writer, "node_id", item->key.node_id);
+    json_put_string(&writer, "cluster_id", item->cluster_id);
+    json_put_seconds(&writer, "advertised_at", item->advertised_at.ns);
+    json_put_seconds(
         &writer, "ttl_seconds", item->ttl_ns > INT64_MAX ? INT64_MAX : (int64_t)item->ttl_ns);
     json_end_object(&writer);
 }

@@ -58,14 +58,7 @@ message_refuse(const struct message_reader *reader, enum message_result result, 
 uint32_t
 message_count_items(const struct json_doc *doc, uint32_t array)
 {
-    uint32_t count = 0;
-    if (array == 0) {
-        return 0;
-    }
-    JSON_EACH_ITEM (doc, array, item) {
-        count++;
-    }
-    return count;
+    return array == 0 ? 0 : json_count_items(doc, array);
 }
 
 void *
@@ -343,17 +336,6 @@ message_write_joined(struct json_writer *writer, const struct span *parts, size_
 }
 
 void
-message_write_optional(struct json_writer *writer, const char *key, struct span text)
-{
-    json_write_key(writer, key);
-    if (text.size == 0) {
-        json_write_null(writer);
-    } else {
-        json_write_string(writer, text);
-    }
-}
-
-void
 text_list_encode(struct json_writer *writer, const struct text_list *list)
 {
     json_begin_array(writer);
@@ -364,60 +346,10 @@ text_list_encode(struct json_writer *writer, const struct text_list *list)
 }
 
 void
-message_write_text(struct json_writer *writer, const char *key, struct span text)
-{
-    json_write_key(writer, key);
-    json_write_string(writer, text);
-}
-
-void
-message_write_nonempty(struct json_writer *writer, const char *key, struct span text)
-{
-    if (text.size > 0) {
-        message_write_text(writer, key, text);
-    }
-}
-
-void
 message_write_list(struct json_writer *writer, const char *key, const struct text_list *list)
 {
     json_write_key(writer, key);
     text_list_encode(writer, list);
-}
-
-void
-message_write_u64(struct json_writer *writer, const char *key, uint64_t value)
-{
-    json_write_key(writer, key);
-    json_write_u64(writer, value);
-}
-
-void
-message_write_i64(struct json_writer *writer, const char *key, int64_t value)
-{
-    json_write_key(writer, key);
-    json_write_i64(writer, value);
-}
-
-void
-message_write_flag(struct json_writer *writer, const char *key, bool value)
-{
-    json_write_key(writer, key);
-    json_write_bool(writer, value);
-}
-
-void
-message_write_seconds(struct json_writer *writer, const char *key, int64_t ns)
-{
-    json_write_key(writer, key);
-    json_write_seconds(writer, ns);
-}
-
-void
-message_write_raw(struct json_writer *writer, const char *key, struct span json)
-{
-    json_write_key(writer, key);
-    json_write_raw(writer, json);
 }
 
 struct span

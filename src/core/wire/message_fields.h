@@ -14,7 +14,7 @@
 #ifndef CORE_WIRE_MESSAGE_FIELDS_H
 #define CORE_WIRE_MESSAGE_FIELDS_H
 
-#include "core/json/json_write.h"
+#include "core/json/json_put.h"
 #include "core/limits.h"
 #include "core/wire/message.h"
 
@@ -119,21 +119,7 @@ MUST_CHECK void *message_take_items(
 /* One string whose text is that of all parts together. */
 void message_write_joined(struct json_writer *writer, const struct span *parts, size_t part_count);
 
-/* The text, or null when it is empty. */
-void message_write_optional(struct json_writer *writer, const char *key, struct span text);
-
-/* The text, or no member when it is empty. */
-void message_write_nonempty(struct json_writer *writer, const char *key, struct span text);
-
-/* A member with a text, or with an array of texts. */
-void message_write_text(struct json_writer *writer, const char *key, struct span text);
+/* A member with an array of texts. */
 void message_write_list(struct json_writer *writer, const char *key, const struct text_list *list);
-
-/* A member with another value, as json_write.h writes it. */
-void message_write_u64(struct json_writer *writer, const char *key, uint64_t value);
-void message_write_i64(struct json_writer *writer, const char *key, int64_t value);
-void message_write_flag(struct json_writer *writer, const char *key, bool value);
-void message_write_seconds(struct json_writer *writer, const char *key, int64_t ns);
-void message_write_raw(struct json_writer *writer, const char *key, struct span json);
 
 #endif

@@ -312,13 +312,10 @@ pubsub_ack_encode(struct buf *out, bool success, struct span error, struct span 
     const struct span own_u[] = { SPAN("ack_"), u };
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
-    json_write_key(&writer, "role");
-    json_write_text(&writer, "pubsub-ack");
-    json_write_key(&writer, "operation_id");
-    json_write_string(&writer, u);
-    json_write_key(&writer, "success");
-    json_write_bool(&writer, success);
-    message_write_optional(&writer, "error", error);
+    json_put_text(&writer, "role", "pubsub-ack");
+    json_put_string(&writer, "operation_id", u);
+    json_put_bool(&writer, "success", success);
+    json_put_optional(&writer, "error", error);
     json_write_key(&writer, "u");
     message_write_joined(&writer, own_u, COUNT_OF(own_u));
     json_end_object(&writer);

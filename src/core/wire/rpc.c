@@ -73,16 +73,15 @@ static void
 encode_command(struct json_writer *writer, const struct rpc_command *command)
 {
     json_begin_object(writer);
-    message_write_text(writer, "name", command->function);
-    message_write_text(writer, "fun", command->function);
-    message_write_raw(writer, "args", command->args.size == 0 ? SPAN("[]") : command->args);
-    message_write_raw(writer, "kwargs", command->kwargs.size == 0 ? SPAN("{}") : command->kwargs);
+    json_put_string(writer, "name", command->function);
+    json_put_string(writer, "fun", command->function);
+    json_put_raw(writer, "args", command->args.size == 0 ? SPAN("[]") : command->args);
+    json_put_raw(writer, "kwargs", command->kwargs.size == 0 ? SPAN("{}") : command->kwargs);
     message_write_list(writer, "locs", &command->resources);
-    message_write_optional(writer, "function_id", command->function_id);
-    message_write_optional(writer, "version_constraint", command->version_constraint);
-    message_write_optional(writer, "target_cluster", command->target_cluster);
-    json_write_key(writer, "routing_topic");
-    json_write_null(writer);
+    json_put_optional(writer, "function_id", command->function_id);
+    json_put_optional(writer, "version_constraint", command->version_constraint);
+    json_put_optional(writer, "target_cluster", command->target_cluster);
+    json_put_raw(writer, "routing_topic", SPAN("null"));
     json_end_object(writer);
 }
 
@@ -92,18 +91,15 @@ rpc_encode(
 {
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
-    json_write_key(&writer, "role");
-    json_write_text(&writer, "rpc");
-    json_write_key(&writer, "cmds");
-    json_begin_array(&writer);
+    json_put_text(&writer, "role", "rpc");
+    json_put_array(&writer, "cmds");
     encode_command(&writer, command);
     json_end_array(&writer);
-    message_write_text(&writer, "u", u);
-    message_write_nonempty(&writer, "traceparent", traceparent);
-    message_write_flag(&writer, "return_intermediate_results", false);
-    json_write_key(&writer, "intermediate_result_callback_topic");
-    json_write_null(&writer);
-    message_write_flag(&writer, "include_execution_summary", false);
-    message_write_flag(&writer, "debug_mode", false);
+    json_put_string(&writer, "u", u);
+    json_put_nonempty(&writer, "traceparent", traceparent);
+    json_put_bool(&writer, "return_intermediate_results", false);
+    json_put_raw(&writer, "intermediate_result_callback_topic", SPAN("null"));
+    json_put_bool(&writer, "include_execution_summary", false);
+    json_put_bool(&writer, "debug_mode", false);
     json_end_object(&writer);
 }

@@ -122,10 +122,10 @@ static void
 encode_metrics(struct json_writer *writer, const struct status *status)
 {
     json_begin_object(writer);
-    message_write_i64(writer, "messages_processed", status->messages_processed);
-    message_write_i64(writer, "rpc_responses_skipped", status->rpc_responses_skipped);
-    message_write_i64(writer, "server_messages", status->server_messages);
-    message_write_i64(writer, "other_messages", status->other_messages);
+    json_put_i64(writer, "messages_processed", status->messages_processed);
+    json_put_i64(writer, "rpc_responses_skipped", status->rpc_responses_skipped);
+    json_put_i64(writer, "server_messages", status->server_messages);
+    json_put_i64(writer, "other_messages", status->other_messages);
     json_end_object(writer);
 }
 
@@ -136,10 +136,10 @@ encode_function_catalog(
     json_begin_array(writer);
     for (uint32_t i = 0; i < catalog_count; i++) {
         json_begin_object(writer);
-        message_write_text(writer, "name", catalog[i].name);
-        message_write_text(writer, "function_id", catalog[i].function_id);
-        message_write_text(writer, "version", catalog[i].version_text);
-        message_write_raw(writer, "resources", SPAN("[]"));
+        json_put_string(writer, "name", catalog[i].name);
+        json_put_string(writer, "function_id", catalog[i].function_id);
+        json_put_string(writer, "version", catalog[i].version_text);
+        json_put_raw(writer, "resources", SPAN("[]"));
         json_end_object(writer);
     }
     json_end_array(writer);
@@ -151,12 +151,9 @@ begin_server(struct buf *out, const char *what)
 {
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
-    json_write_key(&writer, "role");
-    json_write_text(&writer, "server");
-    json_write_key(&writer, "server");
-    json_begin_object(&writer);
-    json_write_key(&writer, "what");
-    json_write_text(&writer, what);
+    json_put_text(&writer, "role", "server");
+    json_put_object(&writer, "server");
+    json_put_text(&writer, "what", what);
     return writer;
 }
 
@@ -164,7 +161,7 @@ static void
 end_server(struct json_writer *writer, struct span u)
 {
     json_end_object(writer);
-    message_write_text(writer, "u", u);
+    json_put_string(writer, "u", u);
     json_end_object(writer);
 }
 
@@ -173,13 +170,13 @@ status_encode(struct buf *out, const struct status *status, const struct functio
     uint32_t catalog_count, struct span u)
 {
     struct json_writer writer = begin_server(out, "STATUS");
-    message_write_text(&writer, "server_url", status->server_url);
-    message_write_text(&writer, "cluster_id", status->cluster_id);
-    message_write_text(&writer, "instance_id", status->instance_id);
-    message_write_seconds(&writer, "timestamp", status->timestamp.ns);
-    message_write_text(&writer, "status", status->status);
-    message_write_i64(&writer, "active_clients", status->active_clients);
-    message_write_i64(&writer, "peer_count", status->peer_count);
+    json_put_string(&writer, "server_url", status->server_url);
+    json_put_string(&writer, "cluster_id", status->cluster_id);
+    json_put_string(&writer, "instance_id", status->instance_id);
+    json_put_seconds(&writer, "timestamp", status->timestamp.ns);
+    json_put_string(&writer, "status", status->status);
+    json_put_i64(&writer, "active_clients", status->active_clients);
+    json_put_i64(&writer, "peer_count", status->peer_count);
     message_write_list(&writer, "funs", &status->functions);
     message_write_list(&writer, "locs", &status->resources);
     json_write_key(&writer, "function_catalog");
@@ -188,8 +185,7 @@ status_encode(struct buf *out, const struct status *status, const struct functio
     json_write_key(&writer, "metrics");
     encode_metrics(&writer, status);
     if (status->extended) {
-        json_write_key(&writer, "mpreg_bridge");
-        json_begin_object(&writer);
+        json_put_object(&writer, "mpreg_bridge");
         message_write_list(&writer, "unavailable", &status->unavailable);
         json_end_object(&writer);
     }
@@ -253,11 +249,10 @@ void
 goodbye_encode(struct buf *out, const struct goodbye *goodbye, struct span u)
 {
     struct json_writer writer = begin_server(out, "GOODBYE");
-    message_write_text(&writer, "departing_node_url", goodbye->departing_node_url);
-    message_write_text(&writer, "cluster_id", goodbye->cluster_id);
-    json_write_key(&writer, "reason");
-    json_write_text(&writer, goodbye_reason_name(goodbye->reason));
-    message_write_text(&writer, "instance_id", goodbye->instance_id);
-    message_write_seconds(&writer, "timestamp", goodbye->timestamp.ns);
+    json_put_string(&writer, "departing_node_url", goodbye->departing_node_url);
+    json_put_string(&writer, "cluster_id", goodbye->cluster_id);
+    json_put_text(&writer, "reason", goodbye_reason_name(goodbye->reason));
+    json_put_string(&writer, "instance_id", goodbye->instance_id);
+    json_put_seconds(&writer, "timestamp", goodbye->timestamp.ns);
     end_server(&writer, u);
 }

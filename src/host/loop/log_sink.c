@@ -10,7 +10,7 @@
 #include <time.h>
 
 #include "base/printable.h"
-#include "core/json/json_write.h"
+#include "core/json/json_put.h"
 
 /* A line of 24 fields of the largest text, each byte of it escaped. */
 #define LINE_SIZE_MAX ((size_t)64 * 1024)
@@ -141,12 +141,9 @@ compose_json(struct buf *out, const struct log_sink_line *line)
 {
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
-    json_write_key(&writer, "time");
-    json_write_text(&writer, log_sink_time(line->time).text);
-    json_write_key(&writer, "level");
-    json_write_text(&writer, log_sink_level_name(line->level));
-    json_write_key(&writer, "event");
-    json_write_text(&writer, line->name);
+    json_put_text(&writer, "time", log_sink_time(line->time).text);
+    json_put_text(&writer, "level", log_sink_level_name(line->level));
+    json_put_text(&writer, "event", line->name);
     for (size_t i = 0; i < line->field_count; i++) {
         add_json_field(&writer, &line->fields[i]);
     }

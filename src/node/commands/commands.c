@@ -33,10 +33,7 @@ run_echo(const struct command_call *call)
     if (json_scan(call->args, NULL, 0, call->tape, &doc, NULL) != JSON_OK) {
         return commands_failed(SPAN("ValueError"), SPAN("the argument has too many values"));
     }
-    uint32_t placed = 0;
-    JSON_EACH_ITEM (&doc, 0, item) {
-        placed++;
-    }
+    uint32_t placed = json_count_items(&doc, 0);
     struct span value = placed > 0 ? json_raw(&doc, 1) : SPAN_NONE;
     if (json_scan(call->kwargs, NULL, 0, call->tape, &doc, NULL) != JSON_OK) {
         return commands_failed(SPAN("ValueError"), SPAN("the argument has too many values"));
@@ -109,11 +106,11 @@ watch(struct command_filter *filter, const char *command, struct span topic, boo
     }
     struct span whole = arena_copy(call->arena, buf_span(call->out));
     struct json_writer writer = commands_begin_answer(call);
-    message_write_text(&writer, "topic", whole);
+    json_put_string(&writer, "topic", whole);
     commands_write_generated_at(&writer, call);
-    message_write_nonempty(&writer, "scope", request->scope);
-    message_write_nonempty(&writer, "namespace", request->namespace_filter);
-    message_write_text(&writer, "cluster_id",
+    json_put_nonempty(&writer, "scope", request->scope);
+    json_put_nonempty(&writer, "namespace", request->namespace_filter);
+    json_put_string(&writer, "cluster_id",
         request->cluster_id.size > 0 ? request->cluster_id : filter->own->cluster_id);
     return commands_end_answer(&writer, call);
 }

@@ -55,11 +55,9 @@ commands_catalog_query(struct command_filter *filter)
         return commands_no_memory();
     }
     struct json_writer writer = commands_begin_answer(call);
-    json_write_key(&writer, "entry_type");
-    json_write_text(&writer, name);
+    json_put_text(&writer, "entry_type", name);
     commands_write_generated_at(&writer, call);
-    json_write_key(&writer, "items");
-    json_begin_array(&writer);
+    json_put_array(&writer, "items");
     for (size_t i = window.offset; i < page.count; i++) {
         if (type == ENTRY_FUNCTIONS) {
             const struct function_endpoint endpoint = catalog_endpoint(page.items[i]);
@@ -106,15 +104,14 @@ list_functions(const struct command_filter *filter, enum detail detail)
     }
     struct json_writer writer = commands_begin_answer(call);
     commands_write_generated_at(&writer, call);
-    json_write_key(&writer, "items");
-    json_begin_array(&writer);
+    json_put_array(&writer, "items");
     for (size_t i = window.offset; i < page.count; i++) {
         const struct function_endpoint endpoint = catalog_endpoint(page.items[i]);
         function_description_encode(&writer, &endpoint, detail == DETAIL_FULL);
     }
     json_end_array(&writer);
     if (detail != DETAIL_LIST) {
-        message_write_raw(&writer, "errors", has_fetched(call) ? call->fetch->errors : SPAN("[]"));
+        json_put_raw(&writer, "errors", has_fetched(call) ? call->fetch->errors : SPAN("[]"));
     }
     commands_write_page_token(&writer, &window, &page);
     return commands_end_answer(&writer, call);

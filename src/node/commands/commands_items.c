@@ -136,11 +136,10 @@ list_items(
     order_page_end(&page);
     struct json_writer writer = commands_begin_answer(call);
     if (entry_type != NULL) {
-        message_write_text(&writer, "entry_type", span_from_text(entry_type));
+        json_put_text(&writer, "entry_type", entry_type);
     }
     commands_write_generated_at(&writer, call);
-    json_write_key(&writer, "items");
-    json_begin_array(&writer);
+    json_put_array(&writer, "items");
     for (size_t i = window.offset; i < page.count; i++) {
         json_write_raw(&writer, ((const struct item *)page.items[i])->is.json);
     }

@@ -12,12 +12,12 @@ commands_namespace_status(struct command_filter *filter)
     const struct namespace_decision decision =
         namespaces_decide(call->namespaces, request->namespace_filter, &filter->viewer);
     struct json_writer writer = commands_begin_answer(call);
-    message_write_nonempty(&writer, "namespace", request->namespace_filter);
+    json_put_nonempty(&writer, "namespace", request->namespace_filter);
     commands_write_generated_at(&writer, call);
-    message_write_text(&writer, "viewer_cluster_id", filter->viewer.cluster_id);
-    message_write_optional(&writer, "viewer_tenant_id", filter->viewer.tenant_id);
-    message_write_flag(&writer, "allowed", decision.allowed);
-    message_write_text(&writer, "reason", span_from_text(namespace_reason_name(decision.reason)));
+    json_put_string(&writer, "viewer_cluster_id", filter->viewer.cluster_id);
+    json_put_optional(&writer, "viewer_tenant_id", filter->viewer.tenant_id);
+    json_put_bool(&writer, "allowed", decision.allowed);
+    json_put_text(&writer, "reason", namespace_reason_name(decision.reason));
     if (decision.rule != NULL) {
         json_write_key(&writer, "rule");
         namespace_rule_write(&writer, decision.rule);
@@ -25,8 +25,8 @@ commands_namespace_status(struct command_filter *filter)
     const struct summary_export *export = &call->discovery->summary_export;
     uint64_t exported = summary_export_count(export, request->namespace_filter);
     if (request->namespace_filter.size > 0 && exported > 0) {
-        message_write_u64(&writer, "summaries_exported", exported);
-        message_write_seconds(&writer, "last_export_at", export->last_at.ns);
+        json_put_u64(&writer, "summaries_exported", exported);
+        json_put_seconds(&writer, "last_export_at", export->last_at.ns);
     }
     return commands_end_answer(&writer, call);
 }
@@ -64,12 +64,12 @@ change_policy(const struct command_call *call, bool applies)
     }
     struct json_writer writer = commands_begin_answer(call);
     if (applies) {
-        message_write_flag(&writer, "applied", verdict.valid);
+        json_put_bool(&writer, "applied", verdict.valid);
     }
-    message_write_flag(&writer, "valid", verdict.valid);
+    json_put_bool(&writer, "valid", verdict.valid);
     commands_write_generated_at(&writer, call);
-    message_write_u64(&writer, "rule_count", verdict.rule_count);
-    message_write_raw(&writer, "errors", verdict.errors);
+    json_put_u64(&writer, "rule_count", verdict.rule_count);
+    json_put_raw(&writer, "errors", verdict.errors);
     return commands_end_answer(&writer, call);
 }
 

@@ -122,16 +122,15 @@ write_load(struct json_writer *writer, const struct member_node *node)
     const uint64_t score_max = 1000000000;
     uint64_t score = node->load_score < score_max ? node->load_score : score_max;
     json_begin_object(writer);
-    message_write_i64(writer, "active_clients", node->active_clients);
-    message_write_i64(writer, "peer_count", node->peer_count);
-    json_write_key(writer, "status");
-    json_write_text(writer, status_of(node));
-    message_write_seconds(writer, "status_timestamp", node->status_at.ns);
-    message_write_i64(writer, "messages_processed", node->messages_processed);
-    message_write_i64(writer, "rpc_responses_skipped", node->rpc_responses_skipped);
-    message_write_i64(writer, "server_messages", node->server_messages);
-    message_write_i64(writer, "other_messages", node->other_messages);
-    message_write_seconds(writer, "load_score", (int64_t)(score * SEC_NS));
+    json_put_i64(writer, "active_clients", node->active_clients);
+    json_put_i64(writer, "peer_count", node->peer_count);
+    json_put_text(writer, "status", status_of(node));
+    json_put_seconds(writer, "status_timestamp", node->status_at.ns);
+    json_put_i64(writer, "messages_processed", node->messages_processed);
+    json_put_i64(writer, "rpc_responses_skipped", node->rpc_responses_skipped);
+    json_put_i64(writer, "server_messages", node->server_messages);
+    json_put_i64(writer, "other_messages", node->other_messages);
+    json_put_seconds(writer, "load_score", (int64_t)(score * SEC_NS));
     json_end_object(writer);
 }
 
@@ -141,9 +140,8 @@ write_endpoints(struct json_writer *writer, const struct node_descriptor *node, 
     /* Cluster clients connect to advertised_urls, and a bridge serves no clients. */
     bool is_bridge = text_list_has(&node->capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
     struct span endpoints = node->transport_endpoints;
-    message_write_raw(writer, "transport_endpoints", endpoints.size == 0 ? SPAN("[]") : endpoints);
-    json_write_key(writer, "advertised_urls");
-    json_begin_array(writer);
+    json_put_raw(writer, "transport_endpoints", endpoints.size == 0 ? SPAN("[]") : endpoints);
+    json_put_array(writer, "advertised_urls");
     json_write_string(writer, is_bridge ? own_url : node->key.node_id);
     json_end_array(writer);
 }
@@ -213,23 +211,21 @@ write_peer(struct json_writer *writer, const struct command_filter *filter,
     const struct node_descriptor *descriptor = &node->descriptor;
     bool known = met != NULL && met->known_status;
     json_begin_object(writer);
-    message_write_text(writer, "url", descriptor->key.node_id);
-    message_write_text(writer, "cluster_id", descriptor->key.cluster_id);
+    json_put_string(writer, "url", descriptor->key.node_id);
+    json_put_string(writer, "cluster_id", descriptor->key.cluster_id);
     if (!write_offers(writer, filter->call, node)) {
         return false;
     }
-    message_write_seconds(writer, "last_seen", descriptor->advertised_at.ns);
-    json_write_key(writer, "status");
-    json_write_text(writer, status_of(met));
+    json_put_seconds(writer, "last_seen", descriptor->advertised_at.ns);
+    json_put_text(writer, "status", status_of(met));
     json_write_key(writer, "status_timestamp");
     if (known) {
         json_write_seconds(writer, met->status_at.ns);
     } else {
         json_write_null(writer);
     }
-    json_write_key(writer, "scope");
-    json_write_text(writer, distance(filter->own, descriptor));
-    message_write_nonempty(writer, "region", descriptor->region);
+    json_put_text(writer, "scope", distance(filter->own, descriptor));
+    json_put_nonempty(writer, "region", descriptor->region);
     write_endpoints(writer, descriptor, filter->own->url);
     write_load(writer, met);
     json_end_object(writer);
@@ -289,17 +285,17 @@ write_map_node(struct json_writer *writer, struct span own_url, const struct nod
     const struct member_node *met)
 {
     json_begin_object(writer);
-    message_write_text(writer, "node_id", node->key.node_id);
-    message_write_text(writer, "cluster_id", node->key.cluster_id);
+    json_put_string(writer, "node_id", node->key.node_id);
+    json_put_string(writer, "cluster_id", node->key.cluster_id);
     message_write_list(writer, "resources", &node->resources);
     message_write_list(writer, "capabilities", &node->capabilities);
-    message_write_nonempty(writer, "region", node->region);
-    message_write_text(writer, "scope", node->scope);
+    json_put_nonempty(writer, "region", node->region);
+    json_put_string(writer, "scope", node->scope);
     if (node->tags.count > 0) {
         message_write_list(writer, "tags", &node->tags);
     }
     write_endpoints(writer, node, own_url);
-    message_write_seconds(writer, "advertised_at", node->advertised_at.ns);
+    json_put_seconds(writer, "advertised_at", node->advertised_at.ns);
     write_load(writer, met);
     json_end_object(writer);
 }
@@ -346,10 +342,9 @@ map_nodes(const struct command_filter *filter, const struct command_window *wind
     }
     order_page_end(&page);
     struct json_writer writer = commands_begin_answer(call);
-    message_write_text(&writer, "cluster_id", filter->own->cluster_id);
+    json_put_string(&writer, "cluster_id", filter->own->cluster_id);
     commands_write_generated_at(&writer, call);
-    json_write_key(&writer, "nodes");
-    json_begin_array(&writer);
+    json_put_array(&writer, "nodes");
     for (size_t i = window->offset; i < page.count; i++) {
         node = page.items[i];
         struct span url = node->descriptor.key.node_id;

@@ -72,13 +72,12 @@ write_tally(struct json_writer *writer, const char *key, struct tally *tally)
     if (count > 0) {
         order_sort(sorted, count, compare_counts);
     }
-    json_write_key(writer, key);
-    json_begin_array(writer);
+    json_put_array(writer, key);
     for (size_t i = 0; i < count; i++) {
         const struct tally_count *shown = sorted[i];
         json_begin_object(writer);
-        message_write_nonempty(writer, "key", shown->key);
-        message_write_u64(writer, "count", shown->count);
+        json_put_nonempty(writer, "key", shown->key);
+        json_put_u64(writer, "count", shown->count);
         json_end_object(writer);
     }
     json_end_array(writer);
@@ -122,7 +121,7 @@ commands_rpc_report(struct command_filter *filter)
     count_functions(filter, &report);
     struct json_writer writer = commands_begin_answer(call);
     commands_write_generated_at(&writer, call);
-    message_write_u64(&writer, "total_functions", report.total);
+    json_put_u64(&writer, "total_functions", report.total);
     write_tally(&writer, "namespace_counts", &report.namespaces);
     write_tally(&writer, "cluster_counts", &report.clusters);
     write_tally(&writer, "tag_counts", &report.tags);

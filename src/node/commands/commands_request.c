@@ -74,7 +74,7 @@ commands_end_answer(struct json_writer *writer, const struct command_call *call)
 void
 commands_write_generated_at(struct json_writer *writer, const struct command_call *call)
 {
-    message_write_seconds(writer, "generated_at", call->now.wall.ns);
+    json_put_seconds(writer, "generated_at", call->now.wall.ns);
 }
 
 /* Reading. */
@@ -356,13 +356,11 @@ static struct span
 summary_text(const struct command_call *call, const struct function_endpoint *endpoint)
 {
     struct json_doc doc;
-    uint32_t summary;
-    const struct json_want want = { SPAN("summary"), &summary };
-    bool read = endpoint->rpc_summary.size > 0 &&
-                json_scan(endpoint->rpc_summary, NULL, 0, call->tape, &doc, NULL) == JSON_OK &&
-                json_pick(&doc, 0, &want, 1, NULL) == JSON_PICK_OK && summary != 0 &&
-                json_kind_of(&doc, summary) == JSON_KIND_STRING;
-    return read ? json_read_text(&doc, summary, call->arena) : SPAN_NONE;
+    bool scanned = endpoint->rpc_summary.size > 0 &&
+                   json_scan(endpoint->rpc_summary, NULL, 0, call->tape, &doc, NULL) == JSON_OK;
+    uint32_t summary = scanned ? json_member(&doc, 0, SPAN("summary")) : 0;
+    bool is_text = summary != 0 && json_kind_of(&doc, summary) == JSON_KIND_STRING;
+    return is_text ? json_read_text(&doc, summary, call->arena) : SPAN_NONE;
 }
 
 static bool

@@ -139,8 +139,7 @@ write_metadata(struct json_writer *writer, const struct command_call *call, stru
     if (json_scan(json, NULL, 0, call->tape, &doc, NULL) != JSON_OK) {
         return false;
     }
-    json_write_key(writer, "metadata");
-    json_begin_object(writer);
+    json_put_object(writer, "metadata");
     JSON_EACH_MEMBER (&doc, 0, key, value) {
         enum json_kind kind = json_kind_of(&doc, value);
         struct span name = json_read_text(&doc, key, call->arena);
@@ -166,21 +165,21 @@ write_members(
     struct json_writer *writer, const struct command_call *call, const struct dns_service *service)
 {
     json_begin_object(writer);
-    message_write_text(writer, "name", service->key.name);
-    message_write_text(writer, "namespace", service->key.namespace);
-    message_write_text(writer, "protocol", service->key.protocol);
-    message_write_i64(writer, "port", service->key.port);
+    json_put_string(writer, "name", service->key.name);
+    json_put_string(writer, "namespace", service->key.namespace);
+    json_put_string(writer, "protocol", service->key.protocol);
+    json_put_i64(writer, "port", service->key.port);
     if (!write_set(writer, call->arena, "targets", &service->targets)) {
         return false;
     }
-    message_write_text(writer, "scope", service->scope);
+    json_put_string(writer, "scope", service->scope);
     if (!write_set(writer, call->arena, "tags", &service->tags) ||
         !write_set(writer, call->arena, "capabilities", &service->capabilities) ||
         !write_metadata(writer, call, service->metadata)) {
         return false;
     }
-    message_write_i64(writer, "priority", service->priority);
-    message_write_i64(writer, "weight", service->weight);
+    json_put_i64(writer, "priority", service->priority);
+    json_put_i64(writer, "weight", service->weight);
     json_end_object(writer);
     return true;
 }
@@ -204,7 +203,7 @@ write_id(struct json_writer *writer, const struct command_call *call, struct spa
     }
     id[14] = '4';
     id[19] = digits[8 | (halves[1] & 3)];
-    message_write_text(writer, "registration_id", span_from(id, sizeof(id)));
+    json_put_string(writer, "registration_id", span_from(id, sizeof(id)));
 }
 
 static struct command_result
@@ -246,10 +245,10 @@ commands_dns_register(const struct command_call *call)
         json_write_raw(&writer, members.value);
     } else {
         json_write_part(&writer, span_part(members.value, 0, members.value.size - 1), true);
-        message_write_seconds(&writer, "ttl_seconds", (int64_t)service.ttl_ns);
+        json_put_seconds(&writer, "ttl_seconds", (int64_t)service.ttl_ns);
         json_end_object(&writer);
     }
-    message_write_seconds(&writer, "registered_at", call->now.wall.ns);
+    json_put_seconds(&writer, "registered_at", call->now.wall.ns);
     return commands_end_answer(&writer, call);
 }
 
@@ -263,7 +262,7 @@ commands_dns_unregister(const struct command_call *call)
     }
     bool removed = member_unadvertise(call->member, &service.key) == ITEMS_OK;
     struct json_writer writer = commands_begin_answer(call);
-    message_write_flag(&writer, "removed", removed);
+    json_put_bool(&writer, "removed", removed);
     commands_write_generated_at(&writer, call);
     return commands_end_answer(&writer, call);
 }

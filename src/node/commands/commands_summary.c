@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* commands_summary.c - summary_query: of our catalog, or what a resolver has collected. */
+#include "core/json/json_put.h"
 #include "node/commands/commands_request.h"
 #include "node/discovery/discovery.h"
 
@@ -114,8 +115,7 @@ write_ingress(struct json_writer *writer, const struct command_filter *filter,
             continue;
         }
         if (!begun) {
-            json_write_key(writer, "ingress");
-            json_begin_object(writer);
+            json_put_object(writer, "ingress");
             begun = true;
         }
         json_write_key_span(writer, summary->cluster_id);
@@ -143,8 +143,7 @@ commands_summary_query(struct command_filter *filter)
         call->now.wall, MEMBER_TTL_NS };
     struct json_writer writer = commands_begin_answer(call);
     commands_write_generated_at(&writer, call);
-    json_write_key(&writer, "items");
-    json_begin_array(&writer);
+    json_put_array(&writer, "items");
     for (size_t i = window.offset; i < page.count; i++) {
         summary_write(&writer, page.items[i], &context);
     }

@@ -54,9 +54,9 @@ run_again(struct node *node, const struct fetch *fetch)
     LIST_EACH (const struct question, question, &fetch->questions, link) {
         if (question->error != NULL) {
             json_begin_object(&writer);
-            message_write_text(&writer, "node_id", question->to.node_id);
-            message_write_text(&writer, "cluster_id", question->to.cluster_id);
-            message_write_text(&writer, "error", span_from_text(question->error));
+            json_put_string(&writer, "node_id", question->to.node_id);
+            json_put_string(&writer, "cluster_id", question->to.cluster_id);
+            json_put_text(&writer, "error", question->error);
             json_end_object(&writer);
         }
     }
@@ -75,11 +75,10 @@ compose_question(struct node *node, const void *const *entries, size_t count)
     buf_reset(&node->out);
     struct json_writer writer = json_write_into(&node->out);
     json_begin_object(&writer);
-    message_write_text(&writer, "mode", SPAN("local"));
-    message_write_text(&writer, "detail_level", SPAN("full"));
-    message_write_u64(&writer, "limit", COMMANDS_PAGE_MAX);
-    json_write_key(&writer, "spec_digests");
-    json_begin_array(&writer);
+    json_put_string(&writer, "mode", SPAN("local"));
+    json_put_string(&writer, "detail_level", SPAN("full"));
+    json_put_u64(&writer, "limit", COMMANDS_PAGE_MAX);
+    json_put_array(&writer, "spec_digests");
     for (size_t i = 0; i < count; i++) {
         json_write_string(&writer, catalog_endpoint(entries[i]).spec_digest);
     }

@@ -111,13 +111,13 @@ discovery_begin_message(
     buf_reset(&node->out);
     struct json_writer writer = json_write_into(&node->out);
     json_begin_object(&writer);
-    message_write_text(&writer, "topic", topic);
-    message_write_seconds(&writer, "timestamp", node->now.wall.ns);
-    message_write_text(&writer, "message_id", published->message_id);
-    message_write_text(&writer, "publisher", own->url);
+    json_put_string(&writer, "topic", topic);
+    json_put_seconds(&writer, "timestamp", node->now.wall.ns);
+    json_put_string(&writer, "message_id", published->message_id);
+    json_put_string(&writer, "publisher", own->url);
     json_put_object(&writer, "headers");
-    message_write_text(&writer, "event", event);
-    message_write_text(&writer, "cluster_id", own->cluster_id);
+    json_put_string(&writer, "event", event);
+    json_put_string(&writer, "cluster_id", own->cluster_id);
     json_end_object(&writer);
     json_put_object(&writer, "payload");
     return writer;
@@ -127,9 +127,9 @@ bool
 discovery_end_message(
     struct node *node, struct json_writer *writer, struct pubsub_publish *published)
 {
-    message_write_text(writer, "source_node", node->config.member.url);
-    message_write_text(writer, "source_cluster", node->config.member.cluster_id);
-    message_write_seconds(writer, "published_at", node->now.wall.ns);
+    json_put_string(writer, "source_node", node->config.member.url);
+    json_put_string(writer, "source_cluster", node->config.member.cluster_id);
+    json_put_seconds(writer, "published_at", node->now.wall.ns);
     json_end_object(writer);
     json_end_object(writer);
     published->message = node_composed(node);

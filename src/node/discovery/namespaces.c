@@ -277,10 +277,7 @@ read_rules(const struct message_reader *reader, struct namespace_policy *policy)
     if (json_kind_of(reader->doc, 0) != JSON_KIND_ARRAY) {
         return message_refuse(reader, MESSAGE_BAD_TYPE, "rules");
     }
-    uint32_t count = 0;
-    JSON_EACH_ITEM (reader->doc, 0, item) {
-        count++;
-    }
+    uint32_t count = json_count_items(reader->doc, 0);
     if (count > NAMESPACE_RULES_MAX) {
         return message_refuse(reader, MESSAGE_TOO_LARGE, "rules");
     }
@@ -389,13 +386,13 @@ note_change(struct namespaces *namespaces, const struct namespace_change *change
     buf_init(&out, namespaces->mem, JOURNAL_SIZE_MAX);
     struct json_writer writer = json_write_into(&out);
     json_begin_object(&writer);
-    message_write_text(&writer, "event", applies ? SPAN("apply") : SPAN("validate"));
-    message_write_seconds(&writer, "timestamp", now.ns);
-    message_write_nonempty(&writer, "actor", change->actor);
-    message_write_flag(&writer, "valid", verdict->valid);
-    message_write_u64(&writer, "rule_count", verdict->rule_count);
+    json_put_string(&writer, "event", applies ? SPAN("apply") : SPAN("validate"));
+    json_put_seconds(&writer, "timestamp", now.ns);
+    json_put_nonempty(&writer, "actor", change->actor);
+    json_put_bool(&writer, "valid", verdict->valid);
+    json_put_u64(&writer, "rule_count", verdict->rule_count);
     if (!verdict->valid) {
-        message_write_raw(&writer, "errors", verdict->errors);
+        json_put_raw(&writer, "errors", verdict->errors);
     }
     json_end_object(&writer);
     if (!out.overflowed) {
@@ -470,15 +467,15 @@ static void
 write_window(struct json_writer *writer, const struct namespace_window *window)
 {
     json_begin_object(writer);
-    message_write_seconds(writer, "starts_at", window->starts_at.ns);
+    json_put_seconds(writer, "starts_at", window->starts_at.ns);
     if (window->has_end) {
-        message_write_seconds(writer, "ends_at", window->ends_at.ns);
+        json_put_seconds(writer, "ends_at", window->ends_at.ns);
     }
     if (window->export_scopes.count > 0) {
         message_write_list(writer, "export_scopes", &window->export_scopes);
     }
     if (window->has_allow_summaries) {
-        message_write_flag(writer, "allow_summaries", window->allow_summaries);
+        json_put_bool(writer, "allow_summaries", window->allow_summaries);
     }
     json_end_object(writer);
 }
@@ -487,14 +484,14 @@ void
 namespace_rule_write(struct json_writer *writer, const struct namespace_rule *rule)
 {
     json_begin_object(writer);
-    message_write_text(writer, "namespace", rule->namespace);
+    json_put_string(writer, "namespace", rule->namespace);
     message_write_list(writer, "owners", &rule->owners);
     message_write_list(writer, "visibility", &rule->visibility);
     if (rule->visibility_tenants.count > 0) {
         message_write_list(writer, "visibility_tenants", &rule->visibility_tenants);
     }
     message_write_list(writer, "export_scopes", &rule->export_scopes);
-    message_write_flag(writer, "allow_summaries", rule->allow_summaries);
+    json_put_bool(writer, "allow_summaries", rule->allow_summaries);
     if (rule->window_count > 0) {
         json_put_array(writer, "cutover_windows");
         for (uint32_t i = 0; i < rule->window_count; i++) {
@@ -502,7 +499,7 @@ namespace_rule_write(struct json_writer *writer, const struct namespace_rule *ru
         }
         json_end_array(writer);
     }
-    message_write_nonempty(writer, "policy_version", rule->policy_version);
+    json_put_nonempty(writer, "policy_version", rule->policy_version);
     json_end_object(writer);
 }
 
@@ -511,9 +508,9 @@ namespaces_write_policy(const struct namespaces *namespaces, struct json_writer 
 {
     const struct namespace_policy *policy = namespaces->policy;
     uint32_t count = policy == NULL ? 0 : policy->rule_count;
-    message_write_flag(writer, "enabled", namespaces_are_enabled(namespaces));
-    message_write_flag(writer, "default_allow", policy == NULL || policy->default_allow);
-    message_write_u64(writer, "rule_count", count);
+    json_put_bool(writer, "enabled", namespaces_are_enabled(namespaces));
+    json_put_bool(writer, "default_allow", policy == NULL || policy->default_allow);
+    json_put_u64(writer, "rule_count", count);
     json_put_array(writer, "rules");
     for (uint32_t i = 0; i < count; i++) {
         namespace_rule_write(writer, &policy->rules[i]);
@@ -527,10 +524,10 @@ namespaces_write_status(const struct namespaces *namespaces, struct json_writer 
     namespaces_write_policy(namespaces, writer);
     json_write_key(writer, "audit_entries");
     journal_write(&namespaces->changes, ENTRIES_SHOWN, writer);
-    message_write_u64(writer, "audit_total", namespaces->changes.count);
+    json_put_u64(writer, "audit_total", namespaces->changes.count);
     json_write_key(writer, "access_entries");
     journal_write(&namespaces->refusals, ENTRIES_SHOWN, writer);
-    message_write_u64(writer, "access_total", namespaces->refusals.count);
+    json_put_u64(writer, "access_total", namespaces->refusals.count);
 }
 
 /* Viewers. */
@@ -556,13 +553,13 @@ namespaces_note_refusal(struct namespaces *namespaces, const char *command, stru
     buf_init(&out, namespaces->mem, JOURNAL_SIZE_MAX);
     struct json_writer writer = json_write_into(&out);
     json_begin_object(&writer);
-    message_write_text(&writer, "event", span_from_text(command));
-    message_write_seconds(&writer, "timestamp", now.ns);
-    message_write_text(&writer, "viewer_cluster_id", viewer->cluster_id);
-    message_write_nonempty(&writer, "viewer_tenant_id", viewer->tenant_id);
-    message_write_nonempty(&writer, "namespace", name);
-    message_write_flag(&writer, "allowed", false);
-    message_write_text(&writer, "reason", span_from_text(reason));
+    json_put_text(&writer, "event", command);
+    json_put_seconds(&writer, "timestamp", now.ns);
+    json_put_string(&writer, "viewer_cluster_id", viewer->cluster_id);
+    json_put_nonempty(&writer, "viewer_tenant_id", viewer->tenant_id);
+    json_put_nonempty(&writer, "namespace", name);
+    json_put_bool(&writer, "allowed", false);
+    json_put_text(&writer, "reason", reason);
     json_end_object(&writer);
     if (!out.overflowed) {
         journal_add(&namespaces->refusals, buf_span(&out));

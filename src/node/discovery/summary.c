@@ -65,22 +65,22 @@ summary_write(struct json_writer *writer, const struct summary *summary,
         namespaces_decide_source(context->namespaces, summary->service_id, summary->cluster_id)
             .rule;
     json_begin_object(writer);
-    message_write_text(writer, "namespace", summary_namespace(summary->service_id));
-    message_write_text(writer, "service_id", summary->service_id);
+    json_put_string(writer, "namespace", summary_namespace(summary->service_id));
+    json_put_string(writer, "service_id", summary->service_id);
     message_write_list(
         writer, "regions", &(struct text_list){ &context->region, context->region.size > 0 });
-    message_write_u64(writer, "endpoint_count", summary->endpoint_count);
+    json_put_u64(writer, "endpoint_count", summary->endpoint_count);
     struct span impaired = summary->usable_count > 0 ? SPAN("degraded") : SPAN("unavailable");
-    message_write_text(writer, "health_band",
+    json_put_string(writer, "health_band",
         summary->usable_count == summary->endpoint_count ? SPAN("healthy") : impaired);
     /* A constant in the reference too. */
-    message_write_raw(writer, "latency_band_ms", SPAN("[0,0]"));
-    message_write_seconds(writer, "ttl_seconds", (int64_t)context->ttl_ns);
-    message_write_seconds(writer, "generated_at", context->now.ns);
-    message_write_text(writer, "source_cluster", summary->cluster_id);
-    message_write_nonempty(writer, "scope", context->scope);
+    json_put_raw(writer, "latency_band_ms", SPAN("[0,0]"));
+    json_put_seconds(writer, "ttl_seconds", (int64_t)context->ttl_ns);
+    json_put_seconds(writer, "generated_at", context->now.ns);
+    json_put_string(writer, "source_cluster", summary->cluster_id);
+    json_put_nonempty(writer, "scope", context->scope);
     if (rule != NULL && rule->policy_version.size > 0) {
-        message_write_text(writer, "policy_version", rule->policy_version);
+        json_put_string(writer, "policy_version", rule->policy_version);
     }
     json_end_object(writer);
 }

@@ -208,9 +208,9 @@ void
 summary_cache_write_status(const struct node *node, struct json_writer *writer)
 {
     const struct summary_cache *cache = &node->discovery.summary_cache;
-    message_write_flag(writer, "enabled", cache->config->enabled);
+    json_put_bool(writer, "enabled", cache->config->enabled);
     message_write_list(writer, "namespaces", &cache->config->namespaces);
     json_put_object(writer, "entry_counts");
-    message_write_u64(writer, "summaries", cache->by_key.count);
+    json_put_u64(writer, "summaries", cache->by_key.count);
     json_end_object(writer);
 }

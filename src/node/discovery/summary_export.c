@@ -224,7 +224,7 @@ publish_on(struct node *node, struct span topic, const struct batch *batch)
     }
     json_end_array(&writer);
     message_write_list(&writer, "namespaces", &named);
-    message_write_text(&writer, "scope", context.scope);
+    json_put_string(&writer, "scope", context.scope);
     if (!discovery_end_message(node, &writer, &published)) {
         node->stats.topics.drops[TOPICS_DROP_NO_MEMORY]++;
         return;
@@ -313,17 +313,17 @@ summary_export_write_status(const struct node *node, struct json_writer *writer)
     const struct summary_export *export = &node->discovery.summary_export;
     const struct summary_export_config *config = export->config;
     uint64_t last_count = 0;
-    message_write_flag(writer, "enabled", config->enabled);
-    message_write_seconds(writer, "interval_seconds", (int64_t)config->interval_ns);
-    message_write_optional(writer, "export_scope", config->scope);
-    message_write_seconds(writer, "hold_down_seconds", (int64_t)config->hold_down_ns);
-    message_write_seconds(writer, "store_forward_seconds", (int64_t)config->backlog_ns);
-    message_write_u64(writer, "store_forward_max_messages", config->backlog_count);
-    message_write_u64(writer, "store_forward_queued", export->backlog.count);
+    json_put_bool(writer, "enabled", config->enabled);
+    json_put_seconds(writer, "interval_seconds", (int64_t)config->interval_ns);
+    json_put_optional(writer, "export_scope", config->scope);
+    json_put_seconds(writer, "hold_down_seconds", (int64_t)config->hold_down_ns);
+    json_put_seconds(writer, "store_forward_seconds", (int64_t)config->backlog_ns);
+    json_put_u64(writer, "store_forward_max_messages", config->backlog_count);
+    json_put_u64(writer, "store_forward_queued", export->backlog.count);
     message_write_list(writer, "configured_namespaces", &config->namespaces);
-    message_write_u64(writer, "hold_downs_total", export->hold_downs);
-    message_write_u64(writer, "exports_total", node->stats.discovery.exports);
-    message_write_u64(writer, "summaries_exported", node->stats.discovery.summaries_exported);
+    json_put_u64(writer, "hold_downs_total", export->hold_downs);
+    json_put_u64(writer, "exports_total", node->stats.discovery.exports);
+    json_put_u64(writer, "summaries_exported", node->stats.discovery.summaries_exported);
     json_put_array(writer, "last_export_namespaces");
     LIST_EACH (const struct exported, exported, &export->namespaces, link) {
         json_write_string(writer, exported->namespace);
@@ -332,18 +332,18 @@ summary_export_write_status(const struct node *node, struct json_writer *writer)
     json_put_array(writer, "per_namespace");
     LIST_EACH (const struct exported, exported, &export->namespaces, link) {
         json_begin_object(writer);
-        message_write_text(writer, "namespace", exported->namespace);
-        message_write_u64(writer, "exports_total", exported->rounds);
-        message_write_u64(writer, "summaries_exported", exported->total);
-        message_write_seconds(writer, "last_export_at", export->last_at.ns);
-        message_write_u64(writer, "last_export_count", exported->count);
+        json_put_string(writer, "namespace", exported->namespace);
+        json_put_u64(writer, "exports_total", exported->rounds);
+        json_put_u64(writer, "summaries_exported", exported->total);
+        json_put_seconds(writer, "last_export_at", export->last_at.ns);
+        json_put_u64(writer, "last_export_count", exported->count);
         json_end_object(writer);
         last_count += exported->count;
     }
     json_end_array(writer);
-    message_write_u64(writer, "last_export_count", last_count);
+    json_put_u64(writer, "last_export_count", last_count);
     if (node->stats.discovery.exports > 0) {
-        message_write_seconds(writer, "last_export_at", export->last_at.ns);
+        json_put_seconds(writer, "last_export_at", export->last_at.ns);
     }
 }
 
@@ -351,10 +351,10 @@ void
 summary_export_write_lag(const struct node *node, struct json_writer *writer, struct wall now)
 {
     const struct summary_export *export = &node->discovery.summary_export;
-    message_write_flag(writer, "summary_export_enabled", export->config->enabled);
+    json_put_bool(writer, "summary_export_enabled", export->config->enabled);
     if (node->stats.discovery.exports > 0) {
-        message_write_seconds(writer, "last_summary_export_at", export->last_at.ns);
-        message_write_seconds(
+        json_put_seconds(writer, "last_summary_export_at", export->last_at.ns);
+        json_put_seconds(
             writer, "summary_export_lag_seconds", (int64_t)wall_between(export->last_at, now));
     }
 }

@@ -271,9 +271,9 @@ publish(struct node *node, struct span topic, const struct batch *batch)
     struct json_writer writer =
         discovery_begin_message(node, topic, SPAN("discovery.catalog_delta"), &published);
     json_put_object(&writer, "delta");
-    message_write_text(&writer, "update_id", published.message_id);
-    message_write_text(&writer, "cluster_id", node->config.member.cluster_id);
-    message_write_seconds(&writer, "sent_at", node->now.wall.ns);
+    json_put_string(&writer, "update_id", published.message_id);
+    json_put_string(&writer, "cluster_id", node->config.member.cluster_id);
+    json_put_seconds(&writer, "sent_at", node->now.wall.ns);
     for (uint32_t list = 0; list < LIST_COUNT; list++) {
         counts[list][0] = write_list(node, &writer, batch, list, false);
         counts[list][1] = write_list(node, &writer, batch, list, true);
@@ -282,7 +282,7 @@ publish(struct node *node, struct span topic, const struct batch *batch)
     json_put_object(&writer, "counts");
     for (uint32_t list = 0; list < LIST_COUNT; list++) {
         for (uint32_t removes = 0; removes < 2; removes++) {
-            message_write_u64(&writer, lists[list][removes].count_key, counts[list][removes]);
+            json_put_u64(&writer, lists[list][removes].count_key, counts[list][removes]);
         }
     }
     json_end_object(&writer);

@@ -265,8 +265,7 @@ error_value(struct node *node, const struct command *command, struct span body)
     buf_reset(&node->out);
     struct json_writer writer = json_write_into(&node->out);
     json_begin_object(&writer);
-    json_write_key(&writer, "error");
-    json_write_text(&writer, "fabric_rpc_failed");
+    json_put_text(&writer, "error", "fabric_rpc_failed");
     json_put_string(&writer, "command", command->asked.function);
     json_end_object(&writer);
     struct span value = node_composed(node);

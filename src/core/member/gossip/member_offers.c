@@ -291,13 +291,10 @@ own_descriptor(struct member *member, struct arena *arena, struct now now)
     struct json_writer writer = json_write_into(&text);
     json_begin_array(&writer);
     json_begin_object(&writer);
-    json_write_key(&writer, "connection_type");
-    json_write_text(&writer, "internal");
-    json_write_key(&writer, "protocol");
-    json_write_text(&writer, secure ? "wss" : "ws");
+    json_put_text(&writer, "connection_type", "internal");
+    json_put_text(&writer, "protocol", secure ? "wss" : "ws");
     json_put_string(&writer, "host", span_part(place, 0, colon == 0 ? place.size : colon - 1));
-    json_write_key(&writer, "port");
-    json_write_raw(&writer, colon == 0 ? SPAN("0") : span_after(place, colon));
+    json_put_raw(&writer, "port", colon == 0 ? SPAN("0") : span_after(place, colon));
     json_put_string(&writer, "endpoint", url);
     json_end_object(&writer);
     json_end_array(&writer);

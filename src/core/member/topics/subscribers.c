@@ -75,9 +75,9 @@ subscribers_write_item(
 {
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
-    message_write_text(&writer, "subscription_id", id);
+    json_put_string(&writer, "subscription_id", id);
     message_write_list(&writer, "patterns", patterns);
-    message_write_text(&writer, "scope", SPAN("zone"));
+    json_put_string(&writer, "scope", SPAN("zone"));
     message_write_list(&writer, "tags", tags);
     json_end_object(&writer);
 }

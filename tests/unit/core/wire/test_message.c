@@ -258,8 +258,8 @@ START_TEST(empty_optional_text_is_null)
 {
     struct json_writer writer = json_write_into(&wire.out);
     json_begin_object(&writer);
-    message_write_optional(&writer, "a", SPAN(""));
-    message_write_optional(&writer, "b", SPAN("x"));
+    json_put_optional(&writer, "a", SPAN(""));
+    json_put_optional(&writer, "b", SPAN("x"));
     json_end_object(&writer);
     ck_assert_span(buf_span(&wire.out), "{\"a\":null,\"b\":\"x\"}");
 }
