@@ -49,6 +49,33 @@ ascii_hex_value(uint8_t byte)
     return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
+/* Write the last `count` hexadecimal digits of `value`, in lower case and without a NUL. */
+static inline void
+ascii_write_hex(void *out, uint64_t value, size_t count)
+{
+    const char zero = '0';
+    char *digits = memset(out, zero, count);
+    for (; value != 0 && count > 0; value >>= 4) {
+        digits[--count] = "0123456789abcdef"[value & 15];
+    }
+}
+
+/* Hexadecimal digits in lower case; *value is that of the last 16. false: there is another character. */
+static inline bool
+ascii_read_hex(struct span digits, uint64_t *value)
+{
+    const struct span zeros = SPAN("00000000"); /* the start of most counters */
+    *value = 0;
+    for (size_t i = span_starts_with(digits, zeros) ? zeros.size : 0; i < digits.size; i++) {
+        uint8_t digit = digits.data[i];
+        if (!ascii_is_digit(digit) && (digit < 'a' || digit > 'f')) {
+            return false;
+        }
+        *value = *value << 4 | (uint64_t)(digit <= '9' ? digit - '0' : digit - 'a' + 10);
+    }
+    return true;
+}
+
 static inline bool
 ascii_has_control(struct span text)
 {

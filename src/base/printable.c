@@ -4,6 +4,7 @@
  */
 #include "base/printable.h"
 
+#include "base/ascii.h"
 #include "base/utf8.h"
 
 /* U+200E, U+200F, U+2028 to U+202E, U+2066 to U+2069: begin with e2 80 or e2 81. */
@@ -32,15 +33,14 @@ printable_size(struct span text)
 static void
 add_escaped(struct buf *out, uint8_t byte)
 {
-    static const char digits[] = "0123456789abcdef";
     buf_add_u8(out, '\\');
     if (byte == '\n' || byte == '\t') {
         buf_add_u8(out, byte == '\n' ? 'n' : 't');
         return;
     }
-    buf_add_u8(out, 'x');
-    buf_add_u8(out, (uint8_t)digits[byte >> 4]);
-    buf_add_u8(out, (uint8_t)digits[byte & 15]);
+    char escape[] = "x00";
+    ascii_write_hex(&escape[1], byte, 2);
+    buf_add_text(out, escape);
 }
 
 void

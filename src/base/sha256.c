@@ -2,6 +2,8 @@
 /* sha256.c - names and order of the steps are those of FIPS 180-4, section 6.2. */
 #include "base/sha256.h"
 
+#include "base/ascii.h"
+
 #define BLOCK_SIZE  64u
 #define ROUND_COUNT 64u
 /* Behind the message: one bit, zeros, and its size in bits in eight bytes. */
@@ -90,7 +92,6 @@ take_end(uint32_t hash[8], struct span rest, uint64_t size)
 void
 sha256_write(struct span bytes, char text[SHA256_TEXT_SIZE])
 {
-    static const char digits[] = "0123456789abcdef";
     uint32_t hash[8] = { 0x6a09e667, 0xbb67ae85, 0x3c6ef372, 0xa54ff53a, 0x510e527f, 0x9b05688c,
         0x1f83d9ab, 0x5be0cd19 };
     size_t at = 0;
@@ -98,7 +99,7 @@ sha256_write(struct span bytes, char text[SHA256_TEXT_SIZE])
         take_block(hash, &bytes.data[at]);
     }
     take_end(hash, span_after(bytes, at), bytes.size);
-    for (size_t i = 0; i < SHA256_TEXT_SIZE; i++) {
-        text[i] = digits[hash[i / 8] >> (28 - 4 * (i % 8)) & 15];
+    for (size_t i = 0; i < COUNT_OF(hash); i++) {
+        ascii_write_hex(&text[8 * i], hash[i], 8);
     }
 }

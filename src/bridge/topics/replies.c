@@ -2,22 +2,13 @@
 /* replies.c - see replies.h. */
 #include "bridge/topics/replies.h"
 
+#include "base/ascii.h"
 #include "core/json/json_put.h"
 
 #define TOKEN_DIGITS 16u
 
 /* Above half of memory_max, a link's routes grow only up to this count. */
 #define ROUTES_WHEN_SCARCE 256u
-
-static const char digits[] = "0123456789abcdef";
-
-static void
-write_hex(char *to, uint64_t number)
-{
-    for (uint32_t i = 0; i < TOKEN_DIGITS; i++) {
-        to[i] = digits[number >> (60 - 4 * i) & 15];
-    }
-}
 
 static bool
 has_token(const void *route, const void *token)
@@ -36,7 +27,7 @@ replies_init(struct bridge *bridge)
         sizeof(REPLIES_TOPIC_PREFIX) + TOKEN_DIGITS + 1 <= sizeof(bridge->topics.reply_prefix),
         "the prefix fits");
     memcpy(prefix, REPLIES_TOPIC_PREFIX, size);
-    write_hex(&prefix[size], hash_bytes(&open_key, bridge->config.member.url));
+    ascii_write_hex(&prefix[size], hash_bytes(&open_key, bridge->config.member.url), TOKEN_DIGITS);
     prefix[size + TOKEN_DIGITS] = '.';
     map_init(&bridge->topics.replies, &bridge->mem, has_token);
 }
@@ -110,7 +101,7 @@ replies_topic(struct bridge *bridge, uint64_t token)
     char topic[sizeof(bridge->topics.reply_prefix) + TOKEN_DIGITS];
     size_t size = strlen(bridge->topics.reply_prefix);
     memcpy(topic, bridge->topics.reply_prefix, size);
-    write_hex(&topic[size], token);
+    ascii_write_hex(&topic[size], token, TOKEN_DIGITS);
     return arena_copy(&bridge->arena, span_from(topic, size + TOKEN_DIGITS));
 }
 
@@ -118,18 +109,9 @@ uint64_t
 replies_token(const struct bridge *bridge, struct span topic)
 {
     struct span prefix = span_from_text(bridge->topics.reply_prefix);
-    if (topic.size != prefix.size + TOKEN_DIGITS || !span_starts_with(topic, prefix)) {
-        return 0;
-    }
-    uint64_t token = 0;
-    for (size_t i = prefix.size; i < topic.size; i++) {
-        size_t digit = span_find(span_from(digits, 16), topic.data[i]);
-        if (digit == 16) {
-            return 0;
-        }
-        token = token << 4 | digit;
-    }
-    return token;
+    uint64_t token;
+    bool is_ours = topic.size == prefix.size + TOKEN_DIGITS && span_starts_with(topic, prefix);
+    return is_ours && ascii_read_hex(span_after(topic, prefix.size), &token) ? token : 0;
 }
 
 struct reply_route *

@@ -2,6 +2,7 @@
 /* json_sorted.c - containers in each other take the stack, JSON_DEPTH_MAX of them at most. */
 #include "core/json/json_sorted.h"
 
+#include "base/ascii.h"
 #include "base/utf8.h"
 
 struct sorting {
@@ -15,10 +16,9 @@ static void write_value(const struct sorting *sorting, uint32_t index);
 static void
 add_unit(struct buf *out, uint32_t unit)
 {
-    static const uint8_t digits[] = "0123456789abcdef";
-    const uint8_t escape[] = { '\\', 'u', digits[unit >> 12 & 15], digits[unit >> 8 & 15],
-        digits[unit >> 4 & 15], digits[unit & 15] };
-    buf_add(out, span_from(escape, sizeof(escape)));
+    char escape[] = "\\u0000";
+    ascii_write_hex(&escape[2], unit, 4);
+    buf_add_text(out, escape);
 }
 
 static void

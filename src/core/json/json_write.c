@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "base/ascii.h"
 #include "base/check.h"
 #include "base/utf8.h"
 #include "core/json/json_plain.h"
@@ -86,7 +87,6 @@ add_escape(struct buf *buf, uint8_t byte)
 {
     const struct span special = SPAN("\"\\\b\f\n\r\t");
     const struct span letters = SPAN("\"\\bfnrt");
-    const struct span hex = SPAN("0123456789abcdef");
     size_t index = span_find(special, byte);
     if (byte >= 0x80) {
         /* Part of no well-formed character. */
@@ -95,8 +95,9 @@ add_escape(struct buf *buf, uint8_t byte)
         const uint8_t escape[] = { '\\', letters.data[index] };
         buf_add(buf, span_from(escape, sizeof(escape)));
     } else {
-        const uint8_t escape[] = { '\\', 'u', '0', '0', hex.data[byte >> 4], hex.data[byte & 15] };
-        buf_add(buf, span_from(escape, sizeof(escape)));
+        char escape[] = "\\u0000";
+        ascii_write_hex(&escape[2], byte, 4);
+        buf_add_text(buf, escape);
     }
 }
 

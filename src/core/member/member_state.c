@@ -2,6 +2,8 @@
 /* member_state.c - what all parts of the member use: peer lookup, sending, ids and advertising times. */
 #include "core/member/member_state.h"
 
+#include "base/ascii.h"
+
 struct peer *
 member_peer(const struct member *member, struct conn_id conn)
 {
@@ -70,10 +72,8 @@ struct span
 member_unique(struct member *member, struct arena *arena)
 {
     uint8_t id[32];
-    uint64_t words[2] = { prng_next(member->prng), prng_next(member->prng) };
-    for (size_t i = 0; i < sizeof(id); i++) {
-        id[i] = (uint8_t) "0123456789abcdef"[words[i / 16] >> (60 - 4 * (i % 16)) & 15];
-    }
+    ascii_write_hex(id, prng_next(member->prng), 16);
+    ascii_write_hex(&id[16], prng_next(member->prng), 16);
     struct span copy = arena_copy(arena, span_from(id, sizeof(id)));
     return copy.data == NULL ? SPAN("00000000000000000000000000000000") : copy;
 }

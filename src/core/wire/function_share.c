@@ -2,6 +2,7 @@
 /* function_share.c - both directions read the whole, so that nothing of a stranger's is passed on as it came. */
 #include "core/wire/function_share.h"
 
+#include "base/ascii.h"
 #include "base/sha256.h"
 #include "core/wire/function_type.h"
 #include "core/wire/message_fields.h"
@@ -213,13 +214,8 @@ function_share_spec(struct span rpc_spec, struct mem *mem, struct arena *arena)
 bool
 function_share_is_digest(struct span text)
 {
-    for (size_t i = 0; i < text.size; i++) {
-        bool digit = text.data[i] >= '0' && text.data[i] <= '9';
-        if (!digit && (text.data[i] < 'a' || text.data[i] > 'f')) {
-            return false;
-        }
-    }
-    return text.size == SHA256_TEXT_SIZE;
+    uint64_t ignored;
+    return text.size == SHA256_TEXT_SIZE && ascii_read_hex(text, &ignored);
 }
 
 bool

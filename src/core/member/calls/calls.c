@@ -2,18 +2,10 @@
 /* calls.c - calls that wait for an answer. */
 #include "core/member/calls/calls.h"
 
+#include "base/ascii.h"
 #include "core/limits.h"
 
 #define HEX_DIGITS 16u
-
-static void
-write_hex(uint64_t value, uint8_t *out)
-{
-    memset(out, '0', HEX_DIGITS);
-    for (size_t i = HEX_DIGITS; value != 0; value >>= 4) {
-        out[--i] = (uint8_t) "0123456789abcdef"[value & 15];
-    }
-}
 
 static bool
 has_alias(const void *item, const void *key)
@@ -27,7 +19,7 @@ calls_init(struct calls *calls, struct mem *mem, struct hash_key hash_key, struc
 {
     calls->hash_key = hash_key;
     map_init(&calls->by_alias, mem, has_alias);
-    write_hex(prng_next(prng), calls->prefix);
+    ascii_write_hex(calls->prefix, prng_next(prng), HEX_DIGITS);
     calls->prefix[HEX_DIGITS] = '-';
     pool_init(&calls->pool, mem, sizeof(struct waiting_call));
     tickets_init(&calls->by_ticket, mem);
@@ -85,29 +77,12 @@ calls_move_deadline(struct calls *calls, struct waiting_call *call, struct insta
     CHECK(moved);
 }
 
-static bool
-read_hex(struct span text, uint64_t *value)
-{
-    uint64_t read = 0;
-    const struct span zeros = SPAN("00000000");
-    for (size_t i = span_starts_with(text, zeros) ? zeros.size : 0; i < text.size; i++) {
-        uint8_t c = text.data[i];
-        bool digit = c >= '0' && c <= '9';
-        if (!digit && (c < 'a' || c > 'f')) {
-            return false;
-        }
-        read = read << 4 | (uint64_t)(digit ? c - '0' : c - 'a' + 10);
-    }
-    *value = read;
-    return true;
-}
-
 void
 calls_write_id(
     const struct calls *calls, const struct waiting_call *call, uint8_t id[CALLS_ID_SIZE])
 {
     memcpy(id, calls->prefix, sizeof(calls->prefix));
-    write_hex(call->ticket.number, id + HEX_DIGITS + 1);
+    ascii_write_hex(id + HEX_DIGITS + 1, call->ticket.number, HEX_DIGITS);
 }
 
 bool
@@ -119,7 +94,7 @@ calls_id_is_counted(struct span id)
 void
 calls_conceal_id(const struct calls *calls, uint8_t id[CALLS_ID_SIZE])
 {
-    write_hex(hash_bytes(&calls->hash_key, span_from(id, CALLS_ID_SIZE)), id);
+    ascii_write_hex(id, hash_bytes(&calls->hash_key, span_from(id, CALLS_ID_SIZE)), HEX_DIGITS);
     id[HEX_DIGITS] = '.';
 }
 
@@ -151,7 +126,7 @@ calls_find(const struct calls *calls, struct span id)
         return map_find(&calls->by_alias, hash_bytes(&calls->hash_key, id), &id);
     }
     if (memcmp(id.data, calls->prefix, sizeof(calls->prefix)) != 0 ||
-        !read_hex(span_after(id, HEX_DIGITS + 1), &ticket)) {
+        !ascii_read_hex(span_after(id, HEX_DIGITS + 1), &ticket)) {
         return NULL;
     }
     (void)tickets_prefetch(&calls->by_ticket, ticket + 1, sizeof(struct waiting_call));
