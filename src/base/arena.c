@@ -7,6 +7,7 @@
 #include <stdalign.h>
 #include <stdint.h>
 
+#include "base/pack.h"
 #include "base/poison.h"
 
 #define ARENA_ALIGN alignof(max_align_t)
@@ -168,4 +169,16 @@ arena_copy(struct arena *arena, struct span text)
         memcpy(copy, text.data, text.size);
     }
     return span_from(copy, text.size);
+}
+
+struct span
+arena_join(struct arena *arena, const struct span *parts, size_t count)
+{
+    size_t size = span_total(parts, count);
+    uint8_t *text = arena_take_raw(arena, size);
+    if (text == NULL) {
+        return SPAN_NONE;
+    }
+    struct packer packer = pack_into(text, size);
+    return pack_parts(&packer, parts, count);
 }

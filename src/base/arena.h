@@ -49,4 +49,10 @@ MUST_CHECK bool arena_reserve(struct arena *arena, size_t size);
 /* A copy of `text` that lives as long as the arena. .data NULL: no memory (an empty text is never NULL). */
 MUST_CHECK struct span arena_copy(struct arena *arena, struct span text);
 
+/* The same of several texts, one after the other. */
+MUST_CHECK struct span arena_join(struct arena *arena, const struct span *parts, size_t count);
+#define ARENA_JOIN(arena_, ...)                                                                    \
+    arena_join((arena_), (const struct span[]){ __VA_ARGS__ },                                     \
+        sizeof((const struct span[]){ __VA_ARGS__ }) / sizeof(struct span))
+
 #endif

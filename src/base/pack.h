@@ -37,6 +37,17 @@ pack_text(struct packer *packer, struct span text)
     return packed;
 }
 
+/* Several texts as one. */
+static inline struct span
+pack_parts(struct packer *packer, const struct span *parts, size_t count)
+{
+    const uint8_t *start = packer->at;
+    for (size_t i = 0; i < count; i++) {
+        (void)pack_text(packer, parts[i]);
+    }
+    return span_from(start, (size_t)(packer->at - start));
+}
+
 /* Room for an array of structs, to be filled by the caller. Pack arrays first: nothing is aligned here. */
 static inline void *
 pack_room(struct packer *packer, size_t size)
@@ -51,10 +62,7 @@ pack_room(struct packer *packer, size_t size)
 static inline struct span *
 pack_spans(struct packer *packer, size_t count)
 {
-    CHECK(count * sizeof(struct span) <= (size_t)(packer->end - packer->at));
-    struct span *spans = (struct span *)(void *)packer->at;
-    packer->at += count * sizeof(struct span);
-    return spans;
+    return pack_room(packer, count * sizeof(struct span));
 }
 
 static inline void

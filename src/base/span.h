@@ -92,4 +92,26 @@ span_find(struct span whole, uint8_t byte)
     return at == NULL ? whole.size : (size_t)(at - whole.data);
 }
 
+/* Bytes of all parts together. */
+static inline size_t
+span_total(const struct span *parts, size_t count)
+{
+    size_t size = 0;
+    for (size_t i = 0; i < count; i++) {
+        size += parts[i].size;
+    }
+    return size;
+}
+
+static inline bool
+span_is_one_of(struct span text, const char *const *names, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (span_is(text, names[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 #endif

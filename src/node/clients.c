@@ -176,7 +176,7 @@ refuse_role(struct node *node, struct conn_id conn, const struct envelope *envel
 {
     struct reply_failure failure = {
         .code = REPLY_TIMED_OUT,
-        .message = NODE_JOIN(node, SPAN("Invalid RPC request role: "), envelope->role),
+        .message = ARENA_JOIN(&node->arena, SPAN("Invalid RPC request role: "), envelope->role),
     };
     struct span u = envelope->u.size == 0 ? SPAN("unknown") : envelope->u;
     reply_error(node, conn, u, &failure);

@@ -101,12 +101,6 @@ struct node {
     struct node_stats stats;
 };
 
-/* One text of several, in the step's arena. Empty when memory ran out. */
-struct span node_join(struct node *node, const struct span *parts, size_t part_count);
-#define NODE_JOIN(node_, ...)                                                                      \
-    node_join((node_), (const struct span[]){ __VA_ARGS__ },                                       \
-        sizeof((const struct span[]){ __VA_ARGS__ }) / sizeof(struct span))
-
 /* The content of node->out, copied. .data NULL: it did not fit, or there is no memory. */
 struct span node_composed(struct node *node);
 

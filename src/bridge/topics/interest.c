@@ -31,13 +31,8 @@ add_patterns(struct pattern_set *set, const struct text_list *patterns)
 struct span
 interest_own_id(struct bridge *bridge, struct span what, struct span federation)
 {
-    const struct span parts[] = { SPAN(FEED_ID_PREFIX), bridge->config.member.url, SPAN("/"), what,
-        federation };
-    buf_reset(&bridge->out);
-    for (size_t i = 0; i < COUNT_OF(parts); i++) {
-        buf_add(&bridge->out, parts[i]);
-    }
-    return bridge_composed(bridge);
+    return ARENA_JOIN(&bridge->arena, SPAN(FEED_ID_PREFIX), bridge->config.member.url, SPAN("/"),
+        what, federation);
 }
 
 bool

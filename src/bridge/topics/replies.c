@@ -98,11 +98,10 @@ replies_add(struct bridge *bridge, const struct reply_route *route)
 struct span
 replies_topic(struct bridge *bridge, uint64_t token)
 {
-    char topic[sizeof(bridge->topics.reply_prefix) + TOKEN_DIGITS];
-    size_t size = strlen(bridge->topics.reply_prefix);
-    memcpy(topic, bridge->topics.reply_prefix, size);
-    ascii_write_hex(&topic[size], token, TOKEN_DIGITS);
-    return arena_copy(&bridge->arena, span_from(topic, size + TOKEN_DIGITS));
+    char digits[TOKEN_DIGITS];
+    ascii_write_hex(digits, token, TOKEN_DIGITS);
+    return ARENA_JOIN(&bridge->arena, span_from_text(bridge->topics.reply_prefix),
+        span_from(digits, TOKEN_DIGITS));
 }
 
 uint64_t

@@ -33,10 +33,5 @@ static const char *const names[] = {
 bool
 built_in_is(struct span name)
 {
-    for (size_t i = 0; i < COUNT_OF(names); i++) {
-        if (span_is(name, names[i])) {
-            return true;
-        }
-    }
-    return false;
+    return span_is_one_of(name, names, COUNT_OF(names));
 }

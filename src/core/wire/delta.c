@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/ascii.h"
+#include "base/reason.h"
 #include "core/wire/message_fields.h"
 
 /* What the reference gives an entry that names no ttl. */
@@ -139,31 +140,13 @@ transport_rank(const struct transport *transport)
 static struct span
 transport_url(const struct transport *transport, struct arena *arena)
 {
-    const uint8_t colon_slashes[] = { ':', '/', '/' };
-    uint8_t digits[5];
-    size_t digit_count = 0;
+    struct reason port;
     if (!has_parts(transport)) {
         return transport->endpoint;
     }
-    for (int64_t rest = transport->port; rest > 0; rest /= 10) {
-        digits[digit_count] = (uint8_t)('0' + rest % 10);
-        digit_count++;
-    }
-    struct span protocol = transport->protocol;
-    struct span host = transport->host;
-    size_t size = protocol.size + sizeof(colon_slashes) + host.size + 1 + digit_count;
-    uint8_t *url = arena_take(arena, size);
-    if (url == NULL) {
-        return SPAN_NONE;
-    }
-    memcpy(url, protocol.data, protocol.size);
-    memcpy(&url[protocol.size], colon_slashes, sizeof(colon_slashes));
-    memcpy(&url[protocol.size + sizeof(colon_slashes)], host.data, host.size);
-    url[size - digit_count - 1] = ':';
-    for (size_t i = 0; i < digit_count; i++) {
-        url[size - 1 - i] = digits[i];
-    }
-    return span_from(url, size);
+    reason_set(&port, ":%u", (unsigned)transport->port);
+    return ARENA_JOIN(
+        arena, transport->protocol, SPAN("://"), transport->host, span_from_text(port.text));
 }
 
 static enum message_result

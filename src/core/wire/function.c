@@ -147,11 +147,7 @@ text_list_fold(const struct hash_key *secret, uint64_t hash, const struct text_l
 size_t
 text_list_text_size(const struct text_list *list)
 {
-    size_t size = 0;
-    for (uint32_t i = 0; i < list->count; i++) {
-        size += list->items[i].size;
-    }
-    return size;
+    return span_total(list->items, list->count);
 }
 
 size_t

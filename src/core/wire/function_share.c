@@ -101,25 +101,12 @@ read_doc(const struct message_reader *reader, uint32_t object, struct function_s
     if (object == 0) {
         return true;
     }
-    size_t size = 0;
     if (message_read(reader, object, "doc", fields, COUNT_OF(fields)) != MESSAGE_OK) {
         return false;
     }
-    uint8_t *text = arena_take(reader->arena, summary.size + 1 + description.size);
-    if (text == NULL) {
-        return false;
-    }
-    if (summary.size > 0) {
-        memcpy(text, summary.data, summary.size);
-        size = summary.size;
-    }
-    if (description.size > 0) {
-        text[size++] = '\n';
-        memcpy(&text[size], description.data, description.size);
-        size += description.size;
-    }
-    spec->doc = span_from(text, size);
-    return true;
+    struct span line_end = description.size > 0 ? SPAN("\n") : SPAN_NONE;
+    spec->doc = ARENA_JOIN(reader->arena, summary, line_end, description);
+    return spec->doc.data != NULL;
 }
 
 static bool

@@ -305,10 +305,7 @@ write_origin(struct json_writer *writer, struct span name, bool is_union, bool h
 {
     static const char *const built_in[] = { "bool", "int", "float", "str", "list", "tuple", "set",
         "frozenset", "dict", "bytes", "object" };
-    bool known = false;
-    for (size_t i = 0; i < COUNT_OF(built_in) && !is_union; i++) {
-        known = known || span_is(name, built_in[i]);
-    }
+    bool known = !is_union && span_is_one_of(name, built_in, COUNT_OF(built_in));
     if (is_union) {
         json_put_string(writer, "module", SPAN("typing"));
         json_put_string(writer, "qualname", SPAN("Union"));

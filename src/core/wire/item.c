@@ -100,17 +100,6 @@ item_read_list(const struct catalog_item *item, const char *key, struct message_
            message_read(&reader, 0, "topics", fields, COUNT_OF(fields)) == MESSAGE_OK;
 }
 
-static bool
-is_one_of(struct span text, const char *const *names, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (span_is(text, names[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static enum message_result
 read_queue(const struct message_reader *reader, uint32_t object, struct item_key *key)
 {
@@ -130,11 +119,11 @@ read_queue(const struct message_reader *reader, uint32_t object, struct item_key
     };
     enum message_result result = message_read(reader, object, "queues", fields, COUNT_OF(fields));
     for (uint32_t i = 0; i < wanted.count && result == MESSAGE_OK; i++) {
-        if (!is_one_of(wanted.items[i], guarantees, COUNT_OF(guarantees))) {
+        if (!span_is_one_of(wanted.items[i], guarantees, COUNT_OF(guarantees))) {
             return message_refuse(reader, MESSAGE_BAD_VALUE, "delivery_guarantees");
         }
     }
-    if (result == MESSAGE_OK && !is_one_of(health, healths, COUNT_OF(healths))) {
+    if (result == MESSAGE_OK && !span_is_one_of(health, healths, COUNT_OF(healths))) {
         return message_refuse(reader, MESSAGE_BAD_VALUE, "health");
     }
     return result;
@@ -148,7 +137,7 @@ read_role(const struct message_reader *reader, uint32_t object, struct item_key 
     const struct field fields[] = { { FIELD_TEXT("role", &key->name) } };
     key->name = SPAN("coordinator");
     enum message_result result = message_read(reader, object, "caches", fields, COUNT_OF(fields));
-    if (result == MESSAGE_OK && !is_one_of(key->name, roles, COUNT_OF(roles))) {
+    if (result == MESSAGE_OK && !span_is_one_of(key->name, roles, COUNT_OF(roles))) {
         return message_refuse(reader, MESSAGE_BAD_VALUE, "role");
     }
     return result;

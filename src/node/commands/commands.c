@@ -100,11 +100,7 @@ watch(struct command_filter *filter, const char *command, struct span topic, boo
         parts[count++] = SPAN(".");
         parts[count++] = request->namespace_filter;
     }
-    buf_reset(call->out);
-    for (size_t i = 0; i < count; i++) {
-        buf_add(call->out, parts[i]);
-    }
-    struct span whole = arena_copy(call->arena, buf_span(call->out));
+    struct span whole = arena_join(call->arena, parts, count);
     struct json_writer writer = commands_begin_answer(call);
     json_put_string(&writer, "topic", whole);
     commands_write_generated_at(&writer, call);

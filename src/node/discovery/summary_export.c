@@ -240,10 +240,12 @@ flush(struct node *node, struct batch *batch)
 {
     const struct summary_export_config *config = node->discovery.summary_export.config;
     struct span dot = batch->namespace.size > 0 ? SPAN(".") : SPAN_NONE;
-    publish_on(node, NODE_JOIN(node, SPAN(SUMMARY_TOPIC "."), config->scope, dot, batch->namespace),
+    publish_on(node,
+        ARENA_JOIN(&node->arena, SPAN(SUMMARY_TOPIC "."), config->scope, dot, batch->namespace),
         batch);
     if (config->unscoped) {
-        publish_on(node, NODE_JOIN(node, SPAN(SUMMARY_TOPIC), dot, batch->namespace), batch);
+        publish_on(
+            node, ARENA_JOIN(&node->arena, SPAN(SUMMARY_TOPIC), dot, batch->namespace), batch);
     }
     batch->count = 0;
 }

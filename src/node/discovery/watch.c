@@ -50,7 +50,7 @@ struct change {
 static struct span
 topic_of(struct node *node, struct span namespace)
 {
-    return NODE_JOIN(node, SPAN(WATCH_TOPIC "."), namespace);
+    return ARENA_JOIN(&node->arena, SPAN(WATCH_TOPIC "."), namespace);
 }
 
 static bool

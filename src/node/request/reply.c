@@ -86,11 +86,7 @@ reply_results(struct node *node, struct conn_id conn, struct span u, const struc
     if (parts[0].data == NULL) {
         return false;
     }
-    size_t size = 0;
-    for (uint32_t i = 0; i < part_count; i++) {
-        size += parts[i].size;
-    }
-    if (size > MESSAGE_SIZE_MAX) {
+    if (span_total(parts, part_count) > MESSAGE_SIZE_MAX) {
         return false;
     }
     actions_send_parts(&node->actions, conn, parts, part_count);

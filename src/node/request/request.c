@@ -374,7 +374,7 @@ request_answered(
         break;
     case MEMBER_LOST:
         /* What another node gets has another node. */
-        broke = NODE_JOIN(node, SPAN("the connection to node "), command->node_id,
+        broke = ARENA_JOIN(&node->arena, SPAN("the connection to node "), command->node_id,
             SPAN(" broke while it ran "), command->asked.function);
         if (!request_repeat_command(node, command)) {
             request_fail_with(node, request, broke);

@@ -205,8 +205,8 @@ fail_unsent(
     struct node *node, struct command *command, struct span node_id, enum member_call_result result)
 {
     request_fail_with(node, command->request,
-        NODE_JOIN(node, SPAN("node "), node_id, SPAN(", which serves "), command->asked.function,
-            SPAN(", "),
+        ARENA_JOIN(&node->arena, SPAN("node "), node_id, SPAN(", which serves "),
+            command->asked.function, SPAN(", "),
             command->awaits_restart && result == MEMBER_CALL_NOT_CONNECTED
                 ? SPAN("announced a restart and has not returned")
                 : span_from_text(why_not_sent(result))));
@@ -327,7 +327,7 @@ refuse_not_found(struct node *node, struct request *request, struct span functio
     struct reply_failure failure = {
         .code = REPLY_NOT_FOUND,
         .message = SPAN("Command not found"),
-        .details = NODE_JOIN(node, SPAN("Command not found: "), function),
+        .details = ARENA_JOIN(&node->arena, SPAN("Command not found: "), function),
     };
     request_fail(node, request, &failure);
 }
@@ -553,8 +553,8 @@ doubt(struct node *node, struct command *command)
     }
     if (command->state != COMMAND_RUNNING) {
         request_fail_with(node, command->request,
-            NODE_JOIN(node, SPAN("a node fell silent while it ran "), command->asked.function,
-                SPAN(", and the call could not be sent to another one")));
+            ARENA_JOIN(&node->arena, SPAN("a node fell silent while it ran "),
+                command->asked.function, SPAN(", and the call could not be sent to another one")));
         return;
     }
     bool moved = watch(node, command, silence_ns);

@@ -62,7 +62,7 @@ request_fail_with(struct node *node, struct request *request, struct span detail
 struct span
 request_describe_error(struct node *node, struct span type, struct span text)
 {
-    return type.size == 0 ? text : NODE_JOIN(node, type, SPAN(": "), text);
+    return type.size == 0 ? text : ARENA_JOIN(&node->arena, type, SPAN(": "), text);
 }
 
 struct reply_failure

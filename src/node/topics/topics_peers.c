@@ -72,8 +72,8 @@ note_drop(struct sending *sending, const struct hop *hop, enum topics_drop drop)
         return;
     }
     struct span reason = span_from_text(drops[drop].text);
-    struct span error =
-        NODE_JOIN(node, SPAN("not sent to the subscribers on "), node_id, SPAN(": "), reason);
+    struct span error = ARENA_JOIN(
+        &node->arena, SPAN("not sent to the subscribers on "), node_id, SPAN(": "), reason);
     sending->error = error.size > 0 ? error : reason;
 }
 

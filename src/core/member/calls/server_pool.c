@@ -274,10 +274,7 @@ static enum member_call_result
 enqueue(struct member *member, struct pool_share *share, struct waiting_call *call,
     const struct pool_message *message, struct now now)
 {
-    size_t size = 0;
-    for (uint32_t i = 0; i < message->part_count; i++) {
-        size += message->parts[i].size;
-    }
+    size_t size = span_total(message->parts, message->part_count);
     if (share->queued_size + size > POOL_QUEUE_MAX - share->pool->queued_size) {
         return MEMBER_CALL_CONGESTED;
     }
@@ -292,9 +289,7 @@ enqueue(struct member *member, struct pool_share *share, struct waiting_call *ca
         .size = size,
     };
     struct packer packer = pack_into(queued + 1, size);
-    for (uint32_t i = 0; i < message->part_count; i++) {
-        (void)pack_text(&packer, message->parts[i]);
-    }
+    (void)pack_parts(&packer, message->parts, message->part_count);
     list_push(&share->queue, &queued->link);
     share->queued_count++;
     share->queued_size += size;

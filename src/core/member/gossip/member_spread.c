@@ -87,15 +87,8 @@ static struct span
 message_id(struct member *member, struct actions *actions)
 {
     struct span unique = member_unique(member, actions->arena);
-    struct span url = member->config.url;
-    uint8_t *text = arena_take(actions->arena, url.size + 1 + unique.size);
-    if (text == NULL) {
-        return unique;
-    }
-    memcpy(text, url.data, url.size);
-    text[url.size] = ':';
-    memcpy(text + url.size + 1, unique.data, unique.size);
-    return span_from(text, url.size + 1 + unique.size);
+    struct span id = ARENA_JOIN(actions->arena, member->config.url, SPAN(":"), unique);
+    return id.data == NULL ? unique : id;
 }
 
 /*

@@ -188,9 +188,7 @@ feeds_send(struct member *member, struct span node_id, const struct feed_publica
     message->expires_at = instant_after(now.mono, PUBLICATION_WAIT_MAX_NS);
     message->size = size;
     struct packer packer = pack_into(message + 1, size);
-    for (size_t i = 0; i < COUNT_OF(parts); i++) {
-        (void)pack_text(&packer, parts[i]);
-    }
+    (void)pack_parts(&packer, parts, COUNT_OF(parts));
     list_push(&feed->queue, &message->in_queue);
     feed->account->queued_size += size;
     flush(member, feed, now, actions);
