@@ -4,6 +4,7 @@
  */
 #include "core/wire/function.h"
 
+#include "base/order.h"
 #include "core/limits.h"
 
 /* Peers send lists in any order: from this size on they are sorted first, as far as a peer may make them grow. */
@@ -27,69 +28,28 @@ text_list_has(const struct text_list *list, struct span text)
     return false;
 }
 
-/* A list in order, by index. */
-struct sorted {
-    const struct text_list *list;
-    uint16_t order[CLUSTER_LIST_COUNT_MAX];
-};
-
-static_assert(CLUSTER_LIST_COUNT_MAX <= UINT16_MAX, "an index must fit");
-
-static struct span
-sorted_text(const struct sorted *sorted, uint32_t at)
-{
-    return sorted->list->items[sorted->order[at]];
-}
-
-/* Heap sort: what stands at `at` goes down until it is above nothing greater. */
+/* `sorted` gets pointers to the list's texts, in their order. */
 static void
-sift(struct sorted *sorted, uint32_t at, uint32_t count)
-{
-    uint16_t moved = sorted->order[at];
-    for (uint32_t child = 2 * at + 1; child < count; child = 2 * at + 1) {
-        bool right = child + 1 < count &&
-                     span_compare(sorted_text(sorted, child), sorted_text(sorted, child + 1)) < 0;
-        child += right;
-        if (span_compare(sorted->list->items[moved], sorted_text(sorted, child)) >= 0) {
-            break;
-        }
-        sorted->order[at] = sorted->order[child];
-        at = child;
-    }
-    sorted->order[at] = moved;
-}
-
-static void
-sort_texts(struct sorted *sorted, const struct text_list *list)
+sort_texts(const void *sorted[static CLUSTER_LIST_COUNT_MAX], const struct text_list *list)
 {
     CHECK(list->count <= CLUSTER_LIST_COUNT_MAX);
-    sorted->list = list;
     for (uint32_t i = 0; i < list->count; i++) {
-        sorted->order[i] = (uint16_t)i;
+        sorted[i] = &list->items[i];
     }
-    for (uint32_t i = list->count / 2; i > 0; i--) {
-        sift(sorted, i - 1, list->count);
-    }
-    for (uint32_t left = list->count; left > 1; left--) {
-        uint16_t greatest = sorted->order[0];
-        sorted->order[0] = sorted->order[left - 1];
-        sorted->order[left - 1] = greatest;
-        sift(sorted, 0, left - 1);
-    }
+    order_sort(sorted, list->count, order_texts);
 }
 
 static bool
 long_list_includes(const struct text_list *whole, const struct text_list *part)
 {
-    struct sorted a;
-    struct sorted b;
-    sort_texts(&a, whole);
-    sort_texts(&b, part);
+    const void *a[CLUSTER_LIST_COUNT_MAX];
+    const void *b[CLUSTER_LIST_COUNT_MAX];
+    sort_texts(a, whole);
+    sort_texts(b, part);
     uint32_t at = 0;
     for (uint32_t i = 0; i < part->count; i++) {
         int order = -1;
-        while (at < whole->count &&
-               (order = span_compare(sorted_text(&a, at), sorted_text(&b, i))) < 0) {
+        while (at < whole->count && (order = order_texts(a[at], b[i])) < 0) {
             at++;
         }
         if (order != 0) {

@@ -152,21 +152,12 @@ static void
 write_set(struct encoding *encoding, const char *key, const struct text_list *list)
 {
     struct json_writer *writer = &encoding->writer;
-    struct span *sorted = arena_take(encoding->arena, list->count * sizeof(*sorted));
+    const void **sorted = arena_take(encoding->arena, list->count * sizeof(*sorted));
     uint32_t count = 0;
-    for (uint32_t i = 0; sorted != NULL && i < list->count; i++) {
-        uint32_t at = count;
-        while (at > 0 && span_compare(sorted[at - 1], list->items[i]) > 0) {
-            at--;
-        }
-        if (at == 0 || !span_equal(sorted[at - 1], list->items[i])) {
-            memmove(&sorted[at + 1], &sorted[at], (count - at) * sizeof(*sorted));
-            sorted[at] = list->items[i];
-            count++;
-        }
+    for (; sorted != NULL && count < list->count; count++) {
+        sorted[count] = &list->items[count];
     }
-    const struct text_list set = { .items = sorted, .count = count };
-    message_write_list(writer, key, &set);
+    message_write_sorted(writer, key, sorted, count);
     writer->buf->overflowed = writer->buf->overflowed || sorted == NULL;
 }
 

@@ -4,6 +4,7 @@
  */
 #include "core/wire/message.h"
 
+#include "base/order.h"
 #include "core/wire/message_fields.h"
 
 /* The longest escape of one byte of text is \u00XX: a longer string cannot be a name. */
@@ -341,6 +342,19 @@ text_list_encode(struct json_writer *writer, const struct text_list *list)
     json_begin_array(writer);
     for (uint32_t i = 0; i < list->count; i++) {
         json_write_string(writer, list->items[i]);
+    }
+    json_end_array(writer);
+}
+
+void
+message_write_sorted(struct json_writer *writer, const char *key, const void **texts, size_t count)
+{
+    order_sort(texts, count, order_texts);
+    json_put_array(writer, key);
+    for (size_t i = 0; i < count; i++) {
+        if (i == 0 || order_texts(texts[i - 1], texts[i]) != 0) {
+            json_write_string(writer, *(const struct span *)texts[i]);
+        }
     }
     json_end_array(writer);
 }

@@ -122,4 +122,8 @@ void message_write_joined(struct json_writer *writer, const struct span *parts, 
 /* A member with an array of texts. */
 void message_write_list(struct json_writer *writer, const char *key, const struct text_list *list);
 
+/* A member with an array of the texts (struct span), each once, in order. They are sorted in place. */
+void message_write_sorted(
+    struct json_writer *writer, const char *key, const void **texts, size_t count);
+
 #endif

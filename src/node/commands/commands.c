@@ -182,24 +182,17 @@ static const struct command_entry commands[] = {
     { "summary_watch", .query = run_summary_watch, .counts_as = "summary_watch" },
 };
 
+static int
+compare_name(const void *entry, const void *name)
+{
+    return span_compare(
+        span_from_text(((const struct command_entry *)entry)->name), *(const struct span *)name);
+}
+
 const struct command_entry *
 commands_find(struct span name)
 {
-    size_t low = 0;
-    size_t high = COUNT_OF(commands);
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        int order = span_compare(span_from_text(commands[middle].name), name);
-        if (order == 0) {
-            return &commands[middle];
-        }
-        if (order < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return NULL;
+    return order_find(commands, COUNT_OF(commands), sizeof(*commands), &name, compare_name);
 }
 
 const struct command_entry *

@@ -49,25 +49,19 @@ gather_met(const struct command_call *call, struct met *met)
     return true;
 }
 
+static int
+compare_url(const void *sorted, const void *url)
+{
+    const struct member_node *node = *(const void *const *)sorted;
+    return span_compare(node->url, *(const struct span *)url);
+}
+
 static const struct member_node *
 find_met(const struct met *met, struct span url)
 {
-    size_t low = 0;
-    size_t high = met->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        const struct member_node *node = met->sorted[middle];
-        int order = span_compare(node->url, url);
-        if (order == 0) {
-            return node;
-        }
-        if (order < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return NULL;
+    const void *const *found =
+        order_find(met->sorted, met->count, sizeof(*met->sorted), &url, compare_url);
+    return found == NULL ? NULL : *found;
 }
 
 static bool
@@ -187,10 +181,8 @@ write_offers(
     for (uint32_t i = 0; i < node->descriptor.resources.count; i++) {
         resources[resources_used++] = &node->descriptor.resources.items[i];
     }
-    json_write_key(writer, "funs");
-    commands_write_sorted(writer, names, names_used);
-    json_write_key(writer, "locs");
-    commands_write_sorted(writer, resources, resources_used);
+    message_write_sorted(writer, "funs", names, names_used);
+    message_write_sorted(writer, "locs", resources, resources_used);
     return true;
 }
 

@@ -142,22 +142,3 @@ commands_page_nodes(const struct command_filter *filter, const struct command_wi
     order_page_end(page);
     return true;
 }
-
-static int
-compare_texts(const void *a, const void *b)
-{
-    return span_compare(*(const struct span *)a, *(const struct span *)b);
-}
-
-void
-commands_write_sorted(struct json_writer *writer, const void **texts, size_t count)
-{
-    order_sort(texts, count, compare_texts);
-    json_begin_array(writer);
-    for (size_t i = 0; i < count; i++) {
-        if (i == 0 || compare_texts(texts[i - 1], texts[i]) != 0) {
-            json_write_string(writer, *(const struct span *)texts[i]);
-        }
-    }
-    json_end_array(writer);
-}

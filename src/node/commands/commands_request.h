@@ -6,9 +6,9 @@
 #ifndef NODE_COMMANDS_REQUEST_H
 #define NODE_COMMANDS_REQUEST_H
 
+#include "base/order.h"
 #include "core/member/catalog/catalog.h"
 #include "node/commands/commands.h"
-#include "node/request/order.h"
 
 /* All fields that any command takes. Empty texts and lists filter nothing. */
 struct command_request {
@@ -59,6 +59,7 @@ enum command_scope {
     COMMAND_SCOPE_GLOBAL,
 };
 
+struct json_writer;
 struct message_reader;
 
 /* Take what one object of a request says into `into`. */
@@ -133,10 +134,6 @@ MUST_CHECK bool commands_page_nodes(const struct command_filter *filter,
 
 /* Nodes in the order of (cluster_id, node_id). Items are struct catalog_node. */
 int commands_compare_nodes(const void *a, const void *b);
-
-/* An array of the texts (struct span), each once, in order. They are sorted in place. */
-struct json_writer;
-void commands_write_sorted(struct json_writer *writer, const void **texts, size_t count);
 
 /* next_page_token, when there is more than the page shows. */
 void commands_write_page_token(

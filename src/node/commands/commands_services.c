@@ -125,8 +125,7 @@ write_set(
             texts[count++] = &list->items[i];
         }
     }
-    json_write_key(writer, key);
-    commands_write_sorted(writer, texts, count);
+    message_write_sorted(writer, key, texts, count);
     return true;
 }
 

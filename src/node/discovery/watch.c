@@ -289,8 +289,7 @@ publish(struct node *node, struct span topic, const struct batch *batch)
     for (uint32_t i = 0; i < batch->count; i++) {
         namespaces[i] = &batch->changes[i]->namespace;
     }
-    json_write_key(&writer, "namespaces");
-    commands_write_sorted(&writer, namespaces, batch->count);
+    message_write_sorted(&writer, "namespaces", namespaces, batch->count);
     if (discovery_end_message(node, &writer, &published)) {
         topics_deliver(node, &published);
     } else {

@@ -4,9 +4,9 @@
  */
 #include "node/request/plan.h"
 
+#include "base/order.h"
 #include "core/json/json_plain.h"
 #include "core/limits.h"
-#include "node/request/order.h"
 #include "node/request/plan_strings.h"
 
 #define BITS_PER_WORD 64u

@@ -59,7 +59,7 @@ MUST_CHECK enum plan_result plan_make(const struct rpc_command *commands, uint32
 
 /* A command that may be referred to. */
 struct plan_value {
-    struct span name;
+    struct span name;   /* first, for order_texts() */
     struct span result; /* JSON; .data NULL: it has not finished */
 };
 

@@ -2,6 +2,8 @@
 /* plan_strings.c - walking the strings of a JSON text. */
 #include "node/request/plan_strings.h"
 
+#include "base/order.h"
+
 enum plan_result
 plan_scan(struct span json, struct message_scratch *scratch, struct json_doc *doc)
 {
@@ -87,21 +89,8 @@ plan_each_string(struct span json, struct message_scratch *scratch, plan_visit v
 uint32_t
 plan_find_name(const struct plan_value *values, uint32_t count, struct span name)
 {
-    uint32_t low = 0;
-    uint32_t high = count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        int order = span_compare(values[middle].name, name);
-        if (order == 0) {
-            return middle;
-        }
-        if (order < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return PLAN_NO_NAME;
+    const struct plan_value *found = order_find(values, count, sizeof(*values), &name, order_texts);
+    return found == NULL ? PLAN_NO_NAME : (uint32_t)(found - values);
 }
 
 bool

@@ -4,8 +4,8 @@
 #include <stdint.h>
 #include <stdlib.h>
 
+#include "base/order.h"
 #include "base/prng.h"
-#include "node/request/order.h"
 #include "tests/support/check_failed.h"
 
 #define COUNT_MAX 300u

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* order.c - a binary heap with the largest item on top serves both: sorting, and dropping the largest. */
-#include "node/request/order.h"
+#include "base/order.h"
 
-#include "base/check.h"
+#include "base/span.h"
 
 static void
 sift_down(const void **items, size_t count, size_t at, order_compare compare)
@@ -55,6 +55,33 @@ order_sort(const void **items, size_t count, order_compare compare)
         sift_down(items, count, at - 1, compare);
     }
     sort_heap(items, count, compare);
+}
+
+int
+order_texts(const void *a, const void *b)
+{
+    return span_compare(*(const struct span *)a, *(const struct span *)b);
+}
+
+const void *
+order_find(const void *items, size_t count, size_t size, const void *key, order_compare compare)
+{
+    size_t low = 0;
+    size_t high = count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        const uint8_t *item = (const uint8_t *)items + middle * size;
+        int order = compare(item, key);
+        if (order == 0) {
+            return item;
+        }
+        if (order < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return NULL;
 }
 
 void

@@ -2,8 +2,8 @@
 /*
  * order.h - sorting pointers, and keeping only the first of many, without the C library.
  */
-#ifndef NODE_ORDER_H
-#define NODE_ORDER_H
+#ifndef BASE_ORDER_H
+#define BASE_ORDER_H
 
 #include <stddef.h>
 
@@ -12,6 +12,13 @@ typedef int (*order_compare)(const void *a, const void *b);
 
 /* In place, O(n log n) whatever the input. */
 void order_sort(const void **items, size_t count, order_compare compare);
+
+/* An order_compare for struct span, or for structs that begin with one. */
+int order_texts(const void *a, const void *b);
+
+/* The item that equals `key` in a sorted array of `count` items of `size` bytes, or NULL. `compare` gets the key last. */
+const void *order_find(
+    const void *items, size_t count, size_t size, const void *key, order_compare compare);
 
 /*
  * The `room` smallest of all items offered, whatever their number: a page of a listing costs memory for
