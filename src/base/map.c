@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/prefetch.h"
+#include "base/span.h"
 
 #define HOMES_MIN       ((size_t)8)
 #define CHUNK_BITS_MAX  10u
@@ -42,6 +43,32 @@ void
 map_init(struct map *map, struct mem *mem, map_same same)
 {
     *map = (struct map){ .mem = mem, .same = same, .moved_to = NOTHING_LEAVES };
+}
+
+static bool
+same_text(const void *text, const void *key)
+{
+    return span_equal(*(const struct span *)text, *(const struct span *)key);
+}
+
+void
+map_init_by_text(struct map *map, struct mem *mem, size_t offset)
+{
+    map_init(map, mem, same_text);
+    map->key_offset = offset;
+}
+
+static bool
+same_number(const void *number, const void *key)
+{
+    return *(const uint64_t *)number == *(const uint64_t *)key;
+}
+
+void
+map_init_by_number(struct map *map, struct mem *mem, size_t offset)
+{
+    map_init(map, mem, same_number);
+    map->key_offset = offset;
 }
 
 static void *
@@ -163,12 +190,13 @@ place_of(const struct map_table *table, uint32_t hash)
 }
 
 static bool
-find_in(const struct map_table *table, map_same same, uint32_t hash, const void *key, size_t *found)
+find_in(const struct map *map, const struct map_table *table, uint32_t hash, const void *key,
+    size_t *found)
 {
     const struct map_slot *entry;
     for (size_t at = place_of(table, hash);
          (entry = entry_at(table, at)) != NULL && entry->hash == hash; at++) {
-        if (same(item_of(entry), key)) {
+        if (map->same((const uint8_t *)item_of(entry) + map->key_offset, key)) {
             *found = at;
             return true;
         }
@@ -187,11 +215,11 @@ static struct spot
 find(const struct map *map, uint32_t hash, const void *key)
 {
     struct spot spot = { .table = is_new(map, hash) ? &map->table : &map->leaving };
-    if (find_in(spot.table, map->same, hash, key, &spot.at)) {
+    if (find_in(map, spot.table, hash, key, &spot.at)) {
         return spot;
     }
     spot.table = &map->leaving;
-    if (hash == map->moved_to && find_in(spot.table, map->same, hash, key, &spot.at)) {
+    if (hash == map->moved_to && find_in(map, spot.table, hash, key, &spot.at)) {
         return spot;
     }
     return (struct spot){ 0 };

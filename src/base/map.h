@@ -38,6 +38,7 @@ struct map_table {
 struct map {
     struct mem *mem;
     map_same same;
+    size_t key_offset;        /* `same` gets the part of an item that begins here */
     size_t count;             /* in both tables */
     struct map_table table;   /* no chunks when empty */
     struct map_table leaving; /* of the size before: what has not moved yet */
@@ -45,6 +46,10 @@ struct map {
 };
 
 void map_init(struct map *map, struct mem *mem, map_same same);
+
+/* For items whose key is one member, at `offset`: a struct span, or a uint64_t. */
+void map_init_by_text(struct map *map, struct mem *mem, size_t offset);
+void map_init_by_number(struct map *map, struct mem *mem, size_t offset);
 
 /* Forgets the items; the caller has freed them. */
 void map_destroy(struct map *map);

@@ -150,22 +150,6 @@ on_published(void *owner, const struct fabric_publication *publication, struct s
 
 /* Birth. */
 
-static bool
-work_is(const void *item, const void *key)
-{
-    const struct work *work = item;
-    const uint64_t *ticket = key;
-    return work->ticket == *ticket;
-}
-
-static bool
-client_is(const void *item, const void *key)
-{
-    const struct client *client = item;
-    const struct conn_id *conn = key;
-    return conn_equal(client->conn, *conn);
-}
-
 static struct member *
 create_member(struct node *node)
 {
@@ -216,8 +200,8 @@ node_create(
     arena_init(&node->arena, &node->mem);
     json_tape_init(&node->tape, &node->mem);
     buf_init(&node->out, &node->mem, MESSAGE_SIZE_MAX);
-    map_init(&node->clients, &node->mem, client_is);
-    map_init(&node->work, &node->mem, work_is);
+    map_init_by_number(&node->clients, &node->mem, offsetof(struct client, conn.v));
+    map_init_by_number(&node->work, &node->mem, offsetof(struct work, ticket));
     namespaces_init(&node->namespaces, &node->mem, hash_key);
     heap_init(&node->request_deadlines, &node->mem);
     heap_init(&node->doubts, &node->mem);

@@ -50,18 +50,6 @@ export_same(const void *item, const void *key)
 }
 
 static bool
-route_same(const void *item, const void *key)
-{
-    return ((const struct rib_export *)item)->route_id == *(const uint64_t *)key;
-}
-
-static bool
-import_same(const void *item, const void *key)
-{
-    return ((const struct rib_import *)item)->route_id == *(const uint64_t *)key;
-}
-
-static bool
 offer_same(const void *item, const void *key)
 {
     return rib_kept_is_one(&((const struct rib_offer *)item)->key, key);
@@ -74,8 +62,8 @@ init_link(struct rib *rib, uint32_t index)
     struct mem *mem = rib->config.mem;
     struct rib_link *link = &rib->links[index];
     map_init(&link->exports, mem, export_same);
-    map_init(&link->routes, mem, route_same);
-    map_init(&link->imports, mem, import_same);
+    map_init_by_number(&link->routes, mem, offsetof(struct rib_export, route_id));
+    map_init_by_number(&link->imports, mem, offsetof(struct rib_import, route_id));
     list_init(&link->announcing.exports);
     list_init(&link->announcing.changes);
     list_init(&link->announcing.withdrawals);

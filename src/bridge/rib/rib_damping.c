@@ -16,12 +16,6 @@ is_on(const struct rib *rib)
     return damping_is_on(&rib->config.damping) || rib->config.hold_down_ns > 0;
 }
 
-static bool
-flaps_same(const void *item, const void *key)
-{
-    return ((const struct rib_flaps *)item)->route_id == *(const uint64_t *)key;
-}
-
 static struct rib_flaps *
 find_flaps(const struct rib *rib, uint32_t link, uint64_t route_id)
 {
@@ -231,7 +225,8 @@ rib_damping_init(struct rib *rib)
 void
 rib_damping_init_link(struct rib *rib, uint32_t link)
 {
-    map_init(&rib->links[link].flaps, rib->config.mem, flaps_same);
+    map_init_by_number(
+        &rib->links[link].flaps, rib->config.mem, offsetof(struct rib_flaps, route_id));
     list_init(&rib->links[link].gone);
 }
 

@@ -39,18 +39,6 @@ struct import {
 };
 
 static bool
-is_text(const void *item, const void *text)
-{
-    return span_equal(*(const struct span *)item, *(const struct span *)text);
-}
-
-static bool
-has_service(const void *offer, const void *service)
-{
-    return is_text(&((const struct offer *)offer)->record.service, service);
-}
-
-static bool
 has_key(const void *offer, const void *key)
 {
     return item_key_equal(&((const struct offer *)offer)->record.key, key);
@@ -101,7 +89,7 @@ drop_repeated_targets(struct bridge *bridge, struct offer *offer)
 {
     struct map kept;
     bool whole = true;
-    map_init(&kept, &bridge->mem, is_text);
+    map_init_by_text(&kept, &bridge->mem, 0);
     for (uint32_t i = 0; whole && i < offer->record.targets.count; i++) {
         struct span *target = &offer->merged[kept.count];
         *target = offer->merged[i];
@@ -252,8 +240,8 @@ service_import_all(struct bridge *bridge, const struct service_record *locals, s
     uint64_t denied = bridge->mem.denied;
     bool whole = true;
     import.judged_end = &import.judged;
-    map_init(&import.local_names, &bridge->mem, is_text);
-    map_init(&import.by_service, &bridge->mem, has_service);
+    map_init_by_text(&import.local_names, &bridge->mem, 0);
+    map_init_by_text(&import.by_service, &bridge->mem, offsetof(struct offer, record.service));
     map_init(&import.by_key, &bridge->mem, has_key);
     for (const struct service_record *local = locals; local != NULL && whole; local = local->next) {
         uint64_t hash = hash_bytes(&bridge->hash_key, local->key.name);

@@ -41,18 +41,12 @@ struct survey {
 
 /* ---- Carriers and claims ---- */
 
-static bool
-has_federation(const void *carrier, const void *federation)
-{
-    return span_equal(
-        ((const struct carrier *)carrier)->federation, *(const struct span *)federation);
-}
-
 void
 carriers_init(struct bridge *bridge)
 {
     list_init(&bridge->topics.carriers);
-    map_init(&bridge->topics.carriers_by_federation, &bridge->mem, has_federation);
+    map_init_by_text(
+        &bridge->topics.carriers_by_federation, &bridge->mem, offsetof(struct carrier, federation));
 }
 
 static void

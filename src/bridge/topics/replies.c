@@ -10,12 +10,6 @@
 /* Above half of memory_max, a link's routes grow only up to this count. */
 #define ROUTES_WHEN_SCARCE 256u
 
-static bool
-has_token(const void *route, const void *token)
-{
-    return ((const struct reply_route *)route)->token == *(const uint64_t *)token;
-}
-
 void
 replies_init(struct bridge *bridge)
 {
@@ -29,7 +23,7 @@ replies_init(struct bridge *bridge)
     memcpy(prefix, REPLIES_TOPIC_PREFIX, size);
     ascii_write_hex(&prefix[size], hash_bytes(&open_key, bridge->config.member.url), TOKEN_DIGITS);
     prefix[size + TOKEN_DIGITS] = '.';
-    map_init(&bridge->topics.replies, &bridge->mem, has_token);
+    map_init_by_number(&bridge->topics.replies, &bridge->mem, offsetof(struct reply_route, token));
 }
 
 static size_t

@@ -158,16 +158,10 @@ topic_judge_reply(struct bridge *bridge, const struct crossing *reply, struct sp
 
 /* ---- Counting ---- */
 
-static bool
-has_topic(const void *seen, const void *topic)
-{
-    return span_equal(((const struct topic_seen *)seen)->topic, *(const struct span *)topic);
-}
-
 void
 topic_side_init(struct bridge *bridge, struct topic_side *side)
 {
-    map_init(&side->seen, &bridge->mem, has_topic);
+    map_init_by_text(&side->seen, &bridge->mem, offsetof(struct topic_seen, topic));
     list_init(&side->recent);
 }
 

@@ -17,18 +17,11 @@ struct tally {
     bool failed; /* memory ran out */
 };
 
-static bool
-tally_is(const void *item, const void *key)
-{
-    const struct tally_count *count = item;
-    return span_equal(count->key, *(const struct span *)key);
-}
-
 static void
 tally_init(struct tally *tally, const struct command_call *call)
 {
     *tally = (struct tally){ .arena = call->arena, .hash_key = call->hash_key };
-    map_init(&tally->map, call->mem, tally_is);
+    map_init_by_text(&tally->map, call->mem, offsetof(struct tally_count, key));
 }
 
 static void

@@ -45,25 +45,13 @@ namespace_reason_name(enum namespace_reason reason)
     return names[reason];
 }
 
-static bool
-rule_has_name(const void *item, const void *key)
-{
-    return span_equal(((const struct namespace_rule *)item)->namespace, *(const struct span *)key);
-}
-
-static bool
-asker_has_key(const void *item, const void *key)
-{
-    return span_equal(((const struct asker *)item)->key, *(const struct span *)key);
-}
-
 void
 namespaces_init(struct namespaces *namespaces, struct mem *mem, struct hash_key hash_key)
 {
     *namespaces = (struct namespaces){ .mem = mem, .hash_key = hash_key };
     journal_init(&namespaces->changes, mem);
     journal_init(&namespaces->refusals, mem);
-    map_init(&namespaces->askers, mem, asker_has_key);
+    map_init_by_text(&namespaces->askers, mem, offsetof(struct asker, key));
     list_init(&namespaces->latest);
 }
 
@@ -86,7 +74,8 @@ create_policy(struct namespaces *namespaces)
     if (policy != NULL) {
         policy->default_allow = true;
         arena_init(&policy->arena, namespaces->mem);
-        map_init(&policy->by_name, namespaces->mem, rule_has_name);
+        map_init_by_text(
+            &policy->by_name, namespaces->mem, offsetof(struct namespace_rule, namespace));
     }
     return policy;
 }

@@ -72,13 +72,6 @@ id_same(const void *item, const void *key)
     return span_equal(identity_view(name->identity).function_id, *(const struct span *)key);
 }
 
-static bool
-node_same(const void *item, const void *key)
-{
-    const struct catalog_node *node = item;
-    return span_equal(node->descriptor.key.node_id, *(const struct span *)key);
-}
-
 static uint64_t
 hash_text(const struct catalog *catalog, struct span text)
 {
@@ -131,7 +124,8 @@ catalog_create(const struct catalog_config *config)
     map_init(&catalog->by_key, config->mem, entry_same);
     map_init(&catalog->by_name, config->mem, name_same);
     map_init(&catalog->by_id, config->mem, id_same);
-    map_init(&catalog->nodes, config->mem, node_same);
+    map_init_by_text(
+        &catalog->nodes, config->mem, offsetof(struct catalog_node, descriptor.key.node_id));
     list_init(&catalog->entries);
     list_init(&catalog->walks);
     facts_table_init(&catalog->facts, config->mem, config->hash_key);

@@ -51,13 +51,6 @@ item_same(const void *item, const void *key)
     return item_key_equal(&((const struct item *)item)->is.key, key);
 }
 
-static bool
-node_same(const void *item, const void *key)
-{
-    const struct items_node *node = item;
-    return span_equal(node->node_id, *(const struct span *)key);
-}
-
 static uint64_t
 hash_item(const struct items *items, const struct item_key *key)
 {
@@ -79,7 +72,7 @@ items_create(const struct items_config *config)
     }
     items->config = *config;
     map_init(&items->by_key, config->mem, item_same);
-    map_init(&items->nodes, config->mem, node_same);
+    map_init_by_text(&items->nodes, config->mem, offsetof(struct items_node, node_id));
     for (size_t kind = 0; kind < ITEM_KIND_COUNT; kind++) {
         list_init(&items->kinds[kind]);
     }

@@ -10,18 +10,11 @@ struct subscription_pattern {
     bool exact;
 };
 
-static bool
-has_prefix(const void *item, const void *key)
-{
-    return span_equal(
-        ((const struct subscription_pattern *)item)->prefix, *(const struct span *)key);
-}
-
 void
 subscriptions_init(struct subscriptions *table, struct mem *mem, struct hash_key hash_key)
 {
     *table = (struct subscriptions){ .mem = mem, .hash_key = hash_key };
-    map_init(&table->by_prefix, mem, has_prefix);
+    map_init_by_text(&table->by_prefix, mem, offsetof(struct subscription_pattern, prefix));
     list_init(&table->all);
 }
 
