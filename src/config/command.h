@@ -55,9 +55,8 @@ struct command {
     const struct command_option *options; /* NULL: only those of all verbs */
     struct command_argument arguments[COMMAND_ARGUMENTS_MAX + 1];
     const struct command *verbs; /* NULL: none */
-    int (*run)(struct ctl *ctl, int argc,
-        char **argv); /* of a verb of mpregctl; NULL: it only has verbs */
-    bool hidden;      /* for programs: it works, and nobody is told */
+    int (*run)(struct ctl *ctl); /* of a verb of mpregctl; NULL: it only has verbs */
+    bool hidden;                 /* for programs: it works, and nobody is told */
 };
 
 /* For getopt. */

@@ -10,7 +10,6 @@
 #include "bridge/link/link_session.h"
 #include "config/config_common.h"
 #include "config/config_path.h"
-#include "core/limits.h"
 #include "host/ws/http_head.h"
 
 static_assert(TLS_IDENTITY_NAME_MAX == 255, "the size is written out below");

@@ -8,7 +8,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "config/reload_errors.h"
 #include "host/loop/log_sink.h"

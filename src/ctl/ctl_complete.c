@@ -63,8 +63,8 @@ print_names(const json_t *list, const struct question *question)
     free(names);
 }
 
-int
-ctl_complete(struct ctl *ctl, int argc, char **argv)
+static int
+complete(void *ctl, const struct options *line, int code)
 {
     /* A function of the own cluster by its name there. */
     static const struct question questions[] = {
@@ -72,19 +72,23 @@ ctl_complete(struct ctl *ctl, int argc, char **argv)
         { "functions", "/v1/functions", "limit=2000", "functions", "source_name", "name" },
         { "rules", "/v1/policy/stats", NULL, "rules", "rule", "rule" },
     };
-    struct options line = ctl_read(ctl, argc, argv);
-    int code = 0;
-    ctl->quiet = true;
-    ctl->timeout_ms = TIMEOUT_MS;
-    while (ctl_next_option(ctl, &line, &code)) {
-        for (size_t i = 0; i < COUNT_OF(questions); i++) {
-            const struct question *question = &questions[i];
-            if (strcmp(question->what, line.value) == 0) {
-                json_t *answer = ctl_get(ctl, question->page, question->query);
-                print_names(json_object_get(answer, question->list), question);
-                json_decref(answer);
-            }
+    (void)code;
+    for (size_t i = 0; i < COUNT_OF(questions); i++) {
+        const struct question *question = &questions[i];
+        if (strcmp(question->what, line->value) == 0) {
+            json_t *answer = ctl_get(ctl, question->page, question->query);
+            print_names(json_object_get(answer, question->list), question);
+            json_decref(answer);
         }
     }
+    return APP_OK;
+}
+
+int
+ctl_complete(struct ctl *ctl)
+{
+    ctl->quiet = true;
+    ctl->timeout_ms = TIMEOUT_MS;
+    (void)ctl_read(ctl, complete, ctl);
     return APP_OK;
 }

@@ -12,7 +12,6 @@
 
 #include "base/hash.h"
 #include "base/map.h"
-#include "core/limits.h"
 #include "policy/pattern.h"
 #include "policy/policy_index.h"
 #include "policy/policy_rules.h"

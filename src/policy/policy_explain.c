@@ -4,7 +4,6 @@
  */
 #include "policy/policy_explain.h"
 
-#include "core/limits.h"
 #include "policy/pattern.h"
 #include "policy/policy_rules.h"
 

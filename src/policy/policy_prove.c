@@ -7,7 +7,6 @@
  */
 #include "policy/policy_prove.h"
 
-#include "core/limits.h"
 #include "policy/pattern_search.h"
 #include "policy/policy_prove_apart.h"
 #include "policy/policy_prove_rules.h"

@@ -5,7 +5,6 @@
 #include "config/yaml/yaml_plain.h"
 
 #include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 #include <strings.h>
 

@@ -14,13 +14,15 @@
 #include "config/value/value.h"
 #include "core/json/json_put.h"
 #include "core/limits.h"
-#include "ctl/call/ctl_trace.h"
+#include "ctl/common/ctl.h"
 #include "ctl/common/ctl_local.h"
 #include "ctl/ctl_commands.h"
+#include "ctl/show/ctl_view.h"
 
 struct call {
     struct ctl *ctl;
     struct ctl_ask ask;
+    struct json_writer args;
     struct buf shown; /* what is being printed */
 };
 
@@ -84,11 +86,19 @@ ctl_call_take_option(struct ctl_ask *ask, const struct options *line, int code)
     }
 }
 
-/* An option of this verb. APP_OK, or the exit code. */
+/* An option or argument of this verb. */
 static int
-take_option(struct call *call, const struct options *line, int code)
+take_option(void *owner, const struct options *line, int code)
 {
+    struct call *call = owner;
     switch (code) {
+    case OPTIONS_ARGUMENT:
+        if (call->ask.function == NULL) {
+            call->ask.function = line->value;
+        } else {
+            ctl_ask_add_argument(&call->ask, &call->args, line->value);
+        }
+        return APP_OK;
     case 'k':
         return take_kwargs(call, line);
     case 'l':
@@ -148,41 +158,24 @@ ctl_call_choose_node(struct ctl *ctl, struct ctl_ask *ask, const struct options 
     return APP_OK;
 }
 
-/* Check that the options fit together. */
-static int
-check_options(struct call *call, const struct options *line)
-{
-    if ((call->ask.function == NULL) == (call->ask.trace_id[0] == '\0')) {
-        return options_fault(
-            line, call->ask.traced ? "give either FUNCTION or --id" : "FUNCTION is missing");
-    }
-    return ctl_call_choose_node(call->ctl, &call->ask, line);
-}
-
-/* false: end with *exit_code. */
+/* false: end with ctl->exit_code. */
 static bool
-read_options(struct call *call, int argc, char **argv, int *exit_code)
+read_options(struct ctl *ctl, struct call *call)
 {
-    struct options line = ctl_read(call->ctl, argc, argv);
-    struct json_writer args = json_write_into(&call->ask.args);
-    int code = 0;
-    *exit_code = APP_OK;
-    line.takes_numbers = true;
-    json_begin_array(&args);
-    while (*exit_code == APP_OK && ctl_next_option(call->ctl, &line, &code)) {
-        if (code != OPTIONS_ARGUMENT) {
-            *exit_code = take_option(call, &line, code);
-        } else if (call->ask.function == NULL) {
-            call->ask.function = line.value;
-        } else {
-            ctl_ask_add_argument(&call->ask, &args, line.value);
-        }
+    ctl->line.takes_numbers = true;
+    call->args = json_write_into(&call->ask.args);
+    json_begin_array(&call->args);
+    if (!ctl_read(ctl, take_option, call)) {
+        return false;
     }
-    json_end_array(&args);
-    if (*exit_code == APP_OK) {
-        *exit_code = code == OPTIONS_END ? check_options(call, &line) : code;
+    json_end_array(&call->args);
+    if ((call->ask.function == NULL) == (call->ask.trace_id[0] == '\0')) {
+        ctl->exit_code = options_fault(
+            &ctl->line, call->ask.traced ? "give either FUNCTION or --id" : "FUNCTION is missing");
+    } else {
+        ctl->exit_code = ctl_call_choose_node(ctl, &call->ask, &ctl->line);
     }
-    return code == OPTIONS_END && *exit_code == APP_OK;
+    return ctl->exit_code == APP_OK;
 }
 
 /* ---- What is printed ---- */
@@ -276,33 +269,94 @@ ask(struct call *call)
     return APP_FAILED;
 }
 
+/* ---- The way of a traced call, as the bridge of the caller's cluster tells it ---- */
+
+/* A bridge's time is what is left of it without that of whoever came next; the link's likewise. */
+static void
+add_hop(struct ctl_table *table, const json_t *hop, const json_t *next, bool is_only)
+{
+    double in_next = ctl_real(hop, "next_seconds");
+    struct ctl_duration here = ctl_duration(ctl_real(hop, "took_seconds") - in_next);
+    struct ctl_duration on_link = { .text = "" };
+    struct ctl_duration in_node = { .text = "" };
+    if (next != NULL) {
+        on_link = ctl_duration(in_next - ctl_real(next, "took_seconds"));
+    } else if (in_next > 0) {
+        /* If ours is the only hop, the far bridge did not say what came behind it. */
+        *(is_only ? &on_link : &in_node) = ctl_duration(in_next);
+    }
+    CTL_ROW(table, ctl_text(hop, "bridge"), ctl_text(hop, "rule"), here.text, on_link.text,
+        in_node.text);
+}
+
+static void
+print_trace(const json_t *trace)
+{
+    struct ctl_table table;
+    const json_t *hops = json_object_get(trace, "hops");
+    ctl_print_line("%s: %s in %s, trace %s", ctl_text(trace, "function"), ctl_text(trace, "result"),
+        ctl_duration(ctl_real(json_array_get(hops, 0), "took_seconds")).text,
+        ctl_text(trace, "id"));
+    CTL_TABLE(&table, "BRIDGE", "RULE", "IN BRIDGE", "ON LINK", "IN NODE");
+    for (size_t i = 0; i < json_array_size(hops); i++) {
+        add_hop(&table, json_array_get(hops, i), json_array_get(hops, i + 1),
+            json_array_size(hops) == 1);
+    }
+    ctl_table_show(&table);
+}
+
+static void
+print_traces(const json_t *answer)
+{
+    CTL_EACH (trace, json_object_get(answer, "traces")) {
+        print_trace(trace);
+    }
+}
+
+/* On stdout. The exit code. */
 static int
-run(struct ctl *ctl, int argc, char **argv, bool traced)
+show_trace(struct ctl *ctl, const char *trace_id)
+{
+    json_t *answer = ctl_get(ctl, "/v1/traces", ctl_cell("id=%s", trace_id).text);
+    bool found = json_array_size(json_object_get(answer, "traces")) > 0;
+    if (ctl_present(ctl, answer, "traces", print_traces) != APP_OK || (ctl->json && !found)) {
+        return APP_FAILED;
+    }
+    return found ? APP_OK
+                 : ctl_fail(ctl,
+                       "the bridge knows no trace %s: the call did not go over one of its "
+                       "links; ask the other bridges of the cluster",
+                       trace_id);
+}
+
+/* ---- The verbs ---- */
+
+static int
+run(struct ctl *ctl, bool traced)
 {
     struct call call = { .ctl = ctl };
-    int code = APP_OK;
     ctl_ask_init(&call.ask);
     call.ask.traced = traced;
     buf_init(&call.shown, &call.ask.mem, 4 * MESSAGE_SIZE_MAX);
-    if (read_options(&call, argc, argv, &code)) {
-        code = call.ask.function == NULL ? APP_OK : ask(&call);
+    if (read_options(ctl, &call)) {
+        int code = call.ask.function == NULL ? APP_OK : ask(&call);
         ctl->quiet = code != APP_OK; /* that the call failed has been said */
-        int shown = traced ? ctl_trace_show(ctl, call.ask.trace_id) : APP_OK;
-        code = code == APP_OK ? shown : code;
+        int shown = traced ? show_trace(ctl, call.ask.trace_id) : APP_OK;
+        ctl->exit_code = code == APP_OK ? shown : code;
     }
     buf_destroy(&call.shown);
     ctl_ask_destroy(&call.ask);
-    return code;
+    return ctl->exit_code;
 }
 
 int
-ctl_call(struct ctl *ctl, int argc, char **argv)
+ctl_call(struct ctl *ctl)
 {
-    return run(ctl, argc, argv, false);
+    return run(ctl, false);
 }
 
 int
-ctl_trace(struct ctl *ctl, int argc, char **argv)
+ctl_trace(struct ctl *ctl)
 {
-    return run(ctl, argc, argv, true);
+    return run(ctl, true);
 }

@@ -15,7 +15,7 @@ int ctl_call_choose_node(struct ctl *ctl, struct ctl_ask *ask, const struct opti
 /* Reports ask->reason, with advice. Returns APP_FAILED. */
 int ctl_call_fail_to_reach(const struct ctl *ctl, const struct ctl_ask *ask);
 
-int ctl_publish(struct ctl *ctl, int argc, char **argv);
-int ctl_subscribe(struct ctl *ctl, int argc, char **argv);
+int ctl_publish(struct ctl *ctl);
+int ctl_subscribe(struct ctl *ctl);
 
 #endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_pubsub.c - `mpregctl publish` and `subscribe`, as a client of a node (cluster-protocol.md 7). */
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -22,6 +21,7 @@ struct pubsub {
     const char *topic; /* NULL for subscribe */
     char reply_to[40]; /* empty without --reply */
     struct wall time;
+    bool publishes;
     bool subscribed;
     uint64_t count; /* messages still to print */
     int exit_code;
@@ -214,8 +214,9 @@ add_header(struct pubsub *pubsub, const struct options *line, struct span name, 
 }
 
 static int
-take_option(struct pubsub *pubsub, const struct options *line, int code, bool publishes)
+take_option(void *owner, const struct options *line, int code)
 {
+    struct pubsub *pubsub = owner;
     struct span value = span_from_text(line->value);
     size_t at = code == 'H' ? span_find(value, '=') : 0;
     switch (code) {
@@ -242,8 +243,8 @@ take_option(struct pubsub *pubsub, const struct options *line, int code, bool pu
     if (pubsub->topic != NULL) {
         ctl_ask_add_argument(&pubsub->ask, &pubsub->args, line->value);
     } else if (value.size == 0) {
-        return options_fault(line, "%s is empty", publishes ? "TOPIC" : "PATTERN");
-    } else if (publishes) {
+        return options_fault(line, "%s is empty", pubsub->publishes ? "TOPIC" : "PATTERN");
+    } else if (pubsub->publishes) {
         pubsub->topic = line->value;
     } else {
         add_pattern(&pubsub->args, line->value);
@@ -266,43 +267,35 @@ read_payload(struct pubsub *pubsub)
 }
 
 static int
-run(struct ctl *ctl, int argc, char **argv, bool publishes)
+run(struct ctl *ctl, bool publishes)
 {
-    struct pubsub pubsub = { .ctl = ctl, .count = publishes ? 1 : UINT64_MAX };
+    struct pubsub pubsub = {
+        .ctl = ctl, .publishes = publishes, .count = publishes ? 1 : UINT64_MAX
+    };
     struct ctl_ask *ask = &pubsub.ask;
-    struct options line = ctl_read(ctl, argc, argv);
-    int code = 0;
-    int exit_code = APP_OK;
     ctl_ask_init(ask);
-    (void)snprintf(
-        ask->u, sizeof(ask->u), "%016" PRIx64 "%016" PRIx64, runtime_entropy(), runtime_entropy());
     pubsub.args = json_write_into(&ask->args);
     pubsub.headers = json_write_into(&ask->kwargs);
-    line.takes_numbers = true;
-    while (exit_code == APP_OK && ctl_next_option(ctl, &line, &code)) {
-        exit_code = take_option(&pubsub, &line, code, publishes);
-    }
-    if (exit_code == APP_OK && code == OPTIONS_END) {
-        exit_code = pubsub.topic == NULL && ask->args.size == 0
-                        ? options_fault(&line, "%s is missing", publishes ? "TOPIC" : "PATTERN")
-                        : ctl_call_choose_node(ctl, ask, &line);
-        exit_code = exit_code == APP_OK && ask->args.size == 0 ? read_payload(&pubsub) : exit_code;
-        exit_code = exit_code == APP_OK ? converse(&pubsub) : exit_code;
-    } else if (exit_code == APP_OK) {
-        exit_code = code;
+    ctl->line.takes_numbers = true;
+    if (ctl_read(ctl, take_option, &pubsub)) {
+        int code = pubsub.topic == NULL && ask->args.size == 0
+                       ? options_fault(&ctl->line, "%s is missing", publishes ? "TOPIC" : "PATTERN")
+                       : ctl_call_choose_node(ctl, ask, &ctl->line);
+        code = code == APP_OK && ask->args.size == 0 ? read_payload(&pubsub) : code;
+        ctl->exit_code = code == APP_OK ? converse(&pubsub) : code;
     }
     ctl_ask_destroy(ask);
-    return exit_code;
+    return ctl->exit_code;
 }
 
 int
-ctl_publish(struct ctl *ctl, int argc, char **argv)
+ctl_publish(struct ctl *ctl)
 {
-    return run(ctl, argc, argv, true);
+    return run(ctl, true);
 }
 
 int
-ctl_subscribe(struct ctl *ctl, int argc, char **argv)
+ctl_subscribe(struct ctl *ctl)
 {
-    return run(ctl, argc, argv, false);
+    return run(ctl, false);
 }

@@ -20,7 +20,6 @@
 #include "base/reason.h"
 #include "config/value/suggest.h"
 #include "config/value/value.h"
-#include "ctl/common/ctl_json.h"
 #include "ctl/common/ctl_screen.h"
 #include "ctl/ctl_commands.h"
 
@@ -29,14 +28,6 @@
 
 /* Of a text that is printed, each byte four when it is escaped. */
 #define PRINTED_SIZE_MAX ((size_t)512 * 1024)
-
-struct options
-ctl_read(struct ctl *ctl, int argc, char **argv)
-{
-    struct options line = command_read(ctl->command, ctl->common_options, &ctl->line, argc, argv);
-    line.program = ctl->program;
-    return line;
-}
 
 static void
 print_help(const struct ctl *ctl, FILE *out)
@@ -113,9 +104,11 @@ take_common(struct ctl *ctl, const struct options *options, int code)
     }
 }
 
-bool
-ctl_next_option(struct ctl *ctl, struct options *line, int *code)
+/* true: *code is an option of the verb, or OPTIONS_ARGUMENT. false: it is OPTIONS_END, or the exit code to end with. */
+static bool
+next_option(struct ctl *ctl, int *code)
 {
+    struct options *line = &ctl->line;
     enum ctl_common common = CTL_COMMON_TAKEN;
     while (common == CTL_COMMON_TAKEN && (*code = options_next(line)) != OPTIONS_END) {
         if (*code == OPTIONS_ARGUMENT && ctl->command->run != NULL &&
@@ -131,11 +124,52 @@ ctl_next_option(struct ctl *ctl, struct options *line, int *code)
     return common == CTL_COMMON_OTHER;
 }
 
-bool
-ctl_read_no_arguments(struct ctl *ctl, int argc, char **argv, int *exit_code)
+/* ctl->given_count: it was not given. */
+static size_t
+find_given(const struct ctl *ctl, int code)
 {
-    struct options line = ctl_read(ctl, argc, argv);
-    return !ctl_next_option(ctl, &line, exit_code) && *exit_code == OPTIONS_END;
+    size_t at = 0;
+    while (at < ctl->given_count && ctl->given[at].code != code) {
+        at++;
+    }
+    return at;
+}
+
+const char *
+ctl_option(const struct ctl *ctl, int code)
+{
+    size_t at = find_given(ctl, code);
+    return at < ctl->given_count ? ctl->given[at].value : NULL;
+}
+
+int
+ctl_take_argument(const struct options *line, const char **slot)
+{
+    if (*slot != NULL) {
+        return options_fault(line, "unexpected argument '%s'", line->value);
+    }
+    *slot = line->value;
+    return APP_OK;
+}
+
+bool
+ctl_read(struct ctl *ctl, ctl_take take, void *owner)
+{
+    const char *argument = NULL;
+    int code = 0;
+    ctl->exit_code = APP_OK;
+    while (ctl->exit_code == APP_OK && next_option(ctl, &code)) {
+        size_t at = find_given(ctl, code);
+        ctl->given[at] = (struct ctl_given){ code, ctl->line.value == NULL ? "" : ctl->line.value };
+        ctl->given_count += at == ctl->given_count;
+        if (take != NULL) {
+            ctl->exit_code = take(owner, &ctl->line, code);
+        } else if (code == OPTIONS_ARGUMENT) {
+            ctl->exit_code = ctl_take_argument(&ctl->line, &argument);
+        }
+    }
+    ctl->exit_code = ctl->exit_code == APP_OK ? code : ctl->exit_code;
+    return code == OPTIONS_END;
 }
 
 int
@@ -157,6 +191,26 @@ ctl_fail(const struct ctl *ctl, const char *format, ...)
     return APP_FAILED;
 }
 
+void
+ctl_warn(const struct ctl *ctl, const char *format, ...)
+{
+    va_list arguments;
+    (void)fprintf(stderr, "%s: warning: ", ctl->program);
+    va_start(arguments, format);
+    (void)vfprintf(stderr, format, arguments);
+    va_end(arguments);
+    (void)fputc('\n', stderr);
+}
+
+struct buf
+ctl_buf(size_t size_max)
+{
+    static struct mem mem = { .cap = SIZE_MAX };
+    struct buf buf;
+    buf_init(&buf, &mem, size_max);
+    return buf;
+}
+
 int
 ctl_value_fault(
     const struct options *line, enum value_kind kind, enum value_result result, const char *text)
@@ -175,10 +229,7 @@ ctl_setting(const char *option, const char *variable)
 void
 ctl_print_text(const char *text)
 {
-    struct mem mem;
-    struct buf escaped;
-    mem_init(&mem, 2 * PRINTED_SIZE_MAX);
-    buf_init(&escaped, &mem, PRINTED_SIZE_MAX);
+    struct buf escaped = ctl_buf(PRINTED_SIZE_MAX);
     printable_add(&escaped, span_from_text(text), 0);
     (void)printf("%.*s", SPAN_ARGS(buf_span(&escaped)));
     buf_destroy(&escaped);
@@ -211,6 +262,30 @@ double
 ctl_real(const json_t *object, const char *key)
 {
     return json_number_value(json_object_get(object, key));
+}
+
+json_t *
+ctl_at(const json_t *object, const char *path)
+{
+    size_t size = strcspn(path, ".");
+    json_t *member = json_object_getn(object, path, size);
+    for (; path[size] == '.'; member = json_object_getn(member, path, size)) {
+        path += size + 1;
+        size = strcspn(path, ".");
+    }
+    return member;
+}
+
+bool
+ctl_flag(const json_t *object, const char *key)
+{
+    return json_is_true(json_object_get(object, key));
+}
+
+bool
+ctl_is(const json_t *object, const char *key, const char *text)
+{
+    return strcmp(ctl_text(object, key), text) == 0;
 }
 
 /* ---- Durations ---- */
@@ -290,13 +365,15 @@ dispatch(struct ctl *ctl, int argc, char **argv)
 int
 ctl_run(struct ctl *ctl, int argc, char **argv)
 {
+    struct command_line memory;
     int code = 0;
+    ctl->line = command_read(ctl->command, ctl->common_options, &memory, argc, argv);
+    ctl->line.program = ctl->program;
     if (ctl->command->run != NULL) {
-        return ctl->command->run(ctl, argc, argv);
+        return ctl->command->run(ctl);
     }
-    struct options line = ctl_read(ctl, argc, argv);
-    if (ctl_next_option(ctl, &line, &code)) {
-        int used = options_used(&line) - 1;
+    if (next_option(ctl, &code)) {
+        int used = options_used(&ctl->line) - 1;
         return dispatch(ctl, argc - used, &argv[used]);
     }
     if (code != OPTIONS_END) {

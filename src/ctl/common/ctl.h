@@ -2,7 +2,7 @@
 /*
  * ctl.h - what the verbs of mpregctl share: where to ask, how to print, how to fail.
  *
- * A verb gets the rest of the command line, its own name as [0], reads its options (the common ones
+ * A verb gets the rest of the command line in ctl->line, reads its options (the common ones
  * work behind the verb too), prints the result on stdout and what went wrong on stderr, and returns
  * the exit code (enum app_exit).
  */
@@ -13,11 +13,20 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <jansson.h>
+
+#include "base/buf.h"
 #include "config/command.h"
 #include "config/value/value.h"
 
 #define CTL_ADMIN_DEFAULT "http://127.0.0.1:9180"
 #define CTL_URL_DEFAULT   "ws://127.0.0.1:9101"
+
+/* An option or argument that the verb was given. */
+struct ctl_given {
+    int code;
+    const char *value;
+};
 
 struct ctl {
     const char
@@ -34,31 +43,44 @@ struct ctl {
     bool watch;           /* --watch, of verbs that have it */
     bool all;             /* --all, likewise */
     const char *sibling;  /* the address to which the bridge passes requests on; or NULL */
-    struct json_t *bridges; /* with --all, while a view is shown: the array of /v1/siblings */
-    const char *program;    /* "mpregctl links" */
+    json_t *bridges;      /* with --all, while a view is shown: the array of /v1/siblings */
+    const char *program;  /* "mpregctl links" */
     const struct command *command;               /* its row in the table */
     const struct command_option *common_options; /* of every verb */
     bool quiet;                                  /* say nothing when something fails */
-    long timeout_ms;          /* for an answer of the admin interface; 0: CTL_HTTP_TIMEOUT_MS */
-    struct command_line line; /* of ctl_read() */
+    long timeout_ms;     /* for an answer of the admin interface; 0: CTL_HTTP_TIMEOUT_MS */
+    struct options line; /* the reader of the verb's command line */
+    struct ctl_given given[COMMAND_OPTIONS_MAX + 1];
+    size_t given_count;
+    int exit_code; /* after ctl_read() has returned false */
 };
 
-/* A reader for the options of the verb that runs, and the common ones. */
-struct options ctl_read(struct ctl *ctl, int argc, char **argv);
+/* Takes one option of a verb, or an argument, from line->value. Returns APP_OK, or the exit code. */
+typedef int (*ctl_take)(void *owner, const struct options *line, int code);
 
 /*
- * Takes the common options, and refuses arguments if the verb declares none. true: *code is an option of the verb, or
- * OPTIONS_ARGUMENT. false: it is OPTIONS_END, or the exit code to end with.
+ * Read the command line. The common options go into `ctl`, and all else to `take`. Arguments are refused if the verb declares
+ * none; without `take`, a second one is. true: go on. false: end with ctl->exit_code.
  */
-MUST_CHECK bool ctl_next_option(struct ctl *ctl, struct options *line, int *code);
+bool ctl_read(struct ctl *ctl, ctl_take take, void *owner);
 
-/*
- * For verbs that have only the common options and no argument. true: go on. false: end with *exit_code.
- */
-MUST_CHECK bool ctl_read_no_arguments(struct ctl *ctl, int argc, char **argv, int *exit_code);
+/* The last value of an option of the verb, or with OPTIONS_ARGUMENT its last argument. "": it takes no value. NULL: not given. */
+const char *ctl_option(const struct ctl *ctl, int code);
+
+/* For verbs with one argument: put it into *slot, or refuse a second one. Returns APP_OK or APP_USAGE. */
+int ctl_take_argument(const struct options *line, const char **slot);
 
 /* "PROGRAM: what" on stderr, or with -o json {"ok":false,"error":what} on stdout. Returns APP_FAILED. */
 int ctl_fail(const struct ctl *ctl, const char *format, ...) PRINTF(2);
+
+/* Report as ctl_fail() does; the value is false. */
+#define ctl_refuse(ctl_, ...) (ctl_fail(ctl_, __VA_ARGS__), false)
+
+/* "PROGRAM: warning: what" on stderr. */
+void ctl_warn(const struct ctl *ctl, const char *format, ...) PRINTF(2);
+
+/* An empty buffer on the account of the process. */
+struct buf ctl_buf(size_t size_max);
 
 /* What is wrong with an option's or argument's value of this kind. Returns APP_USAGE. */
 int ctl_value_fault(
@@ -84,26 +106,25 @@ void ctl_sleep(uint64_t duration_ns);
 
 /* ---- Verbs ---- */
 
-int ctl_status(struct ctl *ctl, int argc, char **argv);
-int ctl_top(struct ctl *ctl, int argc, char **argv);
-int ctl_links(struct ctl *ctl, int argc, char **argv);
-int ctl_link_change(struct ctl *ctl, int argc,
-    char **argv); /* argv[0]: enable, disable, drain, refresh or forget */
-int ctl_link_agreement(struct ctl *ctl, int argc, char **argv);
-int ctl_functions(struct ctl *ctl, int argc, char **argv);
-int ctl_topics(struct ctl *ctl, int argc, char **argv); /* also services */
-int ctl_events(struct ctl *ctl, int argc, char **argv);
-int ctl_alerts(struct ctl *ctl, int argc, char **argv);
-int ctl_explain(struct ctl *ctl, int argc, char **argv);
-int ctl_call(struct ctl *ctl, int argc, char **argv);
-int ctl_trace(struct ctl *ctl, int argc, char **argv);
-int ctl_reload(struct ctl *ctl, int argc, char **argv);
-int ctl_cert_ca(struct ctl *ctl, int argc, char **argv);
-int ctl_cert_issue(struct ctl *ctl, int argc, char **argv);
-int ctl_cert_renew(struct ctl *ctl, int argc, char **argv);
-int ctl_init(struct ctl *ctl, int argc, char **argv);
-int ctl_doctor(struct ctl *ctl, int argc, char **argv);
-int ctl_complete(struct ctl *ctl, int argc, char **argv);
+int ctl_status(struct ctl *ctl);
+int ctl_top(struct ctl *ctl);
+int ctl_links(struct ctl *ctl);
+int ctl_link_change(struct ctl *ctl); /* enable, disable, drain, refresh or forget */
+int ctl_link_agreement(struct ctl *ctl);
+int ctl_functions(struct ctl *ctl);
+int ctl_topics(struct ctl *ctl); /* also services */
+int ctl_events(struct ctl *ctl);
+int ctl_alerts(struct ctl *ctl);
+int ctl_explain(struct ctl *ctl);
+int ctl_call(struct ctl *ctl);
+int ctl_trace(struct ctl *ctl);
+int ctl_reload(struct ctl *ctl);
+int ctl_cert_ca(struct ctl *ctl);
+int ctl_cert_issue(struct ctl *ctl);
+int ctl_cert_renew(struct ctl *ctl);
+int ctl_init(struct ctl *ctl);
+int ctl_doctor(struct ctl *ctl);
+int ctl_complete(struct ctl *ctl);
 
 /*
  * Run ctl->command: its function, or the verb of its that the line names; common options may stand before that.
@@ -113,5 +134,33 @@ int ctl_run(struct ctl *ctl, int argc, char **argv);
 
 /* The option, else the environment variable. NULL: neither is set, or the value is empty. */
 const char *ctl_setting(const char *option, const char *variable);
+
+/* ---- JSON that mpregctl prints, and members of JSON that it was sent ---- */
+
+/* `item_` walks a JSON array; anything else has no items. */
+#define CTL_EACH(item_, array_)                                                                    \
+    for (const json_t *item_##_all = (array_), *item_ = NULL; item_##_all != NULL;                 \
+         item_##_all = NULL)                                                                       \
+        for (size_t item_##_at = 0; (item_ = json_array_get(item_##_all, item_##_at)) != NULL;     \
+             item_##_at++)
+
+/* A line of JSON on stdout. Takes `json`, which may be NULL: then nothing. */
+void ctl_print_json(json_t *json);
+
+/* The text of a member, or "" when it is absent or no text. */
+const char *ctl_text(const json_t *object, const char *key);
+/* Likewise, 0. */
+json_int_t ctl_integer(const json_t *object, const char *key);
+/* Likewise, 0; whole numbers too. */
+double ctl_real(const json_t *object, const char *key);
+
+/* Whether a member is true. */
+bool ctl_flag(const json_t *object, const char *key);
+
+/* Whether ctl_text() of a member is `text`. */
+bool ctl_is(const json_t *object, const char *key, const char *text);
+
+/* The member at a path such as "partner.wants"; NULL if there is none. */
+json_t *ctl_at(const json_t *object, const char *path);
 
 #endif

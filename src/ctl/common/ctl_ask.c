@@ -16,6 +16,8 @@ void
 ctl_ask_init(struct ctl_ask *ask)
 {
     *ask = (struct ctl_ask){ .timeout_ns = TIMEOUT_DEFAULT_NS };
+    (void)snprintf(
+        ask->u, sizeof(ask->u), "%016" PRIx64 "%016" PRIx64, runtime_entropy(), runtime_entropy());
     mem_init(&ask->mem, MEMORY_MAX);
     arena_init(&ask->arena, &ask->mem);
     json_tape_init(&ask->tape, &ask->mem);
@@ -179,8 +181,6 @@ ctl_ask(struct ctl_ask *ask)
         .kwargs = buf_span(&ask->kwargs),
         .resources = { .items = ask->resources, .count = ask->resource_count },
     };
-    (void)snprintf(
-        ask->u, sizeof(ask->u), "%016" PRIx64 "%016" PRIx64, runtime_entropy(), runtime_entropy());
     char bound[TRACE_BOUND_SIZE + 1];
     char room[TRACEPARENT_SIZE];
     struct span traceparent = SPAN_NONE;

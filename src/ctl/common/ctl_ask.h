@@ -35,7 +35,7 @@ struct ctl_ask {
     struct span resources[LIST_COUNT_MAX];
     uint32_t resource_count;
     uint64_t timeout_ns; /* for all of it */
-    bool traced;         /* ctl_trace.h tells its way afterwards, by: */
+    bool traced;         /* `mpregctl trace` tells its way afterwards, by: */
     char trace_id[TRACE_ID_SIZE + 1];
     /* The answer, until ctl_ask_destroy(). */
     struct span value;
@@ -47,7 +47,7 @@ struct ctl_ask {
     struct json_tape tape;
     struct buf message;
     struct buf answer;
-    char u[33];
+    char u[33]; /* the id of the message */
 };
 
 enum ctl_ask_result {

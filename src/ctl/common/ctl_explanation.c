@@ -9,55 +9,42 @@
 #include "base/instant.h"
 #include "config/value/value.h"
 #include "ctl/common/ctl.h"
-#include "ctl/common/ctl_json.h"
+#include "ctl/common/ctl_local.h"
 #include "ctl/common/ctl_table.h"
 #include "policy/policy.h"
 
 #define TEXT_SIZE_MAX 4096
 
-static const char *
-where(const json_t *step, char *text, size_t size)
+static struct ctl_path
+where(const json_t *step)
 {
     const char *file = ctl_text(step, "file");
-    (void)snprintf(text, size, "%s%s%" JSON_INTEGER_FORMAT, file, file[0] == '\0' ? "line " : ":",
+    return ctl_path("%s%s%" JSON_INTEGER_FORMAT, file, file[0] == '\0' ? "line " : ":",
         ctl_integer(step, "line"));
-    return text;
 }
 
 static void
 print_trace(const json_t *trace)
 {
-    static const char *const heads[] = { "RULE", "WHERE", "MATCHED", "FAILED ON" };
-    size_t index = 0;
-    const json_t *step = NULL;
     struct ctl_table table;
-    ctl_table_init(&table, heads, COUNT_OF(heads));
-    json_array_foreach(trace, index, step)
-    {
-        char place[TEXT_SIZE_MAX];
+    CTL_TABLE(&table, "RULE", "WHERE", "MATCHED", "FAILED ON");
+    CTL_EACH (step, trace) {
         char failed_on[TEXT_SIZE_MAX];
         const char *item = ctl_text(step, "item");
         (void)snprintf(failed_on, sizeof(failed_on), "%s%s%s", ctl_text(step, "failed_on"),
             item[0] == '\0' ? "" : ": ", item);
-        const char *row[] = { ctl_text(step, "rule"), where(step, place, sizeof(place)),
-            json_is_true(json_object_get(step, "matched")) ? "yes" : "no", failed_on };
-        ctl_table_add(&table, row);
+        CTL_ROW(&table, ctl_text(step, "rule"), where(step).text,
+            ctl_flag(step, "matched") ? "yes" : "no", failed_on);
     }
-    if (table.row_count > 0) {
-        ctl_table_print(&table, stdout);
-    }
-    ctl_table_destroy(&table);
+    ctl_table_show_rows(&table);
 }
 
 static void
 print_list(const json_t *list)
 {
-    size_t index = 0;
-    const json_t *item = NULL;
     (void)putchar('[');
-    json_array_foreach(list, index, item)
-    {
-        (void)fputs(index == 0 ? "" : ", ", stdout);
+    CTL_EACH (item, list) {
+        (void)fputs(item_at == 0 ? "" : ", ", stdout);
         ctl_print_text(json_is_string(item) ? json_string_value(item) : "");
     }
     (void)putchar(']');
@@ -153,14 +140,58 @@ ctl_explanation_print(const json_t *explanation)
     if (json_is_integer(weight) && json_integer_value(weight) != POLICY_WEIGHT_DEFAULT) {
         (void)printf("  %-12s %" JSON_INTEGER_FORMAT "\n", "weight", json_integer_value(weight));
     }
-    if (strcmp(ctl_text(explanation, "compression"), "off") == 0) {
+    if (ctl_is(explanation, "compression", "off")) {
         (void)printf("  %-12s off\n", "compression");
     }
     if (json_is_object(limits)) {
         print_limits(limits);
     }
-    if (json_is_true(json_object_get(explanation, "merge"))) {
+    if (ctl_flag(explanation, "merge")) {
         (void)printf(
             "  %-12s one service with all other functions merged under this name\n", "merge");
     }
+}
+
+/* ---- The choice among imports ---- */
+
+#define PART_SIZE 256
+
+/* It is the one, or would be: of how many, and by which step. */
+static void
+write_first(const json_t *import, const char *offer, char *text, size_t size)
+{
+    json_int_t candidates = ctl_integer(import, "candidates");
+    const char *pending = strcmp(offer, "offered") == 0 ? "" : offer;
+    if (candidates < 2) {
+        (void)snprintf(text, size, "%s", pending);
+        return;
+    }
+    (void)snprintf(text, size, "%s%sfirst of %" JSON_INTEGER_FORMAT " by %s", pending,
+        pending[0] == '\0' ? "" : ", ", candidates, ctl_text(import, "decided_by"));
+}
+
+static void
+write_standby(const json_t *import, char *text, size_t size)
+{
+    const char *link = ctl_text(import, "chosen_link");
+    const char *by = ctl_text(import, "decided_by");
+    (void)snprintf(text, size, "standby%s%s%s%s", link[0] == '\0' ? "" : ": link ", link,
+        by[0] == '\0' ? "" : " by ", by);
+}
+
+void
+ctl_choice_write(const json_t *import, char *text, size_t size)
+{
+    char words[PART_SIZE];
+    const char *offer = ctl_text(import, "offer");
+    if (strcmp(offer, "standby") == 0) {
+        write_standby(import, words, sizeof(words));
+    } else {
+        write_first(import, offer, words, sizeof(words));
+    }
+    const char *but = ctl_flag(import, "stale")     ? "stale"
+                      : ctl_flag(import, "doubted") ? "doubted"
+                                                    : "";
+    const char *comma = words[0] == '\0' || but[0] == '\0' ? "" : ", ";
+    (void)snprintf(text, size, "%s%s%s", words, comma, but);
 }

@@ -45,7 +45,6 @@ struct ask {
     char url[2048];
     char base[1024];
     char fault[CURL_ERROR_SIZE];
-    struct mem mem;
     struct buf body;
     long status;
     bool may_retry;
@@ -82,8 +81,7 @@ make_url(struct ask *ask, const char *path, const char *query)
         query == NULL ? "" : "?", query == NULL ? "" : query);
     if (base_size < 0 || (size_t)base_size >= sizeof(ask->base) || url_size < 0 ||
         (size_t)url_size >= sizeof(ask->url)) {
-        (void)ctl_fail(ask->ctl, "the address of the admin interface is too long");
-        return false;
+        return ctl_refuse(ask->ctl, "the address of the admin interface is too long");
     }
     /* From here on it only appears in messages. */
     if (strchr(ask->base, '@') != NULL) {
@@ -207,32 +205,26 @@ perform(struct ask *ask)
 }
 
 /* What an operator can do about a status, to follow what the program says itself. */
-struct advice {
-    char text[REASON_SIZE];
-};
-
-static struct advice
+static struct reason
 advise(const struct ask *ask, const json_t *answer)
 {
-    struct advice advice = { .text = "" };
+    struct reason advice = { .text = "" };
     const char *error = ctl_text(answer, "error");
     if (ask->status == HTTP_UNAUTHORIZED && ask->token.text[0] == '\0') {
-        (void)snprintf(advice.text, sizeof(advice.text),
+        reason_set(&advice,
             "; give it with --token-file FILE, in the file that MPREG_TOKEN_FILE names, or in "
             "MPREG_TOKEN");
     } else if (ask->status == HTTP_UNAUTHORIZED) {
-        (void)snprintf(advice.text, sizeof(advice.text), "; the token of %s is another one",
-            ask->token.source);
+        reason_set(&advice, "; the token of %s is another one", ask->token.source);
     } else if (ask->status == HTTP_FORBIDDEN && strstr(error, "admin.tls") != NULL) {
-        (void)snprintf(advice.text, sizeof(advice.text), "; see --admin-cert and --admin-key");
+        reason_set(&advice, "; see --admin-cert and --admin-key");
     } else if (ask->status == HTTP_FORBIDDEN && strstr(error, "admin.token_file") != NULL) {
-        (void)snprintf(advice.text, sizeof(advice.text),
-            "; add it, restart the program, and give the token with --token-file FILE");
+        reason_set(
+            &advice, "; add it, restart the program, and give the token with --token-file FILE");
     } else if (json_object_get(answer, "pages") != NULL) {
-        (void)snprintf(advice.text, sizeof(advice.text),
-            strstr(ask->url, "/v1/siblings") == NULL
-                ? "; only a bridge has this page, or this one is too old for it"
-                : "; --all needs a bridge of 0.4.0 or later");
+        reason_set(&advice, strstr(ask->url, "/v1/siblings") == NULL
+                                ? "; only a bridge has this page, or this one is too old for it"
+                                : "; --all needs a bridge of 0.4.0 or later");
     }
     return advice;
 }
@@ -256,9 +248,8 @@ read_answer(struct ask *ask)
         return NULL;
     }
     /* Version 0.2.0 does not say "retry". */
-    ask->is_busy =
-        ask->may_retry && ask->status == HTTP_CONFLICT &&
-        (json_is_true(json_object_get(json, "retry")) || strstr(ask->url, "/v1/reload") != NULL);
+    ask->is_busy = ask->may_retry && ask->status == HTTP_CONFLICT &&
+                   (ctl_flag(json, "retry") || strstr(ask->url, "/v1/reload") != NULL);
     if (ask->is_busy) {
         json_decref(json);
         return NULL;
@@ -286,8 +277,7 @@ perform_and_read(struct ask *ask, const char *path, const char *query)
     if (!make_url(ask, path, query) || !ctl_token_read(ask->ctl, &ask->token)) {
         return NULL;
     }
-    mem_init(&ask->mem, 2 * CTL_HTTP_BODY_MAX);
-    buf_init(&ask->body, &ask->mem, CTL_HTTP_BODY_MAX);
+    ask->body = ctl_buf(CTL_HTTP_BODY_MAX);
     const struct ctl_token usual = ask->token;
     if (ask->ctl->former_token != NULL) {
         (void)snprintf(ask->token.text, sizeof(ask->token.text), "%s", ask->ctl->former_token);
@@ -356,6 +346,14 @@ ctl_post(const struct ctl *ctl, const char *path, json_t *body)
     return answer;
 }
 
+bool
+ctl_send(const struct ctl *ctl, const char *path, json_t *body)
+{
+    json_t *answer = ctl_post(ctl, path, body);
+    json_decref(answer);
+    return answer != NULL;
+}
+
 int
 ctl_end_change(const struct ctl *ctl, int code)
 {
@@ -397,15 +395,12 @@ ctl_add_argument(struct buf *query, const char *name, const char *value)
 void
 ctl_print_answer(const struct ctl *ctl, json_t *answer, const char *list)
 {
-    size_t index = 0;
-    json_t *item = NULL;
     if (!ctl->lines) {
         ctl_print_json(answer);
         return;
     }
-    json_array_foreach(json_object_get(answer, list), index, item)
-    {
-        ctl_print_json(json_incref(item));
+    CTL_EACH (item, json_object_get(answer, list)) {
+        ctl_print_json(json_deep_copy(item));
     }
     json_decref(answer);
 }

@@ -7,7 +7,6 @@
 
 #include "base/buf.h"
 #include "ctl/common/ctl.h"
-#include "ctl/common/ctl_json.h"
 
 #define CTL_HTTP_BODY_MAX   ((size_t)256 * 1024 * 1024)
 #define CTL_HTTP_TIMEOUT_MS 30000L
@@ -22,8 +21,10 @@ MUST_CHECK json_t *ctl_get(const struct ctl *ctl, const char *path, const char *
 /* POST a body, which is taken. Waits while another change is under way. The answer, as above. */
 MUST_CHECK json_t *ctl_post(const struct ctl *ctl, const char *path, json_t *body);
 
-/*
- * At the end of a verb, with its exit code: let the next client begin its change, and warn if the bridge could not store
+/* The same, where the answer does not matter. false: reported. */
+MUST_CHECK bool ctl_send(const struct ctl *ctl, const char *path, json_t *body);
+
+/* At the end of a verb, with its exit code: let the next client begin its change, and warn if the bridge could not store
  * this one. Returns the final exit code.
  */
 int ctl_end_change(const struct ctl *ctl, int code);

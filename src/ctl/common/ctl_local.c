@@ -104,8 +104,8 @@ ctl_local_check_owner(const struct ctl *ctl)
 {
     const char *path = ctl_local_config_file(ctl);
     if (ctl->config_file == NULL && strcmp(path, CONFIG_NAME) == 0 && !has_trusted_owner(path)) {
-        (void)ctl_fail(ctl, "%s belongs to another user; to use it, add --config %s", path, path);
-        return false;
+        return ctl_refuse(
+            ctl, "%s belongs to another user; to use it, add --config %s", path, path);
     }
     return true;
 }
@@ -230,8 +230,8 @@ ctl_local_list_files(const struct config_bridge *config, bool with_own_certifica
 bool
 ctl_local_is_ours(const struct config_bridge *config, const json_t *status)
 {
-    return strcmp(ctl_text(status, "bridge"), config->bridge.name) == 0 &&
-           strcmp(ctl_text(status, "federation"), config->bridge.federation) == 0;
+    return ctl_is(status, "bridge", config->bridge.name) &&
+           ctl_is(status, "federation", config->bridge.federation);
 }
 
 const struct passwd *
@@ -248,13 +248,10 @@ ctl_local_service_user(const char *path)
 const json_t *
 ctl_local_link(const json_t *links, const char *name)
 {
-    size_t index = 0;
-    const json_t *link = NULL;
-    json_array_foreach(links, index, link)
-    {
+    CTL_EACH (link, links) {
         /* A member that is up stands for its group. */
         if (span_is(link_name_of_member(span_from_text(ctl_text(link, "name"))), name) &&
-            !json_is_true(json_object_get(link, "spare"))) {
+            !ctl_flag(link, "spare")) {
             return link;
         }
     }

@@ -5,7 +5,6 @@
 
 #include "config/config_bridge.h"
 #include "ctl/common/ctl.h"
-#include "ctl/common/ctl_json.h"
 
 /* Must not be copied: `ctl` may point to `address`. */
 struct ctl_local {

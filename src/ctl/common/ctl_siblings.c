@@ -88,7 +88,7 @@ ctl_siblings_forget(const struct ctl *ctl, const char *name)
     struct ctl passed = *ctl;
     bool is_known = false;
     CTL_EACH (bridge, bridges) {
-        if (bridge_at > 0 && strcmp(ctl_text(bridge, "bridge"), name) == 0) {
+        if (bridge_at > 0 && ctl_is(bridge, "bridge", name)) {
             passed = through(ctl, bridge);
             is_known = true;
         }
@@ -228,7 +228,7 @@ print_outcome(const struct ctl *ctl, const struct ctl_block *block, const json_t
     const char *federation)
 {
     const char *name = ctl_text(bridge, "bridge");
-    bool serves = json_is_true(json_object_get(bridge, "serves"));
+    bool serves = ctl_flag(bridge, "serves");
     if (json_object_get(bridge, "error") != NULL) {
         ctl_print_line("sibling %s cannot be asked, and may %s %s: %s", name,
             strcmp(block->verb, "disable") == 0 ? "still serve" : "still block", federation,

@@ -273,3 +273,26 @@ ctl_table_print(const struct ctl_table *table, FILE *out)
     struct ctl_screen screen = ctl_screen_of(out);
     ctl_table_print_on(table, &screen, out);
 }
+
+void
+ctl_table_show(struct ctl_table *table)
+{
+    ctl_table_print(table, stdout);
+    ctl_table_destroy(table);
+}
+
+void
+ctl_table_show_rows(struct ctl_table *table)
+{
+    if (table->row_count > 0) {
+        ctl_table_print(table, stdout);
+    }
+    ctl_table_destroy(table);
+}
+
+void
+ctl_table_show_below(struct ctl_table *table)
+{
+    (void)fputs(table->row_count > 0 ? "\n" : "", stdout);
+    ctl_table_show_rows(table);
+}

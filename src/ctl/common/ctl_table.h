@@ -42,10 +42,23 @@ struct ctl_table {
 void ctl_table_init(struct ctl_table *table, const char *const *heads, size_t column_count);
 void ctl_table_destroy(struct ctl_table *table);
 
+/* The same, with the heads as arguments. */
+#define CTL_TABLE(table_, ...)                                                                     \
+    ctl_table_init(table_, (const char *const[]){ __VA_ARGS__ },                                   \
+        COUNT_OF(((const char *const[]){ __VA_ARGS__ })))
+
 /* One text a column; they are copied. Rows that memory does not allow are left out. */
 void ctl_table_add(struct ctl_table *table, const char *const *texts);
 
+/* Add a row. Its texts may be members of returned structs, which live until the row is added. */
+#define CTL_ROW(table_, ...) ctl_table_add(table_, (const char *const[]){ __VA_ARGS__ })
+
 void ctl_table_print(const struct ctl_table *table, FILE *out);
 void ctl_table_print_on(const struct ctl_table *table, const struct ctl_screen *screen, FILE *out);
+
+/* Print a table on stdout, and destroy it. Only the first form prints a table without rows; the last prints an empty line first. */
+void ctl_table_show(struct ctl_table *table);
+void ctl_table_show_rows(struct ctl_table *table);
+void ctl_table_show_below(struct ctl_table *table);
 
 #endif

@@ -7,7 +7,6 @@
 
 #include "base/printable.h"
 #include "base/utf8.h"
-#include "config/value/odd_character.h"
 
 /* A sequence travels to the filter as a byte that UTF-8 does not have, so that no text in JSON can pose as one. */
 static const struct {

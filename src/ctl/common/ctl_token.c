@@ -34,32 +34,28 @@ take_text(const struct ctl *ctl, struct span written, struct ctl_token *token)
 {
     struct span text = ascii_trim(written, is_space);
     if (text.size == 0) {
-        (void)ctl_fail(ctl, "%s is empty; a token is expected", token->source);
-    } else if (text.size > CTL_TOKEN_SIZE_MAX) {
-        (void)ctl_fail(
+        return ctl_refuse(ctl, "%s is empty; a token is expected", token->source);
+    }
+    if (text.size > CTL_TOKEN_SIZE_MAX) {
+        return ctl_refuse(
             ctl, "the token of %s is longer than %d bytes", token->source, CTL_TOKEN_SIZE_MAX);
-    } else if (!is_visible(text)) {
-        (void)ctl_fail(ctl,
+    }
+    if (!is_visible(text)) {
+        return ctl_refuse(ctl,
             "%s has no valid token; a token is one line of letters, digits and signs",
             token->source);
-    } else {
-        (void)snprintf(token->text, sizeof(token->text), "%.*s", SPAN_ARGS(text));
-        return true;
     }
-    return false;
+    (void)snprintf(token->text, sizeof(token->text), "%.*s", SPAN_ARGS(text));
+    return true;
 }
 
 static bool
 take_file(const struct ctl *ctl, const char *path, struct ctl_token *token)
 {
-    struct mem mem;
-    struct buf text;
+    struct buf text = ctl_buf((size_t)4 * CTL_TOKEN_SIZE_MAX);
     bool good = false;
-    mem_init(&mem, (size_t)64 * 1024);
-    buf_init(&text, &mem, (size_t)4 * CTL_TOKEN_SIZE_MAX);
     if (whole_file_read(path, &text)) {
-        struct buf decoded;
-        buf_init(&decoded, &mem, DECODED_SIZE_MAX(text.size));
+        struct buf decoded = ctl_buf(DECODED_SIZE_MAX(text.size));
         good = take_text(ctl, decode_text(buf_span(&text), &decoded), token);
         buf_destroy(&decoded);
     } else {

@@ -9,28 +9,26 @@
 
 #include "admin/common/policy_json.h"
 #include "config/policy/policy_files.h"
-#include "ctl/common/ctl_json.h"
+#include "ctl/common/ctl.h"
 #include "host/loop/log_sink.h"
 
-void
-ctl_policy_files_init(struct ctl_policy_files *files, size_t count_max)
+int
+ctl_policy_with_files(struct ctl *ctl, int (*verb)(struct ctl *ctl, struct ctl_policy_files *files))
 {
-    mem_init(&files->mem, CTL_POLICY_MEMORY_MAX);
-    arena_init(&files->arena, &files->mem);
-    yaml_errors_init(&files->errors);
-    files->count = files->tried_count = 0;
-    files->loaded = arena_take(&files->arena, count_max * sizeof(struct policy_yaml *));
-    CHECK(files->loaded != NULL);
-}
-
-void
-ctl_policy_files_destroy(struct ctl_policy_files *files)
-{
-    for (size_t i = 0; i < files->count; i++) {
-        policy_yaml_free(files->loaded[i]);
+    static struct ctl_policy_files files;
+    mem_init(&files.mem, CTL_POLICY_MEMORY_MAX);
+    arena_init(&files.arena, &files.mem);
+    yaml_errors_init(&files.errors);
+    files.count = files.tried_count = 0;
+    files.loaded = arena_take(&files.arena, (size_t)ctl->line.argc * sizeof(struct policy_yaml *));
+    CHECK(files.loaded != NULL);
+    int code = verb(ctl, &files);
+    for (size_t i = 0; i < files.count; i++) {
+        policy_yaml_free(files.loaded[i]);
     }
-    arena_destroy(&files->arena);
-    yaml_errors_destroy(&files->errors);
+    arena_destroy(&files.arena);
+    yaml_errors_destroy(&files.errors);
+    return code;
 }
 
 struct policy_yaml *
@@ -103,27 +101,37 @@ report(const struct ctl *ctl, struct yaml_errors *errors, size_t file_count, uin
     return verdict(errors);
 }
 
-int
-ctl_policy_check(struct ctl *ctl, int argc, char **argv)
+static int
+load_and_lint(void *owner, const struct options *line, int code)
 {
-    static struct ctl_policy_files files;
-    struct options line = ctl_read(ctl, argc, argv);
+    struct ctl_policy_files *files = owner;
+    struct policy_yaml *loaded = ctl_policy_files_load(files, line->value);
+    (void)code;
+    if (loaded != NULL) {
+        policy_yaml_lint(loaded, &files->mem, &files->errors);
+    }
+    return APP_OK;
+}
+
+static int
+check(struct ctl *ctl, struct ctl_policy_files *files)
+{
     uint64_t test_count = 0;
-    int code = 0;
-    ctl_policy_files_init(&files, (size_t)argc);
-    while (ctl_next_option(ctl, &line, &code)) {
-        struct policy_yaml *loaded = ctl_policy_files_load(&files, line.value);
-        if (loaded != NULL) {
-            policy_yaml_lint(loaded, &files.mem, &files.errors);
-            test_count += loaded->test_count;
-        }
+    if (!ctl_read(ctl, load_and_lint, files)) {
+        return ctl->exit_code;
     }
-    if (code == OPTIONS_END && files.tried_count == 0) {
-        code = options_fault(&line, "FILE is missing");
-    } else if (code == OPTIONS_END) {
-        check_together(&files);
-        code = report(ctl, &files.errors, files.tried_count, test_count);
+    if (files->tried_count == 0) {
+        return options_fault(&ctl->line, "FILE is missing");
     }
-    ctl_policy_files_destroy(&files);
-    return code;
+    for (size_t i = 0; i < files->count; i++) {
+        test_count += files->loaded[i]->test_count;
+    }
+    check_together(files);
+    return report(ctl, &files->errors, files->tried_count, test_count);
+}
+
+int
+ctl_policy_check(struct ctl *ctl)
+{
+    return ctl_policy_with_files(ctl, check);
 }

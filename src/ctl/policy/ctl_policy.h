@@ -7,6 +7,7 @@
 
 #include <jansson.h>
 
+#include "config/policy/policy_files.h"
 #include "config/policy/policy_yaml.h"
 #include "ctl/common/ctl.h"
 
@@ -23,8 +24,9 @@ struct ctl_policy_files {
     size_t tried_count;
 };
 
-void ctl_policy_files_init(struct ctl_policy_files *files, size_t count_max);
-void ctl_policy_files_destroy(struct ctl_policy_files *files);
+/* Call a verb with empty files, which have room for all its arguments, and free them afterwards. Returns its exit code. */
+int ctl_policy_with_files(
+    struct ctl *ctl, int (*verb)(struct ctl *ctl, struct ctl_policy_files *files));
 
 /* The result belongs to `files`. NULL: files->errors says why. */
 struct policy_yaml *ctl_policy_files_load(struct ctl_policy_files *files, const char *path);
@@ -36,21 +38,25 @@ int ctl_policy_refuse(const struct ctl *ctl, struct yaml_errors *errors);
 const char *ctl_policy_text(struct buf *buf);
 
 /* Of files alone. */
-int ctl_policy_check(struct ctl *ctl, int argc, char **argv);
-int ctl_policy_explain(struct ctl *ctl, int argc, char **argv);
-int ctl_policy_fmt(struct ctl *ctl, int argc, char **argv);
-int ctl_policy_prove(struct ctl *ctl, int argc, char **argv);
-int ctl_policy_test(struct ctl *ctl, int argc, char **argv);
+int ctl_policy_check(struct ctl *ctl);
+int ctl_policy_explain(struct ctl *ctl);
+int ctl_policy_fmt(struct ctl *ctl);
+int ctl_policy_prove(struct ctl *ctl);
+int ctl_policy_test(struct ctl *ctl);
 
 /* Of a bridge that runs. */
-int ctl_policy_show(struct ctl *ctl, int argc, char **argv);
-int ctl_policy_versions(struct ctl *ctl, int argc, char **argv);
-int ctl_policy_stats(struct ctl *ctl, int argc, char **argv);
-int ctl_policy_diff(struct ctl *ctl, int argc, char **argv);
-int ctl_policy_apply(struct ctl *ctl, int argc, char **argv);
-int ctl_policy_reload(struct ctl *ctl, int argc, char **argv);
-int ctl_policy_confirm(struct ctl *ctl, int argc, char **argv);
-int ctl_policy_rollback(struct ctl *ctl, int argc, char **argv);
-int ctl_policy_shadow(struct ctl *ctl, int argc, char **argv);
+int ctl_policy_show(struct ctl *ctl);
+int ctl_policy_versions(struct ctl *ctl);
+int ctl_policy_stats(struct ctl *ctl);
+int ctl_policy_diff(struct ctl *ctl);
+int ctl_policy_apply(struct ctl *ctl);
+int ctl_policy_reload(struct ctl *ctl);
+int ctl_policy_confirm(struct ctl *ctl);
+int ctl_policy_rollback(struct ctl *ctl);
+int ctl_policy_shadow(struct ctl *ctl);
+
+/* What can reach whom by the policies of several federations. On stdout: a table, or with -o json a line for each way. */
+void ctl_policy_print_network(
+    const struct ctl *ctl, const struct policy_files *files, struct arena *arena);
 
 #endif

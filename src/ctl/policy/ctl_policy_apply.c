@@ -4,22 +4,64 @@
  * bridge that runs.
  */
 #include <stdio.h>
-#include <string.h>
 
+#include "admin/common/admin_json.h"
+#include "admin/common/policy_source_json.h"
 #include "ctl/common/ctl_http.h"
 #include "ctl/policy/ctl_policy.h"
-#include "ctl/policy/ctl_policy_candidate.h"
 #include "ctl/policy/ctl_policy_change.h"
-#include "ctl/policy/ctl_policy_replay.h"
 #include "host/loop/log_sink.h"
 
-/* ---- diff ---- */
+/* ---- diff, apply, reload ---- */
+
+/*
+ * Check the files as `mpregctl policy check` does, and read them with what they include:
+ * [{"path", "text", "includes": [{"path", "text"}]}], the paths of includes as the file writes them.
+ * Warnings are printed on stderr, unless -o json is wanted.
+ *
+ * The list, for json_decref(); or NULL: reported.
+ */
+static json_t *
+read_files(const struct ctl *ctl, const char *const *paths, size_t count)
+{
+    struct mem mem;
+    struct yaml_errors errors;
+    json_t *files = json_array();
+    mem_init(&mem, CTL_POLICY_MEMORY_MAX);
+    yaml_errors_init(&errors);
+    /* All are checked, so that all that is wrong is said in one run. */
+    for (size_t i = 0; i < count; i++) {
+        struct policy_yaml *loaded =
+            policy_yaml_load_file(paths[i], &yaml_process_environment, &mem, &errors);
+        if (loaded == NULL) {
+            continue;
+        }
+        policy_yaml_lint(loaded, &mem, &errors);
+        json_t *file = policy_source_json(loaded);
+        if (json_object_set_new(file, "path", admin_text(span_from_text(paths[i]))) != 0 ||
+            json_array_append(files, file) != 0) {
+            yaml_errors_add(&errors, YAML_ERROR, (struct yaml_place){ .file = paths[i] },
+                "no memory to send it");
+        }
+        json_decref(file);
+        policy_yaml_free(loaded);
+    }
+    if (errors.error_count > 0) {
+        (void)ctl_policy_refuse(ctl, &errors);
+        json_decref(files);
+        files = NULL;
+    } else if (!ctl->json) {
+        yaml_errors_print(&errors, stderr);
+    }
+    yaml_errors_destroy(&errors);
+    return files;
+}
 
 /* {"files": [...]}, or `body`, which is taken, with them. NULL: reported. */
 static json_t *
 add_files(const struct ctl *ctl, const struct ctl_policy_change *change, json_t *body)
 {
-    json_t *files = ctl_policy_candidate_read(ctl, change->arguments, change->argument_count);
+    json_t *files = read_files(ctl, change->arguments, change->argument_count);
     if (files == NULL) {
         json_decref(body);
         return NULL;
@@ -57,21 +99,6 @@ compare(const struct ctl *ctl, const struct ctl_policy_change *change)
     return change->since != NULL ? ctl_policy_replay(ctl, change) : ctl_policy_change_compare(ctl);
 }
 
-int
-ctl_policy_diff(struct ctl *ctl, int argc, char **argv)
-{
-    struct options line = ctl_read(ctl, argc, argv);
-    struct ctl_policy_change change;
-    int code = APP_OK;
-    if (!ctl_policy_change_read(ctl, &line, CTL_POLICY_FILES_MAX, &change, &code)) {
-        return code;
-    }
-    return change.argument_count == 0 ? options_fault(&line, "FILE is missing")
-                                      : compare(ctl, &change);
-}
-
-/* ---- apply, reload ---- */
-
 static int
 apply(const struct ctl *ctl, const struct ctl_policy_change *change)
 {
@@ -80,82 +107,71 @@ apply(const struct ctl *ctl, const struct ctl_policy_change *change)
     return body == NULL ? APP_FAILED : ctl_policy_change_run(ctl, &plan, body);
 }
 
-int
-ctl_policy_apply(struct ctl *ctl, int argc, char **argv)
+static int
+take_files(struct ctl *ctl, bool only_compares)
 {
-    struct options line = ctl_read(ctl, argc, argv);
     struct ctl_policy_change change;
-    int code = APP_OK;
-    if (!ctl_policy_change_read(ctl, &line, CTL_POLICY_FILES_MAX, &change, &code)) {
-        return code;
+    if (!ctl_policy_change_read(ctl, CTL_POLICY_FILES_MAX, &change)) {
+        return ctl->exit_code;
     }
     if (change.argument_count == 0) {
-        return options_fault(&line, "FILE is missing");
+        return options_fault(&ctl->line, "FILE is missing");
     }
-    return change.dry_run ? compare(ctl, &change) : apply(ctl, &change);
+    return only_compares || change.dry_run ? compare(ctl, &change) : apply(ctl, &change);
 }
 
 int
-ctl_policy_reload(struct ctl *ctl, int argc, char **argv)
+ctl_policy_diff(struct ctl *ctl)
+{
+    return take_files(ctl, true);
+}
+
+int
+ctl_policy_apply(struct ctl *ctl)
+{
+    return take_files(ctl, false);
+}
+
+int
+ctl_policy_reload(struct ctl *ctl)
 {
     static const struct ctl_policy_change_plan plan = { "/v1/policy/reload", .differences = true };
-    struct options line = ctl_read(ctl, argc, argv);
     struct ctl_policy_change change;
-    int code = APP_OK;
-    if (ctl_policy_change_read(ctl, &line, 0, &change, &code)) {
-        code = ctl_policy_change_run(ctl, &plan, ctl_policy_change_body(&change));
-    }
-    return code;
+    return ctl_policy_change_read(ctl, 0, &change)
+               ? ctl_policy_change_run(ctl, &plan, ctl_policy_change_body(&change))
+               : ctl->exit_code;
 }
 
 /* ---- confirm, rollback ---- */
 
 int
-ctl_policy_confirm(struct ctl *ctl, int argc, char **argv)
+ctl_policy_confirm(struct ctl *ctl)
 {
     static const struct ctl_policy_change_plan plan = { "/v1/policy/confirm",
         .differences = false };
-    int code = APP_OK;
-    if (ctl_read_no_arguments(ctl, argc, argv, &code)) {
-        code = ctl_policy_change_run(ctl, &plan, json_object());
-    }
-    return code;
-}
-
-/* VERSION, if it is given. false: wrong, which was said. */
-static bool
-take_version(const struct options *line, const struct ctl_policy_change *change, json_t *body)
-{
-    const char *text = change->argument_count == 0 ? NULL : change->arguments[0];
-    uint64_t version = 0;
-    if (text == NULL) {
-        return true;
-    }
-    if (value_read_number(text, &version) != VALUE_OK || version == 0 || version > UINT32_MAX) {
-        (void)options_fault(
-            line, "%s is not a version; see mpregctl policy versions", value_quote(text).text);
-        return false;
-    }
-    return json_object_set_new(body, "version", json_integer((json_int_t)version)) == 0;
+    return ctl_read(ctl, NULL, NULL) ? ctl_policy_change_run(ctl, &plan, json_object())
+                                     : ctl->exit_code;
 }
 
 int
-ctl_policy_rollback(struct ctl *ctl, int argc, char **argv)
+ctl_policy_rollback(struct ctl *ctl)
 {
     static const struct ctl_policy_change_plan plan = { "/v1/policy/rollback", .differences = true,
         .may_revert = true };
-    struct options line = ctl_read(ctl, argc, argv);
     struct ctl_policy_change change;
-    int code = APP_OK;
-    if (!ctl_policy_change_read(ctl, &line, 1, &change, &code)) {
-        return code;
+    if (!ctl_policy_change_read(ctl, 1, &change)) {
+        return ctl->exit_code;
     }
-    json_t *body = json_pack("{s:s}", "author", change.author);
-    if (!take_version(&line, &change, body)) {
-        json_decref(body);
-        return APP_USAGE;
+    const char *text = ctl_option(ctl, OPTIONS_ARGUMENT);
+    uint64_t version = 0;
+    if (text != NULL &&
+        (value_read_number(text, &version) != VALUE_OK || version == 0 || version > UINT32_MAX)) {
+        return options_fault(&ctl->line, "%s is not a version; see mpregctl policy versions",
+            value_quote(text).text);
     }
-    return ctl_policy_change_run(ctl, &plan, body);
+    return ctl_policy_change_run(ctl, &plan,
+        json_pack("{s:s,s:o*}", "author", change.author, "version",
+            text == NULL ? NULL : json_integer((json_int_t)version)));
 }
 
 /* ---- shadow ---- */
@@ -205,24 +221,22 @@ show_shadow(const struct ctl *ctl)
 static int
 stop_shadow(const struct ctl *ctl)
 {
-    if (!ctl_policy_change_send(ctl, "/v1/policy/shadow", json_pack("{s:b}", "stop", 1))) {
+    if (!ctl_send(ctl, "/v1/policy/shadow", json_pack("{s:b}", "stop", 1))) {
         return APP_FAILED;
     }
     return tell_ok(ctl, "the shadow comparison has ended");
 }
 
 int
-ctl_policy_shadow(struct ctl *ctl, int argc, char **argv)
+ctl_policy_shadow(struct ctl *ctl)
 {
-    struct options line = ctl_read(ctl, argc, argv);
     struct ctl_policy_change change;
-    int code = APP_OK;
-    if (!ctl_policy_change_read(ctl, &line, CTL_POLICY_FILES_MAX, &change, &code)) {
-        return code;
+    if (!ctl_policy_change_read(ctl, CTL_POLICY_FILES_MAX, &change)) {
+        return ctl->exit_code;
     }
-    if (change.stop) {
+    if (ctl_option(ctl, 's') != NULL) {
         return change.argument_count > 0
-                   ? options_fault(&line, "--stop takes no file '%s'", change.arguments[0])
+                   ? options_fault(&ctl->line, "--stop takes no file '%s'", change.arguments[0])
                    : stop_shadow(ctl);
     }
     return change.argument_count > 0 ? begin_shadow(ctl, &change) : show_shadow(ctl);

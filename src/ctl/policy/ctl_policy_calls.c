@@ -31,7 +31,7 @@ ctl_policy_calls_destroy(struct ctl_policy_calls *calls)
 enum policy_direction
 ctl_policy_calls_direction(const json_t *row)
 {
-    return strcmp(ctl_text(row, "direction"), "export") == 0 ? POLICY_EXPORT : POLICY_IMPORT;
+    return ctl_is(row, "direction", "export") ? POLICY_EXPORT : POLICY_IMPORT;
 }
 
 const char *

@@ -24,101 +24,71 @@
 
 /* ---- The command line ---- */
 
-static void
-set_author(struct ctl_policy_change *change, const char *name)
-{
-    if (name == NULL) {
-        ctl_write_author(change->author, sizeof(change->author));
-    } else {
-        (void)snprintf(change->author, sizeof(change->author), "%s", name);
-    }
-}
-
-static bool
+static int
 take_confirm_within(struct ctl_policy_change *change, const struct options *line)
 {
     enum value_result result = value_read_duration(line->value, &change->confirm_within_ns);
     if (result != VALUE_OK) {
         struct value_words words = value_explain(VALUE_DURATION, result, line->value);
-        (void)options_fault(line, "--confirm-within: %s; %s", words.message, words.hint);
-        return false;
+        return options_fault(line, "--confirm-within: %s; %s", words.message, words.hint);
     }
     if (change->confirm_within_ns < CONFIRM_WITHIN_MIN_NS ||
         change->confirm_within_ns > CONFIRM_WITHIN_MAX_NS) {
-        (void)options_fault(line, "--confirm-within must be from 1s to 24h");
-        return false;
+        return options_fault(line, "--confirm-within must be from 1s to 24h");
     }
-    return true;
+    return APP_OK;
 }
 
-static bool
+static int
 take_author(struct ctl_policy_change *change, const struct options *line)
 {
     if (line->value[0] == '\0' || strlen(line->value) > CTL_POLICY_AUTHOR_SIZE_MAX) {
-        (void)options_fault(line, "--author must have 1 to %d bytes", CTL_POLICY_AUTHOR_SIZE_MAX);
-        return false;
+        return options_fault(line, "--author must have 1 to %d bytes", CTL_POLICY_AUTHOR_SIZE_MAX);
     }
-    set_author(change, line->value);
-    return true;
+    (void)snprintf(change->author, sizeof(change->author), "%s", line->value);
+    return APP_OK;
 }
 
-static bool
-take_argument(struct ctl_policy_change *change, const struct options *line, size_t argument_max)
+static int
+take_argument(struct ctl_policy_change *change, const struct options *line)
 {
-    if (change->argument_count == argument_max && argument_max == CTL_POLICY_FILES_MAX) {
-        (void)options_fault(line, "more than %d files", CTL_POLICY_FILES_MAX);
-        return false;
+    if (change->argument_count == CTL_POLICY_FILES_MAX) {
+        return options_fault(line, "more than %d files", CTL_POLICY_FILES_MAX);
     }
-    if (change->argument_count == argument_max) {
-        (void)options_fault(line, "unexpected argument '%s'", line->value);
-        return false;
+    if (change->argument_count == change->argument_max) {
+        return options_fault(line, "unexpected argument '%s'", line->value);
     }
-    change->arguments[change->argument_count] = line->value;
-    change->argument_count++;
-    return true;
+    change->arguments[change->argument_count++] = line->value;
+    return APP_OK;
 }
 
-/* An option or argument of these verbs. false: wrong, which was said. */
-static bool
-take_option(
-    struct ctl_policy_change *change, const struct options *line, int code, size_t argument_max)
+/* An option or argument of these verbs. */
+static int
+take_option(void *change, const struct options *line, int code)
 {
     switch (code) {
     case 'A':
         return take_author(change, line);
-    case 'S':
-        change->since = line->value;
-        return true;
     case 'c':
         return take_confirm_within(change, line);
-    case 'f':
-        change->force = true;
-        return true;
-    case 'n':
-        change->dry_run = true;
-        return true;
-    case 's':
-        change->stop = true;
-        return true;
+    case OPTIONS_ARGUMENT:
+        return take_argument(change, line);
     default:
-        return take_argument(change, line, argument_max);
+        return APP_OK;
     }
 }
 
 bool
-ctl_policy_change_read(struct ctl *ctl, struct options *line, size_t argument_max,
-    struct ctl_policy_change *change, int *exit_code)
+ctl_policy_change_read(struct ctl *ctl, size_t argument_max, struct ctl_policy_change *change)
 {
     CHECK(argument_max <= CTL_POLICY_FILES_MAX);
-    *change = (struct ctl_policy_change){ .argument_count = 0 };
-    set_author(change, NULL);
-    while (ctl_next_option(ctl, line, exit_code)) {
-        if (!take_option(change, line, *exit_code, argument_max)) {
-            *exit_code = APP_USAGE;
-            return false;
-        }
-    }
-    return *exit_code == OPTIONS_END;
+    *change = (struct ctl_policy_change){ .argument_max = argument_max };
+    ctl_write_author(change->author, sizeof(change->author));
+    bool is_read = ctl_read(ctl, take_option, change);
+    change->since = ctl_option(ctl, 'S');
+    change->force = ctl_option(ctl, 'f') != NULL;
+    change->dry_run = ctl_option(ctl, 'n') != NULL;
+    return is_read;
 }
 
 json_t *
@@ -134,21 +104,10 @@ ctl_policy_change_body(const struct ctl_policy_change *change)
 
 /* ---- Sending ---- */
 
-bool
-ctl_policy_change_send(const struct ctl *ctl, const char *page, json_t *body)
-{
-    json_t *answer = ctl_post(ctl, page, body);
-    json_decref(answer);
-    return answer != NULL;
-}
-
 void
 ctl_policy_change_print_faults(const json_t *list, const char *label)
 {
-    size_t index = 0;
-    const json_t *error = NULL;
-    json_array_foreach(list, index, error)
-    {
+    CTL_EACH (error, list) {
         (void)fprintf(stderr, "%s:%" JSON_INTEGER_FORMAT ":%" JSON_INTEGER_FORMAT ": %s%s%s%s\n",
             ctl_text(error, "file"), ctl_integer(error, "line"), ctl_integer(error, "column"),
             label, ctl_text(error, "message"), ctl_text(error, "hint")[0] == '\0' ? "" : "; ",
@@ -163,10 +122,9 @@ report_faults(const struct ctl *ctl, const json_t *faults)
     static const char what[] = "nothing was changed: the bridge found errors in these files, "
                                "or their tests or asserts fail there";
     if (ctl->json) {
-        json_t *json = json_pack("{s:b,s:s,s:s,s:O,s:O}", "ok", false, "outcome", "invalid",
+        ctl_print_json(json_pack("{s:b,s:s,s:s,s:O,s:O}", "ok", false, "outcome", "invalid",
             "error", what, "errors", json_object_get(faults, "errors"), "warnings",
-            json_object_get(faults, "warnings"));
-        ctl_print_json(json);
+            json_object_get(faults, "warnings")));
         return;
     }
     ctl_policy_change_print_faults(json_object_get(faults, "errors"), "");
@@ -191,11 +149,10 @@ take_previous_outcome(const struct ctl *ctl, json_t *policy, json_int_t number)
                               ? ctl_text(reload, "previous_outcome")
                               : "unknown";
     if (strcmp(outcome, "applied") != 0 && strcmp(outcome, "reverted") != 0) {
-        (void)ctl_fail(ctl,
+        return ctl_refuse(ctl,
             "this change's outcome is %s, and another change has followed it; see mpregctl policy "
             "versions",
             outcome);
-        return false;
     }
     return json_object_set_new(policy, "reload",
                json_pack(
@@ -231,7 +188,7 @@ ctl_policy_change_perform(const struct ctl *ctl, const char *page, json_t *body)
     }
     if (policy != NULL &&
         ctl_policy_outcome(policy, log_sink_now().wall).end == CTL_POLICY_INVALID) {
-        report_faults(ctl, json_object_get(json_object_get(policy, "reload"), "faults"));
+        report_faults(ctl, ctl_at(policy, "reload.faults"));
         json_decref(policy);
         return NULL;
     }
@@ -285,7 +242,7 @@ print_json(
 {
     json_t *json = json_pack("{s:b,s:s,s:s,s:I}", "ok", good, "outcome", outcome->name,
         good ? "text" : "error", outcome->text.text, "version", ctl_integer(policy, "version"));
-    json_t *guarded = json_object_get(json_object_get(policy, "reload"), "guarded");
+    json_t *guarded = ctl_at(policy, "reload.guarded");
     bool is_guarded = outcome->end == CTL_POLICY_GUARDED && guarded != NULL;
     (void)json_object_set_new(json, "confirm_until",
         outcome->end == CTL_POLICY_UNCONFIRMED ? json_string(outcome->until.text) : json_null());
@@ -325,8 +282,7 @@ ctl_policy_change_run(
 {
     json_t *policy = ctl_policy_change_perform(ctl, plan->page, body);
     /* After a later change, the bridge has only that one's differences. */
-    bool compares = plan->differences &&
-                    json_object_get(json_object_get(policy, "reload"), "overtaken") == NULL;
+    bool compares = plan->differences && ctl_at(policy, "reload.overtaken") == NULL;
     json_t *differences =
         policy != NULL && compares ? ctl_get(ctl, "/v1/policy/differences", NULL) : NULL;
     int code = APP_FAILED;

@@ -7,6 +7,7 @@
 #define CTL_CTL_POLICY_CHANGE_H
 
 #include "core/limits.h"
+#include "ctl/common/ctl_http.h"
 #include "ctl/policy/ctl_policy.h"
 #include "ctl/policy/ctl_policy_outcome.h"
 
@@ -18,27 +19,20 @@
 struct ctl_policy_change {
     const char *arguments[CTL_POLICY_FILES_MAX];
     size_t argument_count;
+    size_t argument_max;
     char author[CTL_POLICY_AUTHOR_SIZE_MAX + 1]; /* --author, else user@host */
     const char *since;                           /* --since; NULL: not given */
     uint64_t confirm_within_ns;                  /* 0: no confirmation is wanted */
     bool force;
     bool dry_run;
-    bool stop;
 };
 
-/*
- * Read a command line with at most `argument_max` arguments. `line` has all but its arguments read.
- *
- * true: go on. false: end with *exit_code.
- */
-MUST_CHECK bool ctl_policy_change_read(struct ctl *ctl, struct options *line, size_t argument_max,
-    struct ctl_policy_change *change, int *exit_code);
+/* As ctl_read(), with at most `argument_max` arguments. */
+MUST_CHECK bool ctl_policy_change_read(
+    struct ctl *ctl, size_t argument_max, struct ctl_policy_change *change);
 
 /* {"author", "force", "confirm_within_seconds"}, for apply and reload. */
 json_t *ctl_policy_change_body(const struct ctl_policy_change *change);
-
-/* POST a body, which is taken; what is wrong with the files is reported as the bridge says it. false: reported. */
-MUST_CHECK bool ctl_policy_change_send(const struct ctl *ctl, const char *page, json_t *body);
 
 /* Errors or warnings that a program found, on stderr: "FILE:LINE:COLUMN: [label]what is wrong; what to do". */
 void ctl_policy_change_print_faults(const json_t *list, const char *label);
@@ -60,5 +54,11 @@ struct ctl_policy_change_plan {
 };
 int ctl_policy_change_run(
     const struct ctl *ctl, const struct ctl_policy_change_plan *plan, json_t *body);
+
+/* Reload, and wait for the end. The answer of /v1/reload; NULL: reported. */
+MUST_CHECK json_t *ctl_reload_run(const struct ctl *ctl);
+
+/* As ctl_policy_change_compare(), followed by the recorded calls that the files of `change` would have refused. */
+int ctl_policy_replay(const struct ctl *ctl, const struct ctl_policy_change *change);
 
 #endif

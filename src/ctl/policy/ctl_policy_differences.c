@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/printable.h"
-#include "ctl/common/ctl_json.h"
+#include "ctl/common/ctl.h"
 #include "ctl/common/ctl_table.h"
 #include "ctl/show/ctl_view.h"
 
@@ -45,27 +45,21 @@ find_kind(const char *name)
 }
 
 static int
+compare_member(const struct item *first, const struct item *second, const char *key)
+{
+    return strcmp(ctl_text(first->difference, key), ctl_text(second->difference, key));
+}
+
+static int
 compare(const void *a, const void *b)
 {
     const struct item *first = a;
     const struct item *second = b;
     int order = strcmp(first->link, second->link);
-    if (order == 0) {
-        order =
-            strcmp(ctl_text(first->difference, "section"), ctl_text(second->difference, "section"));
-    }
-    if (order == 0) {
-        order = strcmp(
-            ctl_text(first->difference, "direction"), ctl_text(second->difference, "direction"));
-    }
-    if (order == 0) {
-        order = (first->kind > second->kind) - (first->kind < second->kind);
-    }
-    if (order == 0) {
-        order = strcmp(
-            ctl_text(first->difference, "function"), ctl_text(second->difference, "function"));
-    }
-    return order;
+    order = order != 0 ? order : compare_member(first, second, "section");
+    order = order != 0 ? order : compare_member(first, second, "direction");
+    order = order != 0 ? order : (first->kind > second->kind) - (first->kind < second->kind);
+    return order != 0 ? order : compare_member(first, second, "function");
 }
 
 static void
@@ -143,10 +137,10 @@ reverse_items(const json_t *list)
 {
     for (size_t i = 0; i < json_array_size(list); i++) {
         json_t *item = json_array_get(list, i);
-        bool appears = strcmp(ctl_text(item, "kind"), "appear") == 0;
+        bool appears = ctl_is(item, "kind", "appear");
         swap_members(item, "before", "after");
         swap_members(item, "rule_before", "rule_after");
-        if (appears || strcmp(ctl_text(item, "kind"), "vanish") == 0) {
+        if (appears || ctl_is(item, "kind", "vanish")) {
             (void)json_object_set_new(item, "kind", json_string(appears ? "vanish" : "appear"));
         }
     }
@@ -235,10 +229,9 @@ print_table(const struct items *items, FILE *out)
         const char *section = ctl_text(difference, "section");
         const struct ctl_cell side = ctl_cell(
             "%s%s%s", section, section[0] == '\0' ? "" : ".", ctl_text(difference, "direction"));
-        const char *row[] = { item->link, side.text, change.text, ctl_text(difference, "function"),
+        CTL_ROW(&table, item->link, side.text, change.text, ctl_text(difference, "function"),
             ctl_text(difference, "before"), ctl_text(difference, "after"),
-            ctl_text(difference, "rule_before"), ctl_text(difference, "rule_after") };
-        ctl_table_add(&table, row);
+            ctl_text(difference, "rule_before"), ctl_text(difference, "rule_after"));
     }
     ctl_table_print(&table, out);
     ctl_table_destroy(&table);
@@ -249,10 +242,7 @@ static void
 print_keys(const json_t *group, FILE *out)
 {
     static const char *const sides[][2] = { { "\n- ", "before" }, { "\n+ ", "after" } };
-    struct mem mem;
-    struct buf text;
-    mem_init(&mem, SIZE_MAX);
-    buf_init(&text, &mem, SIZE_MAX);
+    struct buf text = ctl_buf(SIZE_MAX);
     CTL_EACH (item, json_object_get(group, "links")) {
         buf_add_text(&text, text.size == 0 ? "policy of link " : ", ");
         printable_add(&text, span_from(json_string_value(item), json_string_length(item)), 0);
@@ -268,7 +258,7 @@ print_keys(const json_t *group, FILE *out)
         }
     }
     (void)fprintf(out, "%.*s\n%s", SPAN_ARGS(buf_span(&text)),
-        json_is_true(json_object_get(group, "more")) ? "... and more keys\n" : "");
+        ctl_flag(group, "more") ? "... and more keys\n" : "");
     buf_destroy(&text);
 }
 

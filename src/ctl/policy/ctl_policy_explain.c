@@ -7,103 +7,272 @@
 #include <string.h>
 
 #include "admin/common/policy_json.h"
+#include "base/arena.h"
+#include "config/options.h"
+#include "config/policy/policy_test.h"
+#include "config/value/suggest.h"
 #include "config/value/value.h"
+#include "core/limits.h"
+#include "ctl/common/ctl.h"
 #include "ctl/common/ctl_explanation.h"
-#include "ctl/common/ctl_json.h"
 #include "ctl/policy/ctl_policy.h"
-#include "ctl/policy/ctl_policy_question.h"
+#include "ctl/show/ctl_view.h"
 #include "host/loop/log_sink.h"
+#include "policy/pattern.h"
+#include "policy/policy.h"
+
+/* ---- A function described on the command line: function=a.b tags=public,stable version=2.1.0, and at= for the time ---- */
+
+struct question {
+    enum policy_subject subject;
+    struct advertisement in;
+    struct span origin_slot; /* the path, when only an origin was given */
+    struct wall at;
+    unsigned given; /* a bit for each key that was */
+};
+
+enum key {
+    KEY_FUNCTION = POLICY_FUNCTIONS,
+    KEY_TOPIC = POLICY_TOPICS,
+    KEY_SERVICE = POLICY_SERVICES,
+    KEY_FUNCTION_ID,
+    KEY_VERSION,
+    KEY_TAGS,
+    KEY_RESOURCES,
+    KEY_SCOPE,
+    KEY_ORIGIN,
+    KEY_PATH,
+    KEY_SPEC_DIGEST,
+    KEY_AT,
+    KEY_COUNT,
+};
+
+static const char *const key_names[KEY_COUNT] = { "function", "topic", "service", "function_id",
+    "version", "tags", "resources", "scope", "origin", "path", "spec_digest", "at" };
+
+#define ALLOWED                                                                                    \
+    "(allowed: function, topic, service, function_id, version, tags, resources, scope, "           \
+    "origin, path,spec_digest, at)"
+
+/* KEY_COUNT: none, which was said. */
+static enum key
+find_key(const struct options *line, const char *name)
+{
+    struct suggest suggest;
+    suggest_init(&suggest, name);
+    for (int key = 0; key < KEY_COUNT; key++) {
+        if (strcmp(key_names[key], name) == 0) {
+            return (enum key)key;
+        }
+        suggest_offer(&suggest, key_names[key]);
+    }
+    if (suggest.best != NULL) {
+        (void)options_fault(line, "unknown key %s; did you mean '%s'? " ALLOWED,
+            value_quote(name).text, suggest.best);
+    } else {
+        (void)options_fault(line, "unknown key %s " ALLOWED, value_quote(name).text);
+    }
+    return KEY_COUNT;
+}
+
+static int
+take_text(const struct options *line, enum key key, struct span text, struct span *into)
+{
+    const char *fault = text.size == 0              ? "an empty text"
+                        : text.size > NAME_SIZE_MAX ? "a text longer than 512 bytes"
+                        : !pattern_is_plain(text)
+                            ? "a text that is not UTF-8 or has control characters"
+                            : NULL;
+    *into = text;
+    return fault == NULL ? APP_OK : options_fault(line, "%s= has %s", key_names[key], fault);
+}
+
+static int
+take_list(const struct options *line, enum key key, struct span text, struct arena *arena,
+    struct text_list *list)
+{
+    uint32_t most = key == KEY_PATH ? PATH_COUNT_MAX : LIST_COUNT_MAX;
+    struct span *items = arena_take(arena, most * sizeof(*items));
+    *list = (struct text_list){ .items = items };
+    bool more = text.size > 0;
+    while (items != NULL && more) {
+        size_t size = span_find(text, ',');
+        more = size < text.size;
+        if (list->count == most) {
+            return options_fault(line, "%s= has more than %u items", key_names[key], most);
+        }
+        if (take_text(line, key, span_part(text, 0, size), &items[list->count]) != APP_OK) {
+            return APP_USAGE;
+        }
+        list->count++;
+        text = span_after(text, more ? size + 1 : size);
+    }
+    return items != NULL ? APP_OK : APP_USAGE;
+}
+
+static int
+take_time(const struct options *line, const char *text, struct wall *at)
+{
+    enum value_result result = value_read_time(text, at);
+    if (result != VALUE_OK) {
+        struct value_words words = value_explain(VALUE_TIME, result, text);
+        return options_fault(line, "at=: %s; %s", words.message, words.hint);
+    }
+    return APP_OK;
+}
+
+/*
+ * Take one KEY=VALUE; it borrows from `text`, lists live in the arena.
+ *
+ * Returns APP_OK or APP_USAGE.
+ */
+static int
+take_key(struct question *question, const struct options *line, char *text, struct arena *arena)
+{
+    struct advertisement *in = &question->in;
+    char *value = strchr(text, '=');
+    if (value == NULL) {
+        return options_fault(line, "%s is not KEY=VALUE", value_quote(text).text);
+    }
+    *value = '\0';
+    value++;
+    enum key key = find_key(line, text);
+    if (key != KEY_COUNT && (question->given & 1u << key) != 0) {
+        return options_fault(line, "%s= is given twice; a list has commas: tags=a,b", text);
+    }
+    question->given |= 1u << key;
+    switch (key) {
+    case KEY_FUNCTION:
+    case KEY_TOPIC:
+    case KEY_SERVICE:
+        question->subject = (enum policy_subject)key;
+        return take_text(line, key, span_from_text(value), &in->identity.name);
+    case KEY_FUNCTION_ID:
+        return take_text(line, key, span_from_text(value), &in->identity.function_id);
+    case KEY_VERSION:
+        in->identity.version_text = span_from_text(value);
+        return version_parse(in->identity.version_text, &in->identity.version)
+                   ? APP_OK
+                   : options_fault(line, "version=%s is not a version; write 1.2.3", value);
+    case KEY_TAGS:
+        return take_list(line, key, span_from_text(value), arena, &in->tags);
+    case KEY_RESOURCES:
+        return take_list(line, key, span_from_text(value), arena, &in->resources);
+    case KEY_SCOPE:
+        in->scope = span_from_text(value);
+        return function_is_scope(in->scope)
+                   ? APP_OK
+                   : options_fault(line,
+                         "scope=%s is not a scope (allowed: local, zone, region, global)", value);
+    case KEY_ORIGIN:
+        return take_text(line, key, span_from_text(value), &in->origin);
+    case KEY_PATH:
+        return take_list(line, key, span_from_text(value), arena, &in->path);
+    case KEY_SPEC_DIGEST:
+        return take_text(line, key, span_from_text(value), &in->spec_digest);
+    case KEY_AT:
+        return take_time(line, value, &question->at);
+    case KEY_COUNT:
+        break;
+    }
+    return APP_USAGE;
+}
+
+/* All are there: fill in what follows from them. Returns the same. */
+static int
+complete_question(struct question *question, const struct options *line)
+{
+    struct function_identity *identity = &question->in.identity;
+    if (identity->name.size == 0) {
+        return options_fault(line, "function=NAME is missing; or give topic= or service=");
+    }
+    unsigned of_sections = 1u << KEY_TOPIC | 1u << KEY_SERVICE;
+    if ((question->given & of_sections) != 0 &&
+        (question->given & ~(1u << KEY_AT)) != 1u << question->subject) {
+        return options_fault(line, "only at= goes with topic= or service=");
+    }
+    if (identity->function_id.size == 0) {
+        identity->function_id = identity->name;
+    }
+    if (!policy_test_complete_path(&question->in, &question->origin_slot)) {
+        return options_fault(line, "path= must begin with origin=; one of them is enough");
+    }
+    return APP_OK;
+}
+
+/* ---- The verb ---- */
 
 struct explaining {
-    struct ctl *ctl;
-    struct ctl_policy_files files;
+    struct ctl_policy_files *files;
     const char *path;
     const char *direction_name;
     enum policy_direction direction;
-    struct ctl_policy_question question;
+    struct question question;
 };
 
 static int
-explain(struct explaining *explaining)
+explain(const struct ctl *ctl, struct explaining *explaining)
 {
-    struct ctl *ctl = explaining->ctl;
     const struct policy_json_question question = {
-        .loaded = ctl_policy_files_load(&explaining->files, explaining->path),
+        .loaded = ctl_policy_files_load(explaining->files, explaining->path),
         .subject = explaining->question.subject,
         .direction = explaining->direction,
         .in = &explaining->question.in,
-        .at = explaining->question.has_at ? explaining->question.at : log_sink_now().wall,
+        .at = explaining->question.at,
     };
     if (question.loaded == NULL) {
-        return ctl_policy_refuse(ctl, &explaining->files.errors);
+        return ctl_policy_refuse(ctl, &explaining->files->errors);
     }
-    json_t *explanation = policy_json_explain(&question, &explaining->files.arena);
+    json_t *explanation = policy_json_explain(&question, &explaining->files->arena);
     if (explanation == NULL) {
         return ctl_fail(ctl, "no memory");
     }
     /* Unlike in the bridge's answer, the reason is never null. */
     (void)json_object_set_new(explanation, "reason", json_string(ctl_text(explanation, "reason")));
     (void)json_object_set_new(explanation, "at", json_string(value_write_time(question.at).text));
-    if (ctl->json) {
-        ctl_print_json(json_incref(explanation));
-    } else {
-        ctl_explanation_print(explanation);
-    }
-    json_decref(explanation);
-    return APP_OK;
+    return ctl_present(ctl, explanation, NULL, ctl_explanation_print);
 }
 
-/* FILE, then the direction, then keys. false: wrong, which was said. */
-static bool
-take_argument(struct explaining *explaining, const struct options *line)
+/* FILE, then the direction, then keys. */
+static int
+take_argument(void *owner, const struct options *line, int code)
 {
+    struct explaining *explaining = owner;
+    (void)code;
     if (explaining->path == NULL) {
         explaining->path = line->value;
-        return true;
+        return APP_OK;
     }
     if (explaining->direction_name != NULL) {
-        return ctl_policy_question_take(
-            &explaining->question, line, line->value, &explaining->files.arena);
+        return take_key(&explaining->question, line, line->value, &explaining->files->arena);
     }
     explaining->direction_name = line->value;
     explaining->direction = strcmp(line->value, "import") == 0 ? POLICY_IMPORT : POLICY_EXPORT;
     if (strcmp(line->value, policy_side_name(POLICY_FUNCTIONS, explaining->direction)) != 0) {
-        (void)options_fault(
+        return options_fault(
             line, "%s is not a direction (allowed: export, import)", value_quote(line->value).text);
-        return false;
     }
-    return true;
+    return APP_OK;
 }
 
 static int
-read_and_explain(struct explaining *explaining, struct options *line)
+read_and_explain(struct ctl *ctl, struct ctl_policy_files *files)
 {
-    int code = 0;
-    while (ctl_next_option(explaining->ctl, line, &code)) {
-        if (!take_argument(explaining, line)) {
-            return APP_USAGE;
-        }
+    struct explaining explaining = { .files = files,
+        .question = { .in = policy_test_advertisement(SPAN_NONE), .at = log_sink_now().wall } };
+    if (!ctl_read(ctl, take_argument, &explaining)) {
+        return ctl->exit_code;
     }
-    if (code != OPTIONS_END) {
-        return code;
+    if (explaining.direction_name == NULL) {
+        return options_fault(&ctl->line,
+            explaining.path == NULL ? "FILE is missing" : "export or import is missing");
     }
-    if (explaining->direction_name == NULL) {
-        return options_fault(
-            line, explaining->path == NULL ? "FILE is missing" : "export or import is missing");
-    }
-    return ctl_policy_question_complete(&explaining->question, line) ? explain(explaining)
-                                                                     : APP_USAGE;
+    int code = complete_question(&explaining.question, &ctl->line);
+    return code == APP_OK ? explain(ctl, &explaining) : code;
 }
 
 int
-ctl_policy_explain(struct ctl *ctl, int argc, char **argv)
+ctl_policy_explain(struct ctl *ctl)
 {
-    static struct explaining explaining;
-    struct options line = ctl_read(ctl, argc, argv);
-    explaining = (struct explaining){ .ctl = ctl };
-    ctl_policy_files_init(&explaining.files, 1);
-    ctl_policy_question_init(&explaining.question);
-    int code = read_and_explain(&explaining, &line);
-    ctl_policy_files_destroy(&explaining.files);
-    return code;
+    return ctl_policy_with_files(ctl, read_and_explain);
 }

@@ -9,10 +9,9 @@
 #include <sys/stat.h>
 
 #include "admin/common/admin_json.h"
-#include "base/reason.h"
 #include "config/policy/policy_format.h"
 #include "config/yaml/yaml_format.h"
-#include "ctl/common/ctl_json.h"
+#include "ctl/common/ctl.h"
 #include "ctl/policy/ctl_policy.h"
 #include "host/system/whole_file.h"
 
@@ -21,7 +20,7 @@ struct formatting {
     const char *path;
     bool write;
     bool force;
-    struct ctl_policy_files files;
+    struct ctl_policy_files *files;
     struct buf text;
     struct buf out;
 };
@@ -72,50 +71,41 @@ give(const struct formatting *formatting, struct yaml_comments comments)
 static int
 format(struct formatting *formatting)
 {
-    if (ctl_policy_files_load(&formatting->files, formatting->path) == NULL) {
-        return ctl_policy_refuse(formatting->ctl, &formatting->files.errors);
+    if (ctl_policy_files_load(formatting->files, formatting->path) == NULL) {
+        return ctl_policy_refuse(formatting->ctl, &formatting->files->errors);
     }
     if (!whole_file_read(formatting->path, &formatting->text)) {
         return fail_to(formatting, "read");
     }
     struct span text = buf_span(&formatting->text);
-    if (!policy_format(formatting->path, text, &formatting->out, &formatting->files.errors)) {
-        return ctl_policy_refuse(formatting->ctl, &formatting->files.errors);
+    if (!policy_format(formatting->path, text, &formatting->out, &formatting->files->errors)) {
+        return ctl_policy_refuse(formatting->ctl, &formatting->files->errors);
     }
     return give(formatting, yaml_find_comments(text));
 }
 
 static int
-read_and_format(struct formatting *formatting, struct options *line)
+read_and_format(struct ctl *ctl, struct ctl_policy_files *files)
 {
-    int code = 0;
-    while (ctl_next_option(formatting->ctl, line, &code)) {
-        if (code == OPTIONS_ARGUMENT && formatting->path == NULL) {
-            formatting->path = line->value;
-        } else if (code == OPTIONS_ARGUMENT) {
-            return options_fault(line, "unexpected argument '%s'", line->value);
-        }
-        formatting->write |= code == 'w';
-        formatting->force |= code == 'f';
+    if (!ctl_read(ctl, NULL, NULL)) {
+        return ctl->exit_code;
     }
-    if (code != OPTIONS_END) {
-        return code;
-    }
-    return formatting->path == NULL ? options_fault(line, "FILE is missing") : format(formatting);
+    struct formatting formatting = { .ctl = ctl,
+        .path = ctl_option(ctl, OPTIONS_ARGUMENT),
+        .write = ctl_option(ctl, 'w') != NULL,
+        .force = ctl_option(ctl, 'f') != NULL,
+        .files = files,
+        .text = ctl_buf(2 * YAML_FILE_SIZE_MAX),
+        .out = ctl_buf(YAML_FILE_SIZE_MAX) };
+    int code = formatting.path == NULL ? options_fault(&ctl->line, "FILE is missing")
+                                       : format(&formatting);
+    buf_destroy(&formatting.out);
+    buf_destroy(&formatting.text);
+    return code;
 }
 
 int
-ctl_policy_fmt(struct ctl *ctl, int argc, char **argv)
+ctl_policy_fmt(struct ctl *ctl)
 {
-    static struct formatting formatting;
-    struct options line = ctl_read(ctl, argc, argv);
-    formatting = (struct formatting){ .ctl = ctl };
-    ctl_policy_files_init(&formatting.files, 1);
-    buf_init(&formatting.text, &formatting.files.mem, 2 * YAML_FILE_SIZE_MAX);
-    buf_init(&formatting.out, &formatting.files.mem, YAML_FILE_SIZE_MAX);
-    int code = read_and_format(&formatting, &line);
-    buf_destroy(&formatting.out);
-    buf_destroy(&formatting.text);
-    ctl_policy_files_destroy(&formatting.files);
-    return code;
+    return ctl_policy_with_files(ctl, read_and_format);
 }

@@ -191,8 +191,8 @@ narrow_rule(struct narrowing *narrowing, json_t *rule, json_t *used)
         json_object_size(used) > 1 &&
         (json_object_get(limits, "rate") != NULL || json_object_get(limits, "in_flight") != NULL);
     bool needs_pattern = uses_captures(rule, "function") || uses_captures(rule, "function_id");
-    bool needs_id_pattern = uses_captures(rule, "function_id") &&
-                            json_object_get(json_object_get(rule, "match"), "function_id") != NULL;
+    bool needs_id_pattern =
+        uses_captures(rule, "function_id") && ctl_at(rule, "match.function_id") != NULL;
     const char *name = NULL;
     const json_t *use = NULL;
     if (needs_pattern && !shares_limits) {
@@ -254,7 +254,7 @@ narrow_section(struct narrowing *narrowing, json_t *section)
         add_inserted(narrowing, ctl_text(item, "id"));
         if (used != NULL) {
             narrow_rule(narrowing, item, used);
-        } else if (strcmp(ctl_text(item, "action"), "reject") == 0) {
+        } else if (ctl_is(item, "action", "reject")) {
             (void)json_array_append(narrowing->rules, item);
         }
         json_decref(used);

@@ -5,12 +5,11 @@
  * For each pair of federations there is at least one row: the ways by which borders lead from one to the other, as long as
  * something comes that far, or that there is none.
  */
-#include "ctl/policy/ctl_policy_network.h"
 
 #include <stdio.h>
 
 #include "admin/common/admin_json.h"
-#include "ctl/common/ctl_json.h"
+#include "ctl/common/ctl.h"
 #include "ctl/policy/ctl_policy.h"
 #include "ctl/show/ctl_view.h"
 
@@ -100,9 +99,8 @@ add_row(struct printing *printing, const struct policy_chain *chain,
     const char *result = is_loop && passage->passing == POLICY_PASSES
                              ? "loop"
                              : policy_passing_name(passage->passing);
-    const char *row[] = { ctl_policy_text(&parts[0]), ctl_policy_text(&parts[1]),
-        ctl_policy_text(&parts[2]), result, ctl_policy_text(&parts[3]) };
-    ctl_table_add(&printing->table, row);
+    CTL_ROW(&printing->table, ctl_policy_text(&parts[0]), ctl_policy_text(&parts[1]),
+        ctl_policy_text(&parts[2]), result, ctl_policy_text(&parts[3]));
     for (size_t i = 0; i < COUNT_OF(parts); i++) {
         buf_destroy(&parts[i]);
     }
@@ -154,7 +152,6 @@ void
 ctl_policy_print_network(
     const struct ctl *ctl, const struct policy_files *files, struct arena *arena)
 {
-    static const char *const heads[] = { "FROM", "TO", "THROUGH", "RESULT", "EXAMPLE" };
     const struct policy_network *network = &files->network;
     struct printing printing = { .ctl = ctl, .files = files, .arena = arena };
     struct policy_tour tour = { .network = network,
@@ -162,7 +159,7 @@ ctl_policy_print_network(
         .first_member = POLICY_ANY_MEMBER,
         .visit = print_way,
         .host = &printing };
-    ctl_table_init(&printing.table, heads, COUNT_OF(heads));
+    CTL_TABLE(&printing.table, "FROM", "TO", "THROUGH", "RESULT", "EXAMPLE");
     bool whole = true;
     bool has_sections = false;
     for (uint32_t i = 0; i < network->member_count && whole; i++) {

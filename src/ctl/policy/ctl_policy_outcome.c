@@ -6,23 +6,19 @@
 #include <string.h>
 
 #include "ctl/common/ctl.h"
-#include "ctl/common/ctl_json.h"
 
-static const struct {
-    enum ctl_policy_end end;
-    const char *name;
-} names[] = {
-    { CTL_POLICY_UNDER_WAY, "under_way" },
-    { CTL_POLICY_COMPARED, "compared" },
-    { CTL_POLICY_APPLIED, "applied" },
-    { CTL_POLICY_UNCONFIRMED, "unconfirmed" },
-    { CTL_POLICY_GUARDED, "guarded" },
-    { CTL_POLICY_REVERTED, "reverted" },
-    { CTL_POLICY_NO_MEMORY, "no_memory" },
-    { CTL_POLICY_INVALID, "invalid" },
-    { CTL_POLICY_BLOCKED, "blocked" },
-    { CTL_POLICY_SHADOWED, "shadowed" },
-    { CTL_POLICY_UNKNOWN, "unknown" },
+static const char *const names[] = {
+    [CTL_POLICY_UNDER_WAY] = "under_way",
+    [CTL_POLICY_COMPARED] = "compared",
+    [CTL_POLICY_APPLIED] = "applied",
+    [CTL_POLICY_UNCONFIRMED] = "unconfirmed",
+    [CTL_POLICY_GUARDED] = "guarded",
+    [CTL_POLICY_REVERTED] = "reverted",
+    [CTL_POLICY_NO_MEMORY] = "no_memory",
+    [CTL_POLICY_INVALID] = "invalid",
+    [CTL_POLICY_BLOCKED] = "blocked",
+    [CTL_POLICY_SHADOWED] = "shadowed",
+    [CTL_POLICY_UNKNOWN] = "unknown",
 };
 
 static enum ctl_policy_end
@@ -51,14 +47,12 @@ static enum ctl_policy_end
 end_of(const json_t *reload)
 {
     enum ctl_policy_end end = end_of_state(ctl_text(reload, "state"));
-    const char *outcome = ctl_text(reload, "outcome");
     for (size_t i = 0; end == CTL_POLICY_UNKNOWN && i < COUNT_OF(names); i++) {
-        end = strcmp(names[i].name, outcome) == 0 ? names[i].end : end;
+        end = ctl_is(reload, "outcome", names[i]) ? (enum ctl_policy_end)i : end;
     }
     /* That a comparison began once says nothing of now. */
-    return end == CTL_POLICY_SHADOWED && strcmp(ctl_text(reload, "state"), "shadowing") != 0
-               ? CTL_POLICY_UNKNOWN
-               : end;
+    return end == CTL_POLICY_SHADOWED && !ctl_is(reload, "state", "shadowing") ? CTL_POLICY_UNKNOWN
+                                                                               : end;
 }
 
 static void
@@ -93,11 +87,8 @@ ctl_policy_outcome(const json_t *policy, struct wall now)
 {
     const json_t *reload = json_object_get(policy, "reload");
     json_int_t version = ctl_integer(policy, "version");
-    struct ctl_policy_outcome outcome = { .end = end_of(reload), .name = "unknown" };
+    struct ctl_policy_outcome outcome = { .end = end_of(reload), .name = names[end_of(reload)] };
     const char *text = "";
-    for (size_t i = 0; i < COUNT_OF(names); i++) {
-        outcome.name = names[i].end == outcome.end ? names[i].name : outcome.name;
-    }
     switch (outcome.end) {
     case CTL_POLICY_GUARDED:
         tell_guarded(json_object_get(reload, "guarded"), &outcome.text);

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 #include "admin/common/admin_json.h"
-#include "ctl/common/ctl_json.h"
+#include "ctl/common/ctl.h"
 #include "ctl/common/ctl_table.h"
 
 #define TEXT_SIZE_MAX 4096
@@ -79,34 +79,28 @@ add_rows(struct ctl_table *table, const struct policy_test *test,
     (void)snprintf(place, sizeof(place), "%s:%" PRIu32, test->place.file, test->place.line);
     (void)snprintf(name, sizeof(name), "%.*s", SPAN_ARGS(test->name));
     if (outcome->mismatch_count == 0) {
-        const char *row[] = { "ok", place, name, "", "", "" };
-        ctl_table_add(table, row);
+        CTL_ROW(table, "ok", place, name, "", "", "");
     }
     for (uint32_t i = 0; i < outcome->mismatch_count; i++) {
         const struct policy_test_mismatch *mismatch = &outcome->mismatches[i];
         (void)snprintf(want, sizeof(want), "%.*s", SPAN_ARGS(mismatch->want));
         (void)snprintf(got, sizeof(got), "%.*s", SPAN_ARGS(mismatch->got));
-        const char *row[] = { "FAILED", place, name, mismatch->key, want, got };
-        ctl_table_add(table, row);
+        CTL_ROW(table, "FAILED", place, name, mismatch->key, want, got);
     }
 }
 
 void
 ctl_policy_report_table(const struct ctl_policy_report *report)
 {
-    static const char *const heads[] = { "RESULT", "WHERE", "TEST", "WHAT", "EXPECTED", "GOT" };
     struct ctl_table table;
-    ctl_table_init(&table, heads, COUNT_OF(heads));
+    CTL_TABLE(&table, "RESULT", "WHERE", "TEST", "WHAT", "EXPECTED", "GOT");
     for (size_t i = 0; i < report->file_count; i++) {
         const struct ctl_policy_tested *file = &report->files[i];
         for (uint32_t j = 0; j < file->loaded->test_count; j++) {
             add_rows(&table, &file->loaded->tests[j], &file->outcomes[j]);
         }
     }
-    if (table.row_count > 0) {
-        ctl_table_print(&table, stdout);
-    }
-    ctl_table_destroy(&table);
+    ctl_table_show_rows(&table);
     each_uncovered(report, print_uncovered, NULL);
     (void)printf("%zu passed, %zu failed; tests hit %" PRIu64 " of %" PRIu64 " rules (%" PRIu64
                  "%%)\n",
@@ -168,31 +162,13 @@ ctl_policy_report_json(const struct ctl_policy_report *report)
 static void
 print_xml(struct span text)
 {
+    static const char *const entities[UINT8_MAX + 1] = {
+        ['&'] = "&amp;", ['<'] = "&lt;", ['>'] = "&gt;", ['"'] = "&quot;"
+    };
     for (size_t i = 0; i < text.size; i++) {
-        switch (text.data[i]) {
-        case '&':
-            (void)fputs("&amp;", stdout);
-            break;
-        case '<':
-            (void)fputs("&lt;", stdout);
-            break;
-        case '>':
-            (void)fputs("&gt;", stdout);
-            break;
-        case '"':
-            (void)fputs("&quot;", stdout);
-            break;
-        default:
-            (void)fputc(text.data[i], stdout);
-            break;
-        }
+        const char *entity = entities[text.data[i]];
+        (void)(entity != NULL ? fputs(entity, stdout) : putchar(text.data[i]));
     }
-}
-
-static void
-print_xml_text(const char *text)
-{
-    print_xml(span_from_text(text));
 }
 
 static void
@@ -208,7 +184,7 @@ print_case(const struct policy_yaml *loaded, const struct policy_test *test,
         return;
     }
     (void)fputs("\">\n      <failure message=\"not as expected\">", stdout);
-    print_xml_text(test->place.file);
+    print_xml(span_from_text(test->place.file));
     (void)printf(":%" PRIu32 "\n", test->place.line);
     for (uint32_t i = 0; i < outcome->mismatch_count; i++) {
         const struct policy_test_mismatch *mismatch = &outcome->mismatches[i];
@@ -232,7 +208,7 @@ print_suite(const struct ctl_policy_tested *file)
     (void)fputs("  <testsuite name=\"", stdout);
     print_xml(loaded->source.name);
     (void)fputs("\" file=\"", stdout);
-    print_xml_text(file->path);
+    print_xml(span_from_text(file->path));
     (void)printf("\" tests=\"%" PRIu32 "\" failures=\"%zu\">\n", loaded->test_count, failed_count);
     for (uint32_t i = 0; i < loaded->test_count; i++) {
         print_case(loaded, &loaded->tests[i], &file->outcomes[i]);

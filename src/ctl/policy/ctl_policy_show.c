@@ -4,7 +4,6 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "config/value/value.h"
 #include "ctl/policy/ctl_policy.h"
@@ -34,12 +33,11 @@ print_show(const json_t *answer)
 }
 
 int
-ctl_policy_show(struct ctl *ctl, int argc, char **argv)
+ctl_policy_show(struct ctl *ctl)
 {
-    int code = APP_OK;
-    return ctl_read_no_arguments(ctl, argc, argv, &code)
+    return ctl_read(ctl, NULL, NULL)
                ? ctl_present(ctl, ctl_get(ctl, "/v1/policy", NULL), NULL, print_show)
-               : code;
+               : ctl->exit_code;
 }
 
 /* ---- versions ---- */
@@ -54,49 +52,36 @@ print_versions(const json_t *answer)
 }
 
 int
-ctl_policy_versions(struct ctl *ctl, int argc, char **argv)
+ctl_policy_versions(struct ctl *ctl)
 {
-    int code = APP_OK;
-    return ctl_read_no_arguments(ctl, argc, argv, &code)
+    return ctl_read(ctl, NULL, NULL)
                ? ctl_present(ctl, ctl_get(ctl, "/v1/policy/versions", NULL), NULL, print_versions)
-               : code;
+               : ctl->exit_code;
 }
 
 /* ---- stats ---- */
 
-/* The rules of `answer` with this id. */
-static json_t *
-only_rule(const json_t *answer, const char *id)
+/* Without `since`: whether the rule has this id. Else: whether a person wrote it, and it decided nothing since then. */
+static bool
+is_asked(const json_t *rule, const char *id, const struct wall *since)
 {
-    json_t *found = json_array();
-    size_t index = 0;
-    json_t *rule = NULL;
-    json_array_foreach(json_object_get(answer, "rules"), index, rule)
-    {
-        if (strcmp(ctl_text(rule, "rule"), id) == 0) {
-            (void)json_array_append(found, rule);
-        }
-    }
-    return found;
+    struct wall last = { .ns = 0 };
+    bool was_hit = value_read_time(ctl_text(rule, "last_hit"), &last) == VALUE_OK;
+    return since == NULL ? ctl_is(rule, "rule", id)
+                         : !ctl_is(rule, "rule", "default") && (!was_hit || last.ns < since->ns);
 }
 
-/* The rules of `answer` that a person wrote and that decided nothing since `since`. */
-static json_t *
-without_hit(const json_t *answer, struct wall since)
+/* Keep the rules of `answer` that is_asked(). Returns their number. */
+static size_t
+select_rules(const json_t *answer, const char *id, const struct wall *since)
 {
-    json_t *found = json_array();
-    size_t index = 0;
-    json_t *rule = NULL;
-    json_array_foreach(json_object_get(answer, "rules"), index, rule)
-    {
-        struct wall last = { .ns = 0 };
-        bool was_hit = value_read_time(ctl_text(rule, "last_hit"), &last) == VALUE_OK;
-        bool is_default = strcmp(ctl_text(rule, "rule"), "default") == 0;
-        if (!is_default && (!was_hit || last.ns < since.ns)) {
-            (void)json_array_append(found, rule);
+    json_t *rules = json_object_get(answer, "rules");
+    for (size_t i = json_array_size(rules); i-- > 0;) {
+        if (!is_asked(json_array_get(rules, i), id, since)) {
+            (void)json_array_remove(rules, i);
         }
     }
-    return found;
+    return json_array_size(rules);
 }
 
 static void
@@ -123,29 +108,17 @@ show_stats(const struct ctl *ctl, const char *id, uint64_t never_ns)
     int64_t now_ns = log_sink_now().wall.ns;
     struct wall since = { .ns = never_ns < (uint64_t)now_ns ? now_ns - (int64_t)never_ns : 0 };
     struct wall begun = { .ns = 0 };
-    int code = APP_OK;
     json_t *answer = ctl_get(ctl, "/v1/policy/stats", NULL);
     if (answer == NULL) {
         return APP_FAILED;
     }
-    if (id != NULL) {
-        (void)json_object_set_new(answer, "rules", only_rule(answer, id));
-    }
-    if (id != NULL && json_array_size(json_object_get(answer, "rules")) == 0) {
+    if (id != NULL && select_rules(answer, id, NULL) == 0) {
         json_decref(answer);
         return ctl_fail(
             ctl, "there is no rule %s; see mpregctl policy stats", value_quote(id).text);
     }
-    if (never_ns > 0) {
-        json_t *found = without_hit(answer, since);
-        code = json_array_size(found) > 0 ? APP_DIFFERENT : APP_OK;
-        (void)json_object_set_new(answer, "rules", found);
-    }
-    if (ctl->json) {
-        ctl_print_json(json_incref(answer));
-    } else {
-        print_stats(answer);
-    }
+    int code = never_ns > 0 && select_rules(answer, id, &since) > 0 ? APP_DIFFERENT : APP_OK;
+    (void)ctl_present(ctl, json_incref(answer), NULL, print_stats);
     if (never_ns > 0 && value_read_time(ctl_text(answer, "since"), &begun) == VALUE_OK &&
         begun.ns > since.ns) {
         (void)fprintf(stderr, "%s: hits have been counted for a shorter time only, since %s\n",
@@ -155,35 +128,31 @@ show_stats(const struct ctl *ctl, const char *id, uint64_t never_ns)
     return code;
 }
 
-static bool
-take_never_hit(const struct options *line, uint64_t *never_ns)
+struct question {
+    const char *id;
+    uint64_t never_ns;
+};
+
+static int
+take_option(void *owner, const struct options *line, int code)
 {
-    enum value_result result = value_read_duration(line->value, never_ns);
+    struct question *question = owner;
+    if (code == OPTIONS_ARGUMENT) {
+        return ctl_take_argument(line, &question->id);
+    }
+    enum value_result result = value_read_duration(line->value, &question->never_ns);
     if (result != VALUE_OK) {
         struct value_words words = value_explain(VALUE_DURATION, result, line->value);
-        (void)options_fault(line, "--never-hit: %s; %s", words.message, words.hint);
-    } else if (*never_ns == 0) {
-        (void)options_fault(line, "--never-hit must be more than 0s");
+        return options_fault(line, "--never-hit: %s; %s", words.message, words.hint);
     }
-    return result == VALUE_OK && *never_ns > 0;
+    return question->never_ns > 0 ? APP_OK
+                                  : options_fault(line, "--never-hit must be more than 0s");
 }
 
 int
-ctl_policy_stats(struct ctl *ctl, int argc, char **argv)
+ctl_policy_stats(struct ctl *ctl)
 {
-    struct options line = ctl_read(ctl, argc, argv);
-    const char *id = NULL;
-    uint64_t never_ns = 0;
-    int code = 0;
-    while (ctl_next_option(ctl, &line, &code)) {
-        if (code == OPTIONS_ARGUMENT && id != NULL) {
-            return options_fault(&line, "unexpected argument '%s'", line.value);
-        }
-        if (code == OPTIONS_ARGUMENT) {
-            id = line.value;
-        } else if (!take_never_hit(&line, &never_ns)) {
-            return APP_USAGE;
-        }
-    }
-    return code == OPTIONS_END ? show_stats(ctl, id, never_ns) : code;
+    struct question question = { .id = NULL };
+    return ctl_read(ctl, take_option, &question) ? show_stats(ctl, question.id, question.never_ns)
+                                                 : ctl->exit_code;
 }

@@ -36,16 +36,12 @@ list_unused(const struct ctl *ctl, const char *link, const json_t *rows)
     json_t *answer = ctl_records_get(ctl, "/v1/functions", &query);
     json_t *unused = answer == NULL ? NULL : json_array();
     json_t *seen = json_object();
-    size_t index = 0;
-    const json_t *item = NULL;
-    json_array_foreach(rows, index, item)
-    {
+    CTL_EACH (item, rows) {
         if (ctl_policy_calls_direction(item) == POLICY_EXPORT) {
             (void)json_object_set_new(seen, ctl_text(item, "function"), json_true());
         }
     }
-    json_array_foreach(json_object_get(answer, "functions"), index, item)
-    {
+    CTL_EACH (item, json_object_get(answer, "functions")) {
         const char *name = ctl_text(item, "source_name");
         if (json_object_get(seen, name) == NULL) {
             (void)json_object_set_new(seen, name, json_true());
@@ -122,21 +118,21 @@ suggest(const struct ctl *ctl, const json_t *policy, struct ctl_policy_calls *ca
 }
 
 int
-ctl_policy_suggest(struct ctl *ctl, int argc, char **argv)
+ctl_policy_suggest(struct ctl *ctl)
 {
-    struct ctl_records_query query = { .since = "7d" };
+    struct ctl_records_query query;
     struct ctl_policy_calls calls;
-    int code = APP_OK;
-    if (!ctl_records_read(ctl, argc, argv, &query, &code)) {
-        return code;
+    if (!ctl_records_read(ctl, &query)) {
+        return ctl->exit_code;
     }
+    query.since = query.since == NULL ? "7d" : query.since;
     json_t *policy = ctl_records_get(ctl, "/v1/policy/source", &query);
     if (policy == NULL) {
         return APP_FAILED;
     }
-    code = ctl_policy_calls_fetch(&calls, ctl, query.since, ctl_text(policy, "link"))
-               ? suggest(ctl, policy, &calls)
-               : APP_FAILED;
+    int code = ctl_policy_calls_fetch(&calls, ctl, query.since, ctl_text(policy, "link"))
+                   ? suggest(ctl, policy, &calls)
+                   : APP_FAILED;
     ctl_policy_calls_destroy(&calls);
     json_decref(policy);
     return code;

@@ -5,6 +5,6 @@
 
 #include "ctl/common/ctl.h"
 
-int ctl_policy_suggest(struct ctl *ctl, int argc, char **argv);
+int ctl_policy_suggest(struct ctl *ctl);
 
 #endif

@@ -15,7 +15,7 @@ typedef void (*write_report)(const struct ctl_policy_report *report);
 struct testing {
     struct ctl *ctl;
     struct wall now;
-    struct ctl_policy_files files; /* its arena has the report, and what the tests made */
+    struct ctl_policy_files *files; /* its arena has the report, and what the tests made */
     struct ctl_policy_report report;
     write_report write;
 };
@@ -27,7 +27,8 @@ run_tests(struct testing *testing, struct ctl_policy_tested *file)
     for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
         for (int direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
             uint32_t count = policy_source_section(&loaded->source, subject)->rule_count[direction];
-            file->hit[subject][direction] = arena_take(&testing->files.arena, count * sizeof(bool));
+            file->hit[subject][direction] =
+                arena_take(&testing->files->arena, count * sizeof(bool));
             if (file->hit[subject][direction] == NULL) {
                 return false;
             }
@@ -35,11 +36,11 @@ run_tests(struct testing *testing, struct ctl_policy_tested *file)
         }
     }
     file->outcomes =
-        arena_take(&testing->files.arena, loaded->test_count * sizeof(*file->outcomes));
+        arena_take(&testing->files->arena, loaded->test_count * sizeof(*file->outcomes));
     for (uint32_t i = 0; file->outcomes != NULL && i < loaded->test_count; i++) {
         const struct policy_test *test = &loaded->tests[i];
         struct policy_test_outcome *outcome = &file->outcomes[i];
-        if (!policy_test_run(loaded->policy, test, testing->now, &testing->files.arena, outcome)) {
+        if (!policy_test_run(loaded->policy, test, testing->now, &testing->files->arena, outcome)) {
             return false;
         }
         testing->report.passed_count += outcome->mismatch_count == 0;
@@ -59,7 +60,7 @@ run_tests(struct testing *testing, struct ctl_policy_tested *file)
 static void
 load_file(struct testing *testing, const char *path)
 {
-    struct policy_yaml *loaded = ctl_policy_files_load(&testing->files, path);
+    struct policy_yaml *loaded = ctl_policy_files_load(testing->files, path);
     struct ctl_policy_report *report = &testing->report;
     if (loaded != NULL) {
         report->files[report->file_count++] =
@@ -71,8 +72,8 @@ static int
 finish(struct testing *testing)
 {
     struct ctl_policy_report *report = &testing->report;
-    if (testing->files.errors.error_count > 0) {
-        return ctl_policy_refuse(testing->ctl, &testing->files.errors);
+    if (testing->files->errors.error_count > 0) {
+        return ctl_policy_refuse(testing->ctl, &testing->files->errors);
     }
     for (size_t i = 0; i < report->file_count; i++) {
         if (!run_tests(testing, &report->files[i])) {
@@ -89,7 +90,7 @@ finish(struct testing *testing)
     return report->failed_count == 0 ? APP_OK : APP_FAILED;
 }
 
-static bool
+static int
 take_output(struct testing *testing, const struct options *line)
 {
     static const struct {
@@ -101,58 +102,51 @@ take_output(struct testing *testing, const struct options *line)
         if (strcmp(outputs[i].name, line->value) == 0) {
             testing->write = outputs[i].write;
             testing->ctl->json = outputs[i].write == ctl_policy_report_json;
-            return true;
+            return APP_OK;
         }
     }
-    (void)options_fault(
+    return options_fault(
         line, "unknown output '%s' (allowed: table, json, junit, tap)", line->value);
-    return false;
-}
-
-static bool
-take_coverage(struct testing *testing, const struct options *line)
-{
-    uint64_t percent = 0;
-    if (value_read_number(line->value, &percent) != VALUE_OK || percent > 100) {
-        (void)options_fault(
-            line, "--coverage-min '%s' is not a percentage (allowed: 0 to 100)", line->value);
-        return false;
-    }
-    testing->report.coverage_min = percent;
-    return true;
 }
 
 static int
-read_and_test(struct testing *testing, struct options *line)
+take_option(void *owner, const struct options *line, int code)
 {
-    int code = 0;
-    while (ctl_next_option(testing->ctl, line, &code)) {
-        if (code == OPTIONS_ARGUMENT) {
-            load_file(testing, line->value);
-        } else if (!(code == 'o' ? take_output(testing, line) : take_coverage(testing, line))) {
-            return APP_USAGE;
-        }
+    struct testing *testing = owner;
+    uint64_t *percent = &testing->report.coverage_min;
+    if (code == OPTIONS_ARGUMENT) {
+        load_file(testing, line->value);
+    } else if (code == 'o') {
+        return take_output(testing, line);
+    } else if (value_read_number(line->value, percent) != VALUE_OK || *percent > 100) {
+        return options_fault(
+            line, "--coverage-min '%s' is not a percentage (allowed: 0 to 100)", line->value);
     }
-    if (code != OPTIONS_END) {
-        return code;
+    return APP_OK;
+}
+
+static int
+read_and_test(struct ctl *ctl, struct ctl_policy_files *files)
+{
+    struct testing testing = { .ctl = ctl,
+        .now = log_sink_now().wall,
+        .files = files,
+        .report.coverage_min = CTL_POLICY_COVERAGE_NONE,
+        .write = ctl->json ? ctl_policy_report_json : ctl_policy_report_table };
+    testing.report.files =
+        arena_take(&files->arena, (size_t)ctl->line.argc * sizeof(*testing.report.files));
+    if (testing.report.files == NULL) {
+        return ctl_fail(ctl, "no memory");
     }
-    return testing->files.tried_count == 0 ? options_fault(line, "FILE is missing")
-                                           : finish(testing);
+    if (!ctl_read(ctl, take_option, &testing)) {
+        return ctl->exit_code;
+    }
+    return files->tried_count == 0 ? options_fault(&ctl->line, "FILE is missing")
+                                   : finish(&testing);
 }
 
 int
-ctl_policy_test(struct ctl *ctl, int argc, char **argv)
+ctl_policy_test(struct ctl *ctl)
 {
-    static struct testing testing;
-    struct options line = ctl_read(ctl, argc, argv);
-    testing = (struct testing){ .ctl = ctl, .now = log_sink_now().wall };
-    testing.report.coverage_min = CTL_POLICY_COVERAGE_NONE;
-    testing.write = ctl->json ? ctl_policy_report_json : ctl_policy_report_table;
-    ctl_policy_files_init(&testing.files, (size_t)argc);
-    testing.report.files =
-        arena_take(&testing.files.arena, (size_t)argc * sizeof(*testing.report.files));
-    int code =
-        testing.report.files == NULL ? ctl_fail(ctl, "no memory") : read_and_test(&testing, &line);
-    ctl_policy_files_destroy(&testing.files);
-    return code;
+    return ctl_policy_with_files(ctl, read_and_test);
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_reload.c - `mpregctl reload`: a node or bridge reads its whole configuration again. */
-#include "ctl/policy/ctl_reload.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -20,7 +19,7 @@ await_end(const struct ctl *ctl)
 {
     struct instant deadline = instant_after(log_sink_now().mono, AWAIT_MAX_NS);
     json_t *answer = ctl_get(ctl, "/v1/reload", NULL);
-    while (answer != NULL && strcmp(ctl_text(answer, "state"), "idle") != 0) {
+    while (answer != NULL && !ctl_is(answer, "state", "idle")) {
         json_decref(answer);
         if (instant_reached(deadline, log_sink_now().mono)) {
             (void)ctl_fail(ctl, "the reload has not ended within %d minutes; see the log",
@@ -37,7 +36,7 @@ json_t *
 ctl_reload_run(const struct ctl *ctl)
 {
     json_t *body = json_pack("{s:s}", "author", ctl->program);
-    return ctl_policy_change_send(ctl, "/v1/reload", body) ? await_end(ctl) : NULL;
+    return ctl_send(ctl, "/v1/reload", body) ? await_end(ctl) : NULL;
 }
 
 /* ---- Telling ---- */
@@ -62,41 +61,34 @@ end_of(const json_t *answer, const json_t *differences)
         .differs = json_array_size(changes) > 0 ||
                    (differences != NULL && ctl_policy_differences_any(differences)),
     };
-    size_t index = 0;
-    const json_t *change = NULL;
-    json_array_foreach(changes, index, change)
-    {
-        end.restart_count += json_is_true(json_object_get(change, "needs_restart"));
+    CTL_EACH (change, changes) {
+        end.restart_count += ctl_flag(change, "needs_restart");
     }
     end.good = strcmp(end.outcome, "applied") == 0 || strcmp(end.outcome, "compared") == 0;
     return end;
 }
 
-static const json_t *
-warnings_of(const json_t *answer)
+static struct reason
+describe(const struct end *end)
 {
-    return json_object_get(json_object_get(answer, "faults"), "warnings");
-}
-
-static void
-describe(const struct end *end, char *text, size_t size)
-{
+    struct reason text;
     const char *reason = ctl_text(end->answer, "reason");
     if (strcmp(end->outcome, "invalid") == 0) {
-        (void)snprintf(text, size, "nothing was changed: the configuration has errors");
+        reason_set(&text, "nothing was changed: the configuration has errors");
     } else if (!end->good) {
-        (void)snprintf(text, size, "nothing was changed: %s", reason);
+        reason_set(&text, "nothing was changed: %s", reason);
     } else if (strcmp(end->outcome, "compared") == 0) {
-        (void)snprintf(text, size, "%s",
+        reason_set(&text, "%s",
             end->differs ? "no errors; nothing was changed" : "no errors, no differences");
     } else if (end->restart_count > 0) {
-        (void)snprintf(text, size, "reloaded; %zu key%s need%s a restart", end->restart_count,
+        reason_set(&text, "reloaded; %zu key%s need%s a restart", end->restart_count,
             end->restart_count == 1 ? "" : "s", end->restart_count == 1 ? "s" : "");
-    } else if (json_array_size(warnings_of(end->answer)) > 0) {
-        (void)snprintf(text, size, "reloaded, with warnings");
+    } else if (json_array_size(ctl_at(end->answer, "faults.warnings")) > 0) {
+        reason_set(&text, "reloaded, with warnings");
     } else {
-        (void)snprintf(text, size, "reloaded; everything is in use");
+        reason_set(&text, "reloaded; everything is in use");
     }
+    return text;
 }
 
 /* When a change that needs no restart takes effect. */
@@ -117,23 +109,15 @@ effect_of(const char *key)
 static void
 print_changes(const json_t *changes)
 {
-    static const char *const heads[] = { "KEY", "BEFORE", "AFTER", "TAKES EFFECT" };
     struct ctl_table table;
-    size_t index = 0;
-    const json_t *change = NULL;
-    if (json_array_size(changes) == 0) {
-        return;
-    }
-    ctl_table_init(&table, heads, COUNT_OF(heads));
-    json_array_foreach(changes, index, change)
-    {
-        bool waits = json_is_true(json_object_get(change, "needs_restart"));
-        const char *const texts[] = { ctl_text(change, "key"), ctl_text(change, "before"),
+    CTL_TABLE(&table, "KEY", "BEFORE", "AFTER", "TAKES EFFECT");
+    CTL_EACH (change, changes) {
+        CTL_ROW(&table, ctl_text(change, "key"), ctl_text(change, "before"),
             ctl_text(change, "after"),
-            waits ? "after a restart" : effect_of(ctl_text(change, "key")) };
-        ctl_table_add(&table, texts);
+            ctl_flag(change, "needs_restart") ? "after a restart"
+                                              : effect_of(ctl_text(change, "key")));
     }
-    ctl_table_show(&table);
+    ctl_table_show_rows(&table);
 }
 
 static void
@@ -157,23 +141,21 @@ tell(const struct ctl *ctl, const json_t *answer, const json_t *differences)
     struct end end = end_of(answer, differences);
     bool dry_run = strcmp(end.outcome, "compared") == 0;
     int good_code = (dry_run ? end.differs : end.restart_count > 0) ? APP_DIFFERENT : APP_OK;
-    char text[512];
-    describe(&end, text, sizeof(text));
+    const struct reason text = describe(&end);
     if (ctl->json) {
-        print_json(&end, text);
+        print_json(&end, text.text);
         return end.good ? good_code : APP_FAILED;
     }
-    ctl_policy_change_print_faults(
-        json_object_get(json_object_get(answer, "faults"), "errors"), "");
+    ctl_policy_change_print_faults(ctl_at(answer, "faults.errors"), "");
     if (!end.good) {
-        return ctl_fail(ctl, "%s", text);
+        return ctl_fail(ctl, "%s", text.text);
     }
-    ctl_policy_change_print_faults(warnings_of(answer), "warning: ");
+    ctl_policy_change_print_faults(ctl_at(answer, "faults.warnings"), "warning: ");
     print_changes(json_object_get(answer, "changes"));
     if (differences != NULL && ctl_policy_differences_any(differences)) {
         ctl_policy_differences_print(differences, stdout);
     }
-    (void)printf("%s\n", text);
+    (void)printf("%s\n", text.text);
     return good_code;
 }
 
@@ -182,14 +164,11 @@ reload(const struct ctl *ctl, const struct ctl_policy_change *change)
 {
     json_t *body = json_pack("{s:s,s:b}", "author", change->author, "force", change->force);
     const char *page = change->dry_run ? "/v1/reload?dry_run=1" : "/v1/reload";
-    json_t *answer = NULL;
+    json_t *answer = ctl_send(ctl, page, body) ? await_end(ctl) : NULL;
     json_t *differences = NULL;
     int code = APP_FAILED;
-    if (ctl_policy_change_send(ctl, page, body)) {
-        answer = await_end(ctl);
-    }
-    bool compares = strcmp(ctl_text(answer, "program"), "mpreg-bridge") == 0 &&
-                    strcmp(ctl_text(answer, "outcome"), "invalid") != 0;
+    bool compares =
+        ctl_is(answer, "program", "mpreg-bridge") && !ctl_is(answer, "outcome", "invalid");
     if (answer != NULL && compares) {
         differences = ctl_get(ctl, "/v1/policy/differences", NULL);
     }
@@ -202,10 +181,8 @@ reload(const struct ctl *ctl, const struct ctl_policy_change *change)
 }
 
 int
-ctl_reload(struct ctl *ctl, int argc, char **argv)
+ctl_reload(struct ctl *ctl)
 {
-    struct options line = ctl_read(ctl, argc, argv);
     struct ctl_policy_change change;
-    int code = APP_OK;
-    return ctl_policy_change_read(ctl, &line, 0, &change, &code) ? reload(ctl, &change) : code;
+    return ctl_policy_change_read(ctl, 0, &change) ? reload(ctl, &change) : ctl->exit_code;
 }

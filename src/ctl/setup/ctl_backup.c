@@ -12,7 +12,6 @@
 
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/setup/ctl_bundle.h"
-#include "ctl/show/ctl_view.h"
 #include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
 #include "host/tls/tls_issue.h"
@@ -99,8 +98,7 @@ add_tree(struct backup *backup, const char *path)
         }
     }
     if (!is_inside) {
-        (void)fprintf(stderr, "%s: warning: %s is outside of %s, and is left out\n",
-            backup->peer->ctl->program, path, backup->folder);
+        ctl_warn(backup->peer->ctl, "%s is outside of %s, and is left out", path, backup->folder);
         (void)json_array_append_new(backup->outside, json_string(path));
         return done;
     }

@@ -51,7 +51,8 @@ bundle_write(struct peering *peer, const struct bundle *bundle)
                errno == EEXIST ? "; --force replaces a file of your own" : "");
 }
 
-bool
+/* Whether the name stays inside the configuration's folder, and its own folder is in the bundle. */
+static bool
 bundle_is_inside(const struct bundle *bundle, const char *name)
 {
     const char *slash = strrchr(name, '/');

@@ -36,9 +36,6 @@ struct bundle {
 MUST_CHECK bool bundle_write(struct peering *peer, const struct bundle *bundle);
 MUST_CHECK bool bundle_read(struct peering *peer, struct bundle *bundle);
 
-/* Whether the name stays inside the configuration's folder, and its own folder is in the bundle. */
-bool bundle_is_inside(const struct bundle *bundle, const char *name);
-
 /* Open a snapshot of the database, and add its disabled links to `blocks`. false, and nothing is reported: db->fault says why. */
 MUST_CHECK bool bundle_read_blocks(struct state_db *db, json_t *blocks);
 

@@ -128,7 +128,7 @@ move_seed(const struct peering *peer, const json_t *head, json_t *text)
         return set(peer, text, "cluster", "seeds", peer->seed);
     }
     const struct value seed = find(text, "cluster", "seeds", NULL);
-    if (peer->host == NULL || !json_is_true(json_object_get(head, "local_seeds")) ||
+    if (peer->host == NULL || !ctl_flag(head, "local_seeds") ||
         strchr(seed.text.text, '$') != NULL ||
         http_host_is_loopback(span_from_text(
             ctl_path(strchr(peer->host, ':') == NULL ? "%s" : "[%s]", peer->host).text))) {
@@ -144,10 +144,10 @@ move_seed(const struct peering *peer, const json_t *head, json_t *text)
             ctl_text(head, "bridge"), sibling);
     }
     bool is_replaced = sibling[0] != '\0' && url[0] != '\0';
-    (void)fprintf(stderr,
-        "%s: warning: the seed %s is on loopback, so this bridge joins %s; --seed URL names "
-        "another node\n",
-        peer->ctl->program, reason_escape(span_from_text(seed.text.text)).text,
+    ctl_warn(peer->ctl,
+        "the seed %s is on loopback, so this bridge joins %s; --seed URL names "
+        "another node",
+        reason_escape(span_from_text(seed.text.text)).text,
         is_replaced ? "through the first bridge" : "the node on this host");
     return !is_replaced || set(peer, text, "cluster", "seeds", url);
 }

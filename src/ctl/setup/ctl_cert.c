@@ -13,7 +13,6 @@
 #include "config/value/value.h"
 #include "ctl/common/ctl_local.h"
 #include "ctl/ctl_commands.h"
-#include "ctl/setup/ctl_cert_show.h"
 #include "host/loop/log_sink.h"
 #include "host/tls/tls_identity.h"
 #include "host/tls/tls_issue.h"
@@ -68,55 +67,30 @@ take_host(struct cert *cert, const struct options *line, bool is_address)
 
 /* APP_OK, or the exit code. */
 static int
-take_option(struct cert *cert, const struct options *line, int code)
+take_option(void *cert, const struct options *line, int code)
 {
-    switch (code) {
-    case CTL_OPTION_OUT:
-        cert->out = line->value;
-        return APP_OK;
-    case CTL_OPTION_NAME:
-        cert->name = line->value;
-        return APP_OK;
-    case CTL_OPTION_DAYS:
-        return take_days(cert, line);
-    case CTL_OPTION_FORCE:
-        cert->force = true;
-        return APP_OK;
-    case CTL_OPTION_CA:
-        cert->ca = line->value;
-        return APP_OK;
-    case CTL_OPTION_FEDERATION:
-        cert->federation = line->value;
-        return APP_OK;
-    case CTL_OPTION_BRIDGE:
-        cert->bridge = line->value;
-        return APP_OK;
-    case CTL_OPTION_DNS:
-        return take_host(cert, line, false);
-    case CTL_OPTION_IP:
-        return take_host(cert, line, true);
-    case CTL_OPTION_DOMAIN:
-        cert->domain = line->value;
-        return APP_OK;
-    default:
-        return APP_USAGE;
+    if (code == CTL_OPTION_DNS || code == CTL_OPTION_IP) {
+        return take_host(cert, line, code == CTL_OPTION_IP);
     }
+    return code == CTL_OPTION_DAYS ? take_days(cert, line) : APP_OK;
 }
 
-/* false: end with *exit_code. */
-static bool
-read_options(struct cert *cert, struct options *line, int *exit_code)
+/* Read the command line, and call `make`. Returns the exit code. */
+static int
+run(struct ctl *ctl, int (*make)(const struct cert *cert))
 {
-    while (ctl_next_option(cert->ctl, line, exit_code)) {
-        *exit_code = take_option(cert, line, *exit_code);
-        if (*exit_code != APP_OK) {
-            return false;
-        }
+    struct cert cert = { .ctl = ctl };
+    if (!ctl_read(ctl, take_option, &cert)) {
+        return ctl->exit_code;
     }
-    if (*exit_code == OPTIONS_END && cert->out == NULL) {
-        *exit_code = options_fault(line, "--out is missing");
-    }
-    return *exit_code == OPTIONS_END;
+    cert.out = ctl_option(ctl, CTL_OPTION_OUT);
+    cert.name = ctl_option(ctl, CTL_OPTION_NAME);
+    cert.ca = ctl_option(ctl, CTL_OPTION_CA);
+    cert.federation = ctl_option(ctl, CTL_OPTION_FEDERATION);
+    cert.bridge = ctl_option(ctl, CTL_OPTION_BRIDGE);
+    cert.domain = ctl_option(ctl, CTL_OPTION_DOMAIN);
+    cert.force = ctl_option(ctl, CTL_OPTION_FORCE) != NULL;
+    return cert.out == NULL ? options_fault(&ctl->line, "--out is missing") : make(&cert);
 }
 
 /* ---- Files ---- */
@@ -137,7 +111,7 @@ report_made(
 /* ---- ca ---- */
 
 static int
-make_ca(struct cert *cert)
+make_ca(const struct cert *cert)
 {
     const struct ctl_path cert_file = ctl_path("%s/ca.pem", cert->out);
     const struct ctl_path key_file = ctl_path("%s/ca.key", cert->out);
@@ -161,32 +135,12 @@ make_ca(struct cert *cert)
 }
 
 int
-ctl_cert_ca(struct ctl *ctl, int argc, char **argv)
+ctl_cert_ca(struct ctl *ctl)
 {
-    struct options line = ctl_read(ctl, argc, argv);
-    struct cert cert = { .ctl = ctl };
-    int code = APP_OK;
-    return read_options(&cert, &line, &code) ? make_ca(&cert) : code;
+    return run(ctl, make_ca);
 }
 
 /* ---- issue ---- */
-
-static int
-check_issue(const struct cert *cert, const struct options *line)
-{
-    bool both = cert->federation != NULL && cert->bridge != NULL;
-    if (cert->ca == NULL) {
-        return options_fault(line, "--ca DIR is missing: the folder that 'cert ca' made");
-    }
-    if ((cert->federation != NULL) != (cert->bridge != NULL)) {
-        return options_fault(line, "--federation and --bridge go together");
-    }
-    if (both == (cert->name != NULL)) {
-        return options_fault(
-            line, "write either --federation F --bridge B for a bridge, or --name NAME for a node");
-    }
-    return APP_OK;
-}
 
 /* The identity must read back to what was meant: then the far bridge understands it, too. */
 static bool
@@ -234,15 +188,26 @@ make_certificate(const struct cert *cert)
     return report_made(cert->ctl, &files[2], &files[3], request.uri);
 }
 
-int
-ctl_cert_issue(struct ctl *ctl, int argc, char **argv)
+static int
+issue(const struct cert *cert)
 {
-    struct options line = ctl_read(ctl, argc, argv);
-    struct cert cert = { .ctl = ctl };
-    int code = APP_OK;
-    if (!read_options(&cert, &line, &code)) {
-        return code;
+    const struct options *line = &cert->ctl->line;
+    bool both = cert->federation != NULL && cert->bridge != NULL;
+    if (cert->ca == NULL) {
+        return options_fault(line, "--ca DIR is missing: the folder that 'cert ca' made");
     }
-    code = check_issue(&cert, &line);
-    return code == APP_OK ? make_certificate(&cert) : code;
+    if ((cert->federation != NULL) != (cert->bridge != NULL)) {
+        return options_fault(line, "--federation and --bridge go together");
+    }
+    if (both == (cert->name != NULL)) {
+        return options_fault(
+            line, "write either --federation F --bridge B for a bridge, or --name NAME for a node");
+    }
+    return make_certificate(cert);
+}
+
+int
+ctl_cert_issue(struct ctl *ctl)
+{
+    return run(ctl, issue);
 }

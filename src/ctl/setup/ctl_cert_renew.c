@@ -51,16 +51,13 @@ report(
 static void
 write_request(struct renewing *renewing, const struct tls_renewal *renewal)
 {
-    struct mem mem;
-    struct buf request;
+    struct buf request = ctl_buf(REQUEST_SIZE_MAX);
     struct reason text;
     const char *file = renewal->cert_file;
     const char *dot = strrchr(file, '.');
     size_t stem_size =
         dot != NULL && strcmp(dot, ".pem") == 0 ? (size_t)(dot - file) : strlen(file);
     const struct ctl_path path = ctl_path("%.*s.csr", (int)stem_size, file);
-    mem_init(&mem, 2 * REQUEST_SIZE_MAX);
-    buf_init(&request, &mem, REQUEST_SIZE_MAX);
     const char *name = whole_file_enter_folder(file);
     if (name != NULL && !tls_request_make(name, renewal->key_file, &request, &text)) {
         report(renewing, file, "failed", APP_FAILED, text.text);
@@ -89,7 +86,7 @@ renew_certificate(struct renewing *renewing, const char *authority, const char *
     }
     /* One file may serve links, cluster and admin interface. */
     for (size_t i = 0; i < json_array_size(renewing->results); i++) {
-        if (strcmp(ctl_text(json_array_get(renewing->results, i), "file"), cert_file) == 0) {
+        if (ctl_is(json_array_get(renewing->results, i), "file", cert_file)) {
             return;
         }
     }
@@ -176,22 +173,15 @@ renew_installation(struct renewing *renewing)
 }
 
 int
-ctl_cert_renew(struct ctl *ctl, int argc, char **argv)
+ctl_cert_renew(struct ctl *ctl)
 {
-    struct options line = ctl_read(ctl, argc, argv);
-    struct renewing renewing = { .ctl = ctl };
     char ca_folder[PATH_MAX];
-    int code = APP_OK;
-    while (ctl_next_option(ctl, &line, &code)) {
-        if (code == CTL_OPTION_CA) {
-            renewing.ca_folder = line.value;
-        } else {
-            renewing.force = true;
-        }
+    if (!ctl_read(ctl, NULL, NULL)) {
+        return ctl->exit_code;
     }
-    if (code != OPTIONS_END) {
-        return code;
-    }
+    struct renewing renewing = { .ctl = ctl,
+        .ca_folder = ctl_option(ctl, CTL_OPTION_CA),
+        .force = ctl_option(ctl, CTL_OPTION_FORCE) != NULL };
     if (renewing.ca_folder != NULL && (access(renewing.ca_folder, X_OK) != 0 ||
                                           realpath(renewing.ca_folder, ca_folder) == NULL)) {
         return ctl_fail(ctl, "--ca %s: %s", value_quote(renewing.ca_folder).text, strerror(errno));

@@ -2,9 +2,6 @@
 /* ctl_cert_show.c - see ctl_cert_show.h. */
 #include "ctl/setup/ctl_cert_show.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 #include "admin/common/certificate_json.h"
 #include "config/value/value.h"
 #include "ctl/common/ctl_siblings.h"
@@ -14,6 +11,11 @@
 
 #define FILES_MAX 64
 #define SOON_NS   (UINT64_C(7) * 86400 * SEC_NS)
+
+struct files {
+    const char *paths[FILES_MAX];
+    size_t count;
+};
 
 struct listing {
     json_t *certificates;
@@ -67,19 +69,11 @@ place_of(const json_t *item)
 static void
 add_row(struct ctl_table *table, const json_t *item)
 {
-    char days[32] = "-";
-    const json_t *left = json_object_get(item, "days_left");
-    const char *names = ctl_text(item, "names");
-    const char *subject = ctl_text(item, "subject");
-    const char *issuer = ctl_text(item, "issuer");
-    const struct reason place = place_of(item);
-    if (json_is_integer(left)) {
-        (void)snprintf(days, sizeof(days), "%" JSON_INTEGER_FORMAT, json_integer_value(left));
-    }
-    const char *const row[] = { place.text, ctl_text(item, "kind"),
-        subject[0] == '\0' ? "-" : subject, issuer, ctl_text(item, "serial"), days,
-        ctl_text(item, "not_after"), names };
-    ctl_table_add(table, row);
+    bool has_days = json_is_integer(json_object_get(item, "days_left"));
+    CTL_ROW(table, place_of(item).text, ctl_text(item, "kind"), ctl_text(item, "subject"),
+        ctl_text(item, "issuer"), ctl_text(item, "serial"),
+        has_days ? ctl_count(item, "days_left").text : "", ctl_text(item, "not_after"),
+        ctl_text(item, "names"));
 }
 
 static void
@@ -130,17 +124,8 @@ needs_somebody(const json_t *answer)
 static int
 show(const struct ctl *ctl, json_t *answer)
 {
-    if (answer == NULL) {
-        return APP_FAILED;
-    }
     int code = needs_somebody(answer) ? APP_DIFFERENT : APP_OK;
-    if (ctl->json) {
-        ctl_print_json(answer);
-        return code;
-    }
-    print_table(answer);
-    json_decref(answer);
-    return code;
+    return ctl_present(ctl, answer, NULL, print_table) == APP_OK ? code : APP_FAILED;
 }
 
 static int
@@ -150,25 +135,28 @@ show_in_use(struct ctl *ctl, void *owner)
     return show(ctl, ctl_gather(ctl, "/v1/certificates", NULL));
 }
 
-int
-ctl_cert_show(struct ctl *ctl, int argc, char **argv)
+static int
+take_file(void *owner, const struct options *line, int code)
 {
-    struct options line = ctl_read(ctl, argc, argv);
-    const char *files[FILES_MAX];
-    size_t count = 0;
-    int code = 0;
-    while (ctl_next_option(ctl, &line, &code)) {
-        if (count == FILES_MAX) {
-            return options_fault(&line, "more than %d files", FILES_MAX);
-        }
-        files[count++] = line.value;
+    struct files *files = owner;
+    (void)code;
+    if (files->count == FILES_MAX) {
+        return options_fault(line, "more than %d files", FILES_MAX);
     }
-    if (code != OPTIONS_END) {
-        return code;
+    files->paths[files->count++] = line->value;
+    return APP_OK;
+}
+
+int
+ctl_cert_show(struct ctl *ctl)
+{
+    struct files files = { .count = 0 };
+    if (!ctl_read(ctl, take_file, &files)) {
+        return ctl->exit_code;
     }
-    if (count > 0 && ctl->all) {
-        return options_fault(&line, "--all takes no FILE");
+    if (files.count > 0 && ctl->all) {
+        return options_fault(&ctl->line, "--all takes no FILE");
     }
-    return count == 0 ? ctl_siblings_show(ctl, show_in_use, NULL)
-                      : show(ctl, read_files(ctl, files, count));
+    return files.count == 0 ? ctl_siblings_show(ctl, show_in_use, NULL)
+                            : show(ctl, read_files(ctl, files.paths, files.count));
 }

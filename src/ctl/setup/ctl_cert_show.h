@@ -5,6 +5,6 @@
 
 #include "ctl/common/ctl.h"
 
-int ctl_cert_show(struct ctl *ctl, int argc, char **argv);
+int ctl_cert_show(struct ctl *ctl);
 
 #endif

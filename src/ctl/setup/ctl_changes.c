@@ -16,8 +16,7 @@
 bool
 ctl_fail_path(struct ctl *ctl, const char *action, const char *path)
 {
-    (void)ctl_fail(ctl, "cannot %s '%s': %s", action, path, strerror(errno));
-    return false;
+    return ctl_refuse(ctl, "cannot %s '%s': %s", action, path, strerror(errno));
 }
 
 /* Paths need not be UTF-8. */
@@ -37,8 +36,7 @@ keep_copy(const struct ctl_changes *changes, const char *path)
     const struct tls_issue_copy copy = tls_issue_next_copy(path);
     bool exists = lstat(path, &status) == 0;
     if (!tls_issue_keep_copy(path, &reason)) {
-        (void)ctl_fail(changes->ctl, "%s", reason.text);
-        return false;
+        return ctl_refuse(changes->ctl, "%s", reason.text);
     }
     log_change(changes, path, exists ? copy.text : NULL);
     return true;

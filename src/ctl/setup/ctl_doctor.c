@@ -51,30 +51,32 @@ examine(struct doctor *doctor)
     return code;
 }
 
-int
-ctl_doctor(struct ctl *ctl, int argc, char **argv)
+/* FILE, then a function and its arguments. */
+static int
+take_argument(void *owner, const struct options *line, int code)
 {
-    struct options line = ctl_read(ctl, argc, argv);
-    struct doctor doctor = { .ctl = ctl };
-    char *call[64];
-    int code = 0;
-    line.takes_numbers = true;
-    while (ctl_next_option(ctl, &line, &code)) {
-        if (code == 'U') {
-            doctor.user = line.value;
-        } else if (doctor.path == NULL) {
-            doctor.path = line.value;
-        } else if (doctor.call_size == COUNT_OF(call)) {
-            return options_fault(&line, "more than %zu arguments", COUNT_OF(call) - 1);
-        } else {
-            call[doctor.call_size++] = line.value;
-        }
+    struct doctor *doctor = owner;
+    if (code == 'U') {
+        doctor->user = line->value;
+    } else if (doctor->path == NULL) {
+        doctor->path = line->value;
+    } else if (doctor->call_size == COUNT_OF(doctor->call)) {
+        return options_fault(line, "more than %zu arguments", COUNT_OF(doctor->call) - 1);
+    } else {
+        doctor->call[doctor->call_size++] = line->value;
     }
-    if (code != OPTIONS_END) {
-        return code;
+    return APP_OK;
+}
+
+int
+ctl_doctor(struct ctl *ctl)
+{
+    struct doctor doctor = { .ctl = ctl };
+    ctl->line.takes_numbers = true;
+    if (!ctl_read(ctl, take_argument, &doctor)) {
+        return ctl->exit_code;
     }
     ctl->config_file = doctor.path != NULL ? doctor.path : ctl->config_file;
     doctor.path = ctl_local_config_file(ctl);
-    doctor.call = call;
     return ctl_local_check_owner(ctl) ? examine(&doctor) : APP_FAILED;
 }

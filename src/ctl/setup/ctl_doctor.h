@@ -26,8 +26,8 @@ enum doctor_state {
 
 struct doctor {
     struct ctl *ctl;
-    const char *path;  /* of bridge.yaml */
-    char *const *call; /* a function and its arguments; NULL: none */
+    const char *path;     /* of bridge.yaml */
+    const char *call[64]; /* a function and its arguments */
     size_t call_size;
     const char
         *user; /* as whom the bridge runs; NULL: the packaged service's, if these are its files */

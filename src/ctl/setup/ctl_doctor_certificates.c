@@ -83,8 +83,7 @@ look_at_far_chains(struct doctor *doctor)
     json_t *answer = doctor->status == NULL ? NULL : doctor_ask(doctor, "/v1/certificates");
     CTL_EACH (item, json_object_get(answer, "far_bridges")) {
         /* Without a resume window, a session never moves to a new connection. */
-        if (json_is_true(json_object_get(item, "outdated")) &&
-            doctor->config->resume_window_ns > 0) {
+        if (ctl_flag(item, "outdated") && doctor->config->resume_window_ns > 0) {
             doctor_find(doctor, DOCTOR_WARNING,
                 "unless the partner has resume_window: 0s, it refuses the certificate, and the "
                 "link ends with its connection; send it the authority: mpregctl peer update NAME "
@@ -94,8 +93,7 @@ look_at_far_chains(struct doctor *doctor)
         }
     }
     CTL_EACH (item, json_object_get(answer, "ending")) {
-        if (json_is_true(json_object_get(item, "of_peer")) &&
-            doctor_link_is_up(doctor, ctl_text(item, "link")) &&
+        if (ctl_flag(item, "of_peer") && doctor_link_is_up(doctor, ctl_text(item, "link")) &&
             value_read_time(ctl_text(item, "not_after"), &end) == VALUE_OK) {
             doctor_find(doctor, DOCTOR_WARNING, "tell the operator of the far bridge",
                 "link %s: %s %s %s", ctl_text(item, "link"), ctl_text(item, "kind"),

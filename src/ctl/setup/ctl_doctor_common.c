@@ -107,8 +107,7 @@ doctor_link(const struct doctor *doctor, const char *name)
 bool
 doctor_link_is_up(const struct doctor *doctor, const char *name)
 {
-    const json_t *link = doctor_link(doctor, name);
-    return link != NULL && strcmp(ctl_text(link, "state"), "up") == 0;
+    return ctl_is(doctor_link(doctor, name), "state", "up");
 }
 
 bool

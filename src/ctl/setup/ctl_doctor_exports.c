@@ -146,7 +146,7 @@ check_scopes(const struct survey *survey)
     static const size_t named_max = 10;
     size_t count = 0;
     CTL_EACH (function, survey->exported) {
-        if (strcmp(ctl_text(function, "source_scope"), "local") == 0 && count++ < named_max) {
+        if (ctl_is(function, "source_scope", "local") && count++ < named_max) {
             doctor_find(survey->doctor, DOCTOR_WARNING,
                 "add scope: [zone, region, global] to the rule's match",
                 "'%s' has scope: local, and rule '%s' exports it to %s",

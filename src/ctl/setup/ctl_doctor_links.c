@@ -41,13 +41,13 @@ doctor_look_at_clocks(struct doctor *doctor)
     } else if (state >= 0) {
         doctor_find(doctor, DOCTOR_OK, NULL, "the clock of this host is synchronised");
     }
-    CTL_EACH (item, json_object_get(json_object_get(doctor->status, "cluster"), "nodes")) {
+    CTL_EACH (item, ctl_at(doctor->status, "cluster.nodes")) {
         look_at_offset(
             doctor, "node", ctl_text(item, "url"), json_object_get(item, "clock_offset_seconds"));
     }
     CTL_EACH (item, doctor->links) {
         look_at_offset(doctor, "the far bridge of link", ctl_text(item, "name"),
-            json_object_get(json_object_get(item, "health"), "clock_offset_seconds"));
+            ctl_at(item, "health.clock_offset_seconds"));
     }
 }
 
@@ -153,7 +153,7 @@ static void
 look_at_probes(struct doctor *doctor, const json_t *link)
 {
     CTL_EACH (probe, json_object_get(link, "probes")) {
-        bool failing = json_is_true(json_object_get(probe, "failing"));
+        bool failing = ctl_flag(probe, "failing");
         doctor_find(doctor, failing ? DOCTOR_FAULT : DOCTOR_OK,
             failing ? "mpregctl events --kind call" : NULL, "link %s: the probe %s says: %s",
             ctl_text(link, "name"), ctl_text(probe, "function"), ctl_text(probe, "result"));
@@ -247,7 +247,7 @@ doctor_look_at_calls(struct doctor *doctor)
 {
     doctor_begin(doctor, "calls");
     CTL_EACH (link, doctor->links) {
-        if (!doctor_link_is_closed(link) && !json_is_true(json_object_get(link, "spare"))) {
+        if (!doctor_link_is_closed(link) && !ctl_flag(link, "spare")) {
             look_at_probes(doctor, link);
         }
     }

@@ -29,7 +29,7 @@ look_at_algorithm(struct doctor *doctor, const struct config_link *link, const j
             "net.ipv4.tcp_allowed_congestion_control",
             wanted, wanted);
     }
-    if (json_is_true(json_object_get(socket, "replaces_bbr"))) {
+    if (ctl_flag(socket, "replaces_bbr")) {
         doctor_find(doctor, DOCTOR_OK, NULL,
             "link %s uses the congestion control %s for now, since its acknowledgements wait in a "
             "long queue",
@@ -74,7 +74,7 @@ static void
 look_at_damping(struct doctor *doctor, const json_t *link)
 {
     const json_t *damping = json_object_get(link, "damping");
-    if (json_is_true(json_object_get(damping, "damped"))) {
+    if (ctl_flag(damping, "damped")) {
         doctor_find(doctor, DOCTOR_WARNING,
             "other links are preferred meanwhile; to see why it broke: mpregctl events --kind link",
             "link %s is damped for %s: it broke too often", ctl_text(link, "name"),
@@ -93,8 +93,7 @@ look_at_mtu(struct doctor *doctor, const struct config_link *link, const json_t 
         doctor_find(doctor, DOCTOR_FAULT, ctl_text(session, "remedy"),
             "link %s connects but carries nothing (%.0f in a row), as with a wrong MTU",
             ctl_text(state, "name"), stalls);
-    } else if (json_is_true(json_object_get(socket, "mss_guessed")) &&
-               (link->mss == 0 || link->mss > mss)) {
+    } else if (ctl_flag(socket, "mss_guessed") && (link->mss == 0 || link->mss > mss)) {
         struct reason help;
         reason_set(&help, "correct the MTU of the path, or write mss: %.0f in this link", mss);
         doctor_find(doctor, DOCTOR_WARNING, help.text,
@@ -147,7 +146,7 @@ look_at_alert(struct doctor *doctor, const json_t *alert)
         "see mpregctl %s; to silence it once it fires: mpregctl alerts --acknowledge %s",
         strcmp(condition, "function_failing") == 0 ? "top, and the function's log" : "events",
         ctl_text(alert, "id"));
-    if (!is_reported && strcmp(ctl_text(alert, "state"), "resolved") != 0 &&
+    if (!is_reported && !ctl_is(alert, "state", "resolved") &&
         ctl_text(alert, "acknowledged_at")[0] == '\0') {
         doctor_find(doctor, DOCTOR_WARNING, help.text, "%s", ctl_text(alert, "message"));
     }
@@ -163,8 +162,7 @@ doctor_look_at_alerts(struct doctor *doctor)
     CTL_EACH (item, alerts) {
         look_at_alert(doctor, item);
     }
-    if (json_is_true(json_object_get(webhook, "enabled")) &&
-        ctl_text(webhook, "fault")[0] != '\0') {
+    if (ctl_flag(webhook, "enabled") && ctl_text(webhook, "fault")[0] != '\0') {
         doctor_find(doctor, DOCTOR_FAULT, "correct alerts.webhook, or start its receiver",
             "alerts do not reach the webhook: %s", ctl_text(webhook, "fault"));
     }

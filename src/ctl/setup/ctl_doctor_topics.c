@@ -69,7 +69,7 @@ doctor_look_at_carriers(struct doctor *doctor, const json_t *sibling)
         answer = answer != NULL || is_unreachable ? answer : doctor_ask(doctor, page.text);
         CTL_EACH (other, ctl_at(answer, "links")) {
             if (json_is_true(ctl_at(other, "topics.carrying")) &&
-                strcmp(ctl_text(other, "federation"), federation) == 0) {
+                ctl_is(other, "federation", federation)) {
                 doctor_find(doctor, DOCTOR_FAULT, help,
                     "%s carries the topics of %s too, so subscribers get two copies", name,
                     federation);

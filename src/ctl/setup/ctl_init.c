@@ -10,50 +10,17 @@
 
 #include "config/config_common.h"
 #include "config/config_link.h"
-#include "ctl/common/ctl_json.h"
+#include "ctl/common/ctl.h"
 #include "ctl/ctl_commands.h"
 
 #define ANSWER_SIZE 512
 
 struct asking {
-    struct ctl *ctl;
     struct ctl_init init;
     char own[ANSWER_SIZE];
     char far[ANSWER_SIZE];
     char bridge[CTL_INIT_NAME_MAX + 16];
 };
-
-/* ---- The command line ---- */
-
-/* The option's place; NULL: it takes no value. */
-static const char **
-place_of(struct ctl_init *init, int code)
-{
-    switch (code) {
-    case CTL_OPTION_FEDERATION:
-        return &init->own;
-    case CTL_OPTION_FAR:
-        return &init->far;
-    case CTL_OPTION_CONNECT:
-        return &init->connect;
-    case CTL_OPTION_BRIDGE:
-        return &init->bridge;
-    case CTL_OPTION_CLUSTER:
-        return &init->cluster;
-    case CTL_OPTION_ADDRESS:
-        return &init->address;
-    case CTL_OPTION_SEED:
-        return &init->seed;
-    case CTL_OPTION_AUTHORITY:
-        return &init->authority;
-    case CTL_OPTION_DNS:
-        return &init->identity;
-    case CTL_OPTION_OUT:
-        return &init->folder;
-    default:
-        return NULL;
-    }
-}
 
 /* ---- Questions ---- */
 
@@ -185,22 +152,23 @@ complete(struct asking *asking, const struct options *line)
 }
 
 int
-ctl_init(struct ctl *ctl, int argc, char **argv)
+ctl_init(struct ctl *ctl)
 {
-    struct asking asking = { .ctl = ctl };
-    struct options line = ctl_read(ctl, argc, argv);
-    int code = APP_OK;
-    while (ctl_next_option(ctl, &line, &code)) {
-        const char **place = place_of(&asking.init, code);
-        if (place != NULL) {
-            *place = line.value;
-        }
-        asking.init.force |= code == CTL_OPTION_FORCE;
+    if (!ctl_read(ctl, NULL, NULL)) {
+        return ctl->exit_code;
     }
-    if (code != OPTIONS_END) {
-        return code;
-    }
-    code = ask_questions(&asking, &line);
-    code = code == APP_OK ? complete(&asking, &line) : code;
+    struct asking asking = { .init = { .own = ctl_option(ctl, CTL_OPTION_FEDERATION),
+                                 .far = ctl_option(ctl, CTL_OPTION_FAR),
+                                 .connect = ctl_option(ctl, CTL_OPTION_CONNECT),
+                                 .bridge = ctl_option(ctl, CTL_OPTION_BRIDGE),
+                                 .cluster = ctl_option(ctl, CTL_OPTION_CLUSTER),
+                                 .address = ctl_option(ctl, CTL_OPTION_ADDRESS),
+                                 .seed = ctl_option(ctl, CTL_OPTION_SEED),
+                                 .authority = ctl_option(ctl, CTL_OPTION_AUTHORITY),
+                                 .identity = ctl_option(ctl, CTL_OPTION_DNS),
+                                 .folder = ctl_option(ctl, CTL_OPTION_OUT),
+                                 .force = ctl_option(ctl, CTL_OPTION_FORCE) != NULL } };
+    int code = ask_questions(&asking, &ctl->line);
+    code = code == APP_OK ? complete(&asking, &ctl->line) : code;
     return code == APP_OK ? ctl_init_make(ctl, &asking.init) : code;
 }

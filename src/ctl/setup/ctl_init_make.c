@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ctl/common/ctl_json.h"
+#include "ctl/common/ctl.h"
 #include "ctl/setup/ctl_changes.h"
 #include "ctl/setup/ctl_init.h"
 #include "host/loop/log_sink.h"
@@ -51,7 +51,6 @@ struct making {
     struct ctl_changes changes;
     struct ctl_path files[FILE_COUNT];
     struct ctl_path authority; /* a folder */
-    struct mem mem;
     struct buf text;
     struct buf ca; /* what the far bridge is to believe */
 };
@@ -113,13 +112,12 @@ look_at_names(const struct making *making)
         struct stat status;
         if (!making->init->force && is_made(making->init, (enum file)file) &&
             lstat(making->files[file].text, &status) == 0) {
-            (void)ctl_fail(making->ctl, "'%s' exists already, so nothing was written; %s",
+            return ctl_refuse(making->ctl, "'%s' exists already, so nothing was written; %s",
                 making->files[file].text,
                 file == FILE_CONFIG && lstat(making->files[FILE_TOKEN].text, &status) == 0
                     ? "add a partner to that bridge with mpregctl peer invite, or choose another "
                       "folder with --out"
                     : "choose another folder with --out, or replace the files with --force");
-            return false;
         }
     }
     return true;
@@ -130,8 +128,7 @@ write_file(const struct making *making, enum file file, mode_t mode)
 {
     const char *path = making->files[file].text;
     if (making->text.overflowed) {
-        (void)ctl_fail(making->ctl, "no memory for '%s'", path);
-        return false;
+        return ctl_refuse(making->ctl, "no memory for '%s'", path);
     }
     return ctl_changes_write(
         &making->changes, path, buf_span(&making->text), mode, making->init->force);
@@ -155,16 +152,14 @@ read_company_authority(struct making *making)
     }
     struct span text = buf_span(&making->ca);
     if (!has(text, "-----BEGIN CERTIFICATE-----")) {
-        (void)ctl_fail(making->ctl,
+        return ctl_refuse(making->ctl,
             "'%s' has no certificate; --authority takes the PEM file of your authority", path);
-        return false;
     }
     if (has(text, "PRIVATE KEY-----")) {
-        (void)ctl_fail(making->ctl,
+        return ctl_refuse(making->ctl,
             "'%s' has a private key, and its text is for the far operator; give a file that has "
             "only the certificate",
             path);
-        return false;
     }
     return true;
 }
@@ -205,8 +200,7 @@ issue(const struct making *making)
     bool has_authority = init->authority == NULL && access(ca.files.cert_file, F_OK) == 0;
     if ((!has_authority && !tls_issue_create_ca(&ca, &reason)) ||
         !tls_issue_create_certificate(&request, &reason)) {
-        (void)ctl_fail(making->ctl, "%s", reason.text);
-        return false;
+        return ctl_refuse(making->ctl, "%s", reason.text);
     }
     return true;
 }
@@ -222,8 +216,7 @@ make_request(struct making *making)
     buf_reset(&making->text);
     if (!tls_request_make(
             making->files[FILE_CERT].text, making->files[FILE_KEY].text, &making->text, &reason)) {
-        (void)ctl_fail(making->ctl, "%s", reason.text);
-        return false;
+        return ctl_refuse(making->ctl, "%s", reason.text);
     }
     return write_file(making, FILE_REQUEST, MODE_PUBLIC);
 }
@@ -283,9 +276,8 @@ prepare_for_service(const struct making *making)
     for (size_t i = 0; user != NULL && i < COUNT_OF(secrets); i++) {
         const char *path = making->files[secrets[i]].text;
         if (lchown(path, user->pw_uid, user->pw_gid) != 0) {
-            (void)ctl_fail(making->ctl, "cannot give '%s' to the user %s: %s", path, user->pw_name,
-                strerror(errno));
-            return false;
+            return ctl_refuse(making->ctl, "cannot give '%s' to the user %s: %s", path,
+                user->pw_name, strerror(errno));
         }
     }
     return ctl_changes_make_folder(
@@ -375,10 +367,11 @@ make(struct making *making)
 int
 ctl_init_make(struct ctl *ctl, const struct ctl_init *init)
 {
-    struct making making = { .ctl = ctl, .init = init, .changes = { .ctl = ctl } };
-    mem_init(&making.mem, 4 * TEXT_SIZE_MAX);
-    buf_init(&making.text, &making.mem, TEXT_SIZE_MAX);
-    buf_init(&making.ca, &making.mem, TEXT_SIZE_MAX / 2);
+    struct making making = { .ctl = ctl,
+        .init = init,
+        .changes = { .ctl = ctl },
+        .text = ctl_buf(TEXT_SIZE_MAX),
+        .ca = ctl_buf(TEXT_SIZE_MAX / 2) };
     int code = make(&making);
     buf_destroy(&making.ca);
     buf_destroy(&making.text);

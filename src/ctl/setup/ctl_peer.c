@@ -74,8 +74,19 @@ check_name(const struct options *line)
 
 /* APP_OK, or the exit code. */
 static int
-take_option(struct peering *peer, const struct options *line, enum option_code code)
+take_argument(struct peering *peer, const struct options *line)
 {
+    int code = ctl_take_argument(line, &peer->argument);
+    return code != APP_OK || peer->ctl->command->arguments[0].kind == COMMAND_FILE
+               ? code
+               : check_name(line);
+}
+
+/* APP_OK, or the exit code. */
+static int
+take_option(void *owner, const struct options *line, int code)
+{
+    struct peering *peer = owner;
     struct value_address address;
     enum value_result result = VALUE_OK;
     switch (code) {
@@ -86,23 +97,8 @@ take_option(struct peering *peer, const struct options *line, enum option_code c
         result = value_read_address(line->value, &address);
         (void)json_array_append_new(peer->addresses, json_string(line->value));
         break;
-    case OPTION_AUTHORITY:
-        peer->authority = line->value;
-        break;
-    case OPTION_CODE:
-        peer->code = line->value;
-        break;
-    case OPTION_DIAL:
-        peer->only_dials = true;
-        break;
     case OPTION_EXPIRES:
         result = value_read_duration(line->value, &peer->expires_ns);
-        break;
-    case OPTION_FILES_ONLY:
-        peer->files_only = true;
-        break;
-    case OPTION_FORCE:
-        peer->force = true;
         break;
     case OPTION_HOST:
         peer->host = line->value;
@@ -110,9 +106,6 @@ take_option(struct peering *peer, const struct options *line, enum option_code c
                    ? APP_OK
                    : options_fault(
                          line, "--address %s is not an IP address", value_quote(line->value).text);
-    case OPTION_SEED:
-        peer->seed = line->value;
-        break;
     case OPTION_SIBLING:
         peer->sibling = line->value;
         return check_name(line);
@@ -132,11 +125,12 @@ take_option(struct peering *peer, const struct options *line, enum option_code c
         return take_term(peer, line, "prefix");
     case OPTION_TRANSIT:
         return check_name(line) == APP_OK ? take_term(peer, line, "transit") : APP_USAGE;
-    case OPTION_OUT:
-        peer->out = line->value;
-        break;
     case OPTION_WAIT:
         result = value_read_duration(line->value, &peer->wait_ns);
+        break;
+    case OPTIONS_ARGUMENT:
+        return take_argument(peer, line);
+    default:
         break;
     }
     return result == VALUE_OK
@@ -145,37 +139,29 @@ take_option(struct peering *peer, const struct options *line, enum option_code c
                      result, line->value);
 }
 
-/* APP_OK, or the exit code. */
-static int
-take_argument(struct peering *peer, const struct options *line)
-{
-    if (peer->argument != NULL) {
-        return options_fault(line, "unexpected argument '%s'", line->value);
-    }
-    peer->argument = line->value;
-    return peer->ctl->command->arguments[0].kind == COMMAND_FILE ? APP_OK : check_name(line);
-}
-
-/* false: end with *exit_code. */
+/* false: end with ctl->exit_code. */
 static bool
-read_options(struct peering *peer, struct options *line, int *exit_code)
+read_options(struct peering *peer)
 {
-    const char *wanted = peer->ctl->command->arguments[0].name;
-    while (ctl_next_option(peer->ctl, line, exit_code)) {
-        *exit_code = *exit_code == OPTIONS_ARGUMENT
-                         ? take_argument(peer, line)
-                         : take_option(peer, line, (enum option_code) * exit_code);
-        if (*exit_code != APP_OK) {
-            return false;
-        }
+    struct ctl *ctl = peer->ctl;
+    const char *wanted = ctl->command->arguments[0].name;
+    if (!ctl_read(ctl, take_option, peer)) {
+        return false;
     }
-    if (*exit_code == OPTIONS_END && peer->files_only && peer->ctl->all) {
-        *exit_code = options_fault(line, "--all needs the running bridge; leave out --files-only");
+    peer->authority = ctl_option(ctl, OPTION_AUTHORITY);
+    peer->code = ctl_option(ctl, OPTION_CODE);
+    peer->seed = ctl_option(ctl, OPTION_SEED);
+    peer->out = ctl_option(ctl, OPTION_OUT);
+    peer->only_dials = ctl_option(ctl, OPTION_DIAL) != NULL;
+    peer->files_only = ctl_option(ctl, OPTION_FILES_ONLY) != NULL;
+    peer->force = ctl_option(ctl, OPTION_FORCE) != NULL;
+    if (peer->files_only && ctl->all) {
+        ctl->exit_code =
+            options_fault(&ctl->line, "--all needs the running bridge; leave out --files-only");
+    } else if (wanted != NULL && peer->argument == NULL) {
+        ctl->exit_code = options_fault(&ctl->line, "%s is missing", wanted);
     }
-    if (*exit_code == OPTIONS_END && wanted != NULL && peer->argument == NULL) {
-        *exit_code = options_fault(line, "%s is missing", wanted);
-    }
-    return *exit_code == OPTIONS_END;
+    return ctl->exit_code == OPTIONS_END;
 }
 
 static int
@@ -212,9 +198,8 @@ run_verb(struct peering *peer)
 }
 
 int
-ctl_peer_run(struct ctl *ctl, int argc, char **argv)
+ctl_peer_run(struct ctl *ctl)
 {
-    struct options line = ctl_read(ctl, argc, argv);
     struct peering peer = { .ctl = ctl,
         .wait_ns = WAIT_NS,
         .expires_ns = EXPIRES_NS,
@@ -222,15 +207,14 @@ ctl_peer_run(struct ctl *ctl, int argc, char **argv)
         .changes = { .ctl = ctl, .log = json_array() },
         .kept = json_array(),
         .terms = json_pack("{s:[],s:[]}", "export", "import") };
-    int code = APP_OK;
     bool has_bundle =
         ctl->command->options == ctl_backup_options || ctl->command->options == ctl_restore_options;
     size_t size_max = has_bundle ? BUNDLE_SIZE_MAX : PEERING_TEXT_SIZE_MAX;
     mem_init(&peer.mem, has_bundle ? SIZE_MAX : 8 * size_max);
     buf_init(&peer.text, &peer.mem, size_max);
-    if (read_options(&peer, &line, &code)) {
+    if (read_options(&peer)) {
         peer.config_file = ctl_local_config_file(ctl);
-        code = ctl_local_check_owner(ctl) ? run_verb(&peer) : APP_FAILED;
+        ctl->exit_code = ctl_local_check_owner(ctl) ? run_verb(&peer) : APP_FAILED;
     }
     buf_destroy(&peer.text);
     json_decref(peer.addresses);
@@ -242,7 +226,7 @@ ctl_peer_run(struct ctl *ctl, int argc, char **argv)
     json_decref(peer.changes.log);
     json_decref(peer.kept);
     config_bridge_free(peer.config);
-    return code;
+    return ctl->exit_code;
 }
 
 /* clang-format off */

@@ -45,8 +45,7 @@ struct peering {
     struct buf text; /* of the file that is being read or written */
 };
 
-/* Report as ctl_fail() does; the value is false. */
-#define peering_fail(peer_, ...) (ctl_fail((peer_)->ctl, __VA_ARGS__), false)
+#define peering_fail(peer_, ...) ctl_refuse((peer_)->ctl, __VA_ARGS__)
 
 /* ---- ctl_peer_card.c ---- */
 
@@ -204,6 +203,6 @@ extern const struct command_option ctl_backup_options[];
 extern const struct command_option ctl_restore_options[];
 
 /* The verbs of `peer`, and `backup` and `restore`. */
-int ctl_peer_run(struct ctl *ctl, int argc, char **argv);
+int ctl_peer_run(struct ctl *ctl);
 
 #endif

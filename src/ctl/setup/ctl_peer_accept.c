@@ -5,7 +5,6 @@
 
 #include <unistd.h>
 
-#include "ctl/common/ctl_http.h"
 #include "ctl/setup/ctl_peer.h"
 
 #define POLL_NS (100 * MS_NS)
@@ -19,9 +18,8 @@ is_reply(const struct peering *peer)
 static bool
 has_text(const json_t *array, const char *text)
 {
-    for (size_t i = 0; i < json_array_size(array); i++) {
-        const char *item = json_string_value(json_array_get(array, i));
-        if (item != NULL && strcmp(item, text) == 0) {
+    CTL_EACH (item, array) {
+        if (json_is_string(item) && strcmp(json_string_value(item), text) == 0) {
             return true;
         }
     }
@@ -115,12 +113,10 @@ take_card(struct peering *peer, const char *name, bool is_repeat)
     (void)json_object_set_new(peer->record, "options", options);
     if (is_repeat) {
         peer->own = json_incref(json_object_get(peer->record, "own"));
-        if (!is_same) {
-            (void)ctl_fail(peer->ctl,
-                "%s is a partner already, with other options; edit %s or its link, and reload",
-                name, peering_path(peer, name, PEERING_POLICY).text);
-        }
-        return is_same;
+        return is_same ||
+               peering_fail(peer,
+                   "%s is a partner already, with other options; edit %s or its link, and reload",
+                   name, peering_path(peer, name, PEERING_POLICY).text);
     }
     if (!peering_check_new(peer, name)) {
         return false;
@@ -168,7 +164,7 @@ await_link(const struct peering *peer, const char *name, uint64_t wait_ns)
         json_t *links = peering_get(peer, "/v1/links", "links", false);
         json_t *link = json_deep_copy(ctl_local_link(links, name));
         json_decref(links);
-        if (link == NULL || strcmp(ctl_text(link, "state"), "up") == 0 ||
+        if (link == NULL || ctl_is(link, "state", "up") ||
             instant_reached(end, log_sink_now().mono)) {
             return link;
         }
@@ -226,7 +222,7 @@ peering_accept(struct peering *peer)
     if (peer->far == NULL) {
         return APP_FAILED;
     }
-    if (strcmp(ctl_text(peer->far, "to"), peer->config->bridge.federation) != 0) {
+    if (!ctl_is(peer->far, "to", peer->config->bridge.federation)) {
         return ctl_fail(peer->ctl,
             "this file is for the federation %s, but this bridge belongs to %s",
             ctl_text(peer->far, "to"), peer->config->bridge.federation);

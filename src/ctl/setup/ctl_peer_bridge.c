@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_peer_bridge.c - the bridge that gets a partner: its configuration, and the running program. */
-#include <string.h>
 
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/policy/ctl_policy_change.h"
-#include "ctl/policy/ctl_reload.h"
 #include "ctl/setup/ctl_peer.h"
 #include "ctl/setup/ctl_socket.h"
 
@@ -71,7 +69,7 @@ peering_apply(const struct peering *peer)
         return PEERING_NOT_RUNNING;
     }
     json_t *answer = ctl_reload_run(&local.ctl);
-    bool applied = strcmp(ctl_text(answer, "outcome"), "applied") == 0;
+    bool applied = ctl_is(answer, "outcome", "applied");
     (void)ctl_end_change(&local.ctl, applied ? APP_OK : APP_FAILED);
     if (answer == NULL) {
         (void)fprintf(stderr,
@@ -80,8 +78,7 @@ peering_apply(const struct peering *peer)
             peer->ctl->program);
     } else if (!applied) {
         const char *reason = ctl_text(answer, "reason");
-        ctl_policy_change_print_faults(
-            json_object_get(json_object_get(answer, "faults"), "errors"), "");
+        ctl_policy_change_print_faults(ctl_at(answer, "faults.errors"), "");
         (void)ctl_fail(peer->ctl, "nothing was changed: the bridge refuses to reload: %s",
             reason[0] == '\0' ? "its files have errors" : reason);
     }

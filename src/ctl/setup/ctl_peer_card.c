@@ -109,10 +109,7 @@ peering_find_authority(struct peering *peer, struct reason *name)
             "the authority that has issued %s was not found; name its certificate with --authority",
             tls->cert_file);
     }
-    if (!found) {
-        (void)ctl_fail(peer->ctl, "%s", reason.text);
-    }
-    return found;
+    return found || peering_fail(peer, "%s", reason.text);
 }
 
 /* Only a warning, since a load balancer may translate. */
@@ -127,10 +124,10 @@ check_reachable(const struct peering *peer, const char *text)
     if ((address.is_ipv6 != listen->is_ipv6 && strcmp(listen->host, "::") != 0) ||
         (http_host_is_loopback(span_from_text(listen->host)) &&
             !http_host_is_loopback(span_from_text(address.host)))) {
-        (void)fprintf(stderr,
-            "%s: warning: link_listen is on %s, so nothing answers at %s; '[::]:%u' listens on all "
-            "IPv4 and IPv6 addresses\n",
-            peer->ctl->program, listen->host, text, (unsigned)listen->port);
+        ctl_warn(peer->ctl,
+            "link_listen is on %s, so nothing answers at %s; '[::]:%u' listens on all "
+            "IPv4 and IPv6 addresses",
+            listen->host, text, (unsigned)listen->port);
     }
 }
 
@@ -142,10 +139,9 @@ check_redundant(const struct peering *peer)
     bridges = bridges != NULL ? bridges : json_pack("[{s:s}]", "bridge", peer->config->bridge.name);
     ctl_siblings_add_unmet(peer->config_file, bridges);
     for (size_t i = 1; i < json_array_size(bridges); i++) {
-        (void)fprintf(stderr,
-            "%s: warning: the partner gets one address. Unless it also leads to the sibling %s, "
-            "the link has no redundancy; give an --address for each bridge\n",
-            peer->ctl->program,
+        ctl_warn(peer->ctl,
+            "the partner gets one address. Unless it also leads to the sibling %s, "
+            "the link has no redundancy; give an --address for each bridge",
             reason_escape(span_from_text(ctl_text(json_array_get(bridges, i), "bridge"))).text);
     }
     json_decref(bridges);
@@ -219,8 +215,7 @@ check(struct peering *peer, json_t *card, const char *what)
     if (json_object_get(card, "expires") != NULL && read_expiry(card) < 0) {
         reason_set(&fault, "expires is not a time such as 2030-01-31T12:00:00Z");
     }
-    if ((!is_update && strcmp(ctl_text(card, "format"), FORMAT) != 0) ||
-        !json_is_array(addresses)) {
+    if ((!is_update && !ctl_is(card, "format", FORMAT)) || !json_is_array(addresses)) {
         reason_set(&fault, "it is not a whole invitation or reply of the format " FORMAT);
     }
     if (fault.text[0] == '\0') {
@@ -241,7 +236,7 @@ add_next_authority(const struct peering *peer, json_t *card)
         json_t *update =
             json_load_file(peering_path(peer, name, PEERING_SENT_UPDATE).text, 0, NULL);
         json_t *next = json_object_get(update, "authority");
-        if (json_is_true(json_object_get(update, "keep_authorities")) &&
+        if (ctl_flag(update, "keep_authorities") &&
             !json_equal(next, json_object_get(card, "authority"))) {
             /* The authority of an expired update may be a retired one. */
             bool is_open = !peering_card_expired(update);

@@ -241,11 +241,11 @@ peering_write_policy(struct peering *peer, const char *name)
         return peering_write_text(peer, path.text, path.text);
     }
     (void)json_array_append_new(peer->kept, json_string(path.text));
-    (void)fprintf(stderr,
-        "%s: warning: the edited policy %s stays in use; --export, --import and --prefix are not "
+    ctl_warn(peer->ctl,
+        "the edited policy %s stays in use; --export, --import and --prefix are not "
         "applied. "
-        "To apply them, rename %s to it and reload\n",
-        peer->ctl->program, path.text, beside.text);
+        "To apply them, rename %s to it and reload",
+        path.text, beside.text);
     return peering_write_text(peer, beside.text, path.text);
 }
 
@@ -262,8 +262,7 @@ peering_write_authority(struct peering *peer, const char *name)
             !tls_export_far(span_from_text(next), log_sink_now().wall, &peer->text))) {
         return peering_fail(peer, "an authority of %s is damaged or has expired", name);
     }
-    if (peering_card_is_update(peer->far) &&
-        json_is_true(json_object_get(peer->far, "keep_authorities"))) {
+    if (peering_card_is_update(peer->far) && ctl_flag(peer->far, "keep_authorities")) {
         json_t *present = peering_read_text(peer, path.text);
         if (present == NULL) {
             return ctl_fail_path(peer->ctl, "read", path.text);

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "ctl/setup/ctl_peer.h"
-#include "host/tls/tls_export.h"
 
 /* Two bridges, and room to replace both. */
 #define BRIDGES_DEFAULT 4u
@@ -97,10 +96,8 @@ peering_check_room(struct peering *peer)
     }
     peer->bridge_max = used + BRIDGES_DEFAULT <= RIB_LINKS_MAX ? BRIDGES_DEFAULT : 1;
     if (peer->bridge_max == 1) {
-        (void)fprintf(stderr,
-            "%s: warning: this bridge is nearly full, so a new link gets max_bridges: "
-            "1; " ROOM_REMEDY "\n",
-            peer->ctl->program);
+        ctl_warn(peer->ctl, "this bridge is nearly full, so a new link gets max_bridges: "
+                            "1; " ROOM_REMEDY);
     }
     return true;
 }
@@ -108,10 +105,9 @@ peering_check_room(struct peering *peer)
 static void
 add_addresses(struct peering *peer)
 {
-    const json_t *addresses = json_object_get(peer->far, "addresses");
-    for (size_t i = 0; i < json_array_size(addresses); i++) {
-        peering_add_line(&peer->text, i == 0 ? "connect:\n  - " : "  - ",
-            json_string_value(json_array_get(addresses, i)), "\n");
+    CTL_EACH (address, json_object_get(peer->far, "addresses")) {
+        peering_add_line(&peer->text, address_at == 0 ? "connect:\n  - " : "  - ",
+            json_string_value(address), "\n");
     }
 }
 
@@ -150,7 +146,7 @@ read_link(struct peering *peer, const char *path)
 {
     json_t *text = peering_read_text(peer, path);
     if (text == NULL) {
-        (void)ctl_fail(peer->ctl, "cannot read '%s': %s", path, strerror(errno));
+        (void)ctl_fail_path(peer->ctl, "read", path);
     } else if (json_string_length(text) > PEERING_TEXT_SIZE_MAX / 2 ||
                find_key(json_string_value(text), "name").size == 0) {
         (void)ctl_fail(peer->ctl,
@@ -235,8 +231,7 @@ peering_write_addresses(struct peering *peer, const struct config_link *link)
             count_places(peer) + BRIDGES_DEFAULT > RIB_LINKS_MAX ||
             !merge_key(
                 peer, text, "max_bridges", ctl_path("max_bridges: %u\n", BRIDGES_DEFAULT).text))) {
-        (void)fprintf(stderr, "%s: warning: max_bridges in %s is less than the %zu addresses\n",
-            peer->ctl->program, path, count);
+        ctl_warn(peer->ctl, "max_bridges in %s is less than the %zu addresses", path, count);
     }
     json_decref(lines);
     json_decref(text);

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "ctl/setup/ctl_peer.h"
-#include "ctl/show/ctl_view.h"
 #include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
 #include "host/tls/tls_list.h"
@@ -75,7 +74,7 @@ peering_update(struct peering *peer)
     (void)fputs(is_opened ? "The link is set to accept dials.\n" : "", stdout);
     peering_print_addresses(peer->own);
     if (peer->authority != NULL) {
-        (void)printf(json_is_true(json_object_get(peer->own, "keep_authorities"))
+        (void)printf(ctl_flag(peer->own, "keep_authorities")
                          ? "%s will trust this authority beside the present ones.\nWhen all "
                            "partners have accepted, give each of your bridges a certificate of it, "
                            "and repeat this command (docs/tasks/partners.md).\n"
@@ -128,7 +127,7 @@ check_connected(struct peering *peer, const char *name)
     struct reason reason = { "cannot write it" };
     /* Not in ca.pem, which a running bridge reads by itself. */
     const struct ctl_path path = peering_path(peer, name, ".d/.offered.pem");
-    if (peer->force || json_is_true(json_object_get(peer->far, "keep_authorities"))) {
+    if (peer->force || ctl_flag(peer->far, "keep_authorities")) {
         return true;
     }
     buf_reset(&peer->text);
@@ -145,9 +144,9 @@ check_connected(struct peering *peer, const char *name)
                 "nothing was changed: sibling %s cannot be asked which authority its connections "
                 "use (see mpregctl cert show --all); --force accepts without that check",
                 reason_escape(span_from_text(ctl_text(bridge, "bridge"))).text);
-        } else if (done && strcmp(ctl_text(bridge, "link"), name) == 0 &&
-                   (strcmp(ctl_text(bridge, "serial"), authority.serial) != 0 ||
-                       strcmp(ctl_text(bridge, "authority"), authority.subject) != 0)) {
+        } else if (done && ctl_is(bridge, "link", name) &&
+                   (!ctl_is(bridge, "serial", authority.serial) ||
+                       !ctl_is(bridge, "authority", authority.subject))) {
             done = peering_fail(peer,
                 "nothing was changed: bridge %s still uses another authority (see mpregctl cert "
                 "show --all); --force cuts it off",

@@ -8,7 +8,6 @@
 
 #include "ctl/common/ctl_http.h"
 #include "ctl/common/ctl_siblings.h"
-#include "ctl/common/ctl_table.h"
 #include "ctl/setup/ctl_peer.h"
 #include "ctl/show/ctl_view.h"
 
@@ -43,9 +42,7 @@ peering_check_new(struct peering *peer, const char *name)
         const char *text = json_string_value(origin);
         /* Only a warning, since the federation may lie beyond a partner. */
         if (!peering_is_partner(peer, text) && !exists(peer, text, PEERING_PENDING)) {
-            (void)fprintf(stderr,
-                "%s: warning: --transit %s names no partner and no open invitation\n",
-                peer->ctl->program, text);
+            ctl_warn(peer->ctl, "--transit %s names no partner and no open invitation", text);
         }
     }
     return peering_check_room(peer);
@@ -62,10 +59,9 @@ peering_card_path(const struct peering *peer, const char *kind)
 void
 peering_print_addresses(const json_t *card)
 {
-    const json_t *addresses = json_object_get(card, "addresses");
-    for (size_t i = 0; i < json_array_size(addresses); i++) {
+    CTL_EACH (address, json_object_get(card, "addresses")) {
         (void)printf("%s dials %s at %s.\n", ctl_text(card, "to"), ctl_text(card, "from"),
-            json_string_value(json_array_get(addresses, i)));
+            json_string_value(address));
     }
 }
 
@@ -218,8 +214,7 @@ retire_card(struct peering *peer, const char *name)
     (void)json_object_del(json_object_get(peer->record, "update"), "id");
     if (json_object_del(peer->record, "far") == 0 &&
         !peering_write_json(peer, peering_path(peer, name, PEERING_RECORD).text, peer->record)) {
-        (void)fprintf(stderr, "%s: warning: the old invitation of %s can still be accepted\n",
-            peer->ctl->program, name);
+        ctl_warn(peer->ctl, "the old invitation of %s can still be accepted", name);
     }
 }
 

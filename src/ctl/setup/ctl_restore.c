@@ -15,7 +15,6 @@
 #include "ctl/common/ctl_token.h"
 #include "ctl/setup/ctl_bundle.h"
 #include "ctl/setup/ctl_init.h"
-#include "ctl/show/ctl_view.h"
 #include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
 
@@ -83,7 +82,7 @@ check_source(const struct restore *restore)
     CTL_EACH (made, json_object_get(head, "history")) {
         is_known = is_known || json_integer_value(made) == ctl_integer(record, "made");
     }
-    return strcmp(ctl_text(head, "federation"), ctl_text(record, "federation")) != 0
+    return !ctl_is(head, "federation", ctl_text(record, "federation"))
                ? "these files are of another federation"
            : ctl_integer(head, "made") < ctl_integer(record, "made")
                ? "newer files were restored here"
@@ -153,8 +152,7 @@ take_state(struct restore *restore)
     }
     if (state_db_exists(&db) &&
         !bundle_read_blocks(&db, restore->is_update ? restore->blocked : restore->lost)) {
-        (void)fprintf(stderr, "%s: warning: the blocks here are unknown: %s\n",
-            restore->peer->ctl->program, db.fault.text);
+        ctl_warn(restore->peer->ctl, "the blocks here are unknown: %s", db.fault.text);
     }
     state_db_close(&db);
     json_object_foreach(json_object_get(restore->bundle.head, "blocks"), name, value)
@@ -275,9 +273,7 @@ set_permissions(const struct peering *peer, const char *path, const json_t *file
         if (!is_new) {
             return true;
         }
-        (void)fprintf(stderr,
-            "%s: warning: this host lacks the user or group of %s; root takes its place\n",
-            peer->ctl->program, path);
+        ctl_warn(peer->ctl, "this host lacks the user or group of %s; root takes its place", path);
     }
     return ctl_changes_set_permissions(
         &peer->changes, path, uid, gid, (mode_t)ctl_integer(file, "mode") & ACCESSPERMS);
@@ -376,8 +372,7 @@ clear_histories(const struct restore *restore)
         const struct ctl_path file = ctl_path(CTL_SIBLINGS_FOLDER "/%s", name);
         if (json_object_get(restore->bundle.files, file.text) == NULL &&
             !whole_file_write(path_of(restore, file.text).text, SPAN("[]"), 0644, true)) {
-            (void)fprintf(
-                stderr, "%s: warning: cannot empty %s\n", restore->peer->ctl->program, file.text);
+            ctl_warn(restore->peer->ctl, "cannot empty %s", file.text);
         }
     }
     json_decref(names);

@@ -55,18 +55,17 @@ print_verdict(const json_t *answer)
 }
 
 int
-ctl_audit(struct ctl *ctl, int argc, char **argv)
+ctl_audit(struct ctl *ctl)
 {
-    struct ctl_records_query query = { .since = NULL };
-    int code = APP_OK;
-    if (!ctl_records_read(ctl, argc, argv, &query, &code)) {
-        return code;
+    struct ctl_records_query query;
+    if (!ctl_records_read(ctl, &query)) {
+        return ctl->exit_code;
     }
     if (!query.has_word) {
         return ctl_present(
             ctl, ctl_records_get(ctl, "/v1/audit", &query), "records", print_records);
     }
     json_t *answer = ctl_records_get(ctl, "/v1/audit/verify", &query);
-    code = json_is_null(json_object_get(answer, "problem")) ? APP_OK : APP_DIFFERENT;
+    int code = json_is_null(json_object_get(answer, "problem")) ? APP_OK : APP_DIFFERENT;
     return ctl_present(ctl, answer, NULL, print_verdict) == APP_OK ? code : APP_FAILED;
 }

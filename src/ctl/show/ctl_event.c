@@ -32,7 +32,7 @@ describe_link(const json_t *event)
     struct line line;
     const char *by = ctl_text(event, "by");
     const char *text = ctl_text(event, "text");
-    bool is_up = strcmp(ctl_text(event, "reason"), "up") == 0;
+    bool is_up = ctl_is(event, "reason", "up");
     (void)snprintf(line.text, sizeof(line.text), "%s %s%s%s%s", ctl_text(event, "link"),
         ctl_text(event, "reason"),
         strcmp(by, "here") == 0  ? ", ended by this bridge"
@@ -74,7 +74,7 @@ describe_other(const json_t *event)
     struct line line;
     const char *text = ctl_text(event, "text");
     const char *link = ctl_text(event, "link");
-    bool is_reload = strcmp(ctl_text(event, "kind"), "reload") == 0;
+    bool is_reload = ctl_is(event, "kind", "reload");
     (void)snprintf(line.text, sizeof(line.text), "%s%s%s%s%s", link, link[0] == '\0' ? "" : " ",
         is_reload ? ctl_text(event, "reason") : "", is_reload && text[0] != '\0' ? " author=" : "",
         text);

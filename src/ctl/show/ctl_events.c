@@ -20,18 +20,10 @@
 
 #define QUERY_SIZE_MAX ((size_t)8 * 1024)
 
-struct question {
-    const char *kind;     /* NULL: all */
-    const char *reason;   /* NULL: any */
-    const char *link;     /* NULL: any */
-    const char *function; /* NULL: any */
-    uint64_t limit;
-};
-
 /* ---- The command line ---- */
 
-static bool
-take_reason(struct question *question, const struct options *line)
+static int
+check_reason(const struct options *line)
 {
     struct suggest suggest;
     suggest_init(&suggest, line->value);
@@ -39,75 +31,50 @@ take_reason(struct question *question, const struct options *line)
         const char *name = prune_reason_name((enum prune_reason)reason);
         suggest_offer(&suggest, name);
         if (strcmp(name, line->value) == 0) {
-            question->reason = name;
-            return true;
+            return APP_OK;
         }
     }
-    (void)options_fault(line, "%s is not a reason%s%s%s (docs/reference/metrics.md lists them)",
+    return options_fault(line, "%s is not a reason%s%s%s (docs/reference/metrics.md lists them)",
         value_quote(line->value).text, suggest.best == NULL ? "" : "; did you mean '",
         suggest.best == NULL ? "" : suggest.best, suggest.best == NULL ? "" : "'?");
-    return false;
 }
 
-static bool
-take_kind(struct question *question, const struct options *line)
+static int
+check_kind(const struct options *line)
 {
     static const char *const kinds[] = { "rejected", "pruned", "link", "call", "reload", "clock" };
-    question->kind = line->value;
     for (size_t i = 0; i < COUNT_OF(kinds); i++) {
         if (strcmp(line->value, kinds[i]) == 0) {
-            return true;
+            return APP_OK;
         }
     }
-    (void)options_fault(line,
+    return options_fault(line,
         "--kind must be rejected, pruned, link, call, reload or clock, not %s",
         value_quote(line->value).text);
-    return false;
 }
 
-static bool
-take_limit(struct question *question, const struct options *line)
+static int
+take_option(void *owner, const struct options *line, int code)
 {
-    if (value_read_number(line->value, &question->limit) == VALUE_OK && question->limit > 0 &&
-        question->limit <= LIMIT_MAX) {
-        return true;
+    uint64_t *limit = owner;
+    if (code == 'n' &&
+        (value_read_number(line->value, limit) != VALUE_OK || *limit == 0 || *limit > LIMIT_MAX)) {
+        return options_fault(line, "--limit must be a number from 1 to %u", LIMIT_MAX);
     }
-    (void)options_fault(line, "--limit must be a number from 1 to %u", LIMIT_MAX);
-    return false;
-}
-
-static bool
-take_option(struct question *question, const struct options *line, int code)
-{
-    switch (code) {
-    case 'n':
-        return take_limit(question, line);
-    case 'k':
-        return take_kind(question, line);
-    case 'r':
-        return take_reason(question, line);
-    case 'l':
-        question->link = line->value;
-        return true;
-    case 'f':
-        question->function = line->value;
-        return true;
-    default:
-        return false;
-    }
+    return code == 'k' ? check_kind(line) : code == 'r' ? check_reason(line) : APP_OK;
 }
 
 /* ---- Asking ---- */
 
 /* The events after number `after`. NULL: reported. */
 static json_t *
-ask(const struct ctl *ctl, const struct question *question, json_int_t after, uint64_t limit)
+ask(const struct ctl *ctl, json_int_t after, uint64_t limit)
 {
     const struct ctl_cell first = ctl_cell("%" JSON_INTEGER_FORMAT, after);
     const struct ctl_cell most = ctl_cell("%" PRIu64, limit);
     const char *const arguments[][2] = { { "after", first.text }, { "limit", most.text },
-        { "kind", question->kind }, { "reason", question->reason }, { "link", question->link },
-        { "function", question->function } };
+        { "kind", ctl_option(ctl, 'k') }, { "reason", ctl_option(ctl, 'r') },
+        { "link", ctl_option(ctl, 'l') }, { "function", ctl_option(ctl, 'f') } };
     return ctl_get_query(ctl, "/v1/events", arguments, COUNT_OF(arguments), QUERY_SIZE_MAX,
         "the name of the link or function is too long");
 }
@@ -124,12 +91,11 @@ print_events(const json_t *answer)
 
 /* Ends when the bridge does not answer. */
 static int
-watch(struct ctl *ctl, const struct question *question)
+watch(struct ctl *ctl, uint64_t limit)
 {
     json_int_t after = 0;
-    uint64_t limit = question->limit;
     ctl->lines = ctl->json;
-    for (json_t *answer; (answer = ask(ctl, question, after, limit)) != NULL;) {
+    for (json_t *answer; (answer = ask(ctl, after, limit)) != NULL;) {
         json_int_t last = ctl_integer(answer, "last");
         (void)ctl_present(ctl, answer, "events", print_events);
         (void)fflush(stdout);
@@ -145,20 +111,12 @@ watch(struct ctl *ctl, const struct question *question)
 }
 
 int
-ctl_events(struct ctl *ctl, int argc, char **argv)
+ctl_events(struct ctl *ctl)
 {
-    struct options line = ctl_read(ctl, argc, argv);
-    struct question question = { .limit = LIMIT_DEFAULT };
-    int code = 0;
-    while (ctl_next_option(ctl, &line, &code)) {
-        if (!take_option(&question, &line, code)) {
-            return APP_USAGE;
-        }
+    uint64_t limit = LIMIT_DEFAULT;
+    if (!ctl_read(ctl, take_option, &limit)) {
+        return ctl->exit_code;
     }
-    if (code != OPTIONS_END) {
-        return code;
-    }
-    return ctl->watch
-               ? watch(ctl, &question)
-               : ctl_present(ctl, ask(ctl, &question, 0, question.limit), "events", print_events);
+    return ctl->watch ? watch(ctl, limit)
+                      : ctl_present(ctl, ask(ctl, 0, limit), "events", print_events);
 }

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ctl/common/ctl_choice.h"
 #include "ctl/common/ctl_explanation.h"
 #include "ctl/show/ctl_view.h"
 
@@ -29,7 +28,7 @@ print_state(const json_t *answer, const json_t *explanation)
     const json_t *in = json_object_get(explanation, "in");
     const char *state = ctl_text(explanation, "state");
     const char *reason = ctl_text(explanation, "state_reason");
-    bool accepted = strcmp(ctl_text(explanation, "action"), "accept") == 0;
+    bool accepted = ctl_is(explanation, "action", "accept");
     ctl_print_line("%s %s, %s over link %s: %s%s%s%s", ctl_text(in, "function"),
         ctl_text(in, "version"), ctl_text(answer, "direction"), ctl_text(answer, "link"), state,
         reason[0] == '\0' ? "" : ": ", reason,
@@ -53,10 +52,8 @@ print_choice(const json_t *explanation)
 static void
 print_explanations(const json_t *answer)
 {
-    const json_t *explanations = json_object_get(answer, "explanations");
-    for (size_t i = 0; i < json_array_size(explanations); i++) {
-        const json_t *explanation = json_array_get(explanations, i);
-        (void)fputs(i == 0 ? "" : "\n", stdout);
+    CTL_EACH (explanation, json_object_get(answer, "explanations")) {
+        (void)fputs(explanation_at == 0 ? "" : "\n", stdout);
         if (json_object_get(explanation, "in") != NULL) {
             print_state(answer, explanation);
         }
@@ -66,41 +63,35 @@ print_explanations(const json_t *answer)
 }
 
 static int
-explain(const struct ctl *ctl, const struct question *question)
+take_option(void *owner, const struct options *line, int code)
 {
-    const char *const arguments[][2] = { { question->key, question->name },
-        { "link", question->link }, { "direction", question->direction } };
-    json_t *answer = ctl_get_query(ctl, "/v1/policy/explain", arguments, COUNT_OF(arguments),
-        (size_t)8 * 1024, "the name of the function or of the link is too long");
-    return ctl_present(ctl, answer, NULL, print_explanations);
+    struct question *question = owner;
+    if (code != 'e' && code != 'i') {
+        question->key = code == 't' ? "topic" : code == 's' ? "service" : "function";
+        return ctl_take_argument(line, &question->name);
+    }
+    if (question->link != NULL) {
+        return options_fault(line, "give either --export or --import, and only once");
+    }
+    question->link = line->value;
+    question->direction = code == 'e' ? "export" : "import";
+    return APP_OK;
 }
 
 int
-ctl_explain(struct ctl *ctl, int argc, char **argv)
+ctl_explain(struct ctl *ctl)
 {
-    struct options line = ctl_read(ctl, argc, argv);
     struct question question = { .name = NULL };
-    int code = 0;
-    while (ctl_next_option(ctl, &line, &code)) {
-        bool is_name = code != 'e' && code != 'i';
-        if (is_name && question.name == NULL) {
-            question.key = code == 't' ? "topic" : code == 's' ? "service" : "function";
-            question.name = line.value;
-        } else if (is_name) {
-            return options_fault(&line, "unexpected argument '%s'", line.value);
-        } else if (question.link == NULL) {
-            question.link = line.value;
-            question.direction = code == 'e' ? "export" : "import";
-        } else {
-            return options_fault(&line, "give either --export or --import, and only once");
-        }
+    if (!ctl_read(ctl, take_option, &question)) {
+        return ctl->exit_code;
     }
-    if (code != OPTIONS_END) {
-        return code;
+    if (question.name == NULL || question.link == NULL) {
+        return options_fault(&ctl->line, "%s is missing",
+            question.name == NULL ? "FUNCTION" : "--export LINK or --import LINK");
     }
-    if (question.name == NULL) {
-        return options_fault(&line, "FUNCTION is missing");
-    }
-    return question.link == NULL ? options_fault(&line, "--export LINK or --import LINK is missing")
-                                 : explain(ctl, &question);
+    const char *const arguments[][2] = { { question.key, question.name }, { "link", question.link },
+        { "direction", question.direction } };
+    json_t *answer = ctl_get_query(ctl, "/v1/policy/explain", arguments, COUNT_OF(arguments),
+        (size_t)8 * 1024, "the name of the function or of the link is too long");
+    return ctl_present(ctl, answer, NULL, print_explanations);
 }

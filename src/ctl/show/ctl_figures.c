@@ -5,8 +5,6 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "base/span.h"
-
 struct ctl_latency
 ctl_latency_of(const json_t *row)
 {
@@ -72,6 +70,5 @@ const char *
 ctl_link_state(const json_t *link)
 {
     const char *state = ctl_text(link, "state");
-    return json_is_true(json_object_get(link, "spare")) && strcmp(state, "down") == 0 ? "unused"
-                                                                                      : state;
+    return ctl_flag(link, "spare") && strcmp(state, "down") == 0 ? "unused" : state;
 }

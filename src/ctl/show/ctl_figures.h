@@ -3,7 +3,7 @@
 #ifndef CTL_SHOW_CTL_FIGURES_H
 #define CTL_SHOW_CTL_FIGURES_H
 
-#include "ctl/common/ctl_json.h"
+#include "ctl/common/ctl.h"
 
 #define CTL_LATENCY_HEADS "p50/p95/p99 ms", "PATH ms", "FAR SIDE ms"
 

@@ -6,8 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ctl/common/ctl_choice.h"
-#include "ctl/common/ctl_watch.h"
+#include "ctl/common/ctl_explanation.h"
 #include "ctl/show/ctl_view.h"
 
 /* Why it is where it is: nothing when it is where the rule wants it, and the only one. */
@@ -86,26 +85,20 @@ print_table(const json_t *answer)
     ctl_table_destroy(&table);
 }
 
-/* `owner` has the link, side, limit and search; NULL: not given. */
 static int
 show(struct ctl *ctl, void *owner)
 {
-    const char **values = owner;
-    const char *const arguments[][2] = { { "link", values[0] }, { "side", values[1] },
-        { "limit", values[2] }, { "search", values[3] } };
+    (void)owner;
+    const char *const arguments[][2] = { { "link", ctl_option(ctl, 'l') },
+        { "side", ctl_option(ctl, 's') }, { "limit", ctl_option(ctl, 'n') },
+        { "search", ctl_option(ctl, 'S') } };
     json_t *answer = ctl_get_query(
         ctl, "/v1/functions", arguments, COUNT_OF(arguments), 1024, "the options are too long");
     return ctl_present(ctl, answer, "functions", print_table);
 }
 
 int
-ctl_functions(struct ctl *ctl, int argc, char **argv)
+ctl_functions(struct ctl *ctl)
 {
-    const char *values[4] = { NULL };
-    int code = APP_OK;
-    struct options line = ctl_read(ctl, argc, argv);
-    while (ctl_next_option(ctl, &line, &code)) {
-        values[code == 'l' ? 0 : code == 's' ? 1 : code == 'n' ? 2 : 3] = line.value;
-    }
-    return code == OPTIONS_END ? ctl_show(ctl, show, values) : code;
+    return ctl_read(ctl, NULL, NULL) ? ctl_show(ctl, show, NULL) : ctl->exit_code;
 }

@@ -1,29 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_link.c - `mpregctl link`: what an operator does to one link of a bridge that runs. */
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "config/config_common.h"
-#include "ctl/show/ctl_link_agree.h"
+#include "ctl/common/ctl.h"
 #include "ctl/show/ctl_view.h"
 #include "host/link/link.h"
 
 /* NULL: reported, or help was wanted. */
 static const char *
-read_name(struct ctl *ctl, int argc, char **argv, int *exit_code)
+read_name(struct ctl *ctl)
 {
-    struct options line = ctl_read(ctl, argc, argv);
-    const char *name = NULL;
-    while (ctl_next_option(ctl, &line, exit_code)) {
-        if (name != NULL) {
-            *exit_code = options_fault(&line, "unexpected argument '%s'", line.value);
-            return NULL;
-        }
-        name = line.value;
-    }
-    if (*exit_code != OPTIONS_END) {
+    if (!ctl_read(ctl, NULL, NULL)) {
         return NULL;
     }
+    const char *name = ctl_option(ctl, OPTIONS_ARGUMENT);
     /* A member of a group has a number behind its link's name. */
     struct reason link;
     reason_set(&link, "%s", name == NULL ? "" : name);
@@ -35,7 +28,7 @@ read_name(struct ctl *ctl, int argc, char **argv, int *exit_code)
     const char *fault =
         name == NULL ? "is missing; see mpregctl links" : config_check_name(link.text);
     if (fault != NULL) {
-        *exit_code = options_fault(&line, "NAME %s", fault);
+        ctl->exit_code = options_fault(&ctl->line, "NAME %s", fault);
         return NULL;
     }
     return name;
@@ -51,8 +44,7 @@ find_link(const json_t *answer, const char *name)
         const char *other = ctl_text(link, "name");
         if (strncmp(other, name, size) == 0 &&
             (other[size] == '\0' || other[size] == LINK_MEMBER_MARK) &&
-            (found == NULL || (json_is_true(json_object_get(found, "spare")) &&
-                                  !json_is_true(json_object_get(link, "spare"))))) {
+            (found == NULL || (ctl_flag(found, "spare") && !ctl_flag(link, "spare")))) {
             found = link;
         }
     }
@@ -88,28 +80,27 @@ change(const struct ctl *ctl, const char *verb, const char *name, struct reason 
     return output;
 }
 
-/* argv[0] is the verb, as the bridge knows it. With --all, the link may exist on siblings only. */
+/* The verb has the name by which the bridge knows it. With --all, the link may exist on siblings only. */
 int
-ctl_link_change(struct ctl *ctl, int argc, char **argv)
+ctl_link_change(struct ctl *ctl)
 {
-    int code = APP_OK;
     struct reason federation;
-    const char *name = read_name(ctl, argc, argv, &code);
+    const char *name = read_name(ctl);
     if (name == NULL) {
-        return code;
+        return ctl->exit_code;
     }
     json_t *links = ctl->all ? ctl_get(ctl, "/v1/links", NULL) : NULL;
     bool is_here = links == NULL || find_link(links, name) != NULL;
     json_t *output = ctl->all && links == NULL ? NULL
-                     : is_here                 ? change(ctl, argv[0], name, &federation)
+                     : is_here                 ? change(ctl, ctl->command->name, name, &federation)
                                                : json_pack("{s:b,s:s}", "ok", true, "link", name);
-    const struct ctl_block block = { .verb = argv[0],
+    const struct ctl_block block = { .verb = ctl->command->name,
         .link = name,
         .federation = is_here ? federation.text : NULL,
         .is_done_here = is_here };
-    code = output == NULL                            ? APP_FAILED
-           : command_has_option(ctl->command, "all") ? ctl_siblings_block(ctl, &block, output)
-                                                     : APP_OK;
+    int code = output == NULL                            ? APP_FAILED
+               : command_has_option(ctl->command, "all") ? ctl_siblings_block(ctl, &block, output)
+                                                         : APP_OK;
     if (ctl->json && code != APP_FAILED) {
         ctl_print_json(json_incref(output));
     }
@@ -118,15 +109,93 @@ ctl_link_change(struct ctl *ctl, int argc, char **argv)
     return code;
 }
 
-int
-ctl_link_agreement(struct ctl *ctl, int argc, char **argv)
+/* ---- link agree: what each end of a link has made of the other's functions ---- */
+
+/* "2 rejected by their rule no-admin (policy_rejected)" */
+static void
+print_rules(const json_t *side, const char *whose)
 {
-    int code = APP_OK;
-    const char *name = read_name(ctl, argc, argv, &code);
+    CTL_EACH (item, json_object_get(side, "rules")) {
+        const char *rule = ctl_text(item, "rule");
+        const struct ctl_cell count = ctl_count(item, "count");
+        if (rule[0] != '\0') {
+            ctl_print_line("  %s rejected by %s rule %s (%s)", count.text, whose, rule,
+                ctl_text(item, "reason"));
+        } else {
+            ctl_print_line("  %s rejected: %s", count.text, ctl_text(item, "reason"));
+        }
+    }
+}
+
+static void
+add_functions(struct ctl_table *table, const json_t *side, const char *direction)
+{
+    CTL_EACH (item, json_object_get(side, "functions")) {
+        CTL_ROW(table, direction, ctl_text(item, "name"), ctl_text(item, "reason"),
+            ctl_text(item, "rule"));
+    }
+}
+
+static void
+print_exports(const json_t *side)
+{
+    const json_t *ago = json_object_get(side, "told_seconds_ago");
+    (void)printf("we export %" JSON_INTEGER_FORMAT, ctl_integer(side, "announced"));
+    if (!json_is_number(ago)) {
+        (void)fputs("; they do not report what they accept\n", stdout);
+        return;
+    }
+    (void)printf(", they accept %" JSON_INTEGER_FORMAT ", reject %" JSON_INTEGER_FORMAT
+                 " (reported %s ago)\n",
+        ctl_integer(side, "accepted"), ctl_integer(side, "rejected"),
+        ctl_duration(json_number_value(ago)).text);
+    print_rules(side, "their");
+}
+
+static void
+print_imports(const json_t *side)
+{
+    const char *report = ctl_text(side, "report");
+    (void)printf("they export %" JSON_INTEGER_FORMAT ", we accept %" JSON_INTEGER_FORMAT
+                 ", reject %" JSON_INTEGER_FORMAT "%s\n",
+        ctl_integer(side, "announced"), ctl_integer(side, "accepted"),
+        ctl_integer(side, "rejected"),
+        strcmp(report, "none") == 0    ? ", and do not report it"
+        : strcmp(report, "names") == 0 ? ", and report which"
+                                       : "");
+    print_rules(side, "our");
+}
+
+static void
+print_agreement(const json_t *agreement)
+{
+    const json_t *exports = json_object_get(agreement, "export");
+    const json_t *imports = json_object_get(agreement, "import");
+    struct ctl_table table;
+    print_exports(exports);
+    print_imports(imports);
+    CTL_TABLE(&table, "REJECTED", "FUNCTION", "REASON", "RULE");
+    add_functions(&table, exports, "by them");
+    add_functions(&table, imports, "by us");
+    ctl_table_show_below(&table);
+}
+
+/* Nothing is rejected, as far as is known. */
+static bool
+is_agreed(const json_t *agreement)
+{
+    return ctl_integer(json_object_get(agreement, "export"), "rejected") == 0 &&
+           ctl_integer(json_object_get(agreement, "import"), "rejected") == 0;
+}
+
+int
+ctl_link_agreement(struct ctl *ctl)
+{
+    const char *name = read_name(ctl);
     if (name == NULL) {
-        return code;
+        return ctl->exit_code;
     }
     json_t *answer = ctl_get(ctl, ctl_cell("/v1/links/%s/agreement", name).text, NULL);
-    code = ctl_link_agree(answer) ? APP_OK : APP_DIFFERENT;
-    return ctl_present(ctl, answer, NULL, ctl_link_agree_print) == APP_OK ? code : APP_FAILED;
+    int code = is_agreed(answer) ? APP_OK : APP_DIFFERENT;
+    return ctl_present(ctl, answer, NULL, print_agreement) == APP_OK ? code : APP_FAILED;
 }

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ctl/common/ctl_watch.h"
 #include "ctl/show/ctl_figures.h"
 #include "ctl/show/ctl_view.h"
 
@@ -53,8 +52,8 @@ state_of(const json_t *link)
     struct ctl_duration diverged = ctl_seconds(json_object_get(link, "table"), "diverged_seconds");
     return ctl_cell("%s%s%s%s",
         with_time_left(ctl_link_state(link), session, "suspended_seconds_left").text,
-        json_is_true(json_object_get(link, "doubted")) ? ", doubted" : "",
-        diverged.text[0] == '\0' ? "" : ", diverged ", diverged.text);
+        ctl_flag(link, "doubted") ? ", doubted" : "", diverged.text[0] == '\0' ? "" : ", diverged ",
+        diverged.text);
 }
 
 /* A member of `traffic` times `factor`; empty for a bridge that does not report it. */
@@ -146,8 +145,7 @@ show(struct ctl *ctl, void *owner)
 }
 
 int
-ctl_links(struct ctl *ctl, int argc, char **argv)
+ctl_links(struct ctl *ctl)
 {
-    int code = APP_OK;
-    return ctl_read_no_arguments(ctl, argc, argv, &code) ? ctl_show(ctl, show, NULL) : code;
+    return ctl_read(ctl, NULL, NULL) ? ctl_show(ctl, show, NULL) : ctl->exit_code;
 }

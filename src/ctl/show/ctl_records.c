@@ -4,47 +4,30 @@
 
 #define GAPS_SHOWN_MAX 10u
 
-static const char **
-value_of(struct ctl_records_query *query, int code)
+static int
+check_word(void *owner, const struct options *line, int code)
 {
-    switch (code) {
-    case 'S':
-        return &query->since;
-    case 'l':
-        return &query->link;
-    case 'n':
-        return &query->limit;
-    case 'b':
-        return &query->before;
-    case 'H':
-        return &query->hash;
-    default:
-        return NULL;
-    }
+    const struct ctl *ctl = owner;
+    return code != OPTIONS_ARGUMENT || strcmp(ctl->command->arguments[0].words, line->value) == 0
+               ? APP_OK
+               : options_fault(line, "unexpected argument '%s'", line->value);
 }
 
 bool
-ctl_records_read(
-    struct ctl *ctl, int argc, char **argv, struct ctl_records_query *query, int *exit_code)
+ctl_records_read(struct ctl *ctl, struct ctl_records_query *query)
 {
-    struct options line = ctl_read(ctl, argc, argv);
-    const char *word = ctl->command->arguments[0].words;
-    while (ctl_next_option(ctl, &line, exit_code)) {
-        const char **value = value_of(query, *exit_code);
-        if (value != NULL) {
-            *value = line.value;
-        } else if (word != NULL && strcmp(word, line.value) == 0) {
-            query->has_word = true;
-        } else {
-            *exit_code = options_fault(&line, "unexpected argument '%s'", line.value);
-            return false;
-        }
+    bool is_read = ctl_read(ctl, check_word, ctl);
+    *query = (struct ctl_records_query){ .since = ctl_option(ctl, 'S'),
+        .link = ctl_option(ctl, 'l'),
+        .limit = ctl_option(ctl, 'n'),
+        .before = ctl_option(ctl, 'b'),
+        .hash = ctl_option(ctl, 'H'),
+        .has_word = ctl_option(ctl, OPTIONS_ARGUMENT) != NULL };
+    if (is_read && query->hash != NULL && (!query->has_word || query->hash[0] == '\0')) {
+        ctl->exit_code = options_fault(&ctl->line, "--hash needs a hash and the argument verify");
+        return false;
     }
-    if (*exit_code == OPTIONS_END && query->hash != NULL &&
-        (!query->has_word || query->hash[0] == '\0')) {
-        *exit_code = options_fault(&line, "--hash needs a hash and the argument verify");
-    }
-    return *exit_code == OPTIONS_END;
+    return is_read;
 }
 
 json_t *
@@ -79,7 +62,7 @@ ctl_records_gaps(const json_t *usage)
         (void)json_array_append_new(lines, json_sprintf("%zu more gaps; see mpregctl -o json usage",
                                                json_array_size(gaps) - GAPS_SHOWN_MAX));
     }
-    if (json_is_true(json_object_get(usage, "more"))) {
+    if (ctl_flag(usage, "more")) {
         (void)json_array_append_new(
             lines, json_string("the functions with the fewest calls are left out"));
     }

@@ -17,9 +17,8 @@ struct ctl_records_query {
     bool has_word; /* the verb's optional argument */
 };
 
-/* Options replace what `query` has. true: go on. false: end with *exit_code. */
-MUST_CHECK bool ctl_records_read(
-    struct ctl *ctl, int argc, char **argv, struct ctl_records_query *query, int *exit_code);
+/* As ctl_read(), into `query`. */
+MUST_CHECK bool ctl_records_read(struct ctl *ctl, struct ctl_records_query *query);
 
 /* As ctl_get(). */
 MUST_CHECK json_t *ctl_records_get(
@@ -31,7 +30,7 @@ json_t *ctl_records_gaps(const json_t *usage);
 /* Each text of an array on a line of its own. */
 void ctl_records_print_lines(const char *prefix, const json_t *lines);
 
-int ctl_audit(struct ctl *ctl, int argc, char **argv);
-int ctl_usage(struct ctl *ctl, int argc, char **argv);
+int ctl_audit(struct ctl *ctl);
+int ctl_usage(struct ctl *ctl);
 
 #endif

@@ -3,15 +3,14 @@
  * ctl_status.c - `mpregctl status`: one program at a glance.
  */
 #include <stdio.h>
-#include <string.h>
 
-#include "ctl/common/ctl_watch.h"
 #include "ctl/show/ctl_records.h"
+#include "ctl/show/ctl_view.h"
 
 static void
 print_ready(const json_t *status)
 {
-    bool ready = json_is_true(json_object_get(status, "ready"));
+    bool ready = ctl_flag(status, "ready");
     struct ctl_screen screen = ctl_screen_of(stdout);
     enum ctl_tone tone = ready ? CTL_TONE_GOOD : CTL_TONE_BAD;
     (void)printf("%-10s %s%s%s\n", "ready", ctl_tone_begin(&screen, tone), ready ? "yes" : "no",
@@ -95,17 +94,16 @@ print_state(const json_t *state)
 static void
 print_nodes(const json_t *status)
 {
-    static const char *const heads[] = { "NODE", "CLUSTER", "STATE", "LAST STATUS", "LOST AT" };
     static const uint8_t ranks[] = { 0, 3, 0, 1, 2 };
     struct ctl_table table;
-    ctl_table_init(&table, heads, COUNT_OF(heads));
+    CTL_TABLE(&table, "NODE", "CLUSTER", "STATE", "LAST STATUS", "LOST AT");
     table.ranks = ranks;
     table.state_column = 3;
-    CTL_EACH (node, json_object_get(json_object_get(status, "cluster"), "nodes")) {
+    CTL_EACH (node, ctl_at(status, "cluster.nodes")) {
         CTL_ROW(&table, ctl_text(node, "url"), ctl_text(node, "cluster_id"),
             ctl_text(node, "state"), ctl_text(node, "status_at"), ctl_text(node, "lost_at"));
     }
-    CTL_EACH (node, json_object_get(json_object_get(status, "cluster"), "missing_seeds")) {
+    CTL_EACH (node, ctl_at(status, "cluster.missing_seeds")) {
         char state[512];
         (void)snprintf(state, sizeof(state), "never reached: %s", ctl_text(node, "reason"));
         CTL_ROW(&table, ctl_text(node, "url"), "", state, "", "");
@@ -154,16 +152,11 @@ show(struct ctl *ctl, void *owner)
 }
 
 int
-ctl_status(struct ctl *ctl, int argc, char **argv)
+ctl_status(struct ctl *ctl)
 {
-    struct options line = ctl_read(ctl, argc, argv);
-    const char *gone = NULL;
-    int code = APP_OK;
-    while (ctl_next_option(ctl, &line, &code)) {
-        gone = line.value;
+    if (!ctl_read(ctl, NULL, NULL)) {
+        return ctl->exit_code;
     }
-    if (code == OPTIONS_END && gone != NULL && !ctl_siblings_forget(ctl, gone)) {
-        return APP_FAILED;
-    }
-    return code == OPTIONS_END ? ctl_show(ctl, show, NULL) : code;
+    const char *gone = ctl_option(ctl, 'F');
+    return gone == NULL || ctl_siblings_forget(ctl, gone) ? ctl_show(ctl, show, NULL) : APP_FAILED;
 }

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "config/value/value.h"
-#include "ctl/common/ctl_watch.h"
 #include "ctl/show/ctl_event.h"
 #include "ctl/show/ctl_figures.h"
 #include "ctl/show/ctl_view.h"
@@ -45,8 +44,7 @@ find(const json_t *list, const json_t *like, const char *const *keys, size_t key
 {
     CTL_EACH (item, list) {
         size_t same = 0;
-        while (same < key_count &&
-               strcmp(ctl_text(item, keys[same]), ctl_text(like, keys[same])) == 0) {
+        while (same < key_count && ctl_is(item, keys[same], ctl_text(like, keys[same]))) {
             same++;
         }
         if (same == key_count) {
@@ -136,12 +134,10 @@ compare_calls(const void *a, const void *b)
 static void
 print_busy(const struct top *before, const struct top *now, double seconds, size_t room)
 {
-    static const char *const heads[] = { "BRIDGE", "FUNCTION", "LINK", "DIRECTION", "CALLS/s",
-        "CALLS" };
     static const char *const keys[] = { "function", "link", "direction", "bridge" };
     const json_t **list = ctl_sorted(json_object_get(now->busy, "functions"), compare_calls);
     struct ctl_table table;
-    ctl_table_init(&table, heads, COUNT_OF(heads));
+    CTL_TABLE(&table, "BRIDGE", "FUNCTION", "LINK", "DIRECTION", "CALLS/s", "CALLS");
     table.clips = true;
     table.omits_first = json_object_get(now->busy, "bridges") == NULL;
     for (size_t i = 0; list != NULL && list[i] != NULL && i < room; i++) {
@@ -177,14 +173,12 @@ compare_slowness(const void *a, const void *b)
 static void
 print_slowest(const struct ctl *ctl, size_t room)
 {
-    static const char *const heads[] = { "BRIDGE", "SLOWEST 5m", "LINK", "DIRECTION",
-        CTL_LATENCY_HEADS };
     static const uint8_t ranks[] = { 0, 0, 0, 1, 0, 0, 0 };
     struct ctl quiet = *ctl;
     struct ctl_table table;
     quiet.quiet = true; /* older bridges lack the route */
     json_t *answer = room == 0 ? NULL : ctl_gather(&quiet, "/v1/usage/recent", "details=0");
-    ctl_table_init(&table, heads, COUNT_OF(heads));
+    CTL_TABLE(&table, "BRIDGE", "SLOWEST 5m", "LINK", "DIRECTION", CTL_LATENCY_HEADS);
     table.clips = true;
     table.ranks = ranks;
     table.omits_first = !ctl->all;
@@ -207,13 +201,12 @@ print_slowest(const struct ctl *ctl, size_t room)
 static int
 print_events(const struct ctl *ctl, size_t room)
 {
-    static const char *const heads[] = { "TIME", "KIND", "EVENT" };
     struct ctl_table table;
     json_t *answer = ctl_get(ctl, "/v1/events", ctl_cell("limit=%zu&fold=1", room).text);
     if (answer == NULL) {
         return APP_FAILED;
     }
-    ctl_table_init(&table, heads, COUNT_OF(heads));
+    CTL_TABLE(&table, "TIME", "KIND", "EVENT");
     table.clips = true;
     CTL_EACH (event, json_object_get(answer, "events")) {
         ctl_event_add_row(&table, event);
@@ -245,7 +238,7 @@ static void
 print_head(const json_t *status)
 {
     struct ctl_screen screen = ctl_screen_of(stdout);
-    bool ready = json_is_true(json_object_get(status, "ready"));
+    bool ready = ctl_flag(status, "ready");
     enum ctl_tone tone = ready ? CTL_TONE_GOOD : CTL_TONE_BAD;
     const json_t *memory = json_object_get(status, "memory");
     const char *name = ctl_text(status, "bridge");
@@ -334,25 +327,28 @@ show(struct ctl *ctl, void *owner)
     return code;
 }
 
-int
-ctl_top(struct ctl *ctl, int argc, char **argv)
+static int
+take_times(void *owner, const struct options *line, int code)
 {
-    struct options line = ctl_read(ctl, argc, argv);
+    uint64_t *times = owner;
+    (void)code;
+    return value_read_number(line->value, times) == VALUE_OK && *times > 0
+               ? APP_OK
+               : options_fault(line, "--times must be a number from 1 on");
+}
+
+int
+ctl_top(struct ctl *ctl)
+{
     struct top before = { .status = NULL };
     struct ctl_view view = { .owner = &before, .show = show };
-    int code = 0;
-    while (ctl_next_option(ctl, &line, &code)) {
-        if (value_read_number(line.value, &view.times) != VALUE_OK || view.times == 0) {
-            return options_fault(&line, "--times must be a number from 1 on");
-        }
-    }
-    if (code != OPTIONS_END) {
-        return code;
+    if (!ctl_read(ctl, take_times, &view.times)) {
+        return ctl->exit_code;
     }
     if (ctl->json) {
         return ctl_fail(ctl, "top has no JSON output; see status, links and events for JSON");
     }
-    code = ctl_watch(ctl, &view);
+    int code = ctl_watch(ctl, &view);
     forget(&before);
     return code;
 }

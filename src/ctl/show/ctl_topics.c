@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "core/wire/pubsub.h"
-#include "ctl/common/ctl_watch.h"
 #include "ctl/show/ctl_view.h"
 #include "host/link/link.h"
 
@@ -32,7 +31,7 @@ select_link(json_t *list, const char *key, const char *wanted)
 {
     for (size_t i = json_array_size(list); wanted != NULL && i-- > 0;) {
         const json_t *item = json_array_get(list, i);
-        if (strcmp(ctl_text(item, key), wanted) != 0 && !span_is(group_of(item, key), wanted)) {
+        if (!ctl_is(item, key, wanted) && !span_is(group_of(item, key), wanted)) {
             (void)json_array_remove(list, i);
         }
     }
@@ -64,7 +63,7 @@ rank_of(const json_t *link, size_t direction)
     const json_t *topics =
         json_object_get(link, "topics") == NULL ? link : json_object_get(link, "topics");
     return 2 * json_is_true(ctl_at(topics, direction == 0 ? "partner.carrying" : "carrying")) +
-           (strcmp(ctl_text(link, "state"), "up") == 0);
+           (ctl_is(link, "state", "up"));
 }
 
 /* A link with max_bridges is shown once: by the member that carries, else by the first one that is up. */
@@ -74,7 +73,7 @@ is_shown(const json_t *links, size_t index, size_t direction)
     const json_t *link = json_array_get(links, index);
     CTL_EACH (other, links) {
         if (span_equal(group_of(other, "name"), group_of(link, "name")) &&
-            strcmp(ctl_text(other, "bridge"), ctl_text(link, "bridge")) == 0 &&
+            ctl_is(other, "bridge", ctl_text(link, "bridge")) &&
             rank_of(other, direction) + (other_at < index) > rank_of(link, direction)) {
             return false;
         }
@@ -92,7 +91,7 @@ find_obstacle(const json_t *link, size_t direction, const json_t *explanation)
     const json_t *owner = topic == NULL ? ctl_at(link, "services")
                                         : ctl_at(ctl_at(link, "topics"), directions[direction]);
     const char *reason = ctl_text(ctl_at(owner, "obstacle"), "reason");
-    if (strcmp(ctl_text(explanation, "action"), "accept") != 0) {
+    if (!ctl_is(explanation, "action", "accept")) {
         return ctl_text(explanation, "reason")[0] != '\0' ? ctl_text(explanation, "reason")
                                                           : "the rule rejects it";
     }
@@ -112,15 +111,14 @@ far_name(const struct question *question, const json_t *listed, const char *link
 {
     const json_t *items = ctl_at(listed, "services");
     CTL_EACH (link, ctl_at(listed, "links")) {
-        if (json_array_size(items) == 0 && strcmp(ctl_text(link, "name"), link_name) == 0) {
+        if (json_array_size(items) == 0 && ctl_is(link, "name", link_name)) {
             items = ctl_at(link, "import.topics");
         }
     }
     CTL_EACH (item, items) {
-        bool is_of_link =
-            ctl_at(item, "link") == NULL || strcmp(ctl_text(item, "link"), link_name) == 0;
-        if (is_of_link && strcmp(ctl_text(item, "direction"), "export") != 0 &&
-            strcmp(ctl_text(item, "as"), question->name) == 0) {
+        bool is_of_link = ctl_at(item, "link") == NULL || ctl_is(item, "link", link_name);
+        if (is_of_link && !ctl_is(item, "direction", "export") &&
+            ctl_is(item, "as", question->name)) {
             return ctl_text(item, question->noun);
         }
     }
@@ -305,19 +303,15 @@ show(struct ctl *ctl, void *owner)
 }
 
 int
-ctl_topics(struct ctl *ctl, int argc, char **argv)
+ctl_topics(struct ctl *ctl)
 {
-    struct question question = { .noun = strcmp(ctl->command->name, "topics") == 0 ? "topic"
-                                                                                   : "service" };
-    struct options line = ctl_read(ctl, argc, argv);
-    int code = APP_OK;
-    while (ctl_next_option(ctl, &line, &code)) {
-        if (code == OPTIONS_ARGUMENT && question.name != NULL) {
-            return options_fault(&line, "unexpected argument '%s'", line.value);
-        }
-        *(code == 'l'     ? &question.link
-            : code == 'S' ? &question.search
-                          : &question.name) = line.value;
+    if (!ctl_read(ctl, NULL, NULL)) {
+        return ctl->exit_code;
     }
-    return code == OPTIONS_END ? ctl_show(ctl, show, &question) : code;
+    struct question question = { .noun = strcmp(ctl->command->name, "topics") == 0 ? "topic"
+                                                                                   : "service",
+        .link = ctl_option(ctl, 'l'),
+        .search = ctl_option(ctl, 'S'),
+        .name = ctl_option(ctl, OPTIONS_ARGUMENT) };
+    return ctl_show(ctl, show, &question);
 }

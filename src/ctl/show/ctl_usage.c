@@ -20,8 +20,6 @@ add_row(struct ctl_table *table, const json_t *row)
 static void
 print_usage(const json_t *answer)
 {
-    static const char *const heads[] = { "BRIDGE", "LINK", "DIRECTION", "FUNCTION", "CALLS",
-        "FAILED", "REFUSED", "ARGS", "RESULTS", "MEAN", "MAX", CTL_LATENCY_HEADS };
     static const uint8_t ranks[] = { 0, 0, 0, 0, 0, 0, 0, 6, 5, 3, 4, 1, 2, 2 };
     static const struct ctl_column topic_columns[] = { { "BRIDGE", "bridge", 0 },
         { "LINK", "link", 0 }, { "DIRECTION", "direction", 0 }, { "TOPIC RULE", "rule", 0 },
@@ -30,7 +28,8 @@ print_usage(const json_t *answer)
     const json_t *topics = json_object_get(answer, "topics");
     json_t *gaps = ctl_records_gaps(answer);
     struct ctl_table table;
-    ctl_table_init(&table, heads, COUNT_OF(heads));
+    CTL_TABLE(&table, "BRIDGE", "LINK", "DIRECTION", "FUNCTION", "CALLS", "FAILED", "REFUSED",
+        "ARGS", "RESULTS", "MEAN", "MAX", CTL_LATENCY_HEADS);
     table.ranks = ranks;
     table.omits_first = json_object_get(answer, "bridges") == NULL;
     CTL_EACH (item, json_object_get(answer, "functions")) {
@@ -41,9 +40,7 @@ print_usage(const json_t *answer)
     }
     ctl_print_line(
         "%s since %s", table.row_count > 0 ? "calls" : "no call", ctl_text(answer, "from"));
-    if (table.row_count > 0) {
-        ctl_table_print(&table, stdout);
-    }
+    ctl_table_show_rows(&table);
     CTL_EACH (item, topics) {
         (void)json_object_set_new(
             json_array_get(topics, item_at), "link", json_string(ctl_latency_link(item)));
@@ -51,7 +48,6 @@ print_usage(const json_t *answer)
     ctl_print_rows(topics, topic_columns, true);
     ctl_records_print_lines("incomplete: ", gaps);
     json_decref(gaps);
-    ctl_table_destroy(&table);
 }
 
 static int
@@ -61,10 +57,8 @@ show(struct ctl *ctl, void *query)
 }
 
 int
-ctl_usage(struct ctl *ctl, int argc, char **argv)
+ctl_usage(struct ctl *ctl)
 {
-    struct ctl_records_query query = { .since = NULL };
-    int code = APP_OK;
-    return ctl_records_read(ctl, argc, argv, &query, &code) ? ctl_siblings_show(ctl, show, &query)
-                                                            : code;
+    struct ctl_records_query query;
+    return ctl_records_read(ctl, &query) ? ctl_siblings_show(ctl, show, &query) : ctl->exit_code;
 }

@@ -3,17 +3,19 @@
 #include "ctl/show/ctl_view.h"
 
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
+
+#include "ctl/common/ctl_screen.h"
+#include "ctl/common/ctl_siblings.h"
+#include "ctl/common/ctl_terminal.h"
 
 json_t *
 ctl_get_query(const struct ctl *ctl, const char *path, const char *const (*arguments)[2],
     size_t count, size_t size_max, const char *too_long)
 {
-    struct mem mem;
-    struct buf query;
+    struct buf query = ctl_buf(size_max);
     json_t *answer = NULL;
-    mem_init(&mem, SIZE_MAX);
-    buf_init(&query, &mem, size_max);
     for (size_t i = 0; i < count; i++) {
         if (arguments[i][1] != NULL) {
             ctl_add_argument(&query, arguments[i][0], arguments[i][1]);
@@ -69,35 +71,6 @@ ctl_seconds(const json_t *object, const char *key)
 {
     bool is_known = json_is_number(json_object_get(object, key));
     return is_known ? ctl_duration(ctl_real(object, key)) : (struct ctl_duration){ "" };
-}
-
-void
-ctl_table_show(struct ctl_table *table)
-{
-    ctl_table_print(table, stdout);
-    ctl_table_destroy(table);
-}
-
-void
-ctl_table_show_below(struct ctl_table *table)
-{
-    if (table->row_count > 0) {
-        (void)putchar('\n');
-        ctl_table_print(table, stdout);
-    }
-    ctl_table_destroy(table);
-}
-
-json_t *
-ctl_at(const json_t *object, const char *path)
-{
-    size_t size = strcspn(path, ".");
-    json_t *member = json_object_getn(object, path, size);
-    for (; path[size] == '.'; member = json_object_getn(member, path, size)) {
-        path += size + 1;
-        size = strcspn(path, ".");
-    }
-    return member;
 }
 
 struct ctl_cell
@@ -172,4 +145,40 @@ ctl_sorted(const json_t *list, int (*compare)(const void *a, const void *b))
         qsort(items, count, sizeof(const json_t *), compare);
     }
     return items;
+}
+
+/* ---- A verb shown again and again, until Ctrl-C ---- */
+
+/* One write a picture, so that it does not flicker. */
+static char picture[256 * 1024];
+
+int
+ctl_watch(struct ctl *ctl, const struct ctl_view *view)
+{
+    bool is_terminal = ctl_screen_of(stdout).is_terminal;
+    int code = APP_OK;
+    (void)setvbuf(stdout, picture, _IOFBF, sizeof(picture));
+    for (uint64_t i = 0; view->times == 0 || i < view->times; i++) {
+        if (i > 0) {
+            ctl_sleep(CTL_WATCH_INTERVAL_NS);
+        }
+        if (is_terminal) {
+            (void)fputs(ctl_terminal_sequence(CTL_SEQUENCE_CLEAR), stdout);
+        } else if (i > 0 && !ctl->json) {
+            (void)fputc('\n', stdout);
+        }
+        code = ctl_siblings_show(ctl, view->show, view->owner);
+        (void)fflush(stdout);
+        if (code == APP_FAILED && !is_terminal) {
+            break;
+        }
+    }
+    return code;
+}
+
+int
+ctl_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), void *owner)
+{
+    const struct ctl_view view = { .owner = owner, .show = show };
+    return ctl->watch ? ctl_watch(ctl, &view) : ctl_siblings_show(ctl, show, owner);
 }

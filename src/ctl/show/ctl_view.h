@@ -3,6 +3,7 @@
 #ifndef CTL_SHOW_CTL_VIEW_H
 #define CTL_SHOW_CTL_VIEW_H
 
+#include "ctl/common/ctl.h"
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/common/ctl_table.h"
 
@@ -25,16 +26,6 @@ struct ctl_cell ctl_count(const json_t *object, const char *key);
 /* A member in seconds; empty if it is no number. */
 struct ctl_duration ctl_seconds(const json_t *object, const char *key);
 
-/* Add a row. Its texts may be members of returned structs, which live until the row is added. */
-#define CTL_ROW(table_, ...) ctl_table_add(table_, (const char *const[]){ __VA_ARGS__ })
-
-/* Print a table on stdout, and destroy it. The second form prints an empty line first, and nothing for a table without rows. */
-void ctl_table_show(struct ctl_table *table);
-void ctl_table_show_below(struct ctl_table *table);
-
-/* The member at a path such as "partner.wants"; NULL if there is none. */
-json_t *ctl_at(const json_t *object, const char *path);
-
 /* A member in bytes, as "1.5KiB". */
 struct ctl_cell ctl_size(const json_t *object, const char *key);
 
@@ -50,5 +41,22 @@ void ctl_print_rows(const json_t *rows, const struct ctl_column *columns, bool i
 
 /* The items of an array in the order of qsort()'s `compare`, followed by NULL; for free(). NULL: no memory. */
 const json_t **ctl_sorted(const json_t *list, int (*compare)(const void *a, const void *b));
+
+#define CTL_WATCH_INTERVAL_NS (2 * SEC_NS)
+
+struct ctl_view {
+    void *owner;
+    int (*show)(struct ctl *ctl, void *owner); /* asks, and prints on stdout; the exit code */
+    uint64_t times;                            /* 0: without end */
+};
+
+/* Once, or with --watch as below. */
+int ctl_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), void *owner);
+
+/*
+ * On a terminal each picture takes the place of the one before, and a program that does not answer is asked again. Elsewhere
+ * an empty line stands between them, and the first failure ends it.
+ */
+int ctl_watch(struct ctl *ctl, const struct ctl_view *view);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_ctl_choice.c - what is told of the choice among imports. */
-#include "ctl/common/ctl_choice.h"
+#include "ctl/common/ctl_explanation.h"
 
 #include <check.h>
 #include <stdio.h>
