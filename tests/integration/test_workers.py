@@ -61,6 +61,16 @@ class WorkerTest(unittest.TestCase):
     def write_worker(self, name: str, answer: str, begin: str = "") -> str:
         return self.world.write(name, WORKER.format(answer=answer, begin=begin))
 
+    def test_the_worker_of_a_killed_node_ends_before_the_folder_of_its_test_is_removed(self) -> None:
+        self.write_worker("stays.py", "os.getpid()", begin="import atexit; atexit.register(signal.pause)")
+        node = self.make_node(("own.pid", ["python3", "stays.py"])).start()
+        node.await_fact("node.ready")
+        pid = node.call("own.pid")
+        node.kill()
+        self.assertTrue(is_alive(pid))
+        self.doCleanups()
+        await_that("the worker has ended", lambda: not is_alive(pid))
+
     def test_a_program_that_is_missing_stops_only_its_functions(self) -> None:
         self.write_worker("pid.py", "os.getpid()")
         others = [(f"own.pid{number}", ["python3", "pid.py", str(number)]) for number in range(6)]

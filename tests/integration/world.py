@@ -101,6 +101,23 @@ def free_port():
     return free_port_base([0])
 
 
+def children_of(parent):
+    found = []
+    for path in glob.glob("/proc/[0-9]*/stat"):
+        with contextlib.suppress(OSError, IndexError), open(path, "rb") as file:
+            if int(file.read().rpartition(b")")[2].split()[1]) == parent:
+                found.append(int(path.split("/")[2]))
+    return found
+
+
+def works_in(pid, folder):
+    """False once the process has ended, also if another one has got its id."""
+    try:
+        return (os.readlink(f"/proc/{pid}/cwd") + "/").startswith(os.path.realpath(folder) + "/")
+    except OSError:
+        return False
+
+
 class Process:
     """One program with its configuration. Its log, JSON lines, outlives restarts."""
 
@@ -112,6 +129,7 @@ class Process:
         self.log_file = os.path.join(world.folder, f"{name}.log")
         self.popen = None
         self.started_at = 0
+        self.orphans = []  # the children that it had when it was killed
         self.programs = None  # a folder of its own, for a test with programs of two versions
 
     def start(self, **options):
@@ -127,6 +145,7 @@ class Process:
 
     def kill(self):
         """As a machine that loses its power."""
+        self.orphans += children_of(self.popen.pid)
         self.popen.send_signal(signal.SIGKILL)
         self.popen.wait(PATIENCE_SECONDS)
 
@@ -142,6 +161,12 @@ class Process:
                 self.popen.wait(PATIENCE_SECONDS)
             except subprocess.TimeoutExpired:
                 self.kill()
+        # A worker that is still starting would create its file while the world's folder is removed.
+        for pid in self.orphans:
+            if works_in(pid, self.world.folder):
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+                await_that(f"worker {pid} has ended", lambda pid=pid: not works_in(pid, self.world.folder))
 
     def children_left(self):
         """The processes that earlier runs have forked to keep their connections."""
