@@ -173,6 +173,7 @@ def connect(url, tls=None, seconds=WAIT_SECONDS):
     address = url.split("//")[1]
     host, port = address.rsplit(":", 1)
     sock = socket.create_connection((host, int(port)), timeout=seconds)
+    sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # as asyncio does in an MPREG server
     if tls:
         sock = tls.wrap_socket(sock, server_hostname=host)
     sock.settimeout(seconds)
@@ -191,6 +192,7 @@ class Listener:
     def __init__(self, port, welcome):
         self.sock = socket.socket()
         self.sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        self.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # accepted sockets inherit it
         self.sock.bind(("127.0.0.1", port))
         self.sock.listen()
         self.welcome = welcome
