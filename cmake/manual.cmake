@@ -29,4 +29,4 @@ add_custom_command(OUTPUT ${manual_files}
 add_custom_target(manual-pages ALL DEPENDS ${manual_files})
 
 # What the pages refer to.
-install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT mpreg-bridge FILES_MATCHING PATTERN "*.md")
+install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT mpreg-bridge)

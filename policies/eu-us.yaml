@@ -1,6 +1,6 @@
 # What may pass between the federations eu and us: the policy of eu's bridge for its link "us".
 #
-# The far bridge has a policy of its own (us-eu.yaml), and a function passes only if both agree: what
+# The partner's bridge has a policy of its own (us-eu.yaml), and a function passes only if both agree: what
 # leaves eu must be accepted by `export` here and by `import` there.
 #
 # How to read it (docs/reference/policy.md has every key):

@@ -1,6 +1,6 @@
 # What may pass between the federations us and eu: the policy of us's bridge for its link "eu".
 #
-# The far bridge has a policy of its own (eu-us.yaml), and a function passes only if both agree: what
+# The partner's bridge has a policy of its own (eu-us.yaml), and a function passes only if both agree: what
 # leaves us must be accepted by `export` here and by `import` there.
 #
 # How to read it (docs/reference/policy.md has every key):

@@ -29,7 +29,7 @@ const struct command daemon_bridge_command = {
             "federations, and passes on the functions that policy allows. mpregctl init writes a "
             "first FILE.\n" SIGNALS_AND_CODES,
     .files = "bridge.yaml\tthe usual name of FILE: the cluster, certificates, links and policies. "
-             "configuration.md has every key, policy.md the policies that it names",
+             "docs/reference/configuration.md has every key",
     .options = options,
 };
 
@@ -39,8 +39,7 @@ const struct command daemon_node_command = {
     .summary = "ordinary node of an MPREG cluster",
     .text = "Serves functions, which are programs of your own, and calls those of its cluster for "
             "clients.\n" SIGNALS_AND_CODES,
-    .files =
-        "node.yaml\tthe usual name of FILE: the cluster and the functions. configuration.md has "
-        "every key, exec-workers.md the worker protocol",
+    .files = "node.yaml\tthe usual name of FILE: the cluster and the functions. "
+             "docs/node/configuration.md has every key",
     .options = options,
 };

@@ -180,7 +180,7 @@ on_peer_refused(void *owner, const char *reason, bool dialed)
 {
     struct admin_bridge *admin = owner;
     const char *named = strstr(reason, " (link ");
-    bool by_peer = strstr(reason, "the peer refused") == reason;
+    bool by_peer = strstr(reason, "the other end refused") == reason;
     /* Refusing a dialer that has no link here, such as a former partner, says nothing about this bridge. */
     if ((dialed || by_peer || named != NULL) && link_remedy_is_distrust(reason)) {
         struct instant now = admin_now(admin).mono;
@@ -192,7 +192,7 @@ on_peer_refused(void *owner, const char *reason, bool dialed)
     if (dialed) {
         return;
     }
-    if (strstr(reason, "the peer refused with TLS alert") == reason) {
+    if (strstr(reason, "the other end refused with TLS alert") == reason) {
         reason_set(&admin->last_alert, "%s", reason);
         admin->last_alert_at = admin_now(admin).mono;
     }

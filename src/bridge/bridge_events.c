@@ -247,8 +247,9 @@ note_clock(
     struct reason text;
     int64_t ms = (offset_ns < 0 ? -offset_ns : offset_ns) / (int64_t)MS_NS;
     bool is_far = link != BRIDGE_EVENT_NO_LINK;
-    reason_set(&text, "%s %lld.%03lld s %s", is_far ? "the far clock is" : "the clock was set",
-        (long long)ms / 1000, (long long)ms % 1000,
+    reason_set(&text, "%s %lld.%03lld s %s",
+        is_far ? "the partner's clock is" : "the clock was set", (long long)ms / 1000,
+        (long long)ms % 1000,
         is_far ? (offset_ns < 0 ? "behind" : "ahead") : (offset_ns < 0 ? "back" : "forward"));
     const struct bridge_event event = {
         .kind = BRIDGE_EVENT_CLOCK,

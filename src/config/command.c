@@ -189,25 +189,46 @@ print_options(const struct command_option *options, FILE *out)
     }
 }
 
-static void
-print_verbs(const struct command *verbs, FILE *out)
-{
+struct verb_list {
     struct term terms[64];
-    size_t width = 0;
-    size_t count = 0;
+    const char *summaries[64];
+    size_t count;
+    size_t width;
+};
+
+/* Core verbs of a group are listed with the group's name, as in "peer invite". */
+static void
+list_verbs(struct verb_list *list, const struct command *verbs, const char *group, bool core)
+{
     for (const struct command *verb = verbs; verb->name != NULL; verb++) {
-        CHECK(count < sizeof(terms) / sizeof(terms[0]));
-        (void)snprintf(terms[count].text, sizeof(terms[count].text), "%s%s%s", verb->name,
-            verb->usage[0] == '\0' ? "" : " ", verb->usage);
-        width = verb->hidden ? width : widened(width, strlen(terms[count].text));
-        count++;
-    }
-    (void)fputs("\nVerbs:\n", out);
-    for (size_t i = 0; i < count; i++) {
-        if (!verbs[i].hidden) {
-            print_row(terms[i].text, width, verbs[i].summary, strlen(verbs[i].summary), out);
+        if (core && verb->verbs != NULL) {
+            list_verbs(list, verb->verbs, verb->name, core);
+        } else if (verb->is_core == core && !verb->hidden) {
+            CHECK(list->count < sizeof(list->terms) / sizeof(list->terms[0]));
+            char *term = list->terms[list->count].text;
+            (void)snprintf(term, LINE_WIDTH, "%s%s%s%s", group, group[0] == '\0' ? "" : " ",
+                verb->name, verb->verbs == NULL ? "" : " ...");
+            list->width = widened(list->width, strlen(term));
+            list->summaries[list->count++] = verb->summary;
         }
     }
+}
+
+static void
+print_verbs(const struct command *verbs, const char *program, FILE *out)
+{
+    struct verb_list list = { .count = 0 };
+    list_verbs(&list, verbs, "", true);
+    size_t core_count = list.count;
+    list_verbs(&list, verbs, "", false);
+    for (size_t i = 0; i < list.count; i++) {
+        if (i == 0 || i == core_count) {
+            (void)fputs(i == 0 ? "\nVerbs:\n" : "\nMore verbs:\n", out);
+        }
+        print_row(
+            list.terms[i].text, list.width, list.summaries[i], strlen(list.summaries[i]), out);
+    }
+    (void)fprintf(out, "\n%s VERB --help shows the arguments and options of a verb.\n", program);
 }
 
 void
@@ -217,7 +238,7 @@ command_print_help(const struct command *command, const char *program, FILE *out
         out, "Usage: %s%s%s\n", program, command->usage[0] == '\0' ? "" : " ", command->usage);
     print_text(command->text, out);
     if (command->verbs != NULL) {
-        print_verbs(command->verbs, out);
+        print_verbs(command->verbs, program, out);
     }
     if (command->options != NULL) {
         print_options(command->options, out);

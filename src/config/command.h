@@ -57,6 +57,7 @@ struct command {
     const struct command *verbs; /* NULL: none */
     int (*run)(struct ctl *ctl); /* of a verb of mpregctl; NULL: it only has verbs */
     bool hidden;                 /* for programs: it works, and nobody is told */
+    bool is_core;                /* most users need it, so --help lists it first */
 };
 
 /* For getopt. */

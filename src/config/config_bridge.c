@@ -11,7 +11,7 @@
 #include "config/config_write.h"
 #include "core/limits.h"
 
-static_assert(CONFIG_NAME_SIZE_MAX <= LINK_BRIDGE_NAME_MAX, "the far side takes our name");
+static_assert(CONFIG_NAME_SIZE_MAX <= LINK_BRIDGE_NAME_MAX, "the partner takes our name");
 static_assert(RIB_LINKS_MAX <= LINK_LINKS_MAX, "the transport has room for each link");
 
 /* ---- Keys ---- */
@@ -196,7 +196,7 @@ check_trust(struct loader *loader, const struct config_link *link)
         yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(link->yaml),
             "%s has no ca_file, and tls has none", yaml_path(link->yaml).text);
         yaml_errors_hint(
-            loader->errors, "add ca_file to the link, with the authority of the far federation");
+            loader->errors, "add ca_file to the link, with the authority of the partner");
     }
     if (tls->crl_file != NULL && link->ca_file != NULL && link->crl_file == NULL) {
         yaml_errors_add(loader->errors, YAML_WARNING, yaml_place(link->yaml),

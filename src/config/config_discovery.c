@@ -153,7 +153,7 @@ static const struct yaml_stray discovery_strays[] = {
     { "resolver",
         "a node has no resolver mode: it answers queries from its catalog, which needs no cache" },
     { "dns_gateway",
-        "a node has no DNS gateway; a reference server in the cluster can serve its records" },
+        "a node has no DNS gateway; an MPREG server in the cluster can serve its records" },
     { NULL, NULL },
 };
 static const struct yaml_key discovery_keys[] = {

@@ -181,7 +181,7 @@ config_link_check(struct config_link *link, const char *folder, struct yaml_erro
     if (!connects && !link->accept && link->yaml->kind == YAML_MAPPING) {
         yaml_errors_add(errors, YAML_ERROR, yaml_place(link->yaml),
             "%s has neither connect nor accept", yaml_path(link->yaml).text);
-        yaml_errors_hint(errors, "write connect: [host:port] to dial the far bridge, or "
+        yaml_errors_hint(errors, "write connect: [host:port] to dial the partner's bridge, or "
                                  "accept: true to be dialed by it");
     }
     if (!connects && (link->proxy != NULL || link->server_name != NULL)) {
@@ -270,8 +270,8 @@ config_link_check_pair(
             "any",
             second->federation, before.text);
         yaml_errors_hint(errors,
-            "name another far bridge in each of them, such as bridge: %s-1 and bridge: %s-2, or "
-            "give one link all addresses: connect: [host:port, host:port]",
+            "name another of the partner's bridges in each of them, such as bridge: %s-1 and "
+            "bridge: %s-2, or give one link all addresses: connect: [host:port, host:port]",
             second->federation, second->federation);
     }
 }

@@ -97,9 +97,9 @@ static const struct yaml_key file_keys[] = {
     YAML_BOOLEAN(struct config_node, watch_files, "watch_files", .on_reload = YAML_LIVE),
 };
 static const struct yaml_stray file_strays[] = {
-    { "queues", "a node hosts no queues; run them on a reference server in the cluster" },
-    { "cache", "a node hosts no cache; run it on a reference server in the cluster" },
-    { "persistence", "a node keeps nothing on disk; it learns the catalog from its peers" },
+    { "queues", "a node hosts no queues; run them on an MPREG server in the cluster" },
+    { "cache", "a node hosts no cache; run it on an MPREG server in the cluster" },
+    { "persistence", "a node keeps nothing on disk; it learns the catalog from the other members" },
     { NULL, NULL },
 };
 const struct yaml_shape config_node_shape =

@@ -68,10 +68,10 @@ static const struct command_option program_options[] = { CONFIG_OPTION, ADMIN_OP
 
 /* ---- A running program ---- */
 
-#define LINK_VERB(verb, takes, what, says)                                                         \
+#define LINK_VERB(verb, core, takes, what, says)                                                   \
     {                                                                                              \
         .name = (verb), .usage = "NAME", .summary = (what), .text = (says), .options = (takes),    \
-        .arguments = { { "NAME", COMMAND_LINK, NULL } }, .run = ctl_link_change                    \
+        .arguments = { { "NAME", COMMAND_LINK, NULL } }, .run = ctl_link_change, .is_core = (core) \
     }
 #define UNTIL_RESTART                                                                              \
     "\nNAME is a link of mpregctl links. With state_dir, a disabled link stays so after a "        \
@@ -83,18 +83,18 @@ static const struct command_option block_options[] = {
 };
 
 static const struct command link_verbs[] = {
-    LINK_VERB("enable", block_options, "start the link again",
+    LINK_VERB("enable", true, block_options, "put a link back into service",
         "Starts the link again, even if import.limits has stopped it." UNTIL_RESTART),
-    LINK_VERB("disable", block_options, "take the link out of service",
+    LINK_VERB("disable", true, block_options, "take a link out of service; block a partner",
         "Ends the session and its calls, removes the imported functions, and refuses "
         "connections." UNTIL_RESTART),
-    LINK_VERB("drain", NULL, "take the link out of service when its calls have ended",
+    LINK_VERB("drain", false, NULL, "disable a link when its calls have ended",
         "Removes the imported functions and starts no new call. When the open calls have ended, "
         "the "
         "link is disabled." UNTIL_RESTART),
-    LINK_VERB("refresh", NULL, "request the far bridge's whole table again",
-        "Requests the far bridge's whole table again; the link stays up." UNTIL_RESTART),
-    LINK_VERB("forget", NULL, "remove the imported functions",
+    LINK_VERB("refresh", false, NULL, "request the partner's whole table again",
+        "Requests the partner's whole table again; the link stays up." UNTIL_RESTART),
+    LINK_VERB("forget", false, NULL, "remove the imported functions",
         "Removes the imported functions, even while the link is down. If it is up, they are "
         "requested again." UNTIL_RESTART),
     { .name = "agree",
@@ -159,7 +159,7 @@ static const struct command_option explain_options[] = {
     { 'e', "export", "LINK", COMMAND_LINK, NULL,
         "explain the export of a local FUNCTION over this link" },
     { 'i', "import", "LINK", COMMAND_LINK, NULL,
-        "explain the import of FUNCTION over this link; use its name on the far side" },
+        "explain the import of FUNCTION over this link; use its name at the partner" },
     { 't', "topic", "NAME", COMMAND_TEXT, NULL, "explain a topic instead of a function" },
     { 's', "service", "NAME", COMMAND_TEXT, NULL, "explain the service NAME.NAMESPACE instead" },
     END,
@@ -177,8 +177,8 @@ static const struct command_option reload_options[] = {
 #define URL_OPTION                                                                                 \
     {                                                                                              \
         'u', "url", "URL", COMMAND_TEXT, NULL,                                                     \
-            "the node to ask ($MPREG_URL, else the first seed of --config, else " CTL_URL_DEFAULT  \
-            ")"                                                                                    \
+            "the server or node to ask ($MPREG_URL, else the first seed of --config, "             \
+            "else " CTL_URL_DEFAULT ")"                                                            \
     }
 #define CLIENT_OPTIONS(timeout_help)                                                               \
     { 't', "timeout", "TIME", COMMAND_TEXT, NULL, (timeout_help) },                                \
@@ -316,10 +316,10 @@ static const struct command_option init_options[] = {
     { CTL_OPTION_FEDERATION, "federation", "NAME", COMMAND_TEXT, NULL,
         "the local federation, such as us (prompted for)" },
     { CTL_OPTION_FAR, "far", "NAME", COMMAND_TEXT, NULL,
-        "a first far federation, such as eu (prompted for); mpregctl peer adds partners later" },
+        "link to this partner without mpregctl peer, by exchanging authority files" },
     { CTL_OPTION_CONNECT, "connect", "HOST:PORT", COMMAND_TEXT, NULL,
-        "address of the far bridge; without it, the far bridge connects to this one, on port "
-        "9443" },
+        "address of the partner's bridge; without it, the partner's bridge connects to this one, "
+        "on port 9443" },
     { CTL_OPTION_OUT, "out", "DIR", COMMAND_FOLDER, NULL,
         "the folder to create (the name of the local federation)" },
     { CTL_OPTION_AUTHORITY, "authority", "FILE", COMMAND_FILE, NULL,
@@ -331,11 +331,11 @@ static const struct command_option init_options[] = {
         "DNS name that the certificate has in place of the bridge's name, so that replicas can "
         "share it" },
     { CTL_OPTION_CLUSTER, "cluster", "ID", COMMAND_TEXT, NULL,
-        "cluster_id of the nodes (the name of the local federation)" },
+        "cluster_id of the MPREG servers or nodes (the name of the local federation)" },
     { CTL_OPTION_ADDRESS, "address", "IP", COMMAND_TEXT, NULL,
         "address to listen on (127.0.0.1 for the cluster, all addresses for links)" },
     { CTL_OPTION_SEED, "seed", "URL", COMMAND_TEXT, NULL,
-        "a node of the local cluster (port 9101 of this host)" },
+        "an MPREG server or node of the local cluster (port 9101 of this host)" },
     FORCE_OPTION,
     END,
 };
@@ -344,74 +344,52 @@ static const struct command_option init_options[] = {
 
 static const struct command verbs[] = {
     { .name = "init",
+        .is_core = true,
         .usage = "[OPTION]...",
         .summary = "create the files for a new bridge",
-        .text =
-            "Creates a folder with the files that a bridge needs: bridge.yaml, a reject-all policy "
-            "with commented examples, a certificate, a token for changes, "
-            "and the file for the operator of the far federation. Asks for the two federations, "
-            "unless options name them. Existing files are kept, unless --force is given. --force "
-            "keeps the authority, and a numbered copy of each file that it replaces.",
+        .text = "Creates a folder with the files that a bridge needs: bridge.yaml, an authority, a "
+                "certificate and a token for changes. Add partners with mpregctl peer. Existing "
+                "files are kept, unless --force is given. --force keeps the authority, and a "
+                "numbered copy of each file that it replaces.",
         .options = init_options,
         .run = ctl_init },
     { .name = "peer",
         .usage = "VERB [OPTION]...",
-        .summary = "add and remove partners",
+        .summary = "list partners; send them a new address or authority",
         .text = "Links this federation with another in three commands (docs/tasks/partners.md).",
         .verbs = ctl_peer_verbs },
-    { .name = "backup",
-        .usage = "[OPTION]... FILE",
-        .summary = "save a bridge, or write the files for a sibling",
-        .text = "Writes configuration, keys, partners, policies and state into FILE, which is "
-                "secret; - is standard output. Exit code 2: files outside the folder are left out.",
-        .options = ctl_backup_options,
-        .arguments = { { "FILE", COMMAND_FILE, NULL } },
-        .run = ctl_peer_run },
-    { .name = "restore",
-        .usage = "[OPTION]... FILE",
-        .summary = "install a backup, or set up or update a sibling",
-        .text = "Writes the files of a backup into the folder of --config; - is standard input. "
-                "Exit code 2: something is left to do, or a block is lost.",
-        .options = ctl_restore_options,
-        .arguments = { { "FILE", COMMAND_FILE, NULL } },
-        .run = ctl_peer_run },
     { .name = "doctor",
+        .is_core = true,
         .usage = "[FILE [FUNCTION [ARGUMENT]...]]",
         .summary = "diagnose a bridge and suggest fixes",
         .text = "Checks for common problems, in this order: files, ports, host names, clocks, "
                 "certificates of both ends, both policies, a call. It works both before the bridge "
                 "starts and while it runs.\n"
                 "FILE\tthe configuration of the bridge (as --config)\n"
-                "FUNCTION\ta function of the far side, to be called through the local cluster\n"
+                "FUNCTION\ta function of the partner, to be called through the local cluster\n"
                 "Exit codes: 0 nothing is wrong, 2 only warnings, 1 something does not work.",
         .arguments = { { "FILE", COMMAND_FILE, NULL }, { "FUNCTION", COMMAND_FUNCTION, NULL },
             { "ARGUMENT", COMMAND_TEXT, NULL } },
         .options = doctor_options,
         .run = ctl_doctor },
     { .name = "status",
+        .is_core = true,
         .usage = "",
-        .summary = "the program at a glance",
+        .summary = "a bridge or node at a glance",
         .text =
             "Shows a node or bridge at a glance: whether it is ready, and if not why, its cluster "
             "and the nodes of that cluster.",
         .options = status_options,
         .run = ctl_status },
-    { .name = "top",
-        .usage = "[OPTION]...",
-        .summary = "links, calls and busy functions, live",
-        .text = "Refreshes every 2 s, until Ctrl-C. For a bridge it shows links with their call "
-                "rates, the busiest functions and the latest events; for a node, its request and "
-                "call rates.",
-        .options = top_options,
-        .run = ctl_top },
     { .name = "links",
+        .is_core = true,
         .usage = "",
         .summary = "the links of a bridge",
         .text =
             "Shows the links of a bridge, one in each row.\n"
             "STATE\tsuspended: the connection broke; the session can resume within the time shown\n"
             "UP\tshare of the last 5 minutes, hour and day in which the link was up\n"
-            "CLOCK\thow far the far bridge's clock is ahead (+) or behind (-)\n"
+            "CLOCK\thow far the partner's clock is ahead (+) or behind (-)\n"
             "DAMPED\tfor how long other links are still preferred, because this one broke too "
             "often\n"
             "STALE\timported functions kept from a lost session, and the time until they are "
@@ -419,28 +397,32 @@ static const struct command verbs[] = {
             "QUEUE ms\tage of the oldest message that waits to be sent\n"
             "COMPRESSION\tbytes before compression for each byte sent\n"
             "RETRANS\tTCP segments sent again\n"
-            "REFUSED\tcalls that the link could not have carried in time\n"
+            "REFUSED\tcalls that did not reach their function, or got no answer\n"
             "-o json has more: results of calls, and why functions were pruned or rejected.",
         .options = links_options,
         .run = ctl_links },
-    { .name = "link",
-        .usage = "VERB NAME",
-        .summary = "take a link out of service and back; compare both ends",
-        .text =
-            "Changes a link of a bridge, or compares its ends. All verbs but agree need the token "
-            "of admin.token_file (--token-file).",
-        .verbs = link_verbs },
+    { .name = "top",
+        .is_core = true,
+        .usage = "[OPTION]...",
+        .summary = "links, calls and busy functions, live",
+        .text = "Refreshes every 2 s, until Ctrl-C. For a bridge it shows links with their call "
+                "rates, the busiest functions and the latest events; for a node, its request and "
+                "call rates.",
+        .options = top_options,
+        .run = ctl_top },
     { .name = "functions",
+        .is_core = true,
         .usage = "[OPTION]...",
         .summary = "exported, imported and rejected functions",
         .text = "Lists a bridge's functions by link and side, or those of a node's cluster.\n"
                 "exported\tfunctions of the local cluster, announced to the link\n"
                 "denied\tfunctions of the local cluster, not exported\n"
-                "imported\tfunctions of the far side, accepted\n"
-                "rejected\tfunctions of the far side, not accepted",
+                "imported\tfunctions of the partner, accepted\n"
+                "rejected\tfunctions of the partner, not accepted",
         .options = functions_options,
         .run = ctl_functions },
     { .name = "topics",
+        .is_core = true,
         .usage = "[OPTION]... [NAME]",
         .summary = "which topics pass, and why others do not",
         .text = "Shows the state of each link, its topic rules and its recent topics. With NAME, "
@@ -456,6 +438,81 @@ static const struct command verbs[] = {
         .options = &topics_options[1],
         .arguments = { { "NAME", COMMAND_TEXT, NULL } },
         .run = ctl_topics },
+    { .name = "explain",
+        .is_core = true,
+        .usage = "FUNCTION|--topic NAME|--service NAME --export LINK|--import LINK",
+        .summary = "why a function passes or does not",
+        .text =
+            "Shows each rule that was tried, the first condition that failed, the verdict, the "
+            "resulting function and its state. The function must exist; for others see mpregctl "
+            "policy explain.",
+        .options = explain_options,
+        .arguments = { { "FUNCTION", COMMAND_FUNCTION, NULL } },
+        .run = ctl_explain },
+    { .name = "call",
+        .is_core = true,
+        .usage = "[OPTION]... FUNCTION [ARGUMENT]...",
+        .summary = "call a function of a cluster",
+        .text =
+            "Calls a function as any client of a node does. An ARGUMENT that is valid JSON is sent "
+            "as it is, any other as a string: 5 is a number, five is a string.",
+        .options = call_options,
+        .arguments = { { "FUNCTION", COMMAND_FUNCTION, NULL }, { "ARGUMENT", COMMAND_TEXT, NULL } },
+        .run = ctl_call },
+    { .name = "alerts",
+        .is_core = true,
+        .usage = "[OPTION]...",
+        .summary = "list and acknowledge the alerts of a bridge",
+        .text = "Lists the alerts of a bridge that have not been resolved.\n"
+                "Exit codes: 2 an unacknowledged alert is firing, 1 failed, 0 otherwise.",
+        .options = alerts_options,
+        .run = ctl_alerts },
+    { .name = "reload",
+        .is_core = true,
+        .usage = "[OPTION]...",
+        .summary = "read the configuration and the policies again",
+        .text = "Makes a node or bridge read its whole configuration again, policies included. If "
+                "anything is wrong, nothing changes. Shows each key that differs, and whether it "
+                "needs a restart.\n"
+                "Exit codes: 0 everything is in use, 2 some keys need a restart, 1 nothing was "
+                "changed; with --dry-run 0 no difference, 2 differences, 1 errors.",
+        .options = reload_options,
+        .run = ctl_reload },
+    { .name = "policy",
+        .usage = "VERB [ARGUMENT]...",
+        .summary = "test, prove, apply and roll back policies",
+        .text = "Works on policy files, or changes the policies of a running bridge.",
+        .verbs = ctl_policy_verbs },
+    { .name = "link",
+        .usage = "VERB NAME",
+        .summary = "drain, refresh or forget a link; compare its ends",
+        .text =
+            "Changes a link of a bridge, or compares its ends. All verbs but agree need the token "
+            "of admin.token_file (--token-file).",
+        .verbs = link_verbs },
+    { .name = "backup",
+        .is_core = true,
+        .usage = "[OPTION]... FILE",
+        .summary = "save a bridge, or write the files for a sibling",
+        .text = "Writes configuration, keys, partners, policies and state into FILE, which is "
+                "secret; - is standard output. Exit code 2: files outside the folder are left out.",
+        .options = ctl_backup_options,
+        .arguments = { { "FILE", COMMAND_FILE, NULL } },
+        .run = ctl_peer_run },
+    { .name = "restore",
+        .is_core = true,
+        .usage = "[OPTION]... FILE",
+        .summary = "install a backup, or set up or update a sibling",
+        .text = "Writes the files of a backup into the folder of --config; - is standard input. "
+                "Exit code 2: something is left to do, or a block is lost.",
+        .options = ctl_restore_options,
+        .arguments = { { "FILE", COMMAND_FILE, NULL } },
+        .run = ctl_peer_run },
+    { .name = "cert",
+        .usage = "VERB [OPTION]...",
+        .summary = "issue, renew and list certificates",
+        .text = "Runs a small certificate authority, and lists certificates.",
+        .verbs = cert_verbs },
     { .name = "events",
         .usage = "[OPTION]...",
         .summary = "what happened to functions, links and calls",
@@ -466,49 +523,8 @@ static const struct command verbs[] = {
             "is one line.",
         .options = events_options,
         .run = ctl_events },
-    { .name = "alerts",
-        .usage = "[OPTION]...",
-        .summary = "list and acknowledge the alerts of a bridge",
-        .text = "Lists the alerts of a bridge that have not been resolved.\n"
-                "Exit codes: 2 an unacknowledged alert is firing, 1 failed, 0 otherwise.",
-        .options = alerts_options,
-        .run = ctl_alerts },
     CTL_AUDIT_VERB,
     CTL_USAGE_VERB,
-    { .name = "explain",
-        .usage = "FUNCTION|--topic NAME|--service NAME --export LINK|--import LINK",
-        .summary = "why a function passes or does not",
-        .text =
-            "Shows each rule that was tried, the first condition that failed, the verdict, the "
-            "resulting function and its state. The function must exist; for others see mpregctl "
-            "policy explain.",
-        .options = explain_options,
-        .arguments = { { "FUNCTION", COMMAND_FUNCTION, NULL } },
-        .run = ctl_explain },
-    { .name = "reload",
-        .usage = "[OPTION]...",
-        .summary = "read the whole configuration again",
-        .text = "Makes a node or bridge read its whole configuration again, policies included. If "
-                "anything is wrong, nothing changes. Shows each key that differs, and whether it "
-                "needs a restart.\n"
-                "Exit codes: 0 everything is in use, 2 some keys need a restart, 1 nothing was "
-                "changed; with --dry-run 0 no difference, 2 differences, 1 errors.",
-        .options = reload_options,
-        .run = ctl_reload },
-    { .name = "policy",
-        .usage = "VERB [ARGUMENT]...",
-        .summary = "policy files, and the policies of a running bridge",
-        .text = "Works on policy files, or changes the policies of a running bridge.",
-        .verbs = ctl_policy_verbs },
-    { .name = "call",
-        .usage = "[OPTION]... FUNCTION [ARGUMENT]...",
-        .summary = "call a function of a cluster",
-        .text =
-            "Calls a function as any client of a node does. An ARGUMENT that is valid JSON is sent "
-            "as it is, any other as a string: 5 is a number, five is a string.",
-        .options = call_options,
-        .arguments = { { "FUNCTION", COMMAND_FUNCTION, NULL }, { "ARGUMENT", COMMAND_TEXT, NULL } },
-        .run = ctl_call },
     { .name = "trace",
         .usage = "[OPTION]... FUNCTION [ARGUMENT]... | --id TRACE",
         .summary = "call a function, and see where its time went",
@@ -535,11 +551,6 @@ static const struct command verbs[] = {
         .options = subscribe_options,
         .arguments = { { "PATTERN", COMMAND_TEXT, NULL } },
         .run = ctl_subscribe },
-    { .name = "cert",
-        .usage = "VERB [OPTION]...",
-        .summary = "issue, renew and list certificates",
-        .text = "Runs a small certificate authority, and lists certificates.",
-        .verbs = cert_verbs },
     { .name = "complete",
         .usage = "links|functions|rules",
         .summary = "names for shell completion",
@@ -555,8 +566,8 @@ const struct command ctl_program = {
     .usage = "[OPTION]... VERB [ARGUMENT]...",
     .summary = "the operator's tool for mpreg-bridge and mpreg-node",
     .text =
-        "Reads and changes a running node or bridge through its admin interface, calls functions "
-        "as a client, and works on policy files and certificates.\n"
+        "Sets up, inspects and changes a bridge or node, and calls functions as a client. To "
+        "begin, read docs/tutorial.md; in trouble, run mpregctl doctor.\n"
         "Exit codes: 0 success, 1 failed, 2 differences or warnings, 64 the command line is wrong.",
     .options = program_options,
     .verbs = verbs,

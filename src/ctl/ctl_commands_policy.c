@@ -75,8 +75,9 @@ static const struct command_option shadow_options[] = {
 const struct command ctl_policy_verbs[] = {
     /* Files. */
     { .name = "check",
+        .is_core = true,
         .usage = "FILE...",
-        .summary = "look for errors and likely mistakes in files",
+        .summary = "look for errors and likely mistakes in policy files",
         .text = "Checks policy files (docs/reference/policy.md).\n"
                 "Exit codes: 0 no errors, 2 only warnings, 1 errors.",
         .arguments = FILES,
@@ -84,12 +85,10 @@ const struct command ctl_policy_verbs[] = {
     { .name = "test",
         .usage = "[OPTION]... FILE...",
         .summary = "run the tests in files",
-        .text =
-            "Runs the tests in policy files (docs/reference/policy.md). A test hits the rule that "
-            "decides "
-            "it.\n"
-            "Exit codes: 0 all passed, 1 a test failed, a file has errors, or the coverage is too "
-            "low.",
+        .text = "Runs the tests in policy files (docs/reference/policy.md). A test hits the rule "
+                "that decides it.\n"
+                "Exit codes: 0 all passed, 1 a test failed, a file has errors, or the coverage is "
+                "too low.",
         .options = test_options,
         .arguments = FILES,
         .run = ctl_policy_test },
@@ -118,10 +117,10 @@ const struct command ctl_policy_verbs[] = {
         .summary = "prove the asserts in files for every possible function",
         .text =
             "Proves the asserts in policy files for every possible function "
-            "(docs/reference/policy.md), or "
-            "shows a function that breaks them, as arguments for mpregctl policy explain FILE. "
-            "With several files it also shows which federation can reach which. With -o json, "
-            "each assert and each path from one federation to another is one line.\n"
+            "(docs/reference/policy.md), or shows a function that breaks them, as arguments for "
+            "mpregctl policy explain FILE. With several files it also shows which federation can "
+            "reach which. With -o json, each assert and each path from one federation to another "
+            "is one line.\n"
             "Exit codes: 0 all hold, 1 one does not or cannot be decided, or a file has errors.",
         .arguments = FILES,
         .run = ctl_policy_prove },
@@ -150,8 +149,9 @@ const struct command ctl_policy_verbs[] = {
         .arguments = { { "RULE", COMMAND_RULE, NULL } },
         .run = ctl_policy_stats },
     { .name = "diff",
+        .is_core = true,
         .usage = "FILE...",
-        .summary = "what files would change",
+        .summary = "what policy files would change in a running bridge",
         .text =
             "Shows what would change if these files replaced the policies of the links that they "
             "name. Nothing is changed.\n"

@@ -123,7 +123,7 @@ write_see_also(const struct manual *manual, FILE *out)
             before = ",\n";
         }
     }
-    (void)fputs("\n.PP\nThe documentation is in\n.IR ", out);
+    (void)fputs("\n.PP\nThe manual, which messages refer to as docs/, is in\n.IR ", out);
     manual_write_escaped(manual->documents, "-", "\\", out);
     (void)fputs(" .\n", out);
 }

@@ -140,12 +140,12 @@ class HostsCase(unittest.TestCase):
         """Set up by the manual's command; not started."""
         second = self.new_host(f"{first.name[:2]}-2")
         second.environment = first.environment
-        command = printed_commands("concepts/availability.md", "A second bridge")[0][1]
+        command = printed_commands("tasks/second-bridge.md", "Set it up")[0][1]
         second.said = first.shell(command.replace("us-2", second.name).replace("10.0.0.2", second.address), code)
         return second
 
     def carry(self, first, options="", code=0):
-        command = printed_commands("concepts/availability.md", "A second bridge")[-1][1]
+        command = printed_commands("tasks/second-bridge.md", "Keep them alike")[0][1]
         return first.shell(f"{command.replace('us-2', first.name[:2] + '-2')} {options}", code)
 
     def pair(self, host, guest, of_host="", of_guest=""):

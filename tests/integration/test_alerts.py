@@ -94,6 +94,7 @@ class AlertTest(SharedTest):
         done = self.world.ctl("--admin", self.world.us_bridge.admin_url, "alerts")
         self.assertEqual(done.returncode, 2, done.stderr)
         self.assertRegex(done.stdout, r"(?m)^\S+ +firing +\S+ +\S+Z +flaky +.*eu was up")
+        self.assertIn("docs/runbook/alerts.md", done.stdout)
 
     def test_a_webhook_hears_of_a_link_that_goes_and_comes(self):
         bridge, webhook = self.world.us_bridge, self.world.webhook

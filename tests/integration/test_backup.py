@@ -35,7 +35,8 @@ class BackupOfState(BackupCase):
     def test_a_running_bridge_moves_to_a_new_host_with_its_block_and_audit(self):
         self.us.start().ctl("link disable eu")
         new = self.new_host("us-3")
-        (_, backup), (_, restore) = printed_commands("reference/state.md", "Backup and restore")
+        printed = printed_commands("tasks/backup.md", "Move to another host")
+        backup, restore = (command for _, command in printed if command.startswith("mpregctl"))
         self.assertIn("Keep it secret", self.us.shell(backup))
         self.assertEqual(os.stat(self.us.path("us.backup")).st_mode & 0o777, 0o600)
         shutil.copy(self.us.path("us.backup"), new.folder)

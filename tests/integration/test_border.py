@@ -87,7 +87,7 @@ class Border(SharedTest):
         with self.us.client() as client:
             client.begin_call("wait")
             await_that("the call runs", lambda: os.path.exists(self.world.path("waiting")))
-        await_that("the far bridge is told", lambda: self.world.processes[1].metric("mpreg_calls_total", result="timed_out"))
+        await_that("the partner's bridge is told", lambda: self.world.processes[1].metric("mpreg_calls_total", result="timed_out"))
         await_that("the worker is told", lambda: os.path.exists(self.world.path("cancelled")))
 
     def test_target_cluster_reaches_an_import_that_a_local_function_hides(self):

@@ -74,7 +74,7 @@ WRONG_BRIDGES = (
     ("an identity that names no federation", BRIDGE + TLS.replace("}", ', identity: "spiffe://x"}') + LINK + POLICY,
      ["3:75: tls.identity: 'spiffe://x' must have {federation} exactly once"]),
     ("a link that nobody dials", BRIDGE + TLS + "links: [{name: eu, federation: eu}]\n" + POLICY,
-     ["4:9: links[0] has neither connect nor accept; write connect: [host:port] to dial the far bridge, or accept: "
+     ["4:9: links[0] has neither connect nor accept; write connect: [host:port] to dial the partner's bridge, or accept: "
       "true to be dialed by it"]),
     ("accepting without listening", BRIDGE + TLS + "links: [{name: eu, federation: eu, accept: true}]\n" + POLICY,
      ["4:44: links[0].accept: nobody can dial this bridge without link_listen; add link_listen: 0.0.0.0:9443"]),

@@ -38,7 +38,7 @@ class DoctorTest(SharedTest):
     def test_all_is_well(self):
         def probe():
             code, found = self.doctor(self.world.us_bridge.config_file, "eu.text.upper", "hello")
-            return code == 0 and any("the far side accepts" in text for _, _, text in found)
+            return code == 0 and any("the partner accepts" in text for _, _, text in found)
         await_that("nothing is wrong", probe)  # the far side reports after a while
         code, found = self.doctor(self.world.us_bridge.config_file, "eu.text.upper", "hello")
         self.assertEqual(code, 0)
@@ -47,7 +47,7 @@ class DoctorTest(SharedTest):
         self.expect(found, "ports", "ok", "bridge us-1 is running")
         self.expect(found, "clocks", "ok", "the clock of node .* agrees")
         self.expect(found, "certificates", "ok", "bridge eu-1 and this one accept each other")
-        self.expect(found, "policies", "ok", r"the far side accepts (\d+) of \1 functions")
+        self.expect(found, "policies", "ok", r"the partner accepts (\d+) of \1 functions")
         self.expect(found, "calls", "ok", "eu.text.upper answers")
 
     def test_a_policy_for_topics_alone_lets_something_pass(self):
@@ -139,4 +139,4 @@ class DoctorTest(SharedTest):
         self.assertRegex(done.stdout, r"(?s)^files\n  ok       .*\nports\n.*\ncalls\n  skipped  no function was called\n           > ")
         done = self.world.ctl("doctor", self.world.path("missing.yaml"))
         self.assertEqual(done.returncode, 1)
-        self.assertTrue(done.stdout.endswith("\n1 failed, 0 warnings\n"), done.stdout)
+        self.assertTrue(done.stdout.endswith(": docs/runbook/symptoms.md\n1 failed, 0 warnings\n"), done.stdout)

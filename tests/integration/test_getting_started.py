@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""docs/node/getting-started.md, typed: its commands, its files, and what it says that they print."""
-import re
-
-from tutorial import FILE, PROMPT, TutorialTest
+"""docs/node/getting-started.md and then the task pages, typed: their commands, their files, and what they say that they print."""
+from tutorial import TutorialTest
 
 
 class GettingStartedTest(TutorialTest):
@@ -15,24 +13,8 @@ class GettingStartedTest(TutorialTest):
         return super().here(text, host)
 
     def test_every_command_and_file(self):
-        for index, (heading, before, lines) in enumerate(self.blocks):
-            file = FILE.match(before)
-            if PROMPT.fullmatch(lines[0]):
-                self.type(lines)
-                if heading == "4. Call":
-                    self.assertEqual(self.commands, 8)
-                if heading.startswith("When a call"):
-                    self.run_inline()
-            elif file:
-                self.hosts[file[1]].write(file[2], "\n".join(lines) + "\n")
-            else:
-                self.assertEqual(index, 0, f"neither commands nor a file: {lines}")
-        self.assertGreater(self.commands, 30)
-
-    def run_inline(self):
-        """The commands in the table."""
-        commands = re.findall(r"^\|[^|]*\| `(mpregctl [^`]+)` *[|,]", self.page, re.MULTILINE)
-        self.assertGreater(len(commands), 4)
-        for command in commands:
-            if "policy`" not in command:
-                self.do(self.hosts["eu"], command, [])
+        first_call, heading, rest = self.page.partition("## Functions of your own")
+        self.follow(first_call)
+        self.assertEqual(self.commands, 8)
+        self.follow(heading + rest)
+        self.follow_task_pages("--cluster local")

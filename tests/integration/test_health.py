@@ -104,7 +104,7 @@ class HealthTest(StateTest):
             [here] = await_that("us tells", lambda: alerts(self.bridge, "function-lost"))
             self.assertEqual(here["message"], f"Export math.add of link eu is gone after 3 calls in the last 1 min: {cause}")
             there = await_that("eu tells", lambda: [one for one in alerts(eu, "function-lost") if "us.math.add" in one["subject"]])
-            self.assertRegex(there[0]["message"], "Import us.math.add of link us is gone after .*: withdrawn by the far side")
+            self.assertRegex(there[0]["message"], "Import us.math.add of link us is gone after .*: withdrawn by the partner")
             self.assertIn(here["message"], complaints(self.world, self.bridge))
             if policy == BLOCK:
                 browser = Browser()
@@ -124,7 +124,7 @@ class HealthTest(StateTest):
         await_that("us tells", lambda: re.match("Import eu.text.upper of link eu is gone after 1 call in the last .*: our import policy rejects it",
                                                "".join(one["message"] for one in alerts(self.bridge, "function-lost"))))
         await_that("eu tells", lambda: [one for one in alerts(self.world.eu, "function-lost") if re.match(
-            "Export text.upper of link us is gone after .*: the far side rejects it", one["message"])])
+            "Export text.upper of link us is gone after .*: the partner rejects it", one["message"])])
         self.assertEqual(self.world.eu.get_json("/v1/links/us/agreement")["export"]["functions"],
                          [{"name": "text.upper", "reason": "policy_rejected", "rule": "default"}], "text.reverse was not called")
         self.assertEqual(self.bridge.get_json("/v1/usage/recent")["functions"], [])
@@ -143,7 +143,7 @@ class HealthTest(StateTest):
             self.addCleanup(step)
         self.world.eu.start()
         self.start()
-        await_that("us tells", lambda: [one for one in alerts(self.bridge, "function-lost") if "the far side rejects it" in one["message"]])
+        await_that("us tells", lambda: [one for one in alerts(self.bridge, "function-lost") if "the partner rejects it" in one["message"]])
 
     def test_a_function_that_passed_by_many_rules_is_lost_once(self):
         self.start()
@@ -396,7 +396,7 @@ class RefusalTest(PartnersCase):
         hub.stop()
         hub.start(env={**os.environ, **set_clock(self.world, 2 * DAY)}).await_fact("bridge.ready")
         self.assertEqual([one["message"] for one in alerts(hub, "ends")], [before["message"]])
-        self.await_reason(hub, "eu", "the far bridge was refused: certificate verify failed: certificate has expired")
+        self.await_reason(hub, "eu", "the partner's bridge was refused: certificate verify failed: certificate has expired")
         self.assert_advice(hub, "eu", "renew the expired")
 
     def test_certificates_that_a_wrong_clock_refused_are_read_again(self):

@@ -157,7 +157,7 @@ class InitTest(unittest.TestCase):
     def test_answers_that_make_no_sense(self):
         for arguments, answers, why in (
                 ((), "", "the local federation is missing"),
-                (("--federation", "us", "--connect", "eu.example:9443"), "\n", "the far federation is missing"),
+                (("--federation", "us", "--connect", "eu.example:9443"), "\n", "the partner is missing"),
                 ((), "us\nus\n", "both federations are called 'us'"),
                 ((), "u/s\neu\n", "the own federation 'u/s' has characters other than"),
                 ((), "us\n-eu\n", "'-eu' does not begin with a letter"),

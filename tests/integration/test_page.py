@@ -173,7 +173,7 @@ class PageTest(SharedTest):
         self.browser.await_text("All is well: 1 of 1 link up.")
         self.assertIn("federation us", self.browser.text("header"))
         self.click("eu")
-        self.browser.await_text("Calls to the far side")
+        self.browser.await_text("Calls to the partner")
         self.kill(self.world.eu_bridge)
         self.show()
         self.browser.await_text("Needs attention")

@@ -147,7 +147,7 @@ class UsageTest(StateTest):
         for policy in (BLOCK, POLICY, BLOCK):
             self.apply(policy, "--force")
             output = self.world.ctl("doctor", self.bridge.config_file).stdout
-            self.assertRegex(output, r"link eu: the far (side accepts (\d+) of \2 functions|bridge has not said yet)")
+            self.assertRegex(output, r"link eu: the partner( accepts (\d+) of \2 functions|'s bridge has not said yet)")
 
     def test_usage_adds_up_across_a_restart_and_names_the_gap(self):
         self.make_calls()

@@ -1,19 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
-"""docs/tutorial.md, typed beside MPREG servers: stand-ins, or real ones if REFERENCE is set."""
+"""docs/tutorial.md and then the task pages, typed beside MPREG servers: stand-ins, or real ones if REFERENCE is set."""
 from pathlib import Path
 
 import pubsub
+import task_pages
 from servers import Server
-from tutorial import FILE, PROMPT, Host, TutorialTest, finish, matches
+from tutorial import Host, TutorialTest, finish, matches
 from world import World, await_that
 
-NETWORKS = {"us": "10.1.0", "eu": "10.2.0"}
-FUNCTIONS = {"us": ["model"], "eu": ["orders.get", "model", "vault.open"]}
+NETWORKS = {"us": "10.1.0", "eu": "10.2.0", "ap": "10.3.0"}
+FUNCTIONS = {"us": ["model"], "eu": ["orders.get", "model", "vault.open"], "ap": []}
 
 
 class ExistingClustersTest(TutorialTest):
     PAGE = "tutorial.md"
-    HOSTS = ("us", "eu")
+    HOSTS = ("us", "eu", "ap")
 
     def setUp(self) -> None:
         self.world = World()
@@ -23,6 +24,7 @@ class ExistingClustersTest(TutorialTest):
             await_that(f"{server.name} listens", lambda server=server: server.call("rpc_list", {}), 120)
         self.subscribers = []
         super().setUp()
+        self.third_host = self.hosts.pop("ap")  # `all#` of the tutorial means the other two
 
     def here(self, text: str, host: Host) -> str:
         network = NETWORKS[host.name]
@@ -36,6 +38,8 @@ class ExistingClustersTest(TutorialTest):
         if command.startswith("mpregctl publish"):  # a reader is slower than the gossip, and the server would cache "nowhere"
             await_that("the server knows the bridge's subscription", lambda: any(
                 host.address in entry["node_id"] and entry["patterns"] for entry in pubsub.subscriptions(self.servers[host.name])))
+        if command.startswith("mpregctl call eu."):  # likewise "not found"
+            await_that("the server knows the import", lambda: self.servers[host.name].providers(command.split()[2]))
         super().do(host, command, expected)
         if command.startswith("mpregctl publish"):
             subscriber, lines = self.subscribers.pop()
@@ -46,12 +50,13 @@ class ExistingClustersTest(TutorialTest):
         return Path(self.servers[name].executed_file).read_text(encoding="utf-8").splitlines()
 
     def test_every_command_and_file(self) -> None:
-        for _, before, lines in self.blocks[1:]:  # the first is the picture
-            if file := FILE.match(before):
-                self.hosts[file[1]].write(file[2], "\n".join(lines) + "\n")
-            else:
-                self.assertRegex(lines[0], PROMPT)
-                self.type(lines)
+        self.follow(self.page)
+        self.follow(task_pages.sections("concepts/mpreg-servers.md")["One name in both clusters"])
         self.assertEqual(self.subscribers, [])
         self.assertEqual(self.executed("eu"), ["orders.get [17]", "model []"])
         self.assertEqual(self.executed("us"), ["model []"])
+
+        self.hosts["ap"] = ap = self.third_host
+        ap.apt("install", "./mpreg-bridge_*.deb", "./mpregctl_*.deb")
+        self.follow_task_pages("--cluster ap-prod --seed ws://10.3.0.1:9001 --address 10.3.0.9")
+        self.assertEqual(self.executed("eu")[2:], ["orders.get [17]"] * 3)

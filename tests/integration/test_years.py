@@ -82,7 +82,7 @@ class Years(HostsCase):
 
     def replace_authority(self):
         code = ""
-        for name, command in printed_commands("tasks/partners.md", "Replacing an authority"):
+        for name, command in printed_commands("tasks/certificates.md", "Replace the authority"):
             if "accept" in command:
                 shutil.copy(self.us.path("us-to-eu.update"), self.eu.folder)
             if "cert show" in command:

@@ -15,6 +15,7 @@ import subprocess
 import tempfile
 import unittest
 
+import task_pages
 from world import PATIENCE_SECONDS, ROOT, NotYet, await_that, program, programs_folder
 
 PORTS = (9100, 9101, 9180, 9181, 9443)
@@ -118,9 +119,11 @@ class Host:
 
     def systemctl(self, verb, *arguments):
         unit = arguments[-1]
-        self.services[unit].send_signal({"reload": signal.SIGHUP, "restart": signal.SIGTERM, "kill": signal.SIGKILL}[verb])
+        if verb != "start":
+            self.services[unit].send_signal({"reload": signal.SIGHUP, "kill": signal.SIGKILL}.get(verb, signal.SIGTERM))
         if verb != "reload":
             self.services[unit].wait(PATIENCE_SECONDS)
+        if verb not in ("reload", "stop"):
             self.start(unit)
 
     # ---- services
@@ -163,11 +166,12 @@ class TutorialTest(unittest.TestCase):
             self.addCleanup(host.close)
         with open(os.path.join(ROOT, "docs", self.PAGE), encoding="utf-8") as file:
             self.page = file.read()
-        self.blocks = blocks_of(self.page)
         self.commands = 0
+        self.code = ""  # of the last `peer update`
 
     def here(self, text, host):
         """What is meant on this machine."""
+        text = text.replace("new.us.example", "us.example").replace("--code CODE", f"--code {self.code}")
         for other in self.hosts.values():
             text = text.replace(f"{other.name}.example:9443", f"{other.address}:9443").replace(f"{other.name}.example:", other.folder)
         return text.replace("/etc/mpreg", host.folder)
@@ -184,7 +188,8 @@ class TutorialTest(unittest.TestCase):
 
         def probe():
             done = host.run(command)
-            if done.returncode == 0 and (not expected or matches(expected, done.stdout)):
+            self.code = "".join(task_pages.CODE.findall(done.stdout)) or self.code
+            if done.returncode == (2 if "policy diff" in command else 0) and (not expected or matches(expected, done.stdout)):
                 return True
             seen = f"{host.name}# {command}\n{done.stdout}{done.stderr}exit {done.returncode}"
             if QUESTIONS.match(command):
@@ -203,3 +208,22 @@ class TutorialTest(unittest.TestCase):
         for name, command, expected in typed:
             for host in self.hosts.values() if name == "all" else [self.hosts[name]]:
                 self.do(host, self.here(command, host), expected)
+
+    def follow(self, text):
+        """Write the files and type the commands of a page or a section."""
+        for _, before, lines in blocks_of(text):
+            if file := FILE.match(before):
+                self.hosts[file[1]].write(file[2], "\n".join(lines) + "\n")
+            elif "═" not in lines[0] and "host of us" not in lines[0]:  # a picture
+                self.assertRegex(lines[0], PROMPT)
+                self.type(lines)
+        for name, command in task_pages.QUESTION.findall(text):
+            self.do(self.hosts[name], command, [])
+
+    def follow_task_pages(self, cluster_of_ap):
+        """cluster_of_ap: options of `init`."""
+        self.type([f"ap# mpregctl init --federation ap {cluster_of_ap} --out /etc/mpreg --force", "ap# systemctl restart mpreg-bridge"])
+        before = self.commands
+        for section in task_pages.after_a_tutorial():
+            self.follow(section)
+        self.assertGreater(self.commands - before, 30)

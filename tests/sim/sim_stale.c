@@ -35,6 +35,6 @@ sim_stale_judge(struct sim_world *world, const struct sim_host *host, uint32_t l
     }
     if (stats.diverged_ns > 0) {
         sim_world_fail(
-            world, "%s: the table of link %u is not what the far side means", host->name, link);
+            world, "%s: the table of link %u is not what the partner means", host->name, link);
     }
 }

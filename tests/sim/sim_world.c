@@ -344,7 +344,7 @@ perform_close(struct sim_world *world, struct sim_host *host, const struct actio
         return;
     }
     stream->closing[end] = true;
-    sim_pipe_close(world, &stream->pipes[1 - end], "closed by the peer");
+    sim_pipe_close(world, &stream->pipes[1 - end], "closed by the other end");
     stream->lingering[end] = action->keep_reading;
     if (action->keep_reading) {
         return;

@@ -60,6 +60,7 @@ put_alert(const struct alert_batch *batch, const struct alert *alert, struct jso
     json_put_object(json, "annotations");
     json_put_string(json, "summary", span_from_text(alert->message));
     json_put_string(json, "alert_id", span_from_text(alert->id));
+    json_put_string(json, "runbook", SPAN("docs/runbook/alerts.md"));
     json_end_object(json);
     put_time(json, "startsAt", alert->fired_at);
     if (sender->target.format == CONFIG_WEBHOOK_ALERTMANAGER) {

@@ -82,7 +82,7 @@ judge_table(const struct round *round, const struct bridge_link_stats *link)
 {
     if (link->diverged_ns != 0) {
         tell(round, link->name, (int64_t)link->diverged_ns, 0,
-            "The functions of link %.*s differ from the far side's table", SPAN_ARGS(link->name));
+            "The functions of link %.*s differ from the partner's table", SPAN_ARGS(link->name));
     }
 }
 
@@ -176,7 +176,8 @@ judge_expiry(void *owner, const struct tls_expiry *item)
         value_write_time(item->end).text);
     if (item->link != NULL) {
         reason_add(&subject, ":%s%s", item->link, item->of_peer ? ":peer" : "");
-        reason_add(&message, " (%s side of link %s)", item->of_peer ? "far" : "this", item->link);
+        reason_add(&message, " (%s side of link %s)", item->of_peer ? "the partner's" : "this",
+            item->link);
     }
     tell(round, span_from_text(subject.text), item->end.ns - round->now.wall.ns,
         (int64_t)round->rule->limit_value, "%s", message.text);
@@ -331,7 +332,7 @@ judge_clones(struct admin_bridge *admin, struct now now)
         if (!instant_reached(link.session->clone_until, now.mono)) {
             reason_set(&why, "%.*s, %s bridge of link %.*s; give each its own name and certificate",
                 SPAN_ARGS(link.session->is_own_clone ? admin->name : link.last_far_bridge),
-                link.session->is_own_clone ? "this" : "the far", SPAN_ARGS(link.name));
+                link.session->is_own_clone ? "this" : "the partner's", SPAN_ARGS(link.name));
             admin_alerts_raise(admin, "bridge-cloned", "clone",
                 "Two processes displace each other as one bridge", why.text, now);
         }

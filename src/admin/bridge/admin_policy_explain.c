@@ -167,8 +167,8 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
             question.direction == POLICY_EXPORT
                 ? "the cluster has no function of this name; for one that does not exist see "
                   "mpregctl policy explain"
-                : "the far side announced no function of this name; for one that does not exist "
-                  "see mpregctl policy explain");
+                : "the partner announced no function of this name; for one that does not exist see "
+                  "mpregctl policy explain");
         return;
     }
     admin_reply_json(

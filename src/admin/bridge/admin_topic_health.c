@@ -21,11 +21,11 @@ obstacle(const char *name, const char *reason, const char *remedy)
 json_t *
 admin_link_obstacle(const struct admin_link *link)
 {
-    return !link->is_up ? obstacle("link_down", "the link is not up", NULL)
-           : link->stats.has_topics
-               ? json_null()
-               : obstacle("partner_too_old", "the far bridge is too old for topics and services",
-                     "ask the far operator to upgrade to 0.4.0");
+    return !link->is_up             ? obstacle("link_down", "the link is not up", NULL)
+           : link->stats.has_topics ? json_null()
+                                    : obstacle("partner_too_old",
+                                          "the partner's bridge is too old for topics and services",
+                                          "ask the partner to upgrade to 0.4.0");
 }
 
 /* The link carries. */
@@ -91,8 +91,8 @@ admin_topics_obstacle(const struct admin_link *link, enum policy_direction direc
     if (!(is_export ? topics->heard.imports : topics->heard.exports)) {
         return obstacle("partner_has_no_rules",
             is_export ? "the partner imports no topics" : "the partner exports no topics",
-            "ask the far operator to check the section topics of the policy, and that the bridge "
-            "is ready");
+            "ask the partner to check the section topics of the policy, and that the bridge is "
+            "ready");
     }
     if (is_export && topics->heard.term == 0) {
         return obstacle("not_carrier", "the partner does not carry over this link", NULL);

@@ -254,11 +254,11 @@ add_member(struct admin_metrics *metrics, const struct member_stats *stats)
     admin_metrics_one(metrics, "mpreg_clock_steps_total", "counter",
         "How often the machine's clock was set by more than a second.", stats->clock_steps);
     admin_metrics_one(metrics, "mpreg_pool_connections", "gauge",
-        "Connections kept for calls to reference servers.", stats->pool_connections);
+        "Connections kept for calls to MPREG servers.", stats->pool_connections);
     admin_metrics_one(metrics, "mpreg_pool_waiting_calls", "gauge",
-        "Calls that wait for a connection to a reference server.", stats->pool_waiting);
+        "Calls that wait for a connection to an MPREG server.", stats->pool_waiting);
     admin_metrics_one(metrics, "mpreg_pool_refused_total", "counter",
-        "Calls that got no connection to a reference server in time.", stats->pool_refused);
+        "Calls that got no connection to an MPREG server in time.", stats->pool_refused);
     admin_metrics_one(metrics, "mpreg_calls_cancelled_total", "counter",
         "Calls whose calling node gave up.", stats->calls_cancelled);
 }

@@ -65,8 +65,8 @@ function charts(past, series) {
   const prunes = Object.entries(/** @type {any} */ (series).prunes ?? {});
   return [
     chart("Round trip", past, [{ name: "", values: series.rtt_seconds ?? [], tone: "one" }], duration),
-    chart("Calls to the far side", past, calls("to_link"), rate),
-    chart("Calls from the far side", past, calls("from_link"), rate),
+    chart("Calls to the partner", past, calls("to_link"), rate),
+    chart("Calls from the partner", past, calls("from_link"), rate),
     chart("Mean latency of calls", past, [{ name: "", values: latency, tone: "one" }], duration),
     chart("Throughput", past, [
       { name: "out", values: perSecond(past, series.sent_kib, 8192), tone: "one" },
@@ -84,11 +84,11 @@ function facts(link) {
   /** @type {[string, any][]} */
   const list = [
     ["Federation", link.federation],
-    ["Far bridge", link.far_bridge ?? "not greeted yet"],
+    ["Partner's bridge", link.far_bridge ?? "not greeted yet"],
     ["Up for", duration(link.session.uptime_seconds)],
     ["Up in 5 min, 1 h, 24 h", ["5m", "1h", "24h"].map((window) => percent(link.health.availability[window])).join(", ")],
     ["Round trip", `${duration(link.health.rtt_smoothed_seconds)}, ${link.health.rtt_band}`],
-    ["Clock of the far side", link.health.clock_offset_seconds === null ? "unknown"
+    ["Clock of the partner", link.health.clock_offset_seconds === null ? "unknown"
       : `${duration(Math.abs(link.health.clock_offset_seconds))} ${link.health.clock_offset_seconds < 0 ? "behind" : "ahead"}`],
     ["Throughput", `${bitRate(link.traffic.send_bytes_per_second)} out, ${bitRate(link.traffic.receive_bytes_per_second)} in`],
     ["Queue delay", duration(link.traffic.queue_delay_seconds)],
@@ -135,7 +135,7 @@ export function draw({ link, past, agreement, events }, page) {
     strip(past, series, `When link ${link.name} was up`),
     h("div", { class: "charts" }, charts(past, series)),
     h("h3", {}, "Agreement"),
-    h("ul", {}, agreementOf("The far side was offered", "our functions", agreement.export),
+    h("ul", {}, agreementOf("The partner was offered", "our functions", agreement.export),
       agreementOf("We were offered", "its functions", agreement.import)),
     h("p", {}, h("a", { href: `#/functions/${encodeURIComponent(link.name)}` }, "Functions of this link")),
     probes.length > 0 && table("Probes", ["Function", "State", "Result", "Took", "When"], probes, ""),

@@ -49,7 +49,7 @@ function describe(event) {
   if (event.kind === "link" && event.reason === "up") {
     return [event.text ? `up with ${event.text}` : "up", ""];
   }
-  const by = event.by ? `, ended by ${event.by === "far" ? "the far bridge" : "this bridge"}` : "";
+  const by = event.by ? `, ended by ${event.by === "far" ? "the partner's bridge" : "this bridge"}` : "";
   return [`${reason}${by}`, event.text];
 }
 

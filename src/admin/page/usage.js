@@ -32,7 +32,7 @@ const columns = {
   Failures: failureShare,
   "p50 / p95 / p99": (use) => use.latency.total?.p99_seconds ?? 0,
   Path: (use) => use.latency.path?.p99_seconds ?? 0,
-  "Far side": (use) => use.latency.far?.p99_seconds ?? 0,
+  "Partner": (use) => use.latency.far?.p99_seconds ?? 0,
 };
 
 /** @param {any[]} list "functions" or "links" of an answer @returns {Use[]} */

@@ -101,7 +101,7 @@ add_cause(struct reason *message, const struct bridge *bridge, const struct usag
     const json_t *facts = json_array_get(json_object_get(key, "facts"), 0);
     const char *origin = admin_get_text(facts, "origin");
     if (!row->is_withdrawn && is_export) {
-        reason_add(message, "the far side rejects it");
+        reason_add(message, "the partner rejects it");
     } else if (!row->is_withdrawn) {
         reason_add(message, "a link on the way to federation %s is down", origin);
     } else if (event == NULL) {
@@ -112,7 +112,7 @@ add_cause(struct reason *message, const struct bridge *bridge, const struct usag
                json_array_size(json_object_get(facts, "path")) > 1) {
         reason_add(message, "this bridge has lost its route to it in federation %s", origin);
     } else if (event->reason == PRUNE_WITHDRAWN) {
-        reason_add(message, "withdrawn by %s", is_export ? "its node" : "the far side");
+        reason_add(message, "withdrawn by %s", is_export ? "its node" : "the partner");
     } else if (event->reason == PRUNE_POLICY_REJECTED) {
         reason_add(message, "our %s policy rejects it", admin_bridge_direction(row->direction));
     } else {

@@ -447,7 +447,7 @@ explain_closed(const struct bridge *bridge, const struct call *call, const struc
     const char *text = "the link to the federation that serves it is down";
     if (hop->kind == CALL_AT_NODE) {
         code = CALL_REMOTE_FAILED;
-        text = "the node that serves it is not connected to the far bridge";
+        text = "the node that serves it is not connected to the partner's bridge";
     } else if (call->origin == CALL_FROM_LINK && hop->import == NULL) {
         code = CALL_NOT_FOUND;
         text = hop->exported == NULL ? "the function was withdrawn" : "no node serves it right now";
@@ -459,9 +459,9 @@ explain_closed(const struct bridge *bridge, const struct call *call, const struc
         text = "this bridge does not offer the function any more; look it up again";
     } else if (session->state == LINK_DRAINING) {
         code = CALL_DRAINING;
-        text = "the far bridge is shutting down";
+        text = "the partner's bridge is shutting down";
     } else if (call->state == CALL_HELD && session->restart_until.ns != 0) {
-        text = "the far bridge has not returned from its restart; the call did not run";
+        text = "the partner's bridge has not returned from its restart; the call did not run";
     }
     struct call_error error = bridge_call_error(bridge, code, text);
     error.not_run = true;

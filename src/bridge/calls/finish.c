@@ -225,7 +225,7 @@ reply_result(struct bridge *bridge, struct call *call, struct link_reply reply)
         error = bridge_limit_error(bridge, call->in.limit, CALL_LIMIT_RESULT, reply.body.size);
     } else if (reply.body.size > link_calls_body_max(bridge, call->in.link)) {
         error = bridge_call_error(
-            bridge, CALL_PAYLOAD_TOO_LARGE, "the result is larger than the far bridge takes");
+            bridge, CALL_PAYLOAD_TOO_LARGE, "the result is larger than the partner's bridge takes");
     } else {
         reply.hops = hops_for_reply(bridge, call, reply.hops);
         reply.took_us = (uint32_t)max_u64(microseconds_since(bridge, call->started_at), 1);

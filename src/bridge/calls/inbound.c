@@ -138,7 +138,7 @@ may_enter(struct bridge *bridge, uint32_t link, const struct call_request *reque
         *error = bridge_call_error(
             bridge, CALL_LOOP, "the call already passed this federation, or has no hop left");
     } else if (bridge->stop.at_once) {
-        *error = bridge_call_error(bridge, CALL_DRAINING, "the far bridge is shutting down");
+        *error = bridge_call_error(bridge, CALL_DRAINING, "the partner's bridge is shutting down");
     } else if (message->timeout_ms == 0) {
         *error = bridge_call_error(bridge, CALL_DEADLINE_EXCEEDED, "no time was left for the call");
     } else {
@@ -185,7 +185,7 @@ admit(struct bridge *bridge, const struct call_request *request, bool is_duplica
         call_limit_release(limit);
         refuse(bridge, exported->link, request,
             bridge_call_error(
-                bridge, CALL_OVERLOADED, "the far bridge has too many calls under way"));
+                bridge, CALL_OVERLOADED, "the partner's bridge has too many calls under way"));
         return NULL;
     }
     const struct advertisement *out = kept_attributes(&exported->out);

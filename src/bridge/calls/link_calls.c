@@ -35,8 +35,8 @@ bool
 link_calls_accepts(struct bridge *bridge, uint32_t link, size_t args_size, struct call_error *error)
 {
     if (args_size > link_calls_body_max(bridge, link)) {
-        *error = bridge_call_error(
-            bridge, CALL_PAYLOAD_TOO_LARGE, "the arguments are larger than the far bridge takes");
+        *error = bridge_call_error(bridge, CALL_PAYLOAD_TOO_LARGE,
+            "the arguments are larger than the partner's bridge takes");
         return false;
     }
     return link_calls_fits(bridge, link, args_size) ||

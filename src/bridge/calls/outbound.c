@@ -225,7 +225,7 @@ outbound_hold(
     if (!call_table_copy(&bridge->calls, call)) {
         return refuse(bridge, CALL_OVERLOADED,
             call->origin == CALL_FROM_LINK
-                ? "the far bridge is out of memory"
+                ? "the partner's bridge is out of memory"
                 : "the link is interrupted, and too many calls wait for it",
             error);
     }
@@ -379,17 +379,17 @@ call_member(struct bridge *bridge, struct call *call, const struct hop *hop,
         return true;
     case MEMBER_CALL_NOT_CONNECTED:
         return refuse(bridge, CALL_REMOTE_FAILED,
-            "the node that serves it is not connected to the far bridge", error);
+            "the node that serves it is not connected to the partner's bridge", error);
     case MEMBER_CALL_CONGESTED:
     case MEMBER_CALL_TOO_MANY:
         return refuse(
-            bridge, CALL_OVERLOADED, "the far cluster has too many calls under way", error);
+            bridge, CALL_OVERLOADED, "the partner's cluster has too many calls under way", error);
     case MEMBER_CALL_OVERLOADED:
         *error = bridge_overload_error(bridge);
         return false;
     case MEMBER_CALL_TOO_LARGE:
         return refuse(bridge, CALL_PAYLOAD_TOO_LARGE,
-            "the arguments are larger than the far node accepts", error);
+            "the arguments are larger than the partner's node accepts", error);
     }
     return false;
 }
@@ -428,7 +428,7 @@ send_to_node(
         .share = call->in.link + 1,
     };
     if (out.version_constraint.size == 0) {
-        return refuse(bridge, CALL_OVERLOADED, "the far bridge is out of memory", error);
+        return refuse(bridge, CALL_OVERLOADED, "the partner's bridge is out of memory", error);
     }
     if (!call_member(bridge, call, hop, &out, error)) {
         return false;

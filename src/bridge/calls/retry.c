@@ -128,7 +128,7 @@ take_result(struct bridge *bridge, struct call *call, const struct link_reply *r
         error = bridge_limit_error(bridge, limit, CALL_LIMIT_RESULT, reply->body.size);
     } else if (!is_valid_result(bridge, call, reply)) {
         error = bridge_call_error(
-            bridge, CALL_REMOTE_FAILED, "the far bridge sent a result that is not JSON");
+            bridge, CALL_REMOTE_FAILED, "the partner's bridge sent a result that is not JSON");
         providers_note_error(bridge, call, error.code);
     } else {
         providers_note_result(bridge, call, reply);
@@ -259,13 +259,13 @@ why_expired(const struct call *call)
 {
     switch (call->state) {
     case CALL_AT_NODE:
-        return "the far node did not answer in time";
+        return "the partner's node did not answer in time";
     case CALL_AT_SIBLING:
         return "the sibling bridge that took the call did not answer; it may have been executed";
     case CALL_HELD:
         return call->may_have_run ? "no route returned in time; the call may have been executed"
                : call->origin == CALL_FROM_LINK && call->out.link == CALL_NO_LINK
-                   ? "the node that serves it was not connected to the far bridge in time"
+                   ? "the node that serves it was not connected to the partner's bridge in time"
                    : "no route returned in time; the call did not run";
     case CALL_AT_LINK:
     case CALL_IDLE:
@@ -307,10 +307,10 @@ take_refusal(struct bridge *bridge, struct call *call, struct span body)
         return;
     }
     if (span_is(body, MEMBER_ERROR_POOL_FULL)) {
-        error.text = SPAN("all connections to the far server are busy; the call did not run");
+        error.text = SPAN("all connections to the partner's server are busy; the call did not run");
     } else if (!overloaded) {
         error.code = CALL_NOT_FOUND;
-        error.text = SPAN("the far node does not serve it now; the call did not run");
+        error.text = SPAN("the partner's node does not serve it now; the call did not run");
     }
     outbound_leave(bridge, call, false);
     if (!try_again(
@@ -348,7 +348,7 @@ retry_take_answer(
             call->state == CALL_AT_SIBLING
                 ? bridge_call_error(bridge, CALL_LINK_DOWN, why_expired(call))
                 : bridge_call_error(bridge, CALL_REMOTE_FAILED,
-                      "the far node's connection broke before it answered");
+                      "the connection to the partner's node broke before it answered");
         retry_or_fail(bridge, call, error);
         break;
     }

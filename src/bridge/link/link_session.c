@@ -285,7 +285,7 @@ link_session_owns(const struct link_session *session, const struct event *event)
 static void
 end_overflowed(struct link_session *session, const struct link_turn *turn)
 {
-    const struct span why = SPAN("no memory for what the far side has not received");
+    const struct span why = SPAN("no memory for what the partner has not received");
     if (session->state == LINK_DOWN) {
         link_session_note_end(session, LINK_ERROR_OVERLOADED, why, SPAN_NONE);
     } else {

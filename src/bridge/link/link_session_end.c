@@ -50,7 +50,7 @@ link_session_note_refusal(struct link_session *session, struct span reason)
 {
     if (session->state == LINK_DOWN && !session->stopping) {
         link_session_compose(
-            session->stats.last_reason, SPAN("the far bridge was refused"), reason);
+            session->stats.last_reason, SPAN("the partner's bridge was refused"), reason);
     }
 }
 

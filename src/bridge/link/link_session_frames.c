@@ -363,13 +363,13 @@ receive_unreadable(struct link_session *session, const struct link_turn *turn,
     };
     if (type == LINK_FRAME_CALL) {
         frame.reply.code = no_memory ? LINK_CODE_OVERLOADED : LINK_CODE_INVALID;
-        frame.reply.body = no_memory ? SPAN("the far bridge has no memory for the arguments")
-                                     : SPAN("the far bridge cannot decode the call");
+        frame.reply.body = no_memory ? SPAN("the partner's bridge has no memory for the arguments")
+                                     : SPAN("the partner's bridge cannot decode the call");
     } else if (type == LINK_FRAME_REPLY) {
         frame.reply.code = no_memory ? LINK_CODE_OVERLOADED : LINK_CODE_REMOTE_FAILED;
         frame.reply.body = no_memory ? SPAN("the call was executed, but the bridge that received "
                                             "its result had no memory for it")
-                                     : SPAN("the reply of the far bridge cannot be decoded");
+                                     : SPAN("the reply of the partner's bridge cannot be decoded");
     } else if (type == LINK_FRAME_PUBLISH && link_session_has_topics(session)) {
         frame = (struct link_frame){ .type = type, .publish = { .term = 0 } };
     } else if (no_memory) {

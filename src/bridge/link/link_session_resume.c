@@ -36,7 +36,7 @@ link_session_resume(
     session->stats.sequence_acked = hello->received;
     if (session->sender.overflowed) {
         give_up(session, turn, LINK_ERROR_OVERLOADED,
-            SPAN("no room to keep what the far side has not received"));
+            SPAN("no room to keep what the partner has not received"));
         return false;
     }
     session->stats.traffic.frames_resent += outbox->added - outbox->acked;

@@ -365,7 +365,7 @@ watch_limit(struct bridge *bridge, uint32_t link, enum policy_limit_kind kind, s
         LOG_TEXT("of", policy_limit_kind_name(kind)), LOG_U64("max", limit->max),
         LOG_TEXT("action", policy_limit_action_name(limit->action)),
         LOG_TEXT("advice",
-            "raise the limit in import.limits, or ask the far side why it exports so much"));
+            "raise the limit in import.limits, or ask the partner why it exports so much"));
     switch (limit->action) {
     case POLICY_LIMIT_WARN:
     case POLICY_LIMIT_BLOCK:

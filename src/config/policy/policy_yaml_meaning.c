@@ -86,7 +86,7 @@ check_retry(struct policy_yaml_loader *loader, const struct policy_yaml_rule *ru
     const struct yaml_node *retry = yaml_find(rule->yaml, "retry");
     if (retry != NULL && direction == POLICY_EXPORT && rule->action == POLICY_YAML_ACCEPT) {
         report(loader, retry, "retry is not allowed on export: the caller's bridge repeats calls",
-            "write it into the import rules of the far side, or tag the function 'idempotent'");
+            "write it into the import rules of the partner, or tag the function 'idempotent'");
     }
 }
 
@@ -97,7 +97,7 @@ check_weight(struct policy_yaml_loader *loader, const struct policy_yaml_rule *r
     const struct yaml_node *weight = yaml_find(rule->set.yaml, "weight");
     if (weight != NULL && direction == POLICY_EXPORT && rule->action == POLICY_YAML_ACCEPT) {
         report(loader, weight, "weight is not allowed on export: the caller's bridge splits calls",
-            "write it into the import rules of the far side");
+            "write it into the import rules of the partner");
     }
 }
 
@@ -241,7 +241,7 @@ check_effect(struct policy_yaml_loader *loader, const struct policy_yaml_rule *r
     if (preference != NULL && direction == POLICY_EXPORT && rule->action != POLICY_YAML_REJECT) {
         yaml_errors_add(loader->errors, YAML_WARNING, yaml_place(preference->key),
             "preference has no effect on export: it is never sent");
-        yaml_errors_hint(loader->errors, "set cost, which the far side sees");
+        yaml_errors_hint(loader->errors, "set cost, which the partner sees");
     }
     if (reason != NULL && rule->reason != NULL && rule->action == POLICY_YAML_ACCEPT) {
         yaml_errors_add(loader->errors, YAML_WARNING, yaml_place(reason->key),

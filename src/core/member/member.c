@@ -165,8 +165,8 @@ watch_catalog_size(struct member *member)
         member->warned_large = true;
         LOG_WARN(member->log, "catalog.large", LOG_U64("functions", count),
             LOG_TEXT("advice",
-                "with this many functions, reference servers pause for seconds when a "
-                "server joins, and above 3000 calls may fail; import fewer functions"));
+                "with this many functions, MPREG servers pause for seconds when a server "
+                "joins, and above 3000 calls may fail; import fewer functions"));
     }
 }
 

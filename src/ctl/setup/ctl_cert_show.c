@@ -83,7 +83,7 @@ print_table(const json_t *answer)
         "ENDS", "NAMES" };
     static const uint8_t ranks[COUNT_OF(heads)] = { 0, 0, 0, 3, 4, 0, 1, 2 };
     static const struct ctl_column far_columns[] = { { "BRIDGE", "bridge", 0 },
-        { "LINK", "link", 0 }, { "FAR BRIDGE", "far_bridge", 0 },
+        { "LINK", "link", 0 }, { "PARTNER BRIDGE", "far_bridge", 0 },
         { "USES AUTHORITY", "authority", 0 }, { "SERIAL", "serial", 0 }, { 0 } };
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));

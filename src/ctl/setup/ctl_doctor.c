@@ -17,7 +17,8 @@ conclude(struct doctor *doctor)
     } else if (code == APP_OK) {
         (void)printf("\nnothing is wrong\n");
     } else {
-        (void)printf("\n%zu failed, %zu warning%s\n", doctor->faults, doctor->warnings,
+        (void)printf("\nNext steps by symptom: docs/runbook/symptoms.md\n");
+        (void)printf("%zu failed, %zu warning%s\n", doctor->faults, doctor->warnings,
             doctor->warnings == 1 ? "" : "s");
     }
     return code;

@@ -19,10 +19,10 @@ look_at_item(void *owner, const struct tls_item *item)
         doctor_find(doctor, DOCTOR_FAULT,
             "let your authority sign the .csr file beside it, and write its certificate over this "
             "one",
-            "%s is provisional: no far bridge accepts it", doctor->config->tls.cert_file);
+            "%s is provisional: no partner accepts it", doctor->config->tls.cert_file);
     } else if (item->kind == TLS_ITEM_CERTIFICATE && !tls_context_names_itself(doctor->tls)) {
         doctor_find(doctor, DOCTOR_OK, NULL,
-            "far bridges need one of these as the `identity` of their link: %s", item->names);
+            "partners need one of these as the `identity` of their link: %s", item->names);
     }
 }
 
@@ -46,9 +46,10 @@ look_at_expiry(void *owner, const struct tls_expiry *item)
 {
     struct reason link = { "" };
     bool soon = tls_ends_soon(item->start, item->end, log_sink_now().wall, TLS_WARNING_NS);
-    const char *help = item->of_peer ? "tell the operator of the far bridge"
-                                     : "run mpregctl cert renew, or write a new one over it: a "
-                                       "running bridge takes it by itself (getting-started.md)";
+    const char *help = item->of_peer
+                           ? "tell the partner"
+                           : "run mpregctl cert renew, or write a new one over it: a running "
+                             "bridge takes it by itself (docs/tasks/certificates.md)";
     if (item->link != NULL) {
         reason_set(&link, "link %s: ", item->link);
     }
@@ -95,9 +96,9 @@ look_at_far_chains(struct doctor *doctor)
     CTL_EACH (item, json_object_get(answer, "ending")) {
         if (ctl_flag(item, "of_peer") && doctor_link_is_up(doctor, ctl_text(item, "link")) &&
             value_read_time(ctl_text(item, "not_after"), &end) == VALUE_OK) {
-            doctor_find(doctor, DOCTOR_WARNING, "tell the operator of the far bridge",
-                "link %s: %s %s %s", ctl_text(item, "link"), ctl_text(item, "kind"),
-                ctl_text(item, "name"), say_end(end).text);
+            doctor_find(doctor, DOCTOR_WARNING, "tell the partner", "link %s: %s %s %s",
+                ctl_text(item, "link"), ctl_text(item, "kind"), ctl_text(item, "name"),
+                say_end(end).text);
         }
     }
     json_decref(answer);
@@ -147,7 +148,7 @@ look_at_running(struct doctor *doctor, const struct config_link *link)
     }
     const struct value_address *listen = &doctor->config->link_listen;
     struct reason accepting = {
-        "run mpregctl doctor on the far host: that side connects, and is told what is wrong"
+        "run mpregctl doctor on the partner's host: that side connects, and is told what is wrong"
     };
     const char *alert = ctl_text(doctor->status, "last_tls_alert");
     if (alert[0] != '\0') {
@@ -177,7 +178,7 @@ look_at_far(struct doctor *doctor, const struct config_link *link)
             "link %s: not tried, since this bridge may be running", link->name);
     } else if (link->connect_count == 0) {
         doctor_find(doctor, DOCTOR_SKIPPED, "start this bridge, then run this again",
-            "link %s: the far bridge connects to this one", link->name);
+            "link %s: the partner's bridge connects to this one", link->name);
     }
     for (size_t i = 0; doctor->status == NULL && !doctor->is_blocked && i < link->connect_count;
          i++) {

@@ -42,9 +42,8 @@ look_at_authority_file(struct doctor *doctor, const char *path)
 {
     if (path != NULL && is_placeholder(path)) {
         doctor_find(doctor, DOCTOR_FAULT,
-            "put the file there that the operator of the far federation gives you; mpregctl init "
-            "makes it on the far side",
-            "%s is still a placeholder: no far bridge is trusted", path);
+            "put the file there that the partner gives you; mpregctl init makes it at the partner",
+            "%s is still a placeholder: no partner is trusted", path);
     }
 }
 
@@ -56,7 +55,7 @@ look_at_certificate_files(struct doctor *doctor)
     size_t faults = doctor->faults;
     if (config->link_count == 0) {
         doctor_find(doctor, DOCTOR_WARNING,
-            "mpregctl peer invite NAME, or name the far bridge under `links`",
+            "mpregctl peer invite NAME, or name the partner's bridge under `links`",
             "there is no link to another federation");
         return;
     }
@@ -79,7 +78,8 @@ look_at_certificate_files(struct doctor *doctor)
     }
     if (tls_context_mixes_trust(doctor->tls, &reason)) {
         doctor_find(doctor, DOCTOR_WARNING,
-            "give each link its own ca_file (configuration.md, Trust)", "%s", reason.text);
+            "give each link its own ca_file (docs/reference/configuration.md#trust)", "%s",
+            reason.text);
     }
     if (doctor->faults == faults) {
         doctor_find(doctor, DOCTOR_OK, NULL, "certificate, key and authorities can be used");

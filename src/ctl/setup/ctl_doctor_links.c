@@ -46,7 +46,7 @@ doctor_look_at_clocks(struct doctor *doctor)
             doctor, "node", ctl_text(item, "url"), json_object_get(item, "clock_offset_seconds"));
     }
     CTL_EACH (item, doctor->links) {
-        look_at_offset(doctor, "the far bridge of link", ctl_text(item, "name"),
+        look_at_offset(doctor, "the partner's bridge of link", ctl_text(item, "name"),
             ctl_at(item, "health.clock_offset_seconds"));
     }
 }
@@ -73,7 +73,8 @@ look_at_file(struct doctor *doctor, size_t index)
     const char *name = doctor->config->links[index].name;
     const struct policy_file *file = doctor->config->policy_set.of_link[index];
     if (file == NULL) {
-        doctor_find(doctor, DOCTOR_WARNING, "name a file under `policies` (policy.md)",
+        doctor_find(doctor, DOCTOR_WARNING,
+            "name a file under `policies` (docs/reference/policy.md)",
             "link %s has no policy, so nothing passes", name);
         return;
     }
@@ -87,8 +88,8 @@ look_at_file(struct doctor *doctor, size_t index)
         }
         doctor_find(doctor, any ? DOCTOR_OK : DOCTOR_WARNING,
             any ? NULL
-                : "write rules that accept something (policy.md); in a policy of mpregctl init, "
-                  "remove the # before them",
+                : "write rules that accept something (docs/reference/policy.md); in a policy of "
+                  "mpregctl init, remove the # before them",
             "link %s: our policy lets %s %s", name, policy_subject_name(subject),
             out && in ? "out and in"
             : out     ? "out, and none in"
@@ -124,9 +125,9 @@ look_at_agreement(struct doctor *doctor, const char *name)
                     ctl_integer(out, "accepted") != ctl_integer(out, "announced");
     if (answer != NULL && (outdated || json_is_null(json_object_get(out, "told_seconds_ago")))) {
         doctor_find(doctor, DOCTOR_SKIPPED, NULL,
-            "link %s: the far bridge has not said yet what it accepts", name);
+            "link %s: the partner's bridge has not said yet what it accepts", name);
     } else if (answer != NULL) {
-        look_at_side(doctor, name, out, "the far side accepts");
+        look_at_side(doctor, name, out, "the partner accepts");
     }
     if (answer != NULL) {
         look_at_side(doctor, name, json_object_get(answer, "import"), "we accept");
@@ -171,7 +172,7 @@ static const char *const call_remedies[][2] = {
     { "breaker_open", "mpregctl links shows why the link is down" },
     { "draining", "wait for that bridge, or start it" },
     { "loop", "check `transit` in the policies on the call's path" },
-    { "remote_failed", "ask the far operator to check the node that serves the function" },
+    { "remote_failed", "ask the partner to check the node that serves the function" },
 };
 /* clang-format on */
 
@@ -183,7 +184,7 @@ report_failure(struct doctor *doctor, const struct ctl_ask *ask)
         json_loadb((const char *)failure->details.data, failure->details.size, 0, NULL);
     const char *bridge = ctl_text(details, "hop");
     const char *rule = ctl_text(details, "rule");
-    const char *help = "to find the cause, see getting-started.md, When a call does not pass";
+    const char *help = "to find the cause, see docs/runbook/symptoms.md#a-function-is-not-found";
     struct reason where = { "failed" };
     if (bridge[0] != '\0') {
         reason_set(
@@ -258,7 +259,7 @@ doctor_look_at_calls(struct doctor *doctor)
         call(doctor);
     } else {
         doctor_find(doctor, DOCTOR_SKIPPED,
-            "name a function of the far side after the file: mpregctl doctor bridge.yaml FUNCTION",
+            "name a function of the partner after the file: mpregctl doctor bridge.yaml FUNCTION",
             "no function was called");
     }
 }

@@ -55,9 +55,9 @@ look_at_buffers(struct doctor *doctor, const char *link, const json_t *socket)
         { "send_buffer_limited_seconds", "the send buffer of this host",
             "raise the third value of the sysctl net.ipv4.tcp_wmem to twice the path's rate times "
             "its round trip" },
-        { "receive_window_limited_seconds", "the receive window of the far host",
-            "raise the third value of the sysctl net.ipv4.tcp_rmem there, unless the far bridge is "
-            "short of CPU" },
+        { "receive_window_limited_seconds", "the receive window of the partner's host",
+            "raise the third value of the sysctl net.ipv4.tcp_rmem there, unless the partner's "
+            "bridge is short of CPU" },
     };
     double busy = ctl_real(socket, "busy_seconds");
     for (size_t i = 0; busy >= BUSY_SECONDS_MIN && i < COUNT_OF(limits); i++) {

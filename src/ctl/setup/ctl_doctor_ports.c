@@ -106,7 +106,7 @@ look_at_missing_seeds(struct doctor *doctor)
     const json_t *cluster = json_object_get(doctor->status, "cluster");
     CTL_EACH (seed, json_object_get(cluster, "missing_seeds")) {
         doctor_find(doctor, DOCTOR_WARNING, link_remedy(ctl_text(seed, "reason")),
-            "the seed %s does not become a peer: %s", ctl_text(seed, "url"),
+            "the seed %s does not accept this bridge as a member: %s", ctl_text(seed, "url"),
             ctl_text(seed, "reason"));
     }
 }

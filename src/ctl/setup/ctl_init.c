@@ -66,14 +66,13 @@ ask_questions(struct asking *asking, const struct options *line)
         init->own = asking->own;
     }
     if (init->far == NULL && init->identity == NULL &&
-        ask("A first far federation, such as eu, or eu eu.example:9443 if "
-            "this bridge connects to it.\n"
+        ask("A first partner, such as eu, or eu eu.example:9443 if this bridge connects to it.\n"
             "Press Enter to add partners later, with mpregctl peer: ",
             asking->far)) {
         split_far(asking);
     }
     if (init->far == NULL && init->connect != NULL) {
-        return options_fault(line, "the far federation is missing: answer, or write --far NAME");
+        return options_fault(line, "the partner is missing: answer, or write --far NAME");
     }
     return APP_OK;
 }
@@ -113,7 +112,7 @@ check_addresses(const struct ctl_init *init, const struct options *line)
     }
     if (init->identity != NULL && init->far != NULL) {
         return options_fault(
-            line, "with --identity, leave out the far federation, and add it with mpregctl peer");
+            line, "with --identity, leave out the partner, and add it with mpregctl peer");
     }
     if (init->address != NULL && !config_is_numeric(init->address)) {
         return options_fault(
@@ -128,8 +127,7 @@ complete(struct asking *asking, const struct options *line)
 {
     struct ctl_init *init = &asking->init;
     int code = check_name(line, "the own federation", init->own);
-    code = code == APP_OK && init->far != NULL ? check_name(line, "the far federation", init->far)
-                                               : code;
+    code = code == APP_OK && init->far != NULL ? check_name(line, "the partner", init->far) : code;
     if (code != APP_OK) {
         return code;
     }

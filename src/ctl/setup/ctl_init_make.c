@@ -157,8 +157,8 @@ read_company_authority(struct making *making)
     }
     if (has(text, "PRIVATE KEY-----")) {
         return ctl_refuse(making->ctl,
-            "'%s' has a private key, and its text is for the far operator; give a file that has "
-            "only the certificate",
+            "'%s' has a private key, and its text is for the partner; give a file that has only "
+            "the certificate",
             path);
     }
     return true;

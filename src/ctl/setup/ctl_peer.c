@@ -335,8 +335,9 @@ static const struct command_option remove_options[] = {
 
 const struct command ctl_peer_verbs[] = {
     { .name = "invite",
+        .is_core = true,
         .usage = "[OPTION]... FEDERATION",
-        .summary = "write an invitation for another federation",
+        .summary = "write an invitation for a new partner",
         .text = "Writes a file with the name, address and authority of this federation, and no "
                 "secret. Its operator answers "
                 "with mpregctl peer accept. Nothing is trusted until you accept that reply.",
@@ -344,6 +345,7 @@ const struct command ctl_peer_verbs[] = {
         .arguments = { { "FEDERATION", COMMAND_TEXT, NULL } },
         .run = ctl_peer_run },
     { .name = "accept",
+        .is_core = true,
         .usage = "[OPTION]... FILE",
         .summary = "accept an invitation, a reply or an update",
         .text = "Writes the link with its own authority and policy into peers_dir, reloads the "
@@ -370,6 +372,7 @@ const struct command ctl_peer_verbs[] = {
         .options = config_options,
         .run = ctl_peer_run },
     { .name = "remove",
+        .is_core = true,
         .usage = "[OPTION]... NAME",
         .summary = "end a partnership, or withdraw an invitation",
         .text =

@@ -201,7 +201,7 @@ report_accepted(const struct peering *peer, const char *code, const char *reply)
         (void)printf("Link %s is %s%s", name, state, is_up ? "." : ": ");
         ctl_print_text(is_up ? ""
                        : reason[0] == '\0'
-                           ? "the far bridge has not dialed; run mpregctl doctor there"
+                           ? "the partner's bridge has not dialed; run mpregctl doctor there"
                            : reason);
         (void)putchar('\n');
     }

@@ -160,7 +160,7 @@ choose_addresses(struct peering *peer)
             peer, "--address needs link_listen in the configuration, and no --dial");
     }
     if (!can_listen && peer->far != NULL && !far_listens) {
-        return peering_fail(peer, "the far bridge only dials, so this one needs link_listen");
+        return peering_fail(peer, "the partner's bridge only dials, so this one needs link_listen");
     }
     for (size_t i = 0; i < json_array_size(peer->addresses); i++) {
         check_reachable(peer, json_string_value(json_array_get(peer->addresses, i)));
@@ -266,7 +266,7 @@ peering_card_make(struct peering *peer, const char *far)
     if (peer->far != NULL) {
         (void)json_object_set_new(card, "reply_to", json_string(peering_card_code(peer->far).text));
     }
-    return check(peer, card, "the file for the far side");
+    return check(peer, card, "the file for the partner");
 }
 
 /* Into peer->text: the issuer of our certificate if --authority has it, else the first certificate there. */
@@ -314,7 +314,7 @@ peering_card_make_update(struct peering *peer, const char *far, json_t *earlier)
         (void)json_object_set(
             card, "keep_authorities", json_object_get(earlier, "keep_authorities"));
     }
-    return check(peer, card, "the file for the far side");
+    return check(peer, card, "the file for the partner");
 }
 
 json_t *

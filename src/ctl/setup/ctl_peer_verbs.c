@@ -156,7 +156,7 @@ add_invited(const struct peering *peer, json_t *partners)
 int
 peering_list(struct peering *peer)
 {
-    static const struct ctl_column columns[] = { { "PEER", "name", 0 }, { "STATE", "state", 0 },
+    static const struct ctl_column columns[] = { { "PARTNER", "name", 0 }, { "STATE", "state", 0 },
         { "FILE", "file", 0 }, { 0 } };
     json_t *partners = json_array();
     json_t *links = peering_get(peer, "/v1/links", "links", false);

@@ -33,6 +33,7 @@ show(struct ctl *ctl, void *owner)
         ctl_print_answer(ctl, json_incref(answer), "alerts");
     } else if (table.row_count > 0) {
         ctl_table_print(&table, stdout);
+        (void)puts("What to do: docs/runbook/alerts.md");
     } else {
         (void)puts("no alert");
     }

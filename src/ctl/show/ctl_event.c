@@ -36,7 +36,7 @@ describe_link(const json_t *event)
     (void)snprintf(line.text, sizeof(line.text), "%s %s%s%s%s", ctl_text(event, "link"),
         ctl_text(event, "reason"),
         strcmp(by, "here") == 0  ? ", ended by this bridge"
-        : strcmp(by, "far") == 0 ? ", ended by the far bridge"
+        : strcmp(by, "far") == 0 ? ", ended by the partner's bridge"
                                  : "",
         text[0] == '\0' ? ""
         : is_up         ? " with "

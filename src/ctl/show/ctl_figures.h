@@ -5,7 +5,7 @@
 
 #include "ctl/common/ctl.h"
 
-#define CTL_LATENCY_HEADS "p50/p95/p99 ms", "PATH ms", "FAR SIDE ms"
+#define CTL_LATENCY_HEADS "p50/p95/p99 ms", "PATH ms", "PARTNER ms"
 
 /* Of a row of /v1/usage or /v1/usage/recent. One cell for each head: "0.85/2.1/14", or empty. */
 struct ctl_latency {

@@ -103,7 +103,7 @@ add_row(struct ctl_table *table, const json_t *link)
 static void
 print_links(const json_t *answer)
 {
-    static const char *const heads[] = { "BRIDGE", "LINK", "FEDERATION", "FAR BRIDGE", "STATE",
+    static const char *const heads[] = { "BRIDGE", "LINK", "FEDERATION", "PARTNER BRIDGE", "STATE",
         "FOR", "UP 5m/1h/24h", "RTT", "CLOCK", "FLAPS", "DAMPED", "EXPORTED", "DENIED", "IMPORTED",
         "STALE", "REJECTED", "OUT Mbit/s", "IN Mbit/s", "QUEUE ms", "COMPRESSION", "RETRANS",
         "FAILED", "REFUSED", "LAST END" };

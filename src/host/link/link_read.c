@@ -36,14 +36,14 @@ on_verdict(struct link_conn *conn, const struct link_piece *frame)
 {
     struct reason reason;
     if (frame->type != LINK_FRAME_TYPE_TRANSPORT || frame->flags > LINK_FLAGS_REFUSED) {
-        link_conn_fail(conn, "the peer sent something else before READY");
+        link_conn_fail(conn, "the other end sent something else before READY");
     } else if (frame->flags == LINK_FLAGS_REFUSED) {
         struct link_refusal refusal = link_refusal_read(frame->payload);
         conn->retry_after_ns = refusal.retry_after_ns;
-        reason_set(&reason, "the peer refused: %s", reason_escape(refusal.text).text);
+        reason_set(&reason, "the other end refused: %s", reason_escape(refusal.text).text);
         link_conn_fail(conn, reason.text);
     } else if (frame->payload.size > 0) {
-        link_conn_fail(conn, "the peer sent READY with a payload");
+        link_conn_fail(conn, "the other end sent READY with a payload");
     } else {
         open_up(conn);
     }
@@ -56,7 +56,7 @@ on_whole_frame(struct link_conn *conn, const struct link_piece *frame)
     if (conn->state == LINK_CONN_ADMITTING) {
         on_verdict(conn, frame);
     } else if (frame->type == LINK_FRAME_TYPE_TRANSPORT) {
-        link_conn_fail(conn, "the peer sent a frame of type 0 after READY");
+        link_conn_fail(conn, "the other end sent a frame of type 0 after READY");
     } else {
         conn->stats.frames_in++;
         callbacks->on_frame(callbacks->owner, conn, frame->whole);
@@ -102,12 +102,12 @@ deliver_one(struct link_conn *conn, struct span *rest)
     case LINK_PIECE_INCOMPLETE:
         return false;
     case LINK_PIECE_TOO_LARGE:
-        reason_set(&reason, "the peer announced a frame of %zu bytes, at most %zu are allowed",
+        reason_set(&reason, "the other end announced a frame of %zu bytes, at most %zu are allowed",
             link_piece_announced(*rest), payload_max(conn));
         link_conn_fail(conn, reason.text);
         return false;
     case LINK_PIECE_BAD_HEADER:
-        link_conn_fail(conn, "the peer sent a frame whose reserved bytes are not zero");
+        link_conn_fail(conn, "the other end sent a frame whose reserved bytes are not zero");
         return false;
     }
     return false;
@@ -190,7 +190,7 @@ decrypt(struct link_conn *conn)
     }
     uint8_t *place = buf_reserve(&conn->in, LINK_RECORD_SIZE);
     if (place == NULL) {
-        link_conn_fail(conn, "out of memory for a frame of the peer");
+        link_conn_fail(conn, "out of memory for a frame of the other end");
         return false;
     }
     link_clear_tls_errors();
@@ -203,8 +203,8 @@ decrypt(struct link_conn *conn)
     int error = SSL_get_error(conn->ssl, count);
     if (error == SSL_ERROR_ZERO_RETURN) {
         link_conn_fail(conn, conn->state == LINK_CONN_OPEN
-                                 ? "the peer closed the link"
-                                 : "the peer closed the connection before it accepted it");
+                                 ? "the other end closed the link"
+                                 : "the other end closed the connection before it accepted it");
     } else if (error != SSL_ERROR_WANT_READ) {
         link_conn_fail_tls(conn);
     }
@@ -246,8 +246,8 @@ end_meaning(enum link_conn_state state, ssize_t status)
     if (status != UV_EOF) {
         return uv_strerror((int)status);
     }
-    return state == LINK_CONN_OPEN ? "the peer went away without a goodbye (close_notify)"
-                                   : "the peer closed the connection during the handshake";
+    return state == LINK_CONN_OPEN ? "the other end went away without a goodbye (close_notify)"
+                                   : "the other end closed the connection during the handshake";
 }
 
 static bool
@@ -324,7 +324,7 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *place)
     }
     conn->arriving = SPAN_NONE;
     if (conn->later.overflowed) {
-        link_conn_fail(conn, "out of memory for what the peer sent");
+        link_conn_fail(conn, "out of memory for what the other end sent");
     }
     fit_buffers(conn, (size_t)count);
     link_tcp_report(conn);

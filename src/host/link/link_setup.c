@@ -212,7 +212,7 @@ read_response(struct link_conn *conn)
     }
     reason_set(&reason, "the proxy %s answered CONNECT with status %u: %s", conn->address, status,
         status == 407 || status == 401 ? "check the user and password in its URL"
-        : status >= 500                ? "it cannot reach the far bridge"
+        : status >= 500                ? "it cannot reach the partner's bridge"
                                        : "ask its operator to allow this host and port");
     link_conn_drop(conn, reason.text);
 }

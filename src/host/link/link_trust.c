@@ -81,7 +81,7 @@ link_host_end_expired(struct link_host *host, struct now now,
             on_expired(owner, link_conn_link(conn));
         } else if (instant_reached(*until, now.mono)) {
             link_conn_end(conn,
-                "the peer's certificate, one of its issuers or a revocation list has expired");
+                "the other end's certificate, one of its issuers or a revocation list has expired");
         }
     }
 }

@@ -164,7 +164,7 @@ warn_of_end(void *owner, const struct tls_expiry *item)
         LOG_TEXT("serial", item->serial), LOG_U64("days_left", days < 0 ? 0 : (uint64_t)days),
         LOG_TEXT("advice",
             item->of_peer
-                ? "the link closes when it has expired; ask the far side for a new one"
+                ? "the link closes when it has expired; ask the partner for a new one"
                 : "renew it (mpregctl cert renew); it is used as soon as it is in its file"));
 }
 
@@ -254,8 +254,8 @@ report_links(const struct runtime_keeper *keeper, const struct tls_context *befo
     if ((before == NULL || tls_context_names_itself(before)) &&
         !tls_context_names_itself(keeper->links)) {
         LOG_INFO(log, "certificate.needs_identity", LOG_TEXT("file", settings->cert_file),
-            LOG_TEXT("advice", "it does not match tls.identity; far bridges need one of its names "
-                               "as links[].identity"));
+            LOG_TEXT("advice", "it does not match tls.identity; partners need one of its names as "
+                               "links[].identity"));
     }
 }
 

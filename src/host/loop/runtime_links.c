@@ -41,7 +41,7 @@ runtime_link_opened(
     if (!peer->dialed && !link->expects_dials) {
         LOG_WARN(runtime->config.log, "link.accept_missing", LOG_TEXT("link", link->name),
             LOG_TEXT("address", peer->address),
-            LOG_TEXT("advice", "the far bridge has dialed; write accept: true to allow that, or "
-                               "accept: false to refuse it"));
+            LOG_TEXT("advice", "the partner's bridge has dialed; write accept: true to allow that, "
+                               "or accept: false to refuse it"));
     }
 }

@@ -489,7 +489,7 @@ tls_session_identify(const struct tls_context *context, const struct ssl_st *ssl
     struct span expected, struct tls_identity *identity, struct reason *reason)
 {
     if (!has_protocol(ssl, TLS_ALPN)) {
-        reason_set(reason, "the peer does not speak " TLS_ALPN " (ALPN)");
+        reason_set(reason, "the other end does not speak " TLS_ALPN " (ALPN)");
         return false;
     }
     CHECK(session_of(ssl)->context == context);
@@ -534,7 +534,7 @@ is_still_trusted(const SSL *ssl, struct reason *reason)
             tls_bundle_of(session->context, session->link), &peer, NULL, &session->expiries);
     }
     if (verdict != X509_V_OK) {
-        reason_set(reason, "the peer's certificate is not trusted any more: %s",
+        reason_set(reason, "the other end's certificate is not trusted any more: %s",
             X509_verify_cert_error_string(verdict));
         explain_link(session, reason);
     }
@@ -598,10 +598,10 @@ alert_advice(int alert)
 {
     switch (alert) {
     case SSL_AD_CERTIFICATE_EXPIRED:
-        return "our certificate has expired, or the peer's clock is wrong";
+        return "our certificate has expired, or the other end's clock is wrong";
     case SSL_AD_BAD_CERTIFICATE:
-        return "bad certificate: ours, or its revocation list, may not be valid yet by the peer's "
-               "clock";
+        return "bad certificate: ours, or its revocation list, may not be valid yet by the other "
+               "end's clock";
     case SSL_AD_CERTIFICATE_REVOKED:
         return "our certificate is revoked";
     case SSL_AD_UNKNOWN_CA:
@@ -622,8 +622,8 @@ explain_alert(int alert, struct reason *reason)
 {
     const char *advice = alert_advice(alert);
     const char *name = SSL_alert_desc_string_long(alert);
-    reason_set(
-        reason, "the peer refused with TLS alert %d: %s", alert, advice == NULL ? name : advice);
+    reason_set(reason, "the other end refused with TLS alert %d: %s", alert,
+        advice == NULL ? name : advice);
 }
 
 void
@@ -641,12 +641,12 @@ tls_session_explain(const struct ssl_st *ssl, struct reason *reason)
         explain_link(session_of(ssl), reason);
     } else if (code == SSL_R_CALLBACK_FAILED || code == SSL_R_NO_APPLICATION_PROTOCOL) {
         bool is_sibling = session_of(ssl) != NULL && session_of(ssl)->is_sibling;
-        reason_set(
-            reason, "the peer does not speak %s (ALPN)", is_sibling ? TLS_ALPN_SIBLING : TLS_ALPN);
+        reason_set(reason, "the other end does not speak %s (ALPN)",
+            is_sibling ? TLS_ALPN_SIBLING : TLS_ALPN);
     } else if (code == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) {
-        reason_set(reason, "the peer sent no certificate");
+        reason_set(reason, "the other end sent no certificate");
     } else if (code == SSL_R_WRONG_VERSION_NUMBER || code == SSL_R_HTTP_REQUEST) {
-        reason_set(reason, "the peer does not speak TLS: %s", text);
+        reason_set(reason, "the other end does not speak TLS: %s", text);
     } else if (code > SSL_AD_REASON_OFFSET && code <= SSL_AD_REASON_OFFSET + UINT8_MAX) {
         explain_alert(code - SSL_AD_REASON_OFFSET, reason);
     } else {

@@ -45,15 +45,15 @@ answer_close(struct ws_conn *conn, struct span payload)
     case WS_CLOSE_BAD_CODE:
         payload = span_from(bad_code, sizeof(bad_code));
         code = WS_CODE_PROTOCOL;
-        reason = SPAN("closed by the peer, with a code that must not be sent");
+        reason = SPAN("closed by the other end, with a code that must not be sent");
         break;
     case WS_CLOSE_BAD_TEXT:
         payload = span_from(bad_text, sizeof(bad_text));
         code = WS_CODE_BAD_DATA;
-        reason = SPAN("closed by the peer, with a reason that is not UTF-8");
+        reason = SPAN("closed by the other end, with a reason that is not UTF-8");
         break;
     }
-    ws_conn_note_close(conn, code, reason.size > 0 ? reason : SPAN("closed by the peer"));
+    ws_conn_note_close(conn, code, reason.size > 0 ? reason : SPAN("closed by the other end"));
     if (ws_queue_control(conn, WS_FRAME_CLOSE, payload)) {
         ws_conn_end(conn);
     } else {

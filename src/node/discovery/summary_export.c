@@ -11,7 +11,7 @@
 #define BATCH_COUNT_MAX 200u
 
 static_assert(
-    BATCH_COUNT_MAX * SUMMARY_SIZE_MAX < DIALED_MESSAGE_SIZE_MAX, "every peer takes a batch");
+    BATCH_COUNT_MAX * SUMMARY_SIZE_MAX < DIALED_MESSAGE_SIZE_MAX, "every member takes a batch");
 
 struct exported {
     struct list link;

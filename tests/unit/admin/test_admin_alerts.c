@@ -171,7 +171,7 @@ START_TEST(a_short_certificate_of_a_peer_alerts_in_its_last_tenth)
     expect_state("(none)", "");
     rig_pass(rig, 10 * SEC_NS);
     judge();
-    expect_state("firing", "far side of link eu");
+    expect_state("firing", "the partner's side of link eu");
     char *text = metrics_text();
     ck_assert(has_line(text, "mpreg_chain_expiry_seconds{use=\"links\",link=\"eu\",side=\"peer\","
                              "kind=\"certificate\"} 8"));
@@ -183,10 +183,10 @@ START_TEST(a_short_certificate_of_a_peer_alerts_in_its_last_tenth)
     expiry.of_authority_file = true;
     expiry.end = wall_after(rig->now.wall, 100000 * SEC_NS);
     judge();
-    expect_state("firing", "far side of link eu");
+    expect_state("firing", "the partner's side of link eu");
     expiry.of_authority_file = false;
     judge();
-    expect_state("resolved", "far side of link eu");
+    expect_state("resolved", "the partner's side of link eu");
 }
 END_TEST
 

@@ -165,7 +165,7 @@ START_TEST(link_with_all_its_call_slots_taken_leaves_some_for_another)
         calls, call_table_add(calls, CALL_FROM_PROBE, SPAN_NONE, rig.now.mono), 0)) {
     }
     far_calls(eu, &plain_call);
-    expect_reply(eu, "the far bridge has too many calls under way");
+    expect_reply(eu, "the partner's bridge has too many calls under way");
     far_calls(ap, &plain_call);
     rig_peer_answer(&rig, node, rig_peer_called(&rig, node), true, SPAN("3"));
     expect_reply(ap, "3");

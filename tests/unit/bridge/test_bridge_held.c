@@ -90,7 +90,7 @@ expect_error(uint32_t count, uint64_t call_id, enum call_code code, const char *
     ck_assert_uint_eq(link_stats().from_link.in_flight, 0);
 }
 
-#define NOT_CONNECTED "the node that serves it is not connected to the far bridge"
+#define NOT_CONNECTED "the node that serves it is not connected to the partner's bridge"
 
 static void
 expect_held(uint64_t in_flight)
@@ -219,7 +219,7 @@ START_TEST(time_of_the_call_goes_on)
     expect_held(1);
     rig_pass(&rig, 1);
     expect_error(1, 7, CALL_DEADLINE_EXCEEDED,
-        "the node that serves it was not connected to the far bridge in time");
+        "the node that serves it was not connected to the partner's bridge in time");
 }
 END_TEST
 
@@ -232,7 +232,7 @@ START_TEST(node_has_what_is_left_of_the_time)
     rig_pass(&rig, 2 * SEC_NS - 1);
     expect_held(1);
     rig_pass(&rig, 1);
-    expect_error(1, 7, CALL_DEADLINE_EXCEEDED, "the far node did not answer in time");
+    expect_error(1, 7, CALL_DEADLINE_EXCEEDED, "the partner's node did not answer in time");
 }
 END_TEST
 
@@ -574,7 +574,7 @@ START_TEST(without_memory_a_call_is_not_held)
     ck_assert_uint_gt(open, 10);
     ck_assert_uint_eq(frame.reply.call_id, call.call.call_id);
     ck_assert_uint_eq(frame.reply.code, (uint16_t)CALL_OVERLOADED);
-    ck_assert(span_is(frame.reply.body, "the far bridge is out of memory"));
+    ck_assert(span_is(frame.reply.body, "the partner's bridge is out of memory"));
     ck_assert_uint_eq(link_stats().from_link.in_flight, open);
     ck_assert_uint_eq(
         bridge_call_limit(rig.bridges[US].bridge, 0, POLICY_EXPORT, SPAN("limited"))->in_flight,

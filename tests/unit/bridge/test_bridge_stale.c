@@ -104,8 +104,8 @@ static const struct end_case {
 } end_cases[] = {
     { "a restart", LINK_ERROR_SHUTDOWN, true },
     { "a fault", LINK_ERROR_PROTOCOL, true },
-    { "the far side has no such link", LINK_ERROR_NOT_WANTED, false },
-    { "the far operator", LINK_ERROR_DISABLED, false },
+    { "the partner has no such link", LINK_ERROR_NOT_WANTED, false },
+    { "the partner", LINK_ERROR_DISABLED, false },
     { "too many functions", LINK_ERROR_LIMIT, false },
 };
 

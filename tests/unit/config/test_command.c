@@ -23,8 +23,15 @@ static const struct command_option own[] = {
     { .name = NULL },
 };
 
+static const struct command group_verbs[] = {
+    { .name = "rare", .usage = "", .summary = "for few", .text = "" },
+    { .name = "daily", .usage = "", .summary = "for most", .text = "", .is_core = true },
+    { .name = NULL },
+};
+
 static const struct command verbs[] = {
     { .name = "seen", .usage = "FILE", .summary = "what it does", .text = "" },
+    { .name = "group", .usage = "VERB", .summary = "several", .text = "", .verbs = group_verbs },
     { .name = "secret", .usage = "", .summary = "nobody is told", .text = "", .hidden = true },
     { .name = NULL },
 };
@@ -64,7 +71,13 @@ START_TEST(help_has_columns)
                                "  ANOTHER   the second\n"
                                "\n"
                                "Verbs:\n"
-                               "  seen FILE   what it does\n"
+                               "  group daily   for most\n"
+                               "\n"
+                               "More verbs:\n"
+                               "  seen          what it does\n"
+                               "  group ...     several\n"
+                               "\n"
+                               "prog VERB --help shows the arguments and options of a verb.\n"
                                "\n"
                                "Options:\n"
                                "  -o, --output KIND   table or tap\n"

@@ -346,7 +346,7 @@ static const struct wrong {
         "another federation; bridges of one federation need no link\n" },
     { "a link nobody dials", HEAD TLS "links: [{name: eu, federation: eu}]\npolicies: eu.yaml\n",
         "b.yaml:4:9: links[0] has neither connect nor accept; write connect: [host:port] to dial "
-        "the far bridge, or accept: true to be dialed by it\n" },
+        "the partner's bridge, or accept: true to be dialed by it\n" },
     { "mss on the side that accepts is no fault",
         HEAD TLS
         "links: [{name: eu, federation: eu, accept: true, mss: 1200}]\npolicies: eu.yaml\n",
@@ -370,8 +370,8 @@ static const struct wrong {
         "b.yaml:5:3: warning: link 'af' has no policy: nothing passes; add a file with links: [af] "
         "to policies\n"
         "b.yaml:5:26: federation 'ap' has a link already, in line 4, column 74, to the same bridge "
-        "or to any; name another far bridge in each of them, such as bridge: ap-1 and bridge: "
-        "ap-2, or give one link all addresses: connect: [host:port, host:port]\n" },
+        "or to any; name another of the partner's bridges in each of them, such as bridge: ap-1 "
+        "and bridge: ap-2, or give one link all addresses: connect: [host:port, host:port]\n" },
     { "names that are no labels",
         "bridge: {name: 'us 1', federation: u/s}\n"
         "cluster: {cluster_id: us, listen: 'ws://127.0.0.1:1'}\n" TLS

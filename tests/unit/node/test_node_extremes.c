@@ -167,7 +167,7 @@ START_TEST(results_may_be_as_deep_as_any_server_writes_them)
     respond(call_far("u1"), "", JSON_DEPTH_MAX + 1);
     expect_part("deeper", rig_sent(&rig, CLIENT), "too-deep");
     expect_service("deeper", CLIENT);
-    expect_service("the peer", PEER);
+    expect_service("the other end", PEER);
 }
 END_TEST
 
@@ -183,7 +183,7 @@ START_TEST(numbers_that_no_server_reads_are_not_passed_on)
     expect_part("a result", rig_sent(&rig, CLIENT), "number-too-large");
     respond(call_far("u2"), "NaN", 0);
     expect_part("no number", rig_sent(&rig, CLIENT), "not JSON");
-    expect_service("the peer", PEER);
+    expect_service("the other end", PEER);
 }
 END_TEST
 
@@ -275,7 +275,7 @@ START_TEST(a_function_with_too_many_tags_takes_no_other_along)
     ck_assert_ptr_null(catalog_next_named(catalog, SPAN("two"), NULL));
     ck_assert_ptr_nonnull(catalog_next_named(catalog, SPAN("three"), NULL));
     ck_assert_uint_eq(node_stats(rig.node).member.rejects[PRUNE_LIMIT_EXCEEDED], 1);
-    expect_service("the peer", PEER);
+    expect_service("the other end", PEER);
 }
 END_TEST
 

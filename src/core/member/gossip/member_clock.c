@@ -64,6 +64,6 @@ member_note_clock(
     LOG_WARN(member->log, "peer.clock_offset", LOG_SPAN("peer", peer_text_span(&node->url)),
         LOG_TEXT("its_clock", offset_ns < 0 ? "behind" : "ahead"),
         LOG_MS("offset_ms", size_of(offset_ns)),
-        LOG_TEXT("advice", "set the clocks of both nodes (NTP): servers of the reference do not "
-                           "see functions of a node whose clock is behind"));
+        LOG_TEXT("advice", "set the clocks of both nodes (NTP): MPREG servers do not see functions "
+                           "of a node whose clock is behind"));
 }

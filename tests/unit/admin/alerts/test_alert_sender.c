@@ -148,6 +148,7 @@ START_TEST(what_happens_within_the_waiting_time_is_one_message)
     ck_assert_str_eq(text_of("severity", 0, "labels"), "critical");
     ck_assert_str_eq(text_of("bridge", 0, "labels"), "us-1");
     ck_assert_str_eq(text_of("summary", 0, "annotations"), "no \"answer\"");
+    ck_assert_str_eq(text_of("runbook", 0, "annotations"), "docs/runbook/alerts.md");
     ck_assert_str_eq(text_of("startsAt", 0, NULL), "1970-01-01T01:23:21Z");
     ck_assert_str_eq(text_of("endsAt", 0, NULL), "0001-01-01T00:00:00Z");
     ck_assert_str_ne(text_of("fingerprint", 0, NULL), text_of("fingerprint", 1, NULL));

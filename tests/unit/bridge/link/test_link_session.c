@@ -157,7 +157,7 @@ next_pause_ns(void)
 START_TEST(pause_that_the_far_side_asks_for_is_kept_once)
 {
     start();
-    refuse_for("the peer refused: too many", 20 * SEC_NS);
+    refuse_for("the other end refused: too many", 20 * SEC_NS);
     ck_assert_uint_ge(next_pause_ns(), 20 * SEC_NS);
     ck_assert_uint_le(next_pause_ns(), 30 * SEC_NS);
     ck_assert(was_logged("link.asked_to_wait"));
@@ -644,9 +644,9 @@ static const struct silence_case {
     uint64_t hold_ns;
 } silence_cases[] = {
     { "equal", KEEPALIVE_NS, KEEPALIVE_NS, 3 * KEEPALIVE_NS },
-    { "the far side is slower", SEC_NS, KEEPALIVE_NS, 3 * KEEPALIVE_NS },
-    { "the far side is faster", KEEPALIVE_NS, SEC_NS, 3 * KEEPALIVE_NS },
-    { "the far side is too slow", SEC_NS, 3600 * SEC_NS, 3 * LINK_KEEPALIVE_MAX_NS },
+    { "the partner is slower", SEC_NS, KEEPALIVE_NS, 3 * KEEPALIVE_NS },
+    { "the partner is faster", KEEPALIVE_NS, SEC_NS, 3 * KEEPALIVE_NS },
+    { "the partner is too slow", SEC_NS, 3600 * SEC_NS, 3 * LINK_KEEPALIVE_MAX_NS },
     { "both are too fast", 1, 0, 3 * LINK_KEEPALIVE_MIN_NS },
     { "both are too slow", UINT64_MAX, UINT64_MAX, 3 * LINK_KEEPALIVE_MAX_NS },
 };

@@ -142,10 +142,10 @@ static const struct new_case {
     bool resumes;
     bool wrong_number;
 } new_cases[] = {
-    { "the far side has forgotten it", 5, false, false },
-    { "the far side means another session of ours", 5, true, true },
-    { "the far side is another process", 6, true, false },
-    { "the far side starts anew", 6, false, false },
+    { "the partner has forgotten it", 5, false, false },
+    { "the partner means another session of ours", 5, true, true },
+    { "the partner is another process", 6, true, false },
+    { "the partner starts anew", 6, false, false },
 };
 
 START_TEST(otherwise_a_new_session_begins)

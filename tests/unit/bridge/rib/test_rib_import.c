@@ -114,7 +114,7 @@ static const struct refusal_case {
         { .name = "f", .origin = T("ap"), .path = LIST(T("ap"), T("us"), T("eu")) }, PRUNE_LOOP },
     { "a path that does not begin at the origin", 0,
         { .name = "f", .origin = T("ap"), .path = LIST(T("af"), T("eu")) }, PRUNE_INVALID },
-    { "a path that does not end at the far side", 0,
+    { "a path that does not end at the partner", 0,
         { .name = "f", .origin = T("ap"), .path = LIST(T("ap"), T("af")) }, PRUNE_INVALID },
     { "another federation's name", 0, { .name = "f", .origin = T("ap"), .path = LIST(T("ap")) },
         PRUNE_INVALID },

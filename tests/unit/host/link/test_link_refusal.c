@@ -36,28 +36,30 @@ static const struct paper_case {
     const char *rejected; /* what the acceptor says */
 } paper_cases[] = {
     { "rogue dialer", "rogue", "ca", "eu-1", "ca", "eu",
-        "the peer refused with TLS alert 48: it does not trust the authority of our certificate",
+        "the other end refused with TLS alert 48: it does not trust the authority of our "
+        "certificate",
         "certificate verify failed: unable to get local issuer certificate" },
     { "rogue acceptor", "us-1", "ca", "rogue", "ca", "eu",
         "certificate verify failed: unable to get local issuer certificate",
-        "the peer refused with TLS alert 48: it does not trust the authority of our certificate" },
+        "the other end refused with TLS alert 48: it does not trust the authority of our "
+        "certificate" },
     { "expired dialer", "old", "ca", "eu-1", "ca", "eu",
-        "the peer refused with TLS alert 45: our certificate has expired, or the peer's clock is "
-        "wrong",
+        "the other end refused with TLS alert 45: our certificate has expired, or the other end's "
+        "clock is wrong",
         "certificate verify failed: certificate has expired" },
     { "expired acceptor", "us-1", "ca", "old", "ca", "eu",
         "certificate verify failed: certificate has expired",
-        "the peer refused with TLS alert 45: our certificate has expired, or the peer's clock is "
-        "wrong" },
+        "the other end refused with TLS alert 45: our certificate has expired, or the other end's "
+        "clock is wrong" },
     { "dialer without URI", "nameless", "ca", "eu-1", "ca", "eu",
-        "the peer refused: certificate names no federation: URI (none) does not match",
+        "the other end refused: certificate names no federation: URI (none) does not match",
         "certificate names no federation: URI (none) does not match " TLS_IDENTITY_DEFAULT },
     { "acceptor with another URI", "us-1", "ca", "stranger", "ca", NULL,
         "certificate names no federation: URI https://example/node does not match",
-        "the peer refused: certificate names no federation: URI https://example/node" },
+        "the other end refused: certificate names no federation: URI https://example/node" },
     { "acceptor of another federation", "us-1", "ca", "eu-1", "ca", "ap",
         "certificate names federation eu, expected ap",
-        "the peer refused: certificate names federation eu, expected ap" },
+        "the other end refused: certificate names federation eu, expected ap" },
 };
 
 START_TEST(wrong_papers_are_refused_and_both_sides_know_why)
@@ -81,7 +83,7 @@ START_TEST(wrong_papers_are_refused_and_both_sides_know_why)
     expect_text(c->name, rig.acceptor.reason, c->rejected);
     ck_assert_ptr_eq(rig.dialer.user, &rig);
     /* Who was refused for its identity by the other side is told when to come back. */
-    bool told = strncmp(c->refused, "the peer refused: ", 18) == 0;
+    bool told = strncmp(c->refused, "the other end refused: ", 23) == 0;
     ck_assert_uint_eq(rig.dialer.retry_after_ns, told ? LINK_REFUSAL_PAUSE_NS : 0);
     rig_close(&rig);
     ck_assert_uint_eq(rig.dialer.opened + rig.dialer.closed, 0);
@@ -101,11 +103,11 @@ static const struct stranger_case {
     const char *rejected;
     const char *failure; /* what the stranger sees */
 } stranger_cases[] = {
-    { "other protocol", "us-1", "h2", TLS1_3_VERSION, "the peer does not speak mpreg-link/1 (ALPN)",
-        "no application protocol" },
-    { "no protocol", "us-1", NULL, TLS1_3_VERSION, "the peer does not speak mpreg-link/1 (ALPN)",
-        "no application protocol" },
-    { "no certificate", NULL, TLS_ALPN, TLS1_3_VERSION, "the peer sent no certificate",
+    { "other protocol", "us-1", "h2", TLS1_3_VERSION,
+        "the other end does not speak mpreg-link/1 (ALPN)", "no application protocol" },
+    { "no protocol", "us-1", NULL, TLS1_3_VERSION,
+        "the other end does not speak mpreg-link/1 (ALPN)", "no application protocol" },
+    { "no certificate", NULL, TLS_ALPN, TLS1_3_VERSION, "the other end sent no certificate",
         "certificate required" },
     { "TLS 1.2", "us-1", TLS_ALPN, TLS1_2_VERSION, "TLS failed: unsupported protocol",
         "protocol version" },
@@ -134,10 +136,11 @@ static const struct noise_case {
     const char *rejected;
 } noise_cases[] = {
     { "garbage", { (const uint8_t *)"hello, is anybody there?", 24 },
-        "the peer does not speak TLS" },
+        "the other end does not speak TLS" },
     { "HTTP", { (const uint8_t *)"GET / HTTP/1.1\r\n\r\n", 18 },
-        "the peer does not speak TLS: http request" },
-    { "zeros", { (const uint8_t *)"\0\0\0\0\0\0\0\0\0\0\0\0", 12 }, "the peer does not speak TLS" },
+        "the other end does not speak TLS: http request" },
+    { "zeros", { (const uint8_t *)"\0\0\0\0\0\0\0\0\0\0\0\0", 12 },
+        "the other end does not speak TLS" },
 };
 
 START_TEST(noise_is_rejected)
@@ -181,7 +184,8 @@ START_TEST(hang_up_during_the_handshake_is_told)
     rig_wait(&rig, has_said_all, &peer, "its first bytes");
     raw_hang_up(&peer);
     rig_wait_count(&rig, &rig.acceptor.rejected, 1, "the rejection");
-    ck_assert_str_eq(rig.acceptor.reason, "the peer closed the connection during the handshake");
+    ck_assert_str_eq(
+        rig.acceptor.reason, "the other end closed the connection during the handshake");
     ck_assert_uint_eq(link_host_handshakes(rig.acceptor.host)[LINK_HANDSHAKE_FAILED], 1);
     rig_close(&rig);
 }
@@ -238,11 +242,11 @@ static const struct acceptor_case {
     int version;
     const char *refused;
 } acceptor_cases[] = {
-    { "no protocol", NULL, TLS1_3_VERSION, "the peer does not speak mpreg-link/1 (ALPN)" },
+    { "no protocol", NULL, TLS1_3_VERSION, "the other end does not speak mpreg-link/1 (ALPN)" },
     { "other protocol", "h2", TLS1_3_VERSION,
-        "the peer refused with TLS alert 120: it does not speak mpreg-link/1 (ALPN)" },
+        "the other end refused with TLS alert 120: it does not speak mpreg-link/1 (ALPN)" },
     { "TLS 1.2", TLS_ALPN, TLS1_2_VERSION,
-        "the peer refused with TLS alert 70: it does not speak TLS 1.3" },
+        "the other end refused with TLS alert 70: it does not speak TLS 1.3" },
 };
 
 START_TEST(acceptors_of_another_kind_are_refused)
@@ -264,7 +268,7 @@ START_TEST(acceptor_that_talks_plain_is_refused)
     struct raw_peer peer;
     rig_open(&rig, &impatient);
     dial_raw(&peer, NULL, SPAN("220 mail.example ESMTP\r\n"));
-    ck_assert_ptr_nonnull(strstr(rig.dialer.reason, "the peer does not speak TLS"));
+    ck_assert_ptr_nonnull(strstr(rig.dialer.reason, "the other end does not speak TLS"));
     rig_close(&rig);
 }
 END_TEST
@@ -278,7 +282,7 @@ START_TEST(dialer_believes_a_refusal_and_escapes_it)
     struct raw_peer peer;
     rig_open(&rig, &impatient);
     dial_raw(&peer, raw_context(&rig.pki, "eu-1", "ca", TLS_ALPN), SPAN(REFUSED));
-    ck_assert_str_eq(rig.dialer.reason, "the peer refused: no?[m");
+    ck_assert_str_eq(rig.dialer.reason, "the other end refused: no?[m");
     ck_assert_uint_eq(rig.dialer.opened, 0);
     rig_close(&rig);
 }
@@ -317,21 +321,21 @@ static const struct manners_case {
     const char *reason;
 } manners_cases[] = {
     { "a frame before READY", { (const uint8_t *)"\0\0\0\0\1\0\0\0", 8 }, false,
-        "the peer sent something else before READY" },
+        "the other end sent something else before READY" },
     { "unknown flags", { (const uint8_t *)"\0\0\0\0\0\2\0\0", 8 }, false,
-        "the peer sent something else before READY" },
+        "the other end sent something else before READY" },
     { "READY with a payload", { (const uint8_t *)"\0\0\0\1\0\0\0\0x", 9 }, false,
-        "the peer sent READY with a payload" },
+        "the other end sent READY with a payload" },
     { "a long refusal", { (const uint8_t *)"\0\0\1\1\0\1\0\0", 8 }, false,
-        "the peer announced a frame of 257 bytes, at most 256 are allowed" },
+        "the other end announced a frame of 257 bytes, at most 256 are allowed" },
     { "READY twice", { (const uint8_t *)READY READY, 16 }, true,
-        "the peer sent a frame of type 0 after READY" },
+        "the other end sent a frame of type 0 after READY" },
     { "reserved bytes", { (const uint8_t *)READY "\0\0\0\0\1\0\0\1", 16 }, true,
-        "the peer sent a frame whose reserved bytes are not zero" },
+        "the other end sent a frame whose reserved bytes are not zero" },
     { "one byte too long", { (const uint8_t *)READY "\1\0\0\1\1\0\0\0", 16 }, true,
-        "the peer announced a frame of 16777217 bytes, at most 16777216 are allowed" },
+        "the other end announced a frame of 16777217 bytes, at most 16777216 are allowed" },
     { "the longest there is", { (const uint8_t *)READY "\xff\xff\xff\xff\1\0\0\0", 16 }, true,
-        "the peer announced a frame of 4294967295 bytes, at most 16777216 are allowed" },
+        "the other end announced a frame of 4294967295 bytes, at most 16777216 are allowed" },
 };
 
 START_TEST(bad_manners_end_the_connection)
@@ -369,7 +373,8 @@ START_TEST(large_frame_that_never_comes_takes_no_memory)
     raw_hang_up(&peer);
     rig_wait_count(&rig, &rig.acceptor.closed, 1, "the end");
     ck_assert_uint_lt(rig.mem.peak, (size_t)4 * 1024 * 1024);
-    ck_assert_str_eq(rig.acceptor.reason, "the peer went away without a goodbye (close_notify)");
+    ck_assert_str_eq(
+        rig.acceptor.reason, "the other end went away without a goodbye (close_notify)");
     ck_assert_uint_eq(rig.acceptor.frames, 0);
     rig_close(&rig);
 }

@@ -289,7 +289,7 @@ START_TEST(close_flushes_what_is_queued)
     rig_wait_count(&rig, &rig.acceptor.closed, 1, "the acceptor's end");
     ck_assert_uint_eq(rig.acceptor.frames, 16);
     ck_assert_str_eq(rig.dialer.reason, "tested enough");
-    ck_assert_str_eq(rig.acceptor.reason, "the peer closed the link");
+    ck_assert_str_eq(rig.acceptor.reason, "the other end closed the link");
     free(payload);
     rig_close(&rig);
     ck_assert_uint_eq(rig.dialer.closed, 1);

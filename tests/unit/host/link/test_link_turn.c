@@ -266,7 +266,7 @@ START_TEST(close_waits_for_the_frames_before_it)
     link_close(rig.dialer.conn, "all said");
     rig_wait_count(&rig, &rig.acceptor.closed, 1, "the end");
     ck_assert_uint_eq(rig.acceptor.frames, FRAMES);
-    ck_assert_str_eq(rig.acceptor.reason, "the peer closed the link");
+    ck_assert_str_eq(rig.acceptor.reason, "the other end closed the link");
     close_rig();
 }
 END_TEST
@@ -350,7 +350,7 @@ START_TEST(paused_connection_can_be_closed_from_here)
     rig_wait_count(&rig, &rig.dialer.closed, 1, "the end of the other");
     ck_assert_uint_eq(rig.acceptor.frames, 1);
     ck_assert_str_eq(rig.acceptor.reason, "no more of this");
-    ck_assert_str_eq(rig.dialer.reason, "the peer closed the link");
+    ck_assert_str_eq(rig.dialer.reason, "the other end closed the link");
     close_rig();
 }
 END_TEST
@@ -385,7 +385,7 @@ START_TEST(connection_may_take_smaller_frames_than_others)
     ck_assert(rig_send(&rig.dialer, SPAN("eleven byte")));
     rig_wait_count(&rig, &rig.acceptor.closed, 1, "the end");
     ck_assert_str_eq(
-        rig.acceptor.reason, "the peer announced a frame of 11 bytes, at most 10 are allowed");
+        rig.acceptor.reason, "the other end announced a frame of 11 bytes, at most 10 are allowed");
     ck_assert_uint_eq(rig.acceptor.frames, 1);
     rig_close(&rig);
 }

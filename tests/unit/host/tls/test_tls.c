@@ -558,9 +558,9 @@ static const struct verdict_case {
         "unable to get local issuer certificate",
         "48: it does not trust the authority of our certificate" },
     { "expired dialer", "old", "ca", "us-1", "ca", NULL, 1, "certificate has expired",
-        "45: our certificate has expired, or the peer's clock is wrong" },
+        "45: our certificate has expired, or the other end's clock is wrong" },
     { "expired acceptor", "us-1", "ca", "old", "ca", NULL, 0, "certificate has expired",
-        "45: our certificate has expired, or the peer's clock is wrong" },
+        "45: our certificate has expired, or the other end's clock is wrong" },
     { "revoked dialer", "eu-1", "ca", "us-1", "ca", "list", 1, "certificate revoked",
         "44: our certificate is revoked" },
     { "authority without a list", "rogue", "ca", "us-1", "both", "list", 1,
@@ -612,7 +612,7 @@ START_TEST(untrusted_peers_are_refused)
     uint8_t byte;
     ck_assert_int_le(SSL_read(refused, &byte, 1), 0);
     tls_session_explain(refused, &reason);
-    reason_set(&want, "the peer refused with TLS alert %s", c->other);
+    reason_set(&want, "the other end refused with TLS alert %s", c->other);
     ck_assert_msg(strcmp(reason.text, want.text) == 0, "%s: got \"%s\", want \"%s\"", c->name,
         reason.text, want.text);
     pair_destroy(&pair);

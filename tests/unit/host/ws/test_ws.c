@@ -511,12 +511,12 @@ static const struct goodbye {
         "\x88\x08\x0f\xa1"
         "enough",
         10, 4001, "enough" },
-    { "\x03\xf4", "\x88\x02\x03\xf4", 4, 1012, "closed by the peer" },
-    { "", "\x88\x00", 2, WS_CODE_NONE, "closed by the peer" },
+    { "\x03\xf4", "\x88\x02\x03\xf4", 4, 1012, "closed by the other end" },
+    { "", "\x88\x00", 2, WS_CODE_NONE, "closed by the other end" },
     { "\x03\xee", "\x88\x02\x03\xea", 4, WS_CODE_PROTOCOL,
-        "closed by the peer, with a code that must not be sent" },
+        "closed by the other end, with a code that must not be sent" },
     { "\x03\xe8\xff", "\x88\x02\x03\xef", 4, WS_CODE_BAD_DATA,
-        "closed by the peer, with a reason that is not UTF-8" },
+        "closed by the other end, with a reason that is not UTF-8" },
 };
 
 START_TEST(peer_that_closes_is_answered)

@@ -261,7 +261,7 @@ START_TEST(closed_doors_give_their_tls_back)
         ws_close(client.conn, WS_CODE_NORMAL, "");
         WORLD_WAIT(&world, client.closed_count == round && server.closed_count == round);
         ck_assert_uint_eq(server.code, WS_CODE_NORMAL);
-        ck_assert_str_eq(server.reason, "closed by the peer");
+        ck_assert_str_eq(server.reason, "closed by the other end");
     }
 
     world_destroy(&world);

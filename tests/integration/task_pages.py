@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: Apache-2.0
+"""task_pages.py - the sections of the manual that tests type, and which test types each of the others."""
+import os
+import re
+
+from world import ROOT
+
+# They continue either tutorial, in this order. The host ap has a bridge by then.
+AFTER_A_TUTORIAL = (
+    ("runbook/symptoms.md", "Runbook: by symptom"),
+    ("runbook/symptoms.md", "A function is not found"),
+    ("tasks/policy.md", "Edit, compare, reload"),
+    ("tasks/backup.md", "Back up"),
+    ("tasks/backup.md", "Restore"),
+    ("tasks/certificates.md", "Renew"),
+    ("tasks/partners.md", "Announce a new address"),
+    ("tasks/partners.md", "Add a partner"),
+    ("tasks/partners.md", "Block a partner"),
+    ("tasks/partners.md", "Remove a partner"),
+    ("tasks/upgrade.md", "Upgrade"),
+)
+ELSEWHERE = {
+    ("tasks/backup.md", "Move to another host"): "tests/integration/test_backup.py",
+    ("tasks/certificates.md", "Replace the authority"): "tests/integration/test_years.py",
+    ("tasks/installation.md", "Containers"): "tests/kube/containers.py",
+    ("tasks/kubernetes.md", "Check"): "tests/kube/federations.py",
+    ("tasks/kubernetes.md", "Install"): "tests/kube/federations.py",
+    ("tasks/partners.md", "Two sides that only dial"): "tests/integration/test_peer_transit.py",
+    ("tasks/second-bridge.md", "Keep them alike"): "tests/integration/hosts.py",
+    ("tasks/second-bridge.md", "Set it up"): "tests/integration/hosts.py",
+}
+# A row of the runbook's table: the host and the command that answer a question.
+QUESTION = re.compile(r"^\|[^|]*\? \| (\w+) \| `([^`]+)`", re.MULTILINE)
+CODE = re.compile(r"Code of the update: (\S+)")
+
+
+def sections(page):
+    """The text of each section, with its heading's line, by heading."""
+    with open(os.path.join(ROOT, "docs", page), encoding="utf-8") as file:
+        parts = re.split(r"(?m)^(?=##? )", file.read())[1:]
+    return {part.partition("\n")[0].lstrip("# "): part for part in parts}
+
+
+def after_a_tutorial():
+    return [sections(page)[heading] for page, heading in AFTER_A_TUTORIAL]
