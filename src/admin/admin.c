@@ -80,11 +80,12 @@ admin_reply_later(const struct admin_call *call, size_t size,
     return stream;
 }
 
-void
+bool
 admin_reply_error(struct http_response *response, uint16_t status, const char *message)
 {
     response->status = status;
     admin_reply_json(response, json_pack("{s:o}", "error", admin_string(message)));
+    return false;
 }
 
 void
@@ -154,16 +155,13 @@ static json_t *
 describe_node(const struct member_node *node)
 {
     bool up = node->dialed_up || node->inbound_up;
-    json_t *json = json_pack("{s:o,s:o,s:s,s:b,s:b}", "url", admin_text(node->url), "cluster_id",
-        admin_text(node->cluster_id), "state", up ? "up" : "down", "dialed", node->dialed_up,
-        "inbound", node->inbound_up);
-    (void)json_object_set_new(
-        json, "status_at", node->known_status ? admin_time(node->status_at) : json_null());
-    (void)json_object_set_new(json, "lost_at", admin_time_or_null(node->lost_at));
-    (void)json_object_set_new(json, "clock_offset_seconds",
+    return json_pack("{s:o,s:o,s:s,s:b,s:b,s:o,s:o,s:o}", "url", admin_text(node->url),
+        "cluster_id", admin_text(node->cluster_id), "state", up ? "up" : "down", "dialed",
+        node->dialed_up, "inbound", node->inbound_up, "status_at",
+        node->known_status ? admin_time(node->status_at) : json_null(), "lost_at",
+        admin_time_or_null(node->lost_at), "clock_offset_seconds",
         node->known_clock ? json_real((double)node->clock_offset_ns / (double)SEC_NS)
                           : json_null());
-    return json;
 }
 
 /* Seeds that are no nodes yet. */
@@ -240,10 +238,7 @@ admin_query_choice(const struct admin_call *call, const char *name, const char *
         chosen[i] = all || span_is(value, names[i]);
         found = found || chosen[i];
     }
-    if (!found) {
-        admin_reply_error(call->response, 400, fault);
-    }
-    return found;
+    return found || admin_reply_error(call->response, 400, fault);
 }
 
 bool
@@ -260,8 +255,7 @@ admin_query_number(const struct admin_call *call, const char *name, uint64_t max
     if (value_read_number(text, value) == VALUE_OK && *value <= max) {
         return true;
     }
-    char message[96];
-    (void)snprintf(message, sizeof(message), "%s must be a number up to %" PRIu64, name, max);
-    admin_reply_error(call->response, 400, message);
-    return false;
+    struct reason message;
+    reason_set(&message, "%s must be a number up to %" PRIu64, name, max);
+    return admin_reply_error(call->response, 400, message.text);
 }

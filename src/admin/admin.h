@@ -97,8 +97,8 @@ MUST_CHECK void *admin_reply_later(const struct admin_call *call, size_t size,
     bool (*next)(struct http_stream *http, struct buf *body),
     void (*release)(struct http_stream *http));
 
-/* {"error": message} */
-void admin_reply_error(struct http_response *response, uint16_t status, const char *message);
+/* {"error": message}. Returns false, as readers of a request do when they have answered it. */
+bool admin_reply_error(struct http_response *response, uint16_t status, const char *message);
 
 /* 409 with "retry": true: the obstacle goes away by itself. */
 void admin_reply_busy(struct http_response *response, const char *message);

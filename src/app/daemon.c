@@ -88,6 +88,15 @@ daemon_complain(const char *program, const char *what)
     }
 }
 
+bool
+daemon_check(const struct daemon *daemon, bool done, const struct reason *reason)
+{
+    if (!done) {
+        daemon_complain(daemon->program, reason->text);
+    }
+    return done;
+}
+
 struct daemon_url
 daemon_url(const char *scheme, const struct value_address *address)
 {
@@ -172,11 +181,7 @@ daemon_open_cluster(struct daemon *daemon)
     struct ws_tls listen;
     struct ws_tls dial;
     struct runtime_cluster_port port = config_cluster_port(daemon->config.cluster, &listen, &dial);
-    if (!runtime_open_cluster(daemon->runtime, &port, &reason)) {
-        daemon_complain(daemon->program, reason.text);
-        return false;
-    }
-    return true;
+    return daemon_check(daemon, runtime_open_cluster(daemon->runtime, &port, &reason), &reason);
 }
 
 /* Port 0: there is none to open. */
@@ -184,11 +189,8 @@ static bool
 open_http(struct daemon *daemon, const struct http_config *config)
 {
     struct reason reason;
-    bool done = config->port == 0 || runtime_open_admin(daemon->runtime, config, &reason);
-    if (!done) {
-        daemon_complain(daemon->program, reason.text);
-    }
-    return done;
+    return daemon_check(
+        daemon, config->port == 0 || runtime_open_admin(daemon->runtime, config, &reason), &reason);
 }
 
 static bool
@@ -200,11 +202,7 @@ keep_certificates(struct daemon *daemon, const struct runtime_certificates *link
     struct runtime_certificates all = *links;
     all.cluster = config_cluster_port(daemon->config.cluster, &listen, &dial).dial_tls;
     all.admin = daemon->admin_tls.cert_file == NULL ? NULL : &daemon->admin_tls;
-    bool done = runtime_keep_certificates(daemon->runtime, &all, &reason);
-    if (!done) {
-        daemon_complain(daemon->program, reason.text);
-    }
-    return done;
+    return daemon_check(daemon, runtime_keep_certificates(daemon->runtime, &all, &reason), &reason);
 }
 
 /* An interface that goes with the next restart is not left open without its token until then. */

@@ -138,4 +138,7 @@ struct daemon_url daemon_url(const char *scheme, const struct value_address *add
 /* "PROGRAM: what is wrong" on stderr. */
 void daemon_complain(const char *program, const char *what);
 
+/* Returns `done`, after complaining of the reason if that is false. */
+MUST_CHECK bool daemon_check(const struct daemon *daemon, bool done, const struct reason *reason);
+
 #endif

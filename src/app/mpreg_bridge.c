@@ -38,7 +38,7 @@ step(void *self, const struct event *event, struct now now)
     struct service *service = self;
     const struct actions *actions = bridge_step(service->bridge, event, now);
     if (event->kind == EVENT_STOP) {
-        admin_alerts_stop(&service->admin->alerts);
+        alert_sender_stop(&service->admin->alerts.sender);
     }
     policy_store_notice(service->policies, now.wall);
     bridge_settings_notice(service->settings);
@@ -76,11 +76,10 @@ describe(void *owner, struct reason *line)
     const struct service *service = owner;
     uint32_t count = 0;
     uint32_t up = 0;
-    for (uint32_t i = 0; i < bridge_link_count(service->bridge); i++) {
-        bool is_there = bridge_link_is_there(service->bridge, i) &&
-                        !bridge_link_stats(service->bridge, i).spare;
-        count += is_there;
-        up += is_there && bridge_link_stats(service->bridge, i).state == LINK_UP;
+    for (uint32_t i = 0; admin_bridge_seek_link(service->admin, &i); i++) {
+        const struct bridge_link_stats link = bridge_link_stats(service->bridge, i);
+        count += !link.spare;
+        up += !link.spare && link.state == LINK_UP;
     }
     reason_set(line, "%u of %u links up, %" PRIu64 " functions imported", up, count,
         bridge_stats(service->bridge).functions_offered);
@@ -129,22 +128,7 @@ open_links(struct daemon *daemon, const struct config_bridge *config, struct tls
     }
     port.transport.may_hold = may_hold;
     port.transport.may_hold_owner = admin;
-    if (!runtime_open_links(daemon->runtime, tls, &port, &reason)) {
-        daemon_complain(PROGRAM, reason.text);
-        return false;
-    }
-    return true;
-}
-
-static bool
-open_siblings(struct daemon *daemon, struct admin_bridge *admin)
-{
-    struct reason reason;
-    bool done = sibling_channel_open(&admin->siblings.channel, daemon->runtime, &reason);
-    if (!done) {
-        daemon_complain(PROGRAM, reason.text);
-    }
-    return done;
+    return daemon_check(daemon, runtime_open_links(daemon->runtime, tls, &port, &reason), &reason);
 }
 
 static void
@@ -153,9 +137,8 @@ on_certificates_renewed(
 {
     struct admin_bridge *admin = owner;
     admin->tls = tls;
-    for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
-        if (bridge_link_is_there(admin->bridge, i) &&
-            !tls_context_same_own(
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        if (!tls_context_same_own(
                 tls, before, link_name_of_member(bridge_link_stats(admin->bridge, i).name))) {
             bridge_move_link(admin->bridge, i);
         }
@@ -166,9 +149,8 @@ static void
 on_peer_expired(void *owner, const char *link)
 {
     struct admin_bridge *admin = owner;
-    for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
-        if (bridge_link_is_there(admin->bridge, i) &&
-            span_is(link_name_of_member(bridge_link_stats(admin->bridge, i).name), link)) {
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        if (span_is(link_name_of_member(bridge_link_stats(admin->bridge, i).name), link)) {
             bridge_note_expiry(admin->bridge, i);
         }
     }
@@ -260,11 +242,8 @@ create_service(const struct bridge_settings_config *config, struct service *serv
         return false;
     }
     struct reason reason;
-    if (!admin_state_start(config->admin, config->started, log, &reason)) {
-        daemon_complain(PROGRAM, reason.text);
-        return false;
-    }
-    return true;
+    return daemon_check(
+        daemon, admin_state_start(config->admin, config->started, log, &reason), &reason);
 }
 
 /* The ports are opened before the engine is made: it begins to work as soon as it exists. */
@@ -273,6 +252,7 @@ open_and_run(struct daemon *daemon, const struct served *served)
 {
     const struct config_bridge *config = served->config;
     struct service service;
+    struct reason reason;
     struct admin_bridge admin = {
         .name = span_from_text(config->bridge.name),
         .federation = span_from_text(config->bridge.federation),
@@ -298,7 +278,9 @@ open_and_run(struct daemon *daemon, const struct served *served)
         .admin = &admin,
     };
     if (!daemon_open_cluster(daemon) || !open_links(daemon, config, served->tls, &admin) ||
-        !daemon_open_admin(daemon, &pages, &links) || !open_siblings(daemon, &admin)) {
+        !daemon_open_admin(daemon, &pages, &links) ||
+        !daemon_check(daemon,
+            sibling_channel_open(&admin.siblings.channel, daemon->runtime, &reason), &reason)) {
         return APP_FAILED;
     }
     admin_monitor_add_listener(&admin.monitor, "federation", "tls", &config->link_listen);

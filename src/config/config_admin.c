@@ -33,22 +33,20 @@ static const struct yaml_choice roles[] = {
 
 static const struct yaml_key token_keys[] = {
     YAML_TEXT(struct config_token, name, "name", .names_item = true, .required = true,
-        .check = config_check_name, .on_reload = TOKEN_ON_RELOAD),
-    YAML_CHOICE(
-        struct config_token, role, roles, "role", .required = true, .on_reload = TOKEN_ON_RELOAD),
-    YAML_TEXT(
-        struct config_token, file, "token_file", .required = true, .on_reload = TOKEN_ON_RELOAD),
+        .check = config_check_name),
+    YAML_CHOICE(struct config_token, role, roles, "role", .required = true),
+    YAML_TEXT(struct config_token, file, "token_file", .required = true),
 };
 static const struct yaml_shape token_shape =
-    YAML_SHAPE(struct config_token, token_keys, "this token");
+    YAML_SHAPE(struct config_token, token_keys, "this token", .on_reload = TOKEN_ON_RELOAD);
 
 static const struct yaml_key tls_keys[] = {
-    YAML_TEXT(
-        struct config_tls, cert_file, "cert_file", .required = true, .on_reload = YAML_RESTART),
-    YAML_TEXT(struct config_tls, key_file, "key_file", .required = true, .on_reload = YAML_RESTART),
-    YAML_TEXT(struct config_tls, ca_file, "ca_file", .on_reload = YAML_RESTART),
+    YAML_TEXT(struct config_tls, cert_file, "cert_file", .required = true),
+    YAML_TEXT(struct config_tls, key_file, "key_file", .required = true),
+    YAML_TEXT(struct config_tls, ca_file, "ca_file"),
 };
-static const struct yaml_shape tls_shape = YAML_SHAPE(struct config_tls, tls_keys, "admin.tls");
+static const struct yaml_shape tls_shape =
+    YAML_SHAPE(struct config_tls, tls_keys, "admin.tls", .on_reload = YAML_RESTART);
 
 static const struct yaml_key admin_keys[] = {
     YAML_ADDRESS(
@@ -140,8 +138,7 @@ read_token(
         yaml_errors_add(errors, YAML_ERROR, place, "no memory for the token");
         return NULL;
     }
-    memcpy(copy, first, size + 1);
-    return copy;
+    return memcpy(copy, first, size + 1);
 }
 
 static bool
@@ -172,15 +169,6 @@ check_tokens(struct config_admin *admin, const char *folder, struct yaml_errors 
             "admin.require_token: no token is configured");
         yaml_errors_hint(errors, "add admin.tokens or admin.token_file");
     }
-}
-
-static void
-check_tls(struct config_tls *tls, const char *folder, struct yaml_errors *errors)
-{
-    config_resolve_file(tls->yaml, "cert_file", folder, errors, &tls->cert_file);
-    config_resolve_file(tls->yaml, "key_file", folder, errors, &tls->key_file);
-    config_resolve_file(tls->yaml, "ca_file", folder, errors, &tls->ca_file);
-    config_warn_of_readers(tls->yaml, "key_file", tls->key_file, errors);
 }
 
 /* The handshake does not require a client certificate, since health probes have none. The routes do. */
@@ -226,7 +214,7 @@ config_admin_check(struct config_admin *admin, const char *folder, struct yaml_e
         return;
     }
     check_tokens(admin, folder, errors);
-    check_tls(&admin->tls, folder, errors);
+    config_tls_resolve(&admin->tls, folder, errors);
     bool is_protected =
         admin->tls.cert_file != NULL &&
         (admin->token != NULL || admin->token_count > 0 || admin->tls.ca_file != NULL);

@@ -36,12 +36,9 @@ static const char *
 check_severity(const char *text)
 {
     static const char *const names[] = { "critical", "error", "warning", "info" };
-    for (size_t i = 0; i < COUNT_OF(names); i++) {
-        if (strcmp(text, names[i]) == 0) {
-            return NULL;
-        }
-    }
-    return "is no severity; write critical, error, warning or info";
+    return span_is_one_of(span_from_text(text), names, COUNT_OF(names))
+               ? NULL
+               : "is no severity; write critical, error, warning or info";
 }
 
 static const char *
@@ -88,21 +85,20 @@ check_url(const char *text)
 
 static const struct yaml_key rule_keys[] = {
     YAML_TEXT(struct config_alert, name, "name", .names_item = true, .required = true,
-        .check = config_check_name, .on_reload = YAML_LIVE),
-    YAML_CHOICE(
-        struct config_alert, when, conditions, "when", .required = true, .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_alert, limit, "limit", .any_type = true, .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_alert, window, "window", .check = check_window, .on_reload = YAML_LIVE),
+        .check = config_check_name),
+    YAML_CHOICE(struct config_alert, when, conditions, "when", .required = true),
+    YAML_TEXT(struct config_alert, limit, "limit", .any_type = true),
+    YAML_TEXT(struct config_alert, window, "window", .check = check_window),
     YAML_TEXTS(struct config_alert, reasons, reason_count, "reasons", .or_one = true,
-        .max = PRUNE_REASON_COUNT, .check = check_reason, .on_reload = YAML_LIVE),
+        .max = PRUNE_REASON_COUNT, .check = check_reason),
     YAML_TEXTS(struct config_alert, links, link_count, "links", .or_one = true,
-        .max = LIST_COUNT_MAX, .check = config_check_name, .on_reload = YAML_LIVE),
-    YAML_DURATION(struct config_alert, for_ns, "for", .fallback = "1m", .max = 24 * 3600 * SEC_NS,
-        .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_alert, severity, "severity", .fallback = "warning",
-        .check = check_severity, .on_reload = YAML_LIVE),
+        .max = LIST_COUNT_MAX, .check = config_check_name),
+    YAML_DURATION(struct config_alert, for_ns, "for", .fallback = "1m", .max = 24 * 3600 * SEC_NS),
+    YAML_TEXT(
+        struct config_alert, severity, "severity", .fallback = "warning", .check = check_severity),
 };
-static const struct yaml_shape rule_shape = YAML_SHAPE(struct config_alert, rule_keys, "this rule");
+static const struct yaml_shape rule_shape =
+    YAML_SHAPE(struct config_alert, rule_keys, "this rule", .on_reload = YAML_LIVE);
 
 static const struct yaml_choice formats[] = {
     { "webhook", CONFIG_WEBHOOK_PLAIN },
@@ -112,26 +108,24 @@ static const struct yaml_choice formats[] = {
 };
 
 static const struct yaml_key webhook_keys[] = {
-    YAML_TEXT(struct config_webhook, url, "url", .check = check_url, .free_text = true,
-        .secret = true, .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_webhook, ca_file, "ca_file", .on_reload = YAML_LIVE),
+    YAML_TEXT(
+        struct config_webhook, url, "url", .check = check_url, .free_text = true, .secret = true),
+    YAML_TEXT(struct config_webhook, ca_file, "ca_file"),
     YAML_CHOICE(struct config_webhook, format, formats, "format", .fallback = "webhook",
-        .omit_absent = true, .on_reload = YAML_LIVE),
-    YAML_DURATION(struct config_webhook, wait_ns, "wait", .fallback = "10s", .max = 600 * SEC_NS,
-        .on_reload = YAML_LIVE),
+        .omit_absent = true),
+    YAML_DURATION(struct config_webhook, wait_ns, "wait", .fallback = "10s", .max = 600 * SEC_NS),
 };
-static const struct yaml_shape webhook_shape = YAML_SHAPE(
-    struct config_webhook, webhook_keys, "alerts.webhook", .shorthand = &webhook_keys[0]);
+static const struct yaml_shape webhook_shape = YAML_SHAPE(struct config_webhook, webhook_keys,
+    "alerts.webhook", .shorthand = &webhook_keys[0], .on_reload = YAML_LIVE);
 
 static const struct yaml_key alerts_keys[] = {
-    YAML_BOOLEAN(
-        struct config_alerts, enabled, "enabled", .fallback = "true", .on_reload = YAML_LIVE),
+    YAML_BOOLEAN(struct config_alerts, enabled, "enabled", .fallback = "true"),
     YAML_GROUP(struct config_alerts, webhook, &webhook_shape, "webhook"),
     YAML_GROUPS(struct config_alerts, rules, rule_count, &rule_shape, "rules", .min = 1,
-        .max = CONFIG_ALERTS_MAX, .on_reload = YAML_LIVE),
+        .max = CONFIG_ALERTS_MAX),
 };
-const struct yaml_shape config_alerts_shape =
-    YAML_SHAPE(struct config_alerts, alerts_keys, "alerts", .shorthand = &alerts_keys[0]);
+const struct yaml_shape config_alerts_shape = YAML_SHAPE(struct config_alerts, alerts_keys,
+    "alerts", .shorthand = &alerts_keys[0], .on_reload = YAML_LIVE);
 
 /* When the file has none. */
 static const struct config_alert default_rules[] = {
@@ -321,14 +315,11 @@ has_condition(const struct config_alert *rule)
 static void
 take_defaults(struct config_alerts *alerts, struct yaml_doc *doc, struct yaml_errors *errors)
 {
-    alerts->rules = yaml_doc_take(doc, sizeof(default_rules));
-    if (alerts->rules == NULL) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_doc_root(doc)),
-            "the configuration needs too much memory");
-        return;
+    alerts->rules = config_take(doc, sizeof(default_rules), errors);
+    if (alerts->rules != NULL) {
+        memcpy(alerts->rules, default_rules, sizeof(default_rules));
+        alerts->rule_count = COUNT_OF(default_rules);
     }
-    memcpy(alerts->rules, default_rules, sizeof(default_rules));
-    alerts->rule_count = COUNT_OF(default_rules);
 }
 
 void

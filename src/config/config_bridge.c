@@ -7,7 +7,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "config/config_path.h"
+#include "config/config_common.h"
 #include "config/config_write.h"
 #include "core/limits.h"
 
@@ -32,67 +32,65 @@ check_network(const char *text)
 }
 
 static const struct yaml_key name_keys[] = {
-    YAML_TEXT(struct config_bridge_name, name, "name", .required = true, .check = config_check_name,
-        .on_reload = YAML_RESTART),
+    YAML_TEXT(
+        struct config_bridge_name, name, "name", .required = true, .check = config_check_name),
     YAML_TEXT(struct config_bridge_name, federation, "federation", .required = true,
-        .check = config_check_federation, .on_reload = YAML_RESTART),
+        .check = config_check_federation),
 };
 static const struct yaml_shape name_shape =
-    YAML_SHAPE(struct config_bridge_name, name_keys, "bridge");
+    YAML_SHAPE(struct config_bridge_name, name_keys, "bridge", .on_reload = YAML_RESTART);
 
 static const struct yaml_key tls_keys[] = {
-    YAML_TEXT(
-        struct config_bridge_tls, cert_file, "cert_file", .required = true, .on_reload = YAML_LIVE),
-    YAML_TEXT(
-        struct config_bridge_tls, key_file, "key_file", .required = true, .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_bridge_tls, ca_file, "ca_file", .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_bridge_tls, crl_file, "crl_file", .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_bridge_tls, cert_file, "cert_file", .required = true),
+    YAML_TEXT(struct config_bridge_tls, key_file, "key_file", .required = true),
+    YAML_TEXT(struct config_bridge_tls, ca_file, "ca_file"),
+    YAML_TEXT(struct config_bridge_tls, crl_file, "crl_file"),
     YAML_TEXT(struct config_bridge_tls, identity, "identity", .fallback = TLS_IDENTITY_DEFAULT,
-        .check = check_identity, .on_reload = YAML_LIVE),
+        .check = check_identity),
 };
-static const struct yaml_shape tls_shape = YAML_SHAPE(struct config_bridge_tls, tls_keys, "tls");
+static const struct yaml_shape tls_shape =
+    YAML_SHAPE(struct config_bridge_tls, tls_keys, "tls", .on_reload = YAML_LIVE);
 
 #define NO_HANDSHAKES "to accept no connections, leave link_listen out"
 
 static const struct yaml_key handshake_keys[] = {
-    YAML_RATE(struct config_link_handshakes, rate, "rate", .fallback = "100/s",
-        .zero = NO_HANDSHAKES, .on_reload = YAML_RESTART),
-    YAML_NUMBER(struct config_link_handshakes, burst, "burst", .fallback = "200",
-        .zero = NO_HANDSHAKES, .on_reload = YAML_RESTART),
+    YAML_RATE(
+        struct config_link_handshakes, rate, "rate", .fallback = "100/s", .zero = NO_HANDSHAKES),
+    YAML_NUMBER(
+        struct config_link_handshakes, burst, "burst", .fallback = "200", .zero = NO_HANDSHAKES),
 };
-static const struct yaml_shape handshake_shape =
-    YAML_SHAPE(struct config_link_handshakes, handshake_keys, "link_handshakes");
+static const struct yaml_shape handshake_shape = YAML_SHAPE(
+    struct config_link_handshakes, handshake_keys, "link_handshakes", .on_reload = YAML_RESTART);
 
 /* A base of hours would be a mistake; so would a link that is never stable. */
 #define RETRY_MAX_NS (60 * 60 * SEC_NS)
 
 static const struct yaml_key retry_keys[] = {
     YAML_DURATION(struct config_retry, base_ns, "base", .fallback = "250ms", .min = 10 * MS_NS,
-        .max = RETRY_MAX_NS, .on_reload = YAML_LIVE),
+        .max = RETRY_MAX_NS),
     YAML_DURATION(struct config_retry, cap_ns, "cap", .fallback = "10s", .min = 10 * MS_NS,
-        .max = RETRY_MAX_NS, .on_reload = YAML_LIVE),
-    YAML_DURATION(struct config_retry, stable_ns, "stable", .fallback = "30s", .max = RETRY_MAX_NS,
-        .on_reload = YAML_LIVE),
+        .max = RETRY_MAX_NS),
+    YAML_DURATION(struct config_retry, stable_ns, "stable", .fallback = "30s", .max = RETRY_MAX_NS),
 };
-static const struct yaml_shape retry_shape = YAML_SHAPE(struct config_retry, retry_keys, "retry");
+static const struct yaml_shape retry_shape =
+    YAML_SHAPE(struct config_retry, retry_keys, "retry", .on_reload = YAML_LIVE);
 
 static const struct yaml_key breaker_keys[] = {
-    YAML_NUMBER(struct config_breaker, failures, "failures", .fallback = "5", .min = 0,
-        .max = 1000000, .on_reload = YAML_LIVE),
+    YAML_NUMBER(
+        struct config_breaker, failures, "failures", .fallback = "5", .min = 0, .max = 1000000),
     YAML_DURATION(struct config_breaker, open_ns, "open_time", .fallback = "10s",
-        .min = 100 * MS_NS, .max = 3600 * SEC_NS, .on_reload = YAML_LIVE),
+        .min = 100 * MS_NS, .max = 3600 * SEC_NS),
 };
 static const struct yaml_shape breaker_shape =
-    YAML_SHAPE(struct config_breaker, breaker_keys, "breaker");
+    YAML_SHAPE(struct config_breaker, breaker_keys, "breaker", .on_reload = YAML_LIVE);
 
 static const struct yaml_key access_log_keys[] = {
-    YAML_TEXT(struct config_access_log, file, "file", .required = true, .on_reload = YAML_LIVE),
-    YAML_NUMBER(struct config_access_log, sample, "sample", .fallback = "1", .min = 1,
-        .on_reload = YAML_LIVE),
-    YAML_BOOLEAN(struct config_access_log, errors_only, "errors_only", .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_access_log, file, "file", .required = true),
+    YAML_NUMBER(struct config_access_log, sample, "sample", .fallback = "1", .min = 1),
+    YAML_BOOLEAN(struct config_access_log, errors_only, "errors_only"),
 };
-static const struct yaml_shape access_log_shape = YAML_SHAPE(
-    struct config_access_log, access_log_keys, "access_log", .shorthand = &access_log_keys[0]);
+static const struct yaml_shape access_log_shape = YAML_SHAPE(struct config_access_log,
+    access_log_keys, "access_log", .shorthand = &access_log_keys[0], .on_reload = YAML_LIVE);
 
 static const char *
 check_resume_buffer(const char *text)
@@ -297,13 +295,6 @@ check_retry(struct loader *loader)
 /* ---- Policies ---- */
 
 static void
-report_memory(struct loader *loader)
-{
-    yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(yaml_doc_root(loader->config->doc)),
-        "the configuration needs too much memory");
-}
-
-static void
 describe_bridge(const struct loader *loader, struct policy_set_bridge *bridge)
 {
     struct config_bridge *config = loader->config;
@@ -359,14 +350,13 @@ static void
 load_policies(struct loader *loader)
 {
     struct config_bridge *config = loader->config;
-    const char **paths = yaml_doc_take(
-        config->doc, (config->policy_count + config->link_count + 1) * sizeof(*paths));
+    const char **paths = config_take(config->doc,
+        (config->policy_count + config->link_count + 1) * sizeof(*paths), loader->errors);
     describe_bridge(loader, &config->policy_bridge);
     policy_set_init(&config->policy_set, &config->policy_bridge);
     list_init(&config->policy_files);
     if (paths == NULL) {
         config->policy_count = 0;
-        report_memory(loader);
         return;
     }
     config_check_unique(config->yaml, "policies", loader->errors);
@@ -413,10 +403,9 @@ add_peers(struct loader *loader)
         config_path(config->yaml, loader->folder, config->peers_dir, loader->errors);
     config_peers_load(&config->peers, yaml_find(config->yaml, "peers_dir"), config->peers_dir,
         loader->environment, loader->errors);
-    struct config_link *links =
-        yaml_doc_take(config->doc, (config->link_count + config->peers.count + 1) * sizeof(*links));
+    struct config_link *links = config_take(config->doc,
+        (config->link_count + config->peers.count + 1) * sizeof(*links), loader->errors);
     if (links == NULL) {
-        report_memory(loader);
         return;
     }
     for (size_t i = 0; i < config->link_count; i++) {
@@ -439,10 +428,8 @@ load_file(const char *path, struct loader *loader)
         return NULL;
     }
     loader->folder = config_folder(doc, path);
-    struct config_bridge *config = yaml_doc_take(doc, sizeof(*config));
+    struct config_bridge *config = config_take(doc, sizeof(*config), loader->errors);
     if (config == NULL) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(yaml_doc_root(doc)),
-            "the configuration needs too much memory");
         yaml_doc_free(doc);
         return NULL;
     }

@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,7 +18,6 @@
 #include "base/ascii.h"
 #include "base/hash.h"
 #include "base/map.h"
-#include "config/config_path.h"
 #include "core/limits.h"
 #include "core/member/peers/peer.h"
 #include "node/node.h"
@@ -93,22 +93,20 @@ static const struct yaml_choice formats[] = {
     { NULL, 0 },
 };
 static const struct yaml_key log_keys[] = {
-    YAML_CHOICE(
-        struct config_log, level, levels, "level", .fallback = "info", .on_reload = YAML_LIVE),
-    YAML_CHOICE(
-        struct config_log, format, formats, "format", .fallback = "text", .on_reload = YAML_LIVE),
+    YAML_CHOICE(struct config_log, level, levels, "level", .fallback = "info"),
+    YAML_CHOICE(struct config_log, format, formats, "format", .fallback = "text"),
 };
-const struct yaml_shape config_log_shape = YAML_SHAPE(struct config_log, log_keys, "log");
+const struct yaml_shape config_log_shape =
+    YAML_SHAPE(struct config_log, log_keys, "log", .on_reload = YAML_LIVE);
 
 static const struct yaml_key tls_keys[] = {
-    YAML_TEXT(
-        struct config_tls, cert_file, "cert_file", .required = true, .on_reload = YAML_RESTART),
-    YAML_TEXT(struct config_tls, key_file, "key_file", .required = true, .on_reload = YAML_RESTART),
-    YAML_TEXT(struct config_tls, ca_file, "ca_file", .required = true, .on_reload = YAML_RESTART),
-    YAML_BOOLEAN(struct config_tls, require_client_cert, "require_client_cert", .fallback = "true",
-        .on_reload = YAML_RESTART),
+    YAML_TEXT(struct config_tls, cert_file, "cert_file", .required = true),
+    YAML_TEXT(struct config_tls, key_file, "key_file", .required = true),
+    YAML_TEXT(struct config_tls, ca_file, "ca_file", .required = true),
+    YAML_BOOLEAN(struct config_tls, require_client_cert, "require_client_cert", .fallback = "true"),
 };
-static const struct yaml_shape tls_shape = YAML_SHAPE(struct config_tls, tls_keys, "tls");
+static const struct yaml_shape tls_shape =
+    YAML_SHAPE(struct config_tls, tls_keys, "tls", .on_reload = YAML_RESTART);
 
 /* As browsers write it: scheme, host and port, and nothing behind them. */
 static const char *
@@ -166,6 +164,23 @@ config_folder(struct yaml_doc *doc, const char *path)
     return copy == NULL ? folder : memcpy(copy, absolute, absolute_size);
 }
 
+const char *
+config_path(const struct yaml_node *node, const char *folder, const char *written,
+    struct yaml_errors *errors)
+{
+    if (written == NULL || written[0] == '/') {
+        return written;
+    }
+    size_t size = strlen(folder) + 1 + strlen(written) + 1;
+    char *joined = yaml_doc_take(node->doc, size);
+    if (joined == NULL) {
+        yaml_errors_add(errors, YAML_ERROR, yaml_place(node), "the file needs too much memory");
+        return written;
+    }
+    (void)snprintf(joined, size, "%s/%s", folder, written);
+    return joined;
+}
+
 void
 config_resolve_file(const struct yaml_node *node, const char *key, const char *folder,
     struct yaml_errors *errors, const char **path)
@@ -191,6 +206,26 @@ config_warn_of_readers(
             "%s.%s: everybody on this machine can read '%s'", yaml_path(node).text, key, path);
         yaml_errors_hint(errors, "chmod 640 %s", path);
     }
+}
+
+void
+config_tls_resolve(struct config_tls *tls, const char *folder, struct yaml_errors *errors)
+{
+    config_resolve_file(tls->yaml, "cert_file", folder, errors, &tls->cert_file);
+    config_resolve_file(tls->yaml, "key_file", folder, errors, &tls->key_file);
+    config_resolve_file(tls->yaml, "ca_file", folder, errors, &tls->ca_file);
+    config_warn_of_readers(tls->yaml, "key_file", tls->key_file, errors);
+}
+
+void *
+config_take(struct yaml_doc *doc, size_t size, struct yaml_errors *errors)
+{
+    void *taken = yaml_doc_take(doc, size);
+    if (taken == NULL) {
+        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_doc_root(doc)),
+            "the configuration needs too much memory");
+    }
+    return taken;
 }
 
 /* ---- Cross checks ---- */
@@ -335,10 +370,7 @@ check_tls(struct config_cluster *cluster, const char *folder, struct yaml_errors
     if (tls->yaml == NULL) {
         return;
     }
-    config_resolve_file(tls->yaml, "cert_file", folder, errors, &tls->cert_file);
-    config_resolve_file(tls->yaml, "key_file", folder, errors, &tls->key_file);
-    config_resolve_file(tls->yaml, "ca_file", folder, errors, &tls->ca_file);
-    config_warn_of_readers(tls->yaml, "key_file", tls->key_file, errors);
+    config_tls_resolve(tls, folder, errors);
     for (size_t i = 0; i < cluster->seed_count; i++) {
         used = used || cluster->seeds[i].secure;
     }

@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "config/config_diff.h"
+#include "config/yaml/yaml.h"
 #include "config/yaml/yaml_read.h"
 #include "core/member/member.h"
 #include "host/loop/log_sink.h"
@@ -114,6 +115,12 @@ void config_resolve_file(const struct yaml_node *node, const char *key, const ch
 void config_warn_of_readers(
     const struct yaml_node *node, const char *key, const char *path, struct yaml_errors *errors);
 
+/* config_resolve_file() for the three files of a `tls` group, and the warning for its key. */
+void config_tls_resolve(struct config_tls *tls, const char *folder, struct yaml_errors *errors);
+
+/* yaml_doc_take(), which reports a lack of memory at the top of the file. */
+MUST_CHECK void *config_take(struct yaml_doc *doc, size_t size, struct yaml_errors *errors);
+
 /* The folder that `path` is in, absolute, for config_resolve_file. Lives as long as the document. */
 const char *config_folder(struct yaml_doc *doc, const char *path);
 
@@ -155,5 +162,12 @@ MUST_CHECK bool config_cluster_member(
 /* What the runtime opens. `listen` and `dial` are filled in and pointed to where they are needed. */
 struct runtime_cluster_port config_cluster_port(
     const struct config_cluster *cluster, struct ws_tls *listen, struct ws_tls *dial);
+
+/*
+ * `written` as an absolute path, which need not exist and lives as long as the document of `node`. NULL stays NULL. Lack of
+ * memory is an error at `node`.
+ */
+const char *config_path(const struct yaml_node *node, const char *folder, const char *written,
+    struct yaml_errors *errors);
 
 #endif

@@ -3,24 +3,23 @@
 #include "config/config_damping.h"
 
 #define DAMPING_KEYS(enabled_)                                                                     \
-    YAML_BOOLEAN(struct config_damping, enabled, "enabled", .fallback = (enabled_),                \
-        .on_reload = YAML_LIVE),                                                                   \
+    YAML_BOOLEAN(struct config_damping, enabled, "enabled", .fallback = (enabled_)),               \
         YAML_DURATION(struct config_damping, half_life_ns, "half_life", .fallback = "1m",          \
-            .min = SEC_NS, .max = 3600 * SEC_NS, .on_reload = YAML_LIVE),                          \
+            .min = SEC_NS, .max = 3600 * SEC_NS),                                                  \
         YAML_NUMBER(struct config_damping, suppress, "suppress", .fallback = "3000", .min = 2,     \
-            .max = DAMPING_PENALTY_MAX, .on_reload = YAML_LIVE),                                   \
+            .max = DAMPING_PENALTY_MAX),                                                           \
         YAML_NUMBER(struct config_damping, reuse, "reuse", .fallback = "1000", .min = 1,           \
-            .max = DAMPING_PENALTY_MAX, .on_reload = YAML_LIVE),                                   \
+            .max = DAMPING_PENALTY_MAX),                                                           \
         YAML_DURATION(struct config_damping, max_suppress_ns, "max_suppress", .fallback = "5m",    \
-            .min = SEC_NS, .max = 24 * 3600 * SEC_NS, .on_reload = YAML_LIVE)
+            .min = SEC_NS, .max = 24 * 3600 * SEC_NS)
 
 static const struct yaml_key link_keys[] = { DAMPING_KEYS("true") };
-static const struct yaml_shape link_shape =
-    YAML_SHAPE(struct config_damping, link_keys, "damping.links", .shorthand = &link_keys[0]);
+static const struct yaml_shape link_shape = YAML_SHAPE(struct config_damping, link_keys,
+    "damping.links", .shorthand = &link_keys[0], .on_reload = YAML_LIVE);
 
 static const struct yaml_key function_keys[] = { DAMPING_KEYS("false") };
-static const struct yaml_shape function_shape = YAML_SHAPE(
-    struct config_damping, function_keys, "damping.functions", .shorthand = &function_keys[0]);
+static const struct yaml_shape function_shape = YAML_SHAPE(struct config_damping, function_keys,
+    "damping.functions", .shorthand = &function_keys[0], .on_reload = YAML_LIVE);
 
 static const struct yaml_key damping_keys[] = {
     YAML_GROUP(struct config_dampings, links, &link_shape, "links"),

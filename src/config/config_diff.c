@@ -31,21 +31,6 @@ config_changes_destroy(struct config_changes *changes)
     config_changes_init(changes);
 }
 
-static bool
-make_room(struct config_changes *changes)
-{
-    if (changes->count < changes->room) {
-        return true;
-    }
-    size_t room = changes->room == 0 ? 16 : changes->room * 2;
-    struct config_change *items = realloc(changes->items, room * sizeof(*items));
-    if (items != NULL) {
-        changes->items = items;
-        changes->room = room;
-    }
-    return items != NULL;
-}
-
 static char *
 copy_of(struct config_changes *changes, const char *text)
 {
@@ -62,9 +47,15 @@ config_changes_add(struct config_changes *changes, const char *key, const char *
         changes->more = true;
         return;
     }
-    if (!make_room(changes)) {
-        changes->lost = true;
-        return;
+    if (changes->count == changes->room) {
+        size_t room = changes->room == 0 ? 16 : changes->room * 2;
+        struct config_change *items = realloc(changes->items, room * sizeof(*items));
+        if (items == NULL) {
+            changes->lost = true;
+            return;
+        }
+        changes->items = items;
+        changes->room = room;
     }
     changes->items[changes->count++] = (struct config_change){
         .key = copy_of(changes, key),
@@ -98,13 +89,10 @@ begin_writing(struct diff *diff, struct writing *writing)
 }
 
 static char *
-end_writing(struct diff *diff, struct writing *writing, bool is_there)
+end_writing(struct diff *diff, struct writing *writing)
 {
     if (fclose(writing->out) != 0) {
         diff->changes->lost = true;
-        is_there = false;
-    }
-    if (!is_there) {
         free(writing->text);
         return NULL;
     }
@@ -118,7 +106,8 @@ value_text(struct diff *diff, const struct yaml_key *key, const uint8_t *base)
     if (!config_has_value(key, base) || !begin_writing(diff, &writing)) {
         return NULL;
     }
-    return end_writing(diff, &writing, config_write_value(writing.out, key, base));
+    config_write_value(writing.out, key, base);
+    return end_writing(diff, &writing);
 }
 
 static char *
@@ -129,7 +118,7 @@ item_text(struct diff *diff, const struct yaml_shape *shape, const uint8_t *item
         return NULL;
     }
     config_write_item(writing.out, shape, item);
-    return end_writing(diff, &writing, true);
+    return end_writing(diff, &writing);
 }
 
 static bool
@@ -142,26 +131,16 @@ same_text(const char *a, const char *b)
 
 struct path {
     char text[KEY_SIZE_MAX];
-    size_t size;
 };
-
-static void
-add_to_path(struct path *path, const char *text, size_t size)
-{
-    size_t room = sizeof(path->text) - 1 - path->size;
-    size_t taken = size < room ? size : room;
-    memcpy(&path->text[path->size], text, taken);
-    path->size += taken;
-    path->text[path->size] = '\0';
-}
 
 /* "links.frame_max" */
 static struct path
 key_path(const struct path *above, const struct yaml_key *key)
 {
     struct path path = *above;
-    add_to_path(&path, ".", path.size == 0 ? 0 : 1);
-    add_to_path(&path, key->name, strlen(key->name));
+    size_t size = strlen(path.text);
+    (void)snprintf(
+        &path.text[size], sizeof(path.text) - size, "%s%s", size == 0 ? "" : ".", key->name);
     return path;
 }
 
@@ -172,9 +151,9 @@ item_path(const struct path *list, const char *name)
     struct path path = *list;
     size_t size = strcspn(name, "\n");
     bool is_list = size > 1 && name[0] == '[' && name[size - 1] == ']';
-    add_to_path(&path, "[", 1);
-    add_to_path(&path, is_list ? name + 1 : name, is_list ? size - 2 : size);
-    add_to_path(&path, "]", 1);
+    size_t used = strlen(path.text);
+    (void)snprintf(&path.text[used], sizeof(path.text) - used, "[%.*s]",
+        (int)(is_list ? size - 2 : size), is_list ? name + 1 : name);
     return path;
 }
 
@@ -232,12 +211,13 @@ name_text(struct diff *diff, const struct yaml_shape *shape, const uint8_t *item
         return NULL;
     }
     for (size_t i = 0; i < shape->key_count; i++) {
-        if (shape->keys[i].names_item) {
-            (void)config_write_value(writing.out, &shape->keys[i], item);
-            (void)fputc('\n', writing.out);
+        const struct yaml_key key = yaml_shape_key(shape, i);
+        if (key.names_item && config_has_value(&key, item)) {
+            config_write_value(writing.out, &key, item);
         }
+        (void)fputs(key.names_item ? "\n" : "", writing.out);
     }
-    return end_writing(diff, &writing, true);
+    return end_writing(diff, &writing);
 }
 
 /* false: no memory. */
@@ -361,7 +341,8 @@ compare_mapping(struct diff *diff, const struct path *path, const struct yaml_sh
     const uint8_t *before, const uint8_t *after)
 {
     for (size_t i = 0; i < shape->key_count; i++) {
-        const struct yaml_key *key = &shape->keys[i];
+        const struct yaml_key with_shape = yaml_shape_key(shape, i);
+        const struct yaml_key *key = &with_shape;
         struct path inner = key_path(path, key);
         if (key->type != YAML_TYPE_MAPPING ||
             (!key->is_list && comes_or_goes(key, before, after))) {
@@ -379,6 +360,6 @@ config_diff(const struct yaml_shape *shape, const void *before, const void *afte
     enum yaml_on_reload on_reload, struct config_changes *changes)
 {
     struct diff diff = { .on_reload = on_reload, .changes = changes };
-    const struct path root = { .size = 0 };
+    const struct path root = { "" };
     compare_mapping(&diff, &root, shape, before, after);
 }

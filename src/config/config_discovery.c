@@ -46,48 +46,44 @@ static const struct yaml_choice window_summaries[] = {
 
 static const struct yaml_key window_keys[] = {
     YAML_TEXT(struct config_window, starts_at, "starts_at", .names_item = true, .required = true,
-        .check = check_time, .free_text = true, .on_reload = YAML_RESTART),
-    YAML_TEXT(struct config_window, ends_at, "ends_at", .check = check_time, .free_text = true,
-        .on_reload = YAML_RESTART),
+        .check = check_time, .free_text = true),
+    YAML_TEXT(struct config_window, ends_at, "ends_at", .check = check_time, .free_text = true),
     YAML_TEXTS(struct config_window, scopes, scope_count, "export_scopes", .or_one = true,
-        .max = LIST_COUNT_MAX, .check = config_check_scope, .on_reload = YAML_RESTART),
-    YAML_CHOICE(struct config_window, summaries, window_summaries, "summaries",
-        .fallback = "as_rule", .on_reload = YAML_RESTART),
+        .max = LIST_COUNT_MAX, .check = config_check_scope),
+    YAML_CHOICE(
+        struct config_window, summaries, window_summaries, "summaries", .fallback = "as_rule"),
 };
 static const struct yaml_shape window_shape =
-    YAML_SHAPE(struct config_window, window_keys, "this window");
+    YAML_SHAPE(struct config_window, window_keys, "this window", .on_reload = YAML_RESTART);
 
 static const struct yaml_key rule_keys[] = {
     YAML_TEXT(struct config_namespace_rule, name, "namespace", .names_item = true, .required = true,
-        .check = config_check_label, .on_reload = YAML_RESTART),
+        .check = config_check_label),
     YAML_TEXTS(struct config_namespace_rule, owners, owner_count, "owners", .or_one = true,
-        .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label, .on_reload = YAML_RESTART),
+        .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label),
     YAML_TEXTS(struct config_namespace_rule, viewers, viewer_count, "visibility", .or_one = true,
-        .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label, .on_reload = YAML_RESTART),
+        .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label),
     YAML_TEXTS(struct config_namespace_rule, tenants, tenant_count, "visibility_tenants",
-        .or_one = true, .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label,
-        .on_reload = YAML_RESTART),
-    YAML_BOOLEAN(struct config_namespace_rule, allow_summaries, "allow_summaries",
-        .on_reload = YAML_RESTART),
+        .or_one = true, .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label),
+    YAML_BOOLEAN(struct config_namespace_rule, allow_summaries, "allow_summaries"),
     YAML_TEXTS(struct config_namespace_rule, scopes, scope_count, "export_scopes", .or_one = true,
-        .max = LIST_COUNT_MAX, .check = config_check_scope, .on_reload = YAML_RESTART),
+        .max = LIST_COUNT_MAX, .check = config_check_scope),
     YAML_GROUPS(struct config_namespace_rule, windows, window_count, &window_shape,
-        "cutover_windows", .max = NAMESPACE_WINDOWS_MAX, .on_reload = YAML_RESTART),
-    YAML_TEXT(struct config_namespace_rule, version, "policy_version", .check = config_check_label,
-        .on_reload = YAML_RESTART),
+        "cutover_windows", .max = NAMESPACE_WINDOWS_MAX),
+    YAML_TEXT(struct config_namespace_rule, version, "policy_version", .check = config_check_label),
 };
 static const struct yaml_shape rule_shape =
-    YAML_SHAPE(struct config_namespace_rule, rule_keys, "this rule");
+    YAML_SHAPE(struct config_namespace_rule, rule_keys, "this rule", .on_reload = YAML_RESTART);
 
 static const struct yaml_key policy_keys[] = {
-    YAML_BOOLEAN(struct config_namespace_policy, enabled, "enabled", .on_reload = YAML_RESTART),
-    YAML_BOOLEAN(struct config_namespace_policy, default_allow, "default_allow", .fallback = "true",
-        .on_reload = YAML_RESTART),
+    YAML_BOOLEAN(struct config_namespace_policy, enabled, "enabled"),
+    YAML_BOOLEAN(
+        struct config_namespace_policy, default_allow, "default_allow", .fallback = "true"),
     YAML_GROUPS(struct config_namespace_policy, rules, rule_count, &rule_shape, "rules",
-        .max = NAMESPACE_RULES_MAX, .on_reload = YAML_RESTART),
+        .max = NAMESPACE_RULES_MAX),
 };
-static const struct yaml_shape policy_shape =
-    YAML_SHAPE(struct config_namespace_policy, policy_keys, "discovery.policy");
+static const struct yaml_shape policy_shape = YAML_SHAPE(
+    struct config_namespace_policy, policy_keys, "discovery.policy", .on_reload = YAML_RESTART);
 
 #define NO_CREDENTIALS                                                                             \
     "a node does not authenticate clients; give each tenant a node with its own default"
@@ -98,56 +94,50 @@ static const struct yaml_stray tenant_strays[] = {
     { NULL, NULL },
 };
 static const struct yaml_key tenant_keys[] = {
-    YAML_BOOLEAN(struct config_tenants, enabled, "enabled", .on_reload = YAML_RESTART),
-    YAML_BOOLEAN(struct config_tenants, from_request, "from_request", .fallback = "true",
-        .on_reload = YAML_RESTART),
-    YAML_TEXT(struct config_tenants, fallback, "default", .check = config_check_label,
-        .on_reload = YAML_RESTART),
+    YAML_BOOLEAN(struct config_tenants, enabled, "enabled"),
+    YAML_BOOLEAN(struct config_tenants, from_request, "from_request", .fallback = "true"),
+    YAML_TEXT(struct config_tenants, fallback, "default", .check = config_check_label),
 };
-static const struct yaml_shape tenant_shape = YAML_SHAPE(struct config_tenants, tenant_keys,
-    "discovery.tenants", .strays = tenant_strays, .shorthand = &tenant_keys[0]);
+static const struct yaml_shape tenant_shape =
+    YAML_SHAPE(struct config_tenants, tenant_keys, "discovery.tenants", .strays = tenant_strays,
+        .shorthand = &tenant_keys[0], .on_reload = YAML_RESTART);
 
 static const struct yaml_key limit_keys[] = {
-    YAML_NUMBER(struct config_discovery_limit, requests, "requests", .max = 1000000,
-        .on_reload = YAML_RESTART),
+    YAML_NUMBER(struct config_discovery_limit, requests, "requests", .max = 1000000),
     YAML_DURATION(struct config_discovery_limit, window_ns, "window", .fallback = "1m",
-        .min = MS_NS, .max = 3600 * SEC_NS, .on_reload = YAML_RESTART),
+        .min = MS_NS, .max = 3600 * SEC_NS),
 };
-static const struct yaml_shape limit_shape =
-    YAML_SHAPE(struct config_discovery_limit, limit_keys, "discovery.rate_limit");
+static const struct yaml_shape limit_shape = YAML_SHAPE(
+    struct config_discovery_limit, limit_keys, "discovery.rate_limit", .on_reload = YAML_RESTART);
 
 static const struct yaml_key export_keys[] = {
-    YAML_BOOLEAN(struct config_summary_export, enabled, "enabled", .on_reload = YAML_RESTART),
+    YAML_BOOLEAN(struct config_summary_export, enabled, "enabled"),
     YAML_DURATION(struct config_summary_export, interval_ns, "interval", .fallback = "30s",
-        .min = 10 * MS_NS, .on_reload = YAML_RESTART),
-    YAML_DURATION(
-        struct config_summary_export, ttl_ns, "ttl", .fallback = "2m", .on_reload = YAML_RESTART),
+        .min = 10 * MS_NS),
+    YAML_DURATION(struct config_summary_export, ttl_ns, "ttl", .fallback = "2m"),
     YAML_TEXT(struct config_summary_export, scope, "scope", .fallback = "global",
-        .check = config_check_scope, .on_reload = YAML_RESTART),
-    YAML_BOOLEAN(struct config_summary_export, unscoped, "unscoped", .fallback = "true",
-        .on_reload = YAML_RESTART),
+        .check = config_check_scope),
+    YAML_BOOLEAN(struct config_summary_export, unscoped, "unscoped", .fallback = "true"),
     YAML_TEXTS(struct config_summary_export, namespaces, namespace_count, "namespaces",
-        .or_one = true, .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label,
-        .on_reload = YAML_RESTART),
-    YAML_DURATION(
-        struct config_summary_export, hold_down_ns, "hold_down", .on_reload = YAML_RESTART),
-    YAML_DURATION(struct config_summary_export, backlog_ns, "backlog", .on_reload = YAML_RESTART),
+        .or_one = true, .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label),
+    YAML_DURATION(struct config_summary_export, hold_down_ns, "hold_down"),
+    YAML_DURATION(struct config_summary_export, backlog_ns, "backlog"),
     YAML_NUMBER(struct config_summary_export, backlog_count, "backlog_messages", .fallback = "100",
-        .max = BACKLOG_COUNT_MAX, .on_reload = YAML_RESTART),
+        .max = BACKLOG_COUNT_MAX),
 };
 static const struct yaml_shape export_shape = YAML_SHAPE(struct config_summary_export, export_keys,
-    "discovery.summary_export", .shorthand = &export_keys[0]);
+    "discovery.summary_export", .shorthand = &export_keys[0], .on_reload = YAML_RESTART);
 
 static const struct yaml_key resolver_keys[] = {
-    YAML_BOOLEAN(struct config_summary_resolver, enabled, "enabled", .on_reload = YAML_RESTART),
+    YAML_BOOLEAN(struct config_summary_resolver, enabled, "enabled"),
     YAML_TEXTS(struct config_summary_resolver, scopes, scope_count, "scopes", .or_one = true,
-        .check = check_wide_scope, .on_reload = YAML_RESTART),
+        .check = check_wide_scope),
     YAML_TEXTS(struct config_summary_resolver, namespaces, namespace_count, "namespaces",
-        .or_one = true, .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label,
-        .on_reload = YAML_RESTART),
+        .or_one = true, .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label),
 };
-static const struct yaml_shape resolver_shape = YAML_SHAPE(struct config_summary_resolver,
-    resolver_keys, "discovery.summary_resolver", .shorthand = &resolver_keys[0]);
+static const struct yaml_shape resolver_shape =
+    YAML_SHAPE(struct config_summary_resolver, resolver_keys, "discovery.summary_resolver",
+        .shorthand = &resolver_keys[0], .on_reload = YAML_RESTART);
 
 static const struct yaml_stray discovery_strays[] = {
     { "resolver",
@@ -250,7 +240,6 @@ write_rules(const struct config_namespace_policy *policy, struct yaml_doc *doc)
 {
     struct mem mem;
     struct buf out;
-    struct span rules = SPAN_NONE;
     bool whole = true;
     mem_init(&mem, 2 * MESSAGE_SIZE_MAX);
     buf_init(&out, &mem, MESSAGE_SIZE_MAX);
@@ -261,10 +250,8 @@ write_rules(const struct config_namespace_policy *policy, struct yaml_doc *doc)
     }
     json_end_array(&writer);
     void *room = whole && !out.overflowed ? yaml_doc_take(doc, out.size) : NULL;
-    if (room != NULL) {
-        struct packer packer = pack_into(room, out.size);
-        rules = pack_text(&packer, buf_span(&out));
-    }
+    struct span rules =
+        room == NULL ? SPAN_NONE : span_from(memcpy(room, out.data, out.size), out.size);
     buf_destroy(&out);
     return rules;
 }

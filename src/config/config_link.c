@@ -9,7 +9,6 @@
 
 #include "bridge/link/link_session.h"
 #include "config/config_common.h"
-#include "config/config_path.h"
 #include "host/ws/http_head.h"
 
 static_assert(TLS_IDENTITY_NAME_MAX == 255, "the size is written out below");
@@ -136,41 +135,37 @@ static const struct yaml_choice compressions[] = {
 
 static const struct yaml_key link_keys[] = {
     YAML_TEXT(struct config_link, name, "name", .names_item = true, .required = true,
-        .check = config_check_name, .on_reload = YAML_LIVE),
+        .check = config_check_name),
     YAML_TEXT(struct config_link, federation, "federation", .required = true,
-        .check = config_check_federation, .on_reload = YAML_LIVE),
-    YAML_TEXT(
-        struct config_link, bridge, "bridge", .check = config_check_name, .on_reload = YAML_LIVE),
+        .check = config_check_federation),
+    YAML_TEXT(struct config_link, bridge, "bridge", .check = config_check_name),
     YAML_NUMBER(struct config_link, bridge_max, "max_bridges", .fallback = "1", .min = 1,
-        .max = CONFIG_LINK_BRIDGES_MAX, .omit_absent = true, .on_reload = YAML_LIVE),
+        .max = CONFIG_LINK_BRIDGES_MAX, .omit_absent = true),
     YAML_ADDRESSES(struct config_link, connect, connect_count, "connect", .or_one = true,
-        .max = LINK_ADDRESSES_MAX, .on_reload = YAML_LIVE),
-    YAML_BOOLEAN(struct config_link, accept, "accept", .omit_absent = true, .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_link, ca_file, "ca_file", .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_link, crl_file, "crl_file", .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_link, identity, "identity", .check = config_check_identity,
-        .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_link, cert_file, "cert_file", .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_link, key_file, "key_file", .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_link, server_name, "server_name", .check = check_host_name,
-        .on_reload = YAML_LIVE),
+        .max = LINK_ADDRESSES_MAX),
+    YAML_BOOLEAN(struct config_link, accept, "accept", .omit_absent = true),
+    YAML_TEXT(struct config_link, ca_file, "ca_file"),
+    YAML_TEXT(struct config_link, crl_file, "crl_file"),
+    YAML_TEXT(struct config_link, identity, "identity", .check = config_check_identity),
+    YAML_TEXT(struct config_link, cert_file, "cert_file"),
+    YAML_TEXT(struct config_link, key_file, "key_file"),
+    YAML_TEXT(struct config_link, server_name, "server_name", .check = check_host_name),
     YAML_TEXT(struct config_link, proxy, "proxy", .check = check_proxy, .free_text = true,
-        .secret = true, .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_link, bandwidth, "bandwidth", .check = check_bandwidth,
-        .free_text = true, .on_reload = YAML_LIVE),
-    YAML_CHOICE(struct config_link, compression, compressions, "compression", .fallback = "auto",
-        .on_reload = YAML_LIVE),
+        .secret = true),
+    YAML_TEXT(
+        struct config_link, bandwidth, "bandwidth", .check = check_bandwidth, .free_text = true),
+    YAML_CHOICE(struct config_link, compression, compressions, "compression", .fallback = "auto"),
     YAML_TEXT(struct config_link, congestion_control, "congestion_control", .fallback = "bbr",
-        .check = check_algorithm, .on_reload = YAML_LIVE),
-    YAML_NUMBER(struct config_link, mss, "mss", .min = 256, .max = 9000, .omit_absent = true,
-        .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_link, policy, "policy", .on_reload = YAML_LIVE),
-    YAML_GROUPS(struct config_link, probes, probe_count, &config_probe_shape, "probes",
-        .max = PROBES_MAX, .on_reload = YAML_LIVE),
+        .check = check_algorithm),
+    YAML_NUMBER(struct config_link, mss, "mss", .min = 256, .max = 9000, .omit_absent = true),
+    YAML_TEXT(struct config_link, policy, "policy"),
+    YAML_GROUPS(
+        struct config_link, probes, probe_count, &config_probe_shape, "probes", .max = PROBES_MAX),
     YAML_SIZE(struct config_link, frame_size_max, "frame_max", .fallback = "16MiB",
-        .min = LINK_FRAME_SIZE_MIN, .max = LINK_FRAME_SIZE_MAX, .on_reload = YAML_LIVE),
+        .min = LINK_FRAME_SIZE_MIN, .max = LINK_FRAME_SIZE_MAX),
 };
-const struct yaml_shape config_link_shape = YAML_SHAPE(struct config_link, link_keys, "this link");
+const struct yaml_shape config_link_shape =
+    YAML_SHAPE(struct config_link, link_keys, "this link", .on_reload = YAML_LIVE);
 
 /* ---- Checks ---- */
 

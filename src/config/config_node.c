@@ -27,26 +27,24 @@ static const struct yaml_choice modes[] = {
 
 static const struct yaml_key bridge_keys[] = {
     YAML_TEXT(struct config_foreign_bridge, cluster_id, "cluster_id", .names_item = true,
-        .required = true, .check = config_check_cluster, .on_reload = YAML_RESTART),
+        .required = true, .check = config_check_cluster),
     YAML_URLS(struct config_foreign_bridge, allowed_nodes, allowed_node_count, "allowed_nodes",
-        .or_one = true, .on_reload = YAML_RESTART),
+        .or_one = true),
 };
 static const struct yaml_shape bridge_shape =
-    YAML_SHAPE(struct config_foreign_bridge, bridge_keys, "this bridge");
+    YAML_SHAPE(struct config_foreign_bridge, bridge_keys, "this bridge", .on_reload = YAML_RESTART);
 
 static const struct yaml_key federation_keys[] = {
-    YAML_CHOICE(struct config_federation, mode, modes, "mode", .fallback = "strict",
-        .on_reload = YAML_RESTART),
+    YAML_CHOICE(struct config_federation, mode, modes, "mode", .fallback = "strict"),
     YAML_TEXTS(struct config_federation, allowed, allowed_count, "allowed_foreign_cluster_ids",
-        .or_one = true, .check = config_check_cluster, .on_reload = YAML_RESTART),
-    YAML_GROUPS(struct config_federation, bridges, bridge_count, &bridge_shape, "bridges",
-        .on_reload = YAML_RESTART),
-    YAML_BOOLEAN(struct config_federation, transit, "transit", .on_reload = YAML_RESTART),
+        .or_one = true, .check = config_check_cluster),
+    YAML_GROUPS(struct config_federation, bridges, bridge_count, &bridge_shape, "bridges"),
+    YAML_BOOLEAN(struct config_federation, transit, "transit"),
     YAML_NUMBER(struct config_federation, max_hops, "max_hops", .fallback = "5", .min = 1,
-        .max = PATH_COUNT_MAX / 2, .on_reload = YAML_RESTART),
+        .max = PATH_COUNT_MAX / 2),
 };
 static const struct yaml_shape federation_shape =
-    YAML_SHAPE(struct config_federation, federation_keys, "federation");
+    YAML_SHAPE(struct config_federation, federation_keys, "federation", .on_reload = YAML_RESTART);
 
 static const struct yaml_key function_keys[] = {
     YAML_TEXT(struct config_function, name, "name", .names_item = true, .required = true,
@@ -72,29 +70,28 @@ static const struct yaml_shape function_shape =
 
 static const struct yaml_key worker_keys[] = {
     YAML_TEXTS(struct config_worker, exec, exec_count, "exec", .names_item = true, .required = true,
-        .or_one = true, .min = 1, .max = 256, .on_reload = YAML_LIVE),
-    YAML_TEXT(
-        struct config_worker, directory, "directory", .names_item = true, .on_reload = YAML_LIVE),
+        .or_one = true, .min = 1, .max = 256),
+    YAML_TEXT(struct config_worker, directory, "directory", .names_item = true),
 };
 static const struct yaml_shape worker_shape =
-    YAML_SHAPE(struct config_worker, worker_keys, "this worker");
+    YAML_SHAPE(struct config_worker, worker_keys, "this worker", .on_reload = YAML_LIVE);
 
 static const struct yaml_key file_keys[] = {
     YAML_GROUP(struct config_node, node, &config_node_cluster_shape, "node", .required = true),
     YAML_GROUP(struct config_node, federation, &federation_shape, "federation"),
     YAML_GROUP(struct config_node, discovery, &config_discovery_shape, "discovery"),
     YAML_GROUPS(struct config_node, functions, function_count, &function_shape, "functions",
-        .max = CONFIG_NODE_FUNCTIONS_MAX, .on_reload = YAML_LIVE),
+        .max = CONFIG_NODE_FUNCTIONS_MAX),
     YAML_GROUPS(struct config_node, programs, program_count, &worker_shape, "workers",
-        .max = CONFIG_NODE_WORKERS_MAX, .on_reload = YAML_LIVE),
+        .max = CONFIG_NODE_WORKERS_MAX),
     YAML_GROUP(struct config_node, admin, &config_admin_shape, "admin"),
     YAML_GROUP(struct config_node, monitoring, &config_monitoring_shape, "monitoring"),
     YAML_GROUP(struct config_node, log, &config_log_shape, "log"),
     YAML_SIZE(struct config_node, memory_max, "memory_max", .fallback = CONFIG_MEMORY_DEFAULT_TEXT,
-        .min = CONFIG_MEMORY_MIN, .on_reload = YAML_LIVE),
-    YAML_DURATION(struct config_node, leave_time_ns, "leave_time", .fallback = "0s",
-        .max = 600 * SEC_NS, .on_reload = YAML_LIVE),
-    YAML_BOOLEAN(struct config_node, watch_files, "watch_files", .on_reload = YAML_LIVE),
+        .min = CONFIG_MEMORY_MIN),
+    YAML_DURATION(
+        struct config_node, leave_time_ns, "leave_time", .fallback = "0s", .max = 600 * SEC_NS),
+    YAML_BOOLEAN(struct config_node, watch_files, "watch_files"),
 };
 static const struct yaml_stray file_strays[] = {
     { "queues", "a node hosts no queues; run them on an MPREG server in the cluster" },
@@ -102,8 +99,8 @@ static const struct yaml_stray file_strays[] = {
     { "persistence", "a node keeps nothing on disk; it learns the catalog from the other members" },
     { NULL, NULL },
 };
-const struct yaml_shape config_node_shape =
-    YAML_SHAPE(struct config_node, file_keys, "this file", .strays = file_strays);
+const struct yaml_shape config_node_shape = YAML_SHAPE(
+    struct config_node, file_keys, "this file", .strays = file_strays, .on_reload = YAML_LIVE);
 
 /* ---- Cross checks ---- */
 
@@ -160,16 +157,6 @@ check_federation(const struct config_node *config, struct yaml_errors *errors)
         const struct config_foreign_bridge *bridge = &federation->bridges[i];
         check_foreign(config, yaml_find(bridge->yaml, "cluster_id"), bridge->cluster_id, errors);
     }
-}
-
-static bool
-same_texts(const char *const *a, size_t a_count, const char *const *b, size_t b_count)
-{
-    bool same = a_count == b_count;
-    for (size_t i = 0; same && i < a_count; i++) {
-        same = strcmp(a[i], b[i]) == 0;
-    }
-    return same;
 }
 
 /* The same set; each list names a text once, which is checked apart. */
@@ -251,40 +238,22 @@ check_functions(struct config_node *config, const char *folder, struct yaml_erro
 
 /* ---- Workers ---- */
 
-/* A program that the file names: for a function, or by itself. */
-struct program {
-    const struct yaml_node *yaml;
-    const char *const *exec;
-    size_t exec_count;
-    const char *directory;
-};
-
-/* NULL-terminated. NULL: no memory. */
-static const char *const *
-argument_list(struct yaml_doc *doc, const struct program *program)
-{
-    const char **arguments = yaml_doc_take(doc, (program->exec_count + 1) * sizeof(*arguments));
-    if (arguments != NULL) {
-        memcpy(arguments, program->exec, program->exec_count * sizeof(*arguments));
-    }
-    return arguments;
-}
-
 static bool
-runs(const struct runtime_worker *worker, const struct program *program)
+runs(const struct runtime_worker *worker, const struct config_worker *program)
 {
-    size_t count = 0;
-    while (worker->arguments[count] != NULL) {
-        count++;
+    size_t same = 0;
+    while (same < program->exec_count && worker->arguments[same] != NULL &&
+           strcmp(worker->arguments[same], program->exec[same]) == 0) {
+        same++;
     }
-    return strcmp(worker->directory, program->directory) == 0 &&
-           same_texts(worker->arguments, count, program->exec, program->exec_count);
+    return same == program->exec_count && worker->arguments[same] == NULL &&
+           strcmp(worker->directory, program->directory) == 0;
 }
 
 /* Its worker, which may be that of others. false: reported. */
 static bool
-find_worker(struct config_node *config, const struct program *program, struct yaml_errors *errors,
-    uint32_t *index)
+find_worker(struct config_node *config, const struct config_worker *program,
+    struct yaml_errors *errors, uint32_t *index)
 {
     *index = 0;
     while (*index < config->worker_count && !runs(&config->workers[*index], program)) {
@@ -299,16 +268,16 @@ find_worker(struct config_node *config, const struct program *program, struct ya
         yaml_errors_hint(errors, "functions with the same exec share one process");
         return false;
     }
-    struct runtime_worker *worker = &config->workers[config->worker_count];
-    *worker = (struct runtime_worker){ .arguments = argument_list(config->doc, program),
-        .directory = program->directory };
-    if (worker->arguments == NULL) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_doc_root(config->doc)),
-            "the configuration needs too much memory");
+    /* NULL-terminated. */
+    const char **arguments =
+        config_take(config->doc, (program->exec_count + 1) * sizeof(*arguments), errors);
+    if (arguments == NULL) {
         return false;
     }
-    config->worker_places[config->worker_count] = program->yaml;
-    config->worker_count++;
+    memcpy(arguments, program->exec, program->exec_count * sizeof(*arguments));
+    config->workers[config->worker_count] =
+        (struct runtime_worker){ .arguments = arguments, .directory = program->directory };
+    config->worker_places[config->worker_count++] = program->yaml;
     return true;
 }
 
@@ -330,17 +299,14 @@ find_workers(struct config_node *config, struct yaml_errors *errors)
     }
     for (size_t i = 0; i < count; i++) {
         const struct config_function *function = &config->functions[i];
-        const struct program program = { function->yaml, function->exec, function->exec_count,
+        const struct config_worker program = { function->yaml, function->exec, function->exec_count,
             function->directory };
         if (!find_worker(config, &program, errors, &config->function_workers[i])) {
             return;
         }
     }
     for (size_t i = 0; i < config->program_count; i++) {
-        const struct config_worker *worker = &config->programs[i];
-        const struct program program = { worker->yaml, worker->exec, worker->exec_count,
-            worker->directory };
-        if (!find_worker(config, &program, errors, &index)) {
+        if (!find_worker(config, &config->programs[i], errors, &index)) {
             return;
         }
     }
@@ -364,10 +330,8 @@ config_node_load_file(
         return NULL;
     }
     const char *folder = config_folder(doc, path);
-    struct config_node *config = yaml_doc_take(doc, sizeof(*config));
+    struct config_node *config = config_take(doc, sizeof(*config), errors);
     if (config == NULL) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_doc_root(doc)),
-            "the configuration needs too much memory");
         yaml_doc_free(doc);
         return NULL;
     }

@@ -8,7 +8,7 @@
 
 #include <dirent.h>
 
-#include "config/config_path.h"
+#include "config/config_common.h"
 #include "core/limits.h"
 
 /* Editors and Kubernetes keep their own files under names with a dot in front. */

@@ -23,20 +23,20 @@ static_assert(2 * ARGS_SIZE_MAX + 3 * ARGS_MAX + 2 <= ARGS_JSON_SIZE_MAX, "what 
 
 static const struct yaml_key probe_keys[] = {
     YAML_TEXT(struct config_probe, function, "function", .names_item = true, .required = true,
-        .check = config_check_label, .on_reload = YAML_LIVE),
+        .check = config_check_label),
     YAML_TEXTS(struct config_probe, args, arg_count, "args", .or_one = true, .may_be_empty = true,
-        .any_type = true, .max = ARGS_MAX, .on_reload = YAML_LIVE),
+        .any_type = true, .max = ARGS_MAX),
     YAML_DURATION(struct config_probe, every_ns, "every", .fallback = "10s", .min = 100 * MS_NS,
-        .max = 3600 * SEC_NS, .on_reload = YAML_LIVE),
+        .max = 3600 * SEC_NS),
     YAML_DURATION(struct config_probe, timeout_ns, "timeout", .fallback = "2s", .min = 10 * MS_NS,
-        .max = 60 * SEC_NS, .on_reload = YAML_LIVE),
+        .max = 60 * SEC_NS),
     YAML_NUMBER(struct config_probe, fail_after, "fail_after", .fallback = "3", .min = 1,
-        .max = IN_A_ROW_MAX, .on_reload = YAML_LIVE),
-    YAML_NUMBER(struct config_probe, ok_after, "ok_after", .fallback = "2", .min = 1,
-        .max = IN_A_ROW_MAX, .on_reload = YAML_LIVE),
+        .max = IN_A_ROW_MAX),
+    YAML_NUMBER(
+        struct config_probe, ok_after, "ok_after", .fallback = "2", .min = 1, .max = IN_A_ROW_MAX),
 };
 const struct yaml_shape config_probe_shape =
-    YAML_SHAPE(struct config_probe, probe_keys, "this probe");
+    YAML_SHAPE(struct config_probe, probe_keys, "this probe", .on_reload = YAML_LIVE);
 
 static void
 check_times(const struct config_probe *probe, struct yaml_errors *errors)

@@ -27,35 +27,32 @@ static const struct yaml_choice kinds[] = {
 };
 
 static const struct yaml_key parameter_keys[] = {
-    YAML_TEXT(struct config_parameter, name, "name", .names_item = true, .required = true,
-        .on_reload = YAML_LIVE),
-    YAML_CHOICE(struct config_parameter, kind, kinds, "kind", .fallback = "positional_or_keyword",
-        .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_parameter, type, "type", .check = check_type, .free_text = true,
-        .on_reload = YAML_LIVE),
-    YAML_NODE(struct config_parameter, default_value, "default", .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_parameter, doc, "doc", .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_parameter, name, "name", .names_item = true, .required = true),
+    YAML_CHOICE(struct config_parameter, kind, kinds, "kind", .fallback = "positional_or_keyword"),
+    YAML_TEXT(struct config_parameter, type, "type", .check = check_type, .free_text = true),
+    YAML_NODE(struct config_parameter, default_value, "default"),
+    YAML_TEXT(struct config_parameter, doc, "doc"),
 };
-static const struct yaml_shape parameter_shape = YAML_SHAPE(
-    struct config_parameter, parameter_keys, "this parameter", .shorthand = &parameter_keys[0]);
+static const struct yaml_shape parameter_shape = YAML_SHAPE(struct config_parameter, parameter_keys,
+    "this parameter", .shorthand = &parameter_keys[0], .on_reload = YAML_LIVE);
 
 static const struct yaml_key returns_keys[] = {
     YAML_TEXT(struct config_returns, type, "type", .required = true, .check = check_type,
-        .free_text = true, .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_returns, doc, "doc", .on_reload = YAML_LIVE),
+        .free_text = true),
+    YAML_TEXT(struct config_returns, doc, "doc"),
 };
-static const struct yaml_shape returns_shape =
-    YAML_SHAPE(struct config_returns, returns_keys, "returns", .shorthand = &returns_keys[0]);
+static const struct yaml_shape returns_shape = YAML_SHAPE(struct config_returns, returns_keys,
+    "returns", .shorthand = &returns_keys[0], .on_reload = YAML_LIVE);
 
 static const struct yaml_key spec_keys[] = {
-    YAML_TEXT(struct config_spec, doc, "doc", .on_reload = YAML_LIVE),
+    YAML_TEXT(struct config_spec, doc, "doc"),
     YAML_GROUPS(struct config_spec, parameters, parameter_count, &parameter_shape, "parameters",
-        .required = true, .max = FUNCTION_PARAMETERS_MAX, .on_reload = YAML_LIVE),
+        .required = true, .max = FUNCTION_PARAMETERS_MAX),
     YAML_GROUP(struct config_spec, returns, &returns_shape, "returns"),
-    YAML_BOOLEAN(
-        struct config_spec, check_types, "check_types", .fallback = "true", .on_reload = YAML_LIVE),
+    YAML_BOOLEAN(struct config_spec, check_types, "check_types", .fallback = "true"),
 };
-const struct yaml_shape config_spec_shape = YAML_SHAPE(struct config_spec, spec_keys, "spec");
+const struct yaml_shape config_spec_shape =
+    YAML_SHAPE(struct config_spec, spec_keys, "spec", .on_reload = YAML_LIVE);
 
 /* ---- Defaults ---- */
 

@@ -12,8 +12,6 @@
 
 #define INDENT 2
 
-static void write_mapping_inline(FILE *out, const struct yaml_shape *shape, const uint8_t *base);
-
 /* ---- Values ---- */
 
 /* Whether a text can stand without quotes, also inside of brackets. `any_type`: also what is then a number, say. */
@@ -185,7 +183,7 @@ write_value(FILE *out, const struct yaml_key *key, const uint8_t *field)
         (void)fputs(value_write_rate(&rate).text, out);
         break;
     case YAML_TYPE_MAPPING:
-        write_mapping_inline(out, key->shape, field);
+        config_write_item(out, key->shape, field);
         break;
     case YAML_TYPE_NODE:
         write_node(out, node_at(field));
@@ -218,13 +216,13 @@ count_at(const struct yaml_key *key, const uint8_t *base)
 static bool
 group_is_there(const struct yaml_shape *shape, const uint8_t *base)
 {
-    const struct yaml_node *node = NULL;
-    memcpy(&node, &base[shape->node_at], sizeof(node));
+    const struct yaml_node *node = node_at(&base[shape->node_at]);
     bool demanding = false;
     bool has_value = false;
     for (size_t i = 0; node == NULL && i < shape->key_count; i++) {
-        demanding = demanding || shape->keys[i].required;
-        has_value = has_value || config_has_value(&shape->keys[i], base);
+        const struct yaml_key key = yaml_shape_key(shape, i);
+        demanding = demanding || key.required;
+        has_value = has_value || config_has_value(&key, base);
     }
     return node != NULL || (has_value && !demanding);
 }
@@ -291,9 +289,10 @@ write_items_inline(FILE *out, const struct yaml_key *key, const uint8_t *base)
     (void)fputc(key->type == YAML_TYPE_PAIR ? '}' : ']', out);
 }
 
-static void
-write_inline(FILE *out, const struct yaml_key *key, const uint8_t *base)
+void
+config_write_value(FILE *out, const struct yaml_key *key, const void *config)
 {
+    const uint8_t *base = config;
     if (key->is_list) {
         write_items_inline(out, key, base);
     } else {
@@ -301,19 +300,18 @@ write_inline(FILE *out, const struct yaml_key *key, const uint8_t *base)
     }
 }
 
-static void
-write_mapping_inline(FILE *out, const struct yaml_shape *shape, const uint8_t *base)
+void
+config_write_item(FILE *out, const struct yaml_shape *shape, const void *base)
 {
     const char *separator = "";
     (void)fputc('{', out);
     for (size_t i = 0; i < shape->key_count; i++) {
-        const struct yaml_key *key = &shape->keys[i];
-        if (!config_has_value(key, base)) {
-            continue;
+        const struct yaml_key key = yaml_shape_key(shape, i);
+        if (config_has_value(&key, base)) {
+            (void)fprintf(out, "%s%s: ", separator, key.name);
+            separator = ", ";
+            config_write_value(out, &key, base);
         }
-        (void)fprintf(out, "%s%s: ", separator, key->name);
-        separator = ", ";
-        write_inline(out, key, base);
     }
     (void)fputc('}', out);
 }
@@ -328,7 +326,7 @@ write_items(FILE *out, const struct yaml_key *key, const uint8_t *base, int dept
     (void)fputc('\n', out);
     for (size_t i = 0; i < count; i++) {
         (void)fprintf(out, "%*s- ", depth + INDENT, "");
-        write_mapping_inline(out, key->shape, &items[i * key->size]);
+        config_write_item(out, key->shape, &items[i * key->size]);
         (void)fputc('\n', out);
     }
 }
@@ -337,24 +335,21 @@ static void
 write_mapping(FILE *out, const struct yaml_shape *shape, const uint8_t *base, int depth)
 {
     for (size_t i = 0; i < shape->key_count; i++) {
-        const struct yaml_key *key = &shape->keys[i];
-        bool group = key->type == YAML_TYPE_MAPPING;
-        if (!config_has_value(key, base)) {
+        const struct yaml_key key = yaml_shape_key(shape, i);
+        if (!config_has_value(&key, base)) {
             continue;
         }
-        (void)fprintf(out, "%*s%s:", depth, "", key->name);
-        if (group && key->is_list) {
-            write_items(out, key, base, depth);
-            continue;
-        }
-        if (group) {
+        (void)fprintf(out, "%*s%s:", depth, "", key.name);
+        if (key.type != YAML_TYPE_MAPPING) {
+            (void)fputc(' ', out);
+            config_write_value(out, &key, base);
             (void)fputc('\n', out);
-            write_mapping(out, key->shape, &base[key->at], depth + INDENT);
-            continue;
+        } else if (key.is_list) {
+            write_items(out, &key, base, depth);
+        } else {
+            (void)fputc('\n', out);
+            write_mapping(out, key.shape, &base[key.at], depth + INDENT);
         }
-        (void)fputc(' ', out);
-        write_inline(out, key, base);
-        (void)fputc('\n', out);
     }
 }
 
@@ -362,20 +357,4 @@ void
 config_write(FILE *out, const struct yaml_shape *shape, const void *config)
 {
     write_mapping(out, shape, config, 0);
-}
-
-bool
-config_write_value(FILE *out, const struct yaml_key *key, const void *config)
-{
-    bool written = config_has_value(key, config);
-    if (written) {
-        write_inline(out, key, config);
-    }
-    return written;
-}
-
-void
-config_write_item(FILE *out, const struct yaml_shape *shape, const void *config)
-{
-    write_mapping_inline(out, shape, config);
 }

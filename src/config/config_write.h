@@ -16,13 +16,13 @@
 /* `config` is the struct of `shape`. */
 void config_write(FILE *out, const struct yaml_shape *shape, const void *config);
 
-/* Whether the key is written. */
+/* Whether the key, one of yaml_shape_key(), is written. */
 bool config_has_value(const struct yaml_key *key, const void *config);
 
-/* The value of one key in one line, without the key. false: it has none, and nothing is written. */
-bool config_write_value(FILE *out, const struct yaml_key *key, const void *config);
+/* The value of a key that has one, in one line and without the key. */
+void config_write_value(FILE *out, const struct yaml_key *key, const void *config);
 
 /* {key: value, ...}: all of a struct in one line. */
-void config_write_item(FILE *out, const struct yaml_shape *shape, const void *config);
+void config_write_item(FILE *out, const struct yaml_shape *shape, const void *base);
 
 #endif

@@ -18,9 +18,7 @@
 static void
 put_time(struct json_writer *json, const char *key, struct wall at)
 {
-    char text[sizeof(struct value_text) + 1];
-    (void)snprintf(text, sizeof(text), "%s", at.ns <= 0 ? NO_TIME : value_write_time(at).text);
-    json_put_string(json, key, span_from_text(text));
+    json_put_text(json, key, at.ns <= 0 ? NO_TIME : value_write_time(at).text);
 }
 
 static void
@@ -42,7 +40,7 @@ put_fingerprint(
     hash = hash_fold(&key, hash, span_from_text(alert->rule));
     hash = hash_fold(&key, hash, span_from_text(alert->subject));
     (void)snprintf(text, sizeof(text), "%016" PRIx64, hash);
-    json_put_string(json, "fingerprint", span_from_text(text));
+    json_put_text(json, "fingerprint", text);
 }
 
 static void
@@ -51,16 +49,16 @@ put_alert(const struct alert_batch *batch, const struct alert *alert, struct jso
     const struct alert_sender *sender = batch->sender;
     json_begin_object(json);
     json_put_object(json, "labels");
-    json_put_string(json, "alertname", span_from_text(alert->rule));
-    json_put_string(json, "subject", span_from_text(alert->subject));
-    json_put_string(json, "condition", span_from_text(alert->condition));
-    json_put_string(json, "severity", span_from_text(alert->severity));
+    json_put_text(json, "alertname", alert->rule);
+    json_put_text(json, "subject", alert->subject);
+    json_put_text(json, "condition", alert->condition);
+    json_put_text(json, "severity", alert->severity);
     put_origin(sender, json);
     json_end_object(json);
     json_put_object(json, "annotations");
-    json_put_string(json, "summary", span_from_text(alert->message));
-    json_put_string(json, "alert_id", span_from_text(alert->id));
-    json_put_string(json, "runbook", SPAN("docs/runbook/alerts.md"));
+    json_put_text(json, "summary", alert->message);
+    json_put_text(json, "alert_id", alert->id);
+    json_put_text(json, "runbook", "docs/runbook/alerts.md");
     json_end_object(json);
     put_time(json, "startsAt", alert->fired_at);
     if (sender->target.format == CONFIG_WEBHOOK_ALERTMANAGER) {
@@ -68,7 +66,7 @@ put_alert(const struct alert_batch *batch, const struct alert *alert, struct jso
             alert->state == ALERT_FIRING ? wall_after(batch->now, VALID_NS) : alert->resolved_at);
     } else {
         put_time(json, "endsAt", alert->resolved_at);
-        json_put_string(json, "status", span_from_text(alert_state_name(alert->state)));
+        json_put_text(json, "status", alert_state_name(alert->state));
         json_put_string(json, "generatorURL", SPAN(""));
         put_fingerprint(sender, alert, json);
     }

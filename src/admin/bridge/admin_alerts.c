@@ -105,11 +105,7 @@ judge_calls(const struct round *round, const struct bridge_link_stats *link)
 static bool
 is_listed(const char *const *names, size_t count, struct span name)
 {
-    bool listed = count == 0;
-    for (size_t i = 0; i < count; i++) {
-        listed = listed || span_is(name, names[i]);
-    }
-    return listed;
+    return count == 0 || span_is_one_of(name, names, count);
 }
 
 static void
@@ -450,12 +446,6 @@ admin_alerts_begin(struct admin_bridge *admin, const struct config_alerts *confi
         .bridge = admin->name,
         .federation = admin->federation };
     admin_alerts_follow(alerts, config);
-}
-
-void
-admin_alerts_stop(struct admin_alerts *alerts)
-{
-    alert_sender_stop(&alerts->sender);
 }
 
 void

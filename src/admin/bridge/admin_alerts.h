@@ -38,8 +38,7 @@ void admin_alerts_notice(struct admin_bridge *admin, struct now now);
 void admin_alerts_raise(struct admin_bridge *admin, const char *rule, const char *condition,
     const char *what, const char *why, struct now now);
 
-/* The program ends; then, after the loop. */
-void admin_alerts_stop(struct admin_alerts *alerts);
+/* After the loop. */
 void admin_alerts_end(struct admin_alerts *alerts);
 
 /* /v1/alerts; `self` is a struct admin_bridge. */

@@ -8,19 +8,15 @@
 static json_t *
 describe(const struct alert *alert)
 {
-    json_t *json = json_pack("{s:o,s:o,s:o,s:s,s:s,s:s}", "id", admin_string(alert->id), "rule",
-        admin_string(alert->rule), "subject", admin_string(alert->subject), "condition",
-        alert->condition, "severity", alert->severity, "state", alert_state_name(alert->state));
-    (void)json_object_set_new(
-        json, "value", json_real((double)alert->value_billionths / (double)SEC_NS));
-    (void)json_object_set_new(
-        json, "limit", json_real((double)alert->limit_billionths / (double)SEC_NS));
-    (void)json_object_set_new(json, "message", admin_string(alert->message));
-    (void)json_object_set_new(json, "began_at", admin_time_or_null(alert->began_at));
-    (void)json_object_set_new(json, "fired_at", admin_time_or_null(alert->fired_at));
-    (void)json_object_set_new(json, "resolved_at", admin_time_or_null(alert->resolved_at));
-    (void)json_object_set_new(json, "acknowledged_at", admin_time_or_null(alert->acknowledged_at));
-    return json;
+    return json_pack("{s:o,s:o,s:o,s:s,s:s,s:s,s:f,s:f,s:o,s:o,s:o,s:o,s:o}", "id",
+        admin_string(alert->id), "rule", admin_string(alert->rule), "subject",
+        admin_string(alert->subject), "condition", alert->condition, "severity", alert->severity,
+        "state", alert_state_name(alert->state), "value",
+        (double)alert->value_billionths / (double)SEC_NS, "limit",
+        (double)alert->limit_billionths / (double)SEC_NS, "message", admin_string(alert->message),
+        "began_at", admin_time_or_null(alert->began_at), "fired_at",
+        admin_time_or_null(alert->fired_at), "resolved_at", admin_time_or_null(alert->resolved_at),
+        "acknowledged_at", admin_time_or_null(alert->acknowledged_at));
 }
 
 static json_t *
@@ -66,10 +62,7 @@ list_alerts(void *state)
 void
 admin_alerts_serve(void *self, const struct admin_call *call)
 {
-    struct listing *listing = admin_stream_create(self, call, sizeof(*listing), list_alerts);
-    if (listing != NULL) {
-        admin_stream_begin_list(&listing->stream, json_object(), "alerts");
-    }
+    admin_stream_list(self, call, sizeof(struct listing), list_alerts, "alerts");
 }
 
 /* ---- Metrics ---- */
@@ -93,22 +86,19 @@ admin_alerts_add_metrics(struct admin_metrics *metrics, const struct admin_alert
     static const char *const rules[] = { "function-lost", "function-failing", "reload-refused",
         "certificate-refused", "renewal-overdue", "bridge-cloned", "functions-dropped",
         "state-not-stored", "access-log-failing", "state-on-network", "publications-lost" };
-    admin_metrics_family(metrics, "mpreg_alerts_firing", "gauge",
-        "Alerts of the bridge's own rules that fire, by severity.");
+    admin_metrics_family(
+        metrics, "mpreg_alerts_firing", "Alerts of the bridge's own rules that fire, by severity.");
     for (size_t i = 0; i < COUNT_OF(severities); i++) {
-        admin_metrics_sample(metrics, ADMIN_LABELS({ "severity", span_from_text(severities[i]) }),
-            count_firing(&alerts->book, false, severities[i]));
+        admin_metrics_by(
+            metrics, "severity", severities[i], count_firing(&alerts->book, false, severities[i]));
     }
-    admin_metrics_family(metrics, "mpreg_builtin_alerts_firing", "gauge",
-        "Alerts of the built-in rules that fire, by rule.");
+    admin_metrics_family(
+        metrics, "mpreg_builtin_alerts_firing", "Alerts of the built-in rules that fire, by rule.");
     for (size_t i = 0; i < COUNT_OF(rules); i++) {
-        admin_metrics_sample(metrics, ADMIN_LABELS({ "rule", span_from_text(rules[i]) }),
-            count_firing(&alerts->book, true, rules[i]));
+        admin_metrics_by(metrics, "rule", rules[i], count_firing(&alerts->book, true, rules[i]));
     }
-    admin_metrics_family(metrics, "mpreg_alert_messages_total", "counter",
-        "Messages about alerts to the webhook, by result.");
-    admin_metrics_sample(
-        metrics, ADMIN_LABELS({ "result", SPAN("sent") }), alerts->sender.sent_count);
-    admin_metrics_sample(
-        metrics, ADMIN_LABELS({ "result", SPAN("failed") }), alerts->sender.failed_count);
+    admin_metrics_family(
+        metrics, "mpreg_alert_messages_total", "Messages about alerts to the webhook, by result.");
+    admin_metrics_by(metrics, "result", "sent", alerts->sender.sent_count);
+    admin_metrics_by(metrics, "result", "failed", alerts->sender.failed_count);
 }

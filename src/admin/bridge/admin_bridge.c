@@ -29,8 +29,7 @@ find_link(const struct admin_bridge *admin, const struct admin_call *call, struc
             return true;
         }
     }
-    admin_reply_error(call->response, 404, "there is no link of this name; see /v1/links");
-    return false;
+    return admin_reply_error(call->response, 404, "there is no link of this name; see /v1/links");
 }
 
 bool

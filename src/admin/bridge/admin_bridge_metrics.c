@@ -19,25 +19,22 @@ add_bridge(struct admin_metrics *metrics, const struct admin_bridge *admin, stru
         bridge_ready(admin->bridge), stats.nodes_known, stats.memory_used, stats.memory_peak };
     admin_metrics_program(metrics, &admin->admin, &engine, now);
     admin_reload_add_metrics(metrics, &admin->admin);
-    admin_metrics_one(metrics, "mpreg_links_refused_total", "counter",
+    admin_metrics_one(metrics, "mpreg_links_refused_total",
         "Authenticated connections without a configured link.", stats.links_refused);
-    admin_metrics_family(metrics, "mpreg_link_handshakes_total", "counter",
+    admin_metrics_family(metrics, "mpreg_link_handshakes_total",
         "Connections to link_listen, by result of the handshake.");
     for (enum link_handshake i = 0; i < LINK_HANDSHAKE_COUNT; i++) {
-        admin_metrics_sample(metrics,
-            ADMIN_LABELS({ "result", span_from_text(link_handshake_name(i)) }),
-            runtime.link_handshakes[i]);
+        admin_metrics_by(metrics, "result", link_handshake_name(i), runtime.link_handshakes[i]);
     }
     if (admin->policies != NULL) {
-        admin_metrics_family(metrics, "mpreg_config_reloads_total", "counter",
+        admin_metrics_family(metrics, "mpreg_config_reloads_total",
             "Changes of the policies of the running bridge, by result.");
         for (uint32_t i = POLICY_STORE_APPLIED; i < POLICY_STORE_OUTCOMES; i++) {
-            admin_metrics_sample(metrics,
-                ADMIN_LABELS({ "result", span_from_text(policy_store_outcome_name(i)) }),
+            admin_metrics_by(metrics, "result", policy_store_outcome_name(i),
                 policy_store_counts(admin->policies)[i]);
         }
     }
-    admin_metrics_one(metrics, "mpreg_functions_dropped_total", "counter",
+    admin_metrics_one(metrics, "mpreg_functions_dropped_total",
         "Functions dropped for lack of memory; raise memory_max.", stats.functions_dropped);
     admin_state_add_metrics(metrics, admin);
     admin_siblings_add_metrics(metrics, &admin->siblings);
@@ -70,7 +67,8 @@ step(void *state)
         return true;
     }
     if (scrape->link == 0 && stat->help != NULL) {
-        admin_metrics_family(&metrics, stat->metric, admin_link_stat_kind(stat), stat->help);
+        (stat->is_histogram ? admin_metrics_histograms : admin_metrics_family)(
+            &metrics, stat->metric, stat->help);
     }
     if (scrape->link == 0 && stat->add_cluster != NULL) {
         stat->add_cluster(&metrics, admin->bridge);

@@ -10,11 +10,9 @@
 static json_t *
 readiness(const struct admin_bridge *admin)
 {
-    json_t *reasons = json_array();
-    if (!member_ready(bridge_member(admin->bridge))) {
-        (void)json_array_append_new(
-            reasons, json_string("no other node of the cluster is connected"));
-    }
+    json_t *reasons = json_pack("[s*]", member_ready(bridge_member(admin->bridge))
+                                            ? NULL
+                                            : "no other node of the cluster is connected");
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
         struct reason reason;
@@ -131,8 +129,5 @@ list_link(void *state)
 void
 admin_bridge_serve_links(void *self, const struct admin_call *call)
 {
-    struct admin_link_stream *links = admin_stream_create(self, call, sizeof(*links), list_link);
-    if (links != NULL) {
-        admin_stream_begin_list(&links->stream, json_object(), "links");
-    }
+    admin_stream_list(self, call, sizeof(struct admin_link_stream), list_link, "links");
 }

@@ -138,8 +138,5 @@ step(void *state)
 void
 admin_serve_certificates(void *self, const struct admin_call *call)
 {
-    struct listing *listing = admin_stream_create(self, call, sizeof(*listing), step);
-    if (listing != NULL) {
-        admin_stream_begin_list(&listing->stream, json_object(), "certificates");
-    }
+    admin_stream_list(self, call, sizeof(struct listing), step, "certificates");
 }

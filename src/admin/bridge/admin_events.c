@@ -201,11 +201,8 @@ read_reason(struct question *question, const struct admin_call *call)
     for (int reason = 0; reason < PRUNE_REASON_COUNT; reason++) {
         found = found || span_is(question->reason, prune_reason_name((enum prune_reason)reason));
     }
-    if (!found) {
-        admin_reply_error(
-            call->response, 400, "there is no such reason; docs/reference/metrics.md lists them");
-    }
-    return found;
+    return found || admin_reply_error(call->response, 400,
+                        "there is no such reason; docs/reference/metrics.md lists them");
 }
 
 void

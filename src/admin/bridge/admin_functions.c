@@ -338,9 +338,8 @@ read_place(struct question *question, const struct admin_call *call)
         if (value_read_number(text, &numbers[i]) != VALUE_OK ||
             (i < 2 && numbers[i] > UINT32_MAX) ||
             (size == left.size) != (i + 1 == COUNT_OF(numbers))) {
-            admin_reply_error(
+            return admin_reply_error(
                 call->response, 400, "after must be empty, or `next` of the page before");
-            return false;
         }
         left = span_after(left, size < left.size ? size + 1 : size);
     }

@@ -29,8 +29,7 @@ reason_at(uint32_t index)
 const char *
 admin_link_stat_kind(const struct admin_link_stat *stat)
 {
-    bool is_counter = strcmp(strrchr(stat->metric, '_'), "_total") == 0;
-    return stat->is_histogram ? "histogram" : is_counter ? "counter" : "gauge";
+    return stat->is_histogram ? "histogram" : admin_metrics_type(stat->metric);
 }
 
 void

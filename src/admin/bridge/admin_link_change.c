@@ -2,18 +2,6 @@
 /* admin_link_change.c - POST /v1/links/NAME/VERB: what an operator does to a link. */
 #include "admin/bridge/admin_bridge.h"
 
-static bool
-find_verb(struct span name, enum link_verb *verb)
-{
-    for (uint32_t i = 0; i < LINK_VERB_COUNT; i++) {
-        *verb = (enum link_verb)i;
-        if (span_is(name, link_verb_name(*verb))) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void
 reply_taken(const struct admin_bridge *admin, const struct admin_call *call, uint32_t link,
     enum link_verb verb)
@@ -33,11 +21,14 @@ admin_link_change(void *self, const struct admin_call *call)
     const struct admin_bridge *admin = self;
     uint32_t link;
     struct span what;
-    enum link_verb verb;
+    enum link_verb verb = 0;
     if (!admin_bridge_path_link(admin, call, &link, &what)) {
         return;
     }
-    if (!find_verb(what, &verb)) {
+    while (verb < LINK_VERB_COUNT && !span_is(what, link_verb_name(verb))) {
+        verb++;
+    }
+    if (verb == LINK_VERB_COUNT) {
         admin_reply_error(call->response, 404,
             "unknown change of a link; use /v1/links/NAME/ with enable, disable, refresh, drain or "
             "forget");

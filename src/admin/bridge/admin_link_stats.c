@@ -2,7 +2,6 @@
 /* admin_link_stats.c - the table, after the readers of values that are more than one number. */
 #include "admin/bridge/admin_link_stats.h"
 
-#include "admin/bridge/admin_probe.h"
 #include "admin/bridge/admin_topics.h"
 #include "admin/state/admin_state.h"
 
@@ -40,6 +39,82 @@ add_round_trips(struct admin_metrics *metrics, const struct admin_link *link)
     admin_metrics_histogram(metrics, ADMIN_LABELS({ "link", link->stats.name }),
         &(struct admin_histogram){
             bounds_us, health->rtt_buckets, COUNT_OF(bounds_us), health->rtt_sum_ns });
+}
+
+/* ---- Probes (bridge/link/probe.h), named as users of Prometheus' blackbox exporter know them ---- */
+
+static const char *
+result_at(uint32_t index)
+{
+    return probe_result_name((enum probe_result)index);
+}
+
+static json_t *
+describe_probe(const struct probe_config *config, const struct probe *probe, struct now now)
+{
+    bool known = probe_count(probe) > 0;
+    return json_pack("{s:o,s:b,s:o,s:o,s:o,s:o}", "function", admin_text(config->function),
+        "failing", probe->failing, "result",
+        known ? json_string(probe_result_name(probe->last)) : json_null(), "seconds",
+        known ? admin_seconds(probe->last_ns) : json_null(), "seconds_ago",
+        known ? admin_seconds(instant_between(probe->ended_at, now.mono)) : json_null(), "results",
+        admin_counts(probe->results, PROBE_RESULT_COUNT, result_at));
+}
+
+/* The member `probes` of a link in /v1/links. */
+static json_t *
+describe_probes(const struct admin_link *link)
+{
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < link->stats.probe_count; i++) {
+        (void)json_array_append_new(
+            list, describe_probe(&link->stats.probe_configs[i], &link->stats.probes[i], link->now));
+    }
+    return list;
+}
+
+static struct admin_labels
+labels_of(const struct admin_link *link, uint32_t index)
+{
+    return ADMIN_LABELS(
+        { "link", link->stats.name }, { "function", link->stats.probe_configs[index].function });
+}
+
+static void
+add_probe_results(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    for (uint32_t i = 0; i < link->stats.probe_count * PROBE_RESULT_COUNT; i++) {
+        uint32_t index = i / PROBE_RESULT_COUNT;
+        uint32_t result = i % PROBE_RESULT_COUNT;
+        admin_metrics_sample(metrics,
+            ADMIN_LABELS({ "link", link->stats.name },
+                { "function", link->stats.probe_configs[index].function },
+                { "result", span_from_text(result_at(result)) }),
+            link->stats.probes[index].results[result]);
+    }
+}
+
+/* The samples of probes. Here functions are labels: they are those that the configuration names. */
+static void
+add_probe_successes(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    for (uint32_t i = 0; i < link->stats.probe_count; i++) {
+        bool success =
+            probe_count(&link->stats.probes[i]) > 0 && link->stats.probes[i].last == PROBE_OK;
+        admin_metrics_sample(metrics, labels_of(link, i), success);
+    }
+}
+
+/* The samples of probes. Here functions are labels: they are those that the configuration names. */
+static void
+add_probe_seconds(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    for (uint32_t i = 0; i < link->stats.probe_count; i++) {
+        if (probe_count(&link->stats.probes[i]) > 0) {
+            admin_metrics_seconds(
+                metrics, labels_of(link, i), (int64_t)link->stats.probes[i].last_ns);
+        }
+    }
 }
 
 /* ---- Traffic ---- */
@@ -252,12 +327,12 @@ const struct admin_link_stat admin_link_stats[] = {
         "1 while other links are preferred because this one broke too often.", FLAG(stats.damped) },
     { "damping.seconds_left", SECONDS(damped_ns) },
     { NULL, "mpreg_probe_success", "1 when the last probe of a function was answered.",
-        .label = "function", .add_samples = admin_probe_add_successes },
+        .label = "function", .add_samples = add_probe_successes },
     { NULL, "mpreg_probe_seconds", "Duration of the last probe, also of a failed one.",
-        .label = "function", .add_samples = admin_probe_add_seconds },
+        .label = "function", .add_samples = add_probe_seconds },
     { "probes", "mpreg_probes_total", "Probes, by result.",
         .label = "function, result: ok, failed, timeout, absent, link_down",
-        .describe = admin_probe_describe, .add_samples = admin_probe_add_results },
+        .describe = describe_probes, .add_samples = add_probe_results },
     { "doubted", "mpreg_link_doubted", "1 while other links are preferred because a probe fails.",
         FLAG(stats.doubted) },
 

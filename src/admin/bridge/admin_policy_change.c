@@ -28,13 +28,12 @@ read_body(const struct admin_call *call)
 {
     struct span body = call->request->body;
     struct change *change = calloc(1, sizeof(*change));
-    json_error_t error;
     if (change == NULL) {
         admin_reply_error(call->response, 500, "no memory");
         return NULL;
     }
     change->body =
-        body.size == 0 ? json_object() : json_loadb((const char *)body.data, body.size, 0, &error);
+        body.size == 0 ? json_object() : json_loadb((const char *)body.data, body.size, 0, NULL);
     if (!json_is_object(change->body)) {
         admin_reply_error(call->response, 400, "the body is not a JSON object");
         free_change(change);
@@ -61,13 +60,11 @@ read_manner(struct change *change, const struct admin_call *call)
     change->change.author = text_of(change->body, "author");
     change->change.force = json_is_true(force);
     if (force != NULL && !json_is_boolean(force)) {
-        admin_reply_error(call->response, 400, "force must be true or false");
-        return false;
+        return admin_reply_error(call->response, 400, "force must be true or false");
     }
     if (within != NULL && (!json_is_number(within) || seconds < 0 || seconds > 86400)) {
-        admin_reply_error(
+        return admin_reply_error(
             call->response, 400, "confirm_within_seconds must be a number from 0 to 86400");
-        return false;
     }
     change->change.confirm_within_ns = (uint64_t)(seconds * (double)SEC_NS);
     return true;
@@ -114,12 +111,10 @@ read_files(struct change *change, const struct admin_call *call)
     for (size_t i = 0; whole && i < count; i++) {
         whole = read_file(change, json_array_get(files, i));
     }
-    if (!whole) {
-        admin_reply_error(call->response, 400,
-            "files must be a list of 1 to 64 {\"path\", \"text\", \"includes\": [{\"path\", "
-            "\"text\"}]}");
-    }
-    return whole;
+    return whole ||
+           admin_reply_error(call->response, 400,
+               "files must be a list of 1 to 64 {\"path\", \"text\", \"includes\": [{\"path\", "
+               "\"text\"}]}");
 }
 
 static void

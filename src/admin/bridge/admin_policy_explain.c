@@ -107,24 +107,22 @@ read_question(struct question *question, const struct admin_call *call)
         question->about++;
     }
     if (question->about == POLICY_SUBJECT_COUNT) {
-        admin_reply_error(call->response, 400,
+        return admin_reply_error(call->response, 400,
             "function is missing; add function=NAME, topic=NAME or service=NAME");
-        return false;
     }
     bool asked = admin_query(call, "direction", &direction);
     bool is_import = asked && span_is(direction, "import");
     if (!is_import && !(asked && span_is(direction, "export"))) {
-        admin_reply_error(
+        return admin_reply_error(
             call->response, 400, "direction must be export or import; add direction=export");
-        return false;
     }
     question->direction = is_import ? POLICY_IMPORT : POLICY_EXPORT;
     if (!admin_bridge_query_link(question->admin, call, &question->link)) {
         return false;
     }
     if (question->link == ADMIN_ANY_LINK) {
-        admin_reply_error(call->response, 400, "link is missing; add link=NAME; see /v1/links");
-        return false;
+        return admin_reply_error(
+            call->response, 400, "link is missing; add link=NAME; see /v1/links");
     }
     question->link = bridge_link_in_use(question->admin->bridge, question->link);
     return true;
@@ -171,10 +169,9 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
                   "mpregctl policy explain");
         return;
     }
-    admin_reply_json(
-        call->response, json_pack("{s:o,s:o,s:s,s:o}", policy_subject_noun(question.about),
-                            admin_text(question.function), "link",
-                            admin_text(bridge_link_stats(admin->bridge, question.link).name),
-                            "direction", question.direction == POLICY_EXPORT ? "export" : "import",
-                            "explanations", question.list));
+    admin_reply_json(call->response,
+        json_pack("{s:o,s:o,s:s,s:o}", policy_subject_noun(question.about),
+            admin_text(question.function), "link",
+            admin_text(bridge_link_stats(admin->bridge, question.link).name), "direction",
+            admin_bridge_direction(question.direction), "explanations", question.list));
 }

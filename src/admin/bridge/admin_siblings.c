@@ -272,12 +272,12 @@ admin_siblings_add_metrics(struct admin_metrics *metrics, const struct admin_sib
     SIBLINGS_EACH (i, siblings) {
         silent += !has_answered(siblings->slots[i].entry);
     }
-    admin_metrics_one(metrics, "mpreg_siblings_unreachable", "gauge",
+    admin_metrics_one(metrics, "mpreg_siblings_unreachable",
         "Known bridges of the cluster that cannot be asked.", silent);
-    admin_metrics_one(metrics, "mpreg_sibling_handshakes_refused_total", "counter",
+    admin_metrics_one(metrics, "mpreg_sibling_handshakes_refused_total",
         "Connections to the service for siblings whose TLS handshake was refused.",
         siblings->channel.handshakes_refused);
-    admin_metrics_one(metrics, "mpreg_sibling_differences", "gauge",
+    admin_metrics_one(metrics, "mpreg_sibling_differences",
         "Differences from siblings in the policy, trust or block of a partner.",
         json_array_size(siblings->differences));
 }

@@ -11,19 +11,16 @@ is_carrying(const struct admin_link *link)
 
 /* ---- Metrics ---- */
 
+/* `result` NULL: the sample has no such label. */
 static void
 add_sample(struct admin_metrics *metrics, const struct admin_link *link,
     enum policy_direction direction, const char *result, uint64_t value)
 {
-    const struct admin_label name = { "link", link->stats.name };
-    const struct admin_label way = { "direction",
-        span_from_text(admin_bridge_direction(direction)) };
-    if (result == NULL) {
-        admin_metrics_sample(metrics, ADMIN_LABELS(name, way), value);
-    } else {
-        admin_metrics_sample(
-            metrics, ADMIN_LABELS(name, way, { "result", span_from_text(result) }), value);
-    }
+    admin_metrics_sample(metrics,
+        ADMIN_LABELS({ "link", link->stats.name },
+            { "direction", span_from_text(admin_bridge_direction(direction)) },
+            { result == NULL ? NULL : "result", span_from_text(result) }),
+        value);
 }
 
 /* Every result has a sample from the start, so that the first drop is an increase. */

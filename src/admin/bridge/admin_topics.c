@@ -93,10 +93,7 @@ list_topics(void *state)
 void
 admin_topics_serve(void *self, const struct admin_call *call)
 {
-    struct admin_link_stream *links = admin_stream_create(self, call, sizeof(*links), list_topics);
-    if (links != NULL) {
-        admin_stream_begin_list(&links->stream, json_object(), "links");
-    }
+    admin_stream_list(self, call, sizeof(struct admin_link_stream), list_topics, "links");
 }
 
 /* ---- /v1/services ---- */
@@ -136,9 +133,5 @@ list_services(void *state)
 void
 admin_services_serve(void *self, const struct admin_call *call)
 {
-    struct admin_link_stream *links =
-        admin_stream_create(self, call, sizeof(*links), list_services);
-    if (links != NULL) {
-        admin_stream_begin_list(&links->stream, json_object(), "services");
-    }
+    admin_stream_list(self, call, sizeof(struct admin_link_stream), list_services, "services");
 }

@@ -52,7 +52,7 @@ admin_metrics_expiry(struct admin_metrics *metrics, const struct admin *admin,
     if (admin->source.list_expiries == NULL) {
         return;
     }
-    admin_metrics_family(metrics, families[metric][0], "gauge", families[metric][1]);
+    admin_metrics_family(metrics, families[metric][0], families[metric][1]);
     for (; listing.use < RUNTIME_CERTIFICATE_USE_COUNT; listing.use++) {
         admin->source.list_expiries(admin->source.owner, listing.use, visit, &listing);
     }

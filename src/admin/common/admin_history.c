@@ -96,9 +96,9 @@ admin_history_begin(const struct admin_history *history, const struct admin_call
     struct json_writer *writer = &answer->writer;
     struct wall from = wall_of(answer->slots.first, range, now);
     json_begin_object(writer);
-    json_put_string(writer, "range", span_from_text(range_names[range]));
+    json_put_text(writer, "range", range_names[range]);
     json_put_seconds(writer, "step_seconds", (int64_t)history_step_ns(range));
-    json_put_string(writer, "from", span_from_text(log_sink_time(from).text));
+    json_put_text(writer, "from", log_sink_time(from).text);
     json_put_u64(writer, "slots", answer->slots.last - answer->slots.first + 1);
     json_write_key(writer, "cluster");
     admin_history_write(answer, &history->cluster);

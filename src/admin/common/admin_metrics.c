@@ -17,21 +17,33 @@ admin_metrics_begin(struct http_response *response)
     return (struct admin_metrics){ .out = response->body };
 }
 
-void
-admin_metrics_family(
-    struct admin_metrics *metrics, const char *name, const char *type, const char *help)
+static void
+announce(struct admin_metrics *metrics, const char *name, const char *type, const char *help)
 {
-    struct buf *out = metrics->out;
+    const char *const parts[] = { "# HELP ", name, " ", help, "\n# TYPE ", name, " ", type, "\n" };
     metrics->family = name;
-    buf_add_text(out, "# HELP ");
-    buf_add_text(out, name);
-    buf_add_u8(out, ' ');
-    buf_add_text(out, help);
-    buf_add_text(out, "\n# TYPE ");
-    buf_add_text(out, name);
-    buf_add_u8(out, ' ');
-    buf_add_text(out, type);
-    buf_add_u8(out, '\n');
+    for (size_t i = 0; i < COUNT_OF(parts); i++) {
+        buf_add_text(metrics->out, parts[i]);
+    }
+}
+
+const char *
+admin_metrics_type(const char *name)
+{
+    const char *last = strrchr(name, '_');
+    return last != NULL && strcmp(last, "_total") == 0 ? "counter" : "gauge";
+}
+
+void
+admin_metrics_family(struct admin_metrics *metrics, const char *name, const char *help)
+{
+    announce(metrics, name, admin_metrics_type(name), help);
+}
+
+void
+admin_metrics_histograms(struct admin_metrics *metrics, const char *name, const char *help)
+{
+    announce(metrics, name, "histogram", help);
 }
 
 static void
@@ -127,11 +139,16 @@ admin_metrics_ratio(struct admin_metrics *metrics, struct admin_labels labels, u
 }
 
 void
-admin_metrics_one(struct admin_metrics *metrics, const char *name, const char *type,
-    const char *help, uint64_t value)
+admin_metrics_one(struct admin_metrics *metrics, const char *name, const char *help, uint64_t value)
 {
-    admin_metrics_family(metrics, name, type, help);
+    admin_metrics_family(metrics, name, help);
     admin_metrics_sample(metrics, ADMIN_NO_LABELS, value);
+}
+
+void
+admin_metrics_by(struct admin_metrics *metrics, const char *label, const char *text, uint64_t value)
+{
+    add_count(metrics, "", &ADMIN_LABELS({ label, span_from_text(text) }), value);
 }
 
 /* ---- Histograms ---- */
@@ -185,20 +202,18 @@ admin_metrics_reasons(struct admin_metrics *metrics, struct span port, const uin
 static void
 add_traffic(struct admin_metrics *metrics, const struct ws_counters *ws)
 {
-    const struct admin_labels in = ADMIN_LABELS({ "direction", SPAN("in") });
-    const struct admin_labels out = ADMIN_LABELS({ "direction", SPAN("out") });
     admin_metrics_family(
-        metrics, "mpreg_messages_total", "counter", "Messages on connections of the cluster.");
-    admin_metrics_sample(metrics, in, ws->messages_received);
-    admin_metrics_sample(metrics, out, ws->messages_sent);
+        metrics, "mpreg_messages_total", "Messages on connections of the cluster.");
+    admin_metrics_by(metrics, "direction", "in", ws->messages_received);
+    admin_metrics_by(metrics, "direction", "out", ws->messages_sent);
     admin_metrics_family(
-        metrics, "mpreg_message_bytes_total", "counter", "Bytes on connections of the cluster.");
-    admin_metrics_sample(metrics, in, ws->bytes_received);
-    admin_metrics_sample(metrics, out, ws->bytes_sent);
-    admin_metrics_one(metrics, "mpreg_connections_turned_away_total", "counter",
+        metrics, "mpreg_message_bytes_total", "Bytes on connections of the cluster.");
+    admin_metrics_by(metrics, "direction", "in", ws->bytes_received);
+    admin_metrics_by(metrics, "direction", "out", ws->bytes_sent);
+    admin_metrics_one(metrics, "mpreg_connections_turned_away_total",
         "Connections closed on arrival: too many, no memory or no file descriptors.",
         ws->connections_turned_away);
-    admin_metrics_one(metrics, "mpreg_web_pages_refused_total", "counter",
+    admin_metrics_one(metrics, "mpreg_web_pages_refused_total",
         "Connections of web pages whose origin is not allowed.", ws->pages_refused);
 }
 
@@ -207,17 +222,16 @@ add_process(struct admin_metrics *metrics, const struct admin *admin)
 {
     struct runtime_stats stats = admin->source.stats(admin->source.owner);
     admin_metrics_family(
-        metrics, "mpreg_build_info", "gauge", "Always 1; the labels name program and version.");
+        metrics, "mpreg_build_info", "Always 1; the labels name program and version.");
     admin_metrics_sample(metrics,
         ADMIN_LABELS(
             { "program", span_from_text(admin->program) }, { "version", SPAN(BUILD_INFO_VERSION) }),
         1);
     admin_metrics_family(
-        metrics, "process_start_time_seconds", "gauge", "When the process started, in Unix time.");
+        metrics, "process_start_time_seconds", "When the process started, in Unix time.");
     admin_metrics_seconds(metrics, ADMIN_NO_LABELS, admin->started.wall.ns);
-    admin_metrics_one(
-        metrics, "mpreg_events_total", "counter", "Events handled by the engine.", stats.events);
-    admin_metrics_one(metrics, "mpreg_log_lines_dropped_total", "counter",
+    admin_metrics_one(metrics, "mpreg_events_total", "Events handled by the engine.", stats.events);
+    admin_metrics_one(metrics, "mpreg_log_lines_dropped_total",
         "Log lines that nobody read in time, or that could not be written.",
         stats.log_lines_dropped);
     add_traffic(metrics, &stats.ws);
@@ -226,41 +240,35 @@ add_process(struct admin_metrics *metrics, const struct admin *admin)
 static void
 add_member(struct admin_metrics *metrics, const struct member_stats *stats)
 {
-    admin_metrics_family(
-        metrics, "mpreg_peers", "gauge", "Connections of the cluster port, by state.");
-    for (uint32_t i = 0; i < PEER_STATE_COUNT; i++) {
-        struct span state = span_from_text(peer_state_name((enum peer_state)i));
-        admin_metrics_sample(
-            metrics, ADMIN_LABELS({ "state", state }), stats->connections_by_state[i]);
+    admin_metrics_family(metrics, "mpreg_peers", "Connections of the cluster port, by state.");
+    for (enum peer_state i = 0; i < PEER_STATE_COUNT; i++) {
+        admin_metrics_by(metrics, "state", peer_state_name(i), stats->connections_by_state[i]);
     }
-    admin_metrics_family(metrics, "mpreg_isolation_rejects_total", "counter",
+    admin_metrics_family(metrics, "mpreg_isolation_rejects_total",
         "Messages and connections that isolation refused.");
-    for (uint32_t i = 0; i < ISOLATION_REASON_COUNT; i++) {
-        struct span reason = span_from_text(isolation_reason_name((enum isolation_reason)i));
-        if (isolation_is_breach((enum isolation_reason)i)) {
-            admin_metrics_sample(metrics, ADMIN_LABELS({ "reason", reason }), stats->isolation[i]);
+    for (enum isolation_reason i = 0; i < ISOLATION_REASON_COUNT; i++) {
+        if (isolation_is_breach(i)) {
+            admin_metrics_by(metrics, "reason", isolation_reason_name(i), stats->isolation[i]);
         }
     }
-    admin_metrics_family(metrics, "mpreg_outdated_total", "counter",
+    admin_metrics_family(metrics, "mpreg_outdated_total",
         "Late messages, which are ignored and no breach of isolation.");
-    admin_metrics_sample(
-        metrics, ADMIN_LABELS({ "what", SPAN("status") }), stats->outdated_statuses);
-    admin_metrics_sample(
-        metrics, ADMIN_LABELS({ "what", SPAN("own_entry") }), stats->outdated_own_entries);
-    admin_metrics_one(metrics, "mpreg_malformed_messages_total", "counter",
+    admin_metrics_by(metrics, "what", "status", stats->outdated_statuses);
+    admin_metrics_by(metrics, "what", "own_entry", stats->outdated_own_entries);
+    admin_metrics_one(metrics, "mpreg_malformed_messages_total",
         "Messages that closed their connection.", stats->malformed);
-    admin_metrics_one(metrics, "mpreg_actions_lost_total", "counter",
+    admin_metrics_one(metrics, "mpreg_actions_lost_total",
         "Actions lost for want of memory; raise memory_max.", stats->actions_lost);
-    admin_metrics_one(metrics, "mpreg_clock_steps_total", "counter",
+    admin_metrics_one(metrics, "mpreg_clock_steps_total",
         "How often the machine's clock was set by more than a second.", stats->clock_steps);
-    admin_metrics_one(metrics, "mpreg_pool_connections", "gauge",
+    admin_metrics_one(metrics, "mpreg_pool_connections",
         "Connections kept for calls to MPREG servers.", stats->pool_connections);
-    admin_metrics_one(metrics, "mpreg_pool_waiting_calls", "gauge",
+    admin_metrics_one(metrics, "mpreg_pool_waiting_calls",
         "Calls that wait for a connection to an MPREG server.", stats->pool_waiting);
-    admin_metrics_one(metrics, "mpreg_pool_refused_total", "counter",
+    admin_metrics_one(metrics, "mpreg_pool_refused_total",
         "Calls that got no connection to an MPREG server in time.", stats->pool_refused);
-    admin_metrics_one(metrics, "mpreg_calls_cancelled_total", "counter",
-        "Calls whose calling node gave up.", stats->calls_cancelled);
+    admin_metrics_one(metrics, "mpreg_calls_cancelled_total", "Calls whose calling node gave up.",
+        stats->calls_cancelled);
 }
 
 void
@@ -271,7 +279,7 @@ admin_metrics_program(struct admin_metrics *metrics, const struct admin *admin,
     size_t cursor = 0;
     add_process(metrics, admin);
     add_member(metrics, engine->stats);
-    admin_metrics_family(metrics, "mpreg_peer_clock_offset_seconds", "gauge",
+    admin_metrics_family(metrics, "mpreg_peer_clock_offset_seconds",
         "How far a node's clock is ahead; negative if behind. Only nodes that differ by more than "
         "5 s.");
     while (member_next_node(engine->member, &cursor, now, &node)) {
@@ -280,12 +288,11 @@ admin_metrics_program(struct admin_metrics *metrics, const struct admin *admin,
                 metrics, ADMIN_LABELS({ "node", node.url }), node.clock_offset_ns);
         }
     }
-    admin_metrics_one(
-        metrics, "mpreg_ready", "gauge", "1 when /readyz answers 200.", engine->is_ready);
-    admin_metrics_one(metrics, "mpreg_nodes", "gauge",
+    admin_metrics_one(metrics, "mpreg_ready", "1 when /readyz answers 200.", engine->is_ready);
+    admin_metrics_one(metrics, "mpreg_nodes",
         "Nodes of the cluster that describe themselves, this one included.", engine->nodes_known);
-    admin_metrics_one(metrics, "mpreg_memory_used_bytes", "gauge",
+    admin_metrics_one(metrics, "mpreg_memory_used_bytes",
         "Memory of the engine's tables and calls.", engine->memory_used);
-    admin_metrics_one(metrics, "mpreg_memory_peak_bytes", "gauge",
+    admin_metrics_one(metrics, "mpreg_memory_peak_bytes",
         "Highest value of mpreg_memory_used_bytes so far.", engine->memory_peak);
 }

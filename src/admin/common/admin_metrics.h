@@ -36,9 +36,12 @@ struct admin_labels {
 /* Begins the answer. */
 struct admin_metrics admin_metrics_begin(struct http_response *response);
 
-/* "counter", "gauge" or "histogram". */
-void admin_metrics_family(
-    struct admin_metrics *metrics, const char *name, const char *type, const char *help);
+/* "counter" for a name that ends in _total, else "gauge". */
+const char *admin_metrics_type(const char *name);
+
+/* Announce a family of that type, or one of histograms. */
+void admin_metrics_family(struct admin_metrics *metrics, const char *name, const char *help);
+void admin_metrics_histograms(struct admin_metrics *metrics, const char *name, const char *help);
 
 void admin_metrics_sample(
     struct admin_metrics *metrics, struct admin_labels labels, uint64_t value);
@@ -50,8 +53,12 @@ void admin_metrics_seconds(struct admin_metrics *metrics, struct admin_labels la
 void admin_metrics_ratio(struct admin_metrics *metrics, struct admin_labels labels, uint64_t ppm);
 
 /* A family of one sample without labels. */
-void admin_metrics_one(struct admin_metrics *metrics, const char *name, const char *type,
-    const char *help, uint64_t value);
+void admin_metrics_one(
+    struct admin_metrics *metrics, const char *name, const char *help, uint64_t value);
+
+/* A sample with one label. */
+void admin_metrics_by(
+    struct admin_metrics *metrics, const char *label, const char *text, uint64_t value);
 
 /*
  * The buckets of a histogram in seconds: `counts` has one more entry than `bounds_us`, and they are not

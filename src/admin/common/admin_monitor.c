@@ -2,6 +2,7 @@
 /* admin_monitor.c - the parts of a view that a node and a bridge fill alike. */
 #include "admin/common/admin_monitor.h"
 
+#include <string.h>
 #include <time.h>
 
 #define PPM 1000000u
@@ -198,9 +199,8 @@ admin_monitor_fill(const struct admin_monitor *monitor, const struct admin *admi
     (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &cpu);
     view->calls.cpu_us = ((uint64_t)cpu.tv_sec * SEC_NS + (uint64_t)cpu.tv_nsec) / US_NS;
     view->started_at = admin->started.wall;
-    for (size_t i = 0; i < monitor->listener_count; i++) {
-        view->listeners[view->listener_count++] = monitor->listeners[i];
-    }
+    memcpy(view->listeners, monitor->listeners, sizeof(view->listeners));
+    view->listener_count = monitor->listener_count;
     if (view->listener_count > 0) {
         view->host = view->listeners[0].host;
         view->port = view->listeners[0].port;

@@ -48,9 +48,8 @@ static json_t *
 read_body(const struct admin_call *call)
 {
     struct span bytes = call->request->body;
-    json_error_t error;
-    json_t *body = bytes.size == 0 ? json_object()
-                                   : json_loadb((const char *)bytes.data, bytes.size, 0, &error);
+    json_t *body =
+        bytes.size == 0 ? json_object() : json_loadb((const char *)bytes.data, bytes.size, 0, NULL);
     const json_t *force = json_object_get(body, "force");
     const json_t *author = json_object_get(body, "author");
     bool good = json_is_object(body) && (force == NULL || json_is_boolean(force)) &&
@@ -100,13 +99,12 @@ admin_reload_add_metrics(struct admin_metrics *metrics, const struct admin *admi
         return;
     }
     const uint64_t *counts = reloader_counts(admin->reloader);
-    admin_metrics_family(metrics, "mpreg_reloads_total", "counter",
-        "Reloads of the whole configuration, by result.");
+    admin_metrics_family(
+        metrics, "mpreg_reloads_total", "Reloads of the whole configuration, by result.");
     for (uint32_t i = RELOADER_APPLIED; i < RELOADER_OUTCOMES; i++) {
-        admin_metrics_sample(metrics,
-            ADMIN_LABELS({ "result", span_from_text(reloader_outcome_name(i)) }), counts[i]);
+        admin_metrics_by(metrics, "result", reloader_outcome_name(i), counts[i]);
     }
-    admin_metrics_one(metrics, "mpreg_restart_needed_keys", "gauge",
+    admin_metrics_one(metrics, "mpreg_restart_needed_keys",
         "Keys whose value in the configuration file comes into use with the next restart.",
         reloader_restart_count(admin->reloader));
 }

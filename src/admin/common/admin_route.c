@@ -52,18 +52,6 @@ reply_unauthorized(const struct admin_access *access, struct http_response *resp
             : "this page requires the token of admin.token_file: send Authorization: Bearer TOKEN");
 }
 
-typedef void handler(void *self, const struct admin_call *call);
-
-/* NULL: the page does not know this method. */
-static handler *
-handler_of(const struct admin_page *page, enum http_method method)
-{
-    if (method == HTTP_GET) {
-        return page->serve;
-    }
-    return method == HTTP_POST ? page->change : NULL;
-}
-
 /* false: it was answered. */
 static bool
 may_pass(const struct admin *admin, const struct admin_page *page, const struct admin_call *call)
@@ -75,10 +63,8 @@ may_pass(const struct admin *admin, const struct admin_page *page, const struct 
     bool needs_read = access->token_count > 0 && (access->require_token || !request->is_loopback);
     if (request->via != NULL) {
         /* The sibling has checked the client's token. */
-        if (!page->for_siblings) {
-            admin_reply_error(call->response, 403, "a sibling cannot ask for this page");
-        }
-        return page->for_siblings;
+        return page->for_siblings ||
+               admin_reply_error(call->response, 403, "a sibling cannot ask for this page");
     }
     if (page->is_open && !needs_change) {
         return true;
@@ -126,7 +112,7 @@ handle_in_turn(struct admin *admin, const struct admin_page *page, const struct 
     if (turn != 0 && turn == admin->turn) {
         admin->turn_ends = instant_after(call->now.mono, TURN_NS);
     }
-    handler_of(page, call->request->method)(admin, call);
+    (call->request->method == HTTP_GET ? page->serve : page->change)(admin, call);
     if (begins && call->response->status == 202) {
         admin->turn = turn;
         call->response->headers[call->response->header_count++] =
@@ -213,7 +199,8 @@ admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_cou
         reply_not_found(response, pages, page_count);
         return;
     }
-    if (handler_of(page, request->method) == NULL) {
+    if (request->method == HTTP_GET ? page->serve == NULL
+                                    : request->method != HTTP_POST || page->change == NULL) {
         reply_method(response, page);
         return;
     }

@@ -85,6 +85,16 @@ admin_stream_begin_list(struct admin_stream *stream, json_t *members, const char
     json_put_array(&stream->json, key);
 }
 
+void
+admin_stream_list(const void *admin, const struct admin_call *call, size_t size,
+    bool (*step)(void *state), const char *key)
+{
+    struct admin_stream *stream = admin_stream_create(admin, call, size, step);
+    if (stream != NULL) {
+        admin_stream_begin_list(stream, json_object(), key);
+    }
+}
+
 bool
 admin_stream_end_list(struct admin_stream *stream, json_t *members)
 {

@@ -33,6 +33,10 @@ MUST_CHECK void *admin_stream_create(
 /* Write `{...members, "key": [`. Takes `members`, an object; it may be empty. */
 void admin_stream_begin_list(struct admin_stream *stream, json_t *members, const char *key);
 
+/* admin_stream_create() for a state that starts zeroed, and an answer that begins with `{"key": [`. */
+void admin_stream_list(const void *admin, const struct admin_call *call, size_t size,
+    bool (*step)(void *state), const char *key);
+
 /* Write a value, and take it. NULL, for lack of memory, fails the response. */
 void admin_stream_add(struct admin_stream *stream, json_t *value);
 

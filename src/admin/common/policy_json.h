@@ -28,4 +28,11 @@ struct policy_json_question {
 /* The verdict and the rules that were tried, as ctl/common/ctl_explanation.h describes them. NULL: no memory. */
 json_t *policy_json_explain(const struct policy_json_question *question, struct arena *arena);
 
+/* The texts of a policy file as {"text", "includes": [{"path", "text"}]}. */
+json_t *policy_source_json(const struct policy_yaml *loaded);
+
+/* Borrows from all three. What is missing is empty. */
+struct policy_yaml_sent policy_source_json_read(const json_t *source, const char *name,
+    struct policy_yaml_part parts[POLICY_YAML_INCLUDES_MAX]);
+
 #endif

@@ -74,9 +74,9 @@ write_entries(struct json_writer *json)
         const struct monitor_entry *entry = &monitor_entries[i];
         if (entry->description != NULL) {
             json_begin_object(json);
-            json_put_string(json, "path", span_from_text(entry->path));
+            json_put_text(json, "path", entry->path);
             json_put_string(json, "method", entry->is_change ? SPAN("POST") : SPAN("GET"));
-            json_put_string(json, "description", span_from_text(entry->description));
+            json_put_text(json, "description", entry->description);
             json_end_object(json);
         }
     }
@@ -112,7 +112,7 @@ monitor_write_index(struct monitor_page *page)
     struct json_writer *json = &page->json;
     json_put_string(json, "service", SPAN("MPREG Federation Monitoring"));
     json_put_string(json, "version", SPAN(BUILD_INFO_VERSION));
-    json_put_string(json, "federation_mode", span_from_text(view->federation_mode));
+    json_put_text(json, "federation_mode", view->federation_mode);
     json_put_string(json, "cluster_id", view->cluster_id);
     json_put_u64(json, "monitoring_port", monitoring_port(view));
     write_entries(json);
@@ -155,7 +155,7 @@ refuse(struct http_response *response, const struct monitor_refusal *refusal)
     struct json_writer json = json_write_into(response->body);
     json_begin_object(&json);
     json_put_string(&json, "status", SPAN("error"));
-    json_put_string(&json, "message", span_from_text(refusal->message));
+    json_put_text(&json, "message", refusal->message);
     json_end_object(&json);
 }
 

@@ -88,15 +88,13 @@ read_alert_id(struct monitor_page *page)
 {
     struct json_tape tape;
     struct json_doc doc;
-    struct span id = SPAN_NONE;
-    uint32_t index = 0;
-    const struct json_want want = { SPAN("alert_id"), &index };
     json_tape_init(&tape, page->arena->mem);
-    if (json_scan(page->body, NULL, 0, &tape, &doc, NULL) == JSON_OK &&
-        json_pick(&doc, 0, &want, 1, NULL) == JSON_PICK_OK && index != 0 &&
-        json_kind_of(&doc, index) == JSON_KIND_STRING) {
-        id = json_read_text(&doc, index, page->arena);
-    }
+    uint32_t index = json_scan(page->body, NULL, 0, &tape, &doc, NULL) == JSON_OK
+                         ? json_member(&doc, 0, SPAN("alert_id"))
+                         : 0;
+    struct span id = index != 0 && json_kind_of(&doc, index) == JSON_KIND_STRING
+                         ? json_read_text(&doc, index, page->arena)
+                         : SPAN_NONE;
     json_tape_destroy(&tape);
     return id;
 }
@@ -116,6 +114,6 @@ monitor_acknowledge(struct monitor_page *page)
         return;
     }
     (void)snprintf(message, sizeof(message), "Alert %.*s acknowledged", SPAN_ARGS(id));
-    json_put_string(&page->json, "message", span_from_text(message));
+    json_put_text(&page->json, "message", message);
     json_put_string(&page->json, "alert_id", id);
 }

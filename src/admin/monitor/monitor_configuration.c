@@ -13,7 +13,7 @@ put_version(const struct monitor_page *page, struct json_writer *json)
 {
     char text[24];
     (void)snprintf(text, sizeof(text), "%" PRIu64, page->view->configuration.version);
-    json_put_string(json, "configuration_version", span_from_text(text));
+    json_put_text(json, "configuration_version", text);
 }
 
 void
@@ -22,7 +22,7 @@ monitor_write_configuration(struct monitor_page *page)
     const struct monitor_configuration *configuration = &page->view->configuration;
     struct json_writer *json = &page->json;
     json_put_object(json, "configuration");
-    json_put_string(json, "federation_mode", span_from_text(page->view->federation_mode));
+    json_put_text(json, "federation_mode", page->view->federation_mode);
     json_put_object(json, "policies");
     json_put_u64(json, "total", configuration->policies);
     json_put_u64(json, "active", configuration->policies_active);
@@ -45,7 +45,7 @@ monitor_write_policies(struct monitor_page *page)
     const struct monitor_configuration *configuration = &page->view->configuration;
     struct json_writer *json = &page->json;
     json_put_object(json, "policies");
-    json_put_string(json, "federation_mode", span_from_text(page->view->federation_mode));
+    json_put_text(json, "federation_mode", page->view->federation_mode);
     json_put_u64(json, "total_policies", configuration->policies);
     json_put_u64(json, "active_policies", configuration->policies_active);
     monitor_put_number(json, "compliance_percent", configuration->compliance_percent);
@@ -75,11 +75,11 @@ put_listener(const struct monitor_listener *listener, struct json_writer *json)
     (void)snprintf(endpoint, sizeof(endpoint), is_ipv6 ? "%s://[%.*s]:%u" : "%s://%.*s:%u",
         listener->protocol, SPAN_ARGS(listener->host), (unsigned)listener->port);
     json_begin_object(json);
-    json_put_string(json, "connection_type", span_from_text(listener->connection_type));
-    json_put_string(json, "protocol", span_from_text(listener->protocol));
+    json_put_text(json, "connection_type", listener->connection_type);
+    json_put_text(json, "protocol", listener->protocol);
     json_put_string(json, "host", listener->host);
     json_put_u64(json, "port", listener->port);
-    json_put_string(json, "endpoint", span_from_text(endpoint));
+    json_put_text(json, "endpoint", endpoint);
     json_end_object(json);
 }
 

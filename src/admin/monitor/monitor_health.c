@@ -47,7 +47,7 @@ monitor_write_health(struct monitor_page *page)
     json_end_object(json);
     json_put_object(json, "performance");
     monitor_put_number(json, "cross_cluster_latency_p95_ms", page->lately.p95_ms);
-    json_put_string(json, "federation_mode", span_from_text(page->view->federation_mode));
+    json_put_text(json, "federation_mode", page->view->federation_mode);
     json_end_object(json);
     monitor_put_time(json, "last_updated", page->view->now.wall);
     json_end_object(json);
@@ -62,7 +62,7 @@ monitor_write_health_summary(struct monitor_page *page)
     json_put_object(json, "overall");
     monitor_put_number(json, "health_score", clusters->score);
     monitor_put_health(json, "status", clusters->health);
-    json_put_string(json, "federation_mode", span_from_text(page->view->federation_mode));
+    json_put_text(json, "federation_mode", page->view->federation_mode);
     json_end_object(json);
     json_put_object(json, "cluster_counts");
     json_put_u64(json, "total", clusters->count);

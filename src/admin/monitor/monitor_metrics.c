@@ -21,7 +21,7 @@ put_system(const struct monitor_page *page, struct json_writer *json, const char
     }
     const struct monitor_summary lately = is_topics ? monitor_past_topics(past) : page->lately;
     json_begin_object(json);
-    json_put_string(json, "system_type", span_from_text(system));
+    json_put_text(json, "system_type", system);
     json_put_string(json, "system_name", view->node_id);
     monitor_put_number(json, "requests_per_second", or_zero(lately.metrics[MONITOR_RATE]));
     monitor_put_number(json, "average_latency_ms", lately.metrics[MONITOR_LATENCY]);
@@ -38,7 +38,7 @@ put_system(const struct monitor_page *page, struct json_writer *json, const char
 void
 monitor_write_system(struct monitor_page *page)
 {
-    json_put_string(&page->json, "system", span_from_text(page->subject));
+    json_put_text(&page->json, "system", page->subject);
     json_write_key(&page->json, "metrics");
     put_system(page, &page->json, page->subject);
 }

@@ -2,6 +2,8 @@
 /* monitor_page.c - the words that pages are written with. */
 #include "admin/monitor/monitor_page.h"
 
+#include "core/wire/message.h"
+
 struct span
 monitor_argument(const struct monitor_page *page, const char *name)
 {
@@ -46,15 +48,12 @@ monitor_put_time(struct json_writer *json, const char *key, struct wall at)
 void
 monitor_put_health(struct json_writer *json, const char *key, enum monitor_health health)
 {
-    json_put_string(json, key, span_from_text(monitor_health_name(health)));
+    json_put_text(json, key, monitor_health_name(health));
 }
 
 void
 monitor_put_texts(struct json_writer *json, const char *key, const struct text_list *texts)
 {
-    json_put_array(json, key);
-    for (uint32_t i = 0; i < texts->count; i++) {
-        json_write_string(json, texts->items[i]);
-    }
-    json_end_array(json);
+    json_write_key(json, key);
+    text_list_encode(json, texts);
 }

@@ -119,16 +119,6 @@ struct sums {
     uint64_t columns[COLUMN_COUNT];
 };
 
-static void
-add(struct sums *sums, const uint32_t *cells, uint32_t told_ms)
-{
-    sums->slots++;
-    sums->told_ms += told_ms;
-    for (uint32_t i = 0; i < COLUMN_COUNT; i++) {
-        sums->columns[i] += cells[i];
-    }
-}
-
 /* Slots from `first` on, `count` of them. */
 static struct sums
 sum_slots(const struct monitor_past *past, enum history_range range, uint64_t first, uint64_t count)
@@ -137,8 +127,10 @@ sum_slots(const struct monitor_past *past, enum history_range range, uint64_t fi
     for (uint64_t slot = first; past->history != NULL && slot < first + count; slot++) {
         uint32_t told_ms = 0;
         const uint32_t *cells = history_at(past->history, range, slot, &told_ms);
-        if (cells != NULL) {
-            add(&sums, cells, told_ms);
+        sums.slots += cells != NULL;
+        sums.told_ms += cells == NULL ? 0 : told_ms;
+        for (uint32_t i = 0; cells != NULL && i < COLUMN_COUNT; i++) {
+            sums.columns[i] += cells[i];
         }
     }
     return sums;

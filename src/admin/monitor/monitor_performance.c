@@ -23,7 +23,7 @@ put_trend(struct monitor_page *page, const char *key, enum monitor_metric metric
         name = is_judged ? "improving" : "decreasing";
         break;
     }
-    json_put_string(&page->json, key, span_from_text(name));
+    json_put_text(&page->json, key, name);
 }
 
 void

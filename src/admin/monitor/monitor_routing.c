@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* monitor_routing.c - /routing: by which ways calls reach a cluster, and which one is taken. */
 #include "admin/monitor/monitor_page.h"
+#include "base/ascii.h"
 
 #define AVOIDED_MAX 64u
+
+static bool
+is_space(int character)
+{
+    return character == ' ';
+}
 
 /* "a, b" without what is empty. false: there are too many. */
 static bool
@@ -14,12 +21,7 @@ read_avoided(const struct monitor_page *page, struct span items[AVOIDED_MAX], ui
         size_t end = span_find(left, ',');
         struct span item = span_part(left, 0, end);
         left = span_after(left, end < left.size ? end + 1 : end);
-        while (item.size > 0 && item.data[0] == ' ') {
-            item = span_after(item, 1);
-        }
-        while (item.size > 0 && item.data[item.size - 1] == ' ') {
-            item.size--;
-        }
+        item = ascii_trim(item, is_space);
         if (item.size > 0 && *count == AVOIDED_MAX) {
             return false;
         }
@@ -52,7 +54,7 @@ static void
 put_tiebreaker(struct json_writer *json, const char *name, uint64_t value)
 {
     json_begin_object(json);
-    json_put_string(json, "name", span_from_text(name));
+    json_put_text(json, "name", name);
     json_put_u64(json, "value", value);
     json_end_object(json);
 }

@@ -13,12 +13,7 @@ static_assert(COUNT_OF(request_bounds_us) == NODE_REQUEST_BUCKET_COUNT, "one bou
 static json_t *
 readiness(const struct node *node)
 {
-    json_t *reasons = json_array();
-    if (!node_ready(node)) {
-        (void)json_array_append_new(
-            reasons, json_string("no other node of the cluster is connected"));
-    }
-    return reasons;
+    return json_pack("[s*]", node_ready(node) ? NULL : "no other node of the cluster is connected");
 }
 
 static void
@@ -55,7 +50,7 @@ serve_status(void *self, const struct admin_call *call)
 static void
 add_functions(struct admin_metrics *metrics, const struct node_stats *stats)
 {
-    admin_metrics_family(metrics, "mpreg_functions", "gauge", "Functions, by port and side.");
+    admin_metrics_family(metrics, "mpreg_functions", "Functions, by port and side.");
     admin_metrics_sample(metrics,
         ADMIN_LABELS({ "port", SPAN("cluster") }, { "side", SPAN("known") }),
         stats->functions_known);
@@ -67,77 +62,72 @@ add_functions(struct admin_metrics *metrics, const struct node_stats *stats)
 static void
 add_calls(struct admin_metrics *metrics, const struct node_stats *stats)
 {
-    admin_metrics_one(
-        metrics, "mpreg_requests_total", "counter", "Requests of clients.", stats->requests);
-    admin_metrics_one(metrics, "mpreg_requests_failed_total", "counter",
+    admin_metrics_one(metrics, "mpreg_requests_total", "Requests of clients.", stats->requests);
+    admin_metrics_one(metrics, "mpreg_requests_failed_total",
         "Requests of clients that were answered with an error.", stats->requests_failed);
-    admin_metrics_family(metrics, "mpreg_request_seconds", "histogram",
-        "Duration of requests that called functions.");
+    admin_metrics_histograms(
+        metrics, "mpreg_request_seconds", "Duration of requests that called functions.");
     admin_metrics_histogram(metrics, ADMIN_NO_LABELS,
         &(struct admin_histogram){ .bounds_us = request_bounds_us,
             .counts = stats->request_buckets,
             .bound_count = NODE_REQUEST_BUCKET_COUNT,
             .sum_ns = stats->request_sum_ns });
-    admin_metrics_one(metrics, "mpreg_requests_open", "gauge",
-        "Requests of clients without an answer yet.", stats->requests_open);
-    admin_metrics_family(metrics, "mpreg_node_calls_total", "counter",
+    admin_metrics_one(metrics, "mpreg_requests_open", "Requests of clients without an answer yet.",
+        stats->requests_open);
+    admin_metrics_family(metrics, "mpreg_node_calls_total",
         "Calls, by kind: run here for clients, sent to other nodes, run here for other nodes.");
-    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("local") }), stats->calls_local);
-    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("remote") }), stats->calls_remote);
-    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("served") }), stats->calls_served);
-    admin_metrics_one(metrics, "mpreg_node_calls_repeated_total", "counter",
+    admin_metrics_by(metrics, "kind", "local", stats->calls_local);
+    admin_metrics_by(metrics, "kind", "remote", stats->calls_remote);
+    admin_metrics_by(metrics, "kind", "served", stats->calls_served);
+    admin_metrics_one(metrics, "mpreg_node_calls_repeated_total",
         "Calls of idempotent functions given to another node after a failure.",
         stats->calls_repeated);
-    admin_metrics_one(metrics, "mpreg_node_calls_held_total", "counter",
+    admin_metrics_one(metrics, "mpreg_node_calls_held_total",
         "Calls that waited for a connection to their node.", stats->calls_held);
-    admin_metrics_one(metrics, "mpreg_node_answers_rerouted_total", "counter",
+    admin_metrics_one(metrics, "mpreg_node_answers_rerouted_total",
         "Answers sent or relayed off the path of their call.", stats->member.answers_rerouted);
-    admin_metrics_family(metrics, "mpreg_node_forwards_total", "counter",
+    admin_metrics_family(metrics, "mpreg_node_forwards_total",
         "Calls of other nodes that this node does not serve, by result.");
     for (enum forward_result i = 0; i < FORWARD_RESULT_COUNT; i++) {
-        admin_metrics_sample(metrics,
-            ADMIN_LABELS({ "result", span_from_text(forward_result_name(i)) }), stats->forwards[i]);
+        admin_metrics_by(metrics, "result", forward_result_name(i), stats->forwards[i]);
     }
 }
 
 static void
 add_topics(struct admin_metrics *metrics, const struct topics_stats *stats)
 {
-    admin_metrics_family(metrics, "mpreg_node_subscriptions", "gauge", "Subscriptions, by side.");
-    admin_metrics_sample(
-        metrics, ADMIN_LABELS({ "side", SPAN("local") }), stats->subscriptions_local);
-    admin_metrics_sample(
-        metrics, ADMIN_LABELS({ "side", SPAN("remote") }), stats->subscriptions_remote);
-    admin_metrics_family(metrics, "mpreg_node_publications_total", "counter",
+    admin_metrics_family(metrics, "mpreg_node_subscriptions", "Subscriptions, by side.");
+    admin_metrics_by(metrics, "side", "local", stats->subscriptions_local);
+    admin_metrics_by(metrics, "side", "remote", stats->subscriptions_remote);
+    admin_metrics_family(metrics, "mpreg_node_publications_total",
         "Published messages, by what this node did with them.");
-    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("published") }), stats->published);
-    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("received") }), stats->received);
-    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("duplicate") }), stats->duplicates);
-    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("sent") }), stats->sent);
-    admin_metrics_sample(metrics, ADMIN_LABELS({ "kind", SPAN("notified") }), stats->notified);
-    admin_metrics_family(metrics, "mpreg_node_publication_drops_total", "counter",
+    admin_metrics_by(metrics, "kind", "published", stats->published);
+    admin_metrics_by(metrics, "kind", "received", stats->received);
+    admin_metrics_by(metrics, "kind", "duplicate", stats->duplicates);
+    admin_metrics_by(metrics, "kind", "sent", stats->sent);
+    admin_metrics_by(metrics, "kind", "notified", stats->notified);
+    admin_metrics_family(metrics, "mpreg_node_publication_drops_total",
         "Published messages that a subscriber or a node did not get, by reason.");
     for (enum topics_drop i = 0; i < TOPICS_DROP_COUNT; i++) {
-        admin_metrics_sample(metrics,
-            ADMIN_LABELS({ "reason", span_from_text(topics_drop_name(i)) }), stats->drops[i]);
+        admin_metrics_by(metrics, "reason", topics_drop_name(i), stats->drops[i]);
     }
-    admin_metrics_one(metrics, "mpreg_node_backlog_bytes", "gauge",
+    admin_metrics_one(metrics, "mpreg_node_backlog_bytes",
         "Published messages kept for later subscribers.", stats->backlog_size);
 }
 
 static void
 add_discovery(struct admin_metrics *metrics, const struct discovery_stats *stats)
 {
-    admin_metrics_one(metrics, "mpreg_node_watch_drops_total", "counter",
+    admin_metrics_one(metrics, "mpreg_node_watch_drops_total",
         "Changes of the catalog that were not published to watchers.", stats->changes_dropped);
-    admin_metrics_one(metrics, "mpreg_node_discovery_exports_total", "counter",
+    admin_metrics_one(metrics, "mpreg_node_discovery_exports_total",
         "Rounds of the summary export.", stats->exports);
-    admin_metrics_one(metrics, "mpreg_node_summaries_exported_total", "counter",
-        "Summaries in those rounds.", stats->summaries_exported);
-    admin_metrics_one(metrics, "mpreg_node_summaries_refused_total", "counter",
+    admin_metrics_one(metrics, "mpreg_node_summaries_exported_total", "Summaries in those rounds.",
+        stats->summaries_exported);
+    admin_metrics_one(metrics, "mpreg_node_summaries_refused_total",
         "Summaries that the resolver did not keep.", stats->summaries_refused);
-    admin_metrics_one(metrics, "mpreg_node_summaries_cached", "gauge",
-        "Summaries that the resolver has.", stats->summaries_cached);
+    admin_metrics_one(metrics, "mpreg_node_summaries_cached", "Summaries that the resolver has.",
+        stats->summaries_cached);
 }
 
 void
@@ -157,15 +147,14 @@ admin_node_serve_metrics(void *self, const struct admin_call *call)
     add_functions(&metrics, &stats);
     add_topics(&metrics, &stats.topics);
     add_discovery(&metrics, &stats.discovery);
-    admin_metrics_family(
-        &metrics, "mpreg_prunes_total", "counter", "Advertisements removed, by reason.");
+    admin_metrics_family(&metrics, "mpreg_prunes_total", "Advertisements removed, by reason.");
     admin_metrics_reasons(&metrics, SPAN("cluster"), catalog_prunes(catalog));
     admin_metrics_family(
-        &metrics, "mpreg_rejects_total", "counter", "Advertisements never let in, by reason.");
+        &metrics, "mpreg_rejects_total", "Advertisements never let in, by reason.");
     admin_metrics_reasons(&metrics, SPAN("cluster"), stats.member.rejects);
     add_calls(&metrics, &stats);
-    admin_metrics_one(&metrics, "mpreg_worker_restarts_total", "counter",
-        "Restarts of exec workers.", runtime.worker_restarts);
+    admin_metrics_one(&metrics, "mpreg_worker_restarts_total", "Restarts of exec workers.",
+        runtime.worker_restarts);
 }
 
 static const struct admin_page pages[] = {

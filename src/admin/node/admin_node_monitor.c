@@ -4,6 +4,7 @@
  * and by which node of its own cluster: a bridge.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "admin/node/admin_node.h"
 #include "policy/advertisement.h"
@@ -23,9 +24,7 @@ fill(void *owner, struct arena *arena, struct monitor_view *view)
     view->calls.ended = ended;
     view->calls.failed = stats.requests_failed < ended ? stats.requests_failed : ended;
     view->calls.sum_ns = stats.request_sum_ns;
-    for (uint32_t i = 0; i <= MONITOR_BUCKET_COUNT; i++) {
-        view->calls.buckets[i] = stats.request_buckets[i];
-    }
+    memcpy(view->calls.buckets, stats.request_buckets, sizeof(view->calls.buckets));
     view->has_topics = true;
     view->subscriptions = stats.topics.subscriptions_local;
     view->calls.messages = stats.topics.published + stats.topics.received;

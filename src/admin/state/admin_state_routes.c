@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/common/policy_source_json.h"
+#include "admin/common/policy_json.h"
 #include "admin/state/admin_state_parts.h"
 
 #define POLL_MS 2u
@@ -172,9 +172,8 @@ read_since(const struct admin_call *call, struct wall *from)
                        ? call->now.wall.ns - (int64_t)duration_ns
                        : 0;
     } else if (value_read_time(text.text, from) != VALUE_OK || from->ns > call->now.wall.ns) {
-        admin_reply_error(call->response, 400,
+        return admin_reply_error(call->response, 400,
             "since must be a duration such as 7d, or a past time such as 2026-12-01");
-        return false;
     }
     return true;
 }

@@ -47,16 +47,16 @@ admin_state_add_metrics(struct admin_metrics *metrics, const struct admin_bridge
         log = access_log_status(&state->access_log);
         applied = list_applied(admin->policies);
     }
-    admin_metrics_one(metrics, "mpreg_state_failing", "gauge",
-        "1 while state_dir cannot be written.", state != NULL && state->fault.text[0] != '\0');
-    admin_metrics_one(metrics, "mpreg_state_bytes", "gauge",
-        "Bytes in use in the database of state_dir.", state == NULL ? 0 : disk_size(state));
-    admin_metrics_one(metrics, "mpreg_policy_applied_links", "gauge",
+    admin_metrics_one(metrics, "mpreg_state_failing", "1 while state_dir cannot be written.",
+        state != NULL && state->fault.text[0] != '\0');
+    admin_metrics_one(metrics, "mpreg_state_bytes", "Bytes in use in the database of state_dir.",
+        state == NULL ? 0 : disk_size(state));
+    admin_metrics_one(metrics, "mpreg_policy_applied_links",
         "Links whose policy in use differs from the files.", json_array_size(applied));
     admin_metrics_family(
-        metrics, "mpreg_access_log_lines_total", "counter", "Lines of the access log, by result.");
-    admin_metrics_sample(metrics, ADMIN_LABELS({ "result", SPAN("written") }), log.written);
-    admin_metrics_sample(metrics, ADMIN_LABELS({ "result", SPAN("dropped") }), log.dropped);
+        metrics, "mpreg_access_log_lines_total", "Lines of the access log, by result.");
+    admin_metrics_by(metrics, "result", "written", log.written);
+    admin_metrics_by(metrics, "result", "dropped", log.dropped);
     json_decref(applied);
 }
 

@@ -36,9 +36,8 @@ add_line(json_t *lines, const char *mark, struct span text)
 static struct span
 take_line(struct span *text)
 {
-    const uint8_t *end = memchr(text->data, '\n', text->size);
-    struct span line = span_from(text->data, end == NULL ? text->size : (size_t)(end - text->data));
-    *text = span_after(*text, end == NULL ? line.size : line.size + 1);
+    struct span line = span_part(*text, 0, span_find(*text, '\n'));
+    *text = span_after(*text, line.size + (line.size < text->size));
     return line;
 }
 

@@ -8,14 +8,6 @@
 /* ---- Saving ---- */
 
 static void
-add_text(struct json_writer *json, const char *key, struct span value)
-{
-    if (value.size > 0) {
-        json_put_string(json, key, value);
-    }
-}
-
-static void
 add_number(struct json_writer *json, const char *key, uint64_t value)
 {
     if (value > 0) {
@@ -30,21 +22,21 @@ write_event(struct buf *text, const struct bridge *bridge, const struct admin_ev
     struct json_writer json = json_write_into(text);
     buf_reset(text);
     json_begin_object(&json);
-    json_put_string(&json, "reason", span_from_text(event->reason));
+    json_put_text(&json, "reason", event->reason);
     if (event->link != BRIDGE_EVENT_NO_LINK) {
-        add_text(&json, "link", bridge_link_stats(bridge, event->link).name);
+        json_put_nonempty(&json, "link", bridge_link_stats(bridge, event->link).name);
     }
     add_number(&json, "import", event->direction == POLICY_IMPORT);
-    add_text(&json, "function", event->function);
-    add_text(&json, "rule", event->rule);
-    add_text(&json, "text", event->text);
-    add_text(&json, "hop", event->hop);
+    json_put_nonempty(&json, "function", event->function);
+    json_put_nonempty(&json, "rule", event->rule);
+    json_put_nonempty(&json, "text", event->text);
+    json_put_nonempty(&json, "hop", event->hop);
     add_number(&json, "by", event->will);
     add_number(&json, "code", event->code);
     add_number(&json, "took_ns", event->took_ns);
     add_number(&json, "more", event->more);
     if (view->function != NULL) {
-        add_text(&json, "renamed_to", view->function->renamed_to);
+        json_put_nonempty(&json, "renamed_to", view->function->renamed_to);
         add_number(&json, "age_ns", view->function->age_ns);
     }
     json_end_object(&json);

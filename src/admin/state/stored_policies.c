@@ -8,20 +8,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/common/policy_source_json.h"
+#include "admin/common/policy_json.h"
 #include "admin/state/admin_state_parts.h"
 
 #define CLOCK_JITTER_NS (10 * MS_NS)
 
-struct setting_name {
-    char text[24];
-};
-
-static struct setting_name
+static struct reason
 version_name(uint32_t number)
 {
-    struct setting_name name;
-    (void)snprintf(name.text, sizeof(name.text), "policy.%u", number % POLICY_STORE_VERSIONS_MAX);
+    struct reason name;
+    reason_set(&name, "policy.%u", number % POLICY_STORE_VERSIONS_MAX);
     return name;
 }
 

@@ -33,12 +33,6 @@ is_same_route(const void *item, const void *key)
     return a->route_id == b->route_id && a->way == b->way;
 }
 
-static bool
-is_same_row(const void *item, const void *key)
-{
-    return span_equal(((const struct usage_row *)item)->key.text, *(const struct span *)key);
-}
-
 static int64_t
 hour_of(struct wall time)
 {
@@ -59,7 +53,7 @@ usage_init(struct usage *usage, const struct admin_bridge *admin, struct mem *me
     };
     mem_init(&usage->latency_memory, USAGE_SIZE_MAX);
     list_init(&usage->all);
-    map_init(&usage->rows, mem, is_same_row);
+    map_init_by_text(&usage->rows, mem, offsetof(struct usage_row, key.text));
     map_init(&usage->routes, mem, is_same_route);
     arena_init(&usage->route_memory, mem);
     buf_init(&usage->scratch, mem, SCRATCH_SIZE_MAX);

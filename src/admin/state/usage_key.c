@@ -3,6 +3,7 @@
 #include "admin/state/usage_key.h"
 
 #include "core/json/json_put.h"
+#include "core/wire/message.h"
 #include "host/link/link.h"
 
 /* Of an export that merges several functions. */
@@ -38,11 +39,8 @@ find_route(const struct rib *rib, const struct call_record *call, struct adverti
 static void
 write_list(struct json_writer *json, const char *key, const struct text_list *list)
 {
-    json_put_array(json, key);
-    for (uint32_t i = 0; i < list->count; i++) {
-        json_write_string(json, list->items[i]);
-    }
-    json_end_array(json);
+    json_write_key(json, key);
+    text_list_encode(json, list);
 }
 
 static void

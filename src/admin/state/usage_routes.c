@@ -138,9 +138,9 @@ bool
 admin_state_add_usage_metrics(
     struct buf *out, const struct admin_bridge *admin, struct admin_usage_scrape *scrape)
 {
-    static const char *const families[][3] = {
-        { "mpreg_function_calls_total", "counter", "Ended calls, by function and result." },
-        { "mpreg_function_call_seconds", "histogram", "Duration of calls, by function." },
+    static const char *const families[][2] = {
+        { "mpreg_function_calls_total", "Ended calls, by function and result." },
+        { "mpreg_function_call_seconds", "Duration of calls, by function." },
     };
     if (scrape->family == COUNT_OF(families)) {
         return false;
@@ -148,7 +148,8 @@ admin_state_add_usage_metrics(
     const char *const *family = families[scrape->family];
     struct admin_metrics metrics = { .out = out, .family = family[0] };
     if (scrape->cursor == 0) {
-        admin_metrics_family(&metrics, family[0], family[1], family[2]);
+        (scrape->family == 1 ? admin_metrics_histograms : admin_metrics_family)(
+            &metrics, family[0], family[1]);
     }
     const struct usage_row *row = next_row(admin, &scrape->cursor);
     if (row == NULL) {

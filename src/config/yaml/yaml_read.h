@@ -140,7 +140,7 @@ struct yaml_key {
         free_text; /* a text with a check is a name or a pattern, which yaml_judge_name() judges too; not this one */
     const struct yaml_choice *choices; /* YAML_TYPE_CHOICE */
     const struct yaml_shape *shape;    /* YAML_TYPE_MAPPING */
-    enum yaml_on_reload on_reload;     /* of a list of mappings: of items that come and go */
+    enum yaml_on_reload on_reload; /* see yaml_shape_key(); of a list: of items that come and go */
     bool names_item; /* in a list of mappings: two files mean the same item when these are equal */
 };
 
@@ -159,7 +159,20 @@ struct yaml_shape {
     const struct yaml_stray *strays; /* end with { NULL, NULL }; NULL: none */
     /* One of the keys: what is no mapping is its value alone. NULL: only a mapping will do. */
     const struct yaml_key *shorthand;
+    /* Of all its keys, if they agree. A single mapping among them is left to its own keys. */
+    enum yaml_on_reload on_reload;
 };
+
+/* A key of a shape, with the shape's `on_reload` if it has none of its own. */
+static inline struct yaml_key
+yaml_shape_key(const struct yaml_shape *shape, size_t index)
+{
+    struct yaml_key key = shape->keys[index];
+    if (key.on_reload == YAML_UNSAID && (key.type != YAML_TYPE_MAPPING || key.is_list)) {
+        key.on_reload = shape->on_reload;
+    }
+    return key;
+}
 
 /*
  * Overwrite the struct at `into`, which is of the shape's type, with what `node` says, and report every
@@ -297,7 +310,7 @@ void yaml_read_mapping(const struct yaml_node *node, const struct yaml_shape *sh
         .count_at = YAML_AT(struct_, count_, size_t), .name = __VA_ARGS__                          \
     }
 
-/* The struct, its keys, the shape's name, and if need be `.strays` and `.shorthand`. */
+/* The struct, its keys, the shape's name, and if need be `.strays`, `.shorthand` and `.on_reload`. */
 #define YAML_SHAPE(struct_, keys_, ...)                                                            \
     {                                                                                              \
         .size = sizeof(struct_), .node_at = YAML_AT(struct_, yaml, const struct yaml_node *),      \

@@ -198,12 +198,10 @@ print_failure_json(struct call *call, const struct ctl_ask_failure *failure)
     json_begin_object(&writer);
     json_put_bool(&writer, "ok", false);
     json_put_object(&writer, "error");
-    json_write_key(&writer, "code");
-    json_write_i64(&writer, failure->code);
+    json_put_i64(&writer, "code", failure->code);
     json_put_string(&writer, "error_type", failure->type);
     json_put_string(&writer, "message", failure->message);
-    json_write_key(&writer, "details");
-    json_write_raw(&writer, failure->details.size == 0 ? SPAN("null") : failure->details);
+    json_put_raw(&writer, "details", failure->details.size == 0 ? SPAN("null") : failure->details);
     json_end_object(&writer);
     json_end_object(&writer);
     (void)fwrite(call->ask.message.data, 1, call->ask.message.size, stdout);

@@ -62,8 +62,7 @@ write_request(struct pubsub *pubsub, bool subscribes)
         json_end_array(&json);
     } else {
         json_put_string(&json, "topic", span_from_text(pubsub->topic));
-        json_write_key(&json, "payload");
-        json_write_raw(&json, buf_span(&ask->args));
+        json_put_raw(&json, "payload", buf_span(&ask->args));
         json_put_object(&json, "headers");
         json_write_part(&json, buf_span(&ask->kwargs), true);
         json_end_object(&json);
@@ -74,15 +73,6 @@ write_request(struct pubsub *pubsub, bool subscribes)
 }
 
 /* ---- What the node sends ---- */
-
-/* The value of `key`; 0: it is absent. */
-static uint32_t
-member(const struct json_doc *doc, uint32_t object, const char *key)
-{
-    uint32_t value = 0;
-    const struct json_want want = { span_from_text(key), &value };
-    return json_pick(doc, object, &want, 1, NULL) == JSON_PICK_OK ? value : 0;
-}
 
 /* A string without its quotes, anything else as JSON; made printable. Valid until the next call. */
 static struct span
@@ -99,8 +89,8 @@ shown(struct pubsub *pubsub, const struct json_doc *doc, uint32_t value)
 static bool
 print_message(struct pubsub *pubsub, const struct json_doc *doc, uint32_t message)
 {
-    uint32_t topic = member(doc, message, "topic");
-    uint32_t payload = member(doc, message, "payload");
+    uint32_t topic = json_member(doc, message, SPAN("topic"));
+    uint32_t payload = json_member(doc, message, SPAN("payload"));
     if (topic == 0 || payload == 0) {
         pubsub->exit_code = ctl_fail(
             pubsub->ctl, "%s sent a message without a topic or payload", pubsub->ask.url_text);
@@ -133,13 +123,13 @@ hear(void *owner, struct client *client, const struct envelope *envelope)
     const struct json_doc *doc = &envelope->doc;
     arena_reset(&pubsub->ask.arena);
     if (span_is(envelope->role, "pubsub-notification")) {
-        return print_message(pubsub, doc, member(doc, 0, "message"));
+        return print_message(pubsub, doc, json_member(doc, 0, SPAN("message")));
     }
     if (!span_is(envelope->role, "pubsub-ack") && !span_is(envelope->u, pubsub->ask.u)) {
         return false;
     }
-    if (!span_is(json_raw(doc, member(doc, 0, "success")), "true")) {
-        struct span why = shown(pubsub, doc, member(doc, 0, "error"));
+    if (!span_is(json_raw(doc, json_member(doc, 0, SPAN("success"))), "true")) {
+        struct span why = shown(pubsub, doc, json_member(doc, 0, SPAN("error")));
         pubsub->exit_code = ctl_fail(
             pubsub->ctl, "%s reports a failure: %.*s", pubsub->ask.url_text, SPAN_ARGS(why));
         return true;

@@ -100,14 +100,10 @@ static struct span
 find_value(struct ctl_ask *ask, struct span r)
 {
     struct json_doc doc;
-    uint32_t value = 0;
     struct span name = span_from_text(ask->function);
-    const struct json_want wants[] = { { name, &value } };
-    if (json_scan(r, &name, 1, &ask->tape, &doc, NULL) != JSON_OK ||
-        json_pick(&doc, 0, wants, COUNT_OF(wants), NULL) != JSON_PICK_OK || value == 0) {
-        return SPAN_NONE;
-    }
-    return json_raw(&doc, value);
+    uint32_t value =
+        json_scan(r, &name, 1, &ask->tape, &doc, NULL) == JSON_OK ? json_member(&doc, 0, name) : 0;
+    return value == 0 ? SPAN_NONE : json_raw(&doc, value);
 }
 
 static enum ctl_ask_result

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "admin/common/admin_json.h"
-#include "admin/common/policy_source_json.h"
+#include "admin/common/policy_json.h"
 #include "ctl/common/ctl_http.h"
 #include "ctl/policy/ctl_policy.h"
 #include "ctl/policy/ctl_policy_change.h"

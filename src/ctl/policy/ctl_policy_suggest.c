@@ -3,7 +3,7 @@
 #include "ctl/policy/ctl_policy_suggest.h"
 
 #include "admin/common/admin_json.h"
-#include "admin/common/policy_source_json.h"
+#include "admin/common/policy_json.h"
 #include "ctl/policy/ctl_policy_narrow.h"
 #include "ctl/policy/ctl_policy_tree.h"
 

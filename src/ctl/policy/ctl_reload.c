@@ -97,13 +97,9 @@ effect_of(const char *key)
 {
     static const char *const of_connection[] = { "].keepalive", "].frame_max",
         "].congestion_control", "].mss", "].server_name", "].proxy" };
-    const char *last = strrchr(key, ']');
-    for (size_t i = 0; last != NULL && i < COUNT_OF(of_connection); i++) {
-        if (strcmp(last, of_connection[i]) == 0) {
-            return "with the next connection";
-        }
-    }
-    return "at once";
+    return span_is_one_of(span_from_text(strrchr(key, ']')), of_connection, COUNT_OF(of_connection))
+               ? "with the next connection"
+               : "at once";
 }
 
 static void

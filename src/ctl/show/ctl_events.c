@@ -43,10 +43,8 @@ static int
 check_kind(const struct options *line)
 {
     static const char *const kinds[] = { "rejected", "pruned", "link", "call", "reload", "clock" };
-    for (size_t i = 0; i < COUNT_OF(kinds); i++) {
-        if (strcmp(line->value, kinds[i]) == 0) {
-            return APP_OK;
-        }
+    if (span_is_one_of(span_from_text(line->value), kinds, COUNT_OF(kinds))) {
+        return APP_OK;
     }
     return options_fault(line,
         "--kind must be rejected, pruned, link, call, reload or clock, not %s",

@@ -522,7 +522,7 @@ START_TEST(labels_are_escaped)
 {
     struct admin_metrics metrics =
         admin_metrics_begin(&(struct http_response){ .body = &desk.body });
-    admin_metrics_family(&metrics, "x", "gauge", "Help.");
+    admin_metrics_family(&metrics, "x", "Help.");
     admin_metrics_sample(&metrics, ADMIN_LABELS({ "l", SPAN("a\"b\\c\nd") }), 1);
     ck_assert(span_is(
         buf_span(&desk.body), "# HELP x Help.\n# TYPE x gauge\nx{l=\"a\\\"b\\\\c\\nd\"} 1\n"));

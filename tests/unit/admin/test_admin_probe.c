@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_probe.c - what operators see of probes: before the first, after one, and while one fails. */
-#include "admin/bridge/admin_probe.h"
+#include "admin/bridge/admin_link_stats.h"
 
 #include <check.h>
 #include <stdlib.h>
@@ -43,10 +43,20 @@ a_link(void)
     };
 }
 
+static json_t *
+describe(struct bridge_link_stats link)
+{
+    const struct admin_link_stat *stat = admin_link_stats;
+    while (stat->json == NULL || strcmp(stat->json, "probes") != 0) {
+        stat++;
+    }
+    return stat->describe(&(struct admin_link){ .stats = link, .now = now });
+}
+
 START_TEST(probes_are_described)
 {
     struct bridge_link_stats link = a_link();
-    json_t *json = admin_probe_describe(&(struct admin_link){ .stats = link, .now = now });
+    json_t *json = describe(link);
     char *text = json_dumps(json, JSON_COMPACT);
     ck_assert_str_eq(text,
         "[{\"function\":\"eu.ping\",\"failing\":true,\"result\":\"timeout\",\"seconds\":2.0,"
@@ -61,7 +71,7 @@ END_TEST
 START_TEST(link_without_probes_has_an_empty_list)
 {
     struct bridge_link_stats link = { .name = SPAN("eu") };
-    json_t *json = admin_probe_describe(&(struct admin_link){ .stats = link, .now = now });
+    json_t *json = describe(link);
     ck_assert_uint_eq(json_array_size(json), 0);
     json_decref(json);
 }
@@ -104,7 +114,7 @@ START_TEST(probes_are_counted)
         const struct admin_link_stat *stat = &admin_link_stats[i];
         if (stat->metric != NULL &&
             (strstr(stat->metric, "probe") != NULL || strstr(stat->metric, "doubted") != NULL)) {
-            admin_metrics_family(&metrics, stat->metric, admin_link_stat_kind(stat), stat->help);
+            admin_metrics_family(&metrics, stat->metric, stat->help);
             admin_link_add_samples(&metrics, stat, &(struct admin_link){ .stats = link });
         }
     }

@@ -124,7 +124,8 @@ expect_all_keys(const struct yaml_shape *shape, const char *above)
     char path[256];
     size_t count = 0;
     for (size_t i = 0; i < shape->key_count; i++) {
-        const struct yaml_key *key = &shape->keys[i];
+        const struct yaml_key with_shape = yaml_shape_key(shape, i);
+        const struct yaml_key *key = &with_shape;
         (void)snprintf(path, sizeof(path), "%s%s%s", above, above[0] == '\0' ? "" : ".", key->name);
         bool has_keys = key->type == YAML_TYPE_MAPPING;
         if (has_keys) {
