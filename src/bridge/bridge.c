@@ -312,7 +312,7 @@ static void
 start(struct bridge *bridge, const struct event *event, struct now now)
 {
     bridge->started_at = now.mono;
-    member_step(bridge->member, event, now, &bridge->actions);
+    member_step(bridge->member, event);
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
         link_session_start(&bridge->ports[i].session, now, &bridge->actions);
         probe_calls_start(bridge, i, now);
@@ -322,7 +322,7 @@ start(struct bridge *bridge, const struct event *event, struct now now)
 static void
 tick(struct bridge *bridge, const struct event *event, struct now now)
 {
-    member_step(bridge->member, event, now, &bridge->actions);
+    member_step(bridge->member, event);
     looking_touch_due(bridge, event, now);
     for (uint32_t i = 0; i < bridge->looking.touched_count && !bridge->left; i++) {
         link_port_step(bridge, bridge->looking.touched[i], event, now);
@@ -349,7 +349,7 @@ dispatch(struct bridge *bridge, const struct event *event, struct now now)
         if (event->port == PORT_LINK) {
             step_link(bridge, event, now);
         } else {
-            member_step(bridge->member, event, now, &bridge->actions);
+            member_step(bridge->member, event);
         }
         break;
     case EVENT_STOP:
@@ -421,18 +421,18 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     specs_step(bridge, now);
     topics_step(bridge);
     services_step(bridge);
-    cluster_port_settle(bridge, now);
+    cluster_port_settle(bridge);
     rib_pass_on(bridge->rib);
     hold_step(bridge);
     looking_look(bridge, event, link_port_flush, now);
     looking_look(bridge, event, link_report_tell, now);
     /* A session that failed meanwhile has taken its imports along. */
-    cluster_port_settle(bridge, now);
+    cluster_port_settle(bridge);
     looking_look(bridge, event, note_state, now);
     looking_look(bridge, event, bridge_events_watch, now);
     bridge_events_step(bridge, now);
     if (!tells_later(event)) {
-        member_flush(bridge->member, now, &bridge->actions);
+        member_flush(bridge->member);
     }
     if (bridge->stop.phase != STOP_NONE) {
         stopping_step(bridge, now);

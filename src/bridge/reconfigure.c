@@ -175,7 +175,7 @@ change_settings(struct bridge *bridge, const struct bridge_config *config)
     own->stale_time_ns = config->stale_time_ns;
     rib_reconfigure(bridge->rib, &config->function_damping, config->hold_down_ns,
         config->advertisement_interval_ns);
-    member_change_seeds(bridge->member, &config->member.seeds, bridge->now);
+    member_change_seeds(bridge->member, &config->member.seeds);
     bridge->mem.cap = config->memory_max;
 }
 

@@ -58,7 +58,7 @@ stopping_begin(struct bridge *bridge, bool for_good, struct now now)
     /* A sibling that has just started may not get busy topics yet. */
     bool shares_topics =
         bridge->topics.exporting_count > 0 &&
-        member_next_bridge(bridge->member, SPAN_NONE, MEMBER_BRIDGES_CONNECTED, now).size > 0;
+        member_next_bridge(bridge->member, SPAN_NONE, MEMBER_BRIDGES_CONNECTED).size > 0;
     bool waits =
         (bridge->siblings.offers > 0 || shares_topics) && member_has_servers(bridge->member);
     enter(bridge, STOP_WITHDRAWING, instant_after(now.mono, waits ? config->leave_time_ns : 0));
@@ -92,7 +92,7 @@ is_drained(struct bridge *bridge, struct now now)
 {
     struct bridge_stop *stop = &bridge->stop;
     if (call_table_count(&bridge->calls) == 0 && !has_transfers(bridge, false) &&
-        (!stop->at_once || member_stop_is_confirmed(bridge->member, now))) {
+        (!stop->at_once || member_stop_is_confirmed(bridge->member))) {
         return true;
     }
     if (instant_reached(stop->phase_ends, now.mono) && has_transfers(bridge, true)) {
@@ -112,7 +112,7 @@ leave(struct bridge *bridge, struct now now)
         link_session_stop(&bridge->ports[i].session, LINK_ERROR_SHUTDOWN,
             SPAN("the bridge is shutting down"), &bridge->actions);
     }
-    member_leave(bridge->member, now, &bridge->actions);
+    member_leave(bridge->member);
 }
 
 static bool
@@ -135,18 +135,17 @@ stopping_step(struct bridge *bridge, struct now now)
         bool keeps_offers = rib_counts(bridge->rib)->offers_made > 0 || !bridge->hold.has_tables ||
                             items_next_of_node(member_items(bridge->member),
                                 bridge->config.member.url, NULL) != NULL;
-        member_announce_stop(
-            bridge->member, keeps_offers ? stop->grace_ns : 0, now, &bridge->actions);
+        member_announce_stop(bridge->member, keeps_offers ? stop->grace_ns : 0);
         enter(bridge, STOP_CONFIRMING, instant_after(now.mono, CONFIRM_NS));
     }
-    if (stop->phase == STOP_CONFIRMING && (member_peers_stopped(bridge->member, now) ||
-                                              instant_reached(stop->phase_ends, now.mono))) {
+    if (stop->phase == STOP_CONFIRMING &&
+        (member_peers_stopped(bridge->member) || instant_reached(stop->phase_ends, now.mono))) {
         drain_links(bridge);
     }
     /* A call that crosses the close of its connection is lost, while one that is refused goes elsewhere. */
     if (stop->phase == STOP_DRAINING && stop->at_once && !stop->told_cluster) {
         stop->told_cluster = true;
-        member_announce_stop(bridge->member, 0, now, &bridge->actions);
+        member_announce_stop(bridge->member, 0);
     }
     if (stop->phase == STOP_DRAINING && is_drained(bridge, now)) {
         leave(bridge, now);

@@ -69,9 +69,9 @@ choose(struct forwarding *forwarding)
     };
     bool valid = version_constraint_parse(request->version_constraint, &query.constraint);
     CHECK(valid);
-    const struct catalog_entry *entry = member_select(node->member, &query, node->now);
+    const struct catalog_entry *entry = member_select(node->member, &query);
     query.filter = NULL;
-    return entry != NULL ? entry : member_select(node->member, &query, node->now);
+    return entry != NULL ? entry : member_select(node->member, &query);
 }
 
 static enum forward_result
@@ -96,7 +96,7 @@ send_to(const struct forwarding *forwarding, const struct node_key *to, uint64_t
         .traceparent = request->headers.traceparent,
         .tracestate = request->headers.tracestate,
     };
-    switch (member_call(node->member, &call, node->now, &node->actions)) {
+    switch (member_call(node->member, &call)) {
     case MEMBER_CALL_OK:
         return FORWARD_SENT;
     case MEMBER_CALL_NOT_CONNECTED:

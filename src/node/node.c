@@ -24,42 +24,30 @@
 /* Callbacks of the member, always from inside member_step. */
 
 static void
-on_asked(void *owner, struct conn_id conn, const struct rpc_request *request, struct now now,
-    struct actions *actions)
+on_asked(void *owner, struct conn_id conn, const struct rpc_request *request)
 {
     struct node *node = owner;
-    CHECK(actions == &node->actions);
-    CHECK(now.mono.ns == node->now.mono.ns);
     request_ask(node, conn, request);
 }
 
 static void
-on_asked_other(void *owner, struct conn_id conn, const struct envelope *envelope, struct now now,
-    struct actions *actions)
+on_asked_other(void *owner, struct conn_id conn, const struct envelope *envelope)
 {
     struct node *node = owner;
-    CHECK(actions == &node->actions);
-    CHECK(now.mono.ns == node->now.mono.ns);
     clients_hear(node, conn, envelope);
 }
 
 static void
-on_called(void *owner, const struct member_incoming *incoming, struct member_back *back,
-    struct now now, struct actions *actions)
+on_called(void *owner, const struct member_incoming *incoming, struct member_back *back)
 {
     struct node *node = owner;
-    CHECK(actions == &node->actions);
-    CHECK(now.mono.ns == node->now.mono.ns);
     served_begin(node, incoming, back);
 }
 
 static void
-on_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body,
-    struct now now, struct actions *actions)
+on_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body)
 {
     struct node *node = owner;
-    CHECK(actions == &node->actions);
-    CHECK(now.mono.ns == node->now.mono.ns);
     struct work *work = work_find(node, ticket);
     CHECK(work != NULL);
     switch (work->kind) {
@@ -80,11 +68,9 @@ on_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct sp
 }
 
 static void
-on_cancelled(void *owner, uint64_t ticket, struct now now, struct actions *actions)
+on_cancelled(void *owner, uint64_t ticket)
 {
     struct node *node = owner;
-    CHECK(actions == &node->actions);
-    CHECK(now.mono.ns == node->now.mono.ns);
     struct work *work = work_find(node, ticket);
     CHECK(work != NULL && work->kind == WORK_SERVED);
     served_cancel(node, CONTAINER_OF(work, struct served, work));
@@ -155,6 +141,8 @@ create_member(struct node *node)
 {
     struct member_events events = {
         .owner = node,
+        .now = &node->now,
+        .actions = &node->actions,
         .asked = on_asked,
         .asked_other = on_asked_other,
         .called = on_called,
@@ -332,8 +320,8 @@ begin_draining(struct node *node, bool at_once)
     node->life = NODE_DRAINING;
     node->serve_until = instant_after(node->now.mono, leave_ns);
     node->life_until = instant_after(node->serve_until, NODE_DRAIN_NS);
-    member_retire(node->member, node->now, &node->actions);
-    member_announce_stop(node->member, 0, node->now, &node->actions);
+    member_retire(node->member);
+    member_announce_stop(node->member, 0);
 }
 
 static void
@@ -341,7 +329,7 @@ leave(struct node *node)
 {
     request_fail_all(node, SPAN("this node is shutting down"));
     served_refuse_all(node);
-    member_leave(node->member, node->now, &node->actions);
+    member_leave(node->member);
     node->life = NODE_LEAVING;
     node->life_until = instant_after(node->now.mono, NODE_LEAVE_NS);
 }
@@ -365,7 +353,7 @@ live_on(struct node *node)
     bool idle = node->stats.requests_open == 0 && list_empty(&node->served);
     if (node->life == NODE_DRAINING &&
         (due || (idle && instant_reached(node->serve_until, node->now.mono) &&
-                    member_peers_stopped(node->member, node->now)))) {
+                    member_peers_stopped(node->member)))) {
         leave(node);
         due = false;
     }
@@ -385,12 +373,12 @@ handle(struct node *node, const struct event *event)
             services_offer_or_report(node, node->services[i]);
         }
         summary_cache_start(node);
-        member_step(node->member, event, node->now, &node->actions);
+        member_step(node->member, event);
         break;
     case EVENT_CONGESTED:
     case EVENT_DRAINED:
         note_congestion(node, event);
-        member_step(node->member, event, node->now, &node->actions);
+        member_step(node->member, event);
         break;
     case EVENT_TICK:
     case EVENT_ACCEPTED:
@@ -398,19 +386,19 @@ handle(struct node *node, const struct event *event)
     case EVENT_REFUSED:
     case EVENT_MESSAGE:
     case EVENT_CLOSED:
-        member_step(node->member, event, node->now, &node->actions);
+        member_step(node->member, event);
         break;
     case EVENT_RESULT:
         take_result(node, event);
         break;
     case EVENT_WORKER_SAID:
         worker_said(node, event->worker, event->bytes);
-        member_flush(node->member, node->now, &node->actions);
+        member_flush(node->member);
         break;
     case EVENT_WORKER_ENDED:
         worker_said_end(node, event->worker, false);
         services_worker_down(node, event->worker, event->retry_after_ns);
-        member_flush(node->member, node->now, &node->actions);
+        member_flush(node->member);
         break;
     case EVENT_STOP:
         begin_draining(node, event->for_good);

@@ -18,7 +18,7 @@ forget(struct node *node, struct served *served)
 static void
 answer_error(struct node *node, struct member_back *back, struct span error, struct span type)
 {
-    member_answer_error(node->member, back, error, type, node->now, &node->actions);
+    member_answer_error(node->member, back, error, type);
 }
 
 /* NULL: no memory, and the caller has been told. */
@@ -58,8 +58,7 @@ execute(struct node *node, const struct node_function *function,
         return;
     }
     if (!work_is_admitted(node, function, call.deadline)) {
-        member_answer(
-            node->member, back, false, SPAN(MEMBER_ERROR_OVERLOADED), node->now, &node->actions);
+        member_answer(node->member, back, false, SPAN(MEMBER_ERROR_OVERLOADED));
         return;
     }
     struct served *served = remember(node, incoming, back);
@@ -81,7 +80,7 @@ forward(struct node *node, const struct member_incoming *incoming, struct member
     if (!served->work.remote) {
         node->stats.calls_served++; /* answered here, with an error */
         forget(node, served);
-        member_answer(node->member, back, false, error, node->now, &node->actions);
+        member_answer(node->member, back, false, error);
     }
 }
 
@@ -106,7 +105,7 @@ served_begin(struct node *node, const struct member_incoming *incoming, struct m
         request->kwargs,
         member_source_cluster(node->member, incoming->from_url, request->headers.source_cluster));
     if (result.success) {
-        member_answer(node->member, back, true, result.value, node->now, &node->actions);
+        member_answer(node->member, back, true, result.value);
     } else {
         answer_error(node, back, result.error, result.error_type);
     }
@@ -118,7 +117,7 @@ served_end(struct node *node, struct served *served, const struct event *event)
     struct member_back *back = served->back;
     forget(node, served);
     if (event->success) {
-        member_answer(node->member, back, true, event->bytes, node->now, &node->actions);
+        member_answer(node->member, back, true, event->bytes);
     } else {
         answer_error(node, back, event->reason, event->error_type);
     }
@@ -134,8 +133,7 @@ served_answered(
     switch (outcome) {
     case MEMBER_ANSWERED:
     case MEMBER_FAILED:
-        member_answer(
-            node->member, back, outcome == MEMBER_ANSWERED, body, node->now, &node->actions);
+        member_answer(node->member, back, outcome == MEMBER_ANSWERED, body);
         break;
     case MEMBER_TIMED_OUT:
         member_drop(node->member, back);
@@ -156,7 +154,7 @@ served_cancel(struct node *node, struct served *served)
 void
 served_extend(struct node *node, struct served *served, struct instant deadline)
 {
-    if (member_extend(node->member, served->back, deadline, node->now, &node->actions)) {
+    if (member_extend(node->member, served->back, deadline)) {
         bool moved = heap_set(&node->served_deadlines, &served->deadline, node_heap_at(deadline));
         CHECK(moved);
     }

@@ -135,7 +135,7 @@ why_not_offered(struct node *node, const struct service *service, const struct m
     if (service->function != NULL && commands_find(offer->identity.name) != NULL) {
         return "a built-in command has this name";
     }
-    enum catalog_result result = member_offer(node->member, offer, node->now);
+    enum catalog_result result = member_offer(node->member, offer);
     return result == CATALOG_OK ? NULL : catalog_result_name(result);
 }
 
@@ -171,7 +171,7 @@ services_offer_again(struct node *node, struct service *service)
     }
     arena_init(&scratch, &node->mem);
     const struct member_offer offer = offer_of(node, service, &scratch);
-    enum catalog_result result = member_offer(node->member, &offer, node->now);
+    enum catalog_result result = member_offer(node->member, &offer);
     arena_destroy(&scratch);
     if (result != CATALOG_OK && result != CATALOG_REFRESHED) {
         LOG_ERROR(node->log, "function.not_offered",

@@ -51,7 +51,7 @@ work_end(struct node *node, struct work *work)
         return;
     }
     if (work->remote) {
-        member_abandon(node->member, work->ticket, node->now, &node->actions);
+        member_abandon(node->member, work->ticket);
     } else if (work->executing) {
         cancel_execution(node, work);
     }

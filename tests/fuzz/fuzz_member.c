@@ -84,54 +84,45 @@ pick_conn(struct world *world)
 /* The engine. */
 
 static void
-on_asked(void *owner, struct conn_id conn, const struct rpc_request *request, struct now now,
-    struct actions *actions)
+on_asked(void *owner, struct conn_id conn, const struct rpc_request *request)
 {
     struct world *world = owner;
     CHECK(world->conns[conn_slot(conn)].open);
     CHECK(request->command_count <= COMMANDS_MAX);
-    CHECK(now.mono.ns == world->now.mono.ns);
-    CHECK(actions == &world->actions);
 }
 
 static void
-on_asked_other(void *owner, struct conn_id conn, const struct envelope *envelope, struct now now,
-    struct actions *actions)
+on_asked_other(void *owner, struct conn_id conn, const struct envelope *envelope)
 {
     struct world *world = owner;
     CHECK(world->conns[conn_slot(conn)].open);
     CHECK(envelope->kind != ENVELOPE_GOSSIP);
     CHECK(envelope->kind != ENVELOPE_FABRIC);
-    CHECK(now.mono.ns == world->now.mono.ns);
-    CHECK(actions == &world->actions);
 }
 
 static void
-on_called(void *owner, const struct member_incoming *incoming, struct member_back *back,
-    struct now now, struct actions *actions)
+on_called(void *owner, const struct member_incoming *incoming, struct member_back *back)
 {
     struct world *world = owner;
     struct span cluster = incoming->request.headers.source_cluster;
     CHECK(cluster.size == 0 || span_is(cluster, "c1"));
     CHECK(incoming->context == NULL || incoming->context == world);
     if (world->owed_count == OWED_MAX) {
-        member_answer_error(world->member, back, SPAN("busy"), SPAN("Busy"), now, actions);
+        member_answer_error(world->member, back, SPAN("busy"), SPAN("Busy"));
         return;
     }
     world->owed[world->owed_count++] = back;
 }
 
 static void
-on_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body,
-    struct now now, struct actions *actions)
+on_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body)
 {
     struct world *world = owner;
     CHECK(ticket > 0);
     CHECK(ticket <= world->call_count);
     CHECK(world->waiting[ticket - 1]);
     CHECK(outcome == MEMBER_ANSWERED || outcome == MEMBER_FAILED || body.size == 0);
-    CHECK(outcome != MEMBER_TIMED_OUT || now.mono.ns >= world->deadlines[ticket - 1]);
-    CHECK(actions == &world->actions);
+    CHECK(outcome != MEMBER_TIMED_OUT || world->now.mono.ns >= world->deadlines[ticket - 1]);
     world->waiting[ticket - 1] = false;
 }
 
@@ -234,7 +225,7 @@ step(struct world *world, struct event event)
 {
     begin_actions(world);
     event.address = SPAN("10.0.0.9:9");
-    member_step(world->member, &event, world->now, &world->actions);
+    member_step(world->member, &event);
     perform(world);
 }
 
@@ -343,7 +334,7 @@ offer(struct world *world)
         .scope = scopes[scope],
         .context = world,
     };
-    enum catalog_result result = member_offer(world->member, &offer, world->now);
+    enum catalog_result result = member_offer(world->member, &offer);
     CHECK(result != CATALOG_STALE);
     CHECK(result != CATALOG_EXPIRED);
     CHECK(result != CATALOG_UNKNOWN);
@@ -377,8 +368,8 @@ subscribe(struct world *world)
     uint32_t index = fuzz_byte(&world->program) % OFFERS;
     uint64_t ttl_ns = fuzz_byte(&world->program) * MS_NS;
     if (ttl_ns < 128 * MS_NS) {
-        enum items_result result = member_advertise(
-            world->member, ITEM_TOPIC, span_from_text(members[index]), ttl_ns, world->now);
+        enum items_result result =
+            member_advertise(world->member, ITEM_TOPIC, span_from_text(members[index]), ttl_ns);
         CHECK(result == ITEMS_OK || result == ITEMS_FULL || world->mem.cap < MEMORY_MAX);
         world->subscribed[index] = world->subscribed[index] || result == ITEMS_OK;
         return;
@@ -408,7 +399,7 @@ call(struct world *world)
     begin_actions(world);
     world->waiting[world->call_count] = true;
     world->deadlines[world->call_count++] = call.deadline.ns;
-    if (member_call(world->member, &call, world->now, &world->actions) != MEMBER_CALL_OK) {
+    if (member_call(world->member, &call) != MEMBER_CALL_OK) {
         world->waiting[--world->call_count] = false;
         CHECK(world->actions.count == 0);
     }
@@ -435,10 +426,9 @@ answer(struct world *world)
     begin_actions(world);
     uint8_t how = fuzz_byte(&world->program);
     if (how < 100) {
-        member_answer(world->member, back, true, SPAN("{\"x\":1}"), world->now, &world->actions);
+        member_answer(world->member, back, true, SPAN("{\"x\":1}"));
     } else if (how < 200) {
-        member_answer_error(
-            world->member, back, SPAN("no"), SPAN("Error"), world->now, &world->actions);
+        member_answer_error(world->member, back, SPAN("no"), SPAN("Error"));
     } else {
         member_drop(world->member, back);
     }
@@ -452,7 +442,7 @@ leave(struct world *world)
         return;
     }
     begin_actions(world);
-    member_leave(world->member, world->now, &world->actions);
+    member_leave(world->member);
     memset(world->offered, 0, sizeof(world->offered));
     memset(world->subscribed, 0, sizeof(world->subscribed));
     world->left = true;
@@ -628,6 +618,8 @@ begin(struct world *world, struct span input)
     };
     const struct member_events events = {
         .owner = world,
+        .now = &world->now,
+        .actions = &world->actions,
         .asked = on_asked,
         .asked_other = on_asked_other,
         .called = on_called,

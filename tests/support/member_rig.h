@@ -38,6 +38,8 @@ rig_create(struct rig *rig)
 {
     const struct member_events events = {
         .owner = rig,
+        .now = &rig->now,
+        .actions = &rig->actions,
         .asked = rig_on_asked,
         .asked_other = rig_on_asked_other,
         .called = rig_on_called,
@@ -358,14 +360,14 @@ rig_offer(struct rig *rig, const char *name, void *context)
         .identity = rig_function_key(name, RIG_URL, RIG_CLUSTER).identity,
         .context = context,
     };
-    return member_offer(rig->member, &offer, rig->now);
+    return member_offer(rig->member, &offer);
 }
 
 static inline void
 rig_flush(struct rig *rig)
 {
     rig_begin(rig);
-    member_flush(rig->member, rig->now, &rig->actions);
+    member_flush(rig->member);
     rig_perform(rig);
 }
 

@@ -110,37 +110,28 @@ rig_copy(char *to, size_t room, struct span text)
 }
 
 static inline void
-rig_on_asked(void *owner, struct conn_id conn, const struct rpc_request *request, struct now now,
-    struct actions *actions)
+rig_on_asked(void *owner, struct conn_id conn, const struct rpc_request *request)
 {
     struct rig *rig = owner;
     ck_assert_uint_ne(conn.v, 0);
     ck_assert_uint_gt(request->u.size, 0);
-    ck_assert_uint_eq(now.mono.ns, rig->now.mono.ns);
-    ck_assert_ptr_eq(actions, &rig->actions);
     rig->asked_count++;
 }
 
 static inline void
-rig_on_asked_other(void *owner, struct conn_id conn, const struct envelope *envelope,
-    struct now now, struct actions *actions)
+rig_on_asked_other(void *owner, struct conn_id conn, const struct envelope *envelope)
 {
     struct rig *rig = owner;
     ck_assert_uint_ne(conn.v, 0);
     ck_assert_uint_gt(envelope->role.size, 0);
-    ck_assert_uint_eq(now.mono.ns, rig->now.mono.ns);
-    ck_assert_ptr_eq(actions, &rig->actions);
     rig->asked_other_count++;
 }
 
 static inline void
-rig_on_called(void *owner, const struct member_incoming *incoming, struct member_back *back,
-    struct now now, struct actions *actions)
+rig_on_called(void *owner, const struct member_incoming *incoming, struct member_back *back)
 {
     struct rig *rig = owner;
     ck_assert_uint_lt(rig->call_count, COUNT_OF(rig->calls));
-    ck_assert_uint_eq(now.mono.ns, rig->now.mono.ns);
-    ck_assert_ptr_eq(actions, &rig->actions);
     struct rig_call *call = &rig->calls[rig->call_count++];
     *call = (struct rig_call){
         .back = back, .context = incoming->context, .deadline = incoming->deadline
@@ -151,13 +142,10 @@ rig_on_called(void *owner, const struct member_incoming *incoming, struct member
 }
 
 static inline void
-rig_on_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body,
-    struct now now, struct actions *actions)
+rig_on_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body)
 {
     struct rig *rig = owner;
     ck_assert_uint_lt(rig->answer_count, COUNT_OF(rig->answers));
-    ck_assert_uint_eq(now.mono.ns, rig->now.mono.ns);
-    ck_assert_ptr_eq(actions, &rig->actions);
     struct rig_answer *answer = &rig->answers[rig->answer_count++];
     *answer = (struct rig_answer){ .ticket = ticket, .outcome = outcome };
     rig_copy(answer->body, sizeof(answer->body), body);
@@ -298,7 +286,7 @@ static inline void
 rig_step(struct rig *rig, const struct event *event)
 {
     rig_begin(rig);
-    member_step(rig->member, event, rig->now, &rig->actions);
+    member_step(rig->member, event);
     rig_perform(rig);
 }
 

@@ -196,7 +196,7 @@ select_sibling(struct search *search, bool (*filter)(void *, const struct catalo
     query.origin = search->call->request->message.target;
     query.filter_owner = search;
     query.filter = filter;
-    const struct catalog_entry *entry = member_select(bridge->member, &query, bridge->now);
+    const struct catalog_entry *entry = member_select(bridge->member, &query);
     return entry == NULL ? NULL : entry->node;
 }
 
@@ -219,8 +219,7 @@ find_sibling(struct search *search)
     /* A local function or another federation may hide the sibling's import of the target, so each sibling is asked. */
     for (struct span id = SPAN_NONE;
          asks_each &&
-         (id = member_next_bridge(bridge->member, id, MEMBER_BRIDGES_ANSWERING, bridge->now)).size >
-             0;) {
+         (id = member_next_bridge(bridge->member, id, MEMBER_BRIDGES_ANSWERING)).size > 0;) {
         const struct catalog_node *node = catalog_find_node(member_catalog(bridge->member), id);
         if (!has_tried_node(call, node)) {
             return node;
@@ -239,7 +238,7 @@ rank_node(const struct search *search, const struct catalog_node *node)
         return HOP_HEALTHY;
     }
     bool expected =
-        member_connecting(bridge->member, node->descriptor.key.node_id, bridge->now) &&
+        member_connecting(bridge->member, node->descriptor.key.node_id) &&
         instant_between(search->call->started_at, bridge->now.mono) < MEMBER_DIAL_TIMEOUT_NS;
     return expected ? HOP_EXPECTED : HOP_CLOSED;
 }
@@ -277,7 +276,7 @@ search_nodes(struct search *search, struct hop *best)
     };
     for (size_t i = 0; i < COUNT_OF(ranks) && best->entry == NULL; i++) {
         best->rank = search->rank = ranks[i];
-        best->entry = member_select(bridge->member, &query, bridge->now);
+        best->entry = member_select(bridge->member, &query);
     }
     if (best->entry != NULL) {
         best->kind = CALL_AT_NODE;

@@ -200,8 +200,7 @@ answer_error(struct bridge *bridge, const struct call *call, const struct call_e
         buf_reset(&bridge->out);
         call_error_encode(&bridge->out, error, call->function);
         struct span body = bridge_composed(bridge);
-        member_answer(bridge->member, call->in.back, false, body.size == 0 ? SPAN("{}") : body,
-            bridge->now, &bridge->actions);
+        member_answer(bridge->member, call->in.back, false, body.size == 0 ? SPAN("{}") : body);
         note_trace(
             bridge, call, call_result_index(error->code), hops_of_error(bridge, call, error));
         break;
@@ -300,8 +299,7 @@ finish_with_result(struct bridge *bridge, struct call *call, const struct link_r
     call->far_us = result->took_us;
     switch (call->origin) {
     case CALL_FROM_CLUSTER:
-        member_answer(
-            bridge->member, call->in.back, ok, result->body, bridge->now, &bridge->actions);
+        member_answer(bridge->member, call->in.back, ok, result->body);
         note_trace(bridge, call, counted, result->hops);
         break;
     case CALL_FROM_LINK:

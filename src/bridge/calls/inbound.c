@@ -28,14 +28,13 @@ was_offered_idempotent(const struct rib_offer *offer, struct span target)
 }
 
 void
-inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct member_back *back,
-    struct now now, struct actions *actions)
+inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct member_back *back)
 {
     struct bridge *bridge = owner;
     const struct fabric_request *asked = &incoming->request;
     const struct rib_offer *offer = incoming->context;
     if (offer == NULL && span_is(asked->command, "rpc_describe_local")) {
-        member_describe_offers(bridge->member, incoming, back, now, actions);
+        member_describe_offers(bridge->member, incoming, back);
         return;
     }
     bridge->looking.is_call = true;
@@ -61,7 +60,8 @@ inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct
     };
     bool for_us = offer != NULL || is_addressed_to_us(bridge, asked);
     struct call *call =
-        for_us ? call_table_add(&bridge->calls, CALL_FROM_CLUSTER, asked->command, now.mono) : NULL;
+        for_us ? call_table_add(&bridge->calls, CALL_FROM_CLUSTER, asked->command, bridge->now.mono)
+               : NULL;
     if (call == NULL) {
         struct call refused = { .function = asked->command, .in.back = back };
         struct call_error error =
@@ -79,18 +79,16 @@ inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct
     call->deadline = asked->headers.timeout_ms > 0
                          ? incoming->deadline
                          : instant_earlier(incoming->deadline,
-                               instant_after(now.mono, bridge->config.call_timeout_ns));
+                               instant_after(bridge->now.mono, bridge->config.call_timeout_ns));
     member_track(back, call->ticket.number);
     dispatch_call(bridge, call);
 }
 
 void
-inbound_cancelled(void *owner, uint64_t ticket, struct now now, struct actions *actions)
+inbound_cancelled(void *owner, uint64_t ticket)
 {
     struct bridge *bridge = owner;
     struct call *call = call_table_find(&bridge->calls, ticket);
-    (void)now;
-    (void)actions;
     if (call->state != CALL_AT_SIBLING && call->out.link != CALL_NO_LINK) {
         bridge->ports[call->out.link].stats.calls_cancelled++;
     }

@@ -6,9 +6,9 @@
 #include "bridge/bridge_state.h"
 
 /* For member_events.called and .cancelled. */
-void inbound_from_cluster(void *owner, const struct member_incoming *incoming,
-    struct member_back *back, struct now now, struct actions *actions);
-void inbound_cancelled(void *owner, uint64_t ticket, struct now now, struct actions *actions);
+void inbound_from_cluster(
+    void *owner, const struct member_incoming *incoming, struct member_back *back);
+void inbound_cancelled(void *owner, uint64_t ticket);
 
 /* A CALL frame. The export rule admits it, or the far side hears why not. */
 void inbound_from_link(struct bridge *bridge, uint32_t link, const struct link_call *message);

@@ -67,7 +67,7 @@ outbound_leave(struct bridge *bridge, struct call *call, bool cancel)
     case CALL_AT_NODE:
     case CALL_AT_SIBLING:
         if (cancel) {
-            member_abandon(bridge->member, ticket, bridge->now, &bridge->actions);
+            member_abandon(bridge->member, ticket);
         }
         break;
     case CALL_HELD:
@@ -164,8 +164,7 @@ apply_rule_time(struct bridge *bridge, struct call *call, const struct rib_impor
     }
     struct instant longer = instant_after(call->started_at, time_ns);
     if (time_ns > bridge->config.call_timeout_ns && call->origin == CALL_FROM_CLUSTER &&
-        longer.ns > call->deadline.ns &&
-        member_extend(bridge->member, call->in.back, longer, bridge->now, &bridge->actions)) {
+        longer.ns > call->deadline.ns && member_extend(bridge->member, call->in.back, longer)) {
         call->deadline = longer;
     }
     call->deadline =
@@ -370,7 +369,7 @@ call_member(struct bridge *bridge, struct call *call, const struct hop *hop,
     out->traceparent = message->trace;
     out->tracestate = message->tracestate;
     out->again = call->out.node_count > 1;
-    switch (member_call(bridge->member, out, bridge->now, &bridge->actions)) {
+    switch (member_call(bridge->member, out)) {
     case MEMBER_CALL_OK:
         enter(bridge, call, hop->kind);
         call->repeats_left = call->may_have_run ? call->repeats_left : call->idempotent;

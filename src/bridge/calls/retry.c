@@ -360,7 +360,7 @@ retry_take_extension(void *owner, uint64_t ticket, struct instant deadline)
     struct bridge *bridge = owner;
     struct call *call = call_table_find(&bridge->calls, ticket);
     if (call != NULL && call->state == CALL_AT_SIBLING &&
-        member_extend(bridge->member, call->in.back, deadline, bridge->now, &bridge->actions)) {
+        member_extend(bridge->member, call->in.back, deadline)) {
         call->deadline = deadline;
     }
 }

@@ -208,7 +208,7 @@ add_spec(struct bridge *bridge, const struct advertisement *out, struct member_o
 }
 
 static enum rib_offer_state
-make_offer(struct bridge *bridge, struct rib_offer *offer, struct now now)
+make_offer(struct bridge *bridge, struct rib_offer *offer)
 {
     const struct advertisement out = rib_import_out(offer->chosen);
     struct member_offer made = {
@@ -226,7 +226,7 @@ make_offer(struct bridge *bridge, struct rib_offer *offer, struct now now)
     struct arena scratch;
     arena_init(&scratch, &bridge->mem);
     add_spec(bridge, &out, &made, &scratch);
-    enum catalog_result result = member_offer(bridge->member, &made, now);
+    enum catalog_result result = member_offer(bridge->member, &made);
     arena_destroy(&scratch);
     switch (result) {
     case CATALOG_OK:
@@ -244,7 +244,7 @@ make_offer(struct bridge *bridge, struct rib_offer *offer, struct now now)
 }
 
 static void
-settle_changes(struct bridge *bridge, struct now now)
+settle_changes(struct bridge *bridge)
 {
     struct rib_offer *offer;
     while ((offer = rib_next_offer(bridge->rib)) != NULL) {
@@ -252,7 +252,7 @@ settle_changes(struct bridge *bridge, struct now now)
         if (offer->chosen == NULL) {
             siblings_note_lost(bridge, offer);
         } else if (offer->standing != RIB_WITHDRAWN) {
-            state = make_offer(bridge, offer, now);
+            state = make_offer(bridge, offer);
         }
         if (state != RIB_OFFER_MADE && offer->state == RIB_OFFER_MADE) {
             const struct function_identity identity = rib_offer_identity(offer);
@@ -264,14 +264,14 @@ settle_changes(struct bridge *bridge, struct now now)
 }
 
 void
-cluster_port_settle(struct bridge *bridge, struct now now)
+cluster_port_settle(struct bridge *bridge)
 {
-    settle_changes(bridge, now);
+    settle_changes(bridge);
     /* Withdrawing may free a name again. It ends, since nothing is withdrawn that was not made before. */
     while (bridge->names_freed) {
         bridge->names_freed = false;
         rib_retry_offers(bridge->rib);
-        settle_changes(bridge, now);
+        settle_changes(bridge);
     }
     member_set_load_penalty(
         bridge->member, rib_counts(bridge->rib)->fallbacks > 0 ? FALLBACK_LOAD : 0);
@@ -280,28 +280,25 @@ cluster_port_settle(struct bridge *bridge, struct now now)
 /* Clients are not served here. */
 
 static void
-asked(void *owner, struct conn_id conn, const struct rpc_request *request, struct now now,
-    struct actions *actions)
+asked(void *owner, struct conn_id conn, const struct rpc_request *request)
 {
     struct bridge *bridge = owner;
-    (void)now;
     buf_reset(&bridge->out);
     answer_encode_error(&bridge->out, CALL_INVALID, SPAN("RPC execution failed"),
         SPAN("\"this is a bridge and serves no clients; connect to a node of its cluster\""),
         request->u);
     struct span answer = bridge_composed(bridge);
     if (answer.size > 0) {
-        actions_send(actions, conn, answer);
+        actions_send(&bridge->actions, conn, answer);
     }
 }
 
 static void
-asked_other(void *owner, struct conn_id conn, const struct envelope *envelope, struct now now,
-    struct actions *actions)
+asked_other(void *owner, struct conn_id conn, const struct envelope *envelope)
 {
     struct bridge *bridge = owner;
     struct rpc_request request = { .u = envelope->u.size == 0 ? SPAN("unknown") : envelope->u };
-    asked(bridge, conn, &request, now, actions);
+    asked(bridge, conn, &request);
 }
 
 static void
@@ -312,11 +309,8 @@ client_gone(void *owner, struct conn_id conn)
 }
 
 static void
-answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body,
-    struct now now, struct actions *actions)
+answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body)
 {
-    (void)now;
-    (void)actions;
     if (!specs_answered(owner, ticket, outcome, body) &&
         !service_lists_answered(owner, ticket, outcome, body)) {
         retry_take_answer(owner, ticket, outcome, body);
@@ -328,6 +322,8 @@ cluster_port_events(struct bridge *bridge)
 {
     return (struct member_events){
         .owner = bridge,
+        .now = &bridge->now,
+        .actions = &bridge->actions,
         .asked = asked,
         .asked_other = asked_other,
         .called = inbound_from_cluster,

@@ -11,6 +11,6 @@ bool cluster_port_serves(void *owner, struct span name);
 /* For rib_config.is_exact. */
 bool cluster_port_is_exact(void *owner, struct span node_id);
 /* Make the cluster see what the RIB has chosen. */
-void cluster_port_settle(struct bridge *bridge, struct now now);
+void cluster_port_settle(struct bridge *bridge);
 
 #endif

@@ -59,7 +59,7 @@ siblings_is_fresh(const struct bridge *bridge, const struct catalog_entry *entry
     struct span node_id = entry->node->descriptor.key.node_id;
     return is_import(entry) && !text_list_has(&entry->facts->tags, SPAN(SIBLINGS_TAG_STALE)) &&
            member_connected(bridge->member, node_id) &&
-           member_is_answering(bridge->member, node_id, bridge->now);
+           member_is_answering(bridge->member, node_id);
 }
 
 enum cover {
@@ -80,7 +80,7 @@ cover_of(struct bridge *bridge, const struct rib_offer *offer)
         const struct function_key key = catalog_endpoint(entry).key;
         if (is_import(entry) && !span_equal(key.node_id, bridge->config.member.url) &&
             span_equal(key.cluster_id, bridge->config.member.cluster_id) &&
-            member_is_answering(bridge->member, key.node_id, bridge->now) &&
+            member_is_answering(bridge->member, key.node_id) &&
             function_identity_equal(&key.identity, &own.identity) &&
             text_list_includes(&key.resources, &own.resources)) {
             cover = siblings_is_fresh(bridge, entry) ? COVER_FRESH : COVER_STALE;

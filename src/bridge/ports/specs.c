@@ -103,7 +103,7 @@ ask_node(struct bridge *bridge, const struct catalog_node *node, struct now now)
         .kwargs = SPAN("{}"),
         .deadline = instant_after(now.mono, SPECS_TIMEOUT_NS),
     };
-    if (member_call(bridge->member, &call, now, &bridge->actions) != MEMBER_CALL_OK) {
+    if (member_call(bridge->member, &call) != MEMBER_CALL_OK) {
         end_ask(bridge, ask);
     }
 }

@@ -205,8 +205,7 @@ advertise(struct bridge *bridge, const struct offer *offer)
         span_starts_with(known->is.json, span_part(members, 0, members.size - 1))) {
         return true;
     }
-    enum items_result result =
-        member_advertise(bridge->member, ITEM_SERVICE, members, 0, bridge->now);
+    enum items_result result = member_advertise(bridge->member, ITEM_SERVICE, members, 0);
     if (result != ITEMS_OK) {
         LOG_WARN(bridge->log, "service.not_advertised", LOG_SPAN("service", offer->record.service),
             LOG_SPAN("federation", offer->origin), LOG_TEXT("reason", items_result_name(result)));

@@ -87,8 +87,7 @@ send_question(struct bridge *bridge, struct ask *ask)
         .kwargs = SPAN("{}"),
         .deadline = instant_after(bridge->now.mono, TIMEOUT_NS),
     };
-    if (call.args.size == 0 ||
-        member_call(bridge->member, &call, bridge->now, &bridge->actions) != MEMBER_CALL_OK) {
+    if (call.args.size == 0 || member_call(bridge->member, &call) != MEMBER_CALL_OK) {
         note_failure(bridge, ask);
     }
 }
@@ -132,7 +131,7 @@ read_page(struct bridge *bridge, struct ask *ask, struct span body)
         struct catalog_item item;
         if (item_read(&reader, ITEM_SERVICE, object, bridge->now.wall, &item) == MESSAGE_OK &&
             span_equal(item.key.node_id, peer_text_span(&ask->node_id))) {
-            member_learn_item(bridge->member, &item, bridge->now);
+            member_learn_item(bridge->member, &item);
         }
     }
     return peer_text_set(&ask->page_token, next);

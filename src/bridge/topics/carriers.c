@@ -204,7 +204,7 @@ survey_siblings(struct bridge *bridge, const struct carrier *carrier, struct ins
     LIST_EACH (struct claim, claim, &carrier->claims, in_carrier) {
         struct span url = claim->item->is.key.node_id;
         bool is_present = member_connected(bridge->member, url) &&
-                          member_silence_ns(bridge->member, url, bridge->now) < SILENCE_NS;
+                          member_silence_ns(bridge->member, url) < SILENCE_NS;
         if (is_present && claim->instance != hash_bytes(&bridge->hash_key,
                                                  member_instance_of(bridge->member, url))) {
             continue;

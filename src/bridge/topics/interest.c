@@ -45,7 +45,7 @@ interest_advertise(struct bridge *bridge, struct span id, const struct text_list
     uint64_t fresh = hash_bytes(&bridge->hash_key, members) | 1;
     if (id.size == 0 || members.size == 0 ||
         (fresh != *digest &&
-            member_advertise(bridge->member, ITEM_TOPIC, members, 0, bridge->now) != ITEMS_OK)) {
+            member_advertise(bridge->member, ITEM_TOPIC, members, 0) != ITEMS_OK)) {
         return false;
     }
     *digest = fresh;

@@ -126,8 +126,8 @@ deliver(struct bridge *bridge, uint32_t link, const struct link_publish *publish
     for (uint32_t i = 0; i < count; i++) {
         publication.may_queue = link_session_has_room_for_publication(
             &port->session, port->topics.feed.queued_size, publish->payload.size);
-        enum member_call_result sent = feeds_send(
-            bridge->member, receivers->nodes[i], &publication, bridge->now, &bridge->actions);
+        enum member_call_result sent =
+            feeds_send(bridge->member, receivers->nodes[i], &publication);
         result = sent == MEMBER_CALL_OK ? result : results[sent];
     }
     return result;

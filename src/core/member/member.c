@@ -49,6 +49,8 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
         .log = log,
         .prng = prng,
         .events = *events,
+        .now = events->now,
+        .actions = events->actions,
         .catalog = created,
         .items = items,
         .seen = seen,
@@ -125,24 +127,24 @@ mark_seeds(struct member *member)
 }
 
 static void
-start(struct member *member, struct now now)
+start(struct member *member)
 {
     member->started = true;
-    member->started_at = now.mono;
-    member->started_wall = now.wall;
-    member->status_at = instant_after(now.mono, MEMBER_STATUS_NS);
-    member->describe_at = now.mono;
+    member->started_at = member->now->mono;
+    member->started_wall = member->now->wall;
+    member->status_at = instant_after(member->now->mono, MEMBER_STATUS_NS);
+    member->describe_at = member->now->mono;
     mark_seeds(member);
 }
 
 void
-member_change_seeds(struct member *member, const struct text_list *seeds, struct now now)
+member_change_seeds(struct member *member, const struct text_list *seeds)
 {
     for (uint32_t i = 0; i < member->config.seeds.count; i++) {
         struct roster_node *node = roster_find(&member->roster, member->config.seeds.items[i]);
         if (node != NULL && !text_list_has(seeds, member->config.seeds.items[i])) {
             node->seed = false;
-            roster_forget_if_idle(&member->roster, node, now.mono);
+            roster_forget_if_idle(&member->roster, node, member->now->mono);
         }
     }
     member->dial_at_known = false;
@@ -171,23 +173,23 @@ watch_catalog_size(struct member *member)
 }
 
 static void
-statuses_due(struct member *member, struct now now, struct actions *actions)
+statuses_due(struct member *member)
 {
-    if (!instant_reached(member->status_at, now.mono)) {
+    if (!instant_reached(member->status_at, member->now->mono)) {
         return;
     }
-    member->status_at = instant_after(now.mono, MEMBER_STATUS_NS);
+    member->status_at = instant_after(member->now->mono, MEMBER_STATUS_NS);
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         const struct peer *peer = member->peers[slot];
         if (peer_is_up(peer) && (peer->dialed || member->status_changed)) {
-            member_send_status(member, peer->conn, now, actions);
+            member_send_status(member, peer->conn);
         }
     }
     member->status_changed = false;
-    server_pool_sweep(member, now, actions);
-    feeds_sweep(member, now, actions);
-    member_watch_silence(member, now, actions);
-    member_sync_roster(member, now);
+    server_pool_sweep(member);
+    feeds_sweep(member);
+    member_watch_silence(member);
+    member_sync_roster(member);
     watch_catalog_size(member);
 }
 
@@ -212,66 +214,65 @@ note_first_dial(struct member *member)
 }
 
 static void
-tick(struct member *member, struct now now, struct actions *actions)
+tick(struct member *member)
 {
     member->dial_at_known = false;
     /* Also when nobody is told any more: what is offered stays until it is withdrawn. */
-    member_refresh_due(member, now);
-    member_refresh_items(member, now);
+    member_refresh_due(member);
+    member_refresh_items(member);
     if (!member->leaving) {
-        if (instant_reached(member->describe_at, now.mono)) {
-            member->describe_at = instant_after(now.mono, MEMBER_DESCRIBE_NS);
+        if (instant_reached(member->describe_at, member->now->mono)) {
+            member->describe_at = instant_after(member->now->mono, MEMBER_DESCRIBE_NS);
             member->describe = true;
         }
-        statuses_due(member, now, actions);
-        member_stop_due(member, now, actions);
-        member_stale_dial_due(member, now, actions);
-        member_watch_calls(member, now, actions);
-        member_dial_due(member, now, actions);
-        member_snapshot_due(member, now, actions);
+        statuses_due(member);
+        member_stop_due(member);
+        member_stale_dial_due(member);
+        member_watch_calls(member);
+        member_dial_due(member);
+        member_snapshot_due(member);
     }
-    catalog_expire(member->catalog, now.mono);
-    items_expire(member->items, now.mono);
-    member_calls_due(member, now, actions);
+    catalog_expire(member->catalog, member->now->mono);
+    items_expire(member->items, member->now->mono);
+    member_calls_due(member);
 }
 
 void
-member_step(
-    struct member *member, const struct event *event, struct now now, struct actions *actions)
+member_step(struct member *member, const struct event *event)
 {
-    if (member_watch_clock(member, now)) {
+    if (member_watch_clock(member)) {
         /* Whatever comes first after a suspension meets neither offers nor others that are over. */
-        tick(member, now, actions);
+        tick(member);
     }
-    if (event->kind != EVENT_MESSAGE && feeds_step(member, event, now, actions)) {
+    if (event->kind != EVENT_MESSAGE && feeds_step(member, event)) {
         return;
     }
     switch (event->kind) {
     case EVENT_START:
-        start(member, now);
+        start(member);
         break;
     case EVENT_ACCEPTED:
-        member_accept(member, event, now, actions);
+        member_accept(member, event);
         break;
     case EVENT_OPENED:
-        if (!server_pool_dialed(member, event, now, actions)) {
-            member_dial_opened(member, event, now, actions);
+        if (!server_pool_dialed(member, event)) {
+            member_dial_opened(member, event);
         }
         break;
     case EVENT_REFUSED:
-        if (!server_pool_dialed(member, event, now, actions)) {
-            member_dial_refused(member, event, now);
+        if (!server_pool_dialed(member, event)) {
+            member_dial_refused(member, event);
         }
         break;
     case EVENT_MESSAGE:
-        if (member_receive(member, event, now, actions)) {
+        if (member_receive(member, event)) {
             note_first_dial(member);
             return; /* a call does not wait for gossip, which has its tick */
         }
         member->dial_at_known = false;
         break;
     case EVENT_CLOSED:
-        member_closed(member, event, now, actions);
+        member_closed(member, event);
         break;
     case EVENT_CONGESTED:
     case EVENT_DRAINED: {
@@ -292,9 +293,9 @@ member_step(
     }
     /* Messages are many and timers few: what they make due comes with the next TICK. */
     if (event->kind != EVENT_MESSAGE) {
-        tick(member, now, actions);
+        tick(member);
     }
-    member_flush(member, now, actions);
+    member_flush(member);
 }
 
 struct instant

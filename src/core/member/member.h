@@ -116,20 +116,19 @@ struct member_back;
 
 struct member_events {
     void *owner;
+    /* The engine's step, for each call of the member: its time, and where the member adds its actions. */
+    const struct now *now;
+    struct actions *actions;
     /* A client, or a peer as a client, sent role rpc. `conn` may be answered with actions_send. */
-    void (*asked)(void *owner, struct conn_id conn, const struct rpc_request *request,
-        struct now now, struct actions *actions);
+    void (*asked)(void *owner, struct conn_id conn, const struct rpc_request *request);
     /* A client sent another role than rpc: pubsub, or nonsense; answered by the engine. */
-    void (*asked_other)(void *owner, struct conn_id conn, const struct envelope *envelope,
-        struct now now, struct actions *actions);
+    void (*asked_other)(void *owner, struct conn_id conn, const struct envelope *envelope);
     /* A node calls. The engine answers exactly once with member_answer, now or later. */
-    void (*called)(void *owner, const struct member_incoming *incoming, struct member_back *back,
-        struct now now, struct actions *actions);
+    void (*called)(void *owner, const struct member_incoming *incoming, struct member_back *back);
     /* The end of a member_call, exactly once each. `body` dies with the step. */
-    void (*answered)(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body,
-        struct now now, struct actions *actions);
+    void (*answered)(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body);
     /* The caller of a tracked call (member_track) gave up. The engine still owns its `back`. May be left empty. */
-    void (*cancelled)(void *owner, uint64_t ticket, struct now now, struct actions *actions);
+    void (*cancelled)(void *owner, uint64_t ticket);
     /* The called node has moved the deadline of a member_call. If left empty, deadlines never move. */
     void (*extended)(void *owner, uint64_t ticket, struct instant deadline);
     /* A connection that had asked is gone. */
@@ -168,30 +167,28 @@ MUST_CHECK struct member *member_create(const struct member_config *config, stru
 void member_free(struct member *member);
 
 /* Other nodes to dial; connections that are up stay. The texts live as long as the member, or until the next call. */
-void member_change_seeds(struct member *member, const struct text_list *seeds, struct now now);
+void member_change_seeds(struct member *member, const struct text_list *seeds);
 
 /* Events of PORT_CLUSTER, TICK, START. */
-void member_step(
-    struct member *member, const struct event *event, struct now now, struct actions *actions);
+void member_step(struct member *member, const struct event *event);
 struct instant member_deadline(const struct member *member, struct now now);
 
 /* Take back everything that is offered; calls under way are still answered. */
-void member_retire(struct member *member, struct now now, struct actions *actions);
+void member_retire(struct member *member);
 
 /*
  * Tell peers that we stop, after all withdrawals have been sent. With grace_ns > 0 it is a restart: our own members keep our
  * offers, send us no new call, and wait that long after the close for the next process.
  */
-void member_announce_stop(
-    struct member *member, uint64_t grace_ns, struct now now, struct actions *actions);
+void member_announce_stop(struct member *member, uint64_t grace_ns);
 
 /* Before that, on an EVENT_STOP with `can_hand_over`: in a restart, servers' connections and new calls go to the next process. */
 void member_allow_handover(struct member *member);
 
 /* After the announcement: no call is on its way to us, as far as can be known. member_deadline() covers the change. */
-bool member_peers_stopped(const struct member *member, struct now now);
+bool member_peers_stopped(const struct member *member);
 /* The same, but only of the nodes that confirm a stop. */
-bool member_stop_is_confirmed(const struct member *member, struct now now);
+bool member_stop_is_confirmed(const struct member *member);
 
 /* A reference server is connected; it may use a cached route for 30 s after a withdrawal. */
 bool member_has_servers(const struct member *member);
@@ -200,11 +197,11 @@ bool member_has_servers(const struct member *member);
 void member_withdraw_former(struct member *member);
 
 /* Retire and say goodbye unless a restart was announced; close all connections, dial no more. */
-void member_leave(struct member *member, struct now now, struct actions *actions);
+void member_leave(struct member *member);
 
 /* Offer a function, or change the tags, scope or context of one already offered. */
 MUST_CHECK enum catalog_result member_offer(
-    struct member *member, const struct member_offer *offer, struct now now);
+    struct member *member, const struct member_offer *offer);
 /* CATALOG_OK or CATALOG_UNKNOWN. */
 enum catalog_result member_withdraw(struct member *member, const struct function_identity *identity,
     const struct text_list *resources, enum prune_reason reason);
@@ -216,17 +213,17 @@ enum catalog_result member_withdraw(struct member *member, const struct function
  * advertised_at and ttl_seconds are added. An item of the same key is replaced. ttl_ns 0: MEMBER_TTL_NS.
  * ITEMS_OK, _FULL, _INVALID or _TOO_LARGE; only _OK changes anything.
  */
-MUST_CHECK enum items_result member_advertise(struct member *member, enum item_kind kind,
-    struct span members, uint64_t ttl_ns, struct now now);
+MUST_CHECK enum items_result member_advertise(
+    struct member *member, enum item_kind kind, struct span members, uint64_t ttl_ns);
 /* ITEMS_OK or ITEMS_UNKNOWN. key->node_id is not looked at. */
 enum items_result member_unadvertise(struct member *member, const struct item_key *key);
 /* A connected node has named an item of its own in an answer: take it as if it had come by gossip. */
-void member_learn_item(struct member *member, const struct catalog_item *item, struct now now);
+void member_learn_item(struct member *member, const struct catalog_item *item);
 /* All that is known in the cluster, ours too. Only to be read. */
 struct items *member_items(struct member *member);
 
 /* Send what offers and withdrawals changed; member_step does so too, at its end. */
-void member_flush(struct member *member, struct now now, struct actions *actions);
+void member_flush(struct member *member);
 
 /* A call to send. Empty texts and lists are absent. args and kwargs borrow until the next step. */
 struct member_call {
@@ -261,7 +258,7 @@ enum member_call_result {
 };
 
 MUST_CHECK enum member_call_result member_call(
-    struct member *member, const struct member_call *call, struct now now, struct actions *actions);
+    struct member *member, const struct member_call *call);
 
 /* The connection by which a message gets to `to`: the node's own, else a neighbour's. CONN_NONE: there is none. */
 struct conn_id member_next_hop(
@@ -269,7 +266,7 @@ struct conn_id member_next_hop(
 
 /* Send a whole message that has no answer to a peer. `message` is borrowed until the next step. */
 MUST_CHECK enum member_call_result member_post(
-    struct member *member, struct conn_id conn, struct span message, struct actions *actions);
+    struct member *member, struct conn_id conn, struct span message);
 
 /* The budget with which a message leaves: ours, or less if it came with less. `passed_on` may be NULL. */
 int64_t member_hop_budget(const struct member *member, const struct fabric_headers *passed_on);
@@ -308,10 +305,10 @@ struct span member_source_cluster(
  * Whether a call that cannot be sent to this node now may be sent soon: it is dialed, or will be at once, and no dial
  * was in vain since it was up or became known. Look again upon `reached` and `dial_failed`.
  */
-bool member_connecting(const struct member *member, struct span node_id, struct now now);
+bool member_connecting(const struct member *member, struct span node_id);
 
 /* For how long nothing was heard of this node; UINT64_MAX: no connection to it is up. */
-uint64_t member_silence_ns(const struct member *member, struct span node_id, struct now now);
+uint64_t member_silence_ns(const struct member *member, struct span node_id);
 
 /* Whether a forwarded call has kept its id, so that its answer can reach the caller without us. */
 bool member_can_be_bypassed(const struct member *member, uint64_t ticket);
@@ -320,27 +317,24 @@ bool member_can_be_bypassed(const struct member *member, uint64_t ticket);
 void member_cancel(struct member *member, uint64_t ticket);
 
 /* member_cancel(), and tell the node if it supports cancellation. */
-void member_abandon(
-    struct member *member, uint64_t ticket, struct now now, struct actions *actions);
+void member_abandon(struct member *member, uint64_t ticket);
 
 /* Report the cancellation of this call to `cancelled`, with `ticket`; 0: do not. */
 void member_track(struct member_back *back, uint64_t ticket);
 
 /* Ask the caller to wait until `deadline`. false: it does not support that. */
-bool member_extend(struct member *member, const struct member_back *back, struct instant deadline,
-    struct now now, struct actions *actions);
+bool member_extend(struct member *member, const struct member_back *back, struct instant deadline);
 
 /* Answer rpc_describe_local with our offers, filtered by names, ids and digests. Uses up `back`. */
-void member_describe_offers(struct member *member, const struct member_incoming *incoming,
-    struct member_back *back, struct now now, struct actions *actions);
+void member_describe_offers(
+    struct member *member, const struct member_incoming *incoming, struct member_back *back);
 
 /* Answer a call. `result` (JSON) when success, else `error` (a JSON object). Uses up `back`. */
-void member_answer(struct member *member, struct member_back *back, bool success, struct span body,
-    struct now now, struct actions *actions);
+void member_answer(struct member *member, struct member_back *back, bool success, struct span body);
 
 /* Answer with {"error":error,"command":function,"error_type":error_type}. Uses up `back`. */
-void member_answer_error(struct member *member, struct member_back *back, struct span error,
-    struct span error_type, struct now now, struct actions *actions);
+void member_answer_error(
+    struct member *member, struct member_back *back, struct span error, struct span error_type);
 
 /* The engine gives up on answering, as when it is freed. Uses up `back`. */
 void member_drop(struct member *member, struct member_back *back);
@@ -351,8 +345,7 @@ struct log *member_log(const struct member *member);
 const struct member_config *member_config_of(const struct member *member);
 
 /* The offer that a query means, or NULL: the engine's own context. */
-void *member_find_offer(
-    const struct member *member, const struct catalog_query *query, struct now now);
+void *member_find_offer(const struct member *member, const struct catalog_query *query);
 
 /*
  * Whether the node answers a call that has a `federation` with exactly the version and resources named, or refuses it.
@@ -376,7 +369,7 @@ bool member_error_did_not_run(struct member *member, struct span error);
 bool member_is_bridge(const struct member *member, struct span node_id);
 
 /* false: a node of ours leaves its calls unanswered and sends nothing else, or its STATUS is old. */
-bool member_is_answering(const struct member *member, struct span node_id, struct now now);
+bool member_is_answering(const struct member *member, struct span node_id);
 
 enum member_bridges {
     MEMBER_BRIDGES_ANSWERING = 0,
@@ -386,7 +379,7 @@ enum member_bridges {
 
 /* The bridges of our cluster that support target_federation, in the order of their ids. Empty: none is left. */
 struct span member_next_bridge(
-    const struct member *member, struct span after, enum member_bridges which, struct now now);
+    const struct member *member, struct span after, enum member_bridges which);
 
 /* Added to the load in our STATUS, by which reference servers and older nodes choose. */
 void member_set_load_penalty(struct member *member, uint32_t penalty);
@@ -406,7 +399,7 @@ struct breaker_key member_breaker_key(
 
 /* catalog_select: of the healthy nodes, the one with the fewest open calls and recent failures; equals take turns. */
 const struct catalog_entry *member_select(
-    const struct member *member, const struct catalog_query *query, struct now now);
+    const struct member *member, const struct catalog_query *query);
 
 /* One node as list_peers and the metrics show it. Borrowed until the next step. */
 struct member_node {

@@ -91,21 +91,19 @@ read_claim(struct received *received, struct message_scratch *scratch, struct me
 }
 
 static void
-close_malformed(struct member *member, struct peer *peer, const struct message_fault *fault,
-    struct actions *actions)
+close_malformed(struct member *member, struct peer *peer, const struct message_fault *fault)
 {
     member->stats.malformed++;
     LOG_WARN(member->log, "peer.malformed", LOG_SPAN("peer", peer_text_span(&peer->address)),
         LOG_TEXT("state", peer_state_name(peer->state)),
         LOG_TEXT("fault", message_result_name(fault->result)), LOG_TEXT("key", fault->key));
     peer->state = PEER_CLOSING;
-    actions_close(actions, peer->conn, WS_CLOSE_BAD_MESSAGE,
+    actions_close(member->actions, peer->conn, WS_CLOSE_BAD_MESSAGE,
         span_from_text(message_result_name(fault->result)));
 }
 
 static struct peer_circumstances
-circumstances_of(
-    struct member *member, const struct peer *peer, const struct peer_claim *claim, struct now now)
+circumstances_of(struct member *member, const struct peer *peer, const struct peer_claim *claim)
 {
     struct peer_circumstances circumstances = {
         .rules = &member->config.isolation,
@@ -121,7 +119,7 @@ circumstances_of(
     const struct peer *up = member_peer(member, member_connection(member, node));
     circumstances.url_is_up = up != NULL;
     circumstances.up_instance = up == NULL ? SPAN_NONE : peer_text_span(&up->instance_id);
-    circumstances.url_departed = roster_departed(node, claim->instance_id, now.mono);
+    circumstances.url_departed = roster_departed(node, claim->instance_id, member->now->mono);
     circumstances.url_taken = dialed != NULL && dialed->state == PEER_UP &&
                               dialed->instance_id.size > 0 &&
                               !span_equal(peer_text_span(&dialed->instance_id), claim->instance_id);
@@ -129,32 +127,30 @@ circumstances_of(
 }
 
 static void
-welcome(struct member *member, struct peer *peer, const struct received *received, struct now now,
-    struct actions *actions)
+welcome(struct member *member, struct peer *peer, const struct received *received)
 {
-    member_send_status(member, peer->conn, now, actions);
+    member_send_status(member, peer->conn);
     buf_reset(&member->out);
     answer_encode(&member->out, SPAN("\"STATUS\""), received->envelope.u);
-    member_send(member, peer->conn, actions);
-    member_met(member, peer, &received->status, now, actions);
+    member_send(member, peer->conn);
+    member_met(member, peer, &received->status);
 }
 
 static void
-heartbeat(struct member *member, struct peer *peer, const struct received *received, struct now now,
-    struct actions *actions)
+heartbeat(struct member *member, struct peer *peer, const struct received *received)
 {
-    member_heartbeat(member, peer, &received->status, now);
+    member_heartbeat(member, peer, &received->status);
     if (!peer->dialed && peer->state == PEER_UP) {
         /* What keeps a real server's connection to us alive (cluster-protocol.md 2). */
         buf_reset(&member->out);
         answer_encode(&member->out, SPAN("\"STATUS\""), received->envelope.u);
-        member_send(member, peer->conn, actions);
+        member_send(member, peer->conn);
     }
 }
 
 static void
 refuse_request(struct member *member, const struct peer *peer, struct span u,
-    const struct message_fault *fault, struct actions *actions)
+    const struct message_fault *fault)
 {
     struct reason reason;
     message_fault_explain(fault, "the request", &reason);
@@ -164,35 +160,34 @@ refuse_request(struct member *member, const struct peer *peer, struct span u,
     buf_reset(&member->out);
     struct json_writer writer = json_write_into(&member->out);
     json_write_text(&writer, reason.text);
-    struct span details = member_composed(member, actions);
+    struct span details = member_composed(member);
     buf_reset(&member->out);
     answer_encode_error(&member->out, 1003, SPAN("RPC execution failed"), details, u);
-    member_send(member, peer->conn, actions);
+    member_send(member, peer->conn);
 }
 
 static void
-ask(struct member *member, struct peer *peer, const struct received *received, struct now now,
-    struct actions *actions)
+ask(struct member *member, struct peer *peer, const struct received *received)
 {
     const struct envelope *envelope = &received->envelope;
     if (envelope->kind != ENVELOPE_RPC) {
-        member->events.asked_other(member->events.owner, peer->conn, envelope, now, actions);
+        member->events.asked_other(member->events.owner, peer->conn, envelope);
         return;
     }
-    struct message_scratch scratch = { .tape = &member->tape, .arena = actions->arena };
+    struct message_scratch scratch = { .tape = &member->tape, .arena = member->actions->arena };
     struct message_fault fault;
     struct rpc_request request;
     if (received->fault.result != MESSAGE_OK) {
-        refuse_request(member, peer, envelope->u, &received->fault, actions);
+        refuse_request(member, peer, envelope->u, &received->fault);
         return;
     }
     switch (rpc_decode(envelope, &scratch, &request, &fault)) {
     case MESSAGE_OK:
-        member->events.asked(member->events.owner, peer->conn, &request, now, actions);
+        member->events.asked(member->events.owner, peer->conn, &request);
         break;
     case MESSAGE_TOO_LARGE:
     case MESSAGE_NO_MEMORY:
-        refuse_request(member, peer, envelope->u, &fault, actions);
+        refuse_request(member, peer, envelope->u, &fault);
         break;
     case MESSAGE_NOT_JSON:
     case MESSAGE_NOT_OBJECT:
@@ -200,16 +195,15 @@ ask(struct member *member, struct peer *peer, const struct received *received, s
     case MESSAGE_BAD_TYPE:
     case MESSAGE_BAD_VALUE:
     case MESSAGE_DUPLICATE_KEY:
-        close_malformed(member, peer, &fault, actions);
+        close_malformed(member, peer, &fault);
         break;
     }
 }
 
 static void
-note_answer(struct member *member, struct peer *peer, const struct envelope *envelope,
-    struct actions *actions)
+note_answer(struct member *member, struct peer *peer, const struct envelope *envelope)
 {
-    struct message_scratch scratch = { .tape = &member->tape, .arena = actions->arena };
+    struct message_scratch scratch = { .tape = &member->tape, .arena = member->actions->arena };
     struct message_fault fault;
     struct answer answer;
     if (answer_decode(envelope, &scratch, &answer, &fault) == MESSAGE_OK && answer.failed) {
@@ -221,28 +215,27 @@ note_answer(struct member *member, struct peer *peer, const struct envelope *env
 }
 
 static void
-take_fabric(struct member *member, struct peer *peer, const struct fabric *fabric,
-    struct span message, struct now now, struct actions *actions)
+take_fabric(
+    struct member *member, struct peer *peer, const struct fabric *fabric, struct span message)
 {
     peer->has_sent = true;
     if (!member->stopping || fabric->kind != FABRIC_REQUEST ||
-        !member_defer_call(member, peer, message, now)) {
-        member_fabric(member, peer, fabric, now, actions);
+        !member_defer_call(member, peer, message)) {
+        member_fabric(member, peer, fabric);
     }
 }
 
 static void
-handle(struct member *member, struct peer *peer, const struct received *received, struct now now,
-    struct actions *actions)
+handle(struct member *member, struct peer *peer, const struct received *received)
 {
     enum isolation_reason reason;
-    struct peer_circumstances circumstances = circumstances_of(member, peer, &received->claim, now);
+    struct peer_circumstances circumstances = circumstances_of(member, peer, &received->claim);
     const struct peer_claim *claim = &received->claim;
     if (claim->kind == ENVELOPE_STATUS &&
         (peer->state == PEER_FRESH || peer->state == PEER_GREETING)) {
         if (span_equal(claim->url, member->config.url) &&
             span_equal(claim->instance_id, member->config.instance_id)) {
-            member_met_self(member, peer, now, actions);
+            member_met_self(member, peer);
             return;
         }
         /* Whoever answers our newest dial to a URL has it. */
@@ -253,44 +246,44 @@ handle(struct member *member, struct peer *peer, const struct received *received
     }
     switch (peer_judge(peer, &received->claim, &circumstances, &reason)) {
     case PEER_WELCOME:
-        welcome(member, peer, received, now, actions);
+        welcome(member, peer, received);
         break;
     case PEER_MET:
-        member_met(member, peer, &received->status, now, actions);
-        member_watch_stale_dial(member, peer, now);
+        member_met(member, peer, &received->status);
+        member_watch_stale_dial(member, peer);
         break;
     case PEER_HEARTBEAT:
-        heartbeat(member, peer, received, now, actions);
+        heartbeat(member, peer, received);
         break;
     case PEER_FAREWELL:
-        member_farewell(member, peer, &received->goodbye, received->envelope.u, now, actions);
+        member_farewell(member, peer, &received->goodbye, received->envelope.u);
         break;
     case PEER_GOSSIPS:
         peer->has_sent = true;
-        member_gossip(member, peer, &received->envelope, &received->gossip, now, actions);
+        member_gossip(member, peer, &received->envelope, &received->gossip);
         break;
     case PEER_CALLS:
-        take_fabric(member, peer, &received->fabric, received->message, now, actions);
+        take_fabric(member, peer, &received->fabric, received->message);
         break;
     case PEER_ASKS:
-        ask(member, peer, received, now, actions);
+        ask(member, peer, received);
         break;
     case PEER_ANSWERS:
-        member_take_probe_answer(member, peer, received->envelope.u, now);
-        note_answer(member, peer, &received->envelope, actions);
+        member_take_probe_answer(member, peer, received->envelope.u);
+        note_answer(member, peer, &received->envelope);
         break;
     case PEER_NOTHING:
         break;
     case PEER_REFUSED_MESSAGE:
         member->stats.isolation[reason]++;
-        member_refuse_call(member, peer, &received->fabric, now, actions);
+        member_refuse_call(member, peer, &received->fabric);
         break;
     case PEER_REFUSED:
         if (reason == ISOLATION_URL_TAKEN) {
-            member_doubt(member, claim->url, MEMBER_DIAL_TIMEOUT_NS, now);
+            member_doubt(member, claim->url, MEMBER_DIAL_TIMEOUT_NS);
         }
 
-        member_refuse(member, peer, reason, &received->claim, received->envelope.u, actions);
+        member_refuse(member, peer, reason, &received->claim, received->envelope.u);
         break;
     }
 }
@@ -310,39 +303,38 @@ count_message(struct member *member, enum envelope_kind kind)
  */
 static void
 refuse_fabric(struct member *member, const struct peer *peer, const struct envelope *envelope,
-    const struct message_fault *fault, struct now now, struct actions *actions)
+    const struct message_fault *fault)
 {
-    struct message_scratch scratch = { .tape = &member->tape, .arena = actions->arena };
+    struct message_scratch scratch = { .tape = &member->tape, .arena = member->actions->arena };
     struct fabric fabric;
     fabric_salvage(envelope, &scratch, &fabric);
     member->stats.malformed++;
     LOG_WARN(member->log, "peer.bad_fabric_message", LOG_SPAN("peer", peer_text_span(&peer->url)),
         LOG_TEXT("fault", message_result_name(fault->result)), LOG_TEXT("key", fault->key));
-    member_refuse_fabric(member, peer, &fabric, fault, now, actions);
+    member_refuse_fabric(member, peer, &fabric, fault);
 }
 
 /* A message that cannot be read as a whole. */
 static void
-refuse_message(struct member *member, struct peer *peer, const struct received *received,
-    struct now now, struct actions *actions)
+refuse_message(struct member *member, struct peer *peer, const struct received *received)
 {
     const struct envelope *envelope = &received->envelope;
     bool calls = peer->state == PEER_UP || peer->state == PEER_BORROWED;
     if (envelope->kind == ENVELOPE_FABRIC && calls) {
-        refuse_fabric(member, peer, envelope, &received->fault, now, actions);
+        refuse_fabric(member, peer, envelope, &received->fault);
     } else if (envelope->kind == ENVELOPE_RPC || envelope->kind == ENVELOPE_RESPONSE) {
-        handle(member, peer, received, now, actions);
+        handle(member, peer, received);
     } else {
-        close_malformed(member, peer, &received->fault, actions);
+        close_malformed(member, peer, &received->fault);
     }
 }
 
 static bool
 is_admitted(struct member *member, struct peer *peer, const struct peer_claim *claim,
-    enum peer_verdict wanted, struct now now)
+    enum peer_verdict wanted)
 {
     enum isolation_reason reason;
-    const struct peer_circumstances circumstances = circumstances_of(member, peer, claim, now);
+    const struct peer_circumstances circumstances = circumstances_of(member, peer, claim);
     if (peer_judge(peer, claim, &circumstances, &reason) != wanted) {
         return false;
     }
@@ -352,45 +344,43 @@ is_admitted(struct member *member, struct peer *peer, const struct peer_claim *c
 
 /* An ordinary call or answer of a known node or client (quick.h). false: it is none, and nothing was done. */
 static bool
-receive_call(struct member *member, struct peer *peer, struct span message, struct now now,
-    struct actions *actions)
+receive_call(struct member *member, struct peer *peer, struct span message)
 {
     static const struct peer_claim asks = { .kind = ENVELOPE_RPC };
     struct fabric fabric;
     struct rpc_request request;
-    if (peer->state == PEER_CLIENT && quick_rpc(message, actions->arena, &request) &&
-        is_admitted(member, peer, &asks, PEER_ASKS, now)) {
-        member->events.asked(member->events.owner, peer->conn, &request, now, actions);
+    if (peer->state == PEER_CLIENT && quick_rpc(message, member->actions->arena, &request) &&
+        is_admitted(member, peer, &asks, PEER_ASKS)) {
+        member->events.asked(member->events.owner, peer->conn, &request);
         return true;
     }
     bool calls = peer->state == PEER_UP || peer->state == PEER_BORROWED;
-    if (!calls || !quick_fabric(message, actions->arena, &fabric)) {
+    if (!calls || !quick_fabric(message, member->actions->arena, &fabric)) {
         return false;
     }
     const struct peer_claim claim = claim_of_fabric(&fabric);
     enum peer_state before = peer->state;
-    if (!is_admitted(member, peer, &claim, PEER_CALLS, now)) {
+    if (!is_admitted(member, peer, &claim, PEER_CALLS)) {
         peer->state = before; /* it is judged again, and refused there */
         return false;
     }
-    take_fabric(member, peer, &fabric, message, now, actions);
+    take_fabric(member, peer, &fabric, message);
     return true;
 }
 
 bool
-member_receive(
-    struct member *member, const struct event *event, struct now now, struct actions *actions)
+member_receive(struct member *member, const struct event *event)
 {
     struct peer *peer = member_peer(member, event->conn);
     if (peer == NULL || peer->state == PEER_CLOSING) {
         return false;
     }
-    peer->heard_at = now.mono;
+    peer->heard_at = member->now->mono;
     bool oversized = event->bytes.size > MESSAGE_SIZE_MAX;
-    if (!oversized && receive_call(member, peer, event->bytes, now, actions)) {
+    if (!oversized && receive_call(member, peer, event->bytes)) {
         return true;
     }
-    struct message_scratch scratch = { .tape = &member->tape, .arena = actions->arena };
+    struct message_scratch scratch = { .tape = &member->tape, .arena = member->actions->arena };
     struct received received = { .message = event->bytes,
         .envelope = { .kind = ENVELOPE_OTHER_ROLE } };
     struct message_fault *fault = &received.fault;
@@ -417,9 +407,9 @@ member_receive(
         result = read_claim(&received, &scratch, fault);
     }
     if (result == MESSAGE_OK) {
-        handle(member, peer, &received, now, actions);
+        handle(member, peer, &received);
     } else {
-        refuse_message(member, peer, &received, now, actions);
+        refuse_message(member, peer, &received);
     }
     return false;
 }

@@ -49,22 +49,22 @@ member_size_limit(const struct member *member, struct conn_id conn)
 }
 
 struct span
-member_composed(struct member *member, struct actions *actions)
+member_composed(struct member *member)
 {
     struct span copy = SPAN_NONE;
     if (!member->out.overflowed) {
-        copy = arena_copy(actions->arena, buf_span(&member->out));
+        copy = arena_copy(member->actions->arena, buf_span(&member->out));
     }
     member->stats.actions_lost += copy.data == NULL;
     return copy;
 }
 
 void
-member_send(struct member *member, struct conn_id conn, struct actions *actions)
+member_send(struct member *member, struct conn_id conn)
 {
-    struct span message = member_composed(member, actions);
+    struct span message = member_composed(member);
     if (message.size > 0) {
-        actions_send(actions, conn, message);
+        actions_send(member->actions, conn, message);
     }
 }
 
@@ -98,19 +98,18 @@ member_outbid(struct member *member, struct wall forged_at, struct wall now)
 }
 
 struct wall
-member_clock_of(const struct member *member, struct span node_id, struct now now)
+member_clock_of(const struct member *member, struct span node_id)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);
-    return node == NULL ? now.wall : roster_clock(node, now);
+    return node == NULL ? member->now->wall : roster_clock(node, *member->now);
 }
 
 struct catalog_hearing
-member_hearing(
-    const struct member *member, const struct peer *peer, struct span node_id, struct now now)
+member_hearing(const struct member *member, const struct peer *peer, struct span node_id)
 {
     return (struct catalog_hearing){
-        .at = now.mono,
-        .clock = member_clock_of(member, node_id, now),
+        .at = member->now->mono,
+        .clock = member_clock_of(member, node_id),
         .first_hand = peer_is_itself(peer, node_id),
     };
 }
@@ -131,16 +130,15 @@ member_tell_reached(struct member *member, const struct roster_node *node)
 
 void
 member_send_notice(struct member *member, struct conn_id conn, struct span topic,
-    const struct fabric_headers *notice, struct actions *actions, struct wall now)
+    const struct fabric_headers *notice, struct wall now)
 {
     buf_reset(&member->out);
     fabric_notice_encode(&member->out, topic, notice, now);
-    member_send(member, conn, actions);
+    member_send(member, conn);
 }
 
 void
-member_ask_for_echo(struct member *member, struct conn_id conn, struct span request_id,
-    struct now now, struct actions *actions)
+member_ask_for_echo(struct member *member, struct conn_id conn, struct span request_id)
 {
     const struct fabric_request request = {
         .headers = { .correlation_id = request_id, .source_cluster = member->config.cluster_id },
@@ -150,13 +148,13 @@ member_ask_for_echo(struct member *member, struct conn_id conn, struct span requ
     };
     struct fabric_request_split split;
     buf_reset(&member->out);
-    fabric_request_encode(&member->out, &request, now.wall, &split);
-    struct span text = member_composed(member, actions);
+    fabric_request_encode(&member->out, &request, member->now->wall, &split);
+    struct span text = member_composed(member);
     if (text.size > 0) {
         const struct span parts[] = { span_part(text, 0, split.head_size), SPAN("[]"),
             span_part(text, split.head_size, split.middle_size), SPAN("{}"),
             span_after(text, split.head_size + split.middle_size) };
-        actions_send_parts(actions, conn, parts, COUNT_OF(parts));
+        actions_send_parts(member->actions, conn, parts, COUNT_OF(parts));
     }
 }
 

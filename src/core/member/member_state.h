@@ -65,6 +65,8 @@ struct member {
     struct log *log;
     struct prng *prng;
     struct member_events events;
+    const struct now *now; /* these two: of `events` */
+    struct actions *actions;
     struct catalog *catalog;
     struct items *items;
     struct roster roster;
@@ -137,17 +139,16 @@ struct member {
 };
 
 /* Sharing a composed message: the content of member->out, copied. Empty when memory ran out. */
-struct span member_composed(struct member *member, struct actions *actions);
+struct span member_composed(struct member *member);
 
 /* Send the content of member->out, unless it or a copy of it did not fit into memory. */
-void member_send(struct member *member, struct conn_id conn, struct actions *actions);
+void member_send(struct member *member, struct conn_id conn);
 
 void member_send_notice(struct member *member, struct conn_id conn, struct span topic,
-    const struct fabric_headers *notice, struct actions *actions, struct wall now);
+    const struct fabric_headers *notice, struct wall now);
 
 /* Make a server send an answer that nobody waits for. */
-void member_ask_for_echo(struct member *member, struct conn_id conn, struct span request_id,
-    struct now now, struct actions *actions);
+void member_ask_for_echo(struct member *member, struct conn_id conn, struct span request_id);
 
 /* Calls events.reached. */
 void member_tell_reached(struct member *member, const struct roster_node *node);
@@ -176,65 +177,55 @@ bool member_is_server_connection(const struct member *member, const struct peer 
 size_t member_size_limit(const struct member *member, struct conn_id conn);
 
 /* What a node's clock shows now, as far as it is known. */
-struct wall member_clock_of(const struct member *member, struct span node_id, struct now now);
+struct wall member_clock_of(const struct member *member, struct span node_id);
 /* `peer` tells of `node_id`. */
 struct catalog_hearing member_hearing(
-    const struct member *member, const struct peer *peer, struct span node_id, struct now now);
+    const struct member *member, const struct peer *peer, struct span node_id);
 /* What we say ourselves. */
 struct catalog_hearing member_own_hearing(struct now now);
 
 /* member_receive.c. true: it was an ordinary call or answer. */
-bool member_receive(
-    struct member *member, const struct event *event, struct now now, struct actions *actions);
+bool member_receive(struct member *member, const struct event *event);
 
 /* member_peers.c */
 /* `actions` is NULL when the member is freed. */
 void member_free_peer(struct member *member, struct peer *peer, struct actions *actions);
-void member_accept(
-    struct member *member, const struct event *event, struct now now, struct actions *actions);
-void member_dial_opened(
-    struct member *member, const struct event *event, struct now now, struct actions *actions);
-void member_dial_refused(struct member *member, const struct event *event, struct now now);
-void member_closed(
-    struct member *member, const struct event *event, struct now now, struct actions *actions);
+void member_accept(struct member *member, const struct event *event);
+void member_dial_opened(struct member *member, const struct event *event);
+void member_dial_refused(struct member *member, const struct event *event);
+void member_closed(struct member *member, const struct event *event);
 /* Whether the node of this connection has sent anything since then, also on its own connection. */
 bool member_was_heard_since(
     const struct member *member, const struct peer *dialed, struct instant since);
-void member_send_status(
-    struct member *member, struct conn_id conn, struct now now, struct actions *actions);
+void member_send_status(struct member *member, struct conn_id conn);
 /* The same with a chosen `u`, which the acknowledgement repeats. */
-void member_send_status_as(struct member *member, struct conn_id conn, struct span u,
-    struct now now, struct actions *actions);
+void member_send_status_as(struct member *member, struct conn_id conn, struct span u);
 /* The peer has answered our greeting with an error. A reference server then closes without a reason. */
 void member_note_refusal(struct member *member, const struct peer *peer, struct span text);
 void member_refuse(struct member *member, struct peer *peer, enum isolation_reason reason,
-    const struct peer_claim *claim, struct span u, struct actions *actions);
-void member_met(struct member *member, struct peer *peer, const struct status *status,
-    struct now now, struct actions *actions);
+    const struct peer_claim *claim, struct span u);
+void member_met(struct member *member, struct peer *peer, const struct status *status);
 /* A STATUS with our own URL and instance: a seed's name has led us to ourselves. */
-void member_met_self(
-    struct member *member, struct peer *peer, struct now now, struct actions *actions);
+void member_met_self(struct member *member, struct peer *peer);
 /* Another process may have the URL of a connected node: find out who answers there now, at most once in `pause_ns`. */
-void member_doubt(struct member *member, struct span url, uint64_t pause_ns, struct now now);
-void member_watch_calls(struct member *member, struct now now, struct actions *actions);
+void member_doubt(struct member *member, struct span url, uint64_t pause_ns);
+void member_watch_calls(struct member *member);
 struct instant member_call_watch_deadline(const struct member *member);
-void member_heartbeat(
-    struct member *member, struct peer *peer, const struct status *status, struct now now);
-void member_farewell(struct member *member, struct peer *peer, const struct goodbye *goodbye,
-    struct span u, struct now now, struct actions *actions);
-void member_dial_due(struct member *member, struct now now, struct actions *actions);
+void member_heartbeat(struct member *member, struct peer *peer, const struct status *status);
+void member_farewell(
+    struct member *member, struct peer *peer, const struct goodbye *goodbye, struct span u);
+void member_dial_due(struct member *member);
 /* The opposite of member_is_answering(). */
 bool member_is_silent(
     const struct member *member, const struct roster_node *node, struct instant now);
-void member_watch_silence(struct member *member, struct now now, struct actions *actions);
-void member_node_dead(struct member *member, struct roster_node *node, struct now now);
+void member_watch_silence(struct member *member);
+void member_node_dead(struct member *member, struct roster_node *node);
 
 /* member_offers.c */
-void member_refresh_due(struct member *member, struct now now);
-void member_begin_snapshot(
-    struct member *member, struct peer *peer, struct now now, struct actions *actions);
+void member_refresh_due(struct member *member);
+void member_begin_snapshot(struct member *member, struct peer *peer);
 /* A piece to one of those who can take it. */
-void member_snapshot_due(struct member *member, struct now now, struct actions *actions);
+void member_snapshot_due(struct member *member);
 bool member_owes_snapshot(const struct member *member);
 void member_end_snapshot(struct peer *peer);
 /* It reads no more, or again. */
@@ -262,14 +253,14 @@ struct member_news {
 MUST_CHECK bool member_news_begin(
     struct member_news *news, const struct delta *delta, struct arena *arena);
 /* To all peers that are not in the cluster of `from`. */
-void member_news_tell(struct member *member, const struct peer *from,
-    const struct member_news *news, struct now now, struct actions *actions);
+void member_news_tell(
+    struct member *member, const struct peer *from, const struct member_news *news);
 
 /* member_items.c */
-void member_refresh_items(struct member *member, struct now now);
+void member_refresh_items(struct member *member);
 bool member_items_untold(const struct member *member);
 /* `heard`: somebody is connected. */
-void member_flush_items(struct member *member, bool heard, struct now now, struct actions *actions);
+void member_flush_items(struct member *member, bool heard);
 void member_tell_items_again(struct member *member);
 void member_unadvertise_all(struct member *member);
 void member_free_items(struct member *member);
@@ -278,15 +269,14 @@ bool member_apply_item_removals(
     struct member *member, const struct peer *peer, const struct delta *delta);
 /* `news` may be NULL. */
 bool member_apply_items(struct member *member, const struct peer *peer, const struct delta *delta,
-    struct now now, struct member_news *news);
+    struct member_news *news);
 
 /* member_gossip.c */
 void member_gossip(struct member *member, struct peer *peer, const struct envelope *envelope,
-    const struct gossip *gossip, struct now now, struct actions *actions);
-void member_sync_roster(struct member *member, struct now now);
+    const struct gossip *gossip);
+void member_sync_roster(struct member *member);
 /* All that a node advertised. false: nothing. */
-bool member_drop_node(
-    struct member *member, struct span node_id, enum prune_reason reason, struct now now);
+bool member_drop_node(struct member *member, struct span node_id, enum prune_reason reason);
 
 /* member_trust.c */
 /* Whether this peer may speak of entries of this cluster at all. */
@@ -296,80 +286,68 @@ bool member_speaks_for(
 bool member_belongs_here(
     struct member *member, const struct peer *peer, const struct node_key *key);
 bool member_tells_us_itself(const struct member *member, struct span node_id);
-bool member_said_goodbye(const struct member *member, struct span node_id, struct now now);
-void member_count_contradiction(struct member *member, struct now now);
+bool member_said_goodbye(const struct member *member, struct span node_id);
+void member_count_contradiction(struct member *member);
 
 /* member_clock.c */
 
 /* At each step. true: time has passed in which we did nothing, as in a suspension. */
-bool member_watch_clock(struct member *member, struct now now);
+bool member_watch_clock(struct member *member);
 void member_note_clock(
-    struct member *member, struct roster_node *node, const struct status *status, struct now now);
+    struct member *member, struct roster_node *node, const struct status *status);
 
 /* member_calls.c */
-void member_take_response(struct member *member, const struct peer *peer,
-    const struct fabric_response *response, struct now now, struct actions *actions);
-void member_take_extension(struct member *member, const struct peer *peer,
-    const struct fabric_headers *notice, struct now now);
-void member_transmit_response(struct member *member, struct conn_id conn,
-    struct fabric_response *response, struct now now, struct actions *actions);
-void member_calls_due(struct member *member, struct now now, struct actions *actions);
-void member_calls_lost(
-    struct member *member, struct conn_id conn, struct now now, struct actions *actions);
-void member_call_lost(
-    struct member *member, struct waiting_call *call, struct now now, struct actions *actions);
+void member_take_response(
+    struct member *member, const struct peer *peer, const struct fabric_response *response);
+void member_take_extension(
+    struct member *member, const struct peer *peer, const struct fabric_headers *notice);
+void member_transmit_response(
+    struct member *member, struct conn_id conn, struct fabric_response *response);
+void member_calls_due(struct member *member);
+void member_calls_lost(struct member *member, struct conn_id conn);
+void member_call_lost(struct member *member, struct waiting_call *call);
 void member_end_congestion(struct member *member, struct peer *peer);
 /* The time left until `deadline`, as fabric_headers.timeout_ms. */
 uint32_t member_timeout_ms(struct instant deadline, struct now now);
 
 /* member_serve.c */
 void member_init_owed(struct member *member);
-void member_fabric(struct member *member, struct peer *peer, const struct fabric *fabric,
-    struct now now, struct actions *actions);
-void member_refuse_call(struct member *member, struct peer *peer, const struct fabric *fabric,
-    struct now now, struct actions *actions);
+void member_fabric(struct member *member, struct peer *peer, const struct fabric *fabric);
+void member_refuse_call(struct member *member, struct peer *peer, const struct fabric *fabric);
 /* A message of which only this much can be read: tell who waits for an answer what is wrong with it. */
 void member_refuse_fabric(struct member *member, const struct peer *peer,
-    const struct fabric *fabric, const struct message_fault *fault, struct now now,
-    struct actions *actions);
+    const struct fabric *fabric, const struct message_fault *fault);
 /* Cancel the calls that came on `conn`, whose caller has given them up with the connection. */
-void member_caller_lost(
-    struct member *member, struct conn_id conn, struct now now, struct actions *actions);
+void member_caller_lost(struct member *member, struct conn_id conn);
 void member_free_owed(struct member *member);
 
 /* member_stop.c */
-void member_close_deferred(struct member *member, struct actions *actions);
+void member_close_deferred(struct member *member);
 /* The connection of a peer with `hung_up` has closed. */
-void member_hung_up(
-    struct member *member, const struct peer *peer, struct now now, struct actions *actions);
-void member_stop_due(struct member *member, struct now now, struct actions *actions);
+void member_hung_up(struct member *member, const struct peer *peer);
+void member_stop_due(struct member *member);
 struct instant member_stop_deadline(const struct member *member, struct now now);
-void member_take_stop_notice(struct member *member, const struct peer *peer,
-    const struct fabric *notice, struct now now, struct actions *actions);
+void member_take_stop_notice(
+    struct member *member, const struct peer *peer, const struct fabric *notice);
 
 /* member_handover.c */
 /* Whether this connection goes to our next process instead of being closed. */
 bool member_hands_over(const struct member *member, const struct peer *peer);
 /* `message` is a call. true: it is kept for our next process. */
-MUST_CHECK bool member_defer_call(
-    struct member *member, struct peer *peer, struct span message, struct now now);
-void member_hand_over(
-    struct member *member, const struct peer *peer, struct now now, struct actions *actions);
+MUST_CHECK bool member_defer_call(struct member *member, struct peer *peer, struct span message);
+void member_hand_over(struct member *member, const struct peer *peer);
 void member_free_deferred(struct member *member);
 /* `peer` comes from our previous process, with a note in `bytes`. */
-void member_inherit(struct member *member, struct peer *peer, struct span bytes, struct now now,
-    struct actions *actions);
+void member_inherit(struct member *member, struct peer *peer, struct span bytes);
 /* Read the inherited connections of `node`, if our own connection to it is up. */
-void member_resume_inherited(
-    struct member *member, struct roster_node *node, struct actions *actions);
+void member_resume_inherited(struct member *member, struct roster_node *node);
 
 /* member_stale_dial.c */
 /* Our connection `peer` has come up. */
-void member_watch_stale_dial(struct member *member, struct peer *peer, struct now now);
+void member_watch_stale_dial(struct member *member, struct peer *peer);
 /* An acknowledgement with this `u` has come. */
-void member_take_probe_answer(
-    struct member *member, struct peer *peer, struct span u, struct now now);
-void member_stale_dial_due(struct member *member, struct now now, struct actions *actions);
+void member_take_probe_answer(struct member *member, struct peer *peer, struct span u);
+void member_stale_dial_due(struct member *member);
 
 /* member_nodes.c */
 
@@ -379,13 +357,11 @@ bool member_is_missing(const struct roster_node *node);
 /* member_spread.c */
 
 /* Tell a delta with one list to one connection, or with CONN_NONE to everybody. */
-void member_tell(struct member *member, struct conn_id conn, const struct delta *whole,
-    struct now now, struct actions *actions);
-void member_broadcast(
-    struct member *member, struct span message, bool can_wait, struct actions *actions);
+void member_tell(struct member *member, struct conn_id conn, const struct delta *whole);
+void member_broadcast(struct member *member, struct span message, bool can_wait);
 /* Send a copy to each peer that is not known to have the message. */
 void member_pass_on(struct member *member, const struct peer *from, const struct envelope *envelope,
-    const struct gossip *gossip, struct actions *actions);
+    const struct gossip *gossip);
 
 /* member_way.c */
 

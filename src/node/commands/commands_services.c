@@ -233,7 +233,7 @@ commands_dns_register(const struct command_call *call)
         return members;
     }
     enum items_result result =
-        member_advertise(call->member, ITEM_SERVICE, members.value, service.ttl_ns, call->now);
+        member_advertise(call->member, ITEM_SERVICE, members.value, service.ttl_ns);
     if (result != ITEMS_OK) {
         return why_not(result);
     }

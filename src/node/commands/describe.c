@@ -112,7 +112,7 @@ ask_node(struct node *node, struct fetch *fetch, const void *const *entries, siz
         .kwargs = kwargs,
         .deadline = fetch->deadline,
     };
-    if (member_call(node->member, &call, node->now, &node->actions) == MEMBER_CALL_OK) {
+    if (member_call(node->member, &call) == MEMBER_CALL_OK) {
         question->work.remote = true;
         fetch->open_count++;
     } else {

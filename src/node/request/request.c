@@ -294,17 +294,15 @@ resume(struct node *node, struct command *command)
 static bool
 has_other_bridge(const struct node *node, const struct command *command)
 {
-    return member_next_bridge(node->member, command->node_id, MEMBER_BRIDGES_ANSWERING, node->now)
-                   .size > 0 ||
-           member_next_bridge(node->member, SPAN_NONE, MEMBER_BRIDGES_EXPECTED, node->now).size > 0;
+    return member_next_bridge(node->member, command->node_id, MEMBER_BRIDGES_ANSWERING).size > 0 ||
+           member_next_bridge(node->member, SPAN_NONE, MEMBER_BRIDGES_EXPECTED).size > 0;
 }
 
 /* A bridge has lost the route that it showed for a target_cluster. Another bridge may have one that it does not show. */
 static bool
 may_have_hidden_import(struct node *node, const struct command *command, struct span error)
 {
-    struct span first =
-        member_next_bridge(node->member, SPAN_NONE, MEMBER_BRIDGES_ANSWERING, node->now);
+    struct span first = member_next_bridge(node->member, SPAN_NONE, MEMBER_BRIDGES_ANSWERING);
     return route_is_foreign(node, &command->asked) &&
            ((first.size > 0 && !span_equal(first, command->node_id)) ||
                has_other_bridge(node, command)) &&

@@ -162,7 +162,7 @@ send_call(struct node *node, struct command *command, const struct function_key 
             span_equal(ready->target_cluster, to->cluster_id) ? SPAN_NONE : ready->target_cluster,
         .again = again,
     };
-    enum member_call_result result = member_call(node->member, &call, node->now, &node->actions);
+    enum member_call_result result = member_call(node->member, &call);
     if (result != MEMBER_CALL_OK) {
         work_end(node, &command->work);
     }
@@ -197,7 +197,7 @@ make_repeatable(struct node *node, struct command *command, const struct functio
     return text_list_has(&to->tags, SPAN(FUNCTION_TAG_IDEMPOTENT)) &&
            member_connected(node->member, command->node_id) &&
            request_keep_arguments(node, command) &&
-           watch(node, command, member_silence_ns(node->member, command->node_id, node->now));
+           watch(node, command, member_silence_ns(node->member, command->node_id));
 }
 
 static void
@@ -336,8 +336,7 @@ refuse_not_found(struct node *node, struct request *request, struct span functio
 static void
 await_bridge(struct node *node, struct command *command)
 {
-    struct span expected =
-        member_next_bridge(node->member, SPAN_NONE, MEMBER_BRIDGES_EXPECTED, node->now);
+    struct span expected = member_next_bridge(node->member, SPAN_NONE, MEMBER_BRIDGES_EXPECTED);
     command->asks_bridges = false;
     if (expected.size > 0) {
         hold_for(node, command, expected);
@@ -360,15 +359,15 @@ ask_bridge(struct node *node, struct command *command, const struct rpc_command 
     struct span after = command->asks_bridges ? command->node_id : SPAN_NONE;
     struct function_key to = {
         .cluster_id = node->config.member.cluster_id,
-        .node_id = member_next_bridge(node->member, after, MEMBER_BRIDGES_ANSWERING, node->now),
+        .node_id = member_next_bridge(node->member, after, MEMBER_BRIDGES_ANSWERING),
     };
     if (to.node_id.size == 0 && silent != NULL &&
-        member_next_bridge(node->member, SPAN_NONE, MEMBER_BRIDGES_EXPECTED, node->now).size == 0) {
+        member_next_bridge(node->member, SPAN_NONE, MEMBER_BRIDGES_EXPECTED).size == 0) {
         call_node(node, command, silent, ready);
         return;
     }
     if (to.node_id.size == 0 && after.size == 0) {
-        to.node_id = member_next_bridge(node->member, after, MEMBER_BRIDGES_CONNECTED, node->now);
+        to.node_id = member_next_bridge(node->member, after, MEMBER_BRIDGES_CONNECTED);
     }
     if (to.node_id.size == 0) {
         await_bridge(node, command);
@@ -488,7 +487,7 @@ request_reroute_command(struct node *node, struct command *command, bool may_ask
     const struct catalog_node *refuser =
         catalog_find_node(member_catalog(node->member), command->node_id);
     if (refuser != NULL && command->refuser_count < REROUTES_MAX &&
-        !member_connecting(node->member, command->node_id, node->now)) {
+        !member_connecting(node->member, command->node_id)) {
         command->refusers[command->refuser_count++] = refuser->number;
     }
     take_back(node, command);
@@ -543,7 +542,7 @@ request_repeat_command(struct node *node, struct command *command)
 static void
 doubt(struct node *node, struct command *command)
 {
-    uint64_t silence_ns = member_silence_ns(node->member, command->node_id, node->now);
+    uint64_t silence_ns = member_silence_ns(node->member, command->node_id);
     if (silence_ns >= NODE_SILENCE_NS) {
         if (request_repeat_command(node, command)) {
             return;

@@ -89,7 +89,7 @@ static bool
 is_expected(void *owner, const struct catalog_entry *entry)
 {
     const struct node *node = owner;
-    return member_connecting(node->member, catalog_endpoint(entry).key.node_id, node->now);
+    return member_connecting(node->member, catalog_endpoint(entry).key.node_id);
 }
 
 /* The best of those that are connected, else of those that will be, else of all. A silent one comes after those that will be. */
@@ -98,21 +98,21 @@ choose(const struct node *node, const struct catalog_query *query)
 {
     struct catalog_query narrow = *query;
     narrow.filter_owner = (void *)(uintptr_t)node;
-    const struct catalog_entry *best = member_select(node->member, query, node->now);
+    const struct catalog_entry *best = member_select(node->member, query);
     if (best == NULL || is_connected(narrow.filter_owner, best)) {
         return (struct route){ .kind = best == NULL ? ROUTE_NONE : ROUTE_NODE, .entry = best };
     }
     /* What asks with a filter of its own asks for connected ones, and does not come here. */
     CHECK(query->filter == NULL);
     narrow.filter = is_connected;
-    const struct catalog_entry *entry = member_select(node->member, &narrow, node->now);
+    const struct catalog_entry *entry = member_select(node->member, &narrow);
     if (entry != NULL &&
         (!is_expected(narrow.filter_owner, best) ||
-            member_is_answering(node->member, catalog_endpoint(entry).key.node_id, node->now))) {
+            member_is_answering(node->member, catalog_endpoint(entry).key.node_id))) {
         return (struct route){ .kind = ROUTE_NODE, .entry = entry };
     }
     narrow.filter = is_expected;
-    entry = member_select(node->member, &narrow, node->now);
+    entry = member_select(node->member, &narrow);
     return (struct route){ .kind = entry == NULL ? ROUTE_UNREACHABLE : ROUTE_EXPECTED,
         .entry = entry == NULL ? best : entry };
 }
@@ -130,8 +130,7 @@ find_in_catalog(const struct node *node, const struct catalog_query *query)
         if (route.entry != NULL && is_ours(node, route.entry)) {
             route = (struct route){ .kind = ROUTE_NONE };
         } else if (route.kind == ROUTE_NODE &&
-                   !member_is_answering(
-                       node->member, catalog_endpoint(route.entry).key.node_id, node->now)) {
+                   !member_is_answering(node->member, catalog_endpoint(route.entry).key.node_id)) {
             route.kind = ROUTE_NONE;
         }
     }
@@ -143,7 +142,7 @@ find_in_catalog(const struct node *node, const struct catalog_query *query)
     if (!is_ours(node, route.entry)) {
         return route;
     }
-    const struct service *service = member_find_offer(node->member, query, node->now);
+    const struct service *service = member_find_offer(node->member, query);
     CHECK(service != NULL);
     return route_of_service(service);
 }
@@ -206,7 +205,7 @@ takes_again(void *owner, const struct catalog_entry *entry)
     return text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT)) &&
            (span_equal(node_id, node->config.member.url) ||
                (member_connected(node->member, node_id) &&
-                   member_silence_ns(node->member, node_id, node->now) < NODE_SILENCE_NS));
+                   member_silence_ns(node->member, node_id) < NODE_SILENCE_NS));
 }
 
 struct route

@@ -57,7 +57,7 @@ topics_advertise(struct node *node, struct span id, const struct text_list *patt
     subscribers_write_item(&node->out, id, patterns, &(struct text_list){ .count = 0 });
     struct span members = node_composed(node);
     return members.data == NULL ? ITEMS_FULL
-                                : member_advertise(node->member, ITEM_TOPIC, members, 0, node->now);
+                                : member_advertise(node->member, ITEM_TOPIC, members, 0);
 }
 
 struct subscription *

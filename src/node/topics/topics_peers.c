@@ -146,9 +146,9 @@ send_to(struct sending *sending, const struct hop *hop)
         return;
     }
     struct span message = compose(sending, hop->relays);
-    enum member_call_result result =
-        message.data == NULL ? MEMBER_CALL_TOO_LARGE
-                             : member_post(node->member, hop->conn, message, &node->actions);
+    enum member_call_result result = message.data == NULL
+                                         ? MEMBER_CALL_TOO_LARGE
+                                         : member_post(node->member, hop->conn, message);
     switch (result) {
     case MEMBER_CALL_OK:
         node->stats.topics.sent++;

@@ -57,7 +57,7 @@ call_for_share(uint32_t share, const char *node, struct span kwargs)
     struct actions *actions = &rig.node->actions;
     rig_wait(&rig, 0);
     actions->count = 0;
-    enum member_call_result result = member_call(rig.node->member, &call, rig.now, actions);
+    enum member_call_result result = member_call(rig.node->member, &call);
     if (actions->count > 0 && actions->list[0].kind == ACTION_DIAL) {
         rig_dialed(&rig, actions->list[0].ticket, next_conn++, "a");
     }

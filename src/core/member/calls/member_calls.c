@@ -23,12 +23,12 @@ struct congestion {
 
 /* One that is too large for the connection becomes an error. */
 void
-member_transmit_response(struct member *member, struct conn_id conn,
-    struct fabric_response *response, struct now now, struct actions *actions)
+member_transmit_response(
+    struct member *member, struct conn_id conn, struct fabric_response *response)
 {
     struct fabric_response_split split;
     buf_reset(&member->out);
-    fabric_response_encode(&member->out, response, now.wall, &split);
+    fabric_response_encode(&member->out, response, member->now->wall, &split);
     size_t result_size = response->success ? response->result.size : 0;
     if (member->out.overflowed ||
         member->out.size + result_size > member_size_limit(member, conn)) {
@@ -37,9 +37,9 @@ member_transmit_response(struct member *member, struct conn_id conn,
             SPAN("{\"error\":\"result is larger than the connection to the caller allows\","
                  "\"error_type\":\"ResultTooLarge\"}");
         buf_reset(&member->out);
-        fabric_response_encode(&member->out, response, now.wall, &split);
+        fabric_response_encode(&member->out, response, member->now->wall, &split);
     }
-    struct span text = member_composed(member, actions);
+    struct span text = member_composed(member);
     if (text.size == 0) {
         return;
     }
@@ -48,7 +48,7 @@ member_transmit_response(struct member *member, struct conn_id conn,
         response->success ? response->result : SPAN_NONE,
         span_after(text, split.head_size),
     };
-    actions_send_parts(actions, conn, parts, COUNT_OF(parts));
+    actions_send_parts(member->actions, conn, parts, COUNT_OF(parts));
 }
 
 /* What a call has passed, and then we: paths as they are sent. */
@@ -163,16 +163,16 @@ uses_pool(const struct member *member, const struct peer *peer, const struct mem
 
 static enum member_call_result
 send_request(struct member *member, struct waiting_call *waiting, const struct member_call *call,
-    const struct fabric_request *request, struct now now, struct actions *actions)
+    const struct fabric_request *request)
 {
     struct fabric_request_split split;
     buf_reset(&member->out);
-    fabric_request_encode(&member->out, request, now.wall, &split);
+    fabric_request_encode(&member->out, request, member->now->wall, &split);
     if (member->out.overflowed || member->out.size + call->args.size + call->kwargs.size >
                                       member_size_limit(member, waiting->conn)) {
         return MEMBER_CALL_TOO_LARGE;
     }
-    struct span text = member_composed(member, actions);
+    struct span text = member_composed(member);
     if (text.size == 0) {
         return MEMBER_CALL_TOO_MANY;
     }
@@ -185,11 +185,11 @@ send_request(struct member *member, struct waiting_call *waiting, const struct m
     };
     if (request->headers.routing_path.count == 0) {
         const struct pool_message message = { parts, COUNT_OF(parts), call->share };
-        return server_pool_send(member, waiting, &message, now, actions);
+        return server_pool_send(member, waiting, &message);
     }
-    uint64_t lost = actions->lost;
-    actions_send_parts(actions, waiting->conn, parts, COUNT_OF(parts));
-    return actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
+    uint64_t lost = member->actions->lost;
+    actions_send_parts(member->actions, waiting->conn, parts, COUNT_OF(parts));
+    return member->actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
 }
 
 /*
@@ -224,8 +224,7 @@ allow_detour(struct member *member, const struct member_call *call, struct waiti
 }
 
 enum member_call_result
-member_call(
-    struct member *member, const struct member_call *call, struct now now, struct actions *actions)
+member_call(struct member *member, const struct member_call *call)
 {
     const struct node_key to = { .cluster_id = call->target_cluster, .node_id = call->target_node };
     struct conn_id conn = member_next_hop(member, &to, call->passed_on);
@@ -241,7 +240,7 @@ member_call(
     uint64_t queue = pooled ? hash_fold(&member->calls.hash_key,
                                   conn.v ^ (uint64_t)call->share << 48, call->function)
                             : 0;
-    if (pooled && !admission_allows(&member->admission, queue, call->deadline, now.mono)) {
+    if (pooled && !admission_allows(&member->admission, queue, call->deadline, member->now->mono)) {
         member->stats.pool_refused++;
         return MEMBER_CALL_OVERLOADED;
     }
@@ -258,18 +257,19 @@ member_call(
         allow_detour(member, call, waiting, id, &request);
     }
     if (peer->extended) {
-        add_extensions(&request.headers, call, now);
+        add_extensions(&request.headers, call, *member->now);
     }
     if (pooled) {
         request.headers.routing_path.count = 0; /* see server_pool.h */
     }
-    enum member_call_result result = send_request(member, waiting, call, &request, now, actions);
+    enum member_call_result result = send_request(member, waiting, call, &request);
     if (result != MEMBER_CALL_OK) {
         calls_end(&member->calls, waiting);
         return result;
     }
     if (pooled) {
-        waiting->pass = admission_enter(&member->admission, queue, call->deadline, now.mono);
+        waiting->pass =
+            admission_enter(&member->admission, queue, call->deadline, member->now->mono);
     }
     peer->load.open_calls++;
     peer->load.turn = ++member->turn;
@@ -307,7 +307,7 @@ member_cancel(struct member *member, uint64_t ticket)
 }
 
 void
-member_abandon(struct member *member, uint64_t ticket, struct now now, struct actions *actions)
+member_abandon(struct member *member, uint64_t ticket)
 {
     struct waiting_call *call = calls_find_ticket(&member->calls, ticket);
     if (call == NULL) {
@@ -322,18 +322,18 @@ member_abandon(struct member *member, uint64_t ticket, struct now now, struct ac
                                                   : span_from(id, sizeof(id)),
         };
         member_send_notice(
-            member, call->conn, SPAN(FABRIC_TOPIC_CANCEL), &notice, actions, now.wall);
+            member, call->conn, SPAN(FABRIC_TOPIC_CANCEL), &notice, member->now->wall);
     }
-    forget_call(member, call, false, now.mono);
+    forget_call(member, call, false, member->now->mono);
 }
 
 void
-member_take_extension(struct member *member, const struct peer *peer,
-    const struct fabric_headers *notice, struct now now)
+member_take_extension(
+    struct member *member, const struct peer *peer, const struct fabric_headers *notice)
 {
     struct waiting_call *call = calls_find(&member->calls, notice->correlation_id);
     const struct peer *asked = call == NULL ? NULL : member_peer(member, call->conn);
-    struct instant deadline = instant_after(now.mono, notice->timeout_ms * MS_NS);
+    struct instant deadline = instant_after(member->now->mono, notice->timeout_ms * MS_NS);
     if (asked != NULL && asked->extended && member->events.extended != NULL &&
         peer_is_itself(peer, peer_text_span(&asked->url)) &&
         deadline.ns > (uint64_t)call->deadline.at) {
@@ -343,13 +343,13 @@ member_take_extension(struct member *member, const struct peer *peer,
 }
 
 static void
-end_call(struct member *member, struct waiting_call *call, enum member_outcome outcome,
-    struct span body, struct now now, struct actions *actions)
+end_call(
+    struct member *member, struct waiting_call *call, enum member_outcome outcome, struct span body)
 {
     uint64_t ticket = call->ticket.number;
     bool answered = outcome == MEMBER_ANSWERED || (outcome == MEMBER_FAILED && !call->unsent);
-    forget_call(member, call, answered, now.mono);
-    member->events.answered(member->events.owner, ticket, outcome, body, now, actions);
+    forget_call(member, call, answered, member->now->mono);
+    member->events.answered(member->events.owner, ticket, outcome, body);
 }
 
 static void
@@ -362,8 +362,8 @@ log_late_answer(
 
 /* An answer for which we do not wait: on its way to another node, or late. */
 static void
-relay_response(struct member *member, const struct peer *peer,
-    const struct fabric_response *response, struct now now, struct actions *actions)
+relay_response(
+    struct member *member, const struct peer *peer, const struct fabric_response *response)
 {
     const struct fabric_headers *before = &response->headers;
     struct conn_id conn = member_detour(member, response, before);
@@ -378,19 +378,19 @@ relay_response(struct member *member, const struct peer *peer,
     next.headers.federation_path =
         fabric_path_extend(trail.clusters, &before->federation_path, member->config.cluster_id);
     member->stats.answers_rerouted++;
-    member_transmit_response(member, conn, &next, now, actions);
+    member_transmit_response(member, conn, &next);
 }
 
 void
-member_take_response(struct member *member, const struct peer *peer,
-    const struct fabric_response *response, struct now now, struct actions *actions)
+member_take_response(
+    struct member *member, const struct peer *peer, const struct fabric_response *response)
 {
     if (!list_empty(&member->pools)) {
-        server_pool_answered(member, peer, response->request_id, now, actions);
+        server_pool_answered(member, peer, response->request_id);
     }
     struct waiting_call *call = calls_find(&member->calls, response->request_id);
     if (call == NULL) {
-        relay_response(member, peer, response, now, actions);
+        relay_response(member, peer, response);
         return;
     }
     /* A node that was called can guess the counted ids of calls to others. */
@@ -409,47 +409,44 @@ member_take_response(struct member *member, const struct peer *peer,
         return;
     }
     end_call(member, call, response->success ? MEMBER_ANSWERED : MEMBER_FAILED,
-        response->success ? response->result : response->error, now, actions);
+        response->success ? response->result : response->error);
 }
 
 void
-member_calls_due(struct member *member, struct now now, struct actions *actions)
+member_calls_due(struct member *member)
 {
     struct waiting_call *call;
-    while ((call = calls_due(&member->calls, now.mono)) != NULL) {
+    while ((call = calls_due(&member->calls, member->now->mono)) != NULL) {
         if (call->queued != NULL) {
             server_pool_report_full(member, call->queued);
-            end_call(member, call, MEMBER_FAILED, SPAN(MEMBER_ERROR_POOL_FULL), now, actions);
+            end_call(member, call, MEMBER_FAILED, SPAN(MEMBER_ERROR_POOL_FULL));
         } else {
-            end_call(member, call, MEMBER_TIMED_OUT, SPAN_NONE, now, actions);
+            end_call(member, call, MEMBER_TIMED_OUT, SPAN_NONE);
         }
     }
 }
 
 void
-member_call_lost(
-    struct member *member, struct waiting_call *call, struct now now, struct actions *actions)
+member_call_lost(struct member *member, struct waiting_call *call)
 {
     if (call->unsent) {
         end_call(member, call, MEMBER_FAILED,
             SPAN("{\"error\":\"the connection broke before the call was sent\","
-                 "\"error_type\":\"ConnectionLost\",\"details\":{\"executed\":false}}"),
-            now, actions);
+                 "\"error_type\":\"ConnectionLost\",\"details\":{\"executed\":false}}"));
     } else {
-        end_call(member, call, MEMBER_LOST, SPAN_NONE, now, actions);
+        end_call(member, call, MEMBER_LOST, SPAN_NONE);
     }
 }
 
 void
-member_calls_lost(
-    struct member *member, struct conn_id conn, struct now now, struct actions *actions)
+member_calls_lost(struct member *member, struct conn_id conn)
 {
     struct list gathered;
     list_init(&gathered);
     calls_gather(&member->calls, conn, &gathered);
     while (!list_empty(&gathered)) {
         struct waiting_call *call = CONTAINER_OF(gathered.next, struct waiting_call, gathered);
-        member_call_lost(member, call, now, actions);
+        member_call_lost(member, call);
     }
 }
 

@@ -54,14 +54,13 @@ is_wanted(const struct wanted *wanted, const struct function_endpoint *endpoint)
 }
 
 static void
-write_offers(
-    const struct member *member, const struct wanted *wanted, struct buf *out, struct now now)
+write_offers(const struct member *member, const struct wanted *wanted, struct buf *out)
 {
     const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
     const struct catalog_entry *entry = NULL;
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
-    json_put_seconds(&writer, "generated_at", now.wall.ns);
+    json_put_seconds(&writer, "generated_at", member->now->wall.ns);
     json_put_array(&writer, "items");
     while (
         self != NULL && !out->overflowed && (entry = catalog_next_of_node(self, entry)) != NULL) {
@@ -75,26 +74,26 @@ write_offers(
 }
 
 void
-member_describe_offers(struct member *member, const struct member_incoming *incoming,
-    struct member_back *back, struct now now, struct actions *actions)
+member_describe_offers(
+    struct member *member, const struct member_incoming *incoming, struct member_back *back)
 {
     struct wanted wanted = { .name = SPAN_NONE };
-    if (!read_wanted(member, incoming->request.args, 1, actions->arena, &wanted) ||
-        !read_wanted(member, incoming->request.kwargs, 0, actions->arena, &wanted)) {
+    if (!read_wanted(member, incoming->request.args, 1, member->actions->arena, &wanted) ||
+        !read_wanted(member, incoming->request.kwargs, 0, member->actions->arena, &wanted)) {
         member_answer_error(member, back, SPAN("a field of the request has a wrong type or size"),
-            SPAN("ValueError"), now, actions);
+            SPAN("ValueError"));
         return;
     }
     struct buf out;
     buf_init(&out, member->mem, MESSAGE_SIZE_MAX);
-    write_offers(member, &wanted, &out, now);
-    struct span result = out.overflowed ? SPAN_NONE : arena_copy(actions->arena, buf_span(&out));
+    write_offers(member, &wanted, &out);
+    struct span result =
+        out.overflowed ? SPAN_NONE : arena_copy(member->actions->arena, buf_span(&out));
     buf_destroy(&out);
     if (result.size == 0) {
         member_answer_error(member, back,
-            SPAN("the result is larger than an answer may be; ask for less"), SPAN("ValueError"),
-            now, actions);
+            SPAN("the result is larger than an answer may be; ask for less"), SPAN("ValueError"));
     } else {
-        member_answer(member, back, true, result, now, actions);
+        member_answer(member, back, true, result);
     }
 }

@@ -108,9 +108,11 @@ load_of(void *owner, struct span node_id)
 }
 
 const struct catalog_entry *
-member_select(const struct member *member, const struct catalog_query *query, struct now now)
+member_select(const struct member *member, const struct catalog_query *query)
 {
-    struct chooser chooser = { .member = member, .function = query->function, .now = now.mono };
+    struct chooser chooser = {
+        .member = member, .function = query->function, .now = member->now->mono
+    };
     if (member->breakers.count > 0) {
         chooser.breaker.link = query->link;
         chooser.breaker.route_id = query->route_id != 0
@@ -122,15 +124,15 @@ member_select(const struct member *member, const struct catalog_query *query, st
         .score = load_of,
         .out_of_service = (uint64_t)PENALTY_SILENT << (OPEN_BITS + TURN_BITS + CLIENTS_BITS),
     };
-    return catalog_select(member->catalog, query, &load, now.mono);
+    return catalog_select(member->catalog, query, &load, member->now->mono);
 }
 
 void *
-member_find_offer(const struct member *member, const struct catalog_query *query, struct now now)
+member_find_offer(const struct member *member, const struct catalog_query *query)
 {
     struct catalog_query own = *query;
     own.target_node = member->config.url;
-    const struct catalog_entry *entry = member_select(member, &own, now);
+    const struct catalog_entry *entry = member_select(member, &own);
     const struct offer *offer = entry == NULL ? NULL : entry->context;
     return offer == NULL ? NULL : offer->context;
 }

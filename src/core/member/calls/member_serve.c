@@ -105,8 +105,7 @@ way_back(const struct member *member, const struct member_back *back)
 }
 
 static void
-send_response(struct member *member, const struct member_back *back, bool success, struct span body,
-    struct now now, struct actions *actions)
+send_response(struct member *member, const struct member_back *back, bool success, struct span body)
 {
     struct span path[PATH_COUNT_MAX + 1];
     uint32_t count = 0;
@@ -143,32 +142,31 @@ send_response(struct member *member, const struct member_back *back, bool succes
             LOG_SPAN("function", back->command));
         return;
     }
-    member_transmit_response(member, conn, &response, now, actions);
+    member_transmit_response(member, conn, &response);
 }
 
 void
-member_answer(struct member *member, struct member_back *back, bool success, struct span body,
-    struct now now, struct actions *actions)
+member_answer(struct member *member, struct member_back *back, bool success, struct span body)
 {
-    send_response(member, back, success, body, now, actions);
+    send_response(member, back, success, body);
     member_drop(member, back);
 }
 
 static void
 send_error(struct member *member, const struct member_back *back, struct span error,
-    struct span error_type, struct now now, struct actions *actions)
+    struct span error_type)
 {
     buf_reset(&member->out);
     fabric_error_encode(&member->out, error, back->command, error_type);
-    struct span body = member_composed(member, actions);
-    send_response(member, back, false, body.size == 0 ? SPAN("{}") : body, now, actions);
+    struct span body = member_composed(member);
+    send_response(member, back, false, body.size == 0 ? SPAN("{}") : body);
 }
 
 void
-member_answer_error(struct member *member, struct member_back *back, struct span error,
-    struct span error_type, struct now now, struct actions *actions)
+member_answer_error(
+    struct member *member, struct member_back *back, struct span error, struct span error_type)
 {
-    send_error(member, back, error, error_type, now, actions);
+    send_error(member, back, error, error_type);
     member_drop(member, back);
 }
 
@@ -190,7 +188,7 @@ back_of(const struct peer *peer, const struct fabric_request *request)
 
 void
 member_refuse_fabric(struct member *member, const struct peer *peer, const struct fabric *fabric,
-    const struct message_fault *fault, struct now now, struct actions *actions)
+    const struct message_fault *fault)
 {
     struct reason reason;
     message_fault_explain(
@@ -198,13 +196,13 @@ member_refuse_fabric(struct member *member, const struct peer *peer, const struc
     struct span text = span_from_text(reason.text);
     if (fabric->kind == FABRIC_REQUEST) {
         const struct member_back back = back_of(peer, &fabric->request);
-        send_error(member, &back, text, SPAN("ValueError"), now, actions);
+        send_error(member, &back, text, SPAN("ValueError"));
     } else if (fabric->kind == FABRIC_RESPONSE) {
         buf_reset(&member->out);
         fabric_error_encode(&member->out, text, SPAN_NONE, SPAN("ValueError"));
         struct fabric_response response = fabric->response;
-        response.error = member_composed(member, actions);
-        member_take_response(member, peer, &response, now, actions);
+        response.error = member_composed(member);
+        member_take_response(member, peer, &response);
     }
 }
 
@@ -249,11 +247,10 @@ calling_federation(
 }
 
 static void
-take_request(struct member *member, const struct peer *peer, const struct fabric_request *request,
-    struct now now, struct actions *actions)
+take_request(struct member *member, const struct peer *peer, const struct fabric_request *request)
 {
     if (!peer->extended) {
-        member->plain_call_at = now.mono;
+        member->plain_call_at = member->now->mono;
     }
     struct member_back *back = back_create(member, peer, request);
     if (back == NULL) {
@@ -263,14 +260,13 @@ take_request(struct member *member, const struct peer *peer, const struct fabric
             LOG_TEXT("reason", "too many calls are under way"));
         const struct member_back refused = back_of(peer, request);
         send_error(member, &refused, SPAN("too many calls are under way; try again later"),
-            SPAN("OverloadedError"), now, actions);
+            SPAN("OverloadedError"));
         return;
     }
     bool valid;
     struct catalog_query query = query_of(member, request, &valid);
     if (!valid) {
-        member_answer_error(
-            member, back, SPAN("version_constraint is none"), SPAN("ValueError"), now, actions);
+        member_answer_error(member, back, SPAN("version_constraint is none"), SPAN("ValueError"));
         return;
     }
     struct span federation = calling_federation(member, peer, request);
@@ -282,20 +278,20 @@ take_request(struct member *member, const struct peer *peer, const struct fabric
         .from_url = back->from_url,
         .federation = federation,
         .query = for_us ? &query : NULL,
-        .context = for_us ? member_find_offer(member, &query, now) : NULL,
-        .deadline =
-            instant_after(now.mono, timeout_ns > 0 ? timeout_ns : member->config.call_timeout_ns),
+        .context = for_us ? member_find_offer(member, &query) : NULL,
+        .deadline = instant_after(
+            member->now->mono, timeout_ns > 0 ? timeout_ns : member->config.call_timeout_ns),
     };
-    char *trace =
-        request->version_constraint.size == TRACE_BOUND_SIZE &&
-                request->headers.traceparent.size == 0
-            ? arena_take_raw(actions->arena, TRACEPARENT_SIZE) /* an action may point to it */
-            : NULL;
+    char *trace = request->version_constraint.size == TRACE_BOUND_SIZE &&
+                          request->headers.traceparent.size == 0
+                      ? arena_take_raw(member->actions->arena,
+                            TRACEPARENT_SIZE) /* an action may point to it */
+                      : NULL;
     if (trace != NULL) {
         incoming.request.headers.traceparent =
             traceparent_from_bound(request->version_constraint, trace);
     }
-    member->events.called(member->events.owner, &incoming, back, now, actions);
+    member->events.called(member->events.owner, &incoming, back);
 }
 
 /* Cancellation and longer deadlines. */
@@ -323,19 +319,18 @@ index_owed(struct member *member)
 }
 
 static void
-cancel(struct member *member, struct member_back *back, struct now now, struct actions *actions)
+cancel(struct member *member, struct member_back *back)
 {
     uint64_t ticket = back->ticket;
     if (ticket != 0 && member->events.cancelled != NULL) {
         back->ticket = 0;
         member->stats.calls_cancelled++;
-        member->events.cancelled(member->events.owner, ticket, now, actions);
+        member->events.cancelled(member->events.owner, ticket);
     }
 }
 
 void
-member_caller_lost(
-    struct member *member, struct conn_id conn, struct now now, struct actions *actions)
+member_caller_lost(struct member *member, struct conn_id conn)
 {
     /* The engine may drop any call meanwhile, so they are moved aside. Indexing first makes their order irrelevant. */
     struct list lost;
@@ -352,16 +347,15 @@ member_caller_lost(
         struct member_back *back = CONTAINER_OF(lost.next, struct member_back, link);
         list_remove(&back->link);
         list_push(&member->owed, &back->link);
-        cancel(member, back, now, actions);
+        cancel(member, back);
     }
 }
 
 static void
-take_notice(struct member *member, const struct peer *peer, const struct fabric *fabric,
-    struct now now, struct actions *actions)
+take_notice(struct member *member, const struct peer *peer, const struct fabric *fabric)
 {
     if (span_is(fabric->topic, FABRIC_TOPIC_EXTEND)) {
-        member_take_extension(member, peer, &fabric->other, now);
+        member_take_extension(member, peer, &fabric->other);
     } else if (span_is(fabric->topic, FABRIC_TOPIC_CANCEL)) {
         const struct member_back key = {
             .request_id = fabric->other.correlation_id,
@@ -370,16 +364,15 @@ take_notice(struct member *member, const struct peer *peer, const struct fabric 
         index_owed(member);
         struct member_back *back = map_find(&member->owed_by_id, back_hash(member, &key), &key);
         if (back != NULL) {
-            cancel(member, back, now, actions);
+            cancel(member, back);
         }
     } else {
-        member_take_stop_notice(member, peer, fabric, now, actions);
+        member_take_stop_notice(member, peer, fabric);
     }
 }
 
 bool
-member_extend(struct member *member, const struct member_back *back, struct instant deadline,
-    struct now now, struct actions *actions)
+member_extend(struct member *member, const struct member_back *back, struct instant deadline)
 {
     const struct peer *peer = member_peer(member, way_back(member, back));
     if (peer == NULL || !peer->extended) {
@@ -387,22 +380,21 @@ member_extend(struct member *member, const struct member_back *back, struct inst
     }
     const struct fabric_headers notice = {
         .correlation_id = back->request_id,
-        .timeout_ms = member_timeout_ms(deadline, now),
+        .timeout_ms = member_timeout_ms(deadline, *member->now),
     };
-    member_send_notice(member, peer->conn, SPAN(FABRIC_TOPIC_EXTEND), &notice, actions, now.wall);
+    member_send_notice(member, peer->conn, SPAN(FABRIC_TOPIC_EXTEND), &notice, member->now->wall);
     return true;
 }
 
 void
-member_fabric(struct member *member, struct peer *peer, const struct fabric *fabric, struct now now,
-    struct actions *actions)
+member_fabric(struct member *member, struct peer *peer, const struct fabric *fabric)
 {
     switch (fabric->kind) {
     case FABRIC_REQUEST:
-        take_request(member, peer, &fabric->request, now, actions);
+        take_request(member, peer, &fabric->request);
         break;
     case FABRIC_RESPONSE:
-        member_take_response(member, peer, &fabric->response, now, actions);
+        member_take_response(member, peer, &fabric->response);
         break;
     case FABRIC_PUBLICATION:
         if (member->events.published != NULL) {
@@ -411,14 +403,13 @@ member_fabric(struct member *member, struct peer *peer, const struct fabric *fab
         }
         break;
     case FABRIC_OTHER:
-        take_notice(member, peer, fabric, now, actions);
+        take_notice(member, peer, fabric);
         break;
     }
 }
 
 void
-member_refuse_call(struct member *member, struct peer *peer, const struct fabric *fabric,
-    struct now now, struct actions *actions)
+member_refuse_call(struct member *member, struct peer *peer, const struct fabric *fabric)
 {
     if (fabric->kind == FABRIC_PUBLICATION) {
         LOG_WARN(member->log, "pubsub.refused", LOG_SPAN("peer", peer_text_span(&peer->url)),
@@ -432,7 +423,6 @@ member_refuse_call(struct member *member, struct peer *peer, const struct fabric
         LOG_TEXT("advice", isolation_hint(ISOLATION_FOREIGN_CALL)));
     if (fabric->kind == FABRIC_REQUEST) {
         const struct member_back back = back_of(peer, &fabric->request);
-        send_error(
-            member, &back, SPAN("fabric_route_not_found"), SPAN("IsolationError"), now, actions);
+        send_error(member, &back, SPAN("fabric_route_not_found"), SPAN("IsolationError"));
     }
 }

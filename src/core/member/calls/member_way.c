@@ -159,8 +159,7 @@ member_source_cluster(const struct member *member, struct span from_url, struct 
 }
 
 enum member_call_result
-member_post(
-    struct member *member, struct conn_id conn, struct span message, struct actions *actions)
+member_post(struct member *member, struct conn_id conn, struct span message)
 {
     const struct peer *peer = member_peer(member, conn);
     if (peer == NULL || peer->state != PEER_UP) {
@@ -172,7 +171,7 @@ member_post(
     if (message.size > member_size_limit(member, conn)) {
         return MEMBER_CALL_TOO_LARGE;
     }
-    uint64_t lost = actions->lost;
-    actions_send(actions, conn, message);
-    return actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
+    uint64_t lost = member->actions->lost;
+    actions_send(member->actions, conn, message);
+    return member->actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
 }

@@ -106,13 +106,12 @@ is_host_local(struct span url)
 }
 
 uint64_t
-server_pool_dial(
-    struct member *member, const struct peer *peer, bool by_seed, struct actions *actions)
+server_pool_dial(struct member *member, const struct peer *peer, bool by_seed)
 {
     struct span url = peer_text_span(&peer->url);
-    struct span address = arena_copy(
-        actions->arena, by_seed || is_host_local(url) ? peer_text_span(&peer->address) : url);
-    struct action *action = address.data == NULL ? NULL : actions_add(actions, ACTION_DIAL);
+    struct span address = arena_copy(member->actions->arena,
+        by_seed || is_host_local(url) ? peer_text_span(&peer->address) : url);
+    struct action *action = address.data == NULL ? NULL : actions_add(member->actions, ACTION_DIAL);
     if (action == NULL) {
         return 0;
     }
@@ -125,10 +124,10 @@ server_pool_dial(
 
 /* false: no memory. */
 static bool
-dial(struct member *member, struct server_pool *pool, struct actions *actions)
+dial(struct member *member, struct server_pool *pool)
 {
     struct slot *slot = first_slot(pool, SLOT_UNUSED);
-    slot->dial_ticket = server_pool_dial(member, pool->peer, pool->by_seed, actions);
+    slot->dial_ticket = server_pool_dial(member, pool->peer, pool->by_seed);
     if (slot->dial_ticket != 0) {
         set_state(member, pool, slot, SLOT_DIALING);
     }
@@ -206,7 +205,7 @@ next_call(const struct server_pool *pool, struct now now)
 }
 
 static void
-grow(struct member *member, struct server_pool *pool, struct actions *actions)
+grow(struct member *member, struct server_pool *pool)
 {
     uint32_t wanted = 0;
     LIST_EACH (const struct pool_share, share, &pool->shares, link) {
@@ -216,29 +215,31 @@ grow(struct member *member, struct server_pool *pool, struct actions *actions)
     wanted = wanted < POOL_DIALS_MAX ? wanted : POOL_DIALS_MAX;
     while (!pool->dial_failed && pool->counts[SLOT_DIALING] < wanted &&
            pool->counts[SLOT_UNUSED] > 0) {
-        pool->dial_failed = !dial(member, pool, actions);
+        pool->dial_failed = !dial(member, pool);
     }
 }
 
 /* Send waiting calls, and dial for those that remain. */
 static void
-dispatch(struct member *member, struct server_pool *pool, struct now now, struct actions *actions)
+dispatch(struct member *member, struct server_pool *pool)
 {
     struct pool_call *queued;
     if (pool->queued_size == 0 || !peer_is_up(pool->peer)) {
         return;
     }
-    while (has_connection(pool) && (queued = next_call(pool, now)) != NULL) {
-        struct span message = arena_copy(actions->arena, span_from(queued + 1, queued->size));
+    while (has_connection(pool) && (queued = next_call(pool, *member->now)) != NULL) {
+        struct span message =
+            arena_copy(member->actions->arena, span_from(queued + 1, queued->size));
         if (message.data == NULL) {
             return;
         }
         queued->call->unsent = false;
         calls_move_deadline(&member->calls, queued->call, queued->deadline);
-        actions_send(actions, take_connection(member, queued->share, queued->call), message);
+        actions_send(
+            member->actions, take_connection(member, queued->share, queued->call), message);
         server_pool_unqueue(member, queued);
     }
-    grow(member, pool, actions);
+    grow(member, pool);
 }
 
 /* NULL: no memory. */
@@ -272,7 +273,7 @@ ensure_share(struct member *member, struct peer *peer, uint32_t index)
 
 static enum member_call_result
 enqueue(struct member *member, struct pool_share *share, struct waiting_call *call,
-    const struct pool_message *message, struct now now)
+    const struct pool_message *message)
 {
     size_t size = span_total(message->parts, message->part_count);
     if (share->queued_size + size > POOL_QUEUE_MAX - share->pool->queued_size) {
@@ -298,13 +299,13 @@ enqueue(struct member *member, struct pool_share *share, struct waiting_call *ca
     call->queued = queued;
     call->unsent = true;
     calls_move_deadline(&member->calls, call,
-        instant_after(now.mono, instant_between(now.mono, queued->deadline) / 2));
+        instant_after(member->now->mono, instant_between(member->now->mono, queued->deadline) / 2));
     return MEMBER_CALL_OK;
 }
 
 enum member_call_result
-server_pool_send(struct member *member, struct waiting_call *call,
-    const struct pool_message *message, struct now now, struct actions *actions)
+server_pool_send(
+    struct member *member, struct waiting_call *call, const struct pool_message *message)
 {
     struct pool_share *share =
         ensure_share(member, member_peer(member, call->conn), message->share);
@@ -312,13 +313,13 @@ server_pool_send(struct member *member, struct waiting_call *call,
         return MEMBER_CALL_TOO_MANY;
     }
     if (share->queued_count == 0 && allowance(share) > 0 && has_connection(share->pool)) {
-        uint64_t lost = actions->lost;
-        actions_send_parts(
-            actions, take_connection(member, share, call), message->parts, message->part_count);
-        return actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
+        uint64_t lost = member->actions->lost;
+        actions_send_parts(member->actions, take_connection(member, share, call), message->parts,
+            message->part_count);
+        return member->actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
     }
-    enum member_call_result result = enqueue(member, share, call, message, now);
-    dispatch(member, share->pool, now, actions);
+    enum member_call_result result = enqueue(member, share, call, message);
+    dispatch(member, share->pool);
     return result;
 }
 
@@ -339,12 +340,11 @@ server_pool_report_full(struct member *member, const struct pool_call *queued)
 /* Events. */
 
 static void
-release(struct member *member, struct server_pool *pool, struct slot *slot, struct now now,
-    struct actions *actions)
+release(struct member *member, struct server_pool *pool, struct slot *slot)
 {
     set_state(member, pool, slot, SLOT_IDLE);
-    slot->close_at = instant_after(now.mono, POOL_IDLE_NS);
-    dispatch(member, pool, now, actions);
+    slot->close_at = instant_after(member->now->mono, POOL_IDLE_NS);
+    dispatch(member, pool);
 }
 
 /* After a pause the pool may grow at once, whatever has become of the dials of that time. */
@@ -361,8 +361,7 @@ note_answer(struct member *member, struct server_pool *pool, struct instant now)
 }
 
 void
-server_pool_answered(struct member *member, const struct peer *from, struct span request_id,
-    struct now now, struct actions *actions)
+server_pool_answered(struct member *member, const struct peer *from, struct span request_id)
 {
     const struct roster_node *node = roster_find(&member->roster, peer_text_span(&from->url));
     const struct peer *peer = node == NULL ? NULL : member_peer(member, node->dialed);
@@ -371,8 +370,8 @@ server_pool_answered(struct member *member, const struct peer *from, struct span
         struct slot *slot = &pool->slots[i];
         if (slot->state == SLOT_BUSY &&
             span_equal(request_id, span_from(slot->request_id, CALLS_ID_SIZE))) {
-            note_answer(member, pool, now.mono);
-            release(member, pool, slot, now, actions);
+            note_answer(member, pool, member->now->mono);
+            release(member, pool, slot);
             return;
         }
     }
@@ -398,8 +397,7 @@ find_slot(
 }
 
 bool
-server_pool_dialed(
-    struct member *member, const struct event *event, struct now now, struct actions *actions)
+server_pool_dialed(struct member *member, const struct event *event)
 {
     struct server_pool *pool;
     struct slot *slot = find_slot(member, event->ticket, CONN_NONE, &pool);
@@ -408,7 +406,7 @@ server_pool_dialed(
     }
     if (event->kind == EVENT_OPENED) {
         slot->conn = event->conn;
-        release(member, pool, slot, now, actions);
+        release(member, pool, slot);
         return true;
     }
     bool was_overdue = slot->state == SLOT_OVERDUE;
@@ -419,13 +417,12 @@ server_pool_dialed(
         LOG_WARN(member->log, "pool.dial_failed",
             LOG_SPAN("node", peer_text_span(&pool->peer->url)), LOG_SPAN("reason", event->reason));
     }
-    dispatch(member, pool, now, actions);
+    dispatch(member, pool);
     return true;
 }
 
 struct waiting_call *
-server_pool_closed(
-    struct member *member, struct conn_id conn, struct now now, struct actions *actions)
+server_pool_closed(struct member *member, struct conn_id conn)
 {
     struct server_pool *pool;
     struct slot *slot = find_slot(member, 0, conn, &pool);
@@ -437,7 +434,7 @@ server_pool_closed(
             ? calls_find(&member->calls, span_from(slot->request_id, CALLS_ID_SIZE))
             : NULL;
     set_state(member, pool, slot, SLOT_UNUSED);
-    dispatch(member, pool, now, actions);
+    dispatch(member, pool);
     /* A repeated call has the same id at another node. */
     return call != NULL && conn_equal(call->conn, pool->peer->conn) ? call : NULL;
 }
@@ -454,19 +451,19 @@ free_unused_shares(struct member *member, struct server_pool *pool)
 }
 
 void
-server_pool_sweep(struct member *member, struct now now, struct actions *actions)
+server_pool_sweep(struct member *member)
 {
     LIST_EACH (struct server_pool, pool, &member->pools, link) {
         for (uint32_t i = 0; i < POOL_CONNECTIONS_MAX; i++) {
             struct slot *slot = &pool->slots[i];
-            if (slot->state >= SLOT_IDLE && instant_reached(slot->close_at, now.mono)) {
-                close_slot(member, pool, slot, actions);
+            if (slot->state >= SLOT_IDLE && instant_reached(slot->close_at, member->now->mono)) {
+                close_slot(member, pool, slot, member->actions);
             }
         }
         pool->dial_failed = false;
         pool->reported_full = false;
         free_unused_shares(member, pool);
-        dispatch(member, pool, now, actions);
+        dispatch(member, pool);
     }
 }
 

@@ -35,9 +35,8 @@ struct pool_message {
 };
 
 /* Send the call to the peer on call->conn, or queue a copy. */
-MUST_CHECK enum member_call_result server_pool_send(struct member *member,
-    struct waiting_call *call, const struct pool_message *message, struct now now,
-    struct actions *actions);
+MUST_CHECK enum member_call_result server_pool_send(
+    struct member *member, struct waiting_call *call, const struct pool_message *message);
 
 void server_pool_unqueue(struct member *member, struct pool_call *queued);
 
@@ -45,26 +44,22 @@ void server_pool_unqueue(struct member *member, struct pool_call *queued);
 void server_pool_report_full(struct member *member, const struct pool_call *queued);
 
 /* An answer frees its call's connection, also if nobody waits for it any more. */
-void server_pool_answered(struct member *member, const struct peer *from, struct span request_id,
-    struct now now, struct actions *actions);
+void server_pool_answered(struct member *member, const struct peer *from, struct span request_id);
 
 /*
  * Dial another connection to a dialed peer, and return the ticket; 0: no memory. The server's own URL comes first, since a
  * seed's name may stand for several servers; `by_seed` takes the address of the peer connection instead.
  */
-uint64_t server_pool_dial(
-    struct member *member, const struct peer *peer, bool by_seed, struct actions *actions);
+uint64_t server_pool_dial(struct member *member, const struct peer *peer, bool by_seed);
 
 /* EVENT_OPENED or EVENT_REFUSED. false: the dial is not a pool's. */
-bool server_pool_dialed(
-    struct member *member, const struct event *event, struct now now, struct actions *actions);
+bool server_pool_dialed(struct member *member, const struct event *event);
 
 /* A connection that is no peer's has closed. Returns the call that is lost with it, or NULL. */
-struct waiting_call *server_pool_closed(
-    struct member *member, struct conn_id conn, struct now now, struct actions *actions);
+struct waiting_call *server_pool_closed(struct member *member, struct conn_id conn);
 
 /* Every few seconds: close unused connections, and dial again after a failure. */
-void server_pool_sweep(struct member *member, struct now now, struct actions *actions);
+void server_pool_sweep(struct member *member);
 
 /* Free the peer's pool, if it has one. With `actions`, its connections are closed. */
 void server_pool_free(struct member *member, struct peer *peer, struct actions *actions);

@@ -31,15 +31,15 @@ note_step(struct member *member, int64_t step_ns)
 }
 
 bool
-member_watch_clock(struct member *member, struct now now)
+member_watch_clock(struct member *member)
 {
     struct now before = member->before;
-    member->before = now;
+    member->before = *member->now;
     if (!member->started) {
         return false;
     }
-    uint64_t passed_ns = instant_between(before.mono, now.mono);
-    int64_t step_ns = now.wall.ns - before.wall.ns - (int64_t)passed_ns;
+    uint64_t passed_ns = instant_between(before.mono, member->now->mono);
+    int64_t step_ns = member->now->wall.ns - before.wall.ns - (int64_t)passed_ns;
     if (step_ns > CLOCK_STEP_NS || step_ns < -CLOCK_STEP_NS) {
         note_step(member, step_ns);
     }
@@ -47,16 +47,15 @@ member_watch_clock(struct member *member, struct now now)
 }
 
 void
-member_note_clock(
-    struct member *member, struct roster_node *node, const struct status *status, struct now now)
+member_note_clock(struct member *member, struct roster_node *node, const struct status *status)
 {
     struct roster_clock *clock = &node->clock;
-    roster_note_clock(node, status->timestamp, now.mono);
-    int64_t offset_ns = roster_clock_offset(node, now);
+    roster_note_clock(node, status->timestamp, member->now->mono);
+    int64_t offset_ns = roster_clock_offset(node, *member->now);
     if (size_of(offset_ns) < ROSTER_CLOCK_OFFSET_MAX_NS / 2) {
         clock->warned_ns = 0;
     }
-    if (!roster_clock_differs(node, now) ||
+    if (!roster_clock_differs(node, *member->now) ||
         size_of(offset_ns - clock->warned_ns) <= ROSTER_CLOCK_OFFSET_MAX_NS) {
         return;
     }

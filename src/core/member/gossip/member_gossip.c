@@ -62,8 +62,7 @@ may_take_back(struct member *member, const struct peer *peer, struct span node_i
 }
 
 static bool
-apply_removals(
-    struct member *member, const struct peer *peer, const struct delta *delta, struct now now)
+apply_removals(struct member *member, const struct peer *peer, const struct delta *delta)
 {
     bool changed = false;
     for (uint32_t i = 0; i < delta->function_removal_count; i++) {
@@ -73,7 +72,7 @@ apply_removals(
             continue;
         }
         if (is_ours(member, key->node_id)) {
-            member_count_contradiction(member, now);
+            member_count_contradiction(member);
             member_tell_again(member, key);
         } else if (may_take_back(member, peer, key->node_id)) {
             changed |= catalog_remove(member->catalog, key, PRUNE_WITHDRAWN) == CATALOG_OK;
@@ -91,29 +90,27 @@ knows_node(const struct member *member, struct span node_id)
 }
 
 bool
-member_drop_node(
-    struct member *member, struct span node_id, enum prune_reason reason, struct now now)
+member_drop_node(struct member *member, struct span node_id, enum prune_reason reason)
 {
     bool had_items = items_remove_node(member->items, node_id);
-    return catalog_remove_node(member->catalog, node_id, reason, now.mono) == CATALOG_OK ||
+    return catalog_remove_node(member->catalog, node_id, reason, member->now->mono) == CATALOG_OK ||
            had_items;
 }
 
 static bool
-apply_node_removals(
-    struct member *member, const struct peer *peer, const struct delta *delta, struct now now)
+apply_node_removals(struct member *member, const struct peer *peer, const struct delta *delta)
 {
     bool changed = false;
     for (uint32_t i = 0; i < delta->node_removal_count; i++) {
         struct span node_id = delta->node_removals[i].node_id;
         if (is_ours(member, node_id)) {
             /* Who believed it has dropped our functions as well. */
-            member_count_contradiction(member, now);
+            member_count_contradiction(member);
             member->describe = true;
             member_tell_all_again(member);
             member_tell_items_again(member);
         } else if (knows_node(member, node_id) && may_take_back(member, peer, node_id)) {
-            changed |= member_drop_node(member, node_id, PRUNE_NODE_GOODBYE, now);
+            changed |= member_drop_node(member, node_id, PRUNE_NODE_GOODBYE);
         }
     }
     return changed;
@@ -155,36 +152,36 @@ count_rejected(struct member *member, enum catalog_result result, const struct p
 
 /* An advertisement of ours that comes from outside: an echo, or a lie to be mended. */
 static void
-hear_own_function(struct member *member, const struct function_endpoint *endpoint, struct now now)
+hear_own_function(struct member *member, const struct function_endpoint *endpoint)
 {
     const struct catalog_entry *entry = catalog_find(member->catalog, &endpoint->key);
     struct wall told = entry == NULL ? member->advertised_last : entry->advertised_at;
     if (endpoint->advertised_at.ns <= told.ns + MEMBER_ECHO_ROUNDING_NS) {
         return;
     }
-    member_count_contradiction(member, now);
+    member_count_contradiction(member);
     if (entry != NULL) {
-        member_outbid(member, endpoint->advertised_at, now.wall);
+        member_outbid(member, endpoint->advertised_at, member->now->wall);
         member_tell_again(member, &endpoint->key);
     }
 }
 
 static void
-hear_own_descriptor(struct member *member, const struct node_descriptor *descriptor, struct now now)
+hear_own_descriptor(struct member *member, const struct node_descriptor *descriptor)
 {
     const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
     bool known = self != NULL && self->described;
     if (known && descriptor->advertised_at.ns >
                      self->descriptor.advertised_at.ns + MEMBER_ECHO_ROUNDING_NS) {
-        member_count_contradiction(member, now);
-        member_outbid(member, descriptor->advertised_at, now.wall);
+        member_count_contradiction(member);
+        member_outbid(member, descriptor->advertised_at, member->now->wall);
         member->describe = true;
     }
 }
 
 static bool
 apply_functions(struct member *member, const struct peer *peer, const struct delta *delta,
-    struct now now, struct member_news *news)
+    struct member_news *news)
 {
     bool changed = false;
     for (uint32_t i = 0; i < delta->function_count; i++) {
@@ -197,7 +194,7 @@ apply_functions(struct member *member, const struct peer *peer, const struct del
         const struct node_key node = { .cluster_id = key->cluster_id, .node_id = key->node_id };
         if (is_ours(member, key->node_id)) {
             member_note_former(member, peer, endpoint);
-            hear_own_function(member, endpoint, now);
+            hear_own_function(member, endpoint);
             continue;
         }
         if (!member_belongs_here(member, peer, &node)) {
@@ -214,10 +211,10 @@ apply_functions(struct member *member, const struct peer *peer, const struct del
             reject(member, PRUNE_POLICY_REJECTED, peer, key);
             continue;
         }
-        if (member_said_goodbye(member, key->node_id, now) || is_outlived(member, peer, endpoint)) {
+        if (member_said_goodbye(member, key->node_id) || is_outlived(member, peer, endpoint)) {
             continue;
         }
-        const struct catalog_hearing hearing = member_hearing(member, peer, key->node_id, now);
+        const struct catalog_hearing hearing = member_hearing(member, peer, key->node_id);
         enum catalog_result result = catalog_put(member->catalog, endpoint, &hearing);
         bool taken = result == CATALOG_OK || result == CATALOG_REFRESHED;
         changed |= taken;
@@ -231,8 +228,7 @@ apply_functions(struct member *member, const struct peer *peer, const struct del
 
 /* A node that somebody told us of is a place to dial, unless it could be no peer. */
 static void
-learn_node(struct member *member, const struct peer *peer, const struct node_descriptor *descriptor,
-    struct now now)
+learn_node(struct member *member, const struct peer *peer, const struct node_descriptor *descriptor)
 {
     struct roster_node *node = roster_ensure(&member->roster, descriptor->key.node_id);
     if (node == NULL) {
@@ -240,7 +236,7 @@ learn_node(struct member *member, const struct peer *peer, const struct node_des
         return;
     }
     if (!node->described) {
-        roster_became_known(node, now.mono);
+        roster_became_known(node, member->now->mono);
     }
     /* A seed is dialed where the configuration says, whatever the cluster thinks of it. */
     bool known = node->seed || peer_text_set(&node->dial_url, descriptor->dial_url);
@@ -252,25 +248,25 @@ learn_node(struct member *member, const struct peer *peer, const struct node_des
 
 static bool
 apply_nodes(struct member *member, const struct peer *peer, const struct delta *delta,
-    struct now now, struct member_news *news)
+    struct member_news *news)
 {
     bool changed = false;
     for (uint32_t i = 0; i < delta->node_count; i++) {
         const struct node_descriptor *descriptor = &delta->nodes[i];
         struct span node_id = descriptor->key.node_id;
         if (is_ours(member, node_id)) {
-            hear_own_descriptor(member, descriptor, now);
+            hear_own_descriptor(member, descriptor);
             continue;
         }
         if (node_id.size == 0 || !member_belongs_here(member, peer, &descriptor->key) ||
-            member_said_goodbye(member, node_id, now)) {
+            member_said_goodbye(member, node_id)) {
             continue;
         }
-        const struct catalog_hearing hearing = member_hearing(member, peer, node_id, now);
+        const struct catalog_hearing hearing = member_hearing(member, peer, node_id);
         enum catalog_result result = catalog_put_node(member->catalog, descriptor, &hearing);
         if (result == CATALOG_OK || result == CATALOG_REFRESHED) {
             changed = true;
-            learn_node(member, peer, descriptor, now);
+            learn_node(member, peer, descriptor);
             if (news != NULL) {
                 news->nodes[news->node_count++] = *descriptor;
             }
@@ -293,37 +289,37 @@ note_left_out(struct member *member, const struct peer *peer, uint32_t count, co
 /* Whether the message is worth passing on as it is. */
 static bool
 apply_delta(struct member *member, const struct peer *peer, const struct gossip *gossip,
-    const struct delta *delta, struct now now, struct actions *actions)
+    const struct delta *delta)
 {
     struct member_news room;
     bool strict = member->config.isolation.mode == ISOLATION_STRICT;
     struct member_news *news =
-        !strict && member_news_begin(&room, delta, actions->arena) ? &room : NULL;
+        !strict && member_news_begin(&room, delta, member->actions->arena) ? &room : NULL;
     uint64_t refused = member->stats.isolation[ISOLATION_FOREIGN_ENTRY];
-    bool changed = apply_removals(member, peer, delta, now);
+    bool changed = apply_removals(member, peer, delta);
     changed |= member_apply_item_removals(member, peer, delta);
-    changed |= apply_node_removals(member, peer, delta, now);
-    changed |= apply_nodes(member, peer, delta, now, news);
-    changed |= apply_functions(member, peer, delta, now, news);
-    changed |= member_apply_items(member, peer, delta, now, news);
+    changed |= apply_node_removals(member, peer, delta);
+    changed |= apply_nodes(member, peer, delta, news);
+    changed |= apply_functions(member, peer, delta, news);
+    changed |= member_apply_items(member, peer, delta, news);
     /* Others would believe from us what we did not believe from a foreign peer. */
     bool tainted = member->stats.isolation[ISOLATION_FOREIGN_ENTRY] != refused &&
                    !member_speaks_for(member, peer, member->config.cluster_id);
     if (changed && news != NULL && (tainted || gossip->max_hops == 0)) {
-        member_news_tell(member, peer, news, now, actions);
+        member_news_tell(member, peer, news);
     }
     return changed && !tainted;
 }
 
 static bool
 apply_update(struct member *member, struct peer *peer, const struct envelope *envelope,
-    const struct gossip *gossip, struct now now, struct actions *actions)
+    const struct gossip *gossip)
 {
-    struct message_scratch scratch = { .tape = &member->tape, .arena = actions->arena };
+    struct message_scratch scratch = { .tape = &member->tape, .arena = member->actions->arena };
     struct message_fault fault;
     struct delta delta;
     /* What has no time was said now, by the clock of who says it. */
-    struct wall clock = member_clock_of(member, peer_text_span(&peer->url), now);
+    struct wall clock = member_clock_of(member, peer_text_span(&peer->url));
     enum message_result result = delta_decode(envelope, gossip, clock, &scratch, &delta, &fault);
     if (result == MESSAGE_TOO_LARGE) {
         /* A cap of ours, not of the wire: closing would cost us every peer that passes it on. */
@@ -336,38 +332,38 @@ apply_update(struct member *member, struct peer *peer, const struct envelope *en
         LOG_WARN(member->log, "peer.bad_gossip", LOG_SPAN("peer", peer_text_span(&peer->url)),
             LOG_TEXT("fault", message_result_name(result)), LOG_TEXT("key", fault.key));
         peer->state = PEER_CLOSING;
-        actions_close(actions, peer->conn, CLOSE_BAD_MESSAGE, span_from_text(fault.key));
+        actions_close(member->actions, peer->conn, CLOSE_BAD_MESSAGE, span_from_text(fault.key));
         return false;
     }
     if (delta.left_out_count > 0) {
         note_left_out(member, peer, delta.left_out_count, delta.left_out_key);
     }
-    return apply_delta(member, peer, gossip, &delta, now, actions);
+    return apply_delta(member, peer, gossip, &delta);
 }
 
 void
 member_gossip(struct member *member, struct peer *peer, const struct envelope *envelope,
-    const struct gossip *gossip, struct now now, struct actions *actions)
+    const struct gossip *gossip)
 {
     bool worth = true;
     if (gossip->type == GOSSIP_CATALOG_UPDATE) {
-        worth = apply_update(member, peer, envelope, gossip, now, actions);
+        worth = apply_update(member, peer, envelope, gossip);
     }
-    struct wall clock = member_clock_of(member, peer_text_span(&peer->url), now);
+    struct wall clock = member_clock_of(member, peer_text_span(&peer->url));
     if (worth && gossip_may_travel(gossip, member->config.url, clock) &&
         seen_add(member->seen, gossip->message_id)) {
-        member_pass_on(member, peer, envelope, gossip, actions);
+        member_pass_on(member, peer, envelope, gossip);
     }
 }
 
 /* Forget nodes whose descriptors have expired. */
 void
-member_sync_roster(struct member *member, struct now now)
+member_sync_roster(struct member *member)
 {
     LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
         const struct catalog_node *known =
             catalog_find_node(member->catalog, peer_text_span(&node->url));
         node->described = node->described && known != NULL && known->described;
-        roster_forget_if_idle(&member->roster, node, now.mono);
+        roster_forget_if_idle(&member->roster, node, member->now->mono);
     }
 }

@@ -76,12 +76,12 @@ mark_untold(struct member *member, struct own_item *own)
 
 /* What is told of it from now on, in member->out. */
 static struct catalog_item
-compose_item(struct member *member, struct span members, uint64_t ttl_ns, struct now now)
+compose_item(struct member *member, struct span members, uint64_t ttl_ns)
 {
     struct catalog_item item = {
         .key.node_id = member->config.url,
         .cluster_id = member->config.cluster_id,
-        .advertised_at = member_advertising_time(member, now.wall),
+        .advertised_at = member_advertising_time(member, member->now->wall),
         .ttl_ns = ttl_ns,
     };
     buf_reset(&member->out);
@@ -91,19 +91,18 @@ compose_item(struct member *member, struct span members, uint64_t ttl_ns, struct
 }
 
 static enum items_result
-put_own(struct member *member, struct catalog_item *item, struct now now)
+put_own(struct member *member, struct catalog_item *item)
 {
-    const struct catalog_hearing hearing = member_own_hearing(now);
+    const struct catalog_hearing hearing = member_own_hearing(*member->now);
     item->ttl_ns = UINT64_MAX;
     return items_put(member->items, item, &hearing);
 }
 
 static enum items_result
-advertise(struct member *member, struct catalog_item *item, struct span members, uint64_t ttl_ns,
-    struct now now)
+advertise(struct member *member, struct catalog_item *item, struct span members, uint64_t ttl_ns)
 {
     struct own_item *own = own_create(member, &item->key, members, ttl_ns);
-    if (own == NULL || !schedule_refresh(member, own, now.mono)) {
+    if (own == NULL || !schedule_refresh(member, own, member->now->mono)) {
         if (own != NULL) {
             own_free(member, own);
         }
@@ -111,7 +110,7 @@ advertise(struct member *member, struct catalog_item *item, struct span members,
     }
     struct item *known = items_find(member->items, &item->key);
     struct own_item *before = known == NULL ? NULL : known->context;
-    enum items_result result = put_own(member, item, now);
+    enum items_result result = put_own(member, item);
     if (result != ITEMS_OK) {
         own_free(member, own);
         return result;
@@ -126,11 +125,10 @@ advertise(struct member *member, struct catalog_item *item, struct span members,
 }
 
 enum items_result
-member_advertise(struct member *member, enum item_kind kind, struct span members, uint64_t ttl_ns,
-    struct now now)
+member_advertise(struct member *member, enum item_kind kind, struct span members, uint64_t ttl_ns)
 {
     uint64_t ttl = ttl_ns == 0 ? MEMBER_TTL_NS : ttl_ns;
-    struct catalog_item item = compose_item(member, members, ttl, now);
+    struct catalog_item item = compose_item(member, members, ttl);
     if (member->out.overflowed) {
         return ITEMS_TOO_LARGE;
     }
@@ -147,7 +145,7 @@ member_advertise(struct member *member, enum item_kind kind, struct span members
     } else if (scanned == JSON_OK) {
         enum message_result read = item_decode(&doc, kind, &arena, &item, &fault);
         if (read == MESSAGE_OK) {
-            result = advertise(member, &item, members, ttl, now);
+            result = advertise(member, &item, members, ttl);
         } else if (read == MESSAGE_TOO_LARGE) {
             result = ITEMS_TOO_LARGE;
         } else if (read == MESSAGE_NO_MEMORY) {
@@ -211,17 +209,17 @@ member_tell_items_again(struct member *member)
 }
 
 void
-member_refresh_items(struct member *member, struct now now)
+member_refresh_items(struct member *member)
 {
     struct heap_node *due;
-    while ((due = heap_due(&member->item_refreshes, now.mono)) != NULL) {
+    while ((due = heap_due(&member->item_refreshes, member->now->mono)) != NULL) {
         struct own_item *own = CONTAINER_OF(due, struct own_item, refresh);
-        struct catalog_item item = compose_item(member, own->members, own->ttl_ns, now);
+        struct catalog_item item = compose_item(member, own->members, own->ttl_ns);
         item.key = own->key;
         /* Without memory the old one stays, and is told once more. */
-        enum items_result result = put_own(member, &item, now);
+        enum items_result result = put_own(member, &item);
         CHECK(result == ITEMS_OK || result == ITEMS_FULL);
-        bool scheduled = schedule_refresh(member, own, now.mono);
+        bool scheduled = schedule_refresh(member, own, member->now->mono);
         CHECK(scheduled);
         mark_untold(member, own);
     }
@@ -230,9 +228,9 @@ member_refresh_items(struct member *member, struct now now)
 /* Telling. */
 
 static bool
-flush_taken_back(struct member *member, bool heard, struct now now, struct actions *actions)
+flush_taken_back(struct member *member, bool heard)
 {
-    struct item_key *keys = arena_take(actions->arena, GOSSIP_BATCH_COUNT * sizeof(*keys));
+    struct item_key *keys = arena_take(member->actions->arena, GOSSIP_BATCH_COUNT * sizeof(*keys));
     if (keys == NULL) {
         member->stats.actions_lost++;
         return false;
@@ -246,7 +244,7 @@ flush_taken_back(struct member *member, bool heard, struct now now, struct actio
     }
     if (heard) {
         const struct delta delta = { .item_removals = keys, .item_removal_count = count };
-        member_tell(member, CONN_NONE, &delta, now, actions);
+        member_tell(member, CONN_NONE, &delta);
     }
     for (uint32_t i = 0; i < count; i++) {
         own_free(member, CONTAINER_OF(member->taken_back_items.next, struct own_item, untold));
@@ -255,9 +253,10 @@ flush_taken_back(struct member *member, bool heard, struct now now, struct actio
 }
 
 static bool
-flush_untold(struct member *member, struct now now, struct actions *actions)
+flush_untold(struct member *member)
 {
-    struct catalog_item *told = arena_take(actions->arena, GOSSIP_BATCH_COUNT * sizeof(*told));
+    struct catalog_item *told =
+        arena_take(member->actions->arena, GOSSIP_BATCH_COUNT * sizeof(*told));
     if (told == NULL) {
         member->stats.actions_lost++;
         return false;
@@ -271,7 +270,7 @@ flush_untold(struct member *member, struct now now, struct actions *actions)
         list_remove(&own->untold);
     }
     const struct delta delta = { .items = told, .item_count = count };
-    member_tell(member, CONN_NONE, &delta, now, actions);
+    member_tell(member, CONN_NONE, &delta);
     return true;
 }
 
@@ -282,11 +281,11 @@ member_items_untold(const struct member *member)
 }
 
 void
-member_flush_items(struct member *member, bool heard, struct now now, struct actions *actions)
+member_flush_items(struct member *member, bool heard)
 {
     uint32_t batches = 0;
     while (!list_empty(&member->taken_back_items) && batches++ < MEMBER_FLUSH_BATCHES_MAX) {
-        if (!flush_taken_back(member, heard, now, actions)) {
+        if (!flush_taken_back(member, heard)) {
             return;
         }
     }
@@ -294,7 +293,7 @@ member_flush_items(struct member *member, bool heard, struct now now, struct act
         list_clear(&member->untold_items);
     }
     while (!list_empty(&member->untold_items) && batches++ < MEMBER_FLUSH_BATCHES_MAX) {
-        if (!flush_untold(member, now, actions)) {
+        if (!flush_untold(member)) {
             return;
         }
     }
@@ -357,16 +356,16 @@ member_apply_item_removals(
 
 /* One of ours that comes from outside: an echo, or a lie to be mended. */
 static void
-hear_own_item(struct member *member, const struct catalog_item *item, struct now now)
+hear_own_item(struct member *member, const struct catalog_item *item)
 {
     const struct item *own = items_find(member->items, &item->key);
     struct wall told = own == NULL ? member->advertised_last : own->is.advertised_at;
     if (item->advertised_at.ns <= told.ns + MEMBER_ECHO_ROUNDING_NS) {
         return;
     }
-    member_count_contradiction(member, now);
+    member_count_contradiction(member);
     if (own != NULL) {
-        member_outbid(member, item->advertised_at, now.wall);
+        member_outbid(member, item->advertised_at, member->now->wall);
         tell_again(member, own);
     }
 }
@@ -384,8 +383,7 @@ is_outlived(const struct member *member, const struct peer *peer, const struct c
 }
 
 static bool
-apply_item(
-    struct member *member, const struct peer *peer, const struct catalog_item *item, struct now now)
+apply_item(struct member *member, const struct peer *peer, const struct catalog_item *item)
 {
     const struct node_key node = { .cluster_id = item->cluster_id, .node_id = item->key.node_id };
     if (!member_belongs_here(member, peer, &node)) {
@@ -401,9 +399,8 @@ apply_item(
         reject(member, PRUNE_POLICY_REJECTED, peer, item);
         return false;
     }
-    const struct catalog_hearing hearing = member_hearing(member, peer, node.node_id, now);
-    if (member_said_goodbye(member, node.node_id, now) ||
-        is_outlived(member, peer, item, &hearing)) {
+    const struct catalog_hearing hearing = member_hearing(member, peer, node.node_id);
+    if (member_said_goodbye(member, node.node_id) || is_outlived(member, peer, item, &hearing)) {
         return false;
     }
     switch (items_put(member->items, item, &hearing)) {
@@ -425,26 +422,26 @@ apply_item(
 }
 
 void
-member_learn_item(struct member *member, const struct catalog_item *item, struct now now)
+member_learn_item(struct member *member, const struct catalog_item *item)
 {
     const struct roster_node *node = roster_find(&member->roster, item->key.node_id);
     const struct peer *peer =
         node == NULL ? NULL : member_peer(member, member_connection(member, node));
     if (peer != NULL) {
-        (void)apply_item(member, peer, item, now);
+        (void)apply_item(member, peer, item);
     }
 }
 
 bool
 member_apply_items(struct member *member, const struct peer *peer, const struct delta *delta,
-    struct now now, struct member_news *news)
+    struct member_news *news)
 {
     bool changed = false;
     for (uint32_t i = 0; i < delta->item_count; i++) {
         const struct catalog_item *item = &delta->items[i];
         if (span_equal(item->key.node_id, member->config.url)) {
-            hear_own_item(member, item, now);
-        } else if (apply_item(member, peer, item, now)) {
+            hear_own_item(member, item);
+        } else if (apply_item(member, peer, item)) {
             changed = true;
             if (news != NULL) {
                 news->items[news->item_count++] = *item;

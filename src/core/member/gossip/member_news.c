@@ -19,26 +19,24 @@ member_news_begin(struct member_news *news, const struct delta *delta, struct ar
 }
 
 static void
-tell_peer(struct member *member, struct conn_id conn, const struct member_news *news,
-    struct now now, struct actions *actions)
+tell_peer(struct member *member, struct conn_id conn, const struct member_news *news)
 {
     const struct delta nodes = { .nodes = news->nodes, .node_count = news->node_count };
     const struct delta items = { .items = news->items, .item_count = news->item_count };
-    member_tell(member, conn, &nodes, now, actions);
+    member_tell(member, conn, &nodes);
     for (uint32_t at = 0; at < news->function_count; at += GOSSIP_BATCH_COUNT) {
         uint32_t left = news->function_count - at;
         const struct delta functions = {
             .functions = &news->functions[at],
             .function_count = left < GOSSIP_BATCH_COUNT ? left : GOSSIP_BATCH_COUNT,
         };
-        member_tell(member, conn, &functions, now, actions);
+        member_tell(member, conn, &functions);
     }
-    member_tell(member, conn, &items, now, actions);
+    member_tell(member, conn, &items);
 }
 
 void
-member_news_tell(struct member *member, const struct peer *from, const struct member_news *news,
-    struct now now, struct actions *actions)
+member_news_tell(struct member *member, const struct peer *from, const struct member_news *news)
 {
     LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
         struct peer *peer = member_peer(member, member_connection(member, node));
@@ -49,7 +47,7 @@ member_news_tell(struct member *member, const struct peer *from, const struct me
         if (peer->congested) {
             peer->behind = true;
         } else {
-            tell_peer(member, peer->conn, news, now, actions);
+            tell_peer(member, peer->conn, news);
         }
     }
 }

@@ -101,17 +101,17 @@ schedule_refresh(struct member *member, struct offer *offer, struct instant now)
 
 static enum catalog_result
 add_offer(struct member *member, const struct member_offer *from,
-    const struct function_endpoint *endpoint, struct now now)
+    const struct function_endpoint *endpoint)
 {
     struct offer *offer = offer_create(member, from);
-    if (offer == NULL || !schedule_refresh(member, offer, now.mono)) {
+    if (offer == NULL || !schedule_refresh(member, offer, member->now->mono)) {
         if (offer != NULL) {
             offer_free(member, offer);
         }
         return CATALOG_FULL;
     }
     struct function_endpoint sharing = *endpoint;
-    const struct catalog_hearing hearing = member_own_hearing(now);
+    const struct catalog_hearing hearing = member_own_hearing(*member->now);
     sharing.key.identity = identity_view(offer->identity);
     enum catalog_result result = catalog_put(member->catalog, &sharing, &hearing);
     if (result != CATALOG_OK) {
@@ -124,13 +124,13 @@ add_offer(struct member *member, const struct member_offer *from,
 }
 
 enum catalog_result
-member_offer(struct member *member, const struct member_offer *from, struct now now)
+member_offer(struct member *member, const struct member_offer *from)
 {
     struct function_endpoint endpoint = {
         .key = offer_key(member, &from->identity, &from->resources),
         .scope = from->scope.size == 0 ? SPAN("zone") : from->scope,
         .tags = from->tags,
-        .advertised_at = member_advertising_time(member, now.wall),
+        .advertised_at = member_advertising_time(member, member->now->wall),
         .ttl_ns = MEMBER_TTL_NS,
         .rpc_summary = from->rpc_summary,
         .rpc_spec = from->rpc_spec,
@@ -139,11 +139,11 @@ member_offer(struct member *member, const struct member_offer *from, struct now 
     catalog_prefetch(member->catalog, &endpoint.key); /* from three places at once */
     const struct catalog_entry *known = catalog_find(member->catalog, &endpoint.key);
     if (known == NULL) {
-        return add_offer(member, from, &endpoint, now);
+        return add_offer(member, from, &endpoint);
     }
     struct offer *offer = known->context;
     endpoint.ttl_ns = known->ttl_ns; /* its next refresh was scheduled for this */
-    const struct catalog_hearing hearing = member_own_hearing(now);
+    const struct catalog_hearing hearing = member_own_hearing(*member->now);
     enum catalog_result result = catalog_put(member->catalog, &endpoint, &hearing);
     if (result == CATALOG_OK || result == CATALOG_REFRESHED) {
         offer->context = from->context;
@@ -241,23 +241,26 @@ next_to_refresh(const struct member *member, uint32_t count, struct instant now)
 }
 
 void
-member_refresh_due(struct member *member, struct now now)
+member_refresh_due(struct member *member)
 {
-    const struct catalog_hearing hearing = member_own_hearing(now);
+    const struct catalog_hearing hearing = member_own_hearing(*member->now);
     struct offer *offer;
     bool large = heap_count(&member->refreshes) >= LARGE_TABLE_COUNT &&
-                 next_to_refresh(member, 0, now.mono) != NULL && member_has_servers(member);
+                 next_to_refresh(member, 0, member->now->mono) != NULL &&
+                 member_has_servers(member);
     uint64_t extra_ns = large ? LARGE_TABLE_EXTRA_NS : 0;
-    for (uint32_t count = 0; (offer = next_to_refresh(member, count, now.mono)) != NULL; count++) {
+    for (uint32_t count = 0; (offer = next_to_refresh(member, count, member->now->mono)) != NULL;
+         count++) {
         struct function_key key = key_of(member, offer);
         const struct catalog_entry *entry = catalog_find(member->catalog, &key);
         CHECK(entry != NULL);
         struct function_endpoint endpoint = catalog_endpoint(entry);
-        endpoint.advertised_at = member_advertising_time(member, now.wall);
+        endpoint.advertised_at = member_advertising_time(member, member->now->wall);
         endpoint.ttl_ns = MEMBER_TTL_NS + extra_ns;
         enum catalog_result result = catalog_put(member->catalog, &endpoint, &hearing);
         CHECK(result == CATALOG_REFRESHED);
-        bool scheduled = schedule_refresh(member, offer, instant_after(now.mono, extra_ns));
+        bool scheduled =
+            schedule_refresh(member, offer, instant_after(member->now->mono, extra_ns));
         CHECK(scheduled);
         mark_untold(member, offer);
     }
@@ -277,7 +280,7 @@ anybody_up(const struct member *member)
 }
 
 static struct node_descriptor
-own_descriptor(struct member *member, struct arena *arena, struct now now)
+own_descriptor(struct member *member, struct arena *arena)
 {
     struct span url = member->config.url;
     bool secure = span_starts_with(url, SPAN("wss://"));
@@ -309,30 +312,31 @@ own_descriptor(struct member *member, struct arena *arena, struct now now)
         .capabilities = member->config.capabilities,
         .transport_endpoints = endpoints,
         .dial_url = url,
-        .advertised_at = member_advertising_time(member, now.wall),
+        .advertised_at = member_advertising_time(member, member->now->wall),
         .ttl_ns = MEMBER_TTL_NS,
     };
 }
 
 static void
-flush_descriptor(struct member *member, struct now now, struct actions *actions)
+flush_descriptor(struct member *member)
 {
-    struct node_descriptor self = own_descriptor(member, actions->arena, now);
-    const struct catalog_hearing hearing = member_own_hearing(now);
+    struct node_descriptor self = own_descriptor(member, member->actions->arena);
+    const struct catalog_hearing hearing = member_own_hearing(*member->now);
     enum catalog_result result = catalog_put_node(member->catalog, &self, &hearing);
     if (result != CATALOG_OK && result != CATALOG_REFRESHED) {
         LOG_WARN(member->log, "member.not_described", LOG_SPAN("node", member->config.url),
             LOG_TEXT("reason", catalog_result_name(result)));
     }
     const struct delta delta = { .nodes = &self, .node_count = 1 };
-    member_tell(member, CONN_NONE, &delta, now, actions);
+    member_tell(member, CONN_NONE, &delta);
     member->describe = false;
 }
 
 static bool
-flush_taken_back(struct member *member, bool heard, struct now now, struct actions *actions)
+flush_taken_back(struct member *member, bool heard)
 {
-    struct function_key *keys = arena_take(actions->arena, GOSSIP_BATCH_COUNT * sizeof(*keys));
+    struct function_key *keys =
+        arena_take(member->actions->arena, GOSSIP_BATCH_COUNT * sizeof(*keys));
     if (keys == NULL) {
         member->stats.actions_lost++;
         return false;
@@ -346,7 +350,7 @@ flush_taken_back(struct member *member, bool heard, struct now now, struct actio
     }
     if (heard) {
         const struct delta delta = { .function_removals = keys, .function_removal_count = count };
-        member_tell(member, CONN_NONE, &delta, now, actions);
+        member_tell(member, CONN_NONE, &delta);
     }
     for (uint32_t i = 0; i < count; i++) {
         offer_free(member, CONTAINER_OF(member->taken_back.next, struct offer, untold));
@@ -355,10 +359,10 @@ flush_taken_back(struct member *member, bool heard, struct now now, struct actio
 }
 
 static bool
-flush_untold(struct member *member, struct now now, struct actions *actions)
+flush_untold(struct member *member)
 {
     struct function_endpoint *endpoints =
-        arena_take(actions->arena, GOSSIP_BATCH_COUNT * sizeof(*endpoints));
+        arena_take(member->actions->arena, GOSSIP_BATCH_COUNT * sizeof(*endpoints));
     if (endpoints == NULL) {
         member->stats.actions_lost++;
         return false;
@@ -375,12 +379,12 @@ flush_untold(struct member *member, struct now now, struct actions *actions)
         list_remove(&offer->untold);
     }
     const struct delta delta = { .functions = endpoints, .function_count = count };
-    member_tell(member, CONN_NONE, &delta, now, actions);
+    member_tell(member, CONN_NONE, &delta);
     return count > 0;
 }
 
 void
-member_flush(struct member *member, struct now now, struct actions *actions)
+member_flush(struct member *member)
 {
     if (member->leaving) {
         return;
@@ -392,12 +396,12 @@ member_flush(struct member *member, struct now now, struct actions *actions)
     }
     bool heard = anybody_up(member);
     if (member->describe) {
-        flush_descriptor(member, now, actions);
+        flush_descriptor(member);
     }
-    member_flush_items(member, heard, now, actions);
+    member_flush_items(member, heard);
     uint32_t batches = 0;
     while (!list_empty(&member->taken_back) && batches++ < MEMBER_FLUSH_BATCHES_MAX) {
-        if (!flush_taken_back(member, heard, now, actions)) {
+        if (!flush_taken_back(member, heard)) {
             return;
         }
     }
@@ -405,7 +409,7 @@ member_flush(struct member *member, struct now now, struct actions *actions)
         list_clear(&member->untold);
     }
     while (!list_empty(&member->untold) && batches++ < MEMBER_FLUSH_BATCHES_MAX) {
-        if (!flush_untold(member, now, actions)) {
+        if (!flush_untold(member)) {
             return;
         }
     }
@@ -417,9 +421,10 @@ member_flush(struct member *member, struct now now, struct actions *actions)
  */
 
 static void
-snapshot_nodes(struct member *member, struct conn_id conn, struct now now, struct actions *actions)
+snapshot_nodes(struct member *member, struct conn_id conn)
 {
-    struct node_descriptor *nodes = arena_take(actions->arena, GOSSIP_BATCH_COUNT * sizeof(*nodes));
+    struct node_descriptor *nodes =
+        arena_take(member->actions->arena, GOSSIP_BATCH_COUNT * sizeof(*nodes));
     size_t cursor = 0;
     const struct catalog_node *node =
         nodes == NULL ? NULL : catalog_next_node(member->catalog, &cursor);
@@ -430,15 +435,16 @@ snapshot_nodes(struct member *member, struct conn_id conn, struct now now, struc
             nodes[count++] = node->descriptor;
         }
         const struct delta delta = { .nodes = nodes, .node_count = count };
-        member_tell(member, conn, &delta, now, actions);
+        member_tell(member, conn, &delta);
     }
 }
 
 /* The next batch of what else there is. */
 static void
-snapshot_items(struct member *member, struct peer *peer, struct now now, struct actions *actions)
+snapshot_items(struct member *member, struct peer *peer)
 {
-    struct catalog_item *told = arena_take(actions->arena, GOSSIP_BATCH_COUNT * sizeof(*told));
+    struct catalog_item *told =
+        arena_take(member->actions->arena, GOSSIP_BATCH_COUNT * sizeof(*told));
     const struct item *item;
     uint32_t count = 0;
     if (told == NULL) {
@@ -450,7 +456,7 @@ snapshot_items(struct member *member, struct peer *peer, struct now now, struct 
         told[count++] = item->is;
     }
     const struct delta delta = { .items = told, .item_count = count };
-    member_tell(member, peer->conn, &delta, now, actions);
+    member_tell(member, peer->conn, &delta);
 }
 
 static bool
@@ -461,10 +467,10 @@ in_snapshot(const struct peer *peer)
 
 /* Of functions, then items, as many as one step may send. */
 static void
-snapshot_piece(struct member *member, struct peer *peer, struct now now, struct actions *actions)
+snapshot_piece(struct member *member, struct peer *peer)
 {
     struct function_endpoint *endpoints =
-        arena_take(actions->arena, GOSSIP_BATCH_COUNT * sizeof(*endpoints));
+        arena_take(member->actions->arena, GOSSIP_BATCH_COUNT * sizeof(*endpoints));
     if (endpoints == NULL) {
         member->stats.actions_lost++;
         return;
@@ -473,7 +479,7 @@ snapshot_piece(struct member *member, struct peer *peer, struct now now, struct 
     for (uint32_t batch = 0; batch < MEMBER_FLUSH_BATCHES_MAX && in_snapshot(peer); batch++) {
         uint32_t count = 0;
         if (peer->snapshot.at == NULL) {
-            snapshot_items(member, peer, now, actions);
+            snapshot_items(member, peer);
             continue;
         }
         while (count < GOSSIP_BATCH_COUNT &&
@@ -481,7 +487,7 @@ snapshot_piece(struct member *member, struct peer *peer, struct now now, struct 
             endpoints[count++] = catalog_endpoint(entry);
         }
         const struct delta delta = { .functions = endpoints, .function_count = count };
-        member_tell(member, peer->conn, &delta, now, actions);
+        member_tell(member, peer->conn, &delta);
     }
     /* Behind the others. */
     list_remove(&peer->in_snapshots);
@@ -521,13 +527,12 @@ member_news_introduce(struct member *member, const struct peer *met)
 }
 
 void
-member_begin_snapshot(
-    struct member *member, struct peer *peer, struct now now, struct actions *actions)
+member_begin_snapshot(struct member *member, struct peer *peer)
 {
     member_news_introduce(member, peer);
-    snapshot_nodes(member, peer->conn, now, actions);
+    snapshot_nodes(member, peer->conn);
     begin_pieces(member, peer);
-    snapshot_piece(member, peer, now, actions);
+    snapshot_piece(member, peer);
 }
 
 /* NULL: nobody can take more now. */
@@ -543,12 +548,12 @@ next_snapshot(const struct member *member)
 }
 
 void
-member_snapshot_due(struct member *member, struct now now, struct actions *actions)
+member_snapshot_due(struct member *member)
 {
     struct peer *peer = next_snapshot(member);
     if (peer != NULL && peer->state == PEER_UP) {
         begin_pieces(member, peer);
-        snapshot_piece(member, peer, now, actions);
+        snapshot_piece(member, peer);
     } else if (peer != NULL) {
         member_end_snapshot(peer);
     }
@@ -581,7 +586,7 @@ member_end_snapshot(struct peer *peer)
 /* Leaving. */
 
 void
-member_retire(struct member *member, struct now now, struct actions *actions)
+member_retire(struct member *member)
 {
     const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
     while (self != NULL && !list_empty(&self->functions)) {
@@ -591,5 +596,5 @@ member_retire(struct member *member, struct now now, struct actions *actions)
         member_withdraw(member, &identity, &offer->resources, PRUNE_OPERATOR);
         self = catalog_find_node(member->catalog, member->config.url);
     }
-    member_flush(member, now, actions);
+    member_flush(member);
 }

@@ -39,11 +39,10 @@ mark(struct member *member, const struct text_list *urls)
 }
 
 static struct span
-compose(struct member *member, const struct envelope *envelope, const struct gossip *gossip,
-    struct actions *actions)
+compose(struct member *member, const struct envelope *envelope, const struct gossip *gossip)
 {
     struct gossip next = *gossip;
-    next.sent_to = member_recipients(member, actions->arena);
+    next.sent_to = member_recipients(member, member->actions->arena);
     buf_reset(&member->out);
     gossip_encode_passed_on(&member->out, envelope, &next, member->config.url);
     if (member->out.overflowed || member->out.size > DIALED_MESSAGE_SIZE_MAX) {
@@ -52,12 +51,12 @@ compose(struct member *member, const struct envelope *envelope, const struct gos
         buf_reset(&member->out);
         gossip_encode_passed_on(&member->out, envelope, &next, member->config.url);
     }
-    return member_composed(member, actions);
+    return member_composed(member);
 }
 
 void
 member_pass_on(struct member *member, const struct peer *from, const struct envelope *envelope,
-    const struct gossip *gossip, struct actions *actions)
+    const struct gossip *gossip)
 {
     const struct span sender = peer_text_span(&from->url);
     struct span message = SPAN_NONE;
@@ -73,21 +72,21 @@ member_pass_on(struct member *member, const struct peer *from, const struct enve
             continue;
         }
         if (!composed) {
-            message = compose(member, envelope, gossip, actions);
+            message = compose(member, envelope, gossip);
             composed = true;
         }
         if (message.size > 0 && message.size <= member_size_limit(member, conn)) {
-            actions_send(actions, conn, message);
+            actions_send(member->actions, conn, message);
             member->stats.gossip_passed_on++;
         }
     }
 }
 
 static struct span
-message_id(struct member *member, struct actions *actions)
+message_id(struct member *member)
 {
-    struct span unique = member_unique(member, actions->arena);
-    struct span id = ARENA_JOIN(actions->arena, member->config.url, SPAN(":"), unique);
+    struct span unique = member_unique(member, member->actions->arena);
+    struct span id = ARENA_JOIN(member->actions->arena, member->config.url, SPAN(":"), unique);
     return id.data == NULL ? unique : id;
 }
 
@@ -106,24 +105,23 @@ gossip_hops(const struct member_config *config)
 
 /* false: more than every connection takes. */
 static bool
-compose_delta(struct member *member, struct delta *delta, bool travels, struct now now,
-    struct actions *actions)
+compose_delta(struct member *member, struct delta *delta, bool travels)
 {
     struct gossip_header header = {
-        .message_id = message_id(member, actions),
+        .message_id = message_id(member),
         .type_text = SPAN("catalog_update"),
         .sender_id = member->config.url,
         .sequence_number = ++member->sequence_number,
         .travels = travels,
         .max_hops = gossip_hops(&member->config),
-        .now = now.wall,
+        .now = member->now->wall,
     };
     if (travels) {
-        header.sent_to = member_recipients(member, actions->arena);
+        header.sent_to = member_recipients(member, member->actions->arena);
     }
     delta->update_id = header.message_id;
     delta->cluster_id = member->config.cluster_id;
-    delta->sent_at = now.wall;
+    delta->sent_at = member->now->wall;
     delta->has_sent_at = true;
     buf_reset(&member->out);
     gossip_encode_begin(&member->out, &header);
@@ -137,7 +135,7 @@ compose_delta(struct member *member, struct delta *delta, bool travels, struct n
  * Else a table that grows faster than it reads would cost it its connection.
  */
 void
-member_broadcast(struct member *member, struct span message, bool can_wait, struct actions *actions)
+member_broadcast(struct member *member, struct span message, bool can_wait)
 {
     if (message.size == 0) {
         return;
@@ -147,7 +145,7 @@ member_broadcast(struct member *member, struct span message, bool can_wait, stru
         if (peer != NULL && peer->congested && can_wait) {
             peer->behind = true;
         } else if (peer != NULL) {
-            actions_send(actions, peer->conn, message);
+            actions_send(member->actions, peer->conn, message);
         }
     }
 }
@@ -186,14 +184,13 @@ delta_count(const struct delta *whole)
 
 /* What is there can wait; that something is gone cannot. */
 static void
-send_composed(
-    struct member *member, struct conn_id conn, const struct delta *whole, struct actions *actions)
+send_composed(struct member *member, struct conn_id conn, const struct delta *whole)
 {
     if (conn.v == 0) {
         bool can_wait = whole->function_count > 0 || whole->item_count > 0;
-        member_broadcast(member, member_composed(member, actions), can_wait, actions);
+        member_broadcast(member, member_composed(member), can_wait);
     } else {
-        member_send(member, conn, actions);
+        member_send(member, conn);
     }
 }
 
@@ -230,8 +227,7 @@ audience_of(const struct member *member, struct conn_id conn)
 
 /* In as many messages as it takes for every connection to take them. */
 void
-member_tell(struct member *member, struct conn_id conn, const struct delta *whole, struct now now,
-    struct actions *actions)
+member_tell(struct member *member, struct conn_id conn, const struct delta *whole)
 {
     uint32_t count = delta_count(whole);
     uint32_t part_count = 0;
@@ -246,10 +242,10 @@ member_tell(struct member *member, struct conn_id conn, const struct delta *whol
             part_count /= 2;
             struct delta part = delta_part(whole, start, part_count);
             part.without_specs = audience.has_server;
-            fits = compose_delta(member, &part, travels, now, actions);
+            fits = compose_delta(member, &part, travels);
         }
         if (fits) {
-            send_composed(member, conn, whole, actions);
+            send_composed(member, conn, whole);
         } else {
             report_too_large(member);
         }

@@ -31,10 +31,10 @@ member_tells_us_itself(const struct member *member, struct span node_id)
 }
 
 bool
-member_said_goodbye(const struct member *member, struct span node_id, struct now now)
+member_said_goodbye(const struct member *member, struct span node_id)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);
-    return node != NULL && roster_departed(node, SPAN_NONE, now.mono);
+    return node != NULL && roster_departed(node, SPAN_NONE, member->now->mono);
 }
 
 /*
@@ -42,9 +42,9 @@ member_said_goodbye(const struct member *member, struct span node_id, struct now
  * real servers tell for some time that a node is gone which said goodbye. Later it is a lie.
  */
 void
-member_count_contradiction(struct member *member, struct now now)
+member_count_contradiction(struct member *member)
 {
-    if (instant_between(member->started_at, now.mono) < MEMBER_FORMER_LIFE_NS) {
+    if (instant_between(member->started_at, member->now->mono) < MEMBER_FORMER_LIFE_NS) {
         member->stats.outdated_own_entries++;
     } else {
         member->stats.isolation[ISOLATION_FORGED_OWN_ENTRY]++;

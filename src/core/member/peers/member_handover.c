@@ -40,7 +40,7 @@ member_hands_over(const struct member *member, const struct peer *peer)
 }
 
 bool
-member_defer_call(struct member *member, struct peer *peer, struct span message, struct now now)
+member_defer_call(struct member *member, struct peer *peer, struct span message)
 {
     if (!member_hands_over(member, peer) ||
         message.size > DEFERRED_SIZE_MAX - member->deferred_size) {
@@ -51,7 +51,7 @@ member_defer_call(struct member *member, struct peer *peer, struct span message,
         return false;
     }
     call->conn = peer->conn;
-    call->arrived_at = now.mono;
+    call->arrived_at = member->now->mono;
     call->size = message.size;
     memcpy(call->message, message.data, message.size);
     list_push(&member->deferred, &call->link);
@@ -62,8 +62,7 @@ member_defer_call(struct member *member, struct peer *peer, struct span message,
 }
 
 void
-member_hand_over(
-    struct member *member, const struct peer *peer, struct now now, struct actions *actions)
+member_hand_over(struct member *member, const struct peer *peer)
 {
     const struct handover_note note = {
         .borrowed = peer->state == PEER_BORROWED || (peer->inherited && peer->inherited_borrowed),
@@ -72,10 +71,11 @@ member_hand_over(
     };
     buf_reset(&member->out);
     handover_note_encode(&member->out, &note);
-    struct span bytes = member_composed(member, actions);
-    struct span *calls = arena_take(actions->arena, (member->deferred_count + 1) * sizeof(*calls));
+    struct span bytes = member_composed(member);
+    struct span *calls =
+        arena_take(member->actions->arena, (member->deferred_count + 1) * sizeof(*calls));
     struct action *action =
-        bytes.size == 0 || calls == NULL ? NULL : actions_add(actions, ACTION_HAND_OVER);
+        bytes.size == 0 || calls == NULL ? NULL : actions_add(member->actions, ACTION_HAND_OVER);
     if (action == NULL) {
         return;
     }
@@ -86,7 +86,7 @@ member_hand_over(
         member->restart_grace_ns < KEEP_MAX_NS ? member->restart_grace_ns : KEEP_MAX_NS;
     LIST_EACH (const struct deferred_call, call, &member->deferred, link) {
         if (conn_equal(call->conn, peer->conn) &&
-            instant_between(call->arrived_at, now.mono) < SERVER_TIMEOUT_NS) {
+            instant_between(call->arrived_at, member->now->mono) < SERVER_TIMEOUT_NS) {
             calls[action->part_count++] = span_from(call->message, call->size);
         }
     }
@@ -115,15 +115,15 @@ drop_inherited(struct peer *peer, struct span reason, struct actions *actions)
 
 /* `dialed` has passed this process's isolation rules; the inherited connection gets no more than it has. */
 static void
-resume(struct member *member, struct roster_node *node, struct peer *peer,
-    const struct peer *dialed, struct actions *actions)
+resume(
+    struct member *member, struct roster_node *node, struct peer *peer, const struct peer *dialed)
 {
     struct span instance_id = peer_text_span(&peer->instance_id);
     if (instance_id.size > 0 && !span_equal(instance_id, peer_text_span(&dialed->instance_id))) {
-        drop_inherited(peer, SPAN("another process has this URL now"), actions);
+        drop_inherited(peer, SPAN("another process has this URL now"), member->actions);
         return;
     }
-    struct action *action = actions_add(actions, ACTION_RESUME);
+    struct action *action = actions_add(member->actions, ACTION_RESUME);
     if (action == NULL) {
         return;
     }
@@ -142,28 +142,27 @@ resume(struct member *member, struct roster_node *node, struct peer *peer,
 }
 
 void
-member_resume_inherited(struct member *member, struct roster_node *node, struct actions *actions)
+member_resume_inherited(struct member *member, struct roster_node *node)
 {
     const struct peer *dialed = member_peer(member, node->dialed);
     for (uint32_t slot = 0; peer_is_up(dialed) && slot < member->peer_room; slot++) {
         struct peer *peer = member->peers[slot];
         if (peer != NULL && peer->inherited && peer->state == PEER_FRESH &&
             span_equal(peer_text_span(&peer->url), peer_text_span(&node->url))) {
-            resume(member, node, peer, dialed, actions);
+            resume(member, node, peer, dialed);
         }
     }
 }
 
 void
-member_inherit(struct member *member, struct peer *peer, struct span bytes, struct now now,
-    struct actions *actions)
+member_inherit(struct member *member, struct peer *peer, struct span bytes)
 {
     struct handover_note note;
     bool valid = handover_note_decode(bytes, &note) && peer_text_set(&peer->url, note.url) &&
                  peer_text_set(&peer->instance_id, note.instance_id);
     struct roster_node *node = valid ? roster_ensure(&member->roster, note.url) : NULL;
     if (node == NULL) {
-        drop_inherited(peer, SPAN("cannot take this connection over"), actions);
+        drop_inherited(peer, SPAN("cannot take this connection over"), member->actions);
         return;
     }
     peer->inherited = true;
@@ -171,8 +170,8 @@ member_inherit(struct member *member, struct peer *peer, struct span bytes, stru
     if (roster_connection(node).v == 0) {
         /* The server will not dial, and it may be no seed. A lost node is dialed. */
         node->lost = true;
-        node->lost_at = now.wall;
-        node->lost_since = now.mono;
+        node->lost_at = member->now->wall;
+        node->lost_since = member->now->mono;
     }
-    member_resume_inherited(member, node, actions);
+    member_resume_inherited(member, node);
 }

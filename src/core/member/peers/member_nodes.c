@@ -24,16 +24,17 @@ member_instance_of(const struct member *member, struct span node_id)
 }
 
 bool
-member_connecting(const struct member *member, struct span node_id, struct now now)
+member_connecting(const struct member *member, struct span node_id)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);
     return node != NULL && !member->leaving &&
-           (node->restart_grace_ns > 0 || (member_connection(member, node).v == 0 &&
-                                              roster_expects(&member->roster, node, now.mono)));
+           (node->restart_grace_ns > 0 ||
+               (member_connection(member, node).v == 0 &&
+                   roster_expects(&member->roster, node, member->now->mono)));
 }
 
 uint64_t
-member_silence_ns(const struct member *member, struct span node_id, struct now now)
+member_silence_ns(const struct member *member, struct span node_id)
 {
     static const struct roster_node unknown;
     const struct roster_node *found = roster_find(&member->roster, node_id);
@@ -45,7 +46,7 @@ member_silence_ns(const struct member *member, struct span node_id, struct now n
     uint64_t silence_ns = UINT64_MAX;
     for (size_t i = 0; i < COUNT_OF(peers); i++) {
         if (peers[i] != NULL && peers[i]->state == PEER_UP) {
-            uint64_t since_ns = instant_between(peers[i]->heard_at, now.mono);
+            uint64_t since_ns = instant_between(peers[i]->heard_at, member->now->mono);
             silence_ns = since_ns < silence_ns ? since_ns : silence_ns;
         }
     }
@@ -131,8 +132,7 @@ member_runs_exactly(const struct member *member, struct span node_id)
 }
 
 struct span
-member_next_bridge(
-    const struct member *member, struct span after, enum member_bridges which, struct now now)
+member_next_bridge(const struct member *member, struct span after, enum member_bridges which)
 {
     struct span next = SPAN_NONE;
     LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
@@ -140,9 +140,10 @@ member_next_bridge(
         if (node->status.extended && span_compare(url, after) > 0 &&
             (next.size == 0 || span_compare(url, next) < 0) &&
             span_equal(peer_text_span(&node->cluster_id), member->config.cluster_id) &&
-            (which == MEMBER_BRIDGES_EXPECTED ? member_connecting(member, url, now)
+            (which == MEMBER_BRIDGES_EXPECTED ? member_connecting(member, url)
                                               : member_connected(member, url) && !node->stops) &&
-            (which != MEMBER_BRIDGES_ANSWERING || !member_is_silent(member, node, now.mono)) &&
+            (which != MEMBER_BRIDGES_ANSWERING ||
+                !member_is_silent(member, node, member->now->mono)) &&
             member_is_bridge(member, url)) {
             next = url;
         }
@@ -151,10 +152,10 @@ member_next_bridge(
 }
 
 bool
-member_is_answering(const struct member *member, struct span node_id, struct now now)
+member_is_answering(const struct member *member, struct span node_id)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);
-    return node == NULL || !member_is_silent(member, node, now.mono);
+    return node == NULL || !member_is_silent(member, node, member->now->mono);
 }
 
 bool

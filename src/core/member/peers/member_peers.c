@@ -62,23 +62,22 @@ add_peer(struct member *member, struct conn_id conn)
 }
 
 void
-member_accept(
-    struct member *member, const struct event *event, struct now now, struct actions *actions)
+member_accept(struct member *member, const struct event *event)
 {
     struct peer *peer = member->leaving ? NULL : add_peer(member, event->conn);
     if (peer == NULL) {
         LOG_WARN(member->log, "peer.turned_away", LOG_SPAN("peer", event->address),
             LOG_TEXT("reason", member->leaving ? "shutting down" : "too many connections"));
-        actions_close(actions, event->conn, CLOSE_AGAIN,
+        actions_close(member->actions, event->conn, CLOSE_AGAIN,
             member->leaving ? SPAN("shutting down; try another node")
                             : SPAN("too many connections; try another node"));
         return;
     }
     peer_init_accepted(peer, event->conn, event->address);
     member->inbound_count++;
-    peer->heard_at = now.mono;
+    peer->heard_at = member->now->mono;
     if (event->bytes.size > 0) {
-        member_inherit(member, peer, event->bytes, now, actions);
+        member_inherit(member, peer, event->bytes);
     }
 }
 
@@ -112,8 +111,7 @@ note_address(struct roster_node *node, struct span address)
 }
 
 void
-member_dial_opened(
-    struct member *member, const struct event *event, struct now now, struct actions *actions)
+member_dial_opened(struct member *member, const struct event *event)
 {
     struct roster_node *node = node_dialing(member, event->ticket);
     struct peer *peer = node == NULL || member->leaving || !note_address(node, event->address)
@@ -122,41 +120,41 @@ member_dial_opened(
     if (peer == NULL) {
         if (node != NULL) {
             node->dial_ticket = 0;
-            roster_back_off(node, member->prng, now.mono);
+            roster_back_off(node, member->prng, member->now->mono);
             tell_dial_failed(member);
         }
-        actions_close(actions, event->conn, CLOSE_NORMAL, SPAN("not needed any more"));
+        actions_close(member->actions, event->conn, CLOSE_NORMAL, SPAN("not needed any more"));
         return;
     }
     peer_init_dialed(peer, event->conn, event->ticket, peer_text_span(&node->dial_url));
-    peer->heard_at = now.mono;
-    member_send_status(member, event->conn, now, actions);
+    peer->heard_at = member->now->mono;
+    member_send_status(member, event->conn);
 }
 
 /* Nobody answers at a node that was up: it is dead, and its functions with it. */
 void
-member_node_dead(struct member *member, struct roster_node *node, struct now now)
+member_node_dead(struct member *member, struct roster_node *node)
 {
     struct span url = peer_text_span(&node->url);
     node->lost = false;
     node->described = false;
-    if (member_drop_node(member, url, PRUNE_NODE_DEAD, now)) {
+    if (member_drop_node(member, url, PRUNE_NODE_DEAD)) {
         LOG_WARN(member->log, "node.dead", LOG_SPAN("node", url));
     }
 }
 
 /* One warning for a seed where nobody has answered for a while; after that, it is shown only. */
 static void
-note_failure(struct member *member, struct roster_node *node, struct span reason, struct now now)
+note_failure(struct member *member, struct roster_node *node, struct span reason)
 {
     size_t size = reason.size < PEER_TEXT_MAX ? reason.size : PEER_TEXT_MAX;
     CHECK(node->was_refused || peer_text_set(&node->failure, span_part(reason, 0, size)));
     node->was_refused = false;
     if (node->failures == 1) {
-        node->failing_since = now.mono;
+        node->failing_since = member->now->mono;
     }
     if (!node->told_missing && member_is_missing(node) &&
-        instant_between(node->failing_since, now.mono) >= SEED_SILENT_NS) {
+        instant_between(node->failing_since, member->now->mono) >= SEED_SILENT_NS) {
         node->told_missing = true;
         LOG_WARN(member->log, "seed.unreachable", LOG_SPAN("seed", peer_text_span(&node->url)),
             LOG_SPAN("reason", peer_text_span(&node->failure)),
@@ -166,28 +164,27 @@ note_failure(struct member *member, struct roster_node *node, struct span reason
 
 /* Refused, or opened and ended before the far side said who it is. */
 static void
-dial_failed(
-    struct member *member, struct roster_node *node, const struct event *event, struct now now)
+dial_failed(struct member *member, struct roster_node *node, const struct event *event)
 {
     node->dial_ticket = 0;
-    roster_back_off(node, member->prng, now.mono);
-    note_failure(member, node, event->reason, now);
+    roster_back_off(node, member->prng, member->now->mono);
+    note_failure(member, node, event->reason);
     LOG_DEBUG(member->log, "peer.dial_failed", LOG_SPAN("node", peer_text_span(&node->url)),
         LOG_SPAN("reason", event->reason), LOG_U64("failures", node->failures),
         LOG_MS("again_in_ms", node->pause_ns));
     if (node->lost && node->restart_grace_ns == 0 && roster_connection(node).v == 0) {
-        member_node_dead(member, node, now);
+        member_node_dead(member, node);
     }
-    roster_forget_if_idle(&member->roster, node, now.mono);
+    roster_forget_if_idle(&member->roster, node, member->now->mono);
     tell_dial_failed(member);
 }
 
 void
-member_dial_refused(struct member *member, const struct event *event, struct now now)
+member_dial_refused(struct member *member, const struct event *event)
 {
     struct roster_node *node = node_dialing(member, event->ticket);
     if (node != NULL) {
-        dial_failed(member, node, event, now);
+        dial_failed(member, node, event);
     }
 }
 
@@ -224,28 +221,26 @@ client_url(const struct member *member, const struct peer *peer)
 }
 
 void
-member_send_status(
-    struct member *member, struct conn_id conn, struct now now, struct actions *actions)
+member_send_status(struct member *member, struct conn_id conn)
 {
-    member_send_status_as(member, conn, member_unique(member, actions->arena), now, actions);
+    member_send_status_as(member, conn, member_unique(member, member->actions->arena));
 }
 
 void
-member_send_status_as(struct member *member, struct conn_id conn, struct span u, struct now now,
-    struct actions *actions)
+member_send_status_as(struct member *member, struct conn_id conn, struct span u)
 {
     struct span *names = NULL;
     struct function_identity *identities = NULL;
     /* What we offer is nothing for whom we dialed and who has not said yet who it is. */
     uint32_t count = peer_is_up(member_peer(member, conn))
-                         ? own_functions(member, actions->arena, &names, &identities)
+                         ? own_functions(member, member->actions->arena, &names, &identities)
                          : 0;
     struct span advertised = client_url(member, member_peer(member, conn));
     struct status status = {
         .server_url = member->config.url,
         .cluster_id = member->config.cluster_id,
         .instance_id = member->config.instance_id,
-        .timestamp = now.wall,
+        .timestamp = member->now->wall,
         .status = SPAN("ok"),
         /* Honest load: who reports 0 attracts every call (cluster-protocol.md 10). */
         .active_clients = (int64_t)member->inbound_count + member->load_penalty,
@@ -261,7 +256,7 @@ member_send_status_as(struct member *member, struct conn_id conn, struct span u,
     };
     buf_reset(&member->out);
     status_encode(&member->out, &status, identities, count, u);
-    member_send(member, conn, actions);
+    member_send(member, conn);
 }
 
 void
@@ -275,7 +270,7 @@ member_note_refusal(struct member *member, const struct peer *peer, struct span 
 
 void
 member_refuse(struct member *member, struct peer *peer, enum isolation_reason reason,
-    const struct peer_claim *claim, struct span u, struct actions *actions)
+    const struct peer_claim *claim, struct span u)
 {
     if (isolation_is_breach(reason)) {
         member->stats.isolation[reason]++;
@@ -293,23 +288,22 @@ member_refuse(struct member *member, struct peer *peer, enum isolation_reason re
     answer_encode_error(
         &member->out, 1003, buf_span(&text), SPAN_NONE, u.size == 0 ? SPAN("unknown") : u);
     buf_destroy(&text);
-    member_send(member, peer->conn, actions);
+    member_send(member, peer->conn);
 
     /* The reference ends a refused handshake with 1000; the rest has no model there. */
     bool handshake = reason == ISOLATION_FOREIGN_CLUSTER || reason == ISOLATION_NOT_ALLOWED ||
                      reason == ISOLATION_DEPARTED;
-    actions_close(actions, peer->conn, handshake ? CLOSE_NORMAL : CLOSE_POLICY,
+    actions_close(member->actions, peer->conn, handshake ? CLOSE_NORMAL : CLOSE_POLICY,
         span_from_text(isolation_hint(reason)));
 }
 
 static void
-note_status(const struct member *member, struct roster_node *node, const struct status *status,
-    struct now now)
+note_status(const struct member *member, struct roster_node *node, const struct status *status)
 {
     node->status = (struct roster_status){
         .known = true,
-        .received_at = now.mono,
-        .timestamp = status->timestamp.ns == 0 ? now.wall : status->timestamp,
+        .received_at = member->now->mono,
+        .timestamp = status->timestamp.ns == 0 ? member->now->wall : status->timestamp,
         .ok = span_is(status->status, "ok"),
         .active_clients = status->active_clients,
         .peer_count = status->peer_count,
@@ -342,8 +336,7 @@ other_inbound(const struct member *member, const struct peer *gone)
 
 /* Other instances claimed this URL before we dialed it ourselves: they go. */
 static void
-expel_impostors(struct member *member, struct roster_node *node, const struct peer *dialed,
-    struct actions *actions)
+expel_impostors(struct member *member, struct roster_node *node, const struct peer *dialed)
 {
     struct span url = peer_text_span(&dialed->url);
     struct span instance_id = peer_text_span(&dialed->instance_id);
@@ -358,7 +351,7 @@ expel_impostors(struct member *member, struct roster_node *node, const struct pe
             .cluster_id = peer_text_span(&peer->cluster_id),
         };
         peer->state = PEER_CLOSING;
-        member_refuse(member, peer, ISOLATION_URL_TAKEN, &claim, SPAN_NONE, actions);
+        member_refuse(member, peer, ISOLATION_URL_TAKEN, &claim, SPAN_NONE);
     }
     if (!peer_is_up(member_peer(member, node->inbound))) {
         node->inbound = other_inbound(member, dialed);
@@ -367,7 +360,7 @@ expel_impostors(struct member *member, struct roster_node *node, const struct pe
 
 /* Another process answers at the URL of `old`, whose host has gone silent. */
 static void
-close_replaced(struct member *member, const struct peer *old, struct actions *actions)
+close_replaced(struct member *member, const struct peer *old)
 {
     LOG_WARN(member->log, "peer.replaced", LOG_SPAN("peer", peer_text_span(&old->url)),
         LOG_SPAN("instance", peer_text_span(&old->instance_id)));
@@ -376,14 +369,14 @@ close_replaced(struct member *member, const struct peer *old, struct actions *ac
         if (peer_is_up(peer) && span_equal(peer_text_span(&peer->url), peer_text_span(&old->url)) &&
             span_equal(peer_text_span(&peer->instance_id), peer_text_span(&old->instance_id))) {
             peer->state = PEER_CLOSING;
-            actions_close(actions, peer->conn, CLOSE_NORMAL, SPAN("replaced by another process"));
+            actions_close(
+                member->actions, peer->conn, CLOSE_NORMAL, SPAN("replaced by another process"));
         }
     }
 }
 
 static void
-met_dialed(struct member *member, struct roster_node *node, struct peer *peer, struct now now,
-    struct actions *actions)
+met_dialed(struct member *member, struct roster_node *node, struct peer *peer)
 {
     struct roster_node *target = node_dialing(member, peer->dial_ticket);
     CHECK(target != NULL);
@@ -393,34 +386,34 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer, s
     if (target != node) {
         /* A seed by another name: remember who answers there. */
         target->alias = node->url;
-        target->dial_at = instant_after(now.mono, MEMBER_DIAL_BASE_NS);
+        target->dial_at = instant_after(member->now->mono, MEMBER_DIAL_BASE_NS);
     }
     struct peer *before = member_peer(member, node->dialed);
     if (before != NULL && target == node &&
         !span_equal(peer_text_span(&before->instance_id), peer_text_span(&peer->instance_id))) {
-        close_replaced(member, before, actions);
+        close_replaced(member, before);
     } else if (peer_is_up(before) && before->to_be_replaced) {
         before->state = PEER_CLOSING;
-        actions_close(actions, before->conn, CLOSE_NORMAL, SPAN("connected again"));
+        actions_close(member->actions, before->conn, CLOSE_NORMAL, SPAN("connected again"));
     } else if (node->dialed.v != 0 && !conn_equal(node->dialed, peer->conn)) {
         /* One dialed connection a node (cluster-protocol.md 4.5): the older one stays. */
         peer->state = PEER_CLOSING;
-        actions_close(actions, peer->conn, CLOSE_NORMAL, SPAN("already connected"));
+        actions_close(member->actions, peer->conn, CLOSE_NORMAL, SPAN("already connected"));
         return;
     }
     node->dialed = peer->conn;
-    expel_impostors(member, node, peer, actions);
-    member_resume_inherited(member, node, actions);
+    expel_impostors(member, node, peer);
+    member_resume_inherited(member, node);
 }
 
 void
-member_met(struct member *member, struct peer *peer, const struct status *status, struct now now,
-    struct actions *actions)
+member_met(struct member *member, struct peer *peer, const struct status *status)
 {
     struct roster_node *node = roster_ensure(&member->roster, peer_text_span(&peer->url));
     if (node == NULL) {
         peer->state = PEER_CLOSING;
-        actions_close(actions, peer->conn, CLOSE_AGAIN, SPAN("too many nodes in this cluster"));
+        actions_close(
+            member->actions, peer->conn, CLOSE_AGAIN, SPAN("too many nodes in this cluster"));
         return;
     }
     peer->serial = status->serial;
@@ -437,14 +430,14 @@ member_met(struct member *member, struct peer *peer, const struct status *status
     node->departed_until = (struct instant){ 0 };
     node->lost = false;
     node->clock.count = 0; /* it may be another machine by now */
-    note_status(member, node, status, now);
-    member_note_clock(member, node, status, now);
+    note_status(member, node, status);
+    member_note_clock(member, node, status);
     LOG_INFO(member->log, "peer.up", LOG_SPAN("peer", peer_text_span(&peer->url)),
         LOG_TEXT("direction", peer->dialed ? "dialed" : "accepted"),
         LOG_SPAN("cluster", peer_text_span(&peer->cluster_id)),
         LOG_SPAN("instance", peer_text_span(&peer->instance_id)));
     if (peer->dialed) {
-        met_dialed(member, node, peer, now, actions);
+        met_dialed(member, node, peer);
         if (peer->state != PEER_UP) {
             return;
         }
@@ -452,10 +445,10 @@ member_met(struct member *member, struct peer *peer, const struct status *status
         node->inbound = peer->conn;
     }
     member_tell_reached(member, node);
-    uint32_t first = actions->count;
-    member_begin_snapshot(member, peer, now, actions);
-    if (peer->serial && actions->count > first) {
-        actions->list[first].receive_max = MEMBER_SNAPSHOT_SIZE_MAX;
+    uint32_t first = member->actions->count;
+    member_begin_snapshot(member, peer);
+    if (peer->serial && member->actions->count > first) {
+        member->actions->list[first].receive_max = MEMBER_SNAPSHOT_SIZE_MAX;
     }
 }
 
@@ -464,38 +457,38 @@ member_met(struct member *member, struct peer *peer, const struct status *status
  * dials all others: they may have formed groups before it came.
  */
 void
-member_met_self(struct member *member, struct peer *peer, struct now now, struct actions *actions)
+member_met_self(struct member *member, struct peer *peer)
 {
     struct roster_node *seed = node_dialing(member, peer->dial_ticket);
     if (seed != NULL) {
         seed->names_us = true;
         seed->surveying = true;
     } else {
-        member_send_status(member, peer->conn, now, actions);
+        member_send_status(member, peer->conn);
     }
     peer->state = PEER_CLOSING;
-    actions_close(actions, peer->conn, CLOSE_NORMAL, SPAN("this is the node's own address"));
+    actions_close(
+        member->actions, peer->conn, CLOSE_NORMAL, SPAN("this is the node's own address"));
 }
 
 void
-member_doubt(struct member *member, struct span url, uint64_t pause_ns, struct now now)
+member_doubt(struct member *member, struct span url, uint64_t pause_ns)
 {
     struct roster_node *node = roster_find(&member->roster, url);
-    if (node != NULL && instant_reached(node->doubt_after, now.mono)) {
+    if (node != NULL && instant_reached(node->doubt_after, member->now->mono)) {
         node->doubted = true;
-        node->doubt_after = instant_after(now.mono, pause_ns);
-        node->dial_at = now.mono;
+        node->doubt_after = instant_after(member->now->mono, pause_ns);
+        node->dial_at = member->now->mono;
     }
 }
 
 void
-member_heartbeat(
-    struct member *member, struct peer *peer, const struct status *status, struct now now)
+member_heartbeat(struct member *member, struct peer *peer, const struct status *status)
 {
     struct roster_node *node = roster_find(&member->roster, peer_text_span(&peer->url));
     if (node != NULL) {
-        note_status(member, node, status, now);
-        member_note_clock(member, node, status, now);
+        note_status(member, node, status);
+        member_note_clock(member, node, status);
     }
     /* An empty instance_id may be filled in later; another one on the same connection is nonsense. */
     if (peer->instance_id.size == 0 && !peer_text_set(&peer->instance_id, status->instance_id)) {
@@ -505,29 +498,29 @@ member_heartbeat(
 }
 
 void
-member_farewell(struct member *member, struct peer *peer, const struct goodbye *goodbye,
-    struct span u, struct now now, struct actions *actions)
+member_farewell(
+    struct member *member, struct peer *peer, const struct goodbye *goodbye, struct span u)
 {
     struct span url = peer_text_span(&peer->url);
     struct roster_node *node = roster_find(&member->roster, url);
     LOG_INFO(member->log, "node.goodbye", LOG_SPAN("node", url),
         LOG_TEXT("reason", goodbye_reason_name(goodbye->reason)));
-    member_drop_node(member, url, PRUNE_NODE_GOODBYE, now);
+    member_drop_node(member, url, PRUNE_NODE_GOODBYE);
     if (!peer->dialed && peer->state == PEER_UP) {
         buf_reset(&member->out);
         answer_encode(&member->out, SPAN("\"GOODBYE_PROCESSED\""), u);
-        member_send(member, peer->conn, actions);
+        member_send(member, peer->conn);
     }
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         struct peer *its = member->peers[slot];
         if (peer_is_up(its) && span_equal(peer_text_span(&its->url), url)) {
             its->state = PEER_CLOSING;
-            actions_close(actions, its->conn, CLOSE_NORMAL, SPAN("goodbye"));
+            actions_close(member->actions, its->conn, CLOSE_NORMAL, SPAN("goodbye"));
         }
     }
     if (node != NULL) {
         node->described = false;
-        node->departed_until = instant_after(now.mono, MEMBER_DEPARTED_NS);
+        node->departed_until = instant_after(member->now->mono, MEMBER_DEPARTED_NS);
         node->departed_instance = peer->instance_id;
         node->restart_grace_ns = 0;
     }
@@ -537,7 +530,7 @@ member_farewell(struct member *member, struct peer *peer, const struct goodbye *
 
 static void
 lose_node(struct member *member, struct roster_node *node, const struct peer *peer,
-    const struct event *event, struct now now)
+    const struct event *event)
 {
     if (conn_equal(node->dialed, peer->conn)) {
         node->dialed = CONN_NONE;
@@ -554,11 +547,11 @@ lose_node(struct member *member, struct roster_node *node, const struct peer *pe
     member_tell_reached(member, node);
     bool departed = node->departed_until.ns != 0;
     node->lost = !departed;
-    node->lost_at = now.wall;
-    node->lost_since = now.mono;
-    node->restart_until = instant_after(now.mono, node->restart_grace_ns);
-    node->dial_at = instant_after(now.mono, prng_below(member->prng, MEMBER_DIAL_BASE_NS));
-    roster_forget_if_idle(&member->roster, node, now.mono);
+    node->lost_at = member->now->wall;
+    node->lost_since = member->now->mono;
+    node->restart_until = instant_after(member->now->mono, node->restart_grace_ns);
+    node->dial_at = instant_after(member->now->mono, prng_below(member->prng, MEMBER_DIAL_BASE_NS));
+    roster_forget_if_idle(&member->roster, node, member->now->mono);
 }
 
 void
@@ -572,56 +565,56 @@ member_free_peer(struct member *member, struct peer *peer, struct actions *actio
 }
 
 void
-member_closed(
-    struct member *member, const struct event *event, struct now now, struct actions *actions)
+member_closed(struct member *member, const struct event *event)
 {
     struct peer *peer = member_peer(member, event->conn);
     if (peer == NULL) {
-        struct waiting_call *lost = server_pool_closed(member, event->conn, now, actions);
+        struct waiting_call *lost = server_pool_closed(member, event->conn);
         if (lost != NULL) {
-            member_call_lost(member, lost, now, actions);
+            member_call_lost(member, lost);
         }
         return;
     }
     member->events.client_gone(member->events.owner, event->conn);
     struct roster_node *dialing = node_dialing(member, peer->dial_ticket);
     if (dialing != NULL) {
-        dial_failed(member, dialing, event, now);
+        dial_failed(member, dialing, event);
     }
     struct roster_node *node =
         peer->url.size == 0 ? NULL : roster_find(&member->roster, peer_text_span(&peer->url));
     if (node != NULL) {
-        lose_node(member, node, peer, event, now);
+        lose_node(member, node, peer, event);
     }
     member->peers[conn_slot(event->conn)] = NULL;
     member->peer_count--;
     member->inbound_count -= !peer->dialed;
     if (peer->hung_up) {
-        member_hung_up(member, peer, now, actions);
+        member_hung_up(member, peer);
     }
 
     if (member->leaving && peer->dialed) {
-        member_close_deferred(member, actions);
+        member_close_deferred(member);
     }
     bool extended = peer->extended;
-    member_free_peer(member, peer, actions);
-    member_calls_lost(member, event->conn, now, actions);
+    member_free_peer(member, peer, member->actions);
+    member_calls_lost(member, event->conn);
     if (extended) {
-        member_caller_lost(member, event->conn, now, actions);
+        member_caller_lost(member, event->conn);
     }
 }
 
 /* Dialing. */
 
 void
-member_dial_due(struct member *member, struct now now, struct actions *actions)
+member_dial_due(struct member *member)
 {
     LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
-        if (!roster_wants_dial(&member->roster, node, now.mono)) {
+        if (!roster_wants_dial(&member->roster, node, member->now->mono)) {
             continue;
         }
-        struct span address = arena_copy(actions->arena, peer_text_span(&node->dial_url));
-        struct action *dial = address.data == NULL ? NULL : actions_add(actions, ACTION_DIAL);
+        struct span address = arena_copy(member->actions->arena, peer_text_span(&node->dial_url));
+        struct action *dial =
+            address.data == NULL ? NULL : actions_add(member->actions, ACTION_DIAL);
         if (dial == NULL) {
             return;
         }
@@ -630,7 +623,7 @@ member_dial_due(struct member *member, struct now now, struct actions *actions)
         if (node->seed) {
             dial->after = node->reached.size == 0
                               ? SPAN("")
-                              : arena_copy(actions->arena, peer_text_span(&node->reached));
+                              : arena_copy(member->actions->arena, peer_text_span(&node->reached));
         }
         dial->port = PORT_CLUSTER;
         dial->ticket = node->dial_ticket;
@@ -658,36 +651,37 @@ silence_allowed(const struct peer *peer)
 }
 
 static void
-close_silent(struct member *member, struct peer *peer, struct actions *actions)
+close_silent(struct member *member, struct peer *peer)
 {
     /* A server that had several calls at once opened one for each, and uses the last (cluster-protocol.md 6.3). */
     enum log_level level = peer->state == PEER_BORROWED ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN;
     LOG_AT(member->log, level, "peer.silent", LOG_SPAN("peer", peer_text_span(&peer->address)),
         LOG_TEXT("state", peer_state_name(peer->state)));
     peer->state = PEER_CLOSING;
-    actions_close(actions, peer->conn, CLOSE_NORMAL, SPAN("silent"));
+    actions_close(member->actions, peer->conn, CLOSE_NORMAL, SPAN("silent"));
 }
 
 void
-member_watch_silence(struct member *member, struct now now, struct actions *actions)
+member_watch_silence(struct member *member)
 {
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         struct peer *peer = member->peers[slot];
-        if (peer != NULL && instant_between(peer->heard_at, now.mono) >= silence_allowed(peer)) {
-            close_silent(member, peer, actions);
+        if (peer != NULL &&
+            instant_between(peer->heard_at, member->now->mono) >= silence_allowed(peer)) {
+            close_silent(member, peer);
         }
     }
 }
 
 /* A node that has replaced a silent one may have no seed that leads to us. A server is silent while a function blocks it. */
 void
-member_watch_calls(struct member *member, struct now now, struct actions *actions)
+member_watch_calls(struct member *member)
 {
     struct instant before = member->calls_watched_at;
-    if (!instant_reached(member_call_watch_deadline(member), now.mono)) {
+    if (!instant_reached(member_call_watch_deadline(member), member->now->mono)) {
         return;
     }
-    member->calls_watched_at = now.mono;
+    member->calls_watched_at = member->now->mono;
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         struct peer *peer = member->peers[slot];
         if (!peer_is_up(peer) || !peer->dialed || peer->serial) {
@@ -697,9 +691,9 @@ member_watch_calls(struct member *member, struct now now, struct actions *action
                       !member_was_heard_since(member, peer, before);
         peer->silent_checks = silent ? peer->silent_checks + 1 : 0;
         if (peer->silent_checks == SILENT_CHECKS_ASK) {
-            member_send_status(member, peer->conn, now, actions);
+            member_send_status(member, peer->conn);
         } else if (peer->silent_checks >= SILENT_CHECKS_DOUBT) {
-            member_doubt(member, peer_text_span(&peer->url), SEC_NS, now);
+            member_doubt(member, peer_text_span(&peer->url), SEC_NS);
         }
     }
 }

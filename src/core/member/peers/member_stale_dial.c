@@ -21,26 +21,26 @@
 #define PROBE_ID "stale-dial"
 
 static void
-check_later(struct member *member, struct peer *peer, enum stale_dial state, struct now now)
+check_later(struct member *member, struct peer *peer, enum stale_dial state)
 {
     peer->stale_dial = state;
-    peer->stale_dial_at = instant_after(now.mono, WAIT_NS);
+    peer->stale_dial_at = instant_after(member->now->mono, WAIT_NS);
     member->stale_dial_at = instant_earlier(member->stale_dial_at, peer->stale_dial_at);
 }
 
 void
-member_watch_stale_dial(struct member *member, struct peer *peer, struct now now)
+member_watch_stale_dial(struct member *member, struct peer *peer)
 {
     if (peer->serial) {
-        check_later(member, peer, STALE_DIAL_WATCHED, now);
+        check_later(member, peer, STALE_DIAL_WATCHED);
     }
 }
 
 void
-member_take_probe_answer(struct member *member, struct peer *peer, struct span u, struct now now)
+member_take_probe_answer(struct member *member, struct peer *peer, struct span u)
 {
     if (peer->stale_dial == STALE_DIAL_PROBED && span_is(u, PROBE_ID)) {
-        check_later(member, peer, STALE_DIAL_ANSWERED, now);
+        check_later(member, peer, STALE_DIAL_ANSWERED);
     }
 }
 
@@ -66,34 +66,34 @@ knows_functions(const struct member *member, const struct peer *server)
 }
 
 static bool
-may_repair(struct member *member, const struct peer *server, struct now now)
+may_repair(struct member *member, const struct peer *server)
 {
     struct roster_node *node = roster_find(&member->roster, peer_text_span(&server->url));
-    if (!instant_reached(node->repair_after, now.mono)) {
+    if (!instant_reached(node->repair_after, member->now->mono)) {
         return false;
     }
-    node->repair_after = instant_after(now.mono, REPAIR_PAUSE_NS);
+    node->repair_after = instant_after(member->now->mono, REPAIR_PAUSE_NS);
     return true;
 }
 
 /* The GOODBYE names another instance, so our STATUS lifts the departure at once. The offers that it removes follow. */
 static void
-evict(struct member *member, struct peer *peer, struct now now, struct actions *actions)
+evict(struct member *member, struct peer *peer)
 {
     const struct goodbye goodbye = {
         .departing_node_url = member->config.url,
         .cluster_id = member->config.cluster_id,
         .instance_id = SPAN("replaced"),
         .reason = GOODBYE_MANUAL_REMOVAL,
-        .timestamp = now.wall,
+        .timestamp = member->now->wall,
     };
     LOG_WARN(member->log, "peer.stale_dial", LOG_SPAN("peer", peer_text_span(&peer->url)),
         LOG_TEXT("advice", "the server was connected to another process with our URL and is made "
                            "to dial again; if that process still runs, give each its own URL"));
     buf_reset(&member->out);
-    goodbye_encode(&member->out, &goodbye, member_unique(member, actions->arena));
-    member_send(member, peer->conn, actions);
-    member_send_status(member, peer->conn, now, actions);
+    goodbye_encode(&member->out, &goodbye, member_unique(member, member->actions->arena));
+    member_send(member, peer->conn);
+    member_send_status(member, peer->conn);
     member->describe = true;
     member_tell_all_again(member);
 }
@@ -106,7 +106,7 @@ has_offers(const struct member *member)
 }
 
 static void
-check(struct member *member, struct peer *peer, struct now now, struct actions *actions)
+check(struct member *member, struct peer *peer)
 {
     enum stale_dial state = peer->stale_dial;
     bool sends = sends_to_us(member, peer);
@@ -114,27 +114,27 @@ check(struct member *member, struct peer *peer, struct now now, struct actions *
     if (sends && knows_functions(member, peer)) {
         return;
     }
-    member->catalog_pending_until = instant_after(now.mono, RECOVERY_NS);
+    member->catalog_pending_until = instant_after(member->now->mono, RECOVERY_NS);
     if (state == STALE_DIAL_WATCHED) {
         peer->stale_dial = STALE_DIAL_PROBED;
-        member_ask_for_echo(member, peer->conn, SPAN(PROBE_ID), now, actions);
-        member_send_status_as(member, peer->conn, SPAN(PROBE_ID), now, actions);
+        member_ask_for_echo(member, peer->conn, SPAN(PROBE_ID));
+        member_send_status_as(member, peer->conn, SPAN(PROBE_ID));
     } else if (!sends && !has_offers(member)) {
-        check_later(member, peer, STALE_DIAL_ANSWERED, now);
-    } else if (may_repair(member, peer, now)) {
+        check_later(member, peer, STALE_DIAL_ANSWERED);
+    } else if (may_repair(member, peer)) {
         if (sends) {
             peer->to_be_replaced = true;
-            member_doubt(member, peer_text_span(&peer->url), 0, now);
+            member_doubt(member, peer_text_span(&peer->url), 0);
         } else {
-            evict(member, peer, now, actions);
+            evict(member, peer);
         }
     }
 }
 
 void
-member_stale_dial_due(struct member *member, struct now now, struct actions *actions)
+member_stale_dial_due(struct member *member)
 {
-    if (!instant_reached(member->stale_dial_at, now.mono)) {
+    if (!instant_reached(member->stale_dial_at, member->now->mono)) {
         return;
     }
     member->stale_dial_at = INSTANT_NEVER;
@@ -144,8 +144,8 @@ member_stale_dial_due(struct member *member, struct now now, struct actions *act
             peer->stale_dial == STALE_DIAL_PROBED) {
             continue;
         }
-        if (instant_reached(peer->stale_dial_at, now.mono)) {
-            check(member, peer, now, actions);
+        if (instant_reached(peer->stale_dial_at, member->now->mono)) {
+            check(member, peer);
         } else {
             member->stale_dial_at = instant_earlier(member->stale_dial_at, peer->stale_dial_at);
         }

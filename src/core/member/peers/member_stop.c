@@ -22,7 +22,7 @@
 #define SHORTENED_MAX 2000u
 
 void
-member_stop_due(struct member *member, struct now now, struct actions *actions)
+member_stop_due(struct member *member)
 {
     bool tells = member->stopping && list_empty(&member->taken_back);
     const struct fabric_headers notice = {
@@ -30,16 +30,16 @@ member_stop_due(struct member *member, struct now now, struct actions *actions)
         .timeout_ms = (uint32_t)(member->restart_grace_ns / MS_NS),
     };
     if (tells && member->confirm_until.ns == 0) {
-        member->confirm_until = instant_after(now.mono, CONFIRM_NS);
+        member->confirm_until = instant_after(member->now->mono, CONFIRM_NS);
     }
     LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
         struct conn_id conn = tells ? member_connection(member, node) : CONN_NONE;
         if (conn.v != 0 && node->status.extended && !node->told_stop) {
             node->told_stop = true;
             member_send_notice(
-                member, conn, SPAN(FABRIC_TOPIC_STOPPING), &notice, actions, now.wall);
+                member, conn, SPAN(FABRIC_TOPIC_STOPPING), &notice, member->now->wall);
         }
-        if (node->restart_grace_ns > 0 && instant_reached(node->restart_until, now.mono)) {
+        if (node->restart_grace_ns > 0 && instant_reached(node->restart_until, member->now->mono)) {
             node->restart_grace_ns = 0;
             member_tell_reached(member, node);
         }
@@ -51,12 +51,12 @@ member_stop_due(struct member *member, struct now now, struct actions *actions)
  * So its calls wait for our next process.
  */
 static void
-hang_up_on_servers(struct member *member, struct actions *actions)
+hang_up_on_servers(struct member *member)
 {
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         struct peer *peer = member->peers[slot];
         struct action *close = peer != NULL && member_is_server_connection(member, peer)
-                                   ? actions_add(actions, ACTION_CLOSE)
+                                   ? actions_add(member->actions, ACTION_CLOSE)
                                    : NULL;
         if (close != NULL) {
             close->conn = peer->conn;
@@ -74,35 +74,32 @@ hang_up_on_servers(struct member *member, struct actions *actions)
  * send an answer that nobody needs, and not a client's call.
  */
 void
-member_hung_up(
-    struct member *member, const struct peer *peer, struct now now, struct actions *actions)
+member_hung_up(struct member *member, const struct peer *peer)
 {
     const struct peer *other = member_answer_connection(member, peer);
     member->hung_up_count--;
     if (peer->state == PEER_BORROWED && peer_is_up(other)) {
-        member_ask_for_echo(member, other->conn, SPAN("stop"), now, actions);
+        member_ask_for_echo(member, other->conn, SPAN("stop"));
     }
 }
 
 void
-member_announce_stop(
-    struct member *member, uint64_t grace_ns, struct now now, struct actions *actions)
+member_announce_stop(struct member *member, uint64_t grace_ns)
 {
     member->stopping = true;
     member->restart_grace_ns = grace_ns < GRACE_MAX_NS ? grace_ns : GRACE_MAX_NS;
     if (grace_ns > 0 && member_has_servers(member)) {
-        actions->stop_listening = true;
+        member->actions->stop_listening = true;
         if (!member->may_hand_over) {
-            hang_up_on_servers(member, actions);
+            hang_up_on_servers(member);
         }
     }
-    member_flush(member, now, actions);
-    member_stop_due(member, now, actions);
+    member_flush(member);
+    member_stop_due(member);
 }
 
 void
-member_take_stop_notice(struct member *member, const struct peer *peer, const struct fabric *notice,
-    struct now now, struct actions *actions)
+member_take_stop_notice(struct member *member, const struct peer *peer, const struct fabric *notice)
 {
     struct roster_node *node = roster_find(&member->roster, peer_text_span(&peer->url));
     if (node == NULL || !peer->extended) {
@@ -114,11 +111,11 @@ member_take_stop_notice(struct member *member, const struct peer *peer, const st
         uint64_t grace_ns = notice->other.timeout_ms * MS_NS;
         const struct fabric_headers confirmation = { .correlation_id = SPAN("stop") };
         node->restart_grace_ns = grace_ns < GRACE_MAX_NS ? grace_ns : GRACE_MAX_NS;
-        node->restart_until = instant_after(now.mono, node->restart_grace_ns + DRAIN_NS);
+        node->restart_until = instant_after(member->now->mono, node->restart_grace_ns + DRAIN_NS);
         node->restart_instance = peer->instance_id;
         node->stops = true;
         member_send_notice(member, member_connection(member, node), SPAN(FABRIC_TOPIC_CONFIRM),
-            &confirmation, actions, now.wall);
+            &confirmation, member->now->wall);
         member_tell_reached(member, node);
     }
 }
@@ -146,16 +143,17 @@ stopped_at(const struct member *member)
 }
 
 bool
-member_stop_is_confirmed(const struct member *member, struct now now)
+member_stop_is_confirmed(const struct member *member)
 {
     return member->confirm_until.ns != 0 &&
-           (!awaits_confirmation(member) || instant_reached(member->confirm_until, now.mono));
+           (!awaits_confirmation(member) ||
+               instant_reached(member->confirm_until, member->now->mono));
 }
 
 bool
-member_peers_stopped(const struct member *member, struct now now)
+member_peers_stopped(const struct member *member)
 {
-    return member->confirm_until.ns != 0 && instant_reached(stopped_at(member), now.mono);
+    return member->confirm_until.ns != 0 && instant_reached(stopped_at(member), member->now->mono);
 }
 
 struct instant
@@ -170,7 +168,7 @@ member_stop_deadline(const struct member *member, struct now now)
 
 /* Servers know nothing of restarts. If we do not return, they lose our offers when the grace ends. */
 static void
-shorten_offers(struct member *member, struct now now, struct actions *actions)
+shorten_offers(struct member *member)
 {
     const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
     const struct catalog_entry *entry = self == NULL ? NULL : catalog_next_of_node(self, NULL);
@@ -181,70 +179,70 @@ shorten_offers(struct member *member, struct now now, struct actions *actions)
              entry = catalog_next_of_node(self, entry)) {
             struct function_endpoint *endpoint = &batch[delta.function_count++];
             *endpoint = catalog_endpoint(entry);
-            endpoint->advertised_at = member_advertising_time(member, now.wall);
+            endpoint->advertised_at = member_advertising_time(member, member->now->wall);
             endpoint->ttl_ns = member->restart_grace_ns + DRAIN_NS;
         }
         LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
             const struct peer *peer = member_peer(member, member_connection(member, node));
             if (peer != NULL && peer->serial) {
-                member_tell(member, peer->conn, &delta, now, actions);
+                member_tell(member, peer->conn, &delta);
             }
         }
     }
 }
 
 static void
-say_goodbye(struct member *member, struct now now, struct actions *actions)
+say_goodbye(struct member *member)
 {
     member_unadvertise_all(member);
-    member_retire(member, now, actions);
+    member_retire(member);
     struct node_key self = {
         .cluster_id = member->config.cluster_id,
         .node_id = member->config.url,
     };
     const struct delta delta = { .node_removals = &self, .node_removal_count = 1 };
-    member_tell(member, CONN_NONE, &delta, now, actions);
+    member_tell(member, CONN_NONE, &delta);
 
     struct goodbye goodbye = {
         .departing_node_url = member->config.url,
         .cluster_id = member->config.cluster_id,
         .instance_id = member->config.instance_id,
         .reason = GOODBYE_GRACEFUL_SHUTDOWN,
-        .timestamp = now.wall,
+        .timestamp = member->now->wall,
     };
     buf_reset(&member->out);
-    goodbye_encode(&member->out, &goodbye, member_unique(member, actions->arena));
-    member_broadcast(member, member_composed(member, actions), false, actions);
+    goodbye_encode(&member->out, &goodbye, member_unique(member, member->actions->arena));
+    member_broadcast(member, member_composed(member), false);
 }
 
 /* A caller gives up its calls when their connection closes, so that close must not overtake the last answers. */
 void
-member_close_deferred(struct member *member, struct actions *actions)
+member_close_deferred(struct member *member)
 {
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         struct peer *peer = member->peers[slot];
         if (peer != NULL && peer->close_deferred &&
             member_answer_connection(member, peer) == NULL) {
             peer->close_deferred = false;
-            actions_close(actions, peer->conn, CLOSE_GOING_AWAY, SPAN("shutting down"));
+            actions_close(member->actions, peer->conn, CLOSE_GOING_AWAY, SPAN("shutting down"));
         }
     }
 }
 
 void
-member_leave(struct member *member, struct now now, struct actions *actions)
+member_leave(struct member *member)
 {
     if (member->restart_grace_ns > 0) {
-        shorten_offers(member, now, actions);
+        shorten_offers(member);
     } else {
-        say_goodbye(member, now, actions);
+        say_goodbye(member);
     }
     member->leaving = true;
     /* First, while our own connections are up: they show which peers are servers. */
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         struct peer *peer = member->peers[slot];
         if (peer != NULL && peer->state != PEER_CLOSING && member_hands_over(member, peer)) {
-            member_hand_over(member, peer, now, actions);
+            member_hand_over(member, peer);
             peer->state = PEER_CLOSING;
         }
     }
@@ -255,5 +253,5 @@ member_leave(struct member *member, struct now now, struct actions *actions)
             peer->close_deferred = true;
         }
     }
-    member_close_deferred(member, actions);
+    member_close_deferred(member);
 }

@@ -70,33 +70,34 @@ lose_queue(struct member *member, struct feed *feed)
 }
 
 static void
-flush(struct member *member, struct feed *feed, struct now now, struct actions *actions)
+flush(struct member *member, struct feed *feed)
 {
     struct conn_id conn = open_connection(feed);
     struct feed_message *message;
     size_t flushed = 0;
     while ((message = oldest(feed)) != NULL) {
-        if (instant_reached(message->expires_at, now.mono)) {
+        if (instant_reached(message->expires_at, member->now->mono)) {
             feed->account->expired++;
             unqueue(member, feed, message);
             continue;
         }
         member->feeds_due = member->feeds_due || flushed >= FLUSH_SIZE_MAX;
-        struct span copy = conn.v == 0 || flushed >= FLUSH_SIZE_MAX
-                               ? SPAN_NONE
-                               : arena_copy(actions->arena, span_from(message + 1, message->size));
+        struct span copy =
+            conn.v == 0 || flushed >= FLUSH_SIZE_MAX
+                ? SPAN_NONE
+                : arena_copy(member->actions->arena, span_from(message + 1, message->size));
         if (copy.data == NULL) {
             break;
         }
-        actions_send(actions, conn, copy);
+        actions_send(member->actions, conn, copy);
         flushed += copy.size;
-        feed->sent_at = now.mono;
+        feed->sent_at = member->now->mono;
         feed->unconfirmed++;
         unqueue(member, feed, message);
     }
     if (message != NULL && feed->peer->serial && feed->conn.v == 0 && feed->dial_ticket == 0 &&
-        instant_reached(feed->dial_at, now.mono)) {
-        feed->dial_ticket = server_pool_dial(member, feed->peer, feed->by_seed, actions);
+        instant_reached(feed->dial_at, member->now->mono)) {
+        feed->dial_ticket = server_pool_dial(member, feed->peer, feed->by_seed);
     }
 }
 
@@ -122,12 +123,12 @@ ensure_feed(struct member *member, const struct peer *peer, struct feed_account 
 /* parts[0] and parts[2] become the text before and after the payload. false: no memory. */
 static bool
 compose(struct member *member, const struct peer *peer, const struct pubsub_publish *message,
-    struct span *parts, struct actions *actions)
+    struct span *parts)
 {
     uint8_t id[sizeof(FEED_ID_PREFIX) + 32];
     struct packer packer = pack_into(id, sizeof(id));
     size_t id_size = pack_text(&packer, SPAN(FEED_ID_PREFIX)).size;
-    id_size += pack_text(&packer, member_unique(member, actions->arena)).size;
+    id_size += pack_text(&packer, member_unique(member, member->actions->arena)).size;
     /* With a path, a server would take the connection for a peer's. Without one, it relays a budget of 0. */
     const struct fabric_publication publication = {
         .headers = {
@@ -146,7 +147,7 @@ compose(struct member *member, const struct peer *peer, const struct pubsub_publ
     size_t head_size = member->out.size;
     pubsub_message_encode_tail(&member->out, message);
     fabric_publication_encode_tail(&member->out, &publication);
-    struct span text = member_composed(member, actions);
+    struct span text = member_composed(member);
     if (text.size > 0) {
         parts[0] = span_part(text, 0, head_size);
         parts[2] = span_after(text, head_size);
@@ -155,8 +156,7 @@ compose(struct member *member, const struct peer *peer, const struct pubsub_publ
 }
 
 enum member_call_result
-feeds_send(struct member *member, struct span node_id, const struct feed_publication *publication,
-    struct now now, struct actions *actions)
+feeds_send(struct member *member, struct span node_id, const struct feed_publication *publication)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);
     const struct peer *peer =
@@ -166,7 +166,7 @@ feeds_send(struct member *member, struct span node_id, const struct feed_publica
     }
     struct span parts[3] = { [1] = publication->message.payload };
     struct feed *feed = ensure_feed(member, peer, publication->account);
-    if (feed == NULL || !compose(member, peer, &publication->message, parts, actions)) {
+    if (feed == NULL || !compose(member, peer, &publication->message, parts)) {
         return MEMBER_CALL_TOO_MANY;
     }
     size_t size = parts[0].size + parts[1].size + parts[2].size;
@@ -174,24 +174,24 @@ feeds_send(struct member *member, struct span node_id, const struct feed_publica
         return MEMBER_CALL_TOO_LARGE;
     }
     if (list_empty(&feed->queue) && open_connection(feed).v != 0) {
-        uint64_t lost = actions->lost;
-        feed->sent_at = now.mono;
+        uint64_t lost = member->actions->lost;
+        feed->sent_at = member->now->mono;
         feed->unconfirmed++;
-        actions_send_parts(actions, open_connection(feed), parts, COUNT_OF(parts));
-        return actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
+        actions_send_parts(member->actions, open_connection(feed), parts, COUNT_OF(parts));
+        return member->actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
     }
     struct feed_message *message =
         publication->may_queue ? mem_resize(member->mem, NULL, 0, sizeof(*message) + size) : NULL;
     if (message == NULL) {
         return publication->may_queue ? MEMBER_CALL_TOO_MANY : MEMBER_CALL_CONGESTED;
     }
-    message->expires_at = instant_after(now.mono, PUBLICATION_WAIT_MAX_NS);
+    message->expires_at = instant_after(member->now->mono, PUBLICATION_WAIT_MAX_NS);
     message->size = size;
     struct packer packer = pack_into(message + 1, size);
     (void)pack_parts(&packer, parts, COUNT_OF(parts));
     list_push(&feed->queue, &message->in_queue);
     feed->account->queued_size += size;
-    flush(member, feed, now, actions);
+    flush(member, feed);
     return MEMBER_CALL_OK;
 }
 
@@ -206,13 +206,13 @@ feeds_drop(struct member *member, struct feed_account *account)
 }
 
 static void
-take_event(struct member *member, struct feed *feed, const struct event *event, struct now now)
+take_event(struct member *member, struct feed *feed, const struct event *event)
 {
     feed->dial_ticket = 0;
     feed->congested = event->kind == EVENT_CONGESTED;
     if (event->kind == EVENT_OPENED) {
         feed->conn = event->conn;
-        feed->sent_at = now.mono;
+        feed->sent_at = member->now->mono;
     } else if (event->kind == EVENT_REFUSED || event->kind == EVENT_CLOSED) {
         bool was_blocked = span_starts_with(event->reason, SPAN("keepalive ping timeout")) ||
                            span_starts_with(event->reason, SPAN("nothing heard"));
@@ -220,9 +220,9 @@ take_event(struct member *member, struct feed *feed, const struct event *event, 
         feed->account->expired += was_blocked ? feed->unconfirmed : 0;
         feed->unconfirmed = 0;
         feed->conn = CONN_NONE;
-        feed->dial_at = instant_after(now.mono, refused       ? SEC_NS
-                                                : was_blocked ? BLOCKED_PAUSE_NS
-                                                              : 0);
+        feed->dial_at = instant_after(member->now->mono, refused       ? SEC_NS
+                                                         : was_blocked ? BLOCKED_PAUSE_NS
+                                                                       : 0);
         feed->by_seed = feed->by_seed != refused;
         LOG_WARN(member->log, "feed.interrupted",
             LOG_SPAN("node", peer_text_span(&feed->peer->url)), LOG_SPAN("reason", event->reason),
@@ -233,8 +233,7 @@ take_event(struct member *member, struct feed *feed, const struct event *event, 
 }
 
 bool
-feeds_step(
-    struct member *member, const struct event *event, struct now now, struct actions *actions)
+feeds_step(struct member *member, const struct event *event)
 {
     bool is_dial = event->kind == EVENT_OPENED || event->kind == EVENT_REFUSED;
     bool is_own = false;
@@ -242,12 +241,12 @@ feeds_step(
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
         if (is_dial ? event->ticket == feed->dial_ticket
                     : feed->conn.v != 0 && conn_equal(event->conn, feed->conn)) {
-            take_event(member, feed, event, now);
+            take_event(member, feed, event);
             is_own = true;
         }
         /* The member notes the congestion of a peer connection after this, and a tick follows. */
         if (!conn_equal(event->conn, feed->peer->conn)) {
-            flush(member, feed, now, actions);
+            flush(member, feed);
         }
     }
     return is_own;
@@ -265,15 +264,15 @@ free_feed(struct member *member, struct feed *feed, struct actions *actions)
 }
 
 void
-feeds_sweep(struct member *member, struct now now, struct actions *actions)
+feeds_sweep(struct member *member)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
         feed->unconfirmed = feed->congested ? feed->unconfirmed : 0;
-        flush(member, feed, now, actions);
+        flush(member, feed);
         if (list_empty(&feed->queue) && !feed->congested && feed->dial_ticket == 0 &&
-            instant_reached(feed->dial_at, now.mono) &&
-            instant_between(feed->sent_at, now.mono) > POOL_IDLE_NS) {
-            free_feed(member, feed, actions);
+            instant_reached(feed->dial_at, member->now->mono) &&
+            instant_between(feed->sent_at, member->now->mono) > POOL_IDLE_NS) {
+            free_feed(member, feed, member->actions);
         }
     }
 }

@@ -28,8 +28,8 @@ struct feed_publication {
     bool may_queue; /* else a publication that would have to wait is MEMBER_CALL_CONGESTED */
 };
 
-MUST_CHECK enum member_call_result feeds_send(struct member *member, struct span node_id,
-    const struct feed_publication *publication, struct now now, struct actions *actions);
+MUST_CHECK enum member_call_result feeds_send(
+    struct member *member, struct span node_id, const struct feed_publication *publication);
 
 /* Drop what waits for the account. Its connections stay until they are idle, so a link never has two to one server. */
 void feeds_drop(struct member *member, struct feed_account *account);
@@ -37,11 +37,10 @@ void feeds_drop(struct member *member, struct feed_account *account);
 /* ---- For the member ---- */
 
 /* Any event but a message: feeds send what they can. true: the event was of a feed's own connection or dial. */
-bool feeds_step(
-    struct member *member, const struct event *event, struct now now, struct actions *actions);
+bool feeds_step(struct member *member, const struct event *event);
 
 /* Every few seconds: expire publications, close idle connections, and dial again after a failure. */
-void feeds_sweep(struct member *member, struct now now, struct actions *actions);
+void feeds_sweep(struct member *member);
 
 /* The peer goes. With `actions`, the connections of its feeds are closed. */
 void feeds_free(struct member *member, const struct peer *peer, struct actions *actions);

@@ -29,8 +29,7 @@ publish(const char *payload, bool may_queue)
         .may_queue = may_queue,
     };
     rig_begin(&rig);
-    enum member_call_result result =
-        feeds_send(rig.member, SPAN(SERVER), &publication, rig.now, &rig.actions);
+    enum member_call_result result = feeds_send(rig.member, SPAN(SERVER), &publication);
     rig_perform(&rig);
     return result;
 }

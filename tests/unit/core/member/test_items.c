@@ -63,7 +63,7 @@ static enum items_result
 subscribe(const char *id)
 {
     const char *members = rig_text(&rig, "{\"subscription_id\":\"%s\",\"patterns\":[\"x.#\"]}", id);
-    return member_advertise(rig.member, ITEM_TOPIC, span_from_text(members), 0, rig.now);
+    return member_advertise(rig.member, ITEM_TOPIC, span_from_text(members), 0);
 }
 
 static void
@@ -137,7 +137,7 @@ START_TEST(each_kind_comes_and_goes)
     ck_assert_uint_eq(items_count(items, c->kind), 0);
 
     ck_assert_int_eq(
-        member_advertise(rig.member, c->kind, span_from_text(c->members), 0, rig.now), ITEMS_OK);
+        member_advertise(rig.member, c->kind, span_from_text(c->members), 0), ITEMS_OK);
     rig_forget(&rig);
     rig_flush(&rig);
     ck_assert_uint_eq(rig_count(&rig, CONN_NONE, rig_text(&rig, "%.*s", (int)size, c->members)), 2);
@@ -186,7 +186,7 @@ START_TEST(ours_are_kept_fresh_and_mended)
         ck_assert(knows(topic_key("mine", RIG_URL)));
     }
     rig_begin(&rig);
-    member_leave(rig.member, rig.now, &rig.actions);
+    member_leave(rig.member);
     rig_perform(&rig);
     ck_assert_uint_eq(rig_count(&rig, b, "\"topic_removals\":[\"mine\"]"), 1);
 }
@@ -269,8 +269,7 @@ START_TEST(bad_items_of_our_own_change_nothing)
     };
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         struct span members = span_from_text(rows[i].members);
-        ck_assert_int_eq(
-            member_advertise(rig.member, rows[i].kind, members, 0, rig.now), ITEMS_INVALID);
+        ck_assert_int_eq(member_advertise(rig.member, rows[i].kind, members, 0), ITEMS_INVALID);
         ck_assert_uint_eq(items_count(member_items(rig.member), rows[i].kind), 0);
     }
     static char large[ITEM_SIZE_MAX + 1];
@@ -278,10 +277,9 @@ START_TEST(bad_items_of_our_own_change_nothing)
     large[0] = '{';
     large[sizeof(large) - 1] = '}';
     struct span members = span_from(large, sizeof(large));
-    ck_assert_int_eq(member_advertise(rig.member, ITEM_CACHE, members, 0, rig.now), ITEMS_INVALID);
+    ck_assert_int_eq(member_advertise(rig.member, ITEM_CACHE, members, 0), ITEMS_INVALID);
     memcpy(large, "{\"role\":\"sync\"", 14);
-    ck_assert_int_eq(
-        member_advertise(rig.member, ITEM_CACHE, members, 0, rig.now), ITEMS_TOO_LARGE);
+    ck_assert_int_eq(member_advertise(rig.member, ITEM_CACHE, members, 0), ITEMS_TOO_LARGE);
     for (size_t cap = rig.mem.used; subscribe("s") != ITEMS_OK; cap += 16) {
         rig.mem.cap = cap;
         ck_assert_uint_eq(items_count(member_items(rig.member), ITEM_TOPIC), 0);

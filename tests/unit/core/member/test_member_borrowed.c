@@ -101,7 +101,7 @@ answer_call(void)
     struct member_back *back = rig.calls[0].back;
     rig.calls[0].back = NULL;
     rig_begin(&rig);
-    member_answer(rig.member, back, true, SPAN("1"), rig.now, &rig.actions);
+    member_answer(rig.member, back, true, SPAN("1"));
     rig_perform(&rig);
 }
 
@@ -127,7 +127,7 @@ call_and_answer(uint64_t ticket, struct conn_id conn, const char *responder)
         .deadline = instant_after(rig.now.mono, 10 * SEC_NS),
     };
     rig_begin(&rig);
-    ck_assert_int_eq(member_call(rig.member, &call, rig.now, &rig.actions), MEMBER_CALL_OK);
+    ck_assert_int_eq(member_call(rig.member, &call), MEMBER_CALL_OK);
     rig_perform(&rig);
     static const char key[] = "\"request_id\":\"";
     const struct rig_sent *sent = rig_last(&rig, b, key);

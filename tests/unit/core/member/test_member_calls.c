@@ -47,7 +47,7 @@ call_with(uint64_t ticket, const char *node, struct span args)
         .deadline = instant_after(rig.now.mono, 10 * SEC_NS),
     };
     rig_begin(&rig);
-    enum member_call_result result = member_call(rig.member, &call, rig.now, &rig.actions);
+    enum member_call_result result = member_call(rig.member, &call);
     rig_perform(&rig);
     return result;
 }
@@ -212,17 +212,17 @@ END_TEST
 START_TEST(silence_of_a_node_ends_with_whatever_it_says_on_any_connection)
 {
     respond(a, "no id of ours", "\"success\":false");
-    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(A), rig.now), 0);
-    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(B), rig.now), 0);
+    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(A)), 0);
+    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(B)), 0);
     rig_run(&rig, 7 * SEC_NS);
-    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(A), rig.now), 7 * SEC_NS);
-    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(B), rig.now), 7 * SEC_NS);
+    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(A)), 7 * SEC_NS);
+    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(B)), 7 * SEC_NS);
     respond(b_in, "no id of ours", "\"success\":false");
-    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(A), rig.now), 7 * SEC_NS);
-    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(B), rig.now), 0);
-    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN("ws://x:1"), rig.now), UINT64_MAX);
+    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(A)), 7 * SEC_NS);
+    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(B)), 0);
+    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN("ws://x:1")), UINT64_MAX);
     rig_end(&rig, a);
-    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(A), rig.now), UINT64_MAX);
+    ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(A)), UINT64_MAX);
 }
 END_TEST
 
@@ -313,7 +313,7 @@ START_TEST(a_call_finds_its_way_to_other_clusters)
         .deadline = instant_after(rig.now.mono, SEC_NS),
     };
     rig_begin(&rig);
-    ck_assert_int_eq(member_call(rig.member, &far, rig.now, &rig.actions), MEMBER_CALL_OK);
+    ck_assert_int_eq(member_call(rig.member, &far), MEMBER_CALL_OK);
     rig_perform(&rig);
     static const char *const wanted[] = { "\"source_cluster\":\"c1\"", "\"target_cluster\":\"af\"",
         "\"target_node\":\"" X "\"", "\"routing_path\":[\"" RIG_URL "\"]",
@@ -400,7 +400,7 @@ answer(size_t index, bool success, struct span body)
     ck_assert_ptr_nonnull(back);
     rig.calls[index].back = NULL;
     rig_begin(&rig);
-    member_answer(rig.member, back, success, body, rig.now, &rig.actions);
+    member_answer(rig.member, back, success, body);
     rig_perform(&rig);
 }
 
@@ -524,8 +524,7 @@ START_TEST(an_error_is_told_with_function_and_kind)
     request_from(a, A, "c1", REPLY_TO(A));
     struct member_back *back = rig.calls[0].back;
     rig_begin(&rig);
-    member_answer_error(
-        rig.member, back, SPAN("it \"broke\""), SPAN("ValueError"), rig.now, &rig.actions);
+    member_answer_error(rig.member, back, SPAN("it \"broke\""), SPAN("ValueError"));
     rig_perform(&rig);
     ck_assert_uint_eq(rig_count(&rig, a, "\"success\":false"), 1);
     ck_assert_uint_eq(rig_count(&rig, a,
@@ -604,19 +603,19 @@ START_TEST(calls_go_to_the_node_with_the_least_load)
         rig_text(&rig, "\"functions\":[%s,%s]", rig_function(&rig, "f", A, RIG_CLUSTER, 0),
             rig_function(&rig, "f", B, RIG_CLUSTER, 0)));
     const struct catalog_query query = { .function = SPAN("f"), .local_cluster = SPAN("c1") };
-    const struct catalog_entry *entry = member_select(rig.member, &query, rig.now);
+    const struct catalog_entry *entry = member_select(rig.member, &query);
     ck_assert(span_is(catalog_endpoint(entry).key.node_id, A));
     rig_hear(&rig, a,
         "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"server_url\":\"" A
         "\",\"cluster_id\":\"c1\",\"active_clients\":4}}");
-    entry = member_select(rig.member, &query, rig.now);
+    entry = member_select(rig.member, &query);
     ck_assert(span_is(catalog_endpoint(entry).key.node_id, B));
     /* Two connections were accepted: that is our own load. */
     int context = 0;
     ck_assert_int_eq(rig_offer(&rig, "f", &context), CATALOG_OK);
-    entry = member_select(rig.member, &query, rig.now);
+    entry = member_select(rig.member, &query);
     ck_assert(span_is(catalog_endpoint(entry).key.node_id, RIG_URL));
-    ck_assert_ptr_eq(member_find_offer(rig.member, &query, rig.now), &context);
+    ck_assert_ptr_eq(member_find_offer(rig.member, &query), &context);
 }
 END_TEST
 

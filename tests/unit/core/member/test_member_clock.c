@@ -81,7 +81,7 @@ static bool
 is_selected(const char *name)
 {
     const struct catalog_query query = { .function = span_from_text(name) };
-    return member_select(rig.member, &query, rig.now) != NULL;
+    return member_select(rig.member, &query) != NULL;
 }
 
 /* A STATUS every 20 s. */

@@ -63,7 +63,7 @@ announce(uint64_t grace_ns)
 {
     member_allow_handover(rig.member);
     rig_begin(&rig);
-    member_announce_stop(rig.member, grace_ns, rig.now, &rig.actions);
+    member_announce_stop(rig.member, grace_ns);
     rig_perform(&rig);
 }
 
@@ -72,7 +72,7 @@ static const struct action *
 leave(struct conn_id conn)
 {
     rig_begin(&rig);
-    member_leave(rig.member, rig.now, &rig.actions);
+    member_leave(rig.member);
     for (uint32_t i = 0; i < rig.actions.count; i++) {
         const struct action *action = &rig.actions.list[i];
         if (action->kind == ACTION_HAND_OVER && conn_equal(action->conn, conn)) {

@@ -197,7 +197,7 @@ END_TEST
 static bool
 connecting(const char *url)
 {
-    return member_connecting(rig.member, span_from_text(url), rig.now);
+    return member_connecting(rig.member, span_from_text(url));
 }
 
 START_TEST(node_is_connecting_until_it_is_up_or_a_dial_failed)
@@ -242,7 +242,7 @@ START_TEST(who_leaves_connects_to_nobody)
     (void)rig_await_dial(&rig, A);
     ck_assert(connecting(A));
     rig_begin(&rig);
-    member_leave(rig.member, rig.now, &rig.actions);
+    member_leave(rig.member);
     rig_perform(&rig);
     ck_assert(!connecting(A));
     /* What opens now leads nowhere. */

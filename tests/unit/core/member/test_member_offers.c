@@ -93,7 +93,7 @@ START_TEST(an_offer_is_told_to_each_peer_once)
         .spec_digest = SPAN("d1"),
         .context = &rig,
     };
-    ck_assert_int_eq(member_offer(rig.member, &offer, rig.now), CATALOG_OK);
+    ck_assert_int_eq(member_offer(rig.member, &offer), CATALOG_OK);
     rig_flush(&rig);
     ck_assert_uint_eq(rig_count(&rig, a, ""), 1);
     ck_assert_uint_eq(rig_count(&rig, b, ""), 1);
@@ -114,9 +114,9 @@ START_TEST(an_offer_is_told_to_each_peer_once)
     ck_assert_int_eq(told->advertised_at.ns, rig.now.wall.ns / 1000 * 1000);
     /* The same again is told again, newer; other tags as well. */
     rig_forget(&rig);
-    ck_assert_int_eq(member_offer(rig.member, &offer, rig.now), CATALOG_REFRESHED);
+    ck_assert_int_eq(member_offer(rig.member, &offer), CATALOG_REFRESHED);
     offer.tags.count = 0;
-    ck_assert_int_eq(member_offer(rig.member, &offer, rig.now), CATALOG_OK);
+    ck_assert_int_eq(member_offer(rig.member, &offer), CATALOG_OK);
     rig_flush(&rig);
     ck_assert_uint_eq(rig_count(&rig, a, ""), 1);
     ck_assert(decode(&rig.sent[0], &travels));
@@ -454,7 +454,7 @@ START_TEST(offers_outlive_a_jump_of_the_wall_clock)
         ck_assert_int_gt(entry->advertised_at.ns, told_ns);
         told_ns = entry->advertised_at.ns;
         const struct catalog_query query = { .function = SPAN("own.f") };
-        ck_assert_ptr_eq(member_find_offer(rig.member, &query, rig.now), &rig);
+        ck_assert_ptr_eq(member_find_offer(rig.member, &query), &rig);
         ck_assert_uint_eq(catalog_node_count(member_catalog(rig.member)), 1);
     }
 }
@@ -467,7 +467,7 @@ START_TEST(retiring_takes_everything_back)
     rig_flush(&rig);
     rig_forget(&rig);
     rig_begin(&rig);
-    member_retire(rig.member, rig.now, &rig.actions);
+    member_retire(rig.member);
     rig_perform(&rig);
     rig_tick(&rig); /* one step tells 100 */
     uint32_t removed = 0;
@@ -487,7 +487,7 @@ static void
 leave(void)
 {
     rig_begin(&rig);
-    member_leave(rig.member, rig.now, &rig.actions);
+    member_leave(rig.member);
     rig_perform(&rig);
 }
 
@@ -639,8 +639,7 @@ live(void)
         "\"rpc-request\",\"request_id\":\"r1\",\"command\":\"own.f1\",\"reply_to\":\"" A "\"}}}");
     for (size_t i = 0; i < rig.call_count; i++) {
         rig_begin(&rig);
-        member_answer_error(
-            rig.member, rig.calls[i].back, SPAN("no"), SPAN("no"), rig.now, &rig.actions);
+        member_answer_error(rig.member, rig.calls[i].back, SPAN("no"), SPAN("no"));
         rig_perform(&rig);
     }
     rig_end(&rig, a);
