@@ -12,30 +12,22 @@ static_assert(NAME_SIZE_MAX <= UINT16_MAX, "CALL and REPLY give texts two bytes 
 static enum link_result
 decode_hello(struct span payload, struct link_hello *hello)
 {
-    /* One bit for each tag from VERSION_MIN to FRAME_MAX. */
-    const struct field_set set = { .known = (TAG_BIT(LINK_TAG_HELLO_FRAME_MAX + 1) - 1) & ~1u };
     struct fields fields;
-    read_fields(&fields, &set, payload);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_HELLO_FRAME_MAX), 0);
     hello->version_min = take_u32(&fields, LINK_TAG_HELLO_VERSION_MIN);
     hello->version_max = take_u32(&fields, LINK_TAG_HELLO_VERSION_MAX);
-    if (has(&fields, LINK_TAG_HELLO_FEATURES)) {
-        hello->features = take_u64(&fields, LINK_TAG_HELLO_FEATURES);
-    }
+    hello->features = optional_u64(&fields, LINK_TAG_HELLO_FEATURES);
     hello->federation = take_name(&fields, LINK_TAG_HELLO_FEDERATION);
     hello->bridge = take_name(&fields, LINK_TAG_HELLO_BRIDGE);
     hello->session = take_u64(&fields, LINK_TAG_HELLO_SESSION);
     hello->boot = take_u64(&fields, LINK_TAG_HELLO_BOOT);
-    if (has(&fields, LINK_TAG_HELLO_CLOCK)) {
-        hello->clock.ns = (int64_t)take_u64(&fields, LINK_TAG_HELLO_CLOCK);
-    }
+    hello->clock.ns = (int64_t)optional_u64(&fields, LINK_TAG_HELLO_CLOCK);
     hello->keepalive_ns = take_u64(&fields, LINK_TAG_HELLO_KEEPALIVE);
     if (has(&fields, LINK_TAG_HELLO_RESUME)) {
         hello->resume = take_u64(&fields, LINK_TAG_HELLO_RESUME);
         hello->received = take_u64(&fields, LINK_TAG_HELLO_RECEIVED);
     }
-    if (has(&fields, LINK_TAG_HELLO_STALE)) {
-        hello->stale = take_u64(&fields, LINK_TAG_HELLO_STALE);
-    }
+    hello->stale = optional_u64(&fields, LINK_TAG_HELLO_STALE);
     if (has(&fields, LINK_TAG_HELLO_FRAME_MAX)) {
         hello->frame_size_max = take_u32(&fields, LINK_TAG_HELLO_FRAME_MAX);
         if (hello->frame_size_max < LINK_FRAME_SIZE_MIN) {
@@ -51,13 +43,10 @@ decode_hello(struct span payload, struct link_hello *hello)
 static enum link_result
 decode_route(struct span payload, struct arena *arena, struct link_route *route)
 {
-    const struct field_set set = {
-        .known = (TAG_BIT(LINK_TAG_ROUTE_UNCOMPRESSED + 1) - 1) & ~1u,
-        .repeated = TAG_BIT(LINK_TAG_ROUTE_TAG) | TAG_BIT(LINK_TAG_ROUTE_RESOURCE) |
-                    TAG_BIT(LINK_TAG_ROUTE_PATH),
-    };
     struct fields fields;
-    read_fields(&fields, &set, payload);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_ROUTE_UNCOMPRESSED),
+        TAG_BIT(LINK_TAG_ROUTE_TAG) | TAG_BIT(LINK_TAG_ROUTE_RESOURCE) |
+            TAG_BIT(LINK_TAG_ROUTE_PATH));
     struct advertisement *advertisement = &route->advertisement;
     struct function_identity *identity = &advertisement->identity;
     advertisement->preference = ADVERTISEMENT_PREFERENCE_DEFAULT;
@@ -80,25 +69,16 @@ decode_route(struct span payload, struct arena *arena, struct link_route *route)
     advertisement->path =
         take_list(&fields, LINK_TAG_ROUTE_PATH, LINK_TEXT_NOT_EMPTY, PATH_COUNT_MAX, arena);
     advertisement->hops_left = take_u32(&fields, LINK_TAG_ROUTE_HOPS_LEFT);
-    if (has(&fields, LINK_TAG_ROUTE_COST)) {
-        advertisement->cost = take_u32(&fields, LINK_TAG_ROUTE_COST);
-    }
+    advertisement->cost = optional_u32(&fields, LINK_TAG_ROUTE_COST);
     advertisement->ttl_ns = take_u64(&fields, LINK_TAG_ROUTE_TTL);
-    if (has(&fields, LINK_TAG_ROUTE_TIMEOUT)) {
-        advertisement->timeout_ms = take_u32(&fields, LINK_TAG_ROUTE_TIMEOUT);
-    }
-    if (has(&fields, LINK_TAG_ROUTE_DOUBTED)) {
-        uint32_t doubt = take_u32(&fields, LINK_TAG_ROUTE_DOUBTED);
-        advertisement->doubted = doubt != 0;
-        advertisement->unreachable = doubt == LINK_DOUBT_UNREACHABLE;
-    }
+    advertisement->timeout_ms = optional_u32(&fields, LINK_TAG_ROUTE_TIMEOUT);
+    uint32_t doubt = optional_u32(&fields, LINK_TAG_ROUTE_DOUBTED);
+    advertisement->doubted = doubt != 0;
+    advertisement->unreachable = doubt == LINK_DOUBT_UNREACHABLE;
     advertisement->uncompressed = has(&fields, LINK_TAG_ROUTE_UNCOMPRESSED);
-    if (has(&fields, LINK_TAG_ROUTE_SPEC_DIGEST)) {
-        advertisement->spec_digest = take_name(&fields, LINK_TAG_ROUTE_SPEC_DIGEST);
-    }
-    if (has(&fields, LINK_TAG_ROUTE_SPEC)) {
-        advertisement->spec = fields.value[LINK_TAG_ROUTE_SPEC];
-    }
+    advertisement->spec_digest =
+        optional_text(&fields, LINK_TAG_ROUTE_SPEC_DIGEST, LINK_TEXT_NOT_EMPTY);
+    advertisement->spec = fields.value[LINK_TAG_ROUTE_SPEC];
     if (advertisement->spec.size > FUNCTION_SPEC_SIZE_MAX) {
         fault(&fields, LINK_TOO_LARGE);
     }
@@ -112,12 +92,9 @@ static enum link_result
 decode_announce(
     struct span payload, uint32_t batch_max, struct arena *arena, struct link_announce *announce)
 {
-    const struct field_set set = {
-        .known = TAG_BIT(LINK_TAG_TABLE_SEQUENCE) | TAG_BIT(LINK_TAG_TABLE_ROUTE),
-        .repeated = TAG_BIT(LINK_TAG_TABLE_ROUTE),
-    };
     struct fields fields;
-    read_fields(&fields, &set, payload);
+    read_fields(&fields, payload, TAG_BIT(LINK_TAG_TABLE_SEQUENCE) | TAG_BIT(LINK_TAG_TABLE_ROUTE),
+        TAG_BIT(LINK_TAG_TABLE_ROUTE));
     announce->sequence = take_sequence(&fields);
     if (!has(&fields, LINK_TAG_TABLE_ROUTE)) {
         fault(&fields, LINK_MISSING_FIELD);
@@ -143,11 +120,9 @@ decode_announce(
 static enum link_result
 decode_withdraw(struct span payload, struct arena *arena, struct link_withdraw *withdraw)
 {
-    const struct field_set set = {
-        .known = TAG_BIT(LINK_TAG_TABLE_SEQUENCE) | TAG_BIT(LINK_TAG_TABLE_ROUTE_IDS),
-    };
     struct fields fields;
-    read_fields(&fields, &set, payload);
+    read_fields(
+        &fields, payload, TAG_BIT(LINK_TAG_TABLE_SEQUENCE) | TAG_BIT(LINK_TAG_TABLE_ROUTE_IDS), 0);
     withdraw->sequence = take_sequence(&fields);
     if (!has(&fields, LINK_TAG_TABLE_ROUTE_IDS)) {
         fault(&fields, LINK_MISSING_FIELD);
@@ -179,9 +154,8 @@ decode_withdraw(struct span payload, struct arena *arena, struct link_withdraw *
 static enum link_result
 decode_sequence(struct span payload, uint64_t *sequence)
 {
-    const struct field_set set = { .known = TAG_BIT(LINK_TAG_TABLE_SEQUENCE) };
     struct fields fields;
-    read_fields(&fields, &set, payload);
+    read_fields(&fields, payload, TAG_BIT(LINK_TAG_TABLE_SEQUENCE), 0);
     *sequence = take_sequence(&fields);
     return fields.result;
 }
@@ -189,49 +163,36 @@ decode_sequence(struct span payload, uint64_t *sequence)
 static enum link_result
 decode_end_of_sync(struct span payload, struct link_end_of_sync *end)
 {
-    const struct field_set set = {
-        .known = TAG_BIT(LINK_TAG_TABLE_SEQUENCE) | TAG_BIT(LINK_TAG_TABLE_REFRESH),
-    };
     struct fields fields;
-    read_fields(&fields, &set, payload);
+    read_fields(
+        &fields, payload, TAG_BIT(LINK_TAG_TABLE_SEQUENCE) | TAG_BIT(LINK_TAG_TABLE_REFRESH), 0);
     end->sequence = take_sequence(&fields);
-    if (has(&fields, LINK_TAG_TABLE_REFRESH)) {
-        end->refresh = take_u64(&fields, LINK_TAG_TABLE_REFRESH);
-    }
+    end->refresh = optional_u64(&fields, LINK_TAG_TABLE_REFRESH);
     return fields.result;
 }
 
 static enum link_result
 decode_ping(struct span payload, struct link_ping *ping)
 {
-    const struct field_set set = {
-        .known = TAG_BIT(LINK_TAG_PING_NUMBER) | TAG_BIT(LINK_TAG_PING_ROUTES) |
-                 TAG_BIT(LINK_TAG_PING_DIGEST) | TAG_BIT(LINK_TAG_PING_MOVE),
-    };
     struct fields fields;
-    read_fields(&fields, &set, payload);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_PING_MOVE), 0);
     ping->number = take_u64(&fields, LINK_TAG_PING_NUMBER);
     ping->has_table = has(&fields, LINK_TAG_PING_ROUTES) || has(&fields, LINK_TAG_PING_DIGEST);
     if (ping->has_table) {
         ping->table.routes = take_u64(&fields, LINK_TAG_PING_ROUTES);
         ping->table.digest = take_u64(&fields, LINK_TAG_PING_DIGEST);
     }
-    ping->move = has(&fields, LINK_TAG_PING_MOVE) && take_u64(&fields, LINK_TAG_PING_MOVE) != 0;
+    ping->move = optional_u64(&fields, LINK_TAG_PING_MOVE) != 0;
     return fields.result;
 }
 
 static enum link_result
 decode_pong(struct span payload, struct link_pong *pong)
 {
-    const struct field_set set = {
-        .known = TAG_BIT(LINK_TAG_PONG_NUMBER) | TAG_BIT(LINK_TAG_PONG_CLOCK),
-    };
     struct fields fields;
-    read_fields(&fields, &set, payload);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_PONG_CLOCK), 0);
     pong->number = take_u64(&fields, LINK_TAG_PONG_NUMBER);
-    if (has(&fields, LINK_TAG_PONG_CLOCK)) {
-        pong->clock.ns = (int64_t)take_u64(&fields, LINK_TAG_PONG_CLOCK);
-    }
+    pong->clock.ns = (int64_t)optional_u64(&fields, LINK_TAG_PONG_CLOCK);
     return fields.result;
 }
 
@@ -239,9 +200,8 @@ decode_pong(struct span payload, struct link_pong *pong)
 static enum link_result
 decode_number(struct span payload, uint8_t tag, uint64_t *number)
 {
-    const struct field_set set = { .known = TAG_BIT(tag) };
     struct fields fields;
-    read_fields(&fields, &set, payload);
+    read_fields(&fields, payload, TAG_BIT(tag), 0);
     *number = take_u64(&fields, tag);
     return fields.result;
 }
@@ -256,17 +216,10 @@ decode_refresh(struct span payload, uint64_t *number)
 static enum link_result
 decode_report_rule(struct span value, struct link_report_rule *rule)
 {
-    const struct field_set set = {
-        .known = TAG_BIT(LINK_TAG_REPORT_RULE_REASON) | TAG_BIT(LINK_TAG_REPORT_RULE_ID) |
-                 TAG_BIT(LINK_TAG_REPORT_RULE_COUNT),
-    };
     struct fields fields;
-    read_fields(&fields, &set, value);
-    *rule = (struct link_report_rule){ 0 };
+    read_fields(&fields, value, TAGS_TO(LINK_TAG_REPORT_RULE_COUNT), 0);
     rule->reason = take_name(&fields, LINK_TAG_REPORT_RULE_REASON);
-    if (has(&fields, LINK_TAG_REPORT_RULE_ID)) {
-        rule->rule = take_name(&fields, LINK_TAG_REPORT_RULE_ID);
-    }
+    rule->rule = optional_text(&fields, LINK_TAG_REPORT_RULE_ID, LINK_TEXT_NOT_EMPTY);
     rule->count = take_u64(&fields, LINK_TAG_REPORT_RULE_COUNT);
     return fields.result;
 }
@@ -286,10 +239,7 @@ take_report_rules(struct fields *fields, struct arena *arena, struct link_report
         return;
     }
     for (uint32_t i = 0; i < count && fields->result == LINK_OK; i++) {
-        enum link_result result = decode_report_rule(values[i], &rules[i]);
-        if (result != LINK_OK) {
-            fault(fields, result);
-        }
+        fault(fields, decode_report_rule(values[i], &rules[i]));
     }
     report->rules = rules;
     report->rule_count = count;
@@ -331,13 +281,8 @@ take_report_routes(struct fields *fields, struct arena *arena, struct link_repor
 static enum link_result
 decode_report(struct span payload, struct arena *arena, struct link_report *report)
 {
-    const struct field_set set = {
-        .known = TAG_BIT(LINK_TAG_REPORT_ACCEPTED) | TAG_BIT(LINK_TAG_REPORT_REJECTED) |
-                 TAG_BIT(LINK_TAG_REPORT_RULE) | TAG_BIT(LINK_TAG_REPORT_ROUTES),
-        .repeated = TAG_BIT(LINK_TAG_REPORT_RULE),
-    };
     struct fields fields;
-    read_fields(&fields, &set, payload);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_REPORT_ROUTES), TAG_BIT(LINK_TAG_REPORT_RULE));
     report->accepted = take_u64(&fields, LINK_TAG_REPORT_ACCEPTED);
     report->rejected = take_u64(&fields, LINK_TAG_REPORT_REJECTED);
     take_report_rules(&fields, arena, report);
@@ -348,31 +293,20 @@ decode_report(struct span payload, struct arena *arena, struct link_report *repo
 static enum link_result
 decode_error(struct span payload, struct link_error *error)
 {
-    const struct field_set set = {
-        .known = TAG_BIT(LINK_TAG_ERROR_CODE) | TAG_BIT(LINK_TAG_ERROR_TEXT) |
-                 TAG_BIT(LINK_TAG_ERROR_RETRY_AFTER),
-    };
     struct fields fields;
-    read_fields(&fields, &set, payload);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_ERROR_RETRY_AFTER), 0);
     error->code = take_u16(&fields, LINK_TAG_ERROR_CODE);
-    if (has(&fields, LINK_TAG_ERROR_TEXT)) {
-        error->text = take_text(&fields, LINK_TAG_ERROR_TEXT, LINK_TEXT_ANY);
-    }
-    if (has(&fields, LINK_TAG_ERROR_RETRY_AFTER)) {
-        error->retry_after_ns = take_u64(&fields, LINK_TAG_ERROR_RETRY_AFTER);
-    }
+    error->text = optional_text(&fields, LINK_TAG_ERROR_TEXT, LINK_TEXT_ANY);
+    error->retry_after_ns = optional_u64(&fields, LINK_TAG_ERROR_RETRY_AFTER);
     return fields.result;
 }
 
 static enum link_result
 decode_drain(struct span payload, uint64_t *restart_ns)
 {
-    const struct field_set set = { .known = TAG_BIT(LINK_TAG_DRAIN_RESTART) };
     struct fields fields;
-    read_fields(&fields, &set, payload);
-    if (has(&fields, LINK_TAG_DRAIN_RESTART)) {
-        *restart_ns = take_u64(&fields, LINK_TAG_DRAIN_RESTART);
-    }
+    read_fields(&fields, payload, TAG_BIT(LINK_TAG_DRAIN_RESTART), 0);
+    *restart_ns = optional_u64(&fields, LINK_TAG_DRAIN_RESTART);
     return fields.result;
 }
 
@@ -412,30 +346,21 @@ decode_call_path(struct cursor *cursor, struct arena *arena, uint32_t count, str
 static enum link_result
 decode_call_fields(struct span payload, struct link_call *call)
 {
-    const struct field_set set = {
-        .known = (TAG_BIT(LINK_TAG_CALL_FREEDOM + 1) - 1) & ~1u,
-    };
     struct fields fields;
-    read_fields(&fields, &set, payload);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_CALL_FREEDOM), 0);
     if (has(&fields, LINK_TAG_CALL_ID)) {
         call->id = fields.value[LINK_TAG_CALL_ID];
         if (call->id.size != LINK_CALL_ID_SIZE) {
             fault(&fields, LINK_BAD_FIELD);
         }
     }
-    if (has(&fields, LINK_TAG_CALL_TRACE)) {
-        call->trace = take_text(&fields, LINK_TAG_CALL_TRACE, LINK_TEXT_ANY);
-    }
+    call->trace = optional_text(&fields, LINK_TAG_CALL_TRACE, LINK_TEXT_ANY);
     if (has(&fields, LINK_TAG_CALL_TRACESTATE) && call->trace.size > 0) {
         call->tracestate = take_text(&fields, LINK_TAG_CALL_TRACESTATE, LINK_TEXT_ANY);
     }
-    if (has(&fields, LINK_TAG_CALL_TARGET)) {
-        call->target = take_name(&fields, LINK_TAG_CALL_TARGET);
-    }
-    if (has(&fields, LINK_TAG_CALL_FREEDOM)) {
-        uint32_t freedom = take_u32(&fields, LINK_TAG_CALL_FREEDOM);
-        call->freedom = freedom <= ROUTE_ANY_ORIGIN ? (uint8_t)freedom : ROUTE_AS_ANNOUNCED;
-    }
+    call->target = optional_text(&fields, LINK_TAG_CALL_TARGET, LINK_TEXT_NOT_EMPTY);
+    uint32_t freedom = optional_u32(&fields, LINK_TAG_CALL_FREEDOM);
+    call->freedom = freedom <= ROUTE_ANY_ORIGIN ? (uint8_t)freedom : ROUTE_AS_ANNOUNCED;
     call->has_other_way = has(&fields, LINK_TAG_CALL_OTHER_WAY);
     call->uncompressed = has(&fields, LINK_TAG_CALL_UNCOMPRESSED);
     return fields.result;
@@ -483,10 +408,6 @@ judge_reply(const struct link_reply *reply)
 static enum link_result
 decode_reply_fields(struct span payload, struct link_reply *reply)
 {
-    const struct field_set set = {
-        .known = TAG_BIT(LINK_TAG_REPLY_HOPS) | TAG_BIT(LINK_TAG_REPLY_NOT_RUN) |
-                 TAG_BIT(LINK_TAG_REPLY_TOOK),
-    };
     struct fields fields;
     struct cursor cursor = cursor_over(payload);
     /* Most replies have only this field. */
@@ -495,12 +416,10 @@ decode_reply_fields(struct span payload, struct link_reply *reply)
         reply->took_us = cursor_u32(&cursor);
         return LINK_OK;
     }
-    read_fields(&fields, &set, payload);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_REPLY_TOOK), 0);
     reply->not_run = reply->status == LINK_REPLY_ERROR && has(&fields, LINK_TAG_REPLY_NOT_RUN);
-    reply->took_us = has(&fields, LINK_TAG_REPLY_TOOK) ? take_u32(&fields, LINK_TAG_REPLY_TOOK) : 0;
-    if (has(&fields, LINK_TAG_REPLY_HOPS)) {
-        reply->hops = fields.value[LINK_TAG_REPLY_HOPS];
-    }
+    reply->took_us = optional_u32(&fields, LINK_TAG_REPLY_TOOK);
+    reply->hops = fields.value[LINK_TAG_REPLY_HOPS];
     return fields.result;
 }
 
@@ -533,12 +452,9 @@ decode_reply(struct span payload, struct link_reply *reply)
 static enum link_result
 decode_interest(struct span payload, struct arena *arena, struct link_interest *interest)
 {
-    const struct field_set set = {
-        .known = (TAG_BIT(LINK_TAG_INTEREST_PATTERN + 1) - 1) & ~1u,
-        .repeated = TAG_BIT(LINK_TAG_INTEREST_PATTERN),
-    };
     struct fields fields;
-    read_fields(&fields, &set, payload);
+    read_fields(
+        &fields, payload, TAGS_TO(LINK_TAG_INTEREST_PATTERN), TAG_BIT(LINK_TAG_INTEREST_PATTERN));
     interest->term = take_u64(&fields, LINK_TAG_INTEREST_TERM);
     interest->exports = has(&fields, LINK_TAG_INTEREST_EXPORTS);
     interest->imports = has(&fields, LINK_TAG_INTEREST_IMPORTS);
@@ -553,17 +469,14 @@ decode_interest(struct span payload, struct arena *arena, struct link_interest *
 static enum link_result
 decode_publish(struct span payload, struct link_publish *publish)
 {
-    const struct field_set set = { .known = (TAG_BIT(LINK_TAG_PUBLISH_ANSWERS + 1) - 1) & ~1u };
     struct cursor cursor = cursor_over(payload);
     uint32_t fields_size = cursor_u32(&cursor);
     uint32_t headers_size = cursor_u32(&cursor);
     struct fields fields;
-    read_fields(&fields, &set, cursor_bytes(&cursor, fields_size));
+    read_fields(&fields, cursor_bytes(&cursor, fields_size), TAGS_TO(LINK_TAG_PUBLISH_ANSWERS), 0);
     publish->headers = cursor_bytes(&cursor, headers_size);
     publish->payload = cursor.rest;
-    if (has(&fields, LINK_TAG_PUBLISH_ANSWERS)) {
-        publish->answers = take_u64(&fields, LINK_TAG_PUBLISH_ANSWERS);
-    }
+    publish->answers = optional_u64(&fields, LINK_TAG_PUBLISH_ANSWERS);
     if (publish->answers == 0) {
         publish->term = take_u64(&fields, LINK_TAG_PUBLISH_TERM);
         publish->topic = take_name(&fields, LINK_TAG_PUBLISH_TOPIC);
@@ -571,18 +484,15 @@ decode_publish(struct span payload, struct link_publish *publish)
     publish->message_id = take_bytes(&fields, LINK_TAG_PUBLISH_MESSAGE_ID, NAME_SIZE_MAX);
     publish->publisher = take_bytes(&fields, LINK_TAG_PUBLISH_PUBLISHER, NAME_SIZE_MAX);
     publish->timestamp.ns = (int64_t)take_u64(&fields, LINK_TAG_PUBLISH_TIMESTAMP);
-    if (has(&fields, LINK_TAG_PUBLISH_TOKEN)) {
-        publish->token = take_u64(&fields, LINK_TAG_PUBLISH_TOKEN);
-    }
+    publish->token = optional_u64(&fields, LINK_TAG_PUBLISH_TOKEN);
     return cursor.failed ? LINK_TRUNCATED : fields.result;
 }
 
 static enum link_result
 decode_services(struct span payload, struct span *records)
 {
-    const struct field_set set = { .known = TAG_BIT(LINK_TAG_SERVICES_RECORDS) };
     struct fields fields;
-    read_fields(&fields, &set, payload);
+    read_fields(&fields, payload, TAG_BIT(LINK_TAG_SERVICES_RECORDS), 0);
     *records = take_bytes(&fields, LINK_TAG_SERVICES_RECORDS, LINK_SERVICES_SIZE_MAX);
     return fields.result;
 }

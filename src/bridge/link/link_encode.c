@@ -64,6 +64,31 @@ add_text(struct buf *out, uint8_t tag, struct span text)
     buf_add(out, text);
 }
 
+/* A field whose absence means 0, empty or false. */
+static void
+add_optional_u64(struct buf *out, uint8_t tag, uint64_t value)
+{
+    if (value != 0) {
+        add_u64(out, tag, value);
+    }
+}
+
+static inline void
+add_optional_text(struct buf *out, uint8_t tag, struct span text)
+{
+    if (text.size > 0) {
+        add_text(out, tag, text);
+    }
+}
+
+static inline void
+add_flag(struct buf *out, uint8_t tag, bool is_set)
+{
+    if (is_set) {
+        add_field(out, tag, 0);
+    }
+}
+
 static void
 add_list(struct buf *out, uint8_t tag, const struct text_list *list)
 {
@@ -91,9 +116,7 @@ link_encode_hello(struct buf *out, const struct link_hello *hello)
         add_u64(out, LINK_TAG_HELLO_RESUME, hello->resume);
         add_u64(out, LINK_TAG_HELLO_RECEIVED, hello->received);
     }
-    if (hello->stale > 0) {
-        add_u64(out, LINK_TAG_HELLO_STALE, hello->stale);
-    }
+    add_optional_u64(out, LINK_TAG_HELLO_STALE, hello->stale);
     if (hello->frame_size_max > 0) {
         CHECK(hello->frame_size_max >= LINK_FRAME_SIZE_MIN);
         add_u32(out, LINK_TAG_HELLO_FRAME_MAX, hello->frame_size_max);
@@ -114,9 +137,7 @@ add_route(struct buf *out, const struct link_route *route)
     add_text(out, LINK_TAG_ROUTE_VERSION, advertisement->identity.version_text);
     add_list(out, LINK_TAG_ROUTE_TAG, &advertisement->tags);
     add_list(out, LINK_TAG_ROUTE_RESOURCE, &advertisement->resources);
-    if (advertisement->scope.size > 0) {
-        add_text(out, LINK_TAG_ROUTE_SCOPE, advertisement->scope);
-    }
+    add_optional_text(out, LINK_TAG_ROUTE_SCOPE, advertisement->scope);
     add_text(out, LINK_TAG_ROUTE_ORIGIN, advertisement->origin);
     add_list(out, LINK_TAG_ROUTE_PATH, &advertisement->path);
     add_u32(out, LINK_TAG_ROUTE_HOPS_LEFT, advertisement->hops_left);
@@ -129,15 +150,9 @@ add_route(struct buf *out, const struct link_route *route)
         add_u32(
             out, LINK_TAG_ROUTE_DOUBTED, advertisement->unreachable ? LINK_DOUBT_UNREACHABLE : 1);
     }
-    if (advertisement->uncompressed) {
-        add_field(out, LINK_TAG_ROUTE_UNCOMPRESSED, 0);
-    }
-    if (advertisement->spec_digest.size > 0) {
-        add_text(out, LINK_TAG_ROUTE_SPEC_DIGEST, advertisement->spec_digest);
-    }
-    if (advertisement->spec.size > 0) {
-        add_text(out, LINK_TAG_ROUTE_SPEC, advertisement->spec);
-    }
+    add_flag(out, LINK_TAG_ROUTE_UNCOMPRESSED, advertisement->uncompressed);
+    add_optional_text(out, LINK_TAG_ROUTE_SPEC_DIGEST, advertisement->spec_digest);
+    add_optional_text(out, LINK_TAG_ROUTE_SPEC, advertisement->spec);
     if (out->overflowed) {
         return 0;
     }
@@ -193,9 +208,7 @@ link_encode_end_of_sync(struct buf *out, const struct link_end_of_sync *end)
     CHECK(end->sequence > 0);
     size_t start = begin_frame(out, LINK_FRAME_END_OF_SYNC);
     add_u64(out, LINK_TAG_TABLE_SEQUENCE, end->sequence);
-    if (end->refresh != 0) {
-        add_u64(out, LINK_TAG_TABLE_REFRESH, end->refresh);
-    }
+    add_optional_u64(out, LINK_TAG_TABLE_REFRESH, end->refresh);
     end_frame(out, start, 0);
 }
 
@@ -215,9 +228,7 @@ link_encode_ping(struct buf *out, const struct link_ping *ping)
         add_u64(out, LINK_TAG_PING_ROUTES, ping->table.routes);
         add_u64(out, LINK_TAG_PING_DIGEST, ping->table.digest);
     }
-    if (ping->move) {
-        add_u64(out, LINK_TAG_PING_MOVE, 1);
-    }
+    add_optional_u64(out, LINK_TAG_PING_MOVE, ping->move);
     end_frame(out, start, 0);
 }
 
@@ -226,9 +237,7 @@ link_encode_pong(struct buf *out, const struct link_pong *pong)
 {
     size_t start = begin_frame(out, LINK_FRAME_PONG);
     add_u64(out, LINK_TAG_PONG_NUMBER, pong->number);
-    if (pong->clock.ns != 0) {
-        add_u64(out, LINK_TAG_PONG_CLOCK, (uint64_t)pong->clock.ns);
-    }
+    add_optional_u64(out, LINK_TAG_PONG_CLOCK, (uint64_t)pong->clock.ns);
     end_frame(out, start, 0);
 }
 
@@ -245,9 +254,7 @@ add_report_rule(struct buf *out, const struct link_report_rule *rule)
     size_t start = out->size;
     add_field(out, LINK_TAG_REPORT_RULE, 0);
     add_text(out, LINK_TAG_REPORT_RULE_REASON, rule->reason);
-    if (rule->rule.size > 0) {
-        add_text(out, LINK_TAG_REPORT_RULE_ID, rule->rule);
-    }
+    add_optional_text(out, LINK_TAG_REPORT_RULE_ID, rule->rule);
     add_u64(out, LINK_TAG_REPORT_RULE_COUNT, rule->count);
     if (!out->overflowed) {
         buf_put_u32(out, start + 1, (uint32_t)(out->size - start - LINK_FIELD_HEADER_SIZE));
@@ -280,9 +287,7 @@ void
 link_encode_drain(struct buf *out, uint64_t restart_ns)
 {
     size_t start = begin_frame(out, LINK_FRAME_DRAIN);
-    if (restart_ns > 0) {
-        add_u64(out, LINK_TAG_DRAIN_RESTART, restart_ns);
-    }
+    add_optional_u64(out, LINK_TAG_DRAIN_RESTART, restart_ns);
     end_frame(out, start, 0);
 }
 
@@ -293,9 +298,7 @@ link_encode_error(struct buf *out, const struct link_error *error)
     add_field(out, LINK_TAG_ERROR_CODE, sizeof(error->code));
     buf_add_u16(out, error->code);
     add_text(out, LINK_TAG_ERROR_TEXT, error->text);
-    if (error->retry_after_ns > 0) {
-        add_u64(out, LINK_TAG_ERROR_RETRY_AFTER, error->retry_after_ns);
-    }
+    add_optional_u64(out, LINK_TAG_ERROR_RETRY_AFTER, error->retry_after_ns);
     end_frame(out, start, 0);
 }
 
@@ -360,24 +363,12 @@ link_encode_call_head(struct buf *out, const struct link_call *call)
         buf_add_u16(out, (uint16_t)federation.size);
         buf_add(out, federation);
     }
-    if (call->id.size > 0) {
-        add_text(out, LINK_TAG_CALL_ID, call->id);
-    }
-    if (trace.size > 0) {
-        add_text(out, LINK_TAG_CALL_TRACE, trace);
-    }
-    if (tracestate.size > 0) {
-        add_text(out, LINK_TAG_CALL_TRACESTATE, tracestate);
-    }
-    if (call->uncompressed) {
-        add_field(out, LINK_TAG_CALL_UNCOMPRESSED, 0);
-    }
-    if (call->target.size > 0) {
-        add_text(out, LINK_TAG_CALL_TARGET, call->target);
-    }
-    if (call->has_other_way) {
-        add_field(out, LINK_TAG_CALL_OTHER_WAY, 0);
-    }
+    add_optional_text(out, LINK_TAG_CALL_ID, call->id);
+    add_optional_text(out, LINK_TAG_CALL_TRACE, trace);
+    add_optional_text(out, LINK_TAG_CALL_TRACESTATE, tracestate);
+    add_flag(out, LINK_TAG_CALL_UNCOMPRESSED, call->uncompressed);
+    add_optional_text(out, LINK_TAG_CALL_TARGET, call->target);
+    add_flag(out, LINK_TAG_CALL_OTHER_WAY, call->has_other_way);
     if (call->freedom > 0) {
         add_u32(out, LINK_TAG_CALL_FREEDOM, call->freedom);
     }
@@ -402,12 +393,8 @@ link_encode_reply_head(struct buf *out, const struct link_reply *reply)
                          (uint64_t)rule.size << 16 | fields_size);
     buf_add_u32(out, announced_size(reply->body));
     buf_add(out, rule);
-    if (reply->hops.size > 0) {
-        add_text(out, LINK_TAG_REPLY_HOPS, reply->hops);
-    }
-    if (not_run) {
-        add_field(out, LINK_TAG_REPLY_NOT_RUN, 0);
-    }
+    add_optional_text(out, LINK_TAG_REPLY_HOPS, reply->hops);
+    add_flag(out, LINK_TAG_REPLY_NOT_RUN, not_run);
     if (reply->took_us > 0) {
         add_u32(out, LINK_TAG_REPLY_TOOK, reply->took_us);
     }
@@ -426,12 +413,8 @@ link_encode_interest(struct buf *out, const struct link_interest *interest)
     CHECK(interest->patterns.count <= LINK_INTEREST_COUNT_MAX);
     size_t start = begin_frame(out, LINK_FRAME_INTEREST);
     add_u64(out, LINK_TAG_INTEREST_TERM, interest->term);
-    if (interest->exports) {
-        add_field(out, LINK_TAG_INTEREST_EXPORTS, 0);
-    }
-    if (interest->imports) {
-        add_field(out, LINK_TAG_INTEREST_IMPORTS, 0);
-    }
+    add_flag(out, LINK_TAG_INTEREST_EXPORTS, interest->exports);
+    add_flag(out, LINK_TAG_INTEREST_IMPORTS, interest->imports);
     add_list(out, LINK_TAG_INTEREST_PATTERN, &interest->patterns);
     end_frame(out, start, 0);
 }
@@ -451,12 +434,8 @@ link_encode_publish_head(struct buf *out, const struct link_publish *publish)
     add_text(out, LINK_TAG_PUBLISH_MESSAGE_ID, publish->message_id);
     add_text(out, LINK_TAG_PUBLISH_PUBLISHER, publish->publisher);
     add_u64(out, LINK_TAG_PUBLISH_TIMESTAMP, (uint64_t)publish->timestamp.ns);
-    if (publish->token != 0) {
-        add_u64(out, LINK_TAG_PUBLISH_TOKEN, publish->token);
-    }
-    if (!out->overflowed) {
-        buf_put_u32(out, start + LINK_FRAME_HEADER_SIZE, (uint32_t)(out->size - fields_at));
-    }
+    add_optional_u64(out, LINK_TAG_PUBLISH_TOKEN, publish->token);
+    buf_put_u32(out, start + LINK_FRAME_HEADER_SIZE, (uint32_t)(out->size - fields_at));
     end_frame(out, start, publish->headers.size + publish->payload.size);
 }
 

@@ -20,10 +20,6 @@
 /* Tag and size in front of each value. */
 #define LINK_FIELD_HEADER_SIZE 5u
 
-/* The fixed heads of CALL and REPLY, before texts of varying size. */
-#define LINK_CALL_HEAD_SIZE  32u
-#define LINK_REPLY_HEAD_SIZE 20u
-
 enum link_tag_hello {
     LINK_TAG_HELLO_VERSION_MIN = 1,
     LINK_TAG_HELLO_VERSION_MAX,

@@ -14,19 +14,19 @@
 
 #define TAG_BIT(tag_) (1u << (tag_))
 
-/* Which tags a sequence may have. */
-struct field_set {
-    uint32_t known;
-    uint32_t repeated; /* of the known ones */
-};
+/* The tags from 1 to `last_`. */
+#define TAGS_TO(last_) (TAG_BIT((last_) + 1) - 2)
 
 struct fields {
+    uint32_t known;    /* the tags that it may have */
+    uint32_t repeated; /* of the known ones */
     struct span payload;
     struct span value[LINK_TAG_LIMIT]; /* the last one, for repeated tags */
     uint32_t count[LINK_TAG_LIMIT];
     enum link_result result;
 };
 
+/* LINK_OK changes nothing. */
 static inline void
 fault(struct fields *fields, enum link_result result)
 {
@@ -45,15 +45,15 @@ next_field(struct cursor *cursor, uint8_t *tag)
 }
 
 static inline void
-note_field(struct fields *fields, const struct field_set *set, uint8_t tag, struct span value)
+note_field(struct fields *fields, uint8_t tag, struct span value)
 {
-    if (tag >= LINK_TAG_LIMIT || (set->known & TAG_BIT(tag)) == 0) {
+    if (tag >= LINK_TAG_LIMIT || (fields->known & TAG_BIT(tag)) == 0) {
         if ((tag & LINK_TAG_CRITICAL) != 0) {
             fault(fields, LINK_UNKNOWN_FIELD);
         }
         return;
     }
-    if (fields->count[tag] > 0 && (set->repeated & TAG_BIT(tag)) == 0) {
+    if (fields->count[tag] > 0 && (fields->repeated & TAG_BIT(tag)) == 0) {
         fault(fields, LINK_BAD_FIELD);
         return;
     }
@@ -62,9 +62,9 @@ note_field(struct fields *fields, const struct field_set *set, uint8_t tag, stru
 }
 
 static inline void
-read_fields(struct fields *fields, const struct field_set *set, struct span payload)
+read_fields(struct fields *fields, struct span payload, uint32_t known, uint32_t repeated)
 {
-    *fields = (struct fields){ .payload = payload };
+    *fields = (struct fields){ .known = known, .repeated = repeated, .payload = payload };
     struct cursor cursor = cursor_over(payload);
     while (cursor.rest.size > 0 && fields->result == LINK_OK) {
         uint8_t tag;
@@ -73,7 +73,7 @@ read_fields(struct fields *fields, const struct field_set *set, struct span payl
             fault(fields, LINK_TRUNCATED);
             return;
         }
-        note_field(fields, set, tag, value);
+        note_field(fields, tag, value);
     }
 }
 
@@ -116,6 +116,19 @@ take_u64(struct fields *fields, uint8_t tag)
     return take_number(fields, tag, sizeof(uint64_t));
 }
 
+/* 0 if the field is absent. */
+static inline uint32_t
+optional_u32(struct fields *fields, uint8_t tag)
+{
+    return has(fields, tag) ? take_u32(fields, tag) : 0;
+}
+
+static inline uint64_t
+optional_u64(struct fields *fields, uint8_t tag)
+{
+    return has(fields, tag) ? take_u64(fields, tag) : 0;
+}
+
 static inline struct span
 take_bytes(struct fields *fields, uint8_t tag, size_t size_max)
 {
@@ -132,10 +145,7 @@ take_text(struct fields *fields, uint8_t tag, enum link_text_rule rule)
         fault(fields, LINK_MISSING_FIELD);
         return SPAN_NONE;
     }
-    enum link_result result = link_check_text(fields->value[tag], rule);
-    if (result != LINK_OK) {
-        fault(fields, result);
-    }
+    fault(fields, link_check_text(fields->value[tag], rule));
     return fields->value[tag];
 }
 
@@ -143,6 +153,13 @@ static inline struct span
 take_name(struct fields *fields, uint8_t tag)
 {
     return take_text(fields, tag, LINK_TEXT_NOT_EMPTY);
+}
+
+/* Empty if the field is absent. */
+static inline struct span
+optional_text(struct fields *fields, uint8_t tag, enum link_text_rule rule)
+{
+    return has(fields, tag) ? take_text(fields, tag, rule) : SPAN_NONE;
 }
 
 /* Sequences are numbered from 1. */
@@ -203,10 +220,7 @@ take_list(struct fields *fields, uint8_t tag, enum link_text_rule rule, uint32_t
     }
     struct text_list list = { .items = items, .count = fields->count[tag] };
     for (uint32_t i = 0; i < list.count; i++) {
-        enum link_result result = link_check_text(items[i], rule);
-        if (result != LINK_OK) {
-            fault(fields, result);
-        }
+        fault(fields, link_check_text(items[i], rule));
     }
     return list;
 }

@@ -10,6 +10,9 @@
 #include "tests/support/check_failed.h"
 #include "tests/support/link_frames.h"
 
+/* The fixed head of a CALL, before texts of varying size. */
+#define LINK_CALL_HEAD_SIZE 32u
+
 static struct mem mem;
 static struct arena arena;
 static struct buf out;
