@@ -11,6 +11,7 @@
 #include "bridge/link/link_codec.h"
 #include "host/link/link_piece.h"
 #include "tests/bench/ends.h"
+#include "tests/support/link_numbered.h"
 
 #define ACK_EVERY 64u
 

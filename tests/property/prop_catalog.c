@@ -8,6 +8,14 @@
 #include "tests/support/check_failed.h"
 #include "tests/support/property.h"
 
+/* The id that `name` has, or an empty span when nobody advertises it. */
+static struct span
+id_of(const struct catalog *of, struct span name)
+{
+    const struct catalog_entry *entry = catalog_next_named(of, name, NULL);
+    return entry == NULL ? SPAN_NONE : catalog_endpoint(entry).key.identity.function_id;
+}
+
 #define NAME_COUNT     5
 #define ID_COUNT       2 /* a name's own id, or the id of the next name */
 #define VERSION_COUNT  2
@@ -557,7 +565,7 @@ names_agree(const struct trial *trial)
         while ((entry = catalog_next_named(trial->catalog, names[name], entry)) != NULL) {
             count++;
         }
-        if (count != wanted || !span_equal(catalog_id_of(trial->catalog, names[name]), id)) {
+        if (count != wanted || !span_equal(id_of(trial->catalog, names[name]), id)) {
             return false;
         }
     }

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "tests/support/link_numbered.h"
+
 void
 sim_partner_init(struct sim_partner *partner, struct sim_scenario *scenario,
     const struct sim_host *self, struct sim_host *bridge)

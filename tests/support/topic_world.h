@@ -12,6 +12,7 @@
 #include "bridge/bridge_state.h"
 #include "config/policy/policy_yaml.h"
 #include "tests/support/bridge_topics.h"
+#include "tests/support/link_numbered.h"
 
 static struct rig rig;
 static struct rig_peer *node;

@@ -100,37 +100,6 @@ link_route_digest(struct span route)
     return hash_bytes(&open_key, route);
 }
 
-bool
-link_frame_is_numbered(enum link_frame_type type)
-{
-    switch (type) {
-    case LINK_FRAME_ANNOUNCE:
-    case LINK_FRAME_WITHDRAW:
-    case LINK_FRAME_END_OF_SYNC:
-    case LINK_FRAME_CALL:
-    case LINK_FRAME_REPLY:
-    case LINK_FRAME_FRAGMENT:
-    case LINK_FRAME_SEGMENT:
-    case LINK_FRAME_CANCEL:
-    case LINK_FRAME_INTEREST:
-    case LINK_FRAME_PUBLISH:
-    case LINK_FRAME_SERVICES:
-        return true;
-    case LINK_FRAME_READY:
-    case LINK_FRAME_HELLO:
-    case LINK_FRAME_ACK:
-    case LINK_FRAME_PING:
-    case LINK_FRAME_PONG:
-    case LINK_FRAME_DRAIN:
-    case LINK_FRAME_ERROR:
-    case LINK_FRAME_REFRESH:
-    case LINK_FRAME_REPORT:
-    case LINK_FRAME_MARK:
-        return false;
-    }
-    return false;
-}
-
 const char *
 link_frame_type_name(enum link_frame_type type)
 {

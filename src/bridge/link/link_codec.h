@@ -140,7 +140,7 @@ link_table_remove(struct link_table *table, uint64_t digest)
 }
 
 struct link_announce {
-    uint64_t sequence; /* of all frames that are numbered (link_frame_is_numbered), from 1 up */
+    uint64_t sequence; /* of all numbered frames, from 1 up */
     const struct link_route *routes;
     uint32_t route_count;
 };
@@ -393,9 +393,6 @@ bool link_frame_set_timeout(uint8_t *frame, uint64_t timeout_ns);
 
 /* Cut off the payload of an expired CALL or REPLY; the REPLY becomes an error. Returns the frame's size. */
 size_t link_frame_expire(uint8_t *frame);
-
-/* Frames that both ends count, so that a session can go on over another connection: they come once and in order. */
-bool link_frame_is_numbered(enum link_frame_type type);
 
 /* Frames that may be sent in segments. */
 static inline bool

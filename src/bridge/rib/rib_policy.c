@@ -108,7 +108,8 @@ release_old_policy(struct rib_link *port)
     }
 }
 
-void
+/* Everything of the link is to be judged again. */
+static void
 rib_judge_again(struct rib *rib, uint32_t link)
 {
     struct rib_link *port = &rib->links[link];
@@ -372,6 +373,15 @@ find_difference(struct rib *rib, const struct rib_link *port, enum policy_direct
     return rib_find_difference(&comparer, facts, today);
 }
 
+static void
+rib_service_compared(struct rib *rib, uint32_t link, const struct rib_service *service)
+{
+    struct rib_link *port = &rib->links[link];
+    if (is_comparing(&port->candidate)) {
+        port->candidate.left -= rib_flag_set(port, RIB_UNCOMPARED, service, false);
+    }
+}
+
 uint32_t
 rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *service)
 {
@@ -536,15 +546,6 @@ void
 rib_mark_gone(struct rib *rib, uint32_t link, uint32_t judged, uint32_t compared)
 {
     rib_mark_judged(rib, link, &judged, &compared);
-}
-
-void
-rib_service_compared(struct rib *rib, uint32_t link, const struct rib_service *service)
-{
-    struct rib_link *port = &rib->links[link];
-    if (is_comparing(&port->candidate)) {
-        port->candidate.left -= rib_flag_set(port, RIB_UNCOMPARED, service, false);
-    }
 }
 
 void

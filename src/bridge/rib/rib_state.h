@@ -302,11 +302,8 @@ void rib_mark_judged(struct rib *rib, uint32_t link, uint32_t *judged, uint32_t 
 void rib_mark_gone(struct rib *rib, uint32_t link, uint32_t judged, uint32_t compared);
 /* The same for a service. */
 void rib_service_judged(struct rib *rib, uint32_t link, const struct rib_service *service);
-void rib_service_compared(struct rib *rib, uint32_t link, const struct rib_service *service);
 /* Compare a service for this link, and for the following ones that have the same policy and candidate. Returns for how many. */
 uint32_t rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *service);
-/* Everything of the link is to be judged again. */
-void rib_judge_again(struct rib *rib, uint32_t link);
 
 /* rib_events.c */
 void rib_events_init(struct rib *rib);

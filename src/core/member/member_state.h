@@ -219,7 +219,6 @@ void member_dial_due(struct member *member);
 bool member_is_silent(
     const struct member *member, const struct roster_node *node, struct instant now);
 void member_watch_silence(struct member *member);
-void member_node_dead(struct member *member, struct roster_node *node);
 
 /* member_offers.c */
 void member_refresh_due(struct member *member);

@@ -57,7 +57,8 @@ free_if_done(struct link_conn *conn)
     link_host_settle(host);
 }
 
-void
+/* Unpin; frees it when it was the last and all is told. */
+static void
 link_conn_unpin(struct link_conn *conn)
 {
     CHECK(conn->pins > 0);

@@ -227,9 +227,6 @@ void link_conn_go(struct link_conn *conn);
 /* It is open, or gone: it no longer counts as a handshake. */
 void link_conn_leave_handshake(struct link_conn *conn);
 
-/* Unpin; frees it when it was the last and all is told. */
-void link_conn_unpin(struct link_conn *conn);
-
 /* Bytes that wait to be sent. */
 size_t link_conn_queued(const struct link_conn *conn);
 

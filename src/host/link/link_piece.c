@@ -56,19 +56,3 @@ link_piece_put_header(
     header[6] = 0;
     header[7] = 0;
 }
-
-const char *
-link_piece_result_name(enum link_piece_result result)
-{
-    switch (result) {
-    case LINK_PIECE_OK:
-        return "ok";
-    case LINK_PIECE_INCOMPLETE:
-        return "incomplete";
-    case LINK_PIECE_TOO_LARGE:
-        return "too large";
-    case LINK_PIECE_BAD_HEADER:
-        return "bad header";
-    }
-    return "?";
-}

@@ -47,6 +47,4 @@ size_t link_piece_announced(struct span input);
 void link_piece_put_header(
     uint8_t header[LINK_PIECE_HEADER_SIZE], size_t payload_size, uint8_t type, uint8_t flags);
 
-const char *link_piece_result_name(enum link_piece_result result);
-
 #endif

@@ -25,26 +25,6 @@ struct maker {
     struct message_scratch *scratch;
 };
 
-const char *
-plan_result_name(enum plan_result result)
-{
-    switch (result) {
-    case PLAN_OK:
-        return "ok";
-    case PLAN_EMPTY:
-        return "empty";
-    case PLAN_CYCLE:
-        return "cycle";
-    case PLAN_TOO_LARGE:
-        return "too_large";
-    case PLAN_BAD_VALUE:
-        return "bad_value";
-    case PLAN_NO_MEMORY:
-        return "no_memory";
-    }
-    return "unknown";
-}
-
 /* By name; those of one name in the order they came, so that the last one wins. */
 static int
 compare_commands(const void *a, const void *b)

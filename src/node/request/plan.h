@@ -70,6 +70,4 @@ struct plan_value {
 MUST_CHECK enum plan_result plan_substitute(const struct plan_value *values, uint32_t count,
     struct span json, struct message_scratch *scratch, struct span *out);
 
-const char *plan_result_name(enum plan_result result);
-
 #endif

@@ -10,6 +10,26 @@
 #include "tests/support/check_failed.h"
 #include "tests/support/wire.h"
 
+static const char *
+plan_result_name(enum plan_result result)
+{
+    switch (result) {
+    case PLAN_OK:
+        return "ok";
+    case PLAN_EMPTY:
+        return "empty";
+    case PLAN_CYCLE:
+        return "cycle";
+    case PLAN_TOO_LARGE:
+        return "too_large";
+    case PLAN_BAD_VALUE:
+        return "bad_value";
+    case PLAN_NO_MEMORY:
+        return "no_memory";
+    }
+    return "unknown";
+}
+
 static struct wire wire;
 
 static void

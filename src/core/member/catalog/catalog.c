@@ -808,13 +808,6 @@ catalog_find_node(const struct catalog *catalog, struct span node_id)
     return find_node(catalog, node_id);
 }
 
-struct span
-catalog_id_of(const struct catalog *catalog, struct span name)
-{
-    const struct catalog_name *known = find_name(catalog, name);
-    return known == NULL ? SPAN_NONE : identity_view(known->identity).function_id;
-}
-
 const struct catalog_entry *
 catalog_next(const struct catalog *catalog, size_t *cursor)
 {

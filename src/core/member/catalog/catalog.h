@@ -174,9 +174,6 @@ const struct catalog_entry *catalog_find(
     const struct catalog *catalog, const struct function_key *key);
 const struct catalog_node *catalog_find_node(const struct catalog *catalog, struct span node_id);
 
-/* The id that `name` has here, or an empty span when nobody advertises it. */
-struct span catalog_id_of(const struct catalog *catalog, struct span name);
-
 /* Iterate, in no promised order: *cursor starts as 0, NULL at the end. No changes meanwhile. */
 const struct catalog_entry *catalog_next(const struct catalog *catalog, size_t *cursor);
 /* As catalog_next(), but the catalog may change between calls: see map_scan(). */

@@ -132,7 +132,7 @@ member_dial_opened(struct member *member, const struct event *event)
 }
 
 /* Nobody answers at a node that was up: it is dead, and its functions with it. */
-void
+static void
 member_node_dead(struct member *member, struct roster_node *node)
 {
     struct span url = peer_text_span(&node->url);

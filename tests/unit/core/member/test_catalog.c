@@ -6,6 +6,14 @@
 #include "core/member/catalog/catalog.h"
 #include "tests/support/check_failed.h"
 
+/* The id that `name` has, or an empty span when nobody advertises it. */
+static struct span
+id_of(const struct catalog *of, struct span name)
+{
+    const struct catalog_entry *entry = catalog_next_named(of, name, NULL);
+    return entry == NULL ? SPAN_NONE : catalog_endpoint(entry).key.identity.function_id;
+}
+
 #define SECOND ((int64_t)SEC_NS)
 #define NOW    (1000 * SECOND)
 
@@ -238,8 +246,8 @@ START_TEST(a_name_has_one_id_and_an_id_one_name)
 {
     struct function_endpoint endpoint = endpoint_of("f", "n1", NOW);
     ck_assert_result(catalog_put(catalog, &endpoint, &at_now), CATALOG_OK);
-    ck_assert(span_is(catalog_id_of(catalog, SPAN("f")), "f"));
-    ck_assert_uint_eq(catalog_id_of(catalog, SPAN("g")).size, 0);
+    ck_assert(span_is(id_of(catalog, SPAN("f")), "f"));
+    ck_assert_uint_eq(id_of(catalog, SPAN("g")).size, 0);
     struct function_endpoint other = endpoint_of("f", "n2", NOW);
     other.key.identity.function_id = SPAN("f2");
     ck_assert_result(catalog_put(catalog, &other, &at_now), CATALOG_ID_CONFLICT);
@@ -250,7 +258,7 @@ START_TEST(a_name_has_one_id_and_an_id_one_name)
     ck_assert_ptr_null(catalog_find_node(catalog, SPAN("n2")));
     ck_assert_result(catalog_remove(catalog, &endpoint.key, PRUNE_WITHDRAWN), CATALOG_OK);
     ck_assert_result(catalog_put(catalog, &other, &at_now), CATALOG_OK);
-    ck_assert(span_is(catalog_id_of(catalog, SPAN("g")), "f"));
+    ck_assert(span_is(id_of(catalog, SPAN("g")), "f"));
 }
 END_TEST
 
@@ -266,7 +274,7 @@ START_TEST(time_ends_an_entry_and_frees_its_name)
     ck_assert_uint_eq(catalog_count(catalog), 0);
     ck_assert_int_eq(heard.reason, PRUNE_TTL_EXPIRED);
     ck_assert_uint_eq(catalog_prunes(catalog)[PRUNE_TTL_EXPIRED], 1);
-    ck_assert_uint_eq(catalog_id_of(catalog, SPAN("f")).size, 0);
+    ck_assert_uint_eq(id_of(catalog, SPAN("f")).size, 0);
     ck_assert_uint_eq(catalog_node_count(catalog), 0);
     struct function_endpoint other = endpoint_of("f", "n1", NOW);
     other.key.identity.function_id = SPAN("another");
@@ -494,7 +502,7 @@ START_TEST(the_caps_hold)
     ck_assert_result(put_node("n2", NOW), CATALOG_OK);
     ck_assert_result(put_node("n3", NOW), CATALOG_FULL);
     ck_assert_result(put_node("n1", NOW + 2), CATALOG_REFRESHED);
-    ck_assert_uint_eq(catalog_id_of(catalog, SPAN("c")).size, 0);
+    ck_assert_uint_eq(id_of(catalog, SPAN("c")).size, 0);
     struct function_endpoint a = endpoint_of("a", "n1", NOW);
     ck_assert_result(catalog_remove(catalog, &a.key, PRUNE_WITHDRAWN), CATALOG_OK);
     /* Functions bring nodes along, and those count as well. */

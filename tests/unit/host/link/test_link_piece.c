@@ -8,6 +8,22 @@
 #include "host/link/link_piece.h"
 #include "tests/support/check_failed.h"
 
+static const char *
+link_piece_result_name(enum link_piece_result result)
+{
+    switch (result) {
+    case LINK_PIECE_OK:
+        return "ok";
+    case LINK_PIECE_INCOMPLETE:
+        return "incomplete";
+    case LINK_PIECE_TOO_LARGE:
+        return "too large";
+    case LINK_PIECE_BAD_HEADER:
+        return "bad header";
+    }
+    return "?";
+}
+
 #define PAYLOAD_MAX ((size_t)0x10000)
 
 static const struct split_case {
