@@ -122,6 +122,13 @@ shrink(struct heap *heap)
 }
 
 void
+heap_move(struct heap *heap, struct heap_node *node, int64_t at)
+{
+    bool moved = heap_set(heap, node, at);
+    CHECK(moved);
+}
+
+void
 heap_remove(struct heap *heap, struct heap_node *node)
 {
     if (node->place == 0) {

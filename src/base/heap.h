@@ -39,6 +39,9 @@ void heap_destroy(struct heap *heap);
 /* Add `node`, or move it if it is in. false: no memory for it, nothing changed. */
 MUST_CHECK bool heap_set(struct heap *heap, struct heap_node *node, int64_t at);
 
+/* The same where there is room: the node is in, or one has just been removed. */
+void heap_move(struct heap *heap, struct heap_node *node, int64_t at);
+
 /* No effect when the node is in no heap. */
 void heap_remove(struct heap *heap, struct heap_node *node);
 
@@ -46,6 +49,13 @@ void heap_remove(struct heap *heap, struct heap_node *node);
 struct heap_node *heap_first(const struct heap *heap);
 
 size_t heap_count(const struct heap *heap);
+
+/* An instant as a key. INSTANT_NEVER is INT64_MAX. */
+static inline int64_t
+heap_time(struct instant at)
+{
+    return at.ns > INT64_MAX ? INT64_MAX : (int64_t)at.ns;
+}
 
 /* For a heap keyed by monotonic nanoseconds: the first node if it is due at `now`, or NULL. It stays in. */
 static inline struct heap_node *

@@ -111,7 +111,7 @@ note_due(struct bridge *bridge, uint32_t link, struct now now)
 {
     struct heap_node *node = &bridge->ports[link].due;
     struct instant due = link_due(bridge, link, now);
-    int64_t at = due.ns > INT64_MAX ? INT64_MAX : (int64_t)due.ns;
+    int64_t at = heap_time(due);
     if (at == INT64_MAX || bridge->left) {
         heap_remove(&bridge->looking.due, node);
     } else if ((node->place == 0 || node->at != at) && !heap_set(&bridge->looking.due, node, at)) {

@@ -44,6 +44,13 @@ conn_equal(struct conn_id a, struct conn_id b)
 
 #define CONN_NONE ((struct conn_id){ .v = 0 })
 
+/* The codes with which engines close a WebSocket (RFC 6455 section 7.4). */
+#define CLOSE_NORMAL      1000
+#define CLOSE_GOING_AWAY  1001
+#define CLOSE_BAD_MESSAGE 1007
+#define CLOSE_POLICY      1008
+#define CLOSE_AGAIN       1013
+
 /* What speaks on a connection. */
 enum port_kind {
     PORT_CLUSTER = 0, /* MPREG: WebSocket messages, each a JSON document */

@@ -5,8 +5,6 @@
 #include "core/wire/pubsub.h"
 #include "node/request/reply.h"
 
-#define CLOSE_BAD_MESSAGE 1007
-
 static uint64_t
 hash_conn(const struct node *node, struct conn_id conn)
 {

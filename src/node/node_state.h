@@ -106,13 +106,6 @@ struct span node_composed(struct node *node);
 
 struct message_scratch node_scratch(struct node *node);
 
-/* A deadline as heaps order them. */
-static inline int64_t
-node_heap_at(struct instant deadline)
-{
-    return deadline.ns > INT64_MAX ? INT64_MAX : (int64_t)deadline.ns;
-}
-
 /* What a built-in command needs to run in this step. */
 struct command_call node_command_call(struct node *node, struct span args, struct span kwargs);
 

@@ -30,8 +30,7 @@ remember(struct node *node, const struct member_incoming *incoming, struct membe
         served->back = back;
         list_push(&node->served, &served->link);
         if (work_begin(node, &served->work, WORK_SERVED) &&
-            heap_set(
-                &node->served_deadlines, &served->deadline, node_heap_at(incoming->deadline))) {
+            heap_set(&node->served_deadlines, &served->deadline, heap_time(incoming->deadline))) {
             member_track(back, served->work.ticket);
             return served;
         }
@@ -155,8 +154,7 @@ void
 served_extend(struct node *node, struct served *served, struct instant deadline)
 {
     if (member_extend(node->member, served->back, deadline)) {
-        bool moved = heap_set(&node->served_deadlines, &served->deadline, node_heap_at(deadline));
-        CHECK(moved);
+        heap_move(&node->served_deadlines, &served->deadline, heap_time(deadline));
     }
 }
 

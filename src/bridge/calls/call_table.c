@@ -201,7 +201,7 @@ call_table_find_inbound(const struct call_table *table, uint32_t link, uint64_t 
 bool
 call_table_set_timer(struct call_table *table, struct call *call, struct instant at)
 {
-    return heap_set(&table->timers, &call->timer, at.ns > INT64_MAX ? INT64_MAX : (int64_t)at.ns);
+    return heap_set(&table->timers, &call->timer, heap_time(at));
 }
 
 struct call *

@@ -81,8 +81,7 @@ set_due(struct rib *rib, struct rib_flaps *flaps)
     if (instant_reached(at, rib->mono)) {
         at = damping_forget_at(&flaps->damping, &rib->config.damping);
     }
-    bool moved = heap_set(&rib->flaps_due, &flaps->due, (int64_t)at.ns);
-    CHECK(moved);
+    heap_move(&rib->flaps_due, &flaps->due, (int64_t)at.ns);
 }
 
 /* Let through, or held back only because it flaps. */
@@ -239,8 +238,7 @@ let_all_go(struct rib *rib)
         for (struct rib_flaps *flaps; (flaps = map_next(&rib->links[i].flaps, &cursor)) != NULL;) {
             flaps->damping = (struct damping){ .scaled = 0 };
             flaps->held_until = (struct instant){ .ns = 0 };
-            bool moved = heap_set(&rib->flaps_due, &flaps->due, 0);
-            CHECK(moved);
+            heap_move(&rib->flaps_due, &flaps->due, 0);
         }
     }
 }

@@ -380,7 +380,7 @@ member_ready(const struct member *member)
     bool waits = has_seed(member);
     for (uint32_t slot = 0; waits && slot < member->peer_room; slot++) {
         const struct peer *peer = member->peers[slot];
-        waits = peer == NULL || peer->state != PEER_UP;
+        waits = !peer_is_up(peer);
     }
     return member->started && !waits;
 }

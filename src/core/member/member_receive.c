@@ -10,8 +10,6 @@
 #include "core/member/member_state.h"
 #include "core/wire/quick.h"
 
-#define WS_CLOSE_BAD_MESSAGE 1007
-
 struct received {
     struct span message;
     struct envelope envelope;
@@ -97,9 +95,8 @@ close_malformed(struct member *member, struct peer *peer, const struct message_f
     LOG_WARN(member->log, "peer.malformed", LOG_SPAN("peer", peer_text_span(&peer->address)),
         LOG_TEXT("state", peer_state_name(peer->state)),
         LOG_TEXT("fault", message_result_name(fault->result)), LOG_TEXT("key", fault->key));
-    peer->state = PEER_CLOSING;
-    actions_close(member->actions, peer->conn, WS_CLOSE_BAD_MESSAGE,
-        span_from_text(message_result_name(fault->result)));
+    member_close(
+        member, peer, CLOSE_BAD_MESSAGE, span_from_text(message_result_name(fault->result)));
 }
 
 static struct peer_circumstances
@@ -120,8 +117,7 @@ circumstances_of(struct member *member, const struct peer *peer, const struct pe
     circumstances.url_is_up = up != NULL;
     circumstances.up_instance = up == NULL ? SPAN_NONE : peer_text_span(&up->instance_id);
     circumstances.url_departed = roster_departed(node, claim->instance_id, member->now->mono);
-    circumstances.url_taken = dialed != NULL && dialed->state == PEER_UP &&
-                              dialed->instance_id.size > 0 &&
+    circumstances.url_taken = peer_is_up(dialed) && dialed->instance_id.size > 0 &&
                               !span_equal(peer_text_span(&dialed->instance_id), claim->instance_id);
     return circumstances;
 }

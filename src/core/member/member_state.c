@@ -25,6 +25,13 @@ member_connection(const struct member *member, const struct roster_node *node)
 }
 
 const struct peer *
+member_peer_of(const struct member *member, struct span node_id)
+{
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    return node == NULL ? NULL : member_peer(member, member_connection(member, node));
+}
+
+const struct peer *
 member_answer_connection(const struct member *member, const struct peer *peer)
 {
     const struct roster_node *node = peer->dialed || peer->url.size == 0
@@ -66,6 +73,13 @@ member_send(struct member *member, struct conn_id conn)
     if (message.size > 0) {
         actions_send(member->actions, conn, message);
     }
+}
+
+void
+member_close(struct member *member, struct peer *peer, uint16_t code, struct span reason)
+{
+    peer->state = PEER_CLOSING;
+    actions_close(member->actions, peer->conn, code, reason);
 }
 
 struct span

@@ -147,6 +147,8 @@ void member_send(struct member *member, struct conn_id conn);
 void member_send_notice(struct member *member, struct conn_id conn, struct span topic,
     const struct fabric_headers *notice, struct wall now);
 
+void member_close(struct member *member, struct peer *peer, uint16_t code, struct span reason);
+
 /* Make a server send an answer that nobody waits for. */
 void member_ask_for_echo(struct member *member, struct conn_id conn, struct span request_id);
 
@@ -166,6 +168,9 @@ struct peer *member_peer(const struct member *member, struct conn_id conn);
 
 /* The connection to send by: our own if it is up, else theirs. One that is being closed is none. */
 struct conn_id member_connection(const struct member *member, const struct roster_node *node);
+
+/* That connection, by the id of its node; or NULL. */
+const struct peer *member_peer_of(const struct member *member, struct span node_id);
 
 /* For an accepted connection of a node whose answers leave on our own connection: that one. Else NULL. */
 const struct peer *member_answer_connection(const struct member *member, const struct peer *peer);
@@ -284,7 +289,6 @@ bool member_speaks_for(
 /* Whether an entry with this key may be here, told by this peer; counts what may not. */
 bool member_belongs_here(
     struct member *member, const struct peer *peer, const struct node_key *key);
-bool member_tells_us_itself(const struct member *member, struct span node_id);
 bool member_said_goodbye(const struct member *member, struct span node_id);
 void member_count_contradiction(struct member *member);
 

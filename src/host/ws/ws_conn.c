@@ -32,8 +32,7 @@ ws_conn_set_due(struct ws_conn *conn, uint64_t delay_ms)
 {
     struct ws_host *host = conn->door->host;
     int64_t at = delay_ms == WS_NEVER ? INT64_MAX : (int64_t)(uv_now(host->loop) + delay_ms);
-    bool moved = heap_set(&host->due, &conn->due, at);
-    CHECK(moved); /* it has its place in the heap since its creation */
+    heap_move(&host->due, &conn->due, at); /* it has its place in the heap since its creation */
 }
 
 void

@@ -115,7 +115,7 @@ put(struct node *node, const struct cached *from, uint64_t ttl_ns)
     cached->scope = from->scope;
     cached->size = sizeof(*cached) + rest;
     struct instant end = instant_after(node->now.mono, ttl_ns);
-    if (!heap_set(&cache->expiries, &cached->expiry, node_heap_at(end)) ||
+    if (!heap_set(&cache->expiries, &cached->expiry, heap_time(end)) ||
         !map_insert(&cache->by_key, hash, cached)) {
         forget(node, cached);
         return false;

@@ -173,7 +173,7 @@ keep_open(struct node *node, struct request *request)
 {
     struct client *client = clients_ensure(node, request->conn);
     bool kept = client != NULL && heap_set(&node->request_deadlines, &request->deadline,
-                                      node_heap_at(request->expires_at));
+                                      heap_time(request->expires_at));
     if (!kept) {
         request_fail_with(node, request, SPAN("out of memory"));
         if (client != NULL) {
@@ -386,8 +386,7 @@ request_extend(struct node *node, struct request *request, struct instant deadli
 {
     if (deadline.ns > request->expires_at.ns) {
         request->expires_at = deadline;
-        bool moved = heap_set(&node->request_deadlines, &request->deadline, node_heap_at(deadline));
-        CHECK(moved);
+        heap_move(&node->request_deadlines, &request->deadline, heap_time(deadline));
     }
 }
 

@@ -187,7 +187,7 @@ watch(struct node *node, struct command *command, uint64_t silence_ns)
 {
     uint64_t left_ns = silence_ns < NODE_SILENCE_NS ? NODE_SILENCE_NS - silence_ns : 0;
     return heap_set(
-        &node->doubts, &command->doubt, node_heap_at(instant_after(node->now.mono, left_ns)));
+        &node->doubts, &command->doubt, heap_time(instant_after(node->now.mono, left_ns)));
 }
 
 /* Whether what was sent to this endpoint can be sent to another one. The silence of a node behind others tells nothing. */

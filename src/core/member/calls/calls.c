@@ -60,8 +60,7 @@ calls_add(struct calls *calls, uint64_t ticket, struct conn_id conn, struct inst
     }
     *call = (struct waiting_call){ .conn = conn };
     list_init(&call->gathered);
-    int64_t at = deadline.ns > INT64_MAX ? INT64_MAX : (int64_t)deadline.ns;
-    if (!heap_set(&calls->deadlines, &call->deadline, at)) {
+    if (!heap_set(&calls->deadlines, &call->deadline, heap_time(deadline))) {
         pool_give(&calls->pool, call, sizeof(*call));
         return NULL;
     }
@@ -72,9 +71,7 @@ calls_add(struct calls *calls, uint64_t ticket, struct conn_id conn, struct inst
 void
 calls_move_deadline(struct calls *calls, struct waiting_call *call, struct instant deadline)
 {
-    int64_t at = deadline.ns > INT64_MAX ? INT64_MAX : (int64_t)deadline.ns;
-    bool moved = heap_set(&calls->deadlines, &call->deadline, at);
-    CHECK(moved);
+    heap_move(&calls->deadlines, &call->deadline, heap_time(deadline));
 }
 
 void

@@ -101,7 +101,7 @@ way_back(const struct member *member, const struct member_back *back)
         return best;
     }
     const struct peer *peer = back->borrowed ? NULL : member_peer(member, back->conn);
-    return peer != NULL && peer->state == PEER_UP ? back->conn : best;
+    return peer_is_up(peer) ? back->conn : best;
 }
 
 static void

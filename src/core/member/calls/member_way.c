@@ -151,9 +151,7 @@ member_detour(const struct member *member, const struct fabric_response *respons
 struct span
 member_source_cluster(const struct member *member, struct span from_url, struct span claimed)
 {
-    const struct roster_node *node = roster_find(&member->roster, from_url);
-    const struct peer *peer =
-        node == NULL ? NULL : member_peer(member, member_connection(member, node));
+    const struct peer *peer = member_peer_of(member, from_url);
     return peer != NULL && is_own_cluster(member, claimed) ? peer_text_span(&peer->cluster_id)
                                                            : claimed;
 }
@@ -162,7 +160,7 @@ enum member_call_result
 member_post(struct member *member, struct conn_id conn, struct span message)
 {
     const struct peer *peer = member_peer(member, conn);
-    if (peer == NULL || peer->state != PEER_UP) {
+    if (!peer_is_up(peer)) {
         return MEMBER_CALL_NOT_CONNECTED;
     }
     if (peer->congested) {

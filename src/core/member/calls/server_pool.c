@@ -4,8 +4,6 @@
 
 #include "core/member/member_state.h"
 
-#define CLOSE_NORMAL 1000
-
 /* A server that answers after so long a pause may have been unreachable, and have missed the dials of that time. */
 #define PAUSE_NS SEC_NS
 

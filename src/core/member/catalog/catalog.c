@@ -302,7 +302,7 @@ node_bury(struct catalog *catalog, struct catalog_node *node, struct instant now
 {
     /* Without memory for the tombstone's timer there is no tombstone: an entry may come back once. */
     node->dead = heap_set(&catalog->node_expiries, &node->expiry,
-        hearing_heap_time(instant_after(now, CATALOG_TOMBSTONE_NS)));
+        heap_time(instant_after(now, CATALOG_TOMBSTONE_NS)));
     node_drop_if_unused(catalog, node);
 }
 
@@ -409,8 +409,7 @@ replace_entry(struct catalog *catalog, struct catalog_entry *old, const struct p
     void *replaced = map_replace(&catalog->by_key, putting->hash, &endpoint->key, entry);
     CHECK(replaced == old);
     heap_remove(&catalog->expiries, &old->expiry);
-    bool expires = heap_set(&catalog->expiries, &entry->expiry, putting->end);
-    CHECK(expires);
+    heap_move(&catalog->expiries, &entry->expiry, putting->end);
     struct list *next = old->in_catalog.next;
     turn_walks(catalog, old, &entry->in_catalog);
     unlink_lists(catalog, old);
@@ -425,9 +424,8 @@ static enum catalog_result
 update_entry(struct catalog *catalog, struct catalog_entry *entry, const struct putting *putting)
 {
     const struct function_endpoint *endpoint = putting->endpoint;
-    if (!hearing_is_newer(
-            endpoint->advertised_at, endpoint->ttl_ns, entry->advertised_at, entry->ttl_ns) &&
-        !hearing_voids(putting->hearing, entry->advertised_at, endpoint->advertised_at)) {
+    if (!hearing_replaces(putting->hearing, endpoint->advertised_at, endpoint->ttl_ns,
+            entry->advertised_at, entry->ttl_ns)) {
         return CATALOG_STALE;
     }
     const struct function_endpoint known = catalog_endpoint(entry);
@@ -443,8 +441,7 @@ update_entry(struct catalog *catalog, struct catalog_entry *entry, const struct 
     }
     entry->advertised_at = endpoint->advertised_at;
     entry->ttl_ns = endpoint->ttl_ns;
-    bool moved = heap_set(&catalog->expiries, &entry->expiry, putting->end);
-    CHECK(moved);
+    heap_move(&catalog->expiries, &entry->expiry, putting->end);
     node_seen(entry->node, endpoint->advertised_at, putting->hearing);
     return CATALOG_REFRESHED;
 }
@@ -703,9 +700,8 @@ catalog_put_node(struct catalog *catalog, const struct node_descriptor *descript
         return CATALOG_STALE;
     }
     if (node != NULL && node->described &&
-        !hearing_is_newer(descriptor->advertised_at, descriptor->ttl_ns,
-            node->descriptor.advertised_at, node->descriptor.ttl_ns) &&
-        !hearing_voids(hearing, node->descriptor.advertised_at, descriptor->advertised_at)) {
+        !hearing_replaces(hearing, descriptor->advertised_at, descriptor->ttl_ns,
+            node->descriptor.advertised_at, node->descriptor.ttl_ns)) {
         return CATALOG_STALE;
     }
     node = node != NULL ? node : node_create(catalog, descriptor->key.node_id);
@@ -738,17 +734,11 @@ catalog_remove_node(
 
 /* Time. */
 
-static bool
-is_over(const struct heap_node *due, struct instant now)
-{
-    return due != NULL && due->at < hearing_heap_time(now);
-}
-
 void
 catalog_expire(struct catalog *catalog, struct instant now)
 {
     struct heap_node *due;
-    while (is_over(due = heap_first(&catalog->expiries), now)) {
+    while (hearing_is_over(due = heap_first(&catalog->expiries), now)) {
         struct catalog_entry *entry = CONTAINER_OF(due, struct catalog_entry, expiry);
         struct catalog_node *node = entry->node;
         drop_entry(catalog, entry, PRUNE_TTL_EXPIRED);
@@ -756,7 +746,7 @@ catalog_expire(struct catalog *catalog, struct instant now)
             node_bury(catalog, node, now);
         }
     }
-    while (is_over(due = heap_first(&catalog->node_expiries), now)) {
+    while (hearing_is_over(due = heap_first(&catalog->node_expiries), now)) {
         struct catalog_node *node = CONTAINER_OF(due, struct catalog_node, expiry);
         bool was_described = node->described;
         heap_remove(&catalog->node_expiries, due);
@@ -773,14 +763,8 @@ catalog_expire(struct catalog *catalog, struct instant now)
 struct instant
 catalog_deadline(const struct catalog *catalog)
 {
-    const struct heap_node *entry = heap_first(&catalog->expiries);
-    const struct heap_node *node = heap_first(&catalog->node_expiries);
-    int64_t at = entry == NULL ? INT64_MAX : entry->at;
-    if (node != NULL && node->at < at) {
-        at = node->at;
-    }
-    /* Alive to its end and with it (cluster-protocol.md 4.3): due one nanosecond later. */
-    return at == INT64_MAX ? INSTANT_NEVER : (struct instant){ .ns = (uint64_t)at + 1 };
+    return instant_earlier(
+        hearing_deadline(&catalog->expiries), hearing_deadline(&catalog->node_expiries));
 }
 
 /* Reading. */

@@ -29,23 +29,16 @@ catalog_next_of_node(const struct catalog_node *node, const struct catalog_entry
     return LIST_NEXT(const struct catalog_entry, entry, &node->functions, in_node);
 }
 
-/* Alive to its end and with it (cluster-protocol.md 4.3). */
-static bool
-is_over(const struct heap_node *expiry, struct instant now)
-{
-    return expiry->at != INT64_MAX && (uint64_t)expiry->at < now.ns;
-}
-
 bool
 catalog_entry_alive(const struct catalog_entry *entry, struct instant now)
 {
-    return !is_over(&entry->expiry, now);
+    return !hearing_is_over(&entry->expiry, now);
 }
 
 bool
 catalog_node_alive(const struct catalog_node *node, struct instant now)
 {
-    return node->described && !is_over(&node->expiry, now);
+    return node->described && !hearing_is_over(&node->expiry, now);
 }
 
 const char *

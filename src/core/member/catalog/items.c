@@ -235,8 +235,7 @@ change_item(struct items *items, struct item *item, const struct catalog_item *f
     item->is = changed.is;
     item->text = changed.text;
     item->text_size = changed.text_size;
-    bool moved = heap_set(&items->expiries, &item->expiry, end);
-    CHECK(moved);
+    heap_move(&items->expiries, &item->expiry, end);
     tell(items, change, item);
     return ITEMS_OK;
 }
@@ -253,9 +252,8 @@ items_put(
     if (known == NULL) {
         return add_item(items, from, end);
     }
-    if (!hearing_is_newer(
-            from->advertised_at, from->ttl_ns, known->is.advertised_at, known->is.ttl_ns) &&
-        !hearing_voids(hearing, known->is.advertised_at, from->advertised_at)) {
+    if (!hearing_replaces(hearing, from->advertised_at, from->ttl_ns, known->is.advertised_at,
+            known->is.ttl_ns)) {
         return ITEMS_STALE;
     }
     return change_item(items, known, from, end);
@@ -311,7 +309,7 @@ void
 items_expire(struct items *items, struct instant now)
 {
     struct heap_node *due;
-    while ((due = heap_first(&items->expiries)) != NULL && due->at < hearing_heap_time(now)) {
+    while (hearing_is_over(due = heap_first(&items->expiries), now)) {
         struct item *item = CONTAINER_OF(due, struct item, expiry);
         struct items_node *node = item->node;
         drop_item(items, item);
@@ -322,11 +320,7 @@ items_expire(struct items *items, struct instant now)
 struct instant
 items_deadline(const struct items *items)
 {
-    const struct heap_node *first = heap_first(&items->expiries);
-    /* Alive to its end and with it (cluster-protocol.md 4.3): due one nanosecond later. */
-    return first == NULL || first->at == INT64_MAX
-               ? INSTANT_NEVER
-               : (struct instant){ .ns = (uint64_t)first->at + 1 };
+    return hearing_deadline(&items->expiries);
 }
 
 struct item *

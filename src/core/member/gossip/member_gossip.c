@@ -9,8 +9,6 @@
  */
 #include "core/member/member_state.h"
 
-#define CLOSE_BAD_MESSAGE 1007
-
 static void
 reject(struct member *member, enum prune_reason reason, const struct peer *peer,
     const struct function_key *key)
@@ -38,7 +36,7 @@ is_outlived(
     const struct function_key *key = &endpoint->key;
     const struct catalog_node *node = catalog_find_node(member->catalog, key->node_id);
     return node != NULL && endpoint->advertised_at.ns <= node->withdrawn.ns &&
-           !peer_is_itself(peer, key->node_id) && member_tells_us_itself(member, key->node_id) &&
+           !peer_is_itself(peer, key->node_id) && member_peer_of(member, key->node_id) != NULL &&
            catalog_find(member->catalog, key) == NULL;
 }
 
@@ -48,7 +46,7 @@ may_take_back(struct member *member, const struct peer *peer, struct span node_i
 {
     const struct catalog_node *known = catalog_find_node(member->catalog, node_id);
     bool itself = peer_is_itself(peer, node_id);
-    bool tells = member_tells_us_itself(member, node_id);
+    bool tells = member_peer_of(member, node_id) != NULL;
     bool speaks =
         known == NULL || member_speaks_for(member, peer, known->descriptor.key.cluster_id);
     if (itself || (!tells && speaks)) {
@@ -331,8 +329,7 @@ apply_update(struct member *member, struct peer *peer, const struct envelope *en
         member->stats.rejects[PRUNE_INVALID]++;
         LOG_WARN(member->log, "peer.bad_gossip", LOG_SPAN("peer", peer_text_span(&peer->url)),
             LOG_TEXT("fault", message_result_name(result)), LOG_TEXT("key", fault.key));
-        peer->state = PEER_CLOSING;
-        actions_close(member->actions, peer->conn, CLOSE_BAD_MESSAGE, span_from_text(fault.key));
+        member_close(member, peer, CLOSE_BAD_MESSAGE, span_from_text(fault.key));
         return false;
     }
     if (delta.left_out_count > 0) {

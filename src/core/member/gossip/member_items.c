@@ -138,19 +138,16 @@ member_advertise(struct member *member, enum item_kind kind, struct span members
     struct message_fault fault;
     json_tape_init(&tape, member->mem);
     arena_init(&arena, member->mem);
-    enum items_result result = ITEMS_INVALID;
     enum json_result scanned = json_scan(item.json, NULL, 0, &tape, &doc, NULL);
-    if (scanned == JSON_NO_MEMORY) {
+    enum message_result read =
+        scanned == JSON_OK ? item_decode(&doc, kind, &arena, &item, &fault) : MESSAGE_NOT_JSON;
+    enum items_result result = ITEMS_INVALID;
+    if (read == MESSAGE_OK) {
+        result = advertise(member, &item, members, ttl);
+    } else if (read == MESSAGE_TOO_LARGE) {
+        result = ITEMS_TOO_LARGE;
+    } else if (read == MESSAGE_NO_MEMORY || scanned == JSON_NO_MEMORY) {
         result = ITEMS_FULL;
-    } else if (scanned == JSON_OK) {
-        enum message_result read = item_decode(&doc, kind, &arena, &item, &fault);
-        if (read == MESSAGE_OK) {
-            result = advertise(member, &item, members, ttl);
-        } else if (read == MESSAGE_TOO_LARGE) {
-            result = ITEMS_TOO_LARGE;
-        } else if (read == MESSAGE_NO_MEMORY) {
-            result = ITEMS_FULL;
-        }
     }
     arena_destroy(&arena);
     json_tape_destroy(&tape);
@@ -195,8 +192,7 @@ static void
 tell_again(struct member *member, const struct item *item)
 {
     struct own_item *own = item->context;
-    bool due = heap_set(&member->item_refreshes, &own->refresh, 0);
-    CHECK(due);
+    heap_move(&member->item_refreshes, &own->refresh, 0);
 }
 
 void
@@ -340,7 +336,7 @@ member_apply_item_removals(
         const struct item *item = items_find(member->items, key);
         bool itself = peer_is_itself(peer, key->node_id);
         if (item == NULL || span_equal(key->node_id, member->config.url) ||
-            (!itself && member_tells_us_itself(member, key->node_id))) {
+            (!itself && member_peer_of(member, key->node_id) != NULL)) {
             /* A connected node says so itself. */
             continue;
         }
@@ -377,7 +373,7 @@ is_outlived(const struct member *member, const struct peer *peer, const struct c
 {
     struct span node_id = item->key.node_id;
     return catalog_is_dead(member->catalog, node_id, item->advertised_at, hearing) ||
-           (!peer_is_itself(peer, node_id) && member_tells_us_itself(member, node_id) &&
+           (!peer_is_itself(peer, node_id) && member_peer_of(member, node_id) != NULL &&
                catalog_has_withdrawn(member->catalog, node_id, item->advertised_at) &&
                items_find(member->items, &item->key) == NULL);
 }
@@ -424,9 +420,7 @@ apply_item(struct member *member, const struct peer *peer, const struct catalog_
 void
 member_learn_item(struct member *member, const struct catalog_item *item)
 {
-    const struct roster_node *node = roster_find(&member->roster, item->key.node_id);
-    const struct peer *peer =
-        node == NULL ? NULL : member_peer(member, member_connection(member, node));
+    const struct peer *peer = member_peer_of(member, item->key.node_id);
     if (peer != NULL) {
         (void)apply_item(member, peer, item);
     }

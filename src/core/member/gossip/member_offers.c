@@ -211,8 +211,7 @@ member_tell_again(struct member *member, const struct function_key *key)
     const struct catalog_entry *entry = catalog_find(member->catalog, key);
     if (entry != NULL) {
         struct offer *offer = entry->context;
-        bool due = heap_set(&member->refreshes, &offer->refresh, 0);
-        CHECK(due);
+        heap_move(&member->refreshes, &offer->refresh, 0);
     }
 }
 
@@ -551,7 +550,7 @@ void
 member_snapshot_due(struct member *member)
 {
     struct peer *peer = next_snapshot(member);
-    if (peer != NULL && peer->state == PEER_UP) {
+    if (peer_is_up(peer)) {
         begin_pieces(member, peer);
         snapshot_piece(member, peer);
     } else if (peer != NULL) {

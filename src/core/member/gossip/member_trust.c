@@ -24,13 +24,6 @@ member_belongs_here(struct member *member, const struct peer *peer, const struct
 }
 
 bool
-member_tells_us_itself(const struct member *member, struct span node_id)
-{
-    const struct roster_node *node = roster_find(&member->roster, node_id);
-    return node != NULL && member_connection(member, node).v != 0;
-}
-
-bool
 member_said_goodbye(const struct member *member, struct span node_id)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);

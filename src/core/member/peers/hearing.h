@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/heap.h"
 #include "base/instant.h"
 
 /* Further ahead than this of its advertiser's clock, an advertisement is from before that clock was set back. */
@@ -22,19 +23,20 @@ struct catalog_hearing {
     bool first_hand; /* the advertiser itself says it */
 };
 
-/* Times in heaps, which know no more than INT64_MAX: never. */
-int64_t hearing_heap_time(struct instant at);
-
 /* When an advertisement is over, as a time in heaps. false: it is. One from the future has no age. */
 bool hearing_find_end(const struct catalog_hearing *hearing, struct wall advertised_at,
     uint64_t ttl_ns, int64_t *end);
 
-/* An update counts when it is newer, or of the same time and lives longer. */
-bool hearing_is_newer(
-    struct wall advertised_at, uint64_t ttl_ns, struct wall known_at, uint64_t known_ttl_ns);
-
 /* Said before its advertiser's clock was set back, as the advertiser itself shows by what it says now. */
 bool hearing_voids(
     const struct catalog_hearing *hearing, struct wall known_at, struct wall advertised_at);
+
+/* An update counts when it is newer, or of the same time and lives longer, or voids what is known. */
+bool hearing_replaces(const struct catalog_hearing *hearing, struct wall advertised_at,
+    uint64_t ttl_ns, struct wall known_at, uint64_t known_ttl_ns);
+
+/* Alive to its end and with it (cluster-protocol.md 4.3): due one nanosecond later. `end` may be NULL. */
+bool hearing_is_over(const struct heap_node *end, struct instant now);
+struct instant hearing_deadline(const struct heap *ends);
 
 #endif

@@ -8,8 +8,6 @@
 #include "core/member/member_state.h"
 #include "core/member/peers/handover_note.h"
 
-#define CLOSE_NORMAL 1000
-
 /* A server closes a connection on which a ping has no answer for 20 s. */
 #define KEEP_MAX_NS (20 * SEC_NS)
 
@@ -106,11 +104,10 @@ member_free_deferred(struct member *member)
 /* The new process. */
 
 static void
-drop_inherited(struct peer *peer, struct span reason, struct actions *actions)
+drop_inherited(struct member *member, struct peer *peer, struct span reason)
 {
     peer->inherited = false;
-    peer->state = PEER_CLOSING;
-    actions_close(actions, peer->conn, CLOSE_NORMAL, reason);
+    member_close(member, peer, CLOSE_NORMAL, reason);
 }
 
 /* `dialed` has passed this process's isolation rules; the inherited connection gets no more than it has. */
@@ -120,7 +117,7 @@ resume(
 {
     struct span instance_id = peer_text_span(&peer->instance_id);
     if (instance_id.size > 0 && !span_equal(instance_id, peer_text_span(&dialed->instance_id))) {
-        drop_inherited(peer, SPAN("another process has this URL now"), member->actions);
+        drop_inherited(member, peer, SPAN("another process has this URL now"));
         return;
     }
     struct action *action = actions_add(member->actions, ACTION_RESUME);
@@ -162,7 +159,7 @@ member_inherit(struct member *member, struct peer *peer, struct span bytes)
                  peer_text_set(&peer->instance_id, note.instance_id);
     struct roster_node *node = valid ? roster_ensure(&member->roster, note.url) : NULL;
     if (node == NULL) {
-        drop_inherited(peer, SPAN("cannot take this connection over"), member->actions);
+        drop_inherited(member, peer, SPAN("cannot take this connection over"));
         return;
     }
     peer->inherited = true;

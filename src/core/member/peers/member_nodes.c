@@ -12,8 +12,7 @@ connection_to(const struct member *member, struct span url)
 bool
 member_connected(const struct member *member, struct span node_id)
 {
-    const struct peer *peer = member_peer(member, connection_to(member, node_id));
-    return peer != NULL && peer->state == PEER_UP;
+    return peer_is_up(member_peer(member, connection_to(member, node_id)));
 }
 
 struct span
@@ -45,7 +44,7 @@ member_silence_ns(const struct member *member, struct span node_id)
     };
     uint64_t silence_ns = UINT64_MAX;
     for (size_t i = 0; i < COUNT_OF(peers); i++) {
-        if (peers[i] != NULL && peers[i]->state == PEER_UP) {
+        if (peer_is_up(peers[i])) {
             uint64_t since_ns = instant_between(peers[i]->heard_at, member->now->mono);
             silence_ns = since_ns < silence_ns ? since_ns : silence_ns;
         }
@@ -65,13 +64,11 @@ member_next_node(
         return false;
     }
     const struct roster_status *status = &node->status;
-    const struct peer *dialed = member_peer(member, node->dialed);
-    const struct peer *inbound = member_peer(member, node->inbound);
     *shown = (struct member_node){
         .url = peer_text_span(&node->url),
         .cluster_id = peer_text_span(&node->cluster_id),
-        .dialed_up = dialed != NULL && dialed->state == PEER_UP,
-        .inbound_up = inbound != NULL && inbound->state == PEER_UP,
+        .dialed_up = peer_is_up(member_peer(member, node->dialed)),
+        .inbound_up = peer_is_up(member_peer(member, node->inbound)),
         .known_status = status->known,
         .status_at = status->timestamp,
         .status_ok = status->ok,

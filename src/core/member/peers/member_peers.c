@@ -17,10 +17,6 @@
 /* Nodes of a cluster start one after the other: a seed may be silent for so long. */
 #define SEED_SILENT_NS (5 * SEC_NS)
 
-#define CLOSE_NORMAL 1000
-#define CLOSE_POLICY 1008
-#define CLOSE_AGAIN  1013
-
 static bool
 make_room(struct member *member, uint32_t slot)
 {
@@ -368,9 +364,7 @@ close_replaced(struct member *member, const struct peer *old)
         struct peer *peer = member->peers[slot];
         if (peer_is_up(peer) && span_equal(peer_text_span(&peer->url), peer_text_span(&old->url)) &&
             span_equal(peer_text_span(&peer->instance_id), peer_text_span(&old->instance_id))) {
-            peer->state = PEER_CLOSING;
-            actions_close(
-                member->actions, peer->conn, CLOSE_NORMAL, SPAN("replaced by another process"));
+            member_close(member, peer, CLOSE_NORMAL, SPAN("replaced by another process"));
         }
     }
 }
@@ -393,12 +387,10 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer)
         !span_equal(peer_text_span(&before->instance_id), peer_text_span(&peer->instance_id))) {
         close_replaced(member, before);
     } else if (peer_is_up(before) && before->to_be_replaced) {
-        before->state = PEER_CLOSING;
-        actions_close(member->actions, before->conn, CLOSE_NORMAL, SPAN("connected again"));
+        member_close(member, before, CLOSE_NORMAL, SPAN("connected again"));
     } else if (node->dialed.v != 0 && !conn_equal(node->dialed, peer->conn)) {
         /* One dialed connection a node (cluster-protocol.md 4.5): the older one stays. */
-        peer->state = PEER_CLOSING;
-        actions_close(member->actions, peer->conn, CLOSE_NORMAL, SPAN("already connected"));
+        member_close(member, peer, CLOSE_NORMAL, SPAN("already connected"));
         return;
     }
     node->dialed = peer->conn;
@@ -411,9 +403,7 @@ member_met(struct member *member, struct peer *peer, const struct status *status
 {
     struct roster_node *node = roster_ensure(&member->roster, peer_text_span(&peer->url));
     if (node == NULL) {
-        peer->state = PEER_CLOSING;
-        actions_close(
-            member->actions, peer->conn, CLOSE_AGAIN, SPAN("too many nodes in this cluster"));
+        member_close(member, peer, CLOSE_AGAIN, SPAN("too many nodes in this cluster"));
         return;
     }
     peer->serial = status->serial;
@@ -466,9 +456,7 @@ member_met_self(struct member *member, struct peer *peer)
     } else {
         member_send_status(member, peer->conn);
     }
-    peer->state = PEER_CLOSING;
-    actions_close(
-        member->actions, peer->conn, CLOSE_NORMAL, SPAN("this is the node's own address"));
+    member_close(member, peer, CLOSE_NORMAL, SPAN("this is the node's own address"));
 }
 
 void
@@ -514,8 +502,7 @@ member_farewell(
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         struct peer *its = member->peers[slot];
         if (peer_is_up(its) && span_equal(peer_text_span(&its->url), url)) {
-            its->state = PEER_CLOSING;
-            actions_close(member->actions, its->conn, CLOSE_NORMAL, SPAN("goodbye"));
+            member_close(member, its, CLOSE_NORMAL, SPAN("goodbye"));
         }
     }
     if (node != NULL) {
@@ -657,8 +644,7 @@ close_silent(struct member *member, struct peer *peer)
     enum log_level level = peer->state == PEER_BORROWED ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN;
     LOG_AT(member->log, level, "peer.silent", LOG_SPAN("peer", peer_text_span(&peer->address)),
         LOG_TEXT("state", peer_state_name(peer->state)));
-    peer->state = PEER_CLOSING;
-    actions_close(member->actions, peer->conn, CLOSE_NORMAL, SPAN("silent"));
+    member_close(member, peer, CLOSE_NORMAL, SPAN("silent"));
 }
 
 void

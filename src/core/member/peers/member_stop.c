@@ -6,8 +6,6 @@
  */
 #include "core/member/member_state.h"
 
-#define CLOSE_GOING_AWAY 1001
-
 #define CONFIRM_NS SEC_NS
 
 /* Peers that cannot confirm have stopped when they have not called for this long. */

@@ -169,11 +169,8 @@ static enum peer_verdict
 judge_call(const struct peer_claim *claim, const struct peer_circumstances *circumstances,
     enum isolation_reason *reason)
 {
-    bool named = claim->cluster_id.size > 0;
-    enum isolation_reason why =
-        named ? isolation_judge_brought(circumstances->rules, claim->cluster_id, claim->url)
-              : ISOLATION_NONE;
-    if (why != ISOLATION_NONE) {
+    if (claim->cluster_id.size > 0 && isolation_judge_brought(circumstances->rules,
+                                          claim->cluster_id, claim->url) != ISOLATION_NONE) {
         *reason = ISOLATION_FOREIGN_CALL;
         return PEER_REFUSED_MESSAGE;
     }

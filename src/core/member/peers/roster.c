@@ -107,7 +107,7 @@ connected(const struct roster_node *node)
 void
 roster_forget_if_idle(struct roster *roster, struct roster_node *node, struct instant now)
 {
-    bool departed = node->departed_until.ns != 0 && !instant_reached(node->departed_until, now);
+    bool departed = roster_departed(node, SPAN_NONE, now);
     bool expected = node->seed || node->described || node->lost || departed;
     if (expected || connected(node) || node->dial_ticket != 0) {
         return;
@@ -139,7 +139,7 @@ may_be_dialed(const struct roster *roster, const struct roster_node *node)
 bool
 roster_wants_dial(const struct roster *roster, const struct roster_node *node, struct instant now)
 {
-    bool departed = node->departed_until.ns != 0 && !instant_reached(node->departed_until, now);
+    bool departed = roster_departed(node, SPAN_NONE, now);
     return may_be_dialed(roster, node) && (!departed || node->seed) &&
            instant_reached(node->dial_at, now);
 }

@@ -4,8 +4,6 @@
 
 #include "core/member/member_state.h"
 
-#define CLOSE_NORMAL 1000
-
 /* A queue is handed to the host in pieces, so that the host can report congestion in between. */
 #define FLUSH_SIZE_MAX ((size_t)1024 * 1024)
 
@@ -158,9 +156,7 @@ compose(struct member *member, const struct peer *peer, const struct pubsub_publ
 enum member_call_result
 feeds_send(struct member *member, struct span node_id, const struct feed_publication *publication)
 {
-    const struct roster_node *node = roster_find(&member->roster, node_id);
-    const struct peer *peer =
-        node == NULL ? NULL : member_peer(member, member_connection(member, node));
+    const struct peer *peer = member_peer_of(member, node_id);
     if (peer == NULL || (peer->serial && !peer->dialed)) {
         return MEMBER_CALL_NOT_CONNECTED;
     }
