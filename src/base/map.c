@@ -12,8 +12,8 @@
 
 #include <string.h>
 
+#include "base/pack.h"
 #include "base/prefetch.h"
-#include "base/span.h"
 
 #define HOMES_MIN       ((size_t)8)
 #define CHUNK_BITS_MAX  10u
@@ -461,6 +461,22 @@ shrink(struct map *map)
         bool shrunk = resize(map, smaller(home_count));
         (void)shrunk; /* Without memory for the smaller table the larger one still serves. */
     }
+}
+
+void *
+map_insert_new(struct map *map, uint64_t hash, size_t size, struct span key)
+{
+    uint8_t *item = mem_take(map->mem, size + key.size);
+    if (item == NULL) {
+        return NULL;
+    }
+    struct packer packer = pack_into(item + size, key.size);
+    *(struct span *)(void *)(item + map->key_offset) = pack_text(&packer, key);
+    if (!map_insert(map, hash, item)) {
+        mem_give(map->mem, item, size + key.size);
+        return NULL;
+    }
+    return item;
 }
 
 void *

@@ -17,6 +17,7 @@
 #include <stdint.h>
 
 #include "base/mem.h"
+#include "base/span.h"
 
 /* Does `item` have the key `key`? `key` is what map_find was given. */
 typedef bool (*map_same)(const void *item, const void *key);
@@ -62,6 +63,12 @@ void *map_find(const struct map *map, uint64_t hash, const void *key);
 
 /* Add an item. The caller knows that no item with its key is in. false: no memory, no item added or lost. */
 MUST_CHECK bool map_insert(struct map *map, uint64_t hash, void *item);
+
+/*
+ * For a map by text: insert a new item of `size` zeroed bytes, with a copy of `key` behind it. The caller frees it, with
+ * `size` + key.size. NULL: no memory.
+ */
+MUST_CHECK void *map_insert_new(struct map *map, uint64_t hash, size_t size, struct span key);
 
 /* Take the item out and return it, or NULL when it was not in. */
 void *map_remove(struct map *map, uint64_t hash, const void *key);

@@ -86,21 +86,16 @@ ensure_carrier(struct bridge *bridge, struct span federation)
     if (carrier != NULL) {
         return carrier;
     }
-    carrier = mem_take(&bridge->mem, sizeof(*carrier) + federation.size);
+    carrier =
+        map_insert_new(&bridge->topics.carriers_by_federation, hash, sizeof(*carrier), federation);
     if (carrier == NULL) {
         return NULL;
     }
-    struct packer packer = pack_into(carrier + 1, federation.size);
-    carrier->federation = pack_text(&packer, federation);
     carrier->link = TOPICS_NO_LINK;
     carrier->candidate = TOPICS_NO_LINK;
     carrier->able_since = INSTANT_NEVER;
     list_init(&carrier->claims);
     list_push(&bridge->topics.carriers, &carrier->in_all);
-    if (!map_insert(&bridge->topics.carriers_by_federation, hash, carrier)) {
-        free_carrier(bridge, carrier);
-        return NULL;
-    }
     return carrier;
 }
 

@@ -190,22 +190,14 @@ touch_seen(struct bridge *bridge, struct topic_side *side, struct span topic)
     struct topic_seen *seen = map_find(&side->seen, hash, &topic);
     if (seen != NULL) {
         list_remove(&seen->in_recent);
+    } else {
+        if (side->seen.count == TOPICS_RECENT_MAX) {
+            forget_seen(bridge, side, LIST_FIRST(struct topic_seen, &side->recent, in_recent));
+        }
+        seen = map_insert_new(&side->seen, hash, sizeof(*seen), topic);
+    }
+    if (seen != NULL) {
         list_push(&side->recent, &seen->in_recent);
-        return seen;
-    }
-    if (side->seen.count == TOPICS_RECENT_MAX) {
-        forget_seen(bridge, side, CONTAINER_OF(side->recent.next, struct topic_seen, in_recent));
-    }
-    seen = mem_take(&bridge->mem, sizeof(*seen) + topic.size);
-    if (seen == NULL) {
-        return NULL;
-    }
-    struct packer packer = pack_into(seen + 1, topic.size);
-    seen->topic = pack_text(&packer, topic);
-    list_push(&side->recent, &seen->in_recent);
-    if (!map_insert(&side->seen, hash, seen)) {
-        forget_seen(bridge, side, seen);
-        return NULL;
     }
     return seen;
 }

@@ -572,20 +572,13 @@ add_asker(struct namespaces *namespaces, struct span key)
     if (namespaces->askers.count == NAMESPACE_ASKERS_MAX) {
         drop_asker(namespaces, CONTAINER_OF(namespaces->latest.next, struct asker, link));
     }
-    struct asker *asker = mem_take(namespaces->mem, sizeof(*asker) + key.size);
-    if (asker == NULL) {
-        return NULL;
+    struct asker *asker = map_insert_new(
+        &namespaces->askers, hash_bytes(&namespaces->hash_key, key), sizeof(*asker), key);
+    if (asker != NULL) {
+        token_bucket_init(&asker->bucket, namespaces->asks_count, namespaces->asks_period_ns,
+            namespaces->asks_count);
+        list_push(&namespaces->latest, &asker->link);
     }
-    struct packer packer = pack_into(asker + 1, key.size);
-    asker->key = pack_text(&packer, key);
-    pack_done(&packer);
-    token_bucket_init(
-        &asker->bucket, namespaces->asks_count, namespaces->asks_period_ns, namespaces->asks_count);
-    if (!map_insert(&namespaces->askers, hash_bytes(&namespaces->hash_key, key), asker)) {
-        mem_give(namespaces->mem, asker, sizeof(*asker) + key.size);
-        return NULL;
-    }
-    list_push(&namespaces->latest, &asker->link);
     return asker;
 }
 

@@ -138,7 +138,7 @@ static void
 node_free(struct catalog *catalog, struct catalog_node *node)
 {
     mem_give(catalog->config.mem, node->text, node->text_size);
-    mem_give(catalog->config.mem, node, sizeof(*node) + node->id_size);
+    mem_give(catalog->config.mem, node, sizeof(*node) + node->descriptor.key.node_id.size);
 }
 
 static void
@@ -247,20 +247,14 @@ find_node(const struct catalog *catalog, struct span node_id)
 static struct catalog_node *
 node_create(struct catalog *catalog, struct span node_id)
 {
-    struct mem *mem = catalog->config.mem;
-    bool room = catalog->nodes.count < catalog->config.node_count_max;
-    struct catalog_node *node = room ? mem_take(mem, sizeof(*node) + node_id.size) : NULL;
-    if (node == NULL) {
+    if (catalog->nodes.count >= catalog->config.node_count_max) {
         return NULL;
     }
-    struct packer packer = pack_into(node + 1, node_id.size);
-    node->id_size = node_id.size;
-    node->descriptor.key.node_id = pack_text(&packer, node_id);
-    node->number = catalog->last_node_number = catalog->last_node_number % UINT32_MAX + 1;
-    list_init(&node->functions);
-    if (!map_insert(&catalog->nodes, hash_text(catalog, node_id), node)) {
-        mem_give(mem, node, sizeof(*node) + node_id.size);
-        return NULL;
+    struct catalog_node *node =
+        map_insert_new(&catalog->nodes, hash_text(catalog, node_id), sizeof(*node), node_id);
+    if (node != NULL) {
+        node->number = catalog->last_node_number = catalog->last_node_number % UINT32_MAX + 1;
+        list_init(&node->functions);
     }
     return node;
 }

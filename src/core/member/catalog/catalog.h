@@ -69,7 +69,6 @@ struct catalog_node {
     bool dead;          /* a tombstone: entries need to be newer than `newest` */
     uint8_t *text;      /* what the descriptor points into */
     size_t text_size;
-    size_t id_size;
 };
 
 enum catalog_change_kind {

@@ -118,17 +118,10 @@ items_free(struct items *items)
 static struct items_node *
 node_create(struct items *items, struct span node_id)
 {
-    struct mem *mem = items->config.mem;
-    struct items_node *node = mem_take(mem, sizeof(*node) + node_id.size);
-    if (node == NULL) {
-        return NULL;
-    }
-    struct packer packer = pack_into(node + 1, node_id.size);
-    node->node_id = pack_text(&packer, node_id);
-    list_init(&node->items);
-    if (!map_insert(&items->nodes, hash_bytes(&items->config.hash_key, node_id), node)) {
-        node_free(items, node);
-        return NULL;
+    uint64_t hash = hash_bytes(&items->config.hash_key, node_id);
+    struct items_node *node = map_insert_new(&items->nodes, hash, sizeof(*node), node_id);
+    if (node != NULL) {
+        list_init(&node->items);
     }
     return node;
 }
