@@ -189,7 +189,7 @@ node_create(
     json_tape_init(&node->tape, &node->mem);
     buf_init(&node->out, &node->mem, MESSAGE_SIZE_MAX);
     map_init_by_number(&node->clients, &node->mem, offsetof(struct client, conn.v));
-    map_init_by_number(&node->work, &node->mem, offsetof(struct work, ticket));
+    tickets_init(&node->work, &node->mem);
     namespaces_init(&node->namespaces, &node->mem, hash_key);
     heap_init(&node->request_deadlines, &node->mem);
     heap_init(&node->doubts, &node->mem);
@@ -228,7 +228,6 @@ node_free(struct node *node)
     watch_destroy(node);
     summary_export_destroy(node);
     summary_cache_destroy(node);
-    map_destroy(&node->work);
     namespaces_destroy(&node->namespaces);
     heap_destroy(&node->request_deadlines);
     heap_destroy(&node->doubts);

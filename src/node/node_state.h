@@ -9,6 +9,7 @@
 #include "base/heap.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "base/tickets.h"
 #include "node/commands/commands.h"
 #include "node/node.h"
 
@@ -38,7 +39,7 @@ enum work_kind {
 
 /* Something handed out - to a worker, or to another node - whose end comes by its ticket. */
 struct work {
-    uint64_t ticket; /* 0: not under way */
+    struct ticket ticket; /* number 0: not under way */
     enum work_kind kind;
     bool remote;    /* the member has it */
     bool executing; /* `worker` has it */
@@ -82,7 +83,7 @@ struct node {
     struct topics topics;
     struct discovery discovery;
 
-    struct map work; /* by ticket */
+    struct tickets work;
     uint64_t next_ticket;
     struct heap request_deadlines;
     struct heap doubts; /* of commands that other nodes run */
@@ -115,8 +116,8 @@ struct command_result node_run_command(struct node *node, const struct command_e
 
 /* work.c */
 
-/* Give `work` a ticket. false: no memory, nothing changed. */
-MUST_CHECK bool work_begin(struct node *node, struct work *work, enum work_kind kind);
+/* Give `work` a ticket. */
+void work_begin(struct node *node, struct work *work, enum work_kind kind);
 
 /* It ended, or nobody waits for it any more: a call under way is cancelled. No effect on ticket 0. */
 void work_end(struct node *node, struct work *work);

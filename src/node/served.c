@@ -15,12 +15,6 @@ forget(struct node *node, struct served *served)
     mem_give(&node->mem, served, sizeof(*served));
 }
 
-static void
-answer_error(struct node *node, struct member_back *back, struct span error, struct span type)
-{
-    member_answer_error(node->member, back, error, type);
-}
-
 /* NULL: no memory, and the caller has been told. */
 static struct served *
 remember(struct node *node, const struct member_incoming *incoming, struct member_back *back)
@@ -29,14 +23,14 @@ remember(struct node *node, const struct member_incoming *incoming, struct membe
     if (served != NULL) {
         served->back = back;
         list_push(&node->served, &served->link);
-        if (work_begin(node, &served->work, WORK_SERVED) &&
-            heap_set(&node->served_deadlines, &served->deadline, heap_time(incoming->deadline))) {
-            member_track(back, served->work.ticket);
+        work_begin(node, &served->work, WORK_SERVED);
+        if (heap_set(&node->served_deadlines, &served->deadline, heap_time(incoming->deadline))) {
+            member_track(back, served->work.ticket.number);
             return served;
         }
         forget(node, served);
     }
-    answer_error(node, back, SPAN("out of memory"), SPAN("MemoryError"));
+    member_answer_error(node->member, back, SPAN("out of memory"), SPAN("MemoryError"));
     return NULL;
 }
 
@@ -53,7 +47,7 @@ execute(struct node *node, const struct node_function *function,
     };
     struct span fault;
     if (!services_accept(node, function, &call.arguments, &fault)) {
-        answer_error(node, back, fault, SPAN("TypeError"));
+        member_answer_error(node->member, back, fault, SPAN("TypeError"));
         return;
     }
     if (!work_is_admitted(node, function, call.deadline)) {
@@ -63,7 +57,7 @@ execute(struct node *node, const struct node_function *function,
     struct served *served = remember(node, incoming, back);
     if (served != NULL && !work_execute(node, &served->work, function, &call)) {
         forget(node, served);
-        answer_error(node, back, SPAN("out of memory"), SPAN("MemoryError"));
+        member_answer_error(node->member, back, SPAN("out of memory"), SPAN("MemoryError"));
     }
 }
 
@@ -75,7 +69,7 @@ forward(struct node *node, const struct member_incoming *incoming, struct member
     if (served == NULL) {
         return;
     }
-    served->work.remote = forward_call(node, incoming, served->work.ticket, &error);
+    served->work.remote = forward_call(node, incoming, served->work.ticket.number, &error);
     if (!served->work.remote) {
         node->stats.calls_served++; /* answered here, with an error */
         forget(node, served);
@@ -106,7 +100,7 @@ served_begin(struct node *node, const struct member_incoming *incoming, struct m
     if (result.success) {
         member_answer(node->member, back, true, result.value);
     } else {
-        answer_error(node, back, result.error, result.error_type);
+        member_answer_error(node->member, back, result.error, result.error_type);
     }
 }
 
@@ -118,7 +112,7 @@ served_end(struct node *node, struct served *served, const struct event *event)
     if (event->success) {
         member_answer(node->member, back, true, event->bytes);
     } else {
-        answer_error(node, back, event->reason, event->error_type);
+        member_answer_error(node->member, back, event->reason, event->error_type);
     }
 }
 
@@ -138,7 +132,8 @@ served_answered(
         member_drop(node->member, back);
         break;
     case MEMBER_LOST:
-        answer_error(node, back, SPAN("fabric_forward_failed"), SPAN("ConnectionLost"));
+        member_answer_error(
+            node->member, back, SPAN("fabric_forward_failed"), SPAN("ConnectionLost"));
         break;
     }
 }
@@ -164,7 +159,7 @@ served_expire(struct node *node)
     struct heap_node *due;
     while ((due = heap_due(&node->served_deadlines, node->now.mono)) != NULL) {
         struct served *served = CONTAINER_OF(due, struct served, deadline);
-        LOG_WARN(node->log, "call.took_too_long", LOG_U64("ticket", served->work.ticket));
+        LOG_WARN(node->log, "call.took_too_long", LOG_U64("ticket", served->work.ticket.number));
         served_cancel(node, served);
     }
 }
@@ -174,15 +169,16 @@ served_refuse_all(struct node *node)
 {
     LIST_EACH (struct served, served, &node->served, link) {
         struct member_back *back = served->back;
-        bool bypassed = member_can_be_bypassed(node->member, served->work.ticket);
+        bool bypassed = member_can_be_bypassed(node->member, served->work.ticket.number);
         if (bypassed) {
-            member_cancel(node->member, served->work.ticket); /* the next node carries on */
+            member_cancel(node->member, served->work.ticket.number); /* the next node carries on */
         }
         forget(node, served);
         if (bypassed) {
             member_drop(node->member, back);
         } else {
-            answer_error(node, back, SPAN("this node is shutting down"), SPAN("ShuttingDown"));
+            member_answer_error(
+                node->member, back, SPAN("this node is shutting down"), SPAN("ShuttingDown"));
         }
     }
 }

@@ -2,24 +2,13 @@
 /* work.c - tickets: each is used once, so that a late result can never be taken for another's. */
 #include "node/node_state.h"
 
-static uint64_t
-hash_ticket(const struct node *node, uint64_t ticket)
-{
-    return hash_bytes(&node->hash_key, span_from(&ticket, sizeof(ticket)));
-}
-
-bool
+void
 work_begin(struct node *node, struct work *work, enum work_kind kind)
 {
-    CHECK(work->ticket == 0);
-    work->ticket = node->next_ticket++;
+    CHECK(work->ticket.number == 0);
     work->kind = kind;
     work->remote = false;
-    if (!map_insert(&node->work, hash_ticket(node, work->ticket), work)) {
-        work->ticket = 0;
-        return false;
-    }
-    return true;
+    tickets_add(&node->work, &work->ticket, node->next_ticket++);
 }
 
 void
@@ -37,7 +26,7 @@ cancel_execution(struct node *node, struct work *work)
     struct cancellation *cancellation = arena_take(&node->arena, sizeof(*cancellation));
     if (cancellation != NULL) {
         *cancellation =
-            (struct cancellation){ node->actions.cancellations, work->worker, work->ticket };
+            (struct cancellation){ node->actions.cancellations, work->worker, work->ticket.number };
         node->actions.cancellations = cancellation;
     }
     admission_leave(&work->pass, false, node->now.mono);
@@ -47,24 +36,23 @@ cancel_execution(struct node *node, struct work *work)
 void
 work_end(struct node *node, struct work *work)
 {
-    if (work->ticket == 0) {
+    if (work->ticket.number == 0) {
         return;
     }
     if (work->remote) {
-        member_abandon(node->member, work->ticket);
+        member_abandon(node->member, work->ticket.number);
     } else if (work->executing) {
         cancel_execution(node, work);
     }
-    const struct work *removed =
-        map_remove(&node->work, hash_ticket(node, work->ticket), &work->ticket);
-    CHECK(removed == work);
-    work->ticket = 0;
+    tickets_remove(&node->work, &work->ticket);
+    work->ticket.number = 0;
 }
 
 struct work *
 work_find(const struct node *node, uint64_t ticket)
 {
-    return map_find(&node->work, hash_ticket(node, ticket), &ticket);
+    struct ticket *found = tickets_find(&node->work, ticket);
+    return found == NULL ? NULL : CONTAINER_OF(found, struct work, ticket);
 }
 
 static uint64_t
@@ -89,7 +77,7 @@ work_execute(struct node *node, struct work *work, const struct node_function *f
     if (action == NULL) {
         return false;
     }
-    action->ticket = work->ticket;
+    action->ticket = work->ticket.number;
     action->worker = function->worker;
     action->function = function->identity.name;
     action->args = call->arguments.args;

@@ -97,14 +97,15 @@ ask_node(struct node *node, struct fetch *fetch, const void *const *entries, siz
     struct span kwargs = compose_question(node, entries, count);
     struct question *question = arena_take(&fetch->arena, sizeof(*question));
     if (to.cluster_id.data == NULL || to.node_id.data == NULL || kwargs.data == NULL ||
-        question == NULL || !work_begin(node, &question->work, WORK_SPECS)) {
+        question == NULL) {
         return false;
     }
+    work_begin(node, &question->work, WORK_SPECS);
     question->fetch = fetch;
     question->to = to;
     list_push(&fetch->questions, &question->link);
     const struct member_call call = {
-        .ticket = question->work.ticket,
+        .ticket = question->work.ticket.number,
         .function = SPAN("rpc_describe_local"),
         .target_node = to.node_id,
         .target_cluster = to.cluster_id,
@@ -171,9 +172,9 @@ describe_begin(struct node *node, struct command *command, const struct command_
     fetch->args = arena_copy(&fetch->arena, ready->args);
     fetch->kwargs = arena_copy(&fetch->arena, ready->kwargs);
     fetch->deadline = instant_after(node->now.mono, sooner ? wanted.timeout_ns : most_ns);
-    if (fetch->args.data != NULL && fetch->kwargs.data != NULL &&
-        work_begin(node, &command->work, WORK_COMMAND) && ask_nodes(node, fetch, &wanted)) {
-        fetch->ticket = command->work.ticket;
+    work_begin(node, &command->work, WORK_COMMAND);
+    if (fetch->args.data != NULL && fetch->kwargs.data != NULL && ask_nodes(node, fetch, &wanted)) {
+        fetch->ticket = command->work.ticket.number;
         if (fetch->open_count > 0) {
             return true;
         }

@@ -102,9 +102,8 @@ execute(struct node *node, struct command *command, const struct node_function *
         return;
     }
     request_note_provider(node, command, node->config.member.url, PROVIDER_CALLED, SPAN_NONE);
-    bool begun = work_begin(node, &command->work, WORK_COMMAND) &&
-                 work_execute(node, &command->work, function, &call);
-    if (!begun) {
+    work_begin(node, &command->work, WORK_COMMAND);
+    if (!work_execute(node, &command->work, function, &call)) {
         request_fail_with(node, command->request, SPAN("out of memory"));
         return;
     }
@@ -137,16 +136,16 @@ static enum member_call_result
 send_call(struct node *node, struct command *command, const struct function_key *to,
     const struct rpc_command *ready)
 {
-    bool again = command->work.ticket != 0;
-    if (!again && !work_begin(node, &command->work, WORK_COMMAND)) {
-        return MEMBER_CALL_TOO_MANY;
+    bool again = command->work.ticket.number != 0;
+    if (!again) {
+        work_begin(node, &command->work, WORK_COMMAND);
     }
     if (!request_set_node(node, command, to->node_id)) {
         work_end(node, &command->work);
         return MEMBER_CALL_TOO_MANY;
     }
     struct member_call call = {
-        .ticket = command->work.ticket,
+        .ticket = command->work.ticket.number,
         .function = ready->function,
         .function_id = ready->function_id,
         .version_constraint = ready->version_constraint,
@@ -464,7 +463,7 @@ static void
 take_back(struct node *node, struct command *command)
 {
     if (command->work.remote) {
-        member_cancel(node->member, command->work.ticket);
+        member_cancel(node->member, command->work.ticket.number);
         command->work.remote = false;
     }
     heap_remove(&node->doubts, &command->doubt);
@@ -532,7 +531,7 @@ request_repeat_command(struct node *node, struct command *command)
         return false;
     }
     LOG_DEBUG(node->log, "call.repeated", LOG_SPAN("function", ready.function),
-        LOG_SPAN("failed_node", command->node_id), LOG_U64("ticket", command->work.ticket));
+        LOG_SPAN("failed_node", command->node_id), LOG_U64("ticket", command->work.ticket.number));
     take_back(node, command);
     bool begun = start_again(node, command, &other, &ready);
     node->stats.calls_repeated += begun;
