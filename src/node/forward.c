@@ -136,8 +136,7 @@ static struct span
 compose_error(struct node *node, enum forward_result result, struct span function,
     struct span cluster_id, bool says_not_run)
 {
-    buf_reset(&node->out);
-    struct json_writer writer = json_write_into(&node->out);
+    struct json_writer writer = json_write_anew(&node->out);
     json_begin_object(&writer);
     json_put_text(&writer, "error", results[result].error);
     json_put_string(&writer, "command", function);

@@ -61,8 +61,7 @@ write_question(struct bridge *bridge, const struct catalog_node *node)
 {
     const struct catalog_entry *entry = NULL;
     uint32_t count = 0;
-    buf_reset(&bridge->out);
-    struct json_writer writer = json_write_into(&bridge->out);
+    struct json_writer writer = json_write_anew(&bridge->out);
     json_write_part(
         &writer, SPAN("[{\"mode\":\"local\",\"detail_level\":\"full\",\"spec_digests\":["), false);
     while (count < SPECS_ASKED_MAX && (entry = catalog_next_of_node(node, entry)) != NULL) {

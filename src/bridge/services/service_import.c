@@ -48,8 +48,7 @@ has_key(const void *offer, const void *key)
 static struct span
 compose(struct bridge *bridge, const struct offer *offer)
 {
-    buf_reset(&bridge->out);
-    struct json_writer writer = json_write_into(&bridge->out);
+    struct json_writer writer = json_write_anew(&bridge->out);
     service_write(&writer, &offer->record, offer->origin);
     return buf_span(&bridge->out);
 }

@@ -72,8 +72,7 @@ note_failure(struct bridge *bridge, struct ask *ask)
 static void
 send_question(struct bridge *bridge, struct ask *ask)
 {
-    buf_reset(&bridge->out);
-    struct json_writer writer = json_write_into(&bridge->out);
+    struct json_writer writer = json_write_anew(&bridge->out);
     json_write_part(&writer, SPAN("[{"), false);
     json_put_string(&writer, "node_id", peer_text_span(&ask->node_id));
     json_put_nonempty(&writer, "page_token", peer_text_span(&ask->page_token));

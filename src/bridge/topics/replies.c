@@ -137,8 +137,7 @@ replies_rewrite(
     if (scanned != JSON_OK || json_kind_of(&doc, 0) != JSON_KIND_OBJECT) {
         return scanned == JSON_NO_MEMORY ? TOPIC_NO_MEMORY : TOPIC_INVALID;
     }
-    buf_reset(&bridge->out);
-    struct json_writer writer = json_write_into(&bridge->out);
+    struct json_writer writer = json_write_anew(&bridge->out);
     json_begin_object(&writer);
     JSON_EACH_MEMBER (&doc, 0, key, value) {
         if (!json_text_is(&doc, key, SPAN("reply_to"))) {

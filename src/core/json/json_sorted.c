@@ -4,6 +4,7 @@
 
 #include "base/ascii.h"
 #include "base/utf8.h"
+#include "core/json/json_write.h"
 
 struct sorting {
     struct buf *out;
@@ -33,22 +34,6 @@ add_character(struct buf *out, uint32_t character)
 }
 
 static void
-add_ascii(struct buf *out, uint8_t byte)
-{
-    const struct span special = SPAN("\"\\\b\f\n\r\t");
-    const struct span letters = SPAN("\"\\bfnrt");
-    size_t index = span_find(special, byte);
-    if (index < special.size) {
-        buf_add_u8(out, '\\');
-        buf_add_u8(out, letters.data[index]);
-    } else if (byte < 0x20 || byte == 0x7f) {
-        add_unit(out, byte);
-    } else {
-        buf_add_u8(out, byte);
-    }
-}
-
-static void
 write_text(const struct sorting *sorting, struct span text)
 {
     struct buf *out = sorting->out;
@@ -58,8 +43,8 @@ write_text(const struct sorting *sorting, struct span text)
     for (size_t at = 0; at < text.size; at += size) {
         size = utf8_sequence_size(text, at);
         CHECK(size > 0);
-        if (size == 1) {
-            add_ascii(out, text.data[at]);
+        if (text.data[at] < 0x7f) {
+            json_add_escaped(out, span_part(text, at, 1));
         } else {
             add_character(out, utf8_decode(span_after(text, at)));
         }

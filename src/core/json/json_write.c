@@ -21,6 +21,13 @@ json_write_into(struct buf *buf)
     return (struct json_writer){ .buf = buf };
 }
 
+struct json_writer
+json_write_anew(struct buf *buf)
+{
+    buf_reset(buf);
+    return json_write_into(buf);
+}
+
 /* What precedes a key or an item. */
 static void
 separate(struct json_writer *writer)

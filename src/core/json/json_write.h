@@ -22,6 +22,9 @@ struct json_writer {
 
 struct json_writer json_write_into(struct buf *buf);
 
+/* Empty the buf first. */
+struct json_writer json_write_anew(struct buf *buf);
+
 void json_begin_object(struct json_writer *writer);
 void json_end_object(struct json_writer *writer);
 void json_begin_array(struct json_writer *writer);

@@ -153,8 +153,7 @@ refuse_request(struct member *member, const struct peer *peer, struct span u,
     member->stats.malformed++;
     LOG_WARN(member->log, "client.bad_request", LOG_SPAN("peer", peer_text_span(&peer->address)),
         LOG_TEXT("reason", reason.text));
-    buf_reset(&member->out);
-    struct json_writer writer = json_write_into(&member->out);
+    struct json_writer writer = json_write_anew(&member->out);
     json_write_text(&writer, reason.text);
     struct span details = member_composed(member);
     buf_reset(&member->out);

@@ -3,6 +3,7 @@
  * function_spec_encode.c - a spec as the reference shows it. Its digest is that of the whole spec without the digest, with
  * sorted members (json_sorted.h).
  */
+#include "base/ascii.h"
 #include "base/sha256.h"
 #include "core/json/json_sorted.h"
 #include "core/wire/delta.h"
@@ -16,13 +17,13 @@
 #define SORTED_SIZE_MAX (6 * FUNCTION_SPEC_SIZE_MAX)
 
 static bool
-is_line_end(uint8_t byte)
+is_line_end(int byte)
 {
     return byte == '\n' || byte == '\r';
 }
 
 static bool
-is_blank(uint8_t byte)
+is_blank(int byte)
 {
     return byte == ' ' || byte == '\t' || is_line_end(byte);
 }
@@ -31,20 +32,14 @@ is_blank(uint8_t byte)
 static struct span
 next_line(struct span *rest)
 {
-    size_t start = 0;
-    while (start < rest->size && is_blank(rest->data[start])) {
-        start++;
-    }
-    size_t end = start;
+    size_t end = 0;
+    *rest = ascii_trim(*rest, is_blank);
     while (end < rest->size && !is_line_end(rest->data[end])) {
         end++;
     }
-    struct span line = span_part(*rest, start, end - start);
+    struct span line = span_part(*rest, 0, end);
     *rest = span_after(*rest, end);
-    while (line.size > 0 && is_blank(line.data[line.size - 1])) {
-        line = span_part(line, 0, line.size - 1);
-    }
-    return line;
+    return ascii_trim(line, is_blank);
 }
 
 /* The lines behind the summary, joined by spaces. */
@@ -220,8 +215,7 @@ encode_summary(struct encoding *encoding, struct span digest)
     for (uint32_t i = 0; i < spec->parameter_count; i++) {
         required += parameter_is_required(&spec->parameters[i]);
     }
-    buf_reset(text);
-    struct json_writer writer = json_write_into(text);
+    struct json_writer writer = json_write_anew(text);
     json_begin_object(&writer);
     json_write_key(&writer, "identity");
     function_identity_encode(&writer, encoding->subject->identity);

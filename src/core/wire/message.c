@@ -75,25 +75,35 @@ message_take_items(
     return items;
 }
 
-enum message_result
-message_read_text(
-    const struct message_reader *reader, uint32_t value, const char *key, struct span *text)
+static enum message_result
+read_prose(const struct message_reader *reader, uint32_t value, const char *key, struct span *prose)
 {
     if (json_kind_of(reader->doc, value) != JSON_KIND_STRING) {
         return message_refuse(reader, MESSAGE_BAD_TYPE, key);
-    }
-    if (reader->doc->tokens[value].size > NAME_ESCAPED_SIZE_MAX) {
-        return message_refuse(reader, MESSAGE_TOO_LARGE, key);
     }
     struct span decoded = json_read_text(reader->doc, value, reader->arena);
     if (decoded.data == NULL) {
         return message_refuse(reader, MESSAGE_NO_MEMORY, key);
     }
+    *prose = decoded;
+    return MESSAGE_OK;
+}
+
+enum message_result
+message_read_text(
+    const struct message_reader *reader, uint32_t value, const char *key, struct span *text)
+{
+    struct span decoded = SPAN_NONE;
+    if (json_kind_of(reader->doc, value) == JSON_KIND_STRING &&
+        reader->doc->tokens[value].size > NAME_ESCAPED_SIZE_MAX) {
+        return message_refuse(reader, MESSAGE_TOO_LARGE, key);
+    }
+    enum message_result result = read_prose(reader, value, key, &decoded);
     if (decoded.size > NAME_SIZE_MAX) {
         return message_refuse(reader, MESSAGE_TOO_LARGE, key);
     }
-    *text = decoded;
-    return MESSAGE_OK;
+    *text = result == MESSAGE_OK ? decoded : *text;
+    return result;
 }
 
 static enum message_result
@@ -108,20 +118,6 @@ read_name(const struct message_reader *reader, uint32_t value, const char *key, 
         *name = text;
     }
     return result;
-}
-
-static enum message_result
-read_prose(const struct message_reader *reader, uint32_t value, const char *key, struct span *prose)
-{
-    if (json_kind_of(reader->doc, value) != JSON_KIND_STRING) {
-        return message_refuse(reader, MESSAGE_BAD_TYPE, key);
-    }
-    struct span decoded = json_read_text(reader->doc, value, reader->arena);
-    if (decoded.data == NULL) {
-        return message_refuse(reader, MESSAGE_NO_MEMORY, key);
-    }
-    *prose = decoded;
-    return MESSAGE_OK;
 }
 
 static enum message_result

@@ -211,11 +211,9 @@ goodbye_reason_name(enum goodbye_reason reason)
 static bool
 parse_reason(struct span text, enum goodbye_reason *reason)
 {
-    static const enum goodbye_reason reasons[] = { GOODBYE_GRACEFUL_SHUTDOWN, GOODBYE_MAINTENANCE,
-        GOODBYE_CLUSTER_REBALANCE, GOODBYE_MANUAL_REMOVAL };
-    for (size_t i = 0; i < COUNT_OF(reasons); i++) {
-        if (span_is(text, goodbye_reason_name(reasons[i]))) {
-            *reason = reasons[i];
+    for (enum goodbye_reason each = 0; each <= GOODBYE_MANUAL_REMOVAL; each++) {
+        if (span_is(text, goodbye_reason_name(each))) {
+            *reason = each;
             return true;
         }
     }

@@ -9,57 +9,30 @@
 #include "node/commands/commands_request.h"
 
 /* catalog_query for functions and nodes; the other types are commands_catalog_items(). */
-
-enum entry_type {
-    ENTRY_FUNCTIONS = 0,
-    ENTRY_NODES,
-    ENTRY_UNKNOWN,
-};
-
-static enum entry_type
-entry_type_of(struct span asked, const char **name)
-{
-    static const struct {
-        const char *singular;
-        const char *plural;
-        enum entry_type type;
-    } types[] = {
-        { "function", "functions", ENTRY_FUNCTIONS },
-        { "node", "nodes", ENTRY_NODES },
-    };
-    for (size_t i = 0; i < COUNT_OF(types); i++) {
-        if (span_is(asked, types[i].singular) || span_is(asked, types[i].plural)) {
-            *name = types[i].plural;
-            return types[i].type;
-        }
-    }
-    return ENTRY_UNKNOWN;
-}
-
 struct command_result
 commands_catalog_query(struct command_filter *filter)
 {
     const struct command_call *call = filter->call;
     const struct command_request *request = filter->request;
-    const char *name = "";
-    enum entry_type type = entry_type_of(request->entry_type, &name);
-    if (type == ENTRY_UNKNOWN) {
+    struct span type = request->entry_type;
+    bool of_functions = span_is(type, "function") || span_is(type, "functions");
+    if (!of_functions && !span_is(type, "node") && !span_is(type, "nodes")) {
         return commands_failed_with(
-            call, SPAN("ValueError"), "Unsupported catalog entry_type: ", request->entry_type);
+            call, SPAN("ValueError"), "Unsupported catalog entry_type: ", type);
     }
     struct command_window window = commands_window(request);
     struct order_page page = { .count = 0 };
-    bool paged = type == ENTRY_FUNCTIONS ? commands_page_functions(filter, &window, &page)
-                                         : commands_page_nodes(filter, &window, &page);
+    bool paged = of_functions ? commands_page_functions(filter, &window, &page)
+                              : commands_page_nodes(filter, &window, &page);
     if (!paged) {
         return commands_no_memory();
     }
     struct json_writer writer = commands_begin_answer(call);
-    json_put_text(&writer, "entry_type", name);
+    json_put_text(&writer, "entry_type", of_functions ? "functions" : "nodes");
     commands_write_generated_at(&writer, call);
     json_put_array(&writer, "items");
     for (size_t i = window.offset; i < page.count; i++) {
-        if (type == ENTRY_FUNCTIONS) {
+        if (of_functions) {
             const struct function_endpoint endpoint = catalog_endpoint(page.items[i]);
             function_endpoint_encode(&writer, &endpoint);
         } else {

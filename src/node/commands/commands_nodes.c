@@ -259,8 +259,7 @@ commands_list_peers(struct command_filter *filter)
     if (written) {
         order_page_end(&page);
     }
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
+    struct json_writer writer = json_write_anew(call->out);
     json_begin_array(&writer);
     for (size_t i = 0; written && i < page.count; i++) {
         node = page.items[i];

@@ -58,8 +58,7 @@ commands_written(const struct command_call *call)
 struct json_writer
 commands_begin_answer(const struct command_call *call)
 {
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
+    struct json_writer writer = json_write_anew(call->out);
     json_begin_object(&writer);
     return writer;
 }
@@ -262,20 +261,10 @@ commands_may_ask(struct command_filter *filter, const char *command, struct comm
 static enum command_scope
 rank_of(struct span scope)
 {
-    static const struct {
-        const char *name;
-        enum command_scope scope;
-    } ranks[] = {
-        { "local", COMMAND_SCOPE_LOCAL },
-        { "region", COMMAND_SCOPE_REGION },
-        { "global", COMMAND_SCOPE_GLOBAL },
-    };
-    for (size_t i = 0; i < COUNT_OF(ranks); i++) {
-        if (span_is(scope, ranks[i].name)) {
-            return ranks[i].scope;
-        }
-    }
-    return COMMAND_SCOPE_ZONE;
+    return span_is(scope, "local")    ? COMMAND_SCOPE_LOCAL
+           : span_is(scope, "region") ? COMMAND_SCOPE_REGION
+           : span_is(scope, "global") ? COMMAND_SCOPE_GLOBAL
+                                      : COMMAND_SCOPE_ZONE;
 }
 
 bool

@@ -223,8 +223,7 @@ commands_dns_register(const struct command_call *call)
     if (!commands_read(call, read_service, &service, &failure)) {
         return failure;
     }
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
+    struct json_writer writer = json_write_anew(call->out);
     if (!write_members(&writer, call, &service)) {
         return commands_no_memory();
     }

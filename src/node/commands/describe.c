@@ -48,8 +48,7 @@ describe_free_all(struct node *node)
 static struct command_result
 run_again(struct node *node, const struct fetch *fetch)
 {
-    buf_reset(&node->out);
-    struct json_writer writer = json_write_into(&node->out);
+    struct json_writer writer = json_write_anew(&node->out);
     json_begin_array(&writer);
     LIST_EACH (const struct question, question, &fetch->questions, link) {
         if (question->error != NULL) {
@@ -72,8 +71,7 @@ run_again(struct node *node, const struct fetch *fetch)
 static struct span
 compose_question(struct node *node, const void *const *entries, size_t count)
 {
-    buf_reset(&node->out);
-    struct json_writer writer = json_write_into(&node->out);
+    struct json_writer writer = json_write_anew(&node->out);
     json_begin_object(&writer);
     json_put_string(&writer, "mode", SPAN("local"));
     json_put_string(&writer, "detail_level", SPAN("full"));

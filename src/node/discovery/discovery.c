@@ -108,8 +108,7 @@ discovery_begin_message(
         .timestamp = node->now.wall,
         .portable = topic.size > 0 && topic.size <= NAME_SIZE_MAX,
     };
-    buf_reset(&node->out);
-    struct json_writer writer = json_write_into(&node->out);
+    struct json_writer writer = json_write_anew(&node->out);
     json_begin_object(&writer);
     json_put_string(&writer, "topic", topic);
     json_put_seconds(&writer, "timestamp", node->now.wall.ns);

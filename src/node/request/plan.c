@@ -124,6 +124,45 @@ collect(void *owner, struct span text, uint32_t token)
     return true;
 }
 
+/* Whether a string that could be `name`, which is not empty, opens within the block at `at`. */
+static bool
+block_may_name(const uint8_t *at, struct span name)
+{
+    json_block quotes;
+    json_block firsts;
+    json_block lasts;
+    memcpy(&quotes, at, sizeof(quotes));
+    memcpy(&firsts, at + 1, sizeof(firsts));
+    memcpy(&lasts, at + name.size, sizeof(lasts));
+    json_block hits = (quotes == '"') & (firsts == (int8_t)name.data[0]) &
+                      (lasts == (int8_t)name.data[name.size - 1]);
+    return json_block_run(~hits) < JSON_BLOCK_SIZE;
+}
+
+/* false: no string of `json` is `name` or a path that begins with it. */
+static bool
+may_name(struct span json, struct span name)
+{
+    if (json.size < name.size + 2) {
+        return false;
+    }
+    size_t end = json.size - name.size - 1; /* of opening quotes */
+    for (size_t block = 0; block < end; block += JSON_BLOCK_SIZE) {
+        bool whole = end - block >= JSON_BLOCK_SIZE;
+        if (whole && name.size > 0 && !block_may_name(&json.data[block], name)) {
+            continue;
+        }
+        for (size_t at = block; at < (whole ? block + JSON_BLOCK_SIZE : end); at++) {
+            uint8_t after = json.data[at + 1 + name.size];
+            if (json.data[at] == '"' && (after == '"' || after == '.') &&
+                span_starts_with(span_after(json, at + 1), name)) {
+                return true;
+            }
+        }
+    }
+    return span_find(json, '\\') < json.size;
+}
+
 static enum plan_result
 read_references(const struct maker *maker, uint32_t index)
 {
@@ -132,7 +171,7 @@ read_references(const struct maker *maker, uint32_t index)
     struct collector of_args = { .maker = maker, .rank = step->rank, .depends = true };
     struct collector of_kwargs = { .maker = maker };
     bool alone = maker->kept_count == 1;
-    if (!alone || plan_could_name(command->args, command->name)) {
+    if (!alone || may_name(command->args, command->name)) {
         enum plan_result result =
             plan_each_string(command->args, maker->scratch, collect, &of_args);
         if (result != PLAN_OK) {
@@ -240,45 +279,6 @@ name_cycle(const struct maker *maker, struct plan *plan)
     } while (rank != first);
     *plan = (struct plan){ .cycle = &cycle[at], .cycle_count = COMMANDS_MAX + 1 - at };
     return PLAN_CYCLE;
-}
-
-/* Whether a string that could be `name`, which is not empty, opens within the block at `at`. */
-static bool
-block_may_name(const uint8_t *at, struct span name)
-{
-    json_block quotes;
-    json_block firsts;
-    json_block lasts;
-    memcpy(&quotes, at, sizeof(quotes));
-    memcpy(&firsts, at + 1, sizeof(firsts));
-    memcpy(&lasts, at + name.size, sizeof(lasts));
-    json_block hits = (quotes == '"') & (firsts == (int8_t)name.data[0]) &
-                      (lasts == (int8_t)name.data[name.size - 1]);
-    return json_block_run(~hits) < JSON_BLOCK_SIZE;
-}
-
-/* false: no string of `json` is `name` or a path that begins with it. */
-static bool
-may_name(struct span json, struct span name)
-{
-    if (json.size < name.size + 2) {
-        return false;
-    }
-    size_t end = json.size - name.size - 1; /* of opening quotes */
-    for (size_t block = 0; block < end; block += JSON_BLOCK_SIZE) {
-        bool whole = end - block >= JSON_BLOCK_SIZE;
-        if (whole && name.size > 0 && !block_may_name(&json.data[block], name)) {
-            continue;
-        }
-        for (size_t at = block; at < (whole ? block + JSON_BLOCK_SIZE : end); at++) {
-            uint8_t after = json.data[at + 1 + name.size];
-            if (json.data[at] == '"' && (after == '"' || after == '.') &&
-                span_starts_with(span_after(json, at + 1), name)) {
-                return true;
-            }
-        }
-    }
-    return span_find(json, '\\') < json.size;
 }
 
 enum plan_result

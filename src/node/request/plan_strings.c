@@ -92,20 +92,3 @@ plan_find_name(const struct plan_value *values, uint32_t count, struct span name
     const struct plan_value *found = order_find(values, count, sizeof(*values), &name, order_texts);
     return found == NULL ? PLAN_NO_NAME : (uint32_t)(found - values);
 }
-
-bool
-plan_could_name(struct span json, struct span name)
-{
-    /* With an escape any string may be any name. */
-    if (span_find(json, '\\') < json.size) {
-        return true;
-    }
-    struct span rest = json;
-    for (size_t quote = span_find(rest, '"'); quote < rest.size; quote = span_find(rest, '"')) {
-        rest = span_after(rest, quote + 1);
-        if (span_starts_with(rest, name)) {
-            return true;
-        }
-    }
-    return false;
-}

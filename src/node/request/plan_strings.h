@@ -26,7 +26,4 @@ MUST_CHECK enum plan_result plan_scan(
 /* The rank of a name, or PLAN_NO_NAME. */
 uint32_t plan_find_name(const struct plan_value *values, uint32_t count, struct span name);
 
-/* false: no string in `json` is `name` or starts with it, for sure. Much cheaper than a scan. */
-bool plan_could_name(struct span json, struct span name);
-
 #endif

@@ -9,8 +9,7 @@
 static struct span
 quote(struct node *node, struct span text)
 {
-    buf_reset(&node->out);
-    struct json_writer writer = json_write_into(&node->out);
+    struct json_writer writer = json_write_anew(&node->out);
     json_write_string(&writer, text);
     return node_composed(node);
 }
@@ -41,8 +40,7 @@ compose_around(struct node *node, struct span u, const struct reply_item *items,
 {
     struct buf *out = &node->out;
     size_t *cuts = arena_take_raw(&node->arena, (item_count + 1) * sizeof(*cuts));
-    buf_reset(out);
-    struct json_writer writer = json_write_into(out);
+    struct json_writer writer = json_write_anew(out);
     json_write_part(&writer, SPAN("{\"r\":{"), false);
     for (uint32_t i = 0; cuts != NULL && i < item_count; i++) {
         json_write_key_span(&writer, items[i].name);

@@ -262,8 +262,7 @@ error_value(struct node *node, const struct command *command, struct span body)
     if (body.size > 0) {
         return body;
     }
-    buf_reset(&node->out);
-    struct json_writer writer = json_write_into(&node->out);
+    struct json_writer writer = json_write_anew(&node->out);
     json_begin_object(&writer);
     json_put_text(&writer, "error", "fabric_rpc_failed");
     json_put_string(&writer, "command", command->asked.function);

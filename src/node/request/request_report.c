@@ -78,8 +78,7 @@ request_report(struct node *node, const struct request *request, struct reply_ex
 {
     *extras = (struct reply_extras){ .intermediate_results = SPAN_NONE };
     if (request->return_intermediate_results) {
-        buf_reset(&node->out);
-        struct json_writer writer = json_write_into(&node->out);
+        struct json_writer writer = json_write_anew(&node->out);
         json_begin_array(&writer);
         for (uint32_t level = 0; level < request->level_count; level++) {
             write_level(&writer, request, level);
@@ -91,8 +90,7 @@ request_report(struct node *node, const struct request *request, struct reply_ex
         }
     }
     if (request->include_execution_summary) {
-        buf_reset(&node->out);
-        struct json_writer writer = json_write_into(&node->out);
+        struct json_writer writer = json_write_anew(&node->out);
         write_summary(&writer, request, node->now.mono);
         extras->execution_summary = node_composed(node);
         if (extras->execution_summary.data == NULL) {

@@ -2,6 +2,44 @@
 /* isolation.c - the rule of who may be a peer, and the words for each refusal. */
 #include "core/member/peers/isolation.h"
 
+static const struct {
+    const char *name;
+    const char *hint;
+} reasons[ISOLATION_REASON_COUNT] = {
+    [ISOLATION_NONE] = { "none", "admitted" },
+    [ISOLATION_FOREIGN_CLUSTER] = { "foreign_cluster",
+        "this cluster is another federation; use a bridge" },
+    [ISOLATION_NOT_ALLOWED] = { "not_allowed",
+        "cluster or node is not in the allowed list; use a bridge" },
+    [ISOLATION_DEPARTED] = { "departed",
+        "this instance said goodbye; start anew with another instance_id" },
+    [ISOLATION_FIRST_GOSSIP] = { "first_gossip", "gossip before STATUS; shake hands first" },
+    [ISOLATION_FIRST_FABRIC] = { "first_fabric",
+        "fabric message before STATUS; shake hands first, from another federation use a "
+        "bridge" },
+    [ISOLATION_FIRST_GOODBYE] = { "first_goodbye",
+        "GOODBYE before STATUS; say it on your own connection" },
+    [ISOLATION_FORGED_GOODBYE] = { "forged_goodbye",
+        "GOODBYE names another node than this connection's" },
+    [ISOLATION_FORGED_SENDER] = { "forged_sender",
+        "sender_id is not the node that shook hands here" },
+    [ISOLATION_IDENTITY_CHANGED] = { "identity_changed",
+        "STATUS names another node, cluster or instance than before" },
+    [ISOLATION_URL_TAKEN] = { "url_taken",
+        "another instance answers at this server_url; give each node its own" },
+    [ISOLATION_OWN_URL] = { "own_url",
+        "server_url is the one of the node you dialed; give each node its own" },
+    [ISOLATION_FOREIGN_ENTRY] = { "foreign_entry",
+        "advertisement of another cluster; use a bridge" },
+    [ISOLATION_FORGED_OWN_ENTRY] = { "forged_own_entry",
+        "advertisement or removal in our own name" },
+    [ISOLATION_CLIENT_AS_PEER] = { "client_as_peer",
+        "server message on a client connection; open another one with STATUS first" },
+    [ISOLATION_DIALED_FOREIGN] = { "dialed_foreign",
+        "the node that answered belongs to another federation; use a bridge" },
+    [ISOLATION_FOREIGN_CALL] = { "foreign_call", "call of another cluster; use a bridge" },
+};
+
 static enum isolation_reason
 judge_bridging(const struct isolation_rules *rules, struct span cluster_id, struct span node_url)
 {
@@ -69,44 +107,7 @@ isolation_message(
 const char *
 isolation_hint(enum isolation_reason reason)
 {
-    switch (reason) {
-    case ISOLATION_NONE:
-        return "admitted";
-    case ISOLATION_FOREIGN_CLUSTER:
-        return "this cluster is another federation; use a bridge";
-    case ISOLATION_NOT_ALLOWED:
-        return "cluster or node is not in the allowed list; use a bridge";
-    case ISOLATION_DEPARTED:
-        return "this instance said goodbye; start anew with another instance_id";
-    case ISOLATION_FIRST_GOSSIP:
-        return "gossip before STATUS; shake hands first";
-    case ISOLATION_FIRST_FABRIC:
-        return "fabric message before STATUS; shake hands first, from another federation use a "
-               "bridge";
-    case ISOLATION_FIRST_GOODBYE:
-        return "GOODBYE before STATUS; say it on your own connection";
-    case ISOLATION_FORGED_GOODBYE:
-        return "GOODBYE names another node than this connection's";
-    case ISOLATION_FORGED_SENDER:
-        return "sender_id is not the node that shook hands here";
-    case ISOLATION_IDENTITY_CHANGED:
-        return "STATUS names another node, cluster or instance than before";
-    case ISOLATION_URL_TAKEN:
-        return "another instance answers at this server_url; give each node its own";
-    case ISOLATION_OWN_URL:
-        return "server_url is the one of the node you dialed; give each node its own";
-    case ISOLATION_FOREIGN_ENTRY:
-        return "advertisement of another cluster; use a bridge";
-    case ISOLATION_FORGED_OWN_ENTRY:
-        return "advertisement or removal in our own name";
-    case ISOLATION_CLIENT_AS_PEER:
-        return "server message on a client connection; open another one with STATUS first";
-    case ISOLATION_DIALED_FOREIGN:
-        return "the node that answered belongs to another federation; use a bridge";
-    case ISOLATION_FOREIGN_CALL:
-        return "call of another cluster; use a bridge";
-    }
-    return "rejected";
+    return reasons[reason].hint;
 }
 
 bool
@@ -118,41 +119,5 @@ isolation_is_breach(enum isolation_reason reason)
 const char *
 isolation_reason_name(enum isolation_reason reason)
 {
-    switch (reason) {
-    case ISOLATION_NONE:
-        return "none";
-    case ISOLATION_FOREIGN_CLUSTER:
-        return "foreign_cluster";
-    case ISOLATION_NOT_ALLOWED:
-        return "not_allowed";
-    case ISOLATION_DEPARTED:
-        return "departed";
-    case ISOLATION_FIRST_GOSSIP:
-        return "first_gossip";
-    case ISOLATION_FIRST_FABRIC:
-        return "first_fabric";
-    case ISOLATION_FIRST_GOODBYE:
-        return "first_goodbye";
-    case ISOLATION_FORGED_GOODBYE:
-        return "forged_goodbye";
-    case ISOLATION_FORGED_SENDER:
-        return "forged_sender";
-    case ISOLATION_IDENTITY_CHANGED:
-        return "identity_changed";
-    case ISOLATION_URL_TAKEN:
-        return "url_taken";
-    case ISOLATION_OWN_URL:
-        return "own_url";
-    case ISOLATION_FOREIGN_ENTRY:
-        return "foreign_entry";
-    case ISOLATION_FORGED_OWN_ENTRY:
-        return "forged_own_entry";
-    case ISOLATION_CLIENT_AS_PEER:
-        return "client_as_peer";
-    case ISOLATION_DIALED_FOREIGN:
-        return "dialed_foreign";
-    case ISOLATION_FOREIGN_CALL:
-        return "foreign_call";
-    }
-    return "unknown";
+    return reasons[reason].name;
 }
