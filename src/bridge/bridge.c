@@ -15,7 +15,6 @@
 #include "bridge/calls/probe_calls.h"
 #include "bridge/looking.h"
 #include "bridge/ports/cluster_port.h"
-#include "bridge/ports/link_announce.h"
 #include "bridge/ports/link_command.h"
 #include "bridge/ports/link_port.h"
 #include "bridge/ports/link_report.h"

@@ -11,7 +11,6 @@
 #include "node/clients.h"
 #include "node/commands/describe.h"
 #include "node/node_state.h"
-#include "node/request/reply.h"
 #include "node/request/request.h"
 #include "node/served.h"
 #include "node/services.h"

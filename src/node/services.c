@@ -2,8 +2,6 @@
 /* services.c - what is offered, and what callers have to give. */
 #include "node/services.h"
 
-#include "core/limits.h"
-#include "core/wire/delta.h"
 #include "core/wire/status.h"
 #include "node/worker_said.h"
 

@@ -10,7 +10,6 @@
 #include "bridge/link/link_flow.h"
 #include "bridge/link/link_scheduler.h"
 #include "bridge/link/link_session_parts.h"
-#include "core/limits.h"
 
 /* Missed intervals that are death. */
 #define HOLD_FACTOR 3u

@@ -6,9 +6,6 @@
  */
 #include "bridge/ports/link_announce.h"
 
-#include "bridge/ports/link_port.h"
-#include "core/limits.h"
-
 /* After so many routes a step begins no further batch; the rest follows with the next tick, at once. */
 #define FLUSH_ROUTES_MAX (4 * LINK_BATCH_MAX)
 

@@ -16,7 +16,6 @@
 #include "bridge/ports/link_hear.h"
 #include "bridge/ports/link_report.h"
 #include "bridge/topics/interest.h"
-#include "core/limits.h"
 
 /* A neighbour that announced too much is left alone for so long before it may try again. */
 #define LIMIT_PAUSE_NS (60 * SEC_NS)

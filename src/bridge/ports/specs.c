@@ -4,7 +4,6 @@
 
 #include "core/json/json_write.h"
 #include "core/wire/function_share.h"
-#include "core/wire/message_fields.h"
 
 /* No call of a link has it: those are counted from 1. */
 #define TICKET_BIT (UINT64_C(1) << 63)

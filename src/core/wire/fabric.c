@@ -4,7 +4,6 @@
  */
 #include "core/wire/fabric.h"
 
-#include "core/wire/delta.h"
 #include "core/wire/message_fields.h"
 
 #define EXECUTE_TOPIC "mpreg.rpc.execute."

@@ -4,7 +4,6 @@
  */
 #include "core/wire/gossip.h"
 
-#include "core/wire/delta.h"
 #include "core/wire/message_fields.h"
 
 /* What the reference gives its own messages. */

@@ -4,7 +4,6 @@
  */
 #include "core/wire/rpc.h"
 
-#include "core/wire/delta.h"
 #include "core/wire/message_fields.h"
 #include "core/wire/traceparent.h"
 

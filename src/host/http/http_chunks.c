@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/ascii.h"
-#include "host/ws/http_head.h"
 
 void
 http_chunks_begin(struct http_chunks *chunks, size_t start, size_t size_max)

@@ -8,7 +8,6 @@
  * many a network, costs a quarter of a second and not a timeout. The name is looked up for each dial anew (host/system/names.h); a number needs no lookup.
  */
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -11,7 +11,6 @@
 #include "host/loop/runtime.h"
 
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>

@@ -8,7 +8,6 @@
 #include "host/tls/tls_files.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <time.h>
 

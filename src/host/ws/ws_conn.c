@@ -17,8 +17,6 @@
 
 #include <unistd.h>
 
-#include "host/tls/tls_peer.h"
-
 void
 ws_conn_touch(struct ws_conn *conn)
 {

@@ -4,7 +4,6 @@
  * cluster_map_v2.
  */
 #include "core/json/json_write.h"
-#include "core/wire/delta.h"
 #include "core/wire/message_fields.h"
 #include "node/commands/commands_request.h"
 

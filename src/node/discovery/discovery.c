@@ -3,7 +3,6 @@
 #include "node/discovery/discovery.h"
 
 #include "core/json/json_put.h"
-#include "core/wire/message_fields.h"
 #include "node/node_state.h"
 
 bool

@@ -5,7 +5,6 @@
 #include "core/json/json_put.h"
 #include "core/wire/delta.h"
 #include "core/wire/message_fields.h"
-#include "node/commands/commands_request.h"
 #include "node/node_state.h"
 
 /* Changes in one message. */
