@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* link_numbered.h - for tests that play the far side of a link: which frames they have to count. */
-#ifndef SUPPORT_LINK_NUMBERED_H
-#define SUPPORT_LINK_NUMBERED_H
+#ifndef TESTS_SUPPORT_LINK_NUMBERED_H
+#define TESTS_SUPPORT_LINK_NUMBERED_H
 
 #include "bridge/link/link_codec.h"
 
