@@ -38,7 +38,7 @@ export:
 import:
   rules:
     # eu names what it exports eu.something. Insisting on that here, too, means that no mistake on the
-    # far side can put a function with one of our own names into our cluster.
+    # partner can put a function with one of our own names into our cluster.
     - {id: names-of-eu, match: {function: "eu.**"}, action: accept}
 
     - id: other-names
