@@ -27,7 +27,6 @@ struct scan {
     struct pattern_part parts[PATTERN_PARTS_MAX];
     uint32_t part_count;
     uint32_t wildcard_count;
-    uint32_t capture_count;
 };
 
 bool
@@ -74,7 +73,6 @@ add_wildcard(struct scan *scan, enum pattern_part_kind kind, struct span capture
     }
     add_part(scan, kind, capture);
     scan->wildcard_count++;
-    scan->capture_count += capture.size > 0 ? 1 : 0;
     return PATTERN_OK;
 }
 
@@ -196,64 +194,58 @@ scan_template(struct scan *scan)
     return result;
 }
 
-/* `count` of the scanned parts from `first` on, in the arena. NULL: no memory. */
-static const struct pattern_part *
-keep_parts(const struct scan *scan, uint32_t first, uint32_t count, struct arena *arena)
+/* Check the text, then scan its copy, so that every part borrows from the arena. */
+static enum pattern_result
+scan_copy(
+    enum pattern_result (*scan_all)(struct scan *scan), struct arena *arena, struct scan *scan)
 {
-    size_t size = count * sizeof(struct pattern_part);
-    struct pattern_part *parts = arena_take(arena, size);
-    if (parts != NULL && size > 0) {
-        memcpy(parts, &scan->parts[first], size);
+    enum pattern_result result = scan_all(scan);
+    if (result != PATTERN_OK) {
+        return result;
     }
-    return parts;
+    *scan = (struct scan){ .text = arena_copy(arena, scan->text) };
+    return scan->text.data == NULL ? PATTERN_NO_MEMORY : scan_all(scan);
 }
 
-static size_t
-part_size_min(const struct pattern_part *part)
+/* A copy in the arena. NULL: no memory. */
+static const struct pattern_part *
+keep_parts(const struct pattern_part *parts, uint32_t count, struct arena *arena)
 {
-    switch (part->kind) {
-    case PATTERN_LITERAL:
-        return part->text.size;
-    case PATTERN_SEGMENT:
-        return 1;
-    case PATTERN_ANYTHING:
-        return 0;
+    struct pattern_part *copy = arena_take(arena, count * sizeof(*copy));
+    return copy == NULL ? NULL : memcpy(copy, parts, count * sizeof(*copy));
+}
+
+struct pattern
+pattern_of_parts(struct span text, const struct pattern_part *parts, uint32_t count)
+{
+    struct pattern made = { .text = text, .parts = parts, .part_count = count };
+    for (uint32_t i = 0; i < count; i++) {
+        bool is_literal = parts[i].kind == PATTERN_LITERAL;
+        made.size_min += is_literal ? parts[i].text.size : parts[i].kind == PATTERN_SEGMENT;
+        made.capture_count += !is_literal && parts[i].text.size > 0;
     }
-    return 0;
+    if (parts[0].kind == PATTERN_LITERAL) {
+        made.prefix = parts[0].text;
+        made.parts++;
+        made.part_count--;
+    }
+    if (made.part_count > 0 && parts[count - 1].kind == PATTERN_LITERAL) {
+        made.suffix = parts[count - 1].text;
+        made.part_count--;
+    }
+    return made;
 }
 
 enum pattern_result
 pattern_compile(struct span text, struct arena *arena, struct pattern *pattern)
 {
     struct scan scan = { .text = text };
-    enum pattern_result result = scan_pattern(&scan);
+    enum pattern_result result = scan_copy(scan_pattern, arena, &scan);
     if (result != PATTERN_OK) {
         return result;
     }
-    /* Scanned again from the copy, so that every part borrows from the arena. */
-    scan = (struct scan){ .text = arena_copy(arena, text) };
-    if (scan.text.data == NULL) {
-        return PATTERN_NO_MEMORY;
-    }
-    result = scan_pattern(&scan);
-    CHECK(result == PATTERN_OK);
-
-    struct pattern made = { .text = scan.text, .capture_count = scan.capture_count };
-    for (uint32_t i = 0; i < scan.part_count; i++) {
-        made.size_min += part_size_min(&scan.parts[i]);
-    }
-    uint32_t first = 0;
-    uint32_t end = scan.part_count;
-    if (scan.parts[0].kind == PATTERN_LITERAL) {
-        made.prefix = scan.parts[0].text;
-        first = 1;
-    }
-    if (end > first && scan.parts[end - 1].kind == PATTERN_LITERAL) {
-        end--;
-        made.suffix = scan.parts[end].text;
-    }
-    made.part_count = end - first;
-    made.parts = keep_parts(&scan, first, made.part_count, arena);
+    struct pattern made = pattern_of_parts(scan.text, scan.parts, scan.part_count);
+    made.parts = keep_parts(made.parts, made.part_count, arena);
     if (made.parts == NULL) {
         return PATTERN_NO_MEMORY;
     }
@@ -277,17 +269,11 @@ enum pattern_result
 pattern_template_compile(struct span text, struct arena *arena, struct pattern_template *made)
 {
     struct scan scan = { .text = text };
-    enum pattern_result result = scan_template(&scan);
+    enum pattern_result result = scan_copy(scan_template, arena, &scan);
     if (result != PATTERN_OK) {
         return result;
     }
-    scan = (struct scan){ .text = arena_copy(arena, text) };
-    if (scan.text.data == NULL) {
-        return PATTERN_NO_MEMORY;
-    }
-    result = scan_template(&scan);
-    CHECK(result == PATTERN_OK);
-    const struct pattern_part *parts = keep_parts(&scan, 0, scan.part_count, arena);
+    const struct pattern_part *parts = keep_parts(scan.parts, scan.part_count, arena);
     if (parts == NULL) {
         return PATTERN_NO_MEMORY;
     }

@@ -90,6 +90,9 @@ struct pattern_template {
 MUST_CHECK enum pattern_result pattern_compile(
     struct span text, struct arena *arena, struct pattern *pattern);
 
+/* The pattern of at least one part, which it borrows. Literals at the ends become prefix and suffix. */
+struct pattern pattern_of_parts(struct span text, const struct pattern_part *parts, uint32_t count);
+
 /* `count` texts that were checked before. NULL: no memory. */
 MUST_CHECK const struct pattern *pattern_compile_all(
     const struct span *texts, uint32_t count, struct arena *arena);
@@ -101,6 +104,19 @@ MUST_CHECK const struct pattern *pattern_compile_all(
  */
 MUST_CHECK bool pattern_match(
     const struct pattern *pattern, struct span name, struct pattern_captures *captures);
+
+/* The same for a list: the first pattern that matches gives the captures. */
+static inline bool
+pattern_match_any(const struct pattern *patterns, uint32_t count, struct span name,
+    struct pattern_captures *captures)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (pattern_match(&patterns[i], name, captures)) {
+            return true;
+        }
+    }
+    return false;
+}
 
 /* Those of another pattern too. Each is of one pattern. */
 void pattern_captures_add(struct pattern_captures *captures, const struct pattern_captures *others);

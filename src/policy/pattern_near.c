@@ -3,6 +3,7 @@
 #include "policy/pattern_near.h"
 
 #include "base/ascii.h"
+#include "base/minmax.h"
 #include "core/limits.h"
 
 #define LITERALS_FOR_A_SLIP 5u
@@ -46,12 +47,6 @@ fold_pattern(struct span pattern, struct folded *folded)
     }
 }
 
-static uint32_t
-least(uint32_t a, uint32_t b)
-{
-    return a < b ? a : b;
-}
-
 /* The distances between the first i bytes of the pattern and each prefix of the name. Returns the least of them. */
 static uint32_t
 fill_row(
@@ -64,12 +59,12 @@ fill_row(
     uint32_t best = row[0] = above[0] + (byte != '*');
     for (size_t j = 1; j <= name.size; j++) {
         uint8_t other = fold(name.data[j - 1]);
-        row[j] = least(above[j], row[j - 1]) + (byte != '*');
-        row[j] = least(row[j], above[j - 1] + (byte != other));
+        row[j] = (uint32_t)min_u64(above[j], row[j - 1]) + (byte != '*');
+        row[j] = (uint32_t)min_u64(row[j], above[j - 1] + (byte != other));
         if (i > 1 && j > 1 && pattern->bytes[i - 2] == other && byte == fold(name.data[j - 2])) {
-            row[j] = least(row[j], two_above[j - 2] + 1);
+            row[j] = (uint32_t)min_u64(row[j], two_above[j - 2] + 1);
         }
-        best = least(best, row[j]);
+        best = (uint32_t)min_u64(best, row[j]);
     }
     return best;
 }

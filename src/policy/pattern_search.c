@@ -507,3 +507,28 @@ pattern_search(const struct pattern_question *question, struct arena *arena, str
     return start == NULL ? PATTERN_SEARCH_OVER
                          : walk(&search, start, question->may_be_empty, found);
 }
+
+enum pattern_answer
+pattern_find_outside(const struct pattern *whole, uint32_t count, const struct pattern *part,
+    struct arena *arena, struct span *witness)
+{
+    struct pattern_demand *demands = arena_take(arena, ((size_t)count + 1) * sizeof(*demands));
+    if (demands == NULL) {
+        return PATTERN_SEARCH_OVER;
+    }
+    demands[0] = (struct pattern_demand){ .pattern = part };
+    for (uint32_t i = 0; i < count; i++) {
+        demands[i + 1] = (struct pattern_demand){ .pattern = &whole[i], .excluded = true };
+    }
+    struct pattern_question question = { .demands = demands, .count = count + 1 };
+    return pattern_search(&question, arena, witness);
+}
+
+enum pattern_answer
+pattern_find_common(
+    const struct pattern *a, const struct pattern *b, struct arena *arena, struct span *witness)
+{
+    struct pattern_demand demands[] = { { .pattern = a }, { .pattern = b } };
+    struct pattern_question question = { .demands = demands, .count = COUNT_OF(demands) };
+    return pattern_search(&question, arena, witness);
+}

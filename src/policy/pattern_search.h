@@ -40,4 +40,14 @@ enum pattern_answer {
 MUST_CHECK enum pattern_answer pattern_search(
     const struct pattern_question *question, struct arena *arena, struct span *found);
 
+/* The two usual questions. What they find is not empty. */
+
+/* A name that `part` matches and none of the `count` patterns of `whole`. PATTERN_NOWHERE: they include `part`. */
+MUST_CHECK enum pattern_answer pattern_find_outside(const struct pattern *whole, uint32_t count,
+    const struct pattern *part, struct arena *arena, struct span *witness);
+
+/* A name that both match. */
+MUST_CHECK enum pattern_answer pattern_find_common(
+    const struct pattern *a, const struct pattern *b, struct arena *arena, struct span *witness);
+
 #endif

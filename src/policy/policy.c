@@ -94,26 +94,14 @@ compile_patterns(
     return true;
 }
 
-static bool
-every_pattern_captures(const struct policy_patterns *patterns, struct span name)
+static uint32_t
+count_capturing(const struct policy_patterns *patterns, struct span name)
 {
-    for (uint32_t i = 0; i < patterns->count; i++) {
-        if (!pattern_has_capture(&patterns->items[i], name)) {
-            return false;
-        }
+    uint32_t count = 0;
+    for (uint32_t i = 0; patterns != NULL && i < patterns->count; i++) {
+        count += pattern_has_capture(&patterns->items[i], name);
     }
-    return patterns->count > 0;
-}
-
-static bool
-some_pattern_captures(const struct policy_patterns *patterns, struct span name)
-{
-    for (uint32_t i = 0; i < patterns->count; i++) {
-        if (pattern_has_capture(&patterns->items[i], name)) {
-            return true;
-        }
-    }
-    return false;
+    return count;
 }
 
 /*
@@ -138,13 +126,14 @@ compile_template(struct compiler *compiler, struct span text,
         if (part->kind == PATTERN_LITERAL) {
             continue;
         }
-        bool known = every_pattern_captures(patterns, part->text);
-        bool known_to_others = others != NULL && every_pattern_captures(others, part->text);
+        uint32_t own = count_capturing(patterns, part->text);
+        uint32_t other = count_capturing(others, part->text);
+        bool known = own > 0 && own == patterns->count;
+        bool known_to_others = other > 0 && other == others->count;
         if (!known && !known_to_others) {
             return fail(compiler, POLICY_UNKNOWN_CAPTURE, text);
         }
-        if (others != NULL && some_pattern_captures(patterns, part->text) &&
-            some_pattern_captures(others, part->text)) {
+        if (own > 0 && other > 0) {
             return fail(compiler, POLICY_AMBIGUOUS_CAPTURE, text);
         }
     }
@@ -321,14 +310,6 @@ compile_limits(
 }
 
 static bool
-same_id(const void *item, const void *key)
-{
-    const struct policy_rule *rule = item;
-    const struct span *id = key;
-    return span_equal(rule->id, *id);
-}
-
-static bool
 check_id(struct compiler *compiler, struct span id)
 {
     if (id.size == 0) {
@@ -383,7 +364,7 @@ compile_direction(struct compiler *compiler, const struct policy_source *source,
     rules->items = take(compiler, count * sizeof(*rules->items));
     rules->count = count;
     bool done = rules->items != NULL;
-    map_init(&compiler->ids, compiler->arena->mem, same_id);
+    map_init_by_text(&compiler->ids, compiler->arena->mem, offsetof(struct policy_rule, id));
     for (uint32_t i = 0; done && i < count; i++) {
         compiler->fault.rule = i;
         done = compile_rule(compiler, &source->rules[direction][i], &rules->items[i]);
@@ -406,15 +387,6 @@ count_changes(const struct policy_source *source)
     return count;
 }
 
-static void
-add_change(struct wall *changes, uint32_t *count, bool is_there, struct wall at)
-{
-    if (is_there) {
-        changes[*count] = at;
-        (*count)++;
-    }
-}
-
 static bool
 compile_changes(
     struct compiler *compiler, const struct policy_source *source, struct policy *policy)
@@ -428,8 +400,12 @@ compile_changes(
     for (int direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
         for (uint32_t i = 0; i < source->rule_count[direction]; i++) {
             const struct policy_rule_source *rule = &source->rules[direction][i];
-            add_change(changes, &count, rule->has_valid_from, rule->valid_from);
-            add_change(changes, &count, rule->has_valid_until, rule->valid_until);
+            if (rule->has_valid_from) {
+                changes[count++] = rule->valid_from;
+            }
+            if (rule->has_valid_until) {
+                changes[count++] = rule->valid_until;
+            }
         }
     }
     policy->changes = changes;
@@ -495,12 +471,8 @@ policy_create(const struct policy_source *source, struct mem *mem, struct policy
     }
     policy->holders = 1;
     arena_init(&policy->arena, mem);
-    if (!arena_reserve(&policy->arena, size)) {
-        *fault = (struct policy_fault){ .result = POLICY_NO_MEMORY };
-        policy_unref(policy);
-        return NULL;
-    }
-    if (compile(source, policy, fault) != POLICY_OK) {
+    *fault = (struct policy_fault){ .result = POLICY_NO_MEMORY };
+    if (!arena_reserve(&policy->arena, size) || compile(source, policy, fault) != POLICY_OK) {
         policy_unref(policy);
         return NULL;
     }

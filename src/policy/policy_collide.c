@@ -6,7 +6,7 @@
  * taken back through each rule to a function it may come from, and only if each rule makes that name of its
  * function indeed, and the two functions differ, there is a collision.
  */
-#include "policy/pattern_include.h"
+#include "policy/pattern_search.h"
 #include "policy/policy_include.h"
 #include "policy/policy_made.h"
 
@@ -62,8 +62,7 @@ policy_rules_collide(const struct policy_rule_view *first, uint32_t first_patter
     collision->looked_closely = true;
     if (!policy_made_pattern(sides[0].made, sides[0].pattern, scratch, &sides[0].output) ||
         !policy_made_pattern(sides[1].made, sides[1].pattern, scratch, &sides[1].output) ||
-        pattern_overlaps(&sides[0].output, &sides[1].output, scratch, &name) !=
-            PATTERN_OVERLAPPING) {
+        pattern_find_common(&sides[0].output, &sides[1].output, scratch, &name) != PATTERN_FOUND) {
         return false;
     }
     collision->name = name;

@@ -25,23 +25,10 @@ set_matches(const struct policy_set_match *match, const struct text_list *set)
            !policy_lists_meet(&match->none, set);
 }
 
-/* The first pattern that matches gives the captures (NULL: not wanted). */
-static bool
-find_match(
-    const struct policy_patterns *patterns, struct span name, struct pattern_captures *captures)
-{
-    for (uint32_t i = 0; i < patterns->count; i++) {
-        if (pattern_match(&patterns->items[i], name, captures)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool
 name_matches(const struct policy_patterns *patterns, struct span name)
 {
-    return patterns->count == 0 || find_match(patterns, name, NULL);
+    return patterns->count == 0 || pattern_match_any(patterns->items, patterns->count, name, NULL);
 }
 
 static bool
@@ -129,12 +116,14 @@ rewrite_identity(struct judge *judge, struct function_identity *identity)
     struct pattern_captures captures;
     captures.count = 0;
     if ((rename || identify) && rule->functions.count > 0) {
-        bool matched = find_match(&rule->functions, identity->name, &captures);
+        bool matched = pattern_match_any(
+            rule->functions.items, rule->functions.count, identity->name, &captures);
         CHECK(matched);
     }
     if (identify && rule->function_ids.count > 0) {
         struct pattern_captures of_id;
-        bool matched = find_match(&rule->function_ids, identity->function_id, &of_id);
+        bool matched = pattern_match_any(
+            rule->function_ids.items, rule->function_ids.count, identity->function_id, &of_id);
         CHECK(matched);
         pattern_captures_add(&captures, &of_id);
     }

@@ -43,26 +43,14 @@ patterns_hold(struct walk *walk, const struct text_list *patterns, enum policy_c
     return patterns->count == 0 || fail(walk, condition, SPAN_NONE);
 }
 
-/* Every item of `wanted` is in `list`. */
+/* Each of the items is in `list`, or with `is_wanted` false none is. */
 static bool
-all_hold(struct walk *walk, const struct text_list *wanted, enum policy_condition condition,
-    const struct text_list *list)
+each_holds(struct walk *walk, const struct text_list *items, bool is_wanted,
+    enum policy_condition condition, const struct text_list *list)
 {
-    for (uint32_t i = 0; i < wanted->count; i++) {
-        if (!text_list_has(list, wanted->items[i])) {
-            return fail(walk, condition, wanted->items[i]);
-        }
-    }
-    return true;
-}
-
-static bool
-none_holds(struct walk *walk, const struct text_list *unwanted, enum policy_condition condition,
-    const struct text_list *list)
-{
-    for (uint32_t i = 0; i < unwanted->count; i++) {
-        if (text_list_has(list, unwanted->items[i])) {
-            return fail(walk, condition, unwanted->items[i]);
+    for (uint32_t i = 0; i < items->count; i++) {
+        if (text_list_has(list, items->items[i]) != is_wanted) {
+            return fail(walk, condition, items->items[i]);
         }
     }
     return true;
@@ -86,10 +74,10 @@ set_holds(struct walk *walk, const struct policy_set_match *match, enum policy_c
     const struct text_list *list)
 {
     bool is_tags = condition == POLICY_CONDITION_TAGS_ALL;
-    return all_hold(walk, &match->all, condition, list) &&
+    return each_holds(walk, &match->all, true, condition, list) &&
            any_holds(walk, &match->any,
                is_tags ? POLICY_CONDITION_TAGS_ANY : POLICY_CONDITION_RESOURCES_ANY, list) &&
-           none_holds(walk, &match->none,
+           each_holds(walk, &match->none, false,
                is_tags ? POLICY_CONDITION_TAGS_NONE : POLICY_CONDITION_RESOURCES_NONE, list);
 }
 
@@ -113,8 +101,8 @@ path_holds(struct walk *walk, const struct policy_rule_source *rule)
     if (rule->has_max_hops && path->count > rule->max_hops) {
         return fail(walk, POLICY_CONDITION_PATH_MAX_HOPS, SPAN_NONE);
     }
-    return all_hold(walk, &rule->path_includes, POLICY_CONDITION_PATH_INCLUDES, path) &&
-           none_holds(walk, &rule->path_excludes, POLICY_CONDITION_PATH_EXCLUDES, path);
+    return each_holds(walk, &rule->path_includes, true, POLICY_CONDITION_PATH_INCLUDES, path) &&
+           each_holds(walk, &rule->path_excludes, false, POLICY_CONDITION_PATH_EXCLUDES, path);
 }
 
 static bool

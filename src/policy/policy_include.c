@@ -5,7 +5,7 @@
 #include "policy/policy_include.h"
 
 #include "core/wire/version_range.h"
-#include "policy/pattern_include.h"
+#include "policy/pattern_search.h"
 #include "policy/policy_rules.h"
 
 /* ---- Views ---- */
@@ -30,8 +30,7 @@ find_samples(const struct pattern *patterns, uint32_t count, struct arena *arena
     arena_init(&scratch, arena->mem);
     for (uint32_t i = 0; done && i < count; i++) {
         struct span found;
-        done =
-            pattern_overlaps(&patterns[i], &patterns[i], &scratch, &found) == PATTERN_OVERLAPPING;
+        done = pattern_find_common(&patterns[i], &patterns[i], &scratch, &found) == PATTERN_FOUND;
         samples[i] = done ? arena_copy(arena, found) : SPAN_NONE;
         done = samples[i].data != NULL;
         arena_reset(&scratch);
@@ -141,7 +140,7 @@ names_include(const struct pattern *whole, uint32_t whole_count, const struct pa
             }
         }
         included =
-            pattern_includes(near, near_count, &part[i], scratch, &witness) == PATTERN_INCLUDED;
+            pattern_find_outside(near, near_count, &part[i], scratch, &witness) == PATTERN_NOWHERE;
     }
     return included;
 }
@@ -162,10 +161,7 @@ matches_samples(const struct pattern *patterns, uint32_t count, const struct spa
 {
     bool matches = true;
     for (uint32_t i = 0; i < sample_count && matches; i++) {
-        matches = false;
-        for (uint32_t j = 0; j < count && !matches; j++) {
-            matches = pattern_match(&patterns[j], samples[i], NULL);
-        }
+        matches = pattern_match_any(patterns, count, samples[i], NULL);
     }
     return matches;
 }

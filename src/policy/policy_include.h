@@ -4,7 +4,7 @@
  * them make one name of two?
  *
  * Everything that is claimed is sure; what cannot be decided is not claimed. Names are compared
- * exactly (pattern_include.h), the other conditions one by one, each with the same condition of the other rule.
+ * exactly (pattern_search.h), the other conditions one by one, each with the same condition of the other rule.
  */
 #ifndef POLICY_POLICY_INCLUDE_H
 #define POLICY_POLICY_INCLUDE_H

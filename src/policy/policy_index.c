@@ -186,11 +186,11 @@ look_up_once(struct policy_search *search, uint32_t hash, uint32_t first_key)
 
 /* What some rule demands anywhere in a name or id. */
 static void
-look_up_insides(struct policy_search *search, enum policy_key_kind kind,
-    const struct policy_index_insides *insides, struct span text)
+look_up_insides(struct policy_search *search, enum policy_key_kind kind, struct span text)
 {
+    const struct policy_index_sizes *insides = &search->rules->index.sizes[kind];
     uint32_t first_key = search->key_count;
-    uint32_t largest = insides->sizes.largest;
+    uint32_t largest = insides->largest;
     for (size_t start = 0; largest > 0 && start < text.size; start++) {
         uint8_t byte = text.data[start];
         if ((insides->starts[byte / 64] >> (byte % 64) & 1) == 0) {
@@ -200,7 +200,7 @@ look_up_insides(struct policy_search *search, enum policy_key_kind kind,
         uint64_t hash = POLICY_HASH_START;
         for (size_t size = 1; size <= left && size <= largest; size++) {
             hash = policy_hash_add(hash, text.data[start + size - 1]);
-            if (has_size(&insides->sizes, size)) {
+            if (has_size(insides, size)) {
                 look_up_once(search, policy_key_hash(kind, hash), first_key);
             }
         }
@@ -225,12 +225,16 @@ look_up_all(struct policy_search *search, const struct advertisement *advertisem
     const struct text_list scope = { .items = &advertisement->scope, .count = 1 };
     const struct text_list origin = { .items = &advertisement->origin, .count = 1 };
 
-    look_up_beginnings(search, &policy_name_ends, &index->name_prefixes, identity->name);
-    look_up_endings(search, &policy_name_ends, &index->name_suffixes, identity->name);
-    look_up_beginnings(search, &policy_id_ends, &index->id_prefixes, identity->function_id);
-    look_up_endings(search, &policy_id_ends, &index->id_suffixes, identity->function_id);
-    look_up_insides(search, POLICY_KEY_NAME_INSIDE, &index->name_insides, identity->name);
-    look_up_insides(search, POLICY_KEY_ID_INSIDE, &index->id_insides, identity->function_id);
+    look_up_beginnings(
+        search, &policy_name_ends, &index->sizes[POLICY_KEY_NAME_PREFIX], identity->name);
+    look_up_endings(
+        search, &policy_name_ends, &index->sizes[POLICY_KEY_NAME_SUFFIX], identity->name);
+    look_up_beginnings(
+        search, &policy_id_ends, &index->sizes[POLICY_KEY_ID_PREFIX], identity->function_id);
+    look_up_endings(
+        search, &policy_id_ends, &index->sizes[POLICY_KEY_ID_SUFFIX], identity->function_id);
+    look_up_insides(search, POLICY_KEY_NAME_INSIDE, identity->name);
+    look_up_insides(search, POLICY_KEY_ID_INSIDE, identity->function_id);
     look_up_texts(search, POLICY_KEY_TAG, &advertisement->tags);
     look_up_texts(search, POLICY_KEY_RESOURCE, &advertisement->resources);
     look_up_texts(search, POLICY_KEY_PATH, &advertisement->path);

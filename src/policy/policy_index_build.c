@@ -209,51 +209,15 @@ pick_demand(const struct builder *builder, const struct policy_rule *rule)
 }
 
 static void
-note_size(struct policy_index_sizes *sizes, uint32_t size)
-{
-    CHECK(size <= PATTERN_SIZE_MAX);
-    sizes->bits[size / 64] |= UINT64_C(1) << (size % 64);
-    sizes->largest = size > sizes->largest ? size : sizes->largest;
-}
-
-static void
-note_inside(struct policy_index_insides *insides, const struct policy_key *key)
-{
-    note_size(&insides->sizes, key->size);
-    insides->starts[key->start / 64] |= UINT64_C(1) << (key->start % 64);
-}
-
-static void
 note_key(struct policy_index *index, const struct policy_key *key)
 {
     index->kinds |= 1u << key->kind;
-    switch (key->kind) {
-    case POLICY_KEY_NAME_PREFIX:
-        note_size(&index->name_prefixes, key->size);
-        break;
-    case POLICY_KEY_NAME_SUFFIX:
-        note_size(&index->name_suffixes, key->size);
-        break;
-    case POLICY_KEY_ID_PREFIX:
-        note_size(&index->id_prefixes, key->size);
-        break;
-    case POLICY_KEY_ID_SUFFIX:
-        note_size(&index->id_suffixes, key->size);
-        break;
-    case POLICY_KEY_NAME_INSIDE:
-        note_inside(&index->name_insides, key);
-        break;
-    case POLICY_KEY_ID_INSIDE:
-        note_inside(&index->id_insides, key);
-        break;
-    case POLICY_KEY_NAME:
-    case POLICY_KEY_ID:
-    case POLICY_KEY_TAG:
-    case POLICY_KEY_RESOURCE:
-    case POLICY_KEY_SCOPE:
-    case POLICY_KEY_ORIGIN:
-    case POLICY_KEY_PATH:
-        break;
+    if (key->kind < COUNT_OF(index->sizes)) {
+        struct policy_index_sizes *sizes = &index->sizes[key->kind];
+        CHECK(key->size <= PATTERN_SIZE_MAX);
+        sizes->bits[key->size / 64] |= UINT64_C(1) << (key->size % 64);
+        sizes->largest = key->size > sizes->largest ? key->size : sizes->largest;
+        sizes->starts[key->start / 64] |= UINT64_C(1) << (key->start % 64);
     }
 }
 

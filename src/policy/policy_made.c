@@ -69,27 +69,11 @@ policy_made_pattern(const struct pattern_template *made, const struct pattern *p
     if (parts == NULL) {
         return false;
     }
-    *output = (struct pattern){ .text = made->text, .parts = parts };
     for (uint32_t i = 0; i < made->part_count; i++) {
         const struct pattern_part *part = &made->parts[i];
         parts[i] = part->kind == PATTERN_LITERAL ? *part : *find_capture(pattern, part->text);
-        output->capture_count += part->kind == PATTERN_LITERAL ? 0 : 1;
-        output->size_min += parts[i].kind == PATTERN_LITERAL   ? part->text.size
-                            : parts[i].kind == PATTERN_SEGMENT ? 1
-                                                               : 0;
     }
-    output->part_count = made->part_count;
-    /* As pattern_compile() has it: literals at the ends are prefix and suffix. */
-    if (parts[0].kind == PATTERN_LITERAL) {
-        output->prefix = parts[0].text;
-        output->parts++;
-        output->part_count--;
-    }
-    uint32_t count = output->part_count;
-    if (count > 0 && output->parts[count - 1].kind == PATTERN_LITERAL) {
-        output->suffix = output->parts[count - 1].text;
-        output->part_count--;
-    }
+    *output = pattern_of_parts(made->text, parts, made->part_count);
     return true;
 }
 
@@ -108,13 +92,18 @@ value_of(const struct pattern_part *part, const struct pattern_captures *capture
     return part->kind == PATTERN_SEGMENT ? filling->segment : filling->anything;
 }
 
-static void
-append(struct span *whole, uint8_t *bytes, struct span part)
+struct span
+policy_made_fill(const struct pattern *pattern, const struct pattern_captures *captures,
+    const struct policy_made_filling *filling, struct arena *arena)
 {
-    if (part.size > 0) {
-        memcpy(&bytes[whole->size], part.data, part.size);
-        whole->size += part.size;
+    struct span texts[PATTERN_PARTS_MAX + 2] = { pattern->prefix };
+    for (uint32_t i = 0; i < pattern->part_count; i++) {
+        const struct pattern_part *part = &pattern->parts[i];
+        texts[i + 1] =
+            part->kind == PATTERN_LITERAL ? part->text : value_of(part, captures, filling);
     }
+    texts[pattern->part_count + 1] = pattern->suffix;
+    return arena_join(arena, texts, pattern->part_count + 2);
 }
 
 struct span
@@ -127,21 +116,9 @@ policy_made_source(const struct pattern_template *made, const struct pattern *pa
     if (!pattern_match(output, name, &captures)) {
         return SPAN_NONE;
     }
-    /* Each capture covers a part of `name`, and stands once in the pattern. */
-    uint8_t *bytes = arena_take(arena, PATTERN_SIZE_MAX + name.size + PATTERN_WILDCARDS_MAX);
-    if (bytes == NULL) {
-        return SPAN_NONE;
-    }
-    struct span source = { .data = bytes, .size = 0 };
-    append(&source, bytes, pattern->prefix);
-    for (uint32_t i = 0; i < pattern->part_count; i++) {
-        const struct pattern_part *part = &pattern->parts[i];
-        bool literal = part->kind == PATTERN_LITERAL;
-        append(&source, bytes, literal ? part->text : value_of(part, &captures, filling));
-    }
-    append(&source, bytes, pattern->suffix);
+    struct span source = policy_made_fill(pattern, &captures, filling, arena);
     struct pattern_captures taken;
-    if (!pattern_match(pattern, source, &taken)) {
+    if (source.data == NULL || !pattern_match(pattern, source, &taken)) {
         return SPAN_NONE;
     }
     struct span again = pattern_template_expand(made, &taken, arena);

@@ -42,6 +42,11 @@ struct policy_made_filling {
     struct span anything;
 };
 
+/* The pattern's text with each wildcard replaced by its capture, else by the filling. .data NULL: no memory. */
+MUST_CHECK struct span policy_made_fill(const struct pattern *pattern,
+    const struct pattern_captures *captures, const struct policy_made_filling *filling,
+    struct arena *arena);
+
 /*
  * A name of which pattern and template make `name`, which policy_made_pattern()'s `output` matches. .data NULL: none was
  * found, which does not mean that there is none.

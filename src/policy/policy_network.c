@@ -6,9 +6,7 @@
 
 #include <assert.h>
 
-#include "policy/policy_prove_rules.h"
-#include "policy/policy_prove_search.h"
-#include "policy/policy_prove_view.h"
+#include "policy/policy_prove_parts.h"
 
 static_assert(POLICY_NETWORK_STEPS_MAX <= PROVE_STEPS_MAX, "every chain has its views");
 
@@ -72,14 +70,6 @@ passes_so_far(struct crossing *crossing, const struct prove_case *proven)
     return crossing->search.found;
 }
 
-static bool
-ends_apart(struct span a, struct span b, bool at_front)
-{
-    size_t size = a.size < b.size ? a.size : b.size;
-    return at_front ? !span_equal(span_part(a, 0, size), span_part(b, 0, size))
-                    : !span_equal(span_after(a, a.size - size), span_after(b, b.size - size));
-}
-
 /* A glance is enough to see that the pattern cannot match. */
 static bool
 is_apart(const struct prove_text *name, const struct policy_patterns *patterns, uint32_t place)
@@ -92,7 +82,7 @@ is_apart(const struct prove_text *name, const struct policy_patterns *patterns, 
         return !pattern_match(pattern, name->before, NULL);
     }
     struct span end = pattern->part_count == 0 ? pattern->prefix : pattern->suffix;
-    return ends_apart(name->before, pattern->prefix, true) || ends_apart(name->behind, end, false);
+    return !pattern_ends_meet(name->before, name->behind, pattern->prefix, end);
 }
 
 static void advance(struct crossing *crossing, const struct prove_case *proven);
@@ -216,12 +206,6 @@ has_member(const struct policy_network *network, struct span from, struct span t
     return found;
 }
 
-bool
-policy_network_has_border(const struct policy_network *network, struct span from, struct span to)
-{
-    return has_member(network, from, to) && has_member(network, to, from);
-}
-
 /* Every choice of members for the steps from `step` on, until something passes. As deep as a chain has steps. */
 static void
 prove_by_members(const struct policy_tour *tour, struct policy_chain *chain, uint32_t step,
@@ -279,7 +263,7 @@ go_further(struct policy_tour *tour, const struct policy_chain *chain)
         struct span next = network->members[i].federation;
         bool is_loop = has_passed(chain, next);
         if (!policy_network_is_first(network, i) || span_equal(next, here) ||
-            !policy_network_has_border(network, here, next)) {
+            !has_member(network, here, next) || !has_member(network, next, here)) {
             continue;
         }
         if (tour->chain_count == POLICY_CHAINS_MAX) {

@@ -85,10 +85,6 @@ struct policy_tour {
 /* All chains that begin at a federation. false: there are more, but POLICY_CHAINS_MAX were looked at. */
 MUST_CHECK bool policy_network_tour(struct policy_tour *tour, struct span federation);
 
-/* Functions of one can come into the cluster of the other directly, as far as links go. */
-bool policy_network_has_border(
-    const struct policy_network *network, struct span from, struct span to);
-
 /* No member before it is of the same federation. */
 bool policy_network_is_first(const struct policy_network *network, uint32_t member);
 

@@ -8,10 +8,7 @@
 #include "policy/policy_prove.h"
 
 #include "policy/pattern_search.h"
-#include "policy/policy_prove_apart.h"
-#include "policy/policy_prove_rules.h"
-#include "policy/policy_prove_search.h"
-#include "policy/policy_prove_view.h"
+#include "policy/policy_prove_parts.h"
 
 struct proving {
     struct prover prover;
@@ -70,8 +67,9 @@ compile_question(struct proving *proving, const struct policy_query *query)
 static bool
 asks_about_made(const struct proving *proving, struct span name)
 {
-    return (proving->as_functions.count == 0 || prove_some_match(&proving->as_functions, name)) &&
-           !prove_some_match(&proving->as_except, name);
+    const struct policy_patterns *asked = &proving->as_functions;
+    return (asked->count == 0 || pattern_match_any(asked->items, asked->count, name, NULL)) &&
+           !pattern_match_any(proving->as_except.items, proving->as_except.count, name, NULL);
 }
 
 /* ---- One example ---- */
@@ -156,7 +154,7 @@ begin(struct proving *proving, const uint32_t places[2], struct prove_case *prov
     if (!prove_begin(prover, proven)) {
         return PROVE_DOUBTFUL;
     }
-    enum prove_fit fit = prove_match(prover, proven, proving->asked, places);
+    enum prove_fit fit = prove_match(prover, proven, 0, proving->asked, places);
     if (fit == PROVE_MET &&
         ((except.patterns.count > 0 && !prove_demand(prover, proven, &except)) ||
             (is_own_only && !prove_demand(prover, proven, &own_only)))) {

@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* policy_prove_apart.c - lists of texts, and the ends of patterns. */
-#include "policy/policy_prove_apart.h"
+#include "policy/policy_prove_parts.h"
 
 /* One of the texts that must be there, or all of those of which one must, may not be there. */
 static bool
 is_barred(const struct policy_set_match *wanted, const struct text_list *none)
 {
-    bool barred = wanted->any.count > 0 && text_list_includes(none, &wanted->any);
-    for (uint32_t i = 0; i < wanted->all.count && !barred; i++) {
-        barred = text_list_has(none, wanted->all.items[i]);
-    }
-    return barred;
+    return policy_lists_meet(&wanted->all, none) ||
+           (wanted->any.count > 0 && text_list_includes(none, &wanted->any));
 }
 
 static bool

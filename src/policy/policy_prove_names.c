@@ -8,6 +8,7 @@
 #include "core/limits.h"
 #include "core/wire/built_in.h"
 #include "policy/pattern_search.h"
+#include "policy/policy_made.h"
 #include "policy/policy_prove_parts.h"
 
 struct pattern
@@ -125,21 +126,6 @@ is_hopeless(const struct hunt *hunt)
     return false;
 }
 
-struct span
-prove_joined(struct arena *arena, struct span before, struct span text, struct span behind)
-{
-    uint8_t *bytes = arena_take(arena, before.size + text.size + behind.size);
-    const struct span parts[] = { before, text, behind };
-    size_t size = 0;
-    for (size_t i = 0; bytes != NULL && i < COUNT_OF(parts); i++) {
-        if (parts[i].size > 0) {
-            memcpy(&bytes[size], parts[i].data, parts[i].size);
-            size += parts[i].size;
-        }
-    }
-    return (struct span){ .data = bytes, .size = size };
-}
-
 /* x meets all demands. */
 static bool
 suits(const struct hunt *hunt, struct span x)
@@ -150,34 +136,21 @@ suits(const struct hunt *hunt, struct span x)
         struct span whole =
             demand->before.size + demand->behind.size == 0
                 ? x
-                : prove_joined(&hunt->prover->scratch, demand->before, x, demand->behind);
+                : ARENA_JOIN(&hunt->prover->scratch, demand->before, x, demand->behind);
         right = whole.data != NULL && whole.size <= NAME_SIZE_MAX &&
                 pattern_match(demand->pattern, whole, NULL) != demand->excluded;
     }
     return right;
 }
 
-/* A text that a pattern matches, whose double stars cover `anything`: one character at most. */
+/* A text that a pattern matches, whose double stars cover `anything`. */
 static struct span
 sample(struct arena *arena, const struct pattern *pattern, struct span anything)
 {
-    uint8_t *bytes = arena_take(arena, pattern->size_min + PATTERN_WILDCARDS_MAX + 1);
-    struct span text = { .data = bytes, .size = 0 };
-    for (uint32_t i = 0; bytes != NULL && i < pattern->part_count + 2; i++) {
-        bool inner = i > 0 && i <= pattern->part_count;
-        struct span part = i == 0 ? pattern->prefix : pattern->suffix;
-        if (inner) {
-            const struct pattern_part *wildcard = &pattern->parts[i - 1];
-            part = wildcard->kind == PATTERN_LITERAL   ? wildcard->text
-                   : wildcard->kind == PATTERN_SEGMENT ? SPAN("x")
-                                                       : anything;
-        }
-        if (part.size > 0) {
-            memcpy(&bytes[text.size], part.data, part.size);
-            text.size += part.size;
-        }
-    }
-    return text.size > 0 || bytes == NULL ? text : SPAN("x");
+    static const struct pattern_captures none;
+    const struct policy_made_filling filling = { .segment = SPAN("x"), .anything = anything };
+    struct span text = policy_made_fill(pattern, &none, &filling, arena);
+    return text.size > 0 || text.data == NULL ? text : SPAN("x");
 }
 
 /* Nothing stands around x in any demand. */
@@ -236,7 +209,7 @@ find(struct hunt *hunt, struct span hint, struct span *text)
     if (hunt->before.size + x.size + hunt->behind.size > NAME_SIZE_MAX) {
         return prove_doubt(prover, PROVE_LONG_NAME);
     }
-    *text = prove_joined(&prover->arena, hunt->before, x, hunt->behind);
+    *text = ARENA_JOIN(&prover->arena, hunt->before, x, hunt->behind);
     return text->data == NULL ? prove_doubt(prover, PROVE_NO_MEMORY) : PROVE_MET;
 }
 

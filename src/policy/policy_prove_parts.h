@@ -158,10 +158,6 @@ enum prove_fit prove_doubt(struct prover *prover, enum prove_doubt doubt);
 /* No text begins, or ends, as both patterns do. */
 bool prove_patterns_apart(const struct pattern *a, const struct pattern *b);
 
-/* Three texts as one. .data NULL: no memory. */
-MUST_CHECK struct span prove_joined(
-    struct arena *arena, struct span before, struct span text, struct span behind);
-
 /* Copies in memory that stays. false: no memory. */
 MUST_CHECK bool prove_keep_text(struct arena *arena, struct span *text);
 MUST_CHECK bool prove_keep(struct arena *arena, struct advertisement *advertisement);
@@ -187,5 +183,93 @@ prove_may_be(const struct prove_demand *demands, struct span text)
     }
     return right;
 }
+
+/* ---- policy_prove_view.c: what steps made of an advertisement, and demands taken back through that ---- */
+
+/*
+ * Demand something of what step `view` sees (the number of steps: of what comes out). Not solved.
+ *
+ * PROVE_MET: it is demanded, or is so anyway. Where a rename cannot be followed it may not be so all the same.
+ */
+MUST_CHECK enum prove_fit prove_require(struct prover *prover, struct prove_case *proven,
+    uint32_t view, const struct prove_demand *demand);
+
+/* The patterns of a rule at these places are the first that match the name and the id that a step sees; as prove_require(). */
+MUST_CHECK enum prove_fit prove_match(struct prover *prover, struct prove_case *proven,
+    uint32_t view, const struct policy_rule *rule, const uint32_t places[2]);
+
+/*
+ * The rule that a step is to accept by, when the patterns at these places are the first to match; both may be 0 when the rule
+ * has none. What comes out of it is the next view.
+ *
+ * PROVE_CONTRADICTION: it cannot match the name.
+ */
+MUST_CHECK enum prove_fit prove_accept(struct prover *prover, struct prove_case *proven,
+    const struct policy_rule *rule, const uint32_t places[2]);
+
+/* Patterns to choose among; one, for a condition that is not there. */
+uint32_t prove_choices(const struct policy_patterns *patterns);
+
+/* A name or an id is lost on the way: it cannot be followed from there on. */
+bool prove_is_lost(const struct prove_case *proven);
+
+/* ---- policy_prove_rules.c: the conditions of a rule as demands, and the ways not to fulfil them ---- */
+
+/* All conditions but those on name and id, of what a step sees. Not solved. */
+MUST_CHECK enum prove_fit prove_fulfil(struct prover *prover, struct prove_case *proven,
+    uint32_t view, const struct policy_rule *rule);
+
+/* The ways in which a rule does not match, each one demand on what a step sees. They live in the prover's arena. */
+struct prove_escapes {
+    const struct prove_demand *items;
+    uint32_t count;
+};
+
+/* false: no memory, and there is doubt. */
+MUST_CHECK bool prove_escapes_of(struct prover *prover, const struct policy_rule *rule,
+    enum policy_direction direction, struct prove_escapes *escapes);
+
+/* ---- policy_prove_search.c: from one example to the next, until one is judged as wanted ---- */
+
+/* What all steps said of an example. What is in the verdicts lives until the scratch memory is reset. */
+struct prove_trail {
+    struct policy_verdict verdicts[PROVE_STEPS_MAX];
+    uint32_t count; /* of steps that were asked: the last one rejects, or is the last of all */
+};
+
+struct prove_search {
+    struct prover *prover;
+    /* The verdicts are what is wanted. Called for every example. */
+    bool (*is_wanted)(void *host, const struct prove_case *proven, const struct prove_trail *trail);
+    void *host;
+    bool found;
+};
+
+/*
+ * The case meets its demands. Search on from there: by demanding that rules before the targets do not match, where they
+ * do. What is wanted is looked for until it is found or there is nothing left; prover->doubt is set where it could not be looked.
+ */
+void prove_search(struct prove_search *search, struct prove_case *proven);
+
+/* Judge the case's example by all steps. false: no memory, and there is doubt. */
+MUST_CHECK bool prove_judge(
+    struct prover *prover, const struct prove_case *proven, struct prove_trail *trail);
+
+/*
+ * ---- policy_prove_apart.c ----
+ * Which rules have nothing to do with a question, at a glance: most rules of a large policy.
+ * What is called apart is; the rest needs a search.
+ */
+
+/* No function has the tags, or the resources, that both rules demand. */
+bool prove_sets_apart(const struct policy_rule *a, const struct policy_rule *b);
+
+/* No text is matched by the patterns at these places. A list without patterns matches everything. */
+bool prove_places_apart(const struct policy_patterns *a, uint32_t a_place,
+    const struct policy_patterns *b, uint32_t b_place);
+
+/* Of the names that the rule's pattern at `place` matches, it makes none that `patterns` match. */
+bool prove_made_apart(
+    const struct policy_patterns *patterns, const struct policy_rule *rule, uint32_t place);
 
 #endif

@@ -2,93 +2,77 @@
 /*
  * policy_prove_rules.c - each condition of policy_evaluate.c once as it is, and once turned around.
  */
-#include "policy/policy_prove_rules.h"
 
 #include "core/limits.h"
-#include "policy/policy_prove_view.h"
+#include "policy/policy_prove_parts.h"
 
-/* ---- Conditions as demands ---- */
-
-struct wishes {
-    struct prover *prover;
-    struct prove_case *proven;
-    uint32_t view;
-    enum prove_fit fit;
+struct demands {
+    struct prove_demand *items;
+    uint32_t count;
 };
 
 static void
-wish(struct wishes *wishes, const struct prove_demand *demand)
+add(struct demands *demands, const struct prove_demand *demand)
 {
-    if (wishes->fit == PROVE_MET) {
-        wishes->fit = prove_require(wishes->prover, wishes->proven, wishes->view, demand);
-    }
+    demands->items[demands->count] = *demand;
+    demands->count++;
 }
 
-/* An empty list of texts is no condition. */
+/* The texts all at once. An empty list of texts is no condition. */
 static void
-wish_texts(struct wishes *wishes, enum prove_part part, enum prove_demand_kind kind,
+add_texts(struct demands *demands, enum prove_part part, enum prove_demand_kind kind,
     const struct text_list *texts)
 {
-    struct prove_demand demand = { .kind = kind, .part = part, .texts = *texts };
     if (texts->count > 0) {
-        wish(wishes, &demand);
+        add(demands, &(struct prove_demand){ .kind = kind, .part = part, .texts = *texts });
     }
 }
 
+/* A path of at most `max` federations, or with `is_turned` a longer one. */
 static void
-wish_set(struct wishes *wishes, enum prove_part part, const struct policy_set_match *match)
+add_count(struct demands *demands, uint32_t max, bool is_turned)
 {
-    wish_texts(wishes, part, PROVE_HAS_ALL, &match->all);
-    wish_texts(wishes, part, PROVE_HAS_ANY, &match->any);
-    wish_texts(wishes, part, PROVE_HAS_NONE, &match->none);
-}
-
-static void
-wish_count(struct wishes *wishes, uint32_t max)
-{
-    struct prove_demand demand = {
-        .kind = PROVE_COUNT, .part = PROVE_PATH, .count_min = 1, .count_max = max
-    };
+    struct prove_demand demand = { .kind = PROVE_COUNT,
+        .part = PROVE_PATH,
+        .count_min = is_turned ? max + 1 : 1,
+        .count_max = is_turned ? PATH_COUNT_MAX : max };
     if (max < PATH_COUNT_MAX) {
-        wish(wishes, &demand);
+        add(demands, &demand);
     }
 }
 
+/* ---- Conditions as demands ---- */
+
+/* Those of wish_more(), and the one of transit. */
+#define WISHES_MAX 15u
+
 static void
-wish_version(struct wishes *wishes, const struct version_constraint *version)
+wish_set(struct demands *demands, enum prove_part part, const struct policy_set_match *match)
 {
-    struct prove_demand demand = {
-        .kind = PROVE_VERSIONS, .part = PROVE_VERSION, .versions = version_range_of(version)
-    };
-    if (version->count > 0) {
-        wish(wishes, &demand);
+    add_texts(demands, part, PROVE_HAS_ALL, &match->all);
+    add_texts(demands, part, PROVE_HAS_ANY, &match->any);
+    add_texts(demands, part, PROVE_HAS_NONE, &match->none);
+}
+
+static void
+wish_more(struct demands *demands, const struct policy_conditions *more)
+{
+    const struct policy_period period = { .from = more->valid_from, .until = more->valid_until };
+    wish_set(demands, PROVE_TAGS, &more->tags);
+    wish_set(demands, PROVE_RESOURCES, &more->resources);
+    if (more->version.count > 0) {
+        add(demands, &(struct prove_demand){ .kind = PROVE_VERSIONS,
+                         .part = PROVE_VERSION,
+                         .versions = version_range_of(&more->version) });
     }
-}
-
-static void
-wish_time(struct wishes *wishes, const struct policy_conditions *more)
-{
-    struct prove_demand demand = {
-        .kind = PROVE_PERIOD,
-        .part = PROVE_TIME,
-        .period = { .from = more->valid_from, .until = more->valid_until },
-    };
-    wish(wishes, &demand);
-}
-
-static void
-wish_more(struct wishes *wishes, const struct policy_conditions *more)
-{
-    wish_set(wishes, PROVE_TAGS, &more->tags);
-    wish_set(wishes, PROVE_RESOURCES, &more->resources);
-    wish_version(wishes, &more->version);
-    wish_texts(wishes, PROVE_SCOPE, PROVE_IS_ONE, &more->scopes);
-    wish_texts(wishes, PROVE_SPEC, PROVE_IS_ONE, &more->spec_digests);
-    wish_time(wishes, more);
-    wish_texts(wishes, PROVE_PATH, PROVE_IS_ONE, &more->origins);
-    wish_texts(wishes, PROVE_PATH, PROVE_HAS_ALL, &more->path_includes);
-    wish_texts(wishes, PROVE_PATH, PROVE_HAS_NONE, &more->path_excludes);
-    wish_count(wishes, more->hops_max);
+    add_texts(demands, PROVE_SCOPE, PROVE_IS_ONE, &more->scopes);
+    add_texts(demands, PROVE_SPEC, PROVE_IS_ONE, &more->spec_digests);
+    add(demands,
+        &(struct prove_demand){ .kind = PROVE_PERIOD, .part = PROVE_TIME, .period = period });
+    add_texts(demands, PROVE_PATH, PROVE_IS_ONE, &more->origins);
+    add_texts(demands, PROVE_PATH, PROVE_HAS_ALL, &more->path_includes);
+    add_texts(demands, PROVE_PATH, PROVE_HAS_NONE, &more->path_excludes);
+    add_count(demands, more->hops_max, false);
 }
 
 /* An export of what another federation serves needs a rule that says so. */
@@ -103,68 +87,51 @@ enum prove_fit
 prove_fulfil(
     struct prover *prover, struct prove_case *proven, uint32_t view, const struct policy_rule *rule)
 {
-    struct wishes wishes = { .prover = prover, .proven = proven, .view = view };
-    wish_count(&wishes, hops_without_transit(rule, prover->steps[view].direction));
+    struct prove_demand items[WISHES_MAX];
+    struct demands wishes = { .items = items };
+    enum prove_fit fit = PROVE_MET;
+    add_count(&wishes, hops_without_transit(rule, prover->steps[view].direction), false);
     if (rule->more != NULL) {
         wish_more(&wishes, rule->more);
     }
-    return wishes.fit;
+    CHECK(wishes.count <= WISHES_MAX);
+    for (uint32_t i = 0; i < wishes.count && fit == PROVE_MET; i++) {
+        fit = prove_require(prover, proven, view, &items[i]);
+    }
+    return fit;
 }
 
 /* ---- Conditions turned around ---- */
 
-struct turning {
-    struct prove_demand *items;
-    uint32_t count;
-};
-
-static void
-turn(struct turning *turning, const struct prove_demand *demand)
-{
-    turning->items[turning->count] = *demand;
-    turning->count++;
-}
-
-/* The texts all at once. */
-static void
-turn_texts(struct turning *turning, enum prove_part part, enum prove_demand_kind kind,
-    const struct text_list *texts)
-{
-    struct prove_demand demand = { .kind = kind, .part = part, .texts = *texts };
-    if (texts->count > 0) {
-        turn(turning, &demand);
-    }
-}
-
 /* One of all is missing. */
 static void
-turn_all(struct turning *turning, enum prove_part part, const struct text_list *texts)
+turn_all(struct demands *turning, enum prove_part part, const struct text_list *texts)
 {
     for (uint32_t i = 0; i < texts->count; i++) {
         struct text_list one = { .items = &texts->items[i], .count = 1 };
-        turn_texts(turning, part, PROVE_HAS_NONE, &one);
+        add_texts(turning, part, PROVE_HAS_NONE, &one);
     }
 }
 
 static void
-turn_set(struct turning *turning, enum prove_part part, const struct policy_set_match *match)
+turn_set(struct demands *turning, enum prove_part part, const struct policy_set_match *match)
 {
     turn_all(turning, part, &match->all);
-    turn_texts(turning, part, PROVE_HAS_NONE, &match->any);
-    turn_texts(turning, part, PROVE_HAS_ANY, &match->none);
+    add_texts(turning, part, PROVE_HAS_NONE, &match->any);
+    add_texts(turning, part, PROVE_HAS_ANY, &match->none);
 }
 
 static void
-turn_patterns(struct turning *turning, enum prove_part part, const struct policy_patterns *patterns)
+turn_patterns(struct demands *turning, enum prove_part part, const struct policy_patterns *patterns)
 {
     struct prove_demand demand = { .kind = PROVE_MATCHES_NOT, .part = part, .patterns = *patterns };
     if (patterns->count > 0) {
-        turn(turning, &demand);
+        add(turning, &demand);
     }
 }
 
 static void
-turn_version(struct turning *turning, const struct version_constraint *version)
+turn_version(struct demands *turning, const struct version_constraint *version)
 {
     struct version_range range = version_range_of(version);
     struct version_range around[] = { version_range_below(&range), version_range_above(&range) };
@@ -173,24 +140,13 @@ turn_version(struct turning *turning, const struct version_constraint *version)
             .kind = PROVE_VERSIONS, .part = PROVE_VERSION, .versions = around[i]
         };
         if (version->count > 0 && !version_range_is_empty(&around[i])) {
-            turn(turning, &demand);
+            add(turning, &demand);
         }
     }
 }
 
 static void
-turn_count(struct turning *turning, uint32_t max)
-{
-    struct prove_demand demand = {
-        .kind = PROVE_COUNT, .part = PROVE_PATH, .count_min = max + 1, .count_max = PATH_COUNT_MAX
-    };
-    if (max < PATH_COUNT_MAX) {
-        turn(turning, &demand);
-    }
-}
-
-static void
-turn_time(struct turning *turning, const struct policy_conditions *more)
+turn_time(struct demands *turning, const struct policy_conditions *more)
 {
     struct policy_period around[] = {
         { .from = POLICY_VALID_FROM_EVER, .until = more->valid_from },
@@ -201,24 +157,24 @@ turn_time(struct turning *turning, const struct policy_conditions *more)
             .kind = PROVE_PERIOD, .part = PROVE_TIME, .period = around[i]
         };
         if (around[i].from.ns < around[i].until.ns) {
-            turn(turning, &demand);
+            add(turning, &demand);
         }
     }
 }
 
 static void
-turn_more(struct turning *turning, const struct policy_conditions *more)
+turn_more(struct demands *turning, const struct policy_conditions *more)
 {
     turn_set(turning, PROVE_TAGS, &more->tags);
     turn_set(turning, PROVE_RESOURCES, &more->resources);
-    turn_texts(turning, PROVE_SCOPE, PROVE_IS_NONE, &more->scopes);
-    turn_texts(turning, PROVE_SPEC, PROVE_IS_NONE, &more->spec_digests);
+    add_texts(turning, PROVE_SCOPE, PROVE_IS_NONE, &more->scopes);
+    add_texts(turning, PROVE_SPEC, PROVE_IS_NONE, &more->spec_digests);
     turn_version(turning, &more->version);
     turn_time(turning, more);
-    turn_texts(turning, PROVE_PATH, PROVE_IS_NONE, &more->origins);
+    add_texts(turning, PROVE_PATH, PROVE_IS_NONE, &more->origins);
     turn_all(turning, PROVE_PATH, &more->path_includes);
-    turn_texts(turning, PROVE_PATH, PROVE_HAS_ANY, &more->path_excludes);
-    turn_count(turning, more->hops_max);
+    add_texts(turning, PROVE_PATH, PROVE_HAS_ANY, &more->path_excludes);
+    add_count(turning, more->hops_max, true);
 }
 
 /* Of conditions that have no lists: two each of versions and times, one each of names, ids, hops and transit. */
@@ -238,7 +194,7 @@ bool
 prove_escapes_of(struct prover *prover, const struct policy_rule *rule,
     enum policy_direction direction, struct prove_escapes *escapes)
 {
-    struct turning turning = {
+    struct demands turning = {
         .items = arena_take(&prover->arena, escape_count_max(rule) * sizeof(*turning.items)),
     };
     if (turning.items == NULL) {
@@ -248,7 +204,7 @@ prove_escapes_of(struct prover *prover, const struct policy_rule *rule,
     if (rule->more != NULL) {
         turn_more(&turning, rule->more);
     }
-    turn_count(&turning, hops_without_transit(rule, direction));
+    add_count(&turning, hops_without_transit(rule, direction), true);
     turn_patterns(&turning, PROVE_ID, &rule->function_ids);
     turn_patterns(&turning, PROVE_NAME, &rule->functions);
     CHECK(turning.count <= escape_count_max(rule));

@@ -2,12 +2,10 @@
 /*
  * policy_prove_search.c - examples are judged, and demands made of what the verdicts say.
  */
-#include "policy/policy_prove_search.h"
 
 #include "core/limits.h"
 #include "core/wire/built_in.h"
-#include "policy/policy_prove_rules.h"
-#include "policy/policy_prove_view.h"
+#include "policy/policy_prove_parts.h"
 
 /* ---- Judging ----
  *

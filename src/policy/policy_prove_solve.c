@@ -2,6 +2,7 @@
 /*
  * policy_prove_solve.c - demands are gathered, and met: version, tags, resources, scope, time.
  */
+#include "base/buf.h"
 #include "core/limits.h"
 #include "policy/policy_prove_parts.h"
 
@@ -161,6 +162,21 @@ solve_set(struct prover *prover, const struct prove_demand *demands, struct text
     return gathering.fit == PROVE_DOUBTFUL ? prove_doubt(prover, PROVE_LONG_LIST) : gathering.fit;
 }
 
+/* The first text that a demand lists and that all demands allow. */
+static bool
+find_listed(const struct prove_demand *demands, struct span *text)
+{
+    for (const struct prove_demand *each = demands; each != NULL; each = each->next) {
+        for (uint32_t i = 0; each->kind == PROVE_IS_ONE && i < each->texts.count; i++) {
+            if (prove_may_be(demands, each->texts.items[i])) {
+                *text = each->texts.items[i];
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Our cluster makes any other scope one of the four; another bridge may send what it likes. */
 static enum prove_fit
 solve_scope(struct prover *prover, const struct prove_demand *demands, struct span *scope)
@@ -176,13 +192,8 @@ solve_scope(struct prover *prover, const struct prove_demand *demands, struct sp
     if (prover->steps[0].direction == POLICY_EXPORT) {
         return PROVE_CONTRADICTION;
     }
-    for (const struct prove_demand *each = demands; each != NULL; each = each->next) {
-        for (uint32_t i = 0; each->kind == PROVE_IS_ONE && i < each->texts.count; i++) {
-            if (prove_may_be(demands, each->texts.items[i])) {
-                *scope = each->texts.items[i];
-                return PROVE_MET;
-            }
-        }
+    if (find_listed(demands, scope)) {
+        return PROVE_MET;
     }
     *scope = prove_fresh_text(prover, demands, &nothing);
     if (scope->data == NULL) {
@@ -196,37 +207,11 @@ static enum prove_fit
 solve_spec(const struct prove_demand *demands, struct span *digest)
 {
     *digest = SPAN("");
-    if (prove_may_be(demands, *digest)) {
-        return PROVE_MET;
-    }
-    for (const struct prove_demand *each = demands; each != NULL; each = each->next) {
-        for (uint32_t i = 0; each->kind == PROVE_IS_ONE && i < each->texts.count; i++) {
-            if (prove_may_be(demands, each->texts.items[i])) {
-                *digest = each->texts.items[i];
-                return PROVE_MET;
-            }
-        }
-    }
-    return PROVE_CONTRADICTION;
+    return prove_may_be(demands, *digest) || find_listed(demands, digest) ? PROVE_MET
+                                                                          : PROVE_CONTRADICTION;
 }
 
 /* ---- Numbers ---- */
-
-static void
-write_decimal(uint32_t value, uint8_t *bytes, size_t *size)
-{
-    uint8_t digits[10];
-    size_t count = 0;
-    do {
-        digits[count] = (uint8_t)('0' + value % 10);
-        count++;
-        value /= 10;
-    } while (value > 0);
-    while (count-- > 0) {
-        bytes[*size] = digits[count];
-        (*size)++;
-    }
-}
 
 #define VERSION_TEXT_SIZE_MAX 32
 
@@ -242,19 +227,18 @@ solve_version(
         return PROVE_CONTRADICTION;
     }
     struct version version = version_range_has(&range, USUAL_VERSION) ? USUAL_VERSION : range.first;
-    uint8_t *bytes = arena_take(&prover->arena, VERSION_TEXT_SIZE_MAX);
-    size_t size = 0;
-    if (bytes == NULL) {
-        return prove_doubt(prover, PROVE_NO_MEMORY);
-    }
-    write_decimal(version.major, bytes, &size);
-    bytes[size++] = '.';
-    write_decimal(version.minor, bytes, &size);
-    bytes[size++] = '.';
-    write_decimal(version.patch, bytes, &size);
+    struct buf text;
+    buf_init(&text, prover->arena.mem, VERSION_TEXT_SIZE_MAX);
+    buf_add_decimal(&text, version.major);
+    buf_add_u8(&text, '.');
+    buf_add_decimal(&text, version.minor);
+    buf_add_u8(&text, '.');
+    buf_add_decimal(&text, version.patch);
     identity->version = version;
-    identity->version_text = span_from(bytes, size);
-    return PROVE_MET;
+    identity->version_text =
+        text.overflowed ? SPAN_NONE : arena_copy(&prover->arena, buf_span(&text));
+    buf_destroy(&text);
+    return identity->version_text.data == NULL ? prove_doubt(prover, PROVE_NO_MEMORY) : PROVE_MET;
 }
 
 static enum prove_fit

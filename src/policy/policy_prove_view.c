@@ -6,7 +6,7 @@
  * at each step, and a pattern of any step is a demand on x. A pattern that begins with more than what stands before x fixes a
  * beginning of x: then all that was said of x is said of what is left of it.
  */
-#include "policy/policy_prove_view.h"
+#include "policy/policy_prove_parts.h"
 
 #include "policy/pattern_search.h"
 
@@ -17,16 +17,6 @@ prove_choices(const struct policy_patterns *patterns)
 }
 
 /* ---- Back: names ---- */
-
-bool
-prove_some_match(const struct policy_patterns *patterns, struct span name)
-{
-    bool found = false;
-    for (uint32_t i = 0; i < patterns->count && !found; i++) {
-        found = pattern_match(&patterns->items[i], name, NULL);
-    }
-    return found;
-}
 
 /* Nothing that the text may be fulfils the demand. */
 static bool
@@ -64,7 +54,8 @@ require_text(struct prover *prover, struct prove_case *proven, const struct prov
         taken_back.behind = text->behind;
         return prove_demand(prover, proven, &taken_back) ? PROVE_MET : PROVE_DOUBTFUL;
     case PROVE_TEXT_FIXED:
-        matches = prove_some_match(&demand->patterns, text->before);
+        matches =
+            pattern_match_any(demand->patterns.items, demand->patterns.count, text->before, NULL);
         return matches == (demand->kind == PROVE_MATCHES) ? PROVE_MET : PROVE_CONTRADICTION;
     case PROVE_TEXT_LOST:
         break;
@@ -314,8 +305,8 @@ static bool
 surround(struct prover *prover, struct span before, struct span behind, struct span *old_before,
     struct span *old_behind)
 {
-    *old_before = prove_joined(&prover->arena, *old_before, before, SPAN(""));
-    *old_behind = prove_joined(&prover->arena, behind, *old_behind, SPAN(""));
+    *old_before = ARENA_JOIN(&prover->arena, *old_before, before);
+    *old_behind = ARENA_JOIN(&prover->arena, behind, *old_behind);
     bool done = old_before->data != NULL && old_behind->data != NULL;
     if (!done) {
         (void)prove_doubt(prover, PROVE_NO_MEMORY);
@@ -381,8 +372,8 @@ follow(struct prover *prover, struct prove_case *proven, struct prove_text *text
     if (!narrow(prover, proven, begins, ends)) {
         return PROVE_DOUBTFUL;
     }
-    text->before = prove_joined(&prover->arena, made->made_before, rest_before, SPAN(""));
-    text->behind = prove_joined(&prover->arena, rest_behind, made->made_behind, SPAN(""));
+    text->before = ARENA_JOIN(&prover->arena, made->made_before, rest_before);
+    text->behind = ARENA_JOIN(&prover->arena, rest_behind, made->made_behind);
     bool done = text->before.data != NULL && text->behind.data != NULL;
     return done ? PROVE_MET : prove_doubt(prover, PROVE_NO_MEMORY);
 }
@@ -488,9 +479,8 @@ require_place(struct prover *prover, struct prove_case *proven, uint32_t view, e
     return fit == PROVE_MET && place > 0 ? prove_require(prover, proven, view, &before) : fit;
 }
 
-/* Both of what a step sees. */
-static enum prove_fit
-require_places(struct prover *prover, struct prove_case *proven, uint32_t view,
+enum prove_fit
+prove_match(struct prover *prover, struct prove_case *proven, uint32_t view,
     const struct policy_rule *rule, const uint32_t places[2])
 {
     enum prove_fit fit =
@@ -498,13 +488,6 @@ require_places(struct prover *prover, struct prove_case *proven, uint32_t view,
     return fit == PROVE_MET
                ? require_place(prover, proven, view, PROVE_ID, &rule->function_ids, places[1])
                : fit;
-}
-
-enum prove_fit
-prove_match(struct prover *prover, struct prove_case *proven, const struct policy_rule *rule,
-    const uint32_t places[2])
-{
-    return require_places(prover, proven, 0, rule, places);
 }
 
 enum prove_fit
@@ -518,7 +501,7 @@ prove_accept(struct prover *prover, struct prove_case *proven, const struct poli
     if (change == NULL) {
         return prove_doubt(prover, PROVE_NO_MEMORY);
     }
-    enum prove_fit fit = require_places(prover, proven, view, rule, places);
+    enum prove_fit fit = prove_match(prover, proven, view, rule, places);
     struct prove_view made = proven->views[view];
     if (fit == PROVE_MET) {
         fit = rename_text(prover, proven, &made.name, &rule->rewrites->function,

@@ -97,16 +97,11 @@ struct policy_index_slot {
 
 #define POLICY_INDEX_ONE (UINT32_C(1) << 31)
 
-/* The sizes that the literals at one end of the patterns have: no other is looked up. */
+/* The sizes that the literals at one place in the patterns have: no other is looked up. */
 struct policy_index_sizes {
     uint64_t bits[PATTERN_SIZE_MAX / 64 + 1];
-    uint32_t largest; /* 0: none */
-};
-
-/* Literals between the wildcards of patterns that have none at either end. */
-struct policy_index_insides {
-    struct policy_index_sizes sizes;
-    uint64_t starts[4]; /* bits: the bytes that they begin with */
+    uint32_t largest;   /* 0: none */
+    uint64_t starts[4]; /* bits: the bytes that they begin with; of those between wildcards */
 };
 
 struct policy_index {
@@ -118,12 +113,7 @@ struct policy_index {
     uint32_t kinds;        /* bits by enum policy_key_kind: those of which there are keys */
     const uint32_t *lists; /* each a count, then so many rules in ascending order */
     const uint32_t *rest;  /* likewise: the rules without a key */
-    struct policy_index_sizes name_prefixes;
-    struct policy_index_sizes name_suffixes;
-    struct policy_index_sizes id_prefixes;
-    struct policy_index_sizes id_suffixes;
-    struct policy_index_insides name_insides;
-    struct policy_index_insides id_insides;
+    struct policy_index_sizes sizes[POLICY_KEY_TAG]; /* by the kinds of names and ids */
 };
 
 struct policy_rules {

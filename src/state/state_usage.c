@@ -45,7 +45,7 @@
     " WHERE day < ?2 AND (day < ?1 OR " IS_UNCACHED ")"
 
 struct key_sums {
-    int64_t id;
+    uint64_t id;
     int64_t numbers[NUMBER_COUNT];
     struct latency latency;
 };
@@ -144,19 +144,13 @@ state_usage_migrate(sqlite3 *handle)
 
 /* ---- Sums ---- */
 
-static bool
-has_id(const void *item, const void *id)
-{
-    return ((const struct key_sums *)item)->id == *(const int64_t *)id;
-}
-
 /* usage_add(id, latency), or with DAY_NUMBERS behind them. Returns NULL. */
 static void
 sql_usage_add(sqlite3_context *context, int count, sqlite3_value **values)
 {
     struct sums *sums = sqlite3_user_data(context);
-    int64_t id = sqlite3_value_int64(values[0]);
-    uint64_t hash = (uint64_t)id * 0x9e3779b9u; /* the ids are not a peer's choice */
+    uint64_t id = (uint64_t)sqlite3_value_int64(values[0]);
+    uint64_t hash = id * 0x9e3779b9u; /* the ids are not a peer's choice */
     struct key_sums *key = map_find(&sums->by_id, hash, &id);
     if (key == NULL) {
         key = arena_take(&sums->arena, sizeof(*key));
@@ -197,7 +191,7 @@ insert_sums(sqlite3_stmt *insert, int64_t at_ms, const struct key_sums *key, str
     buf_reset(scratch);
     latency_encode(scratch, &key->latency);
     (void)sqlite3_bind_int64(insert, 1, at_ms);
-    (void)sqlite3_bind_int64(insert, 2, key->id);
+    (void)sqlite3_bind_int64(insert, 2, (int64_t)key->id);
     for (int i = 0; i < NUMBER_COUNT; i++) {
         (void)sqlite3_bind_int64(insert, 3 + i, key->numbers[i]);
     }
@@ -222,7 +216,7 @@ sum_into(sqlite3 *handle, const char *sql, int64_t from_ms, int64_t until_ms)
     sqlite3_stmt *insert = NULL;
     mem_init(&sums.mem, MEMORY_MAX);
     arena_init(&sums.arena, &sums.mem);
-    map_init(&sums.by_id, &sums.mem, has_id);
+    map_init_by_number(&sums.by_id, &sums.mem, offsetof(struct key_sums, id));
     buf_init(&scratch, &sums.mem, MEMORY_MAX);
     int code = sqlite3_create_function(
         handle, "usage_add", -1, SQLITE_UTF8 | SQLITE_DIRECTONLY, &sums, sql_usage_add, NULL, NULL);

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/prng.h"
-#include "policy/pattern_include.h"
+#include "policy/pattern_search.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/property.h"
 
@@ -75,13 +75,13 @@ inclusion_is_right(struct scene *scene, const struct pattern *whole, uint32_t co
     const struct pattern *part, struct arena *scratch)
 {
     struct span witness = SPAN_NONE;
-    enum pattern_inclusion inclusion = pattern_includes(whole, count, part, scratch, &witness);
-    if (inclusion == PATTERN_NOT_INCLUDED) {
+    enum pattern_answer inclusion = pattern_find_outside(whole, count, part, scratch, &witness);
+    if (inclusion == PATTERN_FOUND) {
         bool proves = witness.size > 0 && pattern_is_plain(witness) &&
                       pattern_match(part, witness, NULL) && !some_match(whole, count, witness);
         return proves || fail("does not prove it:", whole, part, witness);
     }
-    if (inclusion == PATTERN_UNDECIDED) {
+    if (inclusion == PATTERN_SEARCH_OVER) {
         return fail("undecided", whole, part, SPAN(""));
     }
     for (uint32_t i = 0; i < scene->name_count; i++) {
@@ -98,13 +98,13 @@ overlap_is_right(
     struct scene *scene, const struct pattern *a, const struct pattern *b, struct arena *scratch)
 {
     struct span witness = SPAN_NONE;
-    enum pattern_overlap overlap = pattern_overlaps(a, b, scratch, &witness);
-    if (overlap == PATTERN_OVERLAPPING) {
+    enum pattern_answer overlap = pattern_find_common(a, b, scratch, &witness);
+    if (overlap == PATTERN_FOUND) {
         bool proves = witness.size > 0 && pattern_is_plain(witness) &&
                       pattern_match(a, witness, NULL) && pattern_match(b, witness, NULL);
         return proves || fail("does not prove it:", a, b, witness);
     }
-    CHECK(overlap == PATTERN_DISJOINT);
+    CHECK(overlap == PATTERN_NOWHERE);
     for (uint32_t i = 0; i < scene->name_count; i++) {
         struct span name = scene->names[i];
         if (pattern_match(a, name, NULL) && pattern_match(b, name, NULL)) {

@@ -4,7 +4,6 @@
 #define TESTS_SUPPORT_POLICY_NAMES_H
 
 #include "policy/pattern.h"
-#include "policy/pattern_include.h"
 #include "policy/pattern_search.h"
 #include "policy/policy.h"
 #include "policy/policy_prove.h"
@@ -38,28 +37,28 @@ pattern_result_name(enum pattern_result result)
 }
 
 static inline const char *
-pattern_inclusion_name(enum pattern_inclusion inclusion)
+pattern_inclusion_name(enum pattern_answer inclusion)
 {
     switch (inclusion) {
-    case PATTERN_INCLUDED:
+    case PATTERN_NOWHERE:
         return "included";
-    case PATTERN_NOT_INCLUDED:
+    case PATTERN_FOUND:
         return "not_included";
-    case PATTERN_UNDECIDED:
+    case PATTERN_SEARCH_OVER:
         return "undecided";
     }
     return "unknown";
 }
 
 static inline const char *
-pattern_overlap_name(enum pattern_overlap overlap)
+pattern_overlap_name(enum pattern_answer overlap)
 {
     switch (overlap) {
-    case PATTERN_DISJOINT:
+    case PATTERN_NOWHERE:
         return "disjoint";
-    case PATTERN_OVERLAPPING:
+    case PATTERN_FOUND:
         return "overlapping";
-    case PATTERN_OVERLAP_UNDECIDED:
+    case PATTERN_SEARCH_OVER:
         return "undecided";
     }
     return "unknown";

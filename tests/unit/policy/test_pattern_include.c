@@ -2,7 +2,7 @@
 /*
  * test_pattern_include.c - patterns that include each other, that overlap, and that are too much to decide.
  */
-#include "policy/pattern_include.h"
+#include "policy/pattern_search.h"
 
 #include <check.h>
 #include <stdlib.h>
@@ -76,7 +76,7 @@ START_TEST(inclusion_is_decided_or_refuted_by_a_name)
     }
     struct pattern part = compiled(c->part);
     const char *got =
-        pattern_inclusion_name(pattern_includes(whole, count, &part, &arena, &witness));
+        pattern_inclusion_name(pattern_find_outside(whole, count, &part, &arena, &witness));
     ck_assert_msg(strcmp(got, c->inclusion) == 0, "%s in %s: %s", c->part, c->whole[0], got);
     ck_assert_msg(span_is(witness, c->witness), "%s in %s: got '%.*s', want '%s'", c->part,
         c->whole[0], SPAN_ARGS(witness), c->witness);
@@ -104,7 +104,7 @@ START_TEST(overlap_is_proven_by_a_name)
     struct pattern a = compiled(c->a);
     struct pattern b = compiled(c->b);
     struct span witness = SPAN_NONE;
-    const char *got = pattern_overlap_name(pattern_overlaps(&a, &b, &arena, &witness));
+    const char *got = pattern_overlap_name(pattern_find_common(&a, &b, &arena, &witness));
     const char *want = c->witness == NULL ? "disjoint" : "overlapping";
     ck_assert_msg(strcmp(got, want) == 0, "%s, %s: %s", c->a, c->b, got);
     ck_assert_msg(c->witness == NULL || span_is(witness, c->witness), "%s, %s: got '%.*s'", c->a,
@@ -118,7 +118,7 @@ START_TEST(only_too_many_states_are_not_decided)
     struct pattern whole = compiled("**a{a}{b}{c}{d}{e}{f}{g}{h}{i}{j}{k}{l}{m}{n}.a");
     struct pattern part = compiled("**{x}.a");
     struct span witness;
-    enum pattern_inclusion inclusion = pattern_includes(&whole, 1, &part, &arena, &witness);
+    enum pattern_answer inclusion = pattern_find_outside(&whole, 1, &part, &arena, &witness);
     ck_assert_str_eq(pattern_inclusion_name(inclusion), "not_included");
 
     static struct pattern many[300];
@@ -128,7 +128,7 @@ START_TEST(only_too_many_states_are_not_decided)
     for (size_t i = 0; i < COUNT_OF(many); i++) {
         many[i] = compiled(text);
     }
-    inclusion = pattern_includes(many, COUNT_OF(many), &part, &arena, &witness);
+    inclusion = pattern_find_outside(many, COUNT_OF(many), &part, &arena, &witness);
     ck_assert_str_eq(pattern_inclusion_name(inclusion), "undecided");
 }
 END_TEST
@@ -142,8 +142,8 @@ START_TEST(full_memory_decides_nothing)
     mem_init(&small, 16);
     arena_init(&cramped, &small);
     ck_assert_int_eq(
-        pattern_includes(&pattern, 1, &pattern, &cramped, &witness), PATTERN_UNDECIDED);
-    enum pattern_overlap overlap = pattern_overlaps(&pattern, &pattern, &cramped, &witness);
+        pattern_find_outside(&pattern, 1, &pattern, &cramped, &witness), PATTERN_SEARCH_OVER);
+    enum pattern_answer overlap = pattern_find_common(&pattern, &pattern, &cramped, &witness);
     ck_assert_str_eq(pattern_overlap_name(overlap), "undecided");
     arena_destroy(&cramped);
 }
