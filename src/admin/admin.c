@@ -114,7 +114,8 @@ admin_reply_ready(struct http_response *response, bool ready, json_t *reasons)
 json_t *
 admin_identity(const struct admin *admin, struct now now)
 {
-    const char *refusal = admin->reloader == NULL ? "" : reloader_refusal(admin->reloader);
+    const char *refusal =
+        admin->reloader == NULL ? "" : reloader_status(admin->reloader)->refusal.text;
     return json_pack("{s:s,s:s,s:o,s:o,s:o}", "program", admin->program, "version",
         BUILD_INFO_VERSION, "reload_refused", admin_string_or_null(refusal), "started_at",
         admin_time(admin->started.wall), "uptime_seconds",

@@ -40,7 +40,7 @@ read_certificates(struct bridge_settings *settings, const struct config_bridge *
     if (settings->next_tls != NULL || config->link_count == 0) {
         return true;
     }
-    yaml_errors_add(errors, YAML_ERROR, yaml_place(config->tls.yaml), "tls: %s", reason.text);
+    YAML_FAIL(errors, config->tls.yaml, "tls: %s", reason.text);
     if (strcmp(running->name, config->bridge.name) != 0 ||
         strcmp(running->federation, config->bridge.federation) != 0) {
         yaml_errors_hint(errors, "the bridge runs as %s of %s until it is restarted", running->name,
@@ -209,7 +209,7 @@ bridge_settings_notice(struct bridge_settings *settings)
         settings->policy_file_changed = false;
         reload_policies(settings);
     }
-    enum policy_store_outcome outcome = policy_store_outcome(policies);
+    enum policy_store_outcome outcome = policy_store_status(policies)->outcome;
     if (!settings->waits || outcome == POLICY_STORE_NONE) {
         return;
     }

@@ -293,7 +293,7 @@ daemon_set_engine(struct daemon *daemon, const struct runtime_engine *engine, bo
 void
 daemon_describe_reload(const struct admin *admin, struct reason *line)
 {
-    enum reloader_outcome outcome = reloader_outcome(admin->reloader);
+    enum reloader_outcome outcome = reloader_status(admin->reloader)->outcome;
     if (outcome == RELOADER_INVALID || outcome == RELOADER_REFUSED) {
         reason_add(line, "; last reload: %s, see the log", reloader_outcome_name(outcome));
     }

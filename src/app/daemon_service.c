@@ -47,10 +47,10 @@ void
 daemon_service_note_reload(void *reloader)
 {
     FILE *file = open_outcome("we");
-    const char *reason = reloader_reason(reloader);
+    const char *reason = reloader_status(reloader)->reason;
     if (file != NULL) {
-        (void)fprintf(file, "%" PRIu64 " %s: %s\n", reloader_began_at(reloader).ns,
-            reloader_outcome_name(reloader_outcome(reloader)),
+        (void)fprintf(file, "%" PRIu64 " %s: %s\n", reloader_status(reloader)->began_at.ns,
+            reloader_outcome_name(reloader_status(reloader)->outcome),
             reason[0] == '\0' ? "see the log" : reason);
         (void)fclose(file);
     }

@@ -145,8 +145,7 @@ warn_of_programs(const struct config_node *config, struct yaml_errors *errors)
         struct program_fault fault;
         const struct runtime_worker *worker = &config->workers[i];
         if (!program_check(worker->arguments, worker->directory, &fault)) {
-            yaml_errors_add(errors, YAML_WARNING,
-                yaml_place(yaml_find(config->worker_places[i], "exec")), "%s", fault.what.text);
+            YAML_WARN(errors, yaml_find(config->worker_places[i], "exec"), "%s", fault.what.text);
             yaml_errors_hint(errors, "%s", fault.advice.text);
         }
     }

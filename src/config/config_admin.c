@@ -160,12 +160,12 @@ check_tokens(struct config_admin *admin, const char *folder, struct yaml_errors 
                       both_equal(token->name, admin->tokens[j].name);
         }
         if (is_twin) {
-            yaml_errors_add(errors, YAML_ERROR, yaml_place(token->yaml),
-                "%s has the same name or secret as another token", yaml_path(token->yaml).text);
+            YAML_FAIL(errors, token->yaml, "%s has the same name or secret as another token",
+                yaml_path(token->yaml).text);
         }
     }
     if (admin->require_token && admin->token_file == NULL && admin->token_count == 0) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(admin->yaml, "require_token")),
+        YAML_FAIL(errors, yaml_find(admin->yaml, "require_token"),
             "admin.require_token: no token is configured");
         yaml_errors_hint(errors, "add admin.tokens or admin.token_file");
     }
@@ -188,12 +188,12 @@ check_listen(const struct yaml_node *node, const struct value_address *address, 
 {
     const struct yaml_node *listen = yaml_find(node, "listen");
     if (!config_is_numeric(address->host)) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(listen), "%s: '%s' is not an IP address",
-            yaml_path(listen).text, address->host);
+        YAML_FAIL(
+            errors, listen, "%s: '%s' is not an IP address", yaml_path(listen).text, address->host);
         yaml_errors_hint(errors, "write 127.0.0.1:%u", (unsigned)address->port);
     } else if (what != NULL && !http_host_is_loopback(span_from_text(address->host))) {
-        yaml_errors_add(errors, YAML_WARNING, yaml_place(listen), "%s: whoever reaches '%s' %s",
-            yaml_path(listen).text, address->host, what);
+        YAML_WARN(errors, listen, "%s: whoever reaches '%s' %s", yaml_path(listen).text,
+            address->host, what);
         yaml_errors_hint(errors, "listen on 127.0.0.1, or restrict access with a firewall");
     }
 }

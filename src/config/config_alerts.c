@@ -261,8 +261,8 @@ check_links(const struct config_alert *rule, const struct config_link_names *lin
             suggest_offer(&suggest, name);
         }
         if (!is_there) {
-            yaml_errors_add(errors, YAML_ERROR, yaml_place(list), "%s: there is no link %s",
-                yaml_path(list).text, value_quote(rule->links[i]).text);
+            YAML_FAIL(errors, list, "%s: there is no link %s", yaml_path(list).text,
+                value_quote(rule->links[i]).text);
             yaml_errors_hint(
                 errors, suggest.best == NULL ? "see links" : "did you mean '%s'?", suggest.best);
         }
@@ -285,8 +285,8 @@ check_strays(const struct config_alert *rule, struct yaml_errors *errors)
     for (size_t i = 0; i < COUNT_OF(keys); i++) {
         const struct yaml_node *value = yaml_find(rule->yaml, keys[i].key);
         if (value != NULL && !keys[i].fits) {
-            yaml_errors_add(errors, YAML_ERROR, yaml_place(value->key), "%s: %s has no %s",
-                yaml_path(rule->yaml).text, config_condition_name(rule->when), keys[i].key);
+            YAML_FAIL(errors, value->key, "%s: %s has no %s", yaml_path(rule->yaml).text,
+                config_condition_name(rule->when), keys[i].key);
         }
     }
 }
@@ -297,7 +297,7 @@ check_names(
 {
     if (first->name != NULL && second->name != NULL && strcmp(first->name, second->name) == 0) {
         struct yaml_place before = yaml_place(yaml_find(first->yaml, "name"));
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(second->yaml, "name")),
+        YAML_FAIL(errors, yaml_find(second->yaml, "name"),
             "rule '%s' is defined twice; the first is in line %u, column %u", second->name,
             before.line, before.column);
     }

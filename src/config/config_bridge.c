@@ -171,14 +171,14 @@ check_link(struct loader *loader, const struct config_link *link)
     const struct config_bridge *config = loader->config;
     const char *own = config->bridge.federation;
     if (own != NULL && link->federation != NULL && strcmp(own, link->federation) == 0) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(yaml_find(link->yaml, "federation")),
+        YAML_FAIL(loader->errors, yaml_find(link->yaml, "federation"),
             "%s.federation: '%s' is the bridge's own federation", yaml_path(link->yaml).text, own);
         yaml_errors_hint(loader->errors,
             "a link leads to another federation; bridges of one federation need no link");
     }
     if (link->accept && config->link_listen.port == 0 &&
         yaml_find(config->yaml, "link_listen") == NULL) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(yaml_find(link->yaml, "accept")),
+        YAML_FAIL(loader->errors, yaml_find(link->yaml, "accept"),
             "%s.accept: nobody can dial this bridge without link_listen",
             yaml_path(link->yaml).text);
         yaml_errors_hint(loader->errors, "add link_listen: 0.0.0.0:9443");
@@ -191,13 +191,13 @@ check_trust(struct loader *loader, const struct config_link *link)
     const struct config_bridge_tls *tls = &loader->config->tls;
     if (tls->yaml != NULL && yaml_find(tls->yaml, "ca_file") == NULL &&
         yaml_find(link->yaml, "ca_file") == NULL) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(link->yaml),
-            "%s has no ca_file, and tls has none", yaml_path(link->yaml).text);
+        YAML_FAIL(loader->errors, link->yaml, "%s has no ca_file, and tls has none",
+            yaml_path(link->yaml).text);
         yaml_errors_hint(
             loader->errors, "add ca_file to the link, with the authority of the partner");
     }
     if (tls->crl_file != NULL && link->ca_file != NULL && link->crl_file == NULL) {
-        yaml_errors_add(loader->errors, YAML_WARNING, yaml_place(link->yaml),
+        YAML_WARN(loader->errors, link->yaml,
             "%s has its own ca_file, so tls.crl_file does not apply to it",
             yaml_path(link->yaml).text);
         yaml_errors_hint(loader->errors, "add crl_file to the link to check its revocations");
@@ -223,22 +223,21 @@ check_links(struct loader *loader)
     const struct yaml_node *links = yaml_find(config->yaml, "links");
     const struct yaml_node *listen = yaml_find(config->yaml, "link_listen");
     if (config->link_count > 0 && yaml_find(config->yaml, "tls") == NULL) {
-        yaml_errors_add(loader->errors, YAML_ERROR,
-            yaml_place(links == NULL ? config->yaml : links->key), "links need certificates");
+        YAML_FAIL(
+            loader->errors, links == NULL ? config->yaml : links->key, "links need certificates");
         yaml_errors_hint(loader->errors, "add tls with cert_file, key_file and ca_file");
     }
     if (config->link_count == 0 && config->peers_dir == NULL &&
         (links == NULL || links->count == 0)) {
-        yaml_errors_add(loader->errors, YAML_WARNING,
-            yaml_place(links == NULL ? yaml_doc_root(config->doc) : links->key),
+        YAML_WARN(loader->errors, links == NULL ? yaml_doc_root(config->doc) : links->key,
             "there is no link: the bridge connects to no other federation");
     }
     if (config->link_listen.port == 0) {
         return;
     }
     if (!config_is_numeric(config->link_listen.host)) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(listen),
-            "link_listen: '%s' is not an IP address", config->link_listen.host);
+        YAML_FAIL(loader->errors, listen, "link_listen: '%s' is not an IP address",
+            config->link_listen.host);
         yaml_errors_hint(loader->errors,
             strcmp(config->link_listen.host, "localhost") == 0
                 ? "write 127.0.0.1:%u"
@@ -246,8 +245,7 @@ check_links(struct loader *loader)
             (unsigned)config->link_listen.port);
     }
     if (!accepts && config->peers_dir == NULL) {
-        yaml_errors_add(loader->errors, YAML_WARNING, yaml_place(listen),
-            "link_listen: no link has accept: true");
+        YAML_WARN(loader->errors, listen, "link_listen: no link has accept: true");
     }
 }
 
@@ -286,7 +284,7 @@ check_retry(struct loader *loader)
     /* One of the two is there: the defaults are in order. */
     const struct yaml_node *base = yaml_find(retry->yaml, "base");
     const struct yaml_node *cap = yaml_find(retry->yaml, "cap");
-    yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(cap != NULL ? cap : base),
+    YAML_FAIL(loader->errors, cap != NULL ? cap : base,
         "retry: base (%llu ms) is longer than cap (%llu ms)",
         (unsigned long long)(retry->base_ns / MS_NS), (unsigned long long)(retry->cap_ns / MS_NS));
     yaml_errors_hint(loader->errors, "pauses between dials grow from base to cap");
@@ -301,7 +299,7 @@ describe_bridge(const struct loader *loader, struct policy_set_bridge *bridge)
     bridge->file = yaml_doc_name(config->doc);
     bridge->federation = config->bridge.federation;
     if (!config_bridge_align(config, NULL, NULL)) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(config->yaml),
+        YAML_FAIL(loader->errors, config->yaml,
             "there are more than %u links, with those of peers_dir and max_bridges", RIB_LINKS_MAX);
     }
 }
@@ -312,7 +310,7 @@ warn_of_links_without_policy(struct loader *loader)
     const struct config_bridge *config = loader->config;
     for (size_t i = 0; i < config->link_count && i < RIB_LINKS_MAX; i++) {
         if (config->policy_set.of_link[i] == NULL && config->links[i].name != NULL) {
-            yaml_errors_add(loader->errors, YAML_WARNING, yaml_place(config->links[i].yaml),
+            YAML_WARN(loader->errors, config->links[i].yaml,
                 "link '%s' has no policy: nothing passes", config->links[i].name);
             yaml_errors_hint(
                 loader->errors, "add a file with links: [%s] to policies", config->links[i].name);
@@ -366,8 +364,8 @@ load_policies(struct loader *loader)
     }
     add_link_policies(config, paths);
     for (size_t i = 0; !loader->leaves_policies && i < config->policy_count; i++) {
-        struct policy_file *file =
-            policy_file_load(paths[i], loader->environment, &config->policy_files, loader->errors);
+        struct policy_file *file = policy_file_load(
+            paths[i], NULL, loader->environment, &config->policy_files, loader->errors);
         whole = whole && file != NULL;
         policy_file_compact(file, loader->compact_max);
         if (file != NULL) {

@@ -178,15 +178,13 @@ warn_of_faults(
     const struct config_bridge *config, const struct tls_context *tls, struct yaml_errors *errors)
 {
     if (tls_context_fault(tls) != NULL) {
-        yaml_errors_add(
-            errors, YAML_WARNING, yaml_place(config->tls.yaml), "tls: %s", tls_context_fault(tls));
+        YAML_WARN(errors, config->tls.yaml, "tls: %s", tls_context_fault(tls));
     }
     for (size_t i = 0; i < config->link_count; i++) {
         const struct config_link *link = &config->links[i];
         const char *fault = tls_context_link_fault(tls, span_from_text(link->name));
         if (fault != NULL) {
-            yaml_errors_add(
-                errors, YAML_WARNING, yaml_place(link->yaml), "link '%s': %s", link->name, fault);
+            YAML_WARN(errors, link->yaml, "link '%s': %s", link->name, fault);
         }
     }
 }

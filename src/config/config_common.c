@@ -174,7 +174,7 @@ config_path(const struct yaml_node *node, const char *folder, const char *writte
     size_t size = strlen(folder) + 1 + strlen(written) + 1;
     char *joined = yaml_doc_take(node->doc, size);
     if (joined == NULL) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(node), "the file needs too much memory");
+        YAML_FAIL(errors, node, "the file needs too much memory");
         return written;
     }
     (void)snprintf(joined, size, "%s/%s", folder, written);
@@ -191,8 +191,8 @@ config_resolve_file(const struct yaml_node *node, const char *key, const char *f
     const struct yaml_node *value = yaml_find(node, key);
     *path = config_path(node, folder, *path, errors);
     if (access(*path, R_OK) != 0) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(value), "%s: cannot read '%s': %s",
-            yaml_path(value).text, *path, strerror(errno));
+        YAML_FAIL(errors, value, "%s: cannot read '%s': %s", yaml_path(value).text, *path,
+            strerror(errno));
     }
 }
 
@@ -202,8 +202,8 @@ config_warn_of_readers(
 {
     struct stat status;
     if (path != NULL && stat(path, &status) == 0 && (status.st_mode & S_IRWXO) != 0) {
-        yaml_errors_add(errors, YAML_WARNING, yaml_place(yaml_find(node, key)),
-            "%s.%s: everybody on this machine can read '%s'", yaml_path(node).text, key, path);
+        YAML_WARN(errors, yaml_find(node, key), "%s.%s: everybody on this machine can read '%s'",
+            yaml_path(node).text, key, path);
         yaml_errors_hint(errors, "chmod 640 %s", path);
     }
 }
@@ -222,8 +222,7 @@ config_take(struct yaml_doc *doc, size_t size, struct yaml_errors *errors)
 {
     void *taken = yaml_doc_take(doc, size);
     if (taken == NULL) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_doc_root(doc)),
-            "the configuration needs too much memory");
+        YAML_FAIL(errors, yaml_doc_root(doc), "the configuration needs too much memory");
     }
     return taken;
 }
@@ -263,12 +262,10 @@ config_check_unique(const struct yaml_node *node, const char *key, struct yaml_e
             continue;
         }
         if (first != NULL) {
-            yaml_errors_add(errors, YAML_ERROR, yaml_place(item),
-                "%s: %s is named twice; the first is in line %u, column %u", yaml_path(list).text,
-                value_quote(item->text).text, first->line, first->column);
+            YAML_FAIL(errors, item, "%s: %s is named twice; the first is in line %u, column %u",
+                yaml_path(list).text, value_quote(item->text).text, first->line, first->column);
         } else if (!map_insert(&seen, hash, item)) {
-            yaml_errors_add(errors, YAML_ERROR, yaml_place(list), "%s needs too much memory",
-                yaml_path(list).text);
+            YAML_FAIL(errors, list, "%s needs too much memory", yaml_path(list).text);
             break;
         }
     }
@@ -280,8 +277,7 @@ check_url_size(
     const struct yaml_node *node, const struct value_url *url, struct yaml_errors *errors)
 {
     if (url->text != NULL && node != NULL && strlen(url->text) > PEER_TEXT_MAX) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(node), "%s is longer than 256 bytes",
-            yaml_path(node).text);
+        YAML_FAIL(errors, node, "%s is longer than 256 bytes", yaml_path(node).text);
     }
 }
 
@@ -342,13 +338,13 @@ check_seeds(const struct config_cluster *cluster, struct yaml_errors *errors)
             list->kind == YAML_SEQUENCE ? yaml_item(list, (uint32_t)i) : list;
         check_url_size(item, seed, errors);
         if (cluster->advertise.text != NULL && strcmp(seed->text, cluster->advertise.text) == 0) {
-            yaml_errors_add(errors, YAML_ERROR, yaml_place(item), "%s: '%s' is this process itself",
-                yaml_path(item).text, seed->text);
+            YAML_FAIL(
+                errors, item, "%s: '%s' is this process itself", yaml_path(item).text, seed->text);
             yaml_errors_hint(errors, "name other nodes of the cluster");
         }
         if (seed->secure && !has_tls(cluster)) {
-            yaml_errors_add(errors, YAML_ERROR, yaml_place(item), "%s: '%s' needs certificates",
-                yaml_path(item).text, seed->text);
+            YAML_FAIL(
+                errors, item, "%s: '%s' needs certificates", yaml_path(item).text, seed->text);
             yaml_errors_hint(errors, "add %s.tls with cert_file, key_file and ca_file",
                 yaml_path(cluster->yaml).text);
         }
@@ -375,8 +371,8 @@ check_tls(struct config_cluster *cluster, const char *folder, struct yaml_errors
         used = used || cluster->seeds[i].secure;
     }
     if (!used) {
-        yaml_errors_add(errors, YAML_WARNING, yaml_place(tls->yaml->key),
-            "%s has no effect: neither listen nor a seed is wss://", yaml_path(tls->yaml).text);
+        YAML_WARN(errors, tls->yaml->key, "%s has no effect: neither listen nor a seed is wss://",
+            yaml_path(tls->yaml).text);
     }
 }
 

@@ -164,9 +164,8 @@ check_rule(const struct config_namespace_policy *policy, const struct config_nam
 {
     for (const struct config_namespace_rule *before = policy->rules; before < rule; before++) {
         if (rule->name != NULL && before->name != NULL && strcmp(rule->name, before->name) == 0) {
-            yaml_errors_add(errors, YAML_ERROR, yaml_place(rule->yaml),
-                "namespace '%s' has two rules; the first is in line %u", rule->name,
-                yaml_place(before->yaml).line);
+            YAML_FAIL(errors, rule->yaml, "namespace '%s' has two rules; the first is in line %u",
+                rule->name, yaml_place(before->yaml).line);
             break;
         }
     }
@@ -174,8 +173,7 @@ check_rule(const struct config_namespace_policy *policy, const struct config_nam
         const struct config_window *window = &rule->windows[i];
         if (window->ends_at != NULL &&
             read_time(window->ends_at).ns <= read_time(window->starts_at).ns) {
-            yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(window->yaml, "ends_at")),
-                "ends_at is not after starts_at");
+            YAML_FAIL(errors, yaml_find(window->yaml, "ends_at"), "ends_at is not after starts_at");
         }
     }
 }
@@ -188,14 +186,13 @@ config_discovery_check(const struct config_discovery *config, struct yaml_errors
         check_rule(policy, &policy->rules[i], errors);
     }
     if (policy->rule_count > 0 && yaml_find(policy->yaml, "enabled") == NULL) {
-        yaml_errors_add(errors, YAML_WARNING, yaml_place(policy->yaml),
-            "discovery.policy has rules, but is not enabled");
+        YAML_WARN(errors, policy->yaml, "discovery.policy has rules, but is not enabled");
         yaml_errors_hint(errors, "write enabled: true");
     }
     const struct config_summary_export *export = &config->summary_export;
     if (export->enabled && export->ttl_ns <= export->interval_ns) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(export->yaml),
-            "discovery.summary_export: ttl must be longer than interval");
+        YAML_FAIL(
+            errors, export->yaml, "discovery.summary_export: ttl must be longer than interval");
     }
 }
 

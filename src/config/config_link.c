@@ -174,28 +174,28 @@ config_link_check(struct config_link *link, const char *folder, struct yaml_erro
 {
     bool connects = yaml_find(link->yaml, "connect") != NULL;
     if (!connects && !link->accept && link->yaml->kind == YAML_MAPPING) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(link->yaml),
-            "%s has neither connect nor accept", yaml_path(link->yaml).text);
+        YAML_FAIL(
+            errors, link->yaml, "%s has neither connect nor accept", yaml_path(link->yaml).text);
         yaml_errors_hint(errors, "write connect: [host:port] to dial the partner's bridge, or "
                                  "accept: true to be dialed by it");
     }
     if (!connects && (link->proxy != NULL || link->server_name != NULL)) {
-        yaml_errors_add(errors, YAML_WARNING, yaml_place(link->yaml),
-            "%s: proxy and server_name have no effect without connect", yaml_path(link->yaml).text);
+        YAML_WARN(errors, link->yaml, "%s: proxy and server_name have no effect without connect",
+            yaml_path(link->yaml).text);
     }
     if ((link->cert_file == NULL) != (link->key_file == NULL)) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(link->yaml),
-            "%s needs both cert_file and key_file, or neither", yaml_path(link->yaml).text);
+        YAML_FAIL(errors, link->yaml, "%s needs both cert_file and key_file, or neither",
+            yaml_path(link->yaml).text);
     }
     if (link->bridge_max > 1 && link->bridge != NULL) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(link->yaml),
-            "%s has both bridge and max_bridges", yaml_path(link->yaml).text);
+        YAML_FAIL(
+            errors, link->yaml, "%s has both bridge and max_bridges", yaml_path(link->yaml).text);
         yaml_errors_hint(errors, "remove bridge to take any bridges of the federation");
     }
     if (link->bridge_max > 1 && link->name != NULL &&
         strlen(link->name) + strlen("~16") > CONFIG_NAME_SIZE_MAX) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(link->yaml),
-            "%s: with max_bridges a name has at most 61 bytes", yaml_path(link->yaml).text);
+        YAML_FAIL(errors, link->yaml, "%s: with max_bridges a name has at most 61 bytes",
+            yaml_path(link->yaml).text);
     }
     link->policy = config_path(link->yaml, folder, link->policy, errors);
     /* Whether they can be read is not asked here: that must not keep other links from starting. */
@@ -218,7 +218,7 @@ check_identities(
     if (first->ca_file == NULL || second->ca_file == NULL
             ? first->ca_file == second->ca_file
             : strcmp(first->ca_file, second->ca_file) == 0) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(second->yaml, "identity")),
+        YAML_FAIL(errors, yaml_find(second->yaml, "identity"),
             "federations '%s' and '%s' have the same identity and authorities: each could act as "
             "the other",
             first->federation, second->federation);
@@ -246,7 +246,7 @@ config_link_check_pair(
 {
     if (first->name != NULL && second->name != NULL && strcmp(first->name, second->name) == 0) {
         struct reason before = place_of(first, second, "name");
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(second->yaml, "name")),
+        YAML_FAIL(errors, yaml_find(second->yaml, "name"),
             "link '%s' is defined twice; the first is in %s", second->name, before.text);
     }
     if (first->federation == NULL || second->federation == NULL) {
@@ -260,7 +260,7 @@ config_link_check_pair(
                       strcmp(first->bridge, second->bridge) != 0;
     if (!told_apart) {
         struct reason before = place_of(first, second, "federation");
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(second->yaml, "federation")),
+        YAML_FAIL(errors, yaml_find(second->yaml, "federation"),
             "federation '%s' has a link already, in %s, to the same bridge or to "
             "any",
             second->federation, before.text);

@@ -110,8 +110,7 @@ check_foreign(const struct config_node *config, const struct yaml_node *node,
 {
     const char *own = config->node.cluster_id;
     if (own != NULL && cluster_id != NULL && node != NULL && strcmp(cluster_id, own) == 0) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(node), "%s: '%s' is the node's own cluster",
-            yaml_path(node).text, own);
+        YAML_FAIL(errors, node, "%s: '%s' is the node's own cluster", yaml_path(node).text, own);
         yaml_errors_hint(errors, "name other clusters only");
     }
 }
@@ -126,22 +125,20 @@ check_federation(const struct config_node *config, struct yaml_errors *errors)
     bool lists = federation->allowed_count + federation->bridge_count > 0;
     if (lists && federation->mode != ISOLATION_BRIDGING) {
         const struct yaml_node *given = federation->allowed_count > 0 ? allowed : bridges;
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(given->key), "%s requires mode: bridging",
-            yaml_path(given).text);
+        YAML_FAIL(errors, given->key, "%s requires mode: bridging", yaml_path(given).text);
         yaml_errors_hint(errors, "write mode: bridging, or remove the key");
     }
     if (federation->transit && federation->mode != ISOLATION_BRIDGING) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(node, "transit")),
-            "federation.transit requires mode: bridging");
+        YAML_FAIL(errors, yaml_find(node, "transit"), "federation.transit requires mode: bridging");
         yaml_errors_hint(errors, "strict admits no other cluster, and open admits all of them");
     }
     if (federation->mode == ISOLATION_BRIDGING && !lists) {
-        yaml_errors_add(errors, YAML_WARNING, yaml_place(yaml_find(node, "mode")),
+        YAML_WARN(errors, yaml_find(node, "mode"),
             "federation.mode: bridging without allowed_foreign_cluster_ids or bridges is the same "
             "as strict");
     }
     if (federation->mode == ISOLATION_OPEN) {
-        yaml_errors_add(errors, YAML_WARNING, yaml_place(yaml_find(node, "mode")),
+        YAML_WARN(errors, yaml_find(node, "mode"),
             "federation.mode: open admits nodes of every cluster; all their functions share one "
             "catalog");
         yaml_errors_hint(errors, "use a bridge between federations");
@@ -263,7 +260,7 @@ find_worker(struct config_node *config, const struct config_worker *program,
         return true;
     }
     if (config->worker_count == CONFIG_NODE_WORKERS_MAX) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(program->yaml, "exec")),
+        YAML_FAIL(errors, yaml_find(program->yaml, "exec"),
             "there are more than %u different workers", CONFIG_NODE_WORKERS_MAX);
         yaml_errors_hint(errors, "functions with the same exec share one process");
         return false;
@@ -293,8 +290,7 @@ find_workers(struct config_node *config, struct yaml_errors *errors)
         yaml_doc_take(config->doc, CONFIG_NODE_WORKERS_MAX * sizeof(*config->worker_places));
     if (config->function_workers == NULL || config->workers == NULL ||
         config->worker_places == NULL) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_doc_root(config->doc)),
-            "the configuration needs too much memory");
+        YAML_FAIL(errors, yaml_doc_root(config->doc), "the configuration needs too much memory");
         return;
     }
     for (size_t i = 0; i < count; i++) {

@@ -36,8 +36,7 @@ config_peers_load(struct config_peers *peers, const struct yaml_node *key, const
                       ? NULL
                       : yaml_doc_take(key->doc, ((size_t)count + 1) * sizeof(*peers->docs));
     if (peers->docs == NULL) {
-        yaml_errors_add(
-            errors, YAML_ERROR, yaml_place(key), "peers_dir has too many files: %d", count);
+        YAML_FAIL(errors, key, "peers_dir has too many files: %d", count);
     }
     for (int i = 0; i < count; i++) {
         if (peers->docs != NULL) {

@@ -45,7 +45,7 @@ check_times(const struct config_probe *probe, struct yaml_errors *errors)
     const struct yaml_node *every = yaml_find(probe->yaml, "every");
     if (probe->timeout_ns > probe->every_ns) {
         /* One of the two is there: the defaults are in order. */
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(timeout != NULL ? timeout : every),
+        YAML_FAIL(errors, timeout != NULL ? timeout : every,
             "%s: timeout (%llu ms) is longer than every (%llu ms)", yaml_path(probe->yaml).text,
             (unsigned long long)(probe->timeout_ns / MS_NS),
             (unsigned long long)(probe->every_ns / MS_NS));
@@ -61,9 +61,8 @@ check_args(const struct config_probe *probe, struct yaml_errors *errors)
         size += strlen(probe->args[i]);
     }
     if (size > ARGS_SIZE_MAX) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(probe->yaml, "args")),
-            "%s.args are %zu bytes long; at most %zu", yaml_path(probe->yaml).text, size,
-            ARGS_SIZE_MAX);
+        YAML_FAIL(errors, yaml_find(probe->yaml, "args"), "%s.args are %zu bytes long; at most %zu",
+            yaml_path(probe->yaml).text, size, ARGS_SIZE_MAX);
     }
 }
 
@@ -76,7 +75,7 @@ check_pair(
         return;
     }
     struct yaml_place before = yaml_place(yaml_find(first->yaml, "function"));
-    yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_find(second->yaml, "function")),
+    YAML_FAIL(errors, yaml_find(second->yaml, "function"),
         "%s: '%s' has a probe on this link already, in line %u, column %u",
         yaml_path(second->yaml).text, second->function, before.line, before.column);
 }

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "config/yaml/yaml_plain.h"
+#include "config/yaml/yaml_format.h"
 #include "core/json/json_write.h"
 #include "core/wire/function_type.h"
 
@@ -149,8 +149,7 @@ make_default(struct making *making, const struct yaml_node *node)
     struct json_writer writer = json_write_into(&text);
     const char *fault = write_default(&writer, node, &making->tape, &at);
     if (fault != NULL) {
-        yaml_errors_add(making->errors, YAML_ERROR, yaml_place(at), "%s: '%s' %s",
-            yaml_path(at).text, at->text, fault);
+        YAML_FAIL(making->errors, at, "%s: '%s' %s", yaml_path(at).text, at->text, fault);
         yaml_errors_hint(making->errors, "put a text in quotes; write numbers as 12, 1.5 or 1e3");
     }
     struct span kept = keep(making, text.overflowed ? SPAN("0") : buf_span(&text));
@@ -188,8 +187,8 @@ judge(struct making *making, const struct config_spec *from, const struct functi
         return; /* a type that is at fault was reported by its key */
     }
     const struct config_parameter *at = &from->parameters[parameter - spec->parameters];
-    yaml_errors_add(making->errors, YAML_ERROR, yaml_place(at->yaml), "parameter '%s' %s",
-        at->name == NULL ? "" : at->name, fault);
+    YAML_FAIL(
+        making->errors, at->yaml, "parameter '%s' %s", at->name == NULL ? "" : at->name, fault);
 }
 
 const struct function_spec *
@@ -213,8 +212,7 @@ config_spec_make(const struct config_spec *spec, struct yaml_errors *errors)
         make_parameters(&making, spec, made);
     }
     if (!making.whole) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(spec->yaml), "%s needs too much memory",
-            yaml_path(spec->yaml).text);
+        YAML_FAIL(errors, spec->yaml, "%s needs too much memory", yaml_path(spec->yaml).text);
     } else if (errors->error_count == error_count) {
         judge(&making, spec, made);
     }

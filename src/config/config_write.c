@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/redact.h"
-#include "config/yaml/yaml_plain.h"
+#include "config/yaml/yaml_format.h"
 
 #define INDENT 2
 

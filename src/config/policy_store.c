@@ -12,7 +12,7 @@
 
 #include "base/minmax.h"
 #include "base/printable.h"
-#include "config/reload_errors.h"
+#include "config/reloader.h"
 
 struct job {
     struct policy_change change; /* without its author, which is in the version */
@@ -35,8 +35,7 @@ struct policy_store {
     struct policy_version versions[POLICY_STORE_VERSIONS_MAX]; /* the newest first */
     uint32_t version_count;
     uint32_t last_number;
-    struct policy_set configured; /* policy_store_files() */
-    uint32_t revision;
+    struct policy_set configured;      /* policy_store_files() */
     const struct policy_set *at_start; /* its files stay until the program ends */
     struct wall swept_at;
     struct policy_diff diff; /* of the job */
@@ -46,11 +45,8 @@ struct policy_store {
     struct job job;
     bool loading;
     bool handed_over; /* the engine is at the job */
-    enum policy_store_outcome outcome;
-    struct policy_store_sequence sequence;
+    struct policy_store_status status;
     struct yaml_errors errors; /* of the job; the worker's while it is loading */
-    struct reason refusal;
-    uint64_t counts[POLICY_STORE_OUTCOMES];
 };
 
 /* ---- Versions ---- */
@@ -110,7 +106,8 @@ commit(struct policy_store *store, const struct policy_version *version, bool ha
     for (size_t i = 0; i < next->bridge->link_count; i++) {
         struct policy_file *replaced = NULL;
         bool is_known = policy_set_find(newest, next->bridge, i, &replaced);
-        store->revision += !policy_set_agrees(newest, next, i) && (!is_known || !has_changes);
+        store->status.revision +=
+            !policy_set_agrees(newest, next, i) && (!is_known || !has_changes);
         policy_file_compact(replaced == next->of_link[i] ? NULL : replaced, SIZE_MAX);
     }
     for (uint32_t i = store->version_count; newest->bridge != next->bridge && i-- > 0;) {
@@ -139,12 +136,6 @@ sweep(struct policy_store *store, struct wall now)
     }
     bridge_count_policy_memory(store->bridge, min_u64(size, size_max));
     store->swept_at = now;
-}
-
-uint32_t
-policy_store_revision(const struct policy_store *store)
-{
-    return store->revision;
 }
 
 const struct policy_diff *
@@ -203,16 +194,10 @@ policy_store_state(const struct policy_store *store)
     return store->loading ? "loading" : reload_state_name(bridge_reload(store->bridge)->state);
 }
 
-struct policy_store_sequence
-policy_store_sequence(const struct policy_store *store)
+const struct policy_store_status *
+policy_store_status(const struct policy_store *store)
 {
-    return store->sequence;
-}
-
-enum policy_store_outcome
-policy_store_outcome(const struct policy_store *store)
-{
-    return store->outcome;
+    return &store->status;
 }
 
 struct yaml_errors *
@@ -220,18 +205,6 @@ policy_store_errors(struct policy_store *store)
 {
     CHECK(!store->loading);
     return &store->errors;
-}
-
-const char *
-policy_store_refusal(const struct policy_store *store)
-{
-    return store->refusal.text;
-}
-
-const uint64_t *
-policy_store_counts(const struct policy_store *store)
-{
-    return store->counts;
 }
 
 struct policy_store *
@@ -337,7 +310,7 @@ adopt_files(struct policy_store *store)
                     : "the files were read again; set state_dir to keep applied policies");
         }
     }
-    store->refusal = (struct reason){ "" };
+    store->status.refusal = (struct reason){ "" };
     policy_set_destroy(&store->configured);
     store->configured = job->read;
     job->read = (struct policy_set){ .bridge = NULL };
@@ -381,7 +354,7 @@ note_refusal(struct policy_store *store, enum policy_store_outcome outcome)
     const struct job *job = &store->job;
     if (job->change.mode == POLICY_STORE_APPLY && job->version.origin == POLICY_ORIGIN_FILE &&
         job->config == store->config && outcome != POLICY_STORE_REVERTED) {
-        store->refusal = reload_errors_summary(&store->errors, "policy reload");
+        store->status.refusal = reload_errors_summary(&store->errors, "policy reload");
     }
 }
 
@@ -391,8 +364,8 @@ end(struct policy_store *store, enum policy_store_outcome outcome, struct wall n
     struct job *job = &store->job;
     store->handed_over = false;
     store->swept_at.ns = 0;
-    store->outcome = outcome;
-    store->counts[outcome]++;
+    store->status.outcome = outcome;
+    store->status.counts[outcome]++;
     if (job->change.mode == POLICY_STORE_APPLY) {
         report_job(store, outcome);
     }
@@ -580,7 +553,7 @@ load_file(struct policy_store *store, const char *path)
         }
     }
     struct policy_file *file =
-        policy_file_load(path, &yaml_process_environment, &store->job.files, &store->errors);
+        policy_file_load(path, NULL, &yaml_process_environment, &store->job.files, &store->errors);
     policy_file_compact(file, POLICY_FILE_COMPACT_MAX);
     return file;
 }
@@ -593,9 +566,10 @@ load_files(struct policy_store *store)
     struct yaml_errors *errors = &store->errors;
     bool is_sent = job->sent.file_count > 0;
     for (size_t i = 0; i < (is_sent ? job->sent.file_count : job->config->policy_count); i++) {
-        struct policy_file *file = is_sent ? policy_file_load_sent(&job->sent.files[i],
-                                                 &yaml_process_environment, &job->files, errors)
-                                           : load_file(store, job->config->policies[i]);
+        struct policy_file *file =
+            is_sent ? policy_file_load(job->sent.files[i].name, &job->sent.files[i],
+                          &yaml_process_environment, &job->files, errors)
+                    : load_file(store, job->config->policies[i]);
         policy_file_compact(is_sent ? file : NULL, POLICY_FILE_COMPACT_MAX);
         if (file != NULL) {
             policy_set_add(set, file, errors);
@@ -677,8 +651,9 @@ begin(struct policy_store *store, const struct job *begun, const struct policy_c
     policy_diff_destroy(&store->diff);
     yaml_errors_destroy(&store->errors);
     yaml_errors_init(&store->errors);
-    store->sequence = (struct policy_store_sequence){ store->sequence.number + 1, store->outcome };
-    store->outcome = POLICY_STORE_NONE;
+    store->status.number++;
+    store->status.previous_outcome = store->status.outcome;
+    store->status.outcome = POLICY_STORE_NONE;
     store->loading = true;
     if (!store->beside.run(store->beside.owner, store, load, loaded)) {
         load(store);

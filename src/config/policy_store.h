@@ -135,9 +135,6 @@ const struct policy_version *policy_store_pending(
 /* `back` 0: the newest that nobody has to confirm; NULL: there is none so far back. */
 const struct policy_version *policy_store_version(const struct policy_store *store, uint32_t back);
 
-/* It changes when kept versions do: a link was added to them, or the newest got texts with the same keys. */
-uint32_t policy_store_revision(const struct policy_store *store);
-
 /* The keys that the last change, comparison or shadow changes. NULL while one is loading. */
 const struct policy_diff *policy_store_diff(const struct policy_store *store);
 
@@ -146,19 +143,21 @@ const struct policy_version *policy_store_in_use(const struct policy_store *stor
 
 /* "loading", or what the engine is at. */
 const char *policy_store_state(const struct policy_store *store);
-enum policy_store_outcome policy_store_outcome(const struct policy_store *store);
-/* The next change may begin before a client has seen how its own has ended. */
-struct policy_store_sequence {
+struct policy_store_status {
+    enum policy_store_outcome outcome;
+    /* The next change may begin before a client has seen how its own has ended. */
     uint64_t number; /* of the last change that has begun, from 1 */
     enum policy_store_outcome previous_outcome;
+    /* It changes when kept versions do: a link was added to them, or the newest got texts with the same keys. */
+    uint32_t revision;
+    struct reason
+        refusal; /* where policy_store_reload() has failed, until the files come into use; else "" */
+    uint64_t counts[POLICY_STORE_OUTCOMES]; /* changes so far */
 };
-struct policy_store_sequence policy_store_sequence(const struct policy_store *store);
+
+const struct policy_store_status *policy_store_status(const struct policy_store *store);
 /* Of the last change that was loaded: also warnings. */
 struct yaml_errors *policy_store_errors(struct policy_store *store);
-/* Where policy_store_reload() has failed, until the files come into use; else "". */
-const char *policy_store_refusal(const struct policy_store *store);
-/* Changes so far, by enum policy_store_outcome. */
-const uint64_t *policy_store_counts(const struct policy_store *store);
 
 /* ---- Changing it ---- */
 

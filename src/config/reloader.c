@@ -9,19 +9,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "config/reload_errors.h"
 #include "host/loop/log_sink.h"
 
 struct reloader {
     struct reloader_program program;
     struct beside beside;
     struct log *log;
-    enum reloader_state state;
-    enum reloader_outcome outcome;
-    struct reloader_request request; /* its author is `author` */
-    char author[RELOADER_AUTHOR_MAX + 1];
-    char reason[RELOADER_REASON_MAX + 1];
-    const char *again; /* who asked for another one meanwhile; NULL: nobody */
+    struct reloader_status status;
+    struct reloader_request request; /* its author is that of `status` */
+    const char *again;               /* who asked for another one meanwhile; NULL: nobody */
     void *next;
     struct yaml_errors errors;
     struct config_changes changes;
@@ -30,10 +26,6 @@ struct reloader {
         void (*ended)(void *owner);
     } observers[2];
     size_t observer_count;
-    struct instant began_at;
-    size_t restart_count;
-    struct reason refusal;
-    uint64_t counts[RELOADER_OUTCOMES];
 };
 
 struct reloader *
@@ -57,7 +49,7 @@ reloader_free(struct reloader *reloader)
     if (reloader == NULL) {
         return;
     }
-    CHECK(reloader->state != RELOADER_LOADING);
+    CHECK(reloader->status.state != RELOADER_LOADING);
     if (reloader->next != NULL) {
         reloader->program.release(reloader->program.self, reloader->next);
     }
@@ -115,21 +107,21 @@ end(struct reloader *reloader, enum reloader_outcome outcome)
     void *next = reloader->next;
     const struct reloader_program *program = &reloader->program;
     if (outcome == RELOADER_APPLIED && !program->apply(program->self, next)) {
-        (void)snprintf(reloader->reason, sizeof(reloader->reason), "%s",
+        (void)snprintf(reloader->status.reason, sizeof(reloader->status.reason), "%s",
             "there is no memory for it; policies may have changed");
         outcome = RELOADER_REFUSED;
     }
     reloader->next = NULL;
-    reloader->state = RELOADER_IDLE;
-    reloader->outcome = outcome;
-    reloader->counts[outcome]++;
+    reloader->status.state = RELOADER_IDLE;
+    reloader->status.outcome = outcome;
+    reloader->status.counts[outcome]++;
     if (!reloader->request.dry_run) {
-        reloader->refusal = outcome == RELOADER_APPLIED
-                                ? (struct reason){ "" }
-                                : reload_errors_summary(reloader_errors(reloader), "reload");
+        reloader->status.refusal = outcome == RELOADER_APPLIED
+                                       ? (struct reason){ "" }
+                                       : reload_errors_summary(reloader_errors(reloader), "reload");
     }
     if (outcome == RELOADER_APPLIED) {
-        reloader->restart_count = count_restarts(&reloader->changes);
+        reloader->status.restart_count = count_restarts(&reloader->changes);
         for (size_t i = 0; i < reloader->changes.count; i++) {
             log_change(reloader, &reloader->changes.items[i]);
         }
@@ -137,10 +129,10 @@ end(struct reloader *reloader, enum reloader_outcome outcome)
         program->release(program->self, next);
     }
     LOG_INFO(reloader->log, "config.reload_ended",
-        LOG_TEXT("outcome", reloader_outcome_name(outcome)), LOG_TEXT("author", reloader->author),
-        LOG_U64("changes", reloader->changes.count),
+        LOG_TEXT("outcome", reloader_outcome_name(outcome)),
+        LOG_TEXT("author", reloader->status.author), LOG_U64("changes", reloader->changes.count),
         LOG_U64("need_restart", count_restarts(&reloader->changes)),
-        LOG_TEXT("reason", reloader->reason));
+        LOG_TEXT("reason", reloader->status.reason));
     for (size_t i = 0; i < reloader->observer_count && !reloader->request.dry_run; i++) {
         reloader->observers[i].ended(reloader->observers[i].owner);
     }
@@ -155,10 +147,10 @@ end(struct reloader *reloader, enum reloader_outcome outcome)
 void
 reloader_prepared(struct reloader *reloader, const char *reason)
 {
-    CHECK(reloader->state == RELOADER_PREPARING);
+    CHECK(reloader->status.state == RELOADER_PREPARING);
     if (reason != NULL) {
         bool has_errors = reloader->errors.error_count > 0;
-        (void)snprintf(reloader->reason, sizeof(reloader->reason), "%s", reason);
+        (void)snprintf(reloader->status.reason, sizeof(reloader->status.reason), "%s", reason);
         end(reloader, has_errors ? RELOADER_INVALID : RELOADER_REFUSED);
     } else {
         end(reloader, reloader->request.dry_run ? RELOADER_COMPARED : RELOADER_APPLIED);
@@ -184,7 +176,7 @@ static void
 loaded(void *self)
 {
     struct reloader *reloader = self;
-    reloader->state = RELOADER_PREPARING;
+    reloader->status.state = RELOADER_PREPARING;
     reload_errors_log(&reloader->errors, reloader->log, "config.fault");
     if (reloader->next == NULL) {
         end(reloader, RELOADER_INVALID);
@@ -200,19 +192,20 @@ loaded(void *self)
 bool
 reloader_begin(struct reloader *reloader, const struct reloader_request *request)
 {
-    if (reloader->state != RELOADER_IDLE) {
+    if (reloader->status.state != RELOADER_IDLE) {
         return false;
     }
-    (void)snprintf(reloader->author, sizeof(reloader->author), "%.*s", SPAN_ARGS(request->author));
+    (void)snprintf(reloader->status.author, sizeof(reloader->status.author), "%.*s",
+        SPAN_ARGS(request->author));
     reloader->request = *request;
-    reloader->request.author = span_from_text(reloader->author);
-    reloader->reason[0] = '\0';
-    reloader->outcome = RELOADER_NONE;
+    reloader->request.author = span_from_text(reloader->status.author);
+    reloader->status.reason[0] = '\0';
+    reloader->status.outcome = RELOADER_NONE;
     yaml_errors_destroy(&reloader->errors);
     yaml_errors_init(&reloader->errors);
     config_changes_destroy(&reloader->changes);
-    reloader->began_at = log_sink_now().mono;
-    reloader->state = RELOADER_LOADING;
+    reloader->status.began_at = log_sink_now().mono;
+    reloader->status.state = RELOADER_LOADING;
     announce(reloader, true);
     if (!reloader->beside.run(reloader->beside.owner, reloader, load, loaded)) {
         load(reloader);
@@ -232,66 +225,24 @@ reloader_notify(struct reloader *reloader, const char *author)
 
 /* ---- Looking at it ---- */
 
-enum reloader_state
-reloader_state(const struct reloader *reloader)
+const struct reloader_status *
+reloader_status(const struct reloader *reloader)
 {
-    return reloader->state;
-}
-
-const char *
-reloader_refusal(const struct reloader *reloader)
-{
-    return reloader->refusal.text;
-}
-
-enum reloader_outcome
-reloader_outcome(const struct reloader *reloader)
-{
-    return reloader->outcome;
-}
-
-const char *
-reloader_author(const struct reloader *reloader)
-{
-    return reloader->author;
-}
-
-struct instant
-reloader_began_at(const struct reloader *reloader)
-{
-    return reloader->began_at;
-}
-
-const char *
-reloader_reason(const struct reloader *reloader)
-{
-    return reloader->reason;
+    return &reloader->status;
 }
 
 struct yaml_errors *
 reloader_errors(struct reloader *reloader)
 {
-    CHECK(reloader->state != RELOADER_LOADING);
+    CHECK(reloader->status.state != RELOADER_LOADING);
     return &reloader->errors;
 }
 
 const struct config_changes *
 reloader_changes(const struct reloader *reloader)
 {
-    CHECK(reloader->state != RELOADER_LOADING);
+    CHECK(reloader->status.state != RELOADER_LOADING);
     return &reloader->changes;
-}
-
-size_t
-reloader_restart_count(const struct reloader *reloader)
-{
-    return reloader->restart_count;
-}
-
-const uint64_t *
-reloader_counts(const struct reloader *reloader)
-{
-    return reloader->counts;
 }
 
 const char *
@@ -324,4 +275,35 @@ reloader_outcome_name(uint32_t outcome)
         return "refused";
     }
     return "unknown";
+}
+
+/* ---- Errors, also of the policies alone ---- */
+
+void
+reload_errors_log(struct yaml_errors *errors, struct log *log, const char *event)
+{
+    yaml_errors_sort(errors);
+    for (size_t i = 0; i < errors->count; i++) {
+        const struct yaml_error *error = &errors->list[i];
+        enum log_level level = error->severity == YAML_ERROR ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN;
+        LOG_AT(log, level, event, LOG_TEXT("file", error->place.file),
+            LOG_U64("line", error->place.line), LOG_U64("column", error->place.column),
+            LOG_TEXT("message", error->message), LOG_TEXT("hint", error->hint));
+    }
+}
+
+struct reason
+reload_errors_summary(const struct yaml_errors *errors, const char *verb)
+{
+    struct reason summary;
+    for (size_t i = 0; i < errors->count; i++) {
+        const struct yaml_error *error = &errors->list[i];
+        if (error->severity == YAML_ERROR) {
+            reason_set(&summary, "an error at %s:%u; mpregctl %s tells which", error->place.file,
+                error->place.line, verb);
+            return summary;
+        }
+    }
+    reason_set(&summary, "mpregctl %s tells why", verb);
+    return summary;
 }

@@ -15,6 +15,7 @@
 
 #include "base/instant.h"
 #include "base/log.h"
+#include "base/reason.h"
 #include "config/beside.h"
 #include "config/config_diff.h"
 #include "config/yaml/yaml_errors.h"
@@ -34,7 +35,7 @@ enum reloader_outcome {
     RELOADER_APPLIED,
     RELOADER_COMPARED, /* a dry run found no error */
     RELOADER_INVALID,  /* reloader_errors() */
-    RELOADER_REFUSED,  /* reloader_reason() */
+    RELOADER_REFUSED,  /* reloader_status()->reason */
 };
 #define RELOADER_OUTCOMES (RELOADER_REFUSED + 1)
 
@@ -84,23 +85,34 @@ void reloader_prepared(struct reloader *reloader, const char *reason);
 
 /* ---- Looking at it ---- */
 
-enum reloader_state reloader_state(const struct reloader *reloader);
-enum reloader_outcome reloader_outcome(const struct reloader *reloader);
-const char *reloader_author(const struct reloader *reloader);
-struct instant reloader_began_at(const struct reloader *reloader);
-/* REFUSED; else empty. */
-const char *reloader_reason(const struct reloader *reloader);
-/* Where the last reload other than a dry run failed; it quotes no configuration. Empty: it was applied, or there was none. */
-const char *reloader_refusal(const struct reloader *reloader);
+struct reloader_status {
+    enum reloader_state state;
+    enum reloader_outcome outcome;
+    char author[RELOADER_AUTHOR_MAX + 1];
+    struct instant began_at;
+    char reason[RELOADER_REASON_MAX + 1]; /* REFUSED; else empty */
+    /* Where the last reload other than a dry run failed; it quotes no configuration. Empty: it was applied, or there was none. */
+    struct reason refusal;
+    /* Keys whose value in the files is not the one in use, since they need a restart. */
+    size_t restart_count;
+    uint64_t counts[RELOADER_OUTCOMES]; /* since start */
+};
+
+const struct reloader_status *reloader_status(const struct reloader *reloader);
+
 /* Of the last one that was loaded, also warnings. Not while LOADING. */
 struct yaml_errors *reloader_errors(struct reloader *reloader);
 const struct config_changes *reloader_changes(const struct reloader *reloader);
-/* Keys whose value in the files is not the one in use, since they need a restart. */
-size_t reloader_restart_count(const struct reloader *reloader);
-/* Since start, by enum reloader_outcome. */
-const uint64_t *reloader_counts(const struct reloader *reloader);
 
 const char *reloader_state_name(enum reloader_state state);
 const char *reloader_outcome_name(uint32_t outcome);
+
+/* ---- The errors of a reload, of the whole configuration or of the policies alone ---- */
+
+/* Sort them, and log each as `event`. */
+void reload_errors_log(struct yaml_errors *errors, struct log *log, const char *event);
+
+/* Only the place of the first error, since readers of the status may not see the files. `verb` of mpregctl shows the rest. */
+struct reason reload_errors_summary(const struct yaml_errors *errors, const char *verb);
 
 #endif

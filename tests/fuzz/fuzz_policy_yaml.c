@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "config/policy/policy_format.h"
 #include "config/policy/policy_yaml.h"
 #include "config/yaml/yaml_format.h"
 #include "core/limits.h"

@@ -85,21 +85,20 @@ check_said(const struct yaml_node *node, bool good, size_t before, const struct 
 static void
 read_quantities(const struct yaml_node *node, struct yaml_errors *errors)
 {
-    struct yaml_range any = { 0, 0 };
     uint64_t value = 0;
     size_t before = errors->error_count;
 
-    bool good = yaml_read_amount(node, YAML_TYPE_NUMBER, any, errors, &value);
+    bool good = yaml_read_value(node, YAML_KEY_OF(YAML_TYPE_NUMBER), errors, &value);
     check_said(node, good, before, errors);
     check_quantity(VALUE_NUMBER, value);
     before = errors->error_count;
     value = 0;
-    good = yaml_read_amount(node, YAML_TYPE_DURATION, any, errors, &value);
+    good = yaml_read_value(node, YAML_KEY_OF(YAML_TYPE_DURATION), errors, &value);
     check_said(node, good, before, errors);
     check_quantity(VALUE_DURATION, value);
     before = errors->error_count;
     value = 0;
-    good = yaml_read_amount(node, YAML_TYPE_SIZE, any, errors, &value);
+    good = yaml_read_value(node, YAML_KEY_OF(YAML_TYPE_SIZE), errors, &value);
     check_said(node, good, before, errors);
     check_quantity(VALUE_SIZE, value);
 }
@@ -115,21 +114,27 @@ read_others(const struct yaml_node *node, struct yaml_errors *errors)
     int choice = 0;
     size_t before = errors->error_count;
 
-    check_said(node, yaml_read_text(node, errors, &text), before, errors);
+    check_said(
+        node, yaml_read_value(node, YAML_KEY_OF(YAML_TYPE_TEXT), errors, &text), before, errors);
     before = errors->error_count;
-    check_said(node, yaml_read_boolean(node, errors, &boolean), before, errors);
+    check_said(node, yaml_read_value(node, YAML_KEY_OF(YAML_TYPE_BOOLEAN), errors, &boolean),
+        before, errors);
     before = errors->error_count;
-    check_said(node, yaml_read_rate(node, errors, &rate), before, errors);
+    check_said(
+        node, yaml_read_value(node, YAML_KEY_OF(YAML_TYPE_RATE), errors, &rate), before, errors);
     before = errors->error_count;
-    bool good = yaml_read_address(node, errors, &address);
+    bool good = yaml_read_value(node, YAML_KEY_OF(YAML_TYPE_ADDRESS), errors, &address);
     check_said(node, good, before, errors);
     CHECK(good == (address.port != 0));
     before = errors->error_count;
-    good = yaml_read_url(node, errors, &url);
+    good = yaml_read_value(node, YAML_KEY_OF(YAML_TYPE_URL), errors, &url);
     check_said(node, good, before, errors);
     CHECK(!good || strcasecmp(url.text, node->text) == 0); /* "WS://" is written as "ws://" */
     before = errors->error_count;
-    check_said(node, yaml_read_choice(node, sample_modes, errors, &choice), before, errors);
+    check_said(node,
+        yaml_read_value(
+            node, YAML_KEY_OF(YAML_TYPE_CHOICE, .choices = sample_modes), errors, &choice),
+        before, errors);
 }
 
 static void

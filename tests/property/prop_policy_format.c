@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "base/prng.h"
-#include "config/policy/policy_format.h"
 #include "config/policy/policy_yaml.h"
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"

@@ -119,4 +119,7 @@ static const struct yaml_key sample_keys[] = {
 
 static const struct yaml_shape sample_shape = YAML_SHAPE(struct sample, sample_keys, "the sample");
 
+/* A key for yaml_read_value(): its type, and further members. Amounts go into a uint64_t. */
+#define YAML_KEY_OF(...) (&(const struct yaml_key){ .size = sizeof(uint64_t), .type = __VA_ARGS__ })
+
 #endif

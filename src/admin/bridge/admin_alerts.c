@@ -226,10 +226,10 @@ judge_reloads(struct admin_bridge *admin, struct now now)
 {
     const struct admin *base = &admin->admin;
     admin_alerts_raise(admin, "reload-refused", "reload", "The last reload was refused",
-        base->reloader == NULL ? NULL : reloader_refusal(base->reloader), now);
+        base->reloader == NULL ? NULL : reloader_status(base->reloader)->refusal.text, now);
     admin_alerts_raise(admin, "reload-refused", "reload",
         "The last reload of the policies was refused",
-        admin->policies == NULL ? NULL : policy_store_refusal(admin->policies), now);
+        admin->policies == NULL ? NULL : policy_store_status(admin->policies)->refusal.text, now);
     for (enum runtime_certificate_use use = 0;
          base->runtime != NULL && use < RUNTIME_CERTIFICATE_USE_COUNT; use++) {
         admin_alerts_raise(admin, "certificate-refused", "certificate",

@@ -31,7 +31,7 @@ add_bridge(struct admin_metrics *metrics, const struct admin_bridge *admin, stru
             "Changes of the policies of the running bridge, by result.");
         for (uint32_t i = POLICY_STORE_APPLIED; i < POLICY_STORE_OUTCOMES; i++) {
             admin_metrics_by(metrics, "result", policy_store_outcome_name(i),
-                policy_store_counts(admin->policies)[i]);
+                policy_store_status(admin->policies)->counts[i]);
         }
     }
     admin_metrics_one(metrics, "mpreg_functions_dropped_total",

@@ -51,7 +51,7 @@ static json_t *
 describe_guard(const struct admin_bridge *admin)
 {
     const struct reload *reload = bridge_reload(admin->bridge);
-    if (policy_store_outcome(admin->policies) != POLICY_STORE_GUARDED) {
+    if (policy_store_status(admin->policies)->outcome != POLICY_STORE_GUARDED) {
         return json_null();
     }
     uint32_t link = reload->guarded_link;
@@ -77,11 +77,11 @@ describe_reload(const struct admin_bridge *admin, struct now now)
 {
     const struct reload *reload = bridge_reload(admin->bridge);
     bool waits = reload->state == RELOAD_CONFIRMING;
-    const struct policy_store_sequence sequence = policy_store_sequence(admin->policies);
-    return json_pack("{s:o,s:s,s:s,s:s,s:o,s:o,s:o}", "number", admin_u64(sequence.number),
-        "previous_outcome", policy_store_outcome_name(sequence.previous_outcome), "state",
+    const struct policy_store_status *status = policy_store_status(admin->policies);
+    return json_pack("{s:o,s:s,s:s,s:s,s:o,s:o,s:o}", "number", admin_u64(status->number),
+        "previous_outcome", policy_store_outcome_name(status->previous_outcome), "state",
         policy_store_state(admin->policies), "outcome",
-        policy_store_outcome_name(policy_store_outcome(admin->policies)), "faults",
+        policy_store_outcome_name(policy_store_status(admin->policies)->outcome), "faults",
         describe_faults(admin), "confirm_seconds_left",
         waits ? admin_seconds(instant_between(now.mono, reload->due)) : json_null(), "guarded",
         describe_guard(admin));
@@ -98,7 +98,7 @@ admin_policy_serve(void *self, const struct admin_call *call)
             "applied_at", admin_time(version->applied_at), "author", version->author, "origin",
             policy_origin_name(version->origin), "policies", describe_policies(used), "reload",
             describe_reload(admin, call->now), "reloads",
-            admin_counts(policy_store_counts(admin->policies), POLICY_STORE_OUTCOMES,
+            admin_counts(policy_store_status(admin->policies)->counts, POLICY_STORE_OUTCOMES,
                 policy_store_outcome_name)));
 }
 
@@ -241,7 +241,7 @@ admin_policy_serve_differences(void *self, const struct admin_call *call)
     if (at != NULL) {
         admin_stream_begin_list(&at->stream,
             json_pack("{s:s,s:s,s:o}", "state", policy_store_state(admin->policies), "outcome",
-                policy_store_outcome_name(policy_store_outcome(admin->policies)), "keys",
+                policy_store_outcome_name(policy_store_status(admin->policies)->outcome), "keys",
                 describe_keys(policy_store_diff(admin->policies))),
             "links");
     }

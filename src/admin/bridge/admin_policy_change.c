@@ -127,7 +127,7 @@ reply(const struct admin_bridge *admin, const struct admin_call *call,
         response->status = status;
         admin_reply_json(
             response, json_pack("{s:s,s:o}", "state", policy_store_state(admin->policies), "number",
-                          admin_u64(policy_store_sequence(admin->policies).number)));
+                          admin_u64(policy_store_status(admin->policies)->number)));
         break;
     case POLICY_STORE_BUSY:
         if (bridge_reload(admin->bridge)->state == RELOAD_CONFIRMING) {

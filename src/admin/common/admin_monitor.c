@@ -36,7 +36,7 @@ admin_monitor_notice(struct admin_monitor *monitor, const struct admin *admin, s
 {
     const struct reloader *reloader = admin->reloader;
     uint64_t configuration =
-        1 + (reloader == NULL ? 0 : reloader_counts(reloader)[RELOADER_APPLIED]);
+        1 + (reloader == NULL ? 0 : reloader_status(reloader)->counts[RELOADER_APPLIED]);
     if (configuration != monitor->configuration) {
         monitor->configuration = configuration;
         monitor->changed_at = now.wall;
@@ -121,10 +121,10 @@ describe_configuration(const struct admin_monitor *monitor, const struct admin *
 {
     configuration->version = monitor->configuration;
     configuration->changed_at = monitor->changed_at;
-    if (admin->reloader == NULL || reloader_state(admin->reloader) == RELOADER_LOADING) {
+    if (admin->reloader == NULL || reloader_status(admin->reloader)->state == RELOADER_LOADING) {
         return true;
     }
-    configuration->pending_changes = reloader_restart_count(admin->reloader);
+    configuration->pending_changes = reloader_status(admin->reloader)->restart_count;
     const struct yaml_errors *errors = reloader_errors(admin->reloader);
     return list_errors(errors, YAML_ERROR, arena, &configuration->errors) &&
            list_errors(errors, YAML_WARNING, arena, &configuration->warnings);

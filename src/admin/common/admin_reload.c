@@ -30,17 +30,18 @@ admin_reload_serve(void *self, const struct admin_call *call)
 {
     const struct admin *admin = self;
     struct reloader *reloader = admin->reloader;
-    enum reloader_state state = reloader_state(reloader);
+    enum reloader_state state = reloader_status(reloader)->state;
     bool loading = state == RELOADER_LOADING;
     admin_reply_json(call->response,
         json_pack("{s:s,s:s,s:s,s:o,s:o,s:o,s:o,s:o}", "program", admin->program, "state",
             reloader_state_name(state), "outcome",
-            reloader_outcome_name(reloader_outcome(reloader)), "author",
-            text_or_null(reloader_author(reloader)), "reason",
-            admin_string_or_null(reloader_reason(reloader)), "changes",
+            reloader_outcome_name(reloader_status(reloader)->outcome), "author",
+            text_or_null(reloader_status(reloader)->author), "reason",
+            admin_string_or_null(reloader_status(reloader)->reason), "changes",
             loading ? json_null() : describe_changes(reloader_changes(reloader)), "faults",
             loading ? json_null() : policy_json_errors(reloader_errors(reloader)), "reloads",
-            admin_counts(reloader_counts(reloader), RELOADER_OUTCOMES, reloader_outcome_name)));
+            admin_counts(
+                reloader_status(reloader)->counts, RELOADER_OUTCOMES, reloader_outcome_name)));
 }
 
 /* An empty body is an empty object. NULL: answered. */
@@ -84,8 +85,9 @@ admin_reload_change(void *self, const struct admin_call *call)
     };
     if (reloader_begin(admin->reloader, &request)) {
         call->response->status = 202;
-        admin_reply_json(call->response,
-            json_pack("{s:s}", "state", reloader_state_name(reloader_state(admin->reloader))));
+        admin_reply_json(
+            call->response, json_pack("{s:s}", "state",
+                                reloader_state_name(reloader_status(admin->reloader)->state)));
     } else {
         admin_reply_busy(call->response, "another reload is under way; see /v1/reload");
     }
@@ -98,7 +100,7 @@ admin_reload_add_metrics(struct admin_metrics *metrics, const struct admin *admi
     if (admin->reloader == NULL) {
         return;
     }
-    const uint64_t *counts = reloader_counts(admin->reloader);
+    const uint64_t *counts = reloader_status(admin->reloader)->counts;
     admin_metrics_family(
         metrics, "mpreg_reloads_total", "Reloads of the whole configuration, by result.");
     for (uint32_t i = RELOADER_APPLIED; i < RELOADER_OUTCOMES; i++) {
@@ -106,5 +108,5 @@ admin_reload_add_metrics(struct admin_metrics *metrics, const struct admin *admi
     }
     admin_metrics_one(metrics, "mpreg_restart_needed_keys",
         "Keys whose value in the configuration file comes into use with the next restart.",
-        reloader_restart_count(admin->reloader));
+        reloader_status(admin->reloader)->restart_count);
 }

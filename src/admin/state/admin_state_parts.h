@@ -38,10 +38,10 @@ struct admin_state {
     bool is_remote;        /* state_dir is on a network file system */
     bool was_reloaded;     /* the engine gets the new links in its next step */
     bool policies_changed;
-    json_t *saved_files;          /* {digest: true} of the policy files that are stored */
-    uint32_t saved_revision;      /* policy_store_revision(); another one rewrites all versions */
-    uint32_t saved_version;       /* the newest of the policies that was submitted */
-    uint64_t saved_event;         /* likewise */
+    json_t *saved_files;     /* {digest: true} of the policy files that are stored */
+    uint32_t saved_revision; /* policy_store_status.revision; another one rewrites all versions */
+    uint32_t saved_version;  /* the newest of the policies that was submitted */
+    uint64_t saved_event;    /* likewise */
     struct instant saved_history; /* admin_history.due at that time */
     json_t *link_indexes;         /* by name, while restoring */
     json_t *event_reasons;        /* texts that restored events point to */

@@ -79,8 +79,8 @@ on_policies(void *owner, const struct policy_store_report *report)
                         : audit_difference_of_policies(lines, report->before, report->after);
     bool is_of_reload =
         !is_answer && state->policy_actor == NULL &&
-        reloader_state(state->admin->admin.reloader) == RELOADER_PREPARING &&
-        strcmp(report->version->author, reloader_author(state->admin->admin.reloader)) == 0;
+        reloader_status(state->admin->admin.reloader)->state == RELOADER_PREPARING &&
+        strcmp(report->version->author, reloader_status(state->admin->admin.reloader)->author) == 0;
     if (is_of_reload && links == NULL) {
         json_decref(lines);
         return;
@@ -107,9 +107,9 @@ on_reload(void *owner)
     audit_difference_of_keys(lines, reloader_changes(reloader));
     add_record(state,
         json_pack("{s:s,s:s,s:o,s:o,s:o}", "action", "reload", "outcome",
-            reloader_outcome_name(reloader_outcome(reloader)), "reason",
-            text_or_null(span_from_text(reloader_reason(reloader))), "author",
-            text_or_null(span_from_text(reloader_author(reloader))), "difference", lines),
+            reloader_outcome_name(reloader_status(reloader)->outcome), "reason",
+            text_or_null(span_from_text(reloader_status(reloader)->reason)), "author",
+            text_or_null(span_from_text(reloader_status(reloader)->author)), "difference", lines),
         state->reload_actor, admin_now(state->admin));
     replace(&state->reload_actor, NULL);
 }

@@ -87,7 +87,7 @@ stored_policies_save(struct admin_state *state, struct state_batch *batch)
     const struct policy_store *store = state->admin->policies;
     const struct policy_version *version = NULL;
     uint32_t saved =
-        state->saved_revision == policy_store_revision(store) ? state->saved_version : 0;
+        state->saved_revision == policy_store_status(store)->revision ? state->saved_version : 0;
     json_t *held = json_object();
     for (uint32_t back = 0; (version = policy_store_version(store, back)) != NULL; back++) {
         save_files(batch, &version->set, state->saved_files, held);
@@ -113,7 +113,7 @@ stored_policies_save(struct admin_state *state, struct state_batch *batch)
         json_decref(state->saved_files);
         state->saved_files = json_incref(held);
         state->saved_version = policy_store_version(store, 0)->number;
-        state->saved_revision = policy_store_revision(store);
+        state->saved_revision = policy_store_status(store)->revision;
         state->policies_changed = false;
     }
     json_decref(held);
@@ -138,8 +138,8 @@ load_file(struct restoring *restoring, const char *name, const char *digest)
         policy_source_json_read(json_object_get(restoring->sources, digest), name, parts);
     struct yaml_errors errors;
     yaml_errors_init(&errors);
-    struct policy_file *file =
-        policy_file_load_sent(&sent, &yaml_process_environment, &restoring->stored.files, &errors);
+    struct policy_file *file = policy_file_load(
+        sent.name, &sent, &yaml_process_environment, &restoring->stored.files, &errors);
     policy_file_compact(file, POLICY_FILE_COMPACT_MAX);
     if (strcmp(policy_digest(file), digest) != 0) {
         (void)json_object_del(restoring->state->saved_files, digest);

@@ -60,9 +60,8 @@ free_file(struct policy_file *file)
     free(file);
 }
 
-/* `sent` NULL: from the disk. */
-static struct policy_file *
-load(const char *name, const struct policy_yaml_sent *sent,
+struct policy_file *
+policy_file_load(const char *name, const struct policy_yaml_sent *sent,
     const struct yaml_environment *environment, struct list *files, struct yaml_errors *errors)
 {
     struct policy_file *file = calloc(1, sizeof(*file));
@@ -85,20 +84,6 @@ load(const char *name, const struct policy_yaml_sent *sent,
     write_digest(file);
     list_push(files, &file->link);
     return file;
-}
-
-struct policy_file *
-policy_file_load(const char *path, const struct yaml_environment *environment, struct list *files,
-    struct yaml_errors *errors)
-{
-    return load(path, NULL, environment, files, errors);
-}
-
-struct policy_file *
-policy_file_load_sent(const struct policy_yaml_sent *sent,
-    const struct yaml_environment *environment, struct list *files, struct yaml_errors *errors)
-{
-    return load(sent->name, sent, environment, files, errors);
 }
 
 size_t
@@ -239,23 +224,19 @@ report_test(const struct policy_test *test, const struct policy_test_outcome *ou
 }
 
 static void
-test_file(const struct policy_yaml *loaded, struct wall now, struct yaml_errors *errors)
+test_file(const struct policy_yaml *loaded, struct wall now, struct arena *arena,
+    struct yaml_errors *errors)
 {
-    struct mem mem;
-    struct arena arena;
-    mem_init(&mem, YAML_MEMORY_MAX);
-    arena_init(&arena, &mem);
     for (uint32_t i = 0; i < loaded->test_count; i++) {
         const struct policy_test *test = &loaded->tests[i];
         struct policy_test_outcome outcome;
-        if (!policy_test_run(loaded->policy, test, now, &arena, &outcome)) {
+        if (!policy_test_run(loaded->policy, test, now, arena, &outcome)) {
             yaml_errors_add(errors, YAML_ERROR, test->place, "no memory for this test");
         } else if (outcome.mismatch_count > 0) {
             report_test(test, &outcome, errors);
         }
-        arena_reset(&arena);
+        arena_reset(arena);
     }
-    arena_destroy(&arena);
 }
 
 static void
@@ -280,23 +261,18 @@ report_proof(const struct policy_assertion *assertion, const struct policy_proof
 }
 
 static void
-prove_file(const struct policy_yaml *loaded, struct wall now, struct yaml_errors *errors)
+prove_file(const struct policy_yaml *loaded, struct wall now, struct arena *arena,
+    struct yaml_errors *errors)
 {
-    struct mem mem;
-    struct arena arena;
-    mem_init(&mem, YAML_MEMORY_MAX);
-    arena_init(&arena, &mem);
-    const struct policy_proof *proofs = policy_assert_prove(loaded, now, &arena);
+    const struct policy_proof *proofs = policy_assert_prove(loaded, now, arena);
     if (proofs == NULL) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(yaml_doc_root(loaded->doc)),
-            "no memory to prove the asserts");
+        YAML_FAIL(errors, yaml_doc_root(loaded->doc), "no memory to prove the asserts");
     }
     for (uint32_t i = 0; proofs != NULL && i < loaded->assert_count; i++) {
         if (proofs[i].result != PROVE_HOLDS) {
             report_proof(&loaded->asserts[i], &proofs[i], now, errors);
         }
     }
-    arena_destroy(&arena);
 }
 
 void
@@ -315,8 +291,13 @@ policy_file_prove(struct policy_file *file, struct wall now, struct yaml_errors 
             "no memory to test it");
         return;
     }
-    test_file(whole, now, errors);
-    prove_file(whole, now, errors);
+    struct mem scratch;
+    struct arena arena;
+    mem_init(&scratch, YAML_MEMORY_MAX);
+    arena_init(&arena, &scratch);
+    test_file(whole, now, &arena, errors);
+    prove_file(whole, now, &arena, errors);
+    arena_destroy(&arena);
     if (errors->error_count == error_count) {
         file->proved = policy_period(whole->policy, now);
     }

@@ -27,12 +27,11 @@ struct policy_file {
 
 /*
  * Load a file into a list of files that lasts as long as any set holds it, or an engine its policy; nobody does yet.
- * NULL: `errors` say why, perhaps that there is no memory.
+ * Without `sent`, `name` is read from the disk. NULL: `errors` say why, perhaps that there is no memory.
  */
-MUST_CHECK struct policy_file *policy_file_load(const char *path,
-    const struct yaml_environment *environment, struct list *files, struct yaml_errors *errors);
-MUST_CHECK struct policy_file *policy_file_load_sent(const struct policy_yaml_sent *sent,
-    const struct yaml_environment *environment, struct list *files, struct yaml_errors *errors);
+MUST_CHECK struct policy_file *policy_file_load(const char *name,
+    const struct policy_yaml_sent *sent, const struct yaml_environment *environment,
+    struct list *files, struct yaml_errors *errors);
 
 /* Free what nobody holds any more. Returns the memory of the rest. */
 size_t policy_files_sweep(struct list *files);

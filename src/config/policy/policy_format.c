@@ -2,7 +2,7 @@
 /*
  * policy_format.c - print the tree, then make sure that it can be read back.
  */
-#include "config/policy/policy_format.h"
+#include "config/policy/policy_yaml.h"
 
 #include "config/policy/policy_yaml_keys.h"
 #include "config/yaml/yaml.h"

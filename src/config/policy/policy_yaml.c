@@ -65,10 +65,19 @@ read_all(struct policy_yaml_loader *loader)
     policy_yaml_read_included(loader);
 }
 
-/* Takes the loader's document, which may be NULL. `error_count` was the number of errors before it was read. */
+/* `text` NULL: the file is on the disk. `sent` NULL: so are its includes. */
 static struct policy_yaml *
-load(struct policy_yaml_loader *loader, size_t error_count, struct mem *mem)
+load(const char *name, const struct span *text, const struct policy_yaml_sent *sent,
+    const struct yaml_environment *environment, struct mem *mem, struct yaml_errors *errors)
 {
+    size_t error_count = errors->error_count;
+    struct policy_yaml_loader *loader = &(struct policy_yaml_loader){
+        .doc = text == NULL ? yaml_load_file(name, environment, errors)
+                            : yaml_load_text(name, *text, environment, errors),
+        .environment = environment,
+        .errors = errors,
+        .sent = sent,
+    };
     if (loader->doc == NULL) {
         return NULL;
     }
@@ -99,40 +108,21 @@ struct policy_yaml *
 policy_yaml_load_file(const char *path, const struct yaml_environment *environment, struct mem *mem,
     struct yaml_errors *errors)
 {
-    size_t error_count = errors->error_count;
-    struct policy_yaml_loader loader = {
-        .doc = yaml_load_file(path, environment, errors),
-        .environment = environment,
-        .errors = errors,
-    };
-    return load(&loader, error_count, mem);
+    return load(path, NULL, NULL, environment, mem, errors);
 }
 
 struct policy_yaml *
 policy_yaml_load_text(const char *name, struct span text,
     const struct yaml_environment *environment, struct mem *mem, struct yaml_errors *errors)
 {
-    size_t error_count = errors->error_count;
-    struct policy_yaml_loader loader = {
-        .doc = yaml_load_text(name, text, environment, errors),
-        .environment = environment,
-        .errors = errors,
-    };
-    return load(&loader, error_count, mem);
+    return load(name, &text, NULL, environment, mem, errors);
 }
 
 struct policy_yaml *
 policy_yaml_load_sent(const struct policy_yaml_sent *sent,
     const struct yaml_environment *environment, struct mem *mem, struct yaml_errors *errors)
 {
-    size_t error_count = errors->error_count;
-    struct policy_yaml_loader loader = {
-        .doc = yaml_load_text(sent->name, sent->text, environment, errors),
-        .environment = environment,
-        .errors = errors,
-        .sent = sent,
-    };
-    return load(&loader, error_count, mem);
+    return load(sent->name, &sent->text, sent, environment, mem, errors);
 }
 
 void

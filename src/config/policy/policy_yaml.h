@@ -8,6 +8,7 @@
 #ifndef CONFIG_POLICY_POLICY_YAML_H
 #define CONFIG_POLICY_POLICY_YAML_H
 
+#include "base/buf.h"
 #include "config/policy/policy_assert.h"
 #include "config/policy/policy_test.h"
 #include "config/yaml/yaml.h"
@@ -103,5 +104,15 @@ void policy_yaml_lint(
 
 /* Drops its reference to the policy. NULL is allowed. */
 void policy_yaml_free(struct policy_yaml *loaded);
+
+/*
+ * Write the canonical form (yaml_format.h) of a text that policy_yaml_load_text() loads without errors; messages call it `name`.
+ * Read again, it says the same. Variables, definitions and includes stay as they are written; comments are lost.
+ *
+ * true: `out` has it, and formatting that again changes nothing. false: `errors` says why; what is in `out` is
+ * of no use.
+ */
+MUST_CHECK bool policy_format(
+    const char *name, struct span text, struct buf *out, struct yaml_errors *errors);
 
 #endif

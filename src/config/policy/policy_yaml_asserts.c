@@ -4,6 +4,7 @@
  */
 #include "config/policy/policy_yaml_parts.h"
 #include "config/yaml/yaml_format.h"
+#include "config/yaml/yaml_load.h"
 
 /* An assert in one line, where it has no name. */
 #define TEXT_SIZE_MAX ((size_t)1024)
@@ -17,8 +18,7 @@ check_except(struct policy_yaml_loader *loader, const struct yaml_node *node,
 {
     for (size_t i = 0; i < except->count; i++) {
         if (strchr(except->items[i], '#') != NULL) {
-            yaml_errors_add(loader->errors, YAML_ERROR,
-                yaml_place(policy_yaml_text_node(yaml_find(node, "except"), i)),
+            YAML_FAIL(loader->errors, policy_yaml_text_node(yaml_find(node, "except"), i),
                 "except: %s " POLICY_YAML_NO_HASH, value_quote(except->items[i]).text);
         }
     }
@@ -37,12 +37,12 @@ check_as(struct policy_yaml_loader *loader, const struct policy_yaml_assert *ass
         check_except(loader, as, &query->as.except);
     }
     if (as != NULL && assert->claims[POLICY_ALWAYS].yaml != NULL) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(as->key),
-            "'as' is not allowed in always: rejected %s get no name", policy_subject_name(subject));
+        YAML_FAIL(loader->errors, as->key, "'as' is not allowed in always: rejected %s get no name",
+            policy_subject_name(subject));
         yaml_errors_hint(loader->errors, "write never: {..., as: {%s: \"**\", except: ...}}",
             policy_subject_noun(subject));
     } else if (policy_yaml_is_mapping(as) && as->count == 0) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(as), "'as' is empty");
+        YAML_FAIL(loader->errors, as, "'as' is empty");
         yaml_errors_hint(loader->errors, "add function or except, with patterns");
     }
 }
@@ -56,7 +56,7 @@ check_assert(struct policy_yaml_loader *loader, const struct policy_yaml_assert 
         count += yaml_find(assert->yaml, kinds[i]) != NULL;
     }
     if (count != 1) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(assert->yaml),
+        YAML_FAIL(loader->errors, assert->yaml,
             count == 0 ? "this assert has none of never, always and only"
                        : "this assert has several of never, always and only");
         yaml_errors_hint(loader->errors, "write one of the three");
@@ -125,18 +125,14 @@ describe_name(
     }
     buf_init(&text, &loader->mem, TEXT_SIZE_MAX);
     yaml_format_line(assert->yaml, &policy_yaml_assert_shape, &text);
-    struct span written = buf_span(&text);
-    bool written_any = written.size > 2;
-    uint8_t *copy = written_any ? yaml_doc_take(loader->doc, written.size) : NULL;
-    bool taken = copy != NULL;
-    if (taken) {
+    *name = SPAN_NONE;
+    if (text.size > 2) {
         /* Without the braces around it, of which the last is lost where it is cut. */
-        size_t size = written.size - (text.overflowed ? 1 : 2);
-        memcpy(copy, &written.data[1], size);
-        *name = span_from(copy, size);
+        size_t size = text.size - (text.overflowed ? 1 : 2);
+        *name = arena_copy(&loader->doc->arena, span_part(buf_span(&text), 1, size));
     }
     buf_destroy(&text);
-    return taken;
+    return name->data != NULL;
 }
 
 bool

@@ -15,8 +15,7 @@
 void
 policy_yaml_report_memory(struct policy_yaml_loader *loader)
 {
-    yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(yaml_doc_root(loader->doc)),
-        "the policy needs too much memory");
+    YAML_FAIL(loader->errors, yaml_doc_root(loader->doc), "the policy needs too much memory");
 }
 
 /* ---- Rule ids and links are unique ---- */
@@ -92,21 +91,11 @@ check_links(struct policy_yaml_loader *loader)
         }
         if (first != i) {
             struct yaml_place before = yaml_place(policy_yaml_text_node(list, first));
-            yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(policy_yaml_text_node(list, i)),
+            YAML_FAIL(loader->errors, policy_yaml_text_node(list, i),
                 "link %s is named twice; the first is in line %u, column %u",
                 value_quote(links->items[i]).text, before.line, before.column);
         }
     }
-}
-
-static bool
-has_link(const struct policy_yaml_file *file, const char *name)
-{
-    bool found = false;
-    for (size_t i = 0; i < file->links.count; i++) {
-        found = found || strcmp(file->links.items[i], name) == 0;
-    }
-    return found;
 }
 
 /* Where a link leads that this policy is not for is nothing to say here. */
@@ -118,10 +107,10 @@ check_link_federations(struct policy_yaml_loader *loader)
     for (size_t i = 0; i < file->link_federation_count && file->links.count > 0; i++) {
         const char *name = file->link_federations[i].key;
         struct suggest suggest;
-        if (has_link(file, name)) {
+        if (span_is_one_of(span_from_text(name), file->links.items, file->links.count)) {
             continue;
         }
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(yaml_find(mapping, name)->key),
+        YAML_FAIL(loader->errors, yaml_find(mapping, name)->key,
             "link_federations: links does not have %s", value_quote(name).text);
         suggest_init(&suggest, name);
         for (size_t j = 0; j < file->links.count; j++) {
@@ -204,7 +193,7 @@ check_side(
         policy_yaml_check_templates(loader, rule, subject);
         policy_yaml_check_meaning(loader, rule, subject, direction);
         if (catch_all != NULL) {
-            yaml_errors_add(loader->errors, YAML_WARNING, yaml_place(rule->yaml),
+            YAML_WARN(loader->errors, rule->yaml,
                 "this rule can never match: the rule in line %u matches everything",
                 catch_all->yaml->line);
         } else if (rule_is_catch_all(loader, rule, subject, direction)) {

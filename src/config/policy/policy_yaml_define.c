@@ -39,10 +39,11 @@ find_definition(const struct policy_yaml_loader *loader, size_t count, const cha
 static void
 check_text(struct policy_yaml_loader *loader, const struct yaml_node *node)
 {
+    static const struct yaml_key key = { .type = YAML_TYPE_TEXT };
     const char *text = "";
-    if (yaml_read_text(node, loader->errors, &text) && text[0] == '@') {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node),
-            "%s: a definition cannot use another one", yaml_path(node).text);
+    if (yaml_read_value(node, &key, loader->errors, &text) && text[0] == '@') {
+        YAML_FAIL(
+            loader->errors, node, "%s: a definition cannot use another one", yaml_path(node).text);
     }
 }
 
@@ -52,23 +53,21 @@ check_definition(struct policy_yaml_loader *loader, size_t index, const struct y
     const char *name = node->key->text;
     const struct yaml_node *first = find_definition(loader, index, name);
     if (name[0] == '\0' || strspn(name, NAME_ALLOWED) != strlen(name)) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node->key),
-            "a definition cannot be called %s", value_quote(name).text);
+        YAML_FAIL(
+            loader->errors, node->key, "a definition cannot be called %s", value_quote(name).text);
         yaml_errors_hint(loader->errors, "(allowed: letters, digits, '-', '_' and '.')");
     } else if (first != NULL) {
         struct yaml_place before = yaml_place(first->key);
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node->key),
-            "%s is defined twice; the first is at %s:%u:%u", value_quote(name).text, before.file,
-            before.line, before.column);
+        YAML_FAIL(loader->errors, node->key, "%s is defined twice; the first is at %s:%u:%u",
+            value_quote(name).text, before.file, before.line, before.column);
     }
     if (node->kind != YAML_SEQUENCE) {
         check_text(loader, node);
         return;
     }
     if (node->count == 0 || node->count > POLICY_YAML_DEFINITION_ITEMS_MAX) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node),
-            "%s has %u items (allowed: 1 to %d)", yaml_path(node).text, node->count,
-            POLICY_YAML_DEFINITION_ITEMS_MAX);
+        YAML_FAIL(loader->errors, node, "%s has %u items (allowed: 1 to %d)", yaml_path(node).text,
+            node->count, POLICY_YAML_DEFINITION_ITEMS_MAX);
         return;
     }
     for (const struct yaml_node *item = node->first; item != NULL; item = item->next) {
@@ -86,13 +85,12 @@ policy_yaml_check_definitions(struct policy_yaml_loader *loader)
             continue;
         }
         if (list->kind != YAML_MAPPING) {
-            yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(list),
-                "define must be a mapping, not %s", yaml_kind_words(list));
+            YAML_FAIL(
+                loader->errors, list, "define must be a mapping, not %s", yaml_kind_words(list));
             yaml_errors_hint(loader->errors, "write define: {name: [text, text]}");
         } else if (list->count > POLICY_YAML_DEFINITIONS_MAX) {
-            yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(list),
-                "define has %u names (allowed: at most %d)", list->count,
-                POLICY_YAML_DEFINITIONS_MAX);
+            YAML_FAIL(loader->errors, list, "define has %u names (allowed: at most %d)",
+                list->count, POLICY_YAML_DEFINITIONS_MAX);
         }
         const struct yaml_node *bounded = definitions(loader, i);
         const struct yaml_node *first = bounded == NULL ? NULL : bounded->first;
@@ -110,8 +108,8 @@ report_unknown(struct policy_yaml_loader *loader, struct yaml_node *node)
     struct suggest suggest;
     const char *name = &node->text[1];
     node->faulty = true;
-    yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node), "%s: nothing is defined as %s",
-        yaml_path(node).text, value_quote(name).text);
+    YAML_FAIL(loader->errors, node, "%s: nothing is defined as %s", yaml_path(node).text,
+        value_quote(name).text);
     suggest_init(&suggest, name);
     for (size_t i = 0; loader->errors->last != NULL && i <= loader->included_count; i++) {
         const struct yaml_node *list = definitions(loader, i);

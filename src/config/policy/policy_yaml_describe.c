@@ -151,18 +151,6 @@ describe_section(
            describe_side(loader, POLICY_IMPORT, section);
 }
 
-/* Where a link leads; NULL: the file does not say. */
-static const struct yaml_pair *
-find_federation(const struct policy_yaml_file *file, const char *link)
-{
-    for (size_t i = 0; i < file->link_federation_count; i++) {
-        if (strcmp(file->link_federations[i].key, link) == 0) {
-            return &file->link_federations[i];
-        }
-    }
-    return NULL;
-}
-
 static bool
 describe_links(struct policy_yaml_loader *loader, struct policy_yaml *loaded)
 {
@@ -176,27 +164,16 @@ describe_links(struct policy_yaml_loader *loader, struct policy_yaml *loaded)
         return false;
     }
     for (size_t i = 0; i < links->count; i++) {
-        const struct yaml_pair *pair = find_federation(&loader->file, links->items[i]);
+        const struct yaml_node *federation = yaml_find(mapping, links->items[i]);
         places[i] = yaml_place(policy_yaml_text_node(list, i));
-        federations[i] = span_from_text(pair == NULL ? links->items[i] : pair->value);
-        said[i] = pair == NULL ? (struct yaml_place){ .line = 0 }
-                               : yaml_place(yaml_find(mapping, pair->key));
+        federations[i] = span_from_text(federation == NULL ? links->items[i] : federation->text);
+        said[i] = federation == NULL ? (struct yaml_place){ .line = 0 } : yaml_place(federation);
     }
     loaded->link_places = places;
     loaded->link_federation_places = said;
     loaded->link_federations =
         (struct text_list){ .items = federations, .count = (uint32_t)links->count };
     return policy_yaml_describe_texts(loader, links, &loaded->links);
-}
-
-static void
-describe_federation(const struct policy_yaml_loader *loader, struct policy_yaml *loaded)
-{
-    const struct yaml_node *federation = yaml_find(loader->file.yaml, "federation");
-    if (federation != NULL) {
-        loaded->federation = span_from_text(loader->file.federation);
-        loaded->federation_place = yaml_place(federation);
-    }
 }
 
 static struct policy_import_limits
@@ -224,6 +201,7 @@ policy_yaml_describe_rules(struct policy_yaml_loader *loader, struct policy_yaml
 {
     const struct policy_yaml_file *file = &loader->file;
     const struct policy_yaml_side *import = &file->sections[POLICY_FUNCTIONS].sides[POLICY_IMPORT];
+    const struct yaml_node *federation = yaml_find(file->yaml, "federation");
     loaded->source = (struct policy_source){
         .name = span_from_text(file->name),
         .import_limits = import_limits(&import->limits),
@@ -232,7 +210,10 @@ policy_yaml_describe_rules(struct policy_yaml_loader *loader, struct policy_yaml
         .has_withdraw_max = file->guard.yaml != NULL,
         .withdraw_max_percent = file->guard.withdraw_max_percent,
     };
-    describe_federation(loader, loaded);
+    if (federation != NULL) {
+        loaded->federation = span_from_text(file->federation);
+        loaded->federation_place = yaml_place(federation);
+    }
     return describe_links(loader, loaded) &&
            describe_side(loader, POLICY_EXPORT, &loaded->source) &&
            describe_side(loader, POLICY_IMPORT, &loaded->source) &&

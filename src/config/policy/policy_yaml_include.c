@@ -5,27 +5,13 @@
 #include <string.h>
 
 #include "config/policy/policy_yaml_parts.h"
+#include "config/yaml/yaml_load.h"
 
 static size_t
 size_of_folder(const char *path)
 {
     const char *slash = strrchr(path, '/');
     return slash == NULL ? 0 : (size_t)(slash - path) + 1;
-}
-
-/* `name` beside the file; NULL: no memory. */
-static const char *
-path_beside(struct policy_yaml_loader *loader, const char *name)
-{
-    const char *own = yaml_doc_name(loader->doc);
-    size_t folder_size = size_of_folder(own);
-    size_t name_size = strlen(name) + 1;
-    char *path = yaml_doc_take(loader->doc, folder_size + name_size);
-    if (path != NULL) {
-        memcpy(path, own, folder_size);
-        memcpy(&path[folder_size], name, name_size);
-    }
-    return path;
 }
 
 struct policy_yaml_sent
@@ -52,8 +38,7 @@ load_sent(struct policy_yaml_loader *loader, const char *name, const char *path)
                 path, sent->includes[i].text, loader->environment, loader->errors);
         }
     }
-    yaml_errors_add(loader->errors, YAML_ERROR,
-        yaml_place(yaml_find(yaml_doc_root(loader->doc), "include")),
+    YAML_FAIL(loader->errors, yaml_find(yaml_doc_root(loader->doc), "include"),
         "the included file %s was not sent", value_quote(name).text);
     return NULL;
 }
@@ -61,7 +46,11 @@ load_sent(struct policy_yaml_loader *loader, const char *name, const char *path)
 static void
 load_one(struct policy_yaml_loader *loader, const char *name)
 {
-    const char *path = path_beside(loader, name);
+    const char *own = yaml_doc_name(loader->doc);
+    const struct span folder = span_from(own, size_of_folder(own));
+    const char *path =
+        (const char *)ARENA_JOIN(&loader->doc->arena, folder, span_from(name, strlen(name) + 1))
+            .data;
     if (path == NULL) {
         policy_yaml_report_memory(loader);
         return;
@@ -96,8 +85,8 @@ policy_yaml_load_included(struct policy_yaml_loader *loader)
         if (first == i) {
             load_one(loader, file.includes.items[i]);
         } else {
-            yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(policy_yaml_text_node(node, i)),
-                "%s is included twice", value_quote(file.includes.items[i]).text);
+            YAML_FAIL(loader->errors, policy_yaml_text_node(node, i), "%s is included twice",
+                value_quote(file.includes.items[i]).text);
         }
     }
 }

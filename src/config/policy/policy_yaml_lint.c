@@ -25,13 +25,6 @@ struct linter {
     uint32_t collisions_looked_at;
 };
 
-/* Where a warning would not be kept, it need not be found. */
-static bool
-is_full(const struct linter *linter)
-{
-    return linter->errors->more > 0;
-}
-
 static bool
 make_views(struct linter *linter)
 {
@@ -166,8 +159,8 @@ check_captures(struct linter *linter, const struct yaml_node *node, const struct
             unused = unused && !template_uses(&templates[j], part->text);
         }
         if (unused) {
-            yaml_errors_add(linter->errors, YAML_WARNING, yaml_place(node),
-                "%s: the capture '%.*s' is not used", yaml_path(node).text, SPAN_ARGS(part->text));
+            YAML_WARN(linter->errors, node, "%s: the capture '%.*s' is not used",
+                yaml_path(node).text, SPAN_ARGS(part->text));
             yaml_errors_hint(
                 linter->errors, "write %s", part->kind == PATTERN_SEGMENT ? "*" : "**");
         }
@@ -255,10 +248,7 @@ is_taken_before(struct linter *linter, uint32_t rule, struct span name)
     policy_before_begin_name(&linter->before, linter->section, linter->direction, rule, name);
     while ((i = policy_before_next(&linter->before)) != POLICY_NO_RULE) {
         const struct policy_rule_view *view = &linter->views[i];
-        bool matches = false;
-        for (uint32_t j = 0; j < view->function_count && !matches; j++) {
-            matches = pattern_match(&view->functions[j], name, NULL);
-        }
+        bool matches = pattern_match_any(view->functions, view->function_count, name, NULL);
         bool takes_all = view->takes_transit || !linter->views[rule].takes_transit;
         if (matches && takes_all && policy_rule_is_unconditional(view)) {
             return true;
@@ -377,7 +367,8 @@ lint_side(struct linter *linter)
     if (!make_views(linter)) {
         return false;
     }
-    for (uint32_t i = 0; i < linter->count && !is_full(linter); i++) {
+    /* Where a warning would not be kept, it need not be found. */
+    for (uint32_t i = 0; i < linter->count && linter->errors->more == 0; i++) {
         check_contradiction(linter, i);
         check_transit(linter, i);
         check_accept_all(linter, i);
@@ -403,7 +394,7 @@ policy_yaml_lint(const struct policy_yaml *loaded, struct mem *mem, struct yaml_
         }
     }
     if (!whole) {
-        yaml_errors_add(errors, YAML_WARNING, yaml_place(yaml_doc_root(loaded->doc)),
+        YAML_WARN(errors, yaml_doc_root(loaded->doc),
             "not all rules were compared with each other: that needs too much memory");
     }
     arena_destroy(&linter.scratch);

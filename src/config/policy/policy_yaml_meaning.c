@@ -39,7 +39,7 @@ static void
 report(struct policy_yaml_loader *loader, const struct yaml_node *node, const char *message,
     const char *hint)
 {
-    yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node->key), "%s", message);
+    YAML_FAIL(loader->errors, node->key, "%s", message);
     yaml_errors_hint(loader->errors, "%s", hint);
 }
 
@@ -70,47 +70,34 @@ check_section_rule(struct policy_yaml_loader *loader, const struct policy_yaml_r
     for (size_t i = 0; rule->action == POLICY_YAML_REJECT && i < COUNT_OF(of_accepting); i++) {
         const struct yaml_node *node = yaml_find(rule->yaml, of_accepting[i]);
         if (node != NULL) {
-            yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node->key),
-                "%s is not allowed in a rejecting rule", of_accepting[i]);
+            YAML_FAIL(loader->errors, node->key, "%s is not allowed in a rejecting rule",
+                of_accepting[i]);
             yaml_errors_hint(
                 loader->errors, "remove '%s', or write action: accept", of_accepting[i]);
         }
     }
 }
 
-/* Who calls tries again. */
+/* Of a rule that accepts functions for export. */
 static void
-check_retry(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
-    enum policy_direction direction)
-{
-    const struct yaml_node *retry = yaml_find(rule->yaml, "retry");
-    if (retry != NULL && direction == POLICY_EXPORT && rule->action == POLICY_YAML_ACCEPT) {
-        report(loader, retry, "retry is not allowed on export: the caller's bridge repeats calls",
-            "write it into the import rules of the partner, or tag the function 'idempotent'");
-    }
-}
-
-static void
-check_weight(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
-    enum policy_direction direction)
-{
-    const struct yaml_node *weight = yaml_find(rule->set.yaml, "weight");
-    if (weight != NULL && direction == POLICY_EXPORT && rule->action == POLICY_YAML_ACCEPT) {
-        report(loader, weight, "weight is not allowed on export: the caller's bridge splits calls",
-            "write it into the import rules of the partner");
-    }
-}
-
-static void
-check_merge(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
-    enum policy_direction direction)
+check_exporting(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule)
 {
     const struct yaml_node *merge = yaml_find(rule->yaml, "merge");
-    if (merge != NULL && direction == POLICY_EXPORT && rule->action == POLICY_YAML_ACCEPT &&
-        yaml_find(rule->set.yaml, "function") == NULL) {
+    const struct yaml_node *retry = yaml_find(rule->yaml, "retry");
+    const struct yaml_node *weight = yaml_find(rule->set.yaml, "weight");
+    if (merge != NULL && yaml_find(rule->set.yaml, "function") == NULL) {
         report(loader, merge,
             "merge needs set.function: without it, each function keeps its own name",
             "add set.function, or remove 'merge'");
+    }
+    /* Who calls tries again. */
+    if (retry != NULL) {
+        report(loader, retry, "retry is not allowed on export: the caller's bridge repeats calls",
+            "write it into the import rules of the far side, or tag the function 'idempotent'");
+    }
+    if (weight != NULL) {
+        report(loader, weight, "weight is not allowed on export: the caller's bridge splits calls",
+            "write it into the import rules of the far side");
     }
 }
 
@@ -125,7 +112,7 @@ static void
 check_valid(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule)
 {
     const struct yaml_node *valid = rule->valid.yaml;
-    if (valid == NULL || !policy_yaml_is_mapping(valid)) {
+    if (!policy_yaml_is_mapping(valid)) {
         return;
     }
     const struct yaml_node *from = yaml_find(valid, "from");
@@ -136,9 +123,8 @@ check_valid(struct policy_yaml_loader *loader, const struct policy_yaml_rule *ru
         report(loader, valid, "valid has neither from nor until",
             "give it at least one of them: valid: {until: 2027-01-01}");
     } else if (is_time(from, &begin) && is_time(until, &end) && end.ns <= begin.ns) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(until),
-            "valid.until: %s is not later than valid.from, %s", value_quote(until->text).text,
-            value_quote(from->text).text);
+        YAML_FAIL(loader->errors, until, "valid.until: %s is not later than valid.from, %s",
+            value_quote(until->text).text, value_quote(from->text).text);
         yaml_errors_hint(loader->errors, "a rule applies from `from` on and ends at `until`");
     }
 }
@@ -148,7 +134,7 @@ check_limits(struct policy_yaml_loader *loader, const struct policy_yaml_rule *r
     enum policy_subject subject)
 {
     const struct yaml_node *limits = rule->limits.yaml;
-    if (limits == NULL || !policy_yaml_is_mapping(limits)) {
+    if (!policy_yaml_is_mapping(limits)) {
         return;
     }
     const struct yaml_node *burst = yaml_find(limits, "burst");
@@ -169,12 +155,11 @@ policy_yaml_check_direction(struct policy_yaml_loader *loader, const struct yaml
     const struct yaml_node *exported = yaml_find(node, "export");
     const struct yaml_node *imported = yaml_find(node, "import");
     if (policy_yaml_is_mapping(node) && exported != NULL && imported != NULL) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(imported->key),
-            "%s %s has export or import, not both", kind[0] == 'a' ? "an" : "a", kind);
+        YAML_FAIL(loader->errors, imported->key, "%s %s has export or import, not both",
+            kind[0] == 'a' ? "an" : "a", kind);
         yaml_errors_hint(loader->errors, "write two %ss", kind);
     } else if (policy_yaml_is_mapping(node) && exported == NULL && imported == NULL) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node),
-            "this %s has neither export nor import", kind);
+        YAML_FAIL(loader->errors, node, "this %s has neither export nor import", kind);
         yaml_errors_hint(loader->errors, "add one of them%s", example);
     }
 }
@@ -195,10 +180,8 @@ static bool
 is_key_of(const char *key, enum policy_subject subject)
 {
     static const char *const common[] = { "at", "except", "as", "action", "rule", "reason" };
-    for (size_t i = 0; i < COUNT_OF(common); i++) {
-        if (strcmp(key, common[i]) == 0) {
-            return true;
-        }
+    if (span_is_one_of(span_from_text(key), common, COUNT_OF(common))) {
+        return true;
     }
     bool of_topics = strcmp(key, "topic") == 0 || strcmp(key, "replies") == 0;
     return subject == (of_topics                        ? POLICY_TOPICS
@@ -213,9 +196,8 @@ policy_yaml_check_subject(
     node = policy_yaml_is_mapping(node) ? node->first : NULL;
     for (; node != NULL; node = node->next) {
         if (!is_key_of(node->key->text, subject)) {
-            yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node->key),
-                "%s does not apply to a %s", value_quote(node->key->text).text,
-                policy_subject_noun(subject));
+            YAML_FAIL(loader->errors, node->key, "%s does not apply to a %s",
+                value_quote(node->key->text).text, policy_subject_noun(subject));
         }
     }
 }
@@ -225,7 +207,7 @@ policy_yaml_check_import_limits(struct policy_yaml_loader *loader)
 {
     const struct yaml_node *limits =
         loader->file.sections[POLICY_FUNCTIONS].sides[POLICY_IMPORT].limits.yaml;
-    if (limits != NULL && policy_yaml_is_mapping(limits) && limits->count == 0) {
+    if (policy_yaml_is_mapping(limits) && limits->count == 0) {
         report(loader, limits, "import.limits is empty",
             "add a limit, such as functions: {max: 10000}, or remove it");
     }
@@ -239,12 +221,12 @@ check_effect(struct policy_yaml_loader *loader, const struct policy_yaml_rule *r
     const struct yaml_node *preference = yaml_find(rule->set.yaml, "preference");
     const struct yaml_node *reason = yaml_find(rule->yaml, "reason");
     if (preference != NULL && direction == POLICY_EXPORT && rule->action != POLICY_YAML_REJECT) {
-        yaml_errors_add(loader->errors, YAML_WARNING, yaml_place(preference->key),
+        YAML_WARN(loader->errors, preference->key,
             "preference has no effect on export: it is never sent");
         yaml_errors_hint(loader->errors, "set cost, which the partner sees");
     }
     if (reason != NULL && rule->reason != NULL && rule->action == POLICY_YAML_ACCEPT) {
-        yaml_errors_add(loader->errors, YAML_WARNING, yaml_place(reason->key),
+        YAML_WARN(loader->errors, reason->key,
             "reason has no effect in an accepting rule: it is shown when a rule rejects");
     }
 }
@@ -258,9 +240,9 @@ policy_yaml_check_meaning(struct policy_yaml_loader *loader, const struct policy
     }
     if (subject == POLICY_FUNCTIONS) {
         check_restrictions(loader, rule, direction);
-        check_merge(loader, rule, direction);
-        check_retry(loader, rule, direction);
-        check_weight(loader, rule, direction);
+        if (direction == POLICY_EXPORT && rule->action == POLICY_YAML_ACCEPT) {
+            check_exporting(loader, rule);
+        }
     } else {
         check_section_rule(loader, rule);
     }

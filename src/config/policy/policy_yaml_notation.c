@@ -7,9 +7,8 @@
 static void
 warn(struct policy_yaml_loader *loader, const struct yaml_node *node, char literal)
 {
-    yaml_errors_add(loader->errors, YAML_WARNING, yaml_place(node),
-        "%s: the '%c' in %s matches only itself", yaml_path(node).text, literal,
-        value_quote(node->text).text);
+    YAML_WARN(loader->errors, node, "%s: the '%c' in %s matches only itself", yaml_path(node).text,
+        literal, value_quote(node->text).text);
 }
 
 static bool

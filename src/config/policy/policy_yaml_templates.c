@@ -44,11 +44,7 @@ ask(struct policy_yaml_loader *loader, struct span capture, struct source *sourc
 static const char *
 scratch_text(struct policy_yaml_loader *loader, struct span text)
 {
-    uint8_t *copy = arena_take(&loader->scratch, text.size + 1);
-    if (copy != NULL && text.size > 0) {
-        memcpy(copy, text.data, text.size);
-    }
-    return (const char *)copy;
+    return (const char *)ARENA_JOIN(&loader->scratch, text, SPAN("\0")).data;
 }
 
 static void
@@ -111,7 +107,7 @@ static void
 report_ambiguous(
     struct policy_yaml_loader *loader, const struct yaml_node *node, struct span capture)
 {
-    yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node),
+    YAML_FAIL(loader->errors, node,
         "%s: '%.*s' is a capture of match.function and of match.function_id", yaml_path(node).text,
         SPAN_ARGS(capture));
     yaml_errors_hint(loader->errors, "rename one of the two captures");
@@ -165,10 +161,9 @@ check_template(struct policy_yaml_loader *loader, const struct policy_yaml_rule 
         if (count > 0) {
             check_capture(loader, node, capture, with_patterns, count);
         } else {
-            yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node),
-                "%s: the rule has no match.%s%s that captures '%.*s'", yaml_path(node).text,
-                sources[0].key, source_count == 2 ? " and no match.function_id" : "",
-                SPAN_ARGS(capture));
+            YAML_FAIL(loader->errors, node, "%s: the rule has no match.%s%s that captures '%.*s'",
+                yaml_path(node).text, sources[0].key,
+                source_count == 2 ? " and no match.function_id" : "", SPAN_ARGS(capture));
         }
     }
 }

@@ -38,7 +38,7 @@ check_name(struct policy_yaml_loader *loader, struct policy_yaml_test *test)
     uint64_t hash = hash_bytes(&key, span_from_text(test->name));
     const struct policy_yaml_test *first = map_find(&loader->tests, hash, test->name);
     if (first != NULL) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(yaml_find(test->yaml, "name")),
+        YAML_FAIL(loader->errors, yaml_find(test->yaml, "name"),
             "the test name %s is used twice; the first is in line %u", value_quote(test->name).text,
             yaml_place(yaml_find(first->yaml, "name")).line);
     } else if (!map_insert(&loader->tests, hash, test)) {
@@ -54,8 +54,7 @@ check_question(struct policy_yaml_loader *loader, const struct policy_yaml_test 
     policy_yaml_check_subject(loader, test->expect.yaml, subject_of(test));
     if (policy_yaml_is_mapping(question) &&
         yaml_find(question, policy_subject_noun(subject_of(test))) == NULL) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(question),
-            "key 'function' is missing in %s", question->key->text);
+        YAML_FAIL(loader->errors, question, "key 'function' is missing in %s", question->key->text);
     }
 }
 
@@ -64,7 +63,7 @@ check_path(struct policy_yaml_loader *loader, const struct policy_yaml_question 
 {
     bool both = question->origin != NULL && question->path.count > 0;
     if (both && strcmp(question->origin, question->path.items[0]) != 0) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(yaml_find(question->yaml, "path")),
+        YAML_FAIL(loader->errors, yaml_find(question->yaml, "path"),
             "the path begins with %s, but the origin is %s",
             value_quote(question->path.items[0]).text, value_quote(question->origin).text);
         yaml_errors_hint(loader->errors, "a path begins with the federation that serves the "
@@ -84,8 +83,8 @@ check_rule(struct policy_yaml_loader *loader, const struct policy_yaml_test *tes
         policy_yaml_find_rule(loader, subject, direction, id) != NULL) {
         return;
     }
-    yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(yaml_find(test->expect.yaml, "rule")),
-        "%s has no rule %s", policy_side_name(subject, direction), value_quote(id).text);
+    YAML_FAIL(loader->errors, yaml_find(test->expect.yaml, "rule"), "%s has no rule %s",
+        policy_side_name(subject, direction), value_quote(id).text);
     suggest_init(&suggest, id);
     bool is_worth_it = loader->errors->last != NULL &&
                        loader->guess_count + side->rule_count <= POLICY_YAML_GUESSES_MAX;
@@ -114,13 +113,11 @@ check_action(struct policy_yaml_loader *loader, const struct policy_yaml_test *t
         first = yaml_find(expect->yaml, of_accepted[i]);
     }
     if (expect->action == POLICY_YAML_REJECT && first != NULL) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(first->key),
-            "a test of a rejected %s cannot expect %s", policy_subject_noun(subject_of(test)),
-            first->key->text);
+        YAML_FAIL(loader->errors, first->key, "a test of a rejected %s cannot expect %s",
+            policy_subject_noun(subject_of(test)), first->key->text);
         yaml_errors_hint(loader->errors, "remove it, or write action: accept");
     } else if (reason != NULL && (expect->action == POLICY_YAML_ACCEPT || first != NULL)) {
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(reason->key),
-            "a test of an accepted %s cannot expect a reason",
+        YAML_FAIL(loader->errors, reason->key, "a test of an accepted %s cannot expect a reason",
             policy_subject_noun(subject_of(test)));
         yaml_errors_hint(loader->errors, "remove it, or write action: reject");
     }
@@ -145,7 +142,7 @@ policy_yaml_check_tests(struct policy_yaml_loader *loader)
         check_rule(loader, test);
         check_action(loader, test);
         if (expect != NULL && expect->kind == YAML_MAPPING && expect->count == 0) {
-            yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(expect), "expect is empty");
+            YAML_FAIL(loader->errors, expect, "expect is empty");
             yaml_errors_hint(loader->errors, "add at least the action: {action: reject}");
         }
     }

@@ -8,17 +8,11 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "base/minmax.h"
 
 #define DISTANCE_MAX    2
 #define SCORE_BEGINNING (DISTANCE_MAX + 1)
 #define SCORE_FAR       (DISTANCE_MAX + 2)
-
-static size_t
-smallest(size_t a, size_t b, size_t c)
-{
-    size_t least = a < b ? a : b;
-    return least < c ? least : c;
-}
 
 static bool
 same_letter(char a, char b)
@@ -44,7 +38,7 @@ distance(const char *a, const char *b)
         row[0] = i;
         for (size_t j = 1; j <= b_size; j++) {
             size_t replaced = above[j - 1] + !same_letter(a[i - 1], b[j - 1]);
-            row[j] = smallest(above[j] + 1, row[j - 1] + 1, replaced);
+            row[j] = min_u64(min_u64(above[j], row[j - 1]) + 1, replaced);
             if (i > 1 && j > 1 && same_letter(a[i - 1], b[j - 2]) &&
                 same_letter(a[i - 2], b[j - 1]) && older[j - 2] + 1 < row[j]) {
                 row[j] = older[j - 2] + 1;
@@ -58,9 +52,7 @@ distance(const char *a, const char *b)
 static bool
 one_begins_the_other(const char *a, const char *b)
 {
-    size_t a_size = strlen(a);
-    size_t b_size = strlen(b);
-    size_t shorter = a_size < b_size ? a_size : b_size;
+    size_t shorter = min_u64(strlen(a), strlen(b));
     return shorter >= 2 && strncasecmp(a, b, shorter) == 0;
 }
 

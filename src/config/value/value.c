@@ -16,7 +16,6 @@
 
 /* More digits after the point than any quantity of 2^63 can use. */
 #define FRACTION_DIGITS_MAX 18
-#define PORT_DIGITS_MAX     5
 #define PORT_MAX            65535
 #define LABEL_SIZE_MAX      63
 
@@ -105,11 +104,7 @@ value_read_boolean(const char *text, bool *value)
 static size_t
 count_digits(const char *text)
 {
-    size_t count = 0;
-    while (ascii_is_digit(text[count])) {
-        count++;
-    }
-    return count;
+    return strspn(text, "0123456789");
 }
 
 /* The first `count` digits of `text`. VALUE_OK, or VALUE_TOO_LARGE. */
@@ -318,10 +313,8 @@ value_read_percent(const char *text, uint32_t *percent)
 static enum value_result
 read_port(const char *text, uint16_t *port)
 {
-    size_t count = count_whole_digits(text);
     uint64_t value = 0;
-    if (count == 0 || count > PORT_DIGITS_MAX || text[count] != '\0' ||
-        read_digits(text, count, &value) != VALUE_OK || value == 0 || value > PORT_MAX) {
+    if (value_read_number(text, &value) != VALUE_OK || value == 0 || value > PORT_MAX) {
         return VALUE_BAD_PORT;
     }
     *port = (uint16_t)value;

@@ -32,30 +32,43 @@ value_quote(const char *text)
     return quoted;
 }
 
-const char *
-value_kind_words(enum value_kind kind)
+struct kind_words {
+    const char *name;
+    const char *claim; /* follows a text that is not of this kind */
+    const char *unit;  /* proposed for a bare number */
+};
+
+static struct kind_words
+words_of(enum value_kind kind)
 {
     switch (kind) {
     case VALUE_BOOLEAN:
-        return "true or false";
+        return (struct kind_words){ "true or false", "is neither true nor false", "" };
     case VALUE_NUMBER:
-        return "a whole number";
+        return (struct kind_words){ "a whole number", "is not a whole number", "" };
     case VALUE_DURATION:
-        return "a duration such as 30s";
+        return (struct kind_words){ "a duration such as 30s", "is not a duration", "s" };
     case VALUE_SIZE:
-        return "a size such as 256KiB";
+        return (struct kind_words){ "a size such as 256KiB", "is not a size", "B" };
     case VALUE_RATE:
-        return "a rate such as 500/s";
+        return (struct kind_words){ "a rate such as 500/s", "is not a rate", "/s" };
     case VALUE_PERCENT:
-        return "a percentage such as 20%";
+        return (struct kind_words){ "a percentage such as 20%", "is not a percentage", "%" };
     case VALUE_TIME:
-        return "a time such as 2026-12-01T08:00:00Z, or a date alone";
+        return (struct kind_words){ "a time such as 2026-12-01T08:00:00Z, or a date alone",
+            "is not a time", "" };
     case VALUE_ADDRESS:
-        return "an address such as 127.0.0.1:9101";
+        return (struct kind_words){ "an address such as 127.0.0.1:9101", "is not an address", "" };
     case VALUE_URL:
-        return "a URL such as ws://127.0.0.1:9101";
+        return (struct kind_words){ "a URL such as ws://127.0.0.1:9101", "is not a URL", "" };
     }
-    return "a value";
+    return (struct kind_words){ "a value", "is not valid", "" };
+}
+
+const char *
+value_kind_words(enum value_kind kind)
+{
+    return words_of(kind).name;
 }
 
 static PRINTF(2) void add_hint(struct value_words *words, const char *format, ...)
@@ -112,16 +125,6 @@ explain_malformed(enum value_kind kind, const char *text, struct value_words *wo
     }
 }
 
-/* What value_kind_words() has in its example. */
-static const char *
-usual_unit(enum value_kind kind)
-{
-    return kind == VALUE_DURATION  ? "s"
-           : kind == VALUE_SIZE    ? "KiB"
-           : kind == VALUE_PERCENT ? "%"
-                                   : "/s";
-}
-
 /* Whether `written` can only mean `unit`. A merely similar unit would change the quantity. */
 static bool
 means_unit(const char *written, const char *unit)
@@ -158,8 +161,7 @@ explain_unit(enum value_kind kind, const char *text, struct value_words *words)
     if (number_size <= VALUE_QUOTED_SIZE_MAX && meant != NULL) {
         add_hint(words, "did you mean '%.*s%s'?", (int)number_size, text, meant);
     } else if (number_size <= VALUE_QUOTED_SIZE_MAX && name[0] == '\0') {
-        add_hint(
-            words, "add a unit, such as %s%s", text, kind == VALUE_SIZE ? "B" : usual_unit(kind));
+        add_hint(words, "add a unit, such as %s%s", text, words_of(kind).unit);
     }
     add_units(kind, words);
 }
@@ -176,71 +178,57 @@ explain_too_large(enum value_kind kind, struct value_words *words)
     add_hint(words, "the most is %s", value_write(is_number ? VALUE_NUMBER : kind, most).text);
 }
 
+/* Writes the hint. Returns what follows the quoted text. */
 static const char *
-claim_of_kind(enum value_kind kind)
+explain(enum value_kind kind, enum value_result result, const char *text, struct value_words *words)
 {
-    switch (kind) {
-    case VALUE_BOOLEAN:
-        return "is neither true nor false";
-    case VALUE_NUMBER:
-        return "is not a whole number";
-    case VALUE_DURATION:
-        return "is not a duration";
-    case VALUE_SIZE:
-        return "is not a size";
-    case VALUE_RATE:
-        return "is not a rate";
-    case VALUE_PERCENT:
-        return "is not a percentage";
-    case VALUE_TIME:
-        return "is not a time";
-    case VALUE_ADDRESS:
-        return "is not an address";
-    case VALUE_URL:
-        return "is not a URL";
-    }
-    return "is not valid";
-}
-
-/* What follows the quoted text. */
-static const char *
-claim_of(enum value_kind kind, enum value_result result)
-{
-    bool is_count = kind == VALUE_RATE || kind == VALUE_PERCENT;
     switch (result) {
-    case VALUE_NO_UNIT:
-        return "has no unit";
-    case VALUE_BAD_UNIT:
-        return "has an unknown unit";
-    case VALUE_TOO_FINE:
-        return is_count             ? "is not a whole number"
-               : kind == VALUE_TIME ? "is finer than a nanosecond"
-                                    : "is finer than the smallest unit";
-    case VALUE_TOO_LARGE:
-        return "is too large";
-    case VALUE_NO_OFFSET:
-        return "has no time zone";
-    case VALUE_BAD_DATE:
-        return "has an invalid date";
-    case VALUE_BAD_CLOCK:
-        return "has an invalid time of day or offset";
-    case VALUE_NO_PORT:
-        return "has no port";
-    case VALUE_BAD_PORT:
-        return "has no valid port";
-    case VALUE_BAD_HOST:
-        return "has no valid host";
-    case VALUE_NO_BRACKETS:
-        return "looks like an IPv6 address without brackets";
-    case VALUE_BAD_SCHEME:
-        return "begins with neither ws:// nor wss://";
-    case VALUE_NOT_BARE:
-        return "has more than a scheme, a host and a port";
     case VALUE_OK:
     case VALUE_MALFORMED:
         break;
+    case VALUE_NO_UNIT:
+    case VALUE_BAD_UNIT:
+        explain_unit(kind, text, words);
+        return result == VALUE_NO_UNIT ? "has no unit" : "has an unknown unit";
+    case VALUE_TOO_FINE:
+        add_hint(words, kind == VALUE_TIME ? "write at most nine digits after the point"
+                                           : "write a whole number");
+        add_units(kind, words);
+        return kind == VALUE_RATE || kind == VALUE_PERCENT ? "is not a whole number"
+               : kind == VALUE_TIME                        ? "is finer than a nanosecond"
+                                                           : "is finer than the smallest unit";
+    case VALUE_NO_OFFSET:
+        add_hint(words, "add Z for UTC, or an offset from it such as +01:00");
+        return "has no time zone";
+    case VALUE_BAD_DATE:
+        add_hint(
+            words, "(allowed: the days of the years %d to %d)", VALUE_YEAR_MIN, VALUE_YEAR_MAX);
+        return "has an invalid date";
+    case VALUE_BAD_CLOCK:
+        add_hint(words, "(allowed: 00:00:00 to 23:59:59, and offsets from -23:59 to +23:59)");
+        return "has an invalid time of day or offset";
+    case VALUE_TOO_LARGE:
+        explain_too_large(kind, words);
+        return "is too large";
+    case VALUE_BAD_PORT:
+        add_hint(words, "a port is a number from 1 to 65535");
+        return "has no valid port";
+    case VALUE_BAD_HOST:
+    case VALUE_NO_BRACKETS:
+        add_hint(
+            words, "a host is a name, an IPv4 address, or an IPv6 address in brackets: [::1]:9101");
+        return result == VALUE_BAD_HOST ? "has no valid host"
+                                        : "looks like an IPv6 address without brackets";
+    case VALUE_NO_PORT:
+    case VALUE_BAD_SCHEME:
+    case VALUE_NOT_BARE:
+        add_hint(words, "write %s", value_kind_words(kind));
+        return result == VALUE_NO_PORT      ? "has no port"
+               : result == VALUE_BAD_SCHEME ? "begins with neither ws:// nor wss://"
+                                            : "has more than a scheme, a host and a port";
     }
-    return claim_of_kind(kind);
+    explain_malformed(kind, text, words);
+    return words_of(kind).claim;
 }
 
 struct value_words
@@ -248,48 +236,7 @@ value_explain(enum value_kind kind, enum value_result result, const char *text)
 {
     struct value_words words = { .message = "" };
     CHECK(result != VALUE_OK);
-    snprintf(words.message, sizeof(words.message), "%s %s", value_quote(text).text,
-        claim_of(kind, result));
-    switch (result) {
-    case VALUE_OK:
-    case VALUE_MALFORMED:
-        explain_malformed(kind, text, &words);
-        break;
-    case VALUE_NO_UNIT:
-    case VALUE_BAD_UNIT:
-        explain_unit(kind, text, &words);
-        break;
-    case VALUE_TOO_FINE:
-        add_hint(&words, kind == VALUE_TIME ? "write at most nine digits after the point"
-                                            : "write a whole number");
-        add_units(kind, &words);
-        break;
-    case VALUE_NO_OFFSET:
-        add_hint(&words, "add Z for UTC, or an offset from it such as +01:00");
-        break;
-    case VALUE_BAD_DATE:
-        add_hint(
-            &words, "(allowed: the days of the years %d to %d)", VALUE_YEAR_MIN, VALUE_YEAR_MAX);
-        break;
-    case VALUE_BAD_CLOCK:
-        add_hint(&words, "(allowed: 00:00:00 to 23:59:59, and offsets from -23:59 to +23:59)");
-        break;
-    case VALUE_TOO_LARGE:
-        explain_too_large(kind, &words);
-        break;
-    case VALUE_BAD_PORT:
-        add_hint(&words, "a port is a number from 1 to 65535");
-        break;
-    case VALUE_BAD_HOST:
-    case VALUE_NO_BRACKETS:
-        add_hint(&words,
-            "a host is a name, an IPv4 address, or an IPv6 address in brackets: [::1]:9101");
-        break;
-    case VALUE_NO_PORT:
-    case VALUE_BAD_SCHEME:
-    case VALUE_NOT_BARE:
-        add_hint(&words, "write %s", value_kind_words(kind));
-        break;
-    }
+    const char *claim = explain(kind, result, text, &words);
+    snprintf(words.message, sizeof(words.message), "%s %s", value_quote(text).text, claim);
     return words;
 }

@@ -18,7 +18,7 @@
 /* A hub keeps a thousand small documents, whose trees fit into this. */
 #define SMALL_ROOM ((size_t)4096)
 
-static_assert(YAML_FILE_SIZE_MAX == (size_t)8 * 1024 * 1024, "said in judge_input");
+static_assert(YAML_FILE_SIZE_MAX == (size_t)8 * 1024 * 1024, "said in yaml_load_text");
 
 static const char *
 lookup_process(void *host, const char *name)
@@ -50,19 +50,6 @@ create_doc(const char *name, size_t room)
     return doc;
 }
 
-/* What can be said before anything is parsed; false: reported. */
-static bool
-judge_input(const char *name, struct span text, struct yaml_errors *errors)
-{
-    struct yaml_place whole = { .file = name };
-    if (text.size > YAML_FILE_SIZE_MAX) {
-        yaml_errors_add(errors, YAML_ERROR, whole, "the file is too large");
-        yaml_errors_hint(errors, "8MiB are allowed");
-        return false;
-    }
-    return true;
-}
-
 static void
 report_memory(const char *name, struct yaml_errors *errors)
 {
@@ -74,7 +61,10 @@ struct yaml_doc *
 yaml_load_text(const char *name, struct span text, const struct yaml_environment *environment,
     struct yaml_errors *errors)
 {
-    if (!judge_input(name, text, errors)) {
+    if (text.size > YAML_FILE_SIZE_MAX) {
+        yaml_errors_add(
+            errors, YAML_ERROR, (struct yaml_place){ .file = name }, "the file is too large");
+        yaml_errors_hint(errors, "8MiB are allowed");
         return NULL;
     }
     struct buf decoded;

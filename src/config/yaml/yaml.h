@@ -126,6 +126,12 @@ MUST_CHECK void *yaml_doc_take(struct yaml_doc *doc, size_t size);
 /* For yaml_errors_add(). */
 struct yaml_place yaml_place(const struct yaml_node *node);
 
+/* Add an error or a warning at a node. The other arguments are those of printf(). */
+#define YAML_FAIL(errors_, node_, ...)                                                             \
+    yaml_errors_add((errors_), YAML_ERROR, yaml_place(node_), __VA_ARGS__)
+#define YAML_WARN(errors_, node_, ...)                                                             \
+    yaml_errors_add((errors_), YAML_WARNING, yaml_place(node_), __VA_ARGS__)
+
 /* The value that has this key, or NULL: none, or `node` is no mapping, or NULL. A duplicate is never
  * found, only the first of its name. */
 const struct yaml_node *yaml_find(const struct yaml_node *node, const char *key);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* yaml_alias.c - see yaml_alias.h. */
-#include "config/yaml/yaml_alias.h"
+/* yaml_alias.c - anchors, aliases and merge keys. */
+#include "config/yaml/yaml_load.h"
 
 #include <string.h>
 

@@ -10,7 +10,6 @@
 #include "base/ascii.h"
 #include "base/printable.h"
 #include "base/utf8.h"
-#include "config/yaml/yaml_plain.h"
 
 #define COLUMNS_MAX  100u
 #define INDENT       2u

@@ -9,7 +9,10 @@
 #ifndef CONFIG_YAML_YAML_FORMAT_H
 #define CONFIG_YAML_YAML_FORMAT_H
 
+#include <stdbool.h>
+
 #include "base/buf.h"
+#include "base/span.h"
 #include "config/yaml/yaml_read.h"
 
 /*
@@ -29,5 +32,11 @@ struct yaml_comments {
 
 /* The comments in a text that yaml_load_text() reads without errors. */
 struct yaml_comments yaml_find_comments(struct span text);
+
+/*
+ * Without quotes, YAML 1.1 or 1.2 takes it for a text: not for nothing, a boolean (no, on, y), a number (010, 1.10, 1e3,
+ * 12:30) or a date. Whether its characters may stand without quotes is another question.
+ */
+bool yaml_is_text_when_plain(struct span text);
 
 #endif

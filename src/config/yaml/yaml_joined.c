@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* yaml_joined.c - splits a name at the characters that other notations separate lists with. */
-#include "config/yaml/yaml_joined.h"
+#include "config/yaml/yaml_name.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -61,8 +61,7 @@ yaml_joined_warn(const struct yaml_node *node, struct yaml_errors *errors)
         size += (size_t)snprintf(meant + size, sizeof(meant) - size, "%s\"%.*s\"",
             size > 0 ? ", " : "", SPAN_ARGS(name));
     }
-    yaml_errors_add(errors, YAML_WARNING, yaml_place(node),
-        "%s: %s is read as one name, not as a list", yaml_path(node).text,
+    YAML_WARN(errors, node, "%s: %s is read as one name, not as a list", yaml_path(node).text,
         value_quote(node->text).text);
     yaml_errors_hint(errors, "write [%s%s]", meant, size < sizeof(meant) ? "" : "...");
 }

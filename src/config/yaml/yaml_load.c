@@ -16,9 +16,7 @@
 #include "base/buf.h"
 #include "base/utf8.h"
 #include "config/value/value.h"
-#include "config/yaml/yaml_alias.h"
 #include "config/yaml/yaml_name.h"
-#include "config/yaml/yaml_replace.h"
 
 /* The numbers that the messages below say. */
 static_assert(YAML_NODES_MAX == 2000000, "said in add_node");
@@ -68,7 +66,7 @@ refuse(struct loader *loader, yaml_mark_t mark, const char *what, const char *hi
 static void
 report(struct loader *loader, const struct yaml_node *node, const char *what, const char *hint)
 {
-    yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(node), "%s", what);
+    YAML_FAIL(loader->errors, node, "%s", what);
     yaml_errors_hint(loader->errors, "%s", hint);
 }
 
@@ -300,7 +298,8 @@ take_decoration(struct loader *loader, const struct yaml_node *node, const yaml_
 }
 
 static bool
-open_container(struct loader *loader, enum yaml_kind kind, yaml_mark_t mark)
+open_container(struct loader *loader, enum yaml_kind kind, yaml_mark_t mark,
+    const yaml_char_t *anchor, const yaml_char_t *tag)
 {
     bool is_key = expects_key(loader);
     if (loader->depth == YAML_DEPTH_MAX) {
@@ -318,6 +317,7 @@ open_container(struct loader *loader, enum yaml_kind kind, yaml_mark_t mark)
     }
     loader->levels[loader->depth] = (struct level){ .node = node };
     loader->depth++;
+    take_decoration(loader, node, anchor, tag);
     return true;
 }
 
@@ -349,8 +349,7 @@ report_duplicates(struct loader *loader, struct yaml_node **values, size_t count
         }
         values[i]->faulty = true;
         again->faulty = true;
-        yaml_errors_add(loader->errors, YAML_ERROR, yaml_place(again), "key %s is given twice",
-            value_quote(again->text).text);
+        YAML_FAIL(loader->errors, again, "key %s is given twice", value_quote(again->text).text);
         yaml_errors_hint(loader->errors, "it is already at %s:%" PRIu32 ":%" PRIu32,
             loader->doc->name, first->line, first->column);
     }
@@ -431,13 +430,9 @@ static bool
 says_nothing(const yaml_event_t *event)
 {
     static const char *const words[] = { "", "~", "null", "Null", "NULL" };
-    const char *text = (const char *)event->data.scalar.value;
-    for (size_t i = 0; i < COUNT_OF(words); i++) {
-        if (strcmp(text, words[i]) == 0) {
-            return event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
-        }
-    }
-    return false;
+    struct span text = span_from_text((const char *)event->data.scalar.value);
+    return event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
+           span_is_one_of(text, words, COUNT_OF(words));
 }
 
 static bool
@@ -456,14 +451,11 @@ add_scalar(struct loader *loader, const yaml_event_t *event)
         node->faulty = true;
         return true;
     }
-    char *text = arena_take(&loader->doc->arena, loader->scratch.size + 1);
-    if (text == NULL) {
+    struct span text = ARENA_JOIN(&loader->doc->arena, buf_span(&loader->scratch), SPAN("\0"));
+    if (text.data == NULL) {
         return refuse_memory(loader, event->start_mark);
     }
-    if (loader->scratch.size > 0) {
-        memcpy(text, loader->scratch.data, loader->scratch.size);
-    }
-    node->text = text;
+    node->text = (const char *)text.data;
     return true;
 }
 
@@ -508,19 +500,11 @@ take_event(struct loader *loader, const yaml_event_t *event)
                refuse(loader, event->start_mark, "a second document begins here",
                    "a file has one document; remove the line '---'");
     case YAML_SEQUENCE_START_EVENT:
-        if (!open_container(loader, YAML_SEQUENCE, event->start_mark)) {
-            return false;
-        }
-        take_decoration(loader, loader->levels[loader->depth - 1].node,
+        return open_container(loader, YAML_SEQUENCE, event->start_mark,
             event->data.sequence_start.anchor, event->data.sequence_start.tag);
-        return true;
     case YAML_MAPPING_START_EVENT:
-        if (!open_container(loader, YAML_MAPPING, event->start_mark)) {
-            return false;
-        }
-        take_decoration(loader, loader->levels[loader->depth - 1].node,
+        return open_container(loader, YAML_MAPPING, event->start_mark,
             event->data.mapping_start.anchor, event->data.mapping_start.tag);
-        return true;
     case YAML_SEQUENCE_END_EVENT:
     case YAML_MAPPING_END_EVENT:
         return close_container(loader, event->start_mark);

@@ -19,51 +19,37 @@ struct claim {
 static struct claim
 claim_of(const struct odd_character *odd)
 {
+    static const char if_not_meant[] = "remove it if the name does not have it";
     struct claim claim = { .hint = "" };
-    const char *what = "";
     switch (odd->kind) {
     case ODD_NONE:
         break;
     case ODD_INVISIBLE:
-        what = "which is invisible";
-        claim.hint = "remove it";
-        break;
+        return (struct claim){ "which is invisible", "remove it" };
     case ODD_SPACE:
-        what = "which looks like a space";
-        claim.hint = "remove it, or write an ordinary space";
-        break;
+        return (
+            struct claim){ "which looks like a space", "remove it, or write an ordinary space" };
     case ODD_OUTER_SPACE:
-        what = "a space at an end of the text";
-        claim.hint = "remove it";
-        break;
+        return (struct claim){ "a space at an end of the text", "remove it" };
     case ODD_OUTER_QUOTE:
-        what = "a typographic quote";
-        claim.hint = "YAML quotes texts with \" or ' only";
-        break;
+        return (struct claim){ "a typographic quote", "YAML quotes texts with \" or ' only" };
     case ODD_JOINER:
-        what = "which is invisible";
-        claim.hint = "remove it if the name does not have it";
-        break;
+        return (struct claim){ "which is invisible", if_not_meant };
     case ODD_ACCENT:
-        what = "an accent apart from its letter";
-        claim.hint = "write both as one character if the name has them so";
-        break;
+        return (struct claim){ "an accent apart from its letter",
+            "write both as one character if the name has them so" };
     case ODD_INNER_QUOTE:
-        what = "a typographic quote";
-        claim.hint = "remove it if the name does not have it";
-        break;
+        return (struct claim){ "a typographic quote", if_not_meant };
     case ODD_STRAIGHT_QUOTES:
-        what = "a quote that belongs to the text";
-        claim.hint = "remove the inner quotes if the name does not have them";
-        break;
+        return (struct claim){ "a quote that belongs to the text",
+            "remove the inner quotes if the name does not have them" };
     case ODD_PUNCTUATION:
     case ODD_LETTER:
         (void)snprintf(claim.what, sizeof(claim.what), "which looks like '%c'", odd->looks_like);
         claim.hint = odd->kind == ODD_LETTER ? "write the ASCII character if the name has that"
                                              : "write the ASCII character";
-        return claim;
+        break;
     }
-    (void)snprintf(claim.what, sizeof(claim.what), "%s", what);
     return claim;
 }
 
@@ -84,12 +70,6 @@ yaml_judge_name(const struct yaml_node *node, const struct yaml_node *value, con
     return !is_mistake;
 }
 
-static bool
-breaks_syntax(enum odd_kind kind)
-{
-    return odd_kind_is_mistake(kind) || kind == ODD_INNER_QUOTE;
-}
-
 bool
 yaml_hint_odd_character(struct span text, uint32_t line, struct yaml_errors *errors)
 {
@@ -105,7 +85,7 @@ yaml_hint_odd_character(struct span text, uint32_t line, struct yaml_errors *err
         return false;
     }
     struct odd_character odd = odd_character_find(text);
-    if (!breaks_syntax(odd.kind)) {
+    if (!odd_kind_is_mistake(odd.kind) && odd.kind != ODD_INNER_QUOTE) {
         return false;
     }
     yaml_errors_hint(errors, "line %" PRIu32 ", column %" PRIu32 " has U+%04" PRIX32 ", %s", line,

@@ -21,4 +21,16 @@ bool yaml_judge_name(const struct yaml_node *node, const struct yaml_node *value
  * hint. `line` is the number of the line, from 1. false: there is none. */
 bool yaml_hint_odd_character(struct span text, uint32_t line, struct yaml_errors *errors);
 
+/*
+ * ---- yaml_joined.c ----
+ * Several names that YAML has read as one: `a, b`, `[a b]`, lines without dashes.
+ * Such a name matches nothing, so a rule that should hold functions back lets them pass.
+ */
+
+/* Takes the next name from the front of *rest, without separators, brackets and quotes. Empty: there is no more. */
+struct span yaml_joined_next(struct span *rest);
+
+/* Warns, with the spelling that was meant, if this item of a list of names looks like a list itself. */
+void yaml_joined_warn(const struct yaml_node *node, struct yaml_errors *errors);
+
 #endif

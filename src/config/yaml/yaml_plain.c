@@ -2,7 +2,7 @@
 /*
  * yaml_plain.c - the types that YAML 1.1 (yaml.org/type) and the core schema of YAML 1.2 find by their form.
  */
-#include "config/yaml/yaml_plain.h"
+#include "config/yaml/yaml_format.h"
 
 #include <stddef.h>
 #include <string.h>

@@ -11,7 +11,6 @@
 
 #include "base/redact.h"
 #include "config/value/suggest.h"
-#include "config/yaml/yaml_joined.h"
 #include "config/yaml/yaml_name.h"
 
 /* ---- Words ---- */
@@ -20,36 +19,11 @@
 static const char *
 type_words(enum yaml_type type)
 {
-    switch (type) {
-    case YAML_TYPE_TEXT:
-        return "a text";
-    case YAML_TYPE_BOOLEAN:
-        return value_kind_words(VALUE_BOOLEAN);
-    case YAML_TYPE_NUMBER:
-        return value_kind_words(VALUE_NUMBER);
-    case YAML_TYPE_DURATION:
-        return value_kind_words(VALUE_DURATION);
-    case YAML_TYPE_SIZE:
-        return value_kind_words(VALUE_SIZE);
-    case YAML_TYPE_RATE:
-        return value_kind_words(VALUE_RATE);
-    case YAML_TYPE_PERCENT:
-        return value_kind_words(VALUE_PERCENT);
-    case YAML_TYPE_TIME:
-        return value_kind_words(VALUE_TIME);
-    case YAML_TYPE_ADDRESS:
-        return value_kind_words(VALUE_ADDRESS);
-    case YAML_TYPE_URL:
-        return value_kind_words(VALUE_URL);
-    case YAML_TYPE_CHOICE:
-        return "one word";
-    case YAML_TYPE_PAIR:
-    case YAML_TYPE_MAPPING:
-        return "a mapping";
-    case YAML_TYPE_NODE:
-        return "a value";
-    }
-    return "a value";
+    return type <= YAML_TYPE_URL      ? value_kind_words((enum value_kind)type)
+           : type == YAML_TYPE_TEXT   ? "a text"
+           : type == YAML_TYPE_CHOICE ? "one word"
+           : type == YAML_TYPE_NODE   ? "a value"
+                                      : "a mapping";
 }
 
 static void
@@ -57,44 +31,28 @@ report_kind(const struct yaml_node *node, const char *wanted, struct yaml_errors
 {
     struct yaml_path path = yaml_path(node);
     if (node->no_value) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(node), "%s has no value", path.text);
+        YAML_FAIL(errors, node, "%s has no value", path.text);
         yaml_errors_hint(errors, "give it %s, or remove it", wanted);
     } else {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(node), "%s must be %s, not %s", path.text,
-            wanted, yaml_kind_words(node));
+        YAML_FAIL(errors, node, "%s must be %s, not %s", path.text, wanted, yaml_kind_words(node));
     }
 }
 
 /* "(allowed: 1s to 1h)", of what value_write() can write. */
 static void
-hint_range(enum value_kind kind, struct yaml_range range, struct yaml_errors *errors)
+hint_range(enum value_kind kind, uint64_t min, uint64_t max, struct yaml_errors *errors)
 {
-    struct value_text min = value_write(kind, range.min);
-    struct value_text max = value_write(kind, range.max);
-    if (range.max == 0) {
-        yaml_errors_hint(errors, "(allowed: %s or more)", min.text);
+    if (max == 0) {
+        yaml_errors_hint(errors, "(allowed: %s or more)", value_write(kind, min).text);
     } else {
-        yaml_errors_hint(errors, "(allowed: %s to %s)", min.text, max.text);
+        yaml_errors_hint(errors, "(allowed: %s to %s)", value_write(kind, min).text,
+            value_write(kind, max).text);
     }
 }
 
 /* ---- Single values ---- */
 
-/* The text that a scalar reader judges; NULL: there is none, which was reported. */
-static const char *
-text_of(const struct yaml_node *node, enum yaml_type type, struct yaml_errors *errors)
-{
-    if (node->faulty) {
-        return NULL;
-    }
-    if (node->kind != YAML_SCALAR || node->no_value) {
-        report_kind(node, type_words(type), errors);
-        return NULL;
-    }
-    return node->text;
-}
-
-/* What a value reader said about `text`. */
+/* What a value reader said about the node's text. */
 static bool
 judge(const struct yaml_node *node, enum value_kind kind, enum value_result result,
     struct yaml_errors *errors)
@@ -103,169 +61,22 @@ judge(const struct yaml_node *node, enum value_kind kind, enum value_result resu
         return true;
     }
     struct value_words words = value_explain(kind, result, node->text);
-    yaml_errors_add(
-        errors, YAML_ERROR, yaml_place(node), "%s: %s", yaml_path(node).text, words.message);
+    YAML_FAIL(errors, node, "%s: %s", yaml_path(node).text, words.message);
     yaml_errors_hint(errors, "%s", words.hint);
     return false;
 }
 
+/* Whether a key takes this much: all but 0, perhaps. */
 static bool
-judge_range(const struct yaml_node *node, enum value_kind kind, struct yaml_range range,
-    uint64_t value, struct yaml_errors *errors)
+judge_zero(const struct yaml_node *node, const struct yaml_key *key, uint64_t value,
+    struct yaml_errors *errors)
 {
-    if (value >= range.min && (range.max == 0 || value <= range.max)) {
+    if (value > 0 || key->zero == NULL) {
         return true;
     }
-    yaml_errors_add(errors, YAML_ERROR, yaml_place(node), "%s: %s is out of range",
-        yaml_path(node).text, value_quote(node->text).text);
-    hint_range(kind, range, errors);
+    YAML_FAIL(errors, node, "%s cannot be %s", yaml_path(node).text, value_quote(node->text).text);
+    yaml_errors_hint(errors, "%s", key->zero);
     return false;
-}
-
-bool
-yaml_read_text(const struct yaml_node *node, struct yaml_errors *errors, const char **text)
-{
-    const char *read = text_of(node, YAML_TYPE_TEXT, errors);
-    if (read == NULL) {
-        return false;
-    }
-    if (read[0] == '\0') {
-        yaml_errors_add(
-            errors, YAML_ERROR, yaml_place(node), "%s must not be empty", yaml_path(node).text);
-        return false;
-    }
-    *text = read;
-    return true;
-}
-
-bool
-yaml_read_boolean(const struct yaml_node *node, struct yaml_errors *errors, bool *value)
-{
-    const char *text = text_of(node, YAML_TYPE_BOOLEAN, errors);
-    return text != NULL && judge(node, VALUE_BOOLEAN, value_read_boolean(text, value), errors);
-}
-
-bool
-yaml_read_amount(const struct yaml_node *node, enum yaml_type type, struct yaml_range range,
-    struct yaml_errors *errors, uint64_t *value)
-{
-    enum value_kind kind = type == YAML_TYPE_NUMBER ? VALUE_NUMBER
-                           : type == YAML_TYPE_SIZE ? VALUE_SIZE
-                                                    : VALUE_DURATION;
-    const char *text = text_of(node, type, errors);
-    uint64_t read = 0;
-    if (text == NULL) {
-        return false;
-    }
-    enum value_result result = kind == VALUE_NUMBER ? value_read_number(text, &read)
-                               : kind == VALUE_SIZE ? value_read_size(text, &read)
-                                                    : value_read_duration(text, &read);
-    if (!judge(node, kind, result, errors) || !judge_range(node, kind, range, read, errors)) {
-        return false;
-    }
-    *value = read;
-    return true;
-}
-
-bool
-yaml_read_rate(const struct yaml_node *node, struct yaml_errors *errors, struct rate *rate)
-{
-    const char *text = text_of(node, YAML_TYPE_RATE, errors);
-    return text != NULL && judge(node, VALUE_RATE, value_read_rate(text, rate), errors);
-}
-
-bool
-yaml_read_percent(const struct yaml_node *node, struct yaml_errors *errors, uint32_t *percent)
-{
-    const char *text = text_of(node, YAML_TYPE_PERCENT, errors);
-    return text != NULL && judge(node, VALUE_PERCENT, value_read_percent(text, percent), errors);
-}
-
-bool
-yaml_read_time(const struct yaml_node *node, struct yaml_errors *errors, struct wall *time)
-{
-    const char *text = text_of(node, YAML_TYPE_TIME, errors);
-    return text != NULL && judge(node, VALUE_TIME, value_read_time(text, time), errors);
-}
-
-bool
-yaml_read_address(
-    const struct yaml_node *node, struct yaml_errors *errors, struct value_address *address)
-{
-    const char *text = text_of(node, YAML_TYPE_ADDRESS, errors);
-    return text != NULL && judge(node, VALUE_ADDRESS, value_read_address(text, address), errors);
-}
-
-bool
-yaml_read_url(const struct yaml_node *node, struct yaml_errors *errors, struct value_url *url)
-{
-    const char *text = text_of(node, YAML_TYPE_URL, errors);
-    struct value_url read;
-    if (text == NULL || !judge(node, VALUE_URL, value_read_url(text, &read), errors)) {
-        return false;
-    }
-    /* The URL is a node's id, which the cluster compares byte by byte. */
-    const char *scheme = read.secure ? "wss" : "ws";
-    size_t size = strlen(text) + 1;
-    char *written = yaml_doc_take(node->doc, size);
-    if (written == NULL) {
-        yaml_errors_add(
-            errors, YAML_ERROR, yaml_place(node), "%s needs too much memory", yaml_path(node).text);
-        return false;
-    }
-    memcpy(written, text, size);
-    memcpy(written, scheme, strlen(scheme));
-    read.text = written;
-    *url = read;
-    return true;
-}
-
-bool
-yaml_read_choice(const struct yaml_node *node, const struct yaml_choice *choices,
-    struct yaml_errors *errors, int *value)
-{
-    const char *text = text_of(node, YAML_TYPE_CHOICE, errors);
-    struct suggest suggest;
-    if (text == NULL) {
-        return false;
-    }
-    suggest_init(&suggest, text);
-    for (const struct yaml_choice *choice = choices; choice->name != NULL; choice++) {
-        if (strcmp(choice->name, text) == 0) {
-            *value = choice->value;
-            return true;
-        }
-        suggest_offer(&suggest, choice->name);
-    }
-    yaml_errors_add(errors, YAML_ERROR, yaml_place(node), "%s cannot be %s", yaml_path(node).text,
-        value_quote(text).text);
-    if (suggest.best != NULL) {
-        yaml_errors_hint(errors, "did you mean '%s'? ", suggest.best);
-    }
-    for (const struct yaml_choice *choice = choices; choice->name != NULL; choice++) {
-        yaml_errors_hint(errors, "%s%s", choice == choices ? "(allowed: " : ", ", choice->name);
-    }
-    yaml_errors_hint(errors, ")");
-    return false;
-}
-
-/* ---- Mappings ---- */
-
-/* `into` is the struct that the key is in. */
-static uint8_t *
-member(void *into, size_t at)
-{
-    return (uint8_t *)into + at;
-}
-
-static struct yaml_range
-number_range(const struct yaml_key *key)
-{
-    uint64_t most = key->size == sizeof(uint16_t)   ? UINT16_MAX
-                    : key->size == sizeof(uint32_t) ? UINT32_MAX
-                                                    : UINT64_MAX;
-    CHECK(key->max <= most);
-    return (struct yaml_range){ .min = key->min, .max = key->max == 0 ? most : key->max };
 }
 
 static void
@@ -284,13 +95,12 @@ store_number(void *field, size_t size, uint64_t value)
 }
 
 static bool
-read_text_member(const struct yaml_node *node, const struct yaml_key *key,
-    struct yaml_errors *errors, void *field)
+read_text(const struct yaml_node *node, const struct yaml_key *key, struct yaml_errors *errors,
+    void *field)
 {
-    const char *text = NULL;
-    if (key->may_be_empty && !node->faulty && node->kind == YAML_SCALAR && !node->no_value) {
-        text = node->text;
-    } else if (!yaml_read_text(node, errors, &text)) {
+    const char *text = node->text;
+    if (text[0] == '\0' && !key->may_be_empty) {
+        YAML_FAIL(errors, node, "%s must not be empty", yaml_path(node).text);
         return false;
     }
     bool is_name = key->check != NULL && !key->free_text;
@@ -299,7 +109,7 @@ read_text_member(const struct yaml_node *node, const struct yaml_key *key,
     }
     const char *claim = key->check == NULL ? NULL : key->check(text);
     if (claim != NULL) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(node), "%s: %s %s", yaml_path(node).text,
+        YAML_FAIL(errors, node, "%s: %s %s", yaml_path(node).text,
             value_quote(key->secret ? redact_url(text).text : text).text, claim);
         return false;
     }
@@ -310,29 +120,29 @@ read_text_member(const struct yaml_node *node, const struct yaml_key *key,
     return true;
 }
 
-/* Whether a key takes this much: all but 0, perhaps. */
+/* A number, a size, or a duration in nanoseconds. */
 static bool
-judge_zero(const struct yaml_node *node, const struct yaml_key *key, uint64_t value,
-    struct yaml_errors *errors)
+read_amount(const struct yaml_node *node, const struct yaml_key *key, struct yaml_errors *errors,
+    void *field)
 {
-    if (value > 0 || key->zero == NULL) {
-        return true;
-    }
-    yaml_errors_add(errors, YAML_ERROR, yaml_place(node), "%s cannot be %s", yaml_path(node).text,
-        value_quote(node->text).text);
-    yaml_errors_hint(errors, "%s", key->zero);
-    return false;
-}
-
-static bool
-read_number_member(const struct yaml_node *node, const struct yaml_key *key,
-    struct yaml_errors *errors, void *field)
-{
-    struct yaml_range range = { .min = key->min, .max = key->max };
+    enum value_kind kind = (enum value_kind)key->type;
+    uint64_t most = key->size < sizeof(uint64_t) ? (UINT64_C(1) << 8 * key->size) - 1 : UINT64_MAX;
+    uint64_t max = key->max == 0 && kind == VALUE_NUMBER ? most : key->max;
     uint64_t value = 0;
-    if (!yaml_read_amount(node, key->type,
-            key->type == YAML_TYPE_NUMBER ? number_range(key) : range, errors, &value) ||
-        !judge_zero(node, key, value, errors)) {
+    CHECK(max <= most);
+    enum value_result result = kind == VALUE_NUMBER ? value_read_number(node->text, &value)
+                               : kind == VALUE_SIZE ? value_read_size(node->text, &value)
+                                                    : value_read_duration(node->text, &value);
+    if (!judge(node, kind, result, errors)) {
+        return false;
+    }
+    if (value < key->min || (max != 0 && value > max)) {
+        YAML_FAIL(errors, node, "%s: %s is out of range", yaml_path(node).text,
+            value_quote(node->text).text);
+        hint_range(kind, key->min, max, errors);
+        return false;
+    }
+    if (!judge_zero(node, key, value, errors)) {
         return false;
     }
     store_number(field, key->size, value);
@@ -340,11 +150,12 @@ read_number_member(const struct yaml_node *node, const struct yaml_key *key,
 }
 
 static bool
-read_rate_member(const struct yaml_node *node, const struct yaml_key *key,
-    struct yaml_errors *errors, void *field)
+read_rate(const struct yaml_node *node, const struct yaml_key *key, struct yaml_errors *errors,
+    void *field)
 {
     struct rate rate;
-    if (!yaml_read_rate(node, errors, &rate) || !judge_zero(node, key, rate.count, errors)) {
+    if (!judge(node, VALUE_RATE, value_read_rate(node->text, &rate), errors) ||
+        !judge_zero(node, key, rate.count, errors)) {
         return false;
     }
     memcpy(field, &rate, sizeof(rate));
@@ -352,15 +163,51 @@ read_rate_member(const struct yaml_node *node, const struct yaml_key *key,
 }
 
 static bool
-read_choice_member(const struct yaml_node *node, const struct yaml_key *key,
+read_url(const struct yaml_node *node, struct yaml_errors *errors, struct value_url *url)
+{
+    const char *text = node->text;
+    struct value_url read;
+    if (!judge(node, VALUE_URL, value_read_url(text, &read), errors)) {
+        return false;
+    }
+    /* The URL is a node's id, which the cluster compares byte by byte. */
+    const char *scheme = read.secure ? "wss" : "ws";
+    size_t size = strlen(text) + 1;
+    char *written = yaml_doc_take(node->doc, size);
+    if (written == NULL) {
+        YAML_FAIL(errors, node, "%s needs too much memory", yaml_path(node).text);
+        return false;
+    }
+    memcpy(written, text, size);
+    memcpy(written, scheme, strlen(scheme));
+    read.text = written;
+    *url = read;
+    return true;
+}
+
+static bool
+read_choice(const struct yaml_node *node, const struct yaml_choice *choices,
     struct yaml_errors *errors, void *field)
 {
-    int value = 0;
-    bool good = yaml_read_choice(node, key->choices, errors, &value);
-    if (good) {
-        memcpy(field, &value, sizeof(value));
+    const char *text = node->text;
+    struct suggest suggest;
+    suggest_init(&suggest, text);
+    for (const struct yaml_choice *choice = choices; choice->name != NULL; choice++) {
+        if (strcmp(choice->name, text) == 0) {
+            memcpy(field, &choice->value, sizeof(choice->value));
+            return true;
+        }
+        suggest_offer(&suggest, choice->name);
     }
-    return good;
+    YAML_FAIL(errors, node, "%s cannot be %s", yaml_path(node).text, value_quote(text).text);
+    if (suggest.best != NULL) {
+        yaml_errors_hint(errors, "did you mean '%s'? ", suggest.best);
+    }
+    for (const struct yaml_choice *choice = choices; choice->name != NULL; choice++) {
+        yaml_errors_hint(errors, "%s%s", choice == choices ? "(allowed: " : ", ", choice->name);
+    }
+    yaml_errors_hint(errors, ")");
+    return false;
 }
 
 static bool
@@ -368,7 +215,7 @@ read_pair(const struct yaml_node *node, const struct yaml_key *key, struct yaml_
     void *field)
 {
     struct yaml_pair pair = { .key = node->key->text };
-    bool good = read_text_member(node, key, errors, &pair.value) &&
+    bool good = read_text(node, key, errors, &pair.value) &&
                 yaml_judge_name(node->key, node->parent, pair.key, errors);
     if (good) {
         memcpy(field, &pair, sizeof(pair));
@@ -376,32 +223,40 @@ read_pair(const struct yaml_node *node, const struct yaml_key *key, struct yaml_
     return good;
 }
 
-/* One value, or one item of a list. A mapping is always taken; its faults are its own. */
-static bool
-read_one(const struct yaml_node *node, const struct yaml_key *key, struct yaml_errors *errors,
-    void *field)
+bool
+yaml_read_value(const struct yaml_node *node, const struct yaml_key *key,
+    struct yaml_errors *errors, void *field)
 {
+    bool takes_scalar = key->type != YAML_TYPE_MAPPING && key->type != YAML_TYPE_NODE;
+    if (takes_scalar && node->faulty) {
+        return false;
+    }
+    if (takes_scalar && (node->kind != YAML_SCALAR || node->no_value)) {
+        report_kind(
+            node, type_words(key->type == YAML_TYPE_PAIR ? YAML_TYPE_TEXT : key->type), errors);
+        return false;
+    }
     switch (key->type) {
     case YAML_TYPE_TEXT:
-        return read_text_member(node, key, errors, field);
+        return read_text(node, key, errors, field);
     case YAML_TYPE_BOOLEAN:
-        return yaml_read_boolean(node, errors, field);
+        return judge(node, VALUE_BOOLEAN, value_read_boolean(node->text, field), errors);
     case YAML_TYPE_NUMBER:
     case YAML_TYPE_DURATION:
     case YAML_TYPE_SIZE:
-        return read_number_member(node, key, errors, field);
+        return read_amount(node, key, errors, field);
     case YAML_TYPE_RATE:
-        return read_rate_member(node, key, errors, field);
+        return read_rate(node, key, errors, field);
     case YAML_TYPE_PERCENT:
-        return yaml_read_percent(node, errors, field);
+        return judge(node, VALUE_PERCENT, value_read_percent(node->text, field), errors);
     case YAML_TYPE_TIME:
-        return yaml_read_time(node, errors, field);
+        return judge(node, VALUE_TIME, value_read_time(node->text, field), errors);
     case YAML_TYPE_ADDRESS:
-        return yaml_read_address(node, errors, field);
+        return judge(node, VALUE_ADDRESS, value_read_address(node->text, field), errors);
     case YAML_TYPE_URL:
-        return yaml_read_url(node, errors, field);
+        return read_url(node, errors, field);
     case YAML_TYPE_CHOICE:
-        return read_choice_member(node, key, errors, field);
+        return read_choice(node, key->choices, errors, field);
     case YAML_TYPE_PAIR:
         return read_pair(node, key, errors, field);
     case YAML_TYPE_MAPPING:
@@ -413,6 +268,15 @@ read_one(const struct yaml_node *node, const struct yaml_key *key, struct yaml_e
         return true;
     }
     return false;
+}
+
+/* ---- Mappings ---- */
+
+/* `into` is the struct that the key is in. */
+static uint8_t *
+member(void *into, size_t at)
+{
+    return (uint8_t *)into + at;
 }
 
 /* Whether `node` is what a list may be read from; false: reported. */
@@ -434,9 +298,9 @@ judge_list(const struct yaml_node *node, const struct yaml_key *key, struct yaml
         return false;
     }
     if (count < key->min || (key->max != 0 && count > key->max)) {
-        yaml_errors_add(errors, YAML_ERROR, yaml_place(node), "%s has %" PRIu64 " item%s",
-            yaml_path(node).text, count, count == 1 ? "" : "s");
-        hint_range(VALUE_NUMBER, (struct yaml_range){ key->min, key->max }, errors);
+        YAML_FAIL(errors, node, "%s has %" PRIu64 " item%s", yaml_path(node).text, count,
+            count == 1 ? "" : "s");
+        hint_range(VALUE_NUMBER, key->min, key->max, errors);
         return false;
     }
     return true;
@@ -454,13 +318,12 @@ read_list(const struct yaml_node *node, const struct yaml_key *key, struct yaml_
     bool good = true;
 
     if (count > 0 && items == NULL) {
-        yaml_errors_add(
-            errors, YAML_ERROR, yaml_place(node), "%s needs too much memory", yaml_path(node).text);
+        YAML_FAIL(errors, node, "%s needs too much memory", yaml_path(node).text);
         return;
     }
     for (size_t i = 0; i < count; i++) {
         /* All are read even if one was refused: their faults are wanted too. */
-        good = read_one(item, key, errors, &items[i * key->size]) && good;
+        good = yaml_read_value(item, key, errors, &items[i * key->size]) && good;
         item = is_alone ? NULL : item->next;
     }
     if (good) {
@@ -474,27 +337,16 @@ read_key(const struct yaml_node *node, const struct yaml_key *key, struct yaml_e
     void *into)
 {
     if (!key->is_list) {
-        (void)read_one(node, key, errors, member(into, key->at));
+        (void)yaml_read_value(node, key, errors, member(into, key->at));
     } else if (judge_list(node, key, errors)) {
         read_list(node, key, errors, into);
     }
 }
 
-/* The struct as it is when nothing is said. */
-static void set_defaults(
-    struct yaml_doc *doc, const struct yaml_shape *shape, struct yaml_errors *errors, void *into);
-
 static void
-set_default(
+set_fallback(
     struct yaml_doc *doc, const struct yaml_key *key, struct yaml_errors *errors, void *into)
 {
-    if (key->type == YAML_TYPE_MAPPING && !key->is_list) {
-        CHECK(key->size == key->shape->size);
-        set_defaults(doc, key->shape, errors, member(into, key->at));
-    }
-    if (key->fallback == NULL) {
-        return;
-    }
     struct yaml_node written = { .doc = doc, .text = key->fallback };
     size_t error_count = errors->error_count;
     CHECK(!key->required);
@@ -505,19 +357,26 @@ set_default(
         /* The file may have used up the memory for it, which is then reported. */
         read_list(&written, key, errors, into);
     } else {
-        (void)read_one(&written, key, errors, member(into, key->at));
+        (void)yaml_read_value(&written, key, errors, member(into, key->at));
         /* A default that its own key refuses is a slip in the table. */
         CHECK(errors->error_count == error_count);
     }
 }
 
+/* The struct as it is when nothing is said. */
 static void
 set_defaults(
     struct yaml_doc *doc, const struct yaml_shape *shape, struct yaml_errors *errors, void *into)
 {
     memset(into, 0, shape->size);
     for (size_t i = 0; i < shape->key_count; i++) {
-        set_default(doc, &shape->keys[i], errors, into);
+        const struct yaml_key *key = &shape->keys[i];
+        if (key->fallback != NULL) {
+            set_fallback(doc, key, errors, into);
+        } else if (key->type == YAML_TYPE_MAPPING && !key->is_list) {
+            CHECK(key->size == key->shape->size);
+            set_defaults(doc, key->shape, errors, member(into, key->at));
+        }
     }
 }
 
@@ -532,30 +391,21 @@ is_known(const struct yaml_shape *shape, const char *name)
     return false;
 }
 
-static const struct yaml_stray *
-find_stray(const struct yaml_shape *shape, const char *name)
-{
-    const struct yaml_stray *stray = shape->strays;
-    while (stray != NULL && stray->name != NULL && strcmp(stray->name, name) != 0) {
-        stray++;
-    }
-    return stray == NULL || stray->name == NULL ? NULL : stray;
-}
-
 static void
 report_unknown(
     const struct yaml_node *name, const struct yaml_shape *shape, struct yaml_errors *errors)
 {
-    const struct yaml_stray *stray = find_stray(shape, name->text);
     struct suggest suggest;
-    yaml_errors_add(errors, YAML_ERROR, yaml_place(name), "unknown key %s in %s",
-        value_quote(name->text).text, shape->name);
+    YAML_FAIL(errors, name, "unknown key %s in %s", value_quote(name->text).text, shape->name);
     if (errors->last == NULL) {
         return;
     }
-    if (stray != NULL) {
-        yaml_errors_hint(errors, "%s", stray->hint);
-        return;
+    for (const struct yaml_stray *stray = shape->strays; stray != NULL && stray->name != NULL;
+         stray++) {
+        if (strcmp(stray->name, name->text) == 0) {
+            yaml_errors_hint(errors, "%s", stray->hint);
+            return;
+        }
     }
     suggest_init(&suggest, name->text);
     for (size_t i = 0; i < shape->key_count; i++) {
@@ -575,8 +425,7 @@ report_missing(const struct yaml_node *node, const struct yaml_key *key,
     const struct yaml_shape *shape, struct yaml_errors *errors)
 {
     bool is_listed = key->is_list && key->type != YAML_TYPE_PAIR;
-    yaml_errors_add(
-        errors, YAML_ERROR, yaml_place(node), "key '%s' is missing in %s", key->name, shape->name);
+    YAML_FAIL(errors, node, "key '%s' is missing in %s", key->name, shape->name);
     yaml_errors_hint(errors, "give it %s", is_listed ? "a list" : type_words(key->type));
 }
 

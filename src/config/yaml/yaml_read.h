@@ -43,25 +43,21 @@
 /* ---- Single values ---- */
 
 enum yaml_type {
-    YAML_TYPE_TEXT = 0,
-    YAML_TYPE_BOOLEAN,
-    YAML_TYPE_NUMBER,
-    YAML_TYPE_DURATION,
-    YAML_TYPE_SIZE,
-    YAML_TYPE_RATE,
-    YAML_TYPE_PERCENT,
-    YAML_TYPE_TIME,
-    YAML_TYPE_ADDRESS,
-    YAML_TYPE_URL,
+    /* Up to YAML_TYPE_URL they are the kinds of config/value/value.h. */
+    YAML_TYPE_BOOLEAN = VALUE_BOOLEAN,
+    YAML_TYPE_NUMBER = VALUE_NUMBER,
+    YAML_TYPE_DURATION = VALUE_DURATION,
+    YAML_TYPE_SIZE = VALUE_SIZE,
+    YAML_TYPE_RATE = VALUE_RATE,
+    YAML_TYPE_PERCENT = VALUE_PERCENT,
+    YAML_TYPE_TIME = VALUE_TIME,
+    YAML_TYPE_ADDRESS = VALUE_ADDRESS,
+    YAML_TYPE_URL = VALUE_URL, /* its text has the scheme in lower case */
+    YAML_TYPE_TEXT,
     YAML_TYPE_CHOICE,
     YAML_TYPE_PAIR,    /* a mapping with any keys and texts as values */
     YAML_TYPE_MAPPING, /* by a shape of its own */
     YAML_TYPE_NODE,    /* anything: the loader looks itself */
-};
-
-struct yaml_range {
-    uint64_t min;
-    uint64_t max; /* 0: no limit */
 };
 
 /* One of the words that an enum is written as. Tables end with { NULL, 0 }. */
@@ -75,27 +71,6 @@ struct yaml_pair {
     const char *key;
     const char *value;
 };
-
-/*
- * Each reader: true: the output is written, with a value in range. false: `errors` says why, or said so
- * before when the node is faulty, and the output is not touched.
- *
- * Quotes make no difference, so that "${VARIABLE}" can be read as anything.
- */
-bool yaml_read_text(const struct yaml_node *node, struct yaml_errors *errors, const char **text);
-bool yaml_read_boolean(const struct yaml_node *node, struct yaml_errors *errors, bool *value);
-/* A number, a size, or a duration in nanoseconds, as `type` says. */
-bool yaml_read_amount(const struct yaml_node *node, enum yaml_type type, struct yaml_range range,
-    struct yaml_errors *errors, uint64_t *value);
-bool yaml_read_rate(const struct yaml_node *node, struct yaml_errors *errors, struct rate *rate);
-bool yaml_read_percent(const struct yaml_node *node, struct yaml_errors *errors, uint32_t *percent);
-bool yaml_read_time(const struct yaml_node *node, struct yaml_errors *errors, struct wall *time);
-bool yaml_read_address(
-    const struct yaml_node *node, struct yaml_errors *errors, struct value_address *address);
-/* url->text has its scheme in lower case. */
-bool yaml_read_url(const struct yaml_node *node, struct yaml_errors *errors, struct value_url *url);
-bool yaml_read_choice(const struct yaml_node *node, const struct yaml_choice *choices,
-    struct yaml_errors *errors, int *value);
 
 /* ---- Mappings ---- */
 
@@ -173,6 +148,15 @@ yaml_shape_key(const struct yaml_shape *shape, size_t index)
     }
     return key;
 }
+
+/*
+ * Read one value, or one item of a list, into `field`. true: it is written, with a value in range.
+ * false: `errors` says why, or said so before when the node is faulty, and `field` is not touched.
+ * Quotes make no difference, so that "${VARIABLE}" can be read as anything.
+ * A mapping is always taken; its faults are its own.
+ */
+bool yaml_read_value(const struct yaml_node *node, const struct yaml_key *key,
+    struct yaml_errors *errors, void *field);
 
 /*
  * Overwrite the struct at `into`, which is of the shape's type, with what `node` says, and report every

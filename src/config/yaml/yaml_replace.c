@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* yaml_replace.c - one pass from dollar sign to dollar sign; what was put in is not looked at again. */
-#include "config/yaml/yaml_replace.h"
+#include "config/yaml/yaml_load.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 
 #include "admin/common/admin_json.h"
-#include "config/policy/policy_format.h"
+#include "config/policy/policy_yaml.h"
 #include "config/yaml/yaml_format.h"
 #include "ctl/common/ctl.h"
 #include "ctl/policy/ctl_policy.h"

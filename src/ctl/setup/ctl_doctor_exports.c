@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/yaml/yaml_joined.h"
+#include "config/yaml/yaml_name.h"
 #include "policy/pattern.h"
 #include "policy/pattern_near.h"
 

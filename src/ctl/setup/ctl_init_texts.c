@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/yaml/yaml_plain.h"
+#include "config/yaml/yaml_format.h"
 #include "ctl/common/ctl_local.h"
 #include "ctl/setup/ctl_init.h"
 

@@ -138,9 +138,9 @@ static void
 expect_end(const struct reloader_request *request, enum reloader_outcome outcome, int current)
 {
     ck_assert(reloader_begin(program.reloader, request));
-    ck_assert_int_eq(reloader_state(program.reloader), RELOADER_IDLE);
-    ck_assert_str_eq(
-        reloader_outcome_name(reloader_outcome(program.reloader)), reloader_outcome_name(outcome));
+    ck_assert_int_eq(reloader_status(program.reloader)->state, RELOADER_IDLE);
+    ck_assert_str_eq(reloader_outcome_name(reloader_status(program.reloader)->outcome),
+        reloader_outcome_name(outcome));
     ck_assert_int_eq(program.current, current);
 }
 
@@ -151,16 +151,16 @@ START_TEST(only_what_nothing_speaks_against_is_applied)
     program.file = 2;
     expect_end(&dry, RELOADER_COMPARED, 1);
     ck_assert_uint_eq(reloader_changes(program.reloader)->count, 1);
-    ck_assert_uint_eq(reloader_restart_count(program.reloader), 0);
+    ck_assert_uint_eq(reloader_status(program.reloader)->restart_count, 0);
     ck_assert_str_eq(program.announced, "");
     program.speaks = "the guard";
     expect_end(&real, RELOADER_REFUSED, 1);
-    ck_assert_str_eq(reloader_reason(program.reloader), "the guard");
+    ck_assert_str_eq(reloader_status(program.reloader)->reason, "the guard");
     program.speaks = NULL;
     expect_end(&real, RELOADER_APPLIED, 2);
-    ck_assert_str_eq(reloader_author(program.reloader), "alice");
-    ck_assert_str_eq(reloader_reason(program.reloader), "");
-    ck_assert_uint_eq(reloader_restart_count(program.reloader), 1);
+    ck_assert_str_eq(reloader_status(program.reloader)->author, "alice");
+    ck_assert_str_eq(reloader_status(program.reloader)->reason, "");
+    ck_assert_uint_eq(reloader_status(program.reloader)->restart_count, 1);
     program.file = 0;
     expect_end(&real, RELOADER_INVALID, 2);
     ck_assert_uint_eq(reloader_errors(program.reloader)->error_count, 1);
@@ -168,7 +168,7 @@ START_TEST(only_what_nothing_speaks_against_is_applied)
     ck_assert_int_eq(program.released, 2);
     ck_assert_str_eq(program.announced, "+-+-+-");
     for (uint32_t i = RELOADER_APPLIED; i < RELOADER_OUTCOMES; i++) {
-        ck_assert_uint_eq(reloader_counts(program.reloader)[i], 1);
+        ck_assert_uint_eq(reloader_status(program.reloader)->counts[i], 1);
     }
 }
 END_TEST
@@ -179,15 +179,15 @@ START_TEST(files_that_change_meanwhile_are_read_again)
     program.later = true;
     program.file = 2;
     ck_assert(reloader_begin(program.reloader, &request));
-    ck_assert_int_eq(reloader_state(program.reloader), RELOADER_PREPARING);
+    ck_assert_int_eq(reloader_status(program.reloader)->state, RELOADER_PREPARING);
     ck_assert(!reloader_begin(program.reloader, &request));
     program.file = 3;
     reloader_notify(program.reloader, "signal HUP");
     program.later = false;
     reloader_prepared(program.reloader, NULL);
     ck_assert_int_eq(program.current, 3);
-    ck_assert_str_eq(reloader_author(program.reloader), "signal HUP");
-    ck_assert_uint_eq(reloader_counts(program.reloader)[RELOADER_APPLIED], 2);
+    ck_assert_str_eq(reloader_status(program.reloader)->author, "signal HUP");
+    ck_assert_uint_eq(reloader_status(program.reloader)->counts[RELOADER_APPLIED], 2);
     ck_assert_str_eq(program.announced, "+-+-");
 }
 END_TEST
@@ -206,7 +206,7 @@ START_TEST(one_that_is_under_way_is_released_at_the_end)
 {
     program.later = true;
     reloader_notify(program.reloader, "signal HUP");
-    ck_assert_str_eq(reloader_state_name(reloader_state(program.reloader)), "preparing");
+    ck_assert_str_eq(reloader_state_name(reloader_status(program.reloader)->state), "preparing");
     tear_down();
     ck_assert_int_eq(program.released, 1);
     set_up();

@@ -56,7 +56,7 @@ load(const char *text)
     struct yaml_errors errors;
     yaml_errors_init(&errors);
     struct policy_file *file =
-        policy_file_load_sent(&sent, &yaml_process_environment, &files, &errors);
+        policy_file_load(sent.name, &sent, &yaml_process_environment, &files, &errors);
     yaml_errors_print(&errors, stdout);
     yaml_errors_destroy(&errors);
     ck_assert_ptr_nonnull(file);

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/policy/policy_format.h"
+#include "config/policy/policy_yaml.h"
 #include "tests/support/check_failed.h"
 
 static struct mem mem;

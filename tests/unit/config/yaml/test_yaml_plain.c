@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_yaml_plain.c - what YAML 1.1 and 1.2 find by its form. */
-#include "config/yaml/yaml_plain.h"
+#include "config/yaml/yaml_format.h"
 
 #include <check.h>
 #include <stdlib.h>

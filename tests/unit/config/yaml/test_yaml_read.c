@@ -359,7 +359,6 @@ START_TEST(single_values_are_read)
     struct yaml_doc *doc =
         load_list("[x, 'true', '7', \"1.5s\", 4KiB, 5/h, 'a:1', 'wss://b:2', open]");
     const struct yaml_node *root = yaml_doc_root(doc);
-    struct yaml_range any = { 0, 0 };
     const char *text = NULL;
     bool boolean = false;
     uint64_t number = 0;
@@ -370,15 +369,19 @@ START_TEST(single_values_are_read)
     struct value_url url = { .text = NULL };
     int choice = 0;
 
-    ck_assert(yaml_read_text(yaml_item(root, 0), &errors, &text));
-    ck_assert(yaml_read_boolean(yaml_item(root, 1), &errors, &boolean));
-    ck_assert(yaml_read_amount(yaml_item(root, 2), YAML_TYPE_NUMBER, any, &errors, &number));
-    ck_assert(yaml_read_amount(yaml_item(root, 3), YAML_TYPE_DURATION, any, &errors, &duration_ns));
-    ck_assert(yaml_read_amount(yaml_item(root, 4), YAML_TYPE_SIZE, any, &errors, &size));
-    ck_assert(yaml_read_rate(yaml_item(root, 5), &errors, &rate));
-    ck_assert(yaml_read_address(yaml_item(root, 6), &errors, &address));
-    ck_assert(yaml_read_url(yaml_item(root, 7), &errors, &url));
-    ck_assert(yaml_read_choice(yaml_item(root, 8), sample_modes, &errors, &choice));
+    ck_assert(yaml_read_value(yaml_item(root, 0), YAML_KEY_OF(YAML_TYPE_TEXT), &errors, &text));
+    ck_assert(
+        yaml_read_value(yaml_item(root, 1), YAML_KEY_OF(YAML_TYPE_BOOLEAN), &errors, &boolean));
+    ck_assert(yaml_read_value(yaml_item(root, 2), YAML_KEY_OF(YAML_TYPE_NUMBER), &errors, &number));
+    ck_assert(yaml_read_value(
+        yaml_item(root, 3), YAML_KEY_OF(YAML_TYPE_DURATION), &errors, &duration_ns));
+    ck_assert(yaml_read_value(yaml_item(root, 4), YAML_KEY_OF(YAML_TYPE_SIZE), &errors, &size));
+    ck_assert(yaml_read_value(yaml_item(root, 5), YAML_KEY_OF(YAML_TYPE_RATE), &errors, &rate));
+    ck_assert(
+        yaml_read_value(yaml_item(root, 6), YAML_KEY_OF(YAML_TYPE_ADDRESS), &errors, &address));
+    ck_assert(yaml_read_value(yaml_item(root, 7), YAML_KEY_OF(YAML_TYPE_URL), &errors, &url));
+    ck_assert(yaml_read_value(yaml_item(root, 8),
+        YAML_KEY_OF(YAML_TYPE_CHOICE, .choices = sample_modes), &errors, &choice));
     yaml_support_expect(&errors, "single values", "");
 
     ck_assert_str_eq(text, "x");
@@ -398,18 +401,22 @@ START_TEST(refused_single_value_is_not_touched)
 {
     struct yaml_doc *doc = load_list("[[], x, 7, 7s, 7KiB]");
     const struct yaml_node *root = yaml_doc_root(doc);
-    struct yaml_range range = { 8, 9 };
     const char *text = "before";
     bool boolean = true;
     uint64_t value = 4711;
     int choice = 4711;
 
-    ck_assert(!yaml_read_text(yaml_item(root, 0), &errors, &text));
-    ck_assert(!yaml_read_boolean(yaml_item(root, 1), &errors, &boolean));
-    ck_assert(!yaml_read_amount(yaml_item(root, 2), YAML_TYPE_NUMBER, range, &errors, &value));
-    ck_assert(!yaml_read_amount(yaml_item(root, 3), YAML_TYPE_DURATION, range, &errors, &value));
-    ck_assert(!yaml_read_amount(yaml_item(root, 4), YAML_TYPE_SIZE, range, &errors, &value));
-    ck_assert(!yaml_read_choice(yaml_item(root, 1), sample_modes, &errors, &choice));
+    ck_assert(!yaml_read_value(yaml_item(root, 0), YAML_KEY_OF(YAML_TYPE_TEXT), &errors, &text));
+    ck_assert(
+        !yaml_read_value(yaml_item(root, 1), YAML_KEY_OF(YAML_TYPE_BOOLEAN), &errors, &boolean));
+    ck_assert(!yaml_read_value(
+        yaml_item(root, 2), YAML_KEY_OF(YAML_TYPE_NUMBER, .min = 8, .max = 9), &errors, &value));
+    ck_assert(!yaml_read_value(
+        yaml_item(root, 3), YAML_KEY_OF(YAML_TYPE_DURATION, .min = 8, .max = 9), &errors, &value));
+    ck_assert(!yaml_read_value(
+        yaml_item(root, 4), YAML_KEY_OF(YAML_TYPE_SIZE, .min = 8, .max = 9), &errors, &value));
+    ck_assert(!yaml_read_value(yaml_item(root, 1),
+        YAML_KEY_OF(YAML_TYPE_CHOICE, .choices = sample_modes), &errors, &choice));
     ck_assert_str_eq(text, "before");
     ck_assert(boolean);
     ck_assert_uint_eq(value, 4711);

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "config/yaml/yaml_replace.h"
+#include "config/yaml/yaml_load.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/yaml_support.h"
 
