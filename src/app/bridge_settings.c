@@ -60,8 +60,8 @@ static void *
 load(void *self, struct yaml_errors *errors)
 {
     struct bridge_settings *settings = self;
-    struct config_bridge *config =
-        config_bridge_load_settings(settings->config.path, &yaml_process_environment, errors);
+    struct config_bridge *config = config_bridge_load(
+        settings->config.path, CONFIG_LOAD_SETTINGS, &yaml_process_environment, errors);
     if (config != NULL && !read_certificates(settings, config, errors)) {
         config_bridge_free(config);
         return NULL;

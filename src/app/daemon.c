@@ -102,8 +102,8 @@ daemon_url(const char *scheme, const struct value_address *address)
 {
     struct daemon_url url = { .text = "" };
     if (address->port != 0) {
-        (void)snprintf(url.text, sizeof(url.text), address->is_ipv6 ? "%s[%s]:%u" : "%s%s:%u",
-            scheme, address->host, (unsigned)address->port);
+        (void)snprintf(
+            url.text, sizeof(url.text), "%s%s", scheme, value_write_address(address).text);
     }
     return url;
 }

@@ -47,11 +47,11 @@ void
 daemon_service_note_reload(void *reloader)
 {
     FILE *file = open_outcome("we");
-    const char *reason = reloader_status(reloader)->reason;
+    const struct reloader_status *status = reloader_status(reloader);
     if (file != NULL) {
-        (void)fprintf(file, "%" PRIu64 " %s: %s\n", reloader_status(reloader)->began_at.ns,
-            reloader_outcome_name(reloader_status(reloader)->outcome),
-            reason[0] == '\0' ? "see the log" : reason);
+        (void)fprintf(file, "%" PRIu64 " %s: %s\n", status->began_at.ns,
+            reloader_outcome_name(status->outcome),
+            status->reason[0] == '\0' ? "see the log" : status->reason);
         (void)fclose(file);
     }
 }

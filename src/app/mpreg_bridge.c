@@ -345,7 +345,8 @@ main(int argc, char **argv)
         return code;
     }
     yaml_errors_init(&errors);
-    struct config_bridge *config = config_bridge_load_compact(options.config, &errors);
+    struct config_bridge *config =
+        config_bridge_load(options.config, CONFIG_LOAD_TO_RUN, &yaml_process_environment, &errors);
     yaml_errors_print(&errors, stderr);
     code = config == NULL ? APP_DIFFERENT : check_or_serve(config, &options);
     config_bridge_free(config);

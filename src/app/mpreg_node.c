@@ -9,6 +9,7 @@
 #include "app/daemon.h"
 #include "app/node_settings.h"
 #include "config/config_node.h"
+#include "config/config_write.h"
 #include "host/loop/program.h"
 
 #define PROGRAM "mpreg-node"
@@ -171,7 +172,7 @@ main(int argc, char **argv)
     if (config == NULL) {
         code = APP_DIFFERENT;
     } else if (options.check) {
-        config_node_print(config, stdout);
+        config_write(stdout, &config_node_shape, config);
     } else {
         code = serve(config, options.config);
     }

@@ -133,18 +133,11 @@ read_token(
         yaml_errors_hint(errors, "make one: openssl rand -hex 32 > %s", *file);
         return NULL;
     }
-    char *copy = yaml_doc_take(node->doc, size + 1);
-    if (copy == NULL) {
+    struct span copy = yaml_doc_copy(node->doc, span_from(first, size));
+    if (copy.data == NULL) {
         yaml_errors_add(errors, YAML_ERROR, place, "no memory for the token");
-        return NULL;
     }
-    return memcpy(copy, first, size + 1);
-}
-
-static bool
-both_equal(const char *a, const char *b)
-{
-    return a != NULL && b != NULL && strcmp(a, b) == 0;
+    return (const char *)copy.data;
 }
 
 static void
@@ -154,10 +147,10 @@ check_tokens(struct config_admin *admin, const char *folder, struct yaml_errors 
     for (size_t i = 0; i < admin->token_count; i++) {
         struct config_token *token = &admin->tokens[i];
         token->text = read_token(token->yaml, &token->file, folder, errors);
-        bool is_twin = both_equal(token->text, admin->token);
+        bool is_twin = config_both_equal(token->text, admin->token);
         for (size_t j = 0; j < i; j++) {
-            is_twin = is_twin || both_equal(token->text, admin->tokens[j].text) ||
-                      both_equal(token->name, admin->tokens[j].name);
+            is_twin = is_twin || config_both_equal(token->text, admin->tokens[j].text) ||
+                      config_both_equal(token->name, admin->tokens[j].name);
         }
         if (is_twin) {
             YAML_FAIL(errors, token->yaml, "%s has the same name or secret as another token",
@@ -229,8 +222,8 @@ config_admin_diff(const struct config_admin *before, const struct config_admin *
     if (on_reload != TOKEN_ON_RELOAD) {
         return;
     }
-    if (both_equal(before->token_file, after->token_file) &&
-        !both_equal(before->token, after->token)) {
+    if (config_both_equal(before->token_file, after->token_file) &&
+        !config_both_equal(before->token, after->token)) {
         config_changes_add(
             changes, "admin.token_file", before->token_file, after->token_file, on_reload);
     }
@@ -239,7 +232,7 @@ config_admin_diff(const struct config_admin *before, const struct config_admin *
             const struct config_token *was = &before->tokens[i];
             const struct config_token *is = &after->tokens[j];
             struct reason key;
-            if (both_equal(was->file, is->file) && !both_equal(was->text, is->text)) {
+            if (config_both_equal(was->file, is->file) && !config_both_equal(was->text, is->text)) {
                 reason_set(&key, "admin.tokens[%s].token_file", is->name);
                 config_changes_add(changes, key.text, was->file, is->file, on_reload);
             }

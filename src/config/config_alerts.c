@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "config/config_common.h"
+#include "config/config_link.h"
 #include "config/value/suggest.h"
 #include "core/limits.h"
 #include "core/member/prune.h"
@@ -247,18 +248,19 @@ check_limit(struct config_alert *rule, struct yaml_errors *errors)
 /* ---- The rest of a rule ---- */
 
 static void
-check_links(const struct config_alert *rule, const struct config_link_names *links,
+check_links(const struct config_alert *rule, const struct config_link *links, size_t link_count,
     struct yaml_errors *errors)
 {
     const struct yaml_node *list = yaml_find(rule->yaml, "links");
     for (size_t i = 0; i < rule->link_count; i++) {
         struct suggest suggest;
-        const char *name = NULL;
         bool is_there = false;
         suggest_init(&suggest, rule->links[i]);
-        for (size_t j = 0; !is_there && (name = links->name(links->owner, j)) != NULL; j++) {
-            is_there = strcmp(name, rule->links[i]) == 0;
-            suggest_offer(&suggest, name);
+        for (size_t j = 0; !is_there && j < link_count; j++) {
+            if (links[j].name != NULL) {
+                is_there = strcmp(links[j].name, rule->links[i]) == 0;
+                suggest_offer(&suggest, links[j].name);
+            }
         }
         if (!is_there) {
             YAML_FAIL(errors, list, "%s: there is no link %s", yaml_path(list).text,
@@ -295,7 +297,7 @@ static void
 check_names(
     const struct config_alert *first, const struct config_alert *second, struct yaml_errors *errors)
 {
-    if (first->name != NULL && second->name != NULL && strcmp(first->name, second->name) == 0) {
+    if (config_both_equal(first->name, second->name)) {
         struct yaml_place before = yaml_place(yaml_find(first->yaml, "name"));
         YAML_FAIL(errors, yaml_find(second->yaml, "name"),
             "rule '%s' is defined twice; the first is in line %u, column %u", second->name,
@@ -323,8 +325,8 @@ take_defaults(struct config_alerts *alerts, struct yaml_doc *doc, struct yaml_er
 }
 
 void
-config_alerts_check(struct config_alerts *alerts, const struct config_link_names *links,
-    const char *folder, struct yaml_doc *doc, struct yaml_errors *errors)
+config_alerts_check(struct config_alerts *alerts, const struct config_link *links,
+    size_t link_count, const char *folder, struct yaml_doc *doc, struct yaml_errors *errors)
 {
     config_resolve_file(alerts->webhook.yaml, "ca_file", folder, errors, &alerts->webhook.ca_file);
     if (alerts->enabled && yaml_find(alerts->yaml, "rules") == NULL) {
@@ -339,7 +341,7 @@ config_alerts_check(struct config_alerts *alerts, const struct config_link_names
             check_limit(rule, errors);
             check_strays(rule, errors);
         }
-        check_links(rule, links, errors);
+        check_links(rule, links, link_count, errors);
         for (size_t j = 0; j < i; j++) {
             check_names(&alerts->rules[j], rule, errors);
         }

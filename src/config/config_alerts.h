@@ -64,14 +64,10 @@ extern const struct yaml_shape config_alerts_shape;
 
 const char *config_condition_name(enum config_condition condition);
 
-/* For each name of a link: whether there is one. */
-struct config_link_names {
-    const void *owner;
-    const char *(*name)(const void *owner, size_t index); /* NULL: there are no more */
-};
+struct config_link;
 
 /* Also gives the rules that hold when the file has none; they live as long as `doc`. */
-void config_alerts_check(struct config_alerts *alerts, const struct config_link_names *links,
-    const char *folder, struct yaml_doc *doc, struct yaml_errors *errors);
+void config_alerts_check(struct config_alerts *alerts, const struct config_link *links,
+    size_t link_count, const char *folder, struct yaml_doc *doc, struct yaml_errors *errors);
 
 #endif

@@ -5,6 +5,9 @@
 #include "config/config_bridge.h"
 
 #include <assert.h>
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "config/config_common.h"
@@ -160,9 +163,7 @@ struct loader {
     struct yaml_errors *errors;
     const char *folder;
     const struct yaml_environment *environment;
-    bool leaves_policies; /* to somebody else */
-    bool allows_errors;
-    size_t compact_max; /* for policy_file_compact() */
+    enum config_loading loading;
 };
 
 static void
@@ -170,7 +171,7 @@ check_link(struct loader *loader, const struct config_link *link)
 {
     const struct config_bridge *config = loader->config;
     const char *own = config->bridge.federation;
-    if (own != NULL && link->federation != NULL && strcmp(own, link->federation) == 0) {
+    if (config_both_equal(own, link->federation)) {
         YAML_FAIL(loader->errors, yaml_find(link->yaml, "federation"),
             "%s.federation: '%s' is the bridge's own federation", yaml_path(link->yaml).text, own);
         yaml_errors_hint(loader->errors,
@@ -247,16 +248,6 @@ check_links(struct loader *loader)
     if (!accepts && config->peers_dir == NULL) {
         YAML_WARN(loader->errors, listen, "link_listen: no link has accept: true");
     }
-}
-
-static const char *
-link_name_at(const void *owner, size_t index)
-{
-    const struct config_bridge *config = owner;
-    while (index < config->link_count && config->links[index].name == NULL) {
-        index++;
-    }
-    return index < config->link_count ? config->links[index].name : NULL;
 }
 
 static void
@@ -358,16 +349,18 @@ load_policies(struct loader *loader)
         return;
     }
     config_check_unique(config->yaml, "policies", loader->errors);
-    bool whole = !loader->leaves_policies;
+    bool runs = loader->loading == CONFIG_LOAD_TO_RUN;
+    bool loads = runs || loader->loading == CONFIG_LOAD_ALL;
+    bool whole = loads;
     for (size_t i = 0; i < config->policy_count; i++) {
         paths[i] = config_path(config->yaml, loader->folder, config->policies[i], loader->errors);
     }
     add_link_policies(config, paths);
-    for (size_t i = 0; !loader->leaves_policies && i < config->policy_count; i++) {
+    for (size_t i = 0; loads && i < config->policy_count; i++) {
         struct policy_file *file = policy_file_load(
             paths[i], NULL, loader->environment, &config->policy_files, loader->errors);
         whole = whole && file != NULL;
-        policy_file_compact(file, loader->compact_max);
+        policy_file_compact(file, runs ? POLICY_FILE_COMPACT_MAX : 0);
         if (file != NULL) {
             policy_set_add(&config->policy_set, file, loader->errors);
         }
@@ -376,7 +369,7 @@ load_policies(struct loader *loader)
     if (whole) {
         warn_of_links_without_policy(loader);
     }
-    if (loader->compact_max > 0) {
+    if (runs) {
         config_bridge_check_memory(config, &config->policy_set, YAML_WARNING, loader->errors);
     }
 }
@@ -390,6 +383,45 @@ static const char *const may_be_empty[] = { "cluster.seeds", "cluster.resources"
     "admin.allowed_hosts", "monitoring", "alerts", "alerts.rules", "access_log", "log", NULL };
 static const char *const may_be_empty_in_peer[] = { "connect", "probes", "probes.args", NULL };
 
+/* Editors and Kubernetes keep their own files under names with a dot in front. */
+static int
+is_peer_file(const struct dirent *entry)
+{
+    const char *suffix = strrchr(entry->d_name, '.');
+    return entry->d_name[0] != '.' && suffix != NULL &&
+           (strcmp(suffix, ".yaml") == 0 || strcmp(suffix, ".yml") == 0);
+}
+
+/* A folder that is missing is a warning at `key`, since git keeps no empty ones. */
+static void
+load_peers(struct config_peers *peers, const struct yaml_node *key, const char *folder,
+    const struct yaml_environment *environment, struct yaml_errors *errors)
+{
+    struct dirent **entries = NULL;
+    int count = scandir(folder, &entries, is_peer_file, alphasort);
+    if (count < 0) {
+        peers->is_missing = errno == ENOENT;
+        yaml_errors_add(errors, peers->is_missing ? YAML_WARNING : YAML_ERROR, yaml_place(key),
+            "peers_dir: cannot read '%s': %s", folder, strerror(errno));
+        return;
+    }
+    peers->docs = (size_t)count > RIB_LINKS_MAX
+                      ? NULL
+                      : yaml_doc_take(key->doc, ((size_t)count + 1) * sizeof(*peers->docs));
+    if (peers->docs == NULL) {
+        YAML_FAIL(errors, key, "peers_dir has too many files: %d", count);
+    }
+    for (int i = 0; i < count; i++) {
+        if (peers->docs != NULL) {
+            peers->docs[peers->count] = yaml_load_file(
+                config_path(key, folder, entries[i]->d_name, errors), environment, errors);
+            peers->count += peers->docs[peers->count] != NULL;
+        }
+        free(entries[i]);
+    }
+    free(entries);
+}
+
 static void
 add_peers(struct loader *loader)
 {
@@ -399,7 +431,7 @@ add_peers(struct loader *loader)
     }
     config->peers_dir =
         config_path(config->yaml, loader->folder, config->peers_dir, loader->errors);
-    config_peers_load(&config->peers, yaml_find(config->yaml, "peers_dir"), config->peers_dir,
+    load_peers(&config->peers, yaml_find(config->yaml, "peers_dir"), config->peers_dir,
         loader->environment, loader->errors);
     struct config_link *links = config_take(config->doc,
         (config->link_count + config->peers.count + 1) * sizeof(*links), loader->errors);
@@ -417,82 +449,46 @@ add_peers(struct loader *loader)
     }
 }
 
-static struct config_bridge *
-load_file(const char *path, struct loader *loader)
+struct config_bridge *
+config_bridge_load(const char *path, enum config_loading loading,
+    const struct yaml_environment *environment, struct yaml_errors *errors)
 {
-    size_t error_count = loader->errors->error_count;
-    struct yaml_doc *doc = yaml_load_file(path, loader->environment, loader->errors);
+    struct loader *loader =
+        &(struct loader){ .errors = errors, .environment = environment, .loading = loading };
+    size_t error_count = errors->error_count;
+    struct yaml_doc *doc = yaml_load_file(path, environment, errors);
     if (doc == NULL) {
         return NULL;
     }
     loader->folder = config_folder(doc, path);
-    struct config_bridge *config = config_take(doc, sizeof(*config), loader->errors);
+    struct config_bridge *config = config_take(doc, sizeof(*config), errors);
     if (config == NULL) {
         yaml_doc_free(doc);
         return NULL;
     }
     yaml_prune(doc, may_be_empty);
-    yaml_read_mapping(yaml_doc_root(doc), &config_bridge_shape, loader->errors, config);
+    yaml_read_mapping(yaml_doc_root(doc), &config_bridge_shape, errors, config);
     config->doc = doc;
     loader->config = config;
-    config_cluster_check(&config->cluster, loader->folder, loader->errors);
+    config_cluster_check(&config->cluster, loader->folder, errors);
     add_peers(loader);
     check_tls(loader);
     check_links(loader);
     check_retry(loader);
-    config->state_dir =
-        config_path(config->yaml, loader->folder, config->state_dir, loader->errors);
+    config->state_dir = config_path(config->yaml, loader->folder, config->state_dir, errors);
     config->access_log.file =
-        config_path(config->yaml, loader->folder, config->access_log.file, loader->errors);
-    config_dampings_check(&config->damping, yaml_doc_root(doc), loader->errors);
-    config_admin_check(&config->admin, loader->folder, loader->errors);
-    config_monitoring_check(&config->monitoring, loader->errors);
-    config_alerts_check(&config->alerts,
-        &(struct config_link_names){ .owner = config, .name = link_name_at }, loader->folder, doc,
-        loader->errors);
+        config_path(config->yaml, loader->folder, config->access_log.file, errors);
+    config_dampings_check(&config->damping, yaml_doc_root(doc), errors);
+    config_admin_check(&config->admin, loader->folder, errors);
+    config_monitoring_check(&config->monitoring, errors);
+    config_alerts_check(
+        &config->alerts, config->links, config->link_count, loader->folder, doc, errors);
     load_policies(loader);
-    if (loader->errors->error_count > error_count && !loader->allows_errors) {
+    if (errors->error_count > error_count && loading != CONFIG_LOAD_PARTLY) {
         config_bridge_free(config);
         return NULL;
     }
     return config;
-}
-
-struct config_bridge *
-config_bridge_load_file(
-    const char *path, const struct yaml_environment *environment, struct yaml_errors *errors)
-{
-    struct loader loader = { .errors = errors, .environment = environment };
-    return load_file(path, &loader);
-}
-
-struct config_bridge *
-config_bridge_load_compact(const char *path, struct yaml_errors *errors)
-{
-    struct loader loader = { .errors = errors,
-        .environment = &yaml_process_environment,
-        .compact_max = POLICY_FILE_COMPACT_MAX };
-    return load_file(path, &loader);
-}
-
-struct config_bridge *
-config_bridge_load_settings(
-    const char *path, const struct yaml_environment *environment, struct yaml_errors *errors)
-{
-    struct loader loader = {
-        .errors = errors, .environment = environment, .leaves_policies = true
-    };
-    return load_file(path, &loader);
-}
-
-struct config_bridge *
-config_bridge_load_partly(const char *path, struct yaml_errors *errors)
-{
-    struct loader loader = { .errors = errors,
-        .environment = &yaml_process_environment,
-        .leaves_policies = true,
-        .allows_errors = true };
-    return load_file(path, &loader);
 }
 
 void
@@ -504,7 +500,9 @@ config_bridge_free(struct config_bridge *config)
     policy_set_destroy(&config->policy_set);
     (void)policy_files_sweep(&config->policy_files);
     CHECK(list_empty(&config->policy_files)); /* whoever was given a policy has let go of it */
-    config_peers_destroy(&config->peers);
+    for (size_t i = 0; i < config->peers.count; i++) {
+        yaml_doc_free(config->peers.docs[i]);
+    }
     yaml_doc_free(config->doc);
 }
 

@@ -13,7 +13,6 @@
 #include "config/config_common.h"
 #include "config/config_damping.h"
 #include "config/config_link.h"
-#include "config/config_peers.h"
 #include "config/policy/policy_set.h"
 #include "config/yaml/yaml.h"
 #include "config/yaml/yaml_errors.h"
@@ -73,6 +72,13 @@ struct config_access_log {
     bool errors_only;
 };
 
+/* The files in `peers_dir`. */
+struct config_peers {
+    struct yaml_doc **docs; /* in the order of their file names */
+    size_t count;
+    bool is_missing; /* the folder */
+};
+
 struct config_bridge {
     const struct yaml_node *yaml;
     struct config_bridge_name bridge;
@@ -117,29 +123,20 @@ struct config_bridge {
     struct list policy_files;
 };
 
-/*
- * Load a file, or a text that messages call `name` and whose files are relative to `folder`.
- *
- * NULL: there were errors, which are in `errors` now. Otherwise there were none, but perhaps warnings.
- */
-MUST_CHECK struct config_bridge *config_bridge_load_file(
-    const char *path, const struct yaml_environment *environment, struct yaml_errors *errors);
+enum config_loading {
+    CONFIG_LOAD_ALL = 0,
+    CONFIG_LOAD_TO_RUN, /* for a bridge that will run: after policy_file_compact(), which needs the process's environment */
+    CONFIG_LOAD_SETTINGS, /* the file alone: `policies` are names of files that policy_store_follow() will read */
+    CONFIG_LOAD_PARTLY, /* for a client of the bridge: the same, and despite errors, which leave their keys unset */
+};
 
-/* For a client of the bridge: without policies, and despite errors, which leave their keys unset. NULL: the file is not YAML. */
-MUST_CHECK struct config_bridge *config_bridge_load_partly(
-    const char *path, struct yaml_errors *errors);
-
-/* For a bridge that will run: with the process's environment, and after policy_file_compact(). */
-MUST_CHECK struct config_bridge *config_bridge_load_compact(
-    const char *path, struct yaml_errors *errors);
+/* NULL: there were errors, which are in `errors` now; if loaded partly, the file is not YAML. There may be warnings in any case. */
+MUST_CHECK struct config_bridge *config_bridge_load(const char *path, enum config_loading loading,
+    const struct yaml_environment *environment, struct yaml_errors *errors);
 
 /* Report a set that alone takes more than the policies' share of memory_max. */
 void config_bridge_check_memory(const struct config_bridge *config, const struct policy_set *set,
     enum yaml_severity severity, struct yaml_errors *errors);
-
-/* The file alone: `policies` are names of files that nobody has read. policy_store_follow() does. */
-MUST_CHECK struct config_bridge *config_bridge_load_settings(
-    const char *path, const struct yaml_environment *environment, struct yaml_errors *errors);
 
 /*
  * Give each link the index that it has in the engine of `running`, if it leads to the same far side under the same name, and

@@ -16,15 +16,11 @@ describe_addresses(const struct config_bridge *config, const struct config_link 
         return false;
     }
     for (size_t i = 0; i < link->connect_count; i++) {
-        const struct value_address *address = &link->connect[i];
-        size_t size = strlen(address->host) + sizeof("[]:65535");
-        char *text = yaml_doc_take(config->doc, size);
-        if (text == NULL) {
+        addresses[i] =
+            yaml_doc_copy(config->doc, span_from_text(value_write_address(&link->connect[i]).text));
+        if (addresses[i].data == NULL) {
             return false;
         }
-        (void)snprintf(text, size, address->is_ipv6 ? "[%s]:%u" : "%s:%u", address->host,
-            (unsigned)address->port);
-        addresses[i] = span_from_text(text);
     }
     session->addresses = addresses;
     session->address_count = (uint32_t)link->connect_count;

@@ -149,19 +149,16 @@ const char *
 config_folder(struct yaml_doc *doc, const char *path)
 {
     const char *slash = strrchr(path, '/');
-    size_t size = slash == NULL ? 1 : (size_t)(slash - path) + 1;
-    char *folder = yaml_doc_take(doc, size + 1);
+    struct span folder =
+        yaml_doc_copy(doc, slash == NULL ? SPAN(".") : span_from(path, (size_t)(slash - path) + 1));
     char absolute[PATH_MAX];
-    if (folder == NULL) {
+    if (folder.data == NULL) {
         return ".";
     }
-    memcpy(folder, slash == NULL ? "." : path, size);
-    if (realpath(folder, absolute) == NULL) {
-        return folder;
-    }
-    size_t absolute_size = strlen(absolute) + 1;
-    char *copy = yaml_doc_take(doc, absolute_size);
-    return copy == NULL ? folder : memcpy(copy, absolute, absolute_size);
+    struct span real = realpath((const char *)folder.data, absolute) == NULL
+                           ? SPAN_NONE
+                           : yaml_doc_copy(doc, span_from_text(absolute));
+    return (const char *)(real.data == NULL ? folder.data : real.data);
 }
 
 const char *
@@ -229,14 +226,6 @@ config_take(struct yaml_doc *doc, size_t size, struct yaml_errors *errors)
 
 /* ---- Cross checks ---- */
 
-/* "FOLDER: what", at the key if the file has it, else at the group. */
-static struct yaml_place
-key_place(const struct yaml_node *node, const char *key)
-{
-    const struct yaml_node *value = yaml_find(node, key);
-    return yaml_place(value == NULL ? node : value);
-}
-
 static bool
 same_text(const void *item, const void *key)
 {
@@ -287,19 +276,19 @@ check_listen(struct config_cluster *cluster, struct yaml_errors *errors)
     const struct yaml_node *node = cluster->yaml;
     const struct value_url *listen = &cluster->listen;
     const struct value_url *advertise = &cluster->advertise;
-    struct yaml_place place = key_place(node, "listen");
+    const struct yaml_node *place = yaml_find(node, "listen");
     check_url_size(yaml_find(node, "advertise"), advertise, errors);
     if (advertise->text != NULL && is_wildcard(advertise->address.host)) {
-        yaml_errors_add(errors, YAML_ERROR, key_place(node, "advertise"),
-            "%s.advertise: nobody can dial '%s'", yaml_path(node).text, advertise->text);
+        YAML_FAIL(errors, yaml_find(node, "advertise"), "%s.advertise: nobody can dial '%s'",
+            yaml_path(node).text, advertise->text);
         yaml_errors_hint(errors, "write the name or address that other nodes reach this one by");
     }
     if (listen->text == NULL) {
         return;
     }
     if (!config_is_numeric(listen->address.host)) {
-        yaml_errors_add(errors, YAML_ERROR, place, "%s.listen: '%s' is not an IP address",
-            yaml_path(node).text, listen->address.host);
+        YAML_FAIL(errors, place, "%s.listen: '%s' is not an IP address", yaml_path(node).text,
+            listen->address.host);
         if (http_host_is_loopback(span_from_text(listen->address.host))) {
             yaml_errors_hint(errors, "write %s://127.0.0.1:%u", listen->secure ? "wss" : "ws",
                 (unsigned)listen->address.port);
@@ -309,7 +298,7 @@ check_listen(struct config_cluster *cluster, struct yaml_errors *errors)
                 listen->text);
         }
     } else if (is_wildcard(listen->address.host) && yaml_find(node, "advertise") == NULL) {
-        yaml_errors_add(errors, YAML_ERROR, place,
+        YAML_FAIL(errors, place,
             "%s.listen: nobody can dial '%s', which would be this one's address in the cluster",
             yaml_path(node).text, listen->text);
         yaml_errors_hint(errors,
@@ -319,12 +308,6 @@ check_listen(struct config_cluster *cluster, struct yaml_errors *errors)
     if (advertise->text == NULL) {
         cluster->advertise = *listen;
     }
-}
-
-static bool
-has_tls(const struct config_cluster *cluster)
-{
-    return yaml_find(cluster->yaml, "tls") != NULL;
 }
 
 static void
@@ -342,7 +325,7 @@ check_seeds(const struct config_cluster *cluster, struct yaml_errors *errors)
                 errors, item, "%s: '%s' is this process itself", yaml_path(item).text, seed->text);
             yaml_errors_hint(errors, "name other nodes of the cluster");
         }
-        if (seed->secure && !has_tls(cluster)) {
+        if (seed->secure && yaml_find(cluster->yaml, "tls") == NULL) {
             YAML_FAIL(
                 errors, item, "%s: '%s' needs certificates", yaml_path(item).text, seed->text);
             yaml_errors_hint(errors, "add %s.tls with cert_file, key_file and ca_file",
@@ -356,10 +339,10 @@ check_tls(struct config_cluster *cluster, const char *folder, struct yaml_errors
 {
     struct config_tls *tls = &cluster->tls;
     bool used = cluster->listen.secure || cluster->advertise.secure;
-    if (cluster->listen.text != NULL && cluster->listen.secure && !has_tls(cluster)) {
-        yaml_errors_add(errors, YAML_ERROR, key_place(cluster->yaml, "listen"),
-            "%s.listen: '%s' needs certificates", yaml_path(cluster->yaml).text,
-            cluster->listen.text);
+    if (cluster->listen.text != NULL && cluster->listen.secure &&
+        yaml_find(cluster->yaml, "tls") == NULL) {
+        YAML_FAIL(errors, yaml_find(cluster->yaml, "listen"), "%s.listen: '%s' needs certificates",
+            yaml_path(cluster->yaml).text, cluster->listen.text);
         yaml_errors_hint(errors, "add %s.tls with cert_file, key_file and ca_file",
             yaml_path(cluster->yaml).text);
     }

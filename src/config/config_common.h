@@ -146,6 +146,13 @@ void config_admin_diff(const struct config_admin *before, const struct config_ad
 /* Two items of a list of texts that are equal are reported. */
 void config_check_unique(const struct yaml_node *node, const char *key, struct yaml_errors *errors);
 
+/* Two texts of which either may be NULL, as after an error; NULL equals nothing. */
+static inline bool
+config_both_equal(const char *a, const char *b)
+{
+    return a != NULL && b != NULL && strcmp(a, b) == 0;
+}
+
 /* Whether `host` is an IP address. */
 bool config_is_numeric(const char *host);
 

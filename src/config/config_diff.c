@@ -14,12 +14,6 @@
 /* ---- The list of changes ---- */
 
 void
-config_changes_init(struct config_changes *changes)
-{
-    *changes = (struct config_changes){ .count = 0 };
-}
-
-void
 config_changes_destroy(struct config_changes *changes)
 {
     for (size_t i = 0; i < changes->count; i++) {
@@ -28,7 +22,7 @@ config_changes_destroy(struct config_changes *changes)
         free(changes->items[i].after);
     }
     free(changes->items);
-    config_changes_init(changes);
+    *changes = (struct config_changes){ .count = 0 };
 }
 
 static char *
@@ -72,53 +66,42 @@ struct diff {
     struct config_changes *changes;
 };
 
-/* What a value, an item, or the name of an item is written as; NULL: there is none. For free(). */
-struct writing {
-    char *text;
-    size_t size;
-    FILE *out;
-};
-
-static bool
-begin_writing(struct diff *diff, struct writing *writing)
+static void
+write_item(FILE *out, const struct yaml_key *list, const void *item)
 {
-    *writing = (struct writing){ .text = NULL };
-    writing->out = open_memstream(&writing->text, &writing->size);
-    diff->changes->lost = diff->changes->lost || writing->out == NULL;
-    return writing->out != NULL;
+    config_write_item(out, list->shape, item);
 }
 
-static char *
-end_writing(struct diff *diff, struct writing *writing)
+/* The values that name an item, so that "a, b" and "a" differ. */
+static void
+write_name(FILE *out, const struct yaml_key *list, const void *item)
 {
-    if (fclose(writing->out) != 0) {
+    for (size_t i = 0; i < list->shape->key_count; i++) {
+        const struct yaml_key key = yaml_shape_key(list->shape, i);
+        if (key.names_item && config_has_value(&key, item)) {
+            config_write_value(out, &key, item);
+        }
+        (void)fputs(key.names_item ? "\n" : "", out);
+    }
+}
+
+/* What a value, an item, or the name of an item is written as. For free(). NULL: `base` is NULL, or no memory. */
+static char *
+text_of(struct diff *diff, void (*write)(FILE *out, const struct yaml_key *key, const void *base),
+    const struct yaml_key *key, const void *base)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = base == NULL ? NULL : open_memstream(&text, &size);
+    if (out != NULL) {
+        write(out, key, base);
+    }
+    if (base != NULL && (out == NULL || fclose(out) != 0)) {
         diff->changes->lost = true;
-        free(writing->text);
+        free(text);
         return NULL;
     }
-    return writing->text;
-}
-
-static char *
-value_text(struct diff *diff, const struct yaml_key *key, const uint8_t *base)
-{
-    struct writing writing;
-    if (!config_has_value(key, base) || !begin_writing(diff, &writing)) {
-        return NULL;
-    }
-    config_write_value(writing.out, key, base);
-    return end_writing(diff, &writing);
-}
-
-static char *
-item_text(struct diff *diff, const struct yaml_shape *shape, const uint8_t *item)
-{
-    struct writing writing;
-    if (!begin_writing(diff, &writing)) {
-        return NULL;
-    }
-    config_write_item(writing.out, shape, item);
-    return end_writing(diff, &writing);
+    return text;
 }
 
 static bool
@@ -162,18 +145,6 @@ item_path(const struct path *list, const char *name)
 static void compare_mapping(struct diff *diff, const struct path *path,
     const struct yaml_shape *shape, const uint8_t *before, const uint8_t *after);
 
-/* Different secrets may be written alike. */
-static bool
-secret_differs(const struct yaml_key *key, const uint8_t *before, const uint8_t *after)
-{
-    const char *texts[2] = { NULL, NULL };
-    if (key->secret) {
-        memcpy(&texts[0], &before[key->at], sizeof(texts[0]));
-        memcpy(&texts[1], &after[key->at], sizeof(texts[1]));
-    }
-    return !same_text(texts[0], texts[1]);
-}
-
 static void
 compare_value(struct diff *diff, const struct path *path, const struct yaml_key *key,
     const uint8_t *before, const uint8_t *after)
@@ -182,11 +153,16 @@ compare_value(struct diff *diff, const struct path *path, const struct yaml_key 
         return;
     }
     const char *fallback = key->omit_absent ? NULL : key->fallback;
-    char *old_text = value_text(diff, key, before);
-    char *new_text = value_text(diff, key, after);
+    char *old_text =
+        text_of(diff, config_write_value, key, config_has_value(key, before) ? before : NULL);
+    char *new_text =
+        text_of(diff, config_write_value, key, config_has_value(key, after) ? after : NULL);
+    /* Different secrets may be written alike. */
+    bool secret_differs = key->secret && !same_text(config_pointer_at(before, key->at),
+                                             config_pointer_at(after, key->at));
     if (!same_text(
             old_text != NULL ? old_text : fallback, new_text != NULL ? new_text : fallback) ||
-        secret_differs(key, before, after)) {
+        secret_differs) {
         config_changes_add(diff->changes, path->text, old_text, new_text, key->on_reload);
     }
     free(old_text);
@@ -202,36 +178,18 @@ struct items {
     bool *taken; /* it is compared already */
 };
 
-/* The values that name an item, so that "a, b" and "a" differ. */
-static char *
-name_text(struct diff *diff, const struct yaml_shape *shape, const uint8_t *item)
-{
-    struct writing writing;
-    if (!begin_writing(diff, &writing)) {
-        return NULL;
-    }
-    for (size_t i = 0; i < shape->key_count; i++) {
-        const struct yaml_key key = yaml_shape_key(shape, i);
-        if (key.names_item && config_has_value(&key, item)) {
-            config_write_value(writing.out, &key, item);
-        }
-        (void)fputs(key.names_item ? "\n" : "", writing.out);
-    }
-    return end_writing(diff, &writing);
-}
-
 /* false: no memory. */
 static bool
 take_items(struct diff *diff, const struct yaml_key *key, const uint8_t *base, struct items *items)
 {
-    *items = (struct items){ .size = key->size };
-    memcpy(&items->count, &base[key->count_at], sizeof(items->count));
-    memcpy(&items->first, &base[key->at], sizeof(items->first));
+    *items = (struct items){ .first = config_pointer_at(base, key->at),
+        .count = config_count_at(key, base),
+        .size = key->size };
     items->names = calloc(items->count + 1, sizeof(*items->names));
     items->taken = calloc(items->count + 1, sizeof(*items->taken));
     bool whole = items->names != NULL && items->taken != NULL;
     for (size_t i = 0; whole && i < items->count; i++) {
-        items->names[i] = name_text(diff, key->shape, &items->first[i * items->size]);
+        items->names[i] = text_of(diff, write_name, key, &items->first[i * items->size]);
         whole = items->names[i] != NULL;
     }
     diff->changes->lost = diff->changes->lost || !whole;
@@ -265,8 +223,8 @@ static void
 report_item(struct diff *diff, const struct path *path, const struct yaml_key *key,
     const uint8_t *before, const uint8_t *after)
 {
-    char *old_text = before == NULL ? NULL : item_text(diff, key->shape, before);
-    char *new_text = after == NULL ? NULL : item_text(diff, key->shape, after);
+    char *old_text = text_of(diff, write_item, key, before);
+    char *new_text = text_of(diff, write_item, key, after);
     if (key->on_reload == diff->on_reload) {
         config_changes_add(diff->changes, path->text, old_text, new_text, key->on_reload);
     }
@@ -329,11 +287,9 @@ compare_list(struct diff *diff, const struct path *path, const struct yaml_key *
 static bool
 comes_or_goes(const struct yaml_key *key, const uint8_t *before, const uint8_t *after)
 {
-    const struct yaml_node *old_node = NULL;
-    const struct yaml_node *new_node = NULL;
-    memcpy(&old_node, &before[key->at + key->shape->node_at], sizeof(old_node));
-    memcpy(&new_node, &after[key->at + key->shape->node_at], sizeof(new_node));
-    return key->on_reload != YAML_UNSAID && (old_node == NULL) != (new_node == NULL);
+    size_t at = key->at + key->shape->node_at;
+    return key->on_reload != YAML_UNSAID &&
+           (config_pointer_at(before, at) == NULL) != (config_pointer_at(after, at) == NULL);
 }
 
 static void

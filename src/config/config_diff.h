@@ -19,6 +19,7 @@ struct config_change {
     enum yaml_on_reload on_reload;
 };
 
+/* Zeroed, it is empty. */
 struct config_changes {
     struct config_change *items; /* in the order of the tables */
     size_t count;
@@ -28,7 +29,6 @@ struct config_changes {
     bool lost;        /* there was no memory for all of them */
 };
 
-void config_changes_init(struct config_changes *changes);
 void config_changes_destroy(struct config_changes *changes);
 
 /* Texts are copied; NULL: there is no such value. */

@@ -163,7 +163,7 @@ check_rule(const struct config_namespace_policy *policy, const struct config_nam
     struct yaml_errors *errors)
 {
     for (const struct config_namespace_rule *before = policy->rules; before < rule; before++) {
-        if (rule->name != NULL && before->name != NULL && strcmp(rule->name, before->name) == 0) {
+        if (config_both_equal(rule->name, before->name)) {
             YAML_FAIL(errors, rule->yaml, "namespace '%s' has two rules; the first is in line %u",
                 rule->name, yaml_place(before->yaml).line);
             break;
@@ -246,9 +246,7 @@ write_rules(const struct config_namespace_policy *policy, struct yaml_doc *doc)
         whole = write_rule(&writer, &policy->rules[i], doc);
     }
     json_end_array(&writer);
-    void *room = whole && !out.overflowed ? yaml_doc_take(doc, out.size) : NULL;
-    struct span rules =
-        room == NULL ? SPAN_NONE : span_from(memcpy(room, out.data, out.size), out.size);
+    struct span rules = whole && !out.overflowed ? yaml_doc_copy(doc, buf_span(&out)) : SPAN_NONE;
     buf_destroy(&out);
     return rules;
 }

@@ -244,7 +244,7 @@ void
 config_link_check_pair(
     const struct config_link *first, const struct config_link *second, struct yaml_errors *errors)
 {
-    if (first->name != NULL && second->name != NULL && strcmp(first->name, second->name) == 0) {
+    if (config_both_equal(first->name, second->name)) {
         struct reason before = place_of(first, second, "name");
         YAML_FAIL(errors, yaml_find(second->yaml, "name"),
             "link '%s' is defined twice; the first is in %s", second->name, before.text);

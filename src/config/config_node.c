@@ -48,25 +48,22 @@ static const struct yaml_shape federation_shape =
 
 static const struct yaml_key function_keys[] = {
     YAML_TEXT(struct config_function, name, "name", .names_item = true, .required = true,
-        .check = config_check_label, .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_function, function_id, "function_id", .check = config_check_label,
-        .on_reload = YAML_LIVE),
+        .check = config_check_label),
+    YAML_TEXT(struct config_function, function_id, "function_id", .check = config_check_label),
     YAML_TEXT(struct config_function, version, "version", .names_item = true, .fallback = "1.0.0",
-        .check = check_version, .on_reload = YAML_LIVE),
+        .check = check_version),
     YAML_TEXTS(struct config_function, exec, exec_count, "exec", .required = true, .or_one = true,
-        .min = 1, .max = 256, .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_function, directory, "directory", .on_reload = YAML_LIVE),
+        .min = 1, .max = 256),
+    YAML_TEXT(struct config_function, directory, "directory"),
     YAML_TEXTS(struct config_function, resources, resource_count, "resources", .names_item = true,
-        .or_one = true, .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label,
-        .on_reload = YAML_LIVE),
+        .or_one = true, .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label),
     YAML_TEXTS(struct config_function, tags, tag_count, "tags", .or_one = true,
-        .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label, .on_reload = YAML_LIVE),
-    YAML_TEXT(struct config_function, scope, "scope", .check = config_check_scope,
-        .on_reload = YAML_LIVE),
+        .max = CLUSTER_LIST_COUNT_MAX, .check = config_check_label),
+    YAML_TEXT(struct config_function, scope, "scope", .check = config_check_scope),
     YAML_GROUP(struct config_function, spec, &config_spec_shape, "spec", .on_reload = YAML_LIVE),
 };
 static const struct yaml_shape function_shape =
-    YAML_SHAPE(struct config_function, function_keys, "this function");
+    YAML_SHAPE(struct config_function, function_keys, "this function", .on_reload = YAML_LIVE);
 
 static const struct yaml_key worker_keys[] = {
     YAML_TEXTS(struct config_worker, exec, exec_count, "exec", .names_item = true, .required = true,
@@ -109,7 +106,7 @@ check_foreign(const struct config_node *config, const struct yaml_node *node,
     const char *cluster_id, struct yaml_errors *errors)
 {
     const char *own = config->node.cluster_id;
-    if (own != NULL && cluster_id != NULL && node != NULL && strcmp(cluster_id, own) == 0) {
+    if (node != NULL && config_both_equal(cluster_id, own)) {
         YAML_FAIL(errors, node, "%s: '%s' is the node's own cluster", yaml_path(node).text, own);
         yaml_errors_hint(errors, "name other clusters only");
     }
@@ -360,12 +357,6 @@ config_node_free(struct config_node *config)
     if (config != NULL) {
         yaml_doc_free(config->doc);
     }
-}
-
-void
-config_node_print(const struct config_node *config, FILE *out)
-{
-    config_write(out, &config_node_shape, config);
 }
 
 void

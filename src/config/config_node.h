@@ -108,9 +108,6 @@ void config_node_diff(const struct config_node *before, const struct config_node
 /* All keys of the file. */
 extern const struct yaml_shape config_node_shape;
 
-/* The effective configuration, as YAML that loads to the same. */
-void config_node_print(const struct config_node *config, FILE *out);
-
 /* Everything of the engine's configuration but the member's instance_id. Lives as long as `config`.
  * false: no memory. */
 MUST_CHECK bool config_node_engine(const struct config_node *config, struct node_config *engine);

@@ -70,8 +70,7 @@ static void
 check_pair(
     const struct config_probe *first, const struct config_probe *second, struct yaml_errors *errors)
 {
-    if (first->function == NULL || second->function == NULL ||
-        strcmp(first->function, second->function) != 0) {
+    if (!config_both_equal(first->function, second->function)) {
         return;
     }
     struct yaml_place before = yaml_place(yaml_find(first->yaml, "function"));
@@ -109,29 +108,6 @@ write_args(struct buf *out, struct json_tape *tape, const struct config_probe *p
     json_end_array(&writer);
 }
 
-static bool
-describe(const struct config_probe *probe, struct yaml_doc *doc, struct buf *out,
-    struct json_tape *tape, struct probe_config *config)
-{
-    buf_reset(out);
-    write_args(out, tape, probe);
-    struct span args = buf_span(out);
-    char *copy = out->overflowed ? NULL : yaml_doc_take(doc, args.size);
-    if (copy == NULL) {
-        return false;
-    }
-    memcpy(copy, args.data, args.size);
-    *config = (struct probe_config){
-        .function = span_from_text(probe->function),
-        .args = span_from(copy, args.size),
-        .every_ns = probe->every_ns,
-        .timeout_ns = probe->timeout_ns,
-        .fail_after = probe->fail_after,
-        .ok_after = probe->ok_after,
-    };
-    return true;
-}
-
 const struct probe_config *
 config_probes_describe(const struct config_probe *probes, size_t count, struct yaml_doc *doc)
 {
@@ -144,7 +120,17 @@ config_probes_describe(const struct config_probe *probes, size_t count, struct y
     struct probe_config *configs = yaml_doc_take(doc, (count + 1) * sizeof(*configs));
     bool whole = configs != NULL;
     for (size_t i = 0; i < count && whole; i++) {
-        whole = describe(&probes[i], doc, &out, &tape, &configs[i]);
+        buf_reset(&out);
+        write_args(&out, &tape, &probes[i]);
+        configs[i] = (struct probe_config){
+            .function = span_from_text(probes[i].function),
+            .args = yaml_doc_copy(doc, buf_span(&out)),
+            .every_ns = probes[i].every_ns,
+            .timeout_ns = probes[i].timeout_ns,
+            .fail_after = probes[i].fail_after,
+            .ok_after = probes[i].ok_after,
+        };
+        whole = !out.overflowed && configs[i].args.data != NULL;
     }
     json_tape_destroy(&tape);
     buf_destroy(&out);

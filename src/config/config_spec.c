@@ -56,51 +56,34 @@ const struct yaml_shape config_spec_shape =
 
 /* ---- Defaults ---- */
 
-/* NULL: it is written. Else what is wrong with the value, and *at is where. */
+/* NULL: it is written. Else what is wrong with the value, and *at is where. Depth: the document's, YAML_DEPTH_MAX at most. */
 static const char *
-write_scalar(struct json_writer *writer, const struct yaml_node *node, struct json_tape *tape)
+write_default(struct json_writer *writer, const struct yaml_node *node, struct json_tape *tape,
+    const struct yaml_node **at)
 {
     struct span text = span_from_text(node->text);
-    enum json_kind kind = JSON_KIND_STRING;
-    if (node->no_value) {
+    bool is_mapping = node->kind == YAML_MAPPING;
+    enum json_kind kind;
+    const char *fault = NULL;
+    *at = node;
+    if (node->kind != YAML_SCALAR) {
+        (is_mapping ? json_begin_object : json_begin_array)(writer);
+        for (const struct yaml_node *item = node->first; fault == NULL && item != NULL;
+             item = item->next) {
+            if (is_mapping) {
+                json_write_key_span(writer, span_from_text(item->key->text));
+            }
+            fault = write_default(writer, item, tape, at);
+        }
+        (is_mapping ? json_end_object : json_end_array)(writer);
+    } else if (node->no_value) {
         json_write_null(writer);
     } else if (node->quoted || yaml_is_text_when_plain(text)) {
         json_write_string(writer, text);
     } else if (json_check(text, tape, &kind) == JSON_OK) {
         json_write_raw(writer, text);
     } else {
-        return "is a number or a boolean in YAML, but not in JSON";
-    }
-    return NULL;
-}
-
-/* Depth: the document's, YAML_DEPTH_MAX at most. */
-static const char *
-write_default(struct json_writer *writer, const struct yaml_node *node, struct json_tape *tape,
-    const struct yaml_node **at)
-{
-    const char *fault = NULL;
-    *at = node;
-    switch (node->kind) {
-    case YAML_SCALAR:
-        return write_scalar(writer, node, tape);
-    case YAML_SEQUENCE:
-        json_begin_array(writer);
-        for (const struct yaml_node *item = node->first; fault == NULL && item != NULL;
-             item = item->next) {
-            fault = write_default(writer, item, tape, at);
-        }
-        json_end_array(writer);
-        return fault;
-    case YAML_MAPPING:
-        json_begin_object(writer);
-        for (const struct yaml_node *item = node->first; fault == NULL && item != NULL;
-             item = item->next) {
-            json_write_key_span(writer, span_from_text(item->key->text));
-            fault = write_default(writer, item, tape, at);
-        }
-        json_end_object(writer);
-        return fault;
+        fault = "is a number or a boolean in YAML, but not in JSON";
     }
     return fault;
 }
@@ -119,15 +102,10 @@ struct making {
 static struct span
 keep(struct making *making, struct span text)
 {
-    uint8_t *copy = yaml_doc_take(making->doc, text.size + 1);
-    if (copy == NULL || (text.data == NULL && text.size > 0)) {
-        making->whole = false;
-        return SPAN_NONE;
-    }
-    if (text.size > 0) {
-        memcpy(copy, text.data, text.size);
-    }
-    return span_from(copy, text.size);
+    struct span copy =
+        text.data == NULL && text.size > 0 ? SPAN_NONE : yaml_doc_copy(making->doc, text);
+    making->whole = making->whole && copy.data != NULL;
+    return copy;
 }
 
 static struct span

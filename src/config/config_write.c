@@ -59,53 +59,22 @@ write_text(FILE *out, const char *text, bool any_type)
 }
 
 static uint64_t
-number_at(const uint8_t *field, size_t size)
+number_at(const void *field, size_t size)
 {
-    uint64_t number = 0;
-    uint32_t number32 = 0;
-    uint16_t number16 = 0;
-    if (size == sizeof(number16)) {
-        memcpy(&number16, field, size);
-        return number16;
-    }
-    if (size == sizeof(number32)) {
-        memcpy(&number32, field, size);
-        return number32;
-    }
-    CHECK(size == sizeof(number));
-    memcpy(&number, field, size);
-    return number;
+    CHECK(size == sizeof(uint16_t) || size == sizeof(uint32_t) || size == sizeof(uint64_t));
+    return size == sizeof(uint16_t)   ? *(const uint16_t *)field
+           : size == sizeof(uint32_t) ? *(const uint32_t *)field
+                                      : *(const uint64_t *)field;
 }
 
 static const char *
-text_at(const uint8_t *field)
+choice_name(const struct yaml_choice *choices, int value)
 {
-    const char *text = NULL;
-    memcpy(&text, field, sizeof(text));
-    return text;
-}
-
-static const char *
-choice_at(const struct yaml_choice *choices, const uint8_t *field)
-{
-    int value = 0;
-    memcpy(&value, field, sizeof(value));
     while (choices->name != NULL && choices->value != value) {
         choices++;
     }
     CHECK(choices->name != NULL);
     return choices->name;
-}
-
-static void
-write_address(FILE *out, const uint8_t *field)
-{
-    struct value_address address;
-    char text[VALUE_HOST_SIZE_MAX + sizeof("[]:65535")];
-    memcpy(&address, field, sizeof(address));
-    (void)snprintf(text, sizeof(text), address.is_ipv6 ? "[%s]:%u" : "%s:%u", address.host,
-        (unsigned)address.port);
-    write_text(out, text, false);
 }
 
 /* A value that has no type of its own, as the file has it. As deep as the file is: YAML_DEPTH_MAX. */
@@ -135,88 +104,61 @@ write_node(FILE *out, const struct yaml_node *node)
     (void)fputc(node->kind == YAML_SEQUENCE ? ']' : '}', out);
 }
 
-static const struct yaml_node *
-node_at(const uint8_t *field)
-{
-    const struct yaml_node *node = NULL;
-    memcpy(&node, field, sizeof(node));
-    return node;
-}
-
 static void
-write_value(FILE *out, const struct yaml_key *key, const uint8_t *field)
+write_value(FILE *out, const struct yaml_key *key, const void *field)
 {
-    struct value_url url;
-    bool flag = false;
-    struct rate rate;
-    struct wall time;
+    const char *const *text = field;
+    const struct yaml_pair *pair = field;
     switch (key->type) {
     case YAML_TYPE_TEXT:
-        write_text(
-            out, key->secret ? redact_url(text_at(field)).text : text_at(field), key->any_type);
+        write_text(out, key->secret ? redact_url(*text).text : *text, key->any_type);
         break;
     case YAML_TYPE_BOOLEAN:
-        memcpy(&flag, field, sizeof(flag));
-        (void)fputs(flag ? "true" : "false", out);
+        (void)fputs(*(const bool *)field ? "true" : "false", out);
         break;
     case YAML_TYPE_NUMBER:
-        (void)fprintf(out, "%" PRIu64, number_at(field, key->size));
-        break;
     case YAML_TYPE_DURATION:
-        (void)fputs(value_write(VALUE_DURATION, number_at(field, key->size)).text, out);
-        break;
     case YAML_TYPE_SIZE:
-        (void)fputs(value_write(VALUE_SIZE, number_at(field, key->size)).text, out);
+        (void)fputs(value_write((enum value_kind)key->type, number_at(field, key->size)).text, out);
         break;
     case YAML_TYPE_ADDRESS:
-        write_address(out, field);
+        write_text(out, value_write_address(field).text, false);
         break;
     case YAML_TYPE_URL:
-        memcpy(&url, field, sizeof(url));
-        write_text(out, url.text, false);
+        write_text(out, ((const struct value_url *)field)->text, false);
         break;
     case YAML_TYPE_CHOICE:
-        (void)fputs(choice_at(key->choices, field), out);
+        (void)fputs(choice_name(key->choices, *(const int *)field), out);
         break;
     case YAML_TYPE_RATE:
-        memcpy(&rate, field, sizeof(rate));
-        (void)fputs(value_write_rate(&rate).text, out);
+        (void)fputs(value_write_rate(field).text, out);
         break;
     case YAML_TYPE_MAPPING:
         config_write_item(out, key->shape, field);
         break;
     case YAML_TYPE_NODE:
-        write_node(out, node_at(field));
+        write_node(out, *(const struct yaml_node *const *)field);
         break;
     case YAML_TYPE_PERCENT:
         (void)fprintf(out, "%" PRIu64 "%%", number_at(field, key->size));
         break;
     case YAML_TYPE_TIME:
-        memcpy(&time, field, sizeof(time));
-        (void)fputs(value_write_time(time).text, out);
+        (void)fputs(value_write_time(*(const struct wall *)field).text, out);
         break;
     case YAML_TYPE_PAIR:
-        write_text(out, text_at(&field[offsetof(struct yaml_pair, key)]), false);
+        write_text(out, pair->key, false);
         (void)fputs(": ", out);
-        write_text(out, text_at(&field[offsetof(struct yaml_pair, value)]), false);
+        write_text(out, pair->value, false);
         break;
     }
 }
 
 /* ---- Which keys are written ---- */
 
-static size_t
-count_at(const struct yaml_key *key, const uint8_t *base)
-{
-    size_t count = 0;
-    memcpy(&count, &base[key->count_at], sizeof(count));
-    return count;
-}
-
 static bool
 group_is_there(const struct yaml_shape *shape, const uint8_t *base)
 {
-    const struct yaml_node *node = node_at(&base[shape->node_at]);
+    const struct yaml_node *node = config_pointer_at(base, shape->node_at);
     bool demanding = false;
     bool has_value = false;
     for (size_t i = 0; node == NULL && i < shape->key_count; i++) {
@@ -231,34 +173,29 @@ bool
 config_has_value(const struct yaml_key *key, const void *config)
 {
     const uint8_t *base = config;
-    const uint8_t *field = &base[key->at];
-    struct value_address address;
-    struct value_url url;
+    const void *field = &base[key->at];
     /* Each configuration struct begins with its node. */
-    if (key->omit_absent && yaml_find(node_at(base), key->name) == NULL) {
+    if (key->omit_absent && yaml_find(config_pointer_at(base, 0), key->name) == NULL) {
         return false;
     }
     /* In a policy an absent key has no value: "cost: 0" differs from no cost. */
     if (key->on_reload == YAML_UNSAID && (key->type != YAML_TYPE_MAPPING || key->is_list)) {
-        return yaml_find(node_at(base), key->name) != NULL ||
-               (key->is_list && count_at(key, base) > 0);
+        return yaml_find(config_pointer_at(base, 0), key->name) != NULL ||
+               (key->is_list && config_count_at(key, base) > 0);
     }
     if (key->is_list) {
-        return count_at(key, base) > 0 || key->required;
+        return config_count_at(key, base) > 0 || key->required;
     }
     switch (key->type) {
     case YAML_TYPE_TEXT:
-        return text_at(field) != NULL;
+    case YAML_TYPE_NODE:
+        return config_pointer_at(base, key->at) != NULL;
     case YAML_TYPE_ADDRESS:
-        memcpy(&address, field, sizeof(address));
-        return address.port != 0;
+        return ((const struct value_address *)field)->port != 0;
     case YAML_TYPE_URL:
-        memcpy(&url, field, sizeof(url));
-        return url.text != NULL;
+        return ((const struct value_url *)field)->text != NULL;
     case YAML_TYPE_MAPPING:
         return group_is_there(key->shape, field);
-    case YAML_TYPE_NODE:
-        return node_at(field) != NULL;
     case YAML_TYPE_BOOLEAN:
     case YAML_TYPE_NUMBER:
     case YAML_TYPE_DURATION:
@@ -278,9 +215,8 @@ config_has_value(const struct yaml_key *key, const void *config)
 static void
 write_items_inline(FILE *out, const struct yaml_key *key, const uint8_t *base)
 {
-    const uint8_t *items = NULL;
-    size_t count = count_at(key, base);
-    memcpy(&items, &base[key->at], sizeof(items));
+    const uint8_t *items = config_pointer_at(base, key->at);
+    size_t count = config_count_at(key, base);
     (void)fputc(key->type == YAML_TYPE_PAIR ? '{' : '[', out);
     for (size_t i = 0; i < count; i++) {
         (void)fputs(i == 0 ? "" : ", ", out);
@@ -320,9 +256,8 @@ config_write_item(FILE *out, const struct yaml_shape *shape, const void *base)
 static void
 write_items(FILE *out, const struct yaml_key *key, const uint8_t *base, int depth)
 {
-    const uint8_t *items = NULL;
-    size_t count = count_at(key, base);
-    memcpy(&items, &base[key->at], sizeof(items));
+    const uint8_t *items = config_pointer_at(base, key->at);
+    size_t count = config_count_at(key, base);
     (void)fputc('\n', out);
     for (size_t i = 0; i < count; i++) {
         (void)fprintf(out, "%*s- ", depth + INDENT, "");

@@ -10,8 +10,25 @@
 #define CONFIG_CONFIG_WRITE_H
 
 #include <stdio.h>
+#include <string.h>
 
 #include "config/yaml/yaml_read.h"
+
+/* A member that is a pointer, `at` bytes into a struct. */
+static inline const void *
+config_pointer_at(const uint8_t *base, size_t at)
+{
+    const void *pointer = NULL;
+    memcpy(&pointer, &base[at], sizeof(pointer));
+    return pointer;
+}
+
+/* The number of items of a list. */
+static inline size_t
+config_count_at(const struct yaml_key *key, const uint8_t *base)
+{
+    return *(const size_t *)(const void *)&base[key->count_at];
+}
 
 /* `config` is the struct of `shape`. */
 void config_write(FILE *out, const struct yaml_shape *shape, const void *config);

@@ -38,7 +38,6 @@ reloader_create(
         reloader->beside = *beside;
         reloader->log = log;
         yaml_errors_init(&reloader->errors);
-        config_changes_init(&reloader->changes);
     }
     return reloader;
 }

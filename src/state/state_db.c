@@ -72,10 +72,7 @@ succeeded(struct state_db *db, int code)
     return false;
 }
 
-static bool execute(struct state_db *db, const char *format, ...) PRINTF(2);
-
-static bool
-execute(struct state_db *db, const char *format, ...)
+static PRINTF(2) bool execute(struct state_db *db, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);

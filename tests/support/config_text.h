@@ -39,7 +39,7 @@ config_bridge_load_text(const char *name, struct span text, const char *folder,
     const struct yaml_environment *environment, struct yaml_errors *errors)
 {
     int home = config_text_enter(name, text, folder);
-    struct config_bridge *config = config_bridge_load_file(name, environment, errors);
+    struct config_bridge *config = config_bridge_load(name, CONFIG_LOAD_ALL, environment, errors);
     config_text_leave(name, home);
     return config;
 }

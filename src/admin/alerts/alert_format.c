@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* alert_format.c - Alertmanager's webhook (version 4), its API (v2), and Slack's incoming webhook. */
-#include "admin/alerts/alert_format.h"
+#include "admin/alerts/alert_sender.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/alerts/alert_format.h"
+#include "base/minmax.h"
 
 /* More wait for the next message. */
 #define ALERTS_A_MESSAGE       500u
@@ -141,24 +141,12 @@ settle(struct alert_book *book, bool is_sent)
     }
 }
 
-static uint64_t
-pause_ns(uint32_t failures)
-{
-    uint64_t pause = ALERT_RETRY_BASE_NS;
-    for (uint32_t i = 1; i < failures && pause < ALERT_RETRY_CAP_NS; i++) {
-        pause *= 2;
-    }
-    return pause < ALERT_RETRY_CAP_NS ? pause : ALERT_RETRY_CAP_NS;
-}
-
 static void
 fail(struct alert_sender *sender, const char *reason, uint64_t retry_after_s, struct now now)
 {
-    uint64_t asked_ns =
-        SEC_NS *
-        (retry_after_s < ALERT_RETRY_AFTER_MAX_S ? retry_after_s : ALERT_RETRY_AFTER_MAX_S);
-    uint64_t wait_ns = pause_ns(++sender->failures);
-    wait_ns = asked_ns > wait_ns ? asked_ns : wait_ns;
+    uint64_t asked_ns = SEC_NS * min_u64(retry_after_s, ALERT_RETRY_AFTER_MAX_S);
+    uint64_t pause_ns = ALERT_RETRY_BASE_NS << min_u64(sender->failures++, 30);
+    uint64_t wait_ns = max_u64(asked_ns, min_u64(pause_ns, ALERT_RETRY_CAP_NS));
     sender->failed_count++;
     reason_set(&sender->fault, "%s", reason);
     sender->due = instant_after(now.mono, wait_ns);

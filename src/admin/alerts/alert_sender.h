@@ -2,7 +2,7 @@
 /*
  * alert_sender.h - tells a webhook of alerts: once when one fires, once when it is resolved.
  *
- * What happens within the waiting time goes out in one message, in the target's format (alert_format.h).
+ * What happens within the waiting time goes out in one message, in the target's format (alert_format.c).
  * A message that does not arrive is sent again, after pauses that grow, with all that has happened meanwhile: so what
  * the server is told last is true. It may hear of an alert twice when its answer was lost.
  *
@@ -12,6 +12,7 @@
 #define ADMIN_ALERTS_ALERT_SENDER_H
 
 #include "admin/alerts/alert_book.h"
+#include "base/buf.h"
 #include "base/reason.h"
 #include "config/beside.h"
 #include "config/config_alerts.h"
@@ -67,5 +68,16 @@ void alert_sender_stop(struct alert_sender *sender);
 
 /* After the loop. */
 void alert_sender_destroy(struct alert_sender *sender);
+
+/* ---- alert_format.c: the body of a message, in the format of its receiver ---- */
+
+struct alert_batch {
+    const struct alert_sender *sender;
+    const struct alert *const *alerts;
+    size_t count;
+    struct wall now;
+};
+
+void alert_format_write(const struct alert_batch *batch, struct buf *body);
 
 #endif

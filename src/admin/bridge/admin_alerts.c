@@ -24,12 +24,8 @@ struct round {
     struct now now;
 };
 
-static void tell(const struct round *round, struct span subject, int64_t value, int64_t limit,
-    const char *format, ...) PRINTF(5);
-
-static void
-tell(const struct round *round, struct span subject, int64_t value, int64_t limit,
-    const char *format, ...)
+static PRINTF(5) void tell(const struct round *round, struct span subject, int64_t value,
+    int64_t limit, const char *format, ...)
 {
     char message[REASON_SIZE];
     va_list arguments;
@@ -49,12 +45,6 @@ tell(const struct round *round, struct span subject, int64_t value, int64_t limi
 
 /* ---- Links ---- */
 
-static const char *
-window_name(const struct round *round)
-{
-    return link_window_name(round->rule->window_value);
-}
-
 static void
 judge_state(const struct round *round, const struct bridge_link_stats *link)
 {
@@ -73,7 +63,8 @@ judge_availability(const struct round *round, const struct bridge_link_stats *li
     if (up_ppm < round->rule->limit_value) {
         tell(round, link->name, (int64_t)up_ppm * 1000, (int64_t)round->rule->limit_value * 1000,
             "Link %.*s was up for %u.%02u%% of the last %s, less than %s", SPAN_ARGS(link->name),
-            up_ppm / 10000, up_ppm / 100 % 100, window_name(round), round->rule->limit);
+            up_ppm / 10000, up_ppm / 100 % 100, link_window_name(round->rule->window_value),
+            round->rule->limit);
     }
 }
 
@@ -97,7 +88,8 @@ judge_calls(const struct round *round, const struct bridge_link_stats *link)
             (int64_t)limit_ppm * 1000,
             "%" PRIu64 " of %" PRIu64
             " calls over link %.*s in the last %s were refused or timed out, more than %s",
-            past.lost, past.calls, SPAN_ARGS(link->name), window_name(round), round->rule->limit);
+            past.lost, past.calls, SPAN_ARGS(link->name),
+            link_window_name(round->rule->window_value), round->rule->limit);
     }
 }
 
@@ -124,7 +116,8 @@ judge_prunes(const struct round *round, const struct bridge_link_stats *link)
         return;
     }
     reason_set(&message, "Functions of link %.*s removed in the last %s: %" PRIu64 ", more than %s",
-        SPAN_ARGS(link->name), window_name(round), count, round->rule->limit);
+        SPAN_ARGS(link->name), link_window_name(round->rule->window_value), count,
+        round->rule->limit);
     if (round->rule->reason_count == 1) {
         reason_add(&message, " (%s)", round->rule->reasons[0]);
     }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_certificates.c - /v1/certificates: what is loaded, what ends soon, and why newer files are not in use. */
 #include "admin/admin.h"
+#include "admin/common/admin_json.h"
 #include "admin/common/admin_stream.h"
-#include "admin/common/certificate_json.h"
 #include "host/loop/runtime_certificates.h"
 
 /* Of the list "ending", which is written in one step. Alerts and metrics have all. */

@@ -80,9 +80,8 @@ describe_reload(const struct admin_bridge *admin, struct now now)
     const struct policy_store_status *status = policy_store_status(admin->policies);
     return json_pack("{s:o,s:s,s:s,s:s,s:o,s:o,s:o}", "number", admin_u64(status->number),
         "previous_outcome", policy_store_outcome_name(status->previous_outcome), "state",
-        policy_store_state(admin->policies), "outcome",
-        policy_store_outcome_name(policy_store_status(admin->policies)->outcome), "faults",
-        describe_faults(admin), "confirm_seconds_left",
+        policy_store_state(admin->policies), "outcome", policy_store_outcome_name(status->outcome),
+        "faults", describe_faults(admin), "confirm_seconds_left",
         waits ? admin_seconds(instant_between(now.mono, reload->due)) : json_null(), "guarded",
         describe_guard(admin));
 }

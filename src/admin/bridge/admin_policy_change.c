@@ -32,22 +32,13 @@ read_body(const struct admin_call *call)
         admin_reply_error(call->response, 500, "no memory");
         return NULL;
     }
-    change->body =
-        body.size == 0 ? json_object() : json_loadb((const char *)body.data, body.size, 0, NULL);
+    change->body = body.size == 0 ? json_object() : admin_parse(body);
     if (!json_is_object(change->body)) {
         admin_reply_error(call->response, 400, "the body is not a JSON object");
         free_change(change);
         return NULL;
     }
     return change;
-}
-
-static struct span
-text_of(const json_t *object, const char *key)
-{
-    const json_t *text = json_object_get(object, key);
-    return json_is_string(text) ? span_from(json_string_value(text), json_string_length(text))
-                                : SPAN_NONE;
 }
 
 /* How it is to be done. false: answered. */
@@ -57,7 +48,7 @@ read_manner(struct change *change, const struct admin_call *call)
     const json_t *force = json_object_get(change->body, "force");
     const json_t *within = json_object_get(change->body, "confirm_within_seconds");
     double seconds = json_number_value(within);
-    change->change.author = text_of(change->body, "author");
+    change->change.author = admin_get_span(change->body, "author");
     change->change.force = json_is_true(force);
     if (force != NULL && !json_is_boolean(force)) {
         return admin_reply_error(call->response, 400, "force must be true or false");
@@ -75,7 +66,7 @@ read_part(const json_t *part, const char **path, struct span *text)
 {
     const json_t *its_path = json_object_get(part, "path");
     *path = json_string_value(its_path);
-    *text = text_of(part, "text");
+    *text = admin_get_span(part, "text");
     return *path != NULL && strlen(*path) == json_string_length(its_path) &&
            json_is_string(json_object_get(part, "text"));
 }

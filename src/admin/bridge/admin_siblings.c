@@ -187,9 +187,7 @@ take_answer(struct admin_sibling *sibling, struct instant now)
 {
     const struct sibling_request *request = &sibling->request;
     const char *fault = request->fault.text;
-    json_t *answer = fault[0] != '\0' ? NULL
-                                      : json_loadb((const char *)request->message.data,
-                                            request->message.size, 0, NULL);
+    json_t *answer = fault[0] != '\0' ? NULL : admin_parse(buf_span(&request->message));
     if (json_is_object(json_object_get(answer, "partners")) &&
         json_is_string(json_object_get(answer, "bridge"))) {
         set_proven(sibling->entry, json_object_get(answer, "bridge"));

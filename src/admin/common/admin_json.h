@@ -10,12 +10,20 @@
 #include "base/buf.h"
 #include "base/instant.h"
 #include "core/wire/function.h"
+#include "host/tls/tls_list.h"
 
 /* Of a request by whoever has the token: policy files. */
 #define ADMIN_BODY_SIZE_MAX ((size_t)16 * 1024 * 1024)
 
 /* Append `json` as compact text, and take it. false: it is NULL, or there was no memory. */
 MUST_CHECK bool admin_dump(struct buf *out, json_t *json);
+
+/* NULL: it is not JSON, or there was no memory. */
+static inline json_t *
+admin_parse(struct span text)
+{
+    return json_loadb((const char *)text.data, text.size, 0, NULL);
+}
 
 /* The text, or what printable.h makes of one that is not UTF-8. */
 json_t *admin_text(struct span text);
@@ -35,5 +43,11 @@ const char *admin_get_text(const json_t *object, const char *key);
 
 /* {name: count} of those that are not 0. */
 json_t *admin_counts(const uint64_t *counts, uint32_t count, const char *(*name)(uint32_t index));
+
+/*
+ * {"kind", "subject", "issuer", "names", "serial", "fingerprint", "not_before", "not_after", "days_left"}. The last two are
+ * null when it does not say.
+ */
+json_t *certificate_json(const struct tls_item *item, struct wall now);
 
 #endif

@@ -30,18 +30,15 @@ admin_reload_serve(void *self, const struct admin_call *call)
 {
     const struct admin *admin = self;
     struct reloader *reloader = admin->reloader;
-    enum reloader_state state = reloader_status(reloader)->state;
-    bool loading = state == RELOADER_LOADING;
+    const struct reloader_status *status = reloader_status(reloader);
+    bool loading = status->state == RELOADER_LOADING;
     admin_reply_json(call->response,
         json_pack("{s:s,s:s,s:s,s:o,s:o,s:o,s:o,s:o}", "program", admin->program, "state",
-            reloader_state_name(state), "outcome",
-            reloader_outcome_name(reloader_status(reloader)->outcome), "author",
-            text_or_null(reloader_status(reloader)->author), "reason",
-            admin_string_or_null(reloader_status(reloader)->reason), "changes",
-            loading ? json_null() : describe_changes(reloader_changes(reloader)), "faults",
-            loading ? json_null() : policy_json_errors(reloader_errors(reloader)), "reloads",
-            admin_counts(
-                reloader_status(reloader)->counts, RELOADER_OUTCOMES, reloader_outcome_name)));
+            reloader_state_name(status->state), "outcome", reloader_outcome_name(status->outcome),
+            "author", text_or_null(status->author), "reason", admin_string_or_null(status->reason),
+            "changes", loading ? json_null() : describe_changes(reloader_changes(reloader)),
+            "faults", loading ? json_null() : policy_json_errors(reloader_errors(reloader)),
+            "reloads", admin_counts(status->counts, RELOADER_OUTCOMES, reloader_outcome_name)));
 }
 
 /* An empty body is an empty object. NULL: answered. */
@@ -49,8 +46,7 @@ static json_t *
 read_body(const struct admin_call *call)
 {
     struct span bytes = call->request->body;
-    json_t *body =
-        bytes.size == 0 ? json_object() : json_loadb((const char *)bytes.data, bytes.size, 0, NULL);
+    json_t *body = bytes.size == 0 ? json_object() : admin_parse(bytes);
     const json_t *force = json_object_get(body, "force");
     const json_t *author = json_object_get(body, "author");
     bool good = json_is_object(body) && (force == NULL || json_is_boolean(force)) &&
@@ -76,10 +72,8 @@ admin_reload_change(void *self, const struct admin_call *call)
     if (body == NULL) {
         return;
     }
-    const json_t *author = json_object_get(body, "author");
     const struct reloader_request request = {
-        .author = author == NULL ? SPAN_NONE
-                                 : span_from(json_string_value(author), json_string_length(author)),
+        .author = admin_get_span(body, "author"),
         .force = json_is_true(json_object_get(body, "force")),
         .dry_run = dry_run == 1,
     };

@@ -175,7 +175,7 @@ static void
 write_page(const struct monitor_entry *entry, struct monitor_page *page)
 {
     struct json_writer *json = &page->json;
-    page->lately = monitor_past_lately(&page->monitor->past);
+    page->lately = monitor_past_summary(&page->monitor->past, MONITOR_LATELY_NS);
     json_begin_object(json);
     if (!entry->is_bare) {
         json_put_string(json, "status", SPAN("ok"));

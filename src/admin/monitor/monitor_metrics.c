@@ -30,7 +30,7 @@ put_system(const struct monitor_page *page, struct json_writer *json, const char
     monitor_put_number(json, "error_rate_percent", or_zero(lately.metrics[MONITOR_FAILED]));
     json_put_u64(json, "active_connections", is_topics ? view->subscriptions : view->caller_count);
     json_put_u64(json, "total_operations_last_hour",
-        is_topics ? lately.ended : monitor_past_hour(past).ended);
+        is_topics ? lately.ended : monitor_past_summary(past, 3600 * SEC_NS).ended);
     monitor_put_time(json, "last_updated", view->now.wall);
     json_end_object(json);
 }

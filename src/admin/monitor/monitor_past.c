@@ -194,8 +194,8 @@ monitor_past_topics(const struct monitor_past *past)
     };
 }
 
-static struct monitor_summary
-summarise(const struct monitor_past *past, uint64_t duration_ns)
+struct monitor_summary
+monitor_past_summary(const struct monitor_past *past, uint64_t duration_ns)
 {
     const struct sums sums = sum_last(past, duration_ns);
     struct monitor_summary summary = { .cpu_percent = monitor_share(
@@ -207,18 +207,6 @@ summarise(const struct monitor_past *past, uint64_t duration_ns)
     summary.p99_ms = percentile(&sums, 99);
     summary.ended = sums.columns[COLUMN_ENDED];
     return summary;
-}
-
-struct monitor_summary
-monitor_past_lately(const struct monitor_past *past)
-{
-    return summarise(past, MONITOR_LATELY_NS);
-}
-
-struct monitor_summary
-monitor_past_hour(const struct monitor_past *past)
-{
-    return summarise(past, 60 * MINUTE_NS);
 }
 
 /* ---- Over time ---- */

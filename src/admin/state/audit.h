@@ -8,6 +8,8 @@
 #include "base/log.h"
 #include "base/sha256.h"
 #include "base/token_bucket.h"
+#include "config/config_diff.h"
+#include "config/policy/policy_set.h"
 #include "state/state.h"
 
 struct audit_hash {
@@ -45,5 +47,18 @@ void audit_summarize(struct audit *audit, bool is_final, struct now now);
 void audit_save(const struct audit *audit, struct state_batch *batch);
 void audit_note_submitted(struct audit *audit);
 void audit_note_stored(struct audit *audit);
+
+/* ---- audit_difference.c: the "difference" of a record, a JSON array of lines as in a diff without context ---- */
+
+/* After so many lines, one more says that the rest is left out. */
+#define AUDIT_LINES_MAX 200u
+
+void audit_difference_of_texts(json_t *lines, struct span before, struct span after);
+
+/* Returns the names of the links that differ, as a text; NULL: none. */
+json_t *audit_difference_of_policies(
+    json_t *lines, const struct policy_set *before, const struct policy_set *after);
+
+void audit_difference_of_keys(json_t *lines, const struct config_changes *changes);
 
 #endif

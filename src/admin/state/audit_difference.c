@@ -3,7 +3,7 @@
  * audit_difference.c - a line diff in bounded time: after a mismatch, it continues at the nearest pair of equal lines within a
  * window. The result is correct but not always the shortest.
  */
-#include "admin/state/audit_difference.h"
+#include "admin/state/audit.h"
 
 #include "admin/common/admin_json.h"
 #include "base/printable.h"

@@ -5,7 +5,7 @@
  * A reload or a change of policies ends after its request was answered, so the actor of the request is kept until then.
  */
 #include "admin/state/admin_state_parts.h"
-#include "admin/state/audit_difference.h"
+#include "admin/state/audit.h"
 #include "base/printable.h"
 
 #define NAME_SHOWN_MAX 200u
@@ -102,14 +102,15 @@ on_reload(void *owner)
 {
     struct admin_state *state = owner;
     const struct reloader *reloader = state->admin->admin.reloader;
+    const struct reloader_status *status = reloader_status(reloader);
     json_t *lines = json_array();
     audit_sources_flush(state, admin_now(state->admin));
     audit_difference_of_keys(lines, reloader_changes(reloader));
     add_record(state,
         json_pack("{s:s,s:s,s:o,s:o,s:o}", "action", "reload", "outcome",
-            reloader_outcome_name(reloader_status(reloader)->outcome), "reason",
-            text_or_null(span_from_text(reloader_status(reloader)->reason)), "author",
-            text_or_null(span_from_text(reloader_status(reloader)->author)), "difference", lines),
+            reloader_outcome_name(status->outcome), "reason",
+            text_or_null(span_from_text(status->reason)), "author",
+            text_or_null(span_from_text(status->author)), "difference", lines),
         state->reload_actor, admin_now(state->admin));
     replace(&state->reload_actor, NULL);
 }
@@ -139,9 +140,7 @@ describe_action(const struct http_request *request)
     struct span path = printable_cut(request->path, NAME_SHOWN_MAX);
     struct reason action;
     json_t *subject = NULL;
-    json_t *body = request->body.size > HTTP_BODY_SIZE_MAX
-                       ? NULL
-                       : json_loadb((const char *)request->body.data, request->body.size, 0, NULL);
+    json_t *body = request->body.size > HTTP_BODY_SIZE_MAX ? NULL : admin_parse(request->body);
     path = span_after(path, span_starts_with(path, SPAN("/v1/")) ? 4 : 1);
     reason_set(&action, "%.*s", SPAN_ARGS(path));
     if (span_starts_with(path, SPAN("links/")) || span_starts_with(path, SPAN("siblings/"))) {

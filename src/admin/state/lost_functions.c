@@ -97,7 +97,7 @@ add_cause(struct reason *message, const struct bridge *bridge, const struct usag
     const struct rib_event *rejected = find_event(bridge_rib(bridge), row, RIB_EVENT_REJECTED);
     event =
         rejected != NULL && (event == NULL || rejected->number > event->number) ? rejected : event;
-    json_t *key = json_loadb((const char *)row->key.text.data, row->key.text.size, 0, NULL);
+    json_t *key = admin_parse(row->key.text);
     const json_t *facts = json_array_get(json_object_get(key, "facts"), 0);
     const char *origin = admin_get_text(facts, "origin");
     if (!row->is_withdrawn && is_export) {
@@ -211,7 +211,7 @@ restore_row(void *owner, const struct state_value *columns)
 {
     struct admin_state *state = owner;
     struct span text = columns[0].bytes;
-    json_t *json = json_loadb((const char *)text.data, text.size, 0, NULL);
+    json_t *json = admin_parse(text);
     const uint8_t *function = memmem(text.data, text.size, ",\"function\":", 12);
     const uint8_t *link_function = memmem(text.data, text.size, ",\"link_function\":", 17);
     const uint8_t *facts = memmem(text.data, text.size, ",\"facts\":", 9);

@@ -120,7 +120,7 @@ static void
 restore_event(void *owner, const struct state_value *columns)
 {
     struct admin_state *state = owner;
-    json_t *json = json_loadb((const char *)columns[2].bytes.data, columns[2].bytes.size, 0, NULL);
+    json_t *json = admin_parse(columns[2].bytes);
     struct bridge_event event = {
         .at = stored_wall(columns[1].number),
         .link = BRIDGE_EVENT_NO_LINK,

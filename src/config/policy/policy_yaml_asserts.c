@@ -4,7 +4,6 @@
  */
 #include "config/policy/policy_yaml_parts.h"
 #include "config/yaml/yaml_format.h"
-#include "config/yaml/yaml_load.h"
 
 /* An assert in one line, where it has no name. */
 #define TEXT_SIZE_MAX ((size_t)1024)
@@ -129,7 +128,7 @@ describe_name(
     if (text.size > 2) {
         /* Without the braces around it, of which the last is lost where it is cut. */
         size_t size = text.size - (text.overflowed ? 1 : 2);
-        *name = arena_copy(&loader->doc->arena, span_part(buf_span(&text), 1, size));
+        *name = yaml_doc_copy(loader->doc, span_part(buf_span(&text), 1, size));
     }
     buf_destroy(&text);
     return name->data != NULL;

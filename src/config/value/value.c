@@ -436,3 +436,12 @@ value_write_rate(const struct rate *rate)
     snprintf(written.text, sizeof(written.text), "%" PRIu64 "%s", rate->count, units.list[i].name);
     return written;
 }
+
+struct value_address_text
+value_write_address(const struct value_address *address)
+{
+    struct value_address_text written;
+    (void)snprintf(written.text, sizeof(written.text), address->is_ipv6 ? "[%s]:%u" : "%s:%u",
+        address->host, (unsigned)address->port);
+    return written;
+}

@@ -108,6 +108,13 @@ struct value_text value_write_rate(const struct rate *rate);
 /* In UTC, with as many digits of a second as it has. It is one that value_read_time() may give, which reads it back. */
 struct value_text value_write_time(struct wall time);
 
+struct value_address_text {
+    char text[VALUE_HOST_SIZE_MAX + sizeof("[]:65535")];
+};
+
+/* host:port, with brackets around an IPv6 address. */
+struct value_address_text value_write_address(const struct value_address *address);
+
 struct value_quoted {
     char text[VALUE_QUOTED_SIZE_MAX + 8];
 };

@@ -184,6 +184,13 @@ yaml_doc_take(struct yaml_doc *doc, size_t size)
     return arena_take(&doc->arena, size);
 }
 
+struct span
+yaml_doc_copy(struct yaml_doc *doc, struct span text)
+{
+    struct span copy = ARENA_JOIN(&doc->arena, text, SPAN("\0"));
+    return copy.data == NULL ? copy : span_from(copy.data, text.size);
+}
+
 struct yaml_place
 yaml_place(const struct yaml_node *node)
 {

@@ -123,6 +123,9 @@ size_t yaml_doc_size(const struct yaml_doc *doc);
 /* Zeroed bytes, aligned for any type, that live as long as the document. NULL: above YAML_MEMORY_MAX. */
 MUST_CHECK void *yaml_doc_take(struct yaml_doc *doc, size_t size);
 
+/* A copy with a NUL behind it, which lives as long as the document. .data NULL: no memory. */
+MUST_CHECK struct span yaml_doc_copy(struct yaml_doc *doc, struct span text);
+
 /* For yaml_errors_add(). */
 struct yaml_place yaml_place(const struct yaml_node *node);
 

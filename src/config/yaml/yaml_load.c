@@ -451,7 +451,7 @@ add_scalar(struct loader *loader, const yaml_event_t *event)
         node->faulty = true;
         return true;
     }
-    struct span text = ARENA_JOIN(&loader->doc->arena, buf_span(&loader->scratch), SPAN("\0"));
+    struct span text = yaml_doc_copy(loader->doc, buf_span(&loader->scratch));
     if (text.data == NULL) {
         return refuse_memory(loader, event->start_mark);
     }

@@ -233,7 +233,7 @@ advise(const struct ask *ask, const json_t *answer)
 static json_t *
 read_answer(struct ask *ask)
 {
-    json_t *json = json_loadb((const char *)ask->body.data, ask->body.size, 0, NULL);
+    json_t *json = admin_parse(buf_span(&ask->body));
     if (json == NULL && ask->status == HTTP_UPGRADE_REQUIRED) {
         (void)ctl_fail(ask->ctl, "%s is a port for nodes and clients; see --admin", ask->base);
         return NULL;

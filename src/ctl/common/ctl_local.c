@@ -126,7 +126,7 @@ load_config(const struct ctl *ctl, const struct config_bridge **config)
     }
     if (found == NULL) {
         yaml_errors_init(&errors);
-        found = config_bridge_load_partly(path, &errors);
+        found = config_bridge_load(path, CONFIG_LOAD_PARTLY, &yaml_process_environment, &errors);
         /* Other errors do not matter here: `reload` has the bridge report them. */
         if (found != NULL && found->admin.listen.port == 0 && errors.error_count > 0) {
             config_bridge_free(found);

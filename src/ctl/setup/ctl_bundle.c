@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/common/admin_json.h"
 #include "base/sha256.h"
 #include "host/system/whole_file.h"
 
@@ -111,8 +112,7 @@ static void
 add_blocks(void *blocks, const struct state_value *columns)
 {
     if (span_is(columns[0].bytes, "disabled_links")) {
-        (void)json_object_update_new(blocks,
-            json_loadb((const char *)columns[1].bytes.data, columns[1].bytes.size, 0, NULL));
+        (void)json_object_update_new(blocks, admin_parse(columns[1].bytes));
     }
 }
 

@@ -126,7 +126,8 @@ renew_bridge(struct renewing *renewing, const char *path)
     static struct yaml_errors errors;
     struct reason text;
     yaml_errors_init(&errors);
-    struct config_bridge *config = config_bridge_load_partly(path, &errors);
+    struct config_bridge *config =
+        config_bridge_load(path, CONFIG_LOAD_PARTLY, &yaml_process_environment, &errors);
     const struct ctl_path beside =
         ctl_path("%s/authority", config == NULL ? "" : config_folder(config->doc, path));
     const char *authority = renewing->ca_folder != NULL ? renewing->ca_folder : beside.text;

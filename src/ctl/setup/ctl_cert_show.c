@@ -2,7 +2,7 @@
 /* ctl_cert_show.c - see ctl_cert_show.h. */
 #include "ctl/setup/ctl_cert_show.h"
 
-#include "admin/common/certificate_json.h"
+#include "admin/common/admin_json.h"
 #include "config/value/value.h"
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/show/ctl_view.h"

@@ -92,7 +92,8 @@ doctor_look_at_files(struct doctor *doctor)
     static struct yaml_errors errors;
     doctor_begin(doctor, "files");
     yaml_errors_init(&errors);
-    doctor->config = config_bridge_load_file(doctor->path, &yaml_process_environment, &errors);
+    doctor->config =
+        config_bridge_load(doctor->path, CONFIG_LOAD_ALL, &yaml_process_environment, &errors);
     find_errors(doctor, &errors);
     yaml_errors_destroy(&errors);
     if (doctor->config == NULL) {

@@ -7,6 +7,7 @@
 
 #include <sys/timex.h>
 
+#include "admin/common/admin_json.h"
 #include "ctl/common/ctl_ask.h"
 #include "ctl/setup/ctl_doctor.h"
 
@@ -180,8 +181,7 @@ static void
 report_failure(struct doctor *doctor, const struct ctl_ask *ask)
 {
     const struct ctl_ask_failure *failure = &ask->failure;
-    json_t *details =
-        json_loadb((const char *)failure->details.data, failure->details.size, 0, NULL);
+    json_t *details = admin_parse(failure->details);
     const char *bridge = ctl_text(details, "hop");
     const char *rule = ctl_text(details, "rule");
     const char *help = "to find the cause, see docs/runbook/symptoms.md#a-function-is-not-found";

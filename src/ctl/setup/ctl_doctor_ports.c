@@ -7,6 +7,7 @@
 #include <netdb.h>
 #include <sys/socket.h>
 
+#include "admin/common/admin_json.h"
 #include "ctl/common/ctl_local.h"
 #include "ctl/setup/ctl_doctor.h"
 #include "ctl/setup/ctl_socket.h"
@@ -66,9 +67,7 @@ look_at_seed(struct doctor *doctor, const struct value_url *seed)
     doctor_prepare_ask(doctor, &ask, seed, "cluster_map");
     ask.timeout_ns = SEED_TIMEOUT_NS;
     enum ctl_ask_result result = ctl_ask(&ask);
-    json_t *map = result == CTL_ASK_VALUE
-                      ? json_loadb((const char *)ask.value.data, ask.value.size, 0, NULL)
-                      : NULL;
+    json_t *map = result == CTL_ASK_VALUE ? admin_parse(ask.value) : NULL;
     const char *cluster_id = ctl_text(map, "cluster_id");
     if (result != CTL_ASK_VALUE && result != CTL_ASK_FAILURE) {
         doctor_find(doctor, DOCTOR_WARNING,

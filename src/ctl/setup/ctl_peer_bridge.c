@@ -12,7 +12,7 @@ peering_load_config(const struct peering *peer)
     static struct yaml_errors errors;
     yaml_errors_init(&errors);
     struct config_bridge *config =
-        config_bridge_load_file(peer->config_file, &yaml_process_environment, &errors);
+        config_bridge_load(peer->config_file, CONFIG_LOAD_ALL, &yaml_process_environment, &errors);
     if (config == NULL) {
         yaml_errors_print(&errors, stderr);
         (void)ctl_fail(peer->ctl, "nothing was changed: the configuration has errors");

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/config_link.h"
 #include "config/config_write.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/yaml_support.h"
@@ -14,24 +15,16 @@ static struct yaml_errors errors;
 static struct yaml_doc *doc;
 static struct config_alerts alerts;
 
-static const char *
-link_name(const void *owner, size_t index)
-{
-    static const char *const names[] = { "eu", "asia", NULL };
-    (void)owner;
-    return names[index];
-}
-
 static void
 load(const char *text)
 {
-    const struct config_link_names links = { .name = link_name };
+    static const struct config_link links[] = { { .name = "eu" }, { .name = "asia" } };
     const struct yaml_environment environment = { .lookup = yaml_support_lookup };
     yaml_doc_free(doc);
     doc = yaml_load_text("b.yaml", span_from_text(text), &environment, &errors);
     ck_assert_ptr_nonnull(doc);
     yaml_read_mapping(yaml_doc_root(doc), &config_alerts_shape, &errors, &alerts);
-    config_alerts_check(&alerts, &links, "/tmp", doc, &errors);
+    config_alerts_check(&alerts, links, COUNT_OF(links), "/tmp", doc, &errors);
 }
 
 static void

@@ -542,7 +542,7 @@ START_TEST(a_file_that_is_not_there_is_named)
     char path[128];
     const struct yaml_environment environment = { .lookup = NULL };
     path_of(path, sizeof(path), "none.yaml");
-    ck_assert_ptr_null(config_bridge_load_file(path, &environment, &errors));
+    ck_assert_ptr_null(config_bridge_load(path, CONFIG_LOAD_ALL, &environment, &errors));
     ck_assert_uint_eq(errors.error_count, 1);
 }
 END_TEST

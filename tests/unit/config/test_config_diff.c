@@ -52,7 +52,7 @@ set_up(void)
         write_file(files[i][0], files[i][1]);
     }
     yaml_errors_init(&errors);
-    config_changes_init(&changes);
+    changes = (struct config_changes){ .count = 0 };
 }
 
 static void

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "config/config_write.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/config_text.h"
 #include "tests/support/yaml_support.h"
@@ -82,7 +83,7 @@ printed(const struct config_node *config)
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
     ck_assert_ptr_nonnull(out);
-    config_node_print(config, out);
+    config_write(out, &config_node_shape, config);
     ck_assert_int_eq(fclose(out), 0);
     return text;
 }

@@ -78,7 +78,7 @@ expect_change(
     char path[1024];
     struct yaml_doc *docs[] = { read_key(place, key->name, before, &files[0]),
         read_key(place, key->name, after, &files[1]) };
-    config_changes_init(&changes);
+    changes = (struct config_changes){ .count = 0 };
     config_diff(&policy_yaml_file_shape, &files[0], &files[0], YAML_UNSAID, &changes);
     ck_assert_uint_eq(changes.count, 0);
     config_diff(&policy_yaml_file_shape, &files[0], &files[1], YAML_UNSAID, &changes);

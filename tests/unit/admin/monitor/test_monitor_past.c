@@ -56,7 +56,7 @@ START_TEST(calls_of_the_last_minutes_have_a_rate_a_mean_and_percentiles)
 {
     pass_with(94, 0, 1, 1 * MS_NS);
     pass_with(6, 5, 7, 100 * MS_NS);
-    const struct monitor_summary lately = monitor_past_lately(&past);
+    const struct monitor_summary lately = monitor_past_summary(&past, MONITOR_LATELY_NS);
     ck_assert_uint_eq(lately.ended, 100);
     expect(lately.metrics[MONITOR_RATE], 5);
     expect(lately.metrics[MONITOR_FAILED], 5);
@@ -71,13 +71,13 @@ END_TEST
 START_TEST(without_calls_their_numbers_are_unknown)
 {
     pass_with(0, 0, 0, 0);
-    const struct monitor_summary lately = monitor_past_lately(&past);
+    const struct monitor_summary lately = monitor_past_summary(&past, MONITOR_LATELY_NS);
     expect(lately.metrics[MONITOR_RATE], 0);
     ck_assert(!lately.metrics[MONITOR_LATENCY].known);
     ck_assert(!lately.metrics[MONITOR_FAILED].known);
     ck_assert(!lately.p95_ms.known);
     const struct monitor_past unused = { .history = NULL };
-    ck_assert(!monitor_past_lately(&unused).metrics[MONITOR_RATE].known);
+    ck_assert(!monitor_past_summary(&unused, MONITOR_LATELY_NS).metrics[MONITOR_RATE].known);
 }
 END_TEST
 
@@ -87,8 +87,8 @@ START_TEST(what_is_older_than_five_minutes_counts_for_the_hour_only)
     for (uint32_t i = 0; i < 31; i++) {
         pass_with(1, 0, 0, MS_NS);
     }
-    ck_assert_uint_eq(monitor_past_lately(&past).ended, 30);
-    ck_assert_uint_eq(monitor_past_hour(&past).ended, 41);
+    ck_assert_uint_eq(monitor_past_summary(&past, MONITOR_LATELY_NS).ended, 30);
+    ck_assert_uint_eq(monitor_past_summary(&past, 3600 * SEC_NS).ended, 41);
 }
 END_TEST
 
@@ -97,9 +97,9 @@ START_TEST(a_link_that_goes_with_its_counts_is_no_rush_of_calls)
     pass_with(1000, 10, 1, MS_NS);
     note.calls = (struct monitor_counts){ .ended = 400 };
     pass_with(5, 0, 1, MS_NS);
-    ck_assert_uint_eq(monitor_past_lately(&past).ended, 1000);
+    ck_assert_uint_eq(monitor_past_summary(&past, MONITOR_LATELY_NS).ended, 1000);
     pass_with(5, 0, 1, MS_NS);
-    ck_assert_uint_eq(monitor_past_lately(&past).ended, 1005);
+    ck_assert_uint_eq(monitor_past_summary(&past, MONITOR_LATELY_NS).ended, 1005);
 }
 END_TEST
 
