@@ -291,12 +291,12 @@ refuse_link(struct bridge *bridge, const struct event *event)
 }
 
 static void
-step_link(struct bridge *bridge, const struct event *event, struct now now)
+step_link(struct bridge *bridge, const struct event *event)
 {
     uint32_t link;
     if (find_link(bridge, event, &link)) {
         bridge_touch(bridge, link);
-        link_port_step(bridge, link, event, now);
+        link_port_step(bridge, link, event);
     } else if (event->kind == EVENT_ACCEPTED) {
         refuse_link(bridge, event);
     } else if (event->kind == EVENT_OPENED) {
@@ -308,35 +308,35 @@ step_link(struct bridge *bridge, const struct event *event, struct now now)
 /* Steps. */
 
 static void
-start(struct bridge *bridge, const struct event *event, struct now now)
+start(struct bridge *bridge, const struct event *event)
 {
-    bridge->started_at = now.mono;
+    bridge->started_at = bridge->now.mono;
     member_step(bridge->member, event);
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        link_session_start(&bridge->ports[i].session, now, &bridge->actions);
-        probe_calls_start(bridge, i, now);
+        link_session_start(&bridge->ports[i].session, bridge->now, &bridge->actions);
+        probe_calls_start(bridge, i);
     }
 }
 
 static void
-tick(struct bridge *bridge, const struct event *event, struct now now)
+tick(struct bridge *bridge, const struct event *event)
 {
     member_step(bridge->member, event);
-    looking_touch_due(bridge, event, now);
+    looking_touch_due(bridge, event);
     for (uint32_t i = 0; i < bridge->looking.touched_count && !bridge->left; i++) {
-        link_port_step(bridge, bridge->looking.touched[i], event, now);
+        link_port_step(bridge, bridge->looking.touched[i], event);
     }
 }
 
 static void
-dispatch(struct bridge *bridge, const struct event *event, struct now now)
+dispatch(struct bridge *bridge, const struct event *event)
 {
     switch (event->kind) {
     case EVENT_START:
-        start(bridge, event, now);
+        start(bridge, event);
         break;
     case EVENT_TICK:
-        tick(bridge, event, now);
+        tick(bridge, event);
         break;
     case EVENT_ACCEPTED:
     case EVENT_OPENED:
@@ -346,7 +346,7 @@ dispatch(struct bridge *bridge, const struct event *event, struct now now)
     case EVENT_CONGESTED:
     case EVENT_DRAINED:
         if (event->port == PORT_LINK) {
-            step_link(bridge, event, now);
+            step_link(bridge, event);
         } else {
             member_step(bridge->member, event);
         }
@@ -355,7 +355,7 @@ dispatch(struct bridge *bridge, const struct event *event, struct now now)
         if (event->can_hand_over) {
             member_allow_handover(bridge->member);
         }
-        stopping_begin(bridge, event->for_good, now);
+        stopping_begin(bridge, event->for_good);
         break;
     case EVENT_RESULT:
     case EVENT_WORKER_SAID:
@@ -366,11 +366,11 @@ dispatch(struct bridge *bridge, const struct event *event, struct now now)
 
 /* However the session came to its state in this step. */
 static void
-note_state(struct bridge *bridge, uint32_t link, struct now now)
+note_state(struct bridge *bridge, uint32_t link)
 {
     struct link_session *session = &bridge->ports[link].session;
     link_health_note_state(
-        &session->stats.health, link_session_shown_state(session) == LINK_UP, now.mono);
+        &session->stats.health, link_session_shown_state(session) == LINK_UP, bridge->now.mono);
 }
 
 /* More of the same table may be at hand: the tick before the next wait tells the cluster all of it in few messages. */
@@ -382,10 +382,10 @@ tells_later(const struct event *event)
 
 /* Free what earlier steps have left. Most steps find nothing, and make no call. */
 static void
-tidy_up(struct bridge *bridge, struct now now)
+tidy_up(struct bridge *bridge)
 {
     if (bridge->repeats.answer_count > 0) {
-        repeats_expire(&bridge->repeats, now.mono);
+        repeats_expire(&bridge->repeats, bridge->now.mono);
     }
     if (!list_empty(&bridge->calls.spent)) {
         call_table_free_spent(&bridge->calls);
@@ -402,41 +402,41 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     bridge->now = now;
     looking_begin(bridge);
     rib_set_time(bridge->rib, now);
-    tidy_up(bridge, now);
-    dispatch(bridge, event, now);
+    tidy_up(bridge);
+    dispatch(bridge, event);
     if (looking_is_done(bridge, event)) {
         return &bridge->actions;
     }
     siblings_expire(bridge, now.mono);
     if (looking_is_at_all(bridge, event)) {
         bridge->looking.at_all = true;
-        reconfigure_step(bridge, now);
+        reconfigure_step(bridge);
     }
-    looking_look(bridge, event, link_command_step, now);
-    looking_look(bridge, event, link_port_watch, now);
+    looking_look(bridge, event, link_command_step);
+    looking_look(bridge, event, link_port_watch);
     /* Such a step visits every link, so a hub does more judgements in it. */
     rib_work(bridge->rib, bridge->config.judgements_a_step * (1 + bridge->config.link_count / 16));
-    reload_step(bridge, now);
-    specs_step(bridge, now);
+    reload_step(bridge);
+    specs_step(bridge);
     topics_step(bridge);
     services_step(bridge);
     cluster_port_settle(bridge);
     rib_pass_on(bridge->rib);
     hold_step(bridge);
-    looking_look(bridge, event, link_port_flush, now);
-    looking_look(bridge, event, link_report_tell, now);
+    looking_look(bridge, event, link_port_flush);
+    looking_look(bridge, event, link_report_tell);
     /* A session that failed meanwhile has taken its imports along. */
     cluster_port_settle(bridge);
-    looking_look(bridge, event, note_state, now);
-    looking_look(bridge, event, bridge_events_watch, now);
-    bridge_events_step(bridge, now);
+    looking_look(bridge, event, note_state);
+    looking_look(bridge, event, bridge_events_watch);
+    bridge_events_step(bridge);
     if (!tells_later(event)) {
         member_flush(bridge->member);
     }
     if (bridge->stop.phase != STOP_NONE) {
-        stopping_step(bridge, now);
+        stopping_step(bridge);
     }
-    looking_end(bridge, event, now);
+    looking_end(bridge, event);
     return &bridge->actions;
 }
 
@@ -448,7 +448,7 @@ rules_change_at(const struct bridge *bridge, struct now now)
     if (at.ns == INT64_MAX) {
         return INSTANT_NEVER;
     }
-    return instant_after(now.mono, at.ns > now.wall.ns ? (uint64_t)(at.ns - now.wall.ns) : 0);
+    return instant_after(now.mono, wall_between(now.wall, at));
 }
 
 struct instant

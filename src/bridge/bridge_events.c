@@ -96,10 +96,10 @@ bridge_observe_calls(struct bridge *bridge, struct call_observer observer)
 
 /* The second is over, and so many failed that were not told. */
 static void
-tell_more_calls(struct bridge *bridge, struct now now)
+tell_more_calls(struct bridge *bridge)
 {
     struct bridge_events *events = &bridge->events;
-    if (!instant_reached(events->calls_until, now.mono)) {
+    if (!instant_reached(events->calls_until, bridge->now.mono)) {
         return;
     }
     const struct bridge_event event = {
@@ -109,7 +109,7 @@ tell_more_calls(struct bridge *bridge, struct now now)
         .more = events->calls_more,
     };
     if (event.more > 0) {
-        note(bridge, &event, now.wall);
+        note(bridge, &event, bridge->now.wall);
     }
     events->calls_told = 0;
     events->calls_more = 0;
@@ -120,10 +120,9 @@ note_failed_call(struct bridge *bridge, const struct call_record *call)
 {
     const struct call_error *error = call->error;
     struct bridge_events *events = &bridge->events;
-    struct now now = bridge->now;
-    tell_more_calls(bridge, now);
+    tell_more_calls(bridge);
     if (events->calls_told == 0) {
-        events->calls_until = instant_after(now.mono, SEC_NS);
+        events->calls_until = instant_after(bridge->now.mono, SEC_NS);
     }
     bool first_of_link = false;
     if (call->link != BRIDGE_EVENT_NO_LINK) {
@@ -146,9 +145,9 @@ note_failed_call(struct bridge *bridge, const struct call_record *call)
         .rule = error->rule,
         .hop = error->hop,
         .code = error->code,
-        .took_ns = instant_between(call->started_at, now.mono),
+        .took_ns = instant_between(call->started_at, bridge->now.mono),
     };
-    note(bridge, &event, now.wall);
+    note(bridge, &event, bridge->now.wall);
 }
 
 uint32_t
@@ -209,7 +208,7 @@ state_of(const struct link_port *port)
 }
 
 static void
-watch_link(struct bridge *bridge, uint32_t link, struct now now)
+watch_link(struct bridge *bridge, uint32_t link)
 {
     static const char *const names[] = { "new", "up", "suspended", "down" };
     struct link_port *port = &bridge->ports[link];
@@ -235,14 +234,13 @@ watch_link(struct bridge *bridge, uint32_t link, struct now now)
                 : session->stats.ended_far ? BRIDGE_WILL_FAR
                                            : BRIDGE_WILL_NOBODY,
     };
-    note(bridge, &event, now.wall);
+    note(bridge, &event, bridge->now.wall);
 }
 
 /* ---- Clocks ---- */
 
 static void
-note_clock(
-    struct bridge *bridge, uint32_t link, const char *reason, int64_t offset_ns, struct now now)
+note_clock(struct bridge *bridge, uint32_t link, const char *reason, int64_t offset_ns)
 {
     struct reason text;
     int64_t ms = (offset_ns < 0 ? -offset_ns : offset_ns) / (int64_t)MS_NS;
@@ -257,25 +255,25 @@ note_clock(
         .reason = reason,
         .text = span_from_text(text.text),
     };
-    note(bridge, &event, now.wall);
+    note(bridge, &event, bridge->now.wall);
 }
 
 /* The other clock runs evenly, so the distance between both changes only when the wall clock is set. */
 static void
-watch_own_clock(struct bridge *bridge, struct now now)
+watch_own_clock(struct bridge *bridge)
 {
     struct bridge_events *events = &bridge->events;
-    int64_t clock_ns = now.wall.ns - (int64_t)now.mono.ns;
+    int64_t clock_ns = bridge->now.wall.ns - (int64_t)bridge->now.mono.ns;
     int64_t step_ns = events->clock_is_known ? clock_ns - events->clock_ns : 0;
     events->clock_is_known = true;
     events->clock_ns = clock_ns;
     if (step_ns > CLOCK_STEP_MIN_NS || step_ns < -CLOCK_STEP_MIN_NS) {
-        note_clock(bridge, BRIDGE_EVENT_NO_LINK, "set", step_ns, now);
+        note_clock(bridge, BRIDGE_EVENT_NO_LINK, "set", step_ns);
     }
 }
 
 static void
-watch_far_clock(struct bridge *bridge, uint32_t link, struct now now)
+watch_far_clock(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
     const struct link_health *health = &port->session.stats.health;
@@ -284,22 +282,22 @@ watch_far_clock(struct bridge *bridge, uint32_t link, struct now now)
         return;
     }
     port->clock_told = health->clock_warned;
-    note_clock(bridge, link, health->clock_warned ? "offset" : "agrees", offset_ns, now);
+    note_clock(bridge, link, health->clock_warned ? "offset" : "agrees", offset_ns);
 }
 
 void
-bridge_events_watch(struct bridge *bridge, uint32_t link, struct now now)
+bridge_events_watch(struct bridge *bridge, uint32_t link)
 {
-    watch_link(bridge, link, now);
-    watch_far_clock(bridge, link, now);
+    watch_link(bridge, link);
+    watch_far_clock(bridge, link);
 }
 
 void
-bridge_events_step(struct bridge *bridge, struct now now)
+bridge_events_step(struct bridge *bridge)
 {
-    watch_own_clock(bridge, now);
+    watch_own_clock(bridge);
     if (bridge->events.calls_more > 0) {
-        tell_more_calls(bridge, now);
+        tell_more_calls(bridge);
     }
 }
 

@@ -123,8 +123,8 @@ uint32_t bridge_call_bucket(uint64_t took_ns);
 void bridge_record_call(struct bridge *bridge, const struct call_record *call);
 
 /* Once a step: what links and clocks have come to, and failed calls that are not told one by one. */
-void bridge_events_watch(struct bridge *bridge, uint32_t link, struct now now);
-void bridge_events_step(struct bridge *bridge, struct now now);
+void bridge_events_watch(struct bridge *bridge, uint32_t link);
+void bridge_events_step(struct bridge *bridge);
 struct instant bridge_events_deadline(const struct bridge *bridge);
 
 #endif

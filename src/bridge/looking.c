@@ -51,14 +51,14 @@ looking_is_done(const struct bridge *bridge, const struct event *event)
 }
 
 void
-looking_touch_due(struct bridge *bridge, const struct event *event, struct now now)
+looking_touch_due(struct bridge *bridge, const struct event *event)
 {
     struct looking *looking = &bridge->looking;
     for (uint32_t i = 0; i < bridge->config.link_count && looking_is_at_all(bridge, event); i++) {
         bridge_touch(bridge, i);
     }
     struct heap_node *first;
-    while ((first = heap_due(&looking->due, now.mono)) != NULL) {
+    while ((first = heap_due(&looking->due, bridge->now.mono)) != NULL) {
         struct link_port *port = CONTAINER_OF(first, struct link_port, due);
         heap_remove(&looking->due, first);
         bridge_touch(bridge, (uint32_t)(port - bridge->ports));
@@ -67,18 +67,18 @@ looking_touch_due(struct bridge *bridge, const struct event *event, struct now n
 
 void
 looking_look(struct bridge *bridge, const struct event *event,
-    void (*look)(struct bridge *bridge, uint32_t link, struct now now), struct now now)
+    void (*look)(struct bridge *bridge, uint32_t link))
 {
     const struct looking *looking = &bridge->looking;
     /* `look` may find out that all are to be looked at; then the next round does. */
     if (!looking_is_at_all(bridge, event)) {
         for (uint32_t i = 0; i < looking->touched_count; i++) {
-            look(bridge, looking->touched[i], now);
+            look(bridge, looking->touched[i]);
         }
         return;
     }
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        look(bridge, i, now);
+        look(bridge, i);
     }
 }
 
@@ -107,10 +107,10 @@ bridge_links_due(const struct bridge *bridge, struct now now)
 }
 
 static void
-note_due(struct bridge *bridge, uint32_t link, struct now now)
+note_due(struct bridge *bridge, uint32_t link)
 {
     struct heap_node *node = &bridge->ports[link].due;
-    struct instant due = link_due(bridge, link, now);
+    struct instant due = link_due(bridge, link, bridge->now);
     int64_t at = heap_time(due);
     if (at == INT64_MAX || bridge->left) {
         heap_remove(&bridge->looking.due, node);
@@ -120,18 +120,18 @@ note_due(struct bridge *bridge, uint32_t link, struct now now)
 }
 
 void
-looking_end(struct bridge *bridge, const struct event *event, struct now now)
+looking_end(struct bridge *bridge, const struct event *event)
 {
     struct looking *looking = &bridge->looking;
     if (!looking_is_at_all(bridge, event)) {
         for (uint32_t i = 0; i < looking->touched_count; i++) {
-            note_due(bridge, looking->touched[i], now);
+            note_due(bridge, looking->touched[i]);
         }
         return;
     }
     looking->unordered = false;
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        note_due(bridge, i, now);
+        note_due(bridge, i);
     }
     looking->rib_changes = rib_changes(bridge->rib);
     looking->at_all = false;

@@ -11,7 +11,7 @@
 void looking_begin(struct bridge *bridge);
 
 /* Of a tick: touch the links that have something to do by now, or all, if the step looks at all. */
-void looking_touch_due(struct bridge *bridge, const struct event *event, struct now now);
+void looking_touch_due(struct bridge *bridge, const struct event *event);
 
 /* Whether the step concerns all links, as far as is known by now. */
 bool looking_is_at_all(const struct bridge *bridge, const struct event *event);
@@ -21,10 +21,10 @@ bool looking_is_done(const struct bridge *bridge, const struct event *event);
 
 /* `look` at those that it concerns. */
 void looking_look(struct bridge *bridge, const struct event *event,
-    void (*look)(struct bridge *bridge, uint32_t link, struct now now), struct now now);
+    void (*look)(struct bridge *bridge, uint32_t link));
 
 /* A step ends: note when the links that it looked at have something to do. */
-void looking_end(struct bridge *bridge, const struct event *event, struct now now);
+void looking_end(struct bridge *bridge, const struct event *event);
 
 struct instant looking_deadline(const struct bridge *bridge, struct now now);
 

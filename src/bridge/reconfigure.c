@@ -72,7 +72,7 @@ renew(struct bridge *bridge, uint32_t link, const struct bridge_link_config *con
     bridge->link_federations[link] = config->session.federation;
     link_port_init(bridge, link);
     bridge->ports[link].change = LINK_COMES;
-    probe_calls_start(bridge, link, bridge->now);
+    probe_calls_start(bridge, link);
 }
 
 /* It has no session, and nobody knows its name any more. */
@@ -209,24 +209,24 @@ bridge_reconfigure(struct bridge *bridge, const struct bridge_config *config)
 /* ---- In a step ---- */
 
 static void
-begin_link(struct bridge *bridge, uint32_t link, struct now now)
+begin_link(struct bridge *bridge, uint32_t link)
 {
     LOG_INFO(bridge->log, "link.added", LOG_SPAN("link", bridge->links[link].session.name));
-    link_session_start(&bridge->ports[link].session, now, &bridge->actions);
+    link_session_start(&bridge->ports[link].session, bridge->now, &bridge->actions);
     /* Neither a new member nor a new index may reopen a link that the operator has closed. */
     enum link_wish of_group = bridge->ports[bridge_group_leader(bridge, link)].wish;
     if (of_group != LINK_WISH_ON) {
-        link_command_take_away(bridge, link, SPAN("disabled by its operator"), now);
+        link_command_take_away(bridge, link, SPAN("disabled by its operator"));
         bridge->ports[link].wish = of_group == LINK_WISH_OFF ? LINK_WISH_OFF : LINK_WISH_DRAINED;
     }
 }
 
 /* As an operator would disable it. Its policy goes too, and so does what it let out, bit by bit. */
 static void
-end_link(struct bridge *bridge, uint32_t link, struct now now)
+end_link(struct bridge *bridge, uint32_t link)
 {
     LOG_INFO(bridge->log, "link.removed", LOG_SPAN("link", bridge->links[link].session.name));
-    link_command_take_away(bridge, link, SPAN("removed by its operator"), now);
+    link_command_take_away(bridge, link, SPAN("removed by its operator"));
     leave_index(bridge, link);
 }
 
@@ -242,7 +242,7 @@ drop_policy(struct bridge *bridge, uint32_t link)
 }
 
 void
-reconfigure_step(struct bridge *bridge, struct now now)
+reconfigure_step(struct bridge *bridge)
 {
     bridge->reconfigured = false;
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
@@ -253,10 +253,10 @@ reconfigure_step(struct bridge *bridge, struct now now)
         case LINK_STAYS:
             break;
         case LINK_COMES:
-            begin_link(bridge, i, now);
+            begin_link(bridge, i);
             break;
         case LINK_GOES:
-            end_link(bridge, i, now);
+            end_link(bridge, i);
             break;
         }
         if (port->wish == LINK_WISH_GONE) {

@@ -33,7 +33,7 @@ MUST_CHECK bool bridge_reconfigure(struct bridge *bridge, const struct bridge_co
 bool bridge_index_is_free(const struct bridge *bridge, uint32_t link);
 
 /* In each step, for links that come or go; whether one does. */
-void reconfigure_step(struct bridge *bridge, struct now now);
+void reconfigure_step(struct bridge *bridge);
 struct instant reconfigure_deadline(const struct bridge *bridge);
 
 #endif

@@ -295,10 +295,10 @@ apply(struct bridge *bridge)
 }
 
 static void
-on_compared(struct bridge *bridge, struct now now)
+on_compared(struct bridge *bridge)
 {
     struct reload *reload = &bridge->reload;
-    if (!compare_sections(bridge, now.wall) && !reload->request.force) {
+    if (!compare_sections(bridge, bridge->now.wall) && !reload->request.force) {
         end(bridge, RELOAD_NO_MEMORY);
     } else if (!reload->request.apply) {
         end(bridge, RELOAD_COMPARED);
@@ -310,7 +310,7 @@ on_compared(struct bridge *bridge, struct now now)
 }
 
 static void
-on_applied(struct bridge *bridge, struct now now)
+on_applied(struct bridge *bridge)
 {
     struct reload *reload = &bridge->reload;
     if (reload->request.confirm_within_ns == 0) {
@@ -318,7 +318,7 @@ on_applied(struct bridge *bridge, struct now now)
         return;
     }
     reload->state = RELOAD_CONFIRMING;
-    reload->due = instant_after(now.mono, reload->request.confirm_within_ns);
+    reload->due = instant_after(bridge->now.mono, reload->request.confirm_within_ns);
     LOG_INFO(bridge->log, "policy.unconfirmed",
         LOG_MS("within_ms", reload->request.confirm_within_ns),
         LOG_TEXT("advice", "confirm the change, or it is rolled back"));
@@ -333,7 +333,7 @@ on_unconfirmed(struct bridge *bridge)
 }
 
 static void
-go_on_reverting(struct bridge *bridge, struct now now)
+go_on_reverting(struct bridge *bridge)
 {
     if (any_replacing(bridge)) {
         return;
@@ -341,12 +341,12 @@ go_on_reverting(struct bridge *bridge, struct now now)
     if (replace_all(bridge, bridge->reload.before)) {
         end(bridge, bridge->reload.outcome);
     } else {
-        bridge->reload.due = instant_after(now.mono, RETRY_NS);
+        bridge->reload.due = instant_after(bridge->now.mono, RETRY_NS);
     }
 }
 
 void
-reload_step(struct bridge *bridge, struct now now)
+reload_step(struct bridge *bridge)
 {
     struct reload *reload = &bridge->reload;
     switch (reload->state) {
@@ -356,21 +356,21 @@ reload_step(struct bridge *bridge, struct now now)
         break;
     case RELOAD_COMPARING:
         if (all_compared(bridge)) {
-            on_compared(bridge, now);
+            on_compared(bridge);
         }
         break;
     case RELOAD_APPLYING:
         if (!any_replacing(bridge)) {
-            on_applied(bridge, now);
+            on_applied(bridge);
         }
         break;
     case RELOAD_CONFIRMING:
-        if (instant_reached(reload->due, now.mono)) {
+        if (instant_reached(reload->due, bridge->now.mono)) {
             on_unconfirmed(bridge);
         }
         break;
     case RELOAD_REVERTING:
-        go_on_reverting(bridge, now);
+        go_on_reverting(bridge);
         break;
     }
 }

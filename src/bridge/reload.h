@@ -68,7 +68,7 @@ MUST_CHECK bool reload_init(struct bridge *bridge);
 void reload_destroy(struct bridge *bridge);
 
 /* The bridge goes on with it in each step; its deadline. */
-void reload_step(struct bridge *bridge, struct now now);
+void reload_step(struct bridge *bridge);
 struct instant reload_deadline(const struct bridge *bridge);
 
 /*

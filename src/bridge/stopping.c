@@ -37,7 +37,7 @@ drain_links(struct bridge *bridge)
 }
 
 void
-stopping_begin(struct bridge *bridge, bool for_good, struct now now)
+stopping_begin(struct bridge *bridge, bool for_good)
 {
     const struct bridge_config *config = &bridge->config;
     struct bridge_stop *stop = &bridge->stop;
@@ -46,7 +46,7 @@ stopping_begin(struct bridge *bridge, bool for_good, struct now now)
     }
     LOG_INFO(bridge->log, "bridge.draining", LOG_SPAN("bridge", config->name),
         LOG_U64("calls", call_table_count(&bridge->calls)));
-    stop->calls_end = instant_after(now.mono, BRIDGE_DRAIN_NS);
+    stop->calls_end = instant_after(bridge->now.mono, BRIDGE_DRAIN_NS);
     stop->grace_ns = for_good ? 0 : config->restart_grace_ns;
     services_review(&bridge->services);
     stop->at_once = for_good || (stop->grace_ns == 0 && config->leave_time_ns == 0 &&
@@ -61,7 +61,8 @@ stopping_begin(struct bridge *bridge, bool for_good, struct now now)
         member_next_bridge(bridge->member, SPAN_NONE, MEMBER_BRIDGES_CONNECTED).size > 0;
     bool waits =
         (bridge->siblings.offers > 0 || shares_topics) && member_has_servers(bridge->member);
-    enter(bridge, STOP_WITHDRAWING, instant_after(now.mono, waits ? config->leave_time_ns : 0));
+    enter(bridge, STOP_WITHDRAWING,
+        instant_after(bridge->now.mono, waits ? config->leave_time_ns : 0));
     stop->calls_end = instant_after(stop->phase_ends,
         waits || config->leave_time_ns < BRIDGE_DRAIN_NS ? BRIDGE_DRAIN_NS : config->leave_time_ns);
     if (waits) {
@@ -88,25 +89,25 @@ has_transfers(const struct bridge *bridge, bool moving)
 
 /* A transfer that moves on a slow path may outlast the time for calls, by the time of one call at most. */
 static bool
-is_drained(struct bridge *bridge, struct now now)
+is_drained(struct bridge *bridge)
 {
     struct bridge_stop *stop = &bridge->stop;
     if (call_table_count(&bridge->calls) == 0 && !has_transfers(bridge, false) &&
         (!stop->at_once || member_stop_is_confirmed(bridge->member))) {
         return true;
     }
-    if (instant_reached(stop->phase_ends, now.mono) && has_transfers(bridge, true)) {
-        stop->phase_ends = instant_earlier(instant_after(now.mono, SEC_NS),
+    if (instant_reached(stop->phase_ends, bridge->now.mono) && has_transfers(bridge, true)) {
+        stop->phase_ends = instant_earlier(instant_after(bridge->now.mono, SEC_NS),
             instant_after(stop->calls_end, bridge->config.call_timeout_ns));
     }
-    return instant_reached(stop->phase_ends, now.mono);
+    return instant_reached(stop->phase_ends, bridge->now.mono);
 }
 
 static void
-leave(struct bridge *bridge, struct now now)
+leave(struct bridge *bridge)
 {
     bridge->left = true;
-    enter(bridge, STOP_LEAVING, instant_after(now.mono, FAREWELL_NS));
+    enter(bridge, STOP_LEAVING, instant_after(bridge->now.mono, FAREWELL_NS));
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
         retry_session_ended(bridge, i);
         link_session_stop(&bridge->ports[i].session, LINK_ERROR_SHUTDOWN,
@@ -126,20 +127,22 @@ is_gone(const struct bridge *bridge)
 }
 
 void
-stopping_step(struct bridge *bridge, struct now now)
+stopping_step(struct bridge *bridge)
 {
     struct bridge_stop *stop = &bridge->stop;
     if (stop->phase == STOP_WITHDRAWING &&
-        instant_reached(rib_has_work(bridge->rib) ? stop->calls_end : stop->phase_ends, now.mono)) {
+        instant_reached(
+            rib_has_work(bridge->rib) ? stop->calls_end : stop->phase_ends, bridge->now.mono)) {
         /* Until the tables have arrived, the cluster has the offers of the previous process. */
         bool keeps_offers = rib_counts(bridge->rib)->offers_made > 0 || !bridge->hold.has_tables ||
                             items_next_of_node(member_items(bridge->member),
                                 bridge->config.member.url, NULL) != NULL;
         member_announce_stop(bridge->member, keeps_offers ? stop->grace_ns : 0);
-        enter(bridge, STOP_CONFIRMING, instant_after(now.mono, CONFIRM_NS));
+        enter(bridge, STOP_CONFIRMING, instant_after(bridge->now.mono, CONFIRM_NS));
     }
     if (stop->phase == STOP_CONFIRMING &&
-        (member_peers_stopped(bridge->member) || instant_reached(stop->phase_ends, now.mono))) {
+        (member_peers_stopped(bridge->member) ||
+            instant_reached(stop->phase_ends, bridge->now.mono))) {
         drain_links(bridge);
     }
     /* A call that crosses the close of its connection is lost, while one that is refused goes elsewhere. */
@@ -147,11 +150,11 @@ stopping_step(struct bridge *bridge, struct now now)
         stop->told_cluster = true;
         member_announce_stop(bridge->member, 0);
     }
-    if (stop->phase == STOP_DRAINING && is_drained(bridge, now)) {
-        leave(bridge, now);
+    if (stop->phase == STOP_DRAINING && is_drained(bridge)) {
+        leave(bridge);
     }
     if (stop->phase == STOP_LEAVING &&
-        (is_gone(bridge) || instant_reached(stop->phase_ends, now.mono))) {
+        (is_gone(bridge) || instant_reached(stop->phase_ends, bridge->now.mono))) {
         enter(bridge, STOP_FINISHED, INSTANT_NEVER);
         actions_add(&bridge->actions, ACTION_FINISHED);
     }

@@ -8,8 +8,8 @@
 #include "bridge/bridge_state.h"
 
 /* EVENT_STOP. `for_good`: announce no restart, and refuse new calls at once. */
-void stopping_begin(struct bridge *bridge, bool for_good, struct now now);
+void stopping_begin(struct bridge *bridge, bool for_good);
 /* At the end of each step once a stop has begun. */
-void stopping_step(struct bridge *bridge, struct now now);
+void stopping_step(struct bridge *bridge);
 
 #endif

@@ -16,11 +16,11 @@ is_up(const struct link_port *port)
 }
 
 static void
-begin(struct bridge *bridge, uint32_t link, uint32_t index, struct now now)
+begin(struct bridge *bridge, uint32_t link, uint32_t index)
 {
     const struct probe_config *config = &bridge->config.links[link].probes[index];
     struct link_port *port = &bridge->ports[link];
-    probe_begin(&port->probes[index], config, now.mono);
+    probe_begin(&port->probes[index], config, bridge->now.mono);
     if (!is_up(port)) {
         probe_results_note(bridge, link, index, PROBE_LINK_DOWN, SPAN("the link is not up"));
         return;
@@ -30,7 +30,8 @@ begin(struct bridge *bridge, uint32_t link, uint32_t index, struct now now)
             bridge, link, index, PROBE_ABSENT, SPAN("the function is not imported over this link"));
         return;
     }
-    struct call *call = call_table_add(&bridge->calls, CALL_FROM_PROBE, config->function, now.mono);
+    struct call *call =
+        call_table_add(&bridge->calls, CALL_FROM_PROBE, config->function, bridge->now.mono);
     if (call == NULL) {
         probe_results_note(bridge, link, index, PROBE_FAILED, SPAN("the bridge is out of memory"));
         return;
@@ -40,7 +41,7 @@ begin(struct bridge *bridge, uint32_t link, uint32_t index, struct now now)
     call_take_request(call, &request);
     call->in.link = link;
     call->in.probe = probe_results_number(port, index);
-    call->deadline = instant_after(now.mono, config->timeout_ns);
+    call->deadline = instant_after(bridge->now.mono, config->timeout_ns);
     dispatch_call(bridge, call);
 }
 
@@ -53,11 +54,11 @@ due_at(const struct link_port *port, const struct probe *probe)
 }
 
 void
-probe_calls_start(struct bridge *bridge, uint32_t link, struct now now)
+probe_calls_start(struct bridge *bridge, uint32_t link)
 {
     const struct bridge_link_config *config = &bridge->config.links[link];
     for (uint32_t i = 0; i < config->probe_count; i++) {
-        probe_init(&bridge->ports[link].probes[i], &config->probes[i], now.mono);
+        probe_init(&bridge->ports[link].probes[i], &config->probes[i], bridge->now.mono);
     }
 }
 
@@ -93,12 +94,12 @@ probe_calls_reconfigure(
 }
 
 void
-probe_calls_tick(struct bridge *bridge, uint32_t link, struct now now)
+probe_calls_tick(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
     for (uint32_t i = 0; i < bridge->config.links[link].probe_count && !bridge->stopping; i++) {
-        if (instant_reached(due_at(port, &port->probes[i]), now.mono)) {
-            begin(bridge, link, i, now);
+        if (instant_reached(due_at(port, &port->probes[i]), bridge->now.mono)) {
+            begin(bridge, link, i);
         }
     }
     port->was_up = is_up(port);

@@ -27,15 +27,15 @@
 
 /* false: no memory, and the far side's table is incomplete. */
 static bool
-send_composed(struct bridge *bridge, uint32_t link, uint32_t route_count, struct now now)
+send_composed(struct bridge *bridge, uint32_t link, uint32_t route_count)
 {
     return !bridge->out.overflowed &&
            link_session_send_table(&bridge->ports[link].session, buf_span(&bridge->out),
-               route_count, now, &bridge->actions);
+               route_count, bridge->now, &bridge->actions);
 }
 
 static bool
-flush_withdrawals(struct bridge *bridge, uint32_t link, uint64_t *route_ids, struct now now)
+flush_withdrawals(struct bridge *bridge, uint32_t link, uint64_t *route_ids)
 {
     struct link_port *port = &bridge->ports[link];
     uint32_t count = 0;
@@ -54,7 +54,7 @@ flush_withdrawals(struct bridge *bridge, uint32_t link, uint64_t *route_ids, str
     buf_reset(&bridge->out);
     link_encode_withdraw(&bridge->out, &withdraw);
     port->stats.withdrawn += count;
-    return send_composed(bridge, link, count, now);
+    return send_composed(bridge, link, count);
 }
 
 /* One batch of announcements while it is made. */
@@ -66,7 +66,7 @@ struct announcing {
 };
 
 static bool
-flush_announcements(struct bridge *bridge, uint32_t link, struct announcing *batch, struct now now)
+flush_announcements(struct bridge *bridge, uint32_t link, struct announcing *batch)
 {
     struct link_port *port = &bridge->ports[link];
     uint32_t count = 0;
@@ -95,7 +95,7 @@ flush_announcements(struct bridge *bridge, uint32_t link, struct announcing *bat
         rib_export_done(bridge->rib, batch->exports[i], batch->digests[i]);
     }
     port->stats.announced += count;
-    return send_composed(bridge, link, count, now);
+    return send_composed(bridge, link, count);
 }
 
 static bool
@@ -152,7 +152,7 @@ link_announce_deadline(const struct bridge *bridge, uint32_t link)
 }
 
 static bool
-send_end_of_sync(struct bridge *bridge, uint32_t link, struct now now)
+send_end_of_sync(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
     const struct link_end_of_sync end = {
@@ -163,16 +163,16 @@ send_end_of_sync(struct bridge *bridge, uint32_t link, struct now now)
     port->session.has_table = true;
     buf_reset(&bridge->out);
     link_encode_end_of_sync(&bridge->out, &end);
-    return send_composed(bridge, link, 0, now);
+    return send_composed(bridge, link, 0);
 }
 
 static bool
-flush(struct bridge *bridge, uint32_t link, struct now now)
+flush(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
     struct announcing batch;
     uint64_t route_ids[LINK_BATCH_MAX];
-    batch.count_max = link_session_batch_max(&port->session, now.mono);
+    batch.count_max = link_session_batch_max(&port->session, bridge->now.mono);
     batch.routes = arena_take_raw(&bridge->arena, batch.count_max * sizeof(*batch.routes));
     if (batch.routes == NULL) {
         return false;
@@ -181,23 +181,23 @@ flush(struct bridge *bridge, uint32_t link, struct now now)
     for (uint32_t i = 0; i * batch.count_max < FLUSH_ROUTES_MAX && may_announce(port) &&
                          (exported = rib_next_export(bridge->rib, link)) != NULL;
          i++) {
-        bool sent = rib_export_withdrawn(exported) ? flush_withdrawals(bridge, link, route_ids, now)
-                                                   : flush_announcements(bridge, link, &batch, now);
+        bool sent = rib_export_withdrawn(exported) ? flush_withdrawals(bridge, link, route_ids)
+                                                   : flush_announcements(bridge, link, &batch);
         if (!sent) {
             return false;
         }
     }
     if (may_announce(port) && may_end_sync(bridge, link) &&
         rib_next_export(bridge->rib, link) == NULL) {
-        return send_end_of_sync(bridge, link, now);
+        return send_end_of_sync(bridge, link);
     }
     return true;
 }
 
 bool
-link_announce_flush(struct bridge *bridge, uint32_t link, struct now now)
+link_announce_flush(struct bridge *bridge, uint32_t link)
 {
-    return !link_announce_has_work(bridge, link) || flush(bridge, link, now);
+    return !link_announce_has_work(bridge, link) || flush(bridge, link);
 }
 
 void

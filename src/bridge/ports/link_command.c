@@ -91,23 +91,23 @@ bridge_move_links(struct bridge *bridge)
 }
 
 void
-link_command_take_away(struct bridge *bridge, uint32_t link, struct span reason, struct now now)
+link_command_take_away(struct bridge *bridge, uint32_t link, struct span reason)
 {
     struct link_port *port = &bridge->ports[link];
     link_session_stop(&port->session, LINK_ERROR_DISABLED, reason, &bridge->actions);
     port->held = false;
-    link_port_go_down(bridge, link, LINK_ERROR_DISABLED, now);
+    link_port_go_down(bridge, link, LINK_ERROR_DISABLED);
     link_hear_forget(bridge, link, PRUNE_OPERATOR);
 }
 
 static void
-finish_drain(struct bridge *bridge, uint32_t link, struct now now)
+finish_drain(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
     const struct bridge_link_stats *stats = &port->stats;
     LOG_INFO(bridge->log, "link.drained", LOG_SPAN("link", link_name(bridge, link)),
         LOG_U64("calls_left", stats->to_link.in_flight + stats->from_link.in_flight));
-    link_command_take_away(bridge, link, SPAN("drained by its operator"), now);
+    link_command_take_away(bridge, link, SPAN("drained by its operator"));
     port->wish = LINK_WISH_DRAINED;
 }
 
@@ -121,37 +121,36 @@ is_drained(const struct link_port *port, struct now now)
 }
 
 static void
-enable(struct bridge *bridge, uint32_t link, struct now now)
+enable(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
     bool drains = port->wish == LINK_WISH_DRAIN;
     port->wish = LINK_WISH_ON;
     if (drains) {
         /* A DRAIN holds for its connection. The session moves to a new one with its calls, and asks for the table. */
-        link_port_break_off(
-            bridge, link, LINK_ERROR_REPLACED, SPAN("enabled while it drained"), now);
+        link_port_break_off(bridge, link, LINK_ERROR_REPLACED, SPAN("enabled while it drained"));
         link_hear_lose(bridge, link, PRUNE_OPERATOR);
     }
     port->held = false;
     link_port_policy_changed(bridge, link);
-    link_session_start(&port->session, now, &bridge->actions);
+    link_session_start(&port->session, bridge->now, &bridge->actions);
 }
 
 static void
-disable(struct bridge *bridge, uint32_t link, struct now now)
+disable(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
     if (port->wish != LINK_WISH_OFF) {
-        link_command_take_away(bridge, link, SPAN("disabled by its operator"), now);
+        link_command_take_away(bridge, link, SPAN("disabled by its operator"));
         port->wish = LINK_WISH_OFF;
     }
 }
 
 /* Of the link's open calls, which a rule may give more than call_timeout, and of those still on their way. */
 static struct instant
-last_deadline(struct bridge *bridge, uint32_t link, struct now now)
+last_deadline(struct bridge *bridge, uint32_t link)
 {
-    struct instant last = instant_after(now.mono, bridge->config.call_timeout_ns);
+    struct instant last = instant_after(bridge->now.mono, bridge->config.call_timeout_ns);
     struct list calls;
     call_table_gather(&bridge->calls, link, &calls);
     LIST_EACH (struct call, call, &calls, gathered) {
@@ -163,20 +162,20 @@ last_deadline(struct bridge *bridge, uint32_t link, struct now now)
 
 /* Our cluster looks elsewhere from now on; calls under way may end. */
 static void
-drain(struct bridge *bridge, uint32_t link, struct now now)
+drain(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
     if (port->wish != LINK_WISH_ON) {
         return;
     }
     port->wish = LINK_WISH_DRAIN;
-    port->drain_by = last_deadline(bridge, link, now);
+    port->drain_by = last_deadline(bridge, link);
     link_session_drain(&port->session, &bridge->actions);
     link_hear_forget(bridge, link, PRUNE_OPERATOR);
 }
 
 static void
-act(struct bridge *bridge, uint32_t link, enum link_verb verb, struct now now)
+act(struct bridge *bridge, uint32_t link, enum link_verb verb)
 {
     LOG_INFO(bridge->log, "link.command", LOG_SPAN("link", link_name(bridge, link)),
         LOG_TEXT("verb", link_verb_name(verb)),
@@ -184,17 +183,17 @@ act(struct bridge *bridge, uint32_t link, enum link_verb verb, struct now now)
         LOG_U64("functions", rib_import_count(bridge->rib, link)));
     switch (verb) {
     case LINK_VERB_ENABLE:
-        enable(bridge, link, now);
+        enable(bridge, link);
         break;
     case LINK_VERB_DISABLE:
-        disable(bridge, link, now);
+        disable(bridge, link);
         break;
     case LINK_VERB_REFRESH:
         /* What is asked for before the first END_OF_SYNC comes anyway. */
         (void)link_hear_refresh(bridge, link);
         break;
     case LINK_VERB_DRAIN:
-        drain(bridge, link, now);
+        drain(bridge, link);
         break;
     case LINK_VERB_FORGET:
         link_hear_lose(bridge, link, PRUNE_OPERATOR);
@@ -203,18 +202,18 @@ act(struct bridge *bridge, uint32_t link, enum link_verb verb, struct now now)
 }
 
 void
-link_command_step(struct bridge *bridge, uint32_t link, struct now now)
+link_command_step(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
     if (bridge->stopping) {
         return;
     }
     for (uint32_t i = 0; i < port->verb_count; i++) {
-        act(bridge, link, port->verbs[i], now);
+        act(bridge, link, port->verbs[i]);
     }
     port->verb_count = 0;
-    if (port->wish == LINK_WISH_DRAIN && is_drained(port, now)) {
-        finish_drain(bridge, link, now);
+    if (port->wish == LINK_WISH_DRAIN && is_drained(port, bridge->now)) {
+        finish_drain(bridge, link);
     }
 }
 

@@ -6,12 +6,11 @@
 #include "bridge/bridge_state.h"
 
 /* Do what was asked for since, and go on with draining. */
-void link_command_step(struct bridge *bridge, uint32_t link, struct now now);
+void link_command_step(struct bridge *bridge, uint32_t link);
 struct instant link_command_deadline(const struct bridge *bridge, uint32_t link);
 
 /* End its session, tell the far side that this was meant, and drop what came over it. */
-void link_command_take_away(
-    struct bridge *bridge, uint32_t link, struct span reason, struct now now);
+void link_command_take_away(struct bridge *bridge, uint32_t link, struct span reason);
 
 /* Move the link's session to a new connection, with a new TLS handshake. */
 void bridge_move_link(struct bridge *bridge, uint32_t link);

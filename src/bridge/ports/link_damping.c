@@ -9,25 +9,25 @@
 #include "bridge/ports/link_damping.h"
 
 void
-link_damping_flap(struct bridge *bridge, uint32_t link, struct now now)
+link_damping_flap(struct bridge *bridge, uint32_t link)
 {
     const struct damping_config *config = &bridge->config.link_damping;
     struct damping *damping = &bridge->ports[link].damping;
-    damping_flap(damping, config, DAMPING_FLAP, now.mono);
-    if (!damping_is_suppressed(damping, now.mono)) {
+    damping_flap(damping, config, DAMPING_FLAP, bridge->now.mono);
+    if (!damping_is_suppressed(damping, bridge->now.mono)) {
         return;
     }
     LOG_WARN(bridge->log, "link.damped", LOG_SPAN("link", bridge->config.links[link].session.name),
-        LOG_U64("penalty", damping_penalty(damping, config, now.mono)),
-        LOG_MS("for_ms", instant_between(now.mono, damping_reuse_at(damping))),
+        LOG_U64("penalty", damping_penalty(damping, config, bridge->now.mono)),
+        LOG_MS("for_ms", instant_between(bridge->now.mono, damping_reuse_at(damping))),
         LOG_TEXT("advice", "it breaks too often; other links are preferred meanwhile"));
     rib_damp_link(bridge->rib, link, true);
 }
 
 void
-link_damping_tick(struct bridge *bridge, uint32_t link, struct now now)
+link_damping_tick(struct bridge *bridge, uint32_t link)
 {
-    if (instant_reached(link_damping_deadline(bridge, link), now.mono)) {
+    if (instant_reached(link_damping_deadline(bridge, link), bridge->now.mono)) {
         LOG_INFO(bridge->log, "link.undamped",
             LOG_SPAN("link", bridge->config.links[link].session.name));
         rib_damp_link(bridge->rib, link, false);

@@ -76,7 +76,7 @@ is_for_good(enum link_error_code error)
 }
 
 void
-link_hear_down(struct bridge *bridge, uint32_t link, enum link_error_code error, struct now now)
+link_hear_down(struct bridge *bridge, uint32_t link, enum link_error_code error)
 {
     struct link_port *port = &bridge->ports[link];
     port->refreshing = port->refreshing && link_session_is_suspended(&port->session);
@@ -88,7 +88,7 @@ link_hear_down(struct bridge *bridge, uint32_t link, enum link_error_code error,
         port->stale_until = INSTANT_NEVER;
     } else {
         struct instant broke_at = port->session.stats.broke_at;
-        start_stale_timer(bridge, link, instant_earlier(now.mono, broke_at));
+        start_stale_timer(bridge, link, instant_earlier(bridge->now.mono, broke_at));
     }
 }
 
@@ -104,7 +104,7 @@ describe_far_side(struct bridge *bridge, uint32_t link)
 }
 
 void
-link_hear_begin(struct bridge *bridge, uint32_t link, struct now now)
+link_hear_begin(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
     port->refreshing = false;
@@ -112,7 +112,7 @@ link_hear_begin(struct bridge *bridge, uint32_t link, struct now now)
     port->diverged_since = INSTANT_NEVER;
     describe_far_side(bridge, link);
     rib_mark_session(bridge->rib, link);
-    start_stale_timer(bridge, link, now.mono);
+    start_stale_timer(bridge, link, bridge->now.mono);
 }
 
 static bool
@@ -215,7 +215,7 @@ link_hear_end_of_sync(struct bridge *bridge, uint32_t link, const struct link_en
 }
 
 void
-link_hear_table(struct bridge *bridge, uint32_t link, const struct link_table *told, struct now now)
+link_hear_table(struct bridge *bridge, uint32_t link, const struct link_table *told)
 {
     struct link_port *port = &bridge->ports[link];
     struct link_table heard = rib_heard_table(bridge->rib, link);
@@ -229,34 +229,34 @@ link_hear_table(struct bridge *bridge, uint32_t link, const struct link_table *t
         return;
     }
     if (port->diverged_since.ns == INSTANT_NEVER.ns) {
-        port->diverged_since = now.mono;
+        port->diverged_since = bridge->now.mono;
         LOG_WARN(bridge->log, "link.diverged",
             LOG_SPAN("link", bridge->config.links[link].session.name),
             LOG_U64("announced", told->routes), LOG_U64("known", heard.routes),
             LOG_TEXT("advice", "the table is asked for again; if this stays, look for events with "
                                "limit_exceeded"));
     }
-    if (port->refresh_pause_ns == 0 || instant_reached(port->refresh_at, now.mono)) {
+    if (port->refresh_pause_ns == 0 || instant_reached(port->refresh_at, bridge->now.mono)) {
         uint64_t longer_ns = port->refresh_pause_ns * 2;
         port->refresh_pause_ns = longer_ns < REFRESH_PAUSE_NS       ? REFRESH_PAUSE_NS
                                  : longer_ns > REFRESH_PAUSE_MAX_NS ? REFRESH_PAUSE_MAX_NS
                                                                     : longer_ns;
-        port->refresh_at = instant_after(now.mono, port->refresh_pause_ns);
+        port->refresh_at = instant_after(bridge->now.mono, port->refresh_pause_ns);
         (void)link_hear_refresh(bridge, link);
     }
 }
 
 void
-link_hear_tick(struct bridge *bridge, uint32_t link, struct now now)
+link_hear_tick(struct bridge *bridge, uint32_t link)
 {
     describe_far_side(bridge, link);
     if (link_session_is_suspended(&bridge->ports[link].session)) {
         return;
     }
-    if (instant_reached(bridge->ports[link].stale_until, now.mono)) {
+    if (instant_reached(bridge->ports[link].stale_until, bridge->now.mono)) {
         drop_stale(bridge, link);
     }
-    if (instant_reached(rib_expiry_deadline(bridge->rib, link), now.mono)) {
+    if (instant_reached(rib_expiry_deadline(bridge->rib, link), bridge->now.mono)) {
         rib_expire(bridge->rib, link);
     }
 }

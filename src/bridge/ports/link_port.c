@@ -80,7 +80,7 @@ update_bucket(struct bridge *bridge, uint32_t member)
 
 /* So many updates came in one frame, and were taken. When that was more than the policy allows, the next wait. */
 static void
-slow_down(struct bridge *bridge, uint32_t link, uint32_t count, struct now now)
+slow_down(struct bridge *bridge, uint32_t link, uint32_t count)
 {
     struct link_port *port = &bridge->ports[link];
     struct token_bucket *bucket = update_bucket(bridge, link);
@@ -88,8 +88,8 @@ slow_down(struct bridge *bridge, uint32_t link, uint32_t count, struct now now)
         return;
     }
     uint32_t batches = (count + LINK_BATCH_MAX - 1) / LINK_BATCH_MAX;
-    token_bucket_spend(bucket, count, now.mono, batches * UPDATE_PAUSE_MAX_NS);
-    uint64_t pause_ns = token_bucket_wait_ns(bucket, now.mono);
+    token_bucket_spend(bucket, count, bridge->now.mono, batches * UPDATE_PAUSE_MAX_NS);
+    uint64_t pause_ns = token_bucket_wait_ns(bucket, bridge->now.mono);
     if (pause_ns > 0) {
         link_session_pause(&port->session, pause_ns, &bridge->actions);
         port->stats.update_pauses++;
@@ -98,20 +98,20 @@ slow_down(struct bridge *bridge, uint32_t link, uint32_t count, struct now now)
 
 /* Its connection broke, and perhaps it goes on over another one. */
 static void
-cut(struct bridge *bridge, uint32_t link, struct now now)
+cut(struct bridge *bridge, uint32_t link)
 {
     bridge->ports[link].congested = false;
     bridge->ports[link].interrupted = true;
-    link_hear_down(bridge, link, LINK_ERROR_NONE, now);
+    link_hear_down(bridge, link, LINK_ERROR_NONE);
     retry_link_interrupted(bridge, link);
 }
 
 void
-link_port_go_down(struct bridge *bridge, uint32_t link, enum link_error_code error, struct now now)
+link_port_go_down(struct bridge *bridge, uint32_t link, enum link_error_code error)
 {
     bridge->ports[link].congested = false;
     bridge->ports[link].interrupted = false;
-    link_hear_down(bridge, link, error, now);
+    link_hear_down(bridge, link, error);
     link_announce_end(bridge, link);
     link_report_forget(bridge, link);
     services_reset_link(bridge, link);
@@ -122,15 +122,14 @@ link_port_go_down(struct bridge *bridge, uint32_t link, enum link_error_code err
 
 /* Another session than the last one, whose calls nobody will answer. */
 static void
-begin(struct bridge *bridge, uint32_t link, const struct link_hello *hello, struct now now)
+begin(struct bridge *bridge, uint32_t link, const struct link_hello *hello)
 {
     struct link_port *port = &bridge->ports[link];
     if (port->interrupted) {
         port->interrupted = false;
-        link_damping_flap(bridge, link, now);
+        link_damping_flap(bridge, link);
     }
-    link_hear_begin(
-        bridge, link, now); /* first, so that no call takes a route of the old session */
+    link_hear_begin(bridge, link); /* first, so that no call takes a route of the old session */
     retry_session_ended(bridge, link);
     link_announce_begin(bridge, link, hello);
     link_report_begin(bridge, link);
@@ -173,16 +172,16 @@ concerns_one_link(enum link_delivery_kind kind)
 }
 
 static void
-hear_services(struct bridge *bridge, uint32_t link, struct span records, struct now now)
+hear_services(struct bridge *bridge, uint32_t link, struct span records)
 {
     if (!services_hear(bridge, link, records)) {
         link_port_break_off(
-            bridge, link, LINK_ERROR_OVERLOADED, SPAN("no memory for the services"), now);
+            bridge, link, LINK_ERROR_OVERLOADED, SPAN("no memory for the services"));
     }
 }
 
 static void
-dispatch(struct bridge *bridge, uint32_t link, const struct link_delivery *delivery, struct now now)
+dispatch(struct bridge *bridge, uint32_t link, const struct link_delivery *delivery)
 {
     const struct link_frame *frame = &delivery->frame;
     switch (delivery->kind) {
@@ -190,28 +189,28 @@ dispatch(struct bridge *bridge, uint32_t link, const struct link_delivery *deliv
     case LINK_DELIVERS_DRAIN:
         break;
     case LINK_DELIVERS_GREETED:
-        begin(bridge, link, &frame->hello, now);
+        begin(bridge, link, &frame->hello);
         break;
     case LINK_DELIVERS_ANNOUNCE:
         link_hear_announce(bridge, link, &frame->announce);
-        slow_down(bridge, link, frame->announce.route_count, now);
+        slow_down(bridge, link, frame->announce.route_count);
         break;
     case LINK_DELIVERS_WITHDRAW:
         link_hear_withdraw(bridge, link, &frame->withdraw);
-        slow_down(bridge, link, frame->withdraw.route_count, now);
+        slow_down(bridge, link, frame->withdraw.route_count);
         break;
     case LINK_DELIVERS_SYNCED:
         link_hear_end_of_sync(bridge, link, &frame->end_of_sync);
         hold_wake(bridge);
         break;
     case LINK_DELIVERS_TABLE:
-        link_hear_table(bridge, link, &frame->ping.table, now);
+        link_hear_table(bridge, link, &frame->ping.table);
         break;
     case LINK_DELIVERS_REFRESH:
         link_announce_again(bridge, link, frame->refresh);
         break;
     case LINK_DELIVERS_REPORT:
-        link_report_hear(bridge, link, &frame->report, now);
+        link_report_hear(bridge, link, &frame->report);
         break;
     case LINK_DELIVERS_CALL:
         inbound_from_link(bridge, link, &frame->call);
@@ -232,10 +231,10 @@ dispatch(struct bridge *bridge, uint32_t link, const struct link_delivery *deliv
         topic_import(bridge, link, &frame->publish);
         break;
     case LINK_DELIVERS_SERVICES:
-        hear_services(bridge, link, frame->services, now);
+        hear_services(bridge, link, frame->services);
         break;
     case LINK_DELIVERS_CUT:
-        cut(bridge, link, now);
+        cut(bridge, link);
         break;
     case LINK_DELIVERS_MOVING:
         bridge->ports[link].congested = false;
@@ -246,28 +245,28 @@ dispatch(struct bridge *bridge, uint32_t link, const struct link_delivery *deliv
         break;
     case LINK_DELIVERS_DOWN:
         if (!delivery->announced) {
-            link_damping_flap(bridge, link, now);
+            link_damping_flap(bridge, link);
         }
-        link_port_go_down(bridge, link, delivery->error, now);
+        link_port_go_down(bridge, link, delivery->error);
         break;
     }
 }
 
 static void
-act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *delivery, struct now now)
+act_on(struct bridge *bridge, uint32_t link, const struct link_delivery *delivery)
 {
     bridge->looking.is_news = bridge->looking.is_news || !concerns_one_link(delivery->kind);
     if (is_deaf_to(bridge, link, delivery->kind)) {
         return;
     }
     if (delivery->stalled) {
-        link_damping_flap(bridge, link, now);
+        link_damping_flap(bridge, link);
     }
-    dispatch(bridge, link, delivery, now);
+    dispatch(bridge, link, delivery);
 }
 
 void
-link_port_watch(struct bridge *bridge, uint32_t link, struct now now)
+link_port_watch(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
     if (port->carries != bridge_port_carries(port)) {
@@ -282,9 +281,9 @@ link_port_watch(struct bridge *bridge, uint32_t link, struct now now)
         port->works = !port->works;
         topics_wake(&bridge->topics);
         port->unreachable_at =
-            port->works ? INSTANT_NEVER : instant_after(now.mono, LINK_PORT_OUTAGE_NS);
+            port->works ? INSTANT_NEVER : instant_after(bridge->now.mono, LINK_PORT_OUTAGE_NS);
         rib_mark_unreachable(bridge->rib, link, false);
-    } else if (instant_reached(port->unreachable_at, now.mono)) {
+    } else if (instant_reached(port->unreachable_at, bridge->now.mono)) {
         port->unreachable_at = INSTANT_NEVER;
         rib_mark_unreachable(bridge->rib, link, true);
         retry_link_interrupted(bridge, link);
@@ -293,32 +292,32 @@ link_port_watch(struct bridge *bridge, uint32_t link, struct now now)
         port->was_silent = false;
         hold_wake(bridge);
     }
-    if (instant_reached(port->review_calls_at, now.mono)) {
+    if (instant_reached(port->review_calls_at, bridge->now.mono)) {
         port->review_calls_at = INSTANT_NEVER;
         retry_routes_unreachable(bridge, link);
     }
 }
 
 void
-link_port_break_off(struct bridge *bridge, uint32_t link, enum link_error_code error,
-    struct span reason, struct now now)
+link_port_break_off(
+    struct bridge *bridge, uint32_t link, enum link_error_code error, struct span reason)
 {
     struct link_delivery delivery;
     link_session_fail(
-        &bridge->ports[link].session, error, reason, now, &bridge->actions, &delivery);
-    act_on(bridge, link, &delivery, now);
+        &bridge->ports[link].session, error, reason, bridge->now, &bridge->actions, &delivery);
+    act_on(bridge, link, &delivery);
 }
 
 void
-link_port_flush(struct bridge *bridge, uint32_t link, struct now now)
+link_port_flush(struct bridge *bridge, uint32_t link)
 {
     struct link_session *session = &bridge->ports[link].session;
     session->link_count = bridge->config.link_count;
     session->limits_updates = update_bucket(bridge, link) != NULL;
-    if (!link_announce_flush(bridge, link, now)) {
+    if (!link_announce_flush(bridge, link)) {
         /* The next session, which comes after a pause, announces everything anew. */
         link_port_break_off(
-            bridge, link, LINK_ERROR_OVERLOADED, SPAN("out of memory while announcing"), now);
+            bridge, link, LINK_ERROR_OVERLOADED, SPAN("out of memory while announcing"));
     }
     session->table = rib_announced_table(bridge->rib, link);
 }
@@ -339,18 +338,17 @@ say_limit(enum policy_limit_kind kind)
 
 /* The far side's table is not wanted for now, or until another policy says otherwise. */
 static void
-hold(struct bridge *bridge, uint32_t link, enum policy_limit_kind kind, struct instant until,
-    struct now now)
+hold(struct bridge *bridge, uint32_t link, enum policy_limit_kind kind, struct instant until)
 {
     struct link_port *port = &bridge->ports[link];
     link_session_stop(&port->session, LINK_ERROR_LIMIT, say_limit(kind), &bridge->actions);
     port->held = true;
     port->held_until = until;
-    link_port_go_down(bridge, link, LINK_ERROR_LIMIT, now);
+    link_port_go_down(bridge, link, LINK_ERROR_LIMIT);
 }
 
 static void
-watch_limit(struct bridge *bridge, uint32_t link, enum policy_limit_kind kind, struct now now)
+watch_limit(struct bridge *bridge, uint32_t link, enum policy_limit_kind kind)
 {
     struct link_port *port = &bridge->ports[link];
     bool was_over = port->over_limit[kind];
@@ -370,21 +368,21 @@ watch_limit(struct bridge *bridge, uint32_t link, enum policy_limit_kind kind, s
     case POLICY_LIMIT_BLOCK:
         break;
     case POLICY_LIMIT_RESTART:
-        hold(bridge, link, kind, instant_after(now.mono, LIMIT_PAUSE_NS), now);
+        hold(bridge, link, kind, instant_after(bridge->now.mono, LIMIT_PAUSE_NS));
         break;
     case POLICY_LIMIT_DISABLE:
-        hold(bridge, link, kind, INSTANT_NEVER, now);
+        hold(bridge, link, kind, INSTANT_NEVER);
         break;
     }
 }
 
 static void
-release(struct bridge *bridge, uint32_t link, struct now now)
+release(struct bridge *bridge, uint32_t link)
 {
     struct link_port *port = &bridge->ports[link];
-    if (port->held && !bridge->stopping && instant_reached(port->held_until, now.mono)) {
+    if (port->held && !bridge->stopping && instant_reached(port->held_until, bridge->now.mono)) {
         port->held = false;
-        link_session_start(&port->session, now, &bridge->actions);
+        link_session_start(&port->session, bridge->now, &bridge->actions);
     }
 }
 
@@ -408,7 +406,7 @@ link_port_policy_changed(struct bridge *bridge, uint32_t link)
 }
 
 void
-link_port_step(struct bridge *bridge, uint32_t link, const struct event *event, struct now now)
+link_port_step(struct bridge *bridge, uint32_t link, const struct event *event)
 {
     struct link_port *port = &bridge->ports[link];
     struct link_delivery delivery = { .kind = LINK_DELIVERS_NOTHING };
@@ -420,20 +418,20 @@ link_port_step(struct bridge *bridge, uint32_t link, const struct event *event, 
         port->congested = false;
     }
     port->session.stale_routes = rib_import_count(bridge->rib, link);
-    link_session_step(&port->session, event, now, &bridge->actions, &delivery);
+    link_session_step(&port->session, event, bridge->now, &bridge->actions, &delivery);
     /* Also a connection that never greeted, of which no DOWN is delivered. */
     port->congested = port->congested && conn_equal(before, port->session.conn);
-    act_on(bridge, link, &delivery, now);
+    act_on(bridge, link, &delivery);
     if (bridge->looking.is_call && event->kind == EVENT_MESSAGE &&
-        !bridge_port_is_due(port, now.mono)) {
+        !bridge_port_is_due(port, bridge->now.mono)) {
         return;
     }
-    link_hear_tick(bridge, link, now);
+    link_hear_tick(bridge, link);
     link_announce_tick(bridge, link);
-    link_damping_tick(bridge, link, now);
-    probe_calls_tick(bridge, link, now);
-    release(bridge, link, now);
+    link_damping_tick(bridge, link);
+    probe_calls_tick(bridge, link);
+    release(bridge, link);
     for (uint32_t kind = 0; kind < POLICY_LIMIT_KIND_COUNT; kind++) {
-        watch_limit(bridge, link, (enum policy_limit_kind)kind, now);
+        watch_limit(bridge, link, (enum policy_limit_kind)kind);
     }
 }

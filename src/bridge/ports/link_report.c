@@ -40,16 +40,17 @@ tell(struct bridge *bridge, uint32_t link)
 }
 
 void
-link_report_tell(struct bridge *bridge, uint32_t link, struct now now)
+link_report_tell(struct bridge *bridge, uint32_t link)
 {
     struct link_reporting *reporting = &bridge->ports[link].reporting;
-    if (!instant_reached(link_report_deadline(bridge, link), now.mono)) {
+    if (!instant_reached(link_report_deadline(bridge, link), bridge->now.mono)) {
         return;
     }
     tell(bridge, link);
     reporting->told = true;
     reporting->told_version = rib_report_version(bridge->rib, link);
-    reporting->next_at = instant_after(now.mono, bridge->ports[link].session.config.keepalive_ns);
+    reporting->next_at =
+        instant_after(bridge->now.mono, bridge->ports[link].session.config.keepalive_ns);
 }
 
 struct instant
@@ -81,8 +82,7 @@ copy_rules(struct arena *arena, const struct link_report *report)
 }
 
 void
-link_report_hear(
-    struct bridge *bridge, uint32_t link, const struct link_report *report, struct now now)
+link_report_hear(struct bridge *bridge, uint32_t link, const struct link_report *report)
 {
     struct link_reporting *reporting = &bridge->ports[link].reporting;
     struct arena *arena = &reporting->heard_arena;
@@ -100,7 +100,7 @@ link_report_hear(
     reporting->heard = *report;
     reporting->heard.rules = rules;
     reporting->heard.routes = routes;
-    reporting->heard_at = now.mono;
+    reporting->heard_at = bridge->now.mono;
     reporting->has_heard = true;
 }
 

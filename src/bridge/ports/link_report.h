@@ -8,10 +8,9 @@
 void link_report_begin(struct bridge *bridge, uint32_t link);
 /* The session goes on over another connection: what was told last may have been lost with the old one. */
 void link_report_again(struct bridge *bridge, uint32_t link);
-void link_report_tell(struct bridge *bridge, uint32_t link, struct now now);
+void link_report_tell(struct bridge *bridge, uint32_t link);
 struct instant link_report_deadline(const struct bridge *bridge, uint32_t link);
-void link_report_hear(
-    struct bridge *bridge, uint32_t link, const struct link_report *report, struct now now);
+void link_report_hear(struct bridge *bridge, uint32_t link, const struct link_report *report);
 /* What the far side told is not true any more. */
 void link_report_forget(struct bridge *bridge, uint32_t link);
 

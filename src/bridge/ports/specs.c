@@ -75,7 +75,7 @@ write_question(struct bridge *bridge, const struct catalog_node *node)
 }
 
 static void
-ask_node(struct bridge *bridge, const struct catalog_node *node, struct now now)
+ask_node(struct bridge *bridge, const struct catalog_node *node)
 {
     struct bridge_specs *specs = &bridge->specs;
     struct span node_id = node->descriptor.key.node_id;
@@ -99,7 +99,7 @@ ask_node(struct bridge *bridge, const struct catalog_node *node, struct now now)
         .target_node = ask->node_id,
         .args = bridge_composed(bridge),
         .kwargs = SPAN("{}"),
-        .deadline = instant_after(now.mono, SPECS_TIMEOUT_NS),
+        .deadline = instant_after(bridge->now.mono, SPECS_TIMEOUT_NS),
     };
     if (member_call(bridge->member, &call) != MEMBER_CALL_OK) {
         end_ask(bridge, ask);
@@ -109,16 +109,16 @@ ask_node(struct bridge *bridge, const struct catalog_node *node, struct now now)
 /* ---- The walk ---- */
 
 static void
-begin_walk(struct bridge *bridge, struct now now)
+begin_walk(struct bridge *bridge)
 {
     struct bridge_specs *specs = &bridge->specs;
     specs->wanted = false;
-    specs->next_at = instant_after(now.mono, SPECS_PAUSE_NS);
+    specs->next_at = instant_after(bridge->now.mono, SPECS_PAUSE_NS);
     catalog_walk_begin(member_catalog(bridge->member), &specs->walk);
 }
 
 static void
-go_on_walking(struct bridge *bridge, struct now now)
+go_on_walking(struct bridge *bridge)
 {
     struct bridge_specs *specs = &bridge->specs;
     struct catalog *catalog = member_catalog(bridge->member);
@@ -134,13 +134,13 @@ go_on_walking(struct bridge *bridge, struct now now)
             member_connected(bridge->member, node_id)) {
             /* Who finds no place now is found by the next walk. */
             specs->wanted = specs->wanted || free_ask(specs) == NULL;
-            ask_node(bridge, entry->node, now);
+            ask_node(bridge, entry->node);
         }
     }
 }
 
 void
-specs_step(struct bridge *bridge, struct now now)
+specs_step(struct bridge *bridge)
 {
     struct bridge_specs *specs = &bridge->specs;
     if (bridge->stopping) {
@@ -148,11 +148,11 @@ specs_step(struct bridge *bridge, struct now now)
         return;
     }
     if (specs->walk.at == NULL && specs->wanted && !rib_has_work(bridge->rib) &&
-        instant_reached(specs->next_at, now.mono)) {
-        begin_walk(bridge, now);
+        instant_reached(specs->next_at, bridge->now.mono)) {
+        begin_walk(bridge);
     }
     if (specs->walk.at != NULL) {
-        go_on_walking(bridge, now);
+        go_on_walking(bridge);
     }
 }
 

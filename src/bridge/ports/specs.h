@@ -23,7 +23,7 @@
 void specs_notice(struct bridge *bridge, const struct function_endpoint *endpoint);
 
 /* Once a step, after policy has judged. */
-void specs_step(struct bridge *bridge, struct now now);
+void specs_step(struct bridge *bridge);
 struct instant specs_deadline(const struct bridge *bridge);
 
 /* Of the member's events. false: it is another's ticket. */
