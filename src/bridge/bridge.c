@@ -283,10 +283,7 @@ refuse_link(struct bridge *bridge, const struct event *event)
     };
     buf_reset(&bridge->out);
     link_encode_error(&bridge->out, &error);
-    struct span frame = bridge_composed(bridge);
-    if (frame.size > 0) {
-        actions_send(&bridge->actions, event->conn, frame);
-    }
+    bridge_send_composed(bridge, event->conn);
     actions_close(&bridge->actions, event->conn, CLOSE_NO_LINK, error.text);
 }
 

@@ -56,6 +56,15 @@ bridge_composed(struct bridge *bridge)
     return copy;
 }
 
+void
+bridge_send_composed(struct bridge *bridge, struct conn_id conn)
+{
+    struct span frame = bridge_composed(bridge);
+    if (frame.size > 0) {
+        actions_send(&bridge->actions, conn, frame);
+    }
+}
+
 struct call_error
 bridge_call_error(const struct bridge *bridge, enum call_code code, const char *text)
 {

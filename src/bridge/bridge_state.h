@@ -289,6 +289,8 @@ struct span bridge_exact_version(struct bridge *bridge, struct version version);
 
 /* The content of bridge->out, copied to the step's arena; empty when memory ran out. */
 struct span bridge_composed(struct bridge *bridge);
+/* Send that, unless it was lost. */
+void bridge_send_composed(struct bridge *bridge, struct conn_id conn);
 
 /* An error of this bridge. */
 struct call_error bridge_call_error(

@@ -150,18 +150,11 @@ pass_on_admin_state(struct bridge *bridge, uint32_t link)
 
 /* ---- Everything else ---- */
 
-static bool
-same_damping(const struct damping_config *a, const struct damping_config *b)
-{
-    return a->half_life_ns == b->half_life_ns && a->max_suppress_ns == b->max_suppress_ns &&
-           a->suppress == b->suppress && a->reuse == b->reuse;
-}
-
 static void
 change_settings(struct bridge *bridge, const struct bridge_config *config)
 {
     struct bridge_config *own = &bridge->config;
-    bool same = same_damping(&own->link_damping, &config->link_damping);
+    bool same = damping_config_equal(&own->link_damping, &config->link_damping);
     own->link_damping = config->link_damping;
     for (uint32_t i = 0; !same && i < own->link_count; i++) {
         link_damping_forget(bridge, i);

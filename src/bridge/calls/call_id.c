@@ -14,8 +14,7 @@ call_id_of_request(struct bridge *bridge, const struct call_request *request)
         halves[i] = hash_fold(&open_keys[i], halves[i], request->reply_to);
         halves[i] = hash_fold(&open_keys[i], halves[i], request->request_id);
     }
-    struct span id = arena_copy(&bridge->arena, span_from(halves, LINK_CALL_ID_SIZE));
-    return id.data == NULL ? SPAN_NONE : id;
+    return arena_copy(&bridge->arena, span_from(halves, LINK_CALL_ID_SIZE));
 }
 
 struct span

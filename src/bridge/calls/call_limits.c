@@ -328,23 +328,3 @@ call_limit_explain(struct buf *out, const struct call_limit *limit, enum call_li
         break;
     }
 }
-
-const char *
-call_limit_result_name(enum call_limit_result result)
-{
-    switch (result) {
-    case CALL_LIMIT_OK:
-        return "ok";
-    case CALL_LIMIT_RATE:
-        return "rate";
-    case CALL_LIMIT_IN_FLIGHT:
-        return "in_flight";
-    case CALL_LIMIT_ARGS:
-        return "args";
-    case CALL_LIMIT_RESULT:
-        return "result";
-    case CALL_LIMIT_TIMEOUT:
-        return "timeout";
-    }
-    return "unknown";
-}

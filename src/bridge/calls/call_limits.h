@@ -126,7 +126,4 @@ enum call_code call_limit_code(enum call_limit_result result); /* not CALL_LIMIT
 void call_limit_explain(struct buf *out, const struct call_limit *limit,
     enum call_limit_result result, uint64_t amount, struct instant now);
 
-/* The key in a policy file, as "in_flight"; "ok". */
-const char *call_limit_result_name(enum call_limit_result result);
-
 #endif

@@ -207,16 +207,8 @@ call_table_set_timer(struct call_table *table, struct call *call, struct instant
 struct call *
 call_table_due(const struct call_table *table, struct instant now)
 {
-    struct heap_node *first = heap_first(&table->timers);
-    bool due = first != NULL && (uint64_t)first->at <= now.ns;
-    return due ? CONTAINER_OF(first, struct call, timer) : NULL;
-}
-
-struct instant
-call_table_deadline(const struct call_table *table)
-{
-    const struct heap_node *first = heap_first(&table->timers);
-    return first == NULL ? INSTANT_NEVER : (struct instant){ .ns = (uint64_t)first->at };
+    struct heap_node *first = heap_due(&table->timers, now);
+    return first != NULL ? CONTAINER_OF(first, struct call, timer) : NULL;
 }
 
 void

@@ -62,7 +62,6 @@ MUST_CHECK bool call_table_set_timer(
     struct call_table *table, struct call *call, struct instant at);
 /* The call with the earliest timer, if that has run out. */
 struct call *call_table_due(const struct call_table *table, struct instant now);
-struct instant call_table_deadline(const struct call_table *table);
 
 /* Link into `gathered` all calls that came over the link or are on it. The caller unlinks or removes each. */
 void call_table_gather(struct call_table *table, uint32_t link, struct list *gathered);

@@ -88,7 +88,7 @@ hold_step(struct bridge *bridge)
 struct instant
 hold_deadline(const struct bridge *bridge)
 {
-    struct instant at = instant_earlier(next_pass(bridge), call_table_deadline(&bridge->calls));
+    struct instant at = instant_earlier(next_pass(bridge), heap_deadline(&bridge->calls.timers));
     return bridge->hold.has_tables ? at
                                    : instant_earlier(at, instant_after(bridge->started_at,
                                                              bridge->config.restart_grace_ns));

@@ -4,6 +4,8 @@
 
 #include <assert.h>
 
+#include "base/minmax.h"
+
 #define MINUTE_NS (60 * SEC_NS)
 #define PPM       UINT64_C(1000000)
 
@@ -40,18 +42,6 @@ slot_ns(uint32_t window)
     return link_window_ns((enum link_window)window) / (LINK_HEALTH_SLOTS - 1);
 }
 
-static uint64_t
-later(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
-static uint64_t
-earlier(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* The time from `from` to `to` into the slots that it lies in; those that begin in it are emptied first. */
 static void
 fill(struct link_health_ring *ring, uint64_t width_ns, struct instant from, struct instant to,
@@ -63,8 +53,8 @@ fill(struct link_health_ring *ring, uint64_t width_ns, struct instant from, stru
     uint64_t slot = last - first < LINK_HEALTH_SLOTS ? first : last - LINK_HEALTH_SLOTS + 1;
     for (; slot <= last; slot++) {
         uint64_t *up_ns = &ring->up_ns[slot % LINK_HEALTH_SLOTS];
-        uint64_t begin_ns = later(from.ns, slot * width_ns);
-        uint64_t end_ns = earlier(to.ns, (slot + 1) * width_ns);
+        uint64_t begin_ns = max_u64(from.ns, slot * width_ns);
+        uint64_t end_ns = min_u64(to.ns, (slot + 1) * width_ns);
         uint64_t before_ns = slot == first ? *up_ns : 0;
         *up_ns = before_ns + (up ? end_ns - begin_ns : 0);
         CHECK(*up_ns <= width_ns);
@@ -111,15 +101,15 @@ link_health_availability_ppm(
     uint64_t width_ns = slot_ns(window);
     uint64_t window_ns = link_window_ns(window);
     uint64_t opens_ns = now.ns > window_ns ? now.ns - window_ns : 0;
-    uint64_t begin_ns = later(opens_ns, health->started_at.ns);
+    uint64_t begin_ns = max_u64(opens_ns, health->started_at.ns);
     if (!health->started || now.ns < begin_ns + US_NS) {
         return health->up ? (uint32_t)PPM : 0;
     }
     struct link_health_ring ring = health->rings[window];
     fill(&ring, width_ns, health->told_at, now, health->up);
     uint64_t oldest = begin_ns / width_ns;
-    uint64_t since_ns = later(oldest * width_ns, health->started_at.ns);
-    uint64_t end_ns = earlier(now.ns, (oldest + 1) * width_ns);
+    uint64_t since_ns = max_u64(oldest * width_ns, health->started_at.ns);
+    uint64_t end_ns = min_u64(now.ns, (oldest + 1) * width_ns);
     uint64_t up_ns =
         share_of_oldest(ring.up_ns[oldest % LINK_HEALTH_SLOTS], since_ns, begin_ns, end_ns);
     for (uint64_t slot = oldest + 1; slot <= now.ns / width_ns; slot++) {
@@ -127,7 +117,7 @@ link_health_availability_ppm(
     }
     /* Whole microseconds: a day of nanoseconds in millionths would need more than 64 bits. */
     uint64_t total_us = (now.ns - begin_ns) / US_NS;
-    return (uint32_t)(earlier(up_ns / US_NS, total_us) * PPM / total_us);
+    return (uint32_t)(min_u64(up_ns / US_NS, total_us) * PPM / total_us);
 }
 
 uint64_t
@@ -274,7 +264,7 @@ link_health_note_clock(
 bool
 link_health_clock_offset(const struct link_health *health, int64_t *offset_ns)
 {
-    uint64_t count = earlier(health->clock_count, LINK_HEALTH_CLOCKS);
+    uint64_t count = min_u64(health->clock_count, LINK_HEALTH_CLOCKS);
     uint64_t least_ns = UINT64_MAX;
     for (uint64_t i = 0; i < count; i++) {
         if (health->clocks[i].rtt_ns <= least_ns) {

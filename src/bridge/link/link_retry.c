@@ -2,11 +2,7 @@
 /* link_retry.c - see link_retry.h. */
 #include "bridge/link/link_retry.h"
 
-static uint64_t
-shorter(uint64_t a_ns, uint64_t b_ns)
-{
-    return a_ns < b_ns ? a_ns : b_ns;
-}
+#include "base/minmax.h"
 
 void
 link_retry_init(struct link_retry *retry, const struct link_retry_config *config)
@@ -29,9 +25,9 @@ uint64_t
 link_retry_pause_ns(struct link_retry *retry, struct prng *prng, uint64_t asked_ns)
 {
     const struct link_retry_config *config = &retry->config;
-    uint64_t most_ns = shorter(retry->last_ns * 3, config->cap_ns);
+    uint64_t most_ns = min_u64(retry->last_ns * 3, config->cap_ns);
     retry->last_ns = config->base_ns + prng_below(prng, most_ns - config->base_ns + 1);
-    uint64_t heard_ns = shorter(asked_ns, LINK_RETRY_ASKED_MAX_NS);
+    uint64_t heard_ns = min_u64(asked_ns, LINK_RETRY_ASKED_MAX_NS);
     uint64_t wanted_ns = heard_ns > 0 ? heard_ns + prng_below(prng, heard_ns / 2 + 1) : 0;
     return wanted_ns > retry->last_ns ? wanted_ns : retry->last_ns;
 }

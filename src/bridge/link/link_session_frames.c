@@ -82,9 +82,7 @@ hear(struct link_session *session, struct instant now)
     session->stats.heard_at = now;
     session->sender.flow.asked_at = INSTANT_NEVER;
     if (link_session_is_greeted(session)) {
-        uint64_t own_ns = session->config.keepalive_ns;
-        uint64_t far_ns = session->far.keepalive_ns;
-        uint64_t slower_ns = own_ns > far_ns ? own_ns : far_ns;
+        uint64_t slower_ns = max_u64(session->config.keepalive_ns, session->far.keepalive_ns);
         session->silent_at = instant_after(now, HOLD_FACTOR * slower_ns);
     }
 }

@@ -17,9 +17,6 @@
 #include "core/wire/envelope.h"
 #include "core/wire/function_share.h"
 
-/* Tags of an imported function: policy's, and ours. */
-#define ORIGIN_TAG_MAX (sizeof(ADVERTISEMENT_TAG_ORIGIN) + NAME_SIZE_MAX)
-
 /* Reference servers choose by reported load alone. With this much, the bridge loses against each local provider. */
 #define FALLBACK_LOAD 100000u
 
@@ -143,13 +140,7 @@ static struct text_list
 offered_tags(struct bridge *bridge, const struct advertisement *out, bool fallback, bool stale)
 {
     struct span *tags = arena_take(&bridge->arena, (out->tags.count + 3) * sizeof(*tags));
-    struct span origin[] = { SPAN(ADVERTISEMENT_TAG_ORIGIN), out->origin };
-    struct buf text;
-    buf_init(&text, &bridge->mem, ORIGIN_TAG_MAX);
-    buf_add(&text, origin[0]);
-    buf_add(&text, origin[1]);
-    struct span tag = text.overflowed ? SPAN_NONE : arena_copy(&bridge->arena, buf_span(&text));
-    buf_destroy(&text);
+    struct span tag = ARENA_JOIN(&bridge->arena, SPAN(ADVERTISEMENT_TAG_ORIGIN), out->origin);
     if (tags == NULL || tag.data == NULL) {
         return (struct text_list){ .count = 0 };
     }
@@ -287,10 +278,7 @@ asked(void *owner, struct conn_id conn, const struct rpc_request *request)
     answer_encode_error(&bridge->out, CALL_INVALID, SPAN("RPC execution failed"),
         SPAN("\"this is a bridge and serves no clients; connect to a node of its cluster\""),
         request->u);
-    struct span answer = bridge_composed(bridge);
-    if (answer.size > 0) {
-        actions_send(&bridge->actions, conn, answer);
-    }
+    bridge_send_composed(bridge, conn);
 }
 
 static void

@@ -12,6 +12,8 @@
  */
 #include "bridge/ports/link_hear.h"
 
+#include "base/minmax.h"
+
 #define REFRESH_PAUSE_NS     (10 * SEC_NS)
 #define REFRESH_PAUSE_MAX_NS (300 * SEC_NS)
 
@@ -237,10 +239,8 @@ link_hear_table(struct bridge *bridge, uint32_t link, const struct link_table *t
                                "limit_exceeded"));
     }
     if (port->refresh_pause_ns == 0 || instant_reached(port->refresh_at, bridge->now.mono)) {
-        uint64_t longer_ns = port->refresh_pause_ns * 2;
-        port->refresh_pause_ns = longer_ns < REFRESH_PAUSE_NS       ? REFRESH_PAUSE_NS
-                                 : longer_ns > REFRESH_PAUSE_MAX_NS ? REFRESH_PAUSE_MAX_NS
-                                                                    : longer_ns;
+        port->refresh_pause_ns =
+            min_u64(max_u64(port->refresh_pause_ns * 2, REFRESH_PAUSE_NS), REFRESH_PAUSE_MAX_NS);
         port->refresh_at = instant_after(bridge->now.mono, port->refresh_pause_ns);
         (void)link_hear_refresh(bridge, link);
     }

@@ -132,7 +132,8 @@ begin(struct bridge *bridge, uint32_t link, const struct link_hello *hello)
     link_hear_begin(bridge, link); /* first, so that no call takes a route of the old session */
     retry_session_ended(bridge, link);
     link_announce_begin(bridge, link, hello);
-    link_report_begin(bridge, link);
+    link_report_again(bridge, link);
+    link_report_forget(bridge, link);
     interest_hear(bridge, link, NULL);
     services_reset_link(bridge, link);
     if (bridge->stopping) {

@@ -33,10 +33,7 @@ tell(struct bridge *bridge, uint32_t link)
     }
     buf_reset(&bridge->out);
     link_encode_report(&bridge->out, &report);
-    struct span frame = bridge_composed(bridge);
-    if (frame.size > 0) {
-        actions_send(&bridge->actions, bridge->ports[link].session.conn, frame);
-    }
+    bridge_send_composed(bridge, bridge->ports[link].session.conn);
 }
 
 void
@@ -118,13 +115,6 @@ link_report_again(struct bridge *bridge, uint32_t link)
 {
     bridge->ports[link].reporting.told = false;
     bridge->ports[link].reporting.next_at = (struct instant){ 0 };
-}
-
-void
-link_report_begin(struct bridge *bridge, uint32_t link)
-{
-    link_report_again(bridge, link);
-    link_report_forget(bridge, link);
 }
 
 void

@@ -5,7 +5,6 @@
 
 #include "bridge/bridge_state.h"
 
-void link_report_begin(struct bridge *bridge, uint32_t link);
 /* The session goes on over another connection: what was told last may have been lost with the old one. */
 void link_report_again(struct bridge *bridge, uint32_t link);
 void link_report_tell(struct bridge *bridge, uint32_t link);

@@ -60,6 +60,13 @@ damping_is_on(const struct damping_config *config)
     return config->half_life_ns > 0;
 }
 
+bool
+damping_config_equal(const struct damping_config *a, const struct damping_config *b)
+{
+    return a->half_life_ns == b->half_life_ns && a->max_suppress_ns == b->max_suppress_ns &&
+           a->suppress == b->suppress && a->reuse == b->reuse;
+}
+
 static uint64_t
 scaled_ceiling(const struct damping_config *config)
 {

@@ -50,6 +50,7 @@ struct damping {
 };
 
 bool damping_is_on(const struct damping_config *config);
+bool damping_config_equal(const struct damping_config *a, const struct damping_config *b);
 
 /* The highest penalty: what falls to `reuse` in max_suppress, but at most DAMPING_PENALTY_MAX. */
 uint32_t damping_ceiling(const struct damping_config *config);

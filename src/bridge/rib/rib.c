@@ -72,7 +72,7 @@ init_link(struct rib *rib, uint32_t index)
     link->announcing.epoch = 1;
     list_init(&link->hearing.imports);
     link->hearing.expire_at = INSTANT_NEVER;
-    rib_report_init(link);
+    list_init(&link->reporting.rejected);
     list_init(&link->waiting);
     list_init(&link->blocked);
     link->next_sharing = index;
@@ -106,7 +106,7 @@ rib_create(const struct rib_config *config)
     list_init(&rib->offer_changes);
     list_init(&rib->offers_waiting);
     list_init(&rib->transit_changes);
-    rib_damping_init(rib);
+    heap_init(&rib->flaps_due, mem);
     for (uint32_t i = 0; i < config->link_count; i++) {
         init_link(rib, i);
     }

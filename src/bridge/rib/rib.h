@@ -524,7 +524,7 @@ void rib_retry_offers(struct rib *rib);
 const struct rib_export *rib_find_export(const struct rib *rib, uint32_t link, uint64_t route_id);
 
 /* NULL: the link has not announced it, or it is gone. */
-const struct rib_import *rib_find_import(const struct rib *rib, uint32_t link, uint64_t route_id);
+struct rib_import *rib_find_import(const struct rib *rib, uint32_t link, uint64_t route_id);
 
 /*
  * The names of the functions of our cluster behind an export, at most RIB_SOURCES_MAX; one unless rules merge.

@@ -194,9 +194,7 @@ rib_damping_due(const struct rib *rib, struct rib_import **import)
     }
     struct rib_flaps *flaps = CONTAINER_OF(heap_first(&rib->flaps_due), struct rib_flaps, due);
     if (instant_reached(held_until(flaps), rib->mono)) {
-        uint64_t hash = rib_hash_number(rib, flaps->route_id);
-        struct rib_import *held =
-            map_find(&rib->links[flaps->link].imports, hash, &flaps->route_id);
+        struct rib_import *held = rib_find_import(rib, flaps->link, flaps->route_id);
         bool waits =
             held != NULL && held->state == RIB_IMPORT_REJECTED && held->reason == PRUNE_DAMPED;
         *import = waits ? held : NULL;
@@ -213,12 +211,6 @@ rib_damping_settle(struct rib *rib, struct rib_flaps *flaps)
     } else {
         set_due(rib, flaps);
     }
-}
-
-void
-rib_damping_init(struct rib *rib)
-{
-    heap_init(&rib->flaps_due, rib->config.mem);
 }
 
 void
@@ -248,12 +240,8 @@ rib_reconfigure(struct rib *rib, const struct damping_config *damping, uint64_t 
     uint64_t advertisement_interval_ns)
 {
     rib->changes++;
-    const struct damping_config *old = &rib->config.damping;
-    bool same = old->half_life_ns == damping->half_life_ns &&
-                old->max_suppress_ns == damping->max_suppress_ns &&
-                old->suppress == damping->suppress && old->reuse == damping->reuse &&
-                rib->config.hold_down_ns == hold_down_ns;
-    if (!same) {
+    if (!damping_config_equal(&rib->config.damping, damping) ||
+        rib->config.hold_down_ns != hold_down_ns) {
         let_all_go(rib);
     }
     rib->config.damping = *damping;

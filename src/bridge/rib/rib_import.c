@@ -4,12 +4,6 @@
 #include "core/limits.h"
 #include "core/wire/built_in.h"
 
-static struct rib_import *
-find_import(const struct rib *rib, uint32_t link, uint64_t route_id)
-{
-    return map_find(&rib->links[link].imports, rib_hash_number(rib, route_id), &route_id);
-}
-
 /* It is in the table of its link. */
 static void
 import_enter(struct rib *rib, struct rib_import *import)
@@ -58,22 +52,16 @@ import_destroy(struct rib *rib, struct rib_import *import)
     mem_give(rib->config.mem, import, sizeof(*import));
 }
 
-static void
-import_free(struct rib *rib, struct rib_import *import)
-{
-    uint64_t hash = rib_hash_number(rib, import->route_id);
-    map_remove(&rib->links[import->link].imports, hash, &import->route_id);
-    rib_note_departure(rib, import);
-    import_leave(rib, import);
-    import_destroy(rib, import);
-}
-
 /* It goes for good, after it was retired. */
 static void
 forget_import(struct rib *rib, struct rib_import *import)
 {
-    rib_mark_gone(rib, import->link, import->judged, import->compared);
-    import_free(rib, import);
+    uint64_t hash = rib_hash_number(rib, import->route_id);
+    rib_mark_judged(rib, import);
+    map_remove(&rib->links[import->link].imports, hash, &import->route_id);
+    rib_note_departure(rib, import);
+    import_leave(rib, import);
+    import_destroy(rib, import);
 }
 
 /* Whether everybody in the cluster can read its tags when ours is among them. */
@@ -427,7 +415,8 @@ learn(struct rib *rib, uint32_t link, const struct link_route *route, struct rib
     if (import != NULL && known != NULL) {
         replace_import(rib, known, import);
     } else if (import != NULL) {
-        rib_mark_new(rib, link, &import->judged, &import->compared);
+        import->judged = rib->links[link].stamp;
+        import->compared = rib->links[link].candidate.stamp;
         if (!import_index(rib, import)) {
             import_destroy(rib, import);
             import = NULL;
@@ -454,7 +443,7 @@ learn(struct rib *rib, uint32_t link, const struct link_route *route, struct rib
     } else {
         block(rib, import, kind);
     }
-    rib_mark_judged(rib, link, &import->judged, &import->compared);
+    rib_mark_judged(rib, import);
     if (known != NULL) {
         /* What it is now may take less. It is not among those that this lets in. */
         serve_blocked(rib, link);
@@ -472,7 +461,7 @@ const struct rib_import *
 rib_learn(struct rib *rib, uint32_t link, const struct link_route *route)
 {
     rib->changes++;
-    struct rib_import *known = find_import(rib, link, route->route_id);
+    struct rib_import *known = rib_find_import(rib, link, route->route_id);
     if (known != NULL && known->digest == route->digest &&
         rib_kept_equal(&known->in, &route->advertisement)) {
         confirm(rib, known);
@@ -541,13 +530,13 @@ rib_rejudge_import(struct rib *rib, struct rib_import *import)
             block_twins(rib, link, &route, kind);
         }
         block_known(rib, import, kind);
-        rib_mark_judged(rib, link, &import->judged, &import->compared);
+        rib_mark_judged(rib, import);
         return;
     }
     enum prune_reason reason = judge(rib, link, &route, &verdict);
     if (verdict_stays(rib, import, &verdict, reason)) {
         note_verdict(rib, import, &verdict);
-        rib_mark_judged(rib, link, &import->judged, &import->compared);
+        rib_mark_judged(rib, import);
         bool undecided =
             import->state == RIB_IMPORT_CANDIDATE && import->offer->decided != rib->decision;
         if (undecided) {
@@ -575,7 +564,7 @@ rib_rejudge_import(struct rib *rib, struct rib_import *import)
         note_verdict(rib, import, &verdict);
         reject(rib, import, PRUNE_LIMIT_EXCEEDED);
     }
-    rib_mark_judged(rib, link, &again->judged, &again->compared);
+    rib_mark_judged(rib, again);
 }
 
 void
@@ -599,7 +588,7 @@ bool
 rib_unlearn(struct rib *rib, uint32_t link, uint64_t route_id, enum prune_reason reason)
 {
     rib->changes++;
-    struct rib_import *import = find_import(rib, link, route_id);
+    struct rib_import *import = rib_find_import(rib, link, route_id);
     if (import == NULL) {
         return false;
     }

@@ -57,8 +57,7 @@ struct rib_import *
 rib_limit_twin(
     const struct rib *rib, uint32_t link, uint64_t route_id, const struct advertisement *in)
 {
-    struct rib_import *twin =
-        map_find(&rib->links[link].imports, rib_hash_number(rib, route_id), &route_id);
+    struct rib_import *twin = rib_find_import(rib, link, route_id);
     if (twin == NULL) {
         return NULL;
     }

@@ -507,13 +507,6 @@ rib_difference_kind_name(enum rib_difference_kind kind)
 
 /* ---- What is left to do ---- */
 
-void
-rib_mark_new(const struct rib *rib, uint32_t link, uint32_t *judged, uint32_t *compared)
-{
-    *judged = rib->links[link].stamp;
-    *compared = rib->links[link].candidate.stamp;
-}
-
 static void
 mark(uint64_t *left, uint32_t stamp, uint32_t *item)
 {
@@ -525,27 +518,21 @@ mark(uint64_t *left, uint32_t stamp, uint32_t *item)
 }
 
 void
-rib_mark_compared(struct rib *rib, uint32_t link, uint32_t *compared)
+rib_mark_compared(struct rib *rib, struct rib_import *import)
 {
-    struct rib_candidate *candidate = &rib->links[link].candidate;
+    struct rib_candidate *candidate = &rib->links[import->link].candidate;
     if (is_comparing(candidate)) {
-        mark(&candidate->left, candidate->stamp, compared);
+        mark(&candidate->left, candidate->stamp, &import->compared);
     }
 }
 
 void
-rib_mark_judged(struct rib *rib, uint32_t link, uint32_t *judged, uint32_t *compared)
+rib_mark_judged(struct rib *rib, struct rib_import *import)
 {
-    struct rib_link *port = &rib->links[link];
-    mark(&port->left, port->stamp, judged);
-    rib_mark_compared(rib, link, compared);
+    struct rib_link *port = &rib->links[import->link];
+    mark(&port->left, port->stamp, &import->judged);
+    rib_mark_compared(rib, import);
     release_old_policy(port);
-}
-
-void
-rib_mark_gone(struct rib *rib, uint32_t link, uint32_t judged, uint32_t compared)
-{
-    rib_mark_judged(rib, link, &judged, &compared);
 }
 
 void

@@ -90,6 +90,12 @@ rib_link_counts(const struct rib *rib, uint32_t link)
     return &rib->links[link].counts;
 }
 
+struct rib_import *
+rib_find_import(const struct rib *rib, uint32_t link, uint64_t route_id)
+{
+    return map_find(&rib->links[link].imports, rib_hash_number(rib, route_id), &route_id);
+}
+
 const struct rib_import *
 rib_each_import(const struct rib *rib, uint32_t link, uint64_t *cursor)
 {

@@ -118,23 +118,11 @@ rib_report_missed(struct rib *rib, uint32_t link, struct span name)
 }
 
 void
-rib_report_init(struct rib_link *link)
-{
-    list_init(&link->reporting.rejected);
-}
-
-void
 rib_report_destroy(struct rib *rib, uint32_t link)
 {
     for (uint32_t i = 0; i < LINK_REPORT_RULES_MAX; i++) {
         drop_rule(rib, &rib->links[link].reporting.counters[i]);
     }
-}
-
-const struct rib_import *
-rib_find_import(const struct rib *rib, uint32_t link, uint64_t route_id)
-{
-    return map_find(&rib->links[link].imports, rib_hash_number(rib, route_id), &route_id);
 }
 
 uint64_t

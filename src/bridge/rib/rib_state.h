@@ -295,11 +295,9 @@ void rib_count_verdict(struct rib *rib, uint32_t link, enum policy_direction dir
 /* Compare only: nothing is counted as a hit. */
 void rib_compare(struct rib *rib, uint32_t link, enum policy_direction direction,
     const struct advertisement *facts);
-/* An import was judged for the first time; or again; or only compared; or it goes. */
-void rib_mark_new(const struct rib *rib, uint32_t link, uint32_t *judged, uint32_t *compared);
-void rib_mark_compared(struct rib *rib, uint32_t link, uint32_t *compared);
-void rib_mark_judged(struct rib *rib, uint32_t link, uint32_t *judged, uint32_t *compared);
-void rib_mark_gone(struct rib *rib, uint32_t link, uint32_t judged, uint32_t compared);
+/* An import was only compared; or it was judged, or goes. */
+void rib_mark_compared(struct rib *rib, struct rib_import *import);
+void rib_mark_judged(struct rib *rib, struct rib_import *import);
 /* The same for a service. */
 void rib_service_judged(struct rib *rib, uint32_t link, const struct rib_service *service);
 /* Compare a service for this link, and for the following ones that have the same policy and candidate. Returns for how many. */
@@ -384,7 +382,6 @@ void rib_pace_leave(struct rib *rib, struct rib_export *exported);
 /* What has waited long enough, or NULL. */
 struct rib_export *rib_pace_due(const struct rib *rib, uint32_t link);
 /* rib_report.c: an import is rejected, for its reason and by its rule; it is not any more. */
-void rib_report_init(struct rib_link *link);
 void rib_report_destroy(struct rib *rib, uint32_t link);
 void rib_report_rejected(struct rib *rib, struct rib_import *import);
 void rib_report_gone(struct rib *rib, struct rib_import *import);
@@ -414,7 +411,6 @@ struct rib_flaps *rib_damping_due(const struct rib *rib, struct rib_import **imp
 /* That was dealt with: the record is forgotten, or due later. */
 void rib_damping_settle(struct rib *rib, struct rib_flaps *flaps);
 bool rib_damping_has_work(const struct rib *rib);
-void rib_damping_init(struct rib *rib);
 void rib_damping_init_link(struct rib *rib, uint32_t link);
 void rib_damping_destroy(struct rib *rib);
 

@@ -65,7 +65,7 @@ compare_import(struct walker *walker, struct rib_import *import)
             const struct advertisement in = rib_import_in(import);
             rib_compare(walker->rib, walker->link, POLICY_IMPORT, &in);
         }
-        rib_mark_compared(walker->rib, walker->link, &import->compared);
+        rib_mark_compared(walker->rib, import);
     }
     return due;
 }

@@ -382,7 +382,6 @@ START_TEST(text_says_which_limit_and_what_to_do)
     ck_assert_msg(
         span_is(got, c->want), "%s:\n got %.*s\nwant %s", c->name, SPAN_ARGS(got), c->want);
     ck_assert_int_eq(call_limit_code(c->result), c->code);
-    ck_assert_str_eq(call_limit_result_name(c->result), c->name);
     buf_destroy(&out);
     call_limit_release(limit);
 }
@@ -396,7 +395,6 @@ START_TEST(ok_has_a_name_and_nothing_to_explain)
     call_limit_explain(
         &out, call_limits_find(&limits, POLICY_EXPORT, SPAN("r")), CALL_LIMIT_OK, 0, start);
     ck_assert_uint_eq(out.size, 0);
-    ck_assert_str_eq(call_limit_result_name(CALL_LIMIT_OK), "ok");
     buf_destroy(&out);
 }
 END_TEST

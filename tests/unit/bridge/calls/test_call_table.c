@@ -86,7 +86,7 @@ START_TEST(call_is_found_by_its_ticket_until_it_ends)
     call_table_remove(&table, call);
     ck_assert_ptr_null(call_table_find(&table, ticket));
     ck_assert_uint_eq(call_table_count(&table), 0);
-    ck_assert_uint_eq(call_table_deadline(&table).ns, INSTANT_NEVER.ns);
+    ck_assert_uint_eq(heap_deadline(&table.timers).ns, INSTANT_NEVER.ns);
     /* A number is never used twice. */
     ck_assert_uint_ne(add_outbound(3, 100)->ticket.number, ticket);
 }
@@ -113,7 +113,7 @@ START_TEST(calls_are_due_in_the_order_of_their_deadlines)
     for (size_t i = 0; i < COUNT_OF(deadlines); i++) {
         ck_assert_ptr_nonnull(add_outbound(0, deadlines[i]));
     }
-    ck_assert_uint_eq(call_table_deadline(&table).ns, 10);
+    ck_assert_uint_eq(heap_deadline(&table.timers).ns, 10);
     for (uint64_t want = 10; want <= 30; want += 10) {
         ck_assert_ptr_null(call_table_due(&table, at(want - 1)));
         struct call *due = call_table_due(&table, at(want));
@@ -230,7 +230,7 @@ START_TEST(call_that_memory_does_not_allow_leaves_nothing_behind)
         ck_assert_uint_eq(call_table_count(&table), added);
         ck_assert_uint_eq(table.accounts[0].calls, added);
         if (outbound == NULL) {
-            ck_assert_uint_eq(call_table_deadline(&table).ns, INSTANT_NEVER.ns);
+            ck_assert_uint_eq(heap_deadline(&table.timers).ns, INSTANT_NEVER.ns);
         }
         tear_down();
         set_up();
