@@ -276,15 +276,10 @@ address_onward(struct bridge *bridge, const struct call *call, const struct rib_
         return refuse(bridge, CALL_LOOP,
             "the call already passed that federation, or has no hop left", error);
     }
-    struct span *items = arena_take(&bridge->arena, (path->count + 1) * sizeof(*items));
-    if (items == NULL) {
+    message->path = text_list_append(&bridge->arena, path, bridge->config.federation);
+    if (message->path.items == NULL) {
         return refuse(bridge, CALL_OVERLOADED, "no memory for the call's path", error);
     }
-    for (uint32_t i = 0; i < path->count; i++) {
-        items[i] = path->items[i];
-    }
-    items[path->count] = bridge->config.federation;
-    message->path = (struct text_list){ .items = items, .count = path->count + 1 };
     message->hops_left--;
     message->id = call_id_in_transit(bridge, call->in.link, message->id);
     return true;

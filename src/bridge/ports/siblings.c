@@ -31,13 +31,7 @@ siblings_init(struct bridge *bridge)
 static bool
 is_import(const struct catalog_entry *entry)
 {
-    const struct text_list *tags = &entry->facts->tags;
-    for (uint32_t i = 0; i < tags->count; i++) {
-        if (span_starts_with(tags->items[i], SPAN(ADVERTISEMENT_TAG_ORIGIN))) {
-            return true;
-        }
-    }
-    return false;
+    return text_list_has_prefix(&entry->facts->tags, SPAN(ADVERTISEMENT_TAG_ORIGIN));
 }
 
 void

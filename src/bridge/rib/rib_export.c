@@ -220,10 +220,7 @@ static uint64_t
 number_of(const struct advertisement *out)
 {
     static const struct hash_key open_key = { .k0 = 0, .k1 = 0 };
-    uint64_t resources = 0; /* a sum, since they are a set */
-    for (uint32_t i = 0; i < out->resources.count; i++) {
-        resources += hash_bytes(&open_key, out->resources.items[i]);
-    }
+    uint64_t resources = text_list_hash_set(&open_key, &out->resources);
     uint64_t number = hash_fold(&open_key, resources, out->identity.name);
     number = hash_fold(&open_key, number, out->identity.function_id);
     return hash_fold(&open_key, number, out->identity.version_text);

@@ -67,10 +67,7 @@ rib_hash_identity(const struct rib *rib, const struct function_identity *identit
     const struct text_list *resources)
 {
     const struct hash_key *secret = &rib->config.hash_key;
-    uint64_t set = 0; /* a sum, since resources are a set */
-    for (uint32_t i = 0; i < resources->count; i++) {
-        set += hash_bytes(secret, resources->items[i]);
-    }
+    uint64_t set = text_list_hash_set(secret, resources);
     uint64_t hash = hash_fold(secret, set, identity->name);
     hash = hash_fold(secret, hash, identity->function_id);
     return hash_fold(secret, hash, span_from(&identity->version, sizeof(identity->version)));
@@ -111,12 +108,8 @@ rib_kept_equal(const struct kept *kept, const struct advertisement *other)
 bool
 rib_is_own(const struct function_endpoint *endpoint)
 {
-    for (uint32_t i = 0; i < endpoint->tags.count; i++) {
-        if (span_starts_with(endpoint->tags.items[i], SPAN(ADVERTISEMENT_TAG_ORIGIN))) {
-            return false;
-        }
-    }
-    return !built_in_is(endpoint->key.identity.name);
+    return !text_list_has_prefix(&endpoint->tags, SPAN(ADVERTISEMENT_TAG_ORIGIN)) &&
+           !built_in_is(endpoint->key.identity.name);
 }
 
 struct advertisement
@@ -142,10 +135,7 @@ uint64_t
 rib_hash_service(const struct rib *rib, const struct advertisement *facts)
 {
     uint64_t hash = rib_hash_identity(rib, &facts->identity, &facts->resources);
-    uint64_t tags = 0;
-    for (uint32_t i = 0; i < facts->tags.count; i++) {
-        tags += hash_bytes(&rib->config.hash_key, facts->tags.items[i]);
-    }
+    uint64_t tags = text_list_hash_set(&rib->config.hash_key, &facts->tags);
     hash = hash_fold(&rib->config.hash_key, hash + tags, facts->scope);
     return hash_fold(&rib->config.hash_key, hash, facts->origin);
 }

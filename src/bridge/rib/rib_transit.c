@@ -37,15 +37,7 @@ facts_of(struct rib *rib, const struct rib_import *import)
 {
     struct advertisement facts = rib_import_out(import);
     const struct advertisement *in = kept_attributes(&import->in);
-    const struct text_list *path = &in->path;
-    struct span *longer = arena_take(&rib->transit_scratch, (path->count + 1) * sizeof(*longer));
-    for (uint32_t i = 0; longer != NULL && i < path->count; i++) {
-        longer[i] = path->items[i];
-    }
-    if (longer != NULL) {
-        longer[path->count] = rib->config.federation;
-    }
-    facts.path = (struct text_list){ .items = longer, .count = path->count + 1 };
+    facts.path = text_list_append(&rib->transit_scratch, &in->path, rib->config.federation);
     const struct function_identity far = identity_view(import->in.identity);
     facts.spec =
         function_rename_json(facts.spec, SPAN("doc"), &far, &facts.identity, &rib->transit_scratch);

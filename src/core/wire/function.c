@@ -28,6 +28,17 @@ text_list_has(const struct text_list *list, struct span text)
     return false;
 }
 
+bool
+text_list_has_prefix(const struct text_list *list, struct span prefix)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (span_starts_with(list->items[i], prefix)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* `sorted` gets pointers to the list's texts, in their order. */
 static void
 sort_texts(const void *sorted[static CLUSTER_LIST_COUNT_MAX], const struct text_list *list)
@@ -104,6 +115,16 @@ text_list_fold(const struct hash_key *secret, uint64_t hash, const struct text_l
     return hash + list->count;
 }
 
+uint64_t
+text_list_hash_set(const struct hash_key *secret, const struct text_list *list)
+{
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < list->count; i++) {
+        sum += hash_bytes(secret, list->items[i]);
+    }
+    return sum;
+}
+
 size_t
 text_list_text_size(const struct text_list *list)
 {
@@ -123,6 +144,16 @@ text_list_pack(struct packer *packer, struct span *spans, const struct text_list
         spans[i] = pack_text(packer, list->items[i]);
     }
     return (struct text_list){ .items = spans, .count = list->count };
+}
+
+struct text_list
+text_list_append(struct arena *arena, const struct text_list *list, struct span last)
+{
+    struct span *items = arena_take(arena, (list->count + 1) * sizeof(*items));
+    for (uint32_t i = 0; items != NULL && i <= list->count; i++) {
+        items[i] = i < list->count ? list->items[i] : last;
+    }
+    return (struct text_list){ .items = items, .count = list->count + 1 };
 }
 
 bool

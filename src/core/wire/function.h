@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/arena.h"
 #include "base/hash.h"
 #include "base/instant.h"
 #include "base/pack.h"
@@ -82,6 +83,7 @@ struct node_descriptor {
 };
 
 bool text_list_has(const struct text_list *list, struct span text);
+bool text_list_has_prefix(const struct text_list *list, struct span prefix);
 
 /* Every text of `part` is in `whole`. An empty part is always inside. */
 bool text_list_includes(const struct text_list *whole, const struct text_list *part);
@@ -90,6 +92,8 @@ bool text_list_includes(const struct text_list *whole, const struct text_list *p
 bool text_list_equal(const struct text_list *a, const struct text_list *b);
 /* Its texts, in their order, folded into `hash`. */
 uint64_t text_list_fold(const struct hash_key *secret, uint64_t hash, const struct text_list *list);
+/* A sum, so the order of the texts says nothing. */
+uint64_t text_list_hash_set(const struct hash_key *secret, const struct text_list *list);
 
 /* Equal as sets. */
 bool text_list_same(const struct text_list *a, const struct text_list *b);
@@ -101,6 +105,9 @@ size_t text_list_size(const struct text_list *list);
 /* Copy the list's texts; `spans` has room for list->count and becomes the items. */
 struct text_list text_list_pack(
     struct packer *packer, struct span *spans, const struct text_list *list);
+/* A longer list, which borrows the texts. .items NULL: no memory. */
+struct text_list text_list_append(
+    struct arena *arena, const struct text_list *list, struct span last);
 
 /* The name up to its last dot; empty if it has none. */
 struct span function_namespace(struct span function);

@@ -290,24 +290,14 @@ write_map_node(struct json_writer *writer, struct span own_url, const struct nod
     json_end_object(writer);
 }
 
-static bool
-any_starts_with(const struct text_list *list, struct span head)
-{
-    for (uint32_t i = 0; i < list->count; i++) {
-        if (span_starts_with(list->items[i], head)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* For nodes the filter is the beginning of one of their texts, not a namespace. */
 static bool
 starts_as_wanted(const struct node_descriptor *node, struct span head)
 {
     return head.size == 0 || span_starts_with(node->key.node_id, head) ||
            span_starts_with(node->key.cluster_id, head) ||
-           any_starts_with(&node->resources, head) || any_starts_with(&node->capabilities, head);
+           text_list_has_prefix(&node->resources, head) ||
+           text_list_has_prefix(&node->capabilities, head);
 }
 
 static struct command_result
