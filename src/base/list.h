@@ -69,6 +69,14 @@ list_remove(struct list *link)
     list_init(link);
 }
 
+/* Out of the list that it is in, if any, to the end of `list`, which is not `link` itself. */
+static inline void
+list_move(struct list *list, struct list *link)
+{
+    list_remove(link);
+    list_push(list, link);
+}
+
 /* Unlink all items. */
 static inline void
 list_clear(struct list *list)
@@ -83,9 +91,7 @@ static inline void
 list_move_all(struct list *to, struct list *from)
 {
     while (!list_empty(from)) {
-        struct list *link = from->next;
-        list_remove(link);
-        list_push(to, link);
+        list_move(to, from->next);
     }
 }
 

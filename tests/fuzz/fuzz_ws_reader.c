@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/utf8.h"
 #include "host/ws/ws_reader.h"
 #include "tests/support/check_failed.h"
 
@@ -30,7 +31,7 @@ note(struct buf *story, struct ws_reader *reader, enum ws_reading reading, struc
         return false;
     case WS_READING_MESSAGE:
         CHECK(payload.size <= MESSAGE_SIZE_MAX);
-        CHECK(!reader->is_text || ws_frame_is_text(payload));
+        CHECK(!reader->is_text || utf8_valid(payload));
         return true;
     case WS_READING_CLOSE:
         CHECK(payload.size <= WS_FRAME_CONTROL_MAX);

@@ -292,8 +292,7 @@ export_rewrite(struct rib *rib, struct rib_export *old, const struct policy_verd
     exported->told_at = old->told_at;
     LIST_EACH (struct rib_slot, slot, &old->slots, in_export) {
         slot->exported = exported;
-        list_remove(&slot->in_export);
-        list_push(&exported->slots, &slot->in_export);
+        list_move(&exported->slots, &slot->in_export);
     }
     export_replace(rib, old, exported);
     queue_change(rib, exported);
@@ -502,8 +501,7 @@ serve_waiting(struct rib *rib, uint32_t link, uint64_t freed)
     list_init(&again);
     LIST_EACH (struct rib_slot, slot, &rib->links[link].waiting, in_export) {
         if (slot->wanted == freed) {
-            list_remove(&slot->in_export);
-            list_push(&again, &slot->in_export);
+            list_move(&again, &slot->in_export);
         }
     }
     place_all_again(rib, link, &again);
@@ -563,8 +561,7 @@ hand_over(struct rib *rib, struct rib_export *exported, struct list *lost)
             rib_service_judged(rib, link, heir->service);
             return true;
         }
-        list_remove(&heir->in_export);
-        list_push(lost, &heir->in_export);
+        list_move(lost, &heir->in_export);
     }
     return false;
 }

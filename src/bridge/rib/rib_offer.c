@@ -294,8 +294,7 @@ rib_retry_offers(struct rib *rib)
     rib->changes++;
     LIST_EACH (struct rib_offer, offer, &rib->offers_waiting, change) {
         if (offer->chosen != NULL) {
-            list_remove(&offer->change);
-            list_push(&rib->offer_changes, &offer->change);
+            list_move(&rib->offer_changes, &offer->change);
         }
     }
 }

@@ -306,10 +306,7 @@ link_send(struct link_conn *conn, const struct span *parts, size_t part_count)
     if (conn->state != LINK_CONN_OPEN) {
         return false;
     }
-    size_t size = 0;
-    for (size_t i = 0; i < part_count; i++) {
-        size += parts[i].size;
-    }
+    size_t size = span_total(parts, part_count);
     size_t queued = link_conn_queued(conn);
     struct reason reason;
     if (queued > conn->host->config.send_queue_max ||

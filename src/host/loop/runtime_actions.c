@@ -118,8 +118,7 @@ perform_dial(struct runtime *runtime, const struct action *action)
         dial->refusal = runtime->config.mem->denied > denied
                             ? "out of memory for a connection"
                             : "the address is not valid, or cannot be dialed without tls";
-        list_remove(&dial->link);
-        list_push(&runtime->refused, &dial->link);
+        list_move(&runtime->refused, &dial->link);
     }
 }
 

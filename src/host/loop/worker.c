@@ -152,9 +152,8 @@ fail_call(
 static void
 fail_open_calls(struct worker *worker, const char *message)
 {
-    while (!list_empty(&worker->open)) {
-        fail_call(
-            worker, CONTAINER_OF(worker->open.next, struct open_call, link), "WorkerDied", message);
+    LIST_EACH (struct open_call, call, &worker->open, link) {
+        fail_call(worker, call, "WorkerDied", message);
     }
 }
 
@@ -589,24 +588,16 @@ add_on_one_line(struct buf *buf, struct span json)
 }
 
 static void
-write_optional(struct json_writer *writer, const char *key, struct span text)
-{
-    if (text.size > 0) {
-        json_put_string(writer, key, text);
-    }
-}
-
-static void
 write_execution(struct json_writer *writer, const struct execution *execution)
 {
-    write_optional(writer, "tracestate", execution->tracestate);
-    write_optional(writer, "version", execution->version);
+    json_put_nonempty(writer, "tracestate", execution->tracestate);
+    json_put_nonempty(writer, "version", execution->version);
     json_put_array(writer, "resources");
     for (uint32_t i = 0; i < execution->resource_count; i++) {
         json_write_string(writer, execution->resources[i]);
     }
     json_end_array(writer);
-    write_optional(writer, "federation", execution->federation);
+    json_put_nonempty(writer, "federation", execution->federation);
     json_put_seconds(writer, "deadline", execution->deadline.ns);
 }
 
@@ -623,7 +614,7 @@ send_line(struct worker *worker, struct open_call *call, const struct worker_que
     add_on_one_line(bytes, question->args);
     buf_add_text(bytes, ",\"kwargs\":");
     add_on_one_line(bytes, question->kwargs);
-    write_optional(&writer, "traceparent", question->traceparent);
+    json_put_nonempty(&writer, "traceparent", question->traceparent);
     if (question->execution != NULL) {
         write_execution(&writer, question->execution);
     }

@@ -128,11 +128,7 @@ settle_conns(struct ws_host *host)
     /* What the owners send while we settle is for the next turn, or they could keep us here. */
     struct list due;
     list_init(&due);
-    while (!list_empty(&host->dirty)) {
-        struct list *link = host->dirty.next;
-        list_remove(link);
-        list_push(&due, link);
-    }
+    list_move_all(&due, &host->dirty);
     while (!list_empty(&due)) {
         struct list *link = due.next;
         list_remove(link);

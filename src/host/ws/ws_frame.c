@@ -127,20 +127,6 @@ ws_frame_mask(uint8_t *to, const uint8_t *from, size_t size, const uint8_t key[4
     return all;
 }
 
-bool
-ws_frame_is_text(struct span payload)
-{
-    size_t at = 0;
-    while (at < payload.size) {
-        size_t size = utf8_sequence_size(payload, at);
-        if (size == 0) {
-            return false;
-        }
-        at += size;
-    }
-    return true;
-}
-
 /* RFC 6455 7.4 and IANA's registry, which has added 1012 to 1014. */
 static bool
 may_travel(uint16_t code)
@@ -163,5 +149,5 @@ ws_frame_read_close(struct span payload, uint16_t *code, struct span *reason)
     if (!may_travel(*code)) {
         return WS_CLOSE_BAD_CODE;
     }
-    return ws_frame_is_text(*reason) ? WS_CLOSE_OK : WS_CLOSE_BAD_TEXT;
+    return utf8_valid(*reason) ? WS_CLOSE_OK : WS_CLOSE_BAD_TEXT;
 }

@@ -63,9 +63,6 @@ uint8_t *ws_frame_write_head(
 uint8_t ws_frame_mask(
     uint8_t *to, const uint8_t *from, size_t size, const uint8_t key[4], uint64_t offset);
 
-/* Whether all of it is well-formed UTF-8. */
-MUST_CHECK bool ws_frame_is_text(struct span payload);
-
 enum ws_close_result {
     WS_CLOSE_OK = 0,
     WS_CLOSE_EMPTY,    /* it says nothing, which is allowed */

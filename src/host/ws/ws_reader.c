@@ -2,6 +2,8 @@
 /* ws_reader.c - see ws_reader.h. */
 #include "host/ws/ws_reader.h"
 
+#include "base/utf8.h"
+
 /* Memory for the rest of a message that a connection keeps while it has none. */
 #define KEPT_SIZE_MAX ((size_t)4096)
 /* Less than this is as well read together with what follows it. */
@@ -152,7 +154,7 @@ finish_message(struct ws_reader *reader, struct span message, struct span *paylo
         return WS_READING_MORE;
     }
     *payload = message;
-    bool good = !reader->is_text || reader->seen < 0x80 || ws_frame_is_text(message);
+    bool good = !reader->is_text || reader->seen < 0x80 || utf8_valid(message);
     return good ? WS_READING_MESSAGE : WS_READING_BAD_TEXT;
 }
 

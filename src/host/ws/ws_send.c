@@ -112,10 +112,7 @@ reserve(struct ws_conn *conn, size_t size)
 static bool
 put_frame(struct ws_conn *conn, uint8_t opcode, const struct span *parts, size_t part_count)
 {
-    size_t size = 0;
-    for (size_t i = 0; i < part_count; i++) {
-        size += parts[i].size;
-    }
+    size_t size = span_total(parts, part_count);
     uint8_t *at = reserve(conn, ws_frame_head_size(size, conn->dialed) + size);
     if (at == NULL) {
         return false;
@@ -144,10 +141,7 @@ ws_send(struct ws_conn *conn, const struct span *parts, size_t part_count)
     if (conn->state != WS_CONN_OPEN) {
         return;
     }
-    size_t size = 0;
-    for (size_t i = 0; i < part_count; i++) {
-        size += parts[i].size;
-    }
+    size_t size = span_total(parts, part_count);
     size_t queue_max = conn->limits->send_queue_max;
     if (size > queue_max || ws_conn_queued(conn) > queue_max - size) {
         ws_conn_kill(conn, WS_CODE_POLICY, "slow reader: more than %zu bytes queued", queue_max);

@@ -604,8 +604,7 @@ namespaces_ask(struct namespaces *namespaces, const char *command, struct span n
     asker = asker != NULL ? asker : add_asker(namespaces, text);
     buf_destroy(&key);
     if (asker != NULL) {
-        list_remove(&asker->link);
-        list_push(&namespaces->latest, &asker->link);
+        list_move(&namespaces->latest, &asker->link);
     }
     if (asker == NULL || token_bucket_take(&asker->bucket, now.mono)) {
         return true;

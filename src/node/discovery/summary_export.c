@@ -186,8 +186,7 @@ update(struct node *node, const struct run *all)
         if (whole) {
             next->rounds = (known == NULL ? 0 : known->rounds) + 1;
             next->total = (known == NULL ? 0 : known->total) + next->count;
-            list_remove(&next->link);
-            list_push(namespaces, &next->link);
+            list_move(namespaces, &next->link);
         }
     }
     forget_all(node, &before);

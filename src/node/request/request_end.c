@@ -34,8 +34,7 @@ request_end(struct node *node, struct request *request)
     count_time(&node->stats, instant_between(request->started_at, node->now.mono));
     stop_commands(node, request);
     heap_remove(&node->request_deadlines, &request->deadline);
-    list_remove(&request->link);
-    list_push(&node->ended, &request->link);
+    list_move(&node->ended, &request->link);
     if (request->client != NULL) {
         list_remove(&request->of_client);
         request->client->request_count--;

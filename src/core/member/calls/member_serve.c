@@ -339,14 +339,12 @@ member_caller_lost(struct member *member, struct conn_id conn)
     LIST_EACH (struct member_back, back, &member->owed, link) {
         /* With another kind of id, the answer may still reach the caller by a detour. */
         if (conn_equal(back->conn, conn) && calls_id_is_counted(back->request_id)) {
-            list_remove(&back->link);
-            list_push(&lost, &back->link);
+            list_move(&lost, &back->link);
         }
     }
     while (!list_empty(&lost)) {
         struct member_back *back = CONTAINER_OF(lost.next, struct member_back, link);
-        list_remove(&back->link);
-        list_push(&member->owed, &back->link);
+        list_move(&member->owed, &back->link);
         cancel(member, back);
     }
 }

@@ -165,8 +165,7 @@ take_connection(struct member *member, struct pool_share *share, const struct wa
     slot->close_at = instant_after((struct instant){ (uint64_t)call->deadline.at }, POOL_IDLE_NS);
     calls_write_id(&member->calls, call, slot->request_id);
     share->busy++;
-    list_remove(&share->link);
-    list_push(&pool->shares, &share->link);
+    list_move(&pool->shares, &share->link);
     return slot->conn;
 }
 

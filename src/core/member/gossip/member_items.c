@@ -70,8 +70,7 @@ schedule_refresh(struct member *member, struct own_item *own, struct instant now
 static void
 mark_untold(struct member *member, struct own_item *own)
 {
-    list_remove(&own->untold);
-    list_push(&member->untold_items, &own->untold);
+    list_move(&member->untold_items, &own->untold);
 }
 
 /* What is told of it from now on, in member->out. */
@@ -165,8 +164,7 @@ member_unadvertise(struct member *member, const struct item_key *key)
     }
     struct own_item *own = item->context;
     heap_remove(&member->item_refreshes, &own->refresh);
-    list_remove(&own->untold);
-    list_push(&member->taken_back_items, &own->untold);
+    list_move(&member->taken_back_items, &own->untold);
     return items_remove(member->items, &own->key);
 }
 

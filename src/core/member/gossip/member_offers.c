@@ -85,8 +85,7 @@ member_free_offers(struct member *member)
 static void
 mark_untold(struct member *member, struct offer *offer)
 {
-    list_remove(&offer->untold);
-    list_push(&member->untold, &offer->untold);
+    list_move(&member->untold, &offer->untold);
 }
 
 /* Spread over the period, so that many offers made at once do not come back at once. */
@@ -163,8 +162,7 @@ member_withdraw(struct member *member, const struct function_identity *identity,
     }
     struct offer *offer = entry->context;
     heap_remove(&member->refreshes, &offer->refresh);
-    list_remove(&offer->untold);
-    list_push(&member->taken_back, &offer->untold);
+    list_move(&member->taken_back, &offer->untold);
     offer->context = NULL;
     return catalog_remove(member->catalog, &key, reason);
 }
@@ -198,8 +196,7 @@ member_withdraw_former(struct member *member)
         if (catalog_find(member->catalog, &key) != NULL) {
             offer_free(member, offer);
         } else {
-            list_remove(&offer->untold);
-            list_push(&member->taken_back, &offer->untold);
+            list_move(&member->taken_back, &offer->untold);
         }
     }
 }
@@ -569,8 +566,7 @@ member_note_congestion(struct member *member, struct peer *peer, bool congested)
 {
     peer->congested = congested;
     if (peer->behind && !in_snapshot(peer)) {
-        list_remove(&peer->in_snapshots);
-        list_push(&member->snapshots, &peer->in_snapshots);
+        list_move(&member->snapshots, &peer->in_snapshots);
     }
 }
 
