@@ -68,7 +68,7 @@ struct http_conn {
     bool is_chunked;            /* a streamed response is sent in chunks */
     struct ssl_st *tls;         /* NULL: plain, or nothing was received yet */
     struct reason client_name;
-    char peer[WS_PEER_SIZE];
+    char peer[ADDRESS_TEXT_SIZE];
 };
 
 /* Bytes on their way to the socket. */

@@ -23,32 +23,27 @@ static const struct link_config defaults = {
     .close_timeout_ns = LINK_CLOSE_TIMEOUT_NS_DEFAULT,
 };
 
-static size_t
-size_or(size_t given, size_t otherwise)
+static uint64_t
+given_or(uint64_t given, uint64_t otherwise)
 {
     return given > 0 ? given : otherwise;
-}
-
-static uint64_t
-time_or(uint64_t given_ns, uint64_t otherwise_ns)
-{
-    return given_ns > 0 ? given_ns : otherwise_ns;
 }
 
 static struct link_config
 complete(const struct link_config *given)
 {
     struct link_config config = {
-        .frame_size_max = size_or(given->frame_size_max, defaults.frame_size_max),
-        .send_queue_max = size_or(given->send_queue_max, defaults.send_queue_max),
-        .handshakes_max = size_or(given->handshakes_max, defaults.handshakes_max),
+        .frame_size_max = given_or(given->frame_size_max, defaults.frame_size_max),
+        .send_queue_max = given_or(given->send_queue_max, defaults.send_queue_max),
+        .handshakes_max = given_or(given->handshakes_max, defaults.handshakes_max),
         .handshake_rate =
             given->handshake_rate.count > 0 ? given->handshake_rate : defaults.handshake_rate,
         .handshake_burst =
             given->handshake_burst > 0 ? given->handshake_burst : defaults.handshake_burst,
-        .connect_timeout_ns = time_or(given->connect_timeout_ns, defaults.connect_timeout_ns),
-        .handshake_timeout_ns = time_or(given->handshake_timeout_ns, defaults.handshake_timeout_ns),
-        .close_timeout_ns = time_or(given->close_timeout_ns, defaults.close_timeout_ns),
+        .connect_timeout_ns = given_or(given->connect_timeout_ns, defaults.connect_timeout_ns),
+        .handshake_timeout_ns =
+            given_or(given->handshake_timeout_ns, defaults.handshake_timeout_ns),
+        .close_timeout_ns = given_or(given->close_timeout_ns, defaults.close_timeout_ns),
         .patient_frames = given->patient_frames,
         .key_records_max = given->key_records_max,
         .proxies = given->proxies,
@@ -58,8 +53,8 @@ complete(const struct link_config *given)
         .may_hold = given->may_hold,
         .may_hold_owner = given->may_hold_owner,
     };
-    config.congested_above = size_or(given->congested_above, config.send_queue_max / 4);
-    config.congested_below = size_or(given->congested_below, config.congested_above / 2);
+    config.congested_above = given_or(given->congested_above, config.send_queue_max / 4);
+    config.congested_below = given_or(given->congested_below, config.congested_above / 2);
     CHECK(config.frame_size_max <= UINT32_MAX);
     CHECK(config.send_queue_max >= config.frame_size_max + LINK_PIECE_HEADER_SIZE);
     CHECK(config.send_queue_max >= LINK_PIECE_HEADER_SIZE + LINK_REFUSAL_MAX);
@@ -258,25 +253,6 @@ link_host_stop(struct link_host *host)
 
 /* --- addresses --- */
 
-void
-link_address_show(const struct sockaddr *address, char text[LINK_ADDRESS_SIZE])
-{
-    char name[INET6_ADDRSTRLEN] = "";
-    if (address->sa_family == AF_INET) {
-        struct sockaddr_in in;
-        memcpy(&in, address, sizeof(in));
-        (void)uv_ip4_name(&in, name, sizeof(name));
-        (void)snprintf(text, LINK_ADDRESS_SIZE, "%s:%u", name, (unsigned)ntohs(in.sin_port));
-    } else if (address->sa_family == AF_INET6) {
-        struct sockaddr_in6 in6;
-        memcpy(&in6, address, sizeof(in6));
-        (void)uv_ip6_name(&in6, name, sizeof(name));
-        (void)snprintf(text, LINK_ADDRESS_SIZE, "[%s]:%u", name, (unsigned)ntohs(in6.sin6_port));
-    } else {
-        (void)snprintf(text, LINK_ADDRESS_SIZE, "?");
-    }
-}
-
 /* --- connections --- */
 
 struct link_conn *
@@ -288,8 +264,8 @@ link_dial(struct link_host *host, const struct link_target *target)
     }
     conn->user = target->user;
     conn->mss = target->mss;
-    conn->connect_timeout_ns = time_or(target->connect_timeout_ns, conn->connect_timeout_ns);
-    conn->handshake_timeout_ns = time_or(target->handshake_timeout_ns, conn->handshake_timeout_ns);
+    conn->connect_timeout_ns = given_or(target->connect_timeout_ns, conn->connect_timeout_ns);
+    conn->handshake_timeout_ns = given_or(target->handshake_timeout_ns, conn->handshake_timeout_ns);
     const char *fault = link_setup_aim(conn, target);
     if (fault != NULL) {
         link_conn_drop(conn, fault);

@@ -29,10 +29,10 @@
 #include "host/link/link_setup.h"
 #include "host/link/link_tcp.h"
 #include "host/link/yield.h"
+#include "host/system/address.h"
 #include "host/system/names.h"
 #include "host/tls/tls_keys.h"
 
-#define LINK_ADDRESS_SIZE   ((size_t)64)
 #define LINK_HOST_NAME_SIZE ((size_t)256)
 /* Of a name: those behind are not tried. */
 #define LINK_DIAL_ADDRESSES_MAX 16
@@ -110,18 +110,11 @@ struct link_socket {
     struct link_conn *conn;
     struct list racing; /* in conn->racing while it connects */
     struct instant give_up_at;
-    char address[LINK_ADDRESS_SIZE];
+    char address[ADDRESS_TEXT_SIZE];
     uv_tcp_t tcp;
     uv_connect_t connect;
     uv_write_t write;
     uv_shutdown_t shutdown;
-};
-
-/* An address with its port. */
-union link_place {
-    struct sockaddr any;
-    struct sockaddr_in v4;
-    struct sockaddr_in6 v6;
 };
 
 struct link_conn {
@@ -154,7 +147,7 @@ struct link_conn {
 
     struct link_socket *socket; /* the one in use */
     uv_timer_t timer;
-    char address[LINK_ADDRESS_SIZE]; /* of the peer */
+    char address[ADDRESS_TEXT_SIZE]; /* of the peer */
 
     /* A dial's own. */
     char host_name[LINK_HOST_NAME_SIZE];
@@ -165,7 +158,7 @@ struct link_conn {
     uint64_t connect_timeout_ns;
     uint64_t handshake_timeout_ns;
     struct names_lookup lookup;
-    union link_place places[LINK_DIAL_ADDRESSES_MAX]; /* in the order in which they are tried */
+    union address places[LINK_DIAL_ADDRESSES_MAX]; /* in the order in which they are tried */
     size_t place_count;
     size_t place_next;
     struct instant next_at; /* when the next attempt begins, if there are more addresses */
@@ -269,9 +262,6 @@ size_t link_dial_order(
 
 /* link.c: a connection or listener was freed; the host may be at its end. */
 void link_host_settle(struct link_host *host);
-
-/* "192.0.2.7:41234"; "?" for what is neither IPv4 nor IPv6. */
-void link_address_show(const struct sockaddr *address, char text[LINK_ADDRESS_SIZE]);
 
 /* How OpenSSL reads conn->arriving and writes conn->wire. NULL: no memory. */
 MUST_CHECK BIO_METHOD *link_bio_create_method(void);

@@ -158,8 +158,7 @@ begin_attempt(struct link_conn *conn, struct instant now)
     if (socket == NULL) {
         return false;
     }
-    conn->place_next++;
-    link_address_show(address, socket->address);
+    address_show(&conn->places[conn->place_next++], socket->address);
     if (!claim(conn, socket->address)) {
         link_socket_close(socket);
         return true;
@@ -240,7 +239,7 @@ note_places(struct link_conn *conn, const struct addrinfo *found)
     size_t first = conn->setup.is_grouped ? (size_t)(uv_hrtime() / US_NS) : 0;
     for (size_t step = 0; step < count; step++) {
         size_t i = (first + step) % count;
-        union link_place *place = &conn->places[conn->place_count];
+        union address *place = &conn->places[conn->place_count];
         if (order[i]->ai_family == AF_INET) {
             memcpy(&place->v4, order[i]->ai_addr, sizeof(place->v4));
             place->v4.sin_port = htons(conn->port);

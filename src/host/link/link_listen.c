@@ -3,6 +3,7 @@
  * link_listen.c - listeners: who comes is let in to shake hands, or turned away at the door (link.h says why
  * so). Start at on_knock().
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "host/link/link_conn.h"
@@ -11,13 +12,16 @@
 #define ACCEPT_BACKLOG 128
 
 static struct link_ip
-show_peer(const uv_tcp_t *tcp, char text[LINK_ADDRESS_SIZE])
+show_peer(const uv_tcp_t *tcp, char text[ADDRESS_TEXT_SIZE])
 {
-    union link_place address = { .v6 = { .sin6_family = AF_UNSPEC } };
+    union address address = { .v6 = { .sin6_family = AF_UNSPEC } };
     struct link_ip ip;
     int size = sizeof(address);
-    (void)uv_tcp_getpeername(tcp, &address.any, &size); /* it may have gone already */
-    link_address_show(&address.any, text);
+    if (uv_tcp_getpeername(tcp, &address.any, &size) == 0) {
+        address_show(&address, text);
+    } else {
+        (void)snprintf(text, ADDRESS_TEXT_SIZE, "?"); /* it has gone already */
+    }
     memcpy(ip.bytes, &address.v6.sin6_addr, sizeof(ip.bytes));
     return address.any.sa_family == AF_INET ? link_ip_from_v4(&address.v4.sin_addr) : ip;
 }
@@ -58,7 +62,7 @@ static void
 turn_away(struct link_listener *listener)
 {
     const struct link_callbacks *callbacks = &listener->host->callbacks;
-    char address[LINK_ADDRESS_SIZE];
+    char address[ADDRESS_TEXT_SIZE];
     listener->one_waits = listener->turning_away;
     if (listener->one_waits) {
         return;
@@ -165,22 +169,6 @@ link_listener_close(struct link_listener *listener)
     }
 }
 
-static bool
-parse_address(const char *text, uint16_t port, struct sockaddr_storage *address)
-{
-    struct sockaddr_in in;
-    struct sockaddr_in6 in6;
-    if (uv_ip4_addr(text, port, &in) == 0) {
-        memcpy(address, &in, sizeof(in));
-        return true;
-    }
-    if (uv_ip6_addr(text, port, &in6) == 0) {
-        memcpy(address, &in6, sizeof(in6));
-        return true;
-    }
-    return false;
-}
-
 /* The segment size is agreed before TLS names the link, so all connections of a listener get the smallest. */
 void
 link_listener_set_mss(struct link_listener *listener)
@@ -199,26 +187,19 @@ link_listener_set_mss(struct link_listener *listener)
 
 /* 0, or what the system says. */
 static int
-bind_and_listen(struct link_listener *listener, const struct sockaddr_storage *address)
+bind_and_listen(struct link_listener *listener, const union address *address)
 {
-    const struct sockaddr *wanted = (const struct sockaddr *)address;
     /* uv sets SO_REUSEADDR, so that a restart need not wait, and not SO_REUSEPORT. */
-    int status = uv_tcp_bind(&listener->tcp, wanted, 0);
+    int status = uv_tcp_bind(&listener->tcp, &address->any, 0);
     if (status == 0) {
         link_listener_set_mss(listener);
         status = uv_listen((uv_stream_t *)&listener->tcp, ACCEPT_BACKLOG, on_knock);
     }
-    struct sockaddr_storage bound = { 0 };
+    union address bound = { .v6.sin6_port = 0 };
     int size = sizeof(bound);
     if (status == 0) {
-        status = uv_tcp_getsockname(&listener->tcp, (struct sockaddr *)&bound, &size);
-    }
-    if (status == 0) {
-        struct sockaddr_in6 in6;
-        struct sockaddr_in in;
-        memcpy(&in6, &bound, sizeof(in6));
-        memcpy(&in, &bound, sizeof(in));
-        listener->port = ntohs(bound.ss_family == AF_INET6 ? in6.sin6_port : in.sin_port);
+        status = uv_tcp_getsockname(&listener->tcp, &bound.any, &size);
+        listener->port = address_port(&bound);
     }
     return status;
 }
@@ -227,8 +208,8 @@ struct link_listener *
 link_listen(struct link_host *host, const char *address, uint16_t port, struct reason *reason)
 {
     CHECK(!host->stopping);
-    struct sockaddr_storage parsed = { 0 };
-    if (!parse_address(address, port, &parsed)) {
+    union address parsed;
+    if (!address_parse(address, port, &parsed)) {
         reason_set(reason,
             "cannot listen on %s: it is not an IPv4 or IPv6 address (0.0.0.0 is all)",
             reason_escape(span_from_text(address)).text);

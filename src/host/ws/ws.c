@@ -43,24 +43,6 @@ ws_host_take_back(struct ws_host *host, struct buf *buf)
     buf_destroy(buf);
 }
 
-void
-ws_address_format(const struct sockaddr *address, char out[static WS_PEER_SIZE])
-{
-    char numeric[INET6_ADDRSTRLEN] = "?";
-    uint16_t port = 0;
-    bool is_v6 = address->sa_family == AF_INET6;
-    if (is_v6) {
-        const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)(const void *)address;
-        (void)uv_ip6_name(v6, numeric, sizeof(numeric));
-        port = ntohs(v6->sin6_port);
-    } else if (address->sa_family == AF_INET) {
-        const struct sockaddr_in *v4 = (const struct sockaddr_in *)(const void *)address;
-        (void)uv_ip4_name(v4, numeric, sizeof(numeric));
-        port = ntohs(v4->sin_port);
-    }
-    (void)snprintf(out, WS_PEER_SIZE, is_v6 ? "[%s]:%u" : "%s:%u", numeric, (unsigned int)port);
-}
-
 /* ---- The way out ---- */
 
 static void

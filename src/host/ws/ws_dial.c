@@ -101,7 +101,7 @@ rotation_key(const struct ws_dial *dial, const char *address)
 
 /* Only the first WS_ADDRESSES_MAX in the dial's order are kept. */
 static void
-insert_address(struct ws_dial *dial, const char address[static WS_PEER_SIZE])
+insert_address(struct ws_dial *dial, const char address[static ADDRESS_TEXT_SIZE])
 {
     size_t at = dial->address_count;
     while (dial->rotates && at > 0 &&
@@ -112,8 +112,8 @@ insert_address(struct ws_dial *dial, const char address[static WS_PEER_SIZE])
     if (at < WS_ADDRESSES_MAX) {
         dial->address_count += dial->address_count < WS_ADDRESSES_MAX;
         memmove(&dial->addresses[at + 1], &dial->addresses[at],
-            (dial->address_count - 1 - at) * WS_PEER_SIZE);
-        memcpy(dial->addresses[at], address, WS_PEER_SIZE);
+            (dial->address_count - 1 - at) * ADDRESS_TEXT_SIZE);
+        memcpy(dial->addresses[at], address, ADDRESS_TEXT_SIZE);
     }
 }
 
@@ -121,16 +121,8 @@ static void
 note_addresses(struct ws_dial *dial, const struct addrinfo *found)
 {
     for (; found != NULL; found = found->ai_next) {
-        char address[WS_PEER_SIZE] = "";
-        int failed = UV_EAFNOSUPPORT;
-        if (found->ai_family == AF_INET) {
-            failed = uv_ip4_name(
-                (const struct sockaddr_in *)(const void *)found->ai_addr, address, WS_PEER_SIZE);
-        } else if (found->ai_family == AF_INET6) {
-            failed = uv_ip6_name(
-                (const struct sockaddr_in6 *)(const void *)found->ai_addr, address, WS_PEER_SIZE);
-        }
-        if (failed == 0) {
+        char address[ADDRESS_TEXT_SIZE] = "";
+        if (uv_ip_name(found->ai_addr, address, sizeof(address)) == 0) {
             insert_address(dial, address);
         }
     }
@@ -171,7 +163,7 @@ start(struct ws_dial *dial)
         return;
     }
     if (names_is_number(dial->host_name)) {
-        (void)snprintf(dial->addresses[0], WS_PEER_SIZE, "%s", dial->host_name);
+        (void)snprintf(dial->addresses[0], ADDRESS_TEXT_SIZE, "%s", dial->host_name);
         dial->address_count = 1;
         dial->state = WS_DIAL_READY;
         return;
@@ -189,22 +181,18 @@ start(struct ws_dial *dial)
 static int
 connect_socket(const char *address, uint16_t port)
 {
-    struct sockaddr_storage storage = { 0 };
-    struct sockaddr_in *v4 = (struct sockaddr_in *)(void *)&storage;
-    struct sockaddr_in6 *v6 = (struct sockaddr_in6 *)(void *)&storage;
-    bool is_v4 = uv_ip4_addr(address, port, v4) == 0;
-    if (!is_v4 && uv_ip6_addr(address, port, v6) != 0) {
+    union address place;
+    if (!address_parse(address, port, &place)) {
         errno = EINVAL;
         return -1;
     }
     int on = 1;
-    int descriptor = socket(storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    int descriptor = socket(place.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (descriptor < 0) {
         return -1;
     }
     (void)setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    socklen_t size = is_v4 ? sizeof(*v4) : sizeof(*v6);
-    if (connect(descriptor, (const struct sockaddr *)&storage, size) != 0 && errno != EINPROGRESS) {
+    if (connect(descriptor, &place.any, address_size(&place)) != 0 && errno != EINPROGRESS) {
         int error = errno;
         (void)close(descriptor);
         errno = error;
@@ -228,7 +216,7 @@ try_address(struct ws_dial *dial)
 {
     struct ws_dialer *dialer = dial->dialer;
     const char *address = dial->addresses[dial->address_index++];
-    char peer[WS_PEER_SIZE + 8];
+    char peer[ADDRESS_TEXT_SIZE + 8];
     (void)snprintf(peer, sizeof(peer), strchr(address, ':') != NULL ? "[%s]:%u" : "%s:%u", address,
         (unsigned int)dial->port);
     dial->reason.text[0] = '\0';

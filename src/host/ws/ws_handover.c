@@ -43,12 +43,12 @@ ws_conn_finish_detach(struct ws_conn *conn)
 struct ws_conn *
 ws_adopt(struct ws_dialer *dialer, int descriptor, struct span unread)
 {
-    struct sockaddr_storage from = { .ss_family = AF_UNSPEC };
+    union address from = { .v6.sin6_family = AF_UNSPEC };
     socklen_t size = sizeof(from);
-    char peer[WS_PEER_SIZE];
+    char peer[ADDRESS_TEXT_SIZE];
     CHECK(!dialer->is_tls);
-    (void)getpeername(descriptor, (struct sockaddr *)&from, &size);
-    ws_address_format((const struct sockaddr *)&from, peer);
+    (void)getpeername(descriptor, &from.any, &size);
+    address_show(&from, peer);
     struct buf copy;
     buf_init(&copy, dialer->door.host->mem, SIZE_MAX);
     buf_add(&copy, unread);

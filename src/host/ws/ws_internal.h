@@ -31,13 +31,13 @@
 #include "base/heap.h"
 #include "base/list.h"
 #include "base/prng.h"
+#include "host/system/address.h"
 #include "host/system/descriptors.h"
 #include "host/system/names.h"
 #include "host/tls/tls_keys.h"
 #include "host/ws/ws.h"
 #include "host/ws/ws_reader.h"
 
-#define WS_PEER_SIZE ((size_t)64)
 /* As many as connections send in one turn, for without a spare each has to grow a buffer anew. */
 #define WS_SPARE_COUNT    256
 #define WS_SPARE_SIZE     ((size_t)512 * 1024)
@@ -154,11 +154,11 @@ struct ws_dial {
     uint64_t deadline_ms; /* of the loop's clock */
     uint64_t timeout_ms;
     struct names_lookup lookup;
-    char addresses[WS_ADDRESSES_MAX][WS_PEER_SIZE]; /* numeric */
+    char addresses[WS_ADDRESSES_MAX][ADDRESS_TEXT_SIZE]; /* numeric */
     size_t address_count;
     size_t address_index; /* the next to try */
     bool rotates;         /* ws_dial_config.after */
-    char after[WS_PEER_SIZE];
+    char after[ADDRESS_TEXT_SIZE];
     uint16_t port;
     void *user;
     struct reason reason; /* why the last try failed */
@@ -221,13 +221,12 @@ struct ws_conn {
     struct tls_keys keys;
     char accept[32]; /* dialed: what the server has to answer to our key */
     void *user;
-    char peer[WS_PEER_SIZE];
+    char peer[ADDRESS_TEXT_SIZE];
 };
 
 /* ws.c */
 struct buf ws_host_lend(struct ws_host *host, size_t size_max);
 void ws_host_take_back(struct ws_host *host, struct buf *buf);
-void ws_address_format(const struct sockaddr *address, char out[static WS_PEER_SIZE]);
 
 /* ws_door.c */
 /* A guest counts in its door from enter to leave. */

@@ -19,22 +19,6 @@
 static const char no_descriptors[] =
     "too few file descriptors are left: raise the limit of open files";
 
-/* Fill `storage`. false: not a numeric address. */
-static bool
-parse_address(const char *address, uint16_t port, struct sockaddr_storage *storage)
-{
-    memset(storage, 0, sizeof(*storage));
-    struct sockaddr_in *v4 = (struct sockaddr_in *)(void *)storage;
-    struct sockaddr_in6 *v6 = (struct sockaddr_in6 *)(void *)storage;
-    return uv_ip4_addr(address, port, v4) == 0 || uv_ip6_addr(address, port, v6) == 0;
-}
-
-static socklen_t
-address_size(const struct sockaddr_storage *storage)
-{
-    return storage->ss_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
-}
-
 static const char *
 advice_for(int error)
 {
@@ -51,14 +35,14 @@ advice_for(int error)
 }
 
 static int
-bind_and_listen(int descriptor, const struct sockaddr_storage *storage)
+bind_and_listen(int descriptor, const union address *storage)
 {
     /*
      * Lets a restart bind while old connections wait in TIME_WAIT; two listeners it does not let.
      */
     int on = 1;
     bool failed = setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) != 0 ||
-                  bind(descriptor, (const struct sockaddr *)storage, address_size(storage)) != 0 ||
+                  bind(descriptor, &storage->any, address_size(storage)) != 0 ||
                   listen(descriptor, BACKLOG) != 0;
     return failed ? errno : 0;
 }
@@ -66,17 +50,11 @@ bind_and_listen(int descriptor, const struct sockaddr_storage *storage)
 static uint16_t
 bound_port(int descriptor)
 {
-    union {
-        struct sockaddr any;
-        struct sockaddr_in v4;
-        struct sockaddr_in6 v6;
-        struct sockaddr_storage room;
-    } name;
-    memset(&name, 0, sizeof(name));
+    union address name = { .v6.sin6_port = 0 };
     socklen_t size = sizeof(name);
     int result = getsockname(descriptor, &name.any, &size);
     CHECK(result == 0);
-    return ntohs(name.any.sa_family == AF_INET ? name.v4.sin_port : name.v6.sin6_port);
+    return address_port(&name);
 }
 
 static void
@@ -106,12 +84,12 @@ let_in(struct ws_socket *listening, int descriptor, const char *peer, const char
 }
 
 static void
-hand_over(struct ws_socket *listening, int descriptor, const struct sockaddr_storage *from)
+hand_over(struct ws_socket *listening, int descriptor, const union address *from)
 {
-    char peer[WS_PEER_SIZE];
+    char peer[ADDRESS_TEXT_SIZE];
     const char *reason = "";
     int on = 1;
-    ws_address_format((const struct sockaddr *)from, peer);
+    address_show(from, peer);
     (void)setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     if (!let_in(listening, descriptor, peer, &reason)) {
         (void)close(descriptor);
@@ -128,10 +106,10 @@ on_connectable(uv_poll_t *poll, int status, int events)
     (void)status;
     (void)events;
     for (int i = 0; i < ACCEPT_BATCH; i++) {
-        struct sockaddr_storage from = { 0 };
+        union address from = { .v6.sin6_port = 0 };
         socklen_t size = sizeof(from);
-        int descriptor = accept4(
-            listening->descriptor, (struct sockaddr *)&from, &size, SOCK_CLOEXEC | SOCK_NONBLOCK);
+        int descriptor =
+            accept4(listening->descriptor, &from.any, &size, SOCK_CLOEXEC | SOCK_NONBLOCK);
         if (descriptor >= 0) {
             hand_over(listening, descriptor, &from);
             continue;
@@ -184,16 +162,16 @@ bool
 ws_socket_open(
     struct ws_socket *listening, const char *address, uint16_t port, struct reason *reason)
 {
-    struct sockaddr_storage storage;
-    if (!parse_address(address, port, &storage)) {
+    union address storage;
+    if (!address_parse(address, port, &storage)) {
         reason_set(reason, "'%s' is not an IPv4 or IPv6 address", address);
         return false;
     }
-    int descriptor = socket(storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    int descriptor = socket(storage.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     int error = descriptor < 0 ? errno : bind_and_listen(descriptor, &storage);
     if (error != 0) {
-        char place[WS_PEER_SIZE];
-        ws_address_format((const struct sockaddr *)&storage, place);
+        char place[ADDRESS_TEXT_SIZE];
+        address_show(&storage, place);
         reason_set(reason, "%s: %s%s", place, uv_strerror(-error), advice_for(error));
         if (descriptor >= 0) {
             (void)close(descriptor);
