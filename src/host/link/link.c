@@ -205,7 +205,9 @@ end_handle(struct link_host *host)
     if (host->open_handles == 0) {
         host->stopped = true;
         /* The callback may free the host: nothing of it is used afterwards. */
-        host->callbacks.on_stopped(host->callbacks.owner);
+        if (host->callbacks.on_stopped != NULL) {
+            host->callbacks.on_stopped(host->callbacks.owner);
+        }
     }
 }
 

@@ -111,19 +111,19 @@ struct link_callbacks {
     /* Somebody came and was not let in, or turned away at the door: for the log. */
     void (*on_rejected)(void *owner, const char *address, const char *reason);
 
-    /* One whole frame, header included, type not 0. It dies when the call returns. */
+    /* One whole frame, header included, type not 0. It dies when the call returns. May be NULL. */
     void (*on_frame)(void *owner, struct link_conn *conn, struct span frame);
 
-    /* true: more than congested_above bytes wait to be sent. false: fewer than congested_below again. */
+    /* true: more than congested_above bytes wait to be sent. false: fewer than congested_below again. May be NULL. */
     void (*on_congested)(void *owner, struct link_conn *conn, bool congested);
 
     /* Bytes have arrived; at most every 100 ms. May be NULL. */
     void (*on_progress)(void *owner, struct link_conn *conn, const struct link_progress *progress);
 
-    /* The connection has ended. The handle dies with this call. */
+    /* The connection has ended. The handle dies with this call. May be NULL. */
     void (*on_closed)(void *owner, struct link_conn *conn, const char *reason);
 
-    /* After link_host_stop(): nothing is left on the loop, link_host_free() may be called. */
+    /* After link_host_stop(): nothing is left on the loop, link_host_free() may be called. May be NULL. */
     void (*on_stopped)(void *owner);
 };
 

@@ -240,7 +240,9 @@ report(struct link_conn *conn)
 {
     const struct link_callbacks *callbacks = &conn->host->callbacks;
     if (conn->was_open) {
-        callbacks->on_closed(callbacks->owner, conn, conn->reason.text);
+        if (callbacks->on_closed != NULL) {
+            callbacks->on_closed(callbacks->owner, conn, conn->reason.text);
+        }
     } else if (conn->dialed) {
         callbacks->on_refused(
             callbacks->owner, conn->user, conn->reason.text, conn->retry_after_ns, conn->stalled);

@@ -59,7 +59,9 @@ on_whole_frame(struct link_conn *conn, const struct link_piece *frame)
         link_conn_fail(conn, "the other end sent a frame of type 0 after READY");
     } else {
         conn->stats.frames_in++;
-        callbacks->on_frame(callbacks->owner, conn, frame->whole);
+        if (callbacks->on_frame != NULL) {
+            callbacks->on_frame(callbacks->owner, conn, frame->whole);
+        }
     }
 }
 

@@ -39,36 +39,6 @@ on_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns,
 }
 
 static void
-on_frame(void *owner, struct link_conn *conn, struct span frame)
-{
-    (void)owner;
-    (void)conn;
-    (void)frame;
-}
-
-static void
-on_congested(void *owner, struct link_conn *conn, bool congested)
-{
-    (void)owner;
-    (void)conn;
-    (void)congested;
-}
-
-static void
-on_closed(void *owner, struct link_conn *conn, const char *reason)
-{
-    (void)owner;
-    (void)conn;
-    (void)reason;
-}
-
-static void
-on_stopped(void *owner)
-{
-    (void)owner;
-}
-
-static void
 run(uv_loop_t *loop, struct tls_context *tls, const struct link_target *target, struct visit *visit)
 {
     struct mem mem;
@@ -77,10 +47,6 @@ run(uv_loop_t *loop, struct tls_context *tls, const struct link_target *target, 
         .owner = visit,
         .on_opened = on_opened,
         .on_refused = on_refused,
-        .on_frame = on_frame,
-        .on_congested = on_congested,
-        .on_closed = on_closed,
-        .on_stopped = on_stopped,
     };
     mem_init(&mem, MEMORY_MAX);
     visit->host = link_host_create(loop, &mem, tls, &config, &callbacks);

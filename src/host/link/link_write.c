@@ -180,7 +180,9 @@ tell_congestion(struct link_conn *conn, bool drained)
     if (conn->state == LINK_CONN_OPEN && (rises || falls)) {
         conn->congested = rises;
         conn->tells_drained = false; /* the end of a congestion is told anyway */
-        callbacks->on_congested(callbacks->owner, conn, rises);
+        if (callbacks->on_congested != NULL) {
+            callbacks->on_congested(callbacks->owner, conn, rises);
+        }
     }
 }
 

@@ -2,6 +2,30 @@
 /* runtime_events.c - what the transports tell, turned into events for the engine. */
 #include "host/loop/runtime_state.h"
 
+static void
+end_dial(struct runtime *runtime, struct runtime_dial *dial)
+{
+    list_remove(&dial->link);
+    mem_give(&runtime->dial_mem, dial, sizeof(*dial));
+}
+
+/* Tell of a new connection. `dial` NULL: it was accepted. `conn` NULL: there was no memory, and it is closed. */
+static void
+run_opening(struct runtime *runtime, struct runtime_dial *dial, const struct runtime_conn *conn,
+    struct event *event)
+{
+    event->kind = dial == NULL ? EVENT_ACCEPTED : conn == NULL ? EVENT_REFUSED : EVENT_OPENED;
+    event->conn = conn == NULL ? CONN_NONE : conn->id;
+    event->reason = SPAN("no memory for the connection");
+    if (dial != NULL) {
+        event->ticket = dial->ticket;
+        end_dial(runtime, dial);
+    }
+    if (dial != NULL || conn != NULL) {
+        runtime_run_event(runtime, event);
+    }
+}
+
 /* The cluster. */
 
 static void
@@ -11,28 +35,16 @@ ws_opened(void *owner, struct ws_conn *ws)
     struct runtime_dial *dial = ws_conn_is_dialed(ws) ? ws_conn_user(ws) : NULL;
     struct runtime_conn *conn = runtime_conns_add(&runtime->conns, PORT_CLUSTER);
     struct event event = {
-        .kind = dial == NULL ? EVENT_ACCEPTED : EVENT_OPENED,
         .port = PORT_CLUSTER,
-        .ticket = dial == NULL ? 0 : dial->ticket,
         .address = span_from_text(ws_conn_peer(ws)),
-        .reason = SPAN("no memory for the connection"),
     };
     ws_conn_set_user(ws, conn);
-    if (dial != NULL) {
-        list_remove(&dial->link);
-        mem_give(&runtime->dial_mem, dial, sizeof(*dial));
-    }
     if (conn == NULL) {
         ws_close(ws, WS_CODE_INTERNAL, "no memory for the connection");
-        if (event.kind == EVENT_ACCEPTED) {
-            return;
-        }
-        event.kind = EVENT_REFUSED;
     } else {
         conn->ws = ws;
-        event.conn = conn->id;
     }
-    runtime_run_event(runtime, &event);
+    run_opening(runtime, dial, conn, &event);
 }
 
 static void
@@ -51,8 +63,7 @@ dial_refused(void *owner, void *user, const char *reason, uint64_t retry_after_n
     if (dial->port == PORT_LINK) {
         runtime_tell_refusal(runtime, reason, true);
     }
-    list_remove(&dial->link);
-    mem_give(&runtime->dial_mem, dial, sizeof(*dial));
+    end_dial(runtime, dial);
     runtime_run_event(runtime, &event);
 }
 
@@ -62,45 +73,38 @@ runtime_dial_refused(void *owner, void *user, const char *reason)
     dial_refused(owner, user, reason, 0, false);
 }
 
+/* `conn` NULL: the engine never heard of it. */
 static void
-run_conn_event(struct runtime *runtime, const struct runtime_conn *conn, enum event_kind kind,
-    struct span bytes, struct span reason)
+run_conn_event(struct runtime *runtime, const struct runtime_conn *conn, struct event *event)
 {
-    struct event event = {
-        .kind = kind,
-        .port = conn->port,
-        .conn = conn->id,
-        .bytes = bytes,
-        .reason = reason,
-    };
-    runtime_run_event(runtime, &event);
+    if (conn != NULL) {
+        event->port = conn->port;
+        event->conn = conn->id;
+        runtime_run_event(runtime, event);
+    }
 }
 
 static void
 ws_message(void *owner, struct ws_conn *ws, struct span message)
 {
-    const struct runtime_conn *conn = ws_conn_user(ws);
-    if (conn != NULL) {
-        run_conn_event(owner, conn, EVENT_MESSAGE, message, SPAN_NONE);
-    }
+    struct event event = { .kind = EVENT_MESSAGE, .bytes = message };
+    run_conn_event(owner, ws_conn_user(ws), &event);
 }
 
 static void
 ws_congested(void *owner, struct ws_conn *ws, bool congested)
 {
-    const struct runtime_conn *conn = ws_conn_user(ws);
-    if (conn != NULL) {
-        run_conn_event(
-            owner, conn, congested ? EVENT_CONGESTED : EVENT_DRAINED, SPAN_NONE, SPAN_NONE);
-    }
+    struct event event = { .kind = congested ? EVENT_CONGESTED : EVENT_DRAINED };
+    run_conn_event(owner, ws_conn_user(ws), &event);
 }
 
 static void
 conn_closed(struct runtime *runtime, struct runtime_conn *conn, const char *reason)
 {
     if (conn != NULL) {
+        struct event event = { .kind = EVENT_CLOSED, .reason = span_from_text(reason) };
         runtime_end_handover(runtime, conn, reason);
-        run_conn_event(runtime, conn, EVENT_CLOSED, SPAN_NONE, span_from_text(reason));
+        run_conn_event(runtime, conn, &event);
         runtime_conns_remove(&runtime->conns, conn);
     }
 }
@@ -154,32 +158,20 @@ link_opened(void *owner, struct link_conn *link, const struct link_peer *peer)
     struct runtime_dial *dial = peer->dialed ? link_conn_user(link) : NULL;
     struct runtime_conn *conn = runtime_conns_add(&runtime->conns, PORT_LINK);
     struct event event = {
-        .kind = dial == NULL ? EVENT_ACCEPTED : EVENT_OPENED,
         .port = PORT_LINK,
-        .ticket = dial == NULL ? 0 : dial->ticket,
         .address = span_from_text(peer->address),
-        .reason = SPAN("no memory for the connection"),
         .identity = { .federation = peer->federation,
             .bridge = peer->bridge,
             .certificate_end = peer->certificate_expiry },
     };
     link_conn_set_user(link, conn);
     runtime_link_opened(runtime, link, peer);
-    if (dial != NULL) {
-        list_remove(&dial->link);
-        mem_give(&runtime->dial_mem, dial, sizeof(*dial));
-    }
     if (conn == NULL) {
         link_close(link, "no memory for the connection");
-        if (event.kind == EVENT_ACCEPTED) {
-            return;
-        }
-        event.kind = EVENT_REFUSED;
     } else {
         conn->link = link;
-        event.conn = conn->id;
     }
-    runtime_run_event(runtime, &event);
+    run_opening(runtime, dial, conn, &event);
 }
 
 static void
@@ -194,47 +186,28 @@ link_rejected(void *owner, const char *address, const char *reason)
 static void
 link_frame_came(void *owner, struct link_conn *link, struct span frame)
 {
-    const struct runtime_conn *conn = link_conn_user(link);
-    if (conn != NULL) {
-        run_conn_event(owner, conn, EVENT_MESSAGE, frame, SPAN_NONE);
-    }
+    struct event event = { .kind = EVENT_MESSAGE, .bytes = frame };
+    run_conn_event(owner, link_conn_user(link), &event);
 }
 
 static void
 link_progressed(void *owner, struct link_conn *link, const struct link_progress *progress)
 {
-    const struct runtime_conn *conn = link_conn_user(link);
-    if (conn != NULL) {
-        struct event event = {
-            .kind = EVENT_MESSAGE,
-            .port = PORT_LINK,
-            .conn = conn->id,
-            .progress = progress,
-        };
-        runtime_run_event(owner, &event);
-    }
+    struct event event = { .kind = EVENT_MESSAGE, .progress = progress };
+    run_conn_event(owner, link_conn_user(link), &event);
 }
 
 static void
 link_congested(void *owner, struct link_conn *link, bool congested)
 {
-    const struct runtime_conn *conn = link_conn_user(link);
-    if (conn != NULL) {
-        run_conn_event(
-            owner, conn, congested ? EVENT_CONGESTED : EVENT_DRAINED, SPAN_NONE, SPAN_NONE);
-    }
+    struct event event = { .kind = congested ? EVENT_CONGESTED : EVENT_DRAINED };
+    run_conn_event(owner, link_conn_user(link), &event);
 }
 
 static void
 link_closed(void *owner, struct link_conn *link, const char *reason)
 {
     conn_closed(owner, link_conn_user(link), reason);
-}
-
-static void
-link_stopped(void *owner)
-{
-    (void)owner; /* the loop runs empty by itself */
 }
 
 struct link_callbacks
@@ -249,6 +222,5 @@ runtime_link_callbacks(struct runtime *runtime)
         .on_progress = link_progressed,
         .on_congested = link_congested,
         .on_closed = link_closed,
-        .on_stopped = link_stopped,
     };
 }
