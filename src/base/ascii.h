@@ -76,6 +76,21 @@ ascii_read_hex(struct span digits, uint64_t *value)
     return true;
 }
 
+/* Decimal digits alone. false: there is none, another byte, or the number is above `max`. */
+static inline bool
+ascii_read_decimal(struct span digits, uint64_t max, uint64_t *value)
+{
+    *value = 0;
+    for (size_t i = 0; i < digits.size; i++) {
+        uint64_t digit = (uint8_t)(digits.data[i] - '0');
+        if (digit > 9 || digit > max || *value > (max - digit) / 10) {
+            return false;
+        }
+        *value = *value * 10 + digit;
+    }
+    return digits.size > 0;
+}
+
 static inline bool
 ascii_has_control(struct span text)
 {

@@ -92,6 +92,15 @@ span_find(struct span whole, uint8_t byte)
     return at == NULL ? whole.size : (size_t)(at - whole.data);
 }
 
+/* Take what stands before the first `separator` off *rest, and the separator. Without one, take everything. */
+static inline struct span
+span_take_until(struct span *rest, uint8_t separator)
+{
+    struct span part = span_part(*rest, 0, span_find(*rest, separator));
+    *rest = span_after(*rest, part.size < rest->size ? part.size + 1 : part.size);
+    return part;
+}
+
 /* Bytes of all parts together. */
 static inline size_t
 span_total(const struct span *parts, size_t count)

@@ -194,12 +194,10 @@ parse_constraint(struct span text, struct version_constraint *constraint, struct
         return refuse(why, "Version constraint is too long", SPAN_NONE);
     }
     while (rest.size > 0) {
-        size_t size = span_find(rest, ',');
-        struct span term = ascii_trim(span_part(rest, 0, size), ascii_is_space);
+        struct span term = ascii_trim(span_take_until(&rest, ','), ascii_is_space);
         if (term.size > 0 && !add_term(&parsed, term, why)) {
             return false;
         }
-        rest = span_after(rest, size < rest.size ? size + 1 : size);
     }
     *constraint = parsed;
     return true;

@@ -8,6 +8,7 @@
 
 #include <openssl/evp.h>
 
+#include "base/ascii.h"
 #include "base/cursor.h"
 
 #define V1_SIGNATURE SPAN("PROXY ")
@@ -17,28 +18,6 @@
 #define V2_PROXY     0x21
 #define V2_TCP4      0x11
 #define V2_TCP6      0x21
-
-/* Take what stands before the next separator off *rest. */
-static struct span
-take_until(struct span *rest, uint8_t separator)
-{
-    struct span word = span_part(*rest, 0, span_find(*rest, separator));
-    *rest = span_after(*rest, word.size < rest->size ? word.size + 1 : word.size);
-    return word;
-}
-
-static bool
-read_decimal(struct span text, unsigned max, unsigned *value)
-{
-    *value = 0;
-    for (size_t i = 0; i < text.size && *value <= max; i++) {
-        if (text.data[i] < '0' || text.data[i] > '9') {
-            return false;
-        }
-        *value = *value * 10 + (unsigned)(text.data[i] - '0');
-    }
-    return text.size > 0 && *value <= max;
-}
 
 static struct span
 at_most(struct span input, size_t size)
@@ -91,10 +70,10 @@ link_network_read(const char *text, struct link_network *network)
 {
     struct span rest = span_from_text(text);
     bool is_v4 = strchr(text, ':') == NULL;
-    unsigned bits = is_v4 ? 32 : 128;
-    bool done = read_ip(take_until(&rest, '/'), is_v4, &network->ip) &&
-                (strchr(text, '/') == NULL || read_decimal(rest, bits, &bits));
-    network->prefix_bits = is_v4 ? 96 + bits : bits;
+    uint64_t bits = is_v4 ? 32 : 128;
+    bool done = read_ip(span_take_until(&rest, '/'), is_v4, &network->ip) &&
+                (strchr(text, '/') == NULL || ascii_read_decimal(rest, bits, &bits));
+    network->prefix_bits = (unsigned)(is_v4 ? 96 + bits : bits);
     return done;
 }
 
@@ -113,8 +92,8 @@ static enum link_proxy_result
 read_v1(struct span input, struct link_proxy_header *header)
 {
     struct link_ip destination;
-    unsigned port = 0;
-    unsigned destination_port = 0;
+    uint64_t port = 0;
+    uint64_t destination_port = 0;
     size_t end = span_find(input, '\n');
     if (end == input.size) {
         return input.size < V1_SIZE_MAX ? LINK_PROXY_INCOMPLETE : LINK_PROXY_MALFORMED;
@@ -123,14 +102,14 @@ read_v1(struct span input, struct link_proxy_header *header)
         return LINK_PROXY_MALFORMED;
     }
     struct span rest = span_after(span_part(input, 0, end - 1), V1_SIGNATURE.size);
-    struct span protocol = take_until(&rest, ' ');
+    struct span protocol = span_take_until(&rest, ' ');
     bool is_v4 = span_is(protocol, "TCP4");
     header->size = end + 1;
     header->has_source = (is_v4 || span_is(protocol, "TCP6")) &&
-                         read_ip(take_until(&rest, ' '), is_v4, &header->source) &&
-                         read_ip(take_until(&rest, ' '), is_v4, &destination) &&
-                         read_decimal(take_until(&rest, ' '), UINT16_MAX, &port) &&
-                         read_decimal(rest, UINT16_MAX, &destination_port);
+                         read_ip(span_take_until(&rest, ' '), is_v4, &header->source) &&
+                         read_ip(span_take_until(&rest, ' '), is_v4, &destination) &&
+                         ascii_read_decimal(span_take_until(&rest, ' '), UINT16_MAX, &port) &&
+                         ascii_read_decimal(rest, UINT16_MAX, &destination_port);
     header->port = (uint16_t)port;
     return header->has_source || span_is(protocol, "UNKNOWN") ? LINK_PROXY_OK
                                                               : LINK_PROXY_MALFORMED;
@@ -215,24 +194,24 @@ link_proxy_read_response(struct span input, struct link_proxy_response *response
 {
     input = at_most(input, LINK_PROXY_HEADER_MAX);
     struct span rest = input;
-    unsigned status = 0; /* 0: the next line is a status line */
+    uint64_t status = 0; /* 0: the next line is a status line */
     while (status != 0 || may_begin_with(rest, SPAN("HTTP/1."))) {
         if (span_find(rest, '\n') == rest.size) {
             return input.size < LINK_PROXY_HEADER_MAX ? LINK_PROXY_INCOMPLETE
                                                       : LINK_PROXY_MALFORMED;
         }
-        struct span line = take_until(&rest, '\n');
+        struct span line = span_take_until(&rest, '\n');
         line.size -= line.size > 0 && line.data[line.size - 1] == '\r';
         if (status == 0) {
-            (void)take_until(&line, ' ');
-            if (!read_decimal(take_until(&line, ' '), 999, &status) || status < 100) {
+            (void)span_take_until(&line, ' ');
+            if (!ascii_read_decimal(span_take_until(&line, ' '), 999, &status) || status < 100) {
                 break;
             }
         } else if (line.size == 0 && status < 200) {
             status = 0;
         } else if (line.size == 0) {
-            *response =
-                (struct link_proxy_response){ .size = input.size - rest.size, .status = status };
+            *response = (struct link_proxy_response){ .size = input.size - rest.size,
+                .status = (unsigned)status };
             return LINK_PROXY_OK;
         }
     }

@@ -146,12 +146,7 @@ static bool
 is_shell(const char *name)
 {
     static const char *const shells[] = { "sh", "bash", "dash", "ash", "ksh", "zsh" };
-    for (size_t i = 0; i < COUNT_OF(shells); i++) {
-        if (strcmp(name, shells[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return span_is_one_of(span_from_text(name), shells, COUNT_OF(shells));
 }
 
 /* `sh run.sh`, `python3 functions.py`: the argument is a file, and must be there. */

@@ -11,6 +11,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/ascii.h"
+
 /* ws://host:port/ -> host, port; [v6] without its brackets. */
 static bool
 split_address(struct span address, char *host, size_t host_room, uint16_t *port)
@@ -26,18 +28,11 @@ split_address(struct span address, char *host, size_t host_room, uint16_t *port)
     if (name.size >= 2 && name.data[0] == '[' && name.data[name.size - 1] == ']') {
         name = span_part(name, 1, name.size - 2);
     }
-    uint32_t value = 0;
-    for (size_t at = colon; at < address.size; at++) {
-        uint8_t digit = (uint8_t)(address.data[at] - '0');
-        if (address.data[at] == '/' && at + 1 == address.size) {
-            break;
-        }
-        if (digit > 9 || value > UINT16_MAX) {
-            return false;
-        }
-        value = value * 10 + digit;
-    }
-    if (value == 0 || value > UINT16_MAX || name.size == 0 || name.size >= host_room) {
+    struct span digits = span_after(address, colon);
+    digits.size -= address.data[address.size - 1] == '/';
+    uint64_t value;
+    if (!ascii_read_decimal(digits, UINT16_MAX, &value) || value == 0 || name.size == 0 ||
+        name.size >= host_room) {
         return false;
     }
     memcpy(host, name.data, name.size);

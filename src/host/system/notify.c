@@ -2,12 +2,12 @@
 /* notify.c - see notify.h. */
 #include "host/system/notify.h"
 
-#include <errno.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/ascii.h"
 #include "base/instant.h"
 
 /* "/run/…", or "@…" for a name without a file. false: it is neither, or too long. */
@@ -32,13 +32,7 @@ read_address(struct notify *notify, const char *text)
 static bool
 read_number(const char *text, uint64_t *number)
 {
-    char *end = NULL;
-    if (text == NULL || text[0] < '0' || text[0] > '9') {
-        return false;
-    }
-    errno = 0;
-    *number = strtoull(text, &end, 10);
-    return errno == 0 && *end == '\0' && *number > 0;
+    return ascii_read_decimal(span_from_text(text), UINT64_MAX, number) && *number > 0;
 }
 
 /* $WATCHDOG_PID says whose it is, if it is there: it may be that of a shell which started us. */

@@ -26,10 +26,8 @@ next_segment(struct span *rest, bool *more, struct span *segment)
     if (!*more) {
         return false;
     }
-    size_t size = span_find(*rest, '/');
-    *segment = span_part(*rest, 0, size);
-    *more = size < rest->size;
-    *rest = span_after(*rest, *more ? size + 1 : size);
+    *more = span_find(*rest, '/') < rest->size;
+    *segment = span_take_until(rest, '/');
     return true;
 }
 

@@ -34,15 +34,20 @@ is_word(struct span text, const char *word)
     return text.size == strlen(word) && strncasecmp((const char *)text.data, word, text.size) == 0;
 }
 
+/* Take what stands before `mark` from *rest, and the mark. */
+static struct span
+take_part(struct span *rest, uint8_t mark)
+{
+    return ascii_trim(span_take_until(rest, mark), ascii_is_blank);
+}
+
 bool
 http_list_has(struct span list, const char *word)
 {
     while (list.size > 0) {
-        size_t end = span_find(list, ',');
-        if (is_word(ascii_trim(span_part(list, 0, end), ascii_is_blank), word)) {
+        if (is_word(take_part(&list, ','), word)) {
             return true;
         }
-        list = span_after(list, end < list.size ? end + 1 : end);
     }
     return false;
 }
@@ -170,13 +175,7 @@ static bool
 read_length(struct span value, struct http_head *head)
 {
     uint64_t length = 0;
-    for (size_t i = 0; i < value.size; i++) {
-        if (value.data[i] < '0' || value.data[i] > '9') {
-            return false;
-        }
-        length = length * 10 + (uint64_t)(value.data[i] - '0');
-    }
-    bool good = value.size > 0 && value.size <= LENGTH_DIGITS_MAX &&
+    bool good = ascii_read_decimal(value, UINT64_MAX, &length) && value.size <= LENGTH_DIGITS_MAX &&
                 (!head->has_length || head->content_length == length);
     head->has_length = true;
     head->content_length = length;
@@ -325,16 +324,12 @@ http_head_read(struct span bytes, struct http_head *head)
 static enum http_head_result
 read_status_line(struct span line, struct http_answer_head *head)
 {
-    if (line.size < 12 || !span_starts_with(line, SPAN("HTTP/")) || !is_clean(line)) {
+    uint64_t status;
+    if (line.size < 12 || !span_starts_with(line, SPAN("HTTP/")) || !is_clean(line) ||
+        !ascii_read_decimal(span_part(line, 9, 3), 999, &status)) {
         return HTTP_HEAD_MALFORMED;
     }
-    for (size_t i = 9; i < 12; i++) {
-        uint8_t digit = (uint8_t)(line.data[i] - '0');
-        if (digit > 9) {
-            return HTTP_HEAD_MALFORMED;
-        }
-        head->status = (uint16_t)(head->status * 10 + digit);
-    }
+    head->status = (uint16_t)status;
     return span_starts_with(line, SPAN("HTTP/1.")) ? HTTP_HEAD_OK : HTTP_HEAD_BAD_VERSION;
 }
 
@@ -372,16 +367,6 @@ http_answer_head_read(struct span bytes, struct http_answer_head *head)
 
 /* Of weights, which have three digits behind the point at most. */
 #define WEIGHT_ONE 1000u
-
-/* Take what stands before `mark` from *rest, and the mark. */
-static struct span
-take_part(struct span *rest, uint8_t mark)
-{
-    size_t end = span_find(*rest, mark);
-    struct span part = ascii_trim(span_part(*rest, 0, end), ascii_is_blank);
-    *rest = span_after(*rest, end < rest->size ? end + 1 : end);
-    return part;
-}
 
 /* "0.25" */
 static uint32_t
@@ -477,10 +462,8 @@ http_arguments_read(struct span query, struct http_arguments *arguments)
         return false;
     }
     while (query.size > 0) {
-        size_t end = span_find(query, '&');
-        struct span written = span_part(query, 0, end);
+        struct span written = span_take_until(&query, '&');
         size_t equals = span_find(written, '=');
-        query = span_after(query, end < query.size ? end + 1 : end);
         if (equals == written.size) {
             continue;
         }
