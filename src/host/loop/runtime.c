@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "host/link/yield.h"
+#include "host/loop/log_sink.h"
 #include "host/loop/log_writer.h"
 #include "host/loop/runtime_state.h"
 
@@ -34,12 +35,7 @@ struct now
 runtime_now(const struct runtime *runtime)
 {
     (void)runtime;
-    struct timespec wall;
-    clock_gettime(CLOCK_REALTIME, &wall);
-    return (struct now){
-        .mono = read_mono(),
-        .wall = { .ns = (int64_t)wall.tv_sec * (int64_t)SEC_NS + wall.tv_nsec },
-    };
+    return (struct now){ .mono = read_mono(), .wall = log_sink_now().wall };
 }
 
 /* Reading a clock costs 2 % of a call, so the wall clock is read at most once a millisecond, and follows the other in between. */

@@ -5,8 +5,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
+#include "host/loop/log_sink.h"
 #include "host/loop/runtime_state.h"
 
 enum notifier_state {
@@ -122,12 +122,10 @@ void
 runtime_notify_reload(struct runtime *runtime, bool reloads)
 {
     struct runtime_notifier *notifier = runtime->notifier;
-    struct timespec now;
     if (notifier == NULL || notifier->state == NOTIFIER_STOPPING) {
         return;
     }
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    notifier->reloads_since_us = ((uint64_t)now.tv_sec * SEC_NS + (uint64_t)now.tv_nsec) / US_NS;
+    notifier->reloads_since_us = log_sink_now().mono.ns / US_NS;
     notifier->state = reloads ? NOTIFIER_RELOADING : NOTIFIER_READY;
     tell(notifier);
 }

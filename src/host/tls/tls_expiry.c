@@ -60,17 +60,11 @@ tls_expiries_list(const struct tls_expiries *expiries, const char *link, bool of
     }
 }
 
-static uint64_t
-between_ns(struct wall from, struct wall to)
-{
-    return to.ns <= from.ns ? 0 : (uint64_t)to.ns - (uint64_t)from.ns;
-}
-
 bool
 tls_ends_soon(struct wall start, struct wall end, struct wall now, uint64_t limit_ns)
 {
-    uint64_t left_ns = between_ns(now, end);
-    return end.ns != INT64_MAX && left_ns <= limit_ns && left_ns <= between_ns(start, end) / 10;
+    uint64_t left_ns = wall_between(now, end);
+    return end.ns != INT64_MAX && left_ns <= limit_ns && left_ns <= wall_between(start, end) / 10;
 }
 
 bool

@@ -11,12 +11,10 @@
 static bool
 add_pem(const X509 *certificate, struct buf *out)
 {
-    char *data = NULL;
     BIO *pem = BIO_new(BIO_s_mem());
     bool done = pem != NULL && PEM_write_bio_X509(pem, certificate) == 1;
     if (done) {
-        long size = BIO_get_mem_data(pem, &data);
-        buf_add(out, span_from(data, (size_t)size));
+        buf_add(out, tls_files_content(pem));
     }
     BIO_free(pem);
     return done && !out->overflowed;

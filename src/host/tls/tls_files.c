@@ -89,13 +89,19 @@ read_certificate(BIO *pem, void *list)
     return true;
 }
 
+struct span
+tls_files_content(BIO *memory)
+{
+    char *data = NULL;
+    long size = BIO_get_mem_data(memory, &data);
+    return span_from(data, (size_t)size);
+}
+
 static bool
 read_crl(BIO *pem, void *list)
 {
-    char *rest = NULL;
-    size_t size = (size_t)BIO_get_mem_data(pem, &rest);
-    X509_CRL *crl = is_der(span_from(rest, size)) ? d2i_X509_CRL_bio(pem, NULL)
-                                                  : PEM_read_bio_X509_CRL(pem, NULL, NULL, NULL);
+    X509_CRL *crl = is_der(tls_files_content(pem)) ? d2i_X509_CRL_bio(pem, NULL)
+                                                   : PEM_read_bio_X509_CRL(pem, NULL, NULL, NULL);
     if (crl == NULL) {
         return false;
     }

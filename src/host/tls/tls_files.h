@@ -58,4 +58,7 @@ MUST_CHECK size_t tls_files_uris(
 /* Whether the key of `authority` has signed `certificate`. The authority may come from a partner. */
 bool tls_files_has_issued(X509 *authority, X509 *certificate);
 
+/* What a memory BIO holds. It borrows. */
+struct span tls_files_content(BIO *memory);
+
 #endif

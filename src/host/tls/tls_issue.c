@@ -345,14 +345,6 @@ put_in_place(const char *aside, const char *path, struct reason *reason)
     return false;
 }
 
-static struct span
-content_of(BIO *pem)
-{
-    char *data = NULL;
-    long size = BIO_get_mem_data(pem, &data);
-    return span_from(data, (size_t)size);
-}
-
 struct tls_issue_copy
 tls_issue_next_copy(const char *path)
 {
@@ -392,11 +384,11 @@ write_pair(const struct tls_issue_files *files, BIO *key, BIO *certificate, stru
 {
     char key_aside[PATH_SIZE_MAX];
     char cert_aside[PATH_SIZE_MAX];
-    if (!write_aside(files->key_file, KEY_MODE, content_of(key), key_aside, reason)) {
+    if (!write_aside(files->key_file, KEY_MODE, tls_files_content(key), key_aside, reason)) {
         return false;
     }
-    if (!write_aside(
-            files->cert_file, CERTIFICATE_MODE, content_of(certificate), cert_aside, reason)) {
+    if (!write_aside(files->cert_file, CERTIFICATE_MODE, tls_files_content(certificate), cert_aside,
+            reason)) {
         (void)unlink(key_aside);
         return false;
     }

@@ -23,8 +23,7 @@ read_dates(struct tls_renewal *renewal, const X509 *certificate)
 {
     struct wall start = tls_files_time(X509_get0_notBefore(certificate));
     renewal->end = tls_files_time(X509_get0_notAfter(certificate));
-    uint64_t lifetime_ns =
-        renewal->end.ns > start.ns ? (uint64_t)renewal->end.ns - (uint64_t)start.ns : 0;
+    uint64_t lifetime_ns = wall_between(start, renewal->end);
     renewal->due.ns = renewal->end.ns - (int64_t)(lifetime_ns / 3);
     return lifetime_ns;
 }
@@ -57,15 +56,13 @@ static bool
 sign_and_write(const struct tls_renewal *renewal, STACK_OF(X509) * chain, EVP_PKEY *issuer_key,
     struct reason *reason)
 {
-    char *data = NULL;
     BIO *pem = BIO_new(BIO_s_mem());
     bool done = pem != NULL && X509_sign(sk_X509_value(chain, 0), issuer_key, EVP_sha256()) > 0;
     for (int i = 0; done && i < sk_X509_num(chain); i++) {
         done = PEM_write_bio_X509(pem, sk_X509_value(chain, i)) == 1;
     }
     if (done) {
-        long size = BIO_get_mem_data(pem, &data);
-        done = replace_file(renewal, span_from(data, (size_t)size), reason);
+        done = replace_file(renewal, tls_files_content(pem), reason);
     } else {
         reason_set(reason, "key file %s cannot sign %s", renewal->ca_key_file, renewal->cert_file);
     }

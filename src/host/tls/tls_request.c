@@ -36,9 +36,7 @@ write_request(X509 *certificate, EVP_PKEY *key, struct buf *out)
                 X509_REQ_sign(request, key, EVP_sha256()) > 0 &&
                 PEM_write_bio_X509_REQ(pem, request) == 1;
     if (done) {
-        char *data = NULL;
-        long size = BIO_get_mem_data(pem, &data);
-        buf_add(out, span_from(data, (size_t)size));
+        buf_add(out, tls_files_content(pem));
         done = !out->overflowed;
     }
     BIO_free(pem);

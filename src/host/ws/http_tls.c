@@ -6,6 +6,8 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include "host/tls/tls_files.h"
+
 SSL *
 http_tls_create(SSL_CTX *context)
 {
@@ -76,9 +78,7 @@ http_tls_shutdown(SSL *session)
 void
 http_tls_take_output(SSL *session, struct buf *out)
 {
-    char *bytes = NULL;
-    long size = BIO_get_mem_data(SSL_get_wbio(session), &bytes);
-    buf_add(out, span_from(bytes, (size_t)size));
+    buf_add(out, tls_files_content(SSL_get_wbio(session)));
     (void)BIO_reset(SSL_get_wbio(session));
 }
 
