@@ -96,3 +96,17 @@ mem_give(struct mem *mem, void *old, size_t size)
     mem_refund(mem, size);
     free(old);
 }
+
+struct span
+mem_copy(struct mem *mem, struct span text)
+{
+    void *copy = text.size == 0 ? NULL : mem_take(mem, text.size);
+    return copy == NULL ? SPAN_NONE : span_from(memcpy(copy, text.data, text.size), text.size);
+}
+
+void
+mem_give_copy(struct mem *mem, struct span copy)
+{
+    /* The account takes back what it handed out as writable. */
+    mem_give(mem, (void *)(uintptr_t)copy.data, copy.size);
+}

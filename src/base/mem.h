@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "base/check.h"
+#include "base/span.h"
 
 struct mem {
     size_t used;     /* bytes now */
@@ -39,6 +40,10 @@ size_t mem_size_for(const struct mem *mem, size_t old_size, size_t need, size_t 
 
 /* Give back what mem_take or mem_resize returned for `size`. NULL with size 0 is allowed. */
 void mem_give(struct mem *mem, void *old, size_t size);
+
+/* A copy to keep. Empty: the text is, or there is no memory. */
+MUST_CHECK struct span mem_copy(struct mem *mem, struct span text);
+void mem_give_copy(struct mem *mem, struct span copy);
 
 /* Count bytes that were allocated elsewhere (pool.h), and count them no more. false: over the cap. */
 MUST_CHECK bool mem_charge(struct mem *mem, size_t size);

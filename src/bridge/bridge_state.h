@@ -125,8 +125,7 @@ struct looking {
 /* A node that is asked what its functions take. */
 struct specs_ask {
     uint64_t ticket;     /* 0: none */
-    struct span node_id; /* in `text`, which is owned */
-    uint8_t *text;
+    struct span node_id; /* owned */
 };
 
 /* Of specs.h. */

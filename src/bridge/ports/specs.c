@@ -50,7 +50,7 @@ free_ask(struct bridge_specs *specs)
 static void
 end_ask(struct bridge *bridge, struct specs_ask *ask)
 {
-    mem_give(&bridge->mem, ask->text, ask->node_id.size);
+    mem_give_copy(&bridge->mem, ask->node_id);
     *ask = (struct specs_ask){ .ticket = 0 };
 }
 
@@ -83,16 +83,11 @@ ask_node(struct bridge *bridge, const struct catalog_node *node)
     if (ask == NULL || write_question(bridge, node) == 0) {
         return;
     }
-    uint8_t *text = mem_take(&bridge->mem, node_id.size);
-    if (text == NULL) {
+    ask->node_id = mem_copy(&bridge->mem, node_id);
+    if (ask->node_id.size == 0) {
         return;
     }
-    memcpy(text, node_id.data, node_id.size);
-    *ask = (struct specs_ask){
-        .ticket = TICKET_BIT | ++specs->asked,
-        .text = text,
-        .node_id = span_from(text, node_id.size),
-    };
+    ask->ticket = TICKET_BIT | ++specs->asked;
     const struct member_call call = {
         .ticket = ask->ticket,
         .function = SPAN("rpc_describe_local"),

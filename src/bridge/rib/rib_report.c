@@ -20,29 +20,10 @@ is_for(const struct rib_rejection *counter, enum prune_reason reason, struct spa
     return counter->count > 0 && counter->reason == reason && span_equal(counter->rule, rule);
 }
 
-/* The text of a rule, to be kept. false: no memory. */
-static bool
-copy_rule(struct rib *rib, struct rib_rejection *counter, struct span rule)
-{
-    counter->rule = SPAN_NONE;
-    if (rule.size == 0) {
-        return true;
-    }
-    uint8_t *copy = mem_take(rib->config.mem, rule.size);
-    if (copy == NULL) {
-        return false;
-    }
-    memcpy(copy, rule.data, rule.size);
-    counter->rule = span_from(copy, rule.size);
-    return true;
-}
-
 static void
 drop_rule(struct rib *rib, struct rib_rejection *counter)
 {
-    if (counter->rule.size > 0) {
-        mem_give(rib->config.mem, (void *)(uintptr_t)counter->rule.data, counter->rule.size);
-    }
+    mem_give_copy(rib->config.mem, counter->rule);
     counter->rule = SPAN_NONE;
 }
 
@@ -59,11 +40,13 @@ find_counter(struct rib *rib, const struct rib_import *import)
         }
         unused = unused == NOT_COUNTED && reporting->counters[i].count == 0 ? i : unused;
     }
-    if (unused == NOT_COUNTED || !copy_rule(rib, &reporting->counters[unused], rule)) {
+    if (unused == NOT_COUNTED) {
         return NOT_COUNTED;
     }
-    reporting->counters[unused].reason = import->reason;
-    return unused;
+    struct rib_rejection *counter = &reporting->counters[unused];
+    counter->reason = import->reason;
+    counter->rule = mem_copy(rib->config.mem, rule);
+    return counter->rule.size == rule.size ? unused : NOT_COUNTED;
 }
 
 void

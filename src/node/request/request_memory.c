@@ -124,23 +124,14 @@ request_keep_results(struct node *node, struct request *request)
             continue;
         }
         CHECK(result.size > 0);
-        uint8_t *copy = mem_take(&node->mem, result.size);
-        if (copy == NULL) {
+        struct span copy = mem_copy(&node->mem, result);
+        if (copy.size == 0) {
             return false;
         }
-        memcpy(copy, result.data, result.size);
-        command->value->result = span_from(copy, result.size);
+        command->value->result = copy;
         command->owned = true;
     }
     return true;
-}
-
-/* Gives back a text that was copied with mem_take. */
-static void
-give_text(struct node *node, struct span text)
-{
-    /* The account takes back what it handed out as writable. */
-    mem_give(&node->mem, (void *)(uintptr_t)text.data, text.size);
 }
 
 bool
@@ -167,13 +158,12 @@ bool
 request_set_node(struct node *node, struct command *command, struct span node_id)
 {
     CHECK(node_id.size > 0);
-    uint8_t *copy = mem_take(&node->mem, node_id.size);
-    if (copy == NULL) {
+    struct span copy = mem_copy(&node->mem, node_id);
+    if (copy.size == 0) {
         return false;
     }
-    memcpy(copy, node_id.data, node_id.size);
-    give_text(node, command->node_id);
-    command->node_id = span_from(copy, node_id.size);
+    mem_give_copy(&node->mem, command->node_id);
+    command->node_id = copy;
     return true;
 }
 
@@ -184,10 +174,10 @@ request_free_ended(struct node *node)
         list_remove(&request->link);
         for (uint32_t i = 0; i < request->count; i++) {
             const struct command *command = &request->commands[i];
-            give_text(node, command->node_id);
-            give_text(node, command->kept_arguments);
+            mem_give_copy(&node->mem, command->node_id);
+            mem_give_copy(&node->mem, command->kept_arguments);
             if (command->owned) {
-                give_text(node, command->value->result);
+                mem_give_copy(&node->mem, command->value->result);
             }
         }
         mem_give(&node->mem, request, request->size);
