@@ -452,7 +452,7 @@ struct instant
 bridge_deadline(const struct bridge *bridge, struct now now)
 {
     struct instant at = member_deadline(bridge->member, now);
-    at = instant_earlier(at, reload_deadline(bridge));
+    at = instant_earlier(at, bridge->reload.due);
     at = instant_earlier(at, bridge_events_deadline(bridge));
     at = instant_earlier(at, reconfigure_deadline(bridge));
     at = instant_earlier(at, specs_deadline(bridge));

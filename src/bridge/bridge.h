@@ -234,8 +234,8 @@ MUST_CHECK enum link_verb_result bridge_link_command(
     struct bridge *bridge, uint32_t link, enum link_verb verb);
 const char *link_verb_name(enum link_verb verb);
 
-/* Links go over to new connections, made with the certificates as they are now. Nothing is lost. Between two steps. */
-void bridge_move_links(struct bridge *bridge);
+/* The link goes over to a new connection, made with the certificates as they are now. Nothing is lost. Between two steps. */
+void bridge_move_link(struct bridge *bridge, uint32_t link);
 
 /* The far bridge's certificate has expired: the link moves, or else loses its connection. */
 void bridge_note_expiry(struct bridge *bridge, uint32_t link);

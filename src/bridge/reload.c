@@ -375,12 +375,6 @@ reload_step(struct bridge *bridge)
     }
 }
 
-struct instant
-reload_deadline(const struct bridge *bridge)
-{
-    return bridge->reload.due;
-}
-
 /* ---- What operators ask for ---- */
 
 static void

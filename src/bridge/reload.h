@@ -67,9 +67,8 @@ struct reload {
 MUST_CHECK bool reload_init(struct bridge *bridge);
 void reload_destroy(struct bridge *bridge);
 
-/* The bridge goes on with it in each step; its deadline. */
+/* The bridge goes on with it in each step, and when reload.due has come. */
 void reload_step(struct bridge *bridge);
-struct instant reload_deadline(const struct bridge *bridge);
 
 /*
  * What follows is called between two steps, and shows effect in the next.

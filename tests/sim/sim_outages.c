@@ -98,8 +98,7 @@ break_host(struct sim_world *world, struct sim_outage *outage)
 {
     struct sim_host *host = outage->host;
     if (outage->kind == SIM_OUTAGE_RENEWAL) {
-        bridge_move_links(host->bridge);
-        sim_world_wake(world, host);
+        sim_world_move_links(world, host);
     } else if (outage->kind == SIM_OUTAGE_STOP) {
         host->frozen_until = outage->until | 1; /* odd, see sim_due */
     } else if (outage->kind == SIM_OUTAGE_KILL) {

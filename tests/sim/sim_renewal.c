@@ -4,14 +4,22 @@
 
 #include "tests/sim/sim_probes.h"
 
+void
+sim_world_move_links(struct sim_world *world, struct sim_host *host)
+{
+    for (uint32_t i = 0; i < bridge_link_count(host->bridge); i++) {
+        bridge_move_link(host->bridge, i);
+    }
+    sim_world_wake(world, host);
+}
+
 static void
 renew(struct sim_world *world, struct sim_host *host)
 {
     bool running = host->alive && host->is_bridge && host->frozen_until <= world->now_ns;
     if (running) {
         host->renewed_at = world->now_ns;
-        bridge_move_links(host->bridge);
-        sim_world_wake(world, host);
+        sim_world_move_links(world, host);
     }
 }
 

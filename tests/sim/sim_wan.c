@@ -334,8 +334,7 @@ interrupt(struct wan *wan)
     } else if (how == 1) {
         reset_links(wan->world);
     } else {
-        bridge_move_links(bridge->bridge);
-        sim_world_wake(wan->world, bridge);
+        sim_world_move_links(wan->world, bridge);
     }
     /* This call expires during a long blackout, wherever it waits. */
     sim_scenario_call(

@@ -427,6 +427,8 @@ bool sim_world_is_idle(const struct sim_world *world, const struct sim_host *hos
 
 /* The bridge looks around: somebody has asked it for something between two steps. */
 void sim_world_wake(struct sim_world *world, struct sim_host *host);
+/* All links of this bridge go over to new connections, as after a renewal of its certificate. */
+void sim_world_move_links(struct sim_world *world, struct sim_host *host);
 
 /* All that was drawn, for people. */
 void sim_world_print(const struct sim_world *world, FILE *out);

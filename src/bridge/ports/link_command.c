@@ -82,15 +82,6 @@ bridge_note_refusal(struct bridge *bridge, uint32_t link, struct span reason)
 }
 
 void
-bridge_move_links(struct bridge *bridge)
-{
-    bridge->looking.at_all = true;
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        link_session_move(&bridge->ports[i].session);
-    }
-}
-
-void
 link_command_take_away(struct bridge *bridge, uint32_t link, struct span reason)
 {
     struct link_port *port = &bridge->ports[link];

@@ -12,7 +12,4 @@ struct instant link_command_deadline(const struct bridge *bridge, uint32_t link)
 /* End its session, tell the far side that this was meant, and drop what came over it. */
 void link_command_take_away(struct bridge *bridge, uint32_t link, struct span reason);
 
-/* Move the link's session to a new connection, with a new TLS handshake. */
-void bridge_move_link(struct bridge *bridge, uint32_t link);
-
 #endif

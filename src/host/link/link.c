@@ -12,17 +12,6 @@
 
 static_assert(LINK_WIRE_SIZE_MAX > 2 * LINK_WRITE_SIZE, "records are longer than what is in them");
 
-static const struct link_config defaults = {
-    .frame_size_max = LINK_FRAME_SIZE_MAX_DEFAULT,
-    .send_queue_max = LINK_SEND_QUEUE_MAX_DEFAULT,
-    .handshakes_max = LINK_HANDSHAKES_MAX_DEFAULT,
-    .handshake_rate = { .count = LINK_HANDSHAKE_RATE_DEFAULT, .period_ns = SEC_NS },
-    .handshake_burst = LINK_HANDSHAKE_BURST_DEFAULT,
-    .connect_timeout_ns = LINK_CONNECT_TIMEOUT_NS_DEFAULT,
-    .handshake_timeout_ns = LINK_HANDSHAKE_TIMEOUT_NS_DEFAULT,
-    .close_timeout_ns = LINK_CLOSE_TIMEOUT_NS_DEFAULT,
-};
-
 static uint64_t
 given_or(uint64_t given, uint64_t otherwise)
 {
@@ -32,27 +21,20 @@ given_or(uint64_t given, uint64_t otherwise)
 static struct link_config
 complete(const struct link_config *given)
 {
-    struct link_config config = {
-        .frame_size_max = given_or(given->frame_size_max, defaults.frame_size_max),
-        .send_queue_max = given_or(given->send_queue_max, defaults.send_queue_max),
-        .handshakes_max = given_or(given->handshakes_max, defaults.handshakes_max),
-        .handshake_rate =
-            given->handshake_rate.count > 0 ? given->handshake_rate : defaults.handshake_rate,
-        .handshake_burst =
-            given->handshake_burst > 0 ? given->handshake_burst : defaults.handshake_burst,
-        .connect_timeout_ns = given_or(given->connect_timeout_ns, defaults.connect_timeout_ns),
-        .handshake_timeout_ns =
-            given_or(given->handshake_timeout_ns, defaults.handshake_timeout_ns),
-        .close_timeout_ns = given_or(given->close_timeout_ns, defaults.close_timeout_ns),
-        .patient_frames = given->patient_frames,
-        .key_records_max = given->key_records_max,
-        .proxies = given->proxies,
-        .proxy_count = given->proxy_count,
-        .links = given->links,
-        .link_count = given->link_count,
-        .may_hold = given->may_hold,
-        .may_hold_owner = given->may_hold_owner,
-    };
+    struct link_config config = *given;
+    config.frame_size_max = given_or(given->frame_size_max, LINK_FRAME_SIZE_MAX_DEFAULT);
+    config.send_queue_max = given_or(given->send_queue_max, LINK_SEND_QUEUE_MAX_DEFAULT);
+    config.handshakes_max = given_or(given->handshakes_max, LINK_HANDSHAKES_MAX_DEFAULT);
+    if (given->handshake_rate.count == 0) {
+        config.handshake_rate.count = LINK_HANDSHAKE_RATE_DEFAULT;
+        config.handshake_rate.period_ns = SEC_NS;
+    }
+    config.handshake_burst = given_or(given->handshake_burst, LINK_HANDSHAKE_BURST_DEFAULT);
+    config.connect_timeout_ns =
+        given_or(given->connect_timeout_ns, LINK_CONNECT_TIMEOUT_NS_DEFAULT);
+    config.handshake_timeout_ns =
+        given_or(given->handshake_timeout_ns, LINK_HANDSHAKE_TIMEOUT_NS_DEFAULT);
+    config.close_timeout_ns = given_or(given->close_timeout_ns, LINK_CLOSE_TIMEOUT_NS_DEFAULT);
     config.congested_above = given_or(given->congested_above, config.send_queue_max / 4);
     config.congested_below = given_or(given->congested_below, config.congested_above / 2);
     CHECK(config.frame_size_max <= UINT32_MAX);

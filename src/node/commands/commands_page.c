@@ -1,22 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* commands_page.c - listings in pages, sorted as the reference sorts them. */
+#include "base/ascii.h"
 #include "core/json/json_write.h"
 #include "node/commands/commands_request.h"
 
-/* Decimal digits alone; false: none, or more than any offset could be. */
-static bool
-read_number(struct span text, size_t *number)
-{
-    size_t value = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        if (text.data[i] < '0' || text.data[i] > '9' || value > UINT32_MAX) {
-            return false;
-        }
-        value = value * 10 + (text.data[i] - '0');
-    }
-    *number = value;
-    return text.size > 0;
-}
+/* More than any offset could be. */
+#define PAGE_NUMBER_MAX (UINT32_MAX * UINT64_C(10) + 9)
 
 /* A token is "<offset>:<limit>", as the reference writes it; what is none starts over, as there. */
 struct command_window
@@ -24,11 +13,10 @@ commands_window(const struct command_request *request)
 {
     struct command_window window = { .limit = COMMANDS_PAGE_DEFAULT };
     struct span token = request->page_token;
-    size_t colon = span_find(token, ':');
-    size_t offset;
-    size_t limit;
-    if (colon < token.size && read_number(span_part(token, 0, colon), &offset) &&
-        read_number(span_after(token, colon + 1), &limit)) {
+    uint64_t offset;
+    uint64_t limit;
+    if (ascii_read_decimal(span_take_until(&token, ':'), PAGE_NUMBER_MAX, &offset) &&
+        ascii_read_decimal(token, PAGE_NUMBER_MAX, &limit)) {
         window = (struct command_window){ .offset = offset, .limit = limit > 0 ? limit : 1 };
     }
     if (request->has_limit) {
