@@ -92,6 +92,7 @@ enter(struct bridge *bridge, struct call *call, enum call_state state)
     call->state = state;
     if (state != CALL_HELD) {
         call->out.hop = state;
+        call->out.has_tried_link = call->out.has_tried_link || state == CALL_AT_LINK;
         call->out.sent_at = bridge->now.mono;
     }
 }
@@ -171,7 +172,7 @@ apply_rule_time(struct bridge *bridge, struct call *call, const struct rib_impor
         call_limit_deadline(limit, call->started_at, call->deadline, &call->out.rule_timeout_ns);
 }
 
-/* A rule counts a call once, also if the call waits and is sent later. From its first attempt on, its deadline stays. */
+/* A rule counts a call once, also if the call waits and is sent later. From its first attempt on a link, its deadline stays. */
 static bool
 admit(struct bridge *bridge, struct call *call, const struct rib_import *import,
     struct call_error *error)
@@ -193,7 +194,7 @@ admit(struct bridge *bridge, struct call *call, const struct rib_import *import,
     }
     release_import_rule(call);
     call->out.limit = limit;
-    if (call->out.hop == CALL_IDLE) {
+    if (!call->out.has_tried_link) {
         apply_rule_time(bridge, call, import, limit);
     }
     return true;
