@@ -174,7 +174,8 @@ on_peer_refused(void *owner, const char *reason, bool dialed)
     if (dialed) {
         return;
     }
-    if (strstr(reason, "the other end refused with TLS alert") == reason) {
+    if (strstr(reason, "the other end refused with TLS alert") == reason ||
+        (named != NULL && link_remedy_is_distrust(reason))) {
         reason_set(&admin->last_alert, "%s", reason);
         admin->last_alert_at = admin_now(admin).mono;
     }

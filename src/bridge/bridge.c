@@ -315,11 +315,28 @@ start(struct bridge *bridge, const struct event *event)
     }
 }
 
+/* The first free member of a group dials, so that a partner's only bridge is at "eu" and not at "eu~4". */
+static void
+pass_dial_forward(struct bridge *bridge, uint32_t link)
+{
+    for (uint32_t i = bridge_group_leader(bridge, link); i < link; i++) {
+        if (bridge->links[i].group == bridge->links[link].group &&
+            link_session_pass_dial(
+                &bridge->ports[link].session, &bridge->ports[i].session, bridge->now.mono)) {
+            bridge_touch(bridge, i);
+            return;
+        }
+    }
+}
+
 static void
 tick(struct bridge *bridge, const struct event *event)
 {
     member_step(bridge->member, event);
     looking_touch_due(bridge, event);
+    for (uint32_t i = 0; i < bridge->looking.touched_count; i++) {
+        pass_dial_forward(bridge, bridge->looking.touched[i]);
+    }
     for (uint32_t i = 0; i < bridge->looking.touched_count && !bridge->left; i++) {
         link_port_step(bridge, bridge->looking.touched[i], event);
     }

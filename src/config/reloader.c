@@ -115,9 +115,10 @@ end(struct reloader *reloader, enum reloader_outcome outcome)
     reloader->status.outcome = outcome;
     reloader->status.counts[outcome]++;
     if (!reloader->request.dry_run) {
-        reloader->status.refusal = outcome == RELOADER_APPLIED
-                                       ? (struct reason){ "" }
-                                       : reload_errors_summary(reloader_errors(reloader), "reload");
+        reloader->status.refusal =
+            outcome == RELOADER_APPLIED
+                ? (struct reason){ "" }
+                : reload_errors_summary(reloader_errors(reloader), "reload --dry-run");
     }
     if (outcome == RELOADER_APPLIED) {
         reloader->status.restart_count = count_restarts(&reloader->changes);

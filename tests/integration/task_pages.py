@@ -42,4 +42,7 @@ def sections(page):
 
 
 def after_a_tutorial():
-    return [sections(page)[heading] for page, heading in AFTER_A_TUTORIAL]
+    """With a crash after `link disable`, which the page says that a block survives."""
+    disable = "    eu# mpregctl link disable ap\n"
+    return [sections(page)[heading].replace(disable, f"{disable}    eu# systemctl kill --signal=KILL mpreg-bridge\n")
+            for page, heading in AFTER_A_TUTORIAL]

@@ -40,7 +40,7 @@ class BackupOfState(BackupCase):
         self.assertIn("Keep it secret", self.us.shell(backup))
         self.assertEqual(os.stat(self.us.path("us.backup")).st_mode & 0o777, 0o600)
         shutil.copy(self.us.path("us.backup"), new.folder)
-        self.assertIn("Blocks brought: eu\nBlocks lost here: none\n", new.shell(restore.replace("10.0.0.3", new.address)))
+        self.assertIn("Disabled links: eu\nLinks that are enabled again: none\n", new.shell(restore.replace("10.0.0.3", new.address)))
         self.assertEqual(new.read("bridge.yaml"), self.us.read("bridge.yaml").replace(self.us.address, new.address))
         self.assertEqual(new.start().link("eu")["state"], "disabled")
         self.assertIn("disable", new.ctl("audit"))

@@ -20,7 +20,7 @@ class SecondBridge(HostsCase):
         self.pair(ap, us)
         us.ctl("link disable ap")
         second = self.second_bridge(us)
-        self.assertIn("Blocks brought: ap\n", second.said)
+        self.assertIn("Disabled links: ap\n", second.said)
         self.assertNotIn(us.read("authority/ca.key").encode(), b"".join(file[0] for file in second.files().values()))
         self.assertNotIn("us-1.key", second.files())
         second.start()
@@ -112,7 +112,7 @@ class SecondBridge(HostsCase):
         for host, other in ((us, "us-2"), (second, "us-1")):
             self.assertIn(f"sibling {other} cannot be asked, and may still serve eu", host.ctl("link disable eu --all", 2))
             self.assertIn(f"{other} cannot be asked: it has not been met", host.shell("mpregctl doctor || true"))
-        self.assertIn("Blocked here: eu\n", self.carry(us))
+        self.assertIn("Disabled here: eu\n", self.carry(us))
         us.ctl("status --forget us-2")
         us.ctl("link disable eu --all")
 

@@ -354,6 +354,25 @@ judge_memory(struct admin_bridge *admin, struct now now)
     alert_book_tell(&alerts->book, &fault, now);
 }
 
+/* A cluster may consist of bridges alone, and a new sibling is not known as a bridge in its first moment. */
+static void
+judge_cluster(struct admin_bridge *admin, struct now now)
+{
+    const struct member *member = bridge_member(admin->bridge);
+    bool has_provider = member_has_provider(member);
+    admin->alerts.rounds_with_provider += has_provider;
+    if (member_ready(member) && (has_provider || admin->alerts.rounds_with_provider < 3)) {
+        return;
+    }
+    const struct alert_fault fault = { .rule = SPAN("cluster-lost"),
+        .subject = admin->name,
+        .condition = "cluster",
+        .severity = "critical",
+        .for_ns = 60 * SEC_NS,
+        .message = "No MPREG server or node of the cluster is connected" };
+    alert_book_tell(&admin->alerts.book, &fault, now);
+}
+
 /* ---- Rounds ---- */
 
 static void
@@ -397,6 +416,7 @@ admin_alerts_notice(struct admin_bridge *admin, struct now now)
     }
     if (alerts->config->enabled) {
         judge_memory(admin, now);
+        judge_cluster(admin, now);
         judge_reloads(admin, now);
         judge_renewals(admin, now);
         judge_clones(admin, now);

@@ -24,6 +24,7 @@ struct admin_alerts {
     struct instant due;                                              /* of the next round */
     uint64_t functions_dropped;                                      /* as of the last round */
     struct instant dropped_until;                                    /* their alert lasts so long */
+    uint64_t rounds_with_provider; /* in which an MPREG server or node was connected */
 };
 
 /* `config` lives until admin_alerts_follow() is given another one; `admin` has its name and federation. */

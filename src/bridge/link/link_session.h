@@ -346,6 +346,13 @@ void link_session_reconfigure(
 /* It has ended for good, and forgets the texts of its configuration. */
 void link_session_rename(struct link_session *session);
 
+/*
+ * If a dial of `session` is due and both merely wait for their next dial, they exchange their schedules, so that `other`
+ * dials now. false: nothing has changed.
+ */
+bool link_session_pass_dial(
+    struct link_session *session, struct link_session *other, struct instant now);
+
 /* START, or after link_session_stop(): dial, or wait for the far side. */
 void link_session_start(struct link_session *session, struct now now, struct actions *actions);
 

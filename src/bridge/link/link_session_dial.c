@@ -33,3 +33,28 @@ link_session_dial(struct link_session *session, struct instant now, struct actio
     LOG_INFO(session->log, "link.connecting", LOG_SPAN("link", config->name),
         LOG_SPAN("address", action->address), LOG_U64("dials", session->stats.dials));
 }
+
+/* Not a session that expects a certain bridge back. */
+static bool
+waits_for_any_bridge(const struct link_session *session, struct instant now)
+{
+    return session->state == LINK_DOWN && session->retry_at.ns != INSTANT_NEVER.ns &&
+           !link_session_is_suspended(session) && instant_reached(session->restart_until, now) &&
+           instant_reached(session->upgrade_until, now);
+}
+
+bool
+link_session_pass_dial(struct link_session *session, struct link_session *other, struct instant now)
+{
+    const struct instant due = session->retry_at;
+    const struct link_retry retry = session->retry;
+    if (!instant_reached(due, now) || !waits_for_any_bridge(session, now) ||
+        !waits_for_any_bridge(other, now)) {
+        return false;
+    }
+    session->retry_at = other->retry_at;
+    session->retry = other->retry;
+    other->retry_at = due;
+    other->retry = retry;
+    return true;
+}

@@ -26,6 +26,17 @@ type_words(enum yaml_type type)
                                       : "a mapping";
 }
 
+/* `choices` may be NULL. */
+static void
+hint_choices(const struct yaml_choice *choices, struct yaml_errors *errors)
+{
+    for (const struct yaml_choice *choice = choices; choice != NULL && choice->name != NULL;
+         choice++) {
+        yaml_errors_hint(errors, "%s%s%s", choice == choices ? "(allowed: " : ", ", choice->name,
+            choice[1].name == NULL ? ")" : "");
+    }
+}
+
 static void
 report_kind(const struct yaml_node *node, const char *wanted, struct yaml_errors *errors)
 {
@@ -203,10 +214,7 @@ read_choice(const struct yaml_node *node, const struct yaml_choice *choices,
     if (suggest.best != NULL) {
         yaml_errors_hint(errors, "did you mean '%s'? ", suggest.best);
     }
-    for (const struct yaml_choice *choice = choices; choice->name != NULL; choice++) {
-        yaml_errors_hint(errors, "%s%s", choice == choices ? "(allowed: " : ", ", choice->name);
-    }
-    yaml_errors_hint(errors, ")");
+    hint_choices(choices, errors);
     return false;
 }
 
@@ -426,7 +434,9 @@ report_missing(const struct yaml_node *node, const struct yaml_key *key,
 {
     bool is_listed = key->is_list && key->type != YAML_TYPE_PAIR;
     YAML_FAIL(errors, node, "key '%s' is missing in %s", key->name, shape->name);
-    yaml_errors_hint(errors, "give it %s", is_listed ? "a list" : type_words(key->type));
+    yaml_errors_hint(errors, "give it %s%s", is_listed ? "a list" : type_words(key->type),
+        key->choices == NULL ? "" : " ");
+    hint_choices(key->choices, errors);
 }
 
 void

@@ -464,6 +464,9 @@ struct member_stats member_stats(const struct member *member);
 /* At least one peer is up, or there is no seed to wait for. */
 bool member_ready(const struct member *member);
 
+/* Whether a peer is up that is not known to be a bridge. */
+bool member_has_provider(const struct member *member);
+
 /* Until then a server that is up may not have told its functions yet. */
 struct instant member_catalog_pending_until(const struct member *member);
 

@@ -69,6 +69,10 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
         reason_set(&text,
             "expires at %s; have your authority sign %s, and replace this file with the result",
             value_write_time(renewal->end).text, path.text);
+        if (access(renewal->ca_key_file, F_OK) == 0) {
+            reason_add(
+                &text, "; or return to the local authority with mpregctl cert issue --force");
+        }
         report(renewing, file, "requested", APP_DIFFERENT, text.text);
     }
     buf_destroy(&request);

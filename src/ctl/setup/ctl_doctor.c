@@ -15,7 +15,8 @@ conclude(struct doctor *doctor)
             (json_int_t)doctor->faults, "warnings", (json_int_t)doctor->warnings, "checks",
             doctor->findings));
     } else if (code == APP_OK) {
-        (void)printf("\nnothing is wrong\n");
+        (void)puts(doctor->status != NULL ? "\nnothing is wrong"
+                                          : "\nthe bridge does not run; nothing else is wrong");
     } else {
         (void)printf("\nNext steps by symptom: docs/runbook/symptoms.md\n");
         (void)printf("%zu failed, %zu warning%s\n", doctor->faults, doctor->warnings,

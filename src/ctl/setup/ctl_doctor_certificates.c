@@ -86,9 +86,9 @@ look_at_far_chains(struct doctor *doctor)
         /* Without a resume window, a session never moves to a new connection. */
         if (ctl_flag(item, "outdated") && doctor->config->resume_window_ns > 0) {
             doctor_find(doctor, DOCTOR_WARNING,
-                "unless the partner has resume_window: 0s, it refuses the certificate, and the "
-                "link ends with its connection; send it the authority: mpregctl peer update NAME "
-                "--authority FILE",
+                "the link fails at its next connection if the partner lacks the authority: send it "
+                "mpregctl peer update NAME --authority FILE. With resume_window: 0s at the "
+                "partner, this warning is normal",
                 "link %s: bridge %s has not accepted our new certificate", ctl_text(item, "link"),
                 ctl_text(item, "far_bridge"));
         }
@@ -126,6 +126,23 @@ visit(struct doctor *doctor, const struct config_link *link, const struct value_
         (unsigned)address->port, reason.text);
 }
 
+/* The first free place of a link with max_bridges dials the addresses that have no connection. */
+static void
+look_at_free_place(struct doctor *doctor, const struct config_link *link)
+{
+    const json_t *place = NULL;
+    CTL_EACH (item, doctor->links) {
+        const struct span name = link_name_of_member(span_from_text(ctl_text(item, "name")));
+        place =
+            place == NULL && ctl_flag(item, "spare") && span_is(name, link->name) ? item : place;
+    }
+    const char *reason = ctl_text(json_object_get(place, "session"), "last_reason");
+    if (span_starts_with(span_from_text(reason), SPAN("cannot connect"))) {
+        doctor_find(doctor, DOCTOR_WARNING, link_remedy(reason),
+            "link %s: another of the partner's addresses fails: %s", link->name, reason);
+    }
+}
+
 /* The running bridge knows: a visitor with its certificate would take the place of its connection. */
 static void
 look_at_running(struct doctor *doctor, const struct config_link *link)
@@ -137,6 +154,7 @@ look_at_running(struct doctor *doctor, const struct config_link *link)
     if (doctor_link_is_up(doctor, link->name) &&
         value_read_time(ctl_text(session, "far_certificate_ends_at"), &end) == VALUE_OK) {
         report_far(doctor, link, ctl_text(state, "far_bridge"), end);
+        look_at_free_place(doctor, link);
         return;
     }
     if (doctor_link_is_closed(state)) {
@@ -147,23 +165,22 @@ look_at_running(struct doctor *doctor, const struct config_link *link)
         return;
     }
     const struct value_address *listen = &doctor->config->link_listen;
-    struct reason accepting = {
-        "run mpregctl doctor on the partner's host: that side connects, and is told what is wrong"
-    };
     const char *alert = ctl_text(doctor->status, "last_tls_alert");
-    if (alert[0] != '\0') {
-        reason_add(&accepting, "; at a recent dial of this bridge, %s", alert);
-    } else if (listen->port != 0 && config_is_numeric(listen->host) &&
+    struct reason help;
+    reason_set(&help, "%s",
+        state == NULL       ? "mpregctl reload"
+        : reason[0] != '\0' ? link_remedy(reason)
+        : link->connect_count > 0
+            ? "run this again when the first dial has ended"
+            : "run mpregctl doctor on the partner's host, which dials and is told what is wrong");
+    if (link->accept && alert[0] != '\0') {
+        reason_add(&help, "; but at a recent dial of this bridge, %s", alert);
+    } else if (link->connect_count == 0 && listen->port != 0 && config_is_numeric(listen->host) &&
                strcmp(listen->host, "::") != 0) {
-        reason_add(&accepting, "; link_listen is on %s, so it must dial an %s address",
+        reason_add(&help, "; link_listen is on %s, so it must dial an %s address that leads there",
             listen->host, listen->is_ipv6 ? "IPv6" : "IPv4");
     }
-    doctor_find(doctor, DOCTOR_FAULT,
-        state == NULL             ? "mpregctl reload"
-        : reason[0] != '\0'       ? link_remedy(reason)
-        : link->connect_count > 0 ? "run this again when the first dial has ended"
-                                  : accepting.text,
-        "link %s is %s%s%s", link->name,
+    doctor_find(doctor, DOCTOR_FAULT, help.text, "link %s is %s%s%s", link->name,
         state == NULL ? "unknown to the running bridge" : ctl_text(state, "state"),
         reason[0] == '\0' ? "" : ": ", reason);
 }

@@ -4,6 +4,7 @@
 
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/setup/ctl_doctor.h"
+#include "host/link/link_remedy.h"
 #include "host/system/file_system.h"
 
 /* Less traffic than this says nothing about the path. */
@@ -141,10 +142,12 @@ look_at_alert(struct doctor *doctor, const json_t *alert)
                   strcmp(condition, "siblings") == 0 || strcmp(condition, "publications") == 0 ||
                   (strcmp(condition, "certificate") == 0 &&
                       strcmp(rule, "certificate-refused") != 0);
+    /* It is pending for a moment after each start. */
+    is_reported =
+        is_reported || (strcmp(condition, "cluster") == 0 && ctl_is(alert, "state", "pending"));
     struct reason help;
     reason_set(&help,
-        "see mpregctl %s; to silence it once it fires: mpregctl alerts --acknowledge %s",
-        strcmp(condition, "function_failing") == 0 ? "top, and the function's log" : "events",
+        "see docs/runbook/alerts.md; to acknowledge it: mpregctl alerts --acknowledge %s",
         ctl_text(alert, "id"));
     if (!is_reported && !ctl_is(alert, "state", "resolved") &&
         ctl_text(alert, "acknowledged_at")[0] == '\0') {
@@ -169,6 +172,19 @@ doctor_look_at_alerts(struct doctor *doctor)
     json_decref(answer);
 }
 
+static void
+look_at_readiness(struct doctor *doctor, const json_t *sibling)
+{
+    struct reason page;
+    reason_set(&page, "/v1/siblings/%s/v1/status", ctl_text(sibling, "address"));
+    json_t *status = doctor_ask(doctor, page.text);
+    CTL_EACH (reason, json_object_get(status, "reasons")) {
+        doctor_find(doctor, DOCTOR_WARNING, "run mpregctl doctor there", "%s is not ready: %s",
+            ctl_text(sibling, "bridge"), json_is_string(reason) ? json_string_value(reason) : "");
+    }
+    json_decref(status);
+}
+
 void
 doctor_look_at_siblings(struct doctor *doctor)
 {
@@ -178,10 +194,13 @@ doctor_look_at_siblings(struct doctor *doctor)
     CTL_EACH (bridge, json_object_get(answer, "bridges")) {
         if (json_object_get(bridge, "error") != NULL) {
             doctor_find(doctor, DOCTOR_WARNING,
-                "if it is gone for good: mpregctl status --forget BRIDGE", "%s cannot be asked: %s",
-                ctl_text(bridge, "bridge"), ctl_text(bridge, "error"));
+                link_remedy_is_distrust(ctl_text(bridge, "error"))
+                    ? "give it the present authority: docs/tasks/second-bridge.md#keep-them-alike"
+                    : "if it is gone for good: mpregctl status --forget BRIDGE",
+                "%s cannot be asked: %s", ctl_text(bridge, "bridge"), ctl_text(bridge, "error"));
         } else if (bridge_at > 0) {
             doctor_find(doctor, DOCTOR_OK, NULL, "%s answers", ctl_text(bridge, "bridge"));
+            look_at_readiness(doctor, bridge);
         }
         if (bridge_at > 0) {
             doctor_look_at_carriers(doctor, bridge);

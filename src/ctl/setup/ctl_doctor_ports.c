@@ -105,7 +105,7 @@ look_at_missing_seeds(struct doctor *doctor)
     const json_t *cluster = json_object_get(doctor->status, "cluster");
     CTL_EACH (seed, json_object_get(cluster, "missing_seeds")) {
         doctor_find(doctor, DOCTOR_WARNING, link_remedy(ctl_text(seed, "reason")),
-            "the seed %s does not accept this bridge as a member: %s", ctl_text(seed, "url"),
+            "this bridge has not joined the seed %s: %s", ctl_text(seed, "url"),
             ctl_text(seed, "reason"));
     }
 }
@@ -124,9 +124,19 @@ doctor_look_at_ports(struct doctor *doctor)
         free = look_at_listener(doctor, "link_listen", &config->link_listen) && free;
         free = look_at_listener(doctor, "admin.listen", &config->admin.listen) && free;
         doctor->is_blocked = !free;
+        if (free) {
+            doctor_find(doctor, DOCTOR_SKIPPED, "start it: systemctl start mpreg-bridge",
+                "bridge %s does not run", config->bridge.name);
+        }
     }
     look_at_seeds(doctor);
     look_at_missing_seeds(doctor);
+    CTL_EACH (reason, json_object_get(doctor->status, "reasons")) {
+        if (strstr(json_string_value(reason), "of the cluster is connected") != NULL) {
+            doctor_find(
+                doctor, DOCTOR_FAULT, "see the seeds, above", "%s", json_string_value(reason));
+        }
+    }
 }
 
 /* ---- Names ---- */

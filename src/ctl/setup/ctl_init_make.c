@@ -308,7 +308,7 @@ print_steps(const struct making *making)
     const struct ctl_path *files = making->files;
     int step = 1;
     if (init->force) {
-        (void)printf("Files that were replaced are kept as NAME.~N~. The token is new: restart a "
+        (void)printf("Any file that was replaced is kept as NAME.~N~. The token is new: restart a "
                      "bridge that runs.\n");
     }
     (void)printf("%s is the configuration of bridge %s. What is left to do:\n\n",

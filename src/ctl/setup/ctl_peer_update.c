@@ -73,11 +73,16 @@ peering_update(struct peering *peer)
     }
     (void)fputs(is_opened ? "The link is set to accept dials.\n" : "", stdout);
     peering_print_addresses(peer->own);
+    if (json_array_size(peer->addresses) == 0 &&
+        json_array_size(json_object_get(peer->own, "addresses")) > 0) {
+        (void)puts(
+            "That repeats the last update of this bridge. If it is outdated, add --address.");
+    }
     if (peer->authority != NULL) {
         (void)printf(ctl_flag(peer->own, "keep_authorities")
                          ? "%s will trust this authority beside the present ones.\nWhen all "
                            "partners have accepted, give each of your bridges a certificate of it, "
-                           "and repeat this command (docs/tasks/partners.md).\n"
+                           "and repeat this command (docs/tasks/certificates.md).\n"
                          : "%s will trust this authority alone.\nBefore it accepts, mpregctl cert "
                            "show --all there must list each of your bridges with this authority.\n",
             name);
@@ -194,6 +199,26 @@ check_update(const struct peering *peer, const struct config_link *link, bool is
                : NULL;
 }
 
+/* `link` is as before the update. */
+static void
+print_changes(const struct peering *peer, const struct config_link *link, bool sets_addresses,
+    bool sets_authority)
+{
+    for (size_t i = 0; sets_addresses && i < link->connect_count; i++) {
+        ctl_print_line(
+            "Former address: %s port %u", link->connect[i].host, (unsigned)link->connect[i].port);
+    }
+    if (sets_addresses) {
+        peering_print_addresses(peer->far);
+    }
+    if (sets_authority) {
+        (void)puts(
+            ctl_flag(peer->far, "keep_authorities")
+                ? "The link trusts one more authority: see mpregctl cert show."
+                : "The link trusts only the authority of this update: see mpregctl cert show.");
+    }
+}
+
 int
 peering_accept_update(struct peering *peer)
 {
@@ -228,7 +253,7 @@ peering_accept_update(struct peering *peer)
         ctl_print_json(json_pack(
             "{s:b,s:s,s:b}", "ok", 1, "peer", name, "in_effect", result == PEERING_RELOADED));
     } else {
-        peering_print_addresses(peer->far);
+        print_changes(peer, link, sets_addresses && !is_repeat, sets_authority && !is_repeat);
         (void)printf("%s is updated.\n%s", name, peering_effect_text(peer, result));
     }
     return result == PEERING_RELOADED || peer->files_only ? APP_OK : APP_DIFFERENT;

@@ -27,6 +27,7 @@ struct restore {
     bool is_update;      /* of a sibling that is installed; peer->record is its BUNDLE_RECORD */
     bool needs_signing;
     bool has_new_key;
+    bool replaces_authority;
     struct ctl_token token; /* of the running sibling */
     json_t *old_links;      /* of the sibling, before the update */
     json_t *unchanged;      /* [NAME] that only get their permissions */
@@ -189,6 +190,7 @@ compare(struct restore *restore, const char *name)
         (void)json_array_append_new(peer->kept, json_string(path.text));
     } else if (strcmp(here, wanted) != 0 && may_change) {
         (void)json_array_append_new(restore->changes, json_string(name));
+        restore->replaces_authority |= here[0] != '\0' && strcmp(name, "authority/ca.pem") == 0;
     } else if (text != NULL && strcmp(here, wanted) == 0) {
         (void)json_array_append_new(restore->unchanged, json_string(name));
     }
@@ -405,7 +407,7 @@ print_update(const struct restore *restore, json_t *links)
     (void)printf("%sLinks added: %s\n",
         restore->has_new_key ? "This bridge has a new key and certificate.\n" : "",
         list_links(links, restore->old_links).text);
-    (void)printf("Links removed: %s\nBlocked here: %s\n",
+    (void)printf("Links removed: %s\nDisabled here: %s\n",
         list_links(restore->old_links, links).text, list_links(restore->blocked, NULL).text);
 }
 
@@ -429,20 +431,25 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
     }
     if (restore->is_update) {
         print_update(restore, links);
-        (void)fputs(peering_effect_text(peer, reload), stdout);
+        (void)fputs(reload == PEERING_RELOADED ? "The bridge has reloaded.\n"
+                                               : peering_effect_text(peer, reload),
+            stdout);
         return;
     }
-    (void)printf("Blocks brought: %s\nBlocks lost here: %s\nBlocks and removals of partners after "
-                 "that time are missing. Repeat them, and start the bridge.\n",
+    (void)printf("Disabled links: %s\nLinks that are enabled again: %s\n%sStart the bridge.\n",
         list_links(json_object_get(restore->bundle.head, "blocks"), NULL).text,
-        list_links(restore->lost, NULL).text);
+        list_links(restore->lost, NULL).text,
+        restore->sibling[0] != '\0'
+            ? ""
+            : "Blocks and removals of partners after that time are missing. Repeat them.\n");
+    if (restore->replaces_authority && restore->sibling[0] == '\0') {
+        (void)puts("The backup has another authority than this host had. Partners that trust only "
+                   "that one refuse the bridge.");
+    }
     if (peer->host != NULL) {
         (void)printf("A partner that dials a name needs %s under that name; one that dials an "
-                     "address needs mpregctl peer update.\n%s",
-            peer->host,
-            restore->sibling[0] == '\0' ? ""
-                                        : "A partner needs max_bridges of 2 or more on its link to "
-                                          "use both bridges at once.\n");
+                     "address needs mpregctl peer update.\n",
+            peer->host);
     }
 }
 

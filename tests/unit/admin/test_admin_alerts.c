@@ -107,11 +107,32 @@ START_TEST(a_link_that_is_down_is_told_once_and_that_it_is_back_too)
     free(text);
     rig->bridges[EU].unreachable = false;
     rig_pass(rig, 60 * SEC_NS);
+    us_node = rig_peer_join(rig, US, "ws://us-n:1"); /* the silent node was dropped meanwhile */
     judge();
     expect_state("resolved", "Link eu is down");
     judge();
     ck_assert_uint_eq(told_count, 2);
     ck_assert_ptr_nonnull(strstr(told, "\"status\":\"resolved\""));
+}
+END_TEST
+
+START_TEST(a_cluster_without_its_nodes_is_told_after_a_minute)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    for (int round = 0; round < 3; round++) {
+        judge();
+    }
+    expect_state("(none)", "");
+    rig_pass(rig, 60 * SEC_NS); /* the node is silent, and is dropped */
+    judge();
+    expect_state("pending", "No MPREG server or node");
+    rig_pass(rig, 60 * SEC_NS);
+    judge();
+    expect_state("firing", "No MPREG server or node");
+    us_node = rig_peer_join(rig, US, "ws://us-n:1");
+    judge();
+    expect_state("resolved", "No MPREG server or node");
 }
 END_TEST
 
@@ -290,6 +311,7 @@ main(void)
     TCase *tests = tcase_create("alerts");
     tcase_add_checked_fixture(tests, set_up, close_world);
     tcase_add_test(tests, a_link_that_is_down_is_told_once_and_that_it_is_back_too);
+    tcase_add_test(tests, a_cluster_without_its_nodes_is_told_after_a_minute);
     tcase_add_test(tests, a_link_that_was_down_for_too_long_is_not_available);
     tcase_add_test(tests, functions_that_vanish_are_counted_by_reason);
     tcase_add_test(tests, a_certificate_is_told_of_before_it_ends);

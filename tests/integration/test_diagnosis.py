@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What an operator is told when a bridge, its cluster, a sibling or one of a partner's addresses fails."""
+import re
+import shutil
+import signal
+from pathlib import Path
+
+from authority import Authority
+from hosts import HostsCase, absent_node, free_address
+from world import await_that
+
+
+def await_finding(host, pattern):
+    await_that(f"doctor on {host.name} says {pattern}", lambda: re.search(pattern, host.shell("mpregctl doctor || true")))
+
+
+class DiagnosisTest(HostsCase):
+    def linked(self, of_host=""):
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(us, eu, f"--export 'math.*' {of_host.format(us.address)}", "--import 'math.*' --prefix us.")
+        return us, eu
+
+    def test_a_stopped_bridge_and_its_damaged_database_are_named(self):
+        us = self.first_bridge("us").start()
+        us.stop()
+        self.assertIn("bridge us-1 does not run", us.ctl("doctor", 2))  # the warning: it has no link
+        with open(us.path("state/state.db"), "r+b") as database:
+            database.write(b"damaged")
+        Path(us.path("state/state.db-wal")).unlink(missing_ok=True)
+        self.assertRegex(us.ctl("doctor", 1), r"failed .*state\.db is damaged")
+
+    def test_a_partner_stays_blocked_without_a_database_by_the_steps_of_the_runbook(self):
+        us, eu = self.linked()
+        us.stop()
+        shutil.rmtree(us.path("state"))
+        authority = Path(us.path("peers/eu.d/ca.pem")).rename(us.path("away.pem"))
+        us.start()
+        await_finding(eu, "trusts no certificate|does not trust")
+        us.ctl("link disable eu")
+        authority.rename(us.path("peers/eu.d/ca.pem"))
+        await_finding(eu, "disabled")
+        self.assertEqual(us.link("eu")["session"]["count"], 0)
+
+    def test_a_new_token_reaches_a_sibling(self):
+        us = self.first_bridge("us").start()
+        second = self.second_bridge(us).start()
+        us.shell("openssl rand -hex 32 > token")
+        us.popen.send_signal(signal.SIGHUP)
+        await_that("us-1 takes it", lambda: "taken" in us.shell("mpregctl reload && echo taken || true"))
+        self.carry(us)
+        self.assertEqual(second.read("token"), us.read("token"))
+        second.ctl("reload")
+
+    def test_a_bridge_without_its_cluster_fails_and_raises_an_alert(self):
+        us = self.first_bridge("us", seed=absent_node()).start()
+        self.assertRegex(us.ctl("doctor", 1), "failed +no other node of the cluster is connected")
+        await_that("the alert begins", lambda: re.search("critical .* cluster-lost", us.shell("mpregctl alerts || true")))
+
+    def test_siblings_that_have_only_each_other_raise_the_alert(self):
+        us = self.first_bridge("us").start()
+        self.second_bridge(us).start()
+        await_that("the bridge has had its node for some rounds", lambda: us.get_json("/v1/status")["uptime_seconds"] > 6)
+        self.assertNotIn("cluster-lost", us.shell("mpregctl alerts || true"))
+        us.node.kill()
+        await_that("the alert begins", lambda: "cluster-lost" in us.shell("mpregctl alerts || true"))
+
+    def test_the_only_bridge_of_a_partner_is_at_the_first_place(self):
+        """Each place has its own schedule of dials, and the partner refuses the first ones."""
+        us, eu = self.linked()
+        for _ in range(4):
+            eu.await_link("us")
+            us.stop()
+            eu.stop()
+            eu.start()
+            await_that("dials fail", lambda: sum(link["session"]["dials"] for link in eu.get_json("/v1/links")["links"]) > 4)
+            us.start()
+        eu.await_link("us")
+
+    def test_the_dialer_names_an_address_that_fails_beside_one_that_works(self):
+        wrong = free_address()
+        _, eu = self.linked(f"--address {{}}:9443 --address {wrong}:9443")
+        await_finding(eu, f"warning +link us: another of the partner's addresses fails: .*{wrong}")
+
+    def test_a_sibling_that_is_not_ready_is_named(self):
+        us, _ = self.linked()
+        self.second_bridge(us).start()  # eu does not know its address
+        await_finding(us, "warning +us-2 is not ready: link 'eu' is down")
+
+    def test_the_listener_names_a_certificate_that_it_refuses(self):
+        us, eu = self.linked()
+        eu.stop()
+        Authority(self.world, "foreign").issue("eu-1")
+        for suffix in ("pem", "key"):
+            Path(eu.path(f"eu-1.{suffix}")).write_bytes(Path(self.world.path(f"eu-1.{suffix}")).read_bytes())
+        eu.start()
+        await_finding(us, "at a recent dial of this bridge, .*certificate verify failed")
+        self.assertIn("mpregctl cert issue --force", eu.ctl("cert renew --force", 2))
+
+    def test_a_removed_partner_is_told_that_it_may_be_removed(self):
+        us, eu = self.linked()
+        us.ctl("peer remove eu")
+        await_finding(eu, "the partner has removed this bridge")
+
+    def test_an_update_says_what_it_repeats_and_what_it_changes(self):
+        us, eu = self.linked()
+        us.ctl("peer update eu --address 127.0.0.1:1 --out ../update")
+        us.ctl("cert ca --out new")
+        said = us.ctl("peer update eu --authority new/ca.pem --out ../update")
+        self.assertIn("That repeats the last update", said)
+        accepted = eu.ctl(f"peer accept ../update --code {re.search(r'update: ([A-Z0-9-]+)', said)[1]}")
+        self.assertIn(f"Former address: {us.address} port 9443\neu dials us at 127.0.0.1:1.\nThe link trusts one more authority", accepted)
+
+    def test_a_restore_names_another_authority(self):
+        us = self.first_bridge("us")
+        us.ctl("backup ../backup")
+        self.assertNotIn("another authority", us.ctl("restore ../backup --force"))
+        us.ctl("cert ca --out authority --force")
+        self.assertIn("another authority", us.ctl("restore ../backup --force"))
