@@ -50,15 +50,10 @@ manual_names(enum command_value kind)
     return NULL;
 }
 
-bool
-manual_next_word(const char **rest, char *word, size_t size)
+void
+manual_write_words(const char *words, FILE *out)
 {
-    size_t length = strcspn(*rest, "|");
-    if (length == 0) {
-        return false;
+    for (const char *at = words; *at != '\0'; at++) {
+        (void)fputc(*at == '|' ? ' ' : *at, out);
     }
-    CHECK(length < size);
-    (void)snprintf(word, size, "%.*s", (int)length, *rest);
-    *rest += length + ((*rest)[length] == '|' ? 1 : 0);
-    return true;
 }

@@ -34,7 +34,7 @@ void manual_write_escaped(const char *text, const char *special, const char *esc
 /* What `PROGRAM complete` calls names of this kind; NULL: it is no kind that the running program knows. */
 const char *manual_names(enum command_value kind);
 
-/* The next of the words in "a|b|c", or false. Begin with *rest = words. */
-bool manual_next_word(const char **rest, char *word, size_t size);
+/* "a|b|c" as "a b c". */
+void manual_write_words(const char *words, FILE *out);
 
 #endif

@@ -55,15 +55,12 @@ static void
 write_kind(const struct command *program, enum command_value kind, const char *words, FILE *out)
 {
     const char *names = manual_names(kind);
-    char word[64];
     if (names != NULL) {
         manual_write_template(program, " -a '(__FUNCTION_names ", out);
         (void)fprintf(out, "%s)'", names);
     } else if (kind == COMMAND_WORD) {
-        const char *before = " -a '";
-        for (const char *rest = words; manual_next_word(&rest, word, sizeof(word)); before = " ") {
-            (void)fprintf(out, "%s%s", before, word);
-        }
+        (void)fputs(" -a '", out);
+        manual_write_words(words, out);
         (void)fputc('\'', out);
     } else if (kind == COMMAND_FOLDER) {
         (void)fputs(" -a '(__fish_complete_directories)'", out);

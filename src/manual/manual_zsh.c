@@ -45,16 +45,13 @@ write_value(const struct command *program, const char *name, enum command_value 
     const char *words, FILE *out)
 {
     const char *names = manual_names(kind);
-    char word[64];
     (void)fprintf(out, ":%s:", name);
     if (names != NULL) {
         manual_write_template(program, "_FUNCTION_names ", out);
         (void)fputs(names, out);
     } else if (kind == COMMAND_WORD) {
-        const char *before = "(";
-        for (const char *rest = words; manual_next_word(&rest, word, sizeof(word)); before = " ") {
-            (void)fprintf(out, "%s%s", before, word);
-        }
+        (void)fputc('(', out);
+        manual_write_words(words, out);
         (void)fputc(')', out);
     } else if (kind != COMMAND_TEXT) {
         (void)fputs(kind == COMMAND_FILE ? "_files" : "_files -/", out);

@@ -4,15 +4,21 @@
  */
 #include "ctl/call/client.h"
 
+#include <netinet/in.h>
 #include <signal.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
 #include <libwebsockets.h>
 
+#include "base/check.h"
 #include "base/list.h"
+#include "base/reason.h"
 #include "core/wire/envelope.h"
-#include "ctl/call/client_names.h"
+#include "host/system/names.h"
 #include "host/tls/tls_peer.h"
 
 /* What a small program can spare: question, answer, and the copies on their way. */
@@ -293,6 +299,107 @@ on_timeout(lws_sorted_usec_list_t *timer)
     }
 }
 
+/* ---- The addresses of a host, on a loop of its own: getaddrinfo() alone may block for longer than the user will wait ---- */
+
+#define CLIENT_ADDRESSES_MAX 8
+
+struct client_addresses {
+    char texts[CLIENT_ADDRESSES_MAX][INET6_ADDRSTRLEN + 16]; /* with a zone */
+    size_t count;
+    bool late; /* there was no answer in time */
+};
+
+struct search {
+    struct names names;
+    struct names_lookup lookup;
+    uv_timer_t timer;
+    struct client_addresses *addresses;
+    struct reason *reason;
+};
+
+static void
+on_names_closed(struct names *names)
+{
+    (void)names;
+}
+
+/* Once; then the loop ends. */
+static void
+end_search(struct search *search)
+{
+    names_cancel(&search->lookup);
+    uv_close((uv_handle_t *)&search->timer, NULL);
+    names_close(&search->names, on_names_closed);
+}
+
+static void
+on_time(uv_timer_t *timer)
+{
+    struct search *search = timer->data;
+    search->addresses->late = true;
+    reason_set(search->reason, "no answer in time");
+    end_search(search);
+}
+
+/* names_close() is not for callbacks of the lookup: the timer ends the search in the next turn. */
+static void
+on_end(uv_timer_t *timer)
+{
+    end_search(timer->data);
+}
+
+static void
+on_answer(struct names_lookup *lookup, const struct addrinfo *found, const char *why_not)
+{
+    struct search *search = CONTAINER_OF(lookup, struct search, lookup);
+    struct client_addresses *addresses = search->addresses;
+    if (found == NULL) {
+        reason_set(search->reason, "no address found: %s", why_not);
+    }
+    for (; found != NULL && addresses->count < CLIENT_ADDRESSES_MAX; found = found->ai_next) {
+        char *text = addresses->texts[addresses->count];
+        addresses->count += getnameinfo(found->ai_addr, found->ai_addrlen, text,
+                                sizeof(addresses->texts[0]), NULL, 0, NI_NUMERICHOST) == 0;
+    }
+    (void)uv_timer_start(&search->timer, on_end, 0, 0);
+}
+
+/* false: *reason says why there is none. */
+static bool
+client_find_addresses(const char *host, uint64_t timeout_ms, struct client_addresses *addresses,
+    struct reason *reason)
+{
+    struct search search = { .addresses = addresses, .reason = reason };
+    uv_loop_t loop;
+    *addresses = (struct client_addresses){ .count = 0 };
+    if (names_is_number(host)) {
+        addresses->count = 1;
+        (void)snprintf(addresses->texts[0], sizeof(addresses->texts[0]), "%.*s",
+            (int)sizeof(addresses->texts[0]) - 1, host);
+        return true;
+    }
+    reason_set(reason, "the name has no address");
+    if (uv_loop_init(&loop) != 0) {
+        reason_set(reason, "the system cannot create an event loop");
+        return false;
+    }
+    names_open(&search.names, &loop, 0);
+    CHECK(uv_timer_init(&loop, &search.timer) == 0);
+    search.timer.data = &search;
+    list_init(&search.lookup.link);
+    search.lookup.on_answer = on_answer;
+    (void)uv_timer_start(&search.timer, on_time, timeout_ms, 0);
+    if (!names_look_up(&search.names, &search.lookup, host)) {
+        reason_set(reason, "no memory for the lookup of the name");
+        (void)uv_timer_start(&search.timer, on_end, 0, 0);
+    }
+    while (uv_run(&loop, UV_RUN_DEFAULT) != 0) {
+        continue;
+    }
+    CHECK(uv_loop_close(&loop) == 0);
+    return addresses->count > 0;
+}
+
 /* ---- The way there and back ---- */
 
 static bool
@@ -334,10 +441,7 @@ static void
 converse_with(struct client *client, const char *address)
 {
     const struct value_url *url = client->question->url;
-    char host_header[sizeof(url->address.host) + 16];
-    bool is_v6 = strchr(url->address.host, ':') != NULL;
-    (void)snprintf(host_header, sizeof(host_header), is_v6 ? "[%s]:%u" : "%s:%u", url->address.host,
-        (unsigned int)url->address.port);
+    const struct value_address_text host_header = value_write_address(&url->address);
     /* Names are compared by tls_peer_accept_server(): libwebsockets cuts v6 addresses at the colon. */
     int tls_flags = LCCSCF_USE_SSL | LCCSCF_SKIP_SERVER_CERT_HOSTNAME_CHECK;
     const struct lws_client_connect_info info = {
@@ -345,7 +449,7 @@ converse_with(struct client *client, const char *address)
         .address = address,
         .port = url->address.port,
         .path = "/",
-        .host = host_header,
+        .host = host_header.text,
         .alpn = "http/1.1",
         .ssl_connection = LCCSCF_HTTP_NO_FOLLOW_REDIRECT | (client->tls == NULL ? 0 : tls_flags),
     };
@@ -387,17 +491,6 @@ converse(struct client *client)
     staying = NULL;
 }
 
-/* In the words of dials that nodes make. */
-static void
-name_address(struct client *client)
-{
-    const struct value_url *url = client->question->url;
-    const struct reason why = *client->reason;
-    bool is_v6 = strchr(url->address.host, ':') != NULL;
-    reason_set(client->reason, "%s://%s%s%s:%u: %s", url->secure ? "wss" : "ws", is_v6 ? "[" : "",
-        url->address.host, is_v6 ? "]" : "", (unsigned int)url->address.port, why.text);
-}
-
 enum client_result
 client_ask(const struct client_question *question, struct buf *answer, struct reason *reason)
 {
@@ -415,7 +508,10 @@ client_ask(const struct client_question *question, struct buf *answer, struct re
         lws_context_destroy(client.context);
     }
     if (client.result == CLIENT_NOT_CONNECTED) {
-        name_address(&client);
+        /* In the words of dials that nodes make. */
+        const struct reason why = *reason;
+        reason_set(reason, "%s://%s: %s", question->url->secure ? "wss" : "ws",
+            value_write_address(&question->url->address).text, why.text);
     }
     tls_peer_context_free(client.tls);
     buf_destroy(&client.message);

@@ -40,68 +40,32 @@ print_help(const struct ctl *ctl, FILE *out)
     }
 }
 
-/* The result of reading an option that all verbs have. */
-enum ctl_common {
-    CTL_COMMON_TAKEN = 0,
-    CTL_COMMON_HELP,  /* the help of the verb was printed: end with APP_OK */
-    CTL_COMMON_WRONG, /* reported: end with APP_USAGE */
-    CTL_COMMON_OTHER, /* it is an option of the verb */
-};
-
-static enum ctl_common
-take_common(struct ctl *ctl, const struct options *options, int code)
+/* The options of all verbs that only set something. false: it is none of them. */
+static bool
+take_common(struct ctl *ctl, int code, const char *value)
 {
-    /* A verb may have output formats of its own, or use -w for --write. */
-    if ((code == 'o' && ctl->command->run != NULL && command_has_option(ctl->command, "output")) ||
-        (code == 'w' && command_has_option(ctl->command, "write"))) {
-        return CTL_COMMON_OTHER;
-    }
-    switch (code) {
-    case 'a':
-        ctl->admin = options->value;
-        return CTL_COMMON_TAKEN;
-    case CTL_OPTION_CONFIG:
-        ctl->config_file = options->value;
-        return CTL_COMMON_TAKEN;
-    case CTL_OPTION_ADMIN_CA:
-        ctl->admin_ca = options->value;
-        return CTL_COMMON_TAKEN;
-    case CTL_OPTION_ADMIN_CERT:
-        ctl->admin_cert = options->value;
-        return CTL_COMMON_TAKEN;
-    case CTL_OPTION_ADMIN_KEY:
-        ctl->admin_key = options->value;
-        return CTL_COMMON_TAKEN;
-    case 'o':
-        ctl->lines = strcmp(options->value, "lines") == 0;
-        ctl->json = ctl->lines || strcmp(options->value, "json") == 0;
-        if (!ctl->json && strcmp(options->value, "table") != 0) {
-            (void)options_fault(
-                options, "unknown output '%s' (allowed: table, json, lines)", options->value);
-            return CTL_COMMON_WRONG;
+    const struct {
+        int code;
+        const char **value;
+    } texts[] = { { 'a', &ctl->admin }, { 'T', &ctl->token_file },
+        { CTL_OPTION_CONFIG, &ctl->config_file }, { CTL_OPTION_ADMIN_CA, &ctl->admin_ca },
+        { CTL_OPTION_ADMIN_CERT, &ctl->admin_cert }, { CTL_OPTION_ADMIN_KEY, &ctl->admin_key } };
+    for (size_t i = 0; i < COUNT_OF(texts); i++) {
+        if (texts[i].code == code) {
+            *texts[i].value = value;
+            return true;
         }
-        return CTL_COMMON_TAKEN;
-    case CTL_OPTION_WIDE:
-        ctl_screen_set_wide();
-        return CTL_COMMON_TAKEN;
-    case 'w':
-        ctl->watch = true;
-        return CTL_COMMON_TAKEN;
-    case CTL_OPTION_ALL:
-        ctl->all = true;
-        return CTL_COMMON_TAKEN;
-    case 'T':
-        ctl->token_file = options->value;
-        return CTL_COMMON_TAKEN;
-    case 'h':
-        print_help(ctl, stdout);
-        return CTL_COMMON_HELP;
-    case CTL_OPTION_VERSION:
-        (void)printf("%s %s (%s)\n", ctl->program, BUILD_INFO_VERSION, BUILD_INFO_COMPILER);
-        return CTL_COMMON_HELP;
-    default:
-        return code == OPTIONS_BAD ? CTL_COMMON_WRONG : CTL_COMMON_OTHER;
     }
+    if (code == CTL_OPTION_WIDE) {
+        ctl_screen_set_wide();
+    } else if (code == CTL_OPTION_ALL) {
+        ctl->all = true;
+    } else if (code == 'w' && !command_has_option(ctl->command, "write")) {
+        ctl->watch = true;
+    } else {
+        return false;
+    }
+    return true;
 }
 
 /* true: *code is an option of the verb, or OPTIONS_ARGUMENT. false: it is OPTIONS_END, or the exit code to end with. */
@@ -109,19 +73,35 @@ static bool
 next_option(struct ctl *ctl, int *code)
 {
     struct options *line = &ctl->line;
-    enum ctl_common common = CTL_COMMON_TAKEN;
-    while (common == CTL_COMMON_TAKEN && (*code = options_next(line)) != OPTIONS_END) {
-        if (*code == OPTIONS_ARGUMENT && ctl->command->run != NULL &&
-            ctl->command->arguments[0].name == NULL) {
-            *code = options_fault(line, "unexpected argument '%s'", line->value);
-            return false;
+    const struct command *command = ctl->command;
+    while ((*code = options_next(line)) != OPTIONS_END) {
+        /* A verb may have output formats of its own, or use -w for --write. */
+        if (*code == 'o' && (command->run == NULL || !command_has_option(command, "output"))) {
+            ctl->lines = strcmp(line->value, "lines") == 0;
+            ctl->json = ctl->lines || strcmp(line->value, "json") == 0;
+            if (!ctl->json && strcmp(line->value, "table") != 0) {
+                *code = options_fault(
+                    line, "unknown output '%s' (allowed: table, json, lines)", line->value);
+                return false;
+            }
+        } else if (!take_common(ctl, *code, line->value)) {
+            break;
         }
-        common = take_common(ctl, line, *code);
     }
-    if (common == CTL_COMMON_HELP || common == CTL_COMMON_WRONG) {
-        *code = common == CTL_COMMON_HELP ? APP_OK : APP_USAGE;
+    if (*code == OPTIONS_ARGUMENT && command->run != NULL && command->arguments[0].name == NULL) {
+        *code = options_fault(line, "unexpected argument '%s'", line->value);
+    } else if (*code == 'h') {
+        print_help(ctl, stdout);
+        *code = APP_OK;
+    } else if (*code == CTL_OPTION_VERSION) {
+        (void)printf("%s %s (%s)\n", ctl->program, BUILD_INFO_VERSION, BUILD_INFO_COMPILER);
+        *code = APP_OK;
+    } else if (*code == OPTIONS_BAD) {
+        *code = APP_USAGE;
+    } else {
+        return *code != OPTIONS_END;
     }
-    return common == CTL_COMMON_OTHER;
+    return false;
 }
 
 /* ctl->given_count: it was not given. */
@@ -246,22 +226,22 @@ ctl_print_json(json_t *json)
 }
 
 const char *
-ctl_text(const json_t *object, const char *key)
+ctl_text(const json_t *object, const char *path)
 {
-    const char *text = json_string_value(json_object_get(object, key));
+    const char *text = json_string_value(ctl_at(object, path));
     return text == NULL ? "" : text;
 }
 
 json_int_t
-ctl_integer(const json_t *object, const char *key)
+ctl_integer(const json_t *object, const char *path)
 {
-    return json_integer_value(json_object_get(object, key));
+    return json_integer_value(ctl_at(object, path));
 }
 
 double
-ctl_real(const json_t *object, const char *key)
+ctl_real(const json_t *object, const char *path)
 {
-    return json_number_value(json_object_get(object, key));
+    return json_number_value(ctl_at(object, path));
 }
 
 json_t *
@@ -277,15 +257,15 @@ ctl_at(const json_t *object, const char *path)
 }
 
 bool
-ctl_flag(const json_t *object, const char *key)
+ctl_flag(const json_t *object, const char *path)
 {
-    return json_is_true(json_object_get(object, key));
+    return json_is_true(ctl_at(object, path));
 }
 
 bool
-ctl_is(const json_t *object, const char *key, const char *text)
+ctl_is(const json_t *object, const char *path, const char *text)
 {
-    return strcmp(ctl_text(object, key), text) == 0;
+    return strcmp(ctl_text(object, path), text) == 0;
 }
 
 /* ---- Durations ---- */

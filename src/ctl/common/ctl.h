@@ -147,20 +147,20 @@ const char *ctl_setting(const char *option, const char *variable);
 /* A line of JSON on stdout. Takes `json`, which may be NULL: then nothing. */
 void ctl_print_json(json_t *json);
 
-/* The text of a member, or "" when it is absent or no text. */
-const char *ctl_text(const json_t *object, const char *key);
-/* Likewise, 0. */
-json_int_t ctl_integer(const json_t *object, const char *key);
-/* Likewise, 0; whole numbers too. */
-double ctl_real(const json_t *object, const char *key);
-
-/* Whether a member is true. */
-bool ctl_flag(const json_t *object, const char *key);
-
-/* Whether ctl_text() of a member is `text`. */
-bool ctl_is(const json_t *object, const char *key, const char *text);
-
 /* The member at a path such as "partner.wants"; NULL if there is none. */
 json_t *ctl_at(const json_t *object, const char *path);
+
+/* The text of such a member, or "" when it is absent or no text. */
+const char *ctl_text(const json_t *object, const char *path);
+/* Likewise, 0. */
+json_int_t ctl_integer(const json_t *object, const char *path);
+/* Likewise, 0; whole numbers too. */
+double ctl_real(const json_t *object, const char *path);
+
+/* Whether a member is true. */
+bool ctl_flag(const json_t *object, const char *path);
+
+/* Whether ctl_text() of a member is `text`. */
+bool ctl_is(const json_t *object, const char *path, const char *text);
 
 #endif

@@ -137,16 +137,15 @@ report_faults(const struct ctl *ctl, const json_t *faults)
 static bool
 is_overtaken(const json_t *policy, json_int_t number)
 {
-    return number > 0 && ctl_integer(json_object_get(policy, "reload"), "number") != number;
+    return number > 0 && ctl_integer(policy, "reload.number") != number;
 }
 
 /* Make the answer describe our change. false: reported; it was neither applied nor reverted, or that is unknown. */
 static bool
 take_previous_outcome(const struct ctl *ctl, json_t *policy, json_int_t number)
 {
-    const json_t *reload = json_object_get(policy, "reload");
-    const char *outcome = ctl_integer(reload, "number") == number + 1
-                              ? ctl_text(reload, "previous_outcome")
+    const char *outcome = ctl_integer(policy, "reload.number") == number + 1
+                              ? ctl_text(policy, "reload.previous_outcome")
                               : "unknown";
     if (strcmp(outcome, "applied") != 0 && strcmp(outcome, "reverted") != 0) {
         return ctl_refuse(ctl,
@@ -214,28 +213,6 @@ ctl_policy_change_compare(const struct ctl *ctl)
     return code;
 }
 
-static bool
-is_good(enum ctl_policy_end end, bool may_revert)
-{
-    switch (end) {
-    case CTL_POLICY_APPLIED:
-    case CTL_POLICY_UNCONFIRMED:
-        return true;
-    case CTL_POLICY_REVERTED:
-        return may_revert;
-    case CTL_POLICY_UNDER_WAY:
-    case CTL_POLICY_COMPARED:
-    case CTL_POLICY_GUARDED:
-    case CTL_POLICY_NO_MEMORY:
-    case CTL_POLICY_INVALID:
-    case CTL_POLICY_BLOCKED:
-    case CTL_POLICY_SHADOWED:
-    case CTL_POLICY_UNKNOWN:
-        return false;
-    }
-    return false;
-}
-
 static void
 print_json(
     const json_t *policy, const struct ctl_policy_outcome *outcome, bool good, json_t *differences)
@@ -257,8 +234,10 @@ static int
 tell(const struct ctl *ctl, const json_t *policy, bool may_revert, json_t *differences)
 {
     struct ctl_policy_outcome outcome = ctl_policy_outcome(policy, log_sink_now().wall);
-    bool good = is_good(outcome.end, may_revert);
-    if (outcome.end == CTL_POLICY_REVERTED && may_revert) {
+    bool is_undone = outcome.end == CTL_POLICY_REVERTED && may_revert;
+    bool good =
+        is_undone || outcome.end == CTL_POLICY_APPLIED || outcome.end == CTL_POLICY_UNCONFIRMED;
+    if (is_undone) {
         /* The bridge has the differences of the change that was undone. */
         ctl_policy_differences_reverse(differences);
     }

@@ -15,11 +15,12 @@ static const struct kind {
     const char *name;
     const char *key;
     const char *word;
+    const char *count; /* its path in a link */
 } kinds[] = {
-    { "appear", "appear", "appears" },
-    { "vanish", "vanish", "vanishes" },
-    { "rename", "change", "renamed" },
-    { "alter", "alter", "altered" },
+    { "appear", "appear", "appears", "counts.appear" },
+    { "vanish", "vanish", "vanishes", "counts.vanish" },
+    { "rename", "change", "renamed", "counts.rename" },
+    { "alter", "alter", "altered", "counts.alter" },
 };
 
 struct item {
@@ -62,20 +63,6 @@ compare(const void *a, const void *b)
     return order != 0 ? order : compare_member(first, second, "function");
 }
 
-static void
-collect_link(struct items *items, const json_t *link)
-{
-    CTL_EACH (difference, json_object_get(link, "differences")) {
-        size_t kind = find_kind(ctl_text(difference, "kind"));
-        if (kind < COUNT_OF(kinds)) {
-            items->list[items->count] = (struct item){
-                .link = ctl_text(link, "link"), .kind = kind, .difference = difference
-            };
-            items->count++;
-        }
-    }
-}
-
 /* .list, for free(), borrows from `answer`; NULL: there are none, or no memory. */
 static struct items
 collect(const json_t *answer)
@@ -91,19 +78,25 @@ collect(const json_t *answer)
         return items;
     }
     CTL_EACH (link, links) {
-        collect_link(&items, link);
+        CTL_EACH (difference, json_object_get(link, "differences")) {
+            size_t kind = find_kind(ctl_text(difference, "kind"));
+            if (kind < COUNT_OF(kinds)) {
+                items.list[items.count++] =
+                    (struct item){ ctl_text(link, "link"), kind, difference };
+            }
+        }
     }
     qsort(items.list, items.count, sizeof(*items.list), compare);
     return items;
 }
 
-/* A number of each link, or of its object `part` if that is not NULL, over all links. */
+/* A number of each link, over all links. */
 static json_int_t
-sum(const json_t *answer, const char *part, const char *key)
+sum(const json_t *answer, const char *path)
 {
     json_int_t total = 0;
     CTL_EACH (link, json_object_get(answer, "links")) {
-        total += ctl_integer(part == NULL ? link : json_object_get(link, part), key);
+        total += ctl_integer(link, path);
     }
     return total;
 }
@@ -113,7 +106,7 @@ count_all(const json_t *answer)
 {
     json_int_t total = 0;
     for (size_t kind = 0; kind < COUNT_OF(kinds); kind++) {
-        total += sum(answer, "counts", kinds[kind].name);
+        total += sum(answer, kinds[kind].count);
     }
     return total;
 }
@@ -199,11 +192,11 @@ ctl_policy_differences_json(const json_t *answer)
         }
         (void)json_object_set_new(json, kinds[kind].key, list);
         (void)json_object_set_new(
-            counts, kinds[kind].key, json_integer(sum(answer, "counts", kinds[kind].name)));
+            counts, kinds[kind].key, json_integer(sum(answer, kinds[kind].count)));
     }
     (void)json_object_set_new(json, "counts", counts);
-    (void)json_object_set_new(json, "compared", json_integer(sum(answer, NULL, "compared")));
-    (void)json_object_set_new(json, "accepted", json_integer(sum(answer, NULL, "accepted")));
+    (void)json_object_set_new(json, "compared", json_integer(sum(answer, "compared")));
+    (void)json_object_set_new(json, "accepted", json_integer(sum(answer, "accepted")));
     (void)json_object_set(json, "keys", json_object_get(answer, "keys"));
     free(items.list);
     return json;
@@ -281,15 +274,14 @@ ctl_policy_differences_print(const json_t *answer, FILE *out)
     if (ctl_policy_differences_any(answer)) {
         for (size_t kind = 0; kind < COUNT_OF(kinds); kind++) {
             (void)fprintf(out, "%s%s %" JSON_INTEGER_FORMAT, kind == 0 ? "" : ", ", kinds[kind].key,
-                sum(answer, "counts", kinds[kind].name));
+                sum(answer, kinds[kind].count));
         }
     } else {
         (void)fputs("no differences", out);
     }
     (void)fprintf(out,
         "; %" JSON_INTEGER_FORMAT " %s compared, %" JSON_INTEGER_FORMAT " pass today\n",
-        sum(answer, NULL, "compared"),
-        sum(answer, NULL, "compared_in_sections") > 0 ? "names" : "functions",
-        sum(answer, NULL, "accepted"));
+        sum(answer, "compared"), sum(answer, "compared_in_sections") > 0 ? "names" : "functions",
+        sum(answer, "accepted"));
     free(items.list);
 }

@@ -7,22 +7,28 @@
 
 #include "ctl/common/ctl.h"
 
-static const char *const names[] = {
-    [CTL_POLICY_UNDER_WAY] = "under_way",
-    [CTL_POLICY_COMPARED] = "compared",
-    [CTL_POLICY_APPLIED] = "applied",
-    [CTL_POLICY_UNCONFIRMED] = "unconfirmed",
-    [CTL_POLICY_GUARDED] = "guarded",
-    [CTL_POLICY_REVERTED] = "reverted",
-    [CTL_POLICY_NO_MEMORY] = "no_memory",
-    [CTL_POLICY_INVALID] = "invalid",
-    [CTL_POLICY_BLOCKED] = "blocked",
-    [CTL_POLICY_SHADOWED] = "shadowed",
-    [CTL_POLICY_UNKNOWN] = "unknown",
+/* Its name, and the words before the version in use. */
+static const struct {
+    const char *name;
+    const char *text;
+} ends[] = {
+    [CTL_POLICY_UNDER_WAY] = { "under_way", "a change is under way: " },
+    [CTL_POLICY_COMPARED] = { "compared", "" },
+    [CTL_POLICY_APPLIED] = { "applied", "" },
+    [CTL_POLICY_UNCONFIRMED] = { "unconfirmed", "" },
+    [CTL_POLICY_GUARDED] = { "guarded", "" },
+    [CTL_POLICY_REVERTED] = { "reverted", "the unconfirmed change was rolled back: " },
+    [CTL_POLICY_NO_MEMORY] = { "no_memory",
+        "nothing was changed, the bridge has too little memory: " },
+    [CTL_POLICY_INVALID] = { "invalid", "nothing was changed, the files have errors: " },
+    [CTL_POLICY_BLOCKED] = { "blocked",
+        "nothing was changed, another change was under way; try again: " },
+    [CTL_POLICY_SHADOWED] = { "shadowed", "a shadow comparison is running: " },
+    [CTL_POLICY_UNKNOWN] = { "unknown", "" },
 };
 
 static enum ctl_policy_end
-end_of_state(const char *state)
+end_of(const json_t *reload)
 {
     static const struct {
         const char *state;
@@ -36,23 +42,17 @@ end_of_state(const char *state)
         { "shadowing", CTL_POLICY_SHADOWED },
     };
     for (size_t i = 0; i < COUNT_OF(states); i++) {
-        if (strcmp(states[i].state, state) == 0) {
+        if (ctl_is(reload, "state", states[i].state)) {
             return states[i].end;
         }
     }
-    return CTL_POLICY_UNKNOWN;
-}
-
-static enum ctl_policy_end
-end_of(const json_t *reload)
-{
-    enum ctl_policy_end end = end_of_state(ctl_text(reload, "state"));
-    for (size_t i = 0; end == CTL_POLICY_UNKNOWN && i < COUNT_OF(names); i++) {
-        end = ctl_is(reload, "outcome", names[i]) ? (enum ctl_policy_end)i : end;
+    for (size_t i = 0; i < COUNT_OF(ends); i++) {
+        /* That a comparison began once says nothing of now. */
+        if (i != CTL_POLICY_SHADOWED && ctl_is(reload, "outcome", ends[i].name)) {
+            return (enum ctl_policy_end)i;
+        }
     }
-    /* That a comparison began once says nothing of now. */
-    return end == CTL_POLICY_SHADOWED && !ctl_is(reload, "state", "shadowing") ? CTL_POLICY_UNKNOWN
-                                                                               : end;
+    return CTL_POLICY_UNKNOWN;
 }
 
 static void
@@ -87,38 +87,15 @@ ctl_policy_outcome(const json_t *policy, struct wall now)
 {
     const json_t *reload = json_object_get(policy, "reload");
     json_int_t version = ctl_integer(policy, "version");
-    struct ctl_policy_outcome outcome = { .end = end_of(reload), .name = names[end_of(reload)] };
-    const char *text = "";
-    switch (outcome.end) {
-    case CTL_POLICY_GUARDED:
+    struct ctl_policy_outcome outcome = { .end = end_of(reload),
+        .name = ends[end_of(reload)].name };
+    if (outcome.end == CTL_POLICY_GUARDED) {
         tell_guarded(json_object_get(reload, "guarded"), &outcome.text);
-        return outcome;
-    case CTL_POLICY_UNCONFIRMED:
+    } else if (outcome.end == CTL_POLICY_UNCONFIRMED) {
         tell_unconfirmed(reload, version, now, &outcome);
-        return outcome;
-    case CTL_POLICY_UNDER_WAY:
-        text = "a change is under way: ";
-        break;
-    case CTL_POLICY_REVERTED:
-        text = "the unconfirmed change was rolled back: ";
-        break;
-    case CTL_POLICY_NO_MEMORY:
-        text = "nothing was changed, the bridge has too little memory: ";
-        break;
-    case CTL_POLICY_INVALID:
-        text = "nothing was changed, the files have errors: ";
-        break;
-    case CTL_POLICY_BLOCKED:
-        text = "nothing was changed, another change was under way; try again: ";
-        break;
-    case CTL_POLICY_SHADOWED:
-        text = "a shadow comparison is running: ";
-        break;
-    case CTL_POLICY_COMPARED:
-    case CTL_POLICY_APPLIED:
-    case CTL_POLICY_UNKNOWN:
-        break;
+    } else {
+        reason_set(&outcome.text, "%sversion %" JSON_INTEGER_FORMAT " is in use",
+            ends[outcome.end].text, version);
     }
-    reason_set(&outcome.text, "%sversion %" JSON_INTEGER_FORMAT " is in use", text, version);
     return outcome;
 }

@@ -191,11 +191,10 @@ static void
 sum_members(struct link_imports *link, const json_t *links)
 {
     CTL_EACH (member, links) {
-        const json_t *updates = json_object_get(member, "announcements");
         if (span_is(link_name_of_member(span_from_text(ctl_text(member, "name"))), link->name)) {
             link->counted = ctl_at(member, "table.counted");
-            link->updates +=
-                ctl_real(updates, "received") + ctl_real(updates, "received_withdrawn");
+            link->updates += ctl_real(member, "announcements.received") +
+                             ctl_real(member, "announcements.received_withdrawn");
             link->is_up |= ctl_is(member, "state", "up");
         }
     }

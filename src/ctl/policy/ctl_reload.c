@@ -119,11 +119,10 @@ print_changes(const json_t *changes)
 static void
 print_json(const struct end *end, const char *text)
 {
-    const json_t *faults = json_object_get(end->answer, "faults");
     json_t *json = json_pack("{s:b,s:s,s:s,s:O,s:O,s:O}", "ok", end->good, "outcome", end->outcome,
         end->good ? "text" : "error", text, "changes", json_object_get(end->answer, "changes"),
-        "errors", json_object_get(faults, "errors"), "warnings",
-        json_object_get(faults, "warnings"));
+        "errors", ctl_at(end->answer, "faults.errors"), "warnings",
+        ctl_at(end->answer, "faults.warnings"));
     if (end->differences != NULL) {
         (void)json_object_set_new(
             json, "policy_differences", ctl_policy_differences_json(end->differences));

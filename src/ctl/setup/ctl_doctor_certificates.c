@@ -149,10 +149,9 @@ look_at_running(struct doctor *doctor, const struct config_link *link)
 {
     struct wall end = { .ns = 0 };
     const json_t *state = doctor_link(doctor, link->name);
-    const json_t *session = json_object_get(state, "session");
-    const char *reason = ctl_text(session, "last_reason");
+    const char *reason = ctl_text(state, "session.last_reason");
     if (doctor_link_is_up(doctor, link->name) &&
-        value_read_time(ctl_text(session, "far_certificate_ends_at"), &end) == VALUE_OK) {
+        value_read_time(ctl_text(state, "session.far_certificate_ends_at"), &end) == VALUE_OK) {
         report_far(doctor, link, ctl_text(state, "far_bridge"), end);
         look_at_free_place(doctor, link);
         return;

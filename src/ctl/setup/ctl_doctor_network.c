@@ -74,27 +74,24 @@ look_at_buffers(struct doctor *doctor, const char *link, const json_t *socket)
 static void
 look_at_damping(struct doctor *doctor, const json_t *link)
 {
-    const json_t *damping = json_object_get(link, "damping");
-    if (ctl_flag(damping, "damped")) {
+    if (ctl_flag(link, "damping.damped")) {
         doctor_find(doctor, DOCTOR_WARNING,
             "other links are preferred meanwhile; to see why it broke: mpregctl events --kind link",
             "link %s is damped for %s: it broke too often", ctl_text(link, "name"),
-            ctl_seconds(damping, "seconds_left").text);
+            ctl_seconds(link, "damping.seconds_left").text);
     }
 }
 
 static void
 look_at_mtu(struct doctor *doctor, const struct config_link *link, const json_t *state)
 {
-    const json_t *socket = json_object_get(state, "socket");
-    const json_t *session = json_object_get(state, "session");
-    double stalls = ctl_real(session, "stalls");
-    double mss = ctl_real(socket, "mss");
+    double stalls = ctl_real(state, "session.stalls");
+    double mss = ctl_real(state, "socket.mss");
     if (stalls > 0) {
-        doctor_find(doctor, DOCTOR_FAULT, ctl_text(session, "remedy"),
+        doctor_find(doctor, DOCTOR_FAULT, ctl_text(state, "session.remedy"),
             "link %s connects but carries nothing (%.0f in a row), as with a wrong MTU",
             ctl_text(state, "name"), stalls);
-    } else if (ctl_flag(socket, "mss_guessed") && (link->mss == 0 || link->mss > mss)) {
+    } else if (ctl_flag(state, "socket.mss_guessed") && (link->mss == 0 || link->mss > mss)) {
         struct reason help;
         reason_set(&help, "correct the MTU of the path, or write mss: %.0f in this link", mss);
         doctor_find(doctor, DOCTOR_WARNING, help.text,

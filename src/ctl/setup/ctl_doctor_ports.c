@@ -102,8 +102,7 @@ look_at_seeds(struct doctor *doctor)
 static void
 look_at_missing_seeds(struct doctor *doctor)
 {
-    const json_t *cluster = json_object_get(doctor->status, "cluster");
-    CTL_EACH (seed, json_object_get(cluster, "missing_seeds")) {
+    CTL_EACH (seed, ctl_at(doctor->status, "cluster.missing_seeds")) {
         doctor_find(doctor, DOCTOR_WARNING, link_remedy(ctl_text(seed, "reason")),
             "this bridge has not joined the seed %s: %s", ctl_text(seed, "url"),
             ctl_text(seed, "reason"));

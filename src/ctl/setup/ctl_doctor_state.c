@@ -26,7 +26,7 @@ doctor_look_at_state(struct doctor *doctor)
 {
     const json_t *state = json_object_get(doctor->status, "state");
     const char *directory = ctl_text(state, "directory");
-    const char *log_fault = ctl_text(json_object_get(state, "access_log"), "fault");
+    const char *log_fault = ctl_text(state, "access_log.fault");
     doctor_begin(doctor, "state");
     if (doctor->status == NULL && !doctor->is_blocked) {
         look_at_database(doctor);

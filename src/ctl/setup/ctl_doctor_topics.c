@@ -19,9 +19,8 @@ doctor_look_at_topics(struct doctor *doctor)
     doctor_begin(doctor, "topics");
     CTL_EACH (link, doctor->links) {
         const char *name = ctl_text(link, "name");
-        const json_t *imports = ctl_at(link, "services.import");
-        json_int_t held =
-            ctl_integer(imports, "local_name") + ctl_integer(imports, "other_partner");
+        json_int_t held = ctl_integer(link, "services.import.local_name") +
+                          ctl_integer(link, "services.import.other_partner");
         for (int in = 0; in <= 1; in++) {
             const json_t *side = ctl_at(link, in ? "topics.import" : "topics.export");
             look_at_obstacle(doctor, name, in ? "topic is imported" : "topic is exported", side);
@@ -32,7 +31,7 @@ doctor_look_at_topics(struct doctor *doctor)
                     ctl_text(loss, "reason"));
             }
         }
-        if (json_is_true(ctl_at(link, "topics.carrying"))) {
+        if (ctl_flag(link, "topics.carrying")) {
             doctor_find(doctor, DOCTOR_OK, NULL, "link %s carries the topics of %s", name,
                 ctl_text(link, "federation"));
         }
@@ -58,7 +57,7 @@ doctor_look_at_carriers(struct doctor *doctor, const json_t *sibling)
     reason_set(&page, "/v1/siblings/%s/v1/links", ctl_text(sibling, "address"));
     CTL_EACH (link, doctor->links) {
         const char *federation = ctl_text(link, "federation");
-        if (!json_is_true(ctl_at(link, "topics.carrying"))) {
+        if (!ctl_flag(link, "topics.carrying")) {
             continue;
         }
         if (is_unreachable) {
@@ -68,8 +67,7 @@ doctor_look_at_carriers(struct doctor *doctor, const json_t *sibling)
         }
         answer = answer != NULL || is_unreachable ? answer : doctor_ask(doctor, page.text);
         CTL_EACH (other, ctl_at(answer, "links")) {
-            if (json_is_true(ctl_at(other, "topics.carrying")) &&
-                ctl_is(other, "federation", federation)) {
+            if (ctl_flag(other, "topics.carrying") && ctl_is(other, "federation", federation)) {
                 doctor_find(doctor, DOCTOR_FAULT, help,
                     "%s carries the topics of %s too, so subscribers get two copies", name,
                     federation);

@@ -255,18 +255,9 @@ add_filled(const struct ctl_init *init, const char *text, struct buf *out)
 void
 ctl_init_write(const struct ctl_init *init, enum ctl_init_text text, struct buf *out)
 {
-    switch (text) {
-    case CTL_INIT_CONFIG:
-        add_filled(init, config_text, out);
-        break;
-    case CTL_INIT_POLICY:
-        add_filled(init, policy_text, out);
-        break;
-    case CTL_INIT_HANDOVER:
-        add_filled(init, handover_text, out);
-        break;
-    case CTL_INIT_AWAITED:
-        add_filled(init, awaited_text, out);
-        break;
-    }
+    static const char *const templates[] = { [CTL_INIT_CONFIG] = config_text,
+        [CTL_INIT_POLICY] = policy_text,
+        [CTL_INIT_HANDOVER] = handover_text,
+        [CTL_INIT_AWAITED] = awaited_text };
+    add_filled(init, templates[text], out);
 }

@@ -188,7 +188,7 @@ report_accepted(const struct peering *peer, const char *code, const char *reply)
     }
     json_t *link = await_link(peer, name, reply == NULL ? peer->wait_ns : 0);
     const char *state = link == NULL ? "unknown" : ctl_text(link, "state");
-    const char *reason = ctl_text(json_object_get(link, "session"), "last_reason");
+    const char *reason = ctl_text(link, "session.last_reason");
     bool is_up = strcmp(state, "up") == 0;
     int exit_code =
         is_up || peer->files_only || (link != NULL && reply != NULL) ? APP_OK : APP_DIFFERENT;

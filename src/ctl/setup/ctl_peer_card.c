@@ -324,7 +324,7 @@ peering_card_read(struct peering *peer, const char *path)
     json_error_t error;
     buf_reset(&peer->text);
     if (!whole_file_read(path, &peer->text)) {
-        (void)ctl_fail(peer->ctl, "cannot read '%s': %s", path, strerror(errno));
+        (void)ctl_fail_path(peer->ctl, "read", path);
         return NULL;
     }
     buf_init(&decoded, &peer->mem, DECODED_SIZE_MAX(peer->text.size));

@@ -24,7 +24,7 @@ make_update(struct peering *peer, const char *name)
     }
     bool is_reused = !peering_card_expired(earlier) && peering_card_reuse(peer, earlier);
     /* The time orders the updates of several bridges; the count covers a clock that was set back. */
-    json_int_t next = json_integer_value(json_object_get(earlier, "serial")) + 1;
+    json_int_t next = ctl_integer(earlier, "serial") + 1;
     json_int_t now_ms = log_sink_now().wall.ns / (int64_t)MS_NS;
     json_decref(earlier);
     if (is_reused) {
@@ -166,7 +166,6 @@ check_connected(struct peering *peer, const char *name)
 static const char *
 check_update(const struct peering *peer, const struct config_link *link, bool is_repeat)
 {
-    const json_t *last = json_object_get(peer->record, "update");
     const struct ctl_path authority = peering_path(peer, ctl_text(peer->far, "from"), ".d/ca.pem");
     if (link == NULL || link->yaml->doc == peer->config->doc) {
         return "its sender has no link in peers_dir";
@@ -190,8 +189,7 @@ check_update(const struct peering *peer, const struct config_link *link, bool is
         return NULL;
     }
     if (peering_card_expired(peer->far) ||
-        json_integer_value(json_object_get(peer->far, "serial")) <=
-            json_integer_value(json_object_get(last, "serial"))) {
+        ctl_integer(peer->far, "serial") <= ctl_integer(peer->record, "update.serial")) {
         return "this update has expired, or a newer one was accepted; ask for a new one";
     }
     return has_new_authority(peer) && !is_same_file(link->ca_file, authority.text)

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin/common/admin_json.h"
 #include "base/sha256.h"
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/common/ctl_token.h"
@@ -173,7 +174,7 @@ compare(struct restore *restore, const char *name)
     char wanted[SHA256_TEXT_SIZE + 1] = "";
     const struct ctl_path path = path_of(restore, name);
     const char *last =
-        restore->is_update ? ctl_text(json_object_get(peer->record, "files"), name) : "";
+        restore->is_update ? admin_get_text(ctl_at(peer->record, "files"), name) : "";
     const json_t *text = json_object_get(restore->bundle.texts, name);
     if (text != NULL) {
         sha256_write(peering_span(text), wanted);

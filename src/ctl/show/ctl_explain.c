@@ -25,13 +25,12 @@ passes(const char *state)
 static void
 print_state(const json_t *answer, const json_t *explanation)
 {
-    const json_t *in = json_object_get(explanation, "in");
     const char *state = ctl_text(explanation, "state");
     const char *reason = ctl_text(explanation, "state_reason");
     bool accepted = ctl_is(explanation, "action", "accept");
-    ctl_print_line("%s %s, %s over link %s: %s%s%s%s", ctl_text(in, "function"),
-        ctl_text(in, "version"), ctl_text(answer, "direction"), ctl_text(answer, "link"), state,
-        reason[0] == '\0' ? "" : ": ", reason,
+    ctl_print_line("%s %s, %s over link %s: %s%s%s%s", ctl_text(explanation, "in.function"),
+        ctl_text(explanation, "in.version"), ctl_text(answer, "direction"),
+        ctl_text(answer, "link"), state, reason[0] == '\0' ? "" : ": ", reason,
         accepted && !passes(state) ? ", although policy accepts it" : "");
     if (accepted && ctl_text(explanation, "state_text")[0] != '\0') {
         ctl_print_line("  %s", ctl_text(explanation, "state_text"));

@@ -4,6 +4,7 @@
 #define CTL_SHOW_CTL_FIGURES_H
 
 #include "ctl/common/ctl.h"
+#include "ctl/show/ctl_view.h"
 
 #define CTL_LATENCY_HEADS "p50/p95/p99 ms", "PATH ms", "PARTNER ms"
 
@@ -33,5 +34,8 @@ double ctl_up_percent(const json_t *health, const char *window);
 
 /* The link's state; "unused" for a free place of max_bridges. */
 const char *ctl_link_state(const json_t *link);
+
+/* An event of /v1/events as a row of three columns: time, kind and description. */
+void ctl_event_add_row(struct ctl_table *table, const json_t *event);
 
 #endif

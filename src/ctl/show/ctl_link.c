@@ -66,7 +66,7 @@ change(const struct ctl *ctl, const char *verb, const char *name, struct reason 
     json_t *taken = ctl_post_link_verb(ctl, name, verb);
     json_t *answer = taken == NULL ? NULL : ctl_get(ctl, "/v1/links", NULL);
     const json_t *link = find_link(answer, name);
-    json_int_t imported = ctl_integer(json_object_get(link, "functions"), "imported");
+    json_int_t imported = ctl_integer(link, "functions.imported");
     json_t *output = link == NULL ? NULL
                                   : json_pack("{s:b,s:s,s:s,s:I}", "ok", true, "link", name,
                                         "state", ctl_text(link, "state"), "imported", imported);
@@ -180,14 +180,6 @@ print_agreement(const json_t *agreement)
     ctl_table_show_below(&table);
 }
 
-/* Nothing is rejected, as far as is known. */
-static bool
-is_agreed(const json_t *agreement)
-{
-    return ctl_integer(json_object_get(agreement, "export"), "rejected") == 0 &&
-           ctl_integer(json_object_get(agreement, "import"), "rejected") == 0;
-}
-
 int
 ctl_link_agreement(struct ctl *ctl)
 {
@@ -196,6 +188,9 @@ ctl_link_agreement(struct ctl *ctl)
         return ctl->exit_code;
     }
     json_t *answer = ctl_get(ctl, ctl_cell("/v1/links/%s/agreement", name).text, NULL);
-    int code = is_agreed(answer) ? APP_OK : APP_DIFFERENT;
+    /* Nothing is rejected, as far as is known. */
+    bool is_agreed =
+        ctl_integer(answer, "export.rejected") == 0 && ctl_integer(answer, "import.rejected") == 0;
+    int code = is_agreed ? APP_OK : APP_DIFFERENT;
     return ctl_present(ctl, answer, NULL, print_agreement) == APP_OK ? code : APP_FAILED;
 }

@@ -49,7 +49,7 @@ static struct ctl_cell
 state_of(const json_t *link)
 {
     const json_t *session = json_object_get(link, "session");
-    struct ctl_duration diverged = ctl_seconds(json_object_get(link, "table"), "diverged_seconds");
+    struct ctl_duration diverged = ctl_seconds(link, "table.diverged_seconds");
     return ctl_cell("%s%s%s%s",
         with_time_left(ctl_link_state(link), session, "suspended_seconds_left").text,
         ctl_flag(link, "doubted") ? ", doubted" : "", diverged.text[0] == '\0' ? "" : ", diverged ",
@@ -70,7 +70,7 @@ static bool
 has_reason_to_show(const json_t *link)
 {
     return strcmp(ctl_link_state(link), "up") != 0 &&
-           ctl_text(json_object_get(link, "session"), "last_reason")[0] != '\0';
+           ctl_text(link, "session.last_reason")[0] != '\0';
 }
 
 static void
@@ -85,8 +85,7 @@ add_row(struct ctl_table *table, const json_t *link)
         ctl_text(link, "far_bridge"), state_of(link).text,
         ctl_seconds(session, "uptime_seconds").text, availability_in(health).text,
         ctl_seconds(health, "rtt_smoothed_seconds").text, offset_in(health).text,
-        ctl_count(session, "flaps").text,
-        ctl_seconds(json_object_get(link, "damping"), "seconds_left").text,
+        ctl_count(session, "flaps").text, ctl_seconds(link, "damping.seconds_left").text,
         ctl_count(functions, "exported").text, ctl_count(functions, "denied").text,
         ctl_count(functions, "imported").text,
         with_time_left(ctl_count(routes, "stale").text, routes, "stale_seconds_left").text,
@@ -129,7 +128,7 @@ print_links(const json_t *answer)
     }
     ctl_table_show(&table);
     CTL_EACH (link, json_object_get(answer, "links")) {
-        const char *remedy = ctl_text(json_object_get(link, "session"), "remedy");
+        const char *remedy = ctl_text(link, "session.remedy");
         if (remedy[0] != '\0' && strcmp(ctl_link_state(link), "unused") != 0) {
             ctl_print_line("%s%s%s: %s", ctl_text(link, "name"), table.omits_first ? "" : " on ",
                 ctl_text(link, "bridge"), remedy);

@@ -52,7 +52,6 @@ print_cluster(const json_t *status)
 {
     const json_t *cluster = json_object_get(status, "cluster");
     const json_t *links = json_object_get(status, "links");
-    const json_t *memory = json_object_get(status, "memory");
     ctl_print_line(
         "cluster    %s as %s", ctl_text(cluster, "cluster_id"), ctl_text(cluster, "url"));
     ctl_print_line("functions  %s known, %s %s", ctl_count(cluster, "functions_known").text,
@@ -61,8 +60,9 @@ print_cluster(const json_t *status)
     if (links != NULL) {
         print_links(status, links);
     }
-    ctl_print_line("memory     %.1f MiB, peak %.1f MiB", ctl_real(memory, "used_bytes") / 1048576.0,
-        ctl_real(memory, "peak_bytes") / 1048576.0);
+    ctl_print_line("memory     %.1f MiB, peak %.1f MiB",
+        ctl_real(status, "memory.used_bytes") / 1048576.0,
+        ctl_real(status, "memory.peak_bytes") / 1048576.0);
 }
 
 static const char *

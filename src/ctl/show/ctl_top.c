@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "config/value/value.h"
-#include "ctl/show/ctl_event.h"
 #include "ctl/show/ctl_figures.h"
 #include "ctl/show/ctl_view.h"
 
@@ -21,12 +20,6 @@ struct top {
     json_t *links;
     json_t *busy;
 };
-
-static double
-seconds_between(const json_t *before, const json_t *now)
-{
-    return ctl_real(now, "uptime_seconds") - ctl_real(before, "uptime_seconds");
-}
 
 /* "12.3" a second; empty: there is nothing to compare with. */
 static struct ctl_cell
@@ -59,8 +52,7 @@ static double
 both_ways(const json_t *link, const char *section, const char *path)
 {
     const json_t *sides = json_object_get(link, section);
-    return json_number_value(ctl_at(ctl_at(sides, "export"), path)) +
-           json_number_value(ctl_at(ctl_at(sides, "import"), path));
+    return ctl_real(ctl_at(sides, "export"), path) + ctl_real(ctl_at(sides, "import"), path);
 }
 
 static void
@@ -69,7 +61,6 @@ add_link(struct ctl_table *table, const json_t *before, const json_t *link, doub
     static const char *const keys[] = { "name", "bridge" };
     const json_t *old = find(before, link, keys, COUNT_OF(keys));
     double known = old == NULL ? 0 : seconds;
-    const json_t *functions = json_object_get(link, "functions");
     const json_t *health = json_object_get(link, "health");
     const struct ctl_calls then = ctl_calls_of(old);
     const struct ctl_calls calls = ctl_calls_of(link);
@@ -77,8 +68,8 @@ add_link(struct ctl_table *table, const json_t *before, const json_t *link, doub
         ctl_cell("%.4g%%", ctl_up_percent(health, "24h")).text,
         ctl_seconds(health, "rtt_smoothed_seconds").text, rate_of(then.out, calls.out, known).text,
         rate_of(then.in, calls.in, known).text, rate_of(then.failed, calls.failed, known).text,
-        rate_of(then.refused, calls.refused, known).text, ctl_count(functions, "exported").text,
-        ctl_count(functions, "imported").text,
+        rate_of(then.refused, calls.refused, known).text,
+        ctl_count(link, "functions.exported").text, ctl_count(link, "functions.imported").text,
         rate_of(both_ways(old, "topics", "results.passed"),
             both_ways(link, "topics", "results.passed"), known)
             .text,
@@ -160,13 +151,9 @@ print_busy(const struct top *before, const struct top *now, double seconds, size
 static int
 compare_slowness(const void *a, const void *b)
 {
-    double p99[2];
-    for (int i = 0; i < 2; i++) {
-        const json_t *latency =
-            json_object_get(*(const json_t *const *)(i == 0 ? a : b), "latency");
-        p99[i] = ctl_real(json_object_get(latency, "total"), "p99_seconds");
-    }
-    return (p99[0] < p99[1]) - (p99[0] > p99[1]);
+    double more = ctl_real(*(const json_t *const *)b, "latency.total.p99_seconds") -
+                  ctl_real(*(const json_t *const *)a, "latency.total.p99_seconds");
+    return (more > 0) - (more < 0);
 }
 
 /* The slowest functions, then the slowest links in up to a third of the room. */
@@ -240,13 +227,12 @@ print_head(const json_t *status)
     struct ctl_screen screen = ctl_screen_of(stdout);
     bool ready = ctl_flag(status, "ready");
     enum ctl_tone tone = ready ? CTL_TONE_GOOD : CTL_TONE_BAD;
-    const json_t *memory = json_object_get(status, "memory");
     const char *name = ctl_text(status, "bridge");
-    ctl_print_text(name[0] == '\0' ? ctl_text(json_object_get(status, "cluster"), "url") : name);
+    ctl_print_text(name[0] == '\0' ? ctl_text(status, "cluster.url") : name);
     (void)printf("  %s%s%s  up for %s  %.1f MiB\n", ctl_tone_begin(&screen, tone),
         ready ? "ready" : "not ready", ctl_tone_end(&screen, tone),
         ctl_duration(ctl_real(status, "uptime_seconds")).text,
-        ctl_real(memory, "used_bytes") / 1048576.0);
+        ctl_real(status, "memory.used_bytes") / 1048576.0);
 }
 
 /* ---- A node ---- */
@@ -256,23 +242,21 @@ print_node(const struct top *before, const struct top *now, double seconds)
 {
     static const struct {
         const char *head;
-        const char *object;
-        const char *name;
+        const char *path;
     } counts[] = {
-        { "REQUESTS/s", "requests", "total" },
-        { "FAILED/s", "requests", "failed" },
-        { "CALLS HERE/s", "calls", "local" },
-        { "SENT/s", "calls", "remote" },
-        { "FOR OTHERS/s", "calls", "served" },
+        { "REQUESTS/s", "requests.total" },
+        { "FAILED/s", "requests.failed" },
+        { "CALLS HERE/s", "calls.local" },
+        { "SENT/s", "calls.remote" },
+        { "FOR OTHERS/s", "calls.served" },
     };
     const char *heads[COUNT_OF(counts)];
     const char *row[COUNT_OF(counts)];
     struct ctl_cell rates[COUNT_OF(counts)];
     struct ctl_table table;
     for (size_t i = 0; i < COUNT_OF(counts); i++) {
-        rates[i] =
-            rate_of(ctl_real(json_object_get(before->status, counts[i].object), counts[i].name),
-                ctl_real(json_object_get(now->status, counts[i].object), counts[i].name), seconds);
+        rates[i] = rate_of(ctl_real(before->status, counts[i].path),
+            ctl_real(now->status, counts[i].path), seconds);
         heads[i] = counts[i].head;
         row[i] = rates[i].text;
     }
@@ -305,7 +289,9 @@ show(struct ctl *ctl, void *owner)
         code = now.links == NULL || now.busy == NULL ? APP_FAILED : APP_OK;
     }
     if (code == APP_OK) {
-        double seconds = before->status == NULL ? 0 : seconds_between(before->status, now.status);
+        double grown =
+            ctl_real(now.status, "uptime_seconds") - ctl_real(before->status, "uptime_seconds");
+        double seconds = before->status == NULL ? 0 : grown;
         print_head(now.status);
         for (size_t i = 1; i < json_array_size(ctl->bridges); i++) {
             json_t *status =

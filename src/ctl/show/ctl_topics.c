@@ -62,7 +62,7 @@ rank_of(const json_t *link, size_t direction)
 {
     const json_t *topics =
         json_object_get(link, "topics") == NULL ? link : json_object_get(link, "topics");
-    return 2 * json_is_true(ctl_at(topics, direction == 0 ? "partner.carrying" : "carrying")) +
+    return 2 * ctl_flag(topics, direction == 0 ? "partner.carrying" : "carrying") +
            (ctl_is(link, "state", "up"));
 }
 
@@ -90,7 +90,7 @@ find_obstacle(const json_t *link, size_t direction, const json_t *explanation)
     const char *topic = json_string_value(ctl_at(explanation, "advertisement.topic"));
     const json_t *owner = topic == NULL ? ctl_at(link, "services")
                                         : ctl_at(ctl_at(link, "topics"), directions[direction]);
-    const char *reason = ctl_text(ctl_at(owner, "obstacle"), "reason");
+    const char *reason = ctl_text(owner, "obstacle.reason");
     if (!ctl_is(explanation, "action", "accept")) {
         return ctl_text(explanation, "reason")[0] != '\0' ? ctl_text(explanation, "reason")
                                                           : "the rule rejects it";

@@ -69,7 +69,7 @@ ctl_count(const json_t *object, const char *key)
 struct ctl_duration
 ctl_seconds(const json_t *object, const char *key)
 {
-    bool is_known = json_is_number(json_object_get(object, key));
+    bool is_known = json_is_number(ctl_at(object, key));
     return is_known ? ctl_duration(ctl_real(object, key)) : (struct ctl_duration){ "" };
 }
 
@@ -77,7 +77,7 @@ struct ctl_cell
 ctl_size(const json_t *object, const char *key)
 {
     static const char *const units[] = { "B", "KiB", "MiB", "GiB", "TiB" };
-    double size = json_number_value(ctl_at(object, key));
+    double size = ctl_real(object, key);
     size_t unit = 0;
     for (; size >= 1024 && unit + 1 < COUNT_OF(units); unit++) {
         size /= 1024;

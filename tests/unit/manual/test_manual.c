@@ -107,13 +107,12 @@ END_TEST
 
 START_TEST(words_come_one_by_one)
 {
-    char word[8];
-    const char *rest = "a|bc";
-    ck_assert(manual_next_word(&rest, word, sizeof(word)));
-    ck_assert_str_eq(word, "a");
-    ck_assert(manual_next_word(&rest, word, sizeof(word)));
-    ck_assert_str_eq(word, "bc");
-    ck_assert(!manual_next_word(&rest, word, sizeof(word)));
+    size_t size = 0;
+    FILE *out = open_memstream(&written, &size);
+    ck_assert_ptr_nonnull(out);
+    manual_write_words("a|bc", out);
+    ck_assert_int_eq(fclose(out), 0);
+    ck_assert_str_eq(written, "a bc");
 }
 END_TEST
 
