@@ -2,27 +2,10 @@
 /* bridge_settings.c - a configuration lives as long as the program or the policy store borrows from it. */
 #include "app/bridge_settings.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "admin/state/admin_state.h"
 #include "host/loop/memory_trim.h"
-
-/* The one in use, the one before, and one whose policies alone came into use. */
-#define KEPT_MAX 3
-
-struct bridge_settings {
-    struct bridge_settings_config config;
-    struct reloader *reloader;
-    struct config_bridge *kept[KEPT_MAX]; /* all that were in use but `started` */
-    size_t kept_count;
-    const struct config_bridge *current;
-    void *next;                      /* it waits until the engine is ready for policies; or NULL */
-    struct reloader_request request; /* of `next` */
-    bool waits;                      /* for the policies of the next one */
-    struct tls_context *next_tls;    /* of the configuration that is being reloaded; or NULL */
-    bool policy_file_changed;        /* and is read when no other change is under way */
-};
 
 /* ---- Reading, beside the loop ---- */
 
@@ -32,7 +15,7 @@ read_certificates(struct bridge_settings *settings, const struct config_bridge *
     struct yaml_errors *errors)
 {
     struct reason reason;
-    const struct config_bridge_name *running = &settings->config.started->bridge;
+    const struct config_bridge_name *running = &settings->started->bridge;
     if (config->tls.yaml == NULL) {
         return true;
     }
@@ -60,8 +43,8 @@ static void *
 load(void *self, struct yaml_errors *errors)
 {
     struct bridge_settings *settings = self;
-    struct config_bridge *config = config_bridge_load(
-        settings->config.path, CONFIG_LOAD_SETTINGS, &yaml_process_environment, errors);
+    struct config_bridge *config =
+        config_bridge_load(settings->path, CONFIG_LOAD_SETTINGS, &yaml_process_environment, errors);
     if (config != NULL && !read_certificates(settings, config, errors)) {
         config_bridge_free(config);
         return NULL;
@@ -75,7 +58,7 @@ compare(void *self, const void *next, struct config_changes *changes)
 {
     const struct bridge_settings *settings = self;
     config_bridge_diff(settings->current, next, YAML_LIVE, changes);
-    config_bridge_diff(settings->config.started, next, YAML_RESTART, changes);
+    config_bridge_diff(settings->started, next, YAML_RESTART, changes);
 }
 
 /* ---- Policies ---- */
@@ -83,7 +66,7 @@ compare(void *self, const void *next, struct config_changes *changes)
 static void
 warn_of_busy_policies(const struct bridge_settings *settings)
 {
-    LOG_WARN(&settings->config.daemon->sink.log, "policy.not_reloaded",
+    LOG_WARN(&settings->daemon->sink.log, "policy.not_reloaded",
         LOG_TEXT("reason", "another change is under way, or waits for its confirmation"),
         LOG_TEXT("advice", "confirm it or roll it back, then reload again"));
 }
@@ -92,12 +75,12 @@ warn_of_busy_policies(const struct bridge_settings *settings)
 static const char *
 place_links(const struct bridge_settings *settings, struct config_bridge *next)
 {
-    const struct bridge *bridge = settings->config.admin->bridge;
+    const struct bridge *bridge = settings->admin->bridge;
     bool used[RIB_LINKS_MAX];
     for (uint32_t i = 0; i < RIB_LINKS_MAX; i++) {
         used[i] = !bridge_index_is_free(bridge, i);
     }
-    if (next->link_count > 0 && settings->config.admin->tls == NULL) {
+    if (next->link_count > 0 && settings->admin->tls == NULL) {
         return "the first link needs a restart, since the bridge was started without certificates";
     }
     if (next->peers.is_missing && settings->current->peers.count > 0) {
@@ -128,7 +111,7 @@ begin_policies(struct bridge_settings *settings)
     };
     settings->waits = true;
     enum policy_store_result result =
-        policy_store_follow(settings->config.admin->policies, next, &change, log_sink_now().wall);
+        policy_store_follow(settings->admin->policies, next, &change, log_sink_now().wall);
     if (result != POLICY_STORE_OK) {
         settings->waits = false;
         warn_of_busy_policies(settings);
@@ -142,8 +125,8 @@ begin_policies(struct bridge_settings *settings)
 static bool
 is_ready(const struct bridge_settings *settings)
 {
-    const struct bridge *bridge = settings->config.admin->bridge;
-    bool loads = strcmp(policy_store_state(settings->config.admin->policies), "loading") == 0;
+    const struct bridge *bridge = settings->admin->bridge;
+    bool loads = strcmp(policy_store_state(settings->admin->policies), "loading") == 0;
     return (!loads && bridge_reload_is_possible(bridge)) ||
            bridge_reload(bridge)->state == RELOAD_CONFIRMING;
 }
@@ -192,7 +175,7 @@ reload_policies(const struct bridge_settings *settings)
         .author = SPAN("file change"),
     };
     enum policy_store_result result =
-        policy_store_reload(settings->config.admin->policies, &change, log_sink_now().wall);
+        policy_store_reload(settings->admin->policies, &change, log_sink_now().wall);
     if (result != POLICY_STORE_OK) {
         warn_of_busy_policies(settings);
     }
@@ -201,7 +184,7 @@ reload_policies(const struct bridge_settings *settings)
 void
 bridge_settings_notice(struct bridge_settings *settings)
 {
-    struct policy_store *policies = settings->config.admin->policies;
+    struct policy_store *policies = settings->admin->policies;
     if (settings->next != NULL && is_ready(settings)) {
         begin_policies(settings);
     }
@@ -226,8 +209,7 @@ free_unused(struct bridge_settings *settings)
     size_t kept = 0;
     for (size_t i = 0; i < settings->kept_count; i++) {
         struct config_bridge *config = settings->kept[i];
-        if (config == settings->current ||
-            policy_store_needs(settings->config.admin->policies, config)) {
+        if (config == settings->current || policy_store_needs(settings->admin->policies, config)) {
             settings->kept[kept++] = config;
         } else {
             config_bridge_free(config);
@@ -241,7 +223,7 @@ static void
 keep(struct bridge_settings *settings, struct config_bridge *config)
 {
     free_unused(settings);
-    CHECK(settings->kept_count < KEPT_MAX);
+    CHECK(settings->kept_count < BRIDGE_SETTINGS_KEPT_MAX);
     settings->kept[settings->kept_count++] = config;
 }
 
@@ -250,7 +232,7 @@ release(void *self, void *next)
 {
     struct bridge_settings *settings = self;
     drop_certificates(settings);
-    if (settings->reloader != NULL && policy_store_needs(settings->config.admin->policies, next)) {
+    if (settings->reloader != NULL && policy_store_needs(settings->admin->policies, next)) {
         keep(settings, next);
     } else {
         config_bridge_free(next);
@@ -264,13 +246,13 @@ release(void *self, void *next)
 static bool
 change_engine(struct bridge_settings *settings, struct config_bridge *next)
 {
-    const struct admin_bridge *admin = settings->config.admin;
+    const struct admin_bridge *admin = settings->admin;
     const struct policy_set *set = &policy_store_version(admin->policies, 0)->set;
     struct policy *policies[RIB_LINKS_MAX] = { NULL };
     struct bridge_link_config links[RIB_LINKS_MAX] = { { .policy = NULL } };
     struct bridge_config engine;
     struct runtime_link_port port;
-    if (!config_bridge_engine(next, settings->config.boot, &engine) ||
+    if (!config_bridge_engine(next, settings->boot, &engine) ||
         !config_bridge_link_port(next, &port)) {
         return false;
     }
@@ -286,8 +268,7 @@ change_engine(struct bridge_settings *settings, struct config_bridge *next)
     if (!bridge_reconfigure(admin->bridge, &engine)) {
         return false;
     }
-    runtime_set_links(
-        settings->config.daemon->runtime, port.transport.links, port.transport.link_count);
+    runtime_set_links(settings->daemon->runtime, port.transport.links, port.transport.link_count);
     return true;
 }
 
@@ -321,17 +302,16 @@ bridge_settings_watch(struct bridge_settings *settings)
     const struct runtime_hangup policies_only = { .owner = settings, .handle = on_policy_change };
     struct daemon_files files = { .count = 0 };
     if (config->watch_files) {
-        daemon_files_add_config(&files, settings->config.path, &config->admin);
+        daemon_files_add_config(&files, settings->path, &config->admin);
         daemon_files_add(&files, config->peers_dir);
     }
     for (size_t i = 0; config->watch_files && i < config->peers.count; i++) {
         daemon_files_add(&files, yaml_doc_name(config->peers.docs[i]));
     }
     if (config->watch_files || config->watch_policies) {
-        add_policies(&files, policy_store_files(settings->config.admin->policies));
+        add_policies(&files, policy_store_files(settings->admin->policies));
     }
-    return daemon_watch(
-        settings->config.daemon, &files, config->watch_files ? NULL : &policies_only);
+    return daemon_watch(settings->daemon, &files, config->watch_files ? NULL : &policies_only);
 }
 
 /* ---- All of it ---- */
@@ -357,11 +337,11 @@ apply(void *self, void *next)
     }
     keep(settings, config);
     settings->current = config;
-    admin_state_follow(settings->config.admin, config);
-    admin_alerts_follow(&settings->config.admin->alerts, &config->alerts);
+    admin_state_follow(settings->admin, config);
+    admin_alerts_follow(&settings->admin->alerts, &config->alerts);
     const struct daemon_config common = bridge_settings_of_daemon(config);
     /* In the same turn as the engine's links, so that no peer is judged by the trust of other links. */
-    daemon_follow(settings->config.daemon, &common, settings->next_tls);
+    daemon_follow(settings->daemon, &common, settings->next_tls);
     drop_certificates(settings);
     (void)bridge_settings_watch(settings);
     return true;
@@ -369,13 +349,9 @@ apply(void *self, void *next)
 
 /* ---- Birth and death ---- */
 
-struct bridge_settings *
-bridge_settings_create(const struct bridge_settings_config *config)
+bool
+bridge_settings_begin(struct bridge_settings *settings)
 {
-    struct bridge_settings *settings = calloc(1, sizeof(*settings));
-    if (settings == NULL) {
-        return NULL;
-    }
     const struct reloader_program program = {
         .self = settings,
         .load = load,
@@ -384,22 +360,14 @@ bridge_settings_create(const struct bridge_settings_config *config)
         .apply = apply,
         .release = release,
     };
-    settings->config = *config;
-    settings->current = config->started;
-    settings->reloader = daemon_create_reloader(config->daemon, program);
-    if (settings->reloader == NULL) {
-        free(settings);
-        return NULL;
-    }
-    return settings;
+    settings->current = settings->started;
+    settings->reloader = daemon_create_reloader(settings->daemon, program);
+    return settings->reloader != NULL;
 }
 
 void
-bridge_settings_free(struct bridge_settings *settings)
+bridge_settings_end(struct bridge_settings *settings)
 {
-    if (settings == NULL) {
-        return;
-    }
     struct reloader *reloader = settings->reloader;
     settings->reloader = NULL; /* the store is gone, so release() must not ask it */
     reloader_free(reloader);
@@ -407,5 +375,4 @@ bridge_settings_free(struct bridge_settings *settings)
     for (size_t i = 0; i < settings->kept_count; i++) {
         config_bridge_free(settings->kept[i]);
     }
-    free(settings);
 }

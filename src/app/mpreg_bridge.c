@@ -217,34 +217,35 @@ run_bridge(struct daemon *daemon, const struct config_bridge *config, struct ser
 
 /* The engine, its policies, and what changes both. false: reported. */
 static bool
-create_service(const struct bridge_settings_config *config, struct service *service)
+create_service(struct service *service)
 {
-    struct daemon *daemon = config->daemon;
+    struct bridge_settings *settings = service->settings;
+    struct daemon *daemon = settings->daemon;
     struct log *log = &daemon->sink.log;
     struct bridge_config engine;
     const struct beside beside = daemon_beside(daemon);
-    *service = (struct service){ .admin = config->admin };
-    if (config_bridge_engine(config->started, config->boot, &engine)) {
+    if (config_bridge_engine(settings->started, settings->boot, &engine)) {
         engine.member.instance_id = span_from_text(daemon->instance_id);
         service->bridge = bridge_create(&engine, daemon_hash_key(), runtime_entropy(), log);
     }
     if (service->bridge != NULL) {
         service->policies = policy_store_create(
-            service->bridge, config->started, &beside, log, daemon->started.wall);
+            service->bridge, settings->started, &beside, log, daemon->started.wall);
     }
-    if (service->policies != NULL) {
-        config->admin->bridge = service->bridge;
-        config->admin->policies = service->policies;
-        service->settings = bridge_settings_create(config);
-        admin_bridge_begin_monitor(config->admin);
+    bool is_made = service->policies != NULL;
+    if (is_made) {
+        settings->admin->bridge = service->bridge;
+        settings->admin->policies = service->policies;
+        is_made = bridge_settings_begin(settings);
+        admin_bridge_begin_monitor(settings->admin);
     }
-    if (service->settings == NULL) {
+    if (!is_made) {
         daemon_complain(PROGRAM, "no memory for the bridge");
         return false;
     }
     struct reason reason;
     return daemon_check(
-        daemon, admin_state_start(config->admin, config->started, log, &reason), &reason);
+        daemon, admin_state_start(settings->admin, settings->started, log, &reason), &reason);
 }
 
 /* The ports are opened before the engine is made: it begins to work as soon as it exists. */
@@ -252,7 +253,6 @@ static int
 open_and_run(struct daemon *daemon, const struct served *served)
 {
     const struct config_bridge *config = served->config;
-    struct service service;
     struct reason reason;
     struct admin_bridge admin = {
         .name = span_from_text(config->bridge.name),
@@ -271,13 +271,14 @@ open_and_run(struct daemon *daemon, const struct served *served)
         .on_peer_expired = on_peer_expired,
         .on_peer_refused = on_peer_refused,
     };
-    const struct bridge_settings_config settings = {
+    struct bridge_settings settings = {
         .path = served->path,
         .started = config,
         .boot = runtime_entropy(),
         .daemon = daemon,
         .admin = &admin,
     };
+    struct service service = { .settings = &settings, .admin = &admin };
     if (!daemon_open_cluster(daemon) || !open_links(daemon, config, served->tls, &admin) ||
         !daemon_open_admin(daemon, &pages, &links) ||
         !daemon_check(daemon,
@@ -287,8 +288,7 @@ open_and_run(struct daemon *daemon, const struct served *served)
     admin_monitor_add_listener(&admin.monitor, "federation", "tls", &config->link_listen);
     const struct beside beside = daemon_beside(daemon);
     admin_alerts_begin(&admin, &config->alerts, &beside, &daemon->sink.log);
-    int code =
-        create_service(&settings, &service) ? run_bridge(daemon, config, &service) : APP_FAILED;
+    int code = create_service(&service) ? run_bridge(daemon, config, &service) : APP_FAILED;
     admin_state_stop(&admin);
     admin_alerts_end(&admin.alerts);
     admin_siblings_end(&admin.siblings);
@@ -296,7 +296,7 @@ open_and_run(struct daemon *daemon, const struct served *served)
     admin_monitor_free(&admin.monitor);
     bridge_free(service.bridge);
     policy_store_free(service.policies);
-    bridge_settings_free(service.settings);
+    bridge_settings_end(&settings);
     return code;
 }
 

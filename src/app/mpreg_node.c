@@ -80,48 +80,48 @@ run_node(struct daemon *daemon, const struct config_node *config, struct service
 
 /* false: reported. */
 static bool
-create_service(const struct node_settings_config *config, struct service *service)
+create_service(struct service *service)
 {
-    struct daemon *daemon = config->daemon;
+    struct node_settings *settings = service->settings;
+    struct daemon *daemon = settings->daemon;
     struct node_config engine;
-    *service = (struct service){ .admin = config->admin };
-    if (config_node_engine(config->started, &engine)) {
+    if (config_node_engine(settings->started, &engine)) {
         engine.member.instance_id = span_from_text(daemon->instance_id);
         service->node =
             node_create(&engine, daemon_hash_key(), runtime_entropy(), &daemon->sink.log);
     }
-    if (service->node != NULL) {
-        config->admin->node = service->node;
-        service->settings = node_settings_create(config);
-        admin_node_begin_monitor(config->admin);
+    bool is_made = service->node != NULL;
+    if (is_made) {
+        settings->admin->node = service->node;
+        is_made = node_settings_begin(settings);
+        admin_node_begin_monitor(settings->admin);
     }
-    if (service->settings == NULL) {
+    if (!is_made) {
         daemon_complain(PROGRAM, "no memory for the node");
     }
-    return service->settings != NULL;
+    return is_made;
 }
 
 /* The ports are opened before the engine is made: it begins to work as soon as it exists. */
 static int
 open_and_run(struct daemon *daemon, const struct config_node *config, const char *path)
 {
-    struct service service;
     struct admin_node admin = { .node = NULL };
     const struct daemon_pages pages = { &admin.admin, &admin.monitor, admin_node_serve,
         admin_node_serve_monitor };
-    const struct node_settings_config settings = {
+    struct node_settings settings = {
         .path = path, .started = config, .daemon = daemon, .admin = &admin
     };
+    struct service service = { .settings = &settings, .admin = &admin };
     const struct runtime_certificates no_links = { .tls = NULL };
     if (!daemon_open_cluster(daemon) || !daemon_open_admin(daemon, &pages, &no_links)) {
         return APP_FAILED;
     }
-    int code =
-        create_service(&settings, &service) ? run_node(daemon, config, &service) : APP_FAILED;
+    int code = create_service(&service) ? run_node(daemon, config, &service) : APP_FAILED;
     admin_history_free(&admin.history);
     admin_monitor_free(&admin.monitor);
     node_free(service.node);
-    node_settings_free(service.settings);
+    node_settings_end(&settings);
     return code;
 }
 

@@ -2,29 +2,21 @@
 /* node_settings.c - nothing but an error in the file can speak against a configuration. */
 #include "app/node_settings.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 static_assert(RUNTIME_WORKERS_MAX <= NODE_WORKERS_MAX, "the engine tracks each worker");
 
-struct node_settings {
-    struct node_settings_config config;
-    struct reloader *reloader;
-    struct config_node *loaded; /* in use; NULL: it is still `started` */
-    const struct runtime_worker *workers[RUNTIME_WORKERS_MAX]; /* by the runtime's index; or NULL */
-};
-
 static const struct config_node *
 current(const struct node_settings *settings)
 {
-    return settings->loaded == NULL ? settings->config.started : settings->loaded;
+    return settings->loaded == NULL ? settings->started : settings->loaded;
 }
 
 static void *
 load(void *self, struct yaml_errors *errors)
 {
     const struct node_settings *settings = self;
-    return config_node_load_file(settings->config.path, &yaml_process_environment, errors);
+    return config_node_load_file(settings->path, &yaml_process_environment, errors);
 }
 
 /* What needs a restart is compared with what the node was started with. */
@@ -33,7 +25,7 @@ compare(void *self, const void *next, struct config_changes *changes)
 {
     const struct node_settings *settings = self;
     config_node_diff(current(settings), next, YAML_LIVE, changes);
-    config_node_diff(settings->config.started, next, YAML_RESTART, changes);
+    config_node_diff(settings->started, next, YAML_RESTART, changes);
 }
 
 static void
@@ -90,7 +82,7 @@ place_workers(const struct node_settings *settings, struct config_node *next,
         const struct runtime_worker *worker = &next->workers[i];
         indexes[i] = find_worker(settings, worker);
         if (indexes[i] == RUNTIME_WORKERS_MAX &&
-            !runtime_add_worker(settings->config.daemon->runtime, worker, &indexes[i])) {
+            !runtime_add_worker(settings->daemon->runtime, worker, &indexes[i])) {
             return false;
         }
         workers[indexes[i]] = worker;
@@ -104,17 +96,17 @@ place_workers(const struct node_settings *settings, struct config_node *next,
 static bool
 change_engine(struct node_settings *settings, struct config_node *next)
 {
-    struct runtime *runtime = settings->config.daemon->runtime;
+    struct runtime *runtime = settings->daemon->runtime;
     const struct runtime_worker *workers[RUNTIME_WORKERS_MAX] = { NULL };
     struct node_config engine;
     if (!place_workers(settings, next, workers) || !config_node_engine(next, &engine) ||
-        !node_reconfigure(settings->config.admin->node, &engine)) {
+        !node_reconfigure(settings->admin->node, &engine)) {
         retire_workers(runtime, workers, settings->workers);
         return false;
     }
     for (uint32_t i = 0; i < RUNTIME_WORKERS_MAX; i++) {
         if (settings->workers[i] != NULL && workers[i] == NULL) {
-            node_retire_worker(settings->config.admin->node, i);
+            node_retire_worker(settings->admin->node, i);
         }
     }
     retire_workers(runtime, settings->workers, workers);
@@ -130,9 +122,9 @@ node_settings_watch(struct node_settings *settings)
     const struct config_node *config = current(settings);
     struct daemon_files files = { .count = 0 };
     if (config->watch_files) {
-        daemon_files_add_config(&files, settings->config.path, &config->admin);
+        daemon_files_add_config(&files, settings->path, &config->admin);
     }
-    return daemon_watch(settings->config.daemon, &files, NULL);
+    return daemon_watch(settings->daemon, &files, NULL);
 }
 
 /* ---- All of it ---- */
@@ -160,19 +152,15 @@ apply(void *self, void *next)
     }
     settings->loaded = next;
     const struct daemon_config common = node_settings_of_daemon(next);
-    daemon_follow(settings->config.daemon, &common, NULL);
+    daemon_follow(settings->daemon, &common, NULL);
     (void)node_settings_watch(settings);
     config_node_free(before);
     return true;
 }
 
-struct node_settings *
-node_settings_create(const struct node_settings_config *config)
+bool
+node_settings_begin(struct node_settings *settings)
 {
-    struct node_settings *settings = calloc(1, sizeof(*settings));
-    if (settings == NULL) {
-        return NULL;
-    }
     const struct reloader_program program = {
         .self = settings,
         .load = load,
@@ -180,24 +168,16 @@ node_settings_create(const struct node_settings_config *config)
         .apply = apply,
         .release = release,
     };
-    settings->config = *config;
-    for (uint32_t i = 0; i < config->started->worker_count; i++) {
-        settings->workers[i] = &config->started->workers[i];
+    for (uint32_t i = 0; i < settings->started->worker_count; i++) {
+        settings->workers[i] = &settings->started->workers[i];
     }
-    settings->reloader = daemon_create_reloader(config->daemon, program);
-    if (settings->reloader == NULL) {
-        free(settings);
-        return NULL;
-    }
-    return settings;
+    settings->reloader = daemon_create_reloader(settings->daemon, program);
+    return settings->reloader != NULL;
 }
 
 void
-node_settings_free(struct node_settings *settings)
+node_settings_end(struct node_settings *settings)
 {
-    if (settings != NULL) {
-        reloader_free(settings->reloader);
-        config_node_free(settings->loaded);
-        free(settings);
-    }
+    reloader_free(settings->reloader);
+    config_node_free(settings->loaded);
 }

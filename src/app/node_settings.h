@@ -7,22 +7,25 @@
 #include "app/daemon.h"
 #include "config/config_node.h"
 
-struct node_settings;
-
-struct node_settings_config {
+struct node_settings {
     const char *path;                  /* of node.yaml */
     const struct config_node *started; /* what the node was started with; outlives the settings */
     struct daemon *daemon;
     struct admin_node *admin; /* its node is there; gets the reloader */
+
+    /* The rest is its own, and zero at first. */
+    struct reloader *reloader;
+    struct config_node *loaded; /* in use; NULL: it is still `started` */
+    const struct runtime_worker *workers[RUNTIME_WORKERS_MAX]; /* by the runtime's index; or NULL */
 };
 
 struct daemon_config node_settings_of_daemon(const struct config_node *config);
 
-/* NULL: no memory. */
-MUST_CHECK struct node_settings *node_settings_create(const struct node_settings_config *config);
+/* false: no memory. */
+MUST_CHECK bool node_settings_begin(struct node_settings *settings);
 
 /* After the node is gone. */
-void node_settings_free(struct node_settings *settings);
+void node_settings_end(struct node_settings *settings);
 
 /* Watch the files that are in use now, if the configuration says so. false: not all of them; the log says which. */
 bool node_settings_watch(struct node_settings *settings);
