@@ -54,9 +54,16 @@ read_identity(
     return result;
 }
 
+/* What a message says of all its entries. */
+struct source {
+    struct wall received_at;
+    struct span origin;  /* the node that sent it first */
+    enum item_kind kind; /* of the array, if that has items */
+};
+
 static enum message_result
 read_function(
-    const struct message_reader *reader, uint32_t object, struct wall received_at, void *item)
+    const struct message_reader *reader, uint32_t object, const struct source *source, void *item)
 {
     struct function_endpoint *endpoint = item;
     uint32_t identity = 0;
@@ -73,7 +80,7 @@ read_function(
         { FIELD_RAW_OBJECT("rpc_spec", &endpoint->rpc_spec) },
         { FIELD_TEXT("spec_digest", &endpoint->spec_digest) },
     };
-    endpoint->advertised_at = received_at;
+    endpoint->advertised_at = source->received_at;
     endpoint->ttl_ns = TTL_DEFAULT_NS;
     enum message_result result =
         message_read(reader, object, "functions", fields, COUNT_OF(fields));
@@ -83,7 +90,7 @@ read_function(
 
 static enum message_result
 read_function_key(
-    const struct message_reader *reader, uint32_t object, struct wall received_at, void *item)
+    const struct message_reader *reader, uint32_t object, const struct source *source, void *item)
 {
     struct function_key *key = item;
     uint32_t identity = 0;
@@ -95,7 +102,7 @@ read_function_key(
     };
     enum message_result result =
         message_read(reader, object, "function_removals", fields, COUNT_OF(fields));
-    (void)received_at;
+    (void)source;
     return result != MESSAGE_OK ? result : read_identity(reader, identity, &key->identity);
 }
 
@@ -193,7 +200,8 @@ read_dial_url(const struct message_reader *reader, uint32_t array, struct node_d
 }
 
 static enum message_result
-read_node(const struct message_reader *reader, uint32_t object, struct wall received_at, void *item)
+read_node(
+    const struct message_reader *reader, uint32_t object, const struct source *source, void *item)
 {
     struct node_descriptor *node = item;
     uint32_t endpoints = 0;
@@ -209,7 +217,7 @@ read_node(const struct message_reader *reader, uint32_t object, struct wall rece
         { FIELD_TIME("advertised_at", &node->advertised_at) },
         { FIELD_TTL("ttl_seconds", &node->ttl_ns) },
     };
-    node->advertised_at = received_at;
+    node->advertised_at = source->received_at;
     node->ttl_ns = TTL_DEFAULT_NS;
     enum message_result result = message_read(reader, object, "nodes", fields, COUNT_OF(fields));
     node->scope = normal_scope(node->scope);
@@ -223,89 +231,73 @@ read_node(const struct message_reader *reader, uint32_t object, struct wall rece
 
 static enum message_result
 read_node_key(
-    const struct message_reader *reader, uint32_t object, struct wall received_at, void *item)
+    const struct message_reader *reader, uint32_t object, const struct source *source, void *item)
 {
     struct node_key *key = item;
     const struct field fields[] = {
         { FIELD_TEXT("cluster_id", &key->cluster_id) },
         { FIELD_TEXT("node_id", &key->node_id) },
     };
-    (void)received_at;
+    (void)source;
     return message_read(reader, object, "node_removals", fields, COUNT_OF(fields));
 }
 
-/* One list of the delta. */
+static enum message_result
+read_item(
+    const struct message_reader *reader, uint32_t object, const struct source *source, void *item)
+{
+    return item_read(reader, source->kind, object, source->received_at, item);
+}
+
+static enum message_result
+read_item_key(
+    const struct message_reader *reader, uint32_t value, const struct source *source, void *item)
+{
+    return item_read_key(reader, source->kind, value, source->origin, item);
+}
+
+/* One list of the delta. Items of all kinds share a list, which thus comes from several arrays. */
 struct section {
     const char *key;
     size_t item_size;
-    enum message_result (*read)(
-        const struct message_reader *reader, uint32_t object, struct wall received_at, void *item);
-    uint32_t array; /* 0: absent */
+    enum message_result (*read)(const struct message_reader *reader, uint32_t value,
+        const struct source *source, void *item);
+    uint32_t *count;
+    bool skips_silently;              /* an entry that is too large is not counted as left out */
+    uint32_t arrays[ITEM_KIND_COUNT]; /* by kind, or only the first; 0: absent */
     void *items;
-    uint32_t count;
 };
 
 static enum message_result
-read_section(const struct message_reader *reader, struct section *section, struct wall received_at,
+read_section(const struct message_reader *reader, struct section *section, struct source source,
     struct delta *delta)
 {
-    if (section->array == 0) {
-        return MESSAGE_OK;
+    size_t most = 0;
+    for (size_t i = 0; i < COUNT_OF(section->arrays); i++) {
+        most += message_count_items(reader->doc, section->arrays[i]);
     }
-    uint8_t *items = message_take_items(reader, section->array, section->item_size, section->key);
+    uint8_t *items = section->items = arena_take(reader->arena, most * section->item_size);
     if (items == NULL) {
-        return MESSAGE_NO_MEMORY;
+        return message_refuse(reader, MESSAGE_NO_MEMORY, section->key);
     }
-    section->items = items;
-    JSON_EACH_ITEM (reader->doc, section->array, object) {
-        void *item = &items[section->count * section->item_size];
-        enum message_result result = section->read(reader, object, received_at, item);
-        if (result == MESSAGE_TOO_LARGE) {
-            memset(item, 0, section->item_size);
-            delta->left_out_count++;
-            delta->left_out_key = reader->fault->key;
-        } else if (result != MESSAGE_OK) {
-            return result;
-        } else {
-            section->count++;
-        }
-    }
-    return MESSAGE_OK;
-}
-
-/* The lists of one kind of item. */
-struct item_section {
-    uint32_t array; /* 0: absent */
-    uint32_t removals;
-};
-
-static enum message_result
-read_items(const struct message_reader *reader, const struct item_section *sections,
-    struct wall received_at, struct delta *delta)
-{
-    size_t count = 0;
-    for (size_t kind = 0; kind < ITEM_KIND_COUNT; kind++) {
-        count += message_count_items(reader->doc, sections[kind].array);
-    }
-    struct catalog_item *items = arena_take(reader->arena, count * sizeof(*items));
-    if (items == NULL) {
-        return message_refuse(reader, MESSAGE_NO_MEMORY, "topics");
-    }
-    delta->items = items;
-    for (enum item_kind kind = ITEM_TOPIC; kind < ITEM_KIND_COUNT; kind++) {
-        if (sections[kind].array == 0) {
+    for (source.kind = ITEM_TOPIC; source.kind < ITEM_KIND_COUNT; source.kind++) {
+        if (section->arrays[source.kind] == 0) {
             continue;
         }
-        JSON_EACH_ITEM (reader->doc, sections[kind].array, object) {
-            enum message_result result =
-                item_read(reader, kind, object, received_at, &items[delta->item_count]);
-            if (result == MESSAGE_TOO_LARGE) {
+        JSON_EACH_ITEM (reader->doc, section->arrays[source.kind], value) {
+            void *item = &items[*section->count * section->item_size];
+            enum message_result result = section->read(reader, value, &source, item);
+            if (result == MESSAGE_OK) {
+                ++*section->count;
+                continue;
+            }
+            if (result != MESSAGE_TOO_LARGE) {
+                return result;
+            }
+            memset(item, 0, section->item_size);
+            if (!section->skips_silently) {
                 delta->left_out_count++;
                 delta->left_out_key = reader->fault->key;
-            } else if (result != MESSAGE_OK) {
-                return result;
-            } else {
-                delta->item_count++;
             }
         }
     }
@@ -313,78 +305,54 @@ read_items(const struct message_reader *reader, const struct item_section *secti
 }
 
 static enum message_result
-read_item_removals(const struct message_reader *reader, const struct item_section *sections,
-    struct span origin, struct delta *delta)
+read_item_sections(const struct message_reader *reader, uint32_t payload, struct source source,
+    struct delta *delta)
 {
-    size_t count = 0;
-    for (size_t kind = 0; kind < ITEM_KIND_COUNT; kind++) {
-        count += message_count_items(reader->doc, sections[kind].removals);
-    }
-    struct item_key *keys = arena_take(reader->arena, count * sizeof(*keys));
-    if (keys == NULL) {
-        return message_refuse(reader, MESSAGE_NO_MEMORY, "topic_removals");
-    }
-    delta->item_removals = keys;
-    for (enum item_kind kind = ITEM_TOPIC; kind < ITEM_KIND_COUNT; kind++) {
-        if (sections[kind].removals == 0) {
-            continue;
-        }
-        JSON_EACH_ITEM (reader->doc, sections[kind].removals, value) {
-            enum message_result result =
-                item_read_key(reader, kind, value, origin, &keys[delta->item_removal_count]);
-            if (result != MESSAGE_OK && result != MESSAGE_TOO_LARGE) {
-                return result;
-            }
-            /* What is too large was never let in. */
-            delta->item_removal_count += result == MESSAGE_OK;
-        }
-    }
-    return MESSAGE_OK;
-}
-
-static enum message_result
-read_item_sections(const struct message_reader *reader, const struct gossip *gossip,
-    struct wall received_at, struct delta *delta)
-{
-    struct item_section sections[ITEM_KIND_COUNT] = { { 0 } };
+    struct section items = { "topics", sizeof(struct catalog_item), read_item,
+        .count = &delta->item_count };
+    /* What is too large was never let in. */
+    struct section removals = { "topic_removals", sizeof(struct item_key), read_item_key,
+        &delta->item_removal_count, .skips_silently = true };
     struct field fields[2 * ITEM_KIND_COUNT];
     for (enum item_kind kind = ITEM_TOPIC; kind < ITEM_KIND_COUNT; kind++) {
         fields[2 * kind] = (struct field){ FIELD_ARRAY(
-            item_kind_key(kind), &sections[kind].array, DELTA_COUNT_MAX) };
+            item_kind_key(kind), &items.arrays[kind], DELTA_COUNT_MAX) };
         fields[2 * kind + 1] = (struct field){ FIELD_ARRAY(
-            item_kind_removal_key(kind), &sections[kind].removals, DELTA_COUNT_MAX) };
+            item_kind_removal_key(kind), &removals.arrays[kind], DELTA_COUNT_MAX) };
     }
-    enum message_result result =
-        message_read(reader, gossip->payload, "payload", fields, COUNT_OF(fields));
-    if (result == MESSAGE_OK) {
-        result = read_items(reader, sections, received_at, delta);
-    }
-    const struct text_list *path = &gossip->propagation_path;
-    struct span origin = path->count > 0 ? path->items[0] : gossip->sender_id;
-    return result == MESSAGE_OK ? read_item_removals(reader, sections, origin, delta) : result;
+    enum message_result result = message_read(reader, payload, "payload", fields, COUNT_OF(fields));
+    result = result == MESSAGE_OK ? read_section(reader, &items, source, delta) : result;
+    result = result == MESSAGE_OK ? read_section(reader, &removals, source, delta) : result;
+    delta->items = items.items;
+    delta->item_removals = removals.items;
+    return result;
 }
 
 enum message_result
 delta_decode(const struct envelope *envelope, const struct gossip *gossip, struct wall received_at,
     struct message_scratch *scratch, struct delta *delta, struct message_fault *fault)
 {
-    struct section functions = { "functions", sizeof(struct function_endpoint), read_function, 0,
-        NULL, 0 };
+    struct section functions = { "functions", sizeof(struct function_endpoint), read_function,
+        .count = &delta->function_count };
     struct section removals = { "function_removals", sizeof(struct function_key), read_function_key,
-        0, NULL, 0 };
-    struct section nodes = { "nodes", sizeof(struct node_descriptor), read_node, 0, NULL, 0 };
-    struct section node_removals = { "node_removals", sizeof(struct node_key), read_node_key, 0,
-        NULL, 0 };
+        .count = &delta->function_removal_count };
+    struct section nodes = { "nodes", sizeof(struct node_descriptor), read_node,
+        .count = &delta->node_count };
+    struct section node_removals = { "node_removals", sizeof(struct node_key), read_node_key,
+        .count = &delta->node_removal_count };
     struct section *sections[] = { &functions, &removals, &nodes, &node_removals };
+    const struct text_list *path = &gossip->propagation_path;
+    const struct source source = { .received_at = received_at,
+        .origin = path->count > 0 ? path->items[0] : gossip->sender_id };
     struct message_reader reader = { &envelope->doc, scratch->arena, fault };
     const struct field fields[] = {
         { FIELD_TEXT("update_id", &delta->update_id) },
         { FIELD_TEXT("cluster_id", &delta->cluster_id) },
         { FIELD_TIME("sent_at", &delta->sent_at), FIELD_SEEN(&delta->has_sent_at) },
-        { FIELD_ARRAY(functions.key, &functions.array, DELTA_COUNT_MAX) },
-        { FIELD_ARRAY(removals.key, &removals.array, DELTA_COUNT_MAX) },
-        { FIELD_ARRAY(nodes.key, &nodes.array, DELTA_COUNT_MAX) },
-        { FIELD_ARRAY(node_removals.key, &node_removals.array, DELTA_COUNT_MAX) },
+        { FIELD_ARRAY(functions.key, functions.arrays, DELTA_COUNT_MAX) },
+        { FIELD_ARRAY(removals.key, removals.arrays, DELTA_COUNT_MAX) },
+        { FIELD_ARRAY(nodes.key, nodes.arrays, DELTA_COUNT_MAX) },
+        { FIELD_ARRAY(node_removals.key, node_removals.arrays, DELTA_COUNT_MAX) },
     };
     CHECK(gossip->type == GOSSIP_CATALOG_UPDATE);
     *delta = (struct delta){ .sent_at = received_at };
@@ -395,18 +363,14 @@ delta_decode(const struct envelope *envelope, const struct gossip *gossip, struc
     enum message_result result =
         message_read(&reader, gossip->payload, "payload", fields, COUNT_OF(fields));
     for (size_t i = 0; i < COUNT_OF(sections) && result == MESSAGE_OK; i++) {
-        result = read_section(&reader, sections[i], received_at, delta);
+        result = read_section(&reader, sections[i], source, delta);
     }
     if (result == MESSAGE_OK) {
-        result = read_item_sections(&reader, gossip, received_at, delta);
+        result = read_item_sections(&reader, gossip->payload, source, delta);
     }
     delta->functions = functions.items;
-    delta->function_count = functions.count;
     delta->function_removals = removals.items;
-    delta->function_removal_count = removals.count;
     delta->nodes = nodes.items;
-    delta->node_count = nodes.count;
     delta->node_removals = node_removals.items;
-    delta->node_removal_count = node_removals.count;
     return result;
 }

@@ -50,10 +50,10 @@ read_default(
     return result;
 }
 
-static bool
-read_parameter(
-    const struct message_reader *reader, uint32_t item, struct function_parameter *parameter)
+static enum message_result
+read_parameter(const struct message_reader *reader, uint32_t object, void *item)
 {
+    struct function_parameter *parameter = item;
     struct span kind = SPAN("positional_or_keyword");
     uint32_t type = 0;
     uint32_t default_value = 0;
@@ -64,28 +64,12 @@ read_parameter(
         { FIELD_OBJECT("default", &default_value) },
         { FIELD_PROSE("doc", &parameter->doc) },
     };
-    return message_read(reader, item, "parameters", fields, COUNT_OF(fields)) == MESSAGE_OK &&
-           parameter_kind_read(kind, &parameter->kind) &&
-           read_type(reader, type, &parameter->type) == MESSAGE_OK &&
-           read_default(reader, default_value, parameter) == MESSAGE_OK;
-}
-
-static bool
-read_parameters(const struct message_reader *reader, uint32_t array, struct function_spec *spec)
-{
-    struct function_parameter *parameters =
-        message_take_items(reader, array, sizeof(*parameters), "parameters");
-    spec->parameters = parameters;
-    if (parameters == NULL || array == 0) {
-        return parameters != NULL;
-    }
-    JSON_EACH_ITEM (reader->doc, array, item) {
-        if (!read_parameter(reader, item, &parameters[spec->parameter_count])) {
-            return false;
-        }
-        spec->parameter_count++;
-    }
-    return true;
+    bool good =
+        message_read(reader, object, "parameters", fields, COUNT_OF(fields)) == MESSAGE_OK &&
+        parameter_kind_read(kind, &parameter->kind) &&
+        read_type(reader, type, &parameter->type) == MESSAGE_OK;
+    return good ? read_default(reader, default_value, parameter)
+                : message_refuse(reader, MESSAGE_BAD_VALUE, "parameters");
 }
 
 /* The summary, and the description below it. */
@@ -127,14 +111,16 @@ read_spec(const struct message_reader *reader, struct function_spec *spec)
         { FIELD_PROSE("doc", &spec->returns_doc) },
     };
     if (message_read(reader, 0, "rpc_spec", fields, COUNT_OF(fields)) != MESSAGE_OK ||
-        !read_doc(reader, documentation, spec) || !read_parameters(reader, parameters, spec)) {
+        !read_doc(reader, documentation, spec)) {
         return false;
     }
+    spec->parameters = message_read_items(reader, parameters, "parameters",
+        sizeof(*spec->parameters), read_parameter, &spec->parameter_count);
     if (returns != 0 && message_read(reader, returns, "return_spec", return_fields,
                             COUNT_OF(return_fields)) != MESSAGE_OK) {
         return false;
     }
-    return read_type(reader, type, &spec->returns) == MESSAGE_OK &&
+    return spec->parameters != NULL && read_type(reader, type, &spec->returns) == MESSAGE_OK &&
            function_spec_fault(spec, &faulty) == NULL;
 }
 

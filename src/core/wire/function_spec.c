@@ -207,9 +207,9 @@ tidy_type(const struct message_reader *reader, struct span *type)
 }
 
 static enum message_result
-read_parameter(
-    const struct message_reader *reader, uint32_t object, struct function_parameter *parameter)
+read_parameter(const struct message_reader *reader, uint32_t object, void *item)
 {
+    struct function_parameter *parameter = item;
     struct span kind = SPAN("positional_or_keyword");
     const struct field fields[] = {
         { FIELD_NAME("name", &parameter->name), FIELD_REQUIRED },
@@ -225,29 +225,6 @@ read_parameter(
         return message_refuse(reader, MESSAGE_BAD_VALUE, "kind");
     }
     return result == MESSAGE_OK ? tidy_type(reader, &parameter->type) : result;
-}
-
-static enum message_result
-read_parameters(const struct message_reader *reader, uint32_t array, struct function_spec *spec)
-{
-    if (array == 0) {
-        return MESSAGE_OK;
-    }
-    struct function_parameter *parameters =
-        message_take_items(reader, array, sizeof(*parameters), "parameters");
-    if (parameters == NULL) {
-        return MESSAGE_NO_MEMORY;
-    }
-    spec->parameters = parameters;
-    JSON_EACH_ITEM (reader->doc, array, item) {
-        enum message_result result =
-            read_parameter(reader, item, &parameters[spec->parameter_count]);
-        if (result != MESSAGE_OK) {
-            return result;
-        }
-        spec->parameter_count++;
-    }
-    return MESSAGE_OK;
 }
 
 /* "int", or {"type":"int","doc":"…"}. */
@@ -285,6 +262,10 @@ function_spec_read(const struct json_doc *doc, uint32_t object, struct arena *ar
     *spec = (struct function_spec){ .parameter_count = 0 };
     enum message_result result = message_read(&reader, object, "spec", fields, COUNT_OF(fields));
     spec->types_unchecked = !check_types;
-    result = result == MESSAGE_OK ? read_parameters(&reader, parameters, spec) : result;
+    if (result == MESSAGE_OK && parameters != 0) {
+        spec->parameters = message_read_items(&reader, parameters, "parameters",
+            sizeof(*spec->parameters), read_parameter, &spec->parameter_count);
+        result = spec->parameters == NULL ? fault->result : MESSAGE_OK;
+    }
     return result == MESSAGE_OK ? read_returns(&reader, returns, spec) : result;
 }

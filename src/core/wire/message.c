@@ -75,6 +75,24 @@ message_take_items(
     return items;
 }
 
+void *
+message_read_items(const struct message_reader *reader, uint32_t array, const char *key,
+    size_t item_size, message_item_read read, uint32_t *count)
+{
+    uint8_t *items = message_take_items(reader, array, item_size, key);
+    *count = 0;
+    if (items == NULL || array == 0) {
+        return items;
+    }
+    JSON_EACH_ITEM (reader->doc, array, object) {
+        if (read(reader, object, &items[*count * item_size]) != MESSAGE_OK) {
+            return NULL;
+        }
+        ++*count;
+    }
+    return items;
+}
+
 static enum message_result
 read_prose(const struct message_reader *reader, uint32_t value, const char *key, struct span *prose)
 {

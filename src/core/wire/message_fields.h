@@ -116,6 +116,14 @@ uint32_t message_count_items(const struct json_doc *doc, uint32_t array);
 MUST_CHECK void *message_take_items(
     const struct message_reader *reader, uint32_t array, size_t item_size, const char *key);
 
+/* Fill one zeroed struct from an item of an array. */
+typedef enum message_result (*message_item_read)(
+    const struct message_reader *reader, uint32_t object, void *item);
+
+/* One struct for each item of the array, which may be absent. NULL: the reader's fault says why not. */
+MUST_CHECK void *message_read_items(const struct message_reader *reader, uint32_t array,
+    const char *key, size_t item_size, message_item_read read, uint32_t *count);
+
 /* One string whose text is that of all parts together. */
 void message_write_joined(struct json_writer *writer, const struct span *parts, size_t part_count);
 

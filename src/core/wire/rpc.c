@@ -8,8 +8,9 @@
 #include "core/wire/traceparent.h"
 
 static enum message_result
-read_command(const struct message_reader *reader, uint32_t object, struct rpc_command *command)
+read_command(const struct message_reader *reader, uint32_t object, void *item)
 {
+    struct rpc_command *command = item;
     const struct field fields[] = {
         { FIELD_TEXT("name", &command->name), FIELD_REQUIRED },
         { FIELD_TEXT("fun", &command->function), FIELD_REQUIRED },
@@ -22,26 +23,6 @@ read_command(const struct message_reader *reader, uint32_t object, struct rpc_co
     };
     *command = (struct rpc_command){ .args = SPAN("[]"), .kwargs = SPAN("{}") };
     return message_read(reader, object, "cmds", fields, COUNT_OF(fields));
-}
-
-static enum message_result
-read_commands(const struct message_reader *reader, uint32_t array, struct rpc_request *request)
-{
-    uint32_t count = 0;
-    struct rpc_command *commands = message_take_items(reader, array, sizeof(*commands), "cmds");
-    if (commands == NULL) {
-        return MESSAGE_NO_MEMORY;
-    }
-    JSON_EACH_ITEM (reader->doc, array, item) {
-        enum message_result result = read_command(reader, item, &commands[count]);
-        if (result != MESSAGE_OK) {
-            return result;
-        }
-        count++;
-    }
-    request->commands = commands;
-    request->command_count = count;
-    return MESSAGE_OK;
 }
 
 enum message_result
@@ -65,7 +46,12 @@ rpc_decode(const struct envelope *envelope, struct message_scratch *scratch,
     if (request->traceparent.size > 0) {
         request->tracestate = tracestate_read(message_find_text(&reader, 0, "tracestate"));
     }
-    return result != MESSAGE_OK ? result : read_commands(&reader, commands, request);
+    if (result != MESSAGE_OK) {
+        return result;
+    }
+    request->commands = message_read_items(&reader, commands, "cmds", sizeof(*request->commands),
+        read_command, &request->command_count);
+    return request->commands == NULL ? fault->result : MESSAGE_OK;
 }
 
 static void

@@ -208,8 +208,9 @@ namespaces_may_export(const struct namespaces *namespaces, struct span name, str
 /* Reading rules. */
 
 static enum message_result
-read_window(const struct message_reader *reader, uint32_t object, struct namespace_window *window)
+read_window(const struct message_reader *reader, uint32_t object, void *item)
 {
+    struct namespace_window *window = item;
     const struct field fields[] = {
         { FIELD_TIME("starts_at", &window->starts_at) },
         { FIELD_TIME("ends_at", &window->ends_at), FIELD_SEEN(&window->has_end) },
@@ -221,8 +222,9 @@ read_window(const struct message_reader *reader, uint32_t object, struct namespa
 }
 
 static enum message_result
-read_rule(const struct message_reader *reader, uint32_t object, struct namespace_rule *rule)
+read_rule(const struct message_reader *reader, uint32_t object, void *item)
 {
+    struct namespace_rule *rule = item;
     uint32_t windows = 0;
     const struct field fields[] = {
         { FIELD_TEXT("namespace", &rule->namespace) },
@@ -238,20 +240,9 @@ read_rule(const struct message_reader *reader, uint32_t object, struct namespace
     if (result != MESSAGE_OK) {
         return result;
     }
-    rule->windows = message_take_items(reader, windows, sizeof(*rule->windows), "cutover_windows");
-    if (rule->windows == NULL) {
-        return MESSAGE_NO_MEMORY;
-    }
-    if (windows == 0) {
-        return MESSAGE_OK;
-    }
-    JSON_EACH_ITEM (reader->doc, windows, item) {
-        result = read_window(reader, item, &rule->windows[rule->window_count++]);
-        if (result != MESSAGE_OK) {
-            return result;
-        }
-    }
-    return MESSAGE_OK;
+    rule->windows = message_read_items(reader, windows, "cutover_windows", sizeof(*rule->windows),
+        read_window, &rule->window_count);
+    return rule->windows == NULL ? reader->fault->result : MESSAGE_OK;
 }
 
 static enum message_result
@@ -422,11 +413,10 @@ namespaces_change(struct namespaces *namespaces, const struct namespace_change *
         struct span rules = change->rules.size > 0 ? change->rules : SPAN("[]");
         enum message_result result =
             parse_policy(namespaces, rules, scratch, &verdict->fault, &policy);
-        if (result == MESSAGE_OK) {
-            result = judge(namespaces, policy, scratch->arena, verdict);
-        } else {
+        if (result != MESSAGE_OK) {
             return result;
         }
+        result = judge(namespaces, policy, scratch->arena, verdict);
         if (result != MESSAGE_OK) {
             verdict->fault = (struct message_fault){ .result = result, .key = "rules" };
             free_policy(namespaces, policy);
