@@ -38,6 +38,22 @@ ascii_lower(uint8_t byte)
     return byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte | 0x20) : byte;
 }
 
+static inline bool
+ascii_equal_any_case(struct span a, struct span b)
+{
+    size_t at = 0;
+    while (a.size == b.size && at < a.size && ascii_lower(a.data[at]) == ascii_lower(b.data[at])) {
+        at++;
+    }
+    return a.size == b.size && at == a.size;
+}
+
+static inline bool
+ascii_starts_with_any_case(struct span whole, struct span head)
+{
+    return whole.size >= head.size && ascii_equal_any_case(span_part(whole, 0, head.size), head);
+}
+
 /* -1: it is no hexadecimal digit. */
 static inline int
 ascii_hex_value(uint8_t byte)

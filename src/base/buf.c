@@ -103,21 +103,12 @@ buf_add_text(struct buf *buf, const char *text)
     buf_add(buf, span_from_text(text));
 }
 
-static ALWAYS_INLINE void
-store_big_endian(uint8_t *place, uint64_t value, size_t size)
-{
-#pragma GCC unroll 8
-    for (size_t i = 0; i < size; i++) {
-        place[i] = (uint8_t)(value >> (8 * (size - 1 - i)));
-    }
-}
-
 __attribute__((noinline)) static void
 grow_and_add_big_endian(struct buf *buf, uint64_t value, size_t size)
 {
     uint8_t *place = make_room(buf, size);
     if (place != NULL) {
-        store_big_endian(place, value, size);
+        buf_store(place, value, size);
         buf->size += size;
     }
 }
@@ -132,7 +123,7 @@ add_big_endian(struct buf *buf, uint64_t value, size_t size)
     }
     uint8_t *place = &buf->data[buf->size];
     buf->size += size;
-    store_big_endian(place, value, size);
+    buf_store(place, value, size);
 }
 
 void
@@ -190,7 +181,7 @@ buf_put_u32(struct buf *buf, size_t at, uint32_t value)
     }
     CHECK(at <= buf->size);
     CHECK(buf->size - at >= 4);
-    store_big_endian(&buf->data[at], value, 4);
+    buf_store(&buf->data[at], value, 4);
 }
 
 void

@@ -71,6 +71,17 @@ buf_add_inline(struct buf *buf, struct span bytes)
     }
 }
 
+/* Write the low `size` bytes of `value` in big-endian order. Returns the position behind them. */
+static ALWAYS_INLINE uint8_t *
+buf_store(uint8_t *place, uint64_t value, size_t size)
+{
+#pragma GCC unroll 8
+    for (size_t i = 0; i < size; i++) {
+        place[i] = (uint8_t)(value >> (8 * (size - 1 - i)));
+    }
+    return place + size;
+}
+
 static inline struct span
 buf_span(const struct buf *buf)
 {

@@ -448,21 +448,11 @@ link_encode_services(struct buf *out, struct span records)
     end_frame(out, start, 0);
 }
 
-/* Returns the position after the number. */
-static uint8_t *
-put(uint8_t *at, uint64_t number, size_t size)
-{
-    for (size_t i = 0; i < size; i++) {
-        at[i] = (uint8_t)(number >> (8 * (size - 1 - i)));
-    }
-    return at + size;
-}
-
 static uint8_t *
 put_header(uint8_t *at, enum link_frame_type type, size_t payload_size)
 {
     CHECK(payload_size <= LINK_FRAME_SIZE_MAX);
-    return put(put(at, payload_size, 4), (uint32_t)type << 24, 4);
+    return buf_store(buf_store(at, payload_size, 4), (uint32_t)type << 24, 4);
 }
 
 void
@@ -476,26 +466,26 @@ link_encode_segment_head(uint8_t head[LINK_SEGMENT_HEAD_SIZE], const struct link
 {
     uint8_t *at = put_header(head, LINK_FRAME_SEGMENT,
         LINK_SEGMENT_HEAD_SIZE - LINK_FRAME_HEADER_SIZE + segment->data.size);
-    at = put(at, segment->call_id, 8);
-    at = put(at, segment->message_size, 4);
-    at = put(at, segment->message_type, 1);
-    at = put(at, segment->lane, 1);
-    at = put(at, segment->kind, 2);
-    put(at, segment->timeout_ms, 4);
+    at = buf_store(at, segment->call_id, 8);
+    at = buf_store(at, segment->message_size, 4);
+    at = buf_store(at, segment->message_type, 1);
+    at = buf_store(at, segment->lane, 1);
+    at = buf_store(at, segment->kind, 2);
+    buf_store(at, segment->timeout_ms, 4);
 }
 
 void
 link_encode_mark(uint8_t frame[LINK_MARK_SIZE], const struct link_mark *mark)
 {
     uint8_t *at = put_header(frame, LINK_FRAME_MARK, LINK_MARK_SIZE - LINK_FRAME_HEADER_SIZE);
-    at = put(at, mark->received, 8);
-    at = put(at, mark->clock_ns, 8);
-    at = put(at, mark->echoed_ns, 8);
-    at = put(at, mark->in_flight, 4);
-    at = put(at, mark->flight_us, 4);
-    at = put(at, mark->features, 1);
-    put(at, (mark->is_echo ? LINK_MARK_ECHO : 0) | (mark->calls_done ? LINK_MARK_CALLS_DONE : 0),
-        1);
+    at = buf_store(at, mark->received, 8);
+    at = buf_store(at, mark->clock_ns, 8);
+    at = buf_store(at, mark->echoed_ns, 8);
+    at = buf_store(at, mark->in_flight, 4);
+    at = buf_store(at, mark->flight_us, 4);
+    at = buf_store(at, mark->features, 1);
+    buf_store(at,
+        (mark->is_echo ? LINK_MARK_ECHO : 0) | (mark->calls_done ? LINK_MARK_CALLS_DONE : 0), 1);
 }
 
 /* Offsets of the values that are written after a frame was encoded. */
@@ -514,7 +504,7 @@ link_frame_set_sequence(uint8_t *frame, uint64_t sequence)
     enum link_frame_type type = link_frame_type_of(frame);
     if (type == LINK_FRAME_ANNOUNCE || type == LINK_FRAME_WITHDRAW ||
         type == LINK_FRAME_END_OF_SYNC) {
-        put(&frame[TABLE_SEQUENCE_AT], sequence, 8);
+        buf_store(&frame[TABLE_SEQUENCE_AT], sequence, 8);
     }
 }
 
@@ -525,7 +515,7 @@ link_frame_set_timeout(uint8_t *frame, uint64_t timeout_ns)
     bool is_call = type == LINK_FRAME_CALL ||
                    (type == LINK_FRAME_SEGMENT && frame[SEGMENT_TYPE_AT] == LINK_FRAME_CALL);
     if (is_call) {
-        put(&frame[TIMEOUT_AT], min_u64(timeout_ns / MS_NS, UINT32_MAX), 4);
+        buf_store(&frame[TIMEOUT_AT], min_u64(timeout_ns / MS_NS, UINT32_MAX), 4);
     }
     return is_call;
 }
@@ -536,7 +526,7 @@ clear_size(uint8_t *at)
 {
     struct cursor cursor = cursor_over(span_from(at, 4));
     uint32_t size = cursor_u32(&cursor);
-    put(at, 0, 4);
+    buf_store(at, 0, 4);
     return size;
 }
 
@@ -548,9 +538,9 @@ link_frame_expire(uint8_t *frame)
         size -= clear_size(&frame[CALL_ARGS_SIZE_AT]) + clear_size(&frame[CALL_KWARGS_SIZE_AT]);
     } else if (link_frame_type_of(frame) == LINK_FRAME_REPLY) {
         size -= clear_size(&frame[REPLY_BODY_SIZE_AT]);
-        put(&frame[REPLY_STATUS_AT], LINK_REPLY_ERROR, 1);
-        put(&frame[REPLY_CODE_AT], LINK_CODE_DEADLINE_EXCEEDED, 2);
+        buf_store(&frame[REPLY_STATUS_AT], LINK_REPLY_ERROR, 1);
+        buf_store(&frame[REPLY_CODE_AT], LINK_CODE_DEADLINE_EXCEEDED, 2);
     }
-    put(frame, size, 4);
+    buf_store(frame, size, 4);
     return LINK_FRAME_HEADER_SIZE + size;
 }

@@ -13,17 +13,6 @@
 /* What the reference gives an entry that names no ttl. */
 #define TTL_DEFAULT_NS (UINT64_C(30) * SEC_NS)
 
-static bool
-scope_is(struct span text, struct span scope)
-{
-    for (size_t i = 0; i < text.size && text.size == scope.size; i++) {
-        if (ascii_lower(text.data[i]) != scope.data[i]) {
-            return false;
-        }
-    }
-    return text.size == scope.size;
-}
-
 /* One of local, zone, region, global: whatever else a peer writes counts as zone. */
 static struct span
 normal_scope(struct span text)
@@ -31,7 +20,7 @@ normal_scope(struct span text)
     const struct span scopes[] = { SPAN("local"), SPAN("region"), SPAN("global") };
     text = ascii_trim(text, ascii_is_space);
     for (size_t i = 0; i < COUNT_OF(scopes); i++) {
-        if (scope_is(text, scopes[i])) {
+        if (ascii_equal_any_case(text, scopes[i])) {
             return scopes[i];
         }
     }

@@ -4,6 +4,7 @@
  */
 #include "host/link/link_piece.h"
 
+#include "base/buf.h"
 #include "base/cursor.h"
 
 enum link_piece_result
@@ -47,12 +48,8 @@ link_piece_put_header(
     uint8_t header[LINK_PIECE_HEADER_SIZE], size_t payload_size, uint8_t type, uint8_t flags)
 {
     CHECK(payload_size <= UINT32_MAX);
-    header[0] = (uint8_t)(payload_size >> 24);
-    header[1] = (uint8_t)(payload_size >> 16);
-    header[2] = (uint8_t)(payload_size >> 8);
-    header[3] = (uint8_t)payload_size;
-    header[4] = type;
-    header[5] = flags;
-    header[6] = 0;
-    header[7] = 0;
+    uint8_t *at = buf_store(header, payload_size, 4);
+    at = buf_store(at, type, 1);
+    at = buf_store(at, flags, 1);
+    buf_store(at, 0, 2);
 }

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/buf.h"
 #include "base/cursor.h"
 
 #define TAG_RETRY_AFTER 1
@@ -13,15 +14,6 @@
 #define RETRY_AFTER_SIZE ((size_t)1 + 1 + 4 + 8)
 
 static_assert(RETRY_AFTER_SIZE < LINK_REFUSAL_MAX, "there is room for a text");
-
-static size_t
-put_number(uint8_t *place, uint64_t number, size_t size)
-{
-    for (size_t i = 0; i < size; i++) {
-        place[i] = (uint8_t)(number >> (8 * (size - 1 - i)));
-    }
-    return size;
-}
 
 size_t
 link_refusal_write(uint8_t place[LINK_REFUSAL_MAX], const struct link_refusal *refusal)
@@ -33,10 +25,11 @@ link_refusal_write(uint8_t place[LINK_REFUSAL_MAX], const struct link_refusal *r
         memcpy(place, refusal->text.data, size);
     }
     if (has_time) {
-        size += put_number(&place[size], 0, 1);
-        size += put_number(&place[size], TAG_RETRY_AFTER, 1);
-        size += put_number(&place[size], sizeof(uint64_t), 4);
-        size += put_number(&place[size], refusal->retry_after_ns, sizeof(uint64_t));
+        uint8_t *at = buf_store(&place[size], 0, 1);
+        at = buf_store(at, TAG_RETRY_AFTER, 1);
+        at = buf_store(at, sizeof(uint64_t), 4);
+        buf_store(at, refusal->retry_after_ns, sizeof(uint64_t));
+        size += RETRY_AFTER_SIZE;
     }
     return size;
 }

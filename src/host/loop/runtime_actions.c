@@ -9,7 +9,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/ascii.h"
 
@@ -42,19 +41,12 @@ split_address(struct span address, char *host, size_t host_room, uint16_t *port)
 }
 
 /* Schemes have any case (RFC 3986 3.1), and other nodes write their URLs themselves. */
-static bool
-has_scheme(struct span address, struct span scheme)
-{
-    return address.size >= scheme.size &&
-           strncasecmp((const char *)address.data, (const char *)scheme.data, scheme.size) == 0;
-}
-
 struct ws_dial *
 runtime_dial_url(struct ws_dialer *dialer, struct span url, struct ws_dial_config config)
 {
     char host[256];
-    bool secure = has_scheme(url, SPAN("wss://"));
-    if ((!secure && !has_scheme(url, SPAN("ws://"))) || dialer == NULL ||
+    bool secure = ascii_starts_with_any_case(url, SPAN("wss://"));
+    if ((!secure && !ascii_starts_with_any_case(url, SPAN("ws://"))) || dialer == NULL ||
         !split_address(span_after(url, secure ? 6 : 5), host, sizeof(host), &config.port)) {
         return NULL;
     }
@@ -65,7 +57,7 @@ runtime_dial_url(struct ws_dialer *dialer, struct span url, struct ws_dial_confi
 static bool
 dial_cluster(struct runtime *runtime, struct runtime_dial *dial, const struct action *action)
 {
-    bool secure = has_scheme(action->address, SPAN("wss://"));
+    bool secure = ascii_starts_with_any_case(action->address, SPAN("wss://"));
     const struct ws_dial_config config = {
         .after = action->after, .timeout_ns = action->timeout_ns, .user = dial
     };

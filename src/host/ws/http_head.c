@@ -5,7 +5,6 @@
 #include "host/ws/http_head.h"
 
 #include <string.h>
-#include <strings.h>
 
 #include "base/ascii.h"
 
@@ -31,7 +30,7 @@ is_token(struct span text)
 static bool
 is_word(struct span text, const char *word)
 {
-    return text.size == strlen(word) && strncasecmp((const char *)text.data, word, text.size) == 0;
+    return ascii_equal_any_case(text, span_from_text(word));
 }
 
 /* Take what stands before `mark` from *rest, and the mark. */
@@ -388,8 +387,7 @@ static uint32_t
 match(struct span range, const char *type)
 {
     size_t group = strcspn(type, "/") + 1;
-    bool same_group =
-        range.size >= group && strncasecmp((const char *)range.data, type, group) == 0;
+    bool same_group = ascii_starts_with_any_case(range, span_from(type, group));
     if (is_word(range, type)) {
         return 3;
     }

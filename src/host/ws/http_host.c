@@ -5,19 +5,13 @@
  */
 #include "host/ws/http_host.h"
 
+#include "base/ascii.h"
+
 #include <string.h>
-#include <strings.h>
 
 #include <arpa/inet.h>
 
 #define ADDRESS_SIZE_MAX 64
-
-static bool
-same_name(struct span a, struct span b)
-{
-    return a.size == b.size &&
-           (a.size == 0 || strncasecmp((const char *)a.data, (const char *)b.data, a.size) == 0);
-}
 
 /* The host without port and brackets. An IPv6 address may stand without brackets when it stands alone. */
 static struct span
@@ -36,7 +30,7 @@ name_of(struct span host)
 bool
 http_host_is(struct span host, const char *name)
 {
-    return same_name(name_of(host), name_of(span_from_text(name)));
+    return ascii_equal_any_case(name_of(host), name_of(span_from_text(name)));
 }
 
 struct address {
@@ -66,8 +60,9 @@ static bool
 is_localhost(struct span name)
 {
     static const struct span below = { (const uint8_t *)".localhost", 10 };
-    return same_name(name, span_after(below, 1)) ||
-           (name.size > below.size && same_name(span_after(name, name.size - below.size), below));
+    return ascii_equal_any_case(name, span_after(below, 1)) ||
+           (name.size > below.size &&
+               ascii_equal_any_case(span_after(name, name.size - below.size), below));
 }
 
 bool
@@ -91,7 +86,7 @@ http_host_is_loopback(struct span host)
 static struct span
 without_usual_port(struct span authority, struct span scheme)
 {
-    struct span port = same_name(scheme, SPAN("https")) ? SPAN(":443") : SPAN(":80");
+    struct span port = ascii_equal_any_case(scheme, SPAN("https")) ? SPAN(":443") : SPAN(":80");
     bool has_it = authority.size > port.size &&
                   span_equal(span_after(authority, authority.size - port.size), port);
     return has_it ? span_part(authority, 0, authority.size - port.size) : authority;
@@ -118,9 +113,10 @@ same_origin(struct span a, struct span b)
     struct span authorities[2];
     if (!take_apart(a, &schemes[0], &authorities[0]) ||
         !take_apart(b, &schemes[1], &authorities[1])) {
-        return same_name(a, b);
+        return ascii_equal_any_case(a, b);
     }
-    return same_name(schemes[0], schemes[1]) && same_name(authorities[0], authorities[1]);
+    return ascii_equal_any_case(schemes[0], schemes[1]) &&
+           ascii_equal_any_case(authorities[0], authorities[1]);
 }
 
 bool
@@ -138,7 +134,7 @@ http_origin_may_call(const struct http_visitor *visitor, const struct http_origi
         }
     }
     if (!take_apart(visitor->origin, &scheme, &authority) || authority.size == 0 ||
-        !same_name(authority, without_usual_port(visitor->host, scheme))) {
+        !ascii_equal_any_case(authority, without_usual_port(visitor->host, scheme))) {
         return false;
     }
     struct span name = name_of(authority);

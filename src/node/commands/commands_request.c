@@ -328,12 +328,7 @@ static bool
 contains(struct span text, struct span wanted)
 {
     for (size_t start = 0; start + wanted.size <= text.size; start++) {
-        size_t at = 0;
-        while (at < wanted.size &&
-               ascii_lower(text.data[start + at]) == ascii_lower(wanted.data[at])) {
-            at++;
-        }
-        if (at == wanted.size) {
+        if (ascii_starts_with_any_case(span_after(text, start), wanted)) {
             return true;
         }
     }
