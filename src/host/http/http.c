@@ -624,13 +624,6 @@ accept_conn(struct ws_door *door, int descriptor, const char *peer)
 /* ---- The server ---- */
 
 static void
-free_server(struct ws_door *door)
-{
-    struct http_server *server = CONTAINER_OF(door, struct http_server, door);
-    mem_give(door->host->mem, server, sizeof(*server));
-}
-
-static void
 stop_server(struct ws_door *door)
 {
     http_server_close(CONTAINER_OF(door, struct http_server, door));
@@ -639,13 +632,11 @@ stop_server(struct ws_door *door)
 struct http_server *
 http_listen(struct ws_host *host, const struct http_config *config, struct reason *reason)
 {
-    CHECK(host->phase == WS_PHASE_RUNNING);
-    struct http_server *server = mem_take(host->mem, sizeof(*server));
+    struct http_server *server =
+        ws_door_create(host, sizeof(*server), config->tls, stop_server, reason);
     if (server == NULL) {
-        reason_set(reason, "no memory for an HTTP server");
         return NULL;
     }
-    server->door = (struct ws_door){ .host = host, .on_free = free_server, .on_stop = stop_server };
     list_init(&server->conns);
     server->owner = config->owner;
     server->on_request = config->on_request;
@@ -656,9 +647,7 @@ http_listen(struct ws_host *host, const struct http_config *config, struct reaso
                                          ? CONNECTION_COUNT_MAX_DEFAULT
                                          : config->connection_count_max;
     server->socket.on_socket = accept_conn;
-    list_push(&host->doors, &server->door.link);
-    if ((config->tls != NULL && !ws_door_read_tls(&server->door, config->tls, true, reason)) ||
-        !ws_socket_open(&server->socket, config->address, config->port, reason)) {
+    if (!ws_socket_open(&server->socket, config->address, config->port, reason)) {
         ws_door_close(&server->door);
         return NULL;
     }

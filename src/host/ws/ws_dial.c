@@ -355,34 +355,19 @@ ws_dial(struct ws_dialer *dialer, const struct ws_dial_config *config)
     return dial;
 }
 
-static void
-free_dialer(struct ws_door *door)
-{
-    struct ws_dialer *dialer = CONTAINER_OF(door, struct ws_dialer, door);
-    mem_give(door->host->mem, dialer, sizeof(*dialer));
-}
-
 struct ws_dialer *
 ws_dialer_open(struct ws_host *host, const struct ws_dialer_config *config, struct reason *reason)
 {
-    CHECK(host->phase == WS_PHASE_RUNNING);
-    struct ws_dialer *dialer = mem_take(host->mem, sizeof(*dialer));
+    struct ws_dialer *dialer = ws_door_create(host, sizeof(*dialer), config->tls, NULL, reason);
     if (dialer == NULL) {
-        reason_set(reason, "no memory for a dialer");
         return NULL;
     }
-    dialer->door = (struct ws_door){ .host = host, .on_free = free_dialer };
     dialer->is_tls = config->tls != NULL;
     dialer->any_host_name = config->tls == NULL || config->tls->any_host_name;
     dialer->service = config->service;
     dialer->limits = config->limits;
     dialer->events = config->events;
     ws_limits_fill(&dialer->limits);
-    if (config->tls != NULL && !ws_door_read_tls(&dialer->door, config->tls, false, reason)) {
-        mem_give(host->mem, dialer, sizeof(*dialer));
-        return NULL;
-    }
-    list_push(&host->doors, &dialer->door.link);
     return dialer;
 }
 

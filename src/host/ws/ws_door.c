@@ -41,9 +41,8 @@ has_files(const struct ws_tls *tls, bool listens, struct reason *reason)
     return true;
 }
 
-bool
-ws_door_read_tls(
-    struct ws_door *door, const struct ws_tls *tls, bool listens, struct reason *reason)
+static bool
+read_tls(struct ws_door *door, const struct ws_tls *tls, bool listens, struct reason *reason)
 {
     if (!has_files(tls, listens, reason)) {
         return false;
@@ -61,6 +60,26 @@ ws_door_read_tls(
     }
     SSL_CTX_set_alpn_select_cb(door->tls, choose_protocol, NULL);
     return true;
+}
+
+void *
+ws_door_create(struct ws_host *host, size_t size, const struct ws_tls *tls,
+    void (*on_stop)(struct ws_door *door), struct reason *reason)
+{
+    CHECK(host->phase == WS_PHASE_RUNNING);
+    struct ws_door *door = mem_take(host->mem, size);
+    bool listens = on_stop != NULL;
+    if (door == NULL) {
+        reason_set(reason, "no memory for a %s", listens ? "listener" : "dialer");
+        return NULL;
+    }
+    *door = (struct ws_door){ .host = host, .size = size, .on_stop = on_stop };
+    if (tls != NULL && !read_tls(door, tls, listens, reason)) {
+        mem_give(host->mem, door, size);
+        return NULL;
+    }
+    list_push(&host->doors, &door->link);
+    return door;
 }
 
 bool
@@ -107,7 +126,7 @@ ws_door_sweep(struct ws_host *host)
         if (door->closed && door->guest_count == 0 && door->handle_count == 0) {
             list_remove(&door->link);
             tls_peer_context_free(door->tls);
-            door->on_free(door);
+            mem_give(host->mem, door, door->size);
         }
     }
 }

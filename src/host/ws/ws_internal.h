@@ -102,7 +102,7 @@ struct ws_door {
     bool closed;                           /* by its owner; freed when nobody is in it */
     size_t guest_count;                    /* connections that live */
     size_t handle_count;                   /* uv handles of the door that are not closed yet */
-    void (*on_free)(struct ws_door *door); /* gives back the struct around it */
+    size_t size;                           /* of the struct that begins with this door */
     void (*on_stop)(struct ws_door *door); /* the host stops: accept no more. NULL: nothing to do */
 };
 
@@ -232,9 +232,12 @@ void ws_host_take_back(struct ws_host *host, struct buf *buf);
 /* A guest counts in its door from enter to leave. */
 void ws_door_enter(struct ws_door *door);
 void ws_door_leave(struct ws_door *door);
-/* For sessions of a listener or a dialer. false: *reason says what is wrong with the files. */
-MUST_CHECK bool ws_door_read_tls(
-    struct ws_door *door, const struct ws_tls *tls, bool listens, struct reason *reason);
+/*
+ * A zeroed struct of `size` bytes that begins with its door. `tls` may be NULL. A listener has `on_stop`, and a dialer has none.
+ * NULL: *reason says why not.
+ */
+MUST_CHECK void *ws_door_create(struct ws_host *host, size_t size, const struct ws_tls *tls,
+    void (*on_stop)(struct ws_door *door), struct reason *reason);
 MUST_CHECK bool ws_door_renew(
     struct ws_door *door, struct ssl_ctx_st *fresh, struct reason *reason);
 void ws_door_close(struct ws_door *door);

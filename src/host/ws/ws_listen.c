@@ -227,13 +227,6 @@ accept_conn(struct ws_door *door, int descriptor, const char *peer)
 }
 
 static void
-free_listener(struct ws_door *door)
-{
-    struct ws_listener *listener = CONTAINER_OF(door, struct ws_listener, door);
-    mem_give(door->host->mem, listener, sizeof(*listener));
-}
-
-static void
 stop_listener(struct ws_door *door)
 {
     ws_listener_close(CONTAINER_OF(door, struct ws_listener, door));
@@ -242,14 +235,11 @@ stop_listener(struct ws_door *door)
 struct ws_listener *
 ws_listen(struct ws_host *host, const struct ws_listen_config *config, struct reason *reason)
 {
-    CHECK(host->phase == WS_PHASE_RUNNING);
-    struct ws_listener *listener = mem_take(host->mem, sizeof(*listener));
+    struct ws_listener *listener =
+        ws_door_create(host, sizeof(*listener), config->tls, stop_listener, reason);
     if (listener == NULL) {
-        reason_set(reason, "no memory for a listener");
         return NULL;
     }
-    listener->door =
-        (struct ws_door){ .host = host, .on_free = free_listener, .on_stop = stop_listener };
     listener->origins = config->origins;
     listener->limits = config->limits;
     listener->events = config->events;
@@ -258,11 +248,6 @@ ws_listen(struct ws_host *host, const struct ws_listen_config *config, struct re
     listener->socket.descriptors_kept = DESCRIPTORS_KEPT;
     listener->socket.guest_count_max = listener->limits.connection_count_max;
     listener->socket.on_socket = accept_conn;
-    if (config->tls != NULL && !ws_door_read_tls(&listener->door, config->tls, true, reason)) {
-        mem_give(host->mem, listener, sizeof(*listener));
-        return NULL;
-    }
-    list_push(&host->doors, &listener->door.link);
     if (!ws_socket_open(&listener->socket, config->address, config->port, reason)) {
         ws_door_close(&listener->door);
         return NULL;
