@@ -181,8 +181,9 @@ refuse_role(struct node *node, struct conn_id conn, const struct envelope *envel
 }
 
 void
-clients_hear(struct node *node, struct conn_id conn, const struct envelope *envelope)
+clients_hear(void *owner, struct conn_id conn, const struct envelope *envelope)
 {
+    struct node *node = owner;
     struct message_scratch scratch = node_scratch(node);
     struct message_fault fault;
     struct pubsub_publish publication;

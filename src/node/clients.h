@@ -31,7 +31,7 @@ void clients_forget_if_idle(struct node *node, struct client *client);
 void clients_remove(struct node *node, struct client *client);
 
 /* A message of a role other than rpc: publish, subscribe, unsubscribe, or nonsense. */
-void clients_hear(struct node *node, struct conn_id conn, const struct envelope *envelope);
+void clients_hear(void *owner, struct conn_id conn, const struct envelope *envelope);
 
 void clients_free_all(struct node *node);
 

@@ -23,27 +23,6 @@
 /* Callbacks of the member, always from inside member_step. */
 
 static void
-on_asked(void *owner, struct conn_id conn, const struct rpc_request *request)
-{
-    struct node *node = owner;
-    request_ask(node, conn, request);
-}
-
-static void
-on_asked_other(void *owner, struct conn_id conn, const struct envelope *envelope)
-{
-    struct node *node = owner;
-    clients_hear(node, conn, envelope);
-}
-
-static void
-on_called(void *owner, const struct member_incoming *incoming, struct member_back *back)
-{
-    struct node *node = owner;
-    served_begin(node, incoming, back);
-}
-
-static void
 on_answered(void *owner, uint64_t ticket, enum member_outcome outcome, struct span body)
 {
     struct node *node = owner;
@@ -127,12 +106,6 @@ on_item_changed(void *owner, enum item_change change, const struct item *item)
     watch_note_item(owner, change, item);
 }
 
-static void
-on_published(void *owner, const struct fabric_publication *publication, struct span from_url)
-{
-    topics_receive(owner, publication, from_url);
-}
-
 /* Birth. */
 
 static struct member *
@@ -142,9 +115,9 @@ create_member(struct node *node)
         .owner = node,
         .now = &node->now,
         .actions = &node->actions,
-        .asked = on_asked,
-        .asked_other = on_asked_other,
-        .called = on_called,
+        .asked = request_ask,
+        .asked_other = clients_hear,
+        .called = served_begin,
         .answered = on_answered,
         .cancelled = on_cancelled,
         .extended = on_extended,
@@ -155,7 +128,7 @@ create_member(struct node *node)
             .changed = watch_note_function,
             .node_changed = watch_note_node },
         .items = { .owner = node, .changed = on_item_changed },
-        .published = on_published,
+        .published = topics_receive,
         .admits_function = discovery_admits_function,
         .admits_item = discovery_admits_item,
     };

@@ -78,8 +78,9 @@ forward(struct node *node, const struct member_incoming *incoming, struct member
 }
 
 void
-served_begin(struct node *node, const struct member_incoming *incoming, struct member_back *back)
+served_begin(void *owner, const struct member_incoming *incoming, struct member_back *back)
 {
+    struct node *node = owner;
     const struct fabric_request *request = &incoming->request;
     const struct service *service = incoming->context;
     if (service == NULL && incoming->query != NULL && node->life == NODE_DRAINING) {

@@ -19,8 +19,7 @@ struct served {
     struct member_back *back;
 };
 
-void served_begin(
-    struct node *node, const struct member_incoming *incoming, struct member_back *back);
+void served_begin(void *owner, const struct member_incoming *incoming, struct member_back *back);
 
 /* The worker is done: `bytes` is the result, or reason and error_type of the event say why not. */
 void served_end(struct node *node, struct served *served, const struct event *event);

@@ -230,7 +230,7 @@ link_host_stop(struct link_host *host)
         link_listener_close(listener);
     }
     LIST_EACH (struct link_conn, conn, &host->conns, link) {
-        link_conn_end(conn, "shutting down");
+        link_close(conn, "shutting down");
     }
     link_host_settle(host);
 }
@@ -297,12 +297,6 @@ link_tell_drained(struct link_conn *conn)
 {
     conn->tells_drained = true;
     conn->until_drained = conn->out.size - conn->out_used;
-}
-
-void
-link_close(struct link_conn *conn, const char *reason)
-{
-    link_conn_end(conn, reason);
 }
 
 void

@@ -164,7 +164,7 @@ link_conn_drop(struct link_conn *conn, const char *reason)
 }
 
 void
-link_conn_end(struct link_conn *conn, const char *reason)
+link_close(struct link_conn *conn, const char *reason)
 {
     switch (conn->state) {
     case LINK_CONN_RESOLVING:
@@ -188,13 +188,13 @@ link_conn_end(struct link_conn *conn, const char *reason)
     }
 }
 
-/* As link_conn_end(), but what the user has queued is not worth sending any more. */
+/* As link_close(), but what the user has queued is not worth sending any more. */
 void
 link_conn_fail(struct link_conn *conn, const char *reason)
 {
     buf_reset(&conn->out);
     conn->out_used = 0;
-    link_conn_end(conn, reason);
+    link_close(conn, reason);
 }
 
 void

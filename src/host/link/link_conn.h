@@ -207,11 +207,10 @@ void link_conn_arm(struct link_conn *conn, uint64_t delay_ns);
 
 /*
  * Five ways to an end. The first reason stays; what ends already goes on ending.
- * end: what is queued leaves first, then the goodbye. fail: the peer is at fault, only what TLS has to
+ * link_close(): what is queued leaves first, then the goodbye. fail: the peer is at fault, only what TLS has to
  * say (an alert, the goodbye, our own verdict) leaves. fail_tls: likewise, for the reason that
  * OpenSSL gives. drop: nothing leaves, also when it was ending. go: drop for the reason there is.
  */
-void link_conn_end(struct link_conn *conn, const char *reason);
 void link_conn_fail(struct link_conn *conn, const char *reason);
 void link_conn_fail_tls(struct link_conn *conn);
 void link_conn_drop(struct link_conn *conn, const char *reason);

@@ -58,7 +58,7 @@ link_host_set_tls(struct link_host *host, struct tls_context *tls)
         /* The engine ends the open connection of a removed link, and tells the far side why. */
         if (standing == TLS_STANDING_DISTRUSTED ||
             (standing == TLS_STANDING_NO_LINK && conn->state != LINK_CONN_OPEN)) {
-            link_conn_end(conn, reason.text);
+            link_close(conn, reason.text);
         }
     }
 }
@@ -80,7 +80,7 @@ link_host_end_expired(struct link_host *host, struct now now,
             *until = instant_after(now.mono, LINK_EXPIRED_GRACE_NS);
             on_expired(owner, link_conn_link(conn));
         } else if (instant_reached(*until, now.mono)) {
-            link_conn_end(conn,
+            link_close(conn,
                 "the other end's certificate, one of its issuers or a revocation list has expired");
         }
     }

@@ -387,7 +387,7 @@ runtime_create(const struct runtime_config *config, struct reason *reason)
     mem_init(&runtime->dial_mem, SIZE_MAX);
     list_init(&runtime->dials);
     list_init(&runtime->refused);
-    runtime_conns_init(&runtime->conns, config->mem);
+    runtime->conns.mem = config->mem;
     init_handles(runtime);
     struct ws_host_config ws = {
         .loop = &runtime->loop,

@@ -3,12 +3,6 @@
 #include "host/loop/runtime_conns.h"
 
 void
-runtime_conns_init(struct runtime_conns *conns, struct mem *mem)
-{
-    *conns = (struct runtime_conns){ .mem = mem };
-}
-
-void
 runtime_conns_destroy(struct runtime_conns *conns)
 {
     for (uint32_t i = 0; i < conns->room; i++) {

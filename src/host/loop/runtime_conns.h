@@ -39,7 +39,6 @@ struct runtime_conns {
     uint32_t first_free; /* room: none */
 };
 
-void runtime_conns_init(struct runtime_conns *conns, struct mem *mem);
 void runtime_conns_destroy(struct runtime_conns *conns);
 
 /* NULL: no memory. */

@@ -136,7 +136,7 @@ list_files(const struct tls_own *own, const struct tls_bundle *bundle, tls_visit
         tls_list_context(own->ssl, visit, owner);
     }
     if (bundle != NULL && bundle->store != NULL) {
-        tls_bundle_list(bundle, visit, owner);
+        tls_list_all(bundle->authorities, bundle->crls, visit, owner);
     }
 }
 

@@ -70,12 +70,6 @@ find_partial_list(const struct tls_bundle *bundle)
     return kind;
 }
 
-void
-tls_bundle_list(const struct tls_bundle *bundle, tls_visit visit, void *owner)
-{
-    tls_list_all(bundle->authorities, bundle->crls, visit, owner);
-}
-
 /* ---- Reading ---- */
 
 struct summary {
@@ -139,7 +133,7 @@ tls_bundle_read(const char *ca_file, const char *crl_file, struct wall now)
         return bundle;
     }
     struct summary summary = { .bundle = bundle, .now = now };
-    tls_bundle_list(bundle, summarize, &summary);
+    tls_list_all(bundle->authorities, bundle->crls, summarize, &summary);
     struct wall lists_end = bundle->last.of[TLS_ITEM_REVOCATIONS].end;
     if (summary.has_leaf) {
         reason_set(&bundle->fault,
@@ -285,7 +279,8 @@ tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous,
     }
     if (changed) {
         memset(bundle->digest, 0, sizeof(bundle->digest));
-        tls_bundle_list(bundle, summarize, &(struct summary){ .bundle = bundle, .now = now });
+        tls_list_all(bundle->authorities, bundle->crls, summarize,
+            &(struct summary){ .bundle = bundle, .now = now });
         build_store(bundle);
     }
     ERR_clear_error();

@@ -35,8 +35,6 @@ void tls_bundle_inherit(
 /* Whether both trust the same. NULL is allowed. */
 bool tls_bundle_same(const struct tls_bundle *a, const struct tls_bundle *b);
 
-void tls_bundle_list(const struct tls_bundle *bundle, tls_visit visit, void *owner);
-
 /* Authorities that no other one in the bundle has issued. */
 size_t tls_bundle_root_count(const struct tls_bundle *bundle);
 

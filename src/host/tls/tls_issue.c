@@ -136,19 +136,14 @@ set_subject(X509 *certificate, const char *name)
                MBSTRING_UTF8, text, -1, -1, 0) == 1;
 }
 
-static bool
-set_dates(X509 *certificate, struct wall start, struct wall end)
-{
-    time_t first = (time_t)(start.ns / (int64_t)SEC_NS);
-    time_t last = (time_t)(end.ns / (int64_t)SEC_NS);
-    return ASN1_TIME_set(X509_getm_notBefore(certificate), first) != NULL &&
-           ASN1_TIME_set(X509_getm_notAfter(certificate), last) != NULL;
-}
-
 bool
 tls_issue_stamp(X509 *certificate, struct wall start, struct wall end)
 {
-    return set_serial(certificate) && set_dates(certificate, start, end);
+    time_t first = (time_t)(start.ns / (int64_t)SEC_NS);
+    time_t last = (time_t)(end.ns / (int64_t)SEC_NS);
+    return set_serial(certificate) &&
+           ASN1_TIME_set(X509_getm_notBefore(certificate), first) != NULL &&
+           ASN1_TIME_set(X509_getm_notAfter(certificate), last) != NULL;
 }
 
 /* `value` is a constant of this file, in the language of OpenSSL's configuration. */

@@ -196,8 +196,9 @@ too_many(const struct node *node, struct conn_id conn)
 }
 
 void
-request_ask(struct node *node, struct conn_id conn, const struct rpc_request *asked)
+request_ask(void *owner, struct conn_id conn, const struct rpc_request *asked)
 {
+    struct node *node = owner;
     struct plan plan;
     struct message_scratch scratch = node_scratch(node);
     node->stats.requests++;

@@ -107,7 +107,7 @@ struct request {
 };
 
 /* A client asks. */
-void request_ask(struct node *node, struct conn_id conn, const struct rpc_request *asked);
+void request_ask(void *owner, struct conn_id conn, const struct rpc_request *asked);
 
 /* A worker of ours is done with a command. */
 void request_executed(struct node *node, struct command *command, const struct event *event);

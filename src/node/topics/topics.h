@@ -80,7 +80,7 @@ struct span topics_send(struct node *node, const struct pubsub_publish *publishe
 
 /* A peer sent a publication. */
 void topics_receive(
-    struct node *node, const struct fabric_publication *publication, struct span from_url);
+    void *owner, const struct fabric_publication *publication, struct span from_url);
 
 /* Follow the subscriptions that other nodes advertise. */
 void topics_notice(struct node *node, enum item_change change, const struct item *item);

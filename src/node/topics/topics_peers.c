@@ -246,9 +246,9 @@ ensure_seen(struct node *node)
 }
 
 void
-topics_receive(
-    struct node *node, const struct fabric_publication *publication, struct span from_url)
+topics_receive(void *owner, const struct fabric_publication *publication, struct span from_url)
 {
+    struct node *node = owner;
     const struct member_config *own = &node->config.member;
     struct fabric_headers headers = publication->headers;
     headers.source_cluster = member_source_cluster(node->member, from_url, headers.source_cluster);
