@@ -14,10 +14,10 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
+#include "base/ascii.h"
 #include "base/buf.h"
 #include "base/decode.h"
 #include "host/system/whole_file.h"
-#include "host/tls/tls_pem.h"
 
 static void
 say_unreadable(const char *path, const char *what, int error, struct reason *reason)
@@ -45,6 +45,53 @@ is_der(struct span content)
     return content.size > 1 && content.data[0] == 0x30 && (content.data[1] & 0xf8) == 0x80;
 }
 
+#define DASHES SPAN("-----")
+
+/* LF, CR LF, or CR alone. */
+static size_t
+line_end_size(struct span text)
+{
+    bool is_one = text.size > 0 && (text.data[0] == '\n' || text.data[0] == '\r');
+    return span_starts_with(text, SPAN("\r\n")) ? 2 : is_one;
+}
+
+/* Up to the line end, or to the end of a boundary that has something behind it. */
+static size_t
+line_size(struct span text)
+{
+    size_t size = span_find(span_part(text, 0, span_find(text, '\n')), '\r');
+    bool is_boundary =
+        span_starts_with(text, SPAN("-----BEGIN ")) || span_starts_with(text, SPAN("-----END "));
+    for (size_t at = DASHES.size; is_boundary && at + DASHES.size <= size; at++) {
+        if (span_starts_with(span_after(text, at), DASHES)) {
+            return at + DASHES.size;
+        }
+    }
+    return size;
+}
+
+/*
+ * Append `text` to `tidy`: lines without indentation, and each "-----BEGIN X-----" and "-----END X-----" on a line of its
+ * own. A boundary behind other words stays there: it is a comment. Nothing else changes.
+ *
+ * OpenSSL looks for "-----BEGIN" at the start of a line and passes over all else without a word. So an indented
+ * certificate, or one that was appended to a file without a line end, would be missing, and nobody would be told.
+ */
+static void
+tidy_pem(struct span text, struct buf *tidy)
+{
+    while (text.size > 0) {
+        while (text.size > 0 && ascii_is_blank(text.data[0])) {
+            text = span_after(text, 1);
+        }
+        size_t size = line_size(text);
+        buf_add(tidy, span_part(text, 0, size));
+        buf_add_u8(tidy, '\n');
+        text = span_after(text, size);
+        text = span_after(text, line_end_size(text));
+    }
+}
+
 /* The text of a PEM file, tidied, or DER as it is. `pem` is initialised here, and destroyed by the caller in any case. */
 static bool
 read_file(
@@ -65,7 +112,7 @@ read_file(
         buf_add(pem, buf_span(&content));
     } else {
         buf_init(&decoded, mem, DECODED_SIZE_MAX(content.size));
-        tls_pem_tidy(decode_text(buf_span(&content), &decoded), pem);
+        tidy_pem(decode_text(buf_span(&content), &decoded), pem);
         destroy_secret(&decoded);
     }
     destroy_secret(&content);
@@ -140,6 +187,10 @@ read_objects(
 {
     struct mem mem;
     struct buf pem;
+    if (list == NULL) {
+        reason_set(reason, "out of memory");
+        return false;
+    }
     bool done = read_file(path, what, &mem, &pem, reason);
     if (done && !parse_objects(buf_span(&pem), read, list)) {
         reason_set(reason,
@@ -156,10 +207,6 @@ STACK_OF(X509) *
     tls_files_read_certificates(const char *path, const char *what, struct reason *reason)
 {
     STACK_OF(X509) *list = sk_X509_new_null();
-    if (list == NULL) {
-        reason_set(reason, "out of memory");
-        return NULL;
-    }
     if (!read_objects(path, what, read_certificate, list, reason)) {
         tls_files_free_certificates(list);
         return NULL;
@@ -170,10 +217,6 @@ STACK_OF(X509) *
 STACK_OF(X509_CRL) * tls_files_read_crls(const char *path, const char *what, struct reason *reason)
 {
     STACK_OF(X509_CRL) *list = sk_X509_CRL_new_null();
-    if (list == NULL) {
-        reason_set(reason, "out of memory");
-        return NULL;
-    }
     if (!read_objects(path, what, read_crl, list, reason)) {
         sk_X509_CRL_pop_free(list, X509_CRL_free);
         return NULL;

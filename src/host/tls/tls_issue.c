@@ -65,6 +65,16 @@ say_openssl(const char *what, struct reason *reason)
     ERR_clear_error();
 }
 
+/* Returns `done`. If it is false, *reason gets OpenSSL's error. */
+static bool
+check_made(bool done, struct reason *reason)
+{
+    if (!done) {
+        say_openssl("making the certificate", reason);
+    }
+    return done;
+}
+
 static bool
 check_name(const char *name, struct reason *reason)
 {
@@ -176,10 +186,7 @@ prepare(
                 X509_set_issuer_name(work->certificate, X509_get_subject_name(work->issuer)) == 1 &&
                 add_extension(work, NID_subject_key_identifier, "hash") &&
                 add_extension(work, NID_authority_key_identifier, "keyid:always");
-    if (!done) {
-        say_openssl("making the certificate", reason);
-    }
-    return done;
+    return check_made(done, reason);
 }
 
 static bool
@@ -246,10 +253,7 @@ push_host(GENERAL_NAMES *names, const char *host, struct reason *reason)
     }
     bool done = address != NULL ? push_name(names, GEN_IPADD, address)
                                 : push_name(names, GEN_DNS, make_text(host));
-    if (!done) {
-        say_openssl("making the certificate", reason);
-    }
-    return done;
+    return check_made(done, reason);
 }
 
 static bool
@@ -260,8 +264,8 @@ collect_names(GENERAL_NAMES *names, const struct tls_issue_request *request, str
             reason_escape(span_from_text(request->uri)).text);
         return false;
     }
-    if (request->uri != NULL && !push_name(names, GEN_URI, make_text(request->uri))) {
-        say_openssl("making the certificate", reason);
+    if (request->uri != NULL &&
+        !check_made(push_name(names, GEN_URI, make_text(request->uri)), reason)) {
         return false;
     }
     for (size_t i = 0; i < request->host_count; i++) {
@@ -279,15 +283,9 @@ add_names(X509 *certificate, const struct tls_issue_request *request, struct rea
         return true;
     }
     GENERAL_NAMES *names = GENERAL_NAMES_new();
-    if (names == NULL) {
-        say_openssl("making the certificate", reason);
-        return false;
-    }
-    bool done = collect_names(names, request, reason);
-    if (done && X509_add1_ext_i2d(certificate, NID_subject_alt_name, names, 0, 0) != 1) {
-        say_openssl("making the certificate", reason);
-        done = false;
-    }
+    bool done =
+        check_made(names != NULL, reason) && collect_names(names, request, reason) &&
+        check_made(X509_add1_ext_i2d(certificate, NID_subject_alt_name, names, 0, 0) == 1, reason);
     GENERAL_NAMES_free(names);
     return done;
 }
@@ -438,14 +436,12 @@ add_usage(const struct work *work, bool is_authority, struct reason *reason)
     const char *constraints = !is_authority       ? "critical,CA:FALSE"
                               : work->self_signed ? "critical,CA:TRUE"
                                                   : "critical,CA:TRUE,pathlen:0";
-    if (add_extension(work, NID_basic_constraints, constraints) &&
+    bool done =
+        add_extension(work, NID_basic_constraints, constraints) &&
         add_extension(work, NID_key_usage,
             is_authority ? "critical,keyCertSign,cRLSign" : "critical,digitalSignature") &&
-        (work->self_signed || add_extension(work, NID_ext_key_usage, "serverAuth,clientAuth"))) {
-        return true;
-    }
-    say_openssl("making the certificate", reason);
-    return false;
+        (work->self_signed || add_extension(work, NID_ext_key_usage, "serverAuth,clientAuth"));
+    return check_made(done, reason);
 }
 
 bool
