@@ -23,7 +23,7 @@ commands_catalog_query(struct command_filter *filter)
     struct command_window window = commands_window(request);
     struct order_page page = { .count = 0 };
     bool paged = of_functions ? commands_page_functions(filter, &window, &page)
-                              : commands_page_nodes(filter, &window, &page);
+                              : commands_page_nodes(filter, SPAN_NONE, &window, &page);
     if (!paged) {
         return commands_no_memory();
     }

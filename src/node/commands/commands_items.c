@@ -5,11 +5,6 @@
 #include "core/wire/pubsub.h"
 #include "node/commands/commands_request.h"
 
-struct items_wanted {
-    const struct command_filter *filter;
-    enum item_kind kind;
-};
-
 /* What is read of an item only if somebody asks for it. */
 struct item_details {
     struct span scope;
@@ -55,17 +50,17 @@ read_details(const struct command_call *call, struct span json, struct item_deta
 
 /* Of a subscription: it matches the topic, is about the namespace, and nothing of it is hidden. */
 static bool
-wants_patterns(const struct items_wanted *wanted, const struct text_list *patterns)
+wants_patterns(const struct command_filter *filter, const struct text_list *patterns)
 {
-    struct span topic = wanted->filter->request->topic;
+    struct span topic = filter->request->topic;
     bool matches = topic.size == 0;
-    bool is_inside = wanted->filter->request->namespace_filter.size == 0;
+    bool is_inside = filter->request->namespace_filter.size == 0;
     for (uint32_t i = 0; i < patterns->count; i++) {
         struct span pattern = patterns->items[i];
         struct span fixed = pubsub_pattern_prefix(pattern);
         matches |= pubsub_topic_matches(pattern, topic, false);
-        is_inside |= commands_in_namespace(wanted->filter->request->namespace_filter, pattern);
-        if (fixed.size > 0 && !commands_shows(wanted->filter, fixed)) {
+        is_inside |= commands_in_namespace(filter->request->namespace_filter, pattern);
+        if (fixed.size > 0 && !commands_shows(filter, fixed)) {
             return false;
         }
     }
@@ -74,14 +69,13 @@ wants_patterns(const struct items_wanted *wanted, const struct text_list *patter
 
 /* Of queues and services, which have names. */
 static bool
-wants_name(const struct items_wanted *wanted, const struct item_key *key)
+wants_name(const struct command_filter *filter, const struct item_key *key)
 {
-    const struct command_request *request = wanted->filter->request;
+    const struct command_request *request = filter->request;
     struct span namespace = request->namespace_filter;
     if (key->kind == ITEM_QUEUE) {
         return (request->queue_name.size == 0 || span_equal(request->queue_name, key->name)) &&
-               commands_in_namespace(namespace, key->name) &&
-               commands_shows(wanted->filter, key->name);
+               commands_in_namespace(namespace, key->name) && commands_shows(filter, key->name);
     }
     return key->kind != ITEM_SERVICE ||
            ((namespace.size == 0 || span_equal(namespace, key->namespace)) &&
@@ -89,19 +83,18 @@ wants_name(const struct items_wanted *wanted, const struct item_key *key)
                (request->service_protocol.size == 0 ||
                    span_equal(request->service_protocol, key->protocol)) &&
                (!request->has_service_port || request->service_port == key->port) &&
-               commands_shows(wanted->filter, key->namespace));
+               commands_shows(filter, key->namespace));
 }
 
 static bool
-wants_item(const struct items_wanted *wanted, const struct item *item)
+wants_item(const struct command_filter *filter, const struct item *item)
 {
     const struct item_key *key = &item->is.key;
-    const struct command_request *request = wanted->filter->request;
-    const struct command_filter *filter = wanted->filter;
+    const struct command_request *request = filter->request;
     struct item_details details = { .scope = SPAN_NONE };
     bool is_topic = key->kind == ITEM_TOPIC;
     bool is_service = key->kind == ITEM_SERVICE;
-    if (!wants_name(wanted, key)) {
+    if (!wants_name(filter, key)) {
         return false;
     }
     bool asks_details = is_topic || filter->scope != COMMAND_SCOPE_ANY || request->tags.count > 0 ||
@@ -112,24 +105,23 @@ wants_item(const struct items_wanted *wanted, const struct item *item)
     return commands_fits_place(filter, item->is.cluster_id, key->node_id, details.scope) &&
            text_list_includes(&details.tags, &request->tags) &&
            (!is_service || text_list_includes(&details.capabilities, &request->capabilities)) &&
-           (!is_topic || wants_patterns(wanted, &details.patterns));
+           (!is_topic || wants_patterns(filter, &details.patterns));
 }
 
 /* `entry_type` is NULL for those commands that have one type only. */
 static struct command_result
-list_items(
-    const struct command_call *call, const struct items_wanted *wanted, const char *entry_type)
+list_items(const struct command_filter *filter, enum item_kind kind, const char *entry_type)
 {
+    const struct command_call *call = filter->call;
     const struct items *items = member_items(call->member);
-    struct command_window window = commands_window(wanted->filter->request);
+    struct command_window window = commands_window(filter->request);
     struct order_page page;
-    if (!commands_begin_page(
-            call, &window, items_count(items, wanted->kind), compare_items, &page)) {
+    if (!commands_begin_page(call, &window, items_count(items, kind), compare_items, &page)) {
         return commands_no_memory();
     }
     const struct item *item = NULL;
-    while ((item = items_next(items, wanted->kind, item)) != NULL) {
-        if (wants_item(wanted, item)) {
+    while ((item = items_next(items, kind, item)) != NULL) {
+        if (wants_item(filter, item)) {
             order_page_offer(&page, item);
         }
     }
@@ -168,8 +160,7 @@ commands_catalog_items(struct command_filter *filter)
     for (size_t i = 0; i < COUNT_OF(types); i++) {
         const char *plural = item_kind_key(types[i].kind);
         if (span_is(asked, types[i].singular) || span_is(asked, plural)) {
-            return list_items(
-                filter->call, &(struct items_wanted){ filter, types[i].kind }, plural);
+            return list_items(filter, types[i].kind, plural);
         }
     }
     return commands_catalog_query(filter);
@@ -199,5 +190,5 @@ commands_dns_list(const struct command_call *call)
         !commands_may_ask(&filter, "catalog_query", &failure)) {
         return failure;
     }
-    return list_items(call, &(struct items_wanted){ &filter, ITEM_SERVICE }, NULL);
+    return list_items(&filter, ITEM_SERVICE, NULL);
 }

@@ -290,52 +290,30 @@ write_map_node(struct json_writer *writer, struct span own_url, const struct nod
     json_end_object(writer);
 }
 
-/* For nodes the filter is the beginning of one of their texts, not a namespace. */
-static bool
-starts_as_wanted(const struct node_descriptor *node, struct span head)
-{
-    return head.size == 0 || span_starts_with(node->key.node_id, head) ||
-           span_starts_with(node->key.cluster_id, head) ||
-           text_list_has_prefix(&node->resources, head) ||
-           text_list_has_prefix(&node->capabilities, head);
-}
-
 static struct command_result
-map_nodes(const struct command_filter *filter, const struct command_window *window, bool paged)
+map_nodes(const struct command_filter *filter, const struct command_window *window)
 {
     const struct command_call *call = filter->call;
-    const struct catalog *catalog = member_catalog(call->member);
     struct met met;
     struct order_page page;
-    if (!gather_met(call, &met) || !commands_begin_page(call, window, catalog_node_count(catalog),
-                                       commands_compare_nodes, &page)) {
+    if (!gather_met(call, &met) ||
+        !commands_page_nodes(filter, filter->request->namespace_filter, window, &page)) {
         return commands_no_memory();
     }
     struct member_node self = own_load(call, &met);
-    size_t cursor = 0;
-    const struct catalog_node *node;
-    while ((node = catalog_next_node(catalog, &cursor)) != NULL) {
-        if (commands_wants_node(filter, node) &&
-            starts_as_wanted(&node->descriptor, filter->request->namespace_filter)) {
-            order_page_offer(&page, node);
-        }
-    }
-    order_page_end(&page);
     struct json_writer writer = commands_begin_answer(call);
     json_put_string(&writer, "cluster_id", filter->own->cluster_id);
     commands_write_generated_at(&writer, call);
     json_put_array(&writer, "nodes");
     for (size_t i = window->offset; i < page.count; i++) {
-        node = page.items[i];
+        const struct catalog_node *node = page.items[i];
         struct span url = node->descriptor.key.node_id;
         bool is_self = span_equal(url, self.url);
         write_map_node(&writer, member_config_of(call->member)->url, &node->descriptor,
             is_self ? &self : find_met(&met, url));
     }
     json_end_array(&writer);
-    if (paged) {
-        commands_write_page_token(&writer, window, &page);
-    }
+    commands_write_page_token(&writer, window, &page);
     return commands_end_answer(&writer, call);
 }
 
@@ -350,12 +328,12 @@ commands_cluster_map(const struct command_call *call)
     if (!commands_make_filter(call, &request, &filter, &failure)) {
         return failure;
     }
-    return map_nodes(&filter, &everybody, false);
+    return map_nodes(&filter, &everybody);
 }
 
 struct command_result
 commands_cluster_map_v2(struct command_filter *filter)
 {
     struct command_window window = commands_window(filter->request);
-    return map_nodes(filter, &window, true);
+    return map_nodes(filter, &window);
 }

@@ -57,8 +57,9 @@ commands_write_page_token(
     writer->comma = true;
 }
 
-int
-commands_compare_nodes(const void *a, const void *b)
+/* In the order of (cluster_id, node_id). */
+static int
+compare_nodes(const void *a, const void *b)
 {
     const struct node_key *x = &((const struct catalog_node *)a)->descriptor.key;
     const struct node_key *y = &((const struct catalog_node *)b)->descriptor.key;
@@ -111,19 +112,29 @@ commands_page_functions(const struct command_filter *filter, const struct comman
     return true;
 }
 
+/* For nodes the filter is the beginning of one of their texts, not a namespace. */
+static bool
+starts_as_wanted(const struct node_descriptor *node, struct span head)
+{
+    return head.size == 0 || span_starts_with(node->key.node_id, head) ||
+           span_starts_with(node->key.cluster_id, head) ||
+           text_list_has_prefix(&node->resources, head) ||
+           text_list_has_prefix(&node->capabilities, head);
+}
+
 bool
-commands_page_nodes(const struct command_filter *filter, const struct command_window *window,
-    struct order_page *page)
+commands_page_nodes(const struct command_filter *filter, struct span head,
+    const struct command_window *window, struct order_page *page)
 {
     const struct catalog *catalog = member_catalog(filter->call->member);
     if (!commands_begin_page(
-            filter->call, window, catalog_node_count(catalog), commands_compare_nodes, page)) {
+            filter->call, window, catalog_node_count(catalog), compare_nodes, page)) {
         return false;
     }
     size_t cursor = 0;
     const struct catalog_node *node;
     while ((node = catalog_next_node(catalog, &cursor)) != NULL) {
-        if (commands_wants_node(filter, node)) {
+        if (commands_wants_node(filter, node) && starts_as_wanted(&node->descriptor, head)) {
             order_page_offer(page, node);
         }
     }

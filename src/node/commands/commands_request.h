@@ -129,11 +129,9 @@ MUST_CHECK bool commands_begin_page(const struct command_call *call,
  * that of clusters and ids. false: no memory. */
 MUST_CHECK bool commands_page_functions(const struct command_filter *filter,
     const struct command_window *window, struct order_page *page);
-MUST_CHECK bool commands_page_nodes(const struct command_filter *filter,
+/* `head`: the beginning of its id, its cluster, a resource or a capability; empty: any. */
+MUST_CHECK bool commands_page_nodes(const struct command_filter *filter, struct span head,
     const struct command_window *window, struct order_page *page);
-
-/* Nodes in the order of (cluster_id, node_id). Items are struct catalog_node. */
-int commands_compare_nodes(const void *a, const void *b);
 
 /* next_page_token, when there is more than the page shows. */
 void commands_write_page_token(

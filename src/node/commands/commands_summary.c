@@ -75,7 +75,7 @@ find_ingress(const struct command_filter *filter, struct span cluster_id)
     /* Here a scope is the least that a node must have, not a place. */
     nodes.cluster_id = cluster_id;
     nodes.node_id = SPAN_NONE;
-    if (!commands_page_nodes(&nodes, &window, &page)) {
+    if (!commands_page_nodes(&nodes, SPAN_NONE, &window, &page)) {
         return found;
     }
     int64_t limit = request->has_ingress_limit ? request->ingress_limit : INT64_MAX;
