@@ -15,9 +15,6 @@
 #define PRINTF(at_)    __attribute__((format(printf, at_, at_ + 1)))
 #define COUNT_OF(list) (sizeof(list) / sizeof((list)[0]))
 
-/* The name of an enum's value, from a table `names`. tools/check_names.py checks that each value has a row. */
-#define NAME_OF(names, value) ((unsigned)(value) < COUNT_OF(names) ? (names)[value] : "unknown")
-
 #define CHECK(claim) ((claim) ? (void)0 : check_failed(#claim, __FILE__, __LINE__))
 
 /* Prints the claim and aborts. Defined by the host, or by a test. */

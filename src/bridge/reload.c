@@ -475,27 +475,39 @@ bridge_reload(const struct bridge *bridge)
 const char *
 reload_state_name(enum reload_state state)
 {
-    static const char *const names[] = {
-        [RELOAD_IDLE] = "idle",
-        [RELOAD_COMPARING] = "comparing",
-        [RELOAD_APPLYING] = "applying",
-        [RELOAD_CONFIRMING] = "confirming",
-        [RELOAD_REVERTING] = "reverting",
-        [RELOAD_SHADOWING] = "shadowing",
-    };
-    return NAME_OF(names, state);
+    switch (state) {
+    case RELOAD_IDLE:
+        return "idle";
+    case RELOAD_COMPARING:
+        return "comparing";
+    case RELOAD_APPLYING:
+        return "applying";
+    case RELOAD_CONFIRMING:
+        return "confirming";
+    case RELOAD_REVERTING:
+        return "reverting";
+    case RELOAD_SHADOWING:
+        return "shadowing";
+    }
+    return "unknown";
 }
 
 const char *
 reload_outcome_name(enum reload_outcome outcome)
 {
-    static const char *const names[] = {
-        [RELOAD_NONE] = "none",
-        [RELOAD_COMPARED] = "compared",
-        [RELOAD_APPLIED] = "applied",
-        [RELOAD_GUARDED] = "guarded",
-        [RELOAD_REVERTED] = "reverted",
-        [RELOAD_NO_MEMORY] = "no_memory",
-    };
-    return NAME_OF(names, outcome);
+    switch (outcome) {
+    case RELOAD_NONE:
+        return "none";
+    case RELOAD_COMPARED:
+        return "compared";
+    case RELOAD_APPLIED:
+        return "applied";
+    case RELOAD_GUARDED:
+        return "guarded";
+    case RELOAD_REVERTED:
+        return "reverted";
+    case RELOAD_NO_MEMORY:
+        return "no_memory";
+    }
+    return "unknown";
 }

@@ -4,23 +4,20 @@
 
 #include "core/json/json_put.h"
 
-static const struct {
-    enum call_code code;
-    const char *name;
-} codes[] = {
-    { CALL_NOT_FOUND, "not_found" },
-    { CALL_INVALID, "invalid" },
-    { CALL_TIMED_OUT, "timed_out" },
-    { CALL_POLICY_REJECTED, "policy_rejected" },
-    { CALL_LINK_DOWN, "link_down" },
-    { CALL_DEADLINE_EXCEEDED, "deadline_exceeded" },
-    { CALL_RATE_LIMITED, "rate_limited" },
-    { CALL_OVERLOADED, "overloaded" },
-    { CALL_PAYLOAD_TOO_LARGE, "payload_too_large" },
-    { CALL_LOOP, "loop" },
-    { CALL_BREAKER_OPEN, "breaker_open" },
-    { CALL_REMOTE_FAILED, "remote_failed" },
-    { CALL_DRAINING, "draining" },
+static const enum call_code codes[] = {
+    CALL_NOT_FOUND,
+    CALL_INVALID,
+    CALL_TIMED_OUT,
+    CALL_POLICY_REJECTED,
+    CALL_LINK_DOWN,
+    CALL_DEADLINE_EXCEEDED,
+    CALL_RATE_LIMITED,
+    CALL_OVERLOADED,
+    CALL_PAYLOAD_TOO_LARGE,
+    CALL_LOOP,
+    CALL_BREAKER_OPEN,
+    CALL_REMOTE_FAILED,
+    CALL_DRAINING,
 };
 
 _Static_assert(
@@ -30,8 +27,8 @@ enum call_code
 call_code_from_wire(uint16_t code)
 {
     for (size_t i = 0; i < COUNT_OF(codes); i++) {
-        if ((uint16_t)codes[i].code == code) {
-            return codes[i].code;
+        if ((uint16_t)codes[i] == code) {
+            return codes[i];
         }
     }
     return CALL_REMOTE_FAILED;
@@ -65,23 +62,54 @@ bool
 call_error_expects_way(struct span object, struct json_tape *tape)
 {
     struct json_doc doc;
-    bool scanned = json_scan(object, NULL, 0, tape, &doc, NULL) == JSON_OK;
-    uint32_t details = scanned ? json_member(&doc, 0, SPAN("details")) : 0;
-    return details != 0 && json_member(&doc, details, SPAN("expected")) != 0;
+    uint32_t details = 0;
+    uint32_t expected = 0;
+    const struct json_want wants[] = { { SPAN("details"), &details },
+        { SPAN("expected"), &expected } };
+    return json_scan(object, NULL, 0, tape, &doc, NULL) == JSON_OK &&
+           json_pick(&doc, 0, &wants[0], 1, NULL) == JSON_PICK_OK && details != 0 &&
+           json_pick(&doc, details, &wants[1], 1, NULL) == JSON_PICK_OK && expected != 0;
 }
 
 const char *
 call_code_name(enum call_code code)
 {
-    uint32_t index = call_result_index(code);
-    return index == CALL_RESULT_FAILED ? "unknown" : call_result_name(index);
+    switch (code) {
+    case CALL_NOT_FOUND:
+        return "not_found";
+    case CALL_INVALID:
+        return "invalid";
+    case CALL_TIMED_OUT:
+        return "timed_out";
+    case CALL_POLICY_REJECTED:
+        return "policy_rejected";
+    case CALL_LINK_DOWN:
+        return "link_down";
+    case CALL_DEADLINE_EXCEEDED:
+        return "deadline_exceeded";
+    case CALL_RATE_LIMITED:
+        return "rate_limited";
+    case CALL_OVERLOADED:
+        return "overloaded";
+    case CALL_PAYLOAD_TOO_LARGE:
+        return "payload_too_large";
+    case CALL_LOOP:
+        return "loop";
+    case CALL_BREAKER_OPEN:
+        return "breaker_open";
+    case CALL_REMOTE_FAILED:
+        return "remote_failed";
+    case CALL_DRAINING:
+        return "draining";
+    }
+    return "unknown";
 }
 
 uint32_t
 call_result_index(enum call_code code)
 {
     for (uint32_t i = 0; i < COUNT_OF(codes); i++) {
-        if (codes[i].code == code) {
+        if (codes[i] == code) {
             return i + CALL_RESULT_FAILED + 1;
         }
     }
@@ -95,5 +123,6 @@ call_result_name(uint32_t index)
     if (index == CALL_RESULT_OK) {
         return "ok";
     }
-    return index == CALL_RESULT_FAILED ? "failed" : codes[index - CALL_RESULT_FAILED - 1].name;
+    return index == CALL_RESULT_FAILED ? "failed"
+                                       : call_code_name(codes[index - CALL_RESULT_FAILED - 1]);
 }

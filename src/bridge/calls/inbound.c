@@ -10,6 +10,15 @@
 
 /* From the cluster. */
 
+static bool
+is_addressed_to_us(const struct bridge *bridge, const struct fabric_request *request)
+{
+    const struct member_config *own = &bridge->config.member;
+    return (request->target_node.size == 0 || span_equal(request->target_node, own->url)) &&
+           (request->target_cluster.size == 0 ||
+               span_equal(request->target_cluster, own->cluster_id));
+}
+
 /* Whether the caller has seen the tag `idempotent` on our offer. */
 static bool
 was_offered_idempotent(const struct rib_offer *offer, struct span target)
@@ -49,7 +58,7 @@ inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct
         .reply_to = asked->reply_to,
         .offer = offer != NULL && offer->state == RIB_OFFER_MADE && target.size == 0 ? offer : NULL,
     };
-    bool for_us = incoming->query != NULL;
+    bool for_us = offer != NULL || is_addressed_to_us(bridge, asked);
     struct call *call =
         for_us ? call_table_add(&bridge->calls, CALL_FROM_CLUSTER, asked->command, bridge->now.mono)
                : NULL;

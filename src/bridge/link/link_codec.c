@@ -103,45 +103,75 @@ link_route_digest(struct span route)
 const char *
 link_frame_type_name(enum link_frame_type type)
 {
-    static const char *const names[] = {
-        [LINK_FRAME_READY] = "ready",
-        [LINK_FRAME_HELLO] = "hello",
-        [LINK_FRAME_ANNOUNCE] = "announce",
-        [LINK_FRAME_WITHDRAW] = "withdraw",
-        [LINK_FRAME_END_OF_SYNC] = "end_of_sync",
-        [LINK_FRAME_ACK] = "ack",
-        [LINK_FRAME_CALL] = "call",
-        [LINK_FRAME_REPLY] = "reply",
-        [LINK_FRAME_PING] = "ping",
-        [LINK_FRAME_PONG] = "pong",
-        [LINK_FRAME_DRAIN] = "drain",
-        [LINK_FRAME_ERROR] = "error",
-        [LINK_FRAME_REFRESH] = "refresh",
-        [LINK_FRAME_REPORT] = "report",
-        [LINK_FRAME_FRAGMENT] = "fragment",
-        [LINK_FRAME_SEGMENT] = "segment",
-        [LINK_FRAME_MARK] = "mark",
-        [LINK_FRAME_CANCEL] = "cancel",
-        [LINK_FRAME_INTEREST] = "interest",
-        [LINK_FRAME_PUBLISH] = "publish",
-        [LINK_FRAME_SERVICES] = "services",
-    };
-    return NAME_OF(names, type);
+    switch (type) {
+    case LINK_FRAME_READY:
+        return "ready";
+    case LINK_FRAME_HELLO:
+        return "hello";
+    case LINK_FRAME_ANNOUNCE:
+        return "announce";
+    case LINK_FRAME_WITHDRAW:
+        return "withdraw";
+    case LINK_FRAME_END_OF_SYNC:
+        return "end_of_sync";
+    case LINK_FRAME_ACK:
+        return "ack";
+    case LINK_FRAME_CALL:
+        return "call";
+    case LINK_FRAME_REPLY:
+        return "reply";
+    case LINK_FRAME_PING:
+        return "ping";
+    case LINK_FRAME_PONG:
+        return "pong";
+    case LINK_FRAME_DRAIN:
+        return "drain";
+    case LINK_FRAME_ERROR:
+        return "error";
+    case LINK_FRAME_REFRESH:
+        return "refresh";
+    case LINK_FRAME_REPORT:
+        return "report";
+    case LINK_FRAME_FRAGMENT:
+        return "fragment";
+    case LINK_FRAME_SEGMENT:
+        return "segment";
+    case LINK_FRAME_MARK:
+        return "mark";
+    case LINK_FRAME_CANCEL:
+        return "cancel";
+    case LINK_FRAME_INTEREST:
+        return "interest";
+    case LINK_FRAME_PUBLISH:
+        return "publish";
+    case LINK_FRAME_SERVICES:
+        return "services";
+    }
+    return "unknown";
 }
 
 const char *
 link_result_name(enum link_result result)
 {
-    static const char *const names[] = {
-        [LINK_OK] = "ok",
-        [LINK_TRUNCATED] = "truncated",
-        [LINK_UNKNOWN_TYPE] = "unknown type",
-        [LINK_UNKNOWN_FIELD] = "unknown critical field",
-        [LINK_MISSING_FIELD] = "missing field",
-        [LINK_BAD_FIELD] = "bad field",
-        [LINK_TOO_LARGE] = "too large",
-        [LINK_TRAILING_BYTES] = "trailing bytes",
-        [LINK_NO_MEMORY] = "no memory",
-    };
-    return NAME_OF(names, result);
+    switch (result) {
+    case LINK_OK:
+        return "ok";
+    case LINK_TRUNCATED:
+        return "truncated";
+    case LINK_UNKNOWN_TYPE:
+        return "unknown type";
+    case LINK_UNKNOWN_FIELD:
+        return "unknown critical field";
+    case LINK_MISSING_FIELD:
+        return "missing field";
+    case LINK_BAD_FIELD:
+        return "bad field";
+    case LINK_TOO_LARGE:
+        return "too large";
+    case LINK_TRAILING_BYTES:
+        return "trailing bytes";
+    case LINK_NO_MEMORY:
+        return "no memory";
+    }
+    return "unknown";
 }

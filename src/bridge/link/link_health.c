@@ -129,12 +129,15 @@ link_health_up_ns(const struct link_health *health, struct instant now)
 const char *
 link_window_name(enum link_window window)
 {
-    static const char *const names[] = {
-        [LINK_WINDOW_5_MINUTES] = "5m",
-        [LINK_WINDOW_1_HOUR] = "1h",
-        [LINK_WINDOW_24_HOURS] = "24h",
-    };
-    return NAME_OF(names, window);
+    switch (window) {
+    case LINK_WINDOW_5_MINUTES:
+        return "5m";
+    case LINK_WINDOW_1_HOUR:
+        return "1h";
+    case LINK_WINDOW_24_HOURS:
+        return "24h";
+    }
+    return "unknown";
 }
 
 /* ---- Round trips ---- */
@@ -198,15 +201,21 @@ link_health_rtt_band(const struct link_health *health)
 const char *
 link_rtt_band_name(enum link_rtt_band band)
 {
-    static const char *const names[] = {
-        [LINK_RTT_BELOW_2_MS] = "<2ms",
-        [LINK_RTT_BELOW_10_MS] = "<10ms",
-        [LINK_RTT_BELOW_50_MS] = "<50ms",
-        [LINK_RTT_BELOW_200_MS] = "<200ms",
-        [LINK_RTT_MORE] = ">=200ms",
-        [LINK_RTT_UNKNOWN] = "unknown",
-    };
-    return NAME_OF(names, band);
+    switch (band) {
+    case LINK_RTT_BELOW_2_MS:
+        return "<2ms";
+    case LINK_RTT_BELOW_10_MS:
+        return "<10ms";
+    case LINK_RTT_BELOW_50_MS:
+        return "<50ms";
+    case LINK_RTT_BELOW_200_MS:
+        return "<200ms";
+    case LINK_RTT_MORE:
+        return ">=200ms";
+    case LINK_RTT_UNKNOWN:
+        return "unknown";
+    }
+    return "unknown";
 }
 
 /* ---- The far clock ---- */

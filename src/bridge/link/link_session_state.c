@@ -20,34 +20,51 @@ link_session_is_greeted(const struct link_session *session)
 const char *
 link_state_name(enum link_state state)
 {
-    static const char *const names[] = {
-        [LINK_DOWN] = "down",
-        [LINK_GREETING] = "greeting",
-        [LINK_SYNCING] = "syncing",
-        [LINK_UP] = "up",
-        [LINK_DRAINING] = "draining",
-    };
-    return NAME_OF(names, state);
+    switch (state) {
+    case LINK_DOWN:
+        return "down";
+    case LINK_GREETING:
+        return "greeting";
+    case LINK_SYNCING:
+        return "syncing";
+    case LINK_UP:
+        return "up";
+    case LINK_DRAINING:
+        return "draining";
+    }
+    return "unknown";
 }
 
 const char *
 link_error_code_name(enum link_error_code code)
 {
-    static const char *const names[] = {
-        [LINK_ERROR_NONE] = "none",
-        [LINK_ERROR_PROTOCOL] = "protocol",
-        [LINK_ERROR_VERSION] = "version",
-        [LINK_ERROR_IDENTITY] = "identity",
-        [LINK_ERROR_REPLACED] = "replaced",
-        [LINK_ERROR_SILENT] = "silent",
-        [LINK_ERROR_SEQUENCE] = "sequence",
-        [LINK_ERROR_SHUTDOWN] = "shutdown",
-        [LINK_ERROR_NOT_WANTED] = "not_wanted",
-        [LINK_ERROR_OVERLOADED] = "overloaded",
-        [LINK_ERROR_LIMIT] = "limit",
-        [LINK_ERROR_DISABLED] = "disabled",
-    };
-    return NAME_OF(names, code);
+    switch (code) {
+    case LINK_ERROR_NONE:
+        return "none";
+    case LINK_ERROR_PROTOCOL:
+        return "protocol";
+    case LINK_ERROR_VERSION:
+        return "version";
+    case LINK_ERROR_IDENTITY:
+        return "identity";
+    case LINK_ERROR_REPLACED:
+        return "replaced";
+    case LINK_ERROR_SILENT:
+        return "silent";
+    case LINK_ERROR_SEQUENCE:
+        return "sequence";
+    case LINK_ERROR_SHUTDOWN:
+        return "shutdown";
+    case LINK_ERROR_NOT_WANTED:
+        return "not_wanted";
+    case LINK_ERROR_OVERLOADED:
+        return "overloaded";
+    case LINK_ERROR_LIMIT:
+        return "limit";
+    case LINK_ERROR_DISABLED:
+        return "disabled";
+    }
+    return "unknown";
 }
 
 bool

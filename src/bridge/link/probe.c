@@ -59,12 +59,17 @@ probe_count(const struct probe *probe)
 const char *
 probe_result_name(enum probe_result result)
 {
-    static const char *const names[] = {
-        [PROBE_OK] = "ok",
-        [PROBE_FAILED] = "failed",
-        [PROBE_TIMEOUT] = "timeout",
-        [PROBE_ABSENT] = "absent",
-        [PROBE_LINK_DOWN] = "link_down",
-    };
-    return NAME_OF(names, result);
+    switch (result) {
+    case PROBE_OK:
+        return "ok";
+    case PROBE_FAILED:
+        return "failed";
+    case PROBE_TIMEOUT:
+        return "timeout";
+    case PROBE_ABSENT:
+        return "absent";
+    case PROBE_LINK_DOWN:
+        return "link_down";
+    }
+    return "unknown";
 }

@@ -223,12 +223,17 @@ link_command_deadline(const struct bridge *bridge, uint32_t link)
 const char *
 link_verb_name(enum link_verb verb)
 {
-    static const char *const names[] = {
-        [LINK_VERB_ENABLE] = "enable",
-        [LINK_VERB_DISABLE] = "disable",
-        [LINK_VERB_REFRESH] = "refresh",
-        [LINK_VERB_DRAIN] = "drain",
-        [LINK_VERB_FORGET] = "forget",
-    };
-    return NAME_OF(names, verb);
+    switch (verb) {
+    case LINK_VERB_ENABLE:
+        return "enable";
+    case LINK_VERB_DISABLE:
+        return "disable";
+    case LINK_VERB_REFRESH:
+        return "refresh";
+    case LINK_VERB_DRAIN:
+        return "drain";
+    case LINK_VERB_FORGET:
+        return "forget";
+    }
+    return "unknown";
 }

@@ -492,13 +492,17 @@ rib_comparison(const struct rib *rib, uint32_t link)
 const char *
 rib_difference_kind_name(enum rib_difference_kind kind)
 {
-    static const char *const names[] = {
-        [RIB_APPEARS] = "appear",
-        [RIB_VANISHES] = "vanish",
-        [RIB_RENAMED] = "rename",
-        [RIB_ALTERED] = "alter",
-    };
-    return NAME_OF(names, kind);
+    switch (kind) {
+    case RIB_APPEARS:
+        return "appear";
+    case RIB_VANISHES:
+        return "vanish";
+    case RIB_RENAMED:
+        return "rename";
+    case RIB_ALTERED:
+        return "alter";
+    }
+    return "unknown";
 }
 
 /* ---- What is left to do ---- */

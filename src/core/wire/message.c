@@ -13,18 +13,27 @@
 const char *
 message_result_name(enum message_result result)
 {
-    static const char *const names[] = {
-        [MESSAGE_OK] = "ok",
-        [MESSAGE_NOT_JSON] = "not_json",
-        [MESSAGE_NOT_OBJECT] = "not_object",
-        [MESSAGE_MISSING] = "missing",
-        [MESSAGE_BAD_TYPE] = "bad_type",
-        [MESSAGE_BAD_VALUE] = "bad_value",
-        [MESSAGE_DUPLICATE_KEY] = "duplicate_key",
-        [MESSAGE_TOO_LARGE] = "too_large",
-        [MESSAGE_NO_MEMORY] = "no_memory",
-    };
-    return NAME_OF(names, result);
+    switch (result) {
+    case MESSAGE_OK:
+        return "ok";
+    case MESSAGE_NOT_JSON:
+        return "not_json";
+    case MESSAGE_NOT_OBJECT:
+        return "not_object";
+    case MESSAGE_MISSING:
+        return "missing";
+    case MESSAGE_BAD_TYPE:
+        return "bad_type";
+    case MESSAGE_BAD_VALUE:
+        return "bad_value";
+    case MESSAGE_DUPLICATE_KEY:
+        return "duplicate_key";
+    case MESSAGE_TOO_LARGE:
+        return "too_large";
+    case MESSAGE_NO_MEMORY:
+        return "no_memory";
+    }
+    return "unknown";
 }
 
 void

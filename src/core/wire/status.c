@@ -194,13 +194,17 @@ status_encode(struct buf *out, const struct status *status, const struct functio
 const char *
 goodbye_reason_name(enum goodbye_reason reason)
 {
-    static const char *const names[] = {
-        [GOODBYE_GRACEFUL_SHUTDOWN] = "graceful_shutdown",
-        [GOODBYE_MAINTENANCE] = "maintenance",
-        [GOODBYE_CLUSTER_REBALANCE] = "cluster_rebalance",
-        [GOODBYE_MANUAL_REMOVAL] = "manual_removal",
-    };
-    return NAME_OF(names, reason);
+    switch (reason) {
+    case GOODBYE_GRACEFUL_SHUTDOWN:
+        return "graceful_shutdown";
+    case GOODBYE_MAINTENANCE:
+        return "maintenance";
+    case GOODBYE_CLUSTER_REBALANCE:
+        return "cluster_rebalance";
+    case GOODBYE_MANUAL_REMOVAL:
+        return "manual_removal";
+    }
+    return "unknown";
 }
 
 static bool

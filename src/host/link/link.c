@@ -361,12 +361,17 @@ link_host_handshakes(const struct link_host *host)
 const char *
 link_handshake_name(enum link_handshake result)
 {
-    static const char *const names[] = {
-        [LINK_HANDSHAKE_OPENED] = "opened",
-        [LINK_HANDSHAKE_FAILED] = "failed",
-        [LINK_HANDSHAKE_LIMITED] = "limited",
-        [LINK_HANDSHAKE_BUSY] = "busy",
-        [LINK_HANDSHAKE_SILENT] = "silent",
-    };
-    return NAME_OF(names, result);
+    switch (result) {
+    case LINK_HANDSHAKE_OPENED:
+        return "opened";
+    case LINK_HANDSHAKE_FAILED:
+        return "failed";
+    case LINK_HANDSHAKE_LIMITED:
+        return "limited";
+    case LINK_HANDSHAKE_BUSY:
+        return "busy";
+    case LINK_HANDSHAKE_SILENT:
+        return "silent";
+    }
+    return "unknown";
 }

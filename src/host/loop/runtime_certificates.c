@@ -53,12 +53,15 @@ struct runtime_keeper {
 const char *
 runtime_certificate_use_name(enum runtime_certificate_use use)
 {
-    static const char *const names[] = {
-        [RUNTIME_CERTIFICATE_LINKS] = "links",
-        [RUNTIME_CERTIFICATE_CLUSTER] = "cluster",
-        [RUNTIME_CERTIFICATE_ADMIN] = "admin",
-    };
-    return NAME_OF(names, use);
+    switch (use) {
+    case RUNTIME_CERTIFICATE_LINKS:
+        return "links";
+    case RUNTIME_CERTIFICATE_CLUSTER:
+        return "cluster";
+    case RUNTIME_CERTIFICATE_ADMIN:
+        return "admin";
+    }
+    return "unknown";
 }
 
 /* ---- What is in use ---- */

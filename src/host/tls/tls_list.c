@@ -16,12 +16,15 @@
 const char *
 tls_item_kind_name(enum tls_item_kind kind)
 {
-    static const char *const names[] = {
-        [TLS_ITEM_CERTIFICATE] = "certificate",
-        [TLS_ITEM_AUTHORITY] = "authority",
-        [TLS_ITEM_REVOCATIONS] = "revocations",
-    };
-    return NAME_OF(names, kind);
+    switch (kind) {
+    case TLS_ITEM_CERTIFICATE:
+        return "certificate";
+    case TLS_ITEM_AUTHORITY:
+        return "authority";
+    case TLS_ITEM_REVOCATIONS:
+        return "revocations";
+    }
+    return "unknown";
 }
 
 /* ---- One item ---- */

@@ -44,14 +44,21 @@ catalog_node_alive(const struct catalog_node *node, struct instant now)
 const char *
 catalog_result_name(enum catalog_result result)
 {
-    static const char *const names[] = {
-        [CATALOG_OK] = "ok",
-        [CATALOG_REFRESHED] = "refreshed",
-        [CATALOG_STALE] = "stale",
-        [CATALOG_EXPIRED] = "expired",
-        [CATALOG_ID_CONFLICT] = "id_conflict",
-        [CATALOG_FULL] = "full",
-        [CATALOG_UNKNOWN] = "unknown",
-    };
-    return NAME_OF(names, result);
+    switch (result) {
+    case CATALOG_OK:
+        return "ok";
+    case CATALOG_REFRESHED:
+        return "refreshed";
+    case CATALOG_STALE:
+        return "stale";
+    case CATALOG_EXPIRED:
+        return "expired";
+    case CATALOG_ID_CONFLICT:
+        return "id_conflict";
+    case CATALOG_FULL:
+        return "full";
+    case CATALOG_UNKNOWN:
+        return "unknown";
+    }
+    return "unknown";
 }

@@ -26,16 +26,23 @@ struct items {
 const char *
 items_result_name(enum items_result result)
 {
-    static const char *const names[] = {
-        [ITEMS_OK] = "ok",
-        [ITEMS_STALE] = "stale",
-        [ITEMS_EXPIRED] = "expired",
-        [ITEMS_FULL] = "full",
-        [ITEMS_UNKNOWN] = "unknown",
-        [ITEMS_INVALID] = "invalid",
-        [ITEMS_TOO_LARGE] = "too_large",
-    };
-    return NAME_OF(names, result);
+    switch (result) {
+    case ITEMS_OK:
+        return "ok";
+    case ITEMS_STALE:
+        return "stale";
+    case ITEMS_EXPIRED:
+        return "expired";
+    case ITEMS_FULL:
+        return "full";
+    case ITEMS_UNKNOWN:
+        return "unknown";
+    case ITEMS_INVALID:
+        return "invalid";
+    case ITEMS_TOO_LARGE:
+        return "too_large";
+    }
+    return "unknown";
 }
 
 static bool

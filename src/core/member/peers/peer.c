@@ -384,13 +384,19 @@ peer_judge(struct peer *peer, const struct peer_claim *claim,
 const char *
 peer_state_name(enum peer_state state)
 {
-    static const char *const names[] = {
-        [PEER_FRESH] = "fresh",
-        [PEER_GREETING] = "greeting",
-        [PEER_CLIENT] = "client",
-        [PEER_UP] = "up",
-        [PEER_BORROWED] = "borrowed",
-        [PEER_CLOSING] = "closing",
-    };
-    return NAME_OF(names, state);
+    switch (state) {
+    case PEER_FRESH:
+        return "fresh";
+    case PEER_GREETING:
+        return "greeting";
+    case PEER_CLIENT:
+        return "client";
+    case PEER_UP:
+        return "up";
+    case PEER_BORROWED:
+        return "borrowed";
+    case PEER_CLOSING:
+        return "closing";
+    }
+    return "unknown";
 }
