@@ -132,7 +132,9 @@ draw(struct scene *scene)
         char text[TOKENS_MAX * 8] = "";
         uint64_t count = 1 + prng_below(&scene->prng, TOKENS_MAX);
         for (uint64_t i = 0; i < count; i++) {
-            strcat(text, tokens[prng_below(&scene->prng, COUNT_OF(tokens))]);
+            size_t size = strlen(text);
+            (void)snprintf(&text[size], sizeof(text) - size, "%s",
+                tokens[prng_below(&scene->prng, COUNT_OF(tokens))]);
         }
         result = pattern_compile(span_from_text(text), &scene->arena, &pattern);
     }
