@@ -23,6 +23,8 @@ bool
 daemon_read_options(const struct command *command, int argc, char **argv,
     struct daemon_options *options, int *exit_code)
 {
+    descriptors_fill_standard();
+    signals_take();
     struct command_line memory;
     struct options line = command_read(command, NULL, &memory, argc, argv);
     int code = 0;
@@ -65,13 +67,6 @@ daemon_read_options(const struct command *command, int argc, char **argv,
 }
 
 /* ---- The beginning ---- */
-
-void
-daemon_begin(void)
-{
-    descriptors_fill_standard();
-    signals_take();
-}
 
 /* The daemon's, as soon as it is open: its reader may be the one that does not read. */
 static struct log_writer *complaints;

@@ -26,11 +26,8 @@ struct daemon_options {
     bool check;         /* only look at it */
 };
 
-/* First of all in main(): from here on no signal and no closed descriptor does harm. */
-void daemon_begin(void);
-
 /*
- * Read the command line.
+ * Read the command line. Call it first of all in main(): from here on no signal and no closed descriptor does harm.
  *
  * true: go on. false: it is all done (--help, --version), or wrong; end with *exit_code.
  */

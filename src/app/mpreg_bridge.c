@@ -10,80 +10,64 @@
 #include "app/bridge_handover.h"
 #include "app/bridge_settings.h"
 #include "app/daemon.h"
-#include "bridge/ports/link_command.h"
 #include "config/config_bridge.h"
 #include "config/policy_store.h"
 #include "host/link/link_remedy.h"
 
 #define PROGRAM "mpreg-bridge"
 
-/* The engine, and what keeps its policies. */
-struct service {
-    struct bridge *bridge;
-    struct policy_store *policies;
-    struct bridge_settings *settings;
-    struct admin_bridge *admin;
-};
-
-/* What the command line names, and what it was found to say. */
-struct served {
-    const char *path;
-    const struct config_bridge *config;
-    struct tls_context *tls; /* NULL: there are no links */
-};
-
 static const struct actions *
 step(void *self, const struct event *event, struct now now)
 {
-    struct service *service = self;
-    const struct actions *actions = bridge_step(service->bridge, event, now);
+    struct bridge_settings *settings = self;
+    struct admin_bridge *admin = settings->admin;
+    const struct actions *actions = bridge_step(admin->bridge, event, now);
     if (event->kind == EVENT_STOP) {
-        alert_sender_stop(&service->admin->alerts.sender);
+        alert_sender_stop(&admin->alerts.sender);
     }
-    policy_store_notice(service->policies, now.wall);
-    bridge_settings_notice(service->settings);
-    admin_bridge_note_history(service->admin, now.mono);
-    admin_monitor_notice(&service->admin->monitor, &service->admin->admin, now);
-    admin_siblings_notice(service->admin, now.mono);
-    admin_alerts_notice(service->admin, now);
-    admin_state_notice(service->admin, now);
+    policy_store_notice(admin->policies, now.wall);
+    bridge_settings_notice(settings);
+    admin_bridge_note_history(admin, now.mono);
+    admin_monitor_notice(&admin->monitor, &admin->admin, now);
+    admin_siblings_notice(admin, now.mono);
+    admin_alerts_notice(admin, now);
+    admin_state_notice(admin, now);
     return actions;
 }
 
 static struct instant
 deadline(void *self, struct now now)
 {
-    const struct service *service = self;
-    struct instant due =
-        instant_earlier(service->admin->history.due, service->admin->monitor.monitor.past.due);
-    due = instant_earlier(due, service->admin->alerts.due);
-    due = instant_earlier(due, service->admin->siblings.due);
-    due = instant_earlier(due, service->admin->siblings.channel.due);
-    due = instant_earlier(due, admin_state_deadline(service->admin));
-    return instant_earlier(bridge_deadline(service->bridge, now), due);
+    const struct admin_bridge *admin = ((const struct bridge_settings *)self)->admin;
+    struct instant due = instant_earlier(admin->history.due, admin->monitor.monitor.past.due);
+    due = instant_earlier(due, admin->alerts.due);
+    due = instant_earlier(due, admin->siblings.due);
+    due = instant_earlier(due, admin->siblings.channel.due);
+    due = instant_earlier(due, admin_state_deadline(admin));
+    return instant_earlier(bridge_deadline(admin->bridge, now), due);
 }
 
 static size_t
 memory_used(void *self)
 {
-    const struct service *service = self;
-    return bridge_memory_used(service->bridge);
+    const struct bridge_settings *settings = self;
+    return bridge_memory_used(settings->admin->bridge);
 }
 
 static void
 describe(void *owner, struct reason *line)
 {
-    const struct service *service = owner;
+    const struct admin_bridge *admin = ((const struct bridge_settings *)owner)->admin;
     uint32_t count = 0;
     uint32_t up = 0;
-    for (uint32_t i = 0; admin_bridge_seek_link(service->admin, &i); i++) {
-        const struct bridge_link_stats link = bridge_link_stats(service->bridge, i);
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
         count += !link.spare;
         up += !link.spare && link.state == LINK_UP;
     }
     reason_set(line, "%u of %u links up, %" PRIu64 " functions imported", up, count,
-        bridge_stats(service->bridge).functions_offered);
-    daemon_describe_reload(&service->admin->admin, line);
+        bridge_stats(admin->bridge).functions_offered);
+    daemon_describe_reload(&admin->admin, line);
 }
 
 /* NULL in *tls: there are none. Without links, bad ones are no reason to stop. false: reported. */
@@ -193,13 +177,14 @@ on_peer_refused(void *owner, const char *reason, bool dialed)
 }
 
 static int
-run_bridge(struct daemon *daemon, const struct config_bridge *config, struct service *service)
+run_bridge(
+    struct daemon *daemon, const struct config_bridge *config, struct bridge_settings *settings)
 {
     struct log *log = &daemon->sink.log;
     const struct runtime_engine engine = {
-        .self = service, .step = step, .deadline = deadline, .memory_used = memory_used
+        .self = settings, .step = step, .deadline = deadline, .memory_used = memory_used
     };
-    if (!daemon_set_engine(daemon, &engine, bridge_settings_watch(service->settings), describe)) {
+    if (!daemon_set_engine(daemon, &engine, bridge_settings_watch(settings), describe)) {
         return APP_FAILED;
     }
     LOG_INFO(log, "bridge.ready", LOG_TEXT("url", config->cluster.advertise.text),
@@ -217,47 +202,40 @@ run_bridge(struct daemon *daemon, const struct config_bridge *config, struct ser
 
 /* The engine, its policies, and what changes both. false: reported. */
 static bool
-create_service(struct service *service)
+create_service(struct bridge_settings *settings)
 {
-    struct bridge_settings *settings = service->settings;
+    struct admin_bridge *admin = settings->admin;
     struct daemon *daemon = settings->daemon;
     struct log *log = &daemon->sink.log;
     struct bridge_config engine;
     const struct beside beside = daemon_beside(daemon);
     if (config_bridge_engine(settings->started, settings->boot, &engine)) {
         engine.member.instance_id = span_from_text(daemon->instance_id);
-        service->bridge = bridge_create(&engine, daemon_hash_key(), runtime_entropy(), log);
+        admin->bridge = bridge_create(&engine, daemon_hash_key(), runtime_entropy(), log);
     }
-    if (service->bridge != NULL) {
-        service->policies = policy_store_create(
-            service->bridge, settings->started, &beside, log, daemon->started.wall);
+    if (admin->bridge != NULL) {
+        admin->policies = policy_store_create(
+            admin->bridge, settings->started, &beside, log, daemon->started.wall);
     }
-    bool is_made = service->policies != NULL;
-    if (is_made) {
-        settings->admin->bridge = service->bridge;
-        settings->admin->policies = service->policies;
-        is_made = bridge_settings_begin(settings);
-        admin_bridge_begin_monitor(settings->admin);
-    }
-    if (!is_made) {
+    if (admin->policies == NULL || !bridge_settings_begin(settings)) {
         daemon_complain(PROGRAM, "no memory for the bridge");
         return false;
     }
+    admin_bridge_begin_monitor(admin);
     struct reason reason;
-    return daemon_check(
-        daemon, admin_state_start(settings->admin, settings->started, log, &reason), &reason);
+    return daemon_check(daemon, admin_state_start(admin, settings->started, log, &reason), &reason);
 }
 
 /* The ports are opened before the engine is made: it begins to work as soon as it exists. */
 static int
-open_and_run(struct daemon *daemon, const struct served *served)
+open_and_run(struct daemon *daemon, const struct config_bridge *config, const char *path,
+    struct tls_context *tls)
 {
-    const struct config_bridge *config = served->config;
     struct reason reason;
     struct admin_bridge admin = {
         .name = span_from_text(config->bridge.name),
         .federation = span_from_text(config->bridge.federation),
-        .tls = served->tls,
+        .tls = tls,
         .siblings.channel = { .admin = &admin.admin,
             .url = config->cluster.advertise.text,
             .serve = admin_bridge_serve },
@@ -265,21 +243,20 @@ open_and_run(struct daemon *daemon, const struct served *served)
     const struct daemon_pages pages = { &admin.admin, &admin.monitor, admin_bridge_serve,
         admin_bridge_serve_monitor };
     const struct runtime_certificates links = {
-        .tls = served->tls,
+        .tls = tls,
         .owner = &admin,
         .on_links_renewed = on_certificates_renewed,
         .on_peer_expired = on_peer_expired,
         .on_peer_refused = on_peer_refused,
     };
     struct bridge_settings settings = {
-        .path = served->path,
+        .path = path,
         .started = config,
         .boot = runtime_entropy(),
         .daemon = daemon,
         .admin = &admin,
     };
-    struct service service = { .settings = &settings, .admin = &admin };
-    if (!daemon_open_cluster(daemon) || !open_links(daemon, config, served->tls, &admin) ||
+    if (!daemon_open_cluster(daemon) || !open_links(daemon, config, tls, &admin) ||
         !daemon_open_admin(daemon, &pages, &links) ||
         !daemon_check(daemon,
             sibling_channel_open(&admin.siblings.channel, daemon->runtime, &reason), &reason)) {
@@ -288,30 +265,30 @@ open_and_run(struct daemon *daemon, const struct served *served)
     admin_monitor_add_listener(&admin.monitor, "federation", "tls", &config->link_listen);
     const struct beside beside = daemon_beside(daemon);
     admin_alerts_begin(&admin, &config->alerts, &beside, &daemon->sink.log);
-    int code = create_service(&service) ? run_bridge(daemon, config, &service) : APP_FAILED;
+    int code = create_service(&settings) ? run_bridge(daemon, config, &settings) : APP_FAILED;
     admin_state_stop(&admin);
     admin_alerts_end(&admin.alerts);
     admin_siblings_end(&admin.siblings);
     admin_history_free(&admin.history);
     admin_monitor_free(&admin.monitor);
-    bridge_free(service.bridge);
-    policy_store_free(service.policies);
+    bridge_free(admin.bridge);
+    policy_store_free(admin.policies);
     bridge_settings_end(&settings);
     return code;
 }
 
+/* `tls` NULL: there are no links. */
 static int
-serve(const struct served *served)
+serve(const struct config_bridge *config, const char *path, struct tls_context *tls)
 {
     static struct daemon daemon;
-    const struct config_bridge *config = served->config;
     const struct daemon_config begin = bridge_settings_of_daemon(config);
     if (!daemon_init(&daemon, PROGRAM, &begin)) {
         return APP_FAILED;
     }
     struct handover handover;
     bridge_handover_begin(&handover, &daemon, config);
-    int code = open_and_run(&daemon, served);
+    int code = open_and_run(&daemon, config, path, tls);
     daemon_destroy(&daemon);
     bridge_handover_end(&handover, config);
     return code;
@@ -321,17 +298,17 @@ serve(const struct served *served)
 static int
 check_or_serve(const struct config_bridge *config, const struct daemon_options *options)
 {
-    struct served served = { .path = options->config, .config = config };
+    struct tls_context *tls = NULL;
     int code = APP_OK;
-    if (!read_certificates(config, &served.tls)) {
+    if (!read_certificates(config, &tls)) {
         return APP_DIFFERENT;
     }
     if (options->check) {
         config_bridge_print(config, stdout);
     } else {
-        code = serve(&served);
+        code = serve(config, options->config, tls);
     }
-    tls_context_unref(served.tls);
+    tls_context_unref(tls);
     return code;
 }
 
@@ -341,7 +318,6 @@ main(int argc, char **argv)
     static struct yaml_errors errors;
     struct daemon_options options;
     int code = APP_OK;
-    daemon_begin();
     if (!daemon_read_options(&daemon_bridge_command, argc, argv, &options, &code)) {
         return code;
     }

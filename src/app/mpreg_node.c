@@ -4,30 +4,211 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "admin/node/admin_node.h"
 #include "app/daemon.h"
-#include "app/node_settings.h"
 #include "config/config_node.h"
 #include "config/config_write.h"
 #include "host/loop/program.h"
 
 #define PROGRAM "mpreg-node"
 
-/* The engine, and what changes its configuration. */
+/* The running node, and the configuration that it obeys. */
 struct service {
-    struct node *node;
-    struct node_settings *settings;
-    struct admin_node *admin;
+    const char *path;                  /* of node.yaml */
+    const struct config_node *started; /* what the node was started with */
+    struct daemon *daemon;
+    struct admin_node admin; /* has the engine */
+    struct reloader *reloader;
+    struct config_node *loaded; /* in use; NULL: it is still `started` */
+    const struct runtime_worker *workers[RUNTIME_WORKERS_MAX]; /* by the runtime's index; or NULL */
 };
+
+/* ---- Reloads: only an error in the file refuses a configuration ---- */
+
+static_assert(RUNTIME_WORKERS_MAX <= NODE_WORKERS_MAX, "the engine tracks each worker");
+
+static const struct config_node *
+current(const struct service *service)
+{
+    return service->loaded == NULL ? service->started : service->loaded;
+}
+
+static void *
+load(void *self, struct yaml_errors *errors)
+{
+    const struct service *service = self;
+    return config_node_load_file(service->path, &yaml_process_environment, errors);
+}
+
+/* What needs a restart is compared with what the node was started with. */
+static void
+compare(void *self, const void *next, struct config_changes *changes)
+{
+    const struct service *service = self;
+    config_node_diff(current(service), next, YAML_LIVE, changes);
+    config_node_diff(service->started, next, YAML_RESTART, changes);
+}
+
+static void
+release(void *self, void *next)
+{
+    (void)self;
+    config_node_free(next);
+}
+
+/* ---- Workers ---- */
+
+static bool
+same_worker(const struct runtime_worker *a, const struct runtime_worker *b)
+{
+    size_t i = 0;
+    while (a->arguments[i] != NULL && b->arguments[i] != NULL &&
+           strcmp(a->arguments[i], b->arguments[i]) == 0) {
+        i++;
+    }
+    return a->arguments[i] == b->arguments[i] && strcmp(a->directory, b->directory) == 0;
+}
+
+/* RUNTIME_WORKERS_MAX: it does not run. */
+static uint32_t
+find_worker(const struct service *service, const struct runtime_worker *worker)
+{
+    uint32_t index = 0;
+    while (index < RUNTIME_WORKERS_MAX &&
+           (service->workers[index] == NULL || !same_worker(service->workers[index], worker))) {
+        index++;
+    }
+    return index;
+}
+
+/* Those in `from` that `other` does not have get no call any more. */
+static void
+retire_workers(struct runtime *runtime, const struct runtime_worker *const *from,
+    const struct runtime_worker *const *other)
+{
+    for (uint32_t i = 0; i < RUNTIME_WORKERS_MAX; i++) {
+        if (from[i] != NULL && other[i] == NULL) {
+            runtime_retire_worker(runtime, i);
+        }
+    }
+}
+
+/* Workers that run already stay; `workers` is then as service.workers. false: no memory for one that does not. */
+static bool
+place_workers(
+    const struct service *service, struct config_node *next, const struct runtime_worker **workers)
+{
+    uint32_t indexes[CONFIG_NODE_WORKERS_MAX] = { 0 };
+    for (uint32_t i = 0; i < next->worker_count; i++) {
+        const struct runtime_worker *worker = &next->workers[i];
+        indexes[i] = find_worker(service, worker);
+        if (indexes[i] == RUNTIME_WORKERS_MAX &&
+            !runtime_add_worker(service->daemon->runtime, worker, &indexes[i])) {
+            return false;
+        }
+        workers[indexes[i]] = worker;
+    }
+    for (size_t i = 0; i < next->function_count; i++) {
+        next->function_workers[i] = indexes[next->function_workers[i]];
+    }
+    return true;
+}
+
+static bool
+change_engine(struct service *service, struct config_node *next)
+{
+    struct runtime *runtime = service->daemon->runtime;
+    const struct runtime_worker *workers[RUNTIME_WORKERS_MAX] = { NULL };
+    struct node_config engine;
+    if (!place_workers(service, next, workers) || !config_node_engine(next, &engine) ||
+        !node_reconfigure(service->admin.node, &engine)) {
+        retire_workers(runtime, workers, service->workers);
+        return false;
+    }
+    for (uint32_t i = 0; i < RUNTIME_WORKERS_MAX; i++) {
+        if (service->workers[i] != NULL && workers[i] == NULL) {
+            node_retire_worker(service->admin.node, i);
+        }
+    }
+    retire_workers(runtime, service->workers, workers);
+    memcpy(service->workers, workers, sizeof(service->workers));
+    return true;
+}
+
+/* ---- Files that change ---- */
+
+/* Watch the files that are in use now, if the configuration says so. false: not all of them; the log says which. */
+static bool
+watch_files(struct service *service)
+{
+    const struct config_node *config = current(service);
+    struct daemon_files files = { .count = 0 };
+    if (config->watch_files) {
+        daemon_files_add_config(&files, service->path, &config->admin);
+    }
+    return daemon_watch(service->daemon, &files, NULL);
+}
+
+/* ---- Applying a configuration ---- */
+
+static struct daemon_config
+daemon_config_of(const struct config_node *config)
+{
+    return (struct daemon_config){ .log = &config->log,
+        .cluster = &config->node,
+        .admin = &config->admin,
+        .monitoring = &config->monitoring,
+        .memory_max = config->memory_max,
+        .leave_time_ns = config->leave_time_ns,
+        .workers = config->workers,
+        .worker_count = config->worker_count };
+}
+
+static bool
+apply(void *self, void *next)
+{
+    struct service *service = self;
+    struct config_node *before = service->loaded;
+    if (!change_engine(service, next)) {
+        return false;
+    }
+    service->loaded = next;
+    const struct daemon_config common = daemon_config_of(next);
+    daemon_follow(service->daemon, &common, NULL);
+    (void)watch_files(service);
+    config_node_free(before);
+    return true;
+}
+
+/* false: no memory. */
+static bool
+create_reloader(struct service *service)
+{
+    const struct reloader_program program = {
+        .self = service,
+        .load = load,
+        .compare = compare,
+        .apply = apply,
+        .release = release,
+    };
+    for (uint32_t i = 0; i < service->started->worker_count; i++) {
+        service->workers[i] = &service->started->workers[i];
+    }
+    service->reloader = daemon_create_reloader(service->daemon, program);
+    return service->reloader != NULL;
+}
+
+/* ---- The engine ---- */
 
 static const struct actions *
 step(void *self, const struct event *event, struct now now)
 {
-    const struct service *service = self;
-    const struct actions *actions = node_step(service->node, event, now);
-    admin_node_note_history(service->admin, now.mono);
-    admin_monitor_notice(&service->admin->monitor, &service->admin->admin, now);
+    struct service *service = self;
+    const struct actions *actions = node_step(service->admin.node, event, now);
+    admin_node_note_history(&service->admin, now.mono);
+    admin_monitor_notice(&service->admin.monitor, &service->admin.admin, now);
     return actions;
 }
 
@@ -36,25 +217,25 @@ deadline(void *self, struct now now)
 {
     const struct service *service = self;
     struct instant due =
-        instant_earlier(service->admin->history.due, service->admin->monitor.monitor.past.due);
-    return instant_earlier(node_deadline(service->node, now), due);
+        instant_earlier(service->admin.history.due, service->admin.monitor.monitor.past.due);
+    return instant_earlier(node_deadline(service->admin.node, now), due);
 }
 
 static size_t
 memory_used(void *self)
 {
     const struct service *service = self;
-    return node_memory_used(service->node);
+    return node_memory_used(service->admin.node);
 }
 
 static void
 describe(void *owner, struct reason *line)
 {
     const struct service *service = owner;
-    struct node_stats stats = node_stats(service->node);
+    struct node_stats stats = node_stats(service->admin.node);
     reason_set(line, "%" PRIu64 " nodes and %" PRIu64 " functions in the cluster",
         stats.nodes_known, stats.functions_known);
-    daemon_describe_reload(&service->admin->admin, line);
+    daemon_describe_reload(&service->admin.admin, line);
 }
 
 static int
@@ -64,7 +245,7 @@ run_node(struct daemon *daemon, const struct config_node *config, struct service
     const struct runtime_engine engine = {
         .self = service, .step = step, .deadline = deadline, .memory_used = memory_used
     };
-    if (!daemon_set_engine(daemon, &engine, node_settings_watch(service->settings), describe)) {
+    if (!daemon_set_engine(daemon, &engine, watch_files(service), describe)) {
         return APP_FAILED;
     }
     LOG_INFO(log, "node.ready", LOG_TEXT("url", config->node.advertise.text),
@@ -82,46 +263,39 @@ run_node(struct daemon *daemon, const struct config_node *config, struct service
 static bool
 create_service(struct service *service)
 {
-    struct node_settings *settings = service->settings;
-    struct daemon *daemon = settings->daemon;
+    struct daemon *daemon = service->daemon;
     struct node_config engine;
-    if (config_node_engine(settings->started, &engine)) {
+    if (config_node_engine(service->started, &engine)) {
         engine.member.instance_id = span_from_text(daemon->instance_id);
-        service->node =
+        service->admin.node =
             node_create(&engine, daemon_hash_key(), runtime_entropy(), &daemon->sink.log);
     }
-    bool is_made = service->node != NULL;
-    if (is_made) {
-        settings->admin->node = service->node;
-        is_made = node_settings_begin(settings);
-        admin_node_begin_monitor(settings->admin);
-    }
-    if (!is_made) {
+    if (service->admin.node == NULL || !create_reloader(service)) {
         daemon_complain(PROGRAM, "no memory for the node");
+        return false;
     }
-    return is_made;
+    admin_node_begin_monitor(&service->admin);
+    return true;
 }
 
 /* The ports are opened before the engine is made: it begins to work as soon as it exists. */
 static int
 open_and_run(struct daemon *daemon, const struct config_node *config, const char *path)
 {
-    struct admin_node admin = { .node = NULL };
-    const struct daemon_pages pages = { &admin.admin, &admin.monitor, admin_node_serve,
+    struct service service = { .path = path, .started = config, .daemon = daemon };
+    struct admin_node *admin = &service.admin;
+    const struct daemon_pages pages = { &admin->admin, &admin->monitor, admin_node_serve,
         admin_node_serve_monitor };
-    struct node_settings settings = {
-        .path = path, .started = config, .daemon = daemon, .admin = &admin
-    };
-    struct service service = { .settings = &settings, .admin = &admin };
     const struct runtime_certificates no_links = { .tls = NULL };
     if (!daemon_open_cluster(daemon) || !daemon_open_admin(daemon, &pages, &no_links)) {
         return APP_FAILED;
     }
     int code = create_service(&service) ? run_node(daemon, config, &service) : APP_FAILED;
-    admin_history_free(&admin.history);
-    admin_monitor_free(&admin.monitor);
-    node_free(service.node);
-    node_settings_end(&settings);
+    admin_history_free(&admin->history);
+    admin_monitor_free(&admin->monitor);
+    node_free(admin->node);
+    reloader_free(service.reloader);
+    config_node_free(service.loaded);
     return code;
 }
 
@@ -129,7 +303,7 @@ static int
 serve(const struct config_node *config, const char *path)
 {
     static struct daemon daemon;
-    const struct daemon_config begin = node_settings_of_daemon(config);
+    const struct daemon_config begin = daemon_config_of(config);
     if (!daemon_init(&daemon, PROGRAM, &begin)) {
         return APP_FAILED;
     }
@@ -158,7 +332,6 @@ main(int argc, char **argv)
     static struct yaml_errors errors;
     struct daemon_options options;
     int code = APP_OK;
-    daemon_begin();
     if (!daemon_read_options(&daemon_node_command, argc, argv, &options, &code)) {
         return code;
     }
