@@ -15,7 +15,6 @@
 #ifndef ADMIN_ADMIN_H
 #define ADMIN_ADMIN_H
 
-#include "admin/common/admin_access.h"
 #include "admin/common/admin_json.h"
 #include "admin/monitor/monitor.h"
 #include "config/config_common.h"
@@ -24,6 +23,23 @@
 #include "host/http/http.h"
 #include "host/loop/runtime.h"
 #include "host/loop/runtime_certificates.h"
+
+/* Tokens are copies, and outlive a reloaded configuration. */
+struct admin_token {
+    char name[CONFIG_NAME_SIZE_MAX + 1];
+    char text[CONFIG_TOKEN_SIZE_MAX + 1];
+    enum config_role role;
+};
+
+/* Zeroed: no tokens. */
+struct admin_access {
+    struct admin_token tokens[CONFIG_TOKENS_MAX + 1];
+    size_t token_count;
+    bool require_token; /* for reading over loopback too */
+};
+
+/* The token of admin.token_file gets the name "token_file". */
+void admin_access_set(struct admin_access *access, const struct config_admin *config);
 
 /* Where time and the runtime's counts come from: the runtime, or a test. */
 struct admin_source {
@@ -112,6 +128,17 @@ void admin_serve_health(void *self, const struct admin_call *call);
 /* admin_certificates.c; `self` begins with a struct admin. */
 void admin_serve_certificates(void *self, const struct admin_call *call);
 
+/* admin_reload.c; `self` begins with a struct admin, whose reloader is there. */
+void admin_reload_serve(void *self, const struct admin_call *call);
+void admin_reload_change(void *self, const struct admin_call *call);
+
+/* For the table of pages. Values of the configuration are shown to those who may change it. */
+#define ADMIN_RELOAD_PAGE                                                                          \
+    {                                                                                              \
+        .path = "/v1/reload", .serve = admin_reload_serve, .change = admin_reload_change,          \
+        .is_private = true, .takes_turn = true                                                     \
+    }
+
 /* admin_page.c; "/" and "/page/{file}" */
 void admin_serve_page(void *self, const struct admin_call *call);
 #define ADMIN_PAGE_FILES                                                                           \
@@ -136,6 +163,10 @@ json_t *admin_memory(size_t used, size_t peak);
 uint64_t admin_sum(const uint64_t *counts, uint32_t count);
 
 /* ---- Query arguments ---- */
+
+/* Functions in one answer of /v1/functions, unless `limit` says otherwise. */
+#define ADMIN_FUNCTIONS_DEFAULT 10000u
+#define ADMIN_FUNCTIONS_MAX     1000000u
 
 /* For ?search=: upper and lower case are the same, in ASCII. */
 bool admin_contains(struct span text, struct span part);

@@ -19,10 +19,9 @@ admin_bridge_is_unused(const struct admin_bridge *admin, uint32_t link)
     return stats.spare && !stats.suspended && stats.import_accepted == 0;
 }
 
-/* false: answered with 404. */
-static bool
-find_link(const struct admin_bridge *admin, const struct admin_call *call, struct span name,
-    uint32_t *link)
+bool
+admin_bridge_find_link(const struct admin_bridge *admin, const struct admin_call *call,
+    struct span name, uint32_t *link)
 {
     for (*link = 0; admin_bridge_seek_link(admin, link); (*link)++) {
         if (span_equal(bridge_link_stats(admin->bridge, *link).name, name)) {
@@ -38,17 +37,7 @@ admin_bridge_query_link(
 {
     struct span name;
     *link = ADMIN_ANY_LINK;
-    return !admin_query(call, "link", &name) || find_link(admin, call, name, link);
-}
-
-bool
-admin_bridge_path_link(const struct admin_bridge *admin, const struct admin_call *call,
-    uint32_t *link, struct span *what)
-{
-    struct span rest = span_after(call->request->path, strlen("/v1/links/"));
-    size_t slash = span_find(rest, '/');
-    *what = slash < rest.size ? span_after(rest, slash + 1) : SPAN_NONE;
-    return find_link(admin, call, span_part(rest, 0, slash), link);
+    return !admin_query(call, "link", &name) || admin_bridge_find_link(admin, call, name, link);
 }
 
 const char *

@@ -12,10 +12,6 @@
 #include "bridge/bridge.h"
 #include "host/tls/tls.h"
 
-/* Functions in one answer of /v1/functions, unless `limit` says otherwise. */
-#define ADMIN_FUNCTIONS_DEFAULT 10000u
-#define ADMIN_FUNCTIONS_MAX     1000000u
-
 struct admin_state;
 
 /* How long a refused certificate holds /readyz/rollout back. A refused bridge dials again after about 30 s. */
@@ -72,9 +68,9 @@ const char *admin_bridge_direction(enum policy_direction direction);
 void admin_bridge_describe_choice(
     const struct admin_bridge *admin, const struct rib_import *import, json_t *json);
 
-/* The link and the rest of "/v1/links/NAME/WHAT". false: there is no link of this name: answered with 404. */
-MUST_CHECK bool admin_bridge_path_link(const struct admin_bridge *admin,
-    const struct admin_call *call, uint32_t *link, struct span *what);
+/* false: there is no link of this name: answered with 404. */
+MUST_CHECK bool admin_bridge_find_link(const struct admin_bridge *admin,
+    const struct admin_call *call, struct span name, uint32_t *link);
 
 /* After each step of the bridge: its numbers for /v1/history, when they are due. */
 void admin_bridge_note_history(struct admin_bridge *admin, struct instant now);

@@ -15,15 +15,13 @@ enum {
     CLUSTER_COLUMNS = CLUSTER_PRUNES + PRUNE_REASON_COUNT,
 };
 
-static const struct history_column cluster_list[] = {
+static const struct history_column cluster_list[CLUSTER_COLUMNS] = {
     [CLUSTER_FUNCTIONS] = { "functions_known", HISTORY_LAST },
     [CLUSTER_OFFERED] = { "functions_offered", HISTORY_LAST },
     [CLUSTER_NODES] = { "nodes", HISTORY_LAST },
     [CLUSTER_REJECTS] = { "rejects", HISTORY_GROWTH },
-    [CLUSTER_PRUNES] = ADMIN_HISTORY_PRUNES,
 };
 static const struct admin_columns cluster_columns = { cluster_list, COUNT_OF(cluster_list) };
-static_assert(COUNT_OF(cluster_list) == CLUSTER_COLUMNS, "the prunes come last");
 
 static void
 note_cluster(struct admin_bridge *admin, struct instant now)
@@ -37,8 +35,8 @@ note_cluster(struct admin_bridge *admin, struct instant now)
         [CLUSTER_REJECTS] = admin_sum(stats.member.rejects, PRUNE_REASON_COUNT),
     };
     memcpy(&values[CLUSTER_PRUNES], catalog_prunes(catalog), PRUNE_REASON_COUNT * sizeof(*values));
-    const struct admin_note note = { .columns = &cluster_columns, .values = values };
-    admin_history_note(&admin->history, &admin->history.cluster, &note, now);
+    admin_history_note(
+        &admin->history, &admin->history.cluster, &cluster_columns, SPAN_NONE, values, now);
 }
 
 /* ---- Links ---- */
@@ -70,7 +68,7 @@ enum {
     COLUMN_COUNT = COLUMN_PRUNES + PRUNE_REASON_COUNT,
 };
 
-static const struct history_column link_list[] = {
+static const struct history_column link_list[COLUMN_COUNT] = {
     [COLUMN_UP] = { "up", HISTORY_TIME },
     [COLUMN_STATE] = { "state", HISTORY_LAST },
     [COLUMN_BREAKS] = { "flaps", HISTORY_GROWTH },
@@ -93,10 +91,8 @@ static const struct history_column link_list[] = {
     [COLUMN_CALL_TIME] = { "call_ms", HISTORY_GROWTH },
     [COLUMN_SENT] = { "sent_kib", HISTORY_GROWTH },
     [COLUMN_RECEIVED] = { "received_kib", HISTORY_GROWTH },
-    [COLUMN_PRUNES] = ADMIN_HISTORY_PRUNES,
 };
 static const struct admin_columns link_columns = { link_list, COUNT_OF(link_list) };
-static_assert(COUNT_OF(link_list) == COLUMN_COUNT, "the prunes come last");
 
 static void
 note_link(struct admin_bridge *admin, uint32_t index, struct instant now)
@@ -128,10 +124,8 @@ note_link(struct admin_bridge *admin, uint32_t index, struct instant now)
         [COLUMN_RECEIVED] = link.session->traffic.bytes_received / 1024,
     };
     memcpy(&values[COLUMN_PRUNES], link.prunes, PRUNE_REASON_COUNT * sizeof(*values));
-    const struct admin_note note = {
-        .columns = &link_columns, .name = link.name, .values = values
-    };
-    admin_history_note(&admin->history, &admin->history.links[index], &note, now);
+    admin_history_note(
+        &admin->history, &admin->history.links[index], &link_columns, link.name, values, now);
 }
 
 /* The link of this history is gone. If a reload has only moved it to another index, the history follows. */

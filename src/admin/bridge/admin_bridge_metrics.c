@@ -5,7 +5,6 @@
  */
 #include "admin/bridge/admin_bridge.h"
 #include "admin/bridge/admin_link_stats.h"
-#include "admin/common/admin_reload.h"
 #include "admin/state/admin_state.h"
 #include "config/policy_store.h"
 
@@ -18,7 +17,6 @@ add_bridge(struct admin_metrics *metrics, const struct admin_bridge *admin, stru
     const struct admin_engine_figures engine = { bridge_member(admin->bridge), &stats.member,
         bridge_ready(admin->bridge), stats.nodes_known, stats.memory_used, stats.memory_peak };
     admin_metrics_program(metrics, &admin->admin, &engine, now);
-    admin_reload_add_metrics(metrics, &admin->admin);
     admin_metrics_one(metrics, "mpreg_links_refused_total",
         "Authenticated connections without a configured link.", stats.links_refused);
     admin_metrics_family(metrics, "mpreg_link_handshakes_total",

@@ -2,7 +2,6 @@
 /* admin_bridge_routes.c - the routes of a bridge's admin interface. */
 #include "admin/bridge/admin_policy.h"
 #include "admin/bridge/admin_topics.h"
-#include "admin/common/admin_reload.h"
 #include "admin/state/admin_state.h"
 
 static const struct admin_page pages[] = {
@@ -44,7 +43,11 @@ static const struct admin_page pages[] = {
     { .path = "/v1/policy/confirm", .change = admin_policy_confirm },
     { .path = "/v1/policy/rollback", .change = admin_policy_rollback, .takes_turn = true },
     { .path = "/v1/turn/end", .change = admin_end_turn },
-    ADMIN_STATE_PAGES,
+    { .path = "/v1/audit", .serve = admin_state_serve_audit },
+    { .path = "/v1/audit/verify", .serve = admin_state_serve_verify },
+    { .path = "/v1/usage", .serve = admin_state_serve_usage, .for_siblings = true },
+    { .path = "/v1/usage/recent", .serve = admin_state_serve_recent, .for_siblings = true },
+    { .path = "/v1/policy/source", .serve = admin_state_serve_policy },
     ADMIN_PAGE_FILES,
 };
 

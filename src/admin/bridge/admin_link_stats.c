@@ -86,11 +86,9 @@ add_probe_results(struct admin_metrics *metrics, const struct admin_link *link)
     for (uint32_t i = 0; i < link->stats.probe_count * PROBE_RESULT_COUNT; i++) {
         uint32_t index = i / PROBE_RESULT_COUNT;
         uint32_t result = i % PROBE_RESULT_COUNT;
-        admin_metrics_sample(metrics,
-            ADMIN_LABELS({ "link", link->stats.name },
-                { "function", link->stats.probe_configs[index].function },
-                { "result", span_from_text(result_at(result)) }),
-            link->stats.probes[index].results[result]);
+        struct admin_labels labels = labels_of(link, index);
+        labels.list[2] = (struct admin_label){ "result", span_from_text(result_at(result)) };
+        admin_metrics_sample(metrics, labels, link->stats.probes[index].results[result]);
     }
 }
 

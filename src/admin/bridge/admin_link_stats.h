@@ -66,9 +66,6 @@ struct admin_link_stat {
 extern const struct admin_link_stat admin_link_stats[];
 extern const size_t admin_link_stat_count;
 
-/* "counter", "gauge" or "histogram". */
-const char *admin_link_stat_kind(const struct admin_link_stat *stat);
-
 void admin_link_add_samples(struct admin_metrics *metrics, const struct admin_link_stat *stat,
     const struct admin_link *link);
 

@@ -3,7 +3,6 @@
 #include "admin/common/admin_history.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "host/loop/log_sink.h"
 
@@ -38,21 +37,21 @@ admin_history_forget(struct admin_subject *subject)
 
 void
 admin_history_note(struct admin_history *history, struct admin_subject *subject,
-    const struct admin_note *note, struct instant now)
+    const struct admin_columns *columns, struct span name, const uint64_t *values,
+    struct instant now)
 {
     now = admin_history_clock(history, now);
     if (history->mem.cap == 0) {
         mem_init(&history->mem, SIZE_MAX);
     }
-    if (subject->history == NULL || !span_is(note->name, subject->name)) {
+    if (subject->history == NULL || !span_is(name, subject->name)) {
         admin_history_forget(subject);
-        subject->columns = note->columns;
-        subject->history =
-            history_create(&history->mem, note->columns->list, note->columns->count, now);
-        (void)snprintf(subject->name, sizeof(subject->name), "%.*s", SPAN_ARGS(note->name));
+        subject->columns = columns;
+        subject->history = history_create(&history->mem, columns->list, columns->count, now);
+        (void)snprintf(subject->name, sizeof(subject->name), "%.*s", SPAN_ARGS(name));
     }
     if (subject->history != NULL) {
-        history_note(subject->history, note->values, now);
+        history_note(subject->history, values, now);
     }
 }
 

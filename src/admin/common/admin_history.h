@@ -15,17 +15,10 @@
 #include "core/limits.h"
 #include "core/member/prune.h"
 
-/* The last columns of each subject: what was removed, by reason. */
-#define ADMIN_HISTORY_PRUNE                                                                        \
-    {                                                                                              \
-        NULL, HISTORY_GROWTH                                                                       \
-    }
-#define ADMIN_HISTORY_PRUNE4                                                                       \
-    ADMIN_HISTORY_PRUNE, ADMIN_HISTORY_PRUNE, ADMIN_HISTORY_PRUNE, ADMIN_HISTORY_PRUNE
-#define ADMIN_HISTORY_PRUNES                                                                       \
-    ADMIN_HISTORY_PRUNE4, ADMIN_HISTORY_PRUNE4, ADMIN_HISTORY_PRUNE4, ADMIN_HISTORY_PRUNE4
-static_assert(PRUNE_REASON_COUNT == 16, "one column a reason");
-
+/*
+ * The last PRUNE_REASON_COUNT columns of each subject count what was removed, by reason. They are left zeroed in its list, which
+ * makes them counters without a name.
+ */
 struct admin_columns {
     const struct history_column *list;
     uint32_t count;
@@ -60,16 +53,10 @@ admin_history_clock(const struct admin_history *history, struct instant now)
 /* Whether to note now. If so, it is due again at the end of the next slot. */
 MUST_CHECK bool admin_history_is_due(struct admin_history *history, struct instant now);
 
-/* A subject as it is now. */
-struct admin_note {
-    const struct admin_columns *columns;
-    struct span name;
-    const uint64_t *values; /* one for each column */
-};
-
-/* Another name than before begins a new history. */
+/* Note a subject as it is now, with one value for each column. Another name than before begins a new history. */
 void admin_history_note(struct admin_history *history, struct admin_subject *subject,
-    const struct admin_note *note, struct instant now);
+    const struct admin_columns *columns, struct span name, const uint64_t *values,
+    struct instant now);
 
 /* It is gone. */
 void admin_history_forget(struct admin_subject *subject);

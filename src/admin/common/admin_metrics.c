@@ -271,6 +271,24 @@ add_member(struct admin_metrics *metrics, const struct member_stats *stats)
         stats->calls_cancelled);
 }
 
+/* Nothing without a reloader. */
+static void
+add_reloads(struct admin_metrics *metrics, const struct admin *admin)
+{
+    if (admin->reloader == NULL) {
+        return;
+    }
+    const uint64_t *counts = reloader_status(admin->reloader)->counts;
+    admin_metrics_family(
+        metrics, "mpreg_reloads_total", "Reloads of the whole configuration, by result.");
+    for (uint32_t i = RELOADER_APPLIED; i < RELOADER_OUTCOMES; i++) {
+        admin_metrics_by(metrics, "result", reloader_outcome_name(i), counts[i]);
+    }
+    admin_metrics_one(metrics, "mpreg_restart_needed_keys",
+        "Keys whose value in the configuration file comes into use with the next restart.",
+        reloader_status(admin->reloader)->restart_count);
+}
+
 void
 admin_metrics_program(struct admin_metrics *metrics, const struct admin *admin,
     const struct admin_engine_figures *engine, struct now now)
@@ -295,4 +313,5 @@ admin_metrics_program(struct admin_metrics *metrics, const struct admin *admin,
         "Memory of the engine's tables and calls.", engine->memory_used);
     admin_metrics_one(metrics, "mpreg_memory_peak_bytes",
         "Highest value of mpreg_memory_used_bytes so far.", engine->memory_peak);
+    add_reloads(metrics, admin);
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* admin_reload.c - POST begins and answers 202; GET tells how it goes on, with each key that changed. */
-#include "admin/common/admin_reload.h"
-
+/* admin_reload.c - /v1/reload of both programs. POST begins and answers 202; GET tells how it goes on, with each key that changed. */
+#include "admin/admin.h"
 #include "admin/common/policy_json.h"
 
 /* An empty text stays one. */
@@ -41,25 +40,6 @@ admin_reload_serve(void *self, const struct admin_call *call)
             "reloads", admin_counts(status->counts, RELOADER_OUTCOMES, reloader_outcome_name)));
 }
 
-/* An empty body is an empty object. NULL: answered. */
-static json_t *
-read_body(const struct admin_call *call)
-{
-    struct span bytes = call->request->body;
-    json_t *body = bytes.size == 0 ? json_object() : admin_parse(bytes);
-    const json_t *force = json_object_get(body, "force");
-    const json_t *author = json_object_get(body, "author");
-    bool good = json_is_object(body) && (force == NULL || json_is_boolean(force)) &&
-                (author == NULL || json_is_string(author));
-    if (!good) {
-        admin_reply_error(call->response, 400,
-            "the body must be a JSON object; author is a text, force is true or false");
-        json_decref(body);
-        return NULL;
-    }
-    return body;
-}
-
 void
 admin_reload_change(void *self, const struct admin_call *call)
 {
@@ -68,16 +48,20 @@ admin_reload_change(void *self, const struct admin_call *call)
     if (!admin_query_number(call, "dry_run", 1, &dry_run)) {
         return;
     }
-    json_t *body = read_body(call);
-    if (body == NULL) {
-        return;
-    }
+    /* An empty body is an empty object. */
+    json_t *body = call->request->body.size == 0 ? json_object() : admin_parse(call->request->body);
+    const json_t *force = json_object_get(body, "force");
+    const json_t *author = json_object_get(body, "author");
     const struct reloader_request request = {
         .author = admin_get_span(body, "author"),
-        .force = json_is_true(json_object_get(body, "force")),
+        .force = json_is_true(force),
         .dry_run = dry_run == 1,
     };
-    if (reloader_begin(admin->reloader, &request)) {
+    if (!json_is_object(body) || (force != NULL && !json_is_boolean(force)) ||
+        (author != NULL && !json_is_string(author))) {
+        admin_reply_error(call->response, 400,
+            "the body must be a JSON object; author is a text, force is true or false");
+    } else if (reloader_begin(admin->reloader, &request)) {
         call->response->status = 202;
         admin_reply_json(
             call->response, json_pack("{s:s}", "state",
@@ -86,21 +70,4 @@ admin_reload_change(void *self, const struct admin_call *call)
         admin_reply_busy(call->response, "another reload is under way; see /v1/reload");
     }
     json_decref(body);
-}
-
-void
-admin_reload_add_metrics(struct admin_metrics *metrics, const struct admin *admin)
-{
-    if (admin->reloader == NULL) {
-        return;
-    }
-    const uint64_t *counts = reloader_status(admin->reloader)->counts;
-    admin_metrics_family(
-        metrics, "mpreg_reloads_total", "Reloads of the whole configuration, by result.");
-    for (uint32_t i = RELOADER_APPLIED; i < RELOADER_OUTCOMES; i++) {
-        admin_metrics_by(metrics, "result", reloader_outcome_name(i), counts[i]);
-    }
-    admin_metrics_one(metrics, "mpreg_restart_needed_keys",
-        "Keys whose value in the configuration file comes into use with the next restart.",
-        reloader_status(admin->reloader)->restart_count);
 }

@@ -20,13 +20,8 @@ enum column {
     COLUMN_COUNT = COLUMN_BUCKETS + MONITOR_BUCKET_COUNT + 1,
 };
 
-#define BUCKET                                                                                     \
-    {                                                                                              \
-        NULL, HISTORY_GROWTH                                                                       \
-    }
-#define FIVE_BUCKETS BUCKET, BUCKET, BUCKET, BUCKET, BUCKET
-
-static const struct history_column columns[] = {
+/* The buckets are left zeroed, which makes them counters too. */
+static const struct history_column columns[COLUMN_COUNT] = {
     [COLUMN_HEALTH] = { NULL, HISTORY_LAST },
     [COLUMN_CONNECTED] = { NULL, HISTORY_LAST },
     [COLUMN_ENDED] = { NULL, HISTORY_GROWTH },
@@ -37,11 +32,7 @@ static const struct history_column columns[] = {
     [COLUMN_MESSAGES] = { NULL, HISTORY_GROWTH },
     [COLUMN_DELIVERIES] = { NULL, HISTORY_GROWTH },
     [COLUMN_DROPPED] = { NULL, HISTORY_GROWTH },
-    [COLUMN_BUCKETS] = FIVE_BUCKETS,
-    FIVE_BUCKETS,
-    FIVE_BUCKETS,
 };
-static_assert(COUNT_OF(columns) == COLUMN_COUNT, "one column a bucket");
 
 static const uint32_t bounds_us[] = MONITOR_BUCKETS;
 static_assert(COUNT_OF(bounds_us) == MONITOR_BUCKET_COUNT, "one bound a bucket");

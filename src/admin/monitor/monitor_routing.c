@@ -18,10 +18,7 @@ read_avoided(const struct monitor_page *page, struct span items[AVOIDED_MAX], ui
     struct span left = monitor_argument(page, "avoid");
     *count = 0;
     while (left.size > 0) {
-        size_t end = span_find(left, ',');
-        struct span item = span_part(left, 0, end);
-        left = span_after(left, end < left.size ? end + 1 : end);
-        item = ascii_trim(item, is_space);
+        struct span item = ascii_trim(span_take_until(&left, ','), is_space);
         if (item.size > 0 && *count == AVOIDED_MAX) {
             return false;
         }

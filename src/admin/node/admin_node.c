@@ -5,7 +5,6 @@
 #include "admin/node/admin_node.h"
 
 #include "admin/common/admin_metrics.h"
-#include "admin/common/admin_reload.h"
 
 static const uint32_t request_bounds_us[] = NODE_REQUEST_BUCKETS;
 static_assert(COUNT_OF(request_bounds_us) == NODE_REQUEST_BUCKET_COUNT, "one bound a bucket");
@@ -141,7 +140,6 @@ admin_node_serve_metrics(void *self, const struct admin_call *call)
     const struct admin_engine_figures engine = { node_member(admin->node), &stats.member,
         node_ready(admin->node), stats.nodes_known, stats.memory_used, stats.memory_peak };
     admin_metrics_program(&metrics, &admin->admin, &engine, call->now);
-    admin_reload_add_metrics(&metrics, &admin->admin);
     admin_metrics_expiry(&metrics, &admin->admin, ADMIN_EXPIRY_LEFT, call->now.wall);
     admin_metrics_expiry(&metrics, &admin->admin, ADMIN_EXPIRY_LIFETIME, call->now.wall);
     add_functions(&metrics, &stats);

@@ -3,10 +3,6 @@
 #include "admin/common/admin_stream.h"
 #include "admin/node/admin_node.h"
 
-/* As a bridge's page has them. */
-#define FUNCTIONS_DEFAULT 10000u
-#define FUNCTIONS_MAX     1000000u
-
 static const char *const side_names[] = { "remote", "local" }; /* by whether a function is local */
 
 /* What was asked for. */
@@ -54,11 +50,11 @@ list_function(void *state)
 void
 admin_node_serve_functions(void *self, const struct admin_call *call)
 {
-    struct question question = { .limit = FUNCTIONS_DEFAULT };
+    struct question question = { .limit = ADMIN_FUNCTIONS_DEFAULT };
     (void)admin_query(call, "search", &question.search);
     if (!admin_query_choice(call, "side", side_names, COUNT_OF(side_names), question.sides,
             "side must be local or remote") ||
-        !admin_query_number(call, "limit", FUNCTIONS_MAX, &question.limit)) {
+        !admin_query_number(call, "limit", ADMIN_FUNCTIONS_MAX, &question.limit)) {
         return;
     }
     struct question *state = admin_stream_create(self, call, sizeof(*state), list_function);

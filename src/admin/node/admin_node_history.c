@@ -18,7 +18,7 @@ enum {
     COLUMN_COUNT = COLUMN_PRUNES + PRUNE_REASON_COUNT,
 };
 
-static const struct history_column list[] = {
+static const struct history_column list[COLUMN_COUNT] = {
     [COLUMN_FUNCTIONS] = { "functions_known", HISTORY_LAST },
     [COLUMN_LOCAL] = { "functions_local", HISTORY_LAST },
     [COLUMN_NODES] = { "nodes", HISTORY_LAST },
@@ -28,10 +28,8 @@ static const struct history_column list[] = {
     [COLUMN_CALLS_REMOTE] = { "calls_remote", HISTORY_GROWTH },
     [COLUMN_CALLS_SERVED] = { "calls_served", HISTORY_GROWTH },
     [COLUMN_REJECTS] = { "rejects", HISTORY_GROWTH },
-    [COLUMN_PRUNES] = ADMIN_HISTORY_PRUNES,
 };
 static const struct admin_columns columns = { list, COUNT_OF(list) };
-static_assert(COUNT_OF(list) == COLUMN_COUNT, "the prunes come last");
 
 void
 admin_node_note_history(struct admin_node *admin, struct instant now)
@@ -53,8 +51,7 @@ admin_node_note_history(struct admin_node *admin, struct instant now)
         [COLUMN_REJECTS] = admin_sum(stats.member.rejects, PRUNE_REASON_COUNT),
     };
     memcpy(&values[COLUMN_PRUNES], catalog_prunes(catalog), PRUNE_REASON_COUNT * sizeof(*values));
-    const struct admin_note note = { .columns = &columns, .values = values };
-    admin_history_note(&admin->history, &admin->history.cluster, &note, now);
+    admin_history_note(&admin->history, &admin->history.cluster, &columns, SPAN_NONE, values, now);
 }
 
 void

@@ -55,10 +55,7 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
     audit_sources_attach(state);
     done = done && stored_policies_restore(state, settings, now);
     if (done) {
-        stored_changes_restore(state, settings);
-        stored_alerts_restore(state, json_object_get(settings, "firing_alerts"), now);
-        admin_siblings_restore(
-            &state->admin->siblings, json_object_get(settings, "siblings"), now.mono);
+        stored_changes_restore(state, settings, now);
         stored_events_restore(state);
         stored_history_restore(state, now);
         lost_functions_restore(state);

@@ -55,13 +55,4 @@ void admin_state_serve_busy(void *self, const struct admin_call *call);
 void admin_state_serve_recent(void *self, const struct admin_call *call);
 void admin_state_serve_policy(void *self, const struct admin_call *call);
 
-/* clang-format off */
-#define ADMIN_STATE_PAGES \
-    { .path = "/v1/audit", .serve = admin_state_serve_audit }, \
-    { .path = "/v1/audit/verify", .serve = admin_state_serve_verify }, \
-    { .path = "/v1/usage", .serve = admin_state_serve_usage, .for_siblings = true }, \
-    { .path = "/v1/usage/recent", .serve = admin_state_serve_recent, .for_siblings = true }, \
-    { .path = "/v1/policy/source", .serve = admin_state_serve_policy }
-/* clang-format on */
-
 #endif

@@ -33,7 +33,7 @@ struct admin_state {
     json_t *acknowledged; /* {"RULE:SUBJECT": time} */
     json_t
         *awaited_alerts; /* those of them from before the start whose alert has not returned yet */
-    json_t *firing_alerts; /* stored_alerts_list() */
+    json_t *firing_alerts; /* without messages */
     json_t *siblings;      /* admin_siblings_list() */
     bool is_remote;        /* state_dir is on a network file system */
     bool was_reloaded;     /* the engine gets the new links in its next step */
@@ -92,12 +92,6 @@ void stored_events_restore(struct admin_state *state);
 void stored_history_save(struct admin_state *state, struct state_batch *batch);
 void stored_history_restore(struct admin_state *state, struct now now);
 
-/* ---- stored_alerts.c ---- */
-
-/* Messages may change each second, so a list without them shows whether there is something to store. */
-json_t *stored_alerts_list(const struct admin_state *state, bool with_messages);
-void stored_alerts_restore(struct admin_state *state, const json_t *alerts, struct now now);
-
 /* ---- lost_functions.c ---- */
 
 /* Watch the functions that the previous process carried calls for. */
@@ -111,7 +105,7 @@ bool stored_add_link(json_t *links, const char *name, const char *federation);
 
 /* ---- stored_changes.c ---- */
 
-void stored_changes_restore(struct admin_state *state, const json_t *settings);
+void stored_changes_restore(struct admin_state *state, const json_t *settings, struct now now);
 
 /* `next` is about to replace the policies: hold the blocked links that it lacks. */
 void stored_hold_removed_links(struct admin_state *state, const struct policy_set *next);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_state_routes.c - answers that wait for the disk: to changes, and from the audit and the usage. */
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "admin/common/policy_json.h"

@@ -138,9 +138,3 @@ audit_note_submitted(struct audit *audit)
     audit->unsaved_size = 0;
     audit->submitted = audit->newest;
 }
-
-void
-audit_note_stored(struct audit *audit)
-{
-    audit->stored = audit->submitted;
-}

@@ -43,10 +43,9 @@ bool audit_admits_refusal(struct audit *audit, struct instant now);
 /* Add records for what was only counted, as far as the limits allow; with `is_final` regardless of the rate. */
 void audit_summarize(struct audit *audit, bool is_final, struct now now);
 
-/* The unsaved records go into a batch; the disk takes it; it is durable. */
+/* The unsaved records go into a batch; the disk takes it. */
 void audit_save(const struct audit *audit, struct state_batch *batch);
 void audit_note_submitted(struct audit *audit);
-void audit_note_stored(struct audit *audit);
 
 /* ---- audit_difference.c: the "difference" of a record, a JSON array of lines as in a diff without context ---- */
 

@@ -32,21 +32,12 @@ add_line(json_t *lines, const char *mark, struct span text)
     }
 }
 
-/* The text is not empty. */
-static struct span
-take_line(struct span *text)
-{
-    struct span line = span_part(*text, 0, span_find(*text, '\n'));
-    *text = span_after(*text, line.size + (line.size < text->size));
-    return line;
-}
-
 static size_t
 peek_lines(struct span text, struct span *lines, size_t count_max)
 {
     size_t count = 0;
     while (count < count_max && text.size > 0) {
-        lines[count++] = take_line(&text);
+        lines[count++] = span_take_until(&text, '\n');
     }
     return count;
 }
@@ -81,14 +72,14 @@ audit_difference_of_texts(json_t *lines, struct span before, struct span after)
         bool found = find_common(before, after, 1, &removed, &added) ||
                      find_common(before, after, WINDOW, &removed, &added);
         for (size_t i = 0; i < removed; i++) {
-            add_line(lines, "-", take_line(&before));
+            add_line(lines, "-", span_take_until(&before, '\n'));
         }
         for (size_t i = 0; i < added; i++) {
-            add_line(lines, "+", take_line(&after));
+            add_line(lines, "+", span_take_until(&after, '\n'));
         }
         if (found) {
-            (void)take_line(&before);
-            (void)take_line(&after);
+            (void)span_take_until(&before, '\n');
+            (void)span_take_until(&after, '\n');
         }
     }
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stored_changes.c - disabled links and acknowledged alerts, and the batches that go to the disk.
+ * stored_changes.c - disabled links, alerts and siblings, and the batches that go to the disk.
  *
  * A batch of changes holds the present state rather than steps. While the disk fails, only audit records pile up.
  */
@@ -66,8 +66,47 @@ list_disabled(struct admin_state *state)
     return links;
 }
 
+/*
+ * The alerts that the webhook believes to be firing. The next process takes them over, and resolves them. Messages may change each
+ * second, so a list without them shows whether there is something to store.
+ */
+static json_t *
+list_firing(const struct admin_state *state, bool with_messages)
+{
+    const struct alert_book *book = &state->admin->alerts.book;
+    json_t *alerts = json_array();
+    for (const struct alert *alert = NULL; (alert = alert_book_next(book, alert)) != NULL;) {
+        /* A message that is under way may arrive. */
+        if (state->admin->alerts.sender.target.url != NULL && alert->state != ALERT_PENDING &&
+            !alert->is_sent_resolved) {
+            (void)json_array_append_new(
+                alerts, json_pack("{s:o,s:o,s:s,s:s,s:I,s:o*}", "rule", admin_string(alert->rule),
+                            "subject", admin_string(alert->subject), "condition", alert->condition,
+                            "severity", alert->severity, "fired_at",
+                            (json_int_t)stored_time(alert->fired_at), "message",
+                            with_messages ? admin_string(alert->message) : NULL));
+        }
+    }
+    return alerts;
+}
+
+static void
+restore_firing(struct admin_state *state, const json_t *alerts, struct now now)
+{
+    for (size_t i = 0; i < json_array_size(alerts); i++) {
+        const json_t *alert = json_array_get(alerts, i);
+        const struct alert_fault fault = { .rule = admin_get_span(alert, "rule"),
+            .subject = admin_get_span(alert, "subject"),
+            .condition = admin_get_text(alert, "condition"),
+            .severity = admin_get_text(alert, "severity"),
+            .message = admin_get_text(alert, "message") };
+        alert_book_restore(
+            &state->admin->alerts.book, &fault, stored_wall(stored_number(alert, "fired_at")), now);
+    }
+}
+
 void
-stored_changes_restore(struct admin_state *state, const json_t *settings)
+stored_changes_restore(struct admin_state *state, const json_t *settings, struct now now)
 {
     const char *name = NULL;
     const json_t *value = NULL;
@@ -85,6 +124,9 @@ stored_changes_restore(struct admin_state *state, const json_t *settings)
             (void)json_object_del(state->absent_links, name);
         }
     }
+    restore_firing(state, json_object_get(settings, "firing_alerts"), now);
+    admin_siblings_restore(
+        &state->admin->siblings, json_object_get(settings, "siblings"), now.mono);
 }
 
 /* Alerts that have returned get their acknowledgement back. */
@@ -125,7 +167,7 @@ stored_changes_scan(struct admin_state *state, struct now now)
     }
     update(state, &state->disabled_links, list_disabled(state));
     update(state, &state->acknowledged, list_acknowledged(state));
-    update(state, &state->firing_alerts, stored_alerts_list(state, false));
+    update(state, &state->firing_alerts, list_firing(state, false));
     update(state, &state->siblings, admin_siblings_list(&state->admin->siblings));
     state->changed += state->policies_changed || json_array_size(state->audit.unsaved) > 0;
 }
@@ -140,7 +182,7 @@ collect_changes(struct admin_state *state)
     }
     stored_put(batch, STATE_PUT_SETTING, "disabled_links", json_incref(state->disabled_links));
     stored_put(batch, STATE_PUT_SETTING, "acknowledged_alerts", json_incref(state->acknowledged));
-    stored_put(batch, STATE_PUT_SETTING, "firing_alerts", stored_alerts_list(state, true));
+    stored_put(batch, STATE_PUT_SETTING, "firing_alerts", list_firing(state, true));
     stored_put(batch, STATE_PUT_SETTING, "siblings", json_incref(state->siblings));
     audit_save(&state->audit, batch);
     if (state->policies_changed) {
@@ -162,7 +204,7 @@ stored_changes_submit(struct admin_state *state, struct reason *fault)
         return status.change_failed;
     }
     state->stored = state->submitted;
-    audit_note_stored(&state->audit);
+    state->audit.stored = state->audit.submitted;
     /* A round that is due at once has a change to scan, which belongs into one batch with its audit record. */
     if (state->submitted == state->changed || state->due.ns == 0) {
         return false;

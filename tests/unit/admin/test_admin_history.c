@@ -152,19 +152,20 @@ END_TEST
 
 START_TEST(another_link_in_its_place_begins_anew)
 {
-    static const struct history_column list[] = { { "calls", HISTORY_GROWTH },
-        ADMIN_HISTORY_PRUNES };
+    static const struct history_column list[1 + PRUNE_REASON_COUNT] = { { "calls",
+        HISTORY_GROWTH } };
     static const struct admin_columns columns = { list, COUNT_OF(list) };
     const uint64_t values[COUNT_OF(list)] = { 7 };
     struct admin_subject *subject = &admin_us.history.links[3];
-    struct admin_note note = { .columns = &columns, .name = SPAN("old"), .values = values };
-    admin_history_note(&admin_us.history, subject, &note, (struct instant){ 0 });
+    admin_history_note(
+        &admin_us.history, subject, &columns, SPAN("old"), values, (struct instant){ 0 });
     const struct history *old = subject->history;
-    admin_history_note(&admin_us.history, subject, &note, (struct instant){ SEC_NS });
+    admin_history_note(
+        &admin_us.history, subject, &columns, SPAN("old"), values, (struct instant){ SEC_NS });
     ck_assert_ptr_eq(subject->history, old);
     size_t used = admin_us.history.mem.used;
-    note.name = SPAN("new");
-    admin_history_note(&admin_us.history, subject, &note, (struct instant){ 2 * SEC_NS });
+    admin_history_note(
+        &admin_us.history, subject, &columns, SPAN("new"), values, (struct instant){ 2 * SEC_NS });
     ck_assert_str_eq(subject->name, "new");
     ck_assert_uint_eq(admin_us.history.mem.used, used);
     uint32_t told_ms = 0;

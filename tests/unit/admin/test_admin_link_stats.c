@@ -5,6 +5,13 @@
 #include "admin/bridge/admin_link_stats.h"
 #include "tests/support/admin_world.h"
 
+/* "counter", "gauge" or "histogram". */
+static const char *
+kind_of(const struct admin_link_stat *stat)
+{
+    return stat->is_histogram ? "histogram" : admin_metrics_type(stat->metric);
+}
+
 #define DOCUMENT   "docs/reference/metrics.md"
 #define TABLE_HEAD "| metric | type | labels | in `/v1/links` | |\n|---|---|---|---|---|\n"
 
@@ -18,7 +25,7 @@ START_TEST(each_row_is_in_the_json_and_in_the_metrics)
         struct reason line;
         ck_assert(stat->json == NULL || at(at(json, "links.0"), stat->json) != NULL);
         if (stat->metric != NULL) {
-            reason_set(&line, "# TYPE %s %s", stat->metric, admin_link_stat_kind(stat));
+            reason_set(&line, "# TYPE %s %s", stat->metric, kind_of(stat));
             ck_assert_msg(has_line(text, line.text), "%s", line.text);
         }
     }
@@ -31,8 +38,8 @@ static void
 add_row(struct buf *out, const struct admin_link_stat *stat)
 {
     struct reason line;
-    reason_set(&line, "| `%s` | %s | %s", stat->metric, admin_link_stat_kind(stat),
-        stat->by_port ? "port" : "link");
+    reason_set(
+        &line, "| `%s` | %s | %s", stat->metric, kind_of(stat), stat->by_port ? "port" : "link");
     if (stat->label != NULL) {
         reason_add(&line, ", %s", stat->label);
     }
