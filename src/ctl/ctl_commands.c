@@ -4,8 +4,6 @@
 
 #include "ctl/call/ctl_call.h"
 #include "ctl/common/ctl.h"
-#include "ctl/ctl_commands_records.h"
-#include "ctl/setup/ctl_cert_show.h"
 #include "ctl/setup/ctl_peer.h"
 
 #define END                                                                                        \
@@ -340,6 +338,25 @@ static const struct command_option init_options[] = {
     END,
 };
 
+/* ---- Records; ctl_records_read() knows the codes of these options ---- */
+
+static const struct command_option audit_options[] = {
+    { 'S', "since", "TIME", COMMAND_TEXT, NULL, "only records since then: 7d, 2026-12-01" },
+    { 'n', "limit", "N", COMMAND_TEXT, NULL, "the last N records (100), at most 1000" },
+    { 'b', "before", "NUMBER", COMMAND_TEXT, NULL, "only records before this one" },
+    { 'H', "hash", "HASH", COMMAND_TEXT, NULL,
+        "verify: a hash from the log that the chain must contain" },
+    END,
+};
+
+static const struct command_option usage_options[] = {
+    { 'S', "since", "TIME", COMMAND_TEXT, NULL, "calls since then: 7d, 2026-12-01 (24h)" },
+    { 'l', "link", "LINK", COMMAND_LINK, NULL, "only this link" },
+    { 'n', "limit", "N", COMMAND_TEXT, NULL, "the N functions with the most calls (1000)" },
+    CTL_SHOW_ALL_OPTION,
+    END,
+};
+
 /* ---- All of it ---- */
 
 static const struct command verbs[] = {
@@ -523,8 +540,23 @@ static const struct command verbs[] = {
             "is one line.",
         .options = events_options,
         .run = ctl_events },
-    CTL_AUDIT_VERB,
-    CTL_USAGE_VERB,
+    { .name = "audit",
+        .usage = "[OPTION]... [verify]",
+        .summary = "who changed what, and who was refused",
+        .text =
+            "Shows the audit records of a bridge with state_dir (docs/reference/audit.md). With "
+            "verify, checks their hash chain.\n"
+            "Exit codes: 0 success, 2 the chain is broken, 1 failure.",
+        .options = audit_options,
+        .arguments = { { "verify", COMMAND_WORD, "verify" } },
+        .run = ctl_audit },
+    { .name = "usage",
+        .usage = "[OPTION]...",
+        .summary = "calls by link and function, publications by rule",
+        .text = "Shows calls, failures, bytes and latency from the hourly sums of a bridge with "
+                "state_dir (docs/reference/usage.md).",
+        .options = usage_options,
+        .run = ctl_usage },
     { .name = "trace",
         .usage = "[OPTION]... FUNCTION [ARGUMENT]... | --id TRACE",
         .summary = "call a function, and see where its time went",

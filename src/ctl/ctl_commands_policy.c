@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_commands_policy.c - the part of the table (ctl_commands.h) that is `mpregctl policy`. */
 #include "ctl/ctl_commands.h"
-#include "ctl/ctl_commands_records.h"
 #include "ctl/policy/ctl_policy.h"
 
 #define END                                                                                        \
@@ -69,6 +68,19 @@ static const struct command_option rollback_options[] = { AUTHOR_OPTION, END };
 
 static const struct command_option shadow_options[] = {
     { 's', "stop", NULL, COMMAND_TEXT, NULL, "end the comparison" },
+    END,
+};
+
+static const struct command_option diff_options[] = {
+    { 'S', "since", "TIME", COMMAND_TEXT, NULL,
+        "also show the recorded calls since then that it would have refused: 7d, 2026-12-01" },
+    END,
+};
+
+/* ctl_records_read() knows these codes. */
+static const struct command_option suggest_options[] = {
+    { 'S', "since", "TIME", COMMAND_TEXT, NULL, "calls since then: 30d, 2026-12-01 (7d)" },
+    { 'l', "link", "LINK", COMMAND_LINK, NULL, "the link; needed if the bridge has several" },
     END,
 };
 
@@ -157,9 +169,15 @@ const struct command ctl_policy_verbs[] = {
             "name. Nothing is changed.\n"
             "Exit codes: 0 no difference, 2 differences, 1 failed.",
         .arguments = FILES,
-        .options = ctl_policy_diff_options,
-        .run = ctl_policy_diff },
-    CTL_POLICY_SUGGEST_VERB,
+        .options = diff_options,
+        .run = ctl_policy_apply },
+    { .name = "suggest",
+        .usage = "[OPTION]...",
+        .summary = "the narrowest policy for the recorded calls",
+        .text = "Prints the policy of a link narrowed to the functions that were called, with "
+                "tests, and lists exports that nobody called (docs/reference/usage.md).",
+        .options = suggest_options,
+        .run = ctl_policy_suggest },
     { .name = "shadow",
         .usage = "[FILE...|--stop]",
         .summary = "evaluate candidate files without applying them",

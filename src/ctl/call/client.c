@@ -16,7 +16,6 @@
 
 #include "base/check.h"
 #include "base/list.h"
-#include "base/reason.h"
 #include "core/wire/envelope.h"
 #include "host/system/names.h"
 #include "host/tls/tls_peer.h"

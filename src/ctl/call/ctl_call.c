@@ -14,7 +14,6 @@
 #include "config/value/value.h"
 #include "core/json/json_put.h"
 #include "core/limits.h"
-#include "ctl/common/ctl.h"
 #include "ctl/common/ctl_local.h"
 #include "ctl/ctl_commands.h"
 #include "ctl/show/ctl_view.h"

@@ -19,7 +19,6 @@
 #include "base/printable.h"
 #include "base/reason.h"
 #include "config/value/suggest.h"
-#include "config/value/value.h"
 #include "ctl/common/ctl_screen.h"
 #include "ctl/ctl_commands.h"
 

@@ -115,6 +115,8 @@ int ctl_functions(struct ctl *ctl);
 int ctl_topics(struct ctl *ctl); /* also services */
 int ctl_events(struct ctl *ctl);
 int ctl_alerts(struct ctl *ctl);
+int ctl_audit(struct ctl *ctl);
+int ctl_usage(struct ctl *ctl);
 int ctl_explain(struct ctl *ctl);
 int ctl_call(struct ctl *ctl);
 int ctl_trace(struct ctl *ctl);
@@ -122,6 +124,7 @@ int ctl_reload(struct ctl *ctl);
 int ctl_cert_ca(struct ctl *ctl);
 int ctl_cert_issue(struct ctl *ctl);
 int ctl_cert_renew(struct ctl *ctl);
+int ctl_cert_show(struct ctl *ctl);
 int ctl_init(struct ctl *ctl);
 int ctl_doctor(struct ctl *ctl);
 int ctl_complete(struct ctl *ctl);

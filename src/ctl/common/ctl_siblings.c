@@ -3,7 +3,6 @@
 #include "ctl/common/ctl_siblings.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <dirent.h>

@@ -8,8 +8,6 @@
 #include <stdio.h>
 
 #include "admin/common/policy_json.h"
-#include "config/policy/policy_files.h"
-#include "ctl/common/ctl.h"
 #include "host/loop/log_sink.h"
 
 int

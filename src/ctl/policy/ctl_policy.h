@@ -48,12 +48,12 @@ int ctl_policy_test(struct ctl *ctl);
 int ctl_policy_show(struct ctl *ctl);
 int ctl_policy_versions(struct ctl *ctl);
 int ctl_policy_stats(struct ctl *ctl);
-int ctl_policy_diff(struct ctl *ctl);
-int ctl_policy_apply(struct ctl *ctl);
+int ctl_policy_apply(struct ctl *ctl); /* also diff */
 int ctl_policy_reload(struct ctl *ctl);
 int ctl_policy_confirm(struct ctl *ctl);
 int ctl_policy_rollback(struct ctl *ctl);
 int ctl_policy_shadow(struct ctl *ctl);
+int ctl_policy_suggest(struct ctl *ctl);
 
 /* What can reach whom by the policies of several federations. On stdout: a table, or with -o json a line for each way. */
 void ctl_policy_print_network(

@@ -4,6 +4,7 @@
  * bridge that runs.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "admin/common/admin_json.h"
 #include "admin/common/policy_json.h"
@@ -19,18 +20,19 @@
  * [{"path", "text", "includes": [{"path", "text"}]}], the paths of includes as the file writes them.
  * Warnings are printed on stderr, unless -o json is wanted.
  *
- * The list, for json_decref(); or NULL: reported.
+ * Returns `body`, which is taken, with that list as "files"; or NULL: reported.
  */
 static json_t *
-read_files(const struct ctl *ctl, const char *const *paths, size_t count)
+read_files(const struct ctl *ctl, const struct ctl_policy_change *change, json_t *body)
 {
+    const char *const *paths = change->arguments;
     struct mem mem;
     struct yaml_errors errors;
     json_t *files = json_array();
     mem_init(&mem, CTL_POLICY_MEMORY_MAX);
     yaml_errors_init(&errors);
     /* All are checked, so that all that is wrong is said in one run. */
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < change->argument_count; i++) {
         struct policy_yaml *loaded =
             policy_yaml_load_file(paths[i], &yaml_process_environment, &mem, &errors);
         if (loaded == NULL) {
@@ -46,27 +48,15 @@ read_files(const struct ctl *ctl, const char *const *paths, size_t count)
         json_decref(file);
         policy_yaml_free(loaded);
     }
+    (void)json_object_set_new(body, "files", files);
     if (errors.error_count > 0) {
         (void)ctl_policy_refuse(ctl, &errors);
-        json_decref(files);
-        files = NULL;
+        json_decref(body);
+        body = NULL;
     } else if (!ctl->json) {
         yaml_errors_print(&errors, stderr);
     }
     yaml_errors_destroy(&errors);
-    return files;
-}
-
-/* {"files": [...]}, or `body`, which is taken, with them. NULL: reported. */
-static json_t *
-add_files(const struct ctl *ctl, const struct ctl_policy_change *change, json_t *body)
-{
-    json_t *files = read_files(ctl, change->arguments, change->argument_count);
-    if (files == NULL) {
-        json_decref(body);
-        return NULL;
-    }
-    (void)json_object_set_new(body, "files", files);
     return body;
 }
 
@@ -75,7 +65,7 @@ static bool
 hand_in(const struct ctl *ctl, const struct ctl_policy_change *change, const char *page,
     struct ctl_policy_outcome *outcome)
 {
-    json_t *body = add_files(ctl, change, json_object());
+    json_t *body = read_files(ctl, change, json_object());
     json_t *policy = body == NULL ? NULL : ctl_policy_change_perform(ctl, page, body);
     if (policy == NULL) {
         return false;
@@ -103,13 +93,14 @@ static int
 apply(const struct ctl *ctl, const struct ctl_policy_change *change)
 {
     static const struct ctl_policy_change_plan plan = { "/v1/policy/apply", .differences = true };
-    json_t *body = add_files(ctl, change, ctl_policy_change_body(change));
+    json_t *body = read_files(ctl, change, ctl_policy_change_body(change));
     return body == NULL ? APP_FAILED : ctl_policy_change_run(ctl, &plan, body);
 }
 
-static int
-take_files(struct ctl *ctl, bool only_compares)
+int
+ctl_policy_apply(struct ctl *ctl)
 {
+    bool only_compares = strcmp(ctl->command->name, "diff") == 0;
     struct ctl_policy_change change;
     if (!ctl_policy_change_read(ctl, CTL_POLICY_FILES_MAX, &change)) {
         return ctl->exit_code;
@@ -118,18 +109,6 @@ take_files(struct ctl *ctl, bool only_compares)
         return options_fault(&ctl->line, "FILE is missing");
     }
     return only_compares || change.dry_run ? compare(ctl, &change) : apply(ctl, &change);
-}
-
-int
-ctl_policy_diff(struct ctl *ctl)
-{
-    return take_files(ctl, true);
-}
-
-int
-ctl_policy_apply(struct ctl *ctl)
-{
-    return take_files(ctl, false);
 }
 
 int

@@ -2,6 +2,7 @@
 /* ctl_policy_calls.c - recorded facts become advertisements again. */
 #include "ctl/policy/ctl_policy_calls.h"
 
+#include "admin/common/admin_json.h"
 #include "host/loop/log_sink.h"
 
 bool
@@ -56,12 +57,6 @@ ctl_policy_calls_facts(struct ctl_policy_calls *calls, const json_t *row)
     return facts;
 }
 
-static struct span
-read_text(const json_t *facts, const char *key)
-{
-    return span_from_text(ctl_text(facts, key));
-}
-
 static struct text_list
 read_list(const json_t *facts, const char *key, struct span items[LIST_COUNT_MAX])
 {
@@ -79,15 +74,15 @@ ctl_policy_calls_judge(struct ctl_policy_calls *calls, const struct policy *poli
     const json_t *row, const json_t *facts, struct policy_verdict *verdict)
 {
     struct advertisement in = {
-        .identity = { .name = read_text(facts, "function"),
-            .function_id = read_text(facts, "function_id"),
-            .version_text = read_text(facts, "version") },
+        .identity = { .name = admin_get_span(facts, "function"),
+            .function_id = admin_get_span(facts, "function_id"),
+            .version_text = admin_get_span(facts, "version") },
         .tags = read_list(facts, "tags", calls->lists[0]),
         .resources = read_list(facts, "resources", calls->lists[1]),
         .path = read_list(facts, "path", calls->lists[2]),
-        .scope = read_text(facts, "scope"),
-        .origin = read_text(facts, "origin"),
-        .spec_digest = read_text(facts, "spec_digest"),
+        .scope = admin_get_span(facts, "scope"),
+        .origin = admin_get_span(facts, "origin"),
+        .spec_digest = admin_get_span(facts, "spec_digest"),
         .hops_left = ADVERTISEMENT_HOPS_DEFAULT,
         .preference = ADVERTISEMENT_PREFERENCE_DEFAULT,
     };

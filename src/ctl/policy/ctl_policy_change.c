@@ -6,10 +6,8 @@
 #include "ctl/policy/ctl_policy_change.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "ctl/common/ctl_http.h"
 #include "ctl/policy/ctl_policy_differences.h"
 #include "host/loop/log_sink.h"
 

@@ -260,9 +260,8 @@ ctl_policy_differences_print(const json_t *answer, FILE *out)
 {
     struct items items = collect(answer);
     json_int_t hidden = count_all(answer) - (json_int_t)items.count;
-    const json_t *keys = json_object_get(answer, "keys");
-    for (size_t i = 0; i < json_array_size(keys); i++) {
-        print_keys(json_array_get(keys, i), out);
+    CTL_EACH (group, json_object_get(answer, "keys")) {
+        print_keys(group, out);
     }
     if (items.count > 0) {
         print_table(&items, out);

@@ -3,7 +3,6 @@
  * ctl_policy_explain.c - `mpregctl policy explain`: which rules of a file are tried for a function, why
  * they do not match, and what becomes of it.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "admin/common/policy_json.h"

@@ -3,7 +3,6 @@
 #include "ctl/policy/ctl_policy_outcome.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "ctl/common/ctl.h"
 

@@ -3,7 +3,6 @@
  * ctl_policy_show.c - `mpregctl policy` show, versions and stats: what a bridge does with its policies.
  */
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "config/value/value.h"
 #include "ctl/policy/ctl_policy.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_policy_suggest.c - the output is a policy file; everything else is in its comments. */
-#include "ctl/policy/ctl_policy_suggest.h"
 
 #include "admin/common/admin_json.h"
 #include "admin/common/policy_json.h"

@@ -386,18 +386,6 @@ run_tests(struct testing *testing, struct ctl_policy_tested *file)
     return file->outcomes != NULL;
 }
 
-/* A file that does not load is left out: its errors end the run later. */
-static void
-load_file(struct testing *testing, const char *path)
-{
-    struct policy_yaml *loaded = ctl_policy_files_load(testing->files, path);
-    struct ctl_policy_report *report = &testing->report;
-    if (loaded != NULL) {
-        report->files[report->file_count++] =
-            (struct ctl_policy_tested){ .path = path, .loaded = loaded };
-    }
-}
-
 static int
 finish(struct testing *testing)
 {
@@ -445,7 +433,12 @@ take_option(void *owner, const struct options *line, int code)
     struct testing *testing = owner;
     uint64_t *percent = &testing->report.coverage_min;
     if (code == OPTIONS_ARGUMENT) {
-        load_file(testing, line->value);
+        /* A file that does not load is left out: its errors end the run later. */
+        struct policy_yaml *loaded = ctl_policy_files_load(testing->files, line->value);
+        if (loaded != NULL) {
+            testing->report.files[testing->report.file_count++] =
+                (struct ctl_policy_tested){ .path = line->value, .loaded = loaded };
+        }
     } else if (code == 'o') {
         return take_output(testing, line);
     } else if (value_read_number(line->value, percent) != VALUE_OK || *percent > 100) {

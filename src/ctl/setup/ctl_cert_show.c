@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_cert_show.c - see ctl_cert_show.h. */
-#include "ctl/setup/ctl_cert_show.h"
+/* ctl_cert_show.c - `mpregctl cert show`: the certificates in use, or those in files, and when they end. */
 
 #include "admin/common/admin_json.h"
 #include "config/value/value.h"

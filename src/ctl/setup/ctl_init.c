@@ -10,7 +10,6 @@
 
 #include "config/config_common.h"
 #include "config/config_link.h"
-#include "ctl/common/ctl.h"
 #include "ctl/ctl_commands.h"
 
 #define ANSWER_SIZE 512

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_init_texts.c - the files of a first bridge as templates: <own> stands for the name of the own federation, and so on. */
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "config/yaml/yaml_format.h"
@@ -165,19 +164,11 @@ ctl_init_write_scalar(const char *text, struct buf *out)
     buf_add_u8(out, '\'');
 }
 
-struct address {
-    char text[VALUE_HOST_SIZE_MAX + 32];
-};
-
 /* As a URL has it. */
-static struct address
+static struct ctl_path
 bracketed(const char *host, const char *before, const char *after)
 {
-    struct address address;
-    bool is_ipv6 = strchr(host, ':') != NULL;
-    (void)snprintf(address.text, sizeof(address.text), "%s%s%s%s%s", before, is_ipv6 ? "[" : "",
-        host, is_ipv6 ? "]" : "", after);
-    return address;
+    return ctl_path(strchr(host, ':') == NULL ? "%s%s%s" : "%s[%s]%s", before, host, after);
 }
 
 static bool
@@ -191,11 +182,11 @@ static bool
 add_named(const struct ctl_init *init, struct span name, struct buf *out)
 {
     const char *host = init->address == NULL ? "127.0.0.1" : init->address;
-    const struct address address = bracketed(host, "", "");
-    const struct address seed = bracketed(host, "ws://", ":9101");
-    const struct address listen =
+    const struct ctl_path address = bracketed(host, "", "");
+    const struct ctl_path seed = bracketed(host, "ws://", ":9101");
+    const struct ctl_path listen =
         bracketed(init->address == NULL ? "0.0.0.0" : init->address, "", "");
-    const struct address state = bracketed(init->bridge, CTL_LOCAL_STATE_FOLDER "/", "");
+    const struct ctl_path state = bracketed(init->bridge, CTL_LOCAL_STATE_FOLDER "/", "");
     const struct {
         const char *name;
         const char *value;

@@ -175,20 +175,14 @@ ctl_event_add_row(struct ctl_table *table, const json_t *event)
         describe(event).text);
 }
 
-static void
-ctl_event_print(const json_t *event)
-{
-    ctl_print_line(
-        "%s %-8s %s", ctl_text(event, "at"), ctl_text(event, "kind"), describe(event).text);
-}
-
 /* ---- Telling ---- */
 
 static void
 print_events(const json_t *answer)
 {
     CTL_EACH (item, json_object_get(answer, "events")) {
-        ctl_event_print(item);
+        ctl_print_line(
+            "%s %-8s %s", ctl_text(item, "at"), ctl_text(item, "kind"), describe(item).text);
     }
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_records.h - the verbs that read a bridge's audit and usage, and what they share. */
+/* ctl_records.h - what the verbs that read a bridge's audit and usage share. */
 #ifndef CTL_SHOW_CTL_RECORDS_H
 #define CTL_SHOW_CTL_RECORDS_H
 
@@ -29,8 +29,5 @@ json_t *ctl_records_gaps(const json_t *usage);
 
 /* Each text of an array on a line of its own. */
 void ctl_records_print_lines(const char *prefix, const json_t *lines);
-
-int ctl_audit(struct ctl *ctl);
-int ctl_usage(struct ctl *ctl);
 
 #endif

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 
 #include "ctl/common/ctl_screen.h"
-#include "ctl/common/ctl_siblings.h"
 #include "ctl/common/ctl_terminal.h"
 
 json_t *
