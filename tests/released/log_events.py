@@ -26,8 +26,10 @@ def observe(source):
         for statement in STATEMENT.findall(text):
             # Without a literal name, the statement is in a helper whose callers give the name.
             events = EVENT.findall(FIELD.split(statement)[0])
-            events = events or EVENT.findall(STATEMENT.sub("", re.sub(r"(?s)LOG_DEBUG\(.*?\);\n", "", text)))
-            for event in events or named_by_other_files(text[:text.index(statement)], texts):
+            if not events:
+                events = EVENT.findall(STATEMENT.sub("", re.sub(r"(?s)LOG_DEBUG\(.*?\);\n", "", text)))
+                events += named_by_other_files(text[:text.index(statement)], texts)
+            for event in events:
                 items.see(f"log event {event}", "logged")
                 for field in FIELD.findall(statement):
                     items.see(f"log event {event}, field {field}", "logged")
