@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_member_calls.c - calls between nodes: each ends once, and answers find the right way back. */
 #include <check.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
@@ -581,10 +582,11 @@ END_TEST
 START_TEST(a_path_as_long_as_can_be_is_answered)
 {
     char path[PATH_COUNT_MAX * 16 + 16] = "";
-    for (unsigned i = 1; i < PATH_COUNT_MAX; i++) {
-        strcat(path, "\"ws://x:1\",");
+    for (unsigned i = 1; i <= PATH_COUNT_MAX; i++) {
+        size_t size = strlen(path);
+        (void)snprintf(&path[size], sizeof(path) - size, "%s",
+            i < PATH_COUNT_MAX ? "\"ws://x:1\"," : "\"" A "\"");
     }
-    strcat(path, "\"" A "\"");
     rig_hear(&rig, a,
         "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"r1\",\"topic\":\"t\","
         "\"message_type\":\"rpc\",\"headers\":{\"correlation_id\":\"r1\",\"routing_path\":[%s]},"
