@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_doctor_common.c - what all parts of `mpregctl doctor` use: findings, and the running bridge. */
+#include "ctl/setup/ctl_doctor.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "ctl/common/ctl_local.h"
+
+/* For an answer of the running bridge. */
+#define ANSWER_MS 3000
+
+/* ---- Findings ---- */
+
+static const char *
+state_name(enum doctor_state state)
+{
+    switch (state) {
+    case DOCTOR_OK:
+        return "ok";
+    case DOCTOR_SKIPPED:
+        return "skipped";
+    case DOCTOR_WARNING:
+        return "warning";
+    case DOCTOR_FAULT:
+        return "failed";
+    }
+    return "unknown";
+}
+
+void
+doctor_begin(struct doctor *doctor, const char *group)
+{
+    doctor->group = group;
+    doctor->group_is_printed = false;
+}
+
+static void
+print_finding(struct doctor *doctor, enum doctor_state state, const char *what, const char *help)
+{
+    if (!doctor->group_is_printed) {
+        (void)printf("%s\n", doctor->group);
+        doctor->group_is_printed = true;
+    }
+    ctl_print_line("  %-8s %s", state_name(state), what);
+    if (help != NULL) {
+        ctl_print_line("           > %s", help);
+    }
+    (void)fflush(stdout); /* the next one may take a while */
+}
+
+void
+doctor_find(
+    struct doctor *doctor, enum doctor_state state, const char *help, const char *format, ...)
+{
+    char what[4 * REASON_SIZE];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(what, sizeof(what), format, arguments);
+    va_end(arguments);
+    doctor->warnings += state == DOCTOR_WARNING ? 1 : 0;
+    doctor->faults += state == DOCTOR_FAULT ? 1 : 0;
+    if (doctor->findings == NULL) {
+        print_finding(doctor, state, what, help);
+        return;
+    }
+    (void)json_array_append_new(
+        doctor->findings, json_pack("{s:s,s:s,s:s,s:s?}", "group", doctor->group, "state",
+                              state_name(state), "text", what, "help", help));
+}
+
+/* ---- The running bridge ---- */
+
+json_t *
+doctor_ask(const struct doctor *doctor, const char *page)
+{
+    struct ctl_local local;
+    if (!ctl_local_init(&local, doctor->ctl, &doctor->config->admin)) {
+        return NULL;
+    }
+    local.ctl.quiet = true;
+    local.ctl.timeout_ms = ANSWER_MS;
+    return ctl_get(&local.ctl, page, NULL);
+}
+
+void
+doctor_prepare_ask(const struct doctor *doctor, struct ctl_ask *ask, const struct value_url *node,
+    const char *function)
+{
+    const struct config_cluster *cluster = &doctor->config->cluster;
+    ctl_ask_init(ask);
+    ask->function = function;
+    ask->url = *node;
+    ask->url_text = node->text;
+    ask->tls = (struct ws_tls){ .ca_file = cluster->tls.ca_file,
+        .cert_file = cluster->tls.cert_file,
+        .key_file = cluster->tls.key_file };
+}
+
+const json_t *
+doctor_link(const struct doctor *doctor, const char *name)
+{
+    return ctl_local_link(doctor->links, name);
+}
+
+bool
+doctor_link_is_up(const struct doctor *doctor, const char *name)
+{
+    return ctl_is(doctor_link(doctor, name), "state", "up");
+}
+
+bool
+doctor_link_is_closed(const json_t *link)
+{
+    const char *state = ctl_text(link, "state");
+    return strcmp(state, "disabled") == 0 || strcmp(state, "drained") == 0;
+}
