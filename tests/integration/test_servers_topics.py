@@ -282,6 +282,7 @@ class TopicFailoverTest(OwnWorld):
         subscriber.await_payload(sent[-1])
         steps_back = [(one, after) for one, after in itertools.pairwise(subscriber.payloads()) if after <= one]
         self.assertLessEqual(len(steps_back), 1 if is_instant else 0, steps_back)
+        self.assertEqual(subscriber.payloads().count(0), 1, "the new carrier replays the stream")
 
     def test_the_importing_bridge_stops(self):
         self.check_failover(1, lambda bridge, _: bridge.stop())

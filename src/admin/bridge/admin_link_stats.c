@@ -73,6 +73,7 @@ describe_probes(const struct admin_link *link)
     return list;
 }
 
+/* The samples of probes. Here functions are labels: they are those that the configuration names. */
 static struct admin_labels
 labels_of(const struct admin_link *link, uint32_t index)
 {
@@ -92,7 +93,6 @@ add_probe_results(struct admin_metrics *metrics, const struct admin_link *link)
     }
 }
 
-/* The samples of probes. Here functions are labels: they are those that the configuration names. */
 static void
 add_probe_successes(struct admin_metrics *metrics, const struct admin_link *link)
 {
@@ -103,7 +103,6 @@ add_probe_successes(struct admin_metrics *metrics, const struct admin_link *link
     }
 }
 
-/* The samples of probes. Here functions are labels: they are those that the configuration names. */
 static void
 add_probe_seconds(struct admin_metrics *metrics, const struct admin_link *link)
 {

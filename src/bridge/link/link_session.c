@@ -33,7 +33,9 @@ receive_refused(struct link_session *session, const struct link_turn *turn)
     session->retry_asked_ns = turn->event->retry_after_ns;
     session->spare = turn->event->reason.size == 0;
     if (session->spare) {
-        link_session_recall_end(session);
+        if (!session->stopping) {
+            link_session_recall_end(session);
+        }
         link_session_arm_retry(session, turn->now.mono);
         return;
     }

@@ -131,7 +131,8 @@ doctor_look_at_ports(struct doctor *doctor)
     look_at_seeds(doctor);
     look_at_missing_seeds(doctor);
     CTL_EACH (reason, json_object_get(doctor->status, "reasons")) {
-        if (strstr(json_string_value(reason), "of the cluster is connected") != NULL) {
+        if (json_is_string(reason) &&
+            strstr(json_string_value(reason), "of the cluster is connected") != NULL) {
             doctor_find(
                 doctor, DOCTOR_FAULT, "see the seeds, above", "%s", json_string_value(reason));
         }

@@ -8,7 +8,8 @@ static int
 check_word(void *owner, const struct options *line, int code)
 {
     const struct ctl *ctl = owner;
-    return code != OPTIONS_ARGUMENT || strcmp(ctl->command->arguments[0].words, line->value) == 0
+    const char *word = ctl->command->arguments[0].words;
+    return code != OPTIONS_ARGUMENT || (word != NULL && strcmp(word, line->value) == 0)
                ? APP_OK
                : options_fault(line, "unexpected argument '%s'", line->value);
 }
