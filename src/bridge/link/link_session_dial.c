@@ -3,6 +3,9 @@
 #include "base/check.h"
 #include "bridge/link/link_session_parts.h"
 
+/* Of two sessions whose dials are due together, the preferred one has this long to claim an address. */
+#define HEAD_START_NS (10 * MS_NS)
+
 void
 link_session_dial(struct link_session *session, struct instant now, struct actions *actions)
 {
@@ -52,7 +55,8 @@ link_session_pass_dial(struct link_session *session, struct link_session *other,
         !waits_for_any_bridge(other, now)) {
         return false;
     }
-    session->retry_at = other->retry_at;
+    session->retry_at =
+        instant_reached(other->retry_at, now) ? instant_after(now, HEAD_START_NS) : other->retry_at;
     session->retry = other->retry;
     other->retry_at = due;
     other->retry = retry;

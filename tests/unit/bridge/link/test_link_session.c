@@ -47,6 +47,41 @@ START_TEST(each_side_says_how_large_a_frame_it_takes)
 }
 END_TEST
 
+/* Milliseconds; it is 1000 now, and 0 stands for no dial. */
+static const struct {
+    const char *name;
+    uint64_t own, other;
+    bool other_awaits_restart;
+    uint64_t own_after, other_after;
+} passed_dials[] = {
+    { "the other one dials in its place", 1000, 3000, false, 3000, 1000 },
+    { "both are due, and the other one goes first", 999, 1000, false, 1010, 999 },
+    { "it is not due", 2000, 3000, false, 2000, 3000 },
+    { "the other one is dialing", 1000, 0, false, 1000, 0 },
+    { "the other one waits for its own bridge", 1000, 3000, true, 1000, 3000 },
+};
+
+static struct instant
+dial_time(uint64_t ms)
+{
+    return ms == 0 ? INSTANT_NEVER : (struct instant){ .ns = ms * MS_NS };
+}
+
+START_TEST(a_due_dial_passes_to_a_session_that_waits_for_any_bridge)
+{
+    struct link_session own = session;
+    struct link_session other = session;
+    own.retry_at = dial_time(passed_dials[_i].own);
+    other.retry_at = dial_time(passed_dials[_i].other);
+    other.restart_until.ns = passed_dials[_i].other_awaits_restart ? 5 * SEC_NS : 0;
+    bool passed = link_session_pass_dial(&own, &other, dial_time(1000));
+    ck_assert_msg(own.retry_at.ns == dial_time(passed_dials[_i].own_after).ns &&
+                      other.retry_at.ns == dial_time(passed_dials[_i].other_after).ns &&
+                      passed == (passed_dials[_i].own != passed_dials[_i].own_after),
+        "%s", passed_dials[_i].name);
+}
+END_TEST
+
 START_TEST(start_dials_the_first_address)
 {
     start();
@@ -691,6 +726,8 @@ add_greeting_tests(Suite *suite)
 {
     TCase *tcase = make_case(suite, "dial and greet");
     tcase_add_test(tcase, start_dials_the_first_address);
+    tcase_add_loop_test(tcase, a_due_dial_passes_to_a_session_that_waits_for_any_bridge, 0,
+        (int)COUNT_OF(passed_dials));
     tcase_add_test(tcase, each_side_says_how_large_a_frame_it_takes);
     tcase_add_test(tcase, link_without_addresses_waits);
     tcase_add_test(tcase, refused_dials_go_on_for_ever_with_jitter);
