@@ -73,7 +73,7 @@ struct monitor_summary {
     struct monitor_number cpu_percent; /* of one core */
     uint64_t ended;
 };
-/* Of the last `duration_ns`, at most an hour. */
+/* The summary of the last `duration_ns`, which is at most an hour. */
 struct monitor_summary monitor_past_summary(const struct monitor_past *past, uint64_t duration_ns);
 /* Of topics: the rate and the dropped share lately, and in `ended` the messages of the last hour. */
 struct monitor_summary monitor_past_topics(const struct monitor_past *past);

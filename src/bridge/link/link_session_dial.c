@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "bridge/link/link_session_parts.h"
 
-/* Of two sessions whose dials are due together, the preferred one has this long to claim an address. */
+/* A dial is delayed by this much if a preferred session is due too, so that that session claims the address first. */
 #define HEAD_START_NS (10 * MS_NS)
 
 void

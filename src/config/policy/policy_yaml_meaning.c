@@ -78,7 +78,7 @@ check_section_rule(struct policy_yaml_loader *loader, const struct policy_yaml_r
     }
 }
 
-/* Of a rule that accepts functions for export. */
+/* Check the keys of a rule that accepts functions for export. */
 static void
 check_exporting(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule)
 {

@@ -134,7 +134,7 @@ struct yaml_shape {
     const struct yaml_stray *strays; /* end with { NULL, NULL }; NULL: none */
     /* One of the keys: what is no mapping is its value alone. NULL: only a mapping will do. */
     const struct yaml_key *shorthand;
-    /* Of all its keys, if they agree. A single mapping among them is left to its own keys. */
+    /* The reload rule that all keys of the shape share, if any. A nested mapping follows its own keys. */
     enum yaml_on_reload on_reload;
 };
 

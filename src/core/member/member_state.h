@@ -169,7 +169,7 @@ struct peer *member_peer(const struct member *member, struct conn_id conn);
 /* The connection to send by: our own if it is up, else theirs. One that is being closed is none. */
 struct conn_id member_connection(const struct member *member, const struct roster_node *node);
 
-/* That connection, by the id of its node; or NULL. */
+/* The peer of the connection to the node with this id; or NULL. */
 const struct peer *member_peer_of(const struct member *member, struct span node_id);
 
 /* For an accepted connection of a node whose answers leave on our own connection: that one. Else NULL. */
