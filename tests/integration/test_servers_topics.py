@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 """Publications cross a link between MPREG servers, real ones if REFERENCE is set, and between nodes."""
-import itertools
 import time
 import unittest
 
@@ -263,12 +262,8 @@ class TopicFailoverTest(OwnWorld):
         subscriber.await_payload(sent[-1])
         self.assertEqual(subscriber.payloads(), sent)
 
-    def check_failover(self, side, disturb, is_instant=True):
-        """The stream goes on over the other pair, in order and without a repetition.
-
-        is_instant: the change takes a millisecond here. A publication that the scheduler holds up for longer on its way to the second
-        exporter may then come again (docs/concepts/topics.md#several-bridges), so the stream may step back once.
-        """
+    def check_failover(self, side, disturb):
+        """The stream goes on over the other pair, in order and without a repetition."""
         world = self.begin(pairs=2, more="leave_time: 0s\n")
         subscriber = self.subscribe(world.eu[0], "us.news.on")
         self.await_flowing(self.publisher(world.us[0]), "news.on", subscriber)
@@ -280,9 +275,7 @@ class TopicFailoverTest(OwnWorld):
             subscriber.await_that("later publications", lambda: subscriber.payloads()[-1] > goal)
         self.assertIsNot(world.carrying_pair(), pair)
         subscriber.await_payload(sent[-1])
-        steps_back = [(one, after) for one, after in itertools.pairwise(subscriber.payloads()) if after <= one]
-        self.assertLessEqual(len(steps_back), 1 if is_instant else 0, steps_back)
-        self.assertEqual(subscriber.payloads().count(0), 1, "the new carrier replays the stream")
+        self.assertEqual(subscriber.payloads(), sorted(set(subscriber.payloads())))
 
     def test_the_importing_bridge_stops(self):
         self.check_failover(1, lambda bridge, _: bridge.stop())
@@ -294,7 +287,7 @@ class TopicFailoverTest(OwnWorld):
         self.check_failover(0, lambda bridge, _: bridge.stop())
 
     def test_the_exporting_bridge_is_killed(self):
-        self.check_failover(0, lambda bridge, _: bridge.kill(), is_instant=False)
+        self.check_failover(0, lambda bridge, _: bridge.kill())
 
     def test_an_exporter_without_functions_goes_on_for_its_leave_time(self):
         world = self.begin(pairs=2, rules=RULES[RULES.index("topics:"):], more="leave_time: 60s\n")
@@ -312,4 +305,4 @@ class TopicFailoverTest(OwnWorld):
             process.kill()
 
     def test_the_link_falls_silent(self):
-        self.check_failover(0, lambda _, wire: wire.stall(), is_instant=False)
+        self.check_failover(0, lambda _, wire: wire.stall())
