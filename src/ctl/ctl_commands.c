@@ -2,7 +2,6 @@
 /* ctl_commands.c - see ctl_commands.h; the verbs of `mpregctl policy` are in ctl_commands_policy.c. */
 #include "ctl/ctl_commands.h"
 
-#include "ctl/call/ctl_call.h"
 #include "ctl/common/ctl.h"
 #include "ctl/setup/ctl_peer.h"
 
@@ -269,7 +268,7 @@ static const struct command cert_verbs[] = {
         .text =
             "Makes a certificate authority: DIR/ca.pem, and DIR/ca.key, which must stay secret.",
         .options = ca_options,
-        .run = ctl_cert_ca },
+        .run = ctl_cert_make },
     { .name = "issue",
         .usage = "--ca DIR --out PATH [OPTION]...",
         .summary = "make a certificate for a bridge or a node",
@@ -277,7 +276,7 @@ static const struct command cert_verbs[] = {
             "Makes a certificate, PATH.pem, and its key, PATH.key. With --federation and --bridge "
             "it is for a bridge, with --name for a node of a cluster that uses wss://.",
         .options = issue_options,
-        .run = ctl_cert_issue },
+        .run = ctl_cert_make },
     { .name = "renew",
         .usage = "[OPTION]...",
         .summary = "renew the certificates of the bridges on this host",
@@ -566,7 +565,7 @@ static const struct command verbs[] = {
             "the node. --url is a node of the cluster, --admin the cluster's bridge.",
         .options = trace_options,
         .arguments = { { "FUNCTION", COMMAND_FUNCTION, NULL }, { "ARGUMENT", COMMAND_TEXT, NULL } },
-        .run = ctl_trace },
+        .run = ctl_call },
     { .name = "publish",
         .usage = "[OPTION]... TOPIC [PAYLOAD]",
         .summary = "publish a message on a topic",
@@ -574,7 +573,7 @@ static const struct command verbs[] = {
                 "PAYLOAD, one JSON value is read from standard input.",
         .options = publish_options,
         .arguments = { { "TOPIC", COMMAND_TEXT, NULL }, { "PAYLOAD", COMMAND_TEXT, NULL } },
-        .run = ctl_publish },
+        .run = ctl_pubsub },
     { .name = "subscribe",
         .usage = "[OPTION]... PATTERN...",
         .summary = "print the messages of topics",
@@ -582,7 +581,7 @@ static const struct command verbs[] = {
                 "whole message. In a PATTERN, * is one segment and # is zero or more.",
         .options = subscribe_options,
         .arguments = { { "PATTERN", COMMAND_TEXT, NULL } },
-        .run = ctl_subscribe },
+        .run = ctl_pubsub },
     { .name = "complete",
         .usage = "links|functions|rules",
         .summary = "names for shell completion",

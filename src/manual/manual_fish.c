@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* manual_fish.c - completion for fish: a line for each verb and option, with the command that it belongs to. */
-#include <string.h>
 
 #include "manual/manual.h"
 

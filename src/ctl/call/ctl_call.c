@@ -4,7 +4,7 @@
  *
  * Values are not interpreted on the way: what is printed is byte for byte what the node sent.
  */
-#include "ctl/call/ctl_call.h"
+#include "ctl/common/ctl_ask.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,7 +14,6 @@
 #include "config/value/value.h"
 #include "core/json/json_put.h"
 #include "core/limits.h"
-#include "ctl/common/ctl_local.h"
 #include "ctl/ctl_commands.h"
 #include "ctl/show/ctl_view.h"
 
@@ -52,39 +51,6 @@ take_resource(struct call *call, const struct options *line)
     return APP_OK;
 }
 
-static int
-take_timeout(struct ctl_ask *ask, const struct options *line)
-{
-    enum value_result result = value_read_duration(line->value, &ask->timeout_ns);
-    if (result != VALUE_OK) {
-        return ctl_value_fault(line, VALUE_DURATION, result, line->value);
-    }
-    return ask->timeout_ns == 0 ? options_fault(line, "--timeout must be at least 1ms") : APP_OK;
-}
-
-int
-ctl_call_take_option(struct ctl_ask *ask, const struct options *line, int code)
-{
-    switch (code) {
-    case 'u':
-        ask->url_text = line->value;
-        return APP_OK;
-    case 't':
-        return take_timeout(ask, line);
-    case CTL_OPTION_CA:
-        ask->tls.ca_file = line->value;
-        return APP_OK;
-    case CTL_OPTION_CERT:
-        ask->tls.cert_file = line->value;
-        return APP_OK;
-    case CTL_OPTION_KEY:
-        ask->tls.key_file = line->value;
-        return APP_OK;
-    default:
-        return APP_USAGE;
-    }
-}
-
 /* An option or argument of this verb. */
 static int
 take_option(void *owner, const struct options *line, int code)
@@ -109,52 +75,8 @@ take_option(void *owner, const struct options *line, int code)
         (void)snprintf(call->ask.trace_id, sizeof(call->ask.trace_id), "%s", line->value);
         return APP_OK;
     default:
-        return ctl_call_take_option(&call->ask, line, code);
+        return ctl_ask_take_option(&call->ask, line, code);
     }
-}
-
-/* Without --url. The certificate of a configuration goes only to its own seed. false: reported. */
-static bool
-find_node(struct ctl *ctl, struct ctl_ask *ask)
-{
-    struct ws_tls *tls = &ask->tls;
-    const struct config_bridge *config = NULL;
-    const char *variable = ctl_setting(NULL, "MPREG_URL");
-    bool has_variable = variable != NULL && ctl->config_file == NULL;
-    if (!has_variable && !ctl_local_find(ctl, &config)) {
-        return false;
-    }
-    if (config == NULL || config->cluster.seed_count == 0 ||
-        config->cluster.seeds[0].text == NULL) {
-        ask->url_text = variable != NULL ? variable : CTL_URL_DEFAULT;
-        return true;
-    }
-    ask->url_text = config->cluster.seeds[0].text;
-    tls->ca_file = tls->ca_file != NULL ? tls->ca_file : config->cluster.tls.ca_file;
-    if (tls->cert_file == NULL && tls->key_file == NULL) {
-        tls->cert_file = config->cluster.tls.cert_file;
-        tls->key_file = config->cluster.tls.key_file;
-    }
-    return true;
-}
-
-int
-ctl_call_choose_node(struct ctl *ctl, struct ctl_ask *ask, const struct options *line)
-{
-    if (ask->url_text == NULL && !find_node(ctl, ask)) {
-        return APP_FAILED;
-    }
-    enum value_result result = value_read_url(ask->url_text, &ask->url);
-    if (result != VALUE_OK) {
-        return ctl_value_fault(line, VALUE_URL, result, ask->url_text);
-    }
-    if (ask->url.secure && ask->tls.ca_file == NULL) {
-        return options_fault(line, "%s needs --ca FILE, the authorities to trust", ask->url_text);
-    }
-    if ((ask->tls.cert_file == NULL) != (ask->tls.key_file == NULL)) {
-        return options_fault(line, "--cert and --key go together");
-    }
-    return APP_OK;
 }
 
 /* false: end with ctl->exit_code. */
@@ -172,7 +94,7 @@ read_options(struct ctl *ctl, struct call *call)
         ctl->exit_code = options_fault(
             &ctl->line, call->ask.traced ? "give either FUNCTION or --id" : "FUNCTION is missing");
     } else {
-        ctl->exit_code = ctl_call_choose_node(ctl, &call->ask, &ctl->line);
+        ctl->exit_code = ctl_ask_choose_node(ctl, &call->ask, &ctl->line);
     }
     return ctl->exit_code == APP_OK;
 }
@@ -238,15 +160,6 @@ print_failure(struct call *call, const struct ctl_ask_failure *failure)
     return APP_FAILED;
 }
 
-int
-ctl_call_fail_to_reach(const struct ctl *ctl, const struct ctl_ask *ask)
-{
-    return ctl_fail(ctl, "cannot reach %s; is the node running? see --url%s", ask->reason.text,
-        ask->url.secure && ask->tls.cert_file == NULL
-            ? "; it may require a certificate: see --cert and --key"
-            : "");
-}
-
 static int
 ask(struct call *call)
 {
@@ -257,7 +170,7 @@ ask(struct call *call)
     case CTL_ASK_FAILURE:
         return print_failure(call, &ask->failure);
     case CTL_ASK_NOT_CONNECTED:
-        return ctl_call_fail_to_reach(call->ctl, ask);
+        return ctl_ask_fail_to_reach(call->ctl, ask);
     case CTL_ASK_TIMED_OUT:
         return ctl_fail(call->ctl, "%s; see --timeout", ask->reason.text);
     case CTL_ASK_NO_ANSWER:
@@ -328,9 +241,10 @@ show_trace(struct ctl *ctl, const char *trace_id)
 
 /* ---- The verbs ---- */
 
-static int
-run(struct ctl *ctl, bool traced)
+int
+ctl_call(struct ctl *ctl)
 {
+    bool traced = strcmp(ctl->command->name, "trace") == 0;
     struct call call = { .ctl = ctl };
     ctl_ask_init(&call.ask);
     call.ask.traced = traced;
@@ -344,16 +258,4 @@ run(struct ctl *ctl, bool traced)
     buf_destroy(&call.shown);
     ctl_ask_destroy(&call.ask);
     return ctl->exit_code;
-}
-
-int
-ctl_call(struct ctl *ctl)
-{
-    return run(ctl, false);
-}
-
-int
-ctl_trace(struct ctl *ctl)
-{
-    return run(ctl, true);
 }

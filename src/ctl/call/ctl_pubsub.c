@@ -2,13 +2,14 @@
 /* ctl_pubsub.c - `mpregctl publish` and `subscribe`, as a client of a node (cluster-protocol.md 7). */
 #include <errno.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/printable.h"
 #include "core/json/json_put.h"
 #include "core/wire/envelope.h"
 #include "ctl/call/client.h"
-#include "ctl/call/ctl_call.h"
+#include "ctl/common/ctl_ask.h"
 #include "host/loop/runtime.h"
 #include "host/system/whole_file.h"
 
@@ -170,7 +171,7 @@ converse(struct pubsub *pubsub)
     case CLIENT_OK:
         return pubsub->exit_code;
     case CLIENT_NOT_CONNECTED:
-        return ctl_call_fail_to_reach(pubsub->ctl, ask);
+        return ctl_ask_fail_to_reach(pubsub->ctl, ask);
     case CLIENT_TIMED_OUT:
         return ctl_fail(pubsub->ctl, "%s %s within %s; see --timeout", ask->url_text,
             pubsub->subscribed ? "delivered no reply" : "did not answer",
@@ -225,7 +226,7 @@ take_option(void *owner, const struct options *line, int code)
     case OPTIONS_ARGUMENT:
         break;
     default:
-        return ctl_call_take_option(&pubsub->ask, line, code);
+        return ctl_ask_take_option(&pubsub->ask, line, code);
     }
     if (pubsub->topic != NULL && pubsub->ask.args.size > 0) {
         return options_fault(line, "more than one PAYLOAD; put it in quotes");
@@ -256,9 +257,10 @@ read_payload(struct pubsub *pubsub)
                : ctl_fail(pubsub->ctl, "standard input is not one JSON value");
 }
 
-static int
-run(struct ctl *ctl, bool publishes)
+int
+ctl_pubsub(struct ctl *ctl)
 {
+    bool publishes = strcmp(ctl->command->name, "publish") == 0;
     struct pubsub pubsub = {
         .ctl = ctl, .publishes = publishes, .count = publishes ? 1 : UINT64_MAX
     };
@@ -270,22 +272,10 @@ run(struct ctl *ctl, bool publishes)
     if (ctl_read(ctl, take_option, &pubsub)) {
         int code = pubsub.topic == NULL && ask->args.size == 0
                        ? options_fault(&ctl->line, "%s is missing", publishes ? "TOPIC" : "PATTERN")
-                       : ctl_call_choose_node(ctl, ask, &ctl->line);
+                       : ctl_ask_choose_node(ctl, ask, &ctl->line);
         code = code == APP_OK && ask->args.size == 0 ? read_payload(&pubsub) : code;
         ctl->exit_code = code == APP_OK ? converse(&pubsub) : code;
     }
     ctl_ask_destroy(ask);
     return ctl->exit_code;
-}
-
-int
-ctl_publish(struct ctl *ctl)
-{
-    return run(ctl, true);
-}
-
-int
-ctl_subscribe(struct ctl *ctl)
-{
-    return run(ctl, false);
 }

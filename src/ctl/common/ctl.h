@@ -32,7 +32,7 @@ struct ctl {
     const char
         *admin; /* NULL: MPREG_ADMIN, else as ctl/common/ctl_local.h says, else CTL_ADMIN_DEFAULT */
     const char *config_file;  /* NULL: as ctl_local_config_file() says */
-    const char *token_file;   /* NULL: as ctl/common/ctl_token.h says */
+    const char *token_file;   /* NULL: as ctl/common/ctl_http.h says */
     const char *former_token; /* tried first, while a reload may replace it; or NULL */
     const char *admin_ca;     /* these three: NULL: MPREG_ADMIN_CA, _CERT, _KEY, else none */
     const char *admin_cert;
@@ -118,11 +118,10 @@ int ctl_alerts(struct ctl *ctl);
 int ctl_audit(struct ctl *ctl);
 int ctl_usage(struct ctl *ctl);
 int ctl_explain(struct ctl *ctl);
-int ctl_call(struct ctl *ctl);
-int ctl_trace(struct ctl *ctl);
+int ctl_call(struct ctl *ctl);   /* also trace */
+int ctl_pubsub(struct ctl *ctl); /* publish or subscribe */
 int ctl_reload(struct ctl *ctl);
-int ctl_cert_ca(struct ctl *ctl);
-int ctl_cert_issue(struct ctl *ctl);
+int ctl_cert_make(struct ctl *ctl); /* ca or issue */
 int ctl_cert_renew(struct ctl *ctl);
 int ctl_cert_show(struct ctl *ctl);
 int ctl_init(struct ctl *ctl);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_ask.c - the message of a client, and what its answer means. */
+/* ctl_ask.c - the node that a client asks, its message, and what the answer means. */
 #include "ctl/common/ctl_ask.h"
 
 #include <inttypes.h>
@@ -7,6 +7,8 @@
 
 #include "core/wire/rpc.h"
 #include "ctl/call/client.h"
+#include "ctl/common/ctl_local.h"
+#include "ctl/ctl_commands.h"
 #include "host/loop/runtime.h"
 
 #define TIMEOUT_DEFAULT_NS (35 * SEC_NS)
@@ -195,4 +197,92 @@ ctl_ask(struct ctl_ask *ask)
         return CTL_ASK_NO_ANSWER;
     }
     return converse(ask);
+}
+
+/* ---- Which node is asked ---- */
+
+static int
+take_timeout(struct ctl_ask *ask, const struct options *line)
+{
+    enum value_result result = value_read_duration(line->value, &ask->timeout_ns);
+    if (result != VALUE_OK) {
+        return ctl_value_fault(line, VALUE_DURATION, result, line->value);
+    }
+    return ask->timeout_ns == 0 ? options_fault(line, "--timeout must be at least 1ms") : APP_OK;
+}
+
+int
+ctl_ask_take_option(struct ctl_ask *ask, const struct options *line, int code)
+{
+    switch (code) {
+    case 'u':
+        ask->url_text = line->value;
+        return APP_OK;
+    case 't':
+        return take_timeout(ask, line);
+    case CTL_OPTION_CA:
+        ask->tls.ca_file = line->value;
+        return APP_OK;
+    case CTL_OPTION_CERT:
+        ask->tls.cert_file = line->value;
+        return APP_OK;
+    case CTL_OPTION_KEY:
+        ask->tls.key_file = line->value;
+        return APP_OK;
+    default:
+        return APP_USAGE;
+    }
+}
+
+/* Without --url. The certificate of a configuration goes only to its own seed. false: reported. */
+static bool
+find_node(struct ctl *ctl, struct ctl_ask *ask)
+{
+    struct ws_tls *tls = &ask->tls;
+    const struct config_bridge *config = NULL;
+    const char *variable = ctl_setting(NULL, "MPREG_URL");
+    bool has_variable = variable != NULL && ctl->config_file == NULL;
+    if (!has_variable && !ctl_local_find(ctl, &config)) {
+        return false;
+    }
+    if (config == NULL || config->cluster.seed_count == 0 ||
+        config->cluster.seeds[0].text == NULL) {
+        ask->url_text = variable != NULL ? variable : CTL_URL_DEFAULT;
+        return true;
+    }
+    ask->url_text = config->cluster.seeds[0].text;
+    tls->ca_file = tls->ca_file != NULL ? tls->ca_file : config->cluster.tls.ca_file;
+    if (tls->cert_file == NULL && tls->key_file == NULL) {
+        tls->cert_file = config->cluster.tls.cert_file;
+        tls->key_file = config->cluster.tls.key_file;
+    }
+    return true;
+}
+
+int
+ctl_ask_choose_node(struct ctl *ctl, struct ctl_ask *ask, const struct options *line)
+{
+    if (ask->url_text == NULL && !find_node(ctl, ask)) {
+        return APP_FAILED;
+    }
+    enum value_result result = value_read_url(ask->url_text, &ask->url);
+    if (result != VALUE_OK) {
+        return ctl_value_fault(line, VALUE_URL, result, ask->url_text);
+    }
+    if (ask->url.secure && ask->tls.ca_file == NULL) {
+        return options_fault(line, "%s needs --ca FILE, the authorities to trust", ask->url_text);
+    }
+    if ((ask->tls.cert_file == NULL) != (ask->tls.key_file == NULL)) {
+        return options_fault(line, "--cert and --key go together");
+    }
+    return APP_OK;
+}
+
+int
+ctl_ask_fail_to_reach(const struct ctl *ctl, const struct ctl_ask *ask)
+{
+    return ctl_fail(ctl, "cannot reach %s; is the node running? see --url%s", ask->reason.text,
+        ask->url.secure && ask->tls.cert_file == NULL
+            ? "; it may require a certificate: see --cert and --key"
+            : "");
 }

@@ -14,6 +14,7 @@
 #include "core/json/json_write.h"
 #include "core/limits.h"
 #include "core/wire/traceparent.h"
+#include "ctl/common/ctl.h"
 #include "host/ws/ws.h"
 
 /* How a call failed. Absent texts are empty. */
@@ -66,5 +67,16 @@ void ctl_ask_add_argument(struct ctl_ask *ask, struct json_writer *args, const c
 
 /* Blocks until the answer is there, or the time is over. */
 MUST_CHECK enum ctl_ask_result ctl_ask(struct ctl_ask *ask);
+
+/* ---- For verbs that are clients of a node ---- */
+
+/* Takes --url, --timeout, --ca, --cert or --key. APP_OK, or the exit code. */
+int ctl_ask_take_option(struct ctl_ask *ask, const struct options *line, int code);
+
+/* After the last option: sets ask->url and ask->tls. APP_OK, or the exit code. */
+int ctl_ask_choose_node(struct ctl *ctl, struct ctl_ask *ask, const struct options *line);
+
+/* Reports ask->reason, with advice. Returns APP_FAILED. */
+int ctl_ask_fail_to_reach(const struct ctl *ctl, const struct ctl_ask *ask);
 
 #endif

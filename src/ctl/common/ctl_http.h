@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ctl_http.h - asks the admin interface of a program, and tells it what to change; with the token of ctl/common/ctl_token.h.
+ * ctl_http.h - asks the admin interface of a program, and tells it what to change.
  */
 #ifndef CTL_CTL_HTTP_H
 #define CTL_CTL_HTTP_H
@@ -34,5 +34,20 @@ void ctl_print_answer(const struct ctl *ctl, json_t *answer, const char *list);
 
 /* "name=value", percent-encoded, appended to `query`, with "&" before it when it is not empty. */
 void ctl_add_argument(struct buf *query, const char *name, const char *value);
+
+/*
+ * The token with which a bridge lets itself be changed, and read from another machine: what its admin.token_file holds.
+ * It is in the file of --token-file, else in the file that MPREG_TOKEN_FILE names, else in MPREG_TOKEN. Nothing prints it.
+ */
+
+#define CTL_TOKEN_SIZE_MAX 512
+
+struct ctl_token {
+    char text[CTL_TOKEN_SIZE_MAX + 1]; /* "": none is given */
+    char source[256];                  /* for messages: "--token-file 'x'" */
+};
+
+/* White space around it is not part of it. false: reported. */
+MUST_CHECK bool ctl_token_read(const struct ctl *ctl, struct ctl_token *token);
 
 #endif

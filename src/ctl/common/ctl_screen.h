@@ -38,4 +38,14 @@ enum ctl_tone ctl_tone_of_state(struct span text);
 const char *ctl_tone_begin(const struct ctl_screen *screen, enum ctl_tone tone);
 const char *ctl_tone_end(const struct ctl_screen *screen, enum ctl_tone tone);
 
+/* What to print on a terminal to clear it. */
+const char *ctl_screen_clear(void);
+
+/*
+ * First in main(): put a filter below stdout and stderr, so that no text can steer the operator's terminal, whichever verb
+ * prints it. Control and direction characters become \u001b or \u202e, which keeps JSON valid; bytes that are not UTF-8
+ * become \xff. Newlines and tabs pass. Files and pipes are not filtered.
+ */
+void ctl_screen_guard(void);
+
 #endif

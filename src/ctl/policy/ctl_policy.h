@@ -5,8 +5,6 @@
 #ifndef CTL_CTL_POLICY_H
 #define CTL_CTL_POLICY_H
 
-#include <jansson.h>
-
 #include "config/policy/policy_files.h"
 #include "config/policy/policy_yaml.h"
 #include "ctl/common/ctl.h"

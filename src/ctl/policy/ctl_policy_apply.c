@@ -92,9 +92,8 @@ compare(const struct ctl *ctl, const struct ctl_policy_change *change)
 static int
 apply(const struct ctl *ctl, const struct ctl_policy_change *change)
 {
-    static const struct ctl_policy_change_plan plan = { "/v1/policy/apply", .differences = true };
     json_t *body = read_files(ctl, change, ctl_policy_change_body(change));
-    return body == NULL ? APP_FAILED : ctl_policy_change_run(ctl, &plan, body);
+    return body == NULL ? APP_FAILED : ctl_policy_change_run(ctl, body);
 }
 
 int
@@ -114,10 +113,9 @@ ctl_policy_apply(struct ctl *ctl)
 int
 ctl_policy_reload(struct ctl *ctl)
 {
-    static const struct ctl_policy_change_plan plan = { "/v1/policy/reload", .differences = true };
     struct ctl_policy_change change;
     return ctl_policy_change_read(ctl, 0, &change)
-               ? ctl_policy_change_run(ctl, &plan, ctl_policy_change_body(&change))
+               ? ctl_policy_change_run(ctl, ctl_policy_change_body(&change))
                : ctl->exit_code;
 }
 
@@ -126,17 +124,12 @@ ctl_policy_reload(struct ctl *ctl)
 int
 ctl_policy_confirm(struct ctl *ctl)
 {
-    static const struct ctl_policy_change_plan plan = { "/v1/policy/confirm",
-        .differences = false };
-    return ctl_read(ctl, NULL, NULL) ? ctl_policy_change_run(ctl, &plan, json_object())
-                                     : ctl->exit_code;
+    return ctl_read(ctl, NULL, NULL) ? ctl_policy_change_run(ctl, json_object()) : ctl->exit_code;
 }
 
 int
 ctl_policy_rollback(struct ctl *ctl)
 {
-    static const struct ctl_policy_change_plan plan = { "/v1/policy/rollback", .differences = true,
-        .may_revert = true };
     struct ctl_policy_change change;
     if (!ctl_policy_change_read(ctl, 1, &change)) {
         return ctl->exit_code;
@@ -148,9 +141,8 @@ ctl_policy_rollback(struct ctl *ctl)
         return options_fault(&ctl->line, "%s is not a version; see mpregctl policy versions",
             value_quote(text).text);
     }
-    return ctl_policy_change_run(ctl, &plan,
-        json_pack("{s:s,s:o*}", "author", change.author, "version",
-            text == NULL ? NULL : json_integer((json_int_t)version)));
+    return ctl_policy_change_run(ctl, json_pack("{s:s,s:o*}", "author", change.author, "version",
+                                          text == NULL ? NULL : json_integer((json_int_t)version)));
 }
 
 /* ---- shadow ---- */

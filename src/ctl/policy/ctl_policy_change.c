@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "ctl/policy/ctl_policy_differences.h"
+#include "ctl/show/ctl_view.h"
 #include "host/loop/log_sink.h"
 
 /* A million functions are compared in seconds; this is for a bridge that has much else to do. */
@@ -254,17 +255,17 @@ tell(const struct ctl *ctl, const json_t *policy, bool may_revert, json_t *diffe
 }
 
 int
-ctl_policy_change_run(
-    const struct ctl *ctl, const struct ctl_policy_change_plan *plan, json_t *body)
+ctl_policy_change_run(const struct ctl *ctl, json_t *body)
 {
-    json_t *policy = ctl_policy_change_perform(ctl, plan->page, body);
+    const char *verb = ctl->command->name;
+    json_t *policy = ctl_policy_change_perform(ctl, ctl_cell("/v1/policy/%s", verb).text, body);
     /* After a later change, the bridge has only that one's differences. */
-    bool compares = plan->differences && ctl_at(policy, "reload.overtaken") == NULL;
+    bool compares = strcmp(verb, "confirm") != 0 && ctl_at(policy, "reload.overtaken") == NULL;
     json_t *differences =
         policy != NULL && compares ? ctl_get(ctl, "/v1/policy/differences", NULL) : NULL;
     int code = APP_FAILED;
     if (policy != NULL && (differences != NULL || !compares)) {
-        code = tell(ctl, policy, plan->may_revert, differences);
+        code = tell(ctl, policy, strcmp(verb, "rollback") == 0, differences);
     }
     json_decref(differences);
     json_decref(policy);

@@ -44,16 +44,10 @@ MUST_CHECK json_t *ctl_policy_change_perform(const struct ctl *ctl, const char *
 int ctl_policy_change_compare(const struct ctl *ctl);
 
 /*
- * Send, wait, and print how it ended; with `differences` also what it changes. APP_OK when it is applied, confirmed or
- * not, or when what waited went back and `may_revert`.
+ * Send `body` to /v1/policy/VERB, wait, and print how it ended; but for confirm also what it changes.
+ * APP_OK when it is applied, confirmed or not, or when rollback has taken back what waited.
  */
-struct ctl_policy_change_plan {
-    const char *page;
-    bool differences;
-    bool may_revert;
-};
-int ctl_policy_change_run(
-    const struct ctl *ctl, const struct ctl_policy_change_plan *plan, json_t *body);
+int ctl_policy_change_run(const struct ctl *ctl, json_t *body);
 
 /* Reload, and wait for the end. The answer of /v1/reload; NULL: reported. */
 MUST_CHECK json_t *ctl_reload_run(const struct ctl *ctl);

@@ -3,8 +3,6 @@
 #ifndef CTL_CTL_POLICY_OUTCOME_H
 #define CTL_CTL_POLICY_OUTCOME_H
 
-#include <stdbool.h>
-
 #include <jansson.h>
 
 #include "base/instant.h"

@@ -75,24 +75,6 @@ take_option(void *cert, const struct options *line, int code)
     return code == CTL_OPTION_DAYS ? take_days(cert, line) : APP_OK;
 }
 
-/* Read the command line, and call `make`. Returns the exit code. */
-static int
-run(struct ctl *ctl, int (*make)(const struct cert *cert))
-{
-    struct cert cert = { .ctl = ctl };
-    if (!ctl_read(ctl, take_option, &cert)) {
-        return ctl->exit_code;
-    }
-    cert.out = ctl_option(ctl, CTL_OPTION_OUT);
-    cert.name = ctl_option(ctl, CTL_OPTION_NAME);
-    cert.ca = ctl_option(ctl, CTL_OPTION_CA);
-    cert.federation = ctl_option(ctl, CTL_OPTION_FEDERATION);
-    cert.bridge = ctl_option(ctl, CTL_OPTION_BRIDGE);
-    cert.domain = ctl_option(ctl, CTL_OPTION_DOMAIN);
-    cert.force = ctl_option(ctl, CTL_OPTION_FORCE) != NULL;
-    return cert.out == NULL ? options_fault(&ctl->line, "--out is missing") : make(&cert);
-}
-
 /* ---- Files ---- */
 
 static int
@@ -132,12 +114,6 @@ make_ca(const struct cert *cert)
         return ctl_fail(cert->ctl, "%s", reason.text);
     }
     return report_made(cert->ctl, &cert_file, &key_file, NULL);
-}
-
-int
-ctl_cert_ca(struct ctl *ctl)
-{
-    return run(ctl, make_ca);
 }
 
 /* ---- issue ---- */
@@ -206,8 +182,24 @@ issue(const struct cert *cert)
     return make_certificate(cert);
 }
 
+/* ---- The verbs ---- */
+
 int
-ctl_cert_issue(struct ctl *ctl)
+ctl_cert_make(struct ctl *ctl)
 {
-    return run(ctl, issue);
+    struct cert cert = { .ctl = ctl };
+    if (!ctl_read(ctl, take_option, &cert)) {
+        return ctl->exit_code;
+    }
+    cert.out = ctl_option(ctl, CTL_OPTION_OUT);
+    cert.name = ctl_option(ctl, CTL_OPTION_NAME);
+    cert.ca = ctl_option(ctl, CTL_OPTION_CA);
+    cert.federation = ctl_option(ctl, CTL_OPTION_FEDERATION);
+    cert.bridge = ctl_option(ctl, CTL_OPTION_BRIDGE);
+    cert.domain = ctl_option(ctl, CTL_OPTION_DOMAIN);
+    cert.force = ctl_option(ctl, CTL_OPTION_FORCE) != NULL;
+    if (cert.out == NULL) {
+        return options_fault(&ctl->line, "--out is missing");
+    }
+    return strcmp(ctl->command->name, "ca") == 0 ? make_ca(&cert) : issue(&cert);
 }

@@ -6,7 +6,6 @@
 #define CTL_CTL_INIT_H
 
 #include "base/buf.h"
-#include "config/value/value.h"
 #include "ctl/common/ctl.h"
 
 /* How the file begins that the far operator's takes the place of, and who signs a certificate that nobody has signed yet. */

@@ -12,8 +12,8 @@
 
 #include "admin/common/admin_json.h"
 #include "base/sha256.h"
+#include "ctl/common/ctl_http.h"
 #include "ctl/common/ctl_siblings.h"
-#include "ctl/common/ctl_token.h"
 #include "ctl/setup/ctl_bundle.h"
 #include "ctl/setup/ctl_init.h"
 #include "host/system/whole_file.h"

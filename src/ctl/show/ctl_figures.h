@@ -3,7 +3,6 @@
 #ifndef CTL_SHOW_CTL_FIGURES_H
 #define CTL_SHOW_CTL_FIGURES_H
 
-#include "ctl/common/ctl.h"
 #include "ctl/show/ctl_view.h"
 
 #define CTL_LATENCY_HEADS "p50/p95/p99 ms", "PATH ms", "PARTNER ms"

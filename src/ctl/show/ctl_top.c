@@ -327,14 +327,14 @@ int
 ctl_top(struct ctl *ctl)
 {
     struct top before = { .status = NULL };
-    struct ctl_view view = { .owner = &before, .show = show };
-    if (!ctl_read(ctl, take_times, &view.times)) {
+    uint64_t times = 0;
+    if (!ctl_read(ctl, take_times, &times)) {
         return ctl->exit_code;
     }
     if (ctl->json) {
         return ctl_fail(ctl, "top has no JSON output; see status, links and events for JSON");
     }
-    int code = ctl_watch(ctl, &view);
+    int code = ctl_watch(ctl, show, &before, times);
     forget(&before);
     return code;
 }

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 
 #include "ctl/common/ctl_screen.h"
-#include "ctl/common/ctl_terminal.h"
 
 json_t *
 ctl_get_query(const struct ctl *ctl, const char *path, const char *const (*arguments)[2],
@@ -152,21 +151,21 @@ ctl_sorted(const json_t *list, int (*compare)(const void *a, const void *b))
 static char picture[256 * 1024];
 
 int
-ctl_watch(struct ctl *ctl, const struct ctl_view *view)
+ctl_watch(struct ctl *ctl, ctl_view show, void *owner, uint64_t times)
 {
     bool is_terminal = ctl_screen_of(stdout).is_terminal;
     int code = APP_OK;
     (void)setvbuf(stdout, picture, _IOFBF, sizeof(picture));
-    for (uint64_t i = 0; view->times == 0 || i < view->times; i++) {
+    for (uint64_t i = 0; times == 0 || i < times; i++) {
         if (i > 0) {
             ctl_sleep(CTL_WATCH_INTERVAL_NS);
         }
         if (is_terminal) {
-            (void)fputs(ctl_terminal_sequence(CTL_SEQUENCE_CLEAR), stdout);
+            (void)fputs(ctl_screen_clear(), stdout);
         } else if (i > 0 && !ctl->json) {
             (void)fputc('\n', stdout);
         }
-        code = ctl_siblings_show(ctl, view->show, view->owner);
+        code = ctl_siblings_show(ctl, show, owner);
         (void)fflush(stdout);
         if (code == APP_FAILED && !is_terminal) {
             break;
@@ -176,8 +175,7 @@ ctl_watch(struct ctl *ctl, const struct ctl_view *view)
 }
 
 int
-ctl_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), void *owner)
+ctl_show(struct ctl *ctl, ctl_view show, void *owner)
 {
-    const struct ctl_view view = { .owner = owner, .show = show };
-    return ctl->watch ? ctl_watch(ctl, &view) : ctl_siblings_show(ctl, show, owner);
+    return ctl->watch ? ctl_watch(ctl, show, owner, 0) : ctl_siblings_show(ctl, show, owner);
 }

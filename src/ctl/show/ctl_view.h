@@ -44,19 +44,16 @@ const json_t **ctl_sorted(const json_t *list, int (*compare)(const void *a, cons
 
 #define CTL_WATCH_INTERVAL_NS (2 * SEC_NS)
 
-struct ctl_view {
-    void *owner;
-    int (*show)(struct ctl *ctl, void *owner); /* asks, and prints on stdout; the exit code */
-    uint64_t times;                            /* 0: without end */
-};
+/* Asks, and prints on stdout. Returns the exit code. */
+typedef int (*ctl_view)(struct ctl *ctl, void *owner);
 
 /* Once, or with --watch as below. */
-int ctl_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), void *owner);
+int ctl_show(struct ctl *ctl, ctl_view show, void *owner);
 
 /*
  * On a terminal each picture takes the place of the one before, and a program that does not answer is asked again. Elsewhere
- * an empty line stands between them, and the first failure ends it.
+ * an empty line stands between them, and the first failure ends it. `times` 0: without end.
  */
-int ctl_watch(struct ctl *ctl, const struct ctl_view *view);
+int ctl_watch(struct ctl *ctl, ctl_view show, void *owner, uint64_t times);
 
 #endif
