@@ -217,14 +217,11 @@ admin_contains(struct span text, struct span part)
 bool
 admin_query(const struct admin_call *call, const char *name, struct span *value)
 {
-    const struct http_arguments *arguments = call->arguments;
-    for (size_t i = 0; i < arguments->count; i++) {
-        if (span_is(arguments->items[i].name, name)) {
-            *value = arguments->items[i].value;
-            return true;
-        }
+    const struct span found = http_argument(call->arguments, name);
+    if (found.data != NULL) {
+        *value = found;
     }
-    return false;
+    return found.data != NULL;
 }
 
 bool

@@ -68,6 +68,7 @@ struct admin {
     struct reloader *reloader;
     const struct runtime *runtime; /* whose certificates are shown; NULL: there are none */
     struct monitor *monitor; /* its pages are answered too, where they are not ours; or NULL */
+    void (*serve_metrics)(void *self, const struct admin_call *call); /* set with `monitor` */
 };
 
 /* The source of a running program; `runtime` outlives it. */
@@ -102,6 +103,10 @@ struct admin_page {
 /* Find the page and let it answer; 404 (which names the pages), 401, 403 and 405 are answered here. */
 void admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_count,
     const struct http_request *request, struct http_response *response);
+
+/* http_config.on_request of the monitoring port. `owner` begins with a struct admin. */
+void admin_serve_monitor(
+    void *owner, const struct http_request *request, struct http_response *response);
 
 /* ---- Answers ---- */
 

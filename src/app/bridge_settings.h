@@ -9,7 +9,6 @@
 #include "admin/bridge/admin_bridge.h"
 #include "app/daemon.h"
 #include "config/config_bridge.h"
-#include "config/policy_store.h"
 #include "config/reloader.h"
 
 /* The one in use, the one before, and one whose policies alone came into use. */

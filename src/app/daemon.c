@@ -1,21 +1,121 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * daemon.c - the beginning of a daemon, up to the point where its engine is made.
- */
+/* daemon.c - what both daemons do besides running their engine. */
 #include "app/daemon.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "admin/admin.h"
-#include "app/daemon_service.h"
 #include "base/build_info.h"
+#include "base/reason.h"
+#include "config/options.h"
+#include "host/loop/log_sink.h"
 #include "host/loop/signals.h"
 #include "host/system/descriptors.h"
 
 /* For what is left of the log at the end, when nobody reads it. */
 #define LOG_END_NS SEC_NS
+
+/*
+ * ---- As a systemd service: the journal, and reloads that report their outcome ----
+ *
+ * A signal has no answer, and the admin interface may be off or need a token. So the daemon writes the outcome of each
+ * reload to $RUNTIME_DIRECTORY/reload, where `--reload PID` waits for it. The file has one line: when the reload began
+ * (monotonic ns), its outcome, and the reason.
+ */
+
+#define WAIT_MAX_NS (600 * SEC_NS)
+#define POLL_MS     20
+
+/* Whether standard error leads to the journal. */
+static bool
+has_journal(void)
+{
+    struct stat status;
+    struct reason own;
+    const char *journal = getenv("JOURNAL_STREAM");
+    if (journal == NULL || fstat(STDERR_FILENO, &status) != 0) {
+        return false;
+    }
+    reason_set(&own, "%ju:%ju", (uintmax_t)status.st_dev, (uintmax_t)status.st_ino);
+    return strcmp(own.text, journal) == 0;
+}
+
+static FILE *
+open_outcome(const char *mode)
+{
+    struct reason path;
+    const char *folders = getenv("RUNTIME_DIRECTORY");
+    if (folders == NULL || folders[0] != '/') {
+        return NULL;
+    }
+    reason_set(&path, "%.*s/reload", (int)strcspn(folders, ":"), folders);
+    return fopen(path.text, mode);
+}
+
+/* An observer of the reloader, which is also its owner. */
+static void
+note_reload(void *reloader)
+{
+    FILE *file = open_outcome("we");
+    const struct reloader_status *status = reloader_status(reloader);
+    if (file != NULL) {
+        (void)fprintf(file, "%" PRIu64 " %s: %s\n", status->began_at.ns,
+            reloader_outcome_name(status->outcome),
+            status->reason[0] == '\0' ? "see the log" : status->reason);
+        (void)fclose(file);
+    }
+}
+
+/* The rest of the line, if it is complete and of a reload that began after `since`; else NULL. */
+static const char *
+read_outcome(struct instant since, struct reason *line)
+{
+    char *rest = NULL;
+    FILE *file = open_outcome("re");
+    if (file == NULL) {
+        return NULL;
+    }
+    bool is_whole =
+        fgets(line->text, sizeof(line->text), file) != NULL && strchr(line->text, '\n') != NULL;
+    (void)fclose(file);
+    return is_whole && strtoull(line->text, &rest, 10) >= since.ns ? rest : NULL;
+}
+
+/* --reload PID: send HUP and wait for the outcome. Returns the exit code. */
+static int
+reload_service(const char *program, const char *pid_text)
+{
+    struct reason line;
+    uint64_t pid = 0;
+    const struct instant since = log_sink_now().mono;
+    if (value_read_number(pid_text, &pid) != VALUE_OK || pid == 0 || pid > INT32_MAX ||
+        getenv("RUNTIME_DIRECTORY") == NULL) {
+        (void)fprintf(stderr,
+            "%s: --reload needs a process id and that process's $RUNTIME_DIRECTORY\n", program);
+        return APP_USAGE;
+    }
+    for (int number = SIGHUP; kill((pid_t)pid, number) == 0; number = 0) {
+        const char *outcome = read_outcome(since, &line);
+        if (span_starts_with(span_from_text(outcome), SPAN(" applied"))) {
+            return APP_OK;
+        }
+        if (outcome != NULL || instant_between(since, log_sink_now().mono) > WAIT_MAX_NS) {
+            (void)fprintf(stderr, "%s: reload%s", program,
+                outcome == NULL ? " has not ended in time\n" : outcome);
+            return APP_FAILED;
+        }
+        (void)poll(NULL, 0, POLL_MS);
+    }
+    (void)fprintf(stderr, "%s: process %s: %s\n", program, pid_text, strerror(errno));
+    return APP_FAILED;
+}
 
 /* ---- The command line ---- */
 
@@ -40,7 +140,7 @@ daemon_read_options(const struct command *command, int argc, char **argv,
             break;
         case DAEMON_OPTION_RELOAD:
             signals_give_back();
-            *exit_code = daemon_service_reload(command->name, line.value);
+            *exit_code = reload_service(command->name, line.value);
             return false;
         case DAEMON_OPTION_VERSION:
             (void)printf("%s %s (%s)\n", command->name, BUILD_INFO_VERSION, BUILD_INFO_COMPILER);
@@ -139,7 +239,7 @@ daemon_init(struct daemon *daemon, const char *program, const struct daemon_conf
                                      .put = put_line,
                                      .level = config->log->level,
                                      .format = config->log->format });
-    daemon->sink.for_journal = daemon_service_has_journal();
+    daemon->sink.for_journal = has_journal();
     mem_init(&daemon->mem, config->memory_max);
     (void)snprintf(daemon->instance_id, sizeof(daemon->instance_id), "%016" PRIx64 "%016" PRIx64,
         runtime_entropy(), runtime_entropy());
@@ -210,35 +310,35 @@ change_token(struct daemon *daemon, const struct config_admin *config)
 }
 
 bool
-daemon_open_admin(struct daemon *daemon, const struct daemon_pages *pages,
-    const struct runtime_certificates *links)
+daemon_open_admin(struct daemon *daemon, struct admin *admin, struct admin_monitor *monitor,
+    http_handler serve, const struct runtime_certificates *links)
 {
     const struct value_url *cluster = &daemon->config.cluster->listen;
-    const struct config_admin *admin = daemon->config.admin;
+    const struct config_admin *config = daemon->config.admin;
     const struct value_address *monitoring = &daemon->config.monitoring->listen;
-    daemon->admin = pages->admin;
+    daemon->admin = admin;
     *daemon->admin = (struct admin){ .program = daemon->program,
         .started = daemon->started,
-        .config = admin,
+        .config = config,
         .log = &daemon->sink.log,
         .runtime = daemon->runtime,
         .source = admin_runtime_source(daemon->runtime) };
-    change_token(daemon, admin);
+    change_token(daemon, config);
     admin_monitor_add_listener(
-        pages->monitor, "internal", cluster->secure ? "wss" : "ws", &cluster->address);
+        monitor, "internal", cluster->secure ? "wss" : "ws", &cluster->address);
     admin_monitor_add_listener(
-        pages->monitor, "admin", admin->tls.cert_file == NULL ? "http" : "https", &admin->listen);
-    admin_monitor_add_listener(pages->monitor, "monitoring", "http", monitoring);
-    const struct http_config admin_port = { .address = admin->listen.host,
-        .port = admin->listen.port,
-        .tls = config_admin_tls(admin, &daemon->admin_tls),
-        .owner = pages->admin,
-        .on_request = pages->serve,
+        monitor, "admin", config->tls.cert_file == NULL ? "http" : "https", &config->listen);
+    admin_monitor_add_listener(monitor, "monitoring", "http", monitoring);
+    const struct http_config admin_port = { .address = config->listen.host,
+        .port = config->listen.port,
+        .tls = config_admin_tls(config, &daemon->admin_tls),
+        .owner = admin,
+        .on_request = serve,
         .body_size_max = admin_body_size_max };
     const struct http_config monitoring_port = { .address = monitoring->host,
         .port = monitoring->port,
-        .owner = pages->admin,
-        .on_request = pages->serve_monitor };
+        .owner = admin,
+        .on_request = admin_serve_monitor };
     return open_http(daemon, &admin_port) && keep_certificates(daemon, links) &&
            open_http(daemon, &monitoring_port);
 }
@@ -273,16 +373,15 @@ daemon_set_engine(struct daemon *daemon, const struct runtime_engine *engine, bo
     const struct runtime_notify_config config = {
         .notify = &daemon->notify, .owner = engine->self, .describe = describe
     };
-    runtime_set_engine(daemon->runtime, engine);
+    runtime_set_engine(daemon->runtime, engine, &(struct runtime_hangup){ reloader, on_hangup });
     runtime_set_leave_time(daemon->runtime, daemon->config.leave_time_ns);
-    runtime_on_hangup(daemon->runtime, &(struct runtime_hangup){ reloader, on_hangup });
-    reloader_observe(reloader, reloader, daemon_service_note_reload);
-    bool done = is_watching && runtime_notify(daemon->runtime, &config);
-    if (!done) {
-        daemon_complain(daemon->program,
-            is_watching ? "no memory to tell the service manager" : "cannot watch its files");
+    reloader_observe(reloader, reloader, note_reload);
+    if (is_watching) {
+        runtime_notify(daemon->runtime, &config);
+    } else {
+        daemon_complain(daemon->program, "cannot watch its files");
     }
-    return done;
+    return is_watching;
 }
 
 void

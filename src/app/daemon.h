@@ -14,7 +14,6 @@
 #include "config/config_common.h"
 #include "config/options.h"
 #include "config/reloader.h"
-#include "config/yaml/yaml_errors.h"
 #include "host/http/http.h"
 #include "host/loop/log_writer.h"
 #include "host/loop/runtime.h"
@@ -69,21 +68,12 @@ void daemon_destroy(struct daemon *daemon);
 /* false: reported. */
 MUST_CHECK bool daemon_open_cluster(struct daemon *daemon);
 
-/* A program's HTTP pages. Both handlers get `admin`, the first member of the program's own struct. */
-struct daemon_pages {
-    struct admin *admin;
-    struct admin_monitor *monitor;
-    void (*serve)(void *owner, const struct http_request *request, struct http_response *response);
-    void (*serve_monitor)(
-        void *owner, const struct http_request *request, struct http_response *response);
-};
-
 /*
- * Fill in pages->admin, and open the admin and monitoring ports that the configuration has. Certificates of these, of the
+ * Fill in `admin`, the first member of the struct that `serve` expects, and open the admin and monitoring ports that the configuration has. Certificates of these, of the
  * cluster and, when `links` has some, of the links follow their files. false: reported.
  */
-MUST_CHECK bool daemon_open_admin(struct daemon *daemon, const struct daemon_pages *pages,
-    const struct runtime_certificates *links);
+MUST_CHECK bool daemon_open_admin(struct daemon *daemon, struct admin *admin,
+    struct admin_monitor *monitor, http_handler serve, const struct runtime_certificates *links);
 
 /* The reloader of the admin interface, of HUP and of changed files; it tells the service manager. NULL: no memory. */
 MUST_CHECK struct reloader *daemon_create_reloader(

@@ -240,8 +240,6 @@ open_and_run(struct daemon *daemon, const struct config_bridge *config, const ch
             .url = config->cluster.advertise.text,
             .serve = admin_bridge_serve },
     };
-    const struct daemon_pages pages = { &admin.admin, &admin.monitor, admin_bridge_serve,
-        admin_bridge_serve_monitor };
     const struct runtime_certificates links = {
         .tls = tls,
         .owner = &admin,
@@ -257,7 +255,7 @@ open_and_run(struct daemon *daemon, const struct config_bridge *config, const ch
         .admin = &admin,
     };
     if (!daemon_open_cluster(daemon) || !open_links(daemon, config, tls, &admin) ||
-        !daemon_open_admin(daemon, &pages, &links) ||
+        !daemon_open_admin(daemon, &admin.admin, &admin.monitor, admin_bridge_serve, &links) ||
         !daemon_check(daemon,
             sibling_channel_open(&admin.siblings.channel, daemon->runtime, &reason), &reason)) {
         return APP_FAILED;
@@ -294,24 +292,6 @@ serve(const struct config_bridge *config, const char *path, struct tls_context *
     return code;
 }
 
-/* The certificates are a part of the configuration: what is wrong with them is found by --check too. */
-static int
-check_or_serve(const struct config_bridge *config, const struct daemon_options *options)
-{
-    struct tls_context *tls = NULL;
-    int code = APP_OK;
-    if (!read_certificates(config, &tls)) {
-        return APP_DIFFERENT;
-    }
-    if (options->check) {
-        config_bridge_print(config, stdout);
-    } else {
-        code = serve(config, options->config, tls);
-    }
-    tls_context_unref(tls);
-    return code;
-}
-
 int
 main(int argc, char **argv)
 {
@@ -325,7 +305,16 @@ main(int argc, char **argv)
     struct config_bridge *config =
         config_bridge_load(options.config, CONFIG_LOAD_TO_RUN, &yaml_process_environment, &errors);
     yaml_errors_print(&errors, stderr);
-    code = config == NULL ? APP_DIFFERENT : check_or_serve(config, &options);
+    /* The certificates are a part of the configuration: what is wrong with them is found by --check too. */
+    struct tls_context *tls = NULL;
+    if (config == NULL || !read_certificates(config, &tls)) {
+        code = APP_DIFFERENT;
+    } else if (options.check) {
+        config_bridge_print(config, stdout);
+    } else {
+        code = serve(config, options.config, tls);
+    }
+    tls_context_unref(tls);
     config_bridge_free(config);
     yaml_errors_destroy(&errors);
     return code;

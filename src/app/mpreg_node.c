@@ -19,8 +19,7 @@ struct service {
     const char *path;                  /* of node.yaml */
     const struct config_node *started; /* what the node was started with */
     struct daemon *daemon;
-    struct admin_node admin; /* has the engine */
-    struct reloader *reloader;
+    struct admin_node admin;    /* has the engine */
     struct config_node *loaded; /* in use; NULL: it is still `started` */
     const struct runtime_worker *workers[RUNTIME_WORKERS_MAX]; /* by the runtime's index; or NULL */
 };
@@ -182,24 +181,6 @@ apply(void *self, void *next)
     return true;
 }
 
-/* false: no memory. */
-static bool
-create_reloader(struct service *service)
-{
-    const struct reloader_program program = {
-        .self = service,
-        .load = load,
-        .compare = compare,
-        .apply = apply,
-        .release = release,
-    };
-    for (uint32_t i = 0; i < service->started->worker_count; i++) {
-        service->workers[i] = &service->started->workers[i];
-    }
-    service->reloader = daemon_create_reloader(service->daemon, program);
-    return service->reloader != NULL;
-}
-
 /* ---- The engine ---- */
 
 static const struct actions *
@@ -265,12 +246,18 @@ create_service(struct service *service)
 {
     struct daemon *daemon = service->daemon;
     struct node_config engine;
+    const struct reloader_program program = {
+        .self = service, .load = load, .compare = compare, .apply = apply, .release = release
+    };
+    for (uint32_t i = 0; i < service->started->worker_count; i++) {
+        service->workers[i] = &service->started->workers[i];
+    }
     if (config_node_engine(service->started, &engine)) {
         engine.member.instance_id = span_from_text(daemon->instance_id);
         service->admin.node =
             node_create(&engine, daemon_hash_key(), runtime_entropy(), &daemon->sink.log);
     }
-    if (service->admin.node == NULL || !create_reloader(service)) {
+    if (service->admin.node == NULL || daemon_create_reloader(daemon, program) == NULL) {
         daemon_complain(PROGRAM, "no memory for the node");
         return false;
     }
@@ -280,34 +267,26 @@ create_service(struct service *service)
 
 /* The ports are opened before the engine is made: it begins to work as soon as it exists. */
 static int
-open_and_run(struct daemon *daemon, const struct config_node *config, const char *path)
-{
-    struct service service = { .path = path, .started = config, .daemon = daemon };
-    struct admin_node *admin = &service.admin;
-    const struct daemon_pages pages = { &admin->admin, &admin->monitor, admin_node_serve,
-        admin_node_serve_monitor };
-    const struct runtime_certificates no_links = { .tls = NULL };
-    if (!daemon_open_cluster(daemon) || !daemon_open_admin(daemon, &pages, &no_links)) {
-        return APP_FAILED;
-    }
-    int code = create_service(&service) ? run_node(daemon, config, &service) : APP_FAILED;
-    admin_history_free(&admin->history);
-    admin_monitor_free(&admin->monitor);
-    node_free(admin->node);
-    reloader_free(service.reloader);
-    config_node_free(service.loaded);
-    return code;
-}
-
-static int
 serve(const struct config_node *config, const char *path)
 {
     static struct daemon daemon;
     const struct daemon_config begin = daemon_config_of(config);
+    const struct runtime_certificates no_links = { .tls = NULL };
+    struct service service = { .path = path, .started = config, .daemon = &daemon };
+    struct admin_node *admin = &service.admin;
     if (!daemon_init(&daemon, PROGRAM, &begin)) {
         return APP_FAILED;
     }
-    int code = open_and_run(&daemon, config, path);
+    bool is_open =
+        daemon_open_cluster(&daemon) &&
+        daemon_open_admin(&daemon, &admin->admin, &admin->monitor, admin_node_serve, &no_links);
+    int code =
+        is_open && create_service(&service) ? run_node(&daemon, config, &service) : APP_FAILED;
+    admin_history_free(&admin->history);
+    admin_monitor_free(&admin->monitor);
+    node_free(admin->node);
+    reloader_free(admin->admin.reloader);
+    config_node_free(service.loaded);
     daemon_destroy(&daemon);
     return code;
 }

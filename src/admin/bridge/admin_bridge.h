@@ -10,7 +10,7 @@
 #include "admin/common/admin_monitor.h"
 #include "admin/common/admin_stream.h"
 #include "bridge/bridge.h"
-#include "host/tls/tls.h"
+#include "config/policy_store.h"
 
 struct admin_state;
 
@@ -84,9 +84,6 @@ size_t admin_bridge_list_paths(
 
 /* admin_bridge_monitor.c: after the bridge is there. */
 void admin_bridge_begin_monitor(struct admin_bridge *admin);
-/* http_config.on_request of the monitoring port. */
-void admin_bridge_serve_monitor(
-    void *owner, const struct http_request *request, struct http_response *response);
 
 /* What the history of a link says of the last time, but for the present ten seconds. */
 struct admin_link_past {
@@ -113,5 +110,48 @@ void admin_bridge_serve_traces(void *self, const struct admin_call *call);
 void admin_bridge_serve_metrics(void *self, const struct admin_call *call);
 void admin_link_change(void *self, const struct admin_call *call);
 void admin_link_serve(void *self, const struct admin_call *call);
+
+/*
+ * The pages about policies: what is in use and was, what another would change, how often each rule decided, why a
+ * function is let through or not; and how policies are changed (docs/reference/mpregctl.md has the keys).
+ * A change is begun by POST, which answers 202 when nothing speaks against it; how it goes on is told by /v1/policy.
+ */
+
+/* Files of one change, and those that one file includes. */
+#define ADMIN_POLICY_FILES_MAX RIB_LINKS_MAX
+
+void admin_policy_serve(void *self, const struct admin_call *call);
+void admin_policy_serve_versions(void *self, const struct admin_call *call);
+void admin_policy_serve_differences(void *self, const struct admin_call *call);
+void admin_policy_serve_stats(void *self, const struct admin_call *call);
+
+/* ?function=NAME&link=LINK&direction=export|import; admin_policy_explain.c. */
+void admin_policy_serve_explain(void *self, const struct admin_call *call);
+
+/* admin_policy_change.c */
+void admin_policy_diff(void *self, const struct admin_call *call);
+void admin_policy_apply(void *self, const struct admin_call *call);
+void admin_policy_reload(void *self, const struct admin_call *call);
+void admin_policy_shadow(void *self, const struct admin_call *call);
+void admin_policy_confirm(void *self, const struct admin_call *call);
+void admin_policy_rollback(void *self, const struct admin_call *call);
+
+/* ---- Events of both sources (admin_event_view.c) ---- */
+
+/* Kinds of the RIB's events come first, then those of the bridge. */
+#define ADMIN_EVENT_KIND_COUNT (RIB_EVENT_KIND_COUNT + BRIDGE_EVENT_KIND_COUNT)
+extern const char *const admin_event_kinds[ADMIN_EVENT_KIND_COUNT];
+
+/* Lives until the next step. Zeroed: there is none. */
+struct admin_event {
+    uint32_t kind;
+    struct bridge_event is;           /* for an event of the RIB, the members that both have */
+    const struct rib_event *function; /* the source: one of these two */
+    const struct bridge_event *other;
+};
+
+/* The events of one kind from new to old, without those of links that were removed. */
+struct admin_event admin_event_newest(const struct bridge *bridge, uint32_t kind);
+struct admin_event admin_event_older(const struct bridge *bridge, const struct admin_event *event);
 
 #endif

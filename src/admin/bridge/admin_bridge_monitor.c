@@ -271,20 +271,5 @@ admin_bridge_begin_monitor(struct admin_bridge *admin)
         .acknowledge = acknowledge,
     };
     admin->admin.monitor = &admin->monitor.monitor;
-}
-
-void
-admin_bridge_serve_monitor(
-    void *owner, const struct http_request *request, struct http_response *response)
-{
-    struct admin_bridge *admin = owner;
-    const struct admin_call call = {
-        .request = request, .response = response, .now = admin_now(owner)
-    };
-    if (!monitor_serve_port(&admin->monitor.monitor, request, response)) {
-        admin_bridge_serve_metrics(admin, &call);
-    } else if (request->method == HTTP_POST && span_is(request->path, "/alerts/acknowledge") &&
-               admin->admin.on_answered != NULL) {
-        admin->admin.on_answered(&admin->admin, &call);
-    }
+    admin->admin.serve_metrics = admin_bridge_serve_metrics;
 }

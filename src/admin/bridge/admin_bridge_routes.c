@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_bridge_routes.c - the routes of a bridge's admin interface. */
-#include "admin/bridge/admin_policy.h"
+#include "admin/bridge/admin_bridge.h"
 #include "admin/bridge/admin_topics.h"
 #include "admin/state/admin_state.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* admin_event_view.c - see admin_event_view.h. */
-#include "admin/bridge/admin_event_view.h"
+/* admin_event_view.c - the events of the RIB and those of the bridge in one shape, for /v1/events and the database. */
+#include "admin/bridge/admin_bridge.h"
 
 const char *const admin_event_kinds[] = { "rejected", "pruned", "link", "call", "reload", "clock" };
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_events.c - /v1/events: what became of functions, links, calls, policies and clocks, one by one, and why. */
 #include "admin/bridge/admin_bridge.h"
-#include "admin/bridge/admin_event_view.h"
 
 #define EVENTS_DEFAULT    100u
 #define EVENTS_MAX        20000u

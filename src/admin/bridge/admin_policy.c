@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_policy.c - reading: versions, differences and hits. */
-#include "admin/bridge/admin_policy.h"
+#include "admin/bridge/admin_bridge.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/bridge/admin_policy.h"
+#include "admin/bridge/admin_bridge.h"
 
 /* A request's body, and what is read from it. It lives until the store lets go of the files. */
 struct change {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_policy_explain.c - why a function of the running bridge passes, or does not: rule by rule. */
-#include "admin/bridge/admin_policy.h"
+#include "admin/bridge/admin_bridge.h"
 #include "admin/common/policy_json.h"
 
 struct question {

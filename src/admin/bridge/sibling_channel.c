@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sibling_channel.c - see sibling_channel.h. The user pointer of a dialed connection is its request, that of an accepted one its answer. */
-#include "admin/bridge/sibling_channel.h"
+/*
+ * sibling_channel.c - admin requests between the bridges of a federation (docs/adr/0048-siblings-ask-each-other.md).
+ *
+ * Each request has a connection of its own. The request is one JSON message, and the answer is one message with the body
+ * of the route. The user pointer of a dialed connection is its request, that of an accepted one its answer.
+ */
+#include "admin/bridge/admin_siblings.h"
 
 /* A client's request may wait for the sibling's disk; the bridge's own requests do not. */
 #define CLIENT_TIMEOUT_NS (10 * SEC_NS)

@@ -13,7 +13,6 @@
 #include "base/history.h"
 #include "core/json/json_put.h"
 #include "core/limits.h"
-#include "core/member/prune.h"
 
 /*
  * The last PRUNE_REASON_COUNT columns of each subject count what was removed, by reason. They are left zeroed in its list, which

@@ -11,7 +11,6 @@
 #include "admin/admin.h"
 #include "base/buf.h"
 #include "core/member/member.h"
-#include "core/member/prune.h"
 
 #define ADMIN_METRICS_LABELS_MAX 4
 

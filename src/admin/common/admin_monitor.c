@@ -201,10 +201,6 @@ admin_monitor_fill(const struct admin_monitor *monitor, const struct admin *admi
     view->started_at = admin->started.wall;
     memcpy(view->listeners, monitor->listeners, sizeof(view->listeners));
     view->listener_count = monitor->listener_count;
-    if (view->listener_count > 0) {
-        view->host = view->listeners[0].host;
-        view->port = view->listeners[0].port;
-    }
     return describe_configuration(monitor, admin, arena, &view->configuration) &&
            list_nodes(member, more, arena, view);
 }

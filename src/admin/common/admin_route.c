@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_route.c - which route answers a request, and whether the client may use it now. */
 #include "admin/admin.h"
+#include "base/ascii.h"
 
 #include <stdio.h>
-#include <strings.h>
 
 /* A client that sends nothing for so long has lost its turn. */
 #define TURN_NS (5 * SEC_NS)
@@ -50,14 +50,12 @@ same_secret(struct span given, struct span secret)
 static const struct admin_token *
 find_token(const struct admin_access *access, struct span given)
 {
-    static const char scheme[] = "Bearer ";
-    size_t scheme_size = sizeof(scheme) - 1;
+    const struct span scheme = SPAN("Bearer ");
     const struct admin_token *found = NULL;
-    if (given.size < scheme_size ||
-        strncasecmp((const char *)given.data, scheme, scheme_size) != 0) {
+    if (!ascii_starts_with_any_case(given, scheme)) {
         return NULL;
     }
-    given = span_after(given, scheme_size);
+    given = span_after(given, scheme.size);
     while (given.size > 0 && given.data[0] == ' ') {
         given = span_after(given, 1);
     }
@@ -296,6 +294,21 @@ admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_cou
             LOG_TEXT("via", request->via == NULL ? "" : request->via));
     }
     if (admin->on_answered != NULL) {
+        admin->on_answered(admin, &call);
+    }
+}
+
+void
+admin_serve_monitor(void *owner, const struct http_request *request, struct http_response *response)
+{
+    struct admin *admin = owner;
+    const struct admin_call call = {
+        .request = request, .response = response, .now = admin_now(admin)
+    };
+    if (!monitor_serve_port(admin->monitor, request, response)) {
+        admin->serve_metrics(admin, &call);
+    } else if (request->method == HTTP_POST && span_is(request->path, "/alerts/acknowledge") &&
+               admin->on_answered != NULL) {
         admin->on_answered(admin, &call);
     }
 }

@@ -66,9 +66,11 @@ static const struct monitor_entry monitor_entries[] = {
 
 /* ---- Lists of pages ---- */
 
-static void
+/* Returns how many there are. */
+static uint64_t
 write_entries(struct json_writer *json)
 {
+    uint64_t listed = 0;
     json_put_array(json, "endpoints");
     for (size_t i = 0; i < COUNT_OF(monitor_entries); i++) {
         const struct monitor_entry *entry = &monitor_entries[i];
@@ -78,19 +80,17 @@ write_entries(struct json_writer *json)
             json_put_string(json, "method", entry->is_change ? SPAN("POST") : SPAN("GET"));
             json_put_text(json, "description", entry->description);
             json_end_object(json);
+            listed++;
         }
     }
     json_end_array(json);
+    return listed;
 }
 
 void
 monitor_write_endpoints(struct monitor_page *page)
 {
-    uint64_t listed = 0;
-    for (size_t i = 0; i < COUNT_OF(monitor_entries); i++) {
-        listed += monitor_entries[i].description != NULL;
-    }
-    write_entries(&page->json);
+    uint64_t listed = write_entries(&page->json);
     json_put_u64(&page->json, "total_endpoints", listed);
 }
 
@@ -115,7 +115,7 @@ monitor_write_index(struct monitor_page *page)
     json_put_text(json, "federation_mode", view->federation_mode);
     json_put_string(json, "cluster_id", view->cluster_id);
     json_put_u64(json, "monitoring_port", monitoring_port(view));
-    write_entries(json);
+    (void)write_entries(json);
     monitor_put_time(json, "timestamp", view->now.wall);
 }
 

@@ -107,13 +107,11 @@ struct monitor_configuration {
 struct monitor_view {
     struct now now;
     struct span cluster_id;
-    struct span node_id; /* our own */
-    struct span host;    /* where we listen */
-    uint16_t port;
+    struct span node_id;         /* our own */
     const char *federation_mode; /* of the reference: "strict_isolation" … */
     struct monitor_connection *connections;
     size_t connection_count;
-    struct monitor_listener listeners[MONITOR_LISTENERS_MAX];
+    struct monitor_listener listeners[MONITOR_LISTENERS_MAX]; /* that of the cluster first */
     size_t listener_count;
     struct wall started_at;
     const char *system; /* whose calls `calls` are: "rpc", those of clients, or "federation" */

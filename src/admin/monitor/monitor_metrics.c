@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "admin/monitor/monitor_page.h"
+#include "base/ascii.h"
 
 #define SERIES_HOURS_MAX 24u
 
@@ -238,19 +239,15 @@ static const struct {
 static bool
 read_number(struct monitor_page *page, const char *name, uint32_t max, uint32_t *value)
 {
-    struct span text = monitor_argument(page, name);
-    uint64_t number = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        bool is_digit = text.data[i] >= '0' && text.data[i] <= '9';
-        number = is_digit && number <= max ? number * 10 + (uint64_t)(text.data[i] - '0') : max + 1;
-    }
-    if (text.size > 0 && (number == 0 || number > max)) {
+    struct span text = http_argument(page->arguments, name);
+    uint64_t number = 1;
+    if (text.size > 0 && (!ascii_read_decimal(text, max, &number) || number == 0)) {
         monitor_refuse(page, 400,
             "duration is a number of hours from 1 to 24, resolution a number of minutes from 1 to "
             "1440");
         return false;
     }
-    *value = text.size == 0 ? 1 : (uint32_t)number;
+    *value = (uint32_t)number;
     return true;
 }
 
@@ -258,7 +255,7 @@ void
 monitor_write_series(struct monitor_page *page)
 {
     struct json_writer *json = &page->json;
-    struct span name = monitor_argument(page, "metric");
+    struct span name = http_argument(page->arguments, "metric");
     struct monitor_range range;
     struct monitor_series points = { .count = 0 };
     name = name.size == 0 ? span_from_text(series[0].name) : name;

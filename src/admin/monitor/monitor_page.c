@@ -4,17 +4,6 @@
 
 #include "core/wire/message.h"
 
-struct span
-monitor_argument(const struct monitor_page *page, const char *name)
-{
-    for (size_t i = 0; i < page->arguments->count; i++) {
-        if (span_is(page->arguments->items[i].name, name)) {
-            return page->arguments->items[i].value;
-        }
-    }
-    return SPAN_NONE;
-}
-
 void
 monitor_refuse(struct monitor_page *page, uint16_t status, const char *message)
 {

@@ -29,9 +29,6 @@ struct monitor_page {
     struct monitor_refusal refusal;        /* set it and return; what was written is thrown away */
 };
 
-/* The first argument of this name, or an empty text. */
-struct span monitor_argument(const struct monitor_page *page, const char *name);
-
 void monitor_refuse(struct monitor_page *page, uint16_t status, const char *message);
 void monitor_refuse_memory(struct monitor_page *page);
 

@@ -15,7 +15,7 @@ is_space(int character)
 static bool
 read_avoided(const struct monitor_page *page, struct span items[AVOIDED_MAX], uint32_t *count)
 {
-    struct span left = monitor_argument(page, "avoid");
+    struct span left = http_argument(page->arguments, "avoid");
     *count = 0;
     while (left.size > 0) {
         struct span item = ascii_trim(span_take_until(&left, ','), is_space);
@@ -118,7 +118,7 @@ void
 monitor_write_trace(struct monitor_page *page)
 {
     const struct monitor_source *source = &page->monitor->source;
-    struct span destination = monitor_argument(page, "destination");
+    struct span destination = http_argument(page->arguments, "destination");
     struct monitor_routes routes = { .count = 0 };
     struct span items[AVOIDED_MAX];
     struct text_list avoided = { .items = items };

@@ -51,8 +51,8 @@ describe_own(const struct monitor_view *view)
 {
     return (struct node){ .node_id = view->node_id,
         .cluster_id = view->cluster_id,
-        .host = view->host,
-        .port = view->port,
+        .host = view->listeners[0].host,
+        .port = view->listeners[0].port,
         .score = monitor_count(1),
         .health = monitor_health_name(MONITOR_HEALTHY),
         .heard_at = view->now.wall };

@@ -29,8 +29,5 @@ void admin_node_serve_metrics(void *self, const struct admin_call *call);
 
 /* admin_node_monitor.c: after the node is there. */
 void admin_node_begin_monitor(struct admin_node *admin);
-/* http_config.on_request of the monitoring port. */
-void admin_node_serve_monitor(
-    void *owner, const struct http_request *request, struct http_response *response);
 
 #endif

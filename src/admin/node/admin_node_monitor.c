@@ -219,17 +219,5 @@ admin_node_begin_monitor(struct admin_node *admin)
     };
     alert_book_init(&admin->monitor.node_alerts, member_log(node_member(admin->node)));
     admin->admin.monitor = &admin->monitor.monitor;
-}
-
-void
-admin_node_serve_monitor(
-    void *owner, const struct http_request *request, struct http_response *response)
-{
-    struct admin_node *admin = owner;
-    if (!monitor_serve_port(&admin->monitor.monitor, request, response)) {
-        const struct admin_call call = {
-            .request = request, .response = response, .now = admin_now(owner)
-        };
-        admin_node_serve_metrics(admin, &call);
-    }
+    admin->admin.serve_metrics = admin_node_serve_metrics;
 }

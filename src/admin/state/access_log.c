@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* access_log.c - a line begins with the names that the call's usage row has ready. */
-#include "admin/state/access_log.h"
+/*
+ * access_log.c - one JSON line for each call that ends. A call's record has no payload, so no line can have one. A line
+ * begins with the names that the call's usage row has ready.
+ */
+#include "admin/state/admin_state_parts.h"
 
 #include <stdlib.h>
 

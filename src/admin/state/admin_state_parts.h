@@ -3,12 +3,40 @@
 #ifndef ADMIN_STATE_ADMIN_STATE_PARTS_H
 #define ADMIN_STATE_ADMIN_STATE_PARTS_H
 
-#include "admin/state/access_log.h"
 #include "admin/state/admin_state.h"
 #include "admin/state/audit.h"
 #include "admin/state/usage.h"
-#include "config/policy_store.h"
-#include "state/state.h"
+#include "base/prng.h"
+#include "config/config_bridge.h"
+#include "host/loop/log_sink.h"
+#include "state/line_file.h"
+
+/* ---- access_log.c ---- */
+
+struct access_log {
+    const struct admin_bridge *admin;
+    char *path; /* NULL: it is off */
+    struct line_file
+        *file; /* stays once it exists; NULL: it was never on, or there was no memory */
+    uint32_t sample;
+    bool errors_only;
+    struct prng prng;
+    struct buf line;
+    int64_t time_ms; /* of `time` */
+    struct log_sink_time time;
+};
+
+void access_log_init(struct access_log *log, const struct admin_bridge *admin, struct mem *mem);
+void access_log_destroy(struct access_log *log);
+void access_log_follow(struct access_log *log, const struct config_access_log *config);
+
+/* While it is on. `row` is the one that counted the call, or NULL. */
+void access_log_write(struct access_log *log, const struct call_record *call,
+    const struct usage_row *row, struct now now);
+
+struct line_file_status access_log_status(const struct access_log *log);
+
+/* ---- The whole ---- */
 
 struct admin_state {
     struct admin_bridge *admin;

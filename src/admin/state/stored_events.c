@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* stored_events.c - the newest events of each kind are stored, and put back into the engine at the next start. */
 
-#include "admin/bridge/admin_event_view.h"
+#include "admin/bridge/admin_bridge.h"
 #include "admin/state/admin_state_parts.h"
 
 /* ---- Saving ---- */

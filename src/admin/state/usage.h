@@ -9,9 +9,28 @@
 #ifndef ADMIN_STATE_USAGE_H
 #define ADMIN_STATE_USAGE_H
 
-#include "admin/state/usage_key.h"
+#include "admin/bridge/admin_bridge.h"
 #include "state/latency.h"
 #include "state/state_batch.h"
+
+/* Longer facts are left out. */
+#define USAGE_KEY_SIZE_MAX ((size_t)4096)
+
+struct usage_key {
+    struct span text;
+    size_t
+        names_size; /* of the start of `text`: the opening brace and the members before "facts" */
+    size_t function_size; /* likewise, up to and with "function" */
+    size_t link_size;     /* likewise, before "function" */
+    struct span link;     /* in a group, the name of the member */
+    struct span function;
+    struct span link_function;
+    bool is_routed; /* false: the route is gone, and only the call's own name is known */
+};
+
+/* The text is in `out`; the names live until the next step. `is_named` false: the key that the link's calls share when there is no room for more. */
+struct usage_key usage_key_write(struct buf *out, const struct admin_bridge *admin,
+    const struct call_record *call, bool is_named);
 
 /* The memory limit of all usage rows, about 1,300 bytes per function. The histograms have a second limit of this size. */
 #define USAGE_SIZE_MAX ((size_t)20 * 1024 * 1024)

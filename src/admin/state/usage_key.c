@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* usage_key.c - facts have the keys of a policy's tests. */
-#include "admin/state/usage_key.h"
+/*
+ * usage_key.c - describes the function of a call as a JSON object. Its names are for people; its "facts" are the
+ * advertisements that policy judged, so that another policy can be tried on them after the function is gone.
+ * Facts have the keys of a policy's tests.
+ */
+#include "admin/state/usage.h"
 
 #include "core/json/json_put.h"
 #include "core/wire/message.h"

@@ -32,10 +32,6 @@
     "{\"role\":\"rpc\",\"u\":\"keepalive\",\"cmds\":[{\"name\":\"k\",\"fun\":\"dns_list\","        \
     "\"args\":[{\"limit\":1}]}]}"
 
-/* Close codes that stand for none (RFC 6455, 7.4.1). */
-#define CODE_ABSENT 1005
-#define CODE_LOST   1006
-
 struct client {
     const struct client_question *question;
     struct buf *answer;
@@ -275,11 +271,11 @@ on_event(struct lws *wsi, enum lws_callback_reasons event, void *user, void *inp
     case LWS_CALLBACK_CLIENT_RECEIVE:
         return on_piece(client, bytes);
     case LWS_CALLBACK_WS_PEER_INITIATED_CLOSE:
-        on_closed(client, CODE_ABSENT, bytes);
+        on_closed(client, WS_CODE_NONE, bytes);
         return 0;
     case LWS_CALLBACK_CLIENT_CLOSED:
         client->closed = true;
-        on_closed(client, CODE_LOST, SPAN_NONE);
+        on_closed(client, WS_CODE_LOST, SPAN_NONE);
         return 0;
     default:
         return 0;
@@ -302,79 +298,50 @@ on_timeout(lws_sorted_usec_list_t *timer)
 
 #define CLIENT_ADDRESSES_MAX 8
 
-struct client_addresses {
+struct search {
+    struct names_lookup lookup;
+    uv_timer_t timer; /* the loop runs until it has fired or is stopped */
+    struct reason *reason;
     char texts[CLIENT_ADDRESSES_MAX][INET6_ADDRSTRLEN + 16]; /* with a zone */
     size_t count;
     bool late; /* there was no answer in time */
 };
 
-struct search {
-    struct names names;
-    struct names_lookup lookup;
-    uv_timer_t timer;
-    struct client_addresses *addresses;
-    struct reason *reason;
-};
-
-static void
-on_names_closed(struct names *names)
-{
-    (void)names;
-}
-
-/* Once; then the loop ends. */
-static void
-end_search(struct search *search)
-{
-    names_cancel(&search->lookup);
-    uv_close((uv_handle_t *)&search->timer, NULL);
-    names_close(&search->names, on_names_closed);
-}
-
 static void
 on_time(uv_timer_t *timer)
 {
-    struct search *search = timer->data;
-    search->addresses->late = true;
+    struct search *search = CONTAINER_OF(timer, struct search, timer);
+    search->late = true;
     reason_set(search->reason, "no answer in time");
-    end_search(search);
-}
-
-/* names_close() is not for callbacks of the lookup: the timer ends the search in the next turn. */
-static void
-on_end(uv_timer_t *timer)
-{
-    end_search(timer->data);
+    names_cancel(&search->lookup);
 }
 
 static void
 on_answer(struct names_lookup *lookup, const struct addrinfo *found, const char *why_not)
 {
     struct search *search = CONTAINER_OF(lookup, struct search, lookup);
-    struct client_addresses *addresses = search->addresses;
     if (found == NULL) {
         reason_set(search->reason, "no address found: %s", why_not);
     }
-    for (; found != NULL && addresses->count < CLIENT_ADDRESSES_MAX; found = found->ai_next) {
-        char *text = addresses->texts[addresses->count];
-        addresses->count += getnameinfo(found->ai_addr, found->ai_addrlen, text,
-                                sizeof(addresses->texts[0]), NULL, 0, NI_NUMERICHOST) == 0;
+    for (; found != NULL && search->count < CLIENT_ADDRESSES_MAX; found = found->ai_next) {
+        char *text = search->texts[search->count];
+        search->count += getnameinfo(found->ai_addr, found->ai_addrlen, text,
+                             sizeof(search->texts[0]), NULL, 0, NI_NUMERICHOST) == 0;
     }
-    (void)uv_timer_start(&search->timer, on_end, 0, 0);
+    (void)uv_timer_stop(&search->timer);
 }
 
 /* false: *reason says why there is none. */
 static bool
-client_find_addresses(const char *host, uint64_t timeout_ms, struct client_addresses *addresses,
-    struct reason *reason)
+find_addresses(const char *host, uint64_t timeout_ms, struct search *search, struct reason *reason)
 {
-    struct search search = { .addresses = addresses, .reason = reason };
+    struct names names;
     uv_loop_t loop;
-    *addresses = (struct client_addresses){ .count = 0 };
+    *search = (struct search){ .lookup.on_answer = on_answer, .reason = reason };
     if (names_is_number(host)) {
-        addresses->count = 1;
-        (void)snprintf(addresses->texts[0], sizeof(addresses->texts[0]), "%.*s",
-            (int)sizeof(addresses->texts[0]) - 1, host);
+        search->count = 1;
+        (void)snprintf(search->texts[0], sizeof(search->texts[0]), "%.*s",
+            (int)sizeof(search->texts[0]) - 1, host);
         return true;
     }
     reason_set(reason, "the name has no address");
@@ -382,21 +349,19 @@ client_find_addresses(const char *host, uint64_t timeout_ms, struct client_addre
         reason_set(reason, "the system cannot create an event loop");
         return false;
     }
-    names_open(&search.names, &loop, 0);
-    CHECK(uv_timer_init(&loop, &search.timer) == 0);
-    search.timer.data = &search;
-    list_init(&search.lookup.link);
-    search.lookup.on_answer = on_answer;
-    (void)uv_timer_start(&search.timer, on_time, timeout_ms, 0);
-    if (!names_look_up(&search.names, &search.lookup, host)) {
+    names_open(&names, &loop, 0);
+    CHECK(uv_timer_init(&loop, &search->timer) == 0);
+    if (names_look_up(&names, &search->lookup, host)) {
+        (void)uv_timer_start(&search->timer, on_time, timeout_ms, 0);
+        (void)uv_run(&loop, UV_RUN_DEFAULT);
+    } else {
         reason_set(reason, "no memory for the lookup of the name");
-        (void)uv_timer_start(&search.timer, on_end, 0, 0);
     }
-    while (uv_run(&loop, UV_RUN_DEFAULT) != 0) {
-        continue;
-    }
+    uv_close((uv_handle_t *)&search->timer, NULL);
+    names_close(&names, NULL, NULL);
+    (void)uv_run(&loop, UV_RUN_DEFAULT);
     CHECK(uv_loop_close(&loop) == 0);
-    return addresses->count > 0;
+    return search->count > 0;
 }
 
 /* ---- The way there and back ---- */
@@ -469,8 +434,8 @@ static void
 converse(struct client *client)
 {
     const struct value_url *url = client->question->url;
-    struct client_addresses addresses;
-    if (!client_find_addresses(
+    struct search addresses;
+    if (!find_addresses(
             url->address.host, left_ns(client) / MS_NS + 1, &addresses, client->reason)) {
         finish(client, addresses.late ? CLIENT_TIMED_OUT : CLIENT_NOT_CONNECTED);
     }

@@ -14,8 +14,7 @@
 #include "ctl/ctl_commands.h"
 #include "host/loop/log_sink.h"
 #include "host/system/whole_file.h"
-#include "host/tls/tls_renew.h"
-#include "host/tls/tls_request.h"
+#include "host/tls/tls_issue.h"
 
 #define REQUEST_SIZE_MAX ((size_t)1024 * 1024)
 #define REQUEST_MODE     0644

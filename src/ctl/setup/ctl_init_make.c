@@ -16,7 +16,6 @@
 #include "host/loop/runtime.h"
 #include "host/system/whole_file.h"
 #include "host/tls/tls_issue.h"
-#include "host/tls/tls_request.h"
 
 #define TEXT_SIZE_MAX ((size_t)4 * 1024 * 1024)
 

@@ -11,7 +11,6 @@
 #include "host/http/http.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "host/http/http_chunks.h"
 #include "host/ws/http_reply.h"
@@ -31,8 +30,7 @@ struct http_server {
     struct ws_socket socket;
     struct list conns;
     void *owner;
-    void (*on_request)(
-        void *owner, const struct http_request *request, struct http_response *response);
+    http_handler on_request;
     size_t (*body_size_max)(void *owner, const struct http_request *request);
     uint8_t piece[PIECE_SIZE]; /* of any connection, between two callbacks of libuv */
 };

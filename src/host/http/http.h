@@ -75,14 +75,16 @@ struct http_response {
     char room[HTTP_HEADER_ROOM]; /* for the value of a header that is made for this answer */
 };
 
+typedef void (*http_handler)(
+    void *owner, const struct http_request *request, struct http_response *response);
+
 struct http_config {
     const char *address;         /* numeric */
     uint16_t port;               /* 0: the system chooses */
     size_t connection_count_max; /* 0: 256 */
     const struct ws_tls *tls;    /* NULL: plain HTTP */
     void *owner;
-    void (*on_request)(
-        void *owner, const struct http_request *request, struct http_response *response);
+    http_handler on_request;
     /* How many bytes of body this request may have, before any of them came; NULL: HTTP_BODY_SIZE_MAX. */
     size_t (*body_size_max)(void *owner, const struct http_request *request);
 };

@@ -5,8 +5,6 @@
 #include "host/link/link.h"
 
 #include <assert.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "host/link/link_conn.h"
 
@@ -155,8 +153,7 @@ link_host_create(struct uv_loop_s *loop, struct mem *mem, struct tls_context *tl
     list_init(&host->patient);
     host->tls = tls_context_ref(tls);
     host->bio_method = link_bio_create_method();
-    host->read_buffer = mem_take(mem, LINK_READ_SIZE);
-    if (host->bio_method == NULL || host->read_buffer == NULL) {
+    if (host->bio_method == NULL) {
         host->stopped = true;
         link_host_free(host);
         return NULL;
@@ -174,15 +171,13 @@ link_host_free(struct link_host *host)
     CHECK(host->stopped);
     BIO_meth_free(host->bio_method);
     tls_context_unref(host->tls);
-    if (host->read_buffer != NULL) {
-        mem_give(host->mem, host->read_buffer, LINK_READ_SIZE);
-    }
     mem_give(host->mem, host, sizeof(*host));
 }
 
 static void
-end_handle(struct link_host *host)
+on_handle_closed(uv_handle_t *handle)
 {
+    struct link_host *host = handle->data;
     host->open_handles--;
     if (host->open_handles == 0) {
         host->stopped = true;
@@ -191,18 +186,6 @@ end_handle(struct link_host *host)
             host->callbacks.on_stopped(host->callbacks.owner);
         }
     }
-}
-
-static void
-on_handle_closed(uv_handle_t *handle)
-{
-    end_handle(handle->data);
-}
-
-static void
-on_names_closed(struct names *names)
-{
-    end_handle(CONTAINER_OF(names, struct link_host, names));
 }
 
 void
@@ -216,7 +199,7 @@ link_host_settle(struct link_host *host)
     uv_close(first, on_handle_closed);
     uv_close((uv_handle_t *)&host->after_poll, on_handle_closed);
     uv_close((uv_handle_t *)&host->keep_going, on_handle_closed);
-    names_close(&host->names, on_names_closed);
+    names_close(&host->names, on_handle_closed, host);
 }
 
 void
@@ -234,8 +217,6 @@ link_host_stop(struct link_host *host)
     }
     link_host_settle(host);
 }
-
-/* --- addresses --- */
 
 /* --- connections --- */
 

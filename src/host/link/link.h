@@ -139,7 +139,7 @@ struct link_address {
     uint16_t port;
 };
 
-/* Further members of a group are called "eu~2", "eu~3" and so on (link_group.h). */
+/* Further members of a group are called "eu~2", "eu~3" and so on (link_group.c). */
 #define LINK_MEMBER_MARK '~'
 
 static inline struct span

@@ -44,13 +44,6 @@ control(BIO *bio, int command, long number, void *pointer)
     return command == BIO_CTRL_FLUSH ? 1 : 0;
 }
 
-static int
-begin(BIO *bio)
-{
-    BIO_set_init(bio, 1);
-    return 1;
-}
-
 BIO_METHOD *
 link_bio_create_method(void)
 {
@@ -60,8 +53,7 @@ link_bio_create_method(void)
         return NULL;
     }
     if (BIO_meth_set_read(method, read_arriving) != 1 ||
-        BIO_meth_set_write(method, write_wire) != 1 || BIO_meth_set_ctrl(method, control) != 1 ||
-        BIO_meth_set_create(method, begin) != 1) {
+        BIO_meth_set_write(method, write_wire) != 1 || BIO_meth_set_ctrl(method, control) != 1) {
         BIO_meth_free(method);
         return NULL;
     }

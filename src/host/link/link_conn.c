@@ -288,6 +288,7 @@ make_session(struct link_conn *conn)
         return false;
     }
     BIO_set_data(bio, conn);
+    BIO_set_init(bio, 1);
     SSL_set_bio(conn->ssl, bio, bio);
     return true;
 }

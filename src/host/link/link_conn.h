@@ -20,13 +20,13 @@
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <stdbool.h>
 #include <uv.h>
 
 #include "base/buf.h"
 #include "base/list.h"
-#include "base/token_bucket.h"
 #include "host/link/link.h"
-#include "host/link/link_setup.h"
+#include "host/link/link_gate.h"
 #include "host/link/link_tcp.h"
 #include "host/link/yield.h"
 #include "host/system/address.h"
@@ -77,7 +77,6 @@ struct link_host {
         *light_reader;           /* the last that read only a call or a few; only compared */
     uint64_t contended_until_ms; /* until then, the others get short turns */
     BIO_METHOD *bio_method;
-    uint8_t *read_buffer;
     struct list listeners;
     struct list conns;
     struct list dirty;
@@ -88,6 +87,7 @@ struct link_host {
     uint64_t handshakes[LINK_HANDSHAKE_COUNT];
     bool stopping;
     bool stopped;
+    uint8_t read_buffer[LINK_READ_SIZE];
 };
 
 struct link_listener {
@@ -96,7 +96,7 @@ struct link_listener {
     uv_tcp_t tcp;
     uint16_t port;
     size_t pins; /* what the loop holds: tcp, unwanted */
-    struct link_gate *gate;
+    struct link_gate gate;
     uv_tcp_t unwanted; /* the connection that is turned away */
     bool turning_away; /* `unwanted` is in use */
     bool one_waits;    /* uv has announced another meanwhile */
@@ -115,6 +115,31 @@ struct link_socket {
     uv_connect_t connect;
     uv_write_t write;
     uv_shutdown_t shutdown;
+};
+
+enum link_setup_state {
+    LINK_SETUP_DONE = 0,
+    LINK_SETUP_HEADER,   /* accepted from a proxy: its PROXY header comes first */
+    LINK_SETUP_RESPONSE, /* dialed to a proxy: its response to CONNECT comes first */
+    LINK_SETUP_DIAL,     /* the TLS session needs its link and server name */
+};
+
+/* A member of each connection; zero at first. */
+struct link_setup {
+    enum link_setup_state state;
+    struct link_gate *gate;      /* LINK_SETUP_HEADER: of its listener */
+    uint64_t source;             /* accepted: link_gate_source() */
+    char link[LINK_NAME_SIZE];   /* as configured; "": none, or not known yet */
+    char member[LINK_NAME_SIZE]; /* dialed: the engine's name for it (link_group.c) */
+    char server_name[256];       /* dialed; "": none */
+    bool is_grouped;             /* dialed by a member of a group */
+    size_t address_first;        /* of the group's addresses */
+    size_t addresses_tried;
+    uint64_t place;      /* a hash of the address that is dialed */
+    uint64_t aliases[4]; /* other addresses that have led to the same bridge */
+    size_t alias_count;
+    struct instant
+        expired_until; /* the peer's chain has expired: it is closed then; .ns == 0: it has not */
 };
 
 struct link_conn {
@@ -264,5 +289,34 @@ void link_host_settle(struct link_host *host);
 
 /* How OpenSSL reads conn->arriving and writes conn->wire. NULL: no memory. */
 MUST_CHECK BIO_METHOD *link_bio_create_method(void);
+
+/* ---- link_setup.c ---- */
+
+/* Set whom a new connection dials: the target, or its link's proxy. NULL, or why it cannot. */
+MUST_CHECK const char *link_setup_aim(struct link_conn *conn, const struct link_target *target);
+
+/* In a group, go on to the link's next address. false: there is none. */
+MUST_CHECK bool link_setup_aim_next(struct link_conn *conn);
+
+/*
+ * Apply the handshake limits to an accepted connection from `ip`, which is counted already.
+ * false: it was reset.
+ */
+MUST_CHECK bool link_setup_admit(
+    struct link_conn *conn, struct link_gate *gate, const struct link_ip *ip);
+
+/*
+ * Call before each step of the handshake. May consume conn->arriving.
+ * false: the handshake must wait for more bytes, or the connection has failed.
+ */
+bool link_setup_step(struct link_conn *conn);
+
+/* ---- link_group.c ---- */
+
+/* Whether a dial may try this address. If so, it is the dial's from now on. Always true outside a group. */
+bool link_group_claim(struct link_conn *conn, const char *address);
+
+/* After the peer is identified, before READY. false: the connection is not needed, and has ended. */
+bool link_group_admit(struct link_conn *conn);
 
 #endif

@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* link_group.c - see link_group.h. */
-#include "host/link/link_group.h"
+/*
+ * link_group.c - a link that takes several bridges of its federation.
+ *
+ * The engine has a member for each, "eu", "eu~2" and so on, and each dials by itself. Here a member skips the addresses that
+ * others are connected to. Two addresses may still lead to one bridge, or that bridge may have dialed us. The handshake shows
+ * it, and the second connection ends before READY: after that the far side would let it replace the first.
+ */
 
 #include <string.h>
 

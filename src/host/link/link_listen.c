@@ -33,7 +33,6 @@ free_listener_if_done(struct link_listener *listener)
     listener->pins--;
     if (listener->pins == 0) {
         list_remove(&listener->link);
-        mem_give(host->mem, listener->gate, sizeof(*listener->gate));
         mem_give(host->mem, listener, sizeof(*listener));
         link_host_settle(host);
     }
@@ -140,8 +139,8 @@ on_knock(uv_stream_t *stream, int status)
         return;
     }
     if (is_proxy(host, &ip)) {
-        conn->setup = (struct link_setup){ .state = LINK_SETUP_HEADER, .gate = listener->gate };
-    } else if (!link_setup_admit(conn, listener->gate, &ip)) {
+        conn->setup = (struct link_setup){ .state = LINK_SETUP_HEADER, .gate = &listener->gate };
+    } else if (!link_setup_admit(conn, &listener->gate, &ip)) {
         return;
     }
     link_conn_start(conn);
@@ -163,7 +162,7 @@ link_listener_close(struct link_listener *listener)
         uv_close(handle, on_listener_closed);
     }
     LIST_EACH (struct link_conn, conn, &listener->host->conns, link) {
-        if (conn->setup.state == LINK_SETUP_HEADER && conn->setup.gate == listener->gate) {
+        if (conn->setup.state == LINK_SETUP_HEADER && conn->setup.gate == &listener->gate) {
             link_conn_drop(conn, "the listener has closed");
         }
     }
@@ -215,10 +214,8 @@ link_listen(struct link_host *host, const char *address, uint16_t port, struct r
             reason_escape(span_from_text(address)).text);
         return NULL;
     }
-    struct link_gate *gate = mem_take(host->mem, sizeof(*gate));
-    struct link_listener *listener = gate == NULL ? NULL : mem_take(host->mem, sizeof(*listener));
+    struct link_listener *listener = mem_take(host->mem, sizeof(*listener));
     if (listener == NULL) {
-        mem_give(host->mem, gate, gate == NULL ? 0 : sizeof(*gate));
         reason_set(reason, "cannot listen on %s port %u: out of memory", address, (unsigned)port);
         return NULL;
     }
@@ -226,13 +223,12 @@ link_listen(struct link_host *host, const char *address, uint16_t port, struct r
     listener->tcp.data = listener;
     listener->host = host;
     listener->pins = 1;
-    listener->gate = gate;
     struct hash_key key;
     const struct link_gate_limits limits = { .rate = host->config.handshake_rate,
         .burst = host->config.handshake_burst,
         .open_max = host->config.handshakes_max };
     CHECK(uv_random(NULL, NULL, &key, sizeof(key), 0, NULL) == 0);
-    link_gate_init(gate, &limits, key);
+    link_gate_init(&listener->gate, &limits, key);
     list_push(&host->listeners, &listener->link);
     int status = bind_and_listen(listener, &parsed);
     if (status != 0) {

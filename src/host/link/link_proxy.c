@@ -10,6 +10,7 @@
 
 #include "base/ascii.h"
 #include "base/cursor.h"
+#include "host/system/address.h"
 
 #define V1_SIGNATURE SPAN("PROXY ")
 #define V1_SIZE_MAX  ((size_t)107)
@@ -162,25 +163,15 @@ link_proxy_read_header(struct span input, struct link_proxy_header *header)
 
 /* ---- HTTP CONNECT ---- */
 
-static void
-write_authority(struct buf *out, const char *host, uint16_t port)
-{
-    bool is_v6 = strchr(host, ':') != NULL;
-    buf_add_text(out, is_v6 ? "[" : "");
-    buf_add_text(out, host);
-    buf_add_text(out, is_v6 ? "]:" : ":");
-    buf_add_decimal(out, port);
-}
-
 void
 link_proxy_write_connect(struct buf *out, const char *host, uint16_t port, struct span credentials)
 {
     uint8_t base64[(LINK_PROXY_CREDENTIALS_MAX + 2) / 3 * 4 + 1];
     CHECK(credentials.size <= LINK_PROXY_CREDENTIALS_MAX);
     buf_add_text(out, "CONNECT ");
-    write_authority(out, host, port);
+    buf_add_text(out, address_join(host, port).text);
     buf_add_text(out, " HTTP/1.1\r\nHost: ");
-    write_authority(out, host, port);
+    buf_add_text(out, address_join(host, port).text);
     if (credentials.size > 0) {
         int size = EVP_EncodeBlock(base64, credentials.data, (int)credentials.size);
         buf_add_text(out, "\r\nProxy-Authorization: Basic ");

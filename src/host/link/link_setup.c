@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* link_setup.c - see link_setup.h. */
-#include "host/link/link_setup.h"
+/* link_setup.c - what happens on a new connection before the TLS handshake. */
 
 #include <stdio.h>
 #include <string.h>

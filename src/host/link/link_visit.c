@@ -10,7 +10,6 @@
 
 struct visit {
     struct link_host *host;
-    const struct link_options *options;
     struct link_visited *visited;
     struct reason *reason;
     bool opened;
@@ -38,42 +37,33 @@ on_refused(void *owner, void *user, const char *reason, uint64_t retry_after_ns,
     link_host_stop(visit->host);
 }
 
-static void
-run(uv_loop_t *loop, struct tls_context *tls, const struct link_target *target, struct visit *visit)
-{
-    struct mem mem;
-    const struct link_config config = { .links = visit->options, .link_count = 1 };
-    const struct link_callbacks callbacks = {
-        .owner = visit,
-        .on_opened = on_opened,
-        .on_refused = on_refused,
-    };
-    mem_init(&mem, MEMORY_MAX);
-    visit->host = link_host_create(loop, &mem, tls, &config, &callbacks);
-    if (visit->host == NULL) {
-        return;
-    }
-    if (link_dial(visit->host, target) == NULL) {
-        link_host_stop(visit->host);
-    }
-    while (uv_run(loop, UV_RUN_DEFAULT) != 0) {
-        continue;
-    }
-    link_host_free(visit->host);
-}
-
 bool
 link_visit(struct tls_context *tls, const struct link_options *options,
     const struct link_target *target, struct link_visited *visited, struct reason *reason)
 {
     uv_loop_t loop;
-    struct visit visit = { .options = options, .visited = visited, .reason = reason };
+    struct mem mem;
+    struct visit visit = { .visited = visited, .reason = reason };
+    const struct link_config config = { .links = options, .link_count = 1 };
+    const struct link_callbacks callbacks = {
+        .owner = &visit,
+        .on_opened = on_opened,
+        .on_refused = on_refused,
+    };
     reason_set(reason, "no memory for a connection");
     if (uv_loop_init(&loop) != 0) {
         reason_set(reason, "the system cannot create an event loop");
         return false;
     }
-    run(&loop, tls, target, &visit);
+    mem_init(&mem, MEMORY_MAX);
+    visit.host = link_host_create(&loop, &mem, tls, &config, &callbacks);
+    if (visit.host != NULL && link_dial(visit.host, target) == NULL) {
+        link_host_stop(visit.host);
+    }
+    while (uv_run(&loop, UV_RUN_DEFAULT) != 0) {
+        continue;
+    }
+    link_host_free(visit.host);
     CHECK(uv_loop_close(&loop) == 0);
     return visit.opened;
 }

@@ -18,7 +18,6 @@
 
 #include <uv.h>
 
-#include "base/check.h"
 #include "base/list.h"
 #include "host/loop/program.h"
 

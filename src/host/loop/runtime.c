@@ -124,7 +124,7 @@ runtime_shut_down(struct runtime *runtime)
         uv_close(handles[i], NULL);
     }
     runtime_keeper_stop(runtime->keeper);
-    runtime_notifier_close(runtime->notifier);
+    runtime_notifier_close(&runtime->notifier);
     file_watches_close(&runtime->watches);
     uv_update_time(&runtime->loop);
     uv_timer_start(&runtime->hard_stop, on_hard_stop, RUNTIME_CLOSE_MAX_NS / MS_NS, 0);
@@ -158,7 +158,7 @@ on_prepare(uv_prepare_t *prepare)
         runtime_run_event(runtime, &start);
         runtime_inherit(runtime);
         if (!runtime->finished) {
-            runtime_notifier_start(runtime->notifier);
+            runtime_notifier_start(&runtime->notifier);
         }
     }
     tell_refused(runtime);
@@ -203,8 +203,8 @@ on_last_prepare(uv_prepare_t *prepare)
     }
 }
 
-static void
-begin_stop(struct runtime *runtime, bool for_good)
+void
+runtime_stop(struct runtime *runtime, bool for_good)
 {
     struct event stop = { .kind = EVENT_STOP, .for_good = for_good };
     uint64_t limit_ns = RUNTIME_STOP_MAX_NS + (for_good ? 0 : runtime->leave_time_ns);
@@ -214,15 +214,9 @@ begin_stop(struct runtime *runtime, bool for_good)
     runtime->stopping = true;
     stop.can_hand_over =
         !for_good && runtime->handover != NULL && handover_listen(runtime->handover);
-    runtime_notifier_say_goodbye(runtime->notifier);
+    runtime_notifier_say_goodbye(&runtime->notifier);
     uv_timer_start(&runtime->hard_stop, on_hard_stop, limit_ns / MS_NS, 0);
     runtime_run_event(runtime, &stop);
-}
-
-void
-runtime_stop(struct runtime *runtime)
-{
-    begin_stop(runtime, false);
 }
 
 void
@@ -249,7 +243,7 @@ on_signal(void *owner, int number)
     const char *name = number == SIGHUP ? "HUP" : number == SIGINT ? "INT" : "TERM";
     LOG_INFO(runtime->config.log, "runtime.signal", LOG_TEXT("signal", name));
     if (number != SIGHUP && !runtime->stopping) {
-        begin_stop(runtime, number == SIGINT);
+        runtime_stop(runtime, number == SIGINT);
     } else if (number != SIGHUP) {
         runtime_shut_down(runtime); /* a second signal means now */
     } else if (!runtime->stopping && !runtime->finished) {
@@ -257,87 +251,7 @@ on_signal(void *owner, int number)
     }
 }
 
-static void
-on_worker_result(void *owner, const struct worker_result *result)
-{
-    struct event event = {
-        .kind = EVENT_RESULT,
-        .ticket = result->ticket,
-        .success = result->success,
-        .bytes = result->result,
-        .error_type = result->error_type,
-        .reason = result->message,
-    };
-    runtime_run_event(owner, &event);
-}
-
-/* Of one that gets no calls any more nothing is heard. */
-static void
-run_worker_event(struct runtime *runtime, const struct worker *worker, struct event *event)
-{
-    uint32_t index = 0;
-    while (index < RUNTIME_WORKERS_MAX && runtime->workers[index] != worker) {
-        index++;
-    }
-    if (index < RUNTIME_WORKERS_MAX && !runtime->places[index].retires) {
-        event->worker = index;
-        runtime_run_event(runtime, event);
-    }
-}
-
-static void
-on_worker_said(void *owner, const struct worker *worker, struct span line)
-{
-    struct event event = { .kind = EVENT_WORKER_SAID, .bytes = line };
-    run_worker_event(owner, worker, &event);
-}
-
-static void
-on_worker_ended(void *owner, const struct worker *worker)
-{
-    struct event event = { .kind = EVENT_WORKER_ENDED, .retry_after_ns = worker_outage_ns(worker) };
-    run_worker_event(owner, worker, &event);
-}
-
 /* Birth. */
-
-struct worker *
-runtime_start_worker(struct runtime *runtime, const struct runtime_worker *worker)
-{
-    const struct worker_config config = {
-        .loop = &runtime->loop,
-        .children = &runtime->children,
-        .mem = runtime->config.mem,
-        .log = runtime->config.log,
-        .arguments = worker->arguments,
-        .directory = worker->directory,
-        .owner = runtime,
-        .on_result = on_worker_result,
-        .on_said = on_worker_said,
-        .on_ended = on_worker_ended,
-    };
-    return worker_create(&config);
-}
-
-static bool
-create_workers(struct runtime *runtime, struct reason *reason)
-{
-    const struct runtime_config *config = &runtime->config;
-    CHECK(config->worker_count <= RUNTIME_WORKERS_MAX);
-    runtime->workers = mem_take(config->mem, RUNTIME_WORKERS_MAX * sizeof(*runtime->workers));
-    for (uint32_t i = 0; runtime->workers != NULL && i < config->worker_count; i++) {
-        runtime->workers[i] = runtime_start_worker(runtime, &config->workers[i]);
-        if (runtime->workers[i] == NULL) {
-            break;
-        }
-    }
-    bool all = runtime->workers != NULL &&
-               (config->worker_count == 0 || runtime->workers[config->worker_count - 1] != NULL);
-    if (!all) {
-        reason_set(reason, "no memory for the exec workers");
-    }
-    return all;
-}
 
 static void
 on_file_change(void *owner)
@@ -396,18 +310,11 @@ runtime_create(const struct runtime_config *config, struct reason *reason)
         .on_turned_away = runtime_ws_turned_away,
     };
     runtime->ws = ws_host_create(&ws, reason);
-    if (runtime->ws == NULL || !create_workers(runtime, reason)) {
+    if (runtime->ws == NULL || !runtime_start_workers(runtime, reason)) {
         runtime_free(runtime);
         return NULL;
     }
     return runtime;
-}
-
-void
-runtime_on_hangup(struct runtime *runtime, const struct runtime_hangup *hangup)
-{
-    CHECK(!runtime->started);
-    runtime->hangup = *hangup;
 }
 
 struct beside {
@@ -462,48 +369,12 @@ runtime_watch_files(struct runtime *runtime, const char *const *paths, size_t pa
 }
 
 void
-runtime_set_engine(struct runtime *runtime, const struct runtime_engine *engine)
+runtime_set_engine(struct runtime *runtime, const struct runtime_engine *engine,
+    const struct runtime_hangup *hangup)
 {
     CHECK(!runtime->started);
     runtime->config.engine = *engine;
-}
-
-bool
-runtime_open_cluster(
-    struct runtime *runtime, const struct runtime_cluster_port *config, struct reason *reason)
-{
-    struct ws_listen_config listen = {
-        .address = config->address,
-        .port = config->port,
-        .tls = config->tls,
-        .origins = config->origins,
-        .events = runtime_ws_events(runtime),
-    };
-    struct ws_dialer_config dialer = { .events = runtime_ws_events(runtime) };
-    struct ws_listener *listener =
-        config->address == NULL ? NULL : ws_listen(runtime->ws, &listen, reason);
-    if (listener == NULL && config->address != NULL) {
-        return false;
-    }
-    runtime->listener = listener;
-    runtime->tls_listener = config->tls == NULL ? NULL : listener;
-    runtime->dialer = ws_dialer_open(runtime->ws, &dialer, reason);
-    if (runtime->dialer == NULL || config->dial_tls == NULL) {
-        return runtime->dialer != NULL;
-    }
-    dialer.tls = config->dial_tls;
-    runtime->tls_dialer = ws_dialer_open(runtime->ws, &dialer, reason);
-    return runtime->tls_dialer != NULL;
-}
-
-void
-runtime_close_cluster_listener(struct runtime *runtime)
-{
-    if (runtime->listener != NULL && !runtime->finished) {
-        ws_listener_close(runtime->listener);
-    }
-    runtime->listener = NULL;
-    runtime->tls_listener = NULL;
+    runtime->hangup = *hangup;
 }
 
 bool
@@ -545,8 +416,6 @@ runtime_free(struct runtime *runtime)
     struct mem *mem = runtime->config.mem;
     if (!runtime->finished) {
         /* Never run: let go of everything the same way. */
-        uint32_t count = runtime->workers == NULL ? 0 : runtime->config.worker_count;
-        runtime->config.worker_count = count;
         if (runtime->ws == NULL) {
             runtime->finished = true;
             uv_walk(&runtime->loop, close_unused, NULL);
@@ -562,18 +431,12 @@ runtime_free(struct runtime *runtime)
         uv_close((uv_handle_t *)&runtime->hard_stop, NULL);
         uv_run(&runtime->loop, UV_RUN_DEFAULT);
     }
-    if (runtime->ws != NULL) {
-        ws_host_free(runtime->ws);
-    }
+    ws_host_free(runtime->ws);
     link_host_free(runtime->links);
     runtime_keeper_free(runtime->keeper);
-    runtime_notifier_free(runtime->notifier);
     free_dials(runtime, &runtime->dials);
     free_dials(runtime, &runtime->refused);
     runtime_conns_destroy(&runtime->conns);
-    if (runtime->workers != NULL) {
-        mem_give(mem, runtime->workers, RUNTIME_WORKERS_MAX * sizeof(*runtime->workers));
-    }
     runtime_free_places(runtime);
     int closed = uv_loop_close(&runtime->loop);
     CHECK(closed == 0);

@@ -8,7 +8,7 @@
  * Life: create, open listeners, run. TERM and INT become EVENT_STOP; the loop ends after the engine's
  * ACTION_FINISHED, or RUNTIME_STOP_MAX_NS after the signal whatever happens. Then connections and workers are closed; if
  * that takes longer than RUNTIME_CLOSE_MAX_NS, as when a thread waits for a disk that does not answer, the process exits
- * with code 1. HUP is for the program: runtime_on_hangup().
+ * with code 1. HUP is for the program: runtime_set_engine().
  */
 #ifndef HOST_LOOP_RUNTIME_H
 #define HOST_LOOP_RUNTIME_H
@@ -74,9 +74,6 @@ MUST_CHECK struct runtime *runtime_create(
 /* After runtime_run() has returned, or before it was called. NULL is allowed. */
 void runtime_free(struct runtime *runtime);
 
-/* Before running. Without it, HUP is only logged. */
-void runtime_on_hangup(struct runtime *runtime, const struct runtime_hangup *hangup);
-
 /*
  * Run `work` in a thread of its own, then `done` on the loop; the runtime does not end before. false: it cannot,
  * and neither is called.
@@ -99,8 +96,9 @@ void runtime_retire_worker(struct runtime *runtime, uint32_t index);
 MUST_CHECK bool runtime_watch_files(struct runtime *runtime, const char *const *paths,
     size_t path_count, const struct runtime_hangup *change, struct reason *reason);
 
-/* The engine is often created after the runtime (it needs the port numbers): set it before running. */
-void runtime_set_engine(struct runtime *runtime, const struct runtime_engine *engine);
+/* The engine is often created after the runtime (it needs the port numbers): set it before running. Without this call, HUP is only logged. */
+void runtime_set_engine(struct runtime *runtime, const struct runtime_engine *engine,
+    const struct runtime_hangup *hangup);
 
 /* TLS inside the cluster: for the listener and for dialing wss:// peers. NULL: none. */
 struct runtime_cluster_port {
@@ -147,8 +145,8 @@ int runtime_run(struct runtime *runtime);
 /* After TERM the engine may take this much longer than RUNTIME_STOP_MAX_NS. */
 void runtime_set_leave_time(struct runtime *runtime, uint64_t leave_time_ns);
 
-/* As TERM would. */
-void runtime_stop(struct runtime *runtime);
+/* As TERM would; with `for_good`, as INT would. */
+void runtime_stop(struct runtime *runtime, bool for_good);
 
 /* Counts since start, for the admin interface. */
 struct runtime_stats {

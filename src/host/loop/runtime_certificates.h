@@ -11,7 +11,6 @@
 #define HOST_LOOP_RUNTIME_CERTIFICATES_H
 
 #include "host/loop/runtime.h"
-#include "host/tls/tls.h"
 
 /* What is pointed to is copied; the texts of `cluster` and `admin` outlive the runtime. */
 struct runtime_certificates {

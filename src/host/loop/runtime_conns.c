@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* runtime_conns.c - names for connections. */
-#include "host/loop/runtime_conns.h"
+/* runtime_conns.c - names for connections: slots with generations (core/io.h). */
+#include "host/loop/runtime_state.h"
 
 void
 runtime_conns_destroy(struct runtime_conns *conns)

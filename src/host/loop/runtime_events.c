@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* runtime_events.c - what the transports tell, turned into events for the engine. */
+/* runtime_events.c - opens the ports of the transports, and turns what they tell into events for the engine. */
+#include "host/link/link_tcp.h"
 #include "host/loop/runtime_state.h"
 
 static void
@@ -126,10 +127,11 @@ ws_page_refused(void *owner, const char *peer, struct span origin)
             "advice", "if this web page may call functions, add its origin to allowed_origins"));
 }
 
-struct ws_events
-runtime_ws_events(struct runtime *runtime)
+bool
+runtime_open_cluster(
+    struct runtime *runtime, const struct runtime_cluster_port *config, struct reason *reason)
 {
-    return (struct ws_events){
+    const struct ws_events events = {
         .owner = runtime,
         .on_opened = ws_opened,
         .on_refused = runtime_dial_refused,
@@ -139,6 +141,38 @@ runtime_ws_events(struct runtime *runtime)
         .on_detached = runtime_ws_detached,
         .on_closed = ws_closed,
     };
+    struct ws_listen_config listen = {
+        .address = config->address,
+        .port = config->port,
+        .tls = config->tls,
+        .origins = config->origins,
+        .events = events,
+    };
+    struct ws_dialer_config dialer = { .events = events };
+    struct ws_listener *listener =
+        config->address == NULL ? NULL : ws_listen(runtime->ws, &listen, reason);
+    if (listener == NULL && config->address != NULL) {
+        return false;
+    }
+    runtime->listener = listener;
+    runtime->tls_listener = config->tls == NULL ? NULL : listener;
+    runtime->dialer = ws_dialer_open(runtime->ws, &dialer, reason);
+    if (runtime->dialer == NULL || config->dial_tls == NULL) {
+        return runtime->dialer != NULL;
+    }
+    dialer.tls = config->dial_tls;
+    runtime->tls_dialer = ws_dialer_open(runtime->ws, &dialer, reason);
+    return runtime->tls_dialer != NULL;
+}
+
+void
+runtime_close_cluster_listener(struct runtime *runtime)
+{
+    if (runtime->listener != NULL && !runtime->finished) {
+        ws_listener_close(runtime->listener);
+    }
+    runtime->listener = NULL;
+    runtime->tls_listener = NULL;
 }
 
 void
@@ -150,6 +184,26 @@ runtime_ws_turned_away(void *owner, const char *peer, const char *reason)
 }
 
 /* Links. */
+
+/* Apply the settings of its link to a connection that has just opened. */
+static void
+apply_options(const struct runtime *runtime, struct link_conn *conn, const struct link_peer *peer)
+{
+    const struct link_options *link =
+        link_host_options(runtime->links, span_from_text(link_conn_link(conn)));
+    if (link == NULL) {
+        return; /* the engine refuses it */
+    }
+    link_conn_limit_frames(conn, link->frame_size_max);
+    link_conn_set_congestion(conn, link->congestion_control);
+    runtime_warn_of_peer(runtime, conn);
+    if (!peer->dialed && !link->expects_dials) {
+        LOG_WARN(runtime->config.log, "link.accept_missing", LOG_TEXT("link", link->name),
+            LOG_TEXT("address", peer->address),
+            LOG_TEXT("advice", "the partner's bridge has dialed; write accept: true to allow that, "
+                               "or accept: false to refuse it"));
+    }
+}
 
 static void
 link_opened(void *owner, struct link_conn *link, const struct link_peer *peer)
@@ -165,7 +219,7 @@ link_opened(void *owner, struct link_conn *link, const struct link_peer *peer)
             .certificate_end = peer->certificate_expiry },
     };
     link_conn_set_user(link, conn);
-    runtime_link_opened(runtime, link, peer);
+    apply_options(runtime, link, peer);
     if (conn == NULL) {
         link_close(link, "no memory for the connection");
     } else {
@@ -210,10 +264,11 @@ link_closed(void *owner, struct link_conn *link, const char *reason)
     conn_closed(owner, link_conn_user(link), reason);
 }
 
-struct link_callbacks
-runtime_link_callbacks(struct runtime *runtime)
+bool
+runtime_open_links(struct runtime *runtime, struct tls_context *tls,
+    const struct runtime_link_port *config, struct reason *reason)
 {
-    return (struct link_callbacks){
+    const struct link_callbacks callbacks = {
         .owner = runtime,
         .on_opened = link_opened,
         .on_refused = dial_refused,
@@ -223,4 +278,20 @@ runtime_link_callbacks(struct runtime *runtime)
         .on_congested = link_congested,
         .on_closed = link_closed,
     };
+    runtime->links =
+        link_host_create(&runtime->loop, runtime->config.mem, tls, &config->transport, &callbacks);
+    if (runtime->links == NULL) {
+        reason_set(reason, "no memory for links");
+        return false;
+    }
+    return config->address == NULL ||
+           link_listen(runtime->links, config->address, config->port, reason) != NULL;
+}
+
+void
+runtime_set_links(struct runtime *runtime, const struct link_options *links, size_t count)
+{
+    if (runtime->links != NULL) {
+        link_host_set_options(runtime->links, links, count);
+    }
 }

@@ -9,25 +9,6 @@
 #include "host/loop/log_sink.h"
 #include "host/loop/runtime_state.h"
 
-enum notifier_state {
-    NOTIFIER_STARTING = 0,
-    NOTIFIER_READY,
-    NOTIFIER_RELOADING,
-    NOTIFIER_STOPPING,
-};
-
-struct runtime_notifier {
-    struct runtime_notify_config config;
-    struct mem *mem;
-    uv_timer_t look;
-    uv_timer_t watchdog;
-    enum notifier_state state;
-    uint64_t
-        reloads_since_us; /* on the clock that the manager wants: it suspends with the machine */
-    enum notifier_state told_state;
-    struct reason told_line;
-};
-
 static void
 describe_state(const struct runtime_notifier *notifier, struct reason *text)
 {
@@ -82,30 +63,25 @@ on_watchdog(uv_timer_t *timer)
     (void)!notify_send(notifier->config.notify, SPAN("WATCHDOG=1\n"));
 }
 
-bool
+void
 runtime_notify(struct runtime *runtime, const struct runtime_notify_config *config)
 {
-    CHECK(!runtime->started && runtime->notifier == NULL);
+    struct runtime_notifier *notifier = &runtime->notifier;
+    CHECK(!runtime->started && notifier->config.notify == NULL);
     if (config->notify->socket < 0) {
-        return true;
+        return;
     }
-    struct runtime_notifier *notifier = mem_take(runtime->config.mem, sizeof(*notifier));
-    if (notifier == NULL) {
-        return false;
-    }
-    *notifier = (struct runtime_notifier){ .config = *config, .mem = runtime->config.mem };
+    notifier->config = *config;
     uv_timer_init(&runtime->loop, &notifier->look);
     uv_timer_init(&runtime->loop, &notifier->watchdog);
     notifier->look.data = notifier;
     notifier->watchdog.data = notifier;
-    runtime->notifier = notifier;
-    return true;
 }
 
 void
 runtime_notifier_start(struct runtime_notifier *notifier)
 {
-    if (notifier == NULL) {
+    if (notifier->config.notify == NULL) {
         return;
     }
     const uint64_t look_ms = RUNTIME_NOTIFY_LOOK_NS / MS_NS;
@@ -121,8 +97,8 @@ runtime_notifier_start(struct runtime_notifier *notifier)
 void
 runtime_notify_reload(struct runtime *runtime, bool reloads)
 {
-    struct runtime_notifier *notifier = runtime->notifier;
-    if (notifier == NULL || notifier->state == NOTIFIER_STOPPING) {
+    struct runtime_notifier *notifier = &runtime->notifier;
+    if (notifier->config.notify == NULL || notifier->state == NOTIFIER_STOPPING) {
         return;
     }
     notifier->reloads_since_us = log_sink_now().mono.ns / US_NS;
@@ -133,7 +109,7 @@ runtime_notify_reload(struct runtime *runtime, bool reloads)
 void
 runtime_notifier_say_goodbye(struct runtime_notifier *notifier)
 {
-    if (notifier != NULL) {
+    if (notifier->config.notify != NULL) {
         notifier->state = NOTIFIER_STOPPING;
         tell(notifier);
     }
@@ -142,16 +118,8 @@ runtime_notifier_say_goodbye(struct runtime_notifier *notifier)
 void
 runtime_notifier_close(struct runtime_notifier *notifier)
 {
-    if (notifier != NULL) {
+    if (notifier->config.notify != NULL) {
         uv_close((uv_handle_t *)&notifier->look, NULL);
         uv_close((uv_handle_t *)&notifier->watchdog, NULL);
-    }
-}
-
-void
-runtime_notifier_free(struct runtime_notifier *notifier)
-{
-    if (notifier != NULL) {
-        mem_give(notifier->mem, notifier, sizeof(*notifier));
     }
 }

@@ -26,8 +26,8 @@ struct runtime_notify_config {
     void (*describe)(void *owner, struct reason *line);
 };
 
-/* Before running. Nothing happens where nobody listens. false: no memory. */
-MUST_CHECK bool runtime_notify(struct runtime *runtime, const struct runtime_notify_config *config);
+/* Before running. Nothing happens where nobody listens. */
+void runtime_notify(struct runtime *runtime, const struct runtime_notify_config *config);
 
 /* Another configuration is being read; or it is in use, or was refused. */
 void runtime_notify_reload(struct runtime *runtime, bool reloads);

@@ -2,29 +2,63 @@
 /*
  * runtime_state.h - what the parts of the runtime share. Private to runtime*.c.
  *
- *   runtime.c          birth and death, the engine's time, signals, workers
- *   runtime_events.c   what the transports tell, as events
+ *   runtime.c          birth and death, the engine's time, signals
+ *   runtime_events.c   the ports of the transports, and their events
  *   runtime_actions.c  what the engine asks for, done by the transports
- *   runtime_links.c    the link transport and the settings of each link
  *   runtime_conns.c    names of connections
  *   runtime_handover.c connections that outlive a process
- *   runtime_workers.c  workers that come and go
+ *   runtime_workers.c  exec workers
  *   runtime_certificates.c  certificates follow their files
  *   runtime_notify.c   what the service manager hears
  */
 #ifndef HOST_LOOP_RUNTIME_STATE_H
 #define HOST_LOOP_RUNTIME_STATE_H
 
+#include <stdint.h>
+
 #include "base/list.h"
-#include "host/link/link.h"
+#include "base/mem.h"
+#include "core/io.h"
 #include "host/loop/child.h"
 #include "host/loop/file_watches.h"
 #include "host/loop/memory_trim.h"
 #include "host/loop/runtime.h"
-#include "host/loop/runtime_conns.h"
+#include "host/loop/runtime_notify.h"
 #include "host/loop/signals.h"
 #include "host/loop/worker.h"
 #include "host/system/handover.h"
+
+/* One open connection; its transport's user pointer points here. */
+struct runtime_conn {
+    struct conn_id id;
+    enum port_kind port;
+    struct ws_conn *ws;     /* PORT_CLUSTER */
+    struct link_conn *link; /* PORT_LINK */
+    struct handover_connection
+        *handed; /* after ACTION_HAND_OVER; it has no descriptor until the transport lets go */
+};
+
+struct runtime_slot {
+    struct runtime_conn *conn; /* NULL: free */
+    uint32_t generation;
+    uint32_t next_free;
+};
+
+struct runtime_conns {
+    struct mem *mem;
+    struct runtime_slot *slots;
+    uint32_t room;
+    uint32_t first_free; /* room: none */
+};
+
+void runtime_conns_destroy(struct runtime_conns *conns);
+
+/* NULL: no memory. */
+MUST_CHECK struct runtime_conn *runtime_conns_add(struct runtime_conns *conns, enum port_kind port);
+void runtime_conns_remove(struct runtime_conns *conns, struct runtime_conn *conn);
+
+/* NULL: it is gone. */
+struct runtime_conn *runtime_conns_find(const struct runtime_conns *conns, struct conn_id id);
 
 /* A dial under way; the transport's user pointer until it opens. */
 struct runtime_dial {
@@ -39,6 +73,24 @@ struct runtime_place {
     void *texts; /* what its arguments and directory are; or NULL */
     size_t texts_size;
     bool retires;
+};
+
+enum notifier_state {
+    NOTIFIER_STARTING = 0,
+    NOTIFIER_READY,
+    NOTIFIER_RELOADING,
+    NOTIFIER_STOPPING,
+};
+
+struct runtime_notifier {
+    struct runtime_notify_config config; /* .notify NULL: no service manager listens */
+    uv_timer_t look;
+    uv_timer_t watchdog;
+    enum notifier_state state;
+    uint64_t
+        reloads_since_us; /* on the clock that the manager wants: it suspends with the machine */
+    enum notifier_state told_state;
+    struct reason told_line;
 };
 
 struct runtime {
@@ -67,8 +119,8 @@ struct runtime {
     struct runtime_conns conns;
     struct mem dial_mem; /* without a cap, since the engine waits for the answer to each dial */
     struct list dials;
-    struct list refused;     /* dials that failed before the transport had them */
-    struct worker **workers; /* RUNTIME_WORKERS_MAX; NULL: a free place */
+    struct list refused; /* dials that failed before the transport had them */
+    struct worker *workers[RUNTIME_WORKERS_MAX]; /* NULL: a free place */
     struct runtime_place places[RUNTIME_WORKERS_MAX];
     uint32_t last_place;
     struct now clocks;  /* when both were last read for the engine */
@@ -78,8 +130,8 @@ struct runtime {
     bool stopping;
     bool finished;
     bool cut_off;
-    struct runtime_keeper *keeper;     /* NULL: there are no certificates */
-    struct runtime_notifier *notifier; /* NULL: no service manager listens */
+    struct runtime_keeper *keeper; /* NULL: there are no certificates */
+    struct runtime_notifier notifier;
     struct memory_trim trim;
     struct runtime_stats stats;
 };
@@ -87,22 +139,13 @@ struct runtime {
 /* Step the engine with one event, now, and do what it asks for. Nothing once it has finished. */
 void runtime_run_event(struct runtime *runtime, const struct event *event);
 
-/* Accept no more connections of the cluster. A second call has no effect. */
-void runtime_close_cluster_listener(struct runtime *runtime);
-
 /* Let go of everything on the loop, which then runs empty. */
 void runtime_shut_down(struct runtime *runtime);
 
-/* NULL: no memory. The texts live as long as the worker. */
-struct worker *runtime_start_worker(struct runtime *runtime, const struct runtime_worker *worker);
-
 /* runtime_workers.c */
+MUST_CHECK bool runtime_start_workers(struct runtime *runtime, struct reason *reason);
 void runtime_end_retired(struct runtime *runtime);
 void runtime_free_places(struct runtime *runtime);
-
-/* runtime_links.c: apply the settings of its link to a connection that has just opened. */
-void runtime_link_opened(
-    const struct runtime *runtime, struct link_conn *conn, const struct link_peer *peer);
 
 /* runtime_handover.c */
 void runtime_hand_over(struct runtime *runtime, const struct action *action);
@@ -114,8 +157,8 @@ void runtime_end_handover(
 void runtime_inherit(struct runtime *runtime);
 
 /* runtime_events.c */
-struct ws_events runtime_ws_events(struct runtime *runtime);
-struct link_callbacks runtime_link_callbacks(struct runtime *runtime);
+/* Accept no more connections of the cluster. A second call has no effect. */
+void runtime_close_cluster_listener(struct runtime *runtime);
 void runtime_ws_turned_away(void *owner, const char *peer, const char *reason);
 void runtime_dial_refused(void *owner, void *user, const char *reason);
 
@@ -127,11 +170,10 @@ void runtime_keeper_free(struct runtime_keeper *keeper);
 void runtime_warn_of_peer(const struct runtime *runtime, const struct link_conn *conn);
 void runtime_tell_refusal(const struct runtime *runtime, const char *reason, bool dialed);
 
-/* runtime_notify.c; NULL is allowed. Closed on a loop that still runs, freed after it. */
+/* runtime_notify.c. Closed on a loop that still runs. */
 void runtime_notifier_start(struct runtime_notifier *notifier);
 void runtime_notifier_say_goodbye(struct runtime_notifier *notifier);
 void runtime_notifier_close(struct runtime_notifier *notifier);
-void runtime_notifier_free(struct runtime_notifier *notifier);
 
 /* runtime_actions.c */
 /* Dial "ws://HOST:PORT" or "wss://HOST:PORT", whatever `config` has as host and port. NULL: no such URL, or no memory. */

@@ -1,8 +1,84 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* runtime_workers.c - exec workers that come and go while the runtime runs. */
+/* runtime_workers.c - exec workers: their start, their events, and those that come and go while the runtime runs. */
 #include <string.h>
 
 #include "host/loop/runtime_state.h"
+
+static void
+on_worker_result(void *owner, const struct worker_result *result)
+{
+    struct event event = {
+        .kind = EVENT_RESULT,
+        .ticket = result->ticket,
+        .success = result->success,
+        .bytes = result->result,
+        .error_type = result->error_type,
+        .reason = result->message,
+    };
+    runtime_run_event(owner, &event);
+}
+
+/* Of one that gets no calls any more nothing is heard. */
+static void
+run_worker_event(struct runtime *runtime, const struct worker *worker, struct event *event)
+{
+    uint32_t index = 0;
+    while (index < RUNTIME_WORKERS_MAX && runtime->workers[index] != worker) {
+        index++;
+    }
+    if (index < RUNTIME_WORKERS_MAX && !runtime->places[index].retires) {
+        event->worker = index;
+        runtime_run_event(runtime, event);
+    }
+}
+
+static void
+on_worker_said(void *owner, const struct worker *worker, struct span line)
+{
+    struct event event = { .kind = EVENT_WORKER_SAID, .bytes = line };
+    run_worker_event(owner, worker, &event);
+}
+
+static void
+on_worker_ended(void *owner, const struct worker *worker)
+{
+    struct event event = { .kind = EVENT_WORKER_ENDED, .retry_after_ns = worker_outage_ns(worker) };
+    run_worker_event(owner, worker, &event);
+}
+
+/* NULL: no memory. The texts live as long as the worker. */
+static struct worker *
+start_worker(struct runtime *runtime, const struct runtime_worker *worker)
+{
+    const struct worker_config config = {
+        .loop = &runtime->loop,
+        .children = &runtime->children,
+        .mem = runtime->config.mem,
+        .log = runtime->config.log,
+        .arguments = worker->arguments,
+        .directory = worker->directory,
+        .owner = runtime,
+        .on_result = on_worker_result,
+        .on_said = on_worker_said,
+        .on_ended = on_worker_ended,
+    };
+    return worker_create(&config);
+}
+
+bool
+runtime_start_workers(struct runtime *runtime, struct reason *reason)
+{
+    const struct runtime_config *config = &runtime->config;
+    CHECK(config->worker_count <= RUNTIME_WORKERS_MAX);
+    for (uint32_t i = 0; i < config->worker_count; i++) {
+        runtime->workers[i] = start_worker(runtime, &config->workers[i]);
+        if (runtime->workers[i] == NULL) {
+            reason_set(reason, "no memory for the exec workers");
+            return false;
+        }
+    }
+    return true;
+}
 
 /* A copy of a worker's texts: its arguments, with NULL behind them, its directory, and then what they point to. */
 static void *
@@ -66,7 +142,7 @@ runtime_add_worker(struct runtime *runtime, const struct runtime_worker *worker,
         at->texts_size = 0;
         return false;
     }
-    runtime->workers[place] = runtime_start_worker(runtime, &copy);
+    runtime->workers[place] = start_worker(runtime, &copy);
     if (runtime->workers[place] == NULL) {
         free_texts(runtime, at);
         return false;

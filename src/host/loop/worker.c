@@ -10,7 +10,6 @@
 
 #include <signal.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "base/buf.h"
@@ -53,7 +52,7 @@ struct worker {
     struct buf line;
     struct json_tape tape;
     struct arena arena;
-    uint8_t *chunk;
+    uint8_t chunk[READ_SIZE];
     uint64_t pause_ns;
     uint64_t outage_ns;
     uint64_t started_ns;
@@ -85,7 +84,6 @@ end_handle(struct worker *worker)
     buf_destroy(&worker->line);
     json_tape_destroy(&worker->tape);
     arena_destroy(&worker->arena);
-    mem_give(mem, worker->chunk, READ_SIZE);
     mem_give(mem, worker, sizeof(*worker));
 }
 
@@ -548,14 +546,10 @@ worker_create(const struct worker_config *config)
 {
     CHECK(config->arguments[0] != NULL);
     struct worker *worker = mem_take(config->mem, sizeof(*worker));
-    uint8_t *chunk = mem_take(config->mem, READ_SIZE);
-    if (worker == NULL || chunk == NULL) {
-        mem_give(config->mem, worker, worker == NULL ? 0 : sizeof(*worker));
-        mem_give(config->mem, chunk, chunk == NULL ? 0 : READ_SIZE);
+    if (worker == NULL) {
         return NULL;
     }
     worker->config = *config;
-    worker->chunk = chunk;
     list_init(&worker->open);
     list_init(&worker->failed);
     buf_init(&worker->line, config->mem, WORKER_LINE_MAX);
@@ -639,17 +633,12 @@ worker_call(struct worker *worker, const struct worker_question *question)
     tickets_add(&worker->by_ticket, &call->ticket, question->ticket);
     list_init(&call->link);
     list_push(&worker->open, &call->link);
-    const char *error_type = NULL;
-    const char *message = NULL;
     if (!worker->process_alive || worker->leaving || worker->stopping) {
-        error_type = "WorkerDied";
-        message = "the worker is not running; it is being started again";
+        fail_call(
+            worker, call, "WorkerDied", "the worker is not running; it is being started again");
     } else if (worker->by_ticket.count > WORKER_CALLS_MAX || !send_line(worker, call, question)) {
-        error_type = "WorkerOverloaded";
-        message = "the worker does not keep up; too many calls wait for it";
-    }
-    if (error_type != NULL) {
-        fail_call(worker, call, error_type, message);
+        fail_call(worker, call, "WorkerOverloaded",
+            "the worker does not keep up; too many calls wait for it");
     }
 }
 

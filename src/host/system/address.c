@@ -5,6 +5,7 @@
 #include "host/system/address.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <uv.h>
 
 bool
@@ -23,6 +24,14 @@ uint16_t
 address_port(const union address *address)
 {
     return ntohs(address->any.sa_family == AF_INET ? address->v4.sin_port : address->v6.sin6_port);
+}
+
+struct reason
+address_join(const char *host, uint16_t port)
+{
+    struct reason text;
+    reason_set(&text, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, (unsigned)port);
+    return text;
 }
 
 void

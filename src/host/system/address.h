@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/reason.h"
+
 #define ADDRESS_TEXT_SIZE ((size_t)64)
 
 union address {
@@ -21,6 +23,9 @@ union address {
 bool address_parse(const char *host, uint16_t port, union address *address);
 socklen_t address_size(const union address *address);
 uint16_t address_port(const union address *address);
+
+/* "HOST:PORT", with brackets around a host that has a colon. */
+struct reason address_join(const char *host, uint16_t port);
 
 /* "192.0.2.1:80" or "[2001:db8::1]:80". One of another family is "?:0". */
 void address_show(const union address *address, char text[static ADDRESS_TEXT_SIZE]);

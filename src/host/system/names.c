@@ -216,16 +216,6 @@ open_post(struct names *names)
 }
 
 static void
-on_async_closed(uv_handle_t *handle)
-{
-    struct names *names = handle->data;
-    if (names->post != NULL) {
-        release(names->post);
-    }
-    names->on_closed(names);
-}
-
-static void
 close_post(struct names *names)
 {
     struct names_post *post = names->post;
@@ -245,13 +235,14 @@ close_post(struct names *names)
 }
 
 void
-names_close(struct names *names, void (*on_closed)(struct names *names))
+names_close(struct names *names, uv_close_cb on_closed, void *data)
 {
-    names->on_closed = on_closed;
     if (names->post != NULL) {
         close_post(names);
+        release(names->post);
     }
-    uv_close((uv_handle_t *)&names->answered, on_async_closed);
+    names->answered.data = data;
+    uv_close((uv_handle_t *)&names->answered, on_closed);
 }
 
 static struct question *

@@ -31,7 +31,6 @@ struct names {
     size_t thread_count;
     struct names_post *post; /* shared with the threads; NULL before the first lookup */
     int flags;
-    void (*on_closed)(struct names *names);
 };
 
 /* One who waits for an answer. Its link is in no list (list_init) or in that of a question. */
@@ -48,8 +47,8 @@ struct names_lookup {
 /* `flags`: AI_… of getaddrinfo(). The loop does not run for its sake. */
 void names_open(struct names *names, uv_loop_t *loop, int flags);
 
-/* Forget all lookups; on_closed follows from the loop. Not from within an on_answer. */
-void names_close(struct names *names, void (*on_closed)(struct names *names));
+/* Forget all lookups. As with uv_close(), on_closed follows; its handle has `data`. Not from within an on_answer. */
+void names_close(struct names *names, uv_close_cb on_closed, void *data);
 
 /* on_answer is set. false: no memory, and no answer follows. */
 MUST_CHECK bool names_look_up(struct names *names, struct names_lookup *lookup, const char *host);

@@ -126,10 +126,7 @@ static bool
 read_certificate(BIO *pem, void *list)
 {
     X509 *certificate = PEM_read_bio_X509(pem, NULL, NULL, NULL);
-    if (certificate == NULL) {
-        return false;
-    }
-    if (sk_X509_push(list, certificate) == 0) {
+    if (certificate == NULL || sk_X509_push(list, certificate) == 0) {
         X509_free(certificate);
         return false;
     }
@@ -149,10 +146,7 @@ read_crl(BIO *pem, void *list)
 {
     X509_CRL *crl = is_der(tls_files_content(pem)) ? d2i_X509_CRL_bio(pem, NULL)
                                                    : PEM_read_bio_X509_CRL(pem, NULL, NULL, NULL);
-    if (crl == NULL) {
-        return false;
-    }
-    if (sk_X509_CRL_push(list, crl) == 0) {
+    if (crl == NULL || sk_X509_CRL_push(list, crl) == 0) {
         X509_CRL_free(crl);
         return false;
     }

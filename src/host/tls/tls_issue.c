@@ -75,27 +75,6 @@ check_made(bool done, struct reason *reason)
     return done;
 }
 
-static bool
-check_name(const char *name, struct reason *reason)
-{
-    size_t size = name == NULL ? 0 : strlen(name);
-    if (size == 0 || size > NAME_SIZE_MAX) {
-        reason_set(reason, "the name must have 1 to %d bytes, it has %zu", NAME_SIZE_MAX, size);
-        return false;
-    }
-    return true;
-}
-
-static bool
-check_days(unsigned days, struct reason *reason)
-{
-    if (days > TLS_ISSUE_DAYS_MAX) {
-        reason_set(reason, "%u days are too long, at most %u", days, TLS_ISSUE_DAYS_MAX);
-        return false;
-    }
-    return true;
-}
-
 /* Refused before any work is done, so that nobody waits for a key that is then thrown away. */
 static bool
 check_absent(const char *path, bool force, struct reason *reason)
@@ -115,8 +94,18 @@ check_absent(const char *path, bool force, struct reason *reason)
 }
 
 static bool
-check_files(const struct tls_issue_files *files, struct reason *reason)
+check_request(
+    const char *name, unsigned days, const struct tls_issue_files *files, struct reason *reason)
 {
+    size_t size = name == NULL ? 0 : strlen(name);
+    if (size == 0 || size > NAME_SIZE_MAX) {
+        reason_set(reason, "the name must have 1 to %d bytes, it has %zu", NAME_SIZE_MAX, size);
+        return false;
+    }
+    if (days > TLS_ISSUE_DAYS_MAX) {
+        reason_set(reason, "%u days are too long, at most %u", days, TLS_ISSUE_DAYS_MAX);
+        return false;
+    }
     CHECK(files->cert_file != NULL);
     CHECK(files->key_file != NULL);
     if (strcmp(files->cert_file, files->key_file) == 0) {
@@ -447,8 +436,7 @@ add_usage(const struct work *work, bool is_authority, struct reason *reason)
 bool
 tls_issue_create_ca(const struct tls_issue_ca *ca, struct reason *reason)
 {
-    if (!check_name(ca->name, reason) || !check_days(ca->days, reason) ||
-        !check_files(&ca->files, reason)) {
+    if (!check_request(ca->name, ca->days, &ca->files, reason)) {
         return false;
     }
     struct work work = { .self_signed = true };
@@ -523,8 +511,7 @@ tls_issue_create_certificate(const struct tls_issue_request *request, struct rea
 {
     CHECK(request->ca_cert_file != NULL);
     CHECK(request->ca_key_file != NULL);
-    if (!check_name(request->name, reason) || !check_days(request->days, reason) ||
-        !check_files(&request->files, reason)) {
+    if (!check_request(request->name, request->days, &request->files, reason)) {
         return false;
     }
     struct work work = { .adds_root = request->uri != NULL || request->is_authority };

@@ -9,8 +9,10 @@
 #ifndef HOST_TLS_TLS_ISSUE_H
 #define HOST_TLS_TLS_ISSUE_H
 
+#include <limits.h>
 #include <stdbool.h>
 
+#include "base/buf.h"
 #include "base/check.h"
 #include "base/instant.h"
 #include "base/reason.h"
@@ -79,5 +81,41 @@ struct tls_issue_copy {
     char text[4096 + 16];
 };
 struct tls_issue_copy tls_issue_next_copy(const char *path);
+
+/* ---- Renewal with the authority that issued (tls_renew.c) ---- */
+
+struct tls_renewal {
+    const char *cert_file;
+    const char *key_file;
+    const char *ca_cert_file; /* need not exist */
+    const char *ca_key_file;  /* read only if the certificate is due */
+    struct wall now;
+    bool force; /* renew before two thirds of the lifetime are over */
+    /* Results, for the certificate that is in the file afterwards; not set after a failure. */
+    struct wall due;
+    struct wall end;
+    char target[PATH_MAX]; /* cert_file without symbolic links */
+};
+
+enum tls_renew_result {
+    TLS_RENEW_NOT_DUE = 0,
+    TLS_RENEW_DONE,            /* the file keeps its owner, mode and further certificates */
+    TLS_RENEW_OTHER_AUTHORITY, /* it is due, but ca_cert_file has not issued it */
+    TLS_RENEW_FAILED,          /* *reason says why; the file is unchanged */
+};
+
+/* The new certificate ends with its authority at the latest. Changes the working directory, so all paths must be absolute. */
+MUST_CHECK enum tls_renew_result tls_renew(struct tls_renewal *renewal, struct reason *reason);
+
+/* ---- A request (PKCS #10) that a foreign authority certify an existing key (tls_request.c) ---- */
+
+/*
+ * Append the request, PEM, to `out`: for the key, the subject, the names and the usages of the certificate in `cert_file`,
+ * whoever issued that one.
+ *
+ * false: *reason names the file that is wrong and what to do.
+ */
+MUST_CHECK bool tls_request_make(
+    const char *cert_file, const char *key_file, struct buf *out, struct reason *reason);
 
 #endif

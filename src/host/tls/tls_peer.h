@@ -6,7 +6,6 @@
 #define HOST_TLS_TLS_PEER_H
 
 #include <stdbool.h>
-#include <stddef.h>
 
 #include "base/check.h"
 #include "base/instant.h"

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tls_renew.c - the old certificate gets a new serial number, new dates and a new signature. */
-#include "host/tls/tls_renew.h"
+/*
+ * tls_renew.c - the old certificate gets a new serial number, new dates and a new signature. Only mpregctl calls this.
+ *
+ * The new certificate has the key, names, usages and lifetime of the old one. So one rename replaces it, and a program never
+ * reads a key and a certificate that do not match.
+ */
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tls_request.c - the certificate that is there says all that the request needs. */
-#include "host/tls/tls_request.h"
+#include "host/tls/tls_issue.h"
 
 #include <openssl/err.h>
 #include <openssl/evp.h>

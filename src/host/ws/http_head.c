@@ -477,3 +477,14 @@ http_arguments_read(struct span query, struct http_arguments *arguments)
     }
     return true;
 }
+
+struct span
+http_argument(const struct http_arguments *arguments, const char *name)
+{
+    for (size_t i = 0; i < arguments->count; i++) {
+        if (span_is(arguments->items[i].name, name)) {
+            return arguments->items[i].value;
+        }
+    }
+    return SPAN_NONE;
+}

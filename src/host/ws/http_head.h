@@ -110,4 +110,7 @@ bool http_accept_prefers(struct span accept, const char *type, const char *other
 /* The arguments of a query, unescaped. One without "=" is left out. false: too many, too long, or a broken escape. */
 MUST_CHECK bool http_arguments_read(struct span query, struct http_arguments *arguments);
 
+/* The value of the first argument with this name. .data NULL: there is none. */
+struct span http_argument(const struct http_arguments *arguments, const char *name);
+
 #endif

@@ -9,7 +9,6 @@
 #include "host/ws/ws_internal.h"
 
 #include <signal.h>
-#include <stdio.h>
 
 #include <netinet/in.h>
 
@@ -46,8 +45,9 @@ ws_host_take_back(struct ws_host *host, struct buf *buf)
 /* ---- The way out ---- */
 
 static void
-end_own_handle(struct ws_host *host)
+on_own_handle_closed(uv_handle_t *handle)
 {
+    struct ws_host *host = handle->data;
     CHECK(host->open_handle_count > 0);
     host->open_handle_count--;
     if (host->open_handle_count > 0) {
@@ -60,18 +60,6 @@ end_own_handle(struct ws_host *host)
 }
 
 static void
-on_own_handle_closed(uv_handle_t *handle)
-{
-    end_own_handle(handle->data);
-}
-
-static void
-on_names_closed(struct names *names)
-{
-    end_own_handle(CONTAINER_OF(names, struct ws_host, names));
-}
-
-static void
 close_own_handles(struct ws_host *host)
 {
     host->phase = WS_PHASE_CLOSING;
@@ -80,7 +68,7 @@ close_own_handles(struct ws_host *host)
     uv_close((uv_handle_t *)&host->idle, on_own_handle_closed);
     uv_close((uv_handle_t *)&host->dial_timer, on_own_handle_closed);
     uv_close((uv_handle_t *)&host->conn_timer, on_own_handle_closed);
-    names_close(&host->names, on_names_closed);
+    names_close(&host->names, on_own_handle_closed, host);
 }
 
 /* One step on the way out. */

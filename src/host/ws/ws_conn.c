@@ -9,9 +9,11 @@
  *
  * The memory lives a little longer than `closed`, until the loop has let go of its handle.
  */
+#include "host/tls/tls_peer.h"
 #include "host/ws/ws_internal.h"
 
 #include <errno.h>
+#include <openssl/ssl.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -153,7 +155,8 @@ finish(struct ws_conn *conn)
     conn->state = WS_CONN_CLOSED;
     heap_remove(&conn->door->host->due, &conn->due);
     list_remove(&conn->dirty);
-    ws_io_free_tls(conn);
+    SSL_free(conn->ssl);
+    conn->ssl = NULL;
     uv_close((uv_handle_t *)&conn->poll, on_poll_closed);
     (void)close(conn->descriptor);
     ws_queue_drop(conn);
@@ -324,9 +327,12 @@ greet(struct ws_conn *conn)
 static void
 shake_hands(struct ws_conn *conn)
 {
+    struct ws_dial *dial = conn->dial;
     switch (ws_io_shake(conn)) {
     case WS_IO_DONE:
-        if (conn->dial != NULL && !ws_dial_accept_server(conn->dial, conn->ssl)) {
+        if (dial != NULL &&
+            !tls_peer_accept_server(
+                conn->ssl, dial->dialer->any_host_name ? NULL : dial->host_name, &dial->reason)) {
             ws_conn_lose(conn);
             return;
         }
@@ -387,7 +393,7 @@ choose_service(struct ws_conn *conn)
     }
     if (first == WS_SERVICE_MARK && recv(conn->descriptor, &first, 1, 0) == 1) {
         conn->service = &second->service;
-        conn->events = &second->events;
+        conn->events = &second->door.events;
     }
     ws_conn_start(conn);
 }
@@ -437,8 +443,7 @@ ws_conn_watch(struct ws_conn *conn)
 }
 
 struct ws_conn *
-ws_conn_create(struct ws_door *door, const struct ws_limits *limits, const struct ws_events *events,
-    int descriptor, const char *peer)
+ws_conn_create(struct ws_door *door, int descriptor, const char *peer)
 {
     struct ws_host *host = door->host;
     struct ws_conn *conn = mem_take(host->mem, sizeof(*conn));
@@ -458,9 +463,9 @@ ws_conn_create(struct ws_door *door, const struct ws_limits *limits, const struc
     conn->door = door;
     conn->descriptor = descriptor;
     conn->poll.data = conn;
-    conn->limits = limits;
-    conn->events = events;
-    ws_reader_init(&conn->reader, host->mem, limits->message_size_max, true);
+    conn->limits = &door->limits;
+    conn->events = &door->events;
+    ws_reader_init(&conn->reader, host->mem, door->limits.message_size_max, true);
     buf_init(&conn->greeting, host->mem, 0);
     buf_init(&conn->unread, host->mem, SIZE_MAX);
     buf_init(&conn->out, host->mem, 0);

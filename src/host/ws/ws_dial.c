@@ -17,8 +17,6 @@
 #include <netinet/tcp.h>
 #include <unistd.h>
 
-#include "host/tls/tls_peer.h"
-
 #define TIMEOUT_NS_DEFAULT (8 * SEC_NS)
 
 static void
@@ -42,11 +40,10 @@ ws_dial_cancel(struct ws_dial *dial)
 static void
 refuse(struct ws_dial *dial)
 {
-    const struct ws_events *events = &dial->dialer->events;
+    const struct ws_events *events = &dial->dialer->door.events;
     struct reason reason;
-    bool is_v6 = strchr(dial->host_name, ':') != NULL;
-    reason_set(&reason, "%s://%s%s%s:%u: %s", dial->dialer->is_tls ? "wss" : "ws", is_v6 ? "[" : "",
-        dial->host_name, is_v6 ? "]" : "", (unsigned int)dial->port, dial->reason.text);
+    reason_set(&reason, "%s://%s: %s", dial->dialer->is_tls ? "wss" : "ws",
+        address_join(dial->host_name, dial->port).text, dial->reason.text);
     void *user = dial->user;
     ws_dial_cancel(dial);
     if (events->on_refused != NULL) {
@@ -81,20 +78,12 @@ ws_dial_fail(struct ws_dial *dial)
     make_due(dial);
 }
 
-bool
-ws_dial_accept_server(struct ws_dial *dial, struct ssl_st *ssl)
-{
-    const char *name = dial->dialer->any_host_name ? NULL : dial->host_name;
-    return tls_peer_accept_server(ssl, name, &dial->reason);
-}
-
 /* Sorts addresses beyond dial->after before the others. */
 static struct reason
 rotation_key(const struct ws_dial *dial, const char *address)
 {
     struct reason key;
-    reason_set(
-        &key, strchr(address, ':') == NULL ? "0%s:%u" : "0[%s]:%u", address, (unsigned)dial->port);
+    reason_set(&key, "0%s", address_join(address, dial->port).text);
     key.text[0] = strcmp(&key.text[1], dial->after) > 0 ? '0' : '1';
     return key;
 }
@@ -216,9 +205,6 @@ try_address(struct ws_dial *dial)
 {
     struct ws_dialer *dialer = dial->dialer;
     const char *address = dial->addresses[dial->address_index++];
-    char peer[ADDRESS_TEXT_SIZE + 8];
-    (void)snprintf(peer, sizeof(peer), strchr(address, ':') != NULL ? "[%s]:%u" : "%s:%u", address,
-        (unsigned int)dial->port);
     dial->reason.text[0] = '\0';
     int descriptor = connect_socket(address, dial->port);
     if (descriptor < 0) {
@@ -226,7 +212,7 @@ try_address(struct ws_dial *dial)
         return;
     }
     struct ws_conn *conn =
-        ws_conn_create(&dialer->door, &dialer->limits, &dialer->events, descriptor, peer);
+        ws_conn_create(&dialer->door, descriptor, address_join(address, dial->port).text);
     if (conn == NULL) {
         (void)close(descriptor);
         reason_set(&dial->reason, "no memory for a connection");
@@ -365,9 +351,7 @@ ws_dialer_open(struct ws_host *host, const struct ws_dialer_config *config, stru
     dialer->is_tls = config->tls != NULL;
     dialer->any_host_name = config->tls == NULL || config->tls->any_host_name;
     dialer->service = config->service;
-    dialer->limits = config->limits;
-    dialer->events = config->events;
-    ws_limits_fill(&dialer->limits);
+    ws_door_configure(&dialer->door, &config->limits, &config->events);
     return dialer;
 }
 

@@ -82,6 +82,26 @@ ws_door_create(struct ws_host *host, size_t size, const struct ws_tls *tls,
     return door;
 }
 
+void
+ws_door_configure(
+    struct ws_door *door, const struct ws_limits *limits, const struct ws_events *events)
+{
+    door->events = *events;
+    door->limits = *limits;
+    if (limits->message_size_max == 0) {
+        door->limits.message_size_max = WS_MESSAGE_SIZE_MAX_DEFAULT;
+    }
+    if (limits->send_queue_max == 0) {
+        door->limits.send_queue_max = WS_SEND_QUEUE_MAX_DEFAULT;
+    }
+    if (limits->congested_above == 0) {
+        door->limits.congested_above = WS_CONGESTED_ABOVE_DEFAULT;
+    }
+    if (limits->connection_count_max == 0) {
+        door->limits.connection_count_max = WS_CONNECTION_COUNT_MAX_DEFAULT;
+    }
+}
+
 bool
 ws_door_renew(struct ws_door *door, struct ssl_ctx_st *fresh, struct reason *reason)
 {
@@ -108,14 +128,6 @@ ws_door_close(struct ws_door *door)
 {
     CHECK(!door->closed);
     door->closed = true;
-    door->host->doors_due = true;
-}
-
-void
-ws_door_handle_closed(struct ws_door *door)
-{
-    CHECK(door->handle_count > 0);
-    door->handle_count--;
     door->host->doors_due = true;
 }
 

@@ -52,9 +52,7 @@ ws_adopt(struct ws_dialer *dialer, int descriptor, struct span unread)
     struct buf copy;
     buf_init(&copy, dialer->door.host->mem, SIZE_MAX);
     buf_add(&copy, unread);
-    struct ws_conn *conn = copy.overflowed ? NULL
-                                           : ws_conn_create(&dialer->door, &dialer->limits,
-                                                 &dialer->events, descriptor, peer);
+    struct ws_conn *conn = copy.overflowed ? NULL : ws_conn_create(&dialer->door, descriptor, peer);
     if (conn == NULL) {
         buf_destroy(&copy);
         return NULL;

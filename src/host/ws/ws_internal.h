@@ -104,6 +104,8 @@ struct ws_door {
     size_t handle_count;                   /* uv handles of the door that are not closed yet */
     size_t size;                           /* of the struct that begins with this door */
     void (*on_stop)(struct ws_door *door); /* the host stops: accept no more. NULL: nothing to do */
+    struct ws_limits limits;               /* of WebSocket connections, without zeros */
+    struct ws_events events;
 };
 
 /* The socket of a listening door. */
@@ -124,8 +126,6 @@ struct ws_listener {
     struct ws_socket socket;
     struct http_origins origins;
     const struct ws_dialer *second; /* has the second service; or NULL */
-    struct ws_limits limits;
-    struct ws_events events;
 };
 
 struct ws_dialer {
@@ -133,8 +133,6 @@ struct ws_dialer {
     bool is_tls;
     bool any_host_name;
     struct ws_service service;
-    struct ws_limits limits;
-    struct ws_events events;
 };
 
 enum ws_dial_state {
@@ -238,10 +236,11 @@ void ws_door_leave(struct ws_door *door);
  */
 MUST_CHECK void *ws_door_create(struct ws_host *host, size_t size, const struct ws_tls *tls,
     void (*on_stop)(struct ws_door *door), struct reason *reason);
+void ws_door_configure(
+    struct ws_door *door, const struct ws_limits *limits, const struct ws_events *events);
 MUST_CHECK bool ws_door_renew(
     struct ws_door *door, struct ssl_ctx_st *fresh, struct reason *reason);
 void ws_door_close(struct ws_door *door);
-void ws_door_handle_closed(struct ws_door *door);
 /* Free the doors that are closed and empty. */
 void ws_door_sweep(struct ws_host *host);
 
@@ -249,12 +248,10 @@ void ws_door_sweep(struct ws_host *host);
 MUST_CHECK bool ws_socket_open(
     struct ws_socket *socket, const char *address, uint16_t port, struct reason *reason);
 void ws_socket_close(struct ws_socket *listening);
-void ws_limits_fill(struct ws_limits *limits);
 
 /* ws_conn.c */
 /* NULL: no memory; the descriptor stays the caller's. */
-MUST_CHECK struct ws_conn *ws_conn_create(struct ws_door *door, const struct ws_limits *limits,
-    const struct ws_events *events, int descriptor, const char *peer);
+MUST_CHECK struct ws_conn *ws_conn_create(struct ws_door *door, int descriptor, const char *peer);
 /* The socket is connected: begin to speak. */
 void ws_conn_start(struct ws_conn *conn);
 /* The upgrade is done. */
@@ -323,7 +320,6 @@ MUST_CHECK enum ws_io ws_io_read(struct ws_conn *conn, uint8_t *place, size_t ro
 MUST_CHECK enum ws_io ws_io_write(struct ws_conn *conn, struct span bytes, size_t *size);
 /* Tell the peer that nothing follows. */
 void ws_io_end(struct ws_conn *conn);
-void ws_io_free_tls(struct ws_conn *conn);
 
 /* ws_dial.c */
 void ws_dial_advance(struct ws_host *host);
@@ -334,6 +330,5 @@ void ws_dial_note(struct ws_dial *dial, const char *why);
 void ws_dial_note_error(struct ws_dial *dial, int error);
 /* It has failed. */
 void ws_dial_fail(struct ws_dial *dial);
-MUST_CHECK bool ws_dial_accept_server(struct ws_dial *dial, struct ssl_st *ssl);
 
 #endif

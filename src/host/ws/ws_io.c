@@ -46,13 +46,6 @@ ws_io_begin_tls(struct ws_conn *conn)
     return named && SSL_set_alpn_protos(ssl, http_1_1, sizeof(http_1_1) - 1) == 0;
 }
 
-void
-ws_io_free_tls(struct ws_conn *conn)
-{
-    SSL_free(conn->ssl);
-    conn->ssl = NULL;
-}
-
 /* What OpenSSL says about a call that did nothing. */
 static enum ws_io
 judge(struct ws_conn *conn, int status)

@@ -5,7 +5,6 @@
 #include "host/ws/ws_internal.h"
 
 #include <errno.h>
-#include <string.h>
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -141,8 +140,10 @@ on_pause_over(uv_timer_t *timer)
 static void
 on_handle_closed(uv_handle_t *handle)
 {
-    struct ws_socket *listening = handle->data;
-    ws_door_handle_closed(listening->door);
+    struct ws_door *door = ((struct ws_socket *)handle->data)->door;
+    CHECK(door->handle_count > 0);
+    door->handle_count--;
+    door->host->doors_due = true;
 }
 
 static void
@@ -192,29 +193,11 @@ ws_socket_close(struct ws_socket *listening)
     (void)close(listening->descriptor);
 }
 
-void
-ws_limits_fill(struct ws_limits *limits)
-{
-    if (limits->message_size_max == 0) {
-        limits->message_size_max = WS_MESSAGE_SIZE_MAX_DEFAULT;
-    }
-    if (limits->send_queue_max == 0) {
-        limits->send_queue_max = WS_SEND_QUEUE_MAX_DEFAULT;
-    }
-    if (limits->congested_above == 0) {
-        limits->congested_above = WS_CONGESTED_ABOVE_DEFAULT;
-    }
-    if (limits->connection_count_max == 0) {
-        limits->connection_count_max = WS_CONNECTION_COUNT_MAX_DEFAULT;
-    }
-}
-
 static bool
 accept_conn(struct ws_door *door, int descriptor, const char *peer)
 {
     struct ws_listener *listener = CONTAINER_OF(door, struct ws_listener, door);
-    struct ws_conn *conn =
-        ws_conn_create(door, &listener->limits, &listener->events, descriptor, peer);
+    struct ws_conn *conn = ws_conn_create(door, descriptor, peer);
     if (conn == NULL) {
         return false;
     }
@@ -241,12 +224,10 @@ ws_listen(struct ws_host *host, const struct ws_listen_config *config, struct re
         return NULL;
     }
     listener->origins = config->origins;
-    listener->limits = config->limits;
-    listener->events = config->events;
-    ws_limits_fill(&listener->limits);
+    ws_door_configure(&listener->door, &config->limits, &config->events);
     listener->socket.door = &listener->door;
     listener->socket.descriptors_kept = DESCRIPTORS_KEPT;
-    listener->socket.guest_count_max = listener->limits.connection_count_max;
+    listener->socket.guest_count_max = listener->door.limits.connection_count_max;
     listener->socket.on_socket = accept_conn;
     if (!ws_socket_open(&listener->socket, config->address, config->port, reason)) {
         ws_door_close(&listener->door);

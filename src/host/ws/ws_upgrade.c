@@ -158,17 +158,14 @@ ws_upgrade_ask(struct ws_conn *conn)
     const struct ws_dial *dial = conn->dial;
     uint64_t random[2];
     char key[KEY_SIZE + 1];
-    char host[NI_MAXHOST + 16];
-    bool is_v6 = strchr(dial->host_name, ':') != NULL;
+    const struct reason host = address_join(dial->host_name, dial->port);
     for (size_t i = 0; i < COUNT_OF(random); i++) {
         random[i] = prng_next(&conn->door->host->mask_keys);
     }
     (void)EVP_EncodeBlock((uint8_t *)key, (const uint8_t *)random, sizeof(random));
     answer_key(span_from_text(key), conn->accept);
-    (void)snprintf(
-        host, sizeof(host), is_v6 ? "[%s]:%u" : "%s:%u", dial->host_name, (unsigned int)dial->port);
     ws_queue_open(conn);
-    const char *const parts[] = { "GET ", dial->path, " HTTP/1.1\r\nHost: ", host,
+    const char *const parts[] = { "GET ", dial->path, " HTTP/1.1\r\nHost: ", host.text,
         "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: ", key,
         "\r\nSec-WebSocket-Version: 13\r\n\r\n" };
     for (size_t i = 0; i < COUNT_OF(parts); i++) {

@@ -39,7 +39,7 @@ static json_t *
 ask_node(struct admin_node *admin, const char *path, const char *key, json_int_t count)
 {
     const struct http_request request = { .path = span_from_text(path) };
-    ask_with(admin_node_serve_monitor, admin, &request);
+    ask_with(admin_serve_monitor, admin, &request);
     json_t *json = answer(200);
     ck_assert_int_eq(number_at(json, key), count);
     return json;

@@ -128,14 +128,14 @@ run(void (*on_heard)(const char *text))
 {
     const struct runtime_notify_config config = { .notify = &world.notify, .describe = describe };
     world.on_heard = on_heard;
-    ck_assert(runtime_notify(world.runtime, &config));
+    runtime_notify(world.runtime, &config);
     ck_assert_int_eq(runtime_run(world.runtime), 0);
 }
 
 static void
 end(void)
 {
-    runtime_stop(world.runtime);
+    runtime_stop(world.runtime, false);
     uv_close((uv_handle_t *)&world.poll, NULL);
 }
 
@@ -155,13 +155,14 @@ reload_and_end(const char *text)
 START_TEST(a_life_with_a_reload)
 {
     char last[64] = "";
-    unsigned long long since_us = 0;
+    static const char begin[] = "RELOADING=1\nMONOTONIC_USEC=";
+    char *rest = NULL;
     run(reload_and_end);
     ck_assert_uint_eq(world.heard_count, 3);
     ck_assert_str_eq(world.heard[0], "READY=1\nSTATUS=fine\n");
-    ck_assert_int_eq(
-        sscanf(world.heard[1], "RELOADING=1\nMONOTONIC_USEC=%llu\nSTATUS=fine", &since_us), 1);
-    ck_assert_uint_gt(since_us, 0);
+    ck_assert_int_eq(strncmp(world.heard[1], begin, strlen(begin)), 0);
+    ck_assert_uint_gt(strtoull(&world.heard[1][strlen(begin)], &rest, 10), 0);
+    ck_assert_str_eq(rest, "\nSTATUS=fine\n");
     ck_assert_str_eq(world.heard[2], "READY=1\nSTATUS=better\n");
     ck_assert_int_gt(recv(world.manager, last, sizeof(last) - 1, 0), 0);
     ck_assert_str_eq(last, "STOPPING=1\nSTATUS=better\n");
@@ -229,8 +230,8 @@ START_TEST(without_a_manager_nothing_happens)
 {
     notify_close(&world.notify);
     const struct runtime_notify_config config = { .notify = &world.notify, .describe = describe };
-    ck_assert(runtime_notify(world.runtime, &config));
-    ck_assert_ptr_null(world.runtime->notifier);
+    runtime_notify(world.runtime, &config);
+    ck_assert_ptr_null(world.runtime->notifier.config.notify);
     runtime_notify_reload(world.runtime, true);
     uv_close((uv_handle_t *)&world.poll, NULL);
 }

@@ -57,20 +57,20 @@ count_asked(void)
 
 int
 getaddrinfo(
-    const char *node, const char *service, const struct addrinfo *hints, struct addrinfo **answer)
+    const char *name, const char *service, const struct addrinfo *req, struct addrinfo **pai)
 {
     struct sockaddr_in *address = calloc(1, sizeof(*address));
     struct addrinfo *found = calloc(1, sizeof(*found));
     (void)service;
     (void)pthread_mutex_lock(&mutex);
-    bool is_counted = strncmp(node, counted, strlen(counted)) == 0;
-    asked += is_counted && (hints->ai_flags & AI_NUMERICHOST) == 0;
-    while (strncmp(node, "stuck", 5) == 0 && !gate_is_open) {
+    bool is_counted = strncmp(name, counted, strlen(counted)) == 0;
+    asked += is_counted && (req->ai_flags & AI_NUMERICHOST) == 0;
+    while (strncmp(name, "stuck", 5) == 0 && !gate_is_open) {
         (void)pthread_cond_wait(&changed, &mutex);
     }
     (void)pthread_mutex_unlock(&mutex);
-    bool is_number = inet_pton(AF_INET, node, &address->sin_addr) == 1;
-    if (strcmp(node, "nobody") == 0 || (!is_number && (hints->ai_flags & AI_NUMERICHOST) != 0)) {
+    bool is_number = inet_pton(AF_INET, name, &address->sin_addr) == 1;
+    if (strcmp(name, "nobody") == 0 || (!is_number && (req->ai_flags & AI_NUMERICHOST) != 0)) {
         free(address);
         free(found);
         return EAI_NONAME;
@@ -78,15 +78,15 @@ getaddrinfo(
     address->sin_family = AF_INET;
     found->ai_family = AF_INET;
     found->ai_addr = (struct sockaddr *)address;
-    *answer = found;
+    *pai = found;
     return 0;
 }
 
 void
-freeaddrinfo(struct addrinfo *found)
+freeaddrinfo(struct addrinfo *ai)
 {
-    free(found->ai_addr);
-    free(found);
+    free(ai->ai_addr);
+    free(ai);
 }
 
 /* ---- Who asks ---- */
@@ -146,9 +146,9 @@ open_all(void)
 }
 
 static void
-on_closed(struct names *closed)
+on_closed(uv_handle_t *closed)
 {
-    ck_assert_ptr_eq(closed, &names);
+    ck_assert_ptr_eq(closed->data, &names);
     names_are_closed = true;
 }
 
@@ -156,7 +156,7 @@ on_closed(struct names *closed)
 static void
 close_all(void)
 {
-    names_close(&names, on_closed);
+    names_close(&names, on_closed, &names);
     uv_close((uv_handle_t *)&watchdog, NULL);
     ck_assert_int_eq(uv_run(&loop, UV_RUN_DEFAULT), 0);
     ck_assert(names_are_closed);

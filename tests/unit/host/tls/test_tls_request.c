@@ -7,7 +7,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#include "host/tls/tls_request.h"
+#include "host/tls/tls_issue.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/pki.h"
 
