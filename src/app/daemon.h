@@ -18,7 +18,6 @@
 #include "host/loop/log_writer.h"
 #include "host/loop/runtime.h"
 #include "host/loop/runtime_certificates.h"
-#include "host/loop/runtime_notify.h"
 
 struct daemon_options {
     const char *config; /* the file */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* monitor_graph.c - an adjacency matrix of bits, so that a search looks at 64 clusters at a time. */
-#include "admin/monitor/monitor_graph.h"
+#include "admin/monitor/monitor_clusters.h"
 
 #include <string.h>
 

@@ -5,7 +5,6 @@
 
 #include "admin/monitor/monitor.h"
 #include "admin/monitor/monitor_clusters.h"
-#include "admin/monitor/monitor_graph.h"
 #include "core/json/json_put.h"
 
 /* Why there is no page; `message` lives until the answer is written. */

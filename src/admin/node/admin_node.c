@@ -4,10 +4,15 @@
  */
 #include "admin/node/admin_node.h"
 
+#include <string.h>
+
 #include "admin/common/admin_metrics.h"
+#include "admin/common/admin_stream.h"
 
 static const uint32_t request_bounds_us[] = NODE_REQUEST_BUCKETS;
 static_assert(COUNT_OF(request_bounds_us) == NODE_REQUEST_BUCKET_COUNT, "one bound a bucket");
+
+/* ---- /readyz and /v1/status ---- */
 
 static json_t *
 readiness(const struct node *node)
@@ -45,6 +50,8 @@ serve_status(void *self, const struct admin_call *call)
     (void)json_object_set_new(status, "memory", admin_memory(stats.memory_used, stats.memory_peak));
     admin_reply_json(call->response, status);
 }
+
+/* ---- /metrics ---- */
 
 static void
 add_functions(struct admin_metrics *metrics, const struct node_stats *stats)
@@ -155,13 +162,143 @@ admin_node_serve_metrics(void *self, const struct admin_call *call)
         runtime.worker_restarts);
 }
 
+/* ---- /v1/functions: what the cluster serves, and where. ?side=local|remote&search=TEXT&limit=N ---- */
+
+static const char *const side_names[] = { "remote", "local" }; /* by whether a function is local */
+
+/* What was asked for. */
+struct question {
+    struct admin_stream stream;
+    bool sides[COUNT_OF(side_names)];
+    struct span search;
+    uint64_t limit;
+    uint64_t cursor;
+    uint64_t total;
+};
+
+static json_t *
+describe_function(const struct function_endpoint *endpoint, bool is_local)
+{
+    const struct function_key *key = &endpoint->key;
+    return json_pack("{s:s,s:o,s:o,s:o,s:o,s:o,s:o}", "side", side_names[is_local], "name",
+        admin_text(key->identity.name), "function_id", admin_text(key->identity.function_id),
+        "version", admin_text(key->identity.version_text), "resources",
+        admin_texts(&key->resources), "tags", admin_texts(&endpoint->tags), "node",
+        admin_text(key->node_id));
+}
+
+static bool
+list_function(void *state)
+{
+    struct question *question = state;
+    const struct admin_node *admin = question->stream.admin;
+    struct member *member = node_member(admin->node);
+    const struct catalog_entry *entry = catalog_scan(member_catalog(member), &question->cursor);
+    if (entry == NULL) {
+        return admin_stream_end_list(
+            &question->stream, json_pack("{s:o}", "total", admin_u64(question->total)));
+    }
+    const struct function_endpoint endpoint = catalog_endpoint(entry);
+    bool is_local = span_equal(endpoint.key.node_id, member_config_of(member)->url);
+    if (question->sides[is_local] && catalog_entry_alive(entry, question->stream.now.mono) &&
+        admin_contains(endpoint.key.identity.name, question->search) &&
+        question->total++ < question->limit) {
+        admin_stream_add(&question->stream, describe_function(&endpoint, is_local));
+    }
+    return true;
+}
+
+static void
+serve_functions(void *self, const struct admin_call *call)
+{
+    struct question question = { .limit = ADMIN_FUNCTIONS_DEFAULT };
+    (void)admin_query(call, "search", &question.search);
+    if (!admin_query_choice(call, "side", side_names, COUNT_OF(side_names), question.sides,
+            "side must be local or remote") ||
+        !admin_query_number(call, "limit", ADMIN_FUNCTIONS_MAX, &question.limit)) {
+        return;
+    }
+    struct question *state = admin_stream_create(self, call, sizeof(*state), list_function);
+    if (state != NULL) {
+        question.stream = state->stream;
+        *state = question;
+        state->search = admin_stream_copy(&state->stream, question.search);
+        admin_stream_begin_list(&state->stream, json_object(), "functions");
+    }
+}
+
+/* ---- /v1/history: what a node notes of its cluster and its work ---- */
+
+enum {
+    COLUMN_FUNCTIONS = 0,
+    COLUMN_LOCAL,
+    COLUMN_NODES,
+    COLUMN_REQUESTS,
+    COLUMN_REQUESTS_FAILED,
+    COLUMN_CALLS_LOCAL,
+    COLUMN_CALLS_REMOTE,
+    COLUMN_CALLS_SERVED,
+    COLUMN_REJECTS,
+    COLUMN_PRUNES,
+    COLUMN_COUNT = COLUMN_PRUNES + PRUNE_REASON_COUNT,
+};
+
+static const struct history_column column_list[COLUMN_COUNT] = {
+    [COLUMN_FUNCTIONS] = { "functions_known", HISTORY_LAST },
+    [COLUMN_LOCAL] = { "functions_local", HISTORY_LAST },
+    [COLUMN_NODES] = { "nodes", HISTORY_LAST },
+    [COLUMN_REQUESTS] = { "requests", HISTORY_GROWTH },
+    [COLUMN_REQUESTS_FAILED] = { "requests_failed", HISTORY_GROWTH },
+    [COLUMN_CALLS_LOCAL] = { "calls_local", HISTORY_GROWTH },
+    [COLUMN_CALLS_REMOTE] = { "calls_remote", HISTORY_GROWTH },
+    [COLUMN_CALLS_SERVED] = { "calls_served", HISTORY_GROWTH },
+    [COLUMN_REJECTS] = { "rejects", HISTORY_GROWTH },
+};
+static const struct admin_columns columns = { column_list, COUNT_OF(column_list) };
+
+void
+admin_node_note_history(struct admin_node *admin, struct instant now)
+{
+    if (!admin_history_is_due(&admin->history, now)) {
+        return;
+    }
+    const struct node_stats stats = node_stats(admin->node);
+    const struct catalog *catalog = member_catalog(node_member(admin->node));
+    uint64_t values[COLUMN_COUNT] = {
+        [COLUMN_FUNCTIONS] = stats.functions_known,
+        [COLUMN_LOCAL] = stats.functions_local,
+        [COLUMN_NODES] = stats.nodes_known,
+        [COLUMN_REQUESTS] = stats.requests,
+        [COLUMN_REQUESTS_FAILED] = stats.requests_failed,
+        [COLUMN_CALLS_LOCAL] = stats.calls_local,
+        [COLUMN_CALLS_REMOTE] = stats.calls_remote,
+        [COLUMN_CALLS_SERVED] = stats.calls_served,
+        [COLUMN_REJECTS] = admin_sum(stats.member.rejects, PRUNE_REASON_COUNT),
+    };
+    memcpy(&values[COLUMN_PRUNES], catalog_prunes(catalog), PRUNE_REASON_COUNT * sizeof(*values));
+    admin_history_note(&admin->history, &admin->history.cluster, &columns, SPAN_NONE, values, now);
+}
+
+static void
+serve_history(void *self, const struct admin_call *call)
+{
+    const struct admin_node *admin = self;
+    struct admin_history_answer answer;
+    if (admin_history_begin(&admin->history, call, &answer)) {
+        json_end_object(&answer.writer);
+        buf_add_u8(call->response->body, '\n');
+    }
+}
+
+/* ---- The routes ---- */
+
 static const struct admin_page pages[] = {
     { .path = "/healthz", .serve = admin_serve_health, .is_open = true },
     { .path = "/readyz", .serve = serve_ready, .is_open = true },
     { .path = "/metrics", .serve = admin_node_serve_metrics },
     { .path = "/v1/status", .serve = serve_status },
-    { .path = "/v1/functions", .serve = admin_node_serve_functions },
-    { .path = "/v1/history", .serve = admin_node_serve_history },
+    { .path = "/v1/functions", .serve = serve_functions },
+    { .path = "/v1/history", .serve = serve_history },
     { .path = "/v1/certificates", .serve = admin_serve_certificates },
     ADMIN_RELOAD_PAGE,
     { .path = "/v1/turn/end", .change = admin_end_turn },

@@ -38,7 +38,6 @@ struct client {
     struct reason *reason;
     enum client_result result;
     bool done; /* the result stands */
-    bool opened;
     struct span unsent;
     bool silent;  /* since the last keepalive */
     bool closed;  /* or it is too late to wait for that */
@@ -254,7 +253,6 @@ on_event(struct lws *wsi, enum lws_callback_reasons event, void *user, void *inp
         on_refused(client, bytes);
         return 0;
     case LWS_CALLBACK_CLIENT_ESTABLISHED:
-        client->opened = true;
         client->wsi = wsi;
         if (client->question->hear != NULL) {
             lws_sul_schedule(

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_policy_outcome.c - the state decides first: while something waits, the outcome is still that of before. */
-#include "ctl/policy/ctl_policy_outcome.h"
+#include "ctl/policy/ctl_policy_change.h"
 
 #include <math.h>
 

@@ -6,7 +6,7 @@
 
 #include "config/value/value.h"
 #include "ctl/policy/ctl_policy.h"
-#include "ctl/policy/ctl_policy_outcome.h"
+#include "ctl/policy/ctl_policy_change.h"
 #include "ctl/show/ctl_view.h"
 #include "host/loop/log_sink.h"
 

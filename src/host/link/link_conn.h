@@ -214,6 +214,13 @@ struct link_conn {
     struct link_tcp tcp;
 };
 
+/* The peer is verified, and its frames are read. */
+static inline bool
+link_conn_is_identified(const struct link_conn *conn)
+{
+    return conn->state == LINK_CONN_ADMITTING || conn->state == LINK_CONN_OPEN;
+}
+
 /* A connection without socket, in LINK_CONN_RESOLVING. NULL: no memory. */
 MUST_CHECK struct link_conn *link_conn_create(struct link_host *host, bool dialed);
 

@@ -17,12 +17,6 @@ place_of(const char *address)
     return hash_bytes(&(struct hash_key){ .k0 = 0 }, span_from_text(address)) | 1;
 }
 
-static bool
-is_identified(const struct link_conn *conn)
-{
-    return conn->state == LINK_CONN_ADMITTING || conn->state == LINK_CONN_OPEN;
-}
-
 /* Another living connection of the same link. */
 static bool
 is_sibling(const struct link_conn *conn, const struct link_conn *other)
@@ -70,7 +64,8 @@ is_needed(const struct link_conn *conn)
     bool ours_survives =
         strcmp(tls_context_settings(conn->tls)->federation, conn->identity.federation) < 0;
     LIST_EACH (struct link_conn, other, &conn->host->conns, link) {
-        if (!is_sibling(conn, other) || !is_identified(other) || is_same_member(conn, other) ||
+        if (!is_sibling(conn, other) || !link_conn_is_identified(other) ||
+            is_same_member(conn, other) ||
             strcmp(conn->identity.bridge, other->identity.bridge) != 0) {
             continue;
         }

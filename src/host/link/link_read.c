@@ -65,12 +65,6 @@ on_whole_frame(struct link_conn *conn, const struct link_piece *frame)
     }
 }
 
-static bool
-takes_frames(const struct link_conn *conn)
-{
-    return conn->state == LINK_CONN_ADMITTING || conn->state == LINK_CONN_OPEN;
-}
-
 static size_t
 payload_max(const struct link_conn *conn)
 {
@@ -119,7 +113,7 @@ deliver_one(struct link_conn *conn, struct span *rest)
 static bool
 goes_on(const struct link_conn *conn)
 {
-    return takes_frames(conn) && !conn->waits;
+    return link_conn_is_identified(conn) && !conn->waits;
 }
 
 static void

@@ -22,6 +22,7 @@
 #include "core/io.h"
 #include "host/http/http.h"
 #include "host/link/link.h"
+#include "host/system/notify.h"
 #include "host/ws/ws.h"
 
 /* Longer than any engine's drain: 5 s for calls, 30 s more for a transfer that still moves, 1 s to leave. */
@@ -157,5 +158,23 @@ struct runtime_stats {
     struct ws_counters ws;
 };
 struct runtime_stats runtime_stats(const struct runtime *runtime);
+
+/* ---- The service manager (runtime_notify.c) ---- */
+
+/* How often the line is looked at. */
+#define RUNTIME_NOTIFY_LOOK_NS (2 * SEC_NS)
+
+struct runtime_notify_config {
+    const struct notify *notify; /* outlives the runtime */
+    void *owner;
+    /* Set *line: how the program is now. No line breaks, and nothing that a peer chose. */
+    void (*describe)(void *owner, struct reason *line);
+};
+
+/* Before running. Nothing happens where nobody listens. */
+void runtime_notify(struct runtime *runtime, const struct runtime_notify_config *config);
+
+/* Another configuration is being read; or it is in use, or was refused. */
+void runtime_notify_reload(struct runtime *runtime, bool reloads);
 
 #endif

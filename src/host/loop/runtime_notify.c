@@ -1,6 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* runtime_notify.c - see runtime_notify.h. */
-#include "host/loop/runtime_notify.h"
+/*
+ * runtime_notify.c - what the service manager hears of a running program (host/system/notify.h).
+ *
+ *      READY=1                 the loop runs, and all ports are open
+ *      RELOADING=1, READY=1    a reload begins and is over
+ *      STOPPING=1              no new calls
+ *      STATUS=                 a line for people, with each of these and whenever it changes
+ *      WATCHDOG=1              from the loop, twice in the time that the manager waits for it
+ *
+ * What the manager does not take at once is told again a little later.
+ */
+#include "host/loop/runtime.h"
 
 #include <inttypes.h>
 #include <stdio.h>

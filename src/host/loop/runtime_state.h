@@ -23,7 +23,6 @@
 #include "host/loop/file_watches.h"
 #include "host/loop/memory_trim.h"
 #include "host/loop/runtime.h"
-#include "host/loop/runtime_notify.h"
 #include "host/loop/signals.h"
 #include "host/loop/worker.h"
 #include "host/system/handover.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_ctl_policy_outcome.c - how a change ended, in a word and in a sentence. */
-#include "ctl/policy/ctl_policy_outcome.h"
+#include "ctl/policy/ctl_policy_change.h"
 
 #include <check.h>
 

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/monitor/monitor_graph.h"
 #include "core/limits.h"
 #include "tests/support/check_failed.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_runtime_notify.c - the life of a program as its service manager hears it. */
-#include "host/loop/runtime_notify.h"
+#include "host/loop/runtime.h"
 
 #include <check.h>
 #include <stddef.h>
