@@ -132,7 +132,7 @@ hops_of_error(struct bridge *bridge, const struct call *call, const struct call_
     return arena_copy(&bridge->arena, bridge_composed(bridge));
 }
 
-/* Keep the way of a call of the cluster that asked to be traced. */
+/* Keep the way of a call of the cluster that asked to be traced. Without memory it is forgotten. */
 static void
 note_trace(struct bridge *bridge, const struct call *call, uint32_t result, struct span hops)
 {
@@ -143,15 +143,22 @@ note_trace(struct bridge *bridge, const struct call *call, uint32_t result, stru
         rib_find_import(bridge->rib, call->out.link, call->out.route_id);
     compose_hops(
         bridge, call, import == NULL ? SPAN_NONE : rib_import_rule_id(bridge->rib, import), hops);
-    const struct call_trace trace = {
-        .id = trace_id_of(call),
-        .at = bridge->now.wall,
-        .link = call->out.link,
-        .result = call_result_name(result),
-        .function = call->function,
-        .hops = buf_span(&bridge->out),
+    size_t size = trace_id_of(call).size + call->function.size + bridge->out.size;
+    if (bridge->traces.count == TRACES_MAX) {
+        fifo_pop(&bridge->traces, call->out.link);
+    }
+    struct call_trace *trace = fifo_push(&bridge->traces, call->out.link, sizeof(*trace) + size);
+    if (trace == NULL) {
+        return;
+    }
+    struct packer packer = pack_into(trace + 1, size);
+    *trace = (struct call_trace){
+        .at = bridge->now.wall, .link = call->out.link, .result = call_result_name(result)
     };
-    traces_note(&bridge->traces, &trace);
+    trace->id = pack_text(&packer, trace_id_of(call));
+    trace->function = pack_text(&packer, call->function);
+    trace->hops = pack_text(&packer, buf_span(&bridge->out));
+    pack_done(&packer);
 }
 
 /* Answers. */

@@ -3,7 +3,6 @@
 #include "bridge/calls/inbound.h"
 
 #include "base/minmax.h"
-#include "bridge/calls/call_id.h"
 #include "bridge/calls/dispatch.h"
 #include "bridge/calls/finish.h"
 #include "bridge/calls/link_calls.h"
@@ -248,6 +247,22 @@ join(struct bridge *bridge, struct call *duplicate, const struct repeat *repeat)
         duplicate->state = CALL_JOINED;
         list_push(&first->joined, &duplicate->queue);
     }
+}
+
+/*
+ * The key of an inbound id in the table of repeats, written to `room`. It binds the id to the calling federation and to the
+ * function, so an id finds only what the same federation was entitled to call.
+ */
+static struct span
+call_id_key(const struct bridge *bridge, const struct rib_export *exported, struct span id,
+    uint8_t room[static LINK_CALL_ID_SIZE])
+{
+    const struct hash_key *secret = &bridge->hash_key;
+    uint64_t scope =
+        hash_fold(secret, exported->route_id, bridge->link_federations[exported->link]);
+    scope = hash_fold(secret, scope, rib_export_source_name(exported));
+    const uint64_t halves[] = { hash_fold(secret, scope, id), hash_fold(secret, ~scope, id) };
+    return span_from(memcpy(room, halves, LINK_CALL_ID_SIZE), LINK_CALL_ID_SIZE);
 }
 
 void

@@ -3,7 +3,7 @@
 #include "bridge/calls/outbound.h"
 
 #include "base/minmax.h"
-#include "bridge/calls/call_id.h"
+#include "base/sha256.h"
 #include "bridge/calls/link_calls.h"
 
 /* The far side alone cannot make our callers wait longer; an import rule can. */
@@ -253,6 +253,46 @@ freedom_on(const struct bridge *bridge, uint32_t link, uint8_t at_most)
     const struct policy *policy = rib_policy(bridge->rib, link);
     return policy == NULL ? ROUTE_AS_ANNOUNCED
                           : (uint8_t)min_u64(policy_route_freedom(policy), at_most);
+}
+
+/*
+ * The id by which a bridge recognises a call that comes twice (repeats.h). It is the same for the same request of the same
+ * node, in each bridge of our federation. Without memory an id is empty.
+ */
+static struct span
+call_id_of_request(struct bridge *bridge, const struct call_request *request)
+{
+    static const struct hash_key open_keys[] = { { 1, 0 }, { 2, 0 } };
+    uint64_t halves[COUNT_OF(open_keys)];
+    for (size_t i = 0; i < COUNT_OF(open_keys); i++) {
+        halves[i] = hash_fold(&open_keys[i], 0, bridge->config.federation);
+        halves[i] = hash_fold(&open_keys[i], halves[i], request->reply_to);
+        halves[i] = hash_fold(&open_keys[i], halves[i], request->request_id);
+    }
+    return arena_copy(&bridge->arena, span_from(halves, LINK_CALL_ID_SIZE));
+}
+
+/*
+ * The next bridge sees all calls in transit as ours, so ids of different partners must differ whatever they choose. The hash has
+ * no secret, since our siblings must derive the same id. An empty `id` stays empty.
+ */
+static struct span
+call_id_in_transit(struct bridge *bridge, uint32_t link, struct span id)
+{
+    uint8_t *onward = id.size == 0 ? NULL : arena_take(&bridge->arena, LINK_CALL_ID_SIZE);
+    buf_reset(&bridge->out);
+    buf_add(&bridge->out, id);
+    buf_add(&bridge->out, bridge->link_federations[link]);
+    if (onward == NULL || bridge->out.overflowed) {
+        return SPAN_NONE;
+    }
+    char hex[SHA256_TEXT_SIZE];
+    sha256_write(buf_span(&bridge->out), hex);
+    for (size_t i = 0; i < (size_t)2 * LINK_CALL_ID_SIZE; i++) {
+        int digit = hex[i] <= '9' ? hex[i] - '0' : hex[i] - 'a' + 10;
+        onward[i / 2] = (uint8_t)(i % 2 == 0 ? digit << 4 : onward[i / 2] | digit);
+    }
+    return span_from(onward, LINK_CALL_ID_SIZE);
 }
 
 /* Set path, hops and id for the next link. */

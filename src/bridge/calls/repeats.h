@@ -7,7 +7,7 @@
  * answered the same again, for REPEATS_KEEP_NS. Bounded in number and bytes; what is forgotten is executed again if
  * it comes again, as its function allows. A link within an even share of the bounds loses no answer to another link.
  *
- * A far side chooses its ids freely, so the table is indexed by call_id_key(), not by the id as it came.
+ * A far side chooses its ids freely, so the table is indexed by call_id_key() of inbound.c, not by the id as it came.
  */
 #ifndef BRIDGE_CALLS_REPEATS_H
 #define BRIDGE_CALLS_REPEATS_H

@@ -18,7 +18,4 @@ struct call_trace {
     struct span hops; /* link_hop.h; ours first */
 };
 
-/* Add to a fifo of struct call_trace. Copies the texts. Without memory it is forgotten. */
-void traces_note(struct fifo *traces, const struct call_trace *trace);
-
 #endif
