@@ -26,12 +26,8 @@ _Static_assert(
 enum call_code
 call_code_from_wire(uint16_t code)
 {
-    for (size_t i = 0; i < COUNT_OF(codes); i++) {
-        if ((uint16_t)codes[i] == code) {
-            return codes[i];
-        }
-    }
-    return CALL_REMOTE_FAILED;
+    bool is_known = call_result_index((enum call_code)code) != CALL_RESULT_FAILED;
+    return is_known ? (enum call_code)code : CALL_REMOTE_FAILED;
 }
 
 void

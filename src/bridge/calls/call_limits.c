@@ -39,7 +39,6 @@ add(struct call_limits *limits, const struct call_rule *rule)
     limit->rule_id = pack_text(&packer, rule->id);
     limit->direction = rule->direction;
     limit->mem = limits->mem;
-    limit->size = size;
     if (!map_insert(&limits->by_rule, hash_rule(limits, rule), limit)) {
         mem_give(limits->mem, limit, size);
         return false;
@@ -57,7 +56,7 @@ forget(struct call_limits *limits, struct call_limit *limit)
     list_remove(&limit->in_list);
     limit->forgotten = true;
     if (limit->in_flight == 0) {
-        mem_give(limit->mem, limit, limit->size);
+        mem_give(limit->mem, limit, sizeof(*limit) + limit->rule_id.size);
     }
 }
 
@@ -92,21 +91,20 @@ call_limits_destroy(struct call_limits *limits)
 
 /* Policies. */
 
-static bool
-add_missing(struct call_limits *limits, const struct policy *policy)
+/* Iterate over the rules that have limits, in both directions: *at starts as 0, NULL at the end. `policy` may be NULL. */
+static const struct policy_call_limits *
+next_limited(const struct policy *policy, uint32_t *at, struct call_rule *rule)
 {
-    for (uint32_t i = 0; i < 2; i++) {
-        struct call_rule rule = { .direction = i == 0 ? POLICY_EXPORT : POLICY_IMPORT };
-        uint32_t count = policy_rule_count(policy, rule.direction);
-        for (uint32_t index = 0; index < count; index++) {
-            rule.id = policy_rule_id(policy, rule.direction, index);
-            if (policy_rule_limits(policy, rule.direction, index) != NULL &&
-                find(limits, &rule) == NULL && !add(limits, &rule)) {
-                return false;
-            }
-        }
+    uint32_t exports = policy == NULL ? 0 : policy_rule_count(policy, POLICY_EXPORT);
+    uint32_t end = policy == NULL ? 0 : exports + policy_rule_count(policy, POLICY_IMPORT);
+    const struct policy_call_limits *wanted = NULL;
+    for (; wanted == NULL && *at < end; ++*at) {
+        uint32_t index = *at < exports ? *at : *at - exports;
+        rule->direction = *at < exports ? POLICY_EXPORT : POLICY_IMPORT;
+        rule->id = policy_rule_id(policy, rule->direction, index);
+        wanted = policy_rule_limits(policy, rule->direction, index);
     }
-    return true;
+    return wanted;
 }
 
 static bool
@@ -126,33 +124,20 @@ adopt(struct call_limit *limit, const struct policy_call_limits *wanted, uint32_
     }
 }
 
-static void
-adopt_all(struct call_limits *limits, const struct policy *policy, uint32_t generation)
-{
-    for (uint32_t i = 0; i < 2; i++) {
-        struct call_rule rule = { .direction = i == 0 ? POLICY_EXPORT : POLICY_IMPORT };
-        uint32_t count = policy_rule_count(policy, rule.direction);
-        for (uint32_t index = 0; index < count; index++) {
-            const struct policy_call_limits *wanted =
-                policy_rule_limits(policy, rule.direction, index);
-            if (wanted != NULL) {
-                rule.id = policy_rule_id(policy, rule.direction, index);
-                adopt(find(limits, &rule), wanted, generation);
-            }
-        }
-    }
-}
-
 bool
 call_limits_replace(struct call_limits *limits, const struct policy *policy, uint32_t generation)
 {
     CHECK(generation > limits->generation);
-    if (policy != NULL && !add_missing(limits, policy)) {
-        forget_before(limits, 1);
-        return false;
+    struct call_rule rule;
+    const struct policy_call_limits *wanted;
+    for (uint32_t at = 0; next_limited(policy, &at, &rule) != NULL;) {
+        if (find(limits, &rule) == NULL && !add(limits, &rule)) {
+            forget_before(limits, 1);
+            return false;
+        }
     }
-    if (policy != NULL) {
-        adopt_all(limits, policy, generation);
+    for (uint32_t at = 0; (wanted = next_limited(policy, &at, &rule)) != NULL;) {
+        adopt(find(limits, &rule), wanted, generation);
     }
     forget_before(limits, limits->generation);
     limits->generation = generation;
@@ -208,7 +193,7 @@ call_limit_release(struct call_limit *limit)
     CHECK(limit->in_flight > 0);
     limit->in_flight--;
     if (limit->forgotten && limit->in_flight == 0) {
-        mem_give(limit->mem, limit, limit->size);
+        mem_give(limit->mem, limit, sizeof(*limit) + limit->rule_id.size);
     }
 }
 

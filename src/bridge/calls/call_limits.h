@@ -50,7 +50,6 @@ struct call_limit {
     struct token_bucket bucket;               /* limits.rate > 0 */
     struct mem *mem;
     struct list in_list;
-    size_t size;
 };
 
 /* Of one link. */

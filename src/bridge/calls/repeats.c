@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/pack.h"
 
 static bool
 id_same(const void *item, const void *key)
@@ -30,26 +29,11 @@ repeats_init(struct repeats *repeats, struct mem *mem, struct hash_key hash_key)
     }
 }
 
-static size_t
-reply_size(const struct link_reply *reply)
-{
-    return reply->rule.size + reply->body.size;
-}
-
-/* The texts of its answer, which are one block. */
-static void
-free_texts(struct repeats *repeats, struct repeat *repeat)
-{
-    if (repeat->text_size > 0) {
-        mem_give(repeats->mem, (void *)(uintptr_t)repeat->reply.rule.data, repeat->text_size);
-        repeats->size -= repeat->text_size;
-    }
-}
-
 static void
 free_repeat(struct repeats *repeats, struct repeat *repeat)
 {
-    free_texts(repeats, repeat);
+    repeats->size -= repeat->reply.body.size;
+    mem_give_copy(repeats->mem, repeat->reply.body);
     mem_give(repeats->mem, repeat, sizeof(*repeat));
 }
 
@@ -76,7 +60,7 @@ repeats_forget(struct repeats *repeats, struct repeat *repeat)
     if (repeat->ticket == 0) {
         struct repeats_account *account = &repeats->accounts[repeat->link];
         list_remove(&repeat->in_link);
-        account->size -= repeat->text_size;
+        account->size -= repeat->reply.body.size;
         account->count--;
         repeats->answer_count--;
         repeats->active_links -= account->count == 0;
@@ -84,13 +68,6 @@ repeats_forget(struct repeats *repeats, struct repeat *repeat)
     list_remove(&repeat->in_order);
     map_remove(&repeats->by_id, hash_id(repeats, repeat->id), repeat->id);
     free_repeat(repeats, repeat);
-}
-
-static struct repeat *
-oldest_answered(const struct repeats *repeats)
-{
-    const struct list *answered = &repeats->answered;
-    return LIST_FIRST(struct repeat, answered, in_order);
 }
 
 static bool
@@ -145,25 +122,19 @@ void
 repeats_answered(struct repeats *repeats, struct repeat *repeat, const struct link_reply *reply,
     struct instant now)
 {
-    size_t size = reply_size(reply);
+    size_t size = reply->body.size;
     bool fits = size <= REPEATS_SIZE_MAX;
     while (fits && size > REPEATS_SIZE_MAX - repeats->size) {
         fits = make_room(repeats, repeat->link, true);
     }
-    void *texts = fits && size > 0 ? mem_take(repeats->mem, size) : NULL;
-    if (!fits || (size > 0 && texts == NULL)) {
+    const struct span body = fits ? mem_copy(repeats->mem, reply->body) : SPAN_NONE;
+    if (body.size != size) {
         repeats_forget(repeats, repeat);
         return;
     }
     repeat->ticket = 0;
     repeat->reply = *reply;
-    if (size > 0) {
-        struct packer packer = pack_into(texts, size);
-        repeat->reply.rule = pack_text(&packer, reply->rule);
-        repeat->reply.body = pack_text(&packer, reply->body);
-        pack_done(&packer);
-    }
-    repeat->text_size = size;
+    repeat->reply.body = body;
     repeat->forget_at = instant_after(now, REPEATS_KEEP_NS);
     repeats->size += size;
     list_push(&repeats->answered, &repeat->in_order);
@@ -178,8 +149,10 @@ repeats_answered(struct repeats *repeats, struct repeat *repeat, const struct li
 void
 repeats_expire(struct repeats *repeats, struct instant now)
 {
-    struct repeat *oldest;
-    while ((oldest = oldest_answered(repeats)) != NULL && instant_reached(oldest->forget_at, now)) {
-        repeats_forget(repeats, oldest);
+    LIST_EACH (struct repeat, repeat, &repeats->answered, in_order) {
+        if (!instant_reached(repeat->forget_at, now)) {
+            break;
+        }
+        repeats_forget(repeats, repeat);
     }
 }

@@ -29,11 +29,10 @@
 struct repeat {
     uint8_t id[LINK_CALL_ID_SIZE];
     uint64_t ticket;         /* of the call that executes it; 0: it was answered, with: */
-    struct link_reply reply; /* its texts are of the repeat's own; call_id means nothing */
+    struct link_reply reply; /* its body is the repeat's own; call_id means nothing */
     struct instant forget_at;
     struct list in_order;
     struct list in_link;
-    size_t text_size;
     uint32_t link; /* charged for the answer */
 };
 
@@ -67,7 +66,7 @@ struct repeat *repeats_find(const struct repeats *repeats, struct span id);
 struct repeat *repeats_begin(
     struct repeats *repeats, uint32_t link, struct span id, uint64_t ticket);
 
-/* This is the answer. The repeat may be forgotten at once. */
+/* This is the function's answer, whose only text is its body. The repeat may be forgotten at once. */
 void repeats_answered(struct repeats *repeats, struct repeat *repeat,
     const struct link_reply *reply, struct instant now);
 
