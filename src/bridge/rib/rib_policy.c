@@ -433,14 +433,14 @@ rib_count_verdict(struct rib *rib, uint32_t link, enum policy_direction directio
 }
 
 void
-rib_compare(struct rib *rib, uint32_t link, enum policy_direction direction,
-    const struct advertisement *facts)
+rib_compare_import(struct rib *rib, const struct rib_import *import)
 {
-    struct rib_link *port = &rib->links[link];
+    struct rib_link *port = &rib->links[import->link];
+    const struct advertisement in = rib_import_in(import);
     struct policy_verdict today;
-    (void)evaluate_now(rib, port->policy, direction, facts, &today);
+    (void)evaluate_now(rib, port->policy, POLICY_IMPORT, &in, &today);
     rib_count_difference(&port->candidate.counted, &port->candidate.arena, &today,
-        find_difference(rib, port, direction, facts, &today));
+        find_difference(rib, port, POLICY_IMPORT, &in, &today));
 }
 
 void

@@ -293,8 +293,7 @@ enum prune_reason rib_judge(struct rib *rib, uint32_t link, enum policy_directio
 void rib_count_verdict(struct rib *rib, uint32_t link, enum policy_direction direction,
     const struct advertisement *facts, const struct policy_verdict *verdict);
 /* Compare only: nothing is counted as a hit. */
-void rib_compare(struct rib *rib, uint32_t link, enum policy_direction direction,
-    const struct advertisement *facts);
+void rib_compare_import(struct rib *rib, const struct rib_import *import);
 /* An import was only compared; or it was judged, or goes. */
 void rib_mark_compared(struct rib *rib, struct rib_import *import);
 void rib_mark_judged(struct rib *rib, struct rib_import *import);

@@ -13,93 +13,56 @@
 /* Likewise a verdict that another link shares. */
 #define SHARED_PER_JUDGEMENT 8u
 
-/* One kind of walk over one link. */
-struct walker {
-    struct rib *rib;
-    uint32_t link;
-    struct rib_walk *walk;
-    const uint64_t *left;
-    uint32_t shared; /* further links that shared the last verdict */
-    /* Do what is due with a service or an import; false: nothing was. The import may be freed. */
-    bool (*visit_service)(struct walker *walker, struct rib_service *service);
-    bool (*visit_import)(struct walker *walker, struct rib_import *import);
-};
-
-static bool
-judge_service(struct walker *walker, struct rib_service *service)
-{
-    bool due = rib_flag_get(&walker->rib->links[walker->link], RIB_UNJUDGED, service);
-    if (due) {
-        walker->shared += rib_rejudge_service(walker->rib, service, walker->link) - 1;
-    }
-    return due;
-}
-
-static bool
-judge_import(struct walker *walker, struct rib_import *import)
-{
-    bool due = import->judged != walker->rib->links[walker->link].stamp;
-    if (due) {
-        rib_rejudge_import(walker->rib, import);
-    }
-    return due;
-}
-
-static bool
-compare_service(struct walker *walker, struct rib_service *service)
-{
-    bool due = rib_flag_get(&walker->rib->links[walker->link], RIB_UNCOMPARED, service);
-    if (due) {
-        walker->shared += rib_compare_service(walker->rib, walker->link, service) - 1;
-    }
-    return due;
-}
-
-static bool
-compare_import(struct walker *walker, struct rib_import *import)
-{
-    bool due = import->compared != walker->rib->links[walker->link].candidate.stamp;
-    if (due) {
-        /* What no rule is asked about does not depend on which rules there are. */
-        if (rib_import_is_for_rules(walker->rib, import)) {
-            const struct advertisement in = rib_import_in(import);
-            rib_compare(walker->rib, walker->link, POLICY_IMPORT, &in);
-        }
-        rib_mark_compared(walker->rib, import);
-    }
-    return due;
-}
-
-/* The next entry of the walk's table. false: it has none left, and the walk is at the other one now. */
-static bool
-visit_next(struct walker *walker, bool *did)
-{
-    struct rib_walk *walk = walker->walk;
-    struct rib *rib = walker->rib;
-    if (walk->in_imports) {
-        struct rib_import *import = map_next(&rib->links[walker->link].imports, &walk->cursor);
-        *did = import != NULL && walker->visit_import(walker, import);
-        return import != NULL;
-    }
-    struct rib_service *service = map_next(&rib->services, &walk->cursor);
-    *did = service != NULL && walker->visit_service(walker, service);
-    return service != NULL;
-}
-
+/* Judge or compare a service, if that is due. Returns the cost in judgements. */
 static uint32_t
-walk(struct walker *walker, uint32_t budget)
+visit_service(struct rib *rib, uint32_t link, struct rib_service *service, bool compares)
 {
-    struct rib_walk *walk = walker->walk;
+    if (!rib_flag_get(&rib->links[link], compares ? RIB_UNCOMPARED : RIB_UNJUDGED, service)) {
+        return 0;
+    }
+    uint32_t link_count = compares ? rib_compare_service(rib, link, service)
+                                   : rib_rejudge_service(rib, service, link);
+    return 1 + (link_count - 1) / SHARED_PER_JUDGEMENT;
+}
+
+/* The same for an import, which may be freed. */
+static uint32_t
+visit_import(struct rib *rib, struct rib_import *import, bool compares)
+{
+    const struct rib_link *port = &rib->links[import->link];
+    if (compares ? import->compared == port->candidate.stamp : import->judged == port->stamp) {
+        return 0;
+    }
+    if (!compares) {
+        rib_rejudge_import(rib, import);
+        return 1;
+    }
+    /* What no rule is asked about does not depend on which rules there are. */
+    if (rib_import_is_for_rules(rib, import)) {
+        rib_compare_import(rib, import);
+    }
+    rib_mark_compared(rib, import);
+    return 1;
+}
+
+/* Go on with the link's walk for judging, or with that for comparing. Returns the used part of the budget. */
+static uint32_t
+walk_tables(struct rib *rib, uint32_t link, bool compares, uint32_t budget)
+{
+    struct rib_link *port = &rib->links[link];
+    struct rib_walk *walk = compares ? &port->comparing : &port->judging;
+    const uint64_t *left = compares ? &port->candidate.left : &port->left;
     uint64_t visits_left = (uint64_t)budget * VISITS_PER_JUDGEMENT;
     uint32_t done = 0;
-    while (done < budget && visits_left > 0 && *walker->left > 0) {
-        bool did;
-        visits_left--;
-        if (!visit_next(walker, &did)) {
+    for (; done < budget && visits_left > 0 && *left > 0; visits_left--) {
+        void *entry = map_next(walk->in_imports ? &port->imports : &rib->services, &walk->cursor);
+        if (entry == NULL) {
             *walk = (struct rib_walk){ .in_imports = !walk->in_imports };
+        } else if (walk->in_imports) {
+            done += visit_import(rib, entry, compares);
+        } else {
+            done += visit_service(rib, link, entry, compares);
         }
-        done += did + walker->shared / SHARED_PER_JUDGEMENT;
-        walker->shared = 0;
     }
     return done < budget ? done : budget;
 }
@@ -145,26 +108,9 @@ rib_work(struct rib *rib, uint32_t budget)
         return rib_damping_has_work(rib);
     }
     for (uint32_t i = 0; i < rib->config.link_count; i++) {
-        struct rib_link *port = &rib->links[i];
-        struct walker judging = {
-            .rib = rib,
-            .link = i,
-            .walk = &port->judging,
-            .left = &port->left,
-            .visit_service = judge_service,
-            .visit_import = judge_import,
-        };
-        struct walker comparing = {
-            .rib = rib,
-            .link = i,
-            .walk = &port->comparing,
-            .left = &port->candidate.left,
-            .visit_service = compare_service,
-            .visit_import = compare_import,
-        };
         budget -= rib_hear_work(rib, i, budget);
-        budget -= walk(&judging, budget);
-        budget -= walk(&comparing, budget);
+        budget -= walk_tables(rib, i, false, budget);
+        budget -= walk_tables(rib, i, true, budget);
     }
     bool has_work = rib_has_work(rib);
     rib->idle_at = has_work ? rib->idle_at : rib->changes;
