@@ -22,20 +22,16 @@ name_same(const void *item, const void *key)
     return span_equal(identity_name(name->identity), *(const struct span *)key);
 }
 
+/* Providers of one service may differ in preference, lifetime and timeout. */
 static bool
 service_same(const void *item, const void *key)
 {
-    const struct kept *facts = &((const struct rib_service *)item)->facts;
-    const struct advertisement *a = kept_attributes(facts);
-    const struct advertisement *b = key;
-    struct function_identity identity = identity_view(facts->identity);
-    return function_identity_equal(&identity, &b->identity) &&
-           text_list_same(&a->resources, &b->resources) && text_list_same(&a->tags, &b->tags) &&
-           span_equal(a->scope, b->scope) && span_equal(a->origin, b->origin) &&
-           a->hops_left == b->hops_left && a->cost == b->cost && a->doubted == b->doubted &&
-           a->unreachable == b->unreachable && a->uncompressed == b->uncompressed &&
-           text_list_equal(&a->path, &b->path) && span_equal(a->spec_digest, b->spec_digest) &&
-           (a->spec.size > 0) == (b->spec.size > 0);
+    struct advertisement facts = kept_view(&((const struct rib_service *)item)->facts);
+    const struct advertisement *other = key;
+    facts.preference = other->preference;
+    facts.ttl_ns = other->ttl_ns;
+    facts.timeout_ms = other->timeout_ms;
+    return rib_advertisement_equal(&facts, other);
 }
 
 static bool
@@ -76,7 +72,9 @@ init_link(struct rib *rib, uint32_t index)
     list_init(&link->waiting);
     list_init(&link->blocked);
     link->next_sharing = index;
-    rib_damping_init_link(rib, index);
+    map_init_by_number(&link->flaps, mem, offsetof(struct rib_flaps, route_id));
+    list_init(&link->gone);
+    rib_policies_init_link(rib, index);
     rib_slots_init(rib, index);
 }
 
@@ -102,7 +100,8 @@ rib_create(const struct rib_config *config)
     map_init(&rib->names, mem, name_same);
     map_init(&rib->offers, mem, offer_same);
     kept_table_init(&rib->kept, mem, config->hash_key);
-    rib_events_init(rib);
+    fifo_init(&rib->events[RIB_EVENT_REJECTED], mem);
+    fifo_init(&rib->events[RIB_EVENT_PRUNED], mem);
     list_init(&rib->offer_changes);
     list_init(&rib->offers_waiting);
     list_init(&rib->transit_changes);
@@ -130,7 +129,6 @@ rib_add_link(struct rib *rib)
     uint32_t link = rib->config.link_count;
     CHECK(link < rib->config.link_room);
     init_link(rib, link);
-    rib_policies_init_link(rib, link);
     rib->links[link].retired = true;
     if (!rib_slots_reserve(rib, link)) {
         rib_slots_destroy(rib, link);
@@ -203,7 +201,8 @@ rib_free(struct rib *rib)
     map_destroy(&rib->offers);
     kept_table_destroy(&rib->kept);
     rib_policies_destroy(rib);
-    rib_events_destroy(rib);
+    fifo_destroy(&rib->events[RIB_EVENT_REJECTED]);
+    fifo_destroy(&rib->events[RIB_EVENT_PRUNED]);
     arena_destroy(&rib->scratch);
     arena_destroy(&rib->candidate_scratch);
     arena_destroy(&rib->transit_scratch);

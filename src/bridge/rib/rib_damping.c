@@ -213,14 +213,6 @@ rib_damping_settle(struct rib *rib, struct rib_flaps *flaps)
     }
 }
 
-void
-rib_damping_init_link(struct rib *rib, uint32_t link)
-{
-    map_init_by_number(
-        &rib->links[link].flaps, rib->config.mem, offsetof(struct rib_flaps, route_id));
-    list_init(&rib->links[link].gone);
-}
-
 /* Every record is due, and says nothing: rib_work() judges what it held back, and forgets it. */
 static void
 let_all_go(struct rib *rib)

@@ -5,22 +5,6 @@
 #include "base/log.h"
 #include "bridge/rib/rib_state.h"
 
-void
-rib_events_init(struct rib *rib)
-{
-    for (int kind = 0; kind < RIB_EVENT_KIND_COUNT; kind++) {
-        fifo_init(&rib->events[kind], rib->config.mem);
-    }
-}
-
-void
-rib_events_destroy(struct rib *rib)
-{
-    for (int kind = 0; kind < RIB_EVENT_KIND_COUNT; kind++) {
-        fifo_destroy(&rib->events[kind]);
-    }
-}
-
 static void
 keep(struct rib *rib, const struct rib_event *event)
 {

@@ -31,15 +31,7 @@ leave_walk(struct rib *rib, struct rib_export *exported)
     list_remove(&exported->in_link);
 }
 
-/* `hash` is the name's. */
-static struct rib_export *
-find_export(const struct rib *rib, uint32_t link, const struct advertisement *out, uint64_t hash)
-{
-    struct rib_export_key key = { .out = out };
-    return map_find(&rib->links[link].exports, hash, &key);
-}
-
-/* Any export of this name: they all stand for one function. */
+/* Any export of this name: they all stand for one function. `hash` is the name's. */
 static const struct rib_export *
 find_holder(const struct rib *rib, uint32_t link, const struct advertisement *out, uint64_t hash)
 {
@@ -128,19 +120,6 @@ export_create(struct rib *rib, uint32_t link, uint64_t route_id,
     return exported;
 }
 
-/* A withdrawn export has given up its name already. */
-static void
-export_give_up_name(struct rib *rib, struct rib_export *exported)
-{
-    const struct advertisement out = rib_export_out(exported);
-    struct rib_export_key key = { .out = &out };
-    void *removed = map_remove(
-        &rib->links[exported->link].exports, rib_hash_name(rib, out.identity.name), &key);
-    CHECK(removed == exported);
-    leave_walk(rib, exported);
-    rib->links[exported->link].counts.exports--;
-}
-
 /* In no table any more. */
 static void
 export_forget(struct rib *rib, struct rib_export *exported)
@@ -166,6 +145,10 @@ take_route(struct rib *rib, struct rib_export *old, struct rib_export *exported)
     const void *replaced =
         map_replace(&rib->links[exported->link].routes, hash, &exported->route_id, exported);
     CHECK(replaced == old);
+    /* The far side knows the route as `old` was told, also before its withdrawal was announced, or a moment after that. */
+    exported->epoch = old->epoch;
+    exported->digest = old->digest;
+    exported->told_at = old->told_at;
     export_forget(rib, old);
 }
 
@@ -256,12 +239,6 @@ export_add(struct rib *rib, uint32_t link, const struct policy_verdict *verdict,
     if (exported == NULL) {
         return NULL;
     }
-    if (gone != NULL) {
-        /* Before its withdrawal was announced, which this replaces; or a moment after that. */
-        exported->epoch = gone->epoch;
-        exported->digest = gone->digest;
-        exported->told_at = gone->told_at;
-    }
     if (!export_index(rib, exported, gone)) {
         export_destroy(rib, exported);
         return NULL;
@@ -287,9 +264,6 @@ export_rewrite(struct rib *rib, struct rib_export *old, const struct policy_verd
     if (exported == NULL) {
         return; /* What was said before stays on show until there is memory again. */
     }
-    exported->epoch = old->epoch;
-    exported->digest = old->digest;
-    exported->told_at = old->told_at;
     LIST_EACH (struct rib_slot, slot, &old->slots, in_export) {
         slot->exported = exported;
         list_move(&exported->slots, &slot->in_export);
@@ -395,8 +369,9 @@ settle_slot(
         list_push(&rib->links[link].waiting, &slot->in_export);
         return;
     }
+    const struct rib_export_key key = { .out = &verdict->out };
     struct rib_export *exported =
-        holder == NULL ? NULL : find_export(rib, link, &verdict->out, hash);
+        holder == NULL ? NULL : map_find(&rib->links[link].exports, hash, &key);
     if (exported == NULL) {
         exported = export_add(rib, link, verdict, slot->service, number);
     }
@@ -514,7 +489,12 @@ withdraw(
 {
     uint32_t link = exported->link;
     const struct advertisement out = rib_export_out(exported);
-    export_give_up_name(rib, exported);
+    const struct rib_export_key key = { .out = &out };
+    uint64_t name = rib_hash_name(rib, out.identity.name);
+    const void *removed = map_remove(&rib->links[link].exports, name, &key);
+    CHECK(removed == exported);
+    leave_walk(rib, exported);
+    rib->links[link].counts.exports--;
     const struct rib_event event = {
         .kind = RIB_EVENT_PRUNED,
         .link = link,
@@ -526,7 +506,6 @@ withdraw(
         .renamed_to = renamed_to,
     };
     rib_note_event(rib, &event);
-    uint64_t name = rib_hash_name(rib, out.identity.name);
     bool name_is_free = find_holder(rib, link, &out, name) == NULL;
     list_remove(&exported->change);
     if (rib_export_announced(rib, exported)) {
@@ -695,9 +674,7 @@ service_create(struct rib *rib, const struct advertisement *from, uint64_t hash)
     const struct advertisement facts = kept_view(&service->facts);
     service->name = rib_name_ensure(rib, &facts.identity);
     if (service->name == NULL || !map_insert(&rib->services, hash, service)) {
-        if (service->name != NULL) {
-            rib_name_drop_if_unused(rib, service->name);
-        }
+        rib_name_drop_if_unused(rib, service->name);
         service_free(rib, service);
         return NULL;
     }

@@ -30,19 +30,6 @@ import_leave(struct rib *rib, struct rib_import *import)
     hearing->confirmed -= import->epoch == hearing->epoch;
 }
 
-/* false: no memory, nothing changed. */
-static bool
-import_index(struct rib *rib, struct rib_import *import)
-{
-    uint64_t hash = rib_hash_number(rib, import->route_id);
-    if (!map_insert(&rib->links[import->link].imports, hash, import)) {
-        return false;
-    }
-    import_enter(rib, import);
-    rib_note_arrival(rib, import);
-    return true;
-}
-
 /* In no table any more. */
 static void
 import_destroy(struct rib *rib, struct rib_import *import)
@@ -50,18 +37,6 @@ import_destroy(struct rib *rib, struct rib_import *import)
     kept_drop(&rib->kept, &import->in);
     kept_drop(&rib->kept, &import->out);
     mem_give(rib->config.mem, import, sizeof(*import));
-}
-
-/* It goes for good, after it was retired. */
-static void
-forget_import(struct rib *rib, struct rib_import *import)
-{
-    uint64_t hash = rib_hash_number(rib, import->route_id);
-    rib_mark_judged(rib, import);
-    map_remove(&rib->links[import->link].imports, hash, &import->route_id);
-    rib_note_departure(rib, import);
-    import_leave(rib, import);
-    import_destroy(rib, import);
 }
 
 /* Whether everybody in the cluster can read its tags when ours is among them. */
@@ -273,6 +248,19 @@ retire(struct rib *rib, struct rib_import *import)
     }
 }
 
+/* It goes for good. */
+static void
+forget_import(struct rib *rib, struct rib_import *import)
+{
+    uint64_t hash = rib_hash_number(rib, import->route_id);
+    retire(rib, import);
+    rib_mark_judged(rib, import);
+    map_remove(&rib->links[import->link].imports, hash, &import->route_id);
+    rib_note_departure(rib, import);
+    import_leave(rib, import);
+    import_destroy(rib, import);
+}
+
 /* Where its verdict puts it. */
 static void
 settle_import(struct rib *rib, struct rib_import *import, const struct policy_verdict *verdict,
@@ -371,13 +359,10 @@ serve_blocked(struct rib *rib, uint32_t link)
 void
 rib_choose_again(struct rib *rib, struct rib_import *import)
 {
-    if (import->state == RIB_IMPORT_CANDIDATE) {
-        const struct list *candidates = &import->offer->candidates;
-        if (candidates->next != candidates->prev) {
-            rib_offer_decide(rib, import->offer);
-        } else {
-            rib_offer_show(rib, import->offer);
-        }
+    if (import->state == RIB_IMPORT_CANDIDATE && rib_has_choice(import->offer)) {
+        rib_offer_decide(rib, import->offer);
+    } else if (import->state == RIB_IMPORT_CANDIDATE) {
+        rib_offer_show(rib, import->offer);
     }
 }
 
@@ -417,13 +402,15 @@ learn(struct rib *rib, uint32_t link, const struct link_route *route, struct rib
     } else if (import != NULL) {
         import->judged = rib->links[link].stamp;
         import->compared = rib->links[link].candidate.stamp;
-        if (!import_index(rib, import)) {
+        if (map_insert(&rib->links[link].imports, rib_hash_number(rib, import->route_id), import)) {
+            import_enter(rib, import);
+            rib_note_arrival(rib, import);
+        } else {
             import_destroy(rib, import);
             import = NULL;
         }
     } else if (known != NULL) {
         /* What it was is not true any more. */
-        retire(rib, known);
         forget_import(rib, known);
     }
     if (import == NULL) {
@@ -580,7 +567,6 @@ rib_drop_import(struct rib *rib, struct rib_import *import, enum prune_reason re
     if (reason == PRUNE_WITHDRAWN) {
         rib_note_withdrawal(rib, import);
     }
-    retire(rib, import);
     forget_import(rib, import);
 }
 

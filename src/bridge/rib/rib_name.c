@@ -49,7 +49,7 @@ rib_name_ensure(struct rib *rib, const struct function_identity *identity)
 void
 rib_name_drop_if_unused(struct rib *rib, struct rib_name *name)
 {
-    if (name->providers == 0 && name->pins == 0 && list_empty(&name->offers)) {
+    if (name != NULL && name->providers == 0 && name->pins == 0 && list_empty(&name->offers)) {
         struct span text = identity_name(name->identity);
         map_remove(&rib->names, rib_hash_name(rib, text), &text);
         rib_name_free(rib, name);

@@ -9,37 +9,12 @@
 #include "bridge/rib/rib_decide.h"
 #include "bridge/rib/rib_state.h"
 
-static uint64_t
-hash_offer(const struct rib *rib, const struct rib_offer *offer)
-{
-    const struct function_identity identity = rib_offer_identity(offer);
-    const struct text_list resources = rib_offer_resources(offer);
-    return rib_hash_identity(rib, &identity, &resources);
-}
-
 /* In no table any more. */
 static void
 offer_destroy(struct rib *rib, struct rib_offer *offer)
 {
     kept_drop(&rib->kept, &offer->key);
     mem_give(rib->config.mem, offer, sizeof(*offer));
-}
-
-static struct rib_offer *
-offer_create(struct rib *rib, const struct advertisement *out)
-{
-    struct rib_offer *offer = mem_take(rib->config.mem, sizeof(*offer));
-    if (offer == NULL) {
-        return NULL;
-    }
-    if (!kept_set(&rib->kept, &offer->key, out)) {
-        offer_destroy(rib, offer);
-        return NULL;
-    }
-    list_init(&offer->candidates);
-    list_init(&offer->change);
-    list_init(&offer->transit_change);
-    return offer;
 }
 
 struct rib_offer *
@@ -51,17 +26,20 @@ rib_offer_ensure(struct rib *rib, const struct advertisement *out)
     if (offer != NULL) {
         return offer;
     }
-    offer = offer_create(rib, out);
-    struct rib_name *name = offer == NULL ? NULL : rib_name_ensure(rib, &out->identity);
-    if (name == NULL || !map_insert(&rib->offers, hash, offer)) {
-        if (name != NULL) {
-            rib_name_drop_if_unused(rib, name);
-        }
-        if (offer != NULL) {
-            offer_destroy(rib, offer);
-        }
+    offer = mem_take(rib->config.mem, sizeof(*offer));
+    if (offer == NULL) {
         return NULL;
     }
+    struct rib_name *name =
+        kept_set(&rib->kept, &offer->key, out) ? rib_name_ensure(rib, &out->identity) : NULL;
+    if (name == NULL || !map_insert(&rib->offers, hash, offer)) {
+        rib_name_drop_if_unused(rib, name);
+        offer_destroy(rib, offer);
+        return NULL;
+    }
+    list_init(&offer->candidates);
+    list_init(&offer->change);
+    list_init(&offer->transit_change);
     offer->name = name;
     list_push(&name->offers, &offer->in_name);
     rib->counts.offers++;
@@ -74,7 +52,7 @@ offer_free(struct rib *rib, struct rib_offer *offer)
     const struct advertisement key = kept_view(&offer->key);
     struct rib_name *name = offer->name;
     rib_transit_end(rib, offer);
-    map_remove(&rib->offers, hash_offer(rib, offer), &key);
+    map_remove(&rib->offers, rib_hash_identity(rib, &key.identity, &key.resources), &key);
     list_remove(&offer->in_name);
     list_remove(&offer->change);
     rib->counts.offers--;
@@ -119,10 +97,10 @@ is_covered(const struct rib_import *import, const struct rib_name *name)
     return false;
 }
 
-/* Whether nodes of the cluster itself leave room for this import under their name. */
-static bool
-is_eligible(const struct rib *rib, const struct rib_import *import, const struct rib_name *name)
+bool
+rib_may_offer(const struct rib *rib, const struct rib_import *import)
 {
+    const struct rib_name *name = import->offer->name;
     return !defers_to_local(rib, import, name) || !is_covered(import, name);
 }
 
@@ -150,7 +128,7 @@ best_candidate(const struct rib *rib, const struct rib_offer *offer)
 {
     struct rib_import *best = NULL;
     LIST_EACH (struct rib_import, import, &offer->candidates, in_offer) {
-        bool wins = is_eligible(rib, import, offer->name) && is_better(rib, import, best);
+        bool wins = rib_may_offer(rib, import) && is_better(rib, import, best);
         best = wins ? import : best;
     }
     return best;
@@ -211,16 +189,10 @@ rib_offer_add(struct rib *rib, struct rib_offer *offer, struct rib_import *impor
     list_push(&offer->candidates, &import->in_offer);
     offer->lost_to_outage = false;
     /* Against the best so far only: a neighbour may announce one function under any number of routes. */
-    if (is_eligible(rib, import, offer->name) && is_better(rib, import, offer->chosen)) {
+    if (rib_may_offer(rib, import) && is_better(rib, import, offer->chosen)) {
         offer->chosen = import;
     }
     rib_offer_show(rib, offer);
-}
-
-bool
-rib_may_offer(const struct rib *rib, const struct rib_import *import)
-{
-    return is_eligible(rib, import, import->offer->name);
 }
 
 void
@@ -242,7 +214,7 @@ rib_offer_decided_by(const struct rib *rib, const struct rib_offer *offer)
     }
     struct rib_rank chosen = rib_rank_of(rib, offer->chosen);
     LIST_EACH (const struct rib_import, import, &offer->candidates, in_offer) {
-        if (is_eligible(rib, import, offer->name)) {
+        if (rib_may_offer(rib, import)) {
             bool wins;
             struct rib_rank other = rib_rank_of(rib, import);
             uint32_t step = rib_decide(&chosen, &other, &wins);

@@ -7,29 +7,27 @@
 
 /* ---- The policy in use ---- */
 
-static void
-give_uses(struct rib *rib, struct rib_link *port)
+/* Bytes of rib_link.uses. */
+static size_t
+uses_size(const struct policy *policy)
 {
-    for (int direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
-        mem_give(rib->config.mem, port->uses[direction], port->uses_size[direction]);
-        port->uses[direction] = NULL;
-        port->uses_size[direction] = 0;
-    }
+    return policy == NULL ? 0
+                          : ((size_t)policy_rule_count(policy, POLICY_EXPORT) +
+                                policy_rule_count(policy, POLICY_IMPORT) + 2) *
+                                sizeof(struct rib_rule_use);
 }
 
+/* Replace the link's counters by those for the policy that it gets next. false: no memory, nothing changed. */
 static bool
-take_uses(struct rib *rib, const struct policy *policy, struct rib_link *port)
+renew_uses(struct rib *rib, struct rib_link *port, const struct policy *policy)
 {
-    for (int direction = POLICY_EXPORT; policy != NULL && direction <= POLICY_IMPORT; direction++) {
-        size_t count = policy_rule_count(policy, (enum policy_direction)direction) + (size_t)1;
-        port->uses_size[direction] = count * sizeof(struct rib_rule_use);
-        port->uses[direction] = mem_take(rib->config.mem, port->uses_size[direction]);
-        if (port->uses[direction] == NULL) {
-            port->uses_size[direction] = 0;
-            give_uses(rib, port);
-            return false;
-        }
+    struct rib_rule_use *uses =
+        policy == NULL ? NULL : mem_take(rib->config.mem, uses_size(policy));
+    if (policy != NULL && uses == NULL) {
+        return false;
     }
+    mem_give(rib->config.mem, port->uses, uses_size(port->policy));
+    port->uses = uses;
     return true;
 }
 
@@ -69,8 +67,7 @@ rib_policies_init(struct rib *rib)
     for (uint32_t i = 0; i < rib->config.link_count; i++) {
         struct rib_link *port = &rib->links[i];
         struct policy *policy = rib->config.policies[i];
-        rib_policies_init_link(rib, i);
-        if (!take_uses(rib, policy, port)) {
+        if (!renew_uses(rib, port, policy)) {
             return false;
         }
         port->policy = policy_ref(policy);
@@ -86,7 +83,7 @@ rib_policies_destroy(struct rib *rib)
     for (uint32_t i = 0; i < rib->config.link_count; i++) {
         struct rib_link *port = &rib->links[i];
         rib_forget_candidate(rib, i);
-        give_uses(rib, port);
+        mem_give(rib->config.mem, port->uses, uses_size(port->policy));
         policy_unref(port->policy);
         policy_unref(port->old);
     }
@@ -138,14 +135,8 @@ rib_replace_policy(struct rib *rib, uint32_t link, struct policy *policy)
 {
     rib->changes++;
     struct rib_link *port = &rib->links[link];
-    struct rib_link next = { .policy = NULL };
-    if (port->old != NULL || !take_uses(rib, policy, &next)) {
+    if (port->old != NULL || !renew_uses(rib, port, policy)) {
         return false;
-    }
-    give_uses(rib, port);
-    for (int direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
-        port->uses[direction] = next.uses[direction];
-        port->uses_size[direction] = next.uses_size[direction];
     }
     /* What it judged speaks of its rules until it is judged again. */
     port->old = port->policy;
@@ -264,7 +255,9 @@ find_use(const struct rib_link *port, enum policy_direction direction, uint32_t 
     }
     uint32_t count = policy_rule_count(port->policy, direction);
     CHECK(rule == POLICY_NO_RULE || rule < count);
-    return &port->uses[direction][rule == POLICY_NO_RULE ? count : rule];
+    uint32_t first =
+        direction == POLICY_EXPORT ? 0 : policy_rule_count(port->policy, POLICY_EXPORT) + 1;
+    return &port->uses[first + (rule == POLICY_NO_RULE ? count : rule)];
 }
 
 struct rib_rule_use

@@ -166,9 +166,7 @@ struct rib_link {
     uint32_t stamp; /* counts policies and periods: whatever has another was not judged by these */
     struct policy_period period; /* of `policy`, around rib.now */
     uint64_t left;               /* slots and imports that `policy` did not judge in this period */
-    struct rib_rule_use
-        *uses[2]; /* by enum policy_direction; one a rule, and the default's behind them */
-    size_t uses_size[2];
+    struct rib_rule_use *uses;   /* of export, then import: each rule's and the default's */
     struct rib_candidate candidate;
     struct rib_walk judging;
     struct rib_walk comparing;
@@ -263,7 +261,7 @@ struct rib {
 /* rib_name.c */
 struct rib_name *rib_name_ensure(struct rib *rib, const struct function_identity *identity);
 struct rib_name *rib_name_find(const struct rib *rib, struct span name);
-void rib_name_drop_if_unused(struct rib *rib, struct rib_name *name);
+void rib_name_drop_if_unused(struct rib *rib, struct rib_name *name); /* NULL is allowed */
 void rib_name_free(struct rib *rib, struct rib_name *name);
 uint64_t rib_hash_name(const struct rib *rib, struct span name);
 uint64_t rib_hash_identity(const struct rib *rib, const struct function_identity *identity,
@@ -302,9 +300,6 @@ void rib_service_judged(struct rib *rib, uint32_t link, const struct rib_service
 /* Compare a service for this link, and for the following ones that have the same policy and candidate. Returns for how many. */
 uint32_t rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *service);
 
-/* rib_events.c */
-void rib_events_init(struct rib *rib);
-void rib_events_destroy(struct rib *rib);
 /* Count, keep and log it; its number and time are set here. */
 void rib_note_event(struct rib *rib, const struct rib_event *event);
 /* A function was lost for lack of memory: count it, and warn at most once a second. `link` may be RIB_LINKS_MAX: all links. */
@@ -410,7 +405,6 @@ struct rib_flaps *rib_damping_due(const struct rib *rib, struct rib_import **imp
 /* That was dealt with: the record is forgotten, or due later. */
 void rib_damping_settle(struct rib *rib, struct rib_flaps *flaps);
 bool rib_damping_has_work(const struct rib *rib);
-void rib_damping_init_link(struct rib *rib, uint32_t link);
 void rib_damping_destroy(struct rib *rib);
 
 /* rib_sweep.c: go on with the walks of rib_hearing, over at most `budget` imports. Returns over how many. */
