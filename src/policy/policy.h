@@ -304,22 +304,13 @@ MUST_CHECK enum policy_evaluation policy_evaluate(const struct policy *policy,
     enum policy_direction direction, const struct advertisement *advertisement, struct wall at,
     struct arena *arena, struct policy_verdict *verdict);
 
-struct policy_name_verdict {
-    enum policy_action action;
-    uint32_t rule; /* these three as in struct policy_verdict */
-    struct span rule_id;
-    struct span reason;
-    struct span name; /* POLICY_ACCEPT: after renaming; borrows from the input or the arena */
-    bool replies;     /* POLICY_ACCEPT: of the rule */
-};
-
 /*
  * Judge a topic or service by its section; NULL denies. Only a rename takes memory. The topics `mpreg`, `mpreg.**` and
  * `reply.mpreg-bridge.**` are denied before and after a rename. An accepted service has a name, a dot and a namespace.
  */
 MUST_CHECK enum policy_evaluation policy_evaluate_name(const struct policy *section,
     enum policy_direction direction, struct span name, struct wall at, struct arena *arena,
-    struct policy_name_verdict *verdict);
+    struct policy_verdict *verdict);
 
 enum policy_topic_side {
     POLICY_TOPICS_MATCHED = 0,

@@ -358,21 +358,10 @@ policy_evaluate(const struct policy *policy, enum policy_direction direction,
 
 enum policy_evaluation
 policy_evaluate_name(const struct policy *section, enum policy_direction direction,
-    struct span name, struct wall at, struct arena *arena, struct policy_name_verdict *verdict)
+    struct span name, struct wall at, struct arena *arena, struct policy_verdict *verdict)
 {
     const struct advertisement named = { .identity = { .name = name } };
-    struct policy_verdict whole;
-    enum policy_evaluation evaluation =
-        policy_evaluate(section, direction, &named, at, arena, &whole);
-    *verdict = (struct policy_name_verdict){
-        .action = whole.action,
-        .rule = whole.rule,
-        .rule_id = whole.rule_id,
-        .reason = whole.reason,
-        .name = whole.out.identity.name,
-        .replies = whole.replies,
-    };
-    return evaluation;
+    return policy_evaluate(section, direction, &named, at, arena, verdict);
 }
 
 struct wall

@@ -103,14 +103,14 @@ check_verdicts(const struct policy *policy, struct arena *arena)
 
 static bool
 is_subscribed(const struct policy *section, enum policy_direction direction,
-    const struct policy_name_verdict *verdict, struct arena *arena)
+    const struct policy_verdict *verdict, struct arena *arena)
 {
     struct text_list patterns;
     bool found = false;
     CHECK(policy_rule_topics(
         section, direction, verdict->rule, POLICY_TOPICS_RESULTING, arena, &patterns));
     for (uint32_t i = 0; i < patterns.count; i++) {
-        found = found || pubsub_topic_matches(patterns.items[i], verdict->name, false);
+        found = found || pubsub_topic_matches(patterns.items[i], verdict->out.identity.name, false);
     }
     return found;
 }
@@ -121,13 +121,13 @@ check_section(const struct policy *policy, enum policy_subject subject, struct a
     const struct policy *section = policy_section(policy, subject);
     for (size_t i = 0; i < 2 * COUNT_OF(names); i++) {
         enum policy_direction direction = i % 2 == 0 ? POLICY_EXPORT : POLICY_IMPORT;
-        struct policy_name_verdict verdict;
+        struct policy_verdict verdict;
         CHECK(policy_evaluate_name(section, direction, names[i / 2], AT, arena, &verdict) !=
               POLICY_OUT_OF_MEMORY);
         if (verdict.action == POLICY_ACCEPT) {
-            check_name(verdict.name);
+            check_name(verdict.out.identity.name);
             CHECK(!policy_is_reserved(subject, names[i / 2]));
-            CHECK(!policy_is_reserved(subject, verdict.name));
+            CHECK(!policy_is_reserved(subject, verdict.out.identity.name));
             CHECK(is_subscribed(section, direction, &verdict, arena));
         }
     }

@@ -129,15 +129,15 @@ one_rule_is_covered(struct scene *scene)
     const struct policy *section = policy_section(policy, POLICY_TOPICS);
     bool right = true;
     for (uint32_t i = 0; right && i < NAMES; i++) {
-        struct policy_name_verdict verdict;
+        struct policy_verdict verdict;
         struct span name = text_of(scene, &shapes[i % 2], true);
         CHECK(policy_evaluate_name(section, POLICY_EXPORT, name, AT, &scene->arena, &verdict) ==
               POLICY_EVALUATED);
         right = covers(scene, section, POLICY_TOPICS_MATCHED, name);
         if (right && verdict.action == POLICY_ACCEPT) {
             scene->accepted_count++;
-            right = covers(scene, section, POLICY_TOPICS_RESULTING, verdict.name) &&
-                    !is_reserved(name) && !is_reserved(verdict.name);
+            right = covers(scene, section, POLICY_TOPICS_RESULTING, verdict.out.identity.name) &&
+                    !is_reserved(name) && !is_reserved(verdict.out.identity.name);
         }
     }
     policy_unref(policy);
@@ -159,7 +159,7 @@ breaks(struct scene *scene, const struct policy *policy, const struct policy_ass
     struct span name)
 {
     const struct policy_query *query = &assert->query;
-    struct policy_name_verdict verdict;
+    struct policy_verdict verdict;
     CHECK(policy_evaluate_name(policy_section(policy, assert->subject), assert->direction, name, AT,
               &scene->arena, &verdict) == POLICY_EVALUATED);
     size_t dot = span_find(name, '.');
@@ -172,7 +172,7 @@ breaks(struct scene *scene, const struct policy *policy, const struct policy_ass
     }
     return verdict.action == POLICY_ACCEPT &&
            (query->as_functions.count == 0 ||
-               matches(scene, query->as_functions.items[0], verdict.name));
+               matches(scene, query->as_functions.items[0], verdict.out.identity.name));
 }
 
 static bool

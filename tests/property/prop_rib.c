@@ -171,7 +171,7 @@ exports_are_right(struct rib_world *world)
             }
             denied_count += denied;
         }
-        struct rib_denied entry;
+        struct rib_service_view entry;
         size_t cursor = 0;
         uint64_t listed = 0;
         while (rib_each_denied(world->rig.rib, link, &cursor, &entry)) {

@@ -299,11 +299,12 @@ rib_rig_export(const struct rib_rig *rig, uint32_t link, const char *name)
 
 /* Whether `name` is denied on the link; *denied says why. */
 static inline bool
-rib_rig_denied(const struct rib_rig *rig, uint32_t link, const char *name, struct rib_denied *found)
+rib_rig_denied(
+    const struct rib_rig *rig, uint32_t link, const char *name, struct rib_service_view *found)
 {
     size_t cursor = 0;
     while (rib_each_denied(rig->rib, link, &cursor, found)) {
-        if (span_is(found->identity.name, name)) {
+        if (span_is(found->facts.identity.name, name)) {
             return true;
         }
     }

@@ -142,14 +142,14 @@ static void
 list_denied(struct question *question, uint32_t link)
 {
     const struct rib *rib = bridge_rib(question->admin->bridge);
-    struct rib_denied denied;
+    struct rib_service_view denied;
     while (goes_on(question) && rib_each_denied(rib, link, &question->place.cursor, &denied)) {
-        if (!wants(question, denied.identity.name, SPAN_NONE)) {
+        if (!wants(question, denied.facts.identity.name, SPAN_NONE)) {
             continue;
         }
-        json_t *json = describe_identity(question, link, SIDE_DENIED, &denied.identity);
-        (void)json_object_set_new(json, "tags", admin_texts(&denied.tags));
-        (void)json_object_set_new(json, "resources", admin_texts(&denied.resources));
+        json_t *json = describe_identity(question, link, SIDE_DENIED, &denied.facts.identity);
+        (void)json_object_set_new(json, "tags", admin_texts(&denied.facts.tags));
+        (void)json_object_set_new(json, "resources", admin_texts(&denied.facts.resources));
         describe_refusal(json, denied.reason, denied.rule_id, denied.rule_reason);
         admin_stream_add(&question->stream, json);
     }

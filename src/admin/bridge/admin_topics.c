@@ -42,14 +42,14 @@ describe_recent(const struct admin_link *link, enum policy_direction direction, 
     arena_init(&arena, mem);
     while ((seen = bridge_next_topic(link->admin->bridge, link->stats.index, direction, seen)) !=
            NULL) {
-        struct policy_name_verdict verdict;
+        struct policy_verdict verdict;
         bool accepts = policy_evaluate_name(admin_section_of(link, POLICY_TOPICS), direction,
                            seen->topic, link->now.wall, &arena, &verdict) == POLICY_EVALUATED &&
                        verdict.action == POLICY_ACCEPT;
         (void)json_array_append_new(list,
             with_use(
                 json_pack("{s:o,s:o,s:o,s:s,s:o,s:o}", "topic", admin_text(seen->topic), "as",
-                    admin_text_or_null(accepts ? verdict.name : SPAN_NONE), "rule",
+                    admin_text_or_null(accepts ? verdict.out.identity.name : SPAN_NONE), "rule",
                     admin_text(verdict.rule_id), "result", topic_result_name(seen->result),
                     "reason",
                     seen->result == TOPIC_DENIED && verdict.reason.size > 0

@@ -557,18 +557,6 @@ const struct rib_import *rib_each_import(const struct rib *rib, uint32_t link, u
 /* What the advertisements of all links and the cluster have but for their names, each combination once. */
 const struct advertisement *rib_each_attributes(const struct rib *rib, size_t *cursor);
 
-/* Cluster functions that a link's export policy denies, one after the other. */
-struct rib_denied {
-    struct function_identity identity;
-    struct text_list tags;
-    struct text_list resources;
-    enum prune_reason reason;
-    struct span rule_id;
-    struct span rule_reason;
-};
-bool rib_each_denied(
-    const struct rib *rib, uint32_t link, uint64_t *cursor, struct rib_denied *denied);
-
 /* A function of our cluster, and what is made of it for a link. */
 struct rib_service_view {
     struct advertisement facts;        /* as export policy sees it */
@@ -578,6 +566,9 @@ struct rib_service_view {
     struct span rule_reason;
 };
 bool rib_each_service(
+    const struct rib *rib, uint32_t link, uint64_t *cursor, struct rib_service_view *view);
+/* Only those that the link's export policy denies. */
+bool rib_each_denied(
     const struct rib *rib, uint32_t link, uint64_t *cursor, struct rib_service_view *view);
 
 struct rib_counts {

@@ -574,7 +574,7 @@ stays_denied(const struct rib *rib, const struct rib_service *service, uint32_t 
     if (verdict->action == POLICY_ACCEPT || !rib_flag_get(&rib->links[link], RIB_DENIED, service)) {
         return false;
     }
-    const struct rib_denied before = rib_service_denial(rib, link, service);
+    const struct rib_service_view before = rib_view_service(rib, link, service);
     return before.reason == reason && span_equal(before.rule_id, verdict->rule_id);
 }
 

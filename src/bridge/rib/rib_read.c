@@ -157,23 +157,9 @@ rib_each_service(
 {
     struct rib_service *service;
     while ((service = map_scan(&rib->services, cursor)) != NULL) {
-        if (rib_flag_get(&rib->links[link], RIB_DENIED, service)) {
-            const struct rib_denied denied = rib_service_denial(rib, link, service);
-            *view = (struct rib_service_view){
-                .facts = kept_view(&service->facts),
-                .reason = denied.reason,
-                .rule_id = denied.rule_id,
-                .rule_reason = denied.rule_reason,
-            };
-            return true;
-        }
-        const struct rib_slot *slot = rib_slot_find(rib, link, service);
-        if (slot != NULL) {
-            *view = (struct rib_service_view){
-                .facts = kept_view(&service->facts),
-                .exported = slot->exported,
-                .rule_id = slot->rule_id,
-            };
+        if (rib_flag_get(&rib->links[link], RIB_DENIED, service) ||
+            rib_slot_find(rib, link, service) != NULL) {
+            *view = rib_view_service(rib, link, service);
             return true;
         }
     }
@@ -181,12 +167,13 @@ rib_each_service(
 }
 
 bool
-rib_each_denied(const struct rib *rib, uint32_t link, uint64_t *cursor, struct rib_denied *denied)
+rib_each_denied(
+    const struct rib *rib, uint32_t link, uint64_t *cursor, struct rib_service_view *view)
 {
     struct rib_service *service;
     while ((service = map_scan(&rib->services, cursor)) != NULL) {
         if (rib_flag_get(&rib->links[link], RIB_DENIED, service)) {
-            *denied = rib_service_denial(rib, link, service);
+            *view = rib_view_service(rib, link, service);
             return true;
         }
     }

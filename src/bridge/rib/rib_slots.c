@@ -182,35 +182,36 @@ rib_service_export(const struct rib *rib, uint32_t link, const struct rib_servic
     return slot == NULL ? NULL : slot->exported;
 }
 
-struct rib_denied
-rib_service_denial(const struct rib *rib, uint32_t link, const struct rib_service *service)
+struct rib_service_view
+rib_view_service(const struct rib *rib, uint32_t link, const struct rib_service *service)
 {
     const struct rib_link *port = &rib->links[link];
-    const struct advertisement facts = kept_view(&service->facts);
     const struct rib_slot *slot = rib_slot_find(rib, link, service);
-    struct rib_denied denied = { .identity = facts.identity,
-        .tags = facts.tags,
-        .resources = facts.resources,
-        .reason = PRUNE_POLICY_REJECTED };
+    struct rib_service_view view = { .facts = kept_view(&service->facts) };
     bool is_old = rib_flag_get(port, RIB_UNJUDGED, service);
     const struct policy *policy = is_old ? port->earlier : port->policy;
+    bool is_denied = rib_flag_get(port, RIB_DENIED, service);
+    if (is_denied) {
+        view.reason = slot != NULL ? slot->reason : PRUNE_POLICY_REJECTED;
+    }
     if (slot != NULL) {
-        denied.reason = slot->reason;
-        denied.rule_id = slot->rule_id;
-        denied.rule_reason =
-            slot->reason == PRUNE_POLICY_REJECTED ? SPAN(RIB_TEXT_WITHHELD) : SPAN_NONE;
+        view.exported = slot->exported;
+        view.rule_id = slot->rule_id;
+        view.rule_reason = is_denied && slot->reason == PRUNE_POLICY_REJECTED
+                               ? SPAN(RIB_TEXT_WITHHELD)
+                               : SPAN_NONE;
     } else if (policy != NULL) {
         struct policy_verdict verdict;
         struct arena scratch;
         arena_init(&scratch, rib->config.mem);
-        enum policy_evaluation result = policy_evaluate(policy, POLICY_EXPORT, &facts,
+        enum policy_evaluation result = policy_evaluate(policy, POLICY_EXPORT, &view.facts,
             is_old ? port->earlier_at : port->period_at, &scratch, &verdict);
         arena_destroy(&scratch);
-        denied.rule_id = verdict.rule_id;
-        denied.rule_reason = verdict.reason;
+        view.rule_id = verdict.rule_id;
+        view.rule_reason = verdict.reason;
         if (result != POLICY_EVALUATED || verdict.action == POLICY_ACCEPT) {
-            denied.reason = PRUNE_LIMIT_EXCEEDED; /* a name was too long, or memory ran out */
+            view.reason = PRUNE_LIMIT_EXCEEDED; /* a name was too long, or memory ran out */
         }
     }
-    return denied;
+    return view;
 }

@@ -351,8 +351,8 @@ void rib_slot_free(struct rib *rib, uint32_t link, struct rib_slot *slot);
 /* The export that the service is part of, or NULL. */
 const struct rib_export *rib_service_export(
     const struct rib *rib, uint32_t link, const struct rib_service *service);
-/* Why a service with RIB_DENIED is denied. */
-struct rib_denied rib_service_denial(
+/* Of a service that has a slot or RIB_DENIED. */
+struct rib_service_view rib_view_service(
     const struct rib *rib, uint32_t link, const struct rib_service *service);
 
 /* rib_twins.c. A service of our own nodes joins or leaves the list of its name. */

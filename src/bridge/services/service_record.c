@@ -134,11 +134,10 @@ service_read(const struct json_doc *doc, uint32_t object, struct arena *arena)
 enum service_result
 service_judge(struct bridge *bridge, struct service_crossing *crossing, struct arena *arena)
 {
-    const struct advertisement named = { .identity.name = crossing->record->service };
     struct policy_verdict verdict;
-    enum policy_evaluation evaluation =
-        policy_evaluate(policy_section(rib_policy(bridge->rib, crossing->link), POLICY_SERVICES),
-            crossing->direction, &named, bridge->now.wall, arena, &verdict);
+    enum policy_evaluation evaluation = policy_evaluate_name(
+        policy_section(rib_policy(bridge->rib, crossing->link), POLICY_SERVICES),
+        crossing->direction, crossing->record->service, bridge->now.wall, arena, &verdict);
     struct service_record *out = &crossing->out;
     *out = *crossing->record;
     out->service = verdict.action == POLICY_ACCEPT ? verdict.out.identity.name : SPAN_NONE;

@@ -59,8 +59,8 @@ export_to(struct bridge *bridge, const struct export *export, struct crossing *c
     const struct link_topics *topics = &bridge->ports[crossing->link].topics;
     enum topic_result result = topic_judge(bridge, crossing);
     if (result == TOPIC_PASSED) {
-        result =
-            interest_wants(topics, crossing->verdict.name) ? export->prepared : TOPIC_NO_INTEREST;
+        result = interest_wants(topics, crossing->verdict.out.identity.name) ? export->prepared
+                                                                             : TOPIC_NO_INTEREST;
     }
     result = result == TOPIC_PASSED ? check_link(bridge, crossing) : result;
     result = result == TOPIC_PASSED ? topic_admit(bridge, crossing) : result;
@@ -69,7 +69,7 @@ export_to(struct bridge *bridge, const struct export *export, struct crossing *c
     }
     struct link_publish frame = export->frame;
     frame.term = topics->heard.term;
-    frame.topic = crossing->verdict.name;
+    frame.topic = crossing->verdict.out.identity.name;
     if (crossing->verdict.replies && may_reply_to(export->reply_to)) {
         const struct reply_route route = {
             .link = crossing->link,

@@ -139,7 +139,7 @@ import_publication(struct bridge *bridge, struct link_publish *publish, struct c
     struct receivers receivers = { .count = 0 };
     enum topic_result result = topic_judge(bridge, crossing);
     if (result == TOPIC_PASSED) {
-        publish->topic = crossing->verdict.name;
+        publish->topic = crossing->verdict.out.identity.name;
         result = carriers_take(bridge, crossing->link, publish->term)
                      ? add_subscribers(bridge, &receivers, publish->topic)
                      : TOPIC_NOT_CARRIER;

@@ -12,7 +12,7 @@ struct crossing {
     struct span topic; /* before our rules rename it; empty for a reply */
     size_t size;       /* of payload and headers */
     bool is_request;   /* it has a reply_to, or a token */
-    struct policy_name_verdict verdict;
+    struct policy_verdict verdict;
 };
 
 /* Make the link's rules those of its policy. false: no memory, and nothing passes. */

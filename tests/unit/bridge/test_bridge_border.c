@@ -46,7 +46,7 @@ expect_reply(uint32_t far, const char *body)
 static uint32_t
 count_withheld(void)
 {
-    struct rib_denied denied;
+    struct rib_service_view denied;
     uint64_t cursor = 0;
     uint32_t count = 0;
     while (rib_each_denied(bridge_rib(rig.bridges[US].bridge), 0, &cursor, &denied)) {

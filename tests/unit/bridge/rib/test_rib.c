@@ -71,7 +71,7 @@ expect_sent(uint32_t index, uint64_t route_id, bool withdrawn)
 static void
 expect_denied(const char *name, enum prune_reason reason)
 {
-    struct rib_denied denied;
+    struct rib_service_view denied;
     ck_assert_msg(rib_rig_denied(&rig, 0, name, &denied), "%s: not denied", name);
     ck_assert_msg(denied.reason == reason, "%s: got %s, want %s", name,
         prune_reason_name(denied.reason), prune_reason_name(reason));
@@ -115,7 +115,7 @@ START_TEST(only_what_policy_accepts_is_exported_and_as_it_says)
     ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->rejects[PRUNE_POLICY_REJECTED], 3);
     expect_denied("math.key", PRUNE_POLICY_REJECTED);
     expect_denied("billing.charge", PRUNE_POLICY_REJECTED);
-    struct rib_denied denied;
+    struct rib_service_view denied;
     ck_assert(rib_rig_denied(&rig, 0, "math.broken", &denied));
     ck_assert(span_is(denied.rule_id, "broken"));
     ck_assert(span_is(denied.rule_reason, "does not work"));

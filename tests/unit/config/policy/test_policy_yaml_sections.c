@@ -93,7 +93,7 @@ static const struct {
 START_TEST(a_compacted_file_judges_names)
 {
     struct policy_file *file = load(sections);
-    struct policy_name_verdict verdict;
+    struct policy_verdict verdict;
     policy_file_compact(file, SIZE_MAX);
     ck_assert_int_eq(
         policy_evaluate_name(policy_section(file->loaded->policy, verdicts[_i].subject),
@@ -101,8 +101,9 @@ START_TEST(a_compacted_file_judges_names)
         POLICY_EVALUATED);
     ck_assert(span_is(verdict.rule_id, verdicts[_i].rule));
     ck_assert_int_eq(verdict.action == POLICY_ACCEPT, verdicts[_i].becomes != NULL);
-    ck_assert(verdicts[_i].becomes == NULL ? verdict.reason.size > 0
-                                           : span_is(verdict.name, verdicts[_i].becomes));
+    ck_assert(verdicts[_i].becomes == NULL
+                  ? verdict.reason.size > 0
+                  : span_is(verdict.out.identity.name, verdicts[_i].becomes));
     ck_assert_int_eq(verdict.replies, verdicts[_i].replies);
 }
 END_TEST
@@ -112,7 +113,7 @@ START_TEST(a_policy_without_rules_for_them_has_no_sections)
     const struct policy *policy = load(HEAD
         "export: {rules: [{id: all, action: accept}]}\ntopics:\n  export:\n    rules:\nservices:\n")
                                       ->loaded->policy;
-    struct policy_name_verdict verdict;
+    struct policy_verdict verdict;
     ck_assert_ptr_eq(policy_section(policy, POLICY_FUNCTIONS), policy);
     ck_assert_ptr_null(policy_section(policy, POLICY_TOPICS));
     ck_assert_ptr_null(policy_section(policy, POLICY_SERVICES));
