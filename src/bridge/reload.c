@@ -199,19 +199,13 @@ all_compared(const struct bridge *bridge)
     return all;
 }
 
-static uint32_t
-withdraw_max_percent(const struct policy *policy)
-{
-    return policy == NULL ? 100 : policy_withdraw_max_percent(policy);
-}
-
 /* A name that is another one from now on vanishes for whoever calls it. The stricter of both policies holds. */
 static bool
 is_guarded(struct bridge *bridge, uint32_t link, enum policy_subject subject)
 {
     struct rib_comparison comparison = bridge_comparison(bridge, link, subject);
-    uint32_t now = withdraw_max_percent(rib_policy(bridge->rib, link));
-    uint32_t then = withdraw_max_percent(bridge->reload.wanted[link]);
+    uint32_t now = policy_settings(rib_policy(bridge->rib, link))->withdraw_max_percent;
+    uint32_t then = policy_settings(bridge->reload.wanted[link])->withdraw_max_percent;
     uint64_t gone = comparison.counts[RIB_VANISHES] + comparison.counts[RIB_RENAMED];
     bridge->reload.guarded_percent = now < then ? now : then;
     return gone * 100 > comparison.accepted * bridge->reload.guarded_percent;

@@ -18,7 +18,8 @@
 
 struct compiler {
     struct arena *arena;
-    struct map ids; /* of the direction's rules so far: struct policy_rule */
+    struct map ids;        /* of the direction's rules so far: struct policy_rule */
+    uint32_t change_count; /* times in the `valid` keys so far */
     struct policy_fault fault;
 };
 
@@ -153,19 +154,21 @@ check_name(struct compiler *compiler, struct span name)
     return policy_is_name(name) || fail(compiler, POLICY_BAD_TEMPLATE, name);
 }
 
+/* Tags, or resources. */
 static bool
-check_tags(struct compiler *compiler, const struct text_list *tags)
+compile_names(
+    struct compiler *compiler, const struct text_list *names, bool are_tags, struct text_list *copy)
 {
-    for (uint32_t i = 0; i < tags->count; i++) {
-        struct span tag = tags->items[i];
-        if (span_starts_with(tag, SPAN(ADVERTISEMENT_TAG_RESERVED))) {
-            return fail(compiler, POLICY_RESERVED_TAG, tag);
+    for (uint32_t i = 0; i < names->count; i++) {
+        struct span name = names->items[i];
+        if (are_tags && span_starts_with(name, SPAN(ADVERTISEMENT_TAG_RESERVED))) {
+            return fail(compiler, POLICY_RESERVED_TAG, name);
         }
-        if (!check_name(compiler, tag)) {
+        if (!check_name(compiler, name)) {
             return false;
         }
     }
-    return true;
+    return copy_list(compiler, names, copy);
 }
 
 static bool
@@ -190,19 +193,6 @@ compile_renames(struct compiler *compiler, const struct policy_rule_source *sour
     rewrites->rename_resources = renames;
     rewrites->rename_resource_count = count;
     return true;
-}
-
-static bool
-compile_added_resources(struct compiler *compiler, const struct policy_rule_source *source,
-    struct policy_rewrites *rewrites)
-{
-    const struct text_list *added = &source->add_resources;
-    for (uint32_t i = 0; i < added->count; i++) {
-        if (!check_name(compiler, added->items[i])) {
-            return false;
-        }
-    }
-    return copy_list(compiler, added, &rewrites->add_resources);
 }
 
 static bool
@@ -231,6 +221,7 @@ compile_conditions(
     more->hops_max = source->has_max_hops ? source->max_hops : UINT32_MAX;
     more->valid_from = source->has_valid_from ? source->valid_from : POLICY_VALID_FROM_EVER;
     more->valid_until = source->has_valid_until ? source->valid_until : POLICY_VALID_FOR_EVER;
+    compiler->change_count += (uint32_t)source->has_valid_from + (uint32_t)source->has_valid_until;
     rule->more = more;
     bool done = compile_version(compiler, source->version, &more->version);
     for (size_t i = 0; done && i < COUNT_OF(lists); i++) {
@@ -254,11 +245,10 @@ compile_rewrites(struct compiler *compiler, const struct policy_rule_source *sou
                &rule->function_ids, &rewrites->function_id) &&
            (source->set_scope.size == 0 || check_name(compiler, source->set_scope)) &&
            copy_text(compiler, source->set_scope, &rewrites->scope) &&
-           check_tags(compiler, &source->add_tags) && check_tags(compiler, &source->remove_tags) &&
-           copy_list(compiler, &source->add_tags, &rewrites->add_tags) &&
-           copy_list(compiler, &source->remove_tags, &rewrites->remove_tags) &&
+           compile_names(compiler, &source->add_tags, true, &rewrites->add_tags) &&
+           compile_names(compiler, &source->remove_tags, true, &rewrites->remove_tags) &&
            compile_renames(compiler, source, rewrites) &&
-           compile_added_resources(compiler, source, rewrites);
+           compile_names(compiler, &source->add_resources, false, &rewrites->add_resources);
 }
 
 static bool
@@ -374,29 +364,15 @@ compile_direction(struct compiler *compiler, const struct policy_source *source,
                        fail(compiler, POLICY_NO_MEMORY, SPAN_NONE));
 }
 
-static uint32_t
-count_changes(const struct policy_source *source)
-{
-    uint32_t count = 0;
-    for (int direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
-        for (uint32_t i = 0; i < source->rule_count[direction]; i++) {
-            const struct policy_rule_source *rule = &source->rules[direction][i];
-            count += (uint32_t)rule->has_valid_from + (uint32_t)rule->has_valid_until;
-        }
-    }
-    return count;
-}
-
 static bool
 compile_changes(
     struct compiler *compiler, const struct policy_source *source, struct policy *policy)
 {
-    uint32_t count = count_changes(source);
-    struct wall *changes = take(compiler, count * sizeof(*changes));
+    struct wall *changes = take(compiler, compiler->change_count * sizeof(*changes));
     if (changes == NULL) {
         return false;
     }
-    count = 0;
+    uint32_t count = 0;
     for (int direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
         for (uint32_t i = 0; i < source->rule_count[direction]; i++) {
             const struct policy_rule_source *rule = &source->rules[direction][i];
@@ -413,6 +389,31 @@ compile_changes(
     return true;
 }
 
+static struct policy_settings
+settings_of(const struct policy_source *source)
+{
+    struct policy_settings settings = {
+        .import_limits = source->import_limits,
+        .overlap = source->overlap,
+        .report = source->report,
+        .withdraw_max_percent = source->has_withdraw_max ? source->withdraw_max_percent : 100,
+        .route_freedom = ROUTE_ANY_ORIGIN,
+    };
+    for (uint32_t direction = 0; direction < COUNT_OF(source->rules); direction++) {
+        for (uint32_t i = 0; i < source->rule_count[direction]; i++) {
+            const struct policy_rule_source *rule = &source->rules[direction][i];
+            settings.passes_through |=
+                direction == POLICY_EXPORT && rule->transit && rule->action == POLICY_ACCEPT;
+            if (rule->has_max_hops || rule->path_includes.count + rule->path_excludes.count > 0) {
+                settings.route_freedom = ROUTE_AS_ANNOUNCED;
+            } else if (rule->origins.count > 0 && settings.route_freedom == ROUTE_ANY_ORIGIN) {
+                settings.route_freedom = ROUTE_ANY_PATH;
+            }
+        }
+    }
+    return settings;
+}
+
 /* POLICY_OK: *policy is filled in. Otherwise *fault, and the arena may have been taken from. */
 static enum policy_result
 compile(const struct policy_source *source, struct policy *policy, struct policy_fault *fault)
@@ -423,24 +424,8 @@ compile(const struct policy_source *source, struct policy *policy, struct policy
         compile_direction(&compiler, source, POLICY_EXPORT, &policy->rules[POLICY_EXPORT]) &&
         compile_direction(&compiler, source, POLICY_IMPORT, &policy->rules[POLICY_IMPORT]) &&
         compile_changes(&compiler, source, policy);
-    policy->route_freedom = ROUTE_ANY_ORIGIN;
-    for (uint32_t direction = 0; direction < COUNT_OF(source->rules); direction++) {
-        for (uint32_t i = 0; i < source->rule_count[direction]; i++) {
-            const struct policy_rule_source *rule = &source->rules[direction][i];
-            policy->passes_through |=
-                direction == POLICY_EXPORT && rule->transit && rule->action == POLICY_ACCEPT;
-            if (rule->has_max_hops || rule->path_includes.count + rule->path_excludes.count > 0) {
-                policy->route_freedom = ROUTE_AS_ANNOUNCED;
-            } else if (rule->origins.count > 0 && policy->route_freedom == ROUTE_ANY_ORIGIN) {
-                policy->route_freedom = ROUTE_ANY_PATH;
-            }
-        }
-    }
-    policy->import_limits = source->import_limits;
+    policy->settings = settings_of(source);
     policy->subject = source->subject;
-    policy->overlap = source->overlap;
-    policy->report = source->report;
-    policy->withdraw_max_percent = source->has_withdraw_max ? source->withdraw_max_percent : 100;
     *fault = done ? (struct policy_fault){ .result = POLICY_OK } : compiler.fault;
     return fault->result;
 }
@@ -572,40 +557,11 @@ policy_rule_limits(const struct policy *policy, enum policy_direction direction,
     return policy->rules[direction].items[rule]->limits;
 }
 
-const struct policy_import_limits *
-policy_import_limits(const struct policy *policy)
+const struct policy_settings *
+policy_settings(const struct policy *policy)
 {
-    return &policy->import_limits;
-}
-
-enum policy_overlap
-policy_overlap(const struct policy *policy)
-{
-    return policy->overlap;
-}
-
-enum policy_report
-policy_report(const struct policy *policy)
-{
-    return policy->report;
-}
-
-bool
-policy_passes_through(const struct policy *policy)
-{
-    return policy->passes_through;
-}
-
-enum route_freedom
-policy_route_freedom(const struct policy *policy)
-{
-    return policy->route_freedom;
-}
-
-uint32_t
-policy_withdraw_max_percent(const struct policy *policy)
-{
-    return policy->withdraw_max_percent;
+    static const struct policy_settings none = { .withdraw_max_percent = 100 };
+    return policy == NULL ? &none : &policy->settings;
 }
 
 struct policy_period

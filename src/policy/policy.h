@@ -186,7 +186,7 @@ struct policy_source {
     enum policy_overlap overlap; /* of import */
     enum policy_report report;   /* likewise */
     bool has_withdraw_max;
-    uint32_t withdraw_max_percent; /* of a reload; see policy_withdraw_max_percent() */
+    uint32_t withdraw_max_percent; /* of a reload; see struct policy_settings */
 };
 
 enum policy_result {
@@ -239,18 +239,20 @@ struct span policy_rule_id(
 /* NULL: none. Lives as long as the policy. */
 const struct policy_call_limits *policy_rule_limits(
     const struct policy *policy, enum policy_direction direction, uint32_t rule);
-/* Lives as long as the policy. */
-const struct policy_import_limits *policy_import_limits(const struct policy *policy);
-enum policy_overlap policy_overlap(const struct policy *policy);
-enum policy_report policy_report(const struct policy *policy);
 
-/* Some rule of its export accepts what other federations serve. */
-bool policy_passes_through(const struct policy *policy);
-/* The parts of a route, path and origin, that no rule of the policy matches on. */
-enum route_freedom policy_route_freedom(const struct policy *policy);
-
-/* How many percent of the functions may vanish by a reload that nobody forces. 100: all of them. */
-uint32_t policy_withdraw_max_percent(const struct policy *policy);
+/* What holds for a policy as a whole. */
+struct policy_settings {
+    struct policy_import_limits import_limits;
+    enum policy_overlap overlap;
+    enum policy_report report;
+    uint32_t
+        withdraw_max_percent; /* of the functions, that a reload which nobody forces may take; 100: all */
+    bool passes_through; /* some rule of its export accepts what other federations serve */
+    enum route_freedom
+        route_freedom; /* the parts of a route, path and origin, that no rule matches on */
+};
+/* Lives as long as the policy. A NULL policy has no limits, and allows no transit. */
+const struct policy_settings *policy_settings(const struct policy *policy);
 
 /* Within it no rule begins or ceases to be valid: verdicts of one time in it hold at all others. */
 struct policy_period {

@@ -129,12 +129,7 @@ struct policy {
     struct policy *sections[POLICY_SUBJECT_COUNT]; /* owned; NULL: none */
     struct span name;
     struct policy_rules rules[2]; /* by enum policy_direction */
-    bool passes_through;
-    enum route_freedom route_freedom;
-    struct policy_import_limits import_limits;
-    enum policy_overlap overlap;
-    enum policy_report report;
-    uint32_t withdraw_max_percent;
+    struct policy_settings settings;
     const struct wall *changes; /* when a rule begins or ceases to be valid, in no order */
     uint32_t change_count;
 };

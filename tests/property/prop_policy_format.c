@@ -140,21 +140,24 @@ limits_are_equal(
 static bool
 settings_are_equal(const struct policy_yaml *a, const struct policy_yaml *b)
 {
-    const struct policy_table_limit *was = policy_import_limits(a->policy)->table;
-    const struct policy_table_limit *is = policy_import_limits(b->policy)->table;
+    const struct policy_table_limit *was = policy_settings(a->policy)->import_limits.table;
+    const struct policy_table_limit *is = policy_settings(b->policy)->import_limits.table;
     bool equal = true;
     for (size_t kind = 0; kind < POLICY_LIMIT_KIND_COUNT; kind++) {
         equal = equal && was[kind].max == is[kind].max && was[kind].action == is[kind].action;
     }
-    const struct policy_update_limit *updates[] = { &policy_import_limits(a->policy)->updates,
-        &policy_import_limits(b->policy)->updates };
+    const struct policy_update_limit *updates[] = {
+        &policy_settings(a->policy)->import_limits.updates,
+        &policy_settings(b->policy)->import_limits.updates
+    };
     return equal && updates[0]->rate == updates[1]->rate &&
            updates[0]->rate_per_ns == updates[1]->rate_per_ns &&
            updates[0]->burst == updates[1]->burst &&
-           policy_import_limits(a->policy)->name_size ==
-               policy_import_limits(b->policy)->name_size &&
-           policy_overlap(a->policy) == policy_overlap(b->policy) &&
-           policy_withdraw_max_percent(a->policy) == policy_withdraw_max_percent(b->policy) &&
+           policy_settings(a->policy)->import_limits.name_size ==
+               policy_settings(b->policy)->import_limits.name_size &&
+           policy_settings(a->policy)->overlap == policy_settings(b->policy)->overlap &&
+           policy_settings(a->policy)->withdraw_max_percent ==
+               policy_settings(b->policy)->withdraw_max_percent &&
            span_equal(a->federation, b->federation) &&
            text_list_same(&a->link_federations, &b->link_federations);
 }

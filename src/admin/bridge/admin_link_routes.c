@@ -101,9 +101,8 @@ describe_imports(const struct admin_bridge *admin, uint32_t link)
     if (rib_report(rib, link, true, &arena, &report)) {
         const struct page page = { .rib = rib, .link = link, .report = &report };
         json = describe(&page, rib_heard_table(rib, link).routes);
-        (void)json_object_set_new(json, "report",
-            json_string(
-                policy_report_name(policy == NULL ? POLICY_REPORT_COUNTS : policy_report(policy))));
+        (void)json_object_set_new(
+            json, "report", json_string(policy_report_name(policy_settings(policy)->report)));
     }
     arena_destroy(&arena);
     return json;

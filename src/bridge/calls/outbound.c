@@ -250,9 +250,7 @@ outbound_hold(
 static uint8_t
 freedom_on(const struct bridge *bridge, uint32_t link, uint8_t at_most)
 {
-    const struct policy *policy = rib_policy(bridge->rib, link);
-    return policy == NULL ? ROUTE_AS_ANNOUNCED
-                          : (uint8_t)min_u64(policy_route_freedom(policy), at_most);
+    return (uint8_t)min_u64(policy_settings(rib_policy(bridge->rib, link))->route_freedom, at_most);
 }
 
 /*

@@ -114,8 +114,7 @@ settles_at(const struct bridge *bridge, uint32_t link)
     struct instant quiet = instant_after(bridge->learnt_at, SETTLE_QUIET_NS);
     struct instant pending = member_catalog_pending_until(bridge->member);
     const struct policy *policy = rib_policy(bridge->rib, link);
-    bool lacks_transit =
-        !bridge->hold.has_tables && policy != NULL && policy_passes_through(policy);
+    bool lacks_transit = !bridge->hold.has_tables && policy_settings(policy)->passes_through;
     return joined && !lacks_transit
                ? instant_earlier(latest, pending.ns > quiet.ns ? pending : quiet)
                : latest;

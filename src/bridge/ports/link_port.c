@@ -67,10 +67,10 @@ update_bucket(struct bridge *bridge, uint32_t member)
     uint32_t link = bridge_group_leader(bridge, member);
     struct link_port *port = &bridge->ports[link];
     const struct policy *policy = rib_policy(bridge->rib, link);
-    if (policy == NULL || policy_import_limits(policy)->updates.rate == 0) {
+    if (policy_settings(policy)->import_limits.updates.rate == 0) {
         return NULL;
     }
-    const struct policy_update_limit *limit = &policy_import_limits(policy)->updates;
+    const struct policy_update_limit *limit = &policy_settings(policy)->import_limits.updates;
     if (port->updates_of != rib_policy_number(bridge->rib, link)) {
         port->updates_of = rib_policy_number(bridge->rib, link);
         token_bucket_init(&port->updates, limit->rate, limit->rate_per_ns, limit->burst);
@@ -358,7 +358,7 @@ watch_limit(struct bridge *bridge, uint32_t link, enum policy_limit_kind kind)
         return;
     }
     const struct policy_table_limit *limit =
-        &policy_import_limits(rib_policy(bridge->rib, link))->table[kind];
+        &policy_settings(rib_policy(bridge->rib, link))->import_limits.table[kind];
     LOG_WARN(bridge->log, "link.limit", LOG_SPAN("link", bridge->config.links[link].session.name),
         LOG_TEXT("of", policy_limit_kind_name(kind)), LOG_U64("max", limit->max),
         LOG_TEXT("action", policy_limit_action_name(limit->action)),

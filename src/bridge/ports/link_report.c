@@ -9,10 +9,9 @@ static bool
 may_tell(const struct bridge *bridge, uint32_t link)
 {
     const struct link_port *port = &bridge->ports[link];
-    const struct policy *policy = rib_policy(bridge->rib, link);
     return link_session_is_greeted(&port->session) && port->session.far_synced &&
            port->wish == LINK_WISH_ON && !bridge->stopping && !port->congested &&
-           (policy == NULL || policy_report(policy) != POLICY_REPORT_NONE);
+           policy_settings(rib_policy(bridge->rib, link))->report != POLICY_REPORT_NONE;
 }
 
 static bool
@@ -25,8 +24,7 @@ has_news(const struct bridge *bridge, uint32_t link)
 static void
 tell(struct bridge *bridge, uint32_t link)
 {
-    const struct policy *policy = rib_policy(bridge->rib, link);
-    bool names = policy != NULL && policy_report(policy) == POLICY_REPORT_NAMES;
+    bool names = policy_settings(rib_policy(bridge->rib, link))->report == POLICY_REPORT_NAMES;
     struct link_report report;
     if (!rib_report(bridge->rib, link, names, &bridge->arena, &report)) {
         return;

@@ -349,7 +349,7 @@ uint64_t rib_take_event_number(struct rib *rib);
 /* The imports that count against this limit: those of the link, and of the links that share its limits. */
 uint64_t rib_limit_total(const struct rib *rib, uint32_t link, enum policy_limit_kind kind);
 
-/* More came over the link than its policy foresees (policy_import_limits()); what comes of it is the port's. */
+/* More came over the link than its policy foresees (struct policy_import_limits); what comes of it is the port's. */
 bool rib_over_limit(const struct rib *rib, uint32_t link, enum policy_limit_kind kind);
 
 /*

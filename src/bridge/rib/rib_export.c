@@ -390,9 +390,8 @@ static bool
 is_outside(const struct rib *rib, const struct rib_service *service, uint32_t link)
 {
     const struct advertisement *facts = kept_attributes(&service->facts);
-    struct policy *policy = rib->links[link].policy;
     return facts->path.count > 1 &&
-           (policy == NULL || !policy_passes_through(policy) || facts->hops_left == 0 ||
+           (!policy_settings(rib->links[link].policy)->passes_through || facts->hops_left == 0 ||
                text_list_has(&facts->path, rib->config.link_federations[link]));
 }
 

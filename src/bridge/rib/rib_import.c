@@ -85,8 +85,7 @@ is_refused_anyway(
 static bool
 is_too_long(const struct rib *rib, uint32_t link, const struct advertisement *in)
 {
-    const struct policy *policy = rib->links[link].policy;
-    uint64_t max = policy == NULL ? 0 : policy_import_limits(policy)->name_size;
+    uint64_t max = policy_settings(rib->links[link].policy)->import_limits.name_size;
     bool fits = max == 0 || (in->identity.name.size <= max && in->identity.function_id.size <= max);
     for (uint32_t i = 0; fits && i < in->tags.count; i++) {
         fits = max == 0 || in->tags.items[i].size <= max;

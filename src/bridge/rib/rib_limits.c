@@ -140,10 +140,8 @@ rib_limit_note_blocked(struct rib *rib, const struct rib_import *import)
 static uint64_t
 blocks_above(const struct rib_link *port, enum policy_limit_kind kind)
 {
-    if (port->policy == NULL) {
-        return UINT64_MAX;
-    }
-    const struct policy_table_limit *limit = &policy_import_limits(port->policy)->table[kind];
+    const struct policy_table_limit *limit =
+        &policy_settings(port->policy)->import_limits.table[kind];
     return limit->max == 0 || limit->action != POLICY_LIMIT_BLOCK ? UINT64_MAX : limit->max;
 }
 
@@ -202,8 +200,7 @@ rib_limit_total(const struct rib *rib, uint32_t link, enum policy_limit_kind kin
 bool
 rib_over_limit(const struct rib *rib, uint32_t link, enum policy_limit_kind kind)
 {
-    const struct rib_link *port = &rib->links[link];
-    uint64_t max = port->policy == NULL ? 0 : policy_import_limits(port->policy)->table[kind].max;
+    uint64_t max = policy_settings(rib->links[link].policy)->import_limits.table[kind].max;
     return max > 0 && rib_limit_total(rib, link, kind) > max;
 }
 

@@ -64,11 +64,10 @@ offer_free(struct rib *rib, struct rib_offer *offer)
 static bool
 defers_to_local(const struct rib *rib, const struct rib_import *import, const struct rib_name *name)
 {
-    const struct policy *policy = rib->links[import->link].policy;
-    if (name->providers == 0 || policy == NULL) {
-        return name->providers > 0;
+    if (name->providers == 0) {
+        return false;
     }
-    switch (policy_overlap(policy)) {
+    switch (policy_settings(rib->links[import->link].policy)->overlap) {
     case POLICY_OVERLAP_PREFER_LOCAL:
         return true;
     case POLICY_OVERLAP_FAILOVER:

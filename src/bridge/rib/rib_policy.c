@@ -46,8 +46,7 @@ passes_through(const struct rib *rib)
 {
     bool found = false;
     for (uint32_t i = 0; i < rib->config.link_count; i++) {
-        struct policy *policy = rib->links[i].policy;
-        found = found || (policy != NULL && policy_passes_through(policy));
+        found = found || policy_settings(rib->links[i].policy)->passes_through;
     }
     return found;
 }

@@ -171,7 +171,7 @@ struct rib_link {
     struct rib_walk judging;
     struct rib_walk comparing;
     struct list waiting; /* slots whose exported name is taken */
-    struct list blocked; /* imports beyond what policy_import_limits() lets in */
+    struct list blocked; /* imports beyond what struct policy_import_limits lets in */
     /* A ring of the links that share their table limits; mostly this one alone. */
     uint32_t next_sharing;
     /* This link's part of the ring's imports: of all, and of those not blocked. Only the sums over the ring have a meaning. */

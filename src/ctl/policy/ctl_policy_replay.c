@@ -103,7 +103,7 @@ check_limits(struct replay *replay, const struct policy *policy, json_t *row,
     if (ctl_policy_calls_direction(row) == POLICY_IMPORT) {
         check_limit(replay, row, rule, "import.limits.name",
             (double)strlen(ctl_text(row, "link_function")),
-            (double)policy_import_limits(policy)->name_size);
+            (double)policy_settings(policy)->import_limits.name_size);
     }
     if (limits == NULL) {
         return;
@@ -263,7 +263,7 @@ static bool
 check_imports(
     const struct ctl *ctl, const struct policy_yaml *loaded, json_t *exceeded, json_t *incomplete)
 {
-    const struct policy_import_limits *limits = policy_import_limits(loaded->policy);
+    const struct policy_import_limits *limits = &policy_settings(loaded->policy)->import_limits;
     if (limits->table[POLICY_LIMIT_FUNCTIONS].max == 0 &&
         limits->table[POLICY_LIMIT_BYTES].max == 0 && limits->updates.rate == 0) {
         return true;

@@ -157,18 +157,19 @@ START_TEST(limits_reach_the_policy)
     ck_assert_ptr_null(policy_rule_limits(file->policy, POLICY_EXPORT, 2));
     ck_assert_uint_eq(
         policy_rule_limits(file->policy, POLICY_IMPORT, 0)->rate_per_ns, 3600 * SEC_NS);
-    const struct policy_table_limit *table = policy_import_limits(file->policy)->table;
+    const struct policy_table_limit *table = policy_settings(file->policy)->import_limits.table;
     ck_assert_uint_eq(table[POLICY_LIMIT_FUNCTIONS].max, 10000);
     ck_assert_int_eq(table[POLICY_LIMIT_FUNCTIONS].action, POLICY_LIMIT_RESTART);
     ck_assert_uint_eq(table[POLICY_LIMIT_BYTES].max, (size_t)64 * 1024 * 1024);
     ck_assert_int_eq(table[POLICY_LIMIT_BYTES].action, POLICY_LIMIT_BLOCK);
-    const struct policy_update_limit *updates = &policy_import_limits(file->policy)->updates;
+    const struct policy_update_limit *updates =
+        &policy_settings(file->policy)->import_limits.updates;
     ck_assert_uint_eq(updates->rate, 20000);
     ck_assert_uint_eq(updates->rate_per_ns, SEC_NS);
     ck_assert_uint_eq(updates->burst, 100000);
-    ck_assert_uint_eq(policy_import_limits(file->policy)->name_size, 128);
-    ck_assert_int_eq(policy_overlap(file->policy), POLICY_OVERLAP_FAILOVER);
-    ck_assert_str_eq(policy_report_name(policy_report(file->policy)), "names");
+    ck_assert_uint_eq(policy_settings(file->policy)->import_limits.name_size, 128);
+    ck_assert_int_eq(policy_settings(file->policy)->overlap, POLICY_OVERLAP_FAILOVER);
+    ck_assert_str_eq(policy_report_name(policy_settings(file->policy)->report), "names");
     policy_yaml_free(file);
 }
 END_TEST
@@ -176,12 +177,12 @@ END_TEST
 START_TEST(settings_have_defaults)
 {
     struct policy_yaml *file = loaded_clean(HEAD "import: {limits: {functions: {max: 5}}}\n");
-    const struct policy_table_limit *table = policy_import_limits(file->policy)->table;
+    const struct policy_table_limit *table = policy_settings(file->policy)->import_limits.table;
     ck_assert_int_eq(table[POLICY_LIMIT_FUNCTIONS].action, POLICY_LIMIT_WARN);
     ck_assert_uint_eq(table[POLICY_LIMIT_BYTES].max, 0);
-    ck_assert_int_eq(policy_overlap(file->policy), POLICY_OVERLAP_PREFER_LOCAL);
-    ck_assert_str_eq(policy_report_name(policy_report(file->policy)), "counts");
-    ck_assert_uint_eq(policy_withdraw_max_percent(file->policy), 100);
+    ck_assert_int_eq(policy_settings(file->policy)->overlap, POLICY_OVERLAP_PREFER_LOCAL);
+    ck_assert_str_eq(policy_report_name(policy_settings(file->policy)->report), "counts");
+    ck_assert_uint_eq(policy_settings(file->policy)->withdraw_max_percent, 100);
     ck_assert_uint_eq(file->federation.size, 0);
     ck_assert_uint_eq(file->federation_place.line, 0);
     ck_assert(span_is(file->link_federations.items[0], "eu"));
@@ -203,7 +204,7 @@ START_TEST(federations_and_the_guard_reach_the_policy)
     ck_assert_uint_eq(file->link_federation_places[0].line, 4);
     ck_assert_uint_eq(file->link_federation_places[0].column, 26);
     ck_assert_uint_eq(file->link_federation_places[1].line, 0);
-    ck_assert_uint_eq(policy_withdraw_max_percent(file->policy), 0);
+    ck_assert_uint_eq(policy_settings(file->policy)->withdraw_max_percent, 0);
     policy_yaml_free(file);
 }
 END_TEST
