@@ -12,13 +12,11 @@
 #include "policy/pattern_search.h"
 
 #include "base/hash.h"
+#include "base/map.h"
 #include "base/utf8.h"
 
 /* Each byte at most one move, each segment wildcard one more, and the end. */
 #define MOVES_MAX (PATTERN_SIZE_MAX + PATTERN_WILDCARDS_MAX + 1)
-
-/* Places for sets at first; more when they are reached. */
-#define SETS_MIN 64u
 
 enum move_kind {
     MOVE_CHARACTER = 0, /* exactly this one */
@@ -41,10 +39,12 @@ struct row {
 
 /* A set of states that was reached, and how. */
 struct reached {
-    uint32_t from; /* its predecessor; itself for the first */
+    const struct reached *from; /* its predecessor; NULL for the first */
+    struct reached *next;       /* in the order in which they were reached */
     uint32_t character;
     uint32_t length; /* of the text so far, in characters */
-    uint64_t *states;
+    struct span key; /* the bytes of `states` */
+    uint64_t states[];
 };
 
 struct alphabet {
@@ -60,11 +60,10 @@ struct search {
     struct move *moves;  /* by state: word_count * 64 */
     uint64_t *ends;      /* states in which the text may end */
     struct alphabet alphabet;
-    struct reached *reached;
+    bool may_be_empty;
+    struct map known; /* of struct reached */
+    struct reached *last;
     uint32_t reached_count;
-    uint32_t reached_max;
-    uint32_t *slots; /* a hash table of `reached`, 4 * reached_max: index + 1, 0 is free */
-    bool over;
 };
 
 /* ---- Rows ---- */
@@ -311,41 +310,31 @@ mark_ends(const struct search *search, const struct row *row, struct span behind
 static bool
 make_rows(struct search *search, const struct pattern_question *question)
 {
-    struct writing *writing = arena_take(search->arena, sizeof(*writing));
+    struct writing writing;
     search->row_count = question->count;
     search->rows = arena_take(search->arena, question->count * sizeof(*search->rows));
-    struct move **moves = arena_take(search->arena, question->count * sizeof(*moves));
-    if (writing == NULL || search->rows == NULL || moves == NULL) {
-        return false;
-    }
-    for (uint32_t i = 0; i < question->count; i++) {
-        write_row(question->demands[i].pattern, writing);
-        uint32_t word_count = (writing->count + 63) / 64;
+    for (uint32_t i = 0; search->rows != NULL && i < question->count; i++) {
+        write_row(question->demands[i].pattern, &writing);
         search->rows[i] = (struct row){ .word = search->word_count,
-            .word_count = word_count,
+            .word_count = (writing.count + 63) / 64,
             .excluded = question->demands[i].excluded };
-        search->word_count += word_count;
-        moves[i] = arena_take(search->arena, (size_t)word_count * 64 * sizeof(**moves));
-        if (moves[i] == NULL || search->word_count > PATTERN_SEARCH_STATES_MAX / 64) {
+        search->word_count += search->rows[i].word_count;
+        if (search->word_count > PATTERN_SEARCH_STATES_MAX / 64) {
             return false;
         }
-        memcpy(moves[i], writing->moves, writing->count * sizeof(**moves));
     }
     search->moves =
         arena_take(search->arena, (size_t)search->word_count * 64 * sizeof(*search->moves));
     search->ends = arena_take(search->arena, search->word_count * sizeof(*search->ends));
-    if (search->moves == NULL || search->ends == NULL) {
-        return false;
-    }
-    for (uint32_t i = 0; i < question->count; i++) {
+    bool whole = search->rows != NULL && search->moves != NULL && search->ends != NULL;
+    for (uint32_t i = 0; whole && i < question->count; i++) {
         const struct row *row = &search->rows[i];
-        memcpy(&search->moves[(size_t)row->word * 64], moves[i],
-            (size_t)row->word_count * 64 * sizeof(**moves));
-        if (!mark_ends(search, row, question->demands[i].behind)) {
-            return false;
-        }
+        write_row(question->demands[i].pattern, &writing);
+        memcpy(&search->moves[(size_t)row->word * 64], writing.moves,
+            writing.count * sizeof(*writing.moves));
+        whole = mark_ends(search, row, question->demands[i].behind);
     }
-    return true;
+    return whole;
 }
 
 /* Where each row is when it has read what stands before the text. NULL: no memory. */
@@ -376,136 +365,87 @@ make_start(const struct search *search, const struct pattern_question *question)
 
 /* ---- The search ---- */
 
-static uint32_t
-slot_of(const struct search *search, const uint64_t *set)
-{
-    static const struct hash_key key = { .k0 = 0, .k1 = 0 };
-    size_t size = search->word_count * sizeof(*set);
-    uint32_t slot_count = 4 * search->reached_max;
-    uint32_t slot = (uint32_t)(hash_bytes(&key, span_from(set, size)) % slot_count);
-    while (search->slots[slot] != 0 &&
-           memcmp(search->reached[search->slots[slot] - 1].states, set, size) != 0) {
-        slot = (slot + 1) % slot_count;
-    }
-    return slot;
-}
-
-/* Room for one more. false: there is none. */
+/* Put the set in if it is new. It keeps a copy. false: there is no room. */
 static bool
-make_room(struct search *search, bool may_be_empty)
+reach(struct search *search, const uint64_t *set, const struct reached *from, uint32_t character)
 {
-    if (search->reached_count < search->reached_max) {
-        return true;
+    static const struct hash_key open_key = { .k0 = 0, .k1 = 0 };
+    const struct span key = span_from(set, search->word_count * sizeof(*set));
+    uint64_t hash = hash_bytes(&open_key, key);
+    bool has_room = search->reached_count < PATTERN_SEARCH_SETS_MAX;
+    if (!has_room || map_find(&search->known, hash, &key) != NULL) {
+        return has_room;
     }
-    uint32_t max = search->reached_max == 0 ? SETS_MIN : 4 * search->reached_max;
-    struct reached *reached = arena_take(search->arena, max * sizeof(*reached));
-    uint32_t *slots = arena_take(search->arena, 4 * (size_t)max * sizeof(*slots));
-    if (max > PATTERN_SEARCH_SETS_MAX || reached == NULL || slots == NULL) {
+    struct reached *reached = arena_take(search->arena, sizeof(*reached) + key.size);
+    if (reached == NULL) {
         return false;
     }
-    if (search->reached_count > 0) {
-        memcpy(reached, search->reached, search->reached_count * sizeof(*reached));
+    reached->key = span_from(memcpy(reached->states, set, key.size), key.size);
+    if (from != NULL) {
+        reached->from = from;
+        reached->character = character;
+        reached->length = from->length + 1;
+        search->last->next = reached;
     }
-    search->reached = reached;
-    search->slots = slots;
-    search->reached_max = max;
-    for (uint32_t i = may_be_empty ? 0 : 1; i < search->reached_count; i++) {
-        slots[slot_of(search, reached[i].states)] = i + 1;
+    search->last = reached;
+    search->reached_count++;
+    /* The first stands for the empty text: if that does not count, it may be reached again by another. */
+    return (from == NULL && !search->may_be_empty) || map_insert(&search->known, hash, reached);
+}
+
+/* The characters that led to the set. false: no memory. */
+static bool
+spell(const struct search *search, const struct reached *reached, struct span *found)
+{
+    const size_t end = (size_t)reached->length * UTF8_SEQUENCE_MAX;
+    uint8_t *text = arena_take(search->arena, end);
+    size_t at = end;
+    if (text == NULL) {
+        return false;
     }
+    for (; reached->from != NULL; reached = reached->from) {
+        uint8_t bytes[UTF8_SEQUENCE_MAX];
+        size_t size = utf8_encode(reached->character, bytes);
+        at -= size;
+        memcpy(&text[at], bytes, size);
+    }
+    *found = span_from(&text[at], end - at);
     return true;
 }
 
-/* Put the set in if it is new. It keeps a copy. */
-static void
-reach(struct search *search, const uint64_t *set, uint32_t from, uint32_t character,
-    bool may_be_empty)
-{
-    size_t size = search->word_count * sizeof(*set);
-    bool first = search->reached_count == 0;
-    if (!make_room(search, may_be_empty)) {
-        search->over = true;
-        return;
-    }
-    uint32_t slot = slot_of(search, set);
-    if (search->slots[slot] != 0) {
-        return;
-    }
-    uint64_t *copy = arena_take(search->arena, size);
-    if (copy == NULL) {
-        search->over = true;
-        return;
-    }
-    memcpy(copy, set, size);
-    search->reached[search->reached_count] = (struct reached){
-        .from = from,
-        .character = character,
-        .length = first ? 0 : search->reached[from].length + 1,
-        .states = copy,
-    };
-    search->reached_count++;
-    /* The first stands for the empty text: if that does not count, it may be reached again by another. */
-    search->slots[slot] = first && !may_be_empty ? 0 : search->reached_count;
-}
-
-/* The characters that led to the set at `index`. .data NULL: no memory. */
-static struct span
-spell(const struct search *search, uint32_t index)
-{
-    uint32_t length = search->reached[index].length;
-    uint8_t *text = arena_take(search->arena, (size_t)length * UTF8_SEQUENCE_MAX);
-    uint32_t *characters = arena_take(search->arena, length * sizeof(*characters));
-    if (text == NULL || characters == NULL) {
-        return SPAN_NONE;
-    }
-    for (uint32_t at = length; at-- > 0;) {
-        characters[at] = search->reached[index].character;
-        index = search->reached[index].from;
-    }
-    size_t size = 0;
-    for (uint32_t i = 0; i < length; i++) {
-        size += utf8_encode(characters[i], &text[size]);
-    }
-    return span_from(text, size);
-}
-
 static enum pattern_answer
-walk(struct search *search, const uint64_t *start, bool may_be_empty, struct span *found)
+walk(struct search *search, const uint64_t *start, struct span *found)
 {
     uint64_t *next = arena_take(search->arena, search->word_count * sizeof(*next));
-    search->over = next == NULL;
-    if (!search->over) {
-        reach(search, start, 0, 0, may_be_empty);
+    if (start == NULL || next == NULL || !reach(search, start, NULL, 0)) {
+        return PATTERN_SEARCH_OVER;
     }
-    for (uint32_t i = 0; i < search->reached_count && !search->over; i++) {
-        struct reached here = search->reached[i];
-        if ((here.length > 0 || may_be_empty) && is_found(search, here.states)) {
-            struct span text = spell(search, i);
-            if (text.data == NULL) {
+    for (const struct reached *here = search->last; here != NULL; here = here->next) {
+        if ((here->length > 0 || search->may_be_empty) && is_found(search, here->states)) {
+            return spell(search, here, found) ? PATTERN_FOUND : PATTERN_SEARCH_OVER;
+        }
+        for (uint32_t i = search->alphabet.count; i-- > 0;) {
+            uint32_t character = search->alphabet.characters[i];
+            if (step(search, here->states, character, next) &&
+                !reach(search, next, here, character)) {
                 return PATTERN_SEARCH_OVER;
             }
-            *found = text;
-            return PATTERN_FOUND;
-        }
-        for (uint32_t j = search->alphabet.count; j-- > 0 && !search->over;) {
-            uint32_t character = search->alphabet.characters[j];
-            if (step(search, here.states, character, next)) {
-                reach(search, next, i, character, may_be_empty);
-            }
         }
     }
-    return search->over ? PATTERN_SEARCH_OVER : PATTERN_NOWHERE;
+    return PATTERN_NOWHERE;
 }
 
 enum pattern_answer
 pattern_search(const struct pattern_question *question, struct arena *arena, struct span *found)
 {
-    struct search search = { .arena = arena };
+    struct search search = { .arena = arena, .may_be_empty = question->may_be_empty };
     if (!make_rows(&search, question) || !make_alphabet(&search)) {
         return PATTERN_SEARCH_OVER;
     }
-    const uint64_t *start = make_start(&search, question);
-    return start == NULL ? PATTERN_SEARCH_OVER
-                         : walk(&search, start, question->may_be_empty, found);
+    map_init_by_text(&search.known, arena->mem, offsetof(struct reached, key));
+    enum pattern_answer answer = walk(&search, make_start(&search, question), found);
+    map_destroy(&search.known);
+    return answer;
 }
 
 enum pattern_answer

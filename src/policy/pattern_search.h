@@ -14,7 +14,7 @@
 /* States of all patterns together (at least 64 a pattern), and sets of them looked at: bounds on the work, far above
  * what people write. */
 #define PATTERN_SEARCH_STATES_MAX 65536u
-#define PATTERN_SEARCH_SETS_MAX   32768u
+#define PATTERN_SEARCH_SETS_MAX   16384u
 
 /* `before`, the text that is looked for and `behind` in a row are matched by the pattern, or are not. */
 struct pattern_demand {
