@@ -13,6 +13,7 @@
 #include <assert.h>
 
 #include "base/ascii.h"
+#include "base/pack.h"
 #include "base/utf8.h"
 #include "core/limits.h"
 
@@ -443,16 +444,16 @@ pattern_match(const struct pattern *pattern, struct span name, struct pattern_ca
     return match_many(pattern, middle, captures);
 }
 
-bool
-pattern_has_capture(const struct pattern *pattern, struct span name)
+const struct pattern_part *
+pattern_find_capture(const struct pattern *pattern, struct span name)
 {
     for (uint32_t i = 0; i < pattern->part_count; i++) {
         const struct pattern_part *part = &pattern->parts[i];
         if (part->kind != PATTERN_LITERAL && part->text.size > 0 && span_equal(part->text, name)) {
-            return true;
+            return part;
         }
     }
-    return false;
+    return NULL;
 }
 
 bool
@@ -505,15 +506,11 @@ pattern_template_expand(const struct pattern_template *made,
     if (text == NULL) {
         return SPAN_NONE;
     }
-    size_t at = 0;
+    struct packer packer = pack_into(text, size);
     for (uint32_t i = 0; i < made->part_count; i++) {
-        struct span value = part_value(&made->parts[i], captures);
-        if (value.size > 0) {
-            memcpy(&text[at], value.data, value.size);
-            at += value.size;
-        }
+        (void)pack_text(&packer, part_value(&made->parts[i], captures));
     }
-    CHECK(at == size);
+    pack_done(&packer);
     return span_from(text, size);
 }
 

@@ -125,7 +125,8 @@ void pattern_captures_add(struct pattern_captures *captures, const struct patter
 bool pattern_ends_meet(
     struct span a_head, struct span a_tail, struct span b_head, struct span b_tail);
 
-bool pattern_has_capture(const struct pattern *pattern, struct span name);
+/* The wildcard that captures `name`, or NULL. */
+const struct pattern_part *pattern_find_capture(const struct pattern *pattern, struct span name);
 
 /* Every name matches: ** or {x**} and nothing else. */
 bool pattern_is_catch_all(const struct pattern *pattern);

@@ -100,7 +100,7 @@ count_capturing(const struct policy_patterns *patterns, struct span name)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; patterns != NULL && i < patterns->count; i++) {
-        count += pattern_has_capture(&patterns->items[i], name);
+        count += pattern_find_capture(&patterns->items[i], name) != NULL;
     }
     return count;
 }

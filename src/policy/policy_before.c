@@ -5,26 +5,19 @@
  */
 #include "policy/policy_before.h"
 
-/* All that must be there, and one of those of which one must. .items NULL: no memory. */
-static struct text_list
-sample_texts(const struct text_list *all, const struct text_list *any, struct arena *scratch)
-{
-    struct span *items = arena_take(scratch, ((size_t)all->count + 1) * sizeof(*items));
-    uint32_t count = 0;
-    for (; items != NULL && count < all->count; count++) {
-        items[count] = all->items[count];
-    }
-    if (items != NULL && any->count > 0) {
-        items[count] = any->items[0];
-        count++;
-    }
-    return (struct text_list){ .items = items, .count = count };
-}
-
 static struct span
 sample_text(const struct text_list *any)
 {
     return any->count > 0 ? any->items[0] : SPAN_NONE;
+}
+
+/* All that must be there, and one of those of which one must. .items NULL: no memory. */
+static struct text_list
+sample_texts(const struct text_list *all, const struct text_list *any, struct arena *scratch)
+{
+    struct text_list sample = text_list_append(scratch, all, sample_text(any));
+    sample.count -= any->count == 0;
+    return sample;
 }
 
 bool

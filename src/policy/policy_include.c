@@ -206,13 +206,6 @@ policy_rule_includes(const struct policy_rule_view *earlier, const struct policy
                later->function_id_count, scratch);
 }
 
-static bool
-set_contradicts(const struct policy_set_match *match)
-{
-    return policy_lists_meet(&match->all, &match->none) ||
-           (match->any.count > 0 && text_list_includes(&match->none, &match->any));
-}
-
 const char *
 policy_rule_contradiction(const struct policy_rule_view *view)
 {
@@ -221,10 +214,10 @@ policy_rule_contradiction(const struct policy_rule_view *view)
     if (version_range_is_empty(&versions)) {
         return "version";
     }
-    if (set_contradicts(&source->tags)) {
+    if (policy_set_is_barred(&source->tags, &source->tags.none)) {
         return "tags";
     }
-    if (set_contradicts(&source->resources)) {
+    if (policy_set_is_barred(&source->resources, &source->resources.none)) {
         return "resources";
     }
     return policy_lists_meet(&source->path_includes, &source->path_excludes) ? "path" : NULL;

@@ -140,9 +140,10 @@ has_size(const struct policy_index_sizes *sizes, size_t size)
 
 /* The beginnings of a name or id that some rule demands, and all of it. */
 static void
-look_up_beginnings(struct policy_search *search, const struct policy_key_ends *ends,
-    const struct policy_index_sizes *sizes, struct span text)
+look_up_beginnings(
+    struct policy_search *search, const struct policy_key_ends *ends, struct span text)
 {
+    const struct policy_index_sizes *sizes = &search->rules->index.sizes[ends->prefix];
     bool whole = has_kind(&search->rules->index, ends->whole) && text.size <= PATTERN_SIZE_MAX;
     size_t last = whole || text.size < sizes->largest ? text.size : sizes->largest;
     uint64_t hash = POLICY_HASH_START;
@@ -158,9 +159,9 @@ look_up_beginnings(struct policy_search *search, const struct policy_key_ends *e
 }
 
 static void
-look_up_endings(struct policy_search *search, const struct policy_key_ends *ends,
-    const struct policy_index_sizes *sizes, struct span text)
+look_up_endings(struct policy_search *search, const struct policy_key_ends *ends, struct span text)
 {
+    const struct policy_index_sizes *sizes = &search->rules->index.sizes[ends->suffix];
     size_t last = text.size < sizes->largest ? text.size : sizes->largest;
     uint64_t hash = POLICY_HASH_START;
     for (size_t size = 1; size <= last; size++) {
@@ -220,19 +221,14 @@ look_up_texts(
 static void
 look_up_all(struct policy_search *search, const struct advertisement *advertisement)
 {
-    const struct policy_index *index = &search->rules->index;
     const struct function_identity *identity = &advertisement->identity;
     const struct text_list scope = { .items = &advertisement->scope, .count = 1 };
     const struct text_list origin = { .items = &advertisement->origin, .count = 1 };
 
-    look_up_beginnings(
-        search, &policy_name_ends, &index->sizes[POLICY_KEY_NAME_PREFIX], identity->name);
-    look_up_endings(
-        search, &policy_name_ends, &index->sizes[POLICY_KEY_NAME_SUFFIX], identity->name);
-    look_up_beginnings(
-        search, &policy_id_ends, &index->sizes[POLICY_KEY_ID_PREFIX], identity->function_id);
-    look_up_endings(
-        search, &policy_id_ends, &index->sizes[POLICY_KEY_ID_SUFFIX], identity->function_id);
+    look_up_beginnings(search, &policy_name_ends, identity->name);
+    look_up_endings(search, &policy_name_ends, identity->name);
+    look_up_beginnings(search, &policy_id_ends, identity->function_id);
+    look_up_endings(search, &policy_id_ends, identity->function_id);
     look_up_insides(search, POLICY_KEY_NAME_INSIDE, identity->name);
     look_up_insides(search, POLICY_KEY_ID_INSIDE, identity->function_id);
     look_up_texts(search, POLICY_KEY_TAG, &advertisement->tags);

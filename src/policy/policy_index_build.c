@@ -221,11 +221,9 @@ note_key(struct policy_index *index, const struct policy_key *key)
     }
 }
 
-/* For each key of what was picked for the rule, be it the same twice. */
-typedef void (*hang_rule)(struct builder *builder, struct tally *tally, uint32_t rule);
-
+/* Count the rule, or with `lists` list it, under each key of what was picked for it, be it the same twice. */
 static void
-hang(struct builder *builder, uint32_t rule, hang_rule hang_at)
+hang(struct builder *builder, uint32_t rule, bool lists)
 {
     const struct demand *picked = &builder->picked[rule];
     for (uint32_t at = 0; at < demand_size(picked); at++) {
@@ -234,28 +232,16 @@ hang(struct builder *builder, uint32_t rule, hang_rule hang_at)
         CHECK(common < COMMON_MAX);
         note_key(&builder->index, &key);
         struct tally *tally = tally_of(builder, key.hash);
-        hang_at(builder, tally, rule);
+        if (!lists) {
+            tally->rule_count++;
+        } else if (tally->rule_count == 1) {
+            tally->rules = POLICY_INDEX_ONE | rule;
+        } else {
+            uint32_t *list = &builder->lists[tally->rules];
+            list[0]++;
+            list[list[0]] = rule;
+        }
     }
-}
-
-static void
-count_rule(struct builder *builder, struct tally *tally, uint32_t rule)
-{
-    (void)builder;
-    (void)rule;
-    tally->rule_count++;
-}
-
-static void
-list_rule(struct builder *builder, struct tally *tally, uint32_t rule)
-{
-    if (tally->rule_count == 1) {
-        tally->rules = POLICY_INDEX_ONE | rule;
-        return;
-    }
-    uint32_t *list = &builder->lists[tally->rules];
-    list[0]++;
-    list[list[0]] = rule;
 }
 
 static void
@@ -268,7 +254,7 @@ pick_demands(struct builder *builder)
     for (uint32_t rule = 0; rule < rules->count; rule++) {
         builder->picked[rule] = pick_demand(builder, rules->items[rule]);
         builder->rest_count += demand_size(&builder->picked[rule]) == 0 ? 1 : 0;
-        hang(builder, rule, count_rule);
+        hang(builder, rule, false);
     }
 }
 
@@ -290,7 +276,7 @@ static void
 write_lists(struct builder *builder)
 {
     for (uint32_t rule = 0; rule < builder->rules->count; rule++) {
-        hang(builder, rule, list_rule);
+        hang(builder, rule, true);
         if (demand_size(&builder->picked[rule]) == 0) {
             builder->rest[0]++;
             builder->rest[builder->rest[0]] = rule;

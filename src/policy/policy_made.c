@@ -48,19 +48,6 @@ policy_made_of(const struct pattern_template *made, const struct pattern *patter
     return found;
 }
 
-/* The wildcard of `pattern` that captures `name`. */
-static const struct pattern_part *
-find_capture(const struct pattern *pattern, struct span name)
-{
-    const struct pattern_part *found = NULL;
-    for (uint32_t i = 0; found == NULL && i < pattern->part_count; i++) {
-        const struct pattern_part *part = &pattern->parts[i];
-        found = part->kind != PATTERN_LITERAL && span_equal(part->text, name) ? part : NULL;
-    }
-    CHECK(found != NULL);
-    return found;
-}
-
 bool
 policy_made_pattern(const struct pattern_template *made, const struct pattern *pattern,
     struct arena *arena, struct pattern *output)
@@ -71,7 +58,9 @@ policy_made_pattern(const struct pattern_template *made, const struct pattern *p
     }
     for (uint32_t i = 0; i < made->part_count; i++) {
         const struct pattern_part *part = &made->parts[i];
-        parts[i] = part->kind == PATTERN_LITERAL ? *part : *find_capture(pattern, part->text);
+        part = part->kind == PATTERN_LITERAL ? part : pattern_find_capture(pattern, part->text);
+        CHECK(part != NULL);
+        parts[i] = *part;
     }
     *output = pattern_of_parts(made->text, parts, made->part_count);
     return true;

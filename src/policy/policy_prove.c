@@ -171,21 +171,22 @@ search_solved(struct proving *proving, struct prove_case *proven)
     }
 }
 
-/* What no rule matches. */
+/* What no rule matches, by each pair of the question's patterns. */
 static void
-search_default(struct proving *proving)
+search_default(struct proving *proving, struct prove_search *search, bool ends_at_doubt)
 {
-    const struct policy_rule *asked = proving->asked;
-    proving->prover.steps[0].target = POLICY_NO_RULE;
-    for (uint32_t i = 0; i < prove_choices(&asked->functions) && !proving->search.found; i++) {
-        for (uint32_t j = 0; j < prove_choices(&asked->function_ids) && !proving->search.found;
-             j++) {
-            struct prove_case proven;
-            if (begin(proving, (uint32_t[]){ i, j }, &proven) == PROVE_MET) {
-                search_solved(proving, &proven);
-            }
-            arena_reset(&proving->prover.arena);
+    struct prover *prover = &proving->prover;
+    const uint32_t id_choices = prove_choices(&proving->asked->function_ids);
+    const uint32_t choices = prove_choices(&proving->asked->functions) * id_choices;
+    prover->steps[0].target = POLICY_NO_RULE;
+    for (uint32_t i = 0;
+         i < choices && !search->found && (!ends_at_doubt || prover->doubt == PROVE_SURE); i++) {
+        struct prove_case proven;
+        if (begin(proving, (uint32_t[]){ i / id_choices, i % id_choices }, &proven) == PROVE_MET &&
+            prove_solve(prover, &proven) == PROVE_MET) {
+            prove_search(search, &proven);
         }
+        arena_reset(&prover->arena);
     }
 }
 
@@ -222,20 +223,9 @@ static uint32_t
 find_reach(struct proving *proving)
 {
     struct prover *prover = &proving->prover;
-    const struct policy_rule *asked = proving->asked;
-    const uint32_t id_choices = prove_choices(&asked->function_ids);
-    const uint32_t choices = prove_choices(&asked->functions) * id_choices;
     struct reach reach = { .prover = prover };
     struct prove_search search = { .prover = prover, .is_wanted = gets_past, .host = &reach };
-    prover->steps[0].target = POLICY_NO_RULE;
-    for (uint32_t i = 0; i < choices && !search.found && prover->doubt == PROVE_SURE; i++) {
-        struct prove_case proven;
-        if (begin(proving, (uint32_t[]){ i / id_choices, i % id_choices }, &proven) == PROVE_MET &&
-            prove_solve(prover, &proven) == PROVE_MET) {
-            prove_search(&search, &proven);
-        }
-        arena_reset(&prover->arena);
-    }
+    search_default(proving, &search, true);
     bool known = !search.found && prover->doubt == PROVE_SURE;
     /* Nothing is decided by what was not found here. */
     prover->doubt = PROVE_SURE;
@@ -448,7 +438,7 @@ search_all(struct proving *proving)
         }
     }
     if (always && reach == POLICY_NO_RULE && !proving->search.found) {
-        search_default(proving);
+        search_default(proving, &proving->search, false);
     }
 }
 

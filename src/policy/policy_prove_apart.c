@@ -2,18 +2,10 @@
 /* policy_prove_apart.c - lists of texts, and the ends of patterns. */
 #include "policy/policy_prove_parts.h"
 
-/* One of the texts that must be there, or all of those of which one must, may not be there. */
-static bool
-is_barred(const struct policy_set_match *wanted, const struct text_list *none)
-{
-    return policy_lists_meet(&wanted->all, none) ||
-           (wanted->any.count > 0 && text_list_includes(none, &wanted->any));
-}
-
 static bool
 matches_apart(const struct policy_set_match *a, const struct policy_set_match *b)
 {
-    return is_barred(a, &b->none) || is_barred(b, &a->none);
+    return policy_set_is_barred(a, &b->none) || policy_set_is_barred(b, &a->none);
 }
 
 bool

@@ -94,22 +94,6 @@ gather_excluded(struct hunt *hunt, const struct prove_demand *demand)
     }
 }
 
-/* false: no memory. */
-static bool
-gather(struct hunt *hunt, const struct prove_demand *demands)
-{
-    uint32_t most = 0;
-    for (const struct prove_demand *each = demands; each != NULL; each = each->next) {
-        most += each->patterns.count;
-    }
-    hunt->demands = arena_take(&hunt->prover->scratch, (most + 1) * sizeof(*hunt->demands));
-    if (hunt->demands != NULL) {
-        gather_matching(hunt, demands);
-        gather_excluded(hunt, demands);
-    }
-    return hunt->demands != NULL;
-}
-
 /* Two that have to match cannot meet. */
 static bool
 is_hopeless(const struct hunt *hunt)
@@ -213,6 +197,25 @@ find(struct hunt *hunt, struct span hint, struct span *text)
     return text->data == NULL ? prove_doubt(prover, PROVE_NO_MEMORY) : PROVE_MET;
 }
 
+/* find(), for these demands. */
+static enum prove_fit
+solve(struct hunt *hunt, const struct prove_demand *demands, struct span hint, struct span *text)
+{
+    uint32_t most = 0;
+    for (const struct prove_demand *each = demands; each != NULL; each = each->next) {
+        most += each->patterns.count;
+    }
+    hunt->demands = arena_take(&hunt->prover->scratch, (most + 1) * sizeof(*hunt->demands));
+    if (hunt->demands != NULL) {
+        gather_matching(hunt, demands);
+        gather_excluded(hunt, demands);
+    }
+    enum prove_fit fit =
+        hunt->demands != NULL ? find(hunt, hint, text) : prove_doubt(hunt->prover, PROVE_NO_MEMORY);
+    arena_reset(&hunt->prover->scratch);
+    return fit;
+}
+
 /* Where x is empty, there is a name all the same: at first and after each step. */
 static bool
 may_be_empty(const struct prove_case *proven)
@@ -234,11 +237,7 @@ solve_name_once(struct prover *prover, struct prove_case *proven)
         .behind = proven->behind,
         .may_be_empty = may_be_empty(proven),
     };
-    bool gathered = gather(&hunt, proven->demands[PROVE_NAME]);
-    enum prove_fit fit = gathered ? find(&hunt, SPAN_NONE, &proven->in.identity.name)
-                                  : prove_doubt(prover, PROVE_NO_MEMORY);
-    arena_reset(&prover->scratch);
-    return fit;
+    return solve(&hunt, proven->demands[PROVE_NAME], SPAN_NONE, &proven->in.identity.name);
 }
 
 enum prove_fit
@@ -263,11 +262,7 @@ prove_solve_id(struct prover *prover, struct prove_case *proven)
         identity->function_id = identity->name;
         return PROVE_MET;
     }
-    bool gathered = gather(&hunt, proven->demands[PROVE_ID]);
-    enum prove_fit fit = gathered ? find(&hunt, identity->name, &identity->function_id)
-                                  : prove_doubt(prover, PROVE_NO_MEMORY);
-    arena_reset(&prover->scratch);
-    return fit;
+    return solve(&hunt, proven->demands[PROVE_ID], identity->name, &identity->function_id);
 }
 
 bool

@@ -210,24 +210,23 @@ MUST_CHECK enum prove_fit prove_accept(struct prover *prover, struct prove_case 
 /* Patterns to choose among; one, for a condition that is not there. */
 uint32_t prove_choices(const struct policy_patterns *patterns);
 
-/* A name or an id is lost on the way: it cannot be followed from there on. */
-bool prove_is_lost(const struct prove_case *proven);
-
 /* ---- policy_prove_rules.c: the conditions of a rule as demands, and the ways not to fulfil them ---- */
 
 /* All conditions but those on name and id, of what a step sees. Not solved. */
 MUST_CHECK enum prove_fit prove_fulfil(struct prover *prover, struct prove_case *proven,
     uint32_t view, const struct policy_rule *rule);
 
-/* The ways in which a rule does not match, each one demand on what a step sees. They live in the prover's arena. */
-struct prove_escapes {
-    const struct prove_demand *items;
+struct prove_demands {
+    struct prove_demand *items;
     uint32_t count;
 };
 
-/* false: no memory, and there is doubt. */
+/*
+ * The ways in which a rule does not match, each one demand on what a step sees. They live in the prover's arena. false: no
+ * memory, and there is doubt.
+ */
 MUST_CHECK bool prove_escapes_of(struct prover *prover, const struct policy_rule *rule,
-    enum policy_direction direction, struct prove_escapes *escapes);
+    enum policy_direction direction, struct prove_demands *escapes);
 
 /* ---- policy_prove_search.c: from one example to the next, until one is judged as wanted ---- */
 

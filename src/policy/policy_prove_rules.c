@@ -6,13 +6,8 @@
 #include "core/limits.h"
 #include "policy/policy_prove_parts.h"
 
-struct demands {
-    struct prove_demand *items;
-    uint32_t count;
-};
-
 static void
-add(struct demands *demands, const struct prove_demand *demand)
+add(struct prove_demands *demands, const struct prove_demand *demand)
 {
     demands->items[demands->count] = *demand;
     demands->count++;
@@ -20,7 +15,7 @@ add(struct demands *demands, const struct prove_demand *demand)
 
 /* The texts all at once. An empty list of texts is no condition. */
 static void
-add_texts(struct demands *demands, enum prove_part part, enum prove_demand_kind kind,
+add_texts(struct prove_demands *demands, enum prove_part part, enum prove_demand_kind kind,
     const struct text_list *texts)
 {
     if (texts->count > 0) {
@@ -30,7 +25,7 @@ add_texts(struct demands *demands, enum prove_part part, enum prove_demand_kind 
 
 /* A path of at most `max` federations, or with `is_turned` a longer one. */
 static void
-add_count(struct demands *demands, uint32_t max, bool is_turned)
+add_count(struct prove_demands *demands, uint32_t max, bool is_turned)
 {
     struct prove_demand demand = { .kind = PROVE_COUNT,
         .part = PROVE_PATH,
@@ -47,7 +42,7 @@ add_count(struct demands *demands, uint32_t max, bool is_turned)
 #define WISHES_MAX 15u
 
 static void
-wish_set(struct demands *demands, enum prove_part part, const struct policy_set_match *match)
+wish_set(struct prove_demands *demands, enum prove_part part, const struct policy_set_match *match)
 {
     add_texts(demands, part, PROVE_HAS_ALL, &match->all);
     add_texts(demands, part, PROVE_HAS_ANY, &match->any);
@@ -55,7 +50,7 @@ wish_set(struct demands *demands, enum prove_part part, const struct policy_set_
 }
 
 static void
-wish_more(struct demands *demands, const struct policy_conditions *more)
+wish_more(struct prove_demands *demands, const struct policy_conditions *more)
 {
     const struct policy_period period = { .from = more->valid_from, .until = more->valid_until };
     wish_set(demands, PROVE_TAGS, &more->tags);
@@ -88,7 +83,7 @@ prove_fulfil(
     struct prover *prover, struct prove_case *proven, uint32_t view, const struct policy_rule *rule)
 {
     struct prove_demand items[WISHES_MAX];
-    struct demands wishes = { .items = items };
+    struct prove_demands wishes = { .items = items };
     enum prove_fit fit = PROVE_MET;
     add_count(&wishes, hops_without_transit(rule, prover->steps[view].direction), false);
     if (rule->more != NULL) {
@@ -105,7 +100,7 @@ prove_fulfil(
 
 /* One of all is missing. */
 static void
-turn_all(struct demands *turning, enum prove_part part, const struct text_list *texts)
+turn_all(struct prove_demands *turning, enum prove_part part, const struct text_list *texts)
 {
     for (uint32_t i = 0; i < texts->count; i++) {
         struct text_list one = { .items = &texts->items[i], .count = 1 };
@@ -114,7 +109,7 @@ turn_all(struct demands *turning, enum prove_part part, const struct text_list *
 }
 
 static void
-turn_set(struct demands *turning, enum prove_part part, const struct policy_set_match *match)
+turn_set(struct prove_demands *turning, enum prove_part part, const struct policy_set_match *match)
 {
     turn_all(turning, part, &match->all);
     add_texts(turning, part, PROVE_HAS_NONE, &match->any);
@@ -122,7 +117,8 @@ turn_set(struct demands *turning, enum prove_part part, const struct policy_set_
 }
 
 static void
-turn_patterns(struct demands *turning, enum prove_part part, const struct policy_patterns *patterns)
+turn_patterns(
+    struct prove_demands *turning, enum prove_part part, const struct policy_patterns *patterns)
 {
     struct prove_demand demand = { .kind = PROVE_MATCHES_NOT, .part = part, .patterns = *patterns };
     if (patterns->count > 0) {
@@ -131,7 +127,7 @@ turn_patterns(struct demands *turning, enum prove_part part, const struct policy
 }
 
 static void
-turn_version(struct demands *turning, const struct version_constraint *version)
+turn_version(struct prove_demands *turning, const struct version_constraint *version)
 {
     struct version_range range = version_range_of(version);
     struct version_range around[] = { version_range_below(&range), version_range_above(&range) };
@@ -146,7 +142,7 @@ turn_version(struct demands *turning, const struct version_constraint *version)
 }
 
 static void
-turn_time(struct demands *turning, const struct policy_conditions *more)
+turn_time(struct prove_demands *turning, const struct policy_conditions *more)
 {
     struct policy_period around[] = {
         { .from = POLICY_VALID_FROM_EVER, .until = more->valid_from },
@@ -163,7 +159,7 @@ turn_time(struct demands *turning, const struct policy_conditions *more)
 }
 
 static void
-turn_more(struct demands *turning, const struct policy_conditions *more)
+turn_more(struct prove_demands *turning, const struct policy_conditions *more)
 {
     turn_set(turning, PROVE_TAGS, &more->tags);
     turn_set(turning, PROVE_RESOURCES, &more->resources);
@@ -192,9 +188,9 @@ escape_count_max(const struct policy_rule *rule)
 
 bool
 prove_escapes_of(struct prover *prover, const struct policy_rule *rule,
-    enum policy_direction direction, struct prove_escapes *escapes)
+    enum policy_direction direction, struct prove_demands *escapes)
 {
-    struct demands turning = {
+    struct prove_demands turning = {
         .items = arena_take(&prover->arena, escape_count_max(rule) * sizeof(*turning.items)),
     };
     if (turning.items == NULL) {
@@ -208,6 +204,6 @@ prove_escapes_of(struct prover *prover, const struct policy_rule *rule,
     turn_patterns(&turning, PROVE_ID, &rule->function_ids);
     turn_patterns(&turning, PROVE_NAME, &rule->functions);
     CHECK(turning.count <= escape_count_max(rule));
-    *escapes = (struct prove_escapes){ .items = turning.items, .count = turning.count };
+    *escapes = turning;
     return true;
 }

@@ -59,12 +59,15 @@ enum next {
 
 static void search_from(struct prove_search *search, struct prove_case *proven, uint32_t depth);
 
+/* A name, or with `or_id` also an id, is lost on the way: it cannot be followed from there on. */
 static bool
-has_lost_name(const struct prove_case *proven)
+is_lost(const struct prove_case *proven, bool or_id)
 {
     bool lost = false;
     for (uint32_t i = 0; i < proven->view_count && !lost; i++) {
-        lost = proven->views[i].name.kind == PROVE_TEXT_LOST;
+        const struct prove_view *view = &proven->views[i];
+        lost = view->name.kind == PROVE_TEXT_LOST ||
+               (or_id && !view->has_own_id && view->id.kind == PROVE_TEXT_LOST);
     }
     return lost;
 }
@@ -75,7 +78,7 @@ pass_over(struct prover *prover, struct prove_case *proven)
 {
     if (proven->passed_over == POLICY_PROVE_NAMES_MAX) {
         (void)prove_doubt(
-            prover, has_lost_name(proven) ? PROVE_HARD_TEMPLATE : PROVE_TOO_MANY_NAMES);
+            prover, is_lost(proven, false) ? PROVE_HARD_TEMPLATE : PROVE_TOO_MANY_NAMES);
         return NEXT_DONE;
     }
     proven->passed_over++;
@@ -117,7 +120,7 @@ escape(struct prove_search *search, struct prove_case *proven, uint32_t step, ui
     struct prover *prover = search->prover;
     const struct prove_step *at = &prover->steps[step];
     const struct policy_rule *taken = at->policy->rules[at->direction].items[rule];
-    struct prove_escapes escapes;
+    struct prove_demands escapes;
     struct prove_case last;
     bool has_last = false;
     bool doubtful = false;
@@ -144,7 +147,7 @@ escape(struct prove_search *search, struct prove_case *proven, uint32_t step, ui
     }
     if (!has_last) {
         /* Another name may escape where the demand is on what became of it, and is lost. */
-        return doubtful && prove_is_lost(proven) ? pass_over(prover, proven) : NEXT_DONE;
+        return doubtful && is_lost(proven, true) ? pass_over(prover, proven) : NEXT_DONE;
     }
     *proven = last;
     return NEXT_AGAIN;
@@ -162,7 +165,7 @@ go_on(struct prove_search *search, struct prove_case *proven, const struct prove
     /* It meets the conditions of the target: that one takes it, or one before it. */
     uint32_t rule = trail->verdicts[step].rule;
     bool before = rule < prover->steps[step].target;
-    CHECK(before || prove_is_lost(proven));
+    CHECK(before || is_lost(proven, true));
     return before ? escape(search, proven, step, rule, depth) : pass_over(prover, proven);
 }
 

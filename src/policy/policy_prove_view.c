@@ -122,33 +122,28 @@ require_tags(struct prover *prover, struct prove_case *proven, const struct prov
 
 /* Names of a resource, of which any became one of those that are asked about. */
 struct sources {
-    struct span *items;
-    uint32_t count;
+    struct text_list names;
     bool added; /* a rule adds one of them, whatever resources the function began with */
 };
 
-static bool
-is_renamed(const struct policy_rewrites *rewrites, struct span resource)
+/* The names that a rule makes `resource` of. Returns how many. */
+static uint32_t
+write_sources(const struct policy_rewrites *rewrites, struct span resource, struct span *items)
 {
-    bool found = false;
-    for (uint32_t i = 0; i < rewrites->rename_resource_count && !found; i++) {
-        found = span_equal(rewrites->rename_resources[i].from, resource);
+    uint32_t count = 0;
+    bool is_renamed = false;
+    for (uint32_t i = 0; i < rewrites->rename_resource_count; i++) {
+        is_renamed = is_renamed || span_equal(rewrites->rename_resources[i].from, resource);
     }
-    return found;
-}
-
-static void
-add_sources(const struct policy_rewrites *rewrites, struct span resource, struct sources *sources)
-{
-    sources->added = sources->added || text_list_has(&rewrites->add_resources, resource);
-    if (!is_renamed(rewrites, resource)) {
-        sources->items[sources->count++] = resource;
+    if (!is_renamed) {
+        items[count++] = resource;
     }
     for (uint32_t i = 0; i < rewrites->rename_resource_count; i++) {
         if (span_equal(rewrites->rename_resources[i].to, resource)) {
-            sources->items[sources->count++] = rewrites->rename_resources[i].from;
+            items[count++] = rewrites->rename_resources[i].from;
         }
     }
+    return count;
 }
 
 /* false: no memory, and there is doubt. */
@@ -156,18 +151,20 @@ static bool
 go_back(struct prover *prover, const struct prove_change *change, struct sources *sources)
 {
     for (; change != NULL; change = change->earlier) {
-        struct sources before = { .added = sources->added };
-        uint32_t each_max = change->rewrites->rename_resource_count + 1;
-        before.items =
-            arena_take(&prover->arena, (size_t)sources->count * each_max * sizeof(*before.items));
-        if (before.items == NULL) {
+        const struct policy_rewrites *rewrites = change->rewrites;
+        const struct text_list names = sources->names;
+        size_t most = (size_t)names.count * (rewrites->rename_resource_count + 1);
+        struct span *items = arena_take(&prover->arena, most * sizeof(*items));
+        if (items == NULL) {
             (void)prove_doubt(prover, PROVE_NO_MEMORY);
             return false;
         }
-        for (uint32_t i = 0; i < sources->count; i++) {
-            add_sources(change->rewrites, sources->items[i], &before);
+        sources->added = sources->added || policy_lists_meet(&names, &rewrites->add_resources);
+        sources->names = (struct text_list){ .items = items };
+        for (uint32_t i = 0; i < names.count; i++) {
+            sources->names.count +=
+                write_sources(rewrites, names.items[i], &items[sources->names.count]);
         }
-        *sources = before;
     }
     return true;
 }
@@ -177,20 +174,15 @@ require_sources(struct prover *prover, struct prove_case *proven,
     const struct prove_change *changes, struct text_list texts, enum prove_demand_kind kind)
 {
     struct prove_demand taken_back = { .kind = kind, .part = PROVE_RESOURCES };
-    struct sources sources = { .count = texts.count };
-    sources.items = arena_take(&prover->arena, texts.count * sizeof(*sources.items));
-    if (sources.items == NULL) {
-        return prove_doubt(prover, PROVE_NO_MEMORY);
-    }
-    memcpy(sources.items, texts.items, texts.count * sizeof(*sources.items));
+    struct sources sources = { .names = texts };
     if (!go_back(prover, changes, &sources)) {
         return PROVE_DOUBTFUL;
     }
     if (sources.added) {
         return kind == PROVE_HAS_NONE ? PROVE_CONTRADICTION : PROVE_MET;
     }
-    taken_back.texts = (struct text_list){ .items = sources.items, .count = sources.count };
-    if (sources.count == 0) {
+    taken_back.texts = sources.names;
+    if (sources.names.count == 0) {
         return kind == PROVE_HAS_NONE ? PROVE_MET : PROVE_CONTRADICTION;
     }
     return prove_demand(prover, proven, &taken_back) ? PROVE_MET : PROVE_DOUBTFUL;
@@ -345,12 +337,6 @@ narrow(struct prover *prover, struct prove_case *proven, struct span begins, str
     return done && surround(prover, begins, ends, &proven->before, &proven->behind);
 }
 
-static struct span
-tail_of(struct span whole, size_t size)
-{
-    return span_after(whole, whole.size - size);
-}
-
 /*
  * A name is `text`, and a pattern begins with `made->before` and ends with `made->behind`: what is before x, when x is what
  * the wildcards of the pattern cover, is one of the two less the other.
@@ -361,8 +347,7 @@ follow(struct prover *prover, struct prove_case *proven, struct prove_text *text
 {
     size_t head = text->before.size < made->before.size ? text->before.size : made->before.size;
     size_t tail = text->behind.size < made->behind.size ? text->behind.size : made->behind.size;
-    if (!span_equal(span_part(text->before, 0, head), span_part(made->before, 0, head)) ||
-        !span_equal(tail_of(text->behind, tail), tail_of(made->behind, tail))) {
+    if (!pattern_ends_meet(text->before, text->behind, made->before, made->behind)) {
         return PROVE_CONTRADICTION;
     }
     struct span begins = span_after(made->before, head);
@@ -521,16 +506,4 @@ prove_accept(struct prover *prover, struct prove_case *proven, const struct poli
     proven->views[proven->view_count] = made;
     proven->view_count++;
     return PROVE_MET;
-}
-
-bool
-prove_is_lost(const struct prove_case *proven)
-{
-    bool lost = false;
-    for (uint32_t i = 0; i < proven->view_count && !lost; i++) {
-        const struct prove_view *view = &proven->views[i];
-        lost = view->name.kind == PROVE_TEXT_LOST ||
-               (!view->has_own_id && view->id.kind == PROVE_TEXT_LOST);
-    }
-    return lost;
 }

@@ -151,4 +151,12 @@ policy_lists_meet(const struct text_list *a, const struct text_list *b)
     return found;
 }
 
+/* One of the texts that must be there, or all of those of which one must, may not be there. */
+static inline bool
+policy_set_is_barred(const struct policy_set_match *wanted, const struct text_list *none)
+{
+    return policy_lists_meet(&wanted->all, none) ||
+           (wanted->any.count > 0 && text_list_includes(none, &wanted->any));
+}
+
 #endif

@@ -7,11 +7,9 @@ static bool
 captures_dots(const struct policy_patterns *patterns, struct span capture)
 {
     for (uint32_t i = 0; i < patterns->count; i++) {
-        for (uint32_t j = 0; j < patterns->items[i].part_count; j++) {
-            const struct pattern_part *part = &patterns->items[i].parts[j];
-            if (part->kind == PATTERN_ANYTHING && span_equal(part->text, capture)) {
-                return true;
-            }
+        const struct pattern_part *part = pattern_find_capture(&patterns->items[i], capture);
+        if (part != NULL && part->kind == PATTERN_ANYTHING) {
+            return true;
         }
     }
     return false;

@@ -113,7 +113,7 @@ check_template(struct fuzz *fuzz, struct span text, const struct pattern *patter
     }
     for (uint32_t i = 0; i < made.part_count; i++) {
         const struct pattern_part *part = &made.parts[i];
-        if (part->kind != PATTERN_LITERAL && !pattern_has_capture(pattern, part->text)) {
+        if (part->kind != PATTERN_LITERAL && pattern_find_capture(pattern, part->text) == NULL) {
             return;
         }
     }

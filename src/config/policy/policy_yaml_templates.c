@@ -30,7 +30,7 @@ ask(struct policy_yaml_loader *loader, struct span capture, struct source *sourc
         if (pattern_compile(text, &loader->scratch, &pattern) != PATTERN_OK) {
             policy_yaml_report_memory(loader);
             source->captures_in_some = true;
-        } else if (pattern_has_capture(&pattern, capture)) {
+        } else if (pattern_find_capture(&pattern, capture) != NULL) {
             source->captures_in_some = true;
         } else if (!lacks) {
             source->lacking = pattern;

@@ -245,10 +245,10 @@ START_TEST(longest_pattern_has_all_its_captures)
     ck_assert_uint_eq(captures.count, PATTERN_WILDCARDS_MAX);
     ck_assert(span_is(captures.items[15].name, "p"));
     ck_assert(span_is(captures.items[15].value, "P"));
-    ck_assert(pattern_has_capture(&pattern, SPAN("p")));
-    ck_assert(!pattern_has_capture(&pattern, SPAN("q")));
-    ck_assert(!pattern_has_capture(&pattern, SPAN("")));
-    ck_assert(!pattern_has_capture(&pattern, SPAN("1")));
+    ck_assert(pattern_find_capture(&pattern, SPAN("p")) != NULL);
+    ck_assert(pattern_find_capture(&pattern, SPAN("q")) == NULL);
+    ck_assert(pattern_find_capture(&pattern, SPAN("")) == NULL);
+    ck_assert(pattern_find_capture(&pattern, SPAN("1")) == NULL);
 }
 END_TEST
 
