@@ -6,6 +6,7 @@
 
 #include "core/wire/version_range.h"
 #include "policy/pattern_search.h"
+#include "policy/policy_made.h"
 #include "policy/policy_rules.h"
 
 /* ---- Views ---- */
@@ -221,4 +222,133 @@ policy_rule_contradiction(const struct policy_rule_view *view)
         return "resources";
     }
     return policy_lists_meet(&source->path_includes, &source->path_excludes) ? "path" : NULL;
+}
+
+/* ---- Earlier rules ----
+ *
+ * A rule is looked up as if it were a function: one with a name, tags and so on that the rule asks for. Whatever matches all
+ * that the rule does, matches these too.
+ */
+
+static struct span
+sample_text(const struct text_list *any)
+{
+    return any->count > 0 ? any->items[0] : SPAN_NONE;
+}
+
+/* All that must be there, and one of those of which one must. .items NULL: no memory. */
+static struct text_list
+sample_texts(const struct text_list *all, const struct text_list *any, struct arena *scratch)
+{
+    struct text_list sample = text_list_append(scratch, all, sample_text(any));
+    sample.count -= any->count == 0;
+    return sample;
+}
+
+bool
+policy_before_begin(struct policy_before *before, const struct policy *policy,
+    enum policy_direction direction, uint32_t rule, const struct policy_rule_view *view,
+    struct arena *scratch)
+{
+    const struct policy_rule_source *source = view->source;
+    struct advertisement sample = {
+        .identity = { .name = view->sample_names[0], .function_id = view->sample_ids[0] },
+        .tags = sample_texts(&source->tags.all, &source->tags.any, scratch),
+        .resources = sample_texts(&source->resources.all, &source->resources.any, scratch),
+        .scope = sample_text(&source->scopes),
+        .origin = sample_text(&source->origins),
+        .spec_digest = sample_text(&source->spec_digests),
+        .path = source->path_includes,
+    };
+    if (sample.tags.items == NULL || sample.resources.items == NULL) {
+        return false;
+    }
+    before->end = rule;
+    policy_index_begin(&before->search, &policy->rules[direction], &sample);
+    return true;
+}
+
+void
+policy_before_begin_name(struct policy_before *before, const struct policy *policy,
+    enum policy_direction direction, uint32_t rule, struct span name)
+{
+    struct advertisement sample = { .identity = { .name = name } };
+    before->end = rule;
+    policy_index_begin(&before->search, &policy->rules[direction], &sample);
+}
+
+uint32_t
+policy_before_next(struct policy_before *before)
+{
+    uint32_t rule = policy_index_next(&before->search);
+    return rule < before->end ? rule : POLICY_NO_RULE;
+}
+
+/* ---- Two rules that rename, and a name that both can make ----
+ *
+ * What a rule makes is a language too: its template, with a wildcard for each capture. A name in both languages is
+ * taken back through each rule to a function it may come from, and only if each rule makes that name of its
+ * function indeed, and the two functions differ, there is a collision.
+ */
+
+static struct span
+literal_of(const struct pattern_part *part)
+{
+    return part->kind == PATTERN_LITERAL ? part->text : SPAN_NONE;
+}
+
+/* No name begins, or ends, as both templates do. */
+static bool
+are_apart(const struct pattern_template *a, const struct pattern_template *b)
+{
+    return !pattern_ends_meet(literal_of(&a->parts[0]), literal_of(&a->parts[a->part_count - 1]),
+        literal_of(&b->parts[0]), literal_of(&b->parts[b->part_count - 1]));
+}
+
+struct side {
+    const struct pattern_template *made;
+    const struct pattern *pattern;
+    struct pattern output;
+    struct policy_made_filling
+        filling; /* different for each, so that two functions come out if there can be two */
+};
+
+static struct span
+trace_back(const struct side *side, struct span name, struct arena *arena)
+{
+    return policy_made_source(
+        side->made, side->pattern, &side->output, &side->filling, name, arena);
+}
+
+bool
+policy_rules_collide(const struct policy_rule_view *first, uint32_t first_pattern,
+    const struct policy_rule_view *second, uint32_t second_pattern, struct arena *scratch,
+    struct policy_collision *collision)
+{
+    CHECK(first->set_function.part_count > 0);
+    CHECK(second->set_function.part_count > 0);
+    struct side sides[2] = {
+        { .made = &first->set_function,
+            .pattern = &first->functions[first_pattern],
+            .filling = { .segment = SPAN("x"), .anything = SPAN("") } },
+        { .made = &second->set_function,
+            .pattern = &second->functions[second_pattern],
+            .filling = { .segment = SPAN("y"), .anything = SPAN("y") } },
+    };
+    struct span name;
+    *collision = (struct policy_collision){ .looked_closely = false };
+    if (are_apart(sides[0].made, sides[1].made)) {
+        return false;
+    }
+    collision->looked_closely = true;
+    if (!policy_made_pattern(sides[0].made, sides[0].pattern, scratch, &sides[0].output) ||
+        !policy_made_pattern(sides[1].made, sides[1].pattern, scratch, &sides[1].output) ||
+        pattern_find_common(&sides[0].output, &sides[1].output, scratch, &name) != PATTERN_FOUND) {
+        return false;
+    }
+    collision->name = name;
+    collision->from[0] = trace_back(&sides[0], name, scratch);
+    collision->from[1] = trace_back(&sides[1], name, scratch);
+    return collision->from[0].data != NULL && collision->from[1].data != NULL &&
+           !span_equal(collision->from[0], collision->from[1]);
 }

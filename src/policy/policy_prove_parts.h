@@ -254,21 +254,4 @@ void prove_search(struct prove_search *search, struct prove_case *proven);
 MUST_CHECK bool prove_judge(
     struct prover *prover, const struct prove_case *proven, struct prove_trail *trail);
 
-/*
- * ---- policy_prove_apart.c ----
- * Which rules have nothing to do with a question, at a glance: most rules of a large policy.
- * What is called apart is; the rest needs a search.
- */
-
-/* No function has the tags, or the resources, that both rules demand. */
-bool prove_sets_apart(const struct policy_rule *a, const struct policy_rule *b);
-
-/* No text is matched by the patterns at these places. A list without patterns matches everything. */
-bool prove_places_apart(const struct policy_patterns *a, uint32_t a_place,
-    const struct policy_patterns *b, uint32_t b_place);
-
-/* Of the names that the rule's pattern at `place` matches, it makes none that `patterns` match. */
-bool prove_made_apart(
-    const struct policy_patterns *patterns, const struct policy_rule *rule, uint32_t place);
-
 #endif

@@ -6,7 +6,7 @@
 
 #include "config/policy/policy_yaml_parts.h"
 #include "config/policy/policy_yaml_renames.h"
-#include "policy/policy_before.h"
+#include "policy/policy_include.h"
 
 struct linter {
     const struct policy_yaml *loaded;
