@@ -170,12 +170,16 @@ scan_parts(struct scan *scan)
 }
 
 static enum pattern_result
-scan_pattern(struct scan *scan)
+scan_all(struct scan *scan, bool is_template)
 {
     enum pattern_result result = scan_parts(scan);
     for (uint32_t i = 0; result == PATTERN_OK && i < scan->part_count; i++) {
-        for (uint32_t j = 0; j < i; j++) {
-            if (is_same_capture(&scan->parts[i], &scan->parts[j])) {
+        const struct pattern_part *part = &scan->parts[i];
+        if (is_template && part->kind != PATTERN_LITERAL && part->text.size == 0) {
+            return PATTERN_STAR_IN_TEMPLATE;
+        }
+        for (uint32_t j = 0; !is_template && j < i; j++) {
+            if (is_same_capture(part, &scan->parts[j])) {
                 return PATTERN_DUPLICATE_CAPTURE;
             }
         }
@@ -183,29 +187,16 @@ scan_pattern(struct scan *scan)
     return result;
 }
 
-static enum pattern_result
-scan_template(struct scan *scan)
-{
-    enum pattern_result result = scan_parts(scan);
-    for (uint32_t i = 0; result == PATTERN_OK && i < scan->part_count; i++) {
-        if (scan->parts[i].kind != PATTERN_LITERAL && scan->parts[i].text.size == 0) {
-            return PATTERN_STAR_IN_TEMPLATE;
-        }
-    }
-    return result;
-}
-
 /* Check the text, then scan its copy, so that every part borrows from the arena. */
 static enum pattern_result
-scan_copy(
-    enum pattern_result (*scan_all)(struct scan *scan), struct arena *arena, struct scan *scan)
+scan_copy(struct scan *scan, bool is_template, struct arena *arena)
 {
-    enum pattern_result result = scan_all(scan);
+    enum pattern_result result = scan_all(scan, is_template);
     if (result != PATTERN_OK) {
         return result;
     }
     *scan = (struct scan){ .text = arena_copy(arena, scan->text) };
-    return scan->text.data == NULL ? PATTERN_NO_MEMORY : scan_all(scan);
+    return scan->text.data == NULL ? PATTERN_NO_MEMORY : scan_all(scan, is_template);
 }
 
 /* A copy in the arena. NULL: no memory. */
@@ -241,7 +232,7 @@ enum pattern_result
 pattern_compile(struct span text, struct arena *arena, struct pattern *pattern)
 {
     struct scan scan = { .text = text };
-    enum pattern_result result = scan_copy(scan_pattern, arena, &scan);
+    enum pattern_result result = scan_copy(&scan, false, arena);
     if (result != PATTERN_OK) {
         return result;
     }
@@ -270,7 +261,7 @@ enum pattern_result
 pattern_template_compile(struct span text, struct arena *arena, struct pattern_template *made)
 {
     struct scan scan = { .text = text };
-    enum pattern_result result = scan_copy(scan_template, arena, &scan);
+    enum pattern_result result = scan_copy(&scan, true, arena);
     if (result != PATTERN_OK) {
         return result;
     }

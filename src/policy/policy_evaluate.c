@@ -140,49 +140,12 @@ rewrite_identity(struct judge *judge, struct function_identity *identity)
            expand(judge, &rule->rewrites->function_id, &captures, &identity->function_id);
 }
 
-/* A list under construction, without duplicates. */
-struct gathering {
-    struct span *items; /* room for LIST_COUNT_MAX */
-    uint32_t count;
-    bool overflowed;
-};
-
-static void
-gather(struct gathering *gathering, struct span text)
-{
-    struct text_list list = { .items = gathering->items, .count = gathering->count };
-    if (gathering->overflowed || text_list_has(&list, text)) {
-        return;
-    }
-    if (gathering->count == LIST_COUNT_MAX) {
-        gathering->overflowed = true;
-        return;
-    }
-    gathering->items[gathering->count] = text;
-    gathering->count++;
-}
-
 static bool
 tag_stays(const struct judge *judge, struct span tag)
 {
     bool reserved = span_starts_with(tag, SPAN(ADVERTISEMENT_TAG_RESERVED));
     return !(reserved && judge->direction == POLICY_EXPORT) &&
            !text_list_has(&judge->rule->rewrites->remove_tags, tag);
-}
-
-static void
-gather_tags(struct judge *judge, struct gathering *gathering)
-{
-    const struct text_list *tags = &judge->in->tags;
-    const struct text_list *added = &judge->rule->rewrites->add_tags;
-    for (uint32_t i = 0; i < tags->count; i++) {
-        if (tag_stays(judge, tags->items[i])) {
-            gather(gathering, tags->items[i]);
-        }
-    }
-    for (uint32_t i = 0; i < added->count; i++) {
-        gather(gathering, added->items[i]);
-    }
 }
 
 static struct span
@@ -196,39 +159,31 @@ renamed_resource(const struct policy_rewrites *rewrites, struct span resource)
     return resource;
 }
 
-static void
-gather_resources(struct judge *judge, struct gathering *gathering)
-{
-    const struct text_list *resources = &judge->in->resources;
-    for (uint32_t i = 0; i < resources->count; i++) {
-        gather(gathering, renamed_resource(judge->rule->rewrites, resources->items[i]));
-    }
-    const struct text_list *added = &judge->rule->rewrites->add_resources;
-    for (uint32_t i = 0; i < added->count; i++) {
-        gather(gathering, added->items[i]);
-    }
-}
-
-typedef void (*gather_list)(struct judge *judge, struct gathering *gathering);
-
+/* Tags or resources: those that stay, under their new names, and then those that the rule adds. Each once. */
 static bool
-rewrite_list(struct judge *judge, gather_list gather_all, struct text_list *list)
+rewrite_list(struct judge *judge, bool of_tags, struct text_list *list)
 {
+    const struct policy_rewrites *rewrites = judge->rule->rewrites;
+    const struct text_list *added = of_tags ? &rewrites->add_tags : &rewrites->add_resources;
     struct span scratch[LIST_COUNT_MAX];
-    struct gathering gathering = { .items = scratch };
-    gather_all(judge, &gathering);
-    if (gathering.overflowed) {
-        return refuse(judge, POLICY_EVALUATED, REASON_LISTS);
+    struct text_list made = { .items = scratch };
+    for (uint32_t i = 0; i < list->count + added->count; i++) {
+        bool is_added = i >= list->count;
+        struct span text = is_added ? added->items[i - list->count] : list->items[i];
+        text = is_added || of_tags ? text : renamed_resource(rewrites, text);
+        if ((of_tags && !is_added && !tag_stays(judge, text)) || text_list_has(&made, text)) {
+            continue;
+        }
+        if (made.count == LIST_COUNT_MAX) {
+            return refuse(judge, POLICY_EVALUATED, REASON_LISTS);
+        }
+        scratch[made.count++] = text;
     }
-    size_t size = gathering.count * sizeof(*gathering.items);
-    struct span *items = arena_take(judge->arena, size);
+    struct span *items = arena_take(judge->arena, made.count * sizeof(*items));
     if (items == NULL) {
         return refuse(judge, POLICY_OUT_OF_MEMORY, REASON_MEMORY);
     }
-    if (size > 0) {
-        memcpy(items, scratch, size);
-    }
-    *list = (struct text_list){ .items = items, .count = gathering.count };
+    *list = (struct text_list){ memcpy(items, scratch, made.count * sizeof(*items)), made.count };
     return true;
 }
 
@@ -255,9 +210,8 @@ rewrite(struct judge *judge, struct advertisement *out)
     if (judge->direction == POLICY_EXPORT) {
         out->timeout_ms = long_timeout_ms(judge->rule->limits);
     }
-    return rewrite_identity(judge, &out->identity) &&
-           rewrite_list(judge, gather_tags, &out->tags) &&
-           rewrite_list(judge, gather_resources, &out->resources);
+    return rewrite_identity(judge, &out->identity) && rewrite_list(judge, true, &out->tags) &&
+           rewrite_list(judge, false, &out->resources);
 }
 
 /* A topic or service has nothing but its name. */

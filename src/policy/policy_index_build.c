@@ -39,7 +39,7 @@ keys_of_pattern(
         count++;
     }
     if (pattern->suffix.size > 0) {
-        keys[count] = policy_key_of_ending(ends->suffix, pattern->suffix);
+        keys[count] = policy_key_of(ends->suffix, pattern->suffix);
         count++;
     }
     struct span inside = count == 0 ? longest_inside(pattern) : SPAN_NONE;

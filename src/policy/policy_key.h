@@ -43,27 +43,16 @@ struct policy_key {
 static inline struct policy_key
 policy_key_of(enum policy_key_kind kind, struct span text)
 {
+    bool is_ending = kind == POLICY_KEY_NAME_SUFFIX || kind == POLICY_KEY_ID_SUFFIX;
     uint64_t hash = POLICY_HASH_START;
     for (size_t i = 0; i < text.size; i++) {
-        hash = policy_hash_add(hash, text.data[i]);
+        hash = policy_hash_add(hash, text.data[is_ending ? text.size - 1 - i : i]);
     }
     return (struct policy_key){
         .kind = kind,
         .hash = policy_key_hash(kind, hash),
         .size = (uint32_t)text.size,
         .start = text.size == 0 ? 0 : text.data[0],
-    };
-}
-
-static inline struct policy_key
-policy_key_of_ending(enum policy_key_kind kind, struct span text)
-{
-    uint64_t hash = POLICY_HASH_START;
-    for (size_t i = text.size; i-- > 0;) {
-        hash = policy_hash_add(hash, text.data[i]);
-    }
-    return (struct policy_key){
-        .kind = kind, .hash = policy_key_hash(kind, hash), .size = (uint32_t)text.size
     };
 }
 

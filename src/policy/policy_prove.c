@@ -242,36 +242,7 @@ struct guessing {
     const struct pattern_template *made;
     const struct pattern *pattern;
     const struct pattern *output;
-    struct pattern_demand *demands;
-    uint32_t demand_count;
 };
-
-/* false: no memory, and there is doubt. */
-static bool
-demand_output(struct guessing *guessing, uint32_t as_function)
-{
-    struct proving *proving = guessing->proving;
-    uint32_t most = 2 + proving->as_except.count + POLICY_PROVE_NAMES_MAX;
-    struct pattern_demand *demands =
-        arena_take(&proving->prover.arena, most * sizeof(*guessing->demands));
-    uint32_t count = 0;
-    if (demands == NULL) {
-        (void)prove_doubt(&proving->prover, PROVE_NO_MEMORY);
-        return false;
-    }
-    demands[count++] = (struct pattern_demand){ .pattern = guessing->output };
-    if (proving->as_functions.count > 0) {
-        const struct pattern *pattern = &proving->as_functions.items[as_function];
-        demands[count++] = (struct pattern_demand){ .pattern = pattern };
-    }
-    for (uint32_t i = 0; i < proving->as_except.count; i++) {
-        const struct pattern *pattern = &proving->as_except.items[i];
-        demands[count++] = (struct pattern_demand){ .pattern = pattern, .excluded = true };
-    }
-    guessing->demands = demands;
-    guessing->demand_count = count;
-    return true;
-}
 
 /* A name of which the rule makes `name`. */
 static void
@@ -295,15 +266,28 @@ try_source(const struct guessing *guessing, struct span name)
     }
 }
 
-/* false: no name that is asked about is ever made. */
+/* false: no name is ever made that the question asks about by its pattern `as_function`. */
 static bool
-guess(struct guessing *guessing)
+guess(const struct guessing *guessing, uint32_t as_function)
 {
     struct proving *proving = guessing->proving;
     struct prover *prover = &proving->prover;
+    uint32_t most = 2 + proving->as_except.count + POLICY_PROVE_NAMES_MAX;
+    struct pattern_demand *demands = arena_take(&prover->arena, most * sizeof(*demands));
+    struct pattern_question question = { .demands = demands };
+    if (demands == NULL) {
+        (void)prove_doubt(prover, PROVE_NO_MEMORY);
+        return true;
+    }
+    demands[question.count++].pattern = guessing->output;
+    if (proving->as_functions.count > 0) {
+        demands[question.count++].pattern = &proving->as_functions.items[as_function];
+    }
+    for (uint32_t i = 0; i < proving->as_except.count; i++) {
+        const struct pattern *pattern = &proving->as_except.items[i];
+        demands[question.count++] = (struct pattern_demand){ .pattern = pattern, .excluded = true };
+    }
     for (uint32_t i = 0; i < POLICY_PROVE_NAMES_MAX && !proving->search.found; i++) {
-        struct pattern_question question = { .demands = guessing->demands,
-            .count = guessing->demand_count };
         struct pattern *literal = arena_take(&prover->arena, sizeof(*literal));
         struct span name;
         enum pattern_answer answer = pattern_search(&question, &prover->arena, &name);
@@ -316,8 +300,7 @@ guess(struct guessing *guessing)
         }
         try_source(guessing, name);
         *literal = prove_literal(name);
-        guessing->demands[guessing->demand_count++] =
-            (struct pattern_demand){ .pattern = literal, .excluded = true };
+        demands[question.count++] = (struct pattern_demand){ .pattern = literal, .excluded = true };
     }
     return true;
 }
@@ -333,7 +316,7 @@ search_lost(struct proving *proving, struct prove_case *proven, uint32_t functio
         .output = proven->views[1].name.pattern };
     bool possible = proving->as_functions.count == 0 && proving->as_except.count == 0;
     for (uint32_t i = 0; !possible && i < prove_choices(&proving->as_functions); i++) {
-        possible = !demand_output(&guessing, i) || guess(&guessing);
+        possible = guess(&guessing, i);
     }
     if (possible && !proving->search.found) {
         search_solved(proving, proven);

@@ -74,92 +74,54 @@ prove_fresh_text(
     return text;
 }
 
-struct gathering {
-    const struct prove_demand *demands;
-    struct span *items; /* room for LIST_COUNT_MAX */
-    uint32_t count;
-    enum prove_fit fit;
-};
-
-static bool
-has(const struct gathering *gathering, struct span text)
+/* Add the first of `texts` that no demand forbids, unless the list has one of them. PROVE_DOUBTFUL: the list is full. */
+static enum prove_fit
+add_one_of(const struct prove_demand *demands, const struct text_list *texts, struct span *items,
+    uint32_t *count)
 {
-    struct text_list list = { .items = gathering->items, .count = gathering->count };
-    return text_list_has(&list, text);
-}
-
-static void
-add(struct gathering *gathering, struct span text)
-{
-    if (prove_is_forbidden(gathering->demands, text)) {
-        gathering->fit = PROVE_CONTRADICTION;
-    } else if (gathering->count == LIST_COUNT_MAX) {
-        gathering->fit = PROVE_DOUBTFUL;
-    } else {
-        gathering->items[gathering->count] = text;
-        gathering->count++;
+    if (policy_lists_meet(texts, &(struct text_list){ items, *count })) {
+        return PROVE_MET;
     }
-}
-
-static void
-add_all(struct gathering *gathering, const struct text_list *texts)
-{
-    for (uint32_t i = 0; gathering->fit == PROVE_MET && i < texts->count; i++) {
-        if (!has(gathering, texts->items[i])) {
-            add(gathering, texts->items[i]);
-        }
+    uint32_t allowed = 0;
+    while (allowed < texts->count && prove_is_forbidden(demands, texts->items[allowed])) {
+        allowed++;
     }
-}
-
-static void
-add_any(struct gathering *gathering, const struct text_list *texts)
-{
-    uint32_t allowed = texts->count;
-    for (uint32_t i = texts->count; i-- > 0;) {
-        if (has(gathering, texts->items[i])) {
-            return;
-        }
-        allowed = prove_is_forbidden(gathering->demands, texts->items[i]) ? allowed : i;
+    if (allowed == texts->count || *count == LIST_COUNT_MAX) {
+        return allowed == texts->count ? PROVE_CONTRADICTION : PROVE_DOUBTFUL;
     }
-    if (allowed == texts->count) {
-        gathering->fit = PROVE_CONTRADICTION;
-    } else {
-        add(gathering, texts->items[allowed]);
-    }
+    items[(*count)++] = texts->items[allowed];
+    return PROVE_MET;
 }
 
 /* Tags, resources: what is demanded, and nothing else. */
 static enum prove_fit
 solve_set(struct prover *prover, const struct prove_demand *demands, struct text_list *list)
 {
-    static const struct text_list nothing = { .count = 0 };
+    *list = (struct text_list){ .count = 0 };
     if (demands == NULL) {
-        *list = nothing;
         return PROVE_MET;
     }
-    struct gathering gathering = {
-        .demands = demands,
-        .items = arena_take(&prover->arena, LIST_COUNT_MAX * sizeof(*gathering.items)),
-    };
-    if (gathering.items == NULL) {
+    struct span *items = arena_take(&prover->arena, LIST_COUNT_MAX * sizeof(*items));
+    if (items == NULL) {
         return prove_doubt(prover, PROVE_NO_MEMORY);
     }
+    list->items = items;
     for (const struct prove_demand *each = demands; each != NULL; each = each->next) {
-        if (each->kind == PROVE_HAS_ALL && gathering.fit == PROVE_MET) {
-            add_all(&gathering, &each->texts);
+        for (uint32_t i = 0; each->kind == PROVE_HAS_ALL && i < each->texts.count; i++) {
+            const struct text_list one = { .items = &each->texts.items[i], .count = 1 };
+            /* More than a list can have may be demanded one by one: nothing has them all. */
+            if (add_one_of(demands, &one, items, &list->count) != PROVE_MET) {
+                return PROVE_CONTRADICTION;
+            }
         }
     }
-    /* More than a list can have are demanded one by one: nothing has them all. */
-    if (gathering.fit == PROVE_DOUBTFUL) {
-        return PROVE_CONTRADICTION;
-    }
+    enum prove_fit fit = PROVE_MET;
     for (const struct prove_demand *each = demands; each != NULL; each = each->next) {
-        if (each->kind == PROVE_HAS_ANY && gathering.fit == PROVE_MET) {
-            add_any(&gathering, &each->texts);
+        if (each->kind == PROVE_HAS_ANY && fit == PROVE_MET) {
+            fit = add_one_of(demands, &each->texts, items, &list->count);
         }
     }
-    *list = (struct text_list){ .items = gathering.items, .count = gathering.count };
-    return gathering.fit == PROVE_DOUBTFUL ? prove_doubt(prover, PROVE_LONG_LIST) : gathering.fit;
+    return fit == PROVE_DOUBTFUL ? prove_doubt(prover, PROVE_LONG_LIST) : fit;
 }
 
 /* The first text that a demand lists and that all demands allow. */
