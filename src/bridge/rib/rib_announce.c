@@ -6,17 +6,6 @@
 #include "bridge/rib/rib_state.h"
 #include "core/limits.h"
 
-/* What was withdrawn was kept only in case that it came back. */
-static struct rib_export *
-next_paced(struct rib *rib, uint32_t link)
-{
-    struct rib_export *exported;
-    while ((exported = rib_pace_due(rib, link)) != NULL && rib_export_withdrawn(exported)) {
-        rib_export_free(rib, exported);
-    }
-    return exported;
-}
-
 struct rib_export *
 rib_next_export(struct rib *rib, uint32_t link)
 {
@@ -27,21 +16,21 @@ rib_next_export(struct rib *rib, uint32_t link)
             return CONTAINER_OF(queues[i]->next, struct rib_export, change);
         }
     }
-    struct rib_export *paced = next_paced(rib, link);
-    if (paced != NULL) {
-        return paced;
-    }
-    while (announcing->next != NULL) {
-        if (announcing->next == &announcing->exports) {
-            announcing->next = NULL;
-            break;
+    for (struct heap_node *due; (due = heap_due(&announcing->paced, rib->mono)) != NULL;) {
+        struct rib_export *paced = CONTAINER_OF(due, struct rib_export, due);
+        if (!rib_export_withdrawn(paced)) {
+            return paced;
         }
+        rib_export_free(rib, paced); /* it was kept only in case that it came back */
+    }
+    while (announcing->next != NULL && announcing->next != &announcing->exports) {
         struct rib_export *exported = CONTAINER_OF(announcing->next, struct rib_export, in_link);
         if (exported->epoch != announcing->epoch) {
             return exported;
         }
         announcing->next = announcing->next->next;
     }
+    announcing->next = NULL;
     return NULL;
 }
 

@@ -3,7 +3,7 @@
  * rib_hear.c - how fresh what a link tells us is, and what goes when the link does.
  *
  * Marking is O(1): an import has the epoch in which it was told last, and the link says what that means. What follows
- * from a mark is done by rib_sweep.c.
+ * from a mark is done by rib_work.c.
  */
 #include "bridge/rib/rib_state.h"
 
@@ -44,17 +44,6 @@ struct link_table
 rib_heard_table(const struct rib *rib, uint32_t link)
 {
     return rib->links[link].hearing.table;
-}
-
-bool
-rib_hearing_walks(const struct rib_hearing *hearing)
-{
-    for (uint32_t walk = 0; walk < RIB_HEARING_WALK_COUNT; walk++) {
-        if (hearing->walks[walk] != NULL) {
-            return true;
-        }
-    }
-    return hearing->admits_blocked;
 }
 
 static void

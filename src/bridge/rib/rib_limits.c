@@ -58,15 +58,7 @@ rib_limit_twin(
     const struct rib *rib, uint32_t link, uint64_t route_id, const struct advertisement *in)
 {
     struct rib_import *twin = rib_find_import(rib, link, route_id);
-    if (twin == NULL) {
-        return NULL;
-    }
-    const struct advertisement other = rib_import_in(twin);
-    return function_identity_equal(&other.identity, &in->identity) &&
-                   text_list_includes(&other.resources, &in->resources) &&
-                   text_list_includes(&in->resources, &other.resources)
-               ? twin
-               : NULL;
+    return twin != NULL && rib_kept_is_one(&twin->in, in) ? twin : NULL;
 }
 
 /* The size of a function's largest twin on the other links of a ring, among all and among those not blocked; 0: none. */

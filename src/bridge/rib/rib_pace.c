@@ -42,13 +42,6 @@ rib_pace_leave(struct rib *rib, struct rib_export *exported)
     heap_remove(&rib->links[exported->link].announcing.paced, &exported->due);
 }
 
-struct rib_export *
-rib_pace_due(const struct rib *rib, uint32_t link)
-{
-    struct heap_node *due = heap_due(&rib->links[link].announcing.paced, rib->mono);
-    return due != NULL ? CONTAINER_OF(due, struct rib_export, due) : NULL;
-}
-
 struct instant
 rib_announcing_deadline(const struct rib *rib, uint32_t link)
 {

@@ -4,8 +4,8 @@
  *
  * They call each other in one direction, from the top of this list down:
  *
- *   rib.c          birth and death                            rib_work.c    judging and comparing again, in pieces
- *   rib_provider.c nodes of the cluster that come and go      rib_sweep.c   what goes with a link, or with its time
+ *   rib.c          birth and death
+ *   rib_provider.c nodes of the cluster that come and go      rib_work.c    sweeping, judging and comparing, in pieces
  *   rib_import.c   from the links to the cluster: candidates  rib_route.c   over which link a call goes
  *   rib_offer.c    the choice among them, for the cluster     rib_decide.c  which of two is better
  *   rib_transit.c  from one link to the others                rib_announce.c what links are told
@@ -373,8 +373,6 @@ void rib_export_free(struct rib *rib, struct rib_export *exported);
 /* rib_pace.c: it was told a moment ago, and waits from now on. false: it does not. */
 bool rib_pace_delays(struct rib *rib, struct rib_export *exported);
 void rib_pace_leave(struct rib *rib, struct rib_export *exported);
-/* What has waited long enough, or NULL. */
-struct rib_export *rib_pace_due(const struct rib *rib, uint32_t link);
 /* rib_report.c: an import is rejected, for its reason and by its rule; it is not any more. */
 void rib_report_destroy(struct rib *rib, uint32_t link);
 void rib_report_rejected(struct rib *rib, struct rib_import *import);
@@ -407,10 +405,7 @@ void rib_damping_settle(struct rib *rib, struct rib_flaps *flaps);
 bool rib_damping_has_work(const struct rib *rib);
 void rib_damping_destroy(struct rib *rib);
 
-/* rib_sweep.c: go on with the walks of rib_hearing, over at most `budget` imports. Returns over how many. */
-uint32_t rib_hear_work(struct rib *rib, uint32_t link, uint32_t budget);
 /* rib_hear.c */
-bool rib_hearing_walks(const struct rib_hearing *hearing);
 uint64_t rib_import_lifetime_ns(const struct rib_import *import);
 /* It was judged; if it is stale, its lifetime may be another. */
 void rib_note_lifetime(struct rib *rib, const struct rib_import *import);

@@ -1,12 +1,104 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * rib_work.c - judging and comparing again what is known, in pieces.
+/* rib_work.c - what has to be done for whole tables, in pieces between which the bridge serves others. */
+#include "bridge/rib/rib_state.h"
+
+/* ---- After a mark (rib_hear.c): imports are dropped, and choices made again, in walks over the link's imports ----
+ *
+ * A walk over lifetimes drops what has been stale for its own, and finds out when the next one is due. However many
+ * lifetimes there are, there is one walk a second at most.
+ */
+
+#define EXPIRE_PAUSE_NS (1 * SEC_NS)
+
+/* The entry that a walk is at, which moves on; NULL: the walk is over. */
+static struct rib_import *
+walk_on(struct rib_hearing *hearing, enum rib_hearing_walk walk)
+{
+    struct list *at = hearing->walks[walk];
+    if (at == NULL || at == &hearing->imports) {
+        hearing->walks[walk] = NULL;
+        return NULL;
+    }
+    hearing->walks[walk] = at->next;
+    return CONTAINER_OF(at, struct rib_import, in_link);
+}
+
+static void
+expire(struct rib *rib, struct rib_hearing *hearing, struct rib_import *import)
+{
+    if (!rib_import_is_stale(rib, import)) {
+        return;
+    }
+    uint64_t ns = rib_import_lifetime_ns(import);
+    if (ns <= hearing->stale_ns) {
+        rib_drop_import(rib, import, PRUNE_TTL_EXPIRED);
+    } else if (ns < hearing->shortest_lifetime_ns) {
+        hearing->shortest_lifetime_ns = ns;
+    }
+}
+
+static void
+end_expiring(const struct rib *rib, struct rib_hearing *hearing)
+{
+    if (hearing->shortest_lifetime_ns != UINT64_MAX) {
+        struct instant due = instant_after(hearing->stale_since, hearing->shortest_lifetime_ns);
+        struct instant soonest = instant_after(rib->mono, EXPIRE_PAUSE_NS);
+        due = due.ns < soonest.ns ? soonest : due;
+        hearing->expire_at = instant_earlier(hearing->expire_at, due);
+    }
+}
+
+/* Go on with the walks of rib_hearing, over at most `budget` imports. Returns over how many. */
+static uint32_t
+walk_imports(struct rib *rib, uint32_t link, uint32_t budget)
+{
+    struct rib_hearing *hearing = &rib->links[link].hearing;
+    struct rib_import *import;
+    uint32_t done = 0;
+    while (done < budget && (import = walk_on(hearing, RIB_SWEEPS)) != NULL) {
+        if (import->epoch < hearing->drop_before) {
+            rib_drop_import(rib, import, hearing->drop_reason);
+        }
+        done++;
+    }
+    bool expires = hearing->walks[RIB_EXPIRES] != NULL;
+    while (done < budget && (import = walk_on(hearing, RIB_EXPIRES)) != NULL) {
+        expire(rib, hearing, import);
+        done++;
+    }
+    if (expires && hearing->walks[RIB_EXPIRES] == NULL) {
+        end_expiring(rib, hearing);
+    }
+    /* Not sooner: most of them are about to be dropped too, and each would be offered to the cluster and withdrawn. */
+    hearing->admits_blocked |= done > 0 && (!list_empty(&rib->links[link].blocked) ||
+                                               rib->links[link].next_sharing != link);
+    for (; done < budget && hearing->admits_blocked; done++) {
+        hearing->admits_blocked = rib_admit_blocked(rib, link);
+    }
+    while (done < budget && (import = walk_on(hearing, RIB_CHOOSES)) != NULL) {
+        rib_choose_again(rib, import);
+        done++;
+    }
+    return done;
+}
+
+static bool
+has_walks(const struct rib_hearing *hearing)
+{
+    for (uint32_t walk = 0; walk < RIB_HEARING_WALK_COUNT; walk++) {
+        if (hearing->walks[walk] != NULL) {
+            return true;
+        }
+    }
+    return hearing->admits_blocked;
+}
+
+/* ---- Judging and comparing again ----
  *
  * A walk goes over the services and then over the link's imports, and does what it finds with an old stamp. Entries
  * move in a map when others come and go between two pieces, so a walk comes round until nothing is left: what is
  * left is counted, not guessed from where the walk stands.
  */
-#include "bridge/rib/rib_state.h"
 
 /* What was done already is passed over, which costs about so much less. */
 #define VISITS_PER_JUDGEMENT 32u
@@ -75,7 +167,7 @@ rib_has_work(const struct rib *rib)
     }
     for (uint32_t i = 0; i < rib->config.link_count; i++) {
         const struct rib_link *port = &rib->links[i];
-        if (port->left > 0 || port->candidate.left > 0 || rib_hearing_walks(&port->hearing)) {
+        if (port->left > 0 || port->candidate.left > 0 || has_walks(&port->hearing)) {
             return true;
         }
     }
@@ -108,7 +200,7 @@ rib_work(struct rib *rib, uint32_t budget)
         return rib_damping_has_work(rib);
     }
     for (uint32_t i = 0; i < rib->config.link_count; i++) {
-        budget -= rib_hear_work(rib, i, budget);
+        budget -= walk_imports(rib, i, budget);
         budget -= walk_tables(rib, i, false, budget);
         budget -= walk_tables(rib, i, true, budget);
     }
