@@ -3,6 +3,8 @@
 #include "base/sha256.h"
 
 #include "base/ascii.h"
+#include "base/buf.h"
+#include "base/cursor.h"
 
 #define BLOCK_SIZE  64u
 #define ROUND_COUNT 64u
@@ -25,17 +27,12 @@ rotate(uint32_t word, unsigned bits)
     return word >> bits | word << (32 - bits);
 }
 
-static uint32_t
-read_word(const uint8_t *at)
-{
-    return (uint32_t)at[0] << 24 | (uint32_t)at[1] << 16 | (uint32_t)at[2] << 8 | at[3];
-}
-
 static void
 expand(const uint8_t *block, uint32_t words[ROUND_COUNT])
 {
+    struct cursor input = cursor_over(span_from(block, BLOCK_SIZE));
     for (size_t i = 0; i < 16; i++) {
-        words[i] = read_word(&block[4 * i]);
+        words[i] = cursor_u32(&input);
     }
     for (size_t i = 16; i < ROUND_COUNT; i++) {
         uint32_t a = words[i - 15];
@@ -83,9 +80,7 @@ take_end(uint32_t hash[8], struct span rest, uint64_t size)
         take_block(hash, block);
         memset(block, 0, sizeof(block));
     }
-    for (size_t i = 0; i < 8; i++) {
-        block[SIZE_AT + i] = (uint8_t)(size * 8 >> (56 - 8 * i));
-    }
+    (void)buf_store(&block[SIZE_AT], size * 8, 8);
     take_block(hash, block);
 }
 

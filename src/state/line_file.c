@@ -147,10 +147,7 @@ line_file_create(const char *path)
     file->slow_at = INSTANT_NEVER;
     state_sync_init(&file->sync);
     line_file_move(file, path);
-    state_sync_lock(&file->sync);
-    bool started = state_sync_spawn(&file->sync, run, file);
-    state_sync_unlock(&file->sync);
-    if (!started) {
+    if (!state_sync_spawn(&file->sync, run, file)) {
         line_file_free(file);
         return NULL;
     }

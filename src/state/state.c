@@ -290,13 +290,11 @@ state_start(struct state *state, struct reason *reason)
         explain_refusal(state, reason);
         return false;
     }
-    state_sync_lock(&state->sync);
-    bool started = state_sync_spawn(&state->sync, run_writer, state);
-    state_sync_unlock(&state->sync);
-    if (!started) {
+    if (!state_sync_spawn(&state->sync, run_writer, state)) {
         reason_set(reason, "cannot start the thread for state_dir");
+        return false;
     }
-    return started;
+    return true;
 }
 
 void
@@ -384,10 +382,7 @@ state_take_query(struct state *state, struct state_batch *batch)
     buf_init(&query->result, &batch->mem, batch->bytes.size_max);
     state_sync_init(&query->sync);
     query->sync.holders++;
-    state_sync_lock(&state->sync);
-    bool started = state_sync_spawn(&state->sync, run_query, query);
-    state_sync_unlock(&state->sync);
-    if (!started) {
+    if (!state_sync_spawn(&state->sync, run_query, query)) {
         query->sync.holders--;
         state_query_free(query);
         return NULL;

@@ -158,14 +158,10 @@ static void
 sql_sha256(sqlite3_context *context, int count, sqlite3_value **arguments)
 {
     (void)count;
-    char *digest = sqlite3_malloc(SHA256_TEXT_SIZE);
+    char digest[SHA256_TEXT_SIZE];
     const void *bytes = sqlite3_value_blob(arguments[0]);
-    if (digest == NULL) {
-        sqlite3_result_error_nomem(context);
-        return;
-    }
     sha256_write(span_from(bytes, (size_t)sqlite3_value_bytes(arguments[0])), digest);
-    sqlite3_result_text(context, digest, SHA256_TEXT_SIZE, sqlite3_free);
+    sqlite3_result_text(context, digest, SHA256_TEXT_SIZE, SQLITE_TRANSIENT);
 }
 
 static int

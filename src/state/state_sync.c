@@ -57,8 +57,10 @@ state_sync_wait(struct state_sync *sync, struct instant deadline)
 bool
 state_sync_spawn(struct state_sync *sync, void *(*run)(void *self), void *self)
 {
+    state_sync_lock(sync);
     bool started = thread_start(run, self);
     sync->holders += started;
+    state_sync_unlock(sync);
     return started;
 }
 

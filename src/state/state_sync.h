@@ -28,15 +28,15 @@ void state_sync_unlock(struct state_sync *sync);
 /* The monotonic time after `delay_ns`. */
 struct instant state_sync_after(uint64_t delay_ns);
 
+/* Start a thread that is one more holder. false: there is none. */
+MUST_CHECK bool state_sync_spawn(struct state_sync *sync, void *(*run)(void *self), void *self);
+
 /* ---- With the lock held ---- */
 
 void state_sync_notify(struct state_sync *sync);
 
 /* Wait for a notification. false: the deadline has passed. */
 bool state_sync_wait(struct state_sync *sync, struct instant deadline);
-
-/* Start a thread that is one more holder. false: there is none. */
-MUST_CHECK bool state_sync_spawn(struct state_sync *sync, void *(*run)(void *self), void *self);
 
 /* Unlock and let go. true: the caller was the last holder, and frees the object. */
 MUST_CHECK bool state_sync_release(struct state_sync *sync);
