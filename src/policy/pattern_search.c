@@ -342,10 +342,9 @@ static uint64_t *
 make_start(const struct search *search, const struct pattern_question *question)
 {
     size_t size = search->word_count * sizeof(uint64_t);
-    uint64_t *start = arena_take(search->arena, size);
     uint64_t *now = arena_take(search->arena, size);
     uint64_t *next = arena_take(search->arena, size);
-    if (start == NULL || now == NULL || next == NULL) {
+    if (now == NULL || next == NULL) {
         return NULL;
     }
     for (uint32_t i = 0; i < question->count; i++) {
@@ -358,9 +357,8 @@ make_start(const struct search *search, const struct pattern_question *question)
             (void)step_row(search, row, now, take_character(before, &at), next);
             memcpy(&now[row->word], &next[row->word], row_size);
         }
-        memcpy(&start[row->word], &now[row->word], row_size);
     }
-    return start;
+    return now;
 }
 
 /* ---- The search ---- */

@@ -313,13 +313,6 @@ struct side {
         filling; /* different for each, so that two functions come out if there can be two */
 };
 
-static struct span
-trace_back(const struct side *side, struct span name, struct arena *arena)
-{
-    return policy_made_source(
-        side->made, side->pattern, &side->output, &side->filling, name, arena);
-}
-
 bool
 policy_rules_collide(const struct policy_rule_view *first, uint32_t first_pattern,
     const struct policy_rule_view *second, uint32_t second_pattern, struct arena *scratch,
@@ -347,8 +340,10 @@ policy_rules_collide(const struct policy_rule_view *first, uint32_t first_patter
         return false;
     }
     collision->name = name;
-    collision->from[0] = trace_back(&sides[0], name, scratch);
-    collision->from[1] = trace_back(&sides[1], name, scratch);
+    for (size_t i = 0; i < COUNT_OF(sides); i++) {
+        collision->from[i] = policy_made_source(
+            sides[i].made, sides[i].pattern, &sides[i].output, &sides[i].filling, name, scratch);
+    }
     return collision->from[0].data != NULL && collision->from[1].data != NULL &&
            !span_equal(collision->from[0], collision->from[1]);
 }
