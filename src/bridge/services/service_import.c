@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * service_import.c - see service_import.h.
+ * service_import.c - the records of all links become our advertisements.
  *
  * A node can advertise one record for each name, protocol and port, so far providers that share them become one record with the
  * targets of those that have the best priority. DNS answers a short name from every namespace, so an import must not have that of a local service.
  */
-#include "bridge/services/service_import.h"
+#include "bridge/services/service_record.h"
 
 /* The size of a catalog item beyond its record: node, cluster and times. */
 #define ITEM_EXTRA_SIZE (3 * NAME_SIZE_MAX)

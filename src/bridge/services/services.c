@@ -3,8 +3,8 @@
 #include "bridge/services/services.h"
 
 #include "base/minmax.h"
-#include "bridge/services/service_import.h"
 #include "bridge/services/service_lists.h"
+#include "bridge/services/service_record.h"
 
 /* Tables are made at most so often, however often a record or a partner changes. */
 #define PAUSE_NS (200 * MS_NS)

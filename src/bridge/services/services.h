@@ -63,6 +63,7 @@ struct bridge_services {
 };
 
 struct bridge;
+struct service_record;
 
 /* For operators; borrowed until the next step. */
 const struct service_side *bridge_link_services(
@@ -96,5 +97,9 @@ services_review(struct bridge_services *services)
 /* Once a step, after policies and links have changed. */
 void services_step(struct bridge *bridge);
 struct instant services_deadline(const struct bridge *bridge);
+
+/* For services.c. `locals` are the records of our cluster. false: memory ran out, and some records are as they were. */
+MUST_CHECK bool service_import_all(
+    struct bridge *bridge, const struct service_record *locals, struct arena *arena);
 
 #endif
