@@ -167,34 +167,14 @@ uses_u(enum envelope_kind kind)
 static enum message_result
 read_u(const struct message_reader *reader, uint32_t value, struct envelope *envelope)
 {
-    if (!has_value(reader->doc, value)) {
-        return envelope->kind == ENVELOPE_STATUS ? message_refuse(reader, MESSAGE_MISSING, "u")
-                                                 : MESSAGE_OK;
-    }
+    const struct field used = { FIELD_TEXT("u", &envelope->u),
+        .required = envelope->kind == ENVELOPE_STATUS };
+    const struct field unused = { FIELD_PROSE("u", &envelope->u) };
     if (uses_u(envelope->kind)) {
-        return message_read_text(reader, value, "u", &envelope->u);
+        return message_read_field(reader, value, &used);
     }
-    if (json_kind_of(reader->doc, value) == JSON_KIND_STRING) {
-        envelope->u = json_read_text(reader->doc, value, reader->arena);
-        return envelope->u.data != NULL ? MESSAGE_OK
-                                        : message_refuse(reader, MESSAGE_NO_MEMORY, "u");
-    }
-    return MESSAGE_OK;
-}
-
-/* The object that the decoder of the kind works on. */
-static enum message_result
-read_body(
-    const struct message_reader *reader, uint32_t value, const char *key, struct envelope *envelope)
-{
-    if (!has_value(reader->doc, value)) {
-        return message_refuse(reader, MESSAGE_MISSING, key);
-    }
-    if (json_kind_of(reader->doc, value) != JSON_KIND_OBJECT) {
-        return message_refuse(reader, MESSAGE_NOT_OBJECT, key);
-    }
-    envelope->body = value;
-    return MESSAGE_OK;
+    bool is_text = value != 0 && json_kind_of(reader->doc, value) == JSON_KIND_STRING;
+    return is_text ? message_read_field(reader, value, &unused) : MESSAGE_OK;
 }
 
 static enum message_result
@@ -221,15 +201,18 @@ read_envelope(struct message_scratch *scratch, struct envelope *found, struct me
 {
     struct head head = { .role = 0 };
     struct message_reader reader = { &found->doc, scratch->arena, fault };
+    /* The object that the decoder of the kind works on. */
+    const struct field server = { FIELD_OBJECT("server", &found->body), FIELD_REQUIRED };
+    const struct field payload = { FIELD_OBJECT("payload", &found->body), FIELD_REQUIRED };
     enum message_result result = read_head(&reader, &head);
     if (result == MESSAGE_OK) {
         result = classify(&reader, &head, found);
     }
     if (result == MESSAGE_OK && found->kind == ENVELOPE_STATUS) {
-        result = read_body(&reader, head.server, "server", found);
+        result = message_read_field(&reader, head.server, &server);
     } else if (result == MESSAGE_OK &&
                (found->kind == ENVELOPE_GOSSIP || found->kind == ENVELOPE_FABRIC)) {
-        result = read_body(&reader, head.payload, "payload", found);
+        result = message_read_field(&reader, head.payload, &payload);
     }
     if (result == MESSAGE_OK) {
         result = read_u(&reader, head.u, found);
@@ -273,25 +256,20 @@ enum message_result
 answer_decode(const struct envelope *envelope, struct message_scratch *scratch,
     struct answer *answer, struct message_fault *fault)
 {
-    uint32_t error = 0;
     struct span details = SPAN_NONE;
     struct message_reader reader = { &envelope->doc, scratch->arena, fault };
-    const struct field fields[] = {
-        { FIELD_RAW("r", &answer->r) },
-        { FIELD_OBJECT("error", &error) },
-    };
     const struct field error_fields[] = {
         { FIELD_INTEGER("code", &answer->error_code) },
         { FIELD_PROSE("message", &answer->error_message) },
         { FIELD_RAW("details", &details) },
     };
+    const struct field fields[] = {
+        { FIELD_RAW("r", &answer->r) },
+        { FIELD_GROUP("error", error_fields), FIELD_SEEN(&answer->failed) },
+    };
     CHECK(envelope->kind == ENVELOPE_RESPONSE);
     *answer = (struct answer){ .u = envelope->u };
     enum message_result result = message_read(&reader, 0, "", fields, COUNT_OF(fields));
-    if (result == MESSAGE_OK && error != 0) {
-        answer->failed = true;
-        result = message_read(&reader, error, "error", error_fields, COUNT_OF(error_fields));
-    }
     if (result == MESSAGE_OK && !span_is(details, "null")) {
         answer->error_details = details;
     }

@@ -10,44 +10,11 @@
 /* ---- From a RpcSpec ---- */
 
 /* What Python displays may be more than a type: then it is any. */
-static enum message_result
-read_type(const struct message_reader *reader, uint32_t object, struct span *type)
+static struct span
+usable_type(struct span display, struct arena *arena)
 {
-    const struct field fields[] = { { FIELD_PROSE("display", type) } };
-    if (object == 0) {
-        return MESSAGE_OK;
-    }
-    enum message_result result =
-        message_read(reader, object, "type_spec", fields, COUNT_OF(fields));
-    bool good = result == MESSAGE_OK && type->size > 0 && function_type_fault(*type) == NULL;
-    *type = good ? function_type_tidy(*type, reader->arena) : SPAN_NONE;
-    return result;
-}
-
-static enum message_result
-read_default(
-    const struct message_reader *reader, uint32_t object, struct function_parameter *parameter)
-{
-    bool has_default = false;
-    struct span encoding = SPAN_NONE;
-    struct span value = SPAN_NONE;
-    struct span text = SPAN_NONE;
-    const struct field fields[] = {
-        { FIELD_FLAG("has_default", &has_default) },
-        { FIELD_TEXT("encoding", &encoding) },
-        { FIELD_RAW("json_value", &value) },
-        { FIELD_PROSE("repr_value", &text) },
-    };
-    if (object == 0) {
-        return MESSAGE_OK;
-    }
-    enum message_result result = message_read(reader, object, "default", fields, COUNT_OF(fields));
-    if (has_default && span_is(encoding, "json")) {
-        parameter->default_value = value.size == 0 ? SPAN("null") : value;
-    } else if (has_default) {
-        parameter->default_text = text.size == 0 ? SPAN("...") : text;
-    }
-    return result;
+    bool is_type = display.size > 0 && function_type_fault(display) == NULL;
+    return is_type ? function_type_tidy(display, arena) : SPAN_NONE;
 }
 
 static enum message_result
@@ -55,72 +22,68 @@ read_parameter(const struct message_reader *reader, uint32_t object, void *item)
 {
     struct function_parameter *parameter = item;
     struct span kind = SPAN("positional_or_keyword");
-    uint32_t type = 0;
-    uint32_t default_value = 0;
+    bool has_default = false;
+    struct span encoding = SPAN_NONE;
+    struct span value = SPAN("null");
+    struct span text = SPAN_NONE;
+    const struct field type_fields[] = { { FIELD_PROSE("display", &parameter->type) } };
+    const struct field default_fields[] = {
+        { FIELD_FLAG("has_default", &has_default) },
+        { FIELD_TEXT("encoding", &encoding) },
+        { FIELD_RAW("json_value", &value) },
+        { FIELD_PROSE("repr_value", &text) },
+    };
     const struct field fields[] = {
         { FIELD_NAME("name", &parameter->name), FIELD_REQUIRED },
         { FIELD_TEXT("kind", &kind) },
-        { FIELD_OBJECT("type_spec", &type) },
-        { FIELD_OBJECT("default", &default_value) },
+        { FIELD_GROUP("type_spec", type_fields) },
+        { FIELD_GROUP("default", default_fields) },
         { FIELD_PROSE("doc", &parameter->doc) },
     };
-    bool good =
-        message_read(reader, object, "parameters", fields, COUNT_OF(fields)) == MESSAGE_OK &&
-        parameter_kind_read(kind, &parameter->kind) &&
-        read_type(reader, type, &parameter->type) == MESSAGE_OK;
-    return good ? read_default(reader, default_value, parameter)
-                : message_refuse(reader, MESSAGE_BAD_VALUE, "parameters");
-}
-
-/* The summary, and the description below it. */
-static bool
-read_doc(const struct message_reader *reader, uint32_t object, struct function_spec *spec)
-{
-    struct span summary = SPAN_NONE;
-    struct span description = SPAN_NONE;
-    const struct field fields[] = {
-        { FIELD_PROSE("summary", &summary) },
-        { FIELD_PROSE("description", &description) },
-    };
-    if (object == 0) {
-        return true;
+    if (message_read(reader, object, "parameters", fields, COUNT_OF(fields)) != MESSAGE_OK ||
+        !parameter_kind_read(kind, &parameter->kind)) {
+        return message_refuse(reader, MESSAGE_BAD_VALUE, "parameters");
     }
-    if (message_read(reader, object, "doc", fields, COUNT_OF(fields)) != MESSAGE_OK) {
-        return false;
+    parameter->type = usable_type(parameter->type, reader->arena);
+    if (has_default && span_is(encoding, "json")) {
+        parameter->default_value = value;
+    } else if (has_default) {
+        parameter->default_text = text.size == 0 ? SPAN("...") : text;
     }
-    struct span line_end = description.size > 0 ? SPAN("\n") : SPAN_NONE;
-    spec->doc = ARENA_JOIN(reader->arena, summary, line_end, description);
-    return spec->doc.data != NULL;
+    return MESSAGE_OK;
 }
 
 static bool
 read_spec(const struct message_reader *reader, struct function_spec *spec)
 {
-    uint32_t documentation = 0;
+    struct span summary = SPAN_NONE;
+    struct span description = SPAN_NONE;
     uint32_t parameters = 0;
-    uint32_t returns = 0;
-    uint32_t type = 0;
     const struct function_parameter *faulty;
-    const struct field fields[] = {
-        { FIELD_OBJECT("doc", &documentation) },
-        { FIELD_ARRAY("parameters", &parameters, FUNCTION_PARAMETERS_MAX) },
-        { FIELD_OBJECT("return_spec", &returns) },
+    const struct field doc_fields[] = {
+        { FIELD_PROSE("summary", &summary) },
+        { FIELD_PROSE("description", &description) },
     };
+    const struct field type_fields[] = { { FIELD_PROSE("display", &spec->returns) } };
     const struct field return_fields[] = {
-        { FIELD_OBJECT("type_spec", &type) },
+        { FIELD_GROUP("type_spec", type_fields) },
         { FIELD_PROSE("doc", &spec->returns_doc) },
     };
-    if (message_read(reader, 0, "rpc_spec", fields, COUNT_OF(fields)) != MESSAGE_OK ||
-        !read_doc(reader, documentation, spec)) {
+    const struct field fields[] = {
+        { FIELD_GROUP("doc", doc_fields) },
+        { FIELD_ARRAY("parameters", &parameters, FUNCTION_PARAMETERS_MAX) },
+        { FIELD_GROUP("return_spec", return_fields) },
+    };
+    if (message_read(reader, 0, "rpc_spec", fields, COUNT_OF(fields)) != MESSAGE_OK) {
         return false;
     }
+    /* The summary, and the description below it. */
+    struct span line_end = description.size > 0 ? SPAN("\n") : SPAN_NONE;
+    spec->doc = ARENA_JOIN(reader->arena, summary, line_end, description);
     spec->parameters = message_read_items(reader, parameters, "parameters",
         sizeof(*spec->parameters), read_parameter, &spec->parameter_count);
-    if (returns != 0 && message_read(reader, returns, "return_spec", return_fields,
-                            COUNT_OF(return_fields)) != MESSAGE_OK) {
-        return false;
-    }
-    return spec->parameters != NULL && read_type(reader, type, &spec->returns) == MESSAGE_OK &&
+    spec->returns = usable_type(spec->returns, reader->arena);
+    return spec->doc.data != NULL && spec->parameters != NULL &&
            function_spec_fault(spec, &faulty) == NULL;
 }
 

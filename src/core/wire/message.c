@@ -93,17 +93,29 @@ message_read_items(const struct message_reader *reader, uint32_t array, const ch
     return items;
 }
 
+/* Of a kind of text. Like the other readers of values, it leaves the fault to its caller. */
 static enum message_result
-read_prose(const struct message_reader *reader, uint32_t value, const char *key, struct span *prose)
+read_text(
+    const struct message_reader *reader, uint32_t value, enum field_kind kind, struct span *text)
 {
+    bool is_bounded = kind != FIELD_KIND_PROSE;
     if (json_kind_of(reader->doc, value) != JSON_KIND_STRING) {
-        return message_refuse(reader, MESSAGE_BAD_TYPE, key);
+        return MESSAGE_BAD_TYPE;
+    }
+    if (is_bounded && reader->doc->tokens[value].size > NAME_ESCAPED_SIZE_MAX) {
+        return MESSAGE_TOO_LARGE;
     }
     struct span decoded = json_read_text(reader->doc, value, reader->arena);
     if (decoded.data == NULL) {
-        return message_refuse(reader, MESSAGE_NO_MEMORY, key);
+        return MESSAGE_NO_MEMORY;
     }
-    *prose = decoded;
+    if (is_bounded && decoded.size > NAME_SIZE_MAX) {
+        return MESSAGE_TOO_LARGE;
+    }
+    if (kind == FIELD_KIND_NAME && decoded.size == 0) {
+        return MESSAGE_BAD_VALUE;
+    }
+    *text = decoded;
     return MESSAGE_OK;
 }
 
@@ -111,181 +123,125 @@ enum message_result
 message_read_text(
     const struct message_reader *reader, uint32_t value, const char *key, struct span *text)
 {
-    struct span decoded = SPAN_NONE;
-    if (json_kind_of(reader->doc, value) == JSON_KIND_STRING &&
-        reader->doc->tokens[value].size > NAME_ESCAPED_SIZE_MAX) {
-        return message_refuse(reader, MESSAGE_TOO_LARGE, key);
-    }
-    enum message_result result = read_prose(reader, value, key, &decoded);
-    if (decoded.size > NAME_SIZE_MAX) {
-        return message_refuse(reader, MESSAGE_TOO_LARGE, key);
-    }
-    *text = result == MESSAGE_OK ? decoded : *text;
-    return result;
+    enum message_result result = read_text(reader, value, FIELD_KIND_TEXT, text);
+    return result == MESSAGE_OK ? result : message_refuse(reader, result, key);
 }
 
 static enum message_result
-read_name(const struct message_reader *reader, uint32_t value, const char *key, struct span *name)
-{
-    struct span text = SPAN_NONE;
-    enum message_result result = message_read_text(reader, value, key, &text);
-    if (result == MESSAGE_OK && text.size == 0) {
-        return message_refuse(reader, MESSAGE_BAD_VALUE, key);
-    }
-    if (result == MESSAGE_OK) {
-        *name = text;
-    }
-    return result;
-}
-
-static enum message_result
-read_integer(const struct message_reader *reader, uint32_t value, const char *key, int64_t *integer)
+read_number(const struct json_doc *doc, uint32_t value, const struct field *field)
 {
     int64_t number = 0;
-    if (json_kind_of(reader->doc, value) != JSON_KIND_NUMBER) {
-        return message_refuse(reader, MESSAGE_BAD_TYPE, key);
+    if (json_kind_of(doc, value) != JSON_KIND_NUMBER) {
+        return MESSAGE_BAD_TYPE;
     }
-    if (!json_read_integer(reader->doc, value, &number) || number > FIELD_INTEGER_MAX ||
-        number < -FIELD_INTEGER_MAX) {
-        return message_refuse(reader, MESSAGE_BAD_VALUE, key);
+    if (field->kind == FIELD_KIND_TIME) {
+        return json_read_nanoseconds(doc, value, &field->time->ns) ? MESSAGE_OK : MESSAGE_BAD_VALUE;
     }
-    *integer = number;
-    return MESSAGE_OK;
-}
-
-static enum message_result
-read_flag(const struct message_reader *reader, uint32_t value, const char *key, bool *flag)
-{
-    enum json_kind kind = json_kind_of(reader->doc, value);
-    if (kind != JSON_KIND_TRUE && kind != JSON_KIND_FALSE) {
-        return message_refuse(reader, MESSAGE_BAD_TYPE, key);
+    if (field->kind == FIELD_KIND_TTL && json_read_nanoseconds(doc, value, &number)) {
+        *field->ttl_ns = number > 0 ? (uint64_t)number : 0;
+        return MESSAGE_OK;
     }
-    *flag = kind == JSON_KIND_TRUE;
-    return MESSAGE_OK;
-}
-
-static enum message_result
-read_seconds(const struct message_reader *reader, uint32_t value, const char *key, int64_t *ns)
-{
-    if (json_kind_of(reader->doc, value) != JSON_KIND_NUMBER) {
-        return message_refuse(reader, MESSAGE_BAD_TYPE, key);
+    if (field->kind == FIELD_KIND_INTEGER && json_read_integer(doc, value, &number) &&
+        number <= FIELD_INTEGER_MAX && number >= -FIELD_INTEGER_MAX) {
+        *field->integer = number;
+        return MESSAGE_OK;
     }
-    if (!json_read_nanoseconds(reader->doc, value, ns)) {
-        return message_refuse(reader, MESSAGE_BAD_VALUE, key);
-    }
-    return MESSAGE_OK;
-}
-
-static enum message_result
-read_ttl(const struct message_reader *reader, uint32_t value, const char *key, uint64_t *ttl_ns)
-{
-    int64_t ns = 0;
-    enum message_result result = read_seconds(reader, value, key, &ns);
-    if (result == MESSAGE_OK) {
-        *ttl_ns = ns > 0 ? (uint64_t)ns : 0;
-    }
-    return result;
+    return MESSAGE_BAD_VALUE;
 }
 
 static enum message_result
 read_texts(const struct message_reader *reader, uint32_t value, const struct field *field)
 {
-    if (json_kind_of(reader->doc, value) != JSON_KIND_ARRAY) {
-        return message_refuse(reader, MESSAGE_BAD_TYPE, field->key);
+    const struct json_doc *doc = reader->doc;
+    bool is_one = field->or_one && json_kind_of(doc, value) == JSON_KIND_STRING;
+    if (!is_one && json_kind_of(doc, value) != JSON_KIND_ARRAY) {
+        return MESSAGE_BAD_TYPE;
     }
-    if (!field->as_fits && message_count_items(reader->doc, value) > field->count_max) {
-        return message_refuse(reader, MESSAGE_TOO_LARGE, field->key);
+    uint32_t total = is_one ? 1 : json_count_items(doc, value);
+    if (!field->as_fits && total > field->count_max) {
+        return MESSAGE_TOO_LARGE;
     }
-    struct span *items = message_take_items(reader, value, sizeof(*items), field->key);
+    struct span *items = arena_take(reader->arena, total * sizeof(*items));
     if (items == NULL) {
         return MESSAGE_NO_MEMORY;
     }
     uint32_t count = 0;
-    JSON_EACH_ITEM (reader->doc, value, item) {
-        if (count == field->count_max) {
-            break;
-        }
-        enum message_result result = message_read_text(reader, item, field->key, &items[count]);
+    uint32_t item = is_one ? value : value + 1;
+    for (uint32_t i = 0; i < total && count < field->count_max; i++) {
+        enum message_result result = read_text(reader, item, FIELD_KIND_TEXT, &items[count]);
         bool left_out = field->as_fits && result == MESSAGE_TOO_LARGE;
         if (result != MESSAGE_OK && !left_out) {
             return result;
         }
         count += !left_out;
+        item = doc->tokens[item].after;
     }
     *field->texts = (struct text_list){ .items = items, .count = count };
     return MESSAGE_OK;
 }
 
+/* A value that is kept as it was written, or as its token. */
 static enum message_result
-read_container(const struct message_reader *reader, uint32_t value, const struct field *field)
+read_whole(const struct json_doc *doc, uint32_t value, const struct field *field)
 {
-    bool wants_object = field->kind == FIELD_KIND_OBJECT;
-    enum json_kind kind = json_kind_of(reader->doc, value);
-    if (wants_object && kind != JSON_KIND_OBJECT) {
-        return message_refuse(reader, MESSAGE_NOT_OBJECT, field->key);
+    enum field_kind kind = field->kind;
+    if ((kind == FIELD_KIND_OBJECT || kind == FIELD_KIND_RAW_OBJECT) &&
+        json_kind_of(doc, value) != JSON_KIND_OBJECT) {
+        return MESSAGE_NOT_OBJECT;
     }
-    if (!wants_object && kind != JSON_KIND_ARRAY) {
-        return message_refuse(reader, MESSAGE_BAD_TYPE, field->key);
+    if ((kind == FIELD_KIND_ARRAY || kind == FIELD_KIND_RAW_ARRAY) &&
+        json_kind_of(doc, value) != JSON_KIND_ARRAY) {
+        return MESSAGE_BAD_TYPE;
     }
-    if (!wants_object && message_count_items(reader->doc, value) > field->count_max) {
-        return message_refuse(reader, MESSAGE_TOO_LARGE, field->key);
+    if (kind == FIELD_KIND_ARRAY && json_count_items(doc, value) > field->count_max) {
+        return MESSAGE_TOO_LARGE;
     }
-    *field->token = value;
-    return MESSAGE_OK;
-}
-
-static enum message_result
-read_raw(const struct message_reader *reader, uint32_t value, const struct field *field)
-{
-    enum json_kind kind = json_kind_of(reader->doc, value);
-    if (field->kind == FIELD_KIND_RAW_OBJECT && kind != JSON_KIND_OBJECT) {
-        return message_refuse(reader, MESSAGE_NOT_OBJECT, field->key);
+    if (kind == FIELD_KIND_RAW || kind == FIELD_KIND_RAW_ARRAY || kind == FIELD_KIND_RAW_OBJECT) {
+        *field->text = json_raw(doc, value);
+    } else {
+        *field->token = value;
     }
-    if (field->kind == FIELD_KIND_RAW_ARRAY && kind != JSON_KIND_ARRAY) {
-        return message_refuse(reader, MESSAGE_BAD_TYPE, field->key);
-    }
-    *field->text = json_raw(reader->doc, value);
     return MESSAGE_OK;
 }
 
 static enum message_result
 read_value(const struct message_reader *reader, uint32_t value, const struct field *field)
 {
+    enum json_kind kind = json_kind_of(reader->doc, value);
     switch (field->kind) {
     case FIELD_KIND_TEXT:
-        return message_read_text(reader, value, field->key, field->text);
     case FIELD_KIND_NAME:
-        return read_name(reader, value, field->key, field->text);
     case FIELD_KIND_PROSE:
-        return read_prose(reader, value, field->key, field->text);
+        return read_text(reader, value, field->kind, field->text);
     case FIELD_KIND_INTEGER:
-        return read_integer(reader, value, field->key, field->integer);
-    case FIELD_KIND_FLAG:
-        return read_flag(reader, value, field->key, field->flag);
     case FIELD_KIND_TIME:
-        return read_seconds(reader, value, field->key, &field->time->ns);
     case FIELD_KIND_TTL:
-        return read_ttl(reader, value, field->key, field->ttl_ns);
+        return read_number(reader->doc, value, field);
+    case FIELD_KIND_FLAG:
+        if (kind != JSON_KIND_TRUE && kind != JSON_KIND_FALSE) {
+            return MESSAGE_BAD_TYPE;
+        }
+        *field->flag = kind == JSON_KIND_TRUE;
+        return MESSAGE_OK;
     case FIELD_KIND_TEXTS:
         return read_texts(reader, value, field);
+    case FIELD_KIND_GROUP:
+        /* message_read() reads its members. */
+        return kind == JSON_KIND_OBJECT ? MESSAGE_OK : MESSAGE_NOT_OBJECT;
     case FIELD_KIND_RAW:
     case FIELD_KIND_RAW_ARRAY:
     case FIELD_KIND_RAW_OBJECT:
-        return read_raw(reader, value, field);
     case FIELD_KIND_ARRAY:
     case FIELD_KIND_OBJECT:
-        return read_container(reader, value, field);
     case FIELD_KIND_TOKEN:
-        *field->token = value;
-        return MESSAGE_OK;
+        return read_whole(reader->doc, value, field);
     }
     CHECK(field->kind <= FIELD_KIND_TOKEN);
     return MESSAGE_OK;
 }
 
-/* `value` is the token of the field's value, or 0. */
-static enum message_result
-read_field(const struct message_reader *reader, uint32_t value, const struct field *field)
+enum message_result
+message_read_field(const struct message_reader *reader, uint32_t value, const struct field *field)
 {
     bool takes_null = field->kind == FIELD_KIND_RAW || field->kind == FIELD_KIND_TOKEN;
     if (value == 0 || (json_kind_of(reader->doc, value) == JSON_KIND_NULL && !takes_null)) {
@@ -295,7 +251,7 @@ read_field(const struct message_reader *reader, uint32_t value, const struct fie
     if (result == MESSAGE_OK && field->seen != NULL) {
         *field->seen = true;
     }
-    return result;
+    return result == MESSAGE_OK ? result : message_refuse(reader, result, field->key);
 }
 
 /* The literal of the key that is there twice. */
@@ -331,13 +287,18 @@ message_read(const struct message_reader *reader, uint32_t object, const char *n
     case JSON_PICK_DUPLICATE:
         return message_refuse(reader, MESSAGE_DUPLICATE_KEY, field_key(fields, field_count, twice));
     }
-    for (i = 0; i < field_count; i++) {
-        enum message_result result = read_field(reader, values[i], &fields[i]);
-        if (result != MESSAGE_OK) {
-            return result;
+    enum message_result result = MESSAGE_OK;
+    for (i = 0; i < field_count && result == MESSAGE_OK; i++) {
+        result = message_read_field(reader, values[i], &fields[i]);
+    }
+    for (i = 0; i < field_count && result == MESSAGE_OK; i++) {
+        const struct field *field = &fields[i];
+        if (field->kind == FIELD_KIND_GROUP && values[i] != 0 &&
+            json_kind_of(reader->doc, values[i]) == JSON_KIND_OBJECT) {
+            result = message_read(reader, values[i], field->key, field->group, field->group_count);
         }
     }
-    return MESSAGE_OK;
+    return result;
 }
 
 void
@@ -386,9 +347,6 @@ message_find_text(const struct message_reader *reader, uint32_t object, const ch
     struct span text = SPAN_NONE;
     struct message_fault ignored;
     const struct message_reader quiet = { reader->doc, reader->arena, &ignored };
-    const struct field fields[] = { { FIELD_TEXT(key, &text) } };
-    enum message_result result = json_kind_of(reader->doc, object) == JSON_KIND_OBJECT
-                                     ? message_read(&quiet, object, "", fields, COUNT_OF(fields))
-                                     : MESSAGE_MISSING;
-    return result == MESSAGE_OK ? text : SPAN_NONE;
+    const struct field field = { FIELD_TEXT(key, &text) };
+    return message_read(&quiet, object, "", &field, 1) == MESSAGE_OK ? text : SPAN_NONE;
 }

@@ -38,7 +38,8 @@ enum field_kind {
     FIELD_KIND_RAW_OBJECT, /* an object as it was written */
     FIELD_KIND_ARRAY,      /* the token of an array, to be walked by the caller */
     FIELD_KIND_OBJECT,     /* the token of an object, for another table */
-    FIELD_KIND_TOKEN,      /* the token of any value, null included */
+    FIELD_KIND_GROUP, /* an object with a table of its own, which is read after all rows of this one */
+    FIELD_KIND_TOKEN, /* the token of any value, null included */
 };
 
 struct field {
@@ -48,7 +49,9 @@ struct field {
     uint32_t count_max; /* FIELD_KIND_TEXTS, FIELD_KIND_ARRAY */
     bool
         as_fits; /* FIELD_KIND_TEXTS: what breaks a cap is left out, and nothing is refused for it */
-    bool *seen;  /* or NULL: set to true when the field had a value */
+    bool or_one;        /* FIELD_KIND_TEXTS: one text may stand without brackets */
+    size_t group_count; /* FIELD_KIND_GROUP */
+    bool *seen;         /* or NULL: set to true when the field had a value */
     union {
         struct span *text;
         int64_t *integer;
@@ -57,11 +60,13 @@ struct field {
         uint64_t *ttl_ns;
         struct text_list *texts;
         uint32_t *token;
+        const struct field *group;
     };
 };
 
 #define FIELD_REQUIRED              .required = true
 #define FIELD_AS_FITS               .as_fits = true
+#define FIELD_OR_ONE                .or_one = true
 #define FIELD_SEEN(seen_)           .seen = (seen_)
 #define FIELD_TEXT(key_, text_)     .key = (key_), .kind = FIELD_KIND_TEXT, .text = (text_)
 #define FIELD_NAME(key_, text_)     .key = (key_), .kind = FIELD_KIND_NAME, .text = (text_)
@@ -79,6 +84,8 @@ struct field {
     .key = (key_), .kind = FIELD_KIND_ARRAY, .count_max = (max_), .token = (token_)
 #define FIELD_OBJECT(key_, token_) .key = (key_), .kind = FIELD_KIND_OBJECT, .token = (token_)
 #define FIELD_TOKEN(key_, token_)  .key = (key_), .kind = FIELD_KIND_TOKEN, .token = (token_)
+#define FIELD_GROUP(key_, table_)                                                                  \
+    .key = (key_), .kind = FIELD_KIND_GROUP, .group = (table_), .group_count = COUNT_OF(table_)
 
 /* One document on its way into structs. */
 struct message_reader {
@@ -97,6 +104,10 @@ enum message_result message_refuse(
  */
 MUST_CHECK enum message_result message_read(const struct message_reader *reader, uint32_t object,
     const char *name, const struct field *fields, size_t field_count);
+
+/* One row alone. `value` is the token of the field's value, or 0. */
+MUST_CHECK enum message_result message_read_field(
+    const struct message_reader *reader, uint32_t value, const struct field *field);
 
 /* A string token of at most NAME_SIZE_MAX bytes, as FIELD_TEXT reads it. */
 MUST_CHECK enum message_result message_read_text(

@@ -113,17 +113,12 @@ enum message_result
 pubsub_subscribe_decode(const struct envelope *envelope, struct message_scratch *scratch,
     struct pubsub_subscribe *subscribe, struct message_fault *fault)
 {
-    uint32_t subscription = 0;
     uint32_t patterns = 0;
     struct span subscriber;
     struct wall created_at;
     bool get_backlog = true;
     int64_t backlog_seconds = BACKLOG_DEFAULT_SECONDS;
     struct message_reader reader = { &envelope->doc, scratch->arena, fault };
-    const struct field fields[] = {
-        { FIELD_TEXT("u", &subscribe->u), FIELD_REQUIRED },
-        { FIELD_OBJECT("subscription", &subscription), FIELD_REQUIRED },
-    };
     const struct field subscription_fields[] = {
         { FIELD_TEXT("subscription_id", &subscribe->subscription_id), FIELD_REQUIRED },
         { FIELD_ARRAY("patterns", &patterns, CLUSTER_LIST_COUNT_MAX), FIELD_REQUIRED },
@@ -132,13 +127,13 @@ pubsub_subscribe_decode(const struct envelope *envelope, struct message_scratch 
         { FIELD_FLAG("get_backlog", &get_backlog) },
         { FIELD_INTEGER("backlog_seconds", &backlog_seconds) },
     };
+    const struct field fields[] = {
+        { FIELD_TEXT("u", &subscribe->u), FIELD_REQUIRED },
+        { FIELD_GROUP("subscription", subscription_fields), FIELD_REQUIRED },
+    };
     CHECK(envelope->kind == ENVELOPE_SUBSCRIBE);
     *subscribe = (struct pubsub_subscribe){ .u = SPAN_NONE };
     enum message_result result = message_read(&reader, 0, "", fields, COUNT_OF(fields));
-    if (result == MESSAGE_OK) {
-        result = message_read(&reader, subscription, "subscription", subscription_fields,
-            COUNT_OF(subscription_fields));
-    }
     if (get_backlog && backlog_seconds > 0) {
         subscribe->backlog_ns =
             backlog_seconds > UINT32_MAX ? UINT64_MAX : (uint64_t)backlog_seconds * SEC_NS;

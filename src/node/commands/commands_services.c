@@ -24,30 +24,8 @@ static enum message_result
 read_list(
     const struct message_reader *reader, uint32_t value, const char *key, struct text_list *list)
 {
-    if (value == 0 || json_kind_of(reader->doc, value) == JSON_KIND_NULL) {
-        return MESSAGE_OK;
-    }
-    bool is_one = json_kind_of(reader->doc, value) == JSON_KIND_STRING;
-    if (!is_one && json_kind_of(reader->doc, value) != JSON_KIND_ARRAY) {
-        return message_refuse(reader, MESSAGE_BAD_TYPE, key);
-    }
-    uint32_t count = is_one ? 1 : message_count_items(reader->doc, value);
-    struct span *texts =
-        count > CLUSTER_LIST_COUNT_MAX ? NULL : arena_take(reader->arena, count * sizeof(*texts));
-    if (texts == NULL) {
-        return message_refuse(
-            reader, count > CLUSTER_LIST_COUNT_MAX ? MESSAGE_TOO_LARGE : MESSAGE_NO_MEMORY, key);
-    }
-    uint32_t item = is_one ? value : value + 1;
-    for (uint32_t i = 0; i < count; i++) {
-        enum message_result result = message_read_text(reader, item, key, &texts[i]);
-        if (result != MESSAGE_OK) {
-            return result;
-        }
-        item = reader->doc->tokens[item].after;
-    }
-    *list = (struct text_list){ .items = texts, .count = count };
-    return MESSAGE_OK;
+    const struct field field = { FIELD_TEXTS(key, list, CLUSTER_LIST_COUNT_MAX), FIELD_OR_ONE };
+    return message_read_field(reader, value, &field);
 }
 
 /* A number, or one written as text. */

@@ -153,14 +153,13 @@ take_message(
     struct json_doc doc;
     struct message_fault fault;
     const struct message_reader reader = { &doc, &node->arena, &fault };
-    uint32_t payload = 0;
     uint32_t summaries = 0;
-    const struct field outer = { FIELD_OBJECT("payload", &payload), FIELD_REQUIRED };
-    const struct field inner = { FIELD_ARRAY("summaries", &summaries, SUMMARIES_MAX),
-        FIELD_REQUIRED };
+    const struct field inner[] = {
+        { FIELD_ARRAY("summaries", &summaries, SUMMARIES_MAX), FIELD_REQUIRED },
+    };
+    const struct field outer = { FIELD_GROUP("payload", inner), FIELD_REQUIRED };
     if (json_scan(message, NULL, 0, &node->tape, &doc, NULL) != JSON_OK ||
-        message_read(&reader, 0, "message", &outer, 1) != MESSAGE_OK ||
-        message_read(&reader, payload, "payload", &inner, 1) != MESSAGE_OK) {
+        message_read(&reader, 0, "message", &outer, 1) != MESSAGE_OK) {
         node->stats.discovery.summaries_refused++;
         return;
     }

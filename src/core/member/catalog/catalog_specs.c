@@ -10,16 +10,14 @@ take_item(struct catalog *catalog, struct span node_id, const struct message_rea
 {
     struct span spec = SPAN_NONE;
     struct span digest = SPAN_NONE;
-    uint32_t identity = 0;
     struct span name = SPAN_NONE;
+    const struct field identity_fields[] = { { FIELD_TEXT("name", &name), FIELD_REQUIRED } };
     const struct field fields[] = {
-        { FIELD_OBJECT("identity", &identity), FIELD_REQUIRED },
+        { FIELD_GROUP("identity", identity_fields), FIELD_REQUIRED },
         { FIELD_NAME("spec_digest", &digest), FIELD_REQUIRED },
         { FIELD_RAW_OBJECT("spec", &spec), FIELD_REQUIRED },
     };
-    const struct field identity_fields[] = { { FIELD_TEXT("name", &name), FIELD_REQUIRED } };
-    if (message_read(reader, item, "items", fields, COUNT_OF(fields)) != MESSAGE_OK ||
-        message_read(reader, identity, "identity", identity_fields, 1) != MESSAGE_OK) {
+    if (message_read(reader, item, "items", fields, COUNT_OF(fields)) != MESSAGE_OK) {
         return false;
     }
     const struct catalog_entry *entry = NULL;
