@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * fabric.c - calls between servers (cluster-protocol.md 6).
+ * fabric.c - calls and publications between servers (cluster-protocol.md 6, 7).
  */
 #include "core/wire/fabric.h"
 
@@ -327,11 +327,10 @@ add_last_headers(struct json_writer *writer, const struct fabric_headers *header
     json_write_part(writer, SPAN("}},\"timestamp\":"), false);
 }
 
-/* From the end of the payload on. */
+/* From behind the correlation_id to the end of the message. */
 static void
-end_message(struct json_writer *writer, const struct fabric_headers *headers, struct wall now)
+end_headers(struct json_writer *writer, const struct fabric_headers *headers, struct wall now)
 {
-    add_text(writer, SPAN("},\"headers\":{\"correlation_id\":"), headers->correlation_id);
     add_optional(writer, SPAN(",\"source_cluster\":"), headers->source_cluster);
     add_optional(writer, SPAN(",\"target_cluster\":"), headers->target_cluster);
     add_list(writer, SPAN(",\"routing_path\":"), &headers->routing_path);
@@ -348,6 +347,14 @@ end_message(struct json_writer *writer, const struct fabric_headers *headers, st
     }
     json_write_seconds(writer, now.ns);
     json_write_part(writer, SPAN("}}"), true);
+}
+
+/* From the end of the payload on. */
+static ALWAYS_INLINE void
+end_message(struct json_writer *writer, const struct fabric_headers *headers, struct wall now)
+{
+    add_text(writer, SPAN("},\"headers\":{\"correlation_id\":"), headers->correlation_id);
+    end_headers(writer, headers, now);
 }
 
 void
@@ -423,6 +430,43 @@ fabric_notice_encode(
     const struct span parts[] = { topic, SPAN("") };
     struct json_writer writer = begin_message(out, headers->correlation_id, parts);
     end_message(&writer, headers, now);
+}
+
+void
+fabric_publication_encode_head(struct buf *out, const struct fabric_publication *publication)
+{
+    buf_add_inline(out, SPAN("{\"role\":\"fabric-message\",\"payload\":{\"message_id\":"));
+    json_add_string(out, publication->headers.correlation_id);
+    buf_add_inline(out, SPAN(",\"topic\":"));
+    json_add_string(out, publication->published.topic);
+    buf_add_inline(
+        out, SPAN(",\"message_type\":\"pubsub\",\"delivery\":\"broadcast\",\"payload\":"));
+}
+
+void
+fabric_publication_encode_tail(struct buf *out, const struct fabric_publication *publication)
+{
+    struct json_writer writer = json_write_into(out);
+    const struct fabric_headers *from = &publication->headers;
+    /* A publication has no metadata. */
+    const struct fabric_headers headers = {
+        .source_cluster = from->source_cluster,
+        .target_cluster = from->target_cluster,
+        .routing_path = from->routing_path,
+        .federation_path = from->federation_path,
+        .has_hop_budget = from->has_hop_budget,
+        .hop_budget = from->hop_budget,
+    };
+    add_text(&writer, SPAN(",\"headers\":{\"correlation_id\":"), from->correlation_id);
+    end_headers(&writer, &headers, publication->published.timestamp);
+}
+
+void
+fabric_publication_encode(struct buf *out, const struct fabric_publication *publication)
+{
+    fabric_publication_encode_head(out, publication);
+    buf_add(out, publication->published.message);
+    fabric_publication_encode_tail(out, publication);
 }
 
 void
