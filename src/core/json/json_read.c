@@ -251,3 +251,13 @@ json_count_items(const struct json_doc *doc, uint32_t array)
     }
     return count;
 }
+
+bool
+json_is_key(const struct json_doc *doc, uint32_t index)
+{
+    size_t at = (size_t)doc->tokens[index].offset + doc->tokens[index].size;
+    while (at < doc->text.size && doc->text.data[at] <= ' ') {
+        at++;
+    }
+    return at < doc->text.size && doc->text.data[at] == ':';
+}

@@ -147,6 +147,9 @@ json_raw(const struct json_doc *doc, uint32_t index)
 MUST_CHECK struct span json_read_text(
     const struct json_doc *doc, uint32_t index, struct arena *arena);
 
+/* Whether the token is the key of a member. */
+bool json_is_key(const struct json_doc *doc, uint32_t index);
+
 /* Whether a string token, decoded, equals `text`. Needs no memory. */
 bool json_text_is(const struct json_doc *doc, uint32_t index, struct span text);
 

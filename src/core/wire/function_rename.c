@@ -82,24 +82,15 @@ write_renamed(struct renaming *renaming, struct span text)
 }
 
 static bool
-is_key(const struct json_doc *doc, uint32_t index)
-{
-    size_t at = (size_t)doc->tokens[index].offset + doc->tokens[index].size;
-    while (at < doc->text.size && doc->text.data[at] <= ' ') {
-        at++;
-    }
-    return at < doc->text.size && doc->text.data[at] == ':';
-}
-
-static bool
 write_document(struct renaming *renaming, const struct json_doc *doc)
 {
     size_t written = 0;
     for (uint32_t i = 0; i < doc->count; i++) {
         const struct json_token *token = &doc->tokens[i];
-        bool chosen = renaming->only_key.size == 0 ||
-                      (i > 0 && is_key(doc, i - 1) && json_text_is(doc, i - 1, renaming->only_key));
-        if (!chosen || token->kind != JSON_KIND_STRING || is_key(doc, i)) {
+        bool chosen =
+            renaming->only_key.size == 0 ||
+            (i > 0 && json_is_key(doc, i - 1) && json_text_is(doc, i - 1, renaming->only_key));
+        if (!chosen || token->kind != JSON_KIND_STRING || json_is_key(doc, i)) {
             continue;
         }
         struct span text = json_read_text(doc, i, renaming->arena);
