@@ -3,6 +3,7 @@
 #include "core/json/json_sorted.h"
 
 #include "base/ascii.h"
+#include "base/order.h"
 #include "base/utf8.h"
 #include "core/json/json_write.h"
 
@@ -56,48 +57,43 @@ write_text(const struct sorting *sorting, struct span text)
 struct member {
     struct span key;
     uint32_t value;
-    bool written;
 };
 
-static struct member *
-next_member(struct member *members, uint32_t count)
+/* By key; those of one key in the order they came. */
+static int
+compare_members(const void *a, const void *b)
 {
-    struct member *first = NULL;
-    for (uint32_t i = 0; i < count; i++) {
-        if (!members[i].written &&
-            (first == NULL || span_compare(members[i].key, first->key) < 0)) {
-            first = &members[i];
-        }
-    }
-    return first;
+    const struct member *x = a;
+    const struct member *y = b;
+    int order = span_compare(x->key, y->key);
+    return order != 0 ? order : (x->value > y->value) - (x->value < y->value);
 }
 
 static void
 write_object(const struct sorting *sorting, uint32_t object)
 {
     struct buf *out = sorting->out;
-    uint32_t count = 0;
-    JSON_EACH_MEMBER (sorting->doc, object, counted, counted_value) {
-        count++;
-    }
+    uint32_t count = json_count_items(sorting->doc, object) / 2; /* a key and a value each */
     struct member *members = arena_take(sorting->arena, count * sizeof(*members));
-    if (members == NULL) {
+    const void **sorted = arena_take(sorting->arena, count * sizeof(*sorted));
+    if (members == NULL || sorted == NULL) {
         out->overflowed = true;
         return;
     }
     uint32_t at = 0;
     JSON_EACH_MEMBER (sorting->doc, object, key, value) {
         struct span text = json_read_text(sorting->doc, key, sorting->arena);
+        sorted[at] = &members[at];
         members[at++] = (struct member){ .key = text, .value = value };
     }
+    order_sort(sorted, count, compare_members);
     buf_add_u8(out, '{');
-    struct member *member;
-    for (const char *comma = ""; (member = next_member(members, count)) != NULL; comma = ",") {
-        buf_add_text(out, comma);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct member *member = sorted[i];
+        buf_add_text(out, i == 0 ? "" : ",");
         write_text(sorting, member->key);
         buf_add_u8(out, ':');
         write_value(sorting, member->value);
-        member->written = true;
     }
     buf_add_u8(out, '}');
 }

@@ -65,10 +65,10 @@ split_name(struct span type, struct span *inside)
     return ascii_trim(span_part(type, 0, open), is_blank);
 }
 
-/* What people write who think of JSON or of other languages. */
 static const char *
-explain_stranger(struct span name)
+explain_piece(struct span piece)
 {
+    /* What people write who think of JSON or of other languages. */
     static const struct {
         const char *name;
         const char *advice;
@@ -85,23 +85,17 @@ explain_stranger(struct span name)
         { "null", "is no type; write None" },
         { "any", "is no type; write Any" },
     };
+    struct span inside;
+    struct span name = split_name(piece, &inside);
+    if (name.size == 0) {
+        return "lacks a type between its separators; write int | None, or dict[str, int]";
+    }
     for (size_t i = 0; i < COUNT_OF(strangers); i++) {
         if (span_is(name, strangers[i].name)) {
             return strangers[i].advice;
         }
     }
     return NULL;
-}
-
-static const char *
-explain_piece(struct span piece)
-{
-    struct span inside;
-    struct span name = split_name(piece, &inside);
-    if (name.size == 0) {
-        return "lacks a type between its separators; write int | None, or dict[str, int]";
-    }
-    return explain_stranger(name);
 }
 
 const char *
@@ -288,17 +282,6 @@ function_type_fits(struct span type, const struct json_doc *doc, uint32_t value)
 
 /* ---- On the wire ---- */
 
-static uint32_t
-count_pieces(struct span text, uint8_t separator)
-{
-    struct span piece;
-    uint32_t count = 0;
-    while (next_piece(&text, separator, &piece)) {
-        count++;
-    }
-    return count;
-}
-
 /* Where Python has the class, as far as its name says so. */
 static void
 write_origin(struct json_writer *writer, struct span name, bool is_union, bool has_parts)
@@ -306,22 +289,15 @@ write_origin(struct json_writer *writer, struct span name, bool is_union, bool h
     static const char *const built_in[] = { "bool", "int", "float", "str", "list", "tuple", "set",
         "frozenset", "dict", "bytes", "object" };
     bool known = !is_union && span_is_one_of(name, built_in, COUNT_OF(built_in));
-    if (is_union) {
-        json_put_string(writer, "module", SPAN("typing"));
-        json_put_string(writer, "qualname", SPAN("Union"));
-        json_put_string(writer, "origin", SPAN("Union"));
-    } else if (span_is(name, "None")) {
-        json_put_string(writer, "module", SPAN("builtins"));
-        json_put_string(writer, "qualname", SPAN("NoneType"));
-    } else if (span_is(name, "Any")) {
-        json_put_string(writer, "module", SPAN("typing"));
-        json_put_string(writer, "qualname", name);
-    } else if (known) {
-        json_put_string(writer, "module", SPAN("builtins"));
-        json_put_string(writer, "qualname", name);
+    bool of_typing = is_union || span_is(name, "Any");
+    bool is_none = span_is(name, "None");
+    struct span qualname = is_union ? SPAN("Union") : is_none ? SPAN("NoneType") : name;
+    if (of_typing || is_none || known) {
+        json_put_text(writer, "module", of_typing ? "typing" : "builtins");
+        json_put_string(writer, "qualname", qualname);
     }
-    if (known && has_parts) {
-        json_put_string(writer, "origin", name);
+    if (is_union || (known && has_parts)) {
+        json_put_string(writer, "origin", qualname);
     }
 }
 
@@ -332,7 +308,8 @@ function_type_encode(struct json_writer *writer, struct span type)
     struct span inside;
     struct span name = split_name(shown, &inside);
     struct span piece;
-    bool is_union = count_pieces(shown, '|') > 1;
+    struct span others = shown;
+    bool is_union = next_piece(&others, '|', &piece) && others.data != NULL;
     bool optional = false;
     struct span rest = is_union ? shown : inside;
     json_begin_object(writer);

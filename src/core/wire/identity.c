@@ -19,12 +19,6 @@ text_size(const struct function_identity *from, bool id_is_name)
     return from->name.size + (id_is_name ? 0 : from->function_id.size) + from->version_text.size;
 }
 
-static size_t
-block_size(const struct function_identity *from, bool id_is_name)
-{
-    return sizeof(struct identity) + text_size(from, id_is_name);
-}
-
 struct span
 identity_name(const struct identity *identity)
 {
@@ -69,7 +63,8 @@ identity_copy(struct mem *mem, const struct function_identity *from)
                 from->function_id.size <= IDENTITY_TEXT_MAX &&
                 from->version_text.size <= IDENTITY_TEXT_MAX;
     bool id_is_name = span_equal(from->name, from->function_id);
-    struct identity *identity = fits ? mem_take(mem, block_size(from, id_is_name)) : NULL;
+    size_t size = text_size(from, id_is_name);
+    struct identity *identity = fits ? mem_take(mem, sizeof(*identity) + size) : NULL;
     if (identity == NULL) {
         return NULL;
     }
@@ -80,7 +75,7 @@ identity_copy(struct mem *mem, const struct function_identity *from)
     identity->id_size = (uint16_t)from->function_id.size;
     identity->version_size = (uint16_t)from->version_text.size;
     identity->id_is_name = id_is_name;
-    struct packer packer = pack_into(identity->text, text_size(from, id_is_name));
+    struct packer packer = pack_into(identity->text, size);
     (void)pack_text(&packer, from->name);
     (void)pack_text(&packer, id_is_name ? SPAN_NONE : from->function_id);
     (void)pack_text(&packer, from->version_text);
@@ -116,6 +111,7 @@ identity_release(struct identity *identity)
     identity->holders--;
     if (identity->holders == 0) {
         struct function_identity whole = identity_view(identity);
-        mem_give(identity->mem, identity, block_size(&whole, identity->id_is_name));
+        mem_give(
+            identity->mem, identity, sizeof(*identity) + text_size(&whole, identity->id_is_name));
     }
 }

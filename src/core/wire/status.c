@@ -37,12 +37,11 @@ check_function_catalog(const struct message_reader *reader, uint32_t catalog)
 }
 
 /* The reference takes any value for a metric and shows it; what is no number counts as 0 here. */
-static void
-read_counter(const struct json_doc *doc, uint32_t value, int64_t *counter)
+static int64_t
+read_counter(const struct json_doc *doc, uint32_t value)
 {
-    if (value != 0 && !json_read_integer(doc, value, counter)) {
-        *counter = 0;
-    }
+    int64_t counter = 0;
+    return value != 0 && json_read_integer(doc, value, &counter) ? counter : 0;
 }
 
 static enum message_result
@@ -65,10 +64,10 @@ read_metrics(const struct message_reader *reader, uint32_t metrics, struct statu
     }
     enum message_result result = message_read(reader, metrics, "metrics", fields, COUNT_OF(fields));
     if (result == MESSAGE_OK) {
-        read_counter(reader->doc, processed, &status->messages_processed);
-        read_counter(reader->doc, skipped, &status->rpc_responses_skipped);
-        read_counter(reader->doc, server, &status->server_messages);
-        read_counter(reader->doc, other, &status->other_messages);
+        status->messages_processed = read_counter(reader->doc, processed);
+        status->rpc_responses_skipped = read_counter(reader->doc, skipped);
+        status->server_messages = read_counter(reader->doc, server);
+        status->other_messages = read_counter(reader->doc, other);
         status->serial = routes != 0;
     }
     return result;
@@ -115,17 +114,6 @@ status_decode(const struct envelope *envelope, struct message_scratch *scratch,
         result = message_read(&reader, extensions, "mpreg_bridge", &unavailable, 1);
     }
     return result;
-}
-
-static void
-encode_metrics(struct json_writer *writer, const struct status *status)
-{
-    json_begin_object(writer);
-    json_put_i64(writer, "messages_processed", status->messages_processed);
-    json_put_i64(writer, "rpc_responses_skipped", status->rpc_responses_skipped);
-    json_put_i64(writer, "server_messages", status->server_messages);
-    json_put_i64(writer, "other_messages", status->other_messages);
-    json_end_object(writer);
 }
 
 static void
@@ -181,8 +169,12 @@ status_encode(struct buf *out, const struct status *status, const struct functio
     json_write_key(&writer, "function_catalog");
     encode_function_catalog(&writer, catalog, catalog_count);
     message_write_list(&writer, "advertised_urls", &status->advertised_urls);
-    json_write_key(&writer, "metrics");
-    encode_metrics(&writer, status);
+    json_put_object(&writer, "metrics");
+    json_put_i64(&writer, "messages_processed", status->messages_processed);
+    json_put_i64(&writer, "rpc_responses_skipped", status->rpc_responses_skipped);
+    json_put_i64(&writer, "server_messages", status->server_messages);
+    json_put_i64(&writer, "other_messages", status->other_messages);
+    json_end_object(&writer);
     if (status->extended) {
         json_put_object(&writer, "mpreg_bridge");
         message_write_list(&writer, "unavailable", &status->unavailable);
