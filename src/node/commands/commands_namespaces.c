@@ -95,7 +95,7 @@ commands_policy_export(const struct command_call *call)
 }
 
 static struct command_result
-write_journal(const struct command_call *call, const struct journal *journal)
+write_journal(const struct command_call *call, const struct backlog *journal)
 {
     struct command_request request;
     struct command_result failure;
@@ -106,7 +106,7 @@ write_journal(const struct command_call *call, const struct journal *journal)
     struct json_writer writer = commands_begin_answer(call);
     commands_write_generated_at(&writer, call);
     json_write_key(&writer, "entries");
-    journal_write(journal, all ? UINT64_MAX : (uint64_t)request.limit, &writer);
+    namespaces_write_journal(journal, all ? UINT64_MAX : (uint64_t)request.limit, &writer);
     return commands_end_answer(&writer, call);
 }
 

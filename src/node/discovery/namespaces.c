@@ -49,10 +49,49 @@ void
 namespaces_init(struct namespaces *namespaces, struct mem *mem, struct hash_key hash_key)
 {
     *namespaces = (struct namespaces){ .mem = mem, .hash_key = hash_key };
-    journal_init(&namespaces->changes, mem);
-    journal_init(&namespaces->refusals, mem);
+    const struct backlog_limits limits = { .count = JOURNAL_COUNT_MAX, .size = JOURNAL_SIZE_MAX };
+    backlog_init(&namespaces->changes, mem, &limits);
+    backlog_init(&namespaces->refusals, mem, &limits);
     map_init_by_text(&namespaces->askers, mem, offsetof(struct asker, key));
     list_init(&namespaces->latest);
+}
+
+/* Journals. */
+
+static struct json_writer
+begin_entry(struct backlog *journal, struct buf *out, const char *event, struct wall now)
+{
+    buf_init(out, journal->mem, JOURNAL_SIZE_MAX);
+    struct json_writer writer = json_write_into(out);
+    json_begin_object(&writer);
+    json_put_text(&writer, "event", event);
+    json_put_seconds(&writer, "timestamp", now.ns);
+    return writer;
+}
+
+static void
+end_entry(struct backlog *journal, struct json_writer *writer)
+{
+    struct buf *out = writer->buf;
+    json_end_object(writer);
+    if (!out->overflowed) {
+        backlog_keep(
+            journal, &(struct backlog_entry){ .message = buf_span(out), .size = out->size });
+    }
+    buf_destroy(out);
+}
+
+void
+namespaces_write_journal(const struct backlog *journal, uint64_t limit, struct json_writer *writer)
+{
+    uint64_t left = journal->count;
+    json_begin_array(writer);
+    LIST_EACH (const struct backlog_entry, entry, &journal->entries, link) {
+        if (left-- <= limit) {
+            json_write_raw(writer, entry->message);
+        }
+    }
+    json_end_array(writer);
 }
 
 /* The policy. */
@@ -85,21 +124,11 @@ static const struct namespace_rule *
 find_rule(
     const struct namespaces *namespaces, const struct namespace_policy *policy, struct span name)
 {
-    struct span above = name;
-    for (;;) {
-        const struct namespace_rule *rule =
-            map_find(&policy->by_name, hash_bytes(&namespaces->hash_key, above), &above);
-        if (rule != NULL) {
-            return rule;
-        }
-        while (above.size > 0 && above.data[above.size - 1] != '.') {
-            above.size--;
-        }
-        if (above.size == 0) {
-            return NULL;
-        }
-        above.size--;
+    const struct namespace_rule *rule = NULL;
+    for (; rule == NULL && name.size > 0; name = function_namespace(name)) {
+        rule = map_find(&policy->by_name, hash_bytes(&namespaces->hash_key, name), &name);
     }
+    return rule;
 }
 
 bool
@@ -363,22 +392,15 @@ note_change(struct namespaces *namespaces, const struct namespace_change *change
     struct wall now, const struct namespace_verdict *verdict)
 {
     struct buf out;
-    buf_init(&out, namespaces->mem, JOURNAL_SIZE_MAX);
-    struct json_writer writer = json_write_into(&out);
-    json_begin_object(&writer);
-    json_put_string(&writer, "event", applies ? SPAN("apply") : SPAN("validate"));
-    json_put_seconds(&writer, "timestamp", now.ns);
+    struct json_writer writer =
+        begin_entry(&namespaces->changes, &out, applies ? "apply" : "validate", now);
     json_put_nonempty(&writer, "actor", change->actor);
     json_put_bool(&writer, "valid", verdict->valid);
     json_put_u64(&writer, "rule_count", verdict->rule_count);
     if (!verdict->valid) {
         json_put_raw(&writer, "errors", verdict->errors);
     }
-    json_end_object(&writer);
-    if (!out.overflowed) {
-        journal_add(&namespaces->changes, buf_span(&out));
-    }
-    buf_destroy(&out);
+    end_entry(&namespaces->changes, &writer);
 }
 
 static enum message_result
@@ -502,10 +524,10 @@ namespaces_write_status(const struct namespaces *namespaces, struct json_writer 
 {
     namespaces_write_policy(namespaces, writer);
     json_write_key(writer, "audit_entries");
-    journal_write(&namespaces->changes, ENTRIES_SHOWN, writer);
+    namespaces_write_journal(&namespaces->changes, ENTRIES_SHOWN, writer);
     json_put_u64(writer, "audit_total", namespaces->changes.count);
     json_write_key(writer, "access_entries");
-    journal_write(&namespaces->refusals, ENTRIES_SHOWN, writer);
+    namespaces_write_journal(&namespaces->refusals, ENTRIES_SHOWN, writer);
     json_put_u64(writer, "access_total", namespaces->refusals.count);
 }
 
@@ -529,21 +551,13 @@ namespaces_note_refusal(struct namespaces *namespaces, const char *command, stru
     const struct namespace_viewer *viewer, const char *reason, struct wall now)
 {
     struct buf out;
-    buf_init(&out, namespaces->mem, JOURNAL_SIZE_MAX);
-    struct json_writer writer = json_write_into(&out);
-    json_begin_object(&writer);
-    json_put_text(&writer, "event", command);
-    json_put_seconds(&writer, "timestamp", now.ns);
+    struct json_writer writer = begin_entry(&namespaces->refusals, &out, command, now);
     json_put_string(&writer, "viewer_cluster_id", viewer->cluster_id);
     json_put_nonempty(&writer, "viewer_tenant_id", viewer->tenant_id);
     json_put_nonempty(&writer, "namespace", name);
     json_put_bool(&writer, "allowed", false);
     json_put_text(&writer, "reason", reason);
-    json_end_object(&writer);
-    if (!out.overflowed) {
-        journal_add(&namespaces->refusals, buf_span(&out));
-    }
-    buf_destroy(&out);
+    end_entry(&namespaces->refusals, &writer);
 }
 
 static void
@@ -610,8 +624,8 @@ namespaces_destroy(struct namespaces *namespaces)
         drop_asker(namespaces, asker);
     }
     map_destroy(&namespaces->askers);
-    journal_destroy(&namespaces->changes);
-    journal_destroy(&namespaces->refusals);
+    backlog_destroy(&namespaces->changes);
+    backlog_destroy(&namespaces->refusals);
     free_policy(namespaces, namespaces->policy);
     namespaces->policy = NULL;
 }

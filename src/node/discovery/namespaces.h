@@ -15,7 +15,7 @@
 #include "base/map.h"
 #include "base/token_bucket.h"
 #include "core/wire/message.h"
-#include "node/discovery/journal.h"
+#include "node/topics/backlog.h"
 
 /* Rules of one policy, and windows of one rule. */
 #define NAMESPACE_RULES_MAX   4096u
@@ -23,6 +23,9 @@
 
 /* Askers whose rate is kept. One more takes the place of the one who asked least lately. */
 #define NAMESPACE_ASKERS_MAX 2000u
+/* A journal has the last events of one kind, each as a JSON object: as many as the reference keeps, and at most so many bytes. */
+#define JOURNAL_COUNT_MAX 500u
+#define JOURNAL_SIZE_MAX  ((size_t)1024 * 1024)
 
 /* A time in which summaries may leave the cluster. */
 struct namespace_window {
@@ -84,8 +87,8 @@ struct namespaces {
     struct mem *mem;
     struct hash_key hash_key;
     struct namespace_policy *policy; /* NULL: none was ever set */
-    struct journal changes;          /* of the policy, and what was only tried */
-    struct journal refusals;         /* of viewers */
+    struct backlog changes;          /* of the policy, and what was only tried */
+    struct backlog refusals;         /* of viewers */
     struct namespace_tenants tenants;
     uint64_t asks_count; /* 0: as often as one likes */
     uint64_t asks_period_ns;
@@ -150,6 +153,10 @@ void namespaces_note_refusal(struct namespaces *namespaces, const char *command,
 
 /* "enabled", "default_allow", "rule_count" and "rules" as members of the object that is being written. */
 void namespaces_write_policy(const struct namespaces *namespaces, struct json_writer *writer);
+/* An array of the last `limit` entries. */
+void namespaces_write_journal(
+    const struct backlog *journal, uint64_t limit, struct json_writer *writer);
+
 /* The same, and the last entries of both journals. */
 void namespaces_write_status(const struct namespaces *namespaces, struct json_writer *writer);
 void namespace_rule_write(struct json_writer *writer, const struct namespace_rule *rule);

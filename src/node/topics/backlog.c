@@ -15,6 +15,12 @@ oldest(const struct backlog *backlog)
     return CONTAINER_OF(backlog->entries.next, struct backlog_entry, link);
 }
 
+static size_t
+block_size(const struct backlog_entry *entry)
+{
+    return sizeof(*entry) + entry->topic.size + entry->message_id.size + entry->message.size;
+}
+
 static void
 drop_oldest(struct backlog *backlog)
 {
@@ -22,7 +28,7 @@ drop_oldest(struct backlog *backlog)
     list_remove(&entry->link);
     backlog->count--;
     backlog->size -= entry->size;
-    mem_give(backlog->mem, entry, entry->size);
+    mem_give(backlog->mem, entry, block_size(entry));
 }
 
 void
@@ -34,30 +40,42 @@ backlog_destroy(struct backlog *backlog)
 }
 
 void
-backlog_add(struct backlog *backlog, const struct pubsub_publish *published, struct instant now)
+backlog_keep(struct backlog *backlog, const struct backlog_entry *from)
 {
     const struct backlog_limits *limits = &backlog->limits;
-    size_t text_size = published->topic.size + published->message_id.size + published->message.size;
-    size_t size = sizeof(struct backlog_entry) + text_size;
-    if (limits->count == 0 || limits->age_ns == 0 || size > limits->size / 4) {
+    if (limits->count == 0 || from->size > limits->size) {
         return;
     }
-    while (backlog->count == limits->count || backlog->size + size > limits->size) {
+    while (backlog->count == limits->count || backlog->size + from->size > limits->size) {
         drop_oldest(backlog);
     }
-    struct backlog_entry *entry = mem_take(backlog->mem, size);
+    struct backlog_entry *entry = mem_take(backlog->mem, block_size(from));
     if (entry == NULL) {
         return;
     }
-    struct packer packer = pack_into(entry + 1, text_size);
-    entry->stored_at = now;
-    entry->topic = pack_text(&packer, published->topic);
-    entry->message_id = pack_text(&packer, published->message_id);
-    entry->message = pack_text(&packer, published->message);
-    entry->size = size;
+    struct packer packer = pack_into(entry + 1, block_size(from) - sizeof(*entry));
+    *entry = *from;
+    entry->topic = pack_text(&packer, from->topic);
+    entry->message_id = pack_text(&packer, from->message_id);
+    entry->message = pack_text(&packer, from->message);
     list_push(&backlog->entries, &entry->link);
     backlog->count++;
-    backlog->size += size;
+    backlog->size += entry->size;
+}
+
+void
+backlog_add(struct backlog *backlog, const struct pubsub_publish *published, struct instant now)
+{
+    struct backlog_entry entry = {
+        .stored_at = now,
+        .topic = published->topic,
+        .message_id = published->message_id,
+        .message = published->message,
+    };
+    entry.size = block_size(&entry);
+    if (backlog->limits.age_ns > 0 && entry.size <= backlog->limits.size / 4) {
+        backlog_keep(backlog, &entry);
+    }
 }
 
 void

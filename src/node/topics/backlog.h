@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* backlog.h - the latest published messages, kept for subscribers that come later. */
+/* backlog.h - the latest messages: publications for subscribers that come later, and the journals of namespaces.h. */
 #ifndef NODE_BACKLOG_H
 #define NODE_BACKLOG_H
 
@@ -18,7 +18,7 @@ struct backlog_entry {
     struct span topic; /* the texts stand behind the struct */
     struct span message_id;
     struct span message;
-    size_t size;
+    size_t size; /* what it counts for in the limit */
 };
 
 struct backlog {
@@ -32,7 +32,10 @@ struct backlog {
 void backlog_init(struct backlog *backlog, struct mem *mem, const struct backlog_limits *limits);
 void backlog_destroy(struct backlog *backlog);
 
-/* The oldest messages make room. One that would take more than a quarter of the size, or finds no memory, is not kept. */
+/* Keep a copy; the oldest messages make room. One that is too large for all of it, or finds no memory, is not kept. */
+void backlog_keep(struct backlog *backlog, const struct backlog_entry *from);
+
+/* The same for a publication, unless it would take more than a quarter of the size. */
 void backlog_add(
     struct backlog *backlog, const struct pubsub_publish *published, struct instant now);
 

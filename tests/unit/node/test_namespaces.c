@@ -204,10 +204,16 @@ START_TEST(one_viewer_asks_as_often_as_all_may)
 }
 END_TEST
 
+static void
+journal_add(struct backlog *journal, struct span json)
+{
+    backlog_keep(journal, &(struct backlog_entry){ .message = json, .size = json.size });
+}
+
 START_TEST(a_journal_keeps_the_last_ones)
 {
-    struct journal journal;
-    journal_init(&journal, &mem);
+    struct backlog journal;
+    backlog_init(&journal, &mem, &namespaces.changes.limits);
     for (uint32_t i = 0; i < JOURNAL_COUNT_MAX + 7; i++) {
         char text[16];
         (void)snprintf(text, sizeof(text), "%u", i);
@@ -217,7 +223,7 @@ START_TEST(a_journal_keeps_the_last_ones)
     struct buf out;
     buf_init(&out, &mem, 4096);
     struct json_writer writer = json_write_into(&out);
-    journal_write(&journal, 2, &writer);
+    namespaces_write_journal(&journal, 2, &writer);
     ck_assert(span_is(buf_span(&out), "[505,506]"));
     buf_destroy(&out);
     /* A large one makes room; one that is too large is not kept. */
@@ -228,7 +234,7 @@ START_TEST(a_journal_keeps_the_last_ones)
     journal_add(&journal, span_from(large, JOURNAL_SIZE_MAX));
     ck_assert_uint_eq(journal.count, 1);
     free(large);
-    journal_destroy(&journal);
+    backlog_destroy(&journal);
 }
 END_TEST
 
