@@ -19,6 +19,22 @@ struct command_entry {
     const char *counts_as; /* the name under which a query is rate limited; NULL: it is not */
 };
 
+/* One error text: some words, a key or a value, some words. */
+#define ERROR_TEXT_MAX (4 * NAME_SIZE_MAX)
+
+static struct command_result
+refuse_keyword(const struct command_call *call, struct span key)
+{
+    const struct span parts[] = { SPAN("echo() got an unexpected keyword argument '"), key,
+        SPAN("'") };
+    size_t count = COUNT_OF(parts);
+    while (span_total(parts, count) > ERROR_TEXT_MAX) {
+        count--;
+    }
+    return (struct command_result){ .error_type = SPAN("TypeError"),
+        .error = arena_join(call->arena, parts, count) };
+}
+
 /* Its one argument, given by place or by name. */
 static struct command_result
 run_echo(const struct command_call *call)
@@ -31,33 +47,29 @@ run_echo(const struct command_call *call)
     }
     struct json_doc doc;
     if (json_scan(call->args, NULL, 0, call->tape, &doc, NULL) != JSON_OK) {
-        return commands_failed(SPAN("ValueError"), SPAN("the argument has too many values"));
+        return commands_failed("ValueError", "the argument has too many values");
     }
     uint32_t placed = json_count_items(&doc, 0);
     struct span value = placed > 0 ? json_raw(&doc, 1) : SPAN_NONE;
     if (json_scan(call->kwargs, NULL, 0, call->tape, &doc, NULL) != JSON_OK) {
-        return commands_failed(SPAN("ValueError"), SPAN("the argument has too many values"));
+        return commands_failed("ValueError", "the argument has too many values");
     }
     JSON_EACH_MEMBER (&doc, 0, key, named) {
         if (!json_text_is(&doc, key, SPAN("arg"))) {
-            return commands_failed(SPAN("TypeError"),
-                COMMANDS_JOIN(call, SPAN("echo() got an unexpected keyword argument '"),
-                    json_read_text(&doc, key, call->arena), SPAN("'")));
+            return refuse_keyword(call, json_read_text(&doc, key, call->arena));
         }
         if (value.size > 0) {
-            return commands_failed(
-                SPAN("TypeError"), SPAN("echo() got multiple values for argument 'arg'"));
+            return commands_failed("TypeError", "echo() got multiple values for argument 'arg'");
         }
         value = json_raw(&doc, named);
     }
     if (placed > 1) {
         struct reason reason;
         reason_set(&reason, "echo() takes 1 positional argument but %u were given", placed);
-        return commands_failed_with(call, SPAN("TypeError"), reason.text, SPAN(""));
+        return commands_failed_with(call, "TypeError", reason.text, SPAN(""));
     }
     if (value.size == 0) {
-        return commands_failed(
-            SPAN("TypeError"), SPAN("echo() missing 1 required positional argument: 'arg'"));
+        return commands_failed("TypeError", "echo() missing 1 required positional argument: 'arg'");
     }
     return (struct command_result){ .success = true, .value = value };
 }
@@ -74,7 +86,7 @@ static struct command_result
 run_echos(const struct command_call *call)
 {
     if (!is_empty_object(call, call->kwargs)) {
-        return commands_failed(SPAN("TypeError"), SPAN("echos() takes no keyword arguments"));
+        return commands_failed("TypeError", "echos() takes no keyword arguments");
     }
     return (struct command_result){ .success = true, .value = call->args };
 }
@@ -87,7 +99,7 @@ watch(struct command_filter *filter, const char *command, struct span topic, boo
     const struct command_request *request = filter->request;
     if (filter->hidden) {
         return commands_refused(403, SPAN("discovery_access_denied"),
-            COMMANDS_JOIN(call, span_from_text(command), SPAN(" denied for namespace "),
+            ARENA_JOIN(call->arena, span_from_text(command), SPAN(" denied for namespace "),
                 request->namespace_filter));
     }
     struct span parts[5] = { topic };

@@ -17,8 +17,7 @@ commands_catalog_query(struct command_filter *filter)
     struct span type = request->entry_type;
     bool of_functions = span_is(type, "function") || span_is(type, "functions");
     if (!of_functions && !span_is(type, "node") && !span_is(type, "nodes")) {
-        return commands_failed_with(
-            call, SPAN("ValueError"), "Unsupported catalog entry_type: ", type);
+        return commands_failed_with(call, "ValueError", "Unsupported catalog entry_type: ", type);
     }
     struct command_window window = commands_window(request);
     struct order_page page = { .count = 0 };
@@ -41,8 +40,7 @@ commands_catalog_query(struct command_filter *filter)
         }
     }
     json_end_array(&writer);
-    commands_write_page_token(&writer, &window, &page);
-    return commands_end_answer(&writer, call);
+    return commands_end_page(&writer, call, &window, &page);
 }
 
 /* rpc_list and rpc_describe */
@@ -86,8 +84,7 @@ list_functions(const struct command_filter *filter, enum detail detail)
     if (detail != DETAIL_LIST) {
         json_put_raw(&writer, "errors", has_fetched(call) ? call->fetch->errors : SPAN("[]"));
     }
-    commands_write_page_token(&writer, &window, &page);
-    return commands_end_answer(&writer, call);
+    return commands_end_page(&writer, call, &window, &page);
 }
 
 struct command_result
@@ -165,7 +162,7 @@ commands_rpc_describe(const struct command_call *call)
                  span_is(request.mode, "catalog") || span_is(request.mode, "scatter");
     if (!known) {
         return commands_failed_with(
-            call, SPAN("ValueError"), "Unsupported rpc_describe mode: ", request.mode);
+            call, "ValueError", "Unsupported rpc_describe mode: ", request.mode);
     }
     bool fetches = call->fetch != NULL && !has_fetched(call) && !span_is(request.mode, "catalog") &&
                    detail_of(&request) == DETAIL_FULL;

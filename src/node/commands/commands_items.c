@@ -136,8 +136,7 @@ list_items(const struct command_filter *filter, enum item_kind kind, const char 
         json_write_raw(&writer, ((const struct item *)page.items[i])->is.json);
     }
     json_end_array(&writer);
-    commands_write_page_token(&writer, &window, &page);
-    return commands_end_answer(&writer, call);
+    return commands_end_page(&writer, call, &window, &page);
 }
 
 static const struct {

@@ -59,7 +59,7 @@ change_policy(const struct command_call *call, bool applies)
         MESSAGE_OK) {
         return verdict.fault.result == MESSAGE_NO_MEMORY
                    ? commands_no_memory()
-                   : commands_failed_with(call, SPAN("ValueError"),
+                   : commands_failed_with(call, "ValueError",
                          "field has a wrong type or value: ", span_from_text(verdict.fault.key));
     }
     struct json_writer writer = commands_begin_answer(call);

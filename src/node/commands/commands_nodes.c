@@ -3,6 +3,7 @@
  * commands_nodes.c - who is in the cluster, as clients ask for it: list_peers, cluster_map,
  * cluster_map_v2.
  */
+#include "base/minmax.h"
 #include "core/json/json_write.h"
 #include "core/wire/message_fields.h"
 #include "node/commands/commands_request.h"
@@ -107,14 +108,12 @@ own_load(const struct command_call *call, const struct met *met)
 static void
 write_load(struct json_writer *writer, const struct member_node *node)
 {
-    json_write_key(writer, "load");
     if (node == NULL || !node->known_status) {
-        json_write_null(writer);
+        json_put_raw(writer, "load", SPAN("null"));
         return;
     }
-    const uint64_t score_max = 1000000000;
-    uint64_t score = node->load_score < score_max ? node->load_score : score_max;
-    json_begin_object(writer);
+    uint64_t score = min_u64(node->load_score, 1000000000);
+    json_put_object(writer, "load");
     json_put_i64(writer, "active_clients", node->active_clients);
     json_put_i64(writer, "peer_count", node->peer_count);
     json_put_text(writer, "status", status_of(node));
@@ -246,18 +245,19 @@ commands_list_peers(struct command_filter *filter)
     struct order_page page;
     const struct catalog *catalog = member_catalog(call->member);
     struct command_window everybody = { .limit = catalog_node_count(catalog) };
-    bool written = gather_met(call, &met) &&
-                   commands_begin_page(call, &everybody, everybody.limit, compare_urls, &page);
+    if (!gather_met(call, &met) ||
+        !commands_begin_page(call, &everybody, everybody.limit, compare_urls, &page)) {
+        return commands_no_memory();
+    }
     size_t cursor = 0;
     const struct catalog_node *node;
-    while (written && (node = catalog_next_node(catalog, &cursor)) != NULL) {
+    while ((node = catalog_next_node(catalog, &cursor)) != NULL) {
         if (wants_peer(filter, node, &met)) {
             order_page_offer(&page, node);
         }
     }
-    if (written) {
-        order_page_end(&page);
-    }
+    order_page_end(&page);
+    bool written = true;
     struct json_writer writer = json_write_anew(call->out);
     json_begin_array(&writer);
     for (size_t i = 0; written && i < page.count; i++) {
@@ -313,8 +313,7 @@ map_nodes(const struct command_filter *filter, const struct command_window *wind
             is_self ? &self : find_met(&met, url));
     }
     json_end_array(&writer);
-    commands_write_page_token(&writer, window, &page);
-    return commands_end_answer(&writer, call);
+    return commands_end_page(&writer, call, window, &page);
 }
 
 /* All nodes, whatever is asked: the older command takes no request. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* commands_page.c - listings in pages, sorted as the reference sorts them. */
 #include "base/ascii.h"
-#include "core/json/json_write.h"
+#include "base/reason.h"
+#include "core/json/json_put.h"
 #include "node/commands/commands_request.h"
 
 /* More than any offset could be. */
@@ -40,21 +41,17 @@ commands_begin_page(const struct command_call *call, const struct command_window
     return page->items != NULL;
 }
 
-void
-commands_write_page_token(
-    struct json_writer *writer, const struct command_window *window, const struct order_page *page)
+struct command_result
+commands_end_page(struct json_writer *writer, const struct command_call *call,
+    const struct command_window *window, const struct order_page *page)
 {
     size_t next = window->offset + window->limit;
-    if (next >= page->total) {
-        return;
+    if (next < page->total) {
+        struct reason token;
+        reason_set(&token, "%zu:%zu", next, window->limit);
+        json_put_text(writer, "next_page_token", token.text);
     }
-    json_write_key(writer, "next_page_token");
-    buf_add_u8(writer->buf, '"');
-    buf_add_decimal(writer->buf, next);
-    buf_add_u8(writer->buf, ':');
-    buf_add_decimal(writer->buf, window->limit);
-    buf_add_u8(writer->buf, '"');
-    writer->comma = true;
+    return commands_end_answer(writer, call);
 }
 
 /* In the order of (cluster_id, node_id). */

@@ -62,9 +62,7 @@ write_tally(struct json_writer *writer, const char *key, struct tally *tally)
         sorted[count++] = item;
     }
     tally->failed |= sorted == NULL;
-    if (count > 0) {
-        order_sort(sorted, count, compare_counts);
-    }
+    order_sort(sorted, count, compare_counts);
     json_put_array(writer, key);
     for (size_t i = 0; i < count; i++) {
         const struct tally_count *shown = sorted[i];

@@ -8,39 +8,25 @@
 #include "core/json/json_write.h"
 #include "core/wire/message_fields.h"
 
-/* One error text: some words, a key or a value, some words. */
-#define ERROR_TEXT_MAX (4 * NAME_SIZE_MAX)
-
 struct command_result
-commands_failed(struct span error_type, struct span error)
+commands_failed(const char *error_type, const char *error)
 {
-    return (struct command_result){ .error_type = error_type, .error = error };
+    return (struct command_result){ .error_type = span_from_text(error_type),
+        .error = span_from_text(error) };
 }
 
 struct command_result
 commands_no_memory(void)
 {
-    return commands_failed(SPAN("MemoryError"), SPAN("out of memory"));
-}
-
-struct span
-commands_join(const struct command_call *call, const struct span *parts, size_t part_count)
-{
-    struct buf joined;
-    buf_init(&joined, call->mem, ERROR_TEXT_MAX);
-    for (size_t i = 0; i < part_count; i++) {
-        buf_add(&joined, parts[i]);
-    }
-    struct span copy = arena_copy(call->arena, buf_span(&joined));
-    buf_destroy(&joined);
-    return copy;
+    return commands_failed("MemoryError", "out of memory");
 }
 
 struct command_result
 commands_failed_with(
-    const struct command_call *call, struct span error_type, const char *text, struct span what)
+    const struct command_call *call, const char *error_type, const char *text, struct span what)
 {
-    return commands_failed(error_type, COMMANDS_JOIN(call, span_from_text(text), what));
+    return (struct command_result){ .error_type = span_from_text(error_type),
+        .error = ARENA_JOIN(call->arena, span_from_text(text), what) };
 }
 
 struct command_result
@@ -50,7 +36,7 @@ commands_written(const struct command_call *call)
         call->out->overflowed ? SPAN_NONE : arena_copy(call->arena, buf_span(call->out));
     if (text.data == NULL) {
         return commands_failed(
-            SPAN("ValueError"), SPAN("the result is larger than an answer may be; ask for less"));
+            "ValueError", "the result is larger than an answer may be; ask for less");
     }
     return (struct command_result){ .success = true, .value = text };
 }
@@ -134,18 +120,18 @@ bad_field(const struct command_call *call, const struct message_fault *fault)
 {
     switch (fault->result) {
     case MESSAGE_NOT_OBJECT:
-        if (span_equal(span_from_text(fault->key), SPAN("request"))) {
-            return commands_failed(SPAN("TypeError"), SPAN("the argument must be an object"));
+        if (span_is(SPAN("request"), fault->key)) {
+            return commands_failed("TypeError", "the argument must be an object");
         }
         break;
     case MESSAGE_NO_MEMORY:
         return commands_no_memory();
     case MESSAGE_TOO_LARGE:
         return commands_failed_with(
-            call, SPAN("ValueError"), "field is too large: ", span_from_text(fault->key));
+            call, "ValueError", "field is too large: ", span_from_text(fault->key));
     case MESSAGE_DUPLICATE_KEY:
         return commands_failed_with(
-            call, SPAN("ValueError"), "field is there twice: ", span_from_text(fault->key));
+            call, "ValueError", "field is there twice: ", span_from_text(fault->key));
     case MESSAGE_OK:
     case MESSAGE_NOT_JSON:
     case MESSAGE_MISSING:
@@ -154,7 +140,7 @@ bad_field(const struct command_call *call, const struct message_fault *fault)
         break;
     }
     return commands_failed_with(
-        call, SPAN("ValueError"), "field has a wrong type or value: ", span_from_text(fault->key));
+        call, "ValueError", "field has a wrong type or value: ", span_from_text(fault->key));
 }
 
 /* Scan one of the two texts that may hold fields, and read what its object says. */
@@ -164,7 +150,7 @@ read_text(const struct command_call *call, struct span json, bool of_args, comma
 {
     struct json_doc doc;
     if (json_scan(json, NULL, 0, call->tape, &doc, NULL) != JSON_OK) {
-        *failure = commands_failed(SPAN("ValueError"), SPAN("the arguments have too many values"));
+        *failure = commands_failed("ValueError", "the arguments have too many values");
         return false;
     }
     struct message_fault fault;
@@ -172,7 +158,7 @@ read_text(const struct command_call *call, struct span json, bool of_args, comma
     uint32_t object = of_args ? 1 : 0;
     bool absent = of_args && (doc.count == 1 || json_kind_of(&doc, 1) == JSON_KIND_NULL);
     if (of_args && doc.count > 1 && doc.tokens[1].after != doc.count) {
-        *failure = commands_failed(SPAN("TypeError"), SPAN("there is at most one argument"));
+        *failure = commands_failed("TypeError", "there is at most one argument");
         return false;
     }
     if (!absent && read(&reader, object, into) != MESSAGE_OK) {
@@ -201,7 +187,7 @@ commands_read_request(const struct command_call *call, struct command_request *r
     if (!version_constraint_parse(request->version_constraint, &request->constraint)) {
         struct reason why;
         version_constraint_explain(request->version_constraint, &why);
-        *failure = commands_failed_with(call, SPAN("ValueError"), why.text, SPAN(""));
+        *failure = commands_failed_with(call, "ValueError", why.text, SPAN(""));
         return false;
     }
     return true;
@@ -229,7 +215,7 @@ asks_too_often(const struct command_filter *filter, const char *command)
     const struct namespace_viewer *viewer = &filter->viewer;
     bool is_tenant = viewer->tenant_id.size > 0;
     return commands_refused(429, SPAN("discovery_rate_limited"),
-        COMMANDS_JOIN(filter->call, SPAN("Rate limit exceeded for "), span_from_text(command),
+        ARENA_JOIN(filter->call->arena, SPAN("Rate limit exceeded for "), span_from_text(command),
             is_tenant ? SPAN(" (viewer=tenant:") : SPAN(" (viewer=cluster:"),
             is_tenant ? viewer->tenant_id : viewer->cluster_id, SPAN(", namespace="),
             filter->request->namespace_filter, SPAN(")")));
@@ -274,7 +260,7 @@ commands_make_filter(const struct command_call *call, const struct command_reque
     if (request->scope.size > 0 && !span_is(request->scope, "cluster") &&
         !function_is_scope(request->scope)) {
         *failure = commands_failed_with(
-            call, SPAN("ValueError"), "Unsupported discovery scope: ", request->scope);
+            call, "ValueError", "Unsupported discovery scope: ", request->scope);
         return false;
     }
     *filter = (struct command_filter){
@@ -316,11 +302,8 @@ commands_fits_place(const struct command_filter *filter, struct span cluster_id,
 bool
 commands_in_namespace(struct span wanted, struct span name)
 {
-    if (wanted.size == 0) {
-        return true;
-    }
-    return span_starts_with(name, wanted) &&
-           (name.size == wanted.size || name.data[wanted.size] == '.');
+    return wanted.size == 0 || (span_starts_with(name, wanted) &&
+                                   (name.size == wanted.size || name.data[wanted.size] == '.'));
 }
 
 /* Without regard to the case of ASCII letters. */

@@ -133,9 +133,9 @@ MUST_CHECK bool commands_page_functions(const struct command_filter *filter,
 MUST_CHECK bool commands_page_nodes(const struct command_filter *filter, struct span head,
     const struct command_window *window, struct order_page *page);
 
-/* next_page_token, when there is more than the page shows. */
-void commands_write_page_token(
-    struct json_writer *writer, const struct command_window *window, const struct order_page *page);
+/* End an answer with next_page_token, when there is more than the page shows. */
+struct command_result commands_end_page(struct json_writer *writer, const struct command_call *call,
+    const struct command_window *window, const struct order_page *page);
 
 /* {"generated_at":now … to which the caller adds the rest. */
 void commands_write_generated_at(struct json_writer *writer, const struct command_call *call);
@@ -148,20 +148,14 @@ struct json_writer commands_begin_answer(const struct command_call *call);
 struct command_result commands_end_answer(
     struct json_writer *writer, const struct command_call *call);
 
-struct command_result commands_failed(struct span error_type, struct span error);
-
-/* The parts as one text, in the arena. */
-struct span commands_join(
-    const struct command_call *call, const struct span *parts, size_t part_count);
-#define COMMANDS_JOIN(call_, ...)                                                                  \
-    commands_join((call_), (const struct span[]){ __VA_ARGS__ },                                   \
-        sizeof((const struct span[]){ __VA_ARGS__ }) / sizeof(struct span))
+/* Both texts are literals. */
+struct command_result commands_failed(const char *error_type, const char *error);
 
 struct command_result commands_no_memory(void);
 
 /* The error is `text` and then `what`. */
 struct command_result commands_failed_with(
-    const struct command_call *call, struct span error_type, const char *text, struct span what);
+    const struct command_call *call, const char *error_type, const char *text, struct span what);
 
 /* A failure with an error code of its own, which the client gets instead of 1003. */
 struct command_result commands_refused(uint32_t code, struct span message, struct span details);

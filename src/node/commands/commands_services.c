@@ -187,10 +187,9 @@ static struct command_result
 why_not(enum items_result result)
 {
     return result == ITEMS_FULL
-               ? commands_failed(
-                     SPAN("MemoryError"), SPAN("the node has no room for another service"))
-               : commands_failed(SPAN("ValueError"),
-                     SPAN("the service is larger than an entry of the catalog may be"));
+               ? commands_failed("MemoryError", "the node has no room for another service")
+               : commands_failed(
+                     "ValueError", "the service is larger than an entry of the catalog may be");
 }
 
 struct command_result

@@ -151,6 +151,5 @@ commands_summary_query(struct command_filter *filter)
     if (request->include_ingress && page.count > window.offset) {
         write_ingress(&writer, filter, &page.items[window.offset], page.count - window.offset);
     }
-    commands_write_page_token(&writer, &window, &page);
-    return commands_end_answer(&writer, call);
+    return commands_end_page(&writer, call, &window, &page);
 }
