@@ -112,13 +112,15 @@ copy_function(struct node *node, const struct node_function *from)
     };
     pack_done(&packer);
     told->service.function = &told->function;
-    if (from->spec != NULL) {
-        told->spec = function_spec_copy(&node->mem, from->spec, &told->spec_size);
-        told->function.spec = told->spec;
-    }
-    list_init(&told->link);
     list_push(&node->told_functions, &told->link);
     node->told_function_count++;
+    told->spec =
+        from->spec == NULL ? NULL : function_spec_copy(&node->mem, from->spec, &told->spec_size);
+    told->function.spec = told->spec;
+    if (from->spec != NULL && told->spec == NULL) {
+        free_function(node, told);
+        return NULL;
+    }
     return told;
 }
 
@@ -150,10 +152,7 @@ register_function(struct node *node, const struct node_function *function)
         return "workers have registered as many functions as a node takes";
     }
     struct told_function *told = copy_function(node, function);
-    if (told == NULL || (function->spec != NULL && told->spec == NULL)) {
-        if (told != NULL) {
-            free_function(node, told);
-        }
+    if (told == NULL) {
         return "out of memory";
     }
     if (before != NULL) {
@@ -188,12 +187,10 @@ worker_said_make_room(struct node *node, const struct node_function *function)
 const struct service *
 worker_said_next(const struct node *node, const struct service *service)
 {
-    const struct list *link =
-        service == NULL ? node->told_functions.next
-                        : CONTAINER_OF(service, const struct told_function, service)->link.next;
-    return link == &node->told_functions
-               ? NULL
-               : &CONTAINER_OF(link, const struct told_function, link)->service;
+    const struct told_function *told =
+        service == NULL ? NULL : CONTAINER_OF(service, const struct told_function, service);
+    told = LIST_NEXT(const struct told_function, told, &node->told_functions, link);
+    return told == NULL ? NULL : &told->service;
 }
 
 /* ---- A line ---- */

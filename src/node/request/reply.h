@@ -42,6 +42,12 @@ struct reply_extras {
     struct span execution_summary;    /* JSON object, or empty for null */
 };
 
+struct request;
+
+/* Those that the request asked for. false: too large, or no memory. */
+MUST_CHECK bool reply_make_extras(
+    struct node *node, const struct request *request, struct reply_extras *extras);
+
 void reply_error(
     struct node *node, struct conn_id conn, struct span u, const struct reply_failure *failure);
 

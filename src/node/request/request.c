@@ -42,7 +42,7 @@ answer(struct node *node, struct request *request)
             };
         }
     }
-    bool sent = items != NULL && request_report(node, request, &extras) &&
+    bool sent = items != NULL && reply_make_extras(node, request, &extras) &&
                 reply_results(node, request->conn, request->u, items, count, &extras);
     if (sent) {
         request_end(node, request);

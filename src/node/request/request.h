@@ -140,9 +140,4 @@ void request_free_all(struct node *node);
 /* Free what the actions of the step before pointed to. */
 void request_free_ended(struct node *node);
 
-/* request_report.c: what stands behind `r`. false: too large, or no memory. */
-struct reply_extras;
-MUST_CHECK bool request_report(
-    struct node *node, const struct request *request, struct reply_extras *extras);
-
 #endif
