@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* summary_cache.c - a summary is kept as it came, for its ttl from its arrival. */
-#include "node/discovery/summary_cache.h"
-
 #include "core/json/json_put.h"
 #include "core/wire/message_fields.h"
 #include "node/node_state.h"

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* summary_export.c - a round brings the list of exported namespaces up to date, and publishes it. */
-#include "node/discovery/summary_export.h"
-
 #include "core/json/json_put.h"
 #include "core/wire/message_fields.h"
 #include "node/commands/commands_request.h"

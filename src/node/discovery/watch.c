@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* watch.c - each change is kept as its JSON, and a run of changes becomes one delta. */
-#include "node/discovery/watch.h"
-
 #include "core/json/json_put.h"
 #include "core/wire/delta.h"
 #include "core/wire/message_fields.h"
