@@ -235,13 +235,12 @@ void member_end_snapshot(struct peer *peer);
 /* It reads no more, or again. */
 void member_note_congestion(struct member *member, struct peer *peer, bool congested);
 void member_tell_again(struct member *member, const struct function_key *key);
+/* Our descriptor and our functions. */
 void member_tell_all_again(struct member *member);
 /* A peer tells an entry of ours, which our previous process may have advertised. */
 void member_note_former(
     struct member *member, const struct peer *peer, const struct function_endpoint *endpoint);
 void member_free_offers(struct member *member);
-
-/* member_news.c */
 
 /* The entries of one delta that were accepted and new. Their texts borrow from it. */
 struct member_news {
@@ -252,13 +251,6 @@ struct member_news {
     uint32_t function_count;
     uint32_t item_count;
 };
-
-/* Room for all entries of `delta`. false: no memory. */
-MUST_CHECK bool member_news_begin(
-    struct member_news *news, const struct delta *delta, struct arena *arena);
-/* To all peers that are not in the cluster of `from`. */
-void member_news_tell(
-    struct member *member, const struct peer *from, const struct member_news *news);
 
 /* member_items.c */
 void member_refresh_items(struct member *member);

@@ -156,9 +156,6 @@ write_text(struct items *items, struct item *item, const struct catalog_item *fr
     if (text == NULL) {
         return false;
     }
-    mem_give(items->config.mem, item->text, item->text_size);
-    item->text = text;
-    item->text_size = size;
     struct packer packer = pack_into(text, size - 1);
     item->is = *from;
     item->is.key.node_id = item->node->node_id;
@@ -168,6 +165,9 @@ write_text(struct items *items, struct item *item, const struct catalog_item *fr
     item->is.cluster_id = pack_text(&packer, from->cluster_id);
     item->is.json = pack_text(&packer, from->json);
     pack_done(&packer);
+    mem_give(items->config.mem, item->text, item->text_size);
+    item->text = text;
+    item->text_size = size;
     return true;
 }
 
@@ -217,17 +217,10 @@ add_item(struct items *items, const struct catalog_item *from, int64_t end)
 static enum items_result
 change_item(struct items *items, struct item *item, const struct catalog_item *from, int64_t end)
 {
-    struct item changed = *item;
-    changed.text = NULL;
-    changed.text_size = 0;
-    if (!write_text(items, &changed, from)) {
+    enum item_change change = item_is_refresh(&item->is, from) ? ITEM_REFRESHED : ITEM_CHANGES;
+    if (!write_text(items, item, from)) {
         return ITEMS_FULL;
     }
-    enum item_change change = item_is_refresh(&item->is, from) ? ITEM_REFRESHED : ITEM_CHANGES;
-    mem_give(items->config.mem, item->text, item->text_size);
-    item->is = changed.is;
-    item->text = changed.text;
-    item->text_size = changed.text_size;
     heap_move(&items->expiries, &item->expiry, end);
     tell(items, change, item);
     return ITEMS_OK;
@@ -252,7 +245,7 @@ items_put(
     return change_item(items, known, from, end);
 }
 
-/* Its node stays, even if it is empty now. */
+/* Its node goes with its last item. */
 static void
 drop_item(struct items *items, struct item *item)
 {
@@ -268,6 +261,7 @@ drop_item(struct items *items, struct item *item)
     list_remove(&item->in_node);
     item->node->count--;
     items->counts[key->kind]--;
+    node_drop_if_empty(items, item->node);
     item_free(items, item);
 }
 
@@ -278,9 +272,7 @@ items_remove(struct items *items, const struct item_key *key)
     if (item == NULL) {
         return ITEMS_UNKNOWN;
     }
-    struct items_node *node = item->node;
     drop_item(items, item);
-    node_drop_if_empty(items, node);
     return ITEMS_OK;
 }
 
@@ -288,14 +280,11 @@ bool
 items_remove_node(struct items *items, struct span node_id)
 {
     struct items_node *node = find_node(items, node_id);
-    if (node == NULL) {
-        return false;
+    uint32_t count = node == NULL ? 0 : node->count;
+    for (uint32_t i = 0; i < count; i++) {
+        drop_item(items, LIST_FIRST(struct item, &node->items, in_node));
     }
-    LIST_EACH (struct item, item, &node->items, in_node) {
-        drop_item(items, item);
-    }
-    node_drop_if_empty(items, node);
-    return true;
+    return count > 0;
 }
 
 void
@@ -303,10 +292,7 @@ items_expire(struct items *items, struct instant now)
 {
     struct heap_node *due;
     while (hearing_is_over(due = heap_first(&items->expiries), now)) {
-        struct item *item = CONTAINER_OF(due, struct item, expiry);
-        struct items_node *node = item->node;
-        drop_item(items, item);
-        node_drop_if_empty(items, node);
+        drop_item(items, CONTAINER_OF(due, struct item, expiry));
     }
 }
 

@@ -104,7 +104,6 @@ apply_node_removals(struct member *member, const struct peer *peer, const struct
         if (is_ours(member, node_id)) {
             /* Who believed it has dropped our functions as well. */
             member_count_contradiction(member);
-            member->describe = true;
             member_tell_all_again(member);
             member_tell_items_again(member);
         } else if (knows_node(member, node_id) && may_take_back(member, peer, node_id)) {
@@ -284,6 +283,58 @@ note_left_out(struct member *member, const struct peer *peer, uint32_t count, co
         LOG_U64("left_out", count), LOG_TEXT("key", key));
 }
 
+/* Room for all entries of `delta`. false: no memory. */
+static bool
+begin_news(struct member_news *news, const struct delta *delta, struct arena *arena)
+{
+    *news = (struct member_news){
+        .nodes = arena_take(arena, delta->node_count * sizeof(*news->nodes)),
+        .functions = arena_take(arena, delta->function_count * sizeof(*news->functions)),
+        .items = arena_take(arena, delta->item_count * sizeof(*news->items)),
+    };
+    return news->nodes != NULL && news->functions != NULL && news->items != NULL;
+}
+
+static void
+tell_peer_news(struct member *member, struct conn_id conn, const struct member_news *news)
+{
+    const struct delta nodes = { .nodes = news->nodes, .node_count = news->node_count };
+    const struct delta items = { .items = news->items, .item_count = news->item_count };
+    member_tell(member, conn, &nodes);
+    for (uint32_t at = 0; at < news->function_count; at += GOSSIP_BATCH_COUNT) {
+        uint32_t left = news->function_count - at;
+        const struct delta functions = {
+            .functions = &news->functions[at],
+            .function_count = left < GOSSIP_BATCH_COUNT ? left : GOSSIP_BATCH_COUNT,
+        };
+        member_tell(member, conn, &functions);
+    }
+    member_tell(member, conn, &items);
+}
+
+/*
+ * To all peers that are not in the cluster of `from`.
+ *
+ * Nodes of one cluster dial each other and exchange snapshots, which nobody passes on. Nodes of two clusters may never meet,
+ * and would wait for the next refresh. So a node that is not strict tells its other peers the entries that were new to it.
+ */
+static void
+tell_news(struct member *member, const struct peer *from, const struct member_news *news)
+{
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
+        struct peer *peer = member_peer(member, member_connection(member, node));
+        if (peer == NULL ||
+            span_equal(peer_text_span(&peer->cluster_id), peer_text_span(&from->cluster_id))) {
+            continue;
+        }
+        if (peer->congested) {
+            peer->behind = true;
+        } else {
+            tell_peer_news(member, peer->conn, news);
+        }
+    }
+}
+
 /* Whether the message is worth passing on as it is. */
 static bool
 apply_delta(struct member *member, const struct peer *peer, const struct gossip *gossip,
@@ -292,7 +343,7 @@ apply_delta(struct member *member, const struct peer *peer, const struct gossip 
     struct member_news room;
     bool strict = member->config.isolation.mode == ISOLATION_STRICT;
     struct member_news *news =
-        !strict && member_news_begin(&room, delta, member->actions->arena) ? &room : NULL;
+        !strict && begin_news(&room, delta, member->actions->arena) ? &room : NULL;
     uint64_t refused = member->stats.isolation[ISOLATION_FOREIGN_ENTRY];
     bool changed = apply_removals(member, peer, delta);
     changed |= member_apply_item_removals(member, peer, delta);
@@ -304,7 +355,7 @@ apply_delta(struct member *member, const struct peer *peer, const struct gossip 
     bool tainted = member->stats.isolation[ISOLATION_FOREIGN_ENTRY] != refused &&
                    !member_speaks_for(member, peer, member->config.cluster_id);
     if (changed && news != NULL && (tainted || gossip->max_hops == 0)) {
-        member_news_tell(member, peer, news);
+        tell_news(member, peer, news);
     }
     return changed && !tainted;
 }

@@ -221,14 +221,10 @@ member_refresh_items(struct member *member)
 
 /* Telling. */
 
-static bool
+static void
 flush_taken_back(struct member *member, bool heard)
 {
-    struct item_key *keys = arena_take(member->actions->arena, GOSSIP_BATCH_COUNT * sizeof(*keys));
-    if (keys == NULL) {
-        member->stats.actions_lost++;
-        return false;
-    }
+    struct item_key keys[GOSSIP_BATCH_COUNT];
     uint32_t count = 0;
     LIST_EACH (const struct own_item, item, &member->taken_back_items, untold) {
         if (count == GOSSIP_BATCH_COUNT) {
@@ -243,18 +239,12 @@ flush_taken_back(struct member *member, bool heard)
     for (uint32_t i = 0; i < count; i++) {
         own_free(member, CONTAINER_OF(member->taken_back_items.next, struct own_item, untold));
     }
-    return true;
 }
 
-static bool
+static void
 flush_untold(struct member *member)
 {
-    struct catalog_item *told =
-        arena_take(member->actions->arena, GOSSIP_BATCH_COUNT * sizeof(*told));
-    if (told == NULL) {
-        member->stats.actions_lost++;
-        return false;
-    }
+    struct catalog_item told[GOSSIP_BATCH_COUNT];
     uint32_t count = 0;
     LIST_EACH (struct own_item, own, &member->untold_items, untold) {
         if (count == GOSSIP_BATCH_COUNT) {
@@ -265,7 +255,6 @@ flush_untold(struct member *member)
     }
     const struct delta delta = { .items = told, .item_count = count };
     member_tell(member, CONN_NONE, &delta);
-    return true;
 }
 
 bool
@@ -279,17 +268,13 @@ member_flush_items(struct member *member, bool heard)
 {
     uint32_t batches = 0;
     while (!list_empty(&member->taken_back_items) && batches++ < MEMBER_FLUSH_BATCHES_MAX) {
-        if (!flush_taken_back(member, heard)) {
-            return;
-        }
+        flush_taken_back(member, heard);
     }
     if (!heard) {
         list_clear(&member->untold_items);
     }
     while (!list_empty(&member->untold_items) && batches++ < MEMBER_FLUSH_BATCHES_MAX) {
-        if (!flush_untold(member)) {
-            return;
-        }
+        flush_untold(member);
     }
 }
 

@@ -218,9 +218,10 @@ member_tell_all_again(struct member *member)
     const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
     const struct catalog_entry *entry = NULL;
     while (self != NULL && (entry = catalog_next_of_node(self, entry)) != NULL) {
-        const struct function_endpoint endpoint = catalog_endpoint(entry);
-        member_tell_again(member, &endpoint.key);
+        struct offer *offer = entry->context;
+        heap_move(&member->refreshes, &offer->refresh, 0);
     }
+    member->describe = true;
 }
 
 /*
@@ -328,15 +329,10 @@ flush_descriptor(struct member *member)
     member->describe = false;
 }
 
-static bool
+static void
 flush_taken_back(struct member *member, bool heard)
 {
-    struct function_key *keys =
-        arena_take(member->actions->arena, GOSSIP_BATCH_COUNT * sizeof(*keys));
-    if (keys == NULL) {
-        member->stats.actions_lost++;
-        return false;
-    }
+    struct function_key keys[GOSSIP_BATCH_COUNT];
     uint32_t count = 0;
     LIST_EACH (const struct offer, offer, &member->taken_back, untold) {
         if (count == GOSSIP_BATCH_COUNT) {
@@ -351,18 +347,12 @@ flush_taken_back(struct member *member, bool heard)
     for (uint32_t i = 0; i < count; i++) {
         offer_free(member, CONTAINER_OF(member->taken_back.next, struct offer, untold));
     }
-    return count > 0;
 }
 
-static bool
+static void
 flush_untold(struct member *member)
 {
-    struct function_endpoint *endpoints =
-        arena_take(member->actions->arena, GOSSIP_BATCH_COUNT * sizeof(*endpoints));
-    if (endpoints == NULL) {
-        member->stats.actions_lost++;
-        return false;
-    }
+    struct function_endpoint endpoints[GOSSIP_BATCH_COUNT];
     uint32_t count = 0;
     LIST_EACH (struct offer, offer, &member->untold, untold) {
         if (count == GOSSIP_BATCH_COUNT) {
@@ -376,7 +366,6 @@ flush_untold(struct member *member)
     }
     const struct delta delta = { .functions = endpoints, .function_count = count };
     member_tell(member, CONN_NONE, &delta);
-    return count > 0;
 }
 
 void
@@ -397,17 +386,13 @@ member_flush(struct member *member)
     member_flush_items(member, heard);
     uint32_t batches = 0;
     while (!list_empty(&member->taken_back) && batches++ < MEMBER_FLUSH_BATCHES_MAX) {
-        if (!flush_taken_back(member, heard)) {
-            return;
-        }
+        flush_taken_back(member, heard);
     }
     if (!heard) {
         list_clear(&member->untold);
     }
     while (!list_empty(&member->untold) && batches++ < MEMBER_FLUSH_BATCHES_MAX) {
-        if (!flush_untold(member)) {
-            return;
-        }
+        flush_untold(member);
     }
 }
 
@@ -419,11 +404,9 @@ member_flush(struct member *member)
 static void
 snapshot_nodes(struct member *member, struct conn_id conn)
 {
-    struct node_descriptor *nodes =
-        arena_take(member->actions->arena, GOSSIP_BATCH_COUNT * sizeof(*nodes));
+    struct node_descriptor nodes[GOSSIP_BATCH_COUNT];
     size_t cursor = 0;
-    const struct catalog_node *node =
-        nodes == NULL ? NULL : catalog_next_node(member->catalog, &cursor);
+    const struct catalog_node *node = catalog_next_node(member->catalog, &cursor);
     while (node != NULL) {
         uint32_t count = 0;
         for (; node != NULL && count < GOSSIP_BATCH_COUNT;
@@ -439,14 +422,9 @@ snapshot_nodes(struct member *member, struct conn_id conn)
 static void
 snapshot_items(struct member *member, struct peer *peer)
 {
-    struct catalog_item *told =
-        arena_take(member->actions->arena, GOSSIP_BATCH_COUNT * sizeof(*told));
+    struct catalog_item told[GOSSIP_BATCH_COUNT];
     const struct item *item;
     uint32_t count = 0;
-    if (told == NULL) {
-        member->stats.actions_lost++;
-        return;
-    }
     while (count < GOSSIP_BATCH_COUNT &&
            (item = items_walk_next(member->items, &peer->item_snapshot)) != NULL) {
         told[count++] = item->is;
@@ -465,12 +443,7 @@ in_snapshot(const struct peer *peer)
 static void
 snapshot_piece(struct member *member, struct peer *peer)
 {
-    struct function_endpoint *endpoints =
-        arena_take(member->actions->arena, GOSSIP_BATCH_COUNT * sizeof(*endpoints));
-    if (endpoints == NULL) {
-        member->stats.actions_lost++;
-        return;
-    }
+    struct function_endpoint endpoints[GOSSIP_BATCH_COUNT];
     const struct catalog_entry *entry = NULL;
     for (uint32_t batch = 0; batch < MEMBER_FLUSH_BATCHES_MAX && in_snapshot(peer); batch++) {
         uint32_t count = 0;
@@ -517,7 +490,6 @@ member_news_introduce(struct member *member, const struct peer *met)
             return;
         }
     }
-    member->describe = true;
     member_tell_all_again(member);
     member_tell_items_again(member);
 }
