@@ -181,24 +181,25 @@ void yaml_read_mapping(const struct yaml_node *node, const struct yaml_shape *sh
 #define YAML_AT(struct_, member_, type_)                                                           \
     _Generic(((struct_ *)0)->member_, type_ : offsetof(struct_, member_))
 
-#define YAML_ONE(kind_, struct_, member_, type_)                                                   \
-    .type = (kind_), .at = YAML_AT(struct_, member_, type_), .size = sizeof(type_)
+#define YAML_ONE(kind_, struct_, member_, type_, ...)                                              \
+    {                                                                                              \
+        .type = (kind_), .at = YAML_AT(struct_, member_, type_), .size = sizeof(type_),            \
+        .name = __VA_ARGS__                                                                        \
+    }
 
-#define YAML_MANY(kind_, struct_, member_, count_, type_)                                          \
-    .type = (kind_), .is_list = true, .at = offsetof(struct_, member_),                            \
-    .size = sizeof(*((struct_ *)0)->member_) + 0 * YAML_AT(struct_, member_, type_ *),             \
-    .count_at = YAML_AT(struct_, count_, size_t)
+#define YAML_MANY(kind_, struct_, member_, count_, type_, ...)                                     \
+    {                                                                                              \
+        .type = (kind_), .is_list = true, .at = offsetof(struct_, member_),                        \
+        .size = sizeof(*((struct_ *)0)->member_) + 0 * YAML_AT(struct_, member_, type_ *),         \
+        .count_at = YAML_AT(struct_, count_, size_t), .name = __VA_ARGS__                          \
+    }
 
 /* const char * */
 #define YAML_TEXT(struct_, member_, ...)                                                           \
-    {                                                                                              \
-        YAML_ONE(YAML_TYPE_TEXT, struct_, member_, const char *), .name = __VA_ARGS__              \
-    }
+    YAML_ONE(YAML_TYPE_TEXT, struct_, member_, const char *, __VA_ARGS__)
 /* bool */
 #define YAML_BOOLEAN(struct_, member_, ...)                                                        \
-    {                                                                                              \
-        YAML_ONE(YAML_TYPE_BOOLEAN, struct_, member_, bool), .name = __VA_ARGS__                   \
-    }
+    YAML_ONE(YAML_TYPE_BOOLEAN, struct_, member_, bool, __VA_ARGS__)
 /* uint16_t, uint32_t or uint64_t */
 #define YAML_NUMBER(struct_, member_, ...)                                                         \
     {                                                                                              \
@@ -211,36 +212,22 @@ void yaml_read_mapping(const struct yaml_node *node, const struct yaml_shape *sh
     }
 /* uint64_t, in ns */
 #define YAML_DURATION(struct_, member_, ...)                                                       \
-    {                                                                                              \
-        YAML_ONE(YAML_TYPE_DURATION, struct_, member_, uint64_t), .name = __VA_ARGS__              \
-    }
+    YAML_ONE(YAML_TYPE_DURATION, struct_, member_, uint64_t, __VA_ARGS__)
 /* uint64_t, in bytes */
 #define YAML_SIZE(struct_, member_, ...)                                                           \
-    {                                                                                              \
-        YAML_ONE(YAML_TYPE_SIZE, struct_, member_, uint64_t), .name = __VA_ARGS__                  \
-    }
+    YAML_ONE(YAML_TYPE_SIZE, struct_, member_, uint64_t, __VA_ARGS__)
 #define YAML_RATE(struct_, member_, ...)                                                           \
-    {                                                                                              \
-        YAML_ONE(YAML_TYPE_RATE, struct_, member_, struct rate), .name = __VA_ARGS__               \
-    }
+    YAML_ONE(YAML_TYPE_RATE, struct_, member_, struct rate, __VA_ARGS__)
 /* uint32_t, 0 to 100 */
 #define YAML_PERCENT(struct_, member_, ...)                                                        \
-    {                                                                                              \
-        YAML_ONE(YAML_TYPE_PERCENT, struct_, member_, uint32_t), .name = __VA_ARGS__               \
-    }
+    YAML_ONE(YAML_TYPE_PERCENT, struct_, member_, uint32_t, __VA_ARGS__)
 /* struct wall */
 #define YAML_TIME(struct_, member_, ...)                                                           \
-    {                                                                                              \
-        YAML_ONE(YAML_TYPE_TIME, struct_, member_, struct wall), .name = __VA_ARGS__               \
-    }
+    YAML_ONE(YAML_TYPE_TIME, struct_, member_, struct wall, __VA_ARGS__)
 #define YAML_ADDRESS(struct_, member_, ...)                                                        \
-    {                                                                                              \
-        YAML_ONE(YAML_TYPE_ADDRESS, struct_, member_, struct value_address), .name = __VA_ARGS__   \
-    }
+    YAML_ONE(YAML_TYPE_ADDRESS, struct_, member_, struct value_address, __VA_ARGS__)
 #define YAML_URL(struct_, member_, ...)                                                            \
-    {                                                                                              \
-        YAML_ONE(YAML_TYPE_URL, struct_, member_, struct value_url), .name = __VA_ARGS__           \
-    }
+    YAML_ONE(YAML_TYPE_URL, struct_, member_, struct value_url, __VA_ARGS__)
 /* An enum (which the compilers make an int or an unsigned int). */
 #define YAML_CHOICE(struct_, member_, choices_, ...)                                               \
     {                                                                                              \
@@ -258,34 +245,20 @@ void yaml_read_mapping(const struct yaml_node *node, const struct yaml_shape *sh
     }
 /* const struct yaml_node *: the value as it stands, or NULL */
 #define YAML_NODE(struct_, member_, ...)                                                           \
-    {                                                                                              \
-        YAML_ONE(YAML_TYPE_NODE, struct_, member_, const struct yaml_node *), .name = __VA_ARGS__  \
-    }
+    YAML_ONE(YAML_TYPE_NODE, struct_, member_, const struct yaml_node *, __VA_ARGS__)
 
 /* const char *const * and size_t */
 #define YAML_TEXTS(struct_, member_, count_, ...)                                                  \
-    {                                                                                              \
-        YAML_MANY(YAML_TYPE_TEXT, struct_, member_, count_, const char *const),                    \
-            .name = __VA_ARGS__                                                                    \
-    }
+    YAML_MANY(YAML_TYPE_TEXT, struct_, member_, count_, const char *const, __VA_ARGS__)
 /* const struct value_address * and size_t */
 #define YAML_ADDRESSES(struct_, member_, count_, ...)                                              \
-    {                                                                                              \
-        YAML_MANY(YAML_TYPE_ADDRESS, struct_, member_, count_, const struct value_address),        \
-            .name = __VA_ARGS__                                                                    \
-    }
+    YAML_MANY(YAML_TYPE_ADDRESS, struct_, member_, count_, const struct value_address, __VA_ARGS__)
 /* const struct value_url * and size_t */
 #define YAML_URLS(struct_, member_, count_, ...)                                                   \
-    {                                                                                              \
-        YAML_MANY(YAML_TYPE_URL, struct_, member_, count_, const struct value_url),                \
-            .name = __VA_ARGS__                                                                    \
-    }
+    YAML_MANY(YAML_TYPE_URL, struct_, member_, count_, const struct value_url, __VA_ARGS__)
 /* const struct yaml_pair * and size_t, in the order of the file; no key comes twice */
 #define YAML_PAIRS(struct_, member_, count_, ...)                                                  \
-    {                                                                                              \
-        YAML_MANY(YAML_TYPE_PAIR, struct_, member_, count_, const struct yaml_pair),               \
-            .name = __VA_ARGS__                                                                    \
-    }
+    YAML_MANY(YAML_TYPE_PAIR, struct_, member_, count_, const struct yaml_pair, __VA_ARGS__)
 /* A pointer to structs of the shape, and size_t */
 #define YAML_GROUPS(struct_, member_, count_, shape_, ...)                                         \
     {                                                                                              \
