@@ -78,6 +78,34 @@ static const struct yaml_key retry_keys[] = {
 static const struct yaml_shape retry_shape =
     YAML_SHAPE(struct config_retry, retry_keys, "retry", .on_reload = YAML_LIVE);
 
+/* Links are damped unless the file says otherwise, functions are not. */
+#define DAMPING_KEYS(enabled_)                                                                     \
+    YAML_BOOLEAN(struct config_damping, enabled, "enabled", .fallback = (enabled_)),               \
+        YAML_DURATION(struct config_damping, half_life_ns, "half_life", .fallback = "1m",          \
+            .min = SEC_NS, .max = 3600 * SEC_NS),                                                  \
+        YAML_NUMBER(struct config_damping, suppress, "suppress", .fallback = "3000", .min = 2,     \
+            .max = DAMPING_PENALTY_MAX),                                                           \
+        YAML_NUMBER(struct config_damping, reuse, "reuse", .fallback = "1000", .min = 1,           \
+            .max = DAMPING_PENALTY_MAX),                                                           \
+        YAML_DURATION(struct config_damping, max_suppress_ns, "max_suppress", .fallback = "5m",    \
+            .min = SEC_NS, .max = 24 * 3600 * SEC_NS)
+
+static const struct yaml_key link_damping_keys[] = { DAMPING_KEYS("true") };
+static const struct yaml_shape link_damping_shape = YAML_SHAPE(struct config_damping,
+    link_damping_keys, "damping.links", .shorthand = &link_damping_keys[0], .on_reload = YAML_LIVE);
+
+static const struct yaml_key function_damping_keys[] = { DAMPING_KEYS("false") };
+static const struct yaml_shape function_damping_shape =
+    YAML_SHAPE(struct config_damping, function_damping_keys, "damping.functions",
+        .shorthand = &function_damping_keys[0], .on_reload = YAML_LIVE);
+
+static const struct yaml_key damping_keys[] = {
+    YAML_GROUP(struct config_dampings, links, &link_damping_shape, "links"),
+    YAML_GROUP(struct config_dampings, functions, &function_damping_shape, "functions"),
+};
+static const struct yaml_shape damping_shape =
+    YAML_SHAPE(struct config_dampings, damping_keys, "damping");
+
 static const struct yaml_key breaker_keys[] = {
     YAML_NUMBER(
         struct config_breaker, failures, "failures", .fallback = "5", .min = 0, .max = 1000000),
@@ -132,7 +160,7 @@ static const struct yaml_key file_keys[] = {
     YAML_DURATION(struct config_bridge, stale_time_ns, "stale_time", .fallback = "2m", .min = 0,
         .max = 3600 * SEC_NS, .on_reload = YAML_LIVE),
     YAML_GROUP(struct config_bridge, retry, &retry_shape, "retry"),
-    YAML_GROUP(struct config_bridge, damping, &config_dampings_shape, "damping"),
+    YAML_GROUP(struct config_bridge, damping, &damping_shape, "damping"),
     YAML_GROUP(struct config_bridge, breaker, &breaker_shape, "breaker"),
     YAML_DURATION(struct config_bridge, hold_down_ns, "hold_down", .fallback = "0s", .min = 0,
         .max = 3600 * SEC_NS, .on_reload = YAML_LIVE),
@@ -279,6 +307,52 @@ check_retry(struct loader *loader)
         "retry: base (%llu ms) is longer than cap (%llu ms)",
         (unsigned long long)(retry->base_ns / MS_NS), (unsigned long long)(retry->cap_ns / MS_NS));
     yaml_errors_hint(loader->errors, "pauses between dials grow from base to cap");
+}
+
+/* ---- Damping ---- */
+
+struct damping_config
+config_damping_describe(const struct config_damping *damping)
+{
+    return (struct damping_config){
+        .half_life_ns = damping->enabled ? damping->half_life_ns : 0,
+        .max_suppress_ns = damping->max_suppress_ns,
+        .suppress = damping->suppress,
+        .reuse = damping->reuse,
+    };
+}
+
+/* Where the key is, or else the mapping that it is missing in, or else `root`. */
+static struct yaml_place
+place_of(const struct config_damping *damping, const char *key, const struct yaml_node *root)
+{
+    const struct yaml_node *node = damping->yaml;
+    const struct yaml_node *value = yaml_find(node, key);
+    return yaml_place(value != NULL ? value : node != NULL ? node : root);
+}
+
+/* Defaults can be wrong beside what a file says; what is in no place of it is reported at `root`. */
+static void
+check_damping(const struct config_damping *damping, const char *name, const struct yaml_node *root,
+    struct yaml_errors *errors)
+{
+    struct damping_config config = config_damping_describe(damping);
+    if (!damping_is_on(&config)) {
+        return;
+    }
+    if (damping->reuse >= damping->suppress) {
+        yaml_errors_add(errors, YAML_ERROR, place_of(damping, "reuse", root),
+            "damping.%s: reuse (%u) is not below suppress (%u)", name, (unsigned)damping->reuse,
+            (unsigned)damping->suppress);
+        yaml_errors_hint(errors, "suppression ends when the penalty has fallen to reuse");
+    } else if (damping_ceiling(&config) < damping->suppress) {
+        yaml_errors_add(errors, YAML_ERROR, place_of(damping, "max_suppress", root),
+            "damping.%s: nothing would ever be suppressed: no penalty exceeds %u", name,
+            (unsigned)damping_ceiling(&config));
+        yaml_errors_hint(errors,
+            "a penalty is capped so that it falls to reuse within max_suppress; make max_suppress "
+            "longer, half_life shorter, or suppress lower");
+    }
 }
 
 /* ---- Policies ---- */
@@ -478,7 +552,8 @@ config_bridge_load(const char *path, enum config_loading loading,
     config->state_dir = config_path(config->yaml, loader->folder, config->state_dir, errors);
     config->access_log.file =
         config_path(config->yaml, loader->folder, config->access_log.file, errors);
-    config_dampings_check(&config->damping, yaml_doc_root(doc), errors);
+    check_damping(&config->damping.links, "links", yaml_doc_root(doc), errors);
+    check_damping(&config->damping.functions, "functions", yaml_doc_root(doc), errors);
     config_admin_check(&config->admin, loader->folder, errors);
     config_monitoring_check(&config->monitoring, errors);
     config_alerts_check(

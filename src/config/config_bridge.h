@@ -9,13 +9,14 @@
 #include <stdio.h>
 
 #include "bridge/bridge.h"
+#include "bridge/rib/damping.h"
 #include "config/config_alerts.h"
 #include "config/config_common.h"
-#include "config/config_damping.h"
 #include "config/config_link.h"
 #include "config/policy/policy_set.h"
 #include "config/yaml/yaml.h"
 #include "config/yaml/yaml_errors.h"
+#include "config/yaml/yaml_read.h"
 #include "host/loop/runtime.h"
 #include "host/tls/tls.h"
 
@@ -64,6 +65,24 @@ struct config_retry {
     uint64_t cap_ns;
     uint64_t stable_ns;
 };
+
+/* See bridge/rib/damping.h. */
+struct config_damping {
+    const struct yaml_node *yaml;
+    bool enabled;
+    uint64_t half_life_ns;
+    uint64_t max_suppress_ns;
+    uint32_t suppress;
+    uint32_t reuse;
+};
+
+struct config_dampings {
+    const struct yaml_node *yaml;
+    struct config_damping links;
+    struct config_damping functions;
+};
+
+struct damping_config config_damping_describe(const struct config_damping *damping);
 
 struct config_access_log {
     const struct yaml_node *yaml;

@@ -3,7 +3,9 @@
 #ifndef CONFIG_CONFIG_LINK_H
 #define CONFIG_CONFIG_LINK_H
 
-#include "config/config_probe.h"
+#include "bridge/link/probe.h"
+#include "config/yaml/yaml.h"
+#include "config/yaml/yaml_errors.h"
 #include "config/yaml/yaml_read.h"
 #include "host/link/link.h"
 
@@ -13,6 +15,22 @@ enum config_compression {
     CONFIG_COMPRESSION_AUTO = 0,
     CONFIG_COMPRESSION_OFF,
 };
+
+/* A function that is called now and then to see whether the link serves. */
+struct config_probe {
+    const struct yaml_node *yaml;
+    const char *function;
+    const char *const *args; /* each is JSON, or else a text */
+    size_t arg_count;
+    uint64_t every_ns;
+    uint64_t timeout_ns;
+    uint32_t fail_after;
+    uint32_t ok_after;
+};
+
+/* For the engine, as many; they live as long as `doc`. NULL: no memory. */
+MUST_CHECK const struct probe_config *config_probes_describe(
+    const struct config_probe *probes, size_t count, struct yaml_doc *doc);
 
 /* Texts are NULL where their key is absent. */
 struct config_link {
