@@ -35,13 +35,11 @@ report_unknown(const struct options *options, const char *written)
 {
     struct suggest suggest;
     char name[SUGGEST_SIZE_MAX + 1];
-    if (strncmp(written, "--", 2) != 0) {
-        (void)options_fault(options, "unknown option %s", value_quote(written).text);
-        return;
-    }
-    (void)snprintf(name, sizeof(name), "%.*s", (int)strcspn(written + 2, "="), written + 2);
+    bool is_long = strncmp(written, "--", 2) == 0;
+    const char *bare = is_long ? written + 2 : "";
+    (void)snprintf(name, sizeof(name), "%.*s", (int)strcspn(bare, "="), bare);
     suggest_init(&suggest, name);
-    for (const struct option *option = options->longs; option->name != NULL; option++) {
+    for (const struct option *option = options->longs; is_long && option->name != NULL; option++) {
         suggest_offer(&suggest, option->name);
     }
     if (suggest.best != NULL) {

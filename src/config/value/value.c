@@ -91,10 +91,10 @@ find_unit(struct value_units units, const char *name)
 enum value_result
 value_read_boolean(const char *text, bool *value)
 {
-    bool is_true =
-        strcmp(text, "true") == 0 || strcmp(text, "True") == 0 || strcmp(text, "TRUE") == 0;
-    if (!is_true && strcmp(text, "false") != 0 && strcmp(text, "False") != 0 &&
-        strcmp(text, "FALSE") != 0) {
+    static const char *const trues[] = { "true", "True", "TRUE" };
+    static const char *const falses[] = { "false", "False", "FALSE" };
+    bool is_true = span_is_one_of(span_from_text(text), trues, COUNT_OF(trues));
+    if (!is_true && !span_is_one_of(span_from_text(text), falses, COUNT_OF(falses))) {
         return VALUE_MALFORMED;
     }
     *value = is_true;
@@ -112,12 +112,8 @@ static enum value_result
 read_digits(const char *text, size_t count, uint64_t *value)
 {
     uint64_t sum = 0;
-    for (size_t i = 0; i < count; i++) {
-        uint64_t digit = (uint64_t)(text[i] - '0');
-        if (sum > (UINT64_MAX - digit) / 10) {
-            return VALUE_TOO_LARGE;
-        }
-        sum = sum * 10 + digit;
+    if (!ascii_read_decimal(span_from(text, count), UINT64_MAX, &sum)) {
+        return VALUE_TOO_LARGE;
     }
     *value = sum;
     return VALUE_OK;

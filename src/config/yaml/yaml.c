@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* yaml.c - documents: how they come into being and how their tree is walked. yaml_load.c builds it. */
+/* yaml.c - documents: how they come into being, and how their tree is walked and pruned. yaml_load.c builds it. */
 #include "config/yaml/yaml.h"
 
 #include <assert.h>
@@ -289,4 +289,50 @@ yaml_doc_texts(struct yaml_doc *doc, const char *const *items, size_t count, str
     }
     *list = (struct text_list){ .items = spans, .count = (uint32_t)count };
     return true;
+}
+
+/* ---- Keys of generated files that readers need not see ---- */
+
+void
+yaml_renumber(struct yaml_node *node)
+{
+    node->count = 0;
+    for (struct yaml_node *each = node->first; each != NULL; each = each->next) {
+        each->position = node->count++;
+    }
+}
+
+static void
+prune_path(struct yaml_node *node, struct span path)
+{
+    struct span name = span_part(path, 0, span_find(path, '.'));
+    for (struct yaml_node **at = &node->first; *at != NULL; at = &(*at)->next) {
+        struct yaml_node *value = *at;
+        if (value->key == NULL) {
+            prune_path(value, path);
+        } else if (span_is(name, value->key->text) && name.size < path.size) {
+            prune_path(value, span_after(path, name.size + 1));
+        } else if (span_is(name, value->key->text) && value->no_value) {
+            *at = value->next;
+            yaml_renumber(node);
+            return;
+        }
+    }
+}
+
+void
+yaml_prune(struct yaml_doc *doc, const char *const *paths)
+{
+    struct yaml_node **at = &doc->root->first;
+    while (*at != NULL) {
+        if ((*at)->key != NULL && span_starts_with(span_from_text((*at)->key->text), SPAN("x-"))) {
+            *at = (*at)->next;
+        } else {
+            at = &(*at)->next;
+        }
+    }
+    yaml_renumber(doc->root);
+    for (; *paths != NULL; paths++) {
+        prune_path(doc->root, span_from_text(*paths));
+    }
 }

@@ -183,17 +183,12 @@ compare_places(const void *a, const void *b)
 {
     const struct yaml_error *left = a;
     const struct yaml_error *right = b;
-    int files = strcmp(left->place.file, right->place.file);
-    if (files != 0) {
-        return files;
-    }
-    if (left->place.line != right->place.line) {
-        return left->place.line < right->place.line ? -1 : 1;
-    }
-    if (left->place.column != right->place.column) {
-        return left->place.column < right->place.column ? -1 : 1;
-    }
-    return (left->order > right->order) - (left->order < right->order);
+    const struct yaml_place *x = &left->place;
+    const struct yaml_place *y = &right->place;
+    int order = strcmp(x->file, y->file);
+    order = order != 0 ? order : (x->line > y->line) - (x->line < y->line);
+    order = order != 0 ? order : (x->column > y->column) - (x->column < y->column);
+    return order != 0 ? order : (left->order > right->order) - (left->order < right->order);
 }
 
 void

@@ -13,6 +13,7 @@
 
 #include <yaml.h>
 
+#include "base/ascii.h"
 #include "base/buf.h"
 #include "base/utf8.h"
 #include "config/value/value.h"
@@ -167,11 +168,8 @@ line_at(const struct loader *loader, size_t number)
 static bool
 is_blank(struct span line)
 {
-    size_t at = 0;
-    while (at < line.size && (line.data[at] == ' ' || line.data[at] == '\t')) {
-        at++;
-    }
-    return at == line.size || line.data[at] == '#';
+    line = ascii_trim(line, ascii_is_blank);
+    return line.size == 0 || line.data[0] == '#';
 }
 
 static bool

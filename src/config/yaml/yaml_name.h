@@ -22,7 +22,7 @@ bool yaml_judge_name(const struct yaml_node *node, const struct yaml_node *value
 bool yaml_hint_odd_character(struct span text, uint32_t line, struct yaml_errors *errors);
 
 /*
- * ---- yaml_joined.c ----
+ * ---- Joined names ----
  * Several names that YAML has read as one: `a, b`, `[a b]`, lines without dashes.
  * Such a name matches nothing, so a rule that should hold functions back lets them pass.
  */

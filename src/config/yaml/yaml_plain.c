@@ -6,8 +6,8 @@
 
 #include <stddef.h>
 #include <string.h>
-#include <strings.h>
 
+#include "base/ascii.h"
 #include "base/check.h"
 
 /* Written in small letters, with a capital, or in capitals; any mixture of them is quoted too. */
@@ -18,8 +18,7 @@ static bool
 is_word(struct span text)
 {
     for (size_t i = 0; i < COUNT_OF(words); i++) {
-        if (strlen(words[i]) == text.size &&
-            strncasecmp(words[i], (const char *)text.data, text.size) == 0) {
+        if (ascii_equal_any_case(span_from_text(words[i]), text)) {
             return true;
         }
     }
