@@ -138,9 +138,7 @@ bool
 policy_yaml_describe_asserts(struct policy_yaml_loader *loader, struct policy_yaml *loaded)
 {
     const struct policy_yaml_file *file = &loader->file;
-    if (file->assert_count == 0) {
-        return true;
-    }
+
     struct policy_assertion *made = yaml_doc_take(loader->doc, file->assert_count * sizeof(*made));
     if (made == NULL) {
         return false;

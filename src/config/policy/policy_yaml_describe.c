@@ -27,9 +27,6 @@ describe_renames(struct policy_yaml_loader *loader, const struct policy_yaml_res
     struct policy_rule_source *source)
 {
     size_t count = resources->rename_count;
-    if (count == 0) {
-        return true;
-    }
     struct policy_rename *renames = yaml_doc_take(loader->doc, count * sizeof(*renames));
     if (renames == NULL) {
         return false;
@@ -114,9 +111,7 @@ describe_side(struct policy_yaml_loader *loader, enum policy_direction direction
     struct policy_source *source)
 {
     const struct policy_yaml_side *side = &loader->file.sections[source->subject].sides[direction];
-    if (side->rule_count == 0) {
-        return true;
-    }
+
     struct policy_rule_source *rules =
         yaml_doc_take(loader->doc, side->rule_count * sizeof(*rules));
     if (rules == NULL) {

@@ -9,7 +9,6 @@
 struct restriction {
     const char *key;
     const char *on_reject;
-    const char *on_reject_hint;
     const char *on_import;
     const char *on_import_hint;
 };
@@ -17,22 +16,19 @@ struct restriction {
 static const struct restriction restrictions[] = {
     { "transit",
         "transit is not allowed in a rejecting rule, which applies to functions in transit anyway",
-        "remove 'transit', or write action: accept",
         "transit is not allowed on import: imported functions are never from the own cluster",
         "remove it; match.origin and match.path select federations" },
-    { "set", "set is not allowed in a rejecting rule", "remove 'set', or write action: accept",
-        NULL, NULL },
+    { "set", "set is not allowed in a rejecting rule", NULL, NULL },
     { "merge", "merge is not allowed in a rejecting rule: rejected functions get no name",
-        "remove 'merge', or write action: accept",
         "merge is not allowed on import: of several functions with one name, one is used",
         "remove it; set.preference decides which" },
     { "limits", "limits are not allowed in a rejecting rule: rejected functions are not called",
-        "remove 'limits', or write action: accept", NULL, NULL },
-    { "retry", "retry is not allowed in a rejecting rule: rejected functions are not called",
-        "remove 'retry', or write action: accept", NULL, NULL },
+        NULL, NULL },
+    { "retry", "retry is not allowed in a rejecting rule: rejected functions are not called", NULL,
+        NULL },
     { "compression",
-        "compression is not allowed in a rejecting rule: rejected functions are not called",
-        "remove 'compression', or write action: accept", NULL, NULL },
+        "compression is not allowed in a rejecting rule: rejected functions are not called", NULL,
+        NULL },
 };
 
 static void
@@ -57,7 +53,9 @@ check_restrictions(struct policy_yaml_loader *loader, const struct policy_yaml_r
         if (restriction->on_import != NULL && direction == POLICY_IMPORT) {
             report(loader, node, restriction->on_import, restriction->on_import_hint);
         } else if (rule->action == POLICY_YAML_REJECT) {
-            report(loader, node, restriction->on_reject, restriction->on_reject_hint);
+            YAML_FAIL(loader->errors, node->key, "%s", restriction->on_reject);
+            yaml_errors_hint(
+                loader->errors, "remove '%s', or write action: accept", restriction->key);
         }
     }
 }

@@ -119,7 +119,4 @@ void policy_yaml_check_asserts(struct policy_yaml_loader *loader);
 MUST_CHECK bool policy_yaml_describe_asserts(
     struct policy_yaml_loader *loader, struct policy_yaml *loaded);
 
-/* policy_yaml_notation.c. `match` may be NULL. */
-void policy_yaml_check_notation(struct policy_yaml_loader *loader, const struct yaml_node *match);
-
 #endif

@@ -215,9 +215,7 @@ bool
 policy_yaml_describe_tests(struct policy_yaml_loader *loader, struct policy_yaml *loaded)
 {
     const struct policy_yaml_file *file = &loader->file;
-    if (file->test_count == 0) {
-        return true;
-    }
+
     struct policy_test *tests = yaml_doc_take(loader->doc, file->test_count * sizeof(*tests));
     if (tests == NULL) {
         return false;
