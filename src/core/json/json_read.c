@@ -111,27 +111,26 @@ json_number_is_too_large(struct span raw)
 }
 
 /*
- * The number times 10 to the power of `scale`, cut off behind the point; *exact says that nothing was cut.
- * false: it does not fit.
+ * The number times 10 to the power of `scale`, cut off behind the point if `may_cut`.
+ * false: it does not fit, and *value is untouched.
  */
 static bool
-scale_decimal(struct span raw, int64_t scale, int64_t *value, bool *exact)
+scale_decimal(struct span raw, int64_t scale, bool may_cut, int64_t *value)
 {
     struct decimal decimal = split_decimal(raw);
     int64_t left = decimal.point + scale; /* digits that are still before the point */
     uint64_t limit = decimal.negative ? (uint64_t)INT64_MAX + 1 : (uint64_t)INT64_MAX;
     uint64_t sum = 0;
-    *exact = true;
+
     for (size_t i = 0; i < decimal.digits.size; i++) {
         if (decimal.digits.data[i] == '.') {
             continue;
         }
         uint64_t digit = (uint64_t)(decimal.digits.data[i] - '0');
-        if (left <= 0) {
-            *exact = *exact && digit == 0;
+        if (left <= 0 && (may_cut || digit == 0)) {
             continue;
         }
-        if (sum > (limit - digit) / 10) {
+        if (left <= 0 || sum > (limit - digit) / 10) {
             return false;
         }
         sum = sum * 10 + digit;
@@ -155,27 +154,15 @@ scale_decimal(struct span raw, int64_t scale, int64_t *value, bool *exact)
 bool
 json_read_integer(const struct json_doc *doc, uint32_t index, int64_t *value)
 {
-    int64_t whole = 0;
-    bool exact = false;
-    bool fits = json_kind_of(doc, index) == JSON_KIND_NUMBER &&
-                scale_decimal(json_raw(doc, index), 0, &whole, &exact) && exact;
-    if (fits) {
-        *value = whole;
-    }
-    return fits;
+    return json_kind_of(doc, index) == JSON_KIND_NUMBER &&
+           scale_decimal(json_raw(doc, index), 0, false, value);
 }
 
 bool
 json_read_nanoseconds(const struct json_doc *doc, uint32_t index, int64_t *ns)
 {
-    int64_t whole = 0;
-    bool exact = false;
-    bool fits = json_kind_of(doc, index) == JSON_KIND_NUMBER &&
-                scale_decimal(json_raw(doc, index), 9, &whole, &exact);
-    if (fits) {
-        *ns = whole;
-    }
-    return fits;
+    return json_kind_of(doc, index) == JSON_KIND_NUMBER &&
+           scale_decimal(json_raw(doc, index), 9, true, ns);
 }
 
 /* json_text_is() for a key, whose size tells most of them apart. */

@@ -10,9 +10,6 @@
 #include "base/reason.h"
 #include "core/wire/message_fields.h"
 
-/* What the reference gives an entry that names no ttl. */
-#define TTL_DEFAULT_NS (UINT64_C(30) * SEC_NS)
-
 /* One of local, zone, region, global: whatever else a peer writes counts as zone. */
 static struct span
 normal_scope(struct span text)
@@ -70,7 +67,7 @@ read_function(
         { FIELD_TEXT("spec_digest", &endpoint->spec_digest) },
     };
     endpoint->advertised_at = source->received_at;
-    endpoint->ttl_ns = TTL_DEFAULT_NS;
+    endpoint->ttl_ns = CATALOG_TTL_DEFAULT_NS;
     enum message_result result =
         message_read(reader, object, "functions", fields, COUNT_OF(fields));
     endpoint->scope = normal_scope(endpoint->scope);
@@ -207,7 +204,7 @@ read_node(
         { FIELD_TTL("ttl_seconds", &node->ttl_ns) },
     };
     node->advertised_at = source->received_at;
-    node->ttl_ns = TTL_DEFAULT_NS;
+    node->ttl_ns = CATALOG_TTL_DEFAULT_NS;
     enum message_result result = message_read(reader, object, "nodes", fields, COUNT_OF(fields));
     node->scope = normal_scope(node->scope);
     node->dial_url = node->key.node_id;

@@ -72,20 +72,6 @@ scan(struct span message, struct message_scratch *scratch, struct json_doc *doc,
     return result;
 }
 
-static enum message_result
-read_head(const struct message_reader *reader, struct head *head)
-{
-    const struct field fields[] = {
-        { FIELD_TOKEN("role", &head->role) },
-        { FIELD_TOKEN("r", &head->r) },
-        { FIELD_TOKEN("error", &head->error) },
-        { FIELD_TOKEN("u", &head->u) },
-        { FIELD_TOKEN("server", &head->server) },
-        { FIELD_TOKEN("payload", &head->payload) },
-    };
-    return message_read(reader, 0, "", fields, COUNT_OF(fields));
-}
-
 static bool
 has_value(const struct json_doc *doc, uint32_t value)
 {
@@ -204,7 +190,15 @@ read_envelope(struct message_scratch *scratch, struct envelope *found, struct me
     /* The object that the decoder of the kind works on. */
     const struct field server = { FIELD_OBJECT("server", &found->body), FIELD_REQUIRED };
     const struct field payload = { FIELD_OBJECT("payload", &found->body), FIELD_REQUIRED };
-    enum message_result result = read_head(&reader, &head);
+    const struct field fields[] = {
+        { FIELD_TOKEN("role", &head.role) },
+        { FIELD_TOKEN("r", &head.r) },
+        { FIELD_TOKEN("error", &head.error) },
+        { FIELD_TOKEN("u", &head.u) },
+        { FIELD_TOKEN("server", &head.server) },
+        { FIELD_TOKEN("payload", &head.payload) },
+    };
+    enum message_result result = message_read(&reader, 0, "", fields, COUNT_OF(fields));
     if (result == MESSAGE_OK) {
         result = classify(&reader, &head, found);
     }

@@ -183,24 +183,13 @@ fabric_decode(const struct envelope *envelope, struct message_scratch *scratch,
     return result;
 }
 
-/* The object's token, or 0. */
-static uint32_t
-salvage_object(const struct message_reader *reader, uint32_t object, const char *key)
-{
-    uint32_t found = 0;
-    const struct field fields[] = { { FIELD_OBJECT(key, &found) } };
-    return message_read(reader, object, "", fields, COUNT_OF(fields)) == MESSAGE_OK ? found : 0;
-}
-
 static struct text_list
 salvage_path(const struct message_reader *reader, uint32_t headers)
 {
     struct text_list path = { .count = 0 };
-    const struct field fields[] = { { FIELD_TEXTS("routing_path", &path, PATH_COUNT_MAX) } };
-    enum message_result result = headers == 0
-                                     ? MESSAGE_MISSING
-                                     : message_read(reader, headers, "", fields, COUNT_OF(fields));
-    return result == MESSAGE_OK ? path : (struct text_list){ .count = 0 };
+    const struct field field = { FIELD_TEXTS("routing_path", &path, PATH_COUNT_MAX) };
+    bool is_read = headers != 0 && message_read(reader, headers, "", &field, 1) == MESSAGE_OK;
+    return is_read ? path : (struct text_list){ .count = 0 };
 }
 
 void
@@ -211,8 +200,8 @@ fabric_salvage(
     const struct message_reader reader = { &envelope->doc, scratch->arena, &ignored };
     CHECK(envelope->kind == ENVELOPE_FABRIC);
     *fabric = (struct fabric){ .kind = FABRIC_OTHER };
-    uint32_t payload = salvage_object(&reader, envelope->body, "payload");
-    uint32_t headers = salvage_object(&reader, envelope->body, "headers");
+    uint32_t payload = json_member(reader.doc, envelope->body, SPAN("payload"));
+    uint32_t headers = json_member(reader.doc, envelope->body, SPAN("headers"));
     struct span kind = find_text(&reader, payload, "kind");
     struct span request_id = find_text(&reader, payload, "request_id");
     if (request_id.size == 0 ||

@@ -26,6 +26,9 @@
 #define FUNCTION_TAG_ORIGIN   "mpreg-bridge:origin="
 #define FUNCTION_TAG_FALLBACK "mpreg-bridge:fallback"
 
+/* What the reference gives an entry of the catalog that names no ttl. */
+#define CATALOG_TTL_DEFAULT_NS (UINT64_C(30) * SEC_NS)
+
 /* Whether it is local, zone, region or global. */
 bool function_is_scope(struct span text);
 

@@ -4,9 +4,6 @@
 
 #include "core/wire/message_fields.h"
 
-/* What the reference gives an entry that names no ttl. */
-#define TTL_DEFAULT_NS (UINT64_C(30) * SEC_NS)
-
 static const struct {
     const char *key;
     const char *removal_key;
@@ -217,7 +214,7 @@ item_read(const struct message_reader *reader, enum item_kind kind, uint32_t obj
         { FIELD_TTL("ttl_seconds", &item->ttl_ns) },
     };
     *item = (struct catalog_item){
-        .key.kind = kind, .advertised_at = received_at, .ttl_ns = TTL_DEFAULT_NS
+        .key.kind = kind, .advertised_at = received_at, .ttl_ns = CATALOG_TTL_DEFAULT_NS
     };
     enum message_result result =
         message_read(reader, object, item_kind_key(kind), fields, COUNT_OF(fields));

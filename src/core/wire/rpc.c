@@ -40,14 +40,12 @@ rpc_decode(const struct envelope *envelope, struct message_scratch *scratch,
     CHECK(envelope->kind == ENVELOPE_RPC);
     *request = (struct rpc_request){ .command_count = 0 };
     enum message_result result = message_read(&reader, 0, "", fields, COUNT_OF(fields));
-    if (result == MESSAGE_OK) {
-        request->traceparent = traceparent_read(message_find_text(&reader, 0, "traceparent")).text;
-    }
-    if (request->traceparent.size > 0) {
-        request->tracestate = tracestate_read(message_find_text(&reader, 0, "tracestate"));
-    }
     if (result != MESSAGE_OK) {
         return result;
+    }
+    request->traceparent = traceparent_read(message_find_text(&reader, 0, "traceparent")).text;
+    if (request->traceparent.size > 0) {
+        request->tracestate = tracestate_read(message_find_text(&reader, 0, "tracestate"));
     }
     request->commands = message_read_items(&reader, commands, "cmds", sizeof(*request->commands),
         read_command, &request->command_count);

@@ -23,9 +23,7 @@ check_function_catalog(const struct message_reader *reader, uint32_t catalog)
         { FIELD_TEXT("function_id", &function_id), FIELD_REQUIRED },
         { FIELD_TEXT("version", &version), FIELD_REQUIRED },
     };
-    if (catalog == 0) {
-        return MESSAGE_OK;
-    }
+
     JSON_EACH_ITEM (reader->doc, catalog, item) {
         enum message_result result =
             message_read(reader, item, "function_catalog", fields, COUNT_OF(fields));
@@ -59,9 +57,7 @@ read_metrics(const struct message_reader *reader, uint32_t metrics, struct statu
         { FIELD_TOKEN("other_messages", &other) },
         { FIELD_TOKEN("route_metrics", &routes) },
     };
-    if (metrics == 0) {
-        return MESSAGE_OK;
-    }
+
     enum message_result result = message_read(reader, metrics, "metrics", fields, COUNT_OF(fields));
     if (result == MESSAGE_OK) {
         status->messages_processed = read_counter(reader->doc, processed);
@@ -101,10 +97,10 @@ status_decode(const struct envelope *envelope, struct message_scratch *scratch,
     *status = (struct status){ .status = SPAN("ok") };
     enum message_result result =
         message_read(&reader, envelope->body, "server", fields, COUNT_OF(fields));
-    if (result == MESSAGE_OK) {
+    if (result == MESSAGE_OK && catalog != 0) {
         result = check_function_catalog(&reader, catalog);
     }
-    if (result == MESSAGE_OK) {
+    if (result == MESSAGE_OK && metrics != 0) {
         result = read_metrics(&reader, metrics, status);
     }
     if (result == MESSAGE_OK && status->extended) {
