@@ -75,6 +75,20 @@ member_send(struct member *member, struct conn_id conn)
     }
 }
 
+struct action *
+member_dial(struct member *member, struct span url)
+{
+    struct span address = arena_copy(member->actions->arena, url);
+    struct action *dial = address.data == NULL ? NULL : actions_add(member->actions, ACTION_DIAL);
+    if (dial != NULL) {
+        dial->port = PORT_CLUSTER;
+        dial->ticket = member->next_ticket++;
+        dial->timeout_ns = MEMBER_DIAL_TIMEOUT_NS;
+        dial->address = address;
+    }
+    return dial;
+}
+
 void
 member_close(struct member *member, struct peer *peer, uint16_t code, struct span reason)
 {
@@ -93,19 +107,19 @@ member_unique(struct member *member, struct arena *arena)
 }
 
 struct wall
-member_advertising_time(struct member *member, struct wall now)
+member_advertising_time(struct member *member)
 {
     /* Whole microseconds: these come through a real server's floating point as they went in. */
-    int64_t now_ns = now.ns - now.ns % (int64_t)US_NS;
+    int64_t now_ns = member->now->wall.ns - member->now->wall.ns % (int64_t)US_NS;
     bool later = now_ns > member->advertised_last.ns;
     member->advertised_last.ns = later ? now_ns : member->advertised_last.ns + (int64_t)US_NS;
     return member->advertised_last;
 }
 
 void
-member_outbid(struct member *member, struct wall forged_at, struct wall now)
+member_outbid(struct member *member, struct wall forged_at)
 {
-    bool near = forged_at.ns <= wall_after(now, MEMBER_TTL_NS).ns;
+    bool near = forged_at.ns <= wall_after(member->now->wall, MEMBER_TTL_NS).ns;
     if (near && forged_at.ns > member->advertised_last.ns) {
         member->advertised_last.ns = forged_at.ns - forged_at.ns % (int64_t)US_NS;
     }
@@ -144,10 +158,10 @@ member_tell_reached(struct member *member, const struct roster_node *node)
 
 void
 member_send_notice(struct member *member, struct conn_id conn, struct span topic,
-    const struct fabric_headers *notice, struct wall now)
+    const struct fabric_headers *notice)
 {
     buf_reset(&member->out);
-    fabric_notice_encode(&member->out, topic, notice, now);
+    fabric_notice_encode(&member->out, topic, notice, member->now->wall);
     member_send(member, conn);
 }
 

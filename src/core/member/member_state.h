@@ -145,8 +145,9 @@ struct span member_composed(struct member *member);
 void member_send(struct member *member, struct conn_id conn);
 
 void member_send_notice(struct member *member, struct conn_id conn, struct span topic,
-    const struct fabric_headers *notice, struct wall now);
-
+    const struct fabric_headers *notice);
+/* Dial a URL under a new ticket. NULL: no memory. */
+struct action *member_dial(struct member *member, struct span url);
 void member_close(struct member *member, struct peer *peer, uint16_t code, struct span reason);
 
 /* Make a server send an answer that nobody waits for. */
@@ -156,13 +157,13 @@ void member_ask_for_echo(struct member *member, struct conn_id conn, struct span
 void member_tell_reached(struct member *member, const struct roster_node *node);
 
 /* Strictly later than what it gave before. */
-struct wall member_advertising_time(struct member *member, struct wall now);
+struct wall member_advertising_time(struct member *member);
 
 /*
  * Somebody advertised in our name: what we say next is newer. Not when that would carry our own
  * times further than a TTL ahead of the clock.
  */
-void member_outbid(struct member *member, struct wall forged_at, struct wall now);
+void member_outbid(struct member *member, struct wall forged_at);
 
 struct peer *member_peer(const struct member *member, struct conn_id conn);
 

@@ -321,8 +321,7 @@ member_abandon(struct member *member, uint64_t ticket)
             .correlation_id = call->alias != NULL ? span_from(call->alias, call->alias_size)
                                                   : span_from(id, sizeof(id)),
         };
-        member_send_notice(
-            member, call->conn, SPAN(FABRIC_TOPIC_CANCEL), &notice, member->now->wall);
+        member_send_notice(member, call->conn, SPAN(FABRIC_TOPIC_CANCEL), &notice);
     }
     forget_call(member, call, false, member->now->mono);
 }

@@ -206,20 +206,6 @@ member_refuse_fabric(struct member *member, const struct peer *peer, const struc
     }
 }
 
-static struct catalog_query
-query_of(const struct member *member, const struct fabric_request *request, bool *valid)
-{
-    struct catalog_query query = {
-        .function = request->command,
-        .function_id = request->function_id,
-        .resources = request->resources,
-        .target_node = member->config.url,
-        .local_cluster = member->config.cluster_id,
-    };
-    *valid = version_constraint_parse(request->version_constraint, &query.constraint);
-    return query;
-}
-
 static bool
 meant_for_us(const struct member *member, const struct fabric_request *request)
 {
@@ -263,9 +249,14 @@ take_request(struct member *member, const struct peer *peer, const struct fabric
             SPAN("OverloadedError"));
         return;
     }
-    bool valid;
-    struct catalog_query query = query_of(member, request, &valid);
-    if (!valid) {
+    struct catalog_query query = {
+        .function = request->command,
+        .function_id = request->function_id,
+        .resources = request->resources,
+        .target_node = member->config.url,
+        .local_cluster = member->config.cluster_id,
+    };
+    if (!version_constraint_parse(request->version_constraint, &query.constraint)) {
         member_answer_error(member, back, SPAN("version_constraint is none"), SPAN("ValueError"));
         return;
     }
@@ -380,7 +371,7 @@ member_extend(struct member *member, const struct member_back *back, struct inst
         .correlation_id = back->request_id,
         .timeout_ms = member_timeout_ms(deadline, *member->now),
     };
-    member_send_notice(member, peer->conn, SPAN(FABRIC_TOPIC_EXTEND), &notice, member->now->wall);
+    member_send_notice(member, peer->conn, SPAN(FABRIC_TOPIC_EXTEND), &notice);
     return true;
 }
 

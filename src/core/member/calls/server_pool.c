@@ -107,17 +107,9 @@ uint64_t
 server_pool_dial(struct member *member, const struct peer *peer, bool by_seed)
 {
     struct span url = peer_text_span(&peer->url);
-    struct span address = arena_copy(member->actions->arena,
-        by_seed || is_host_local(url) ? peer_text_span(&peer->address) : url);
-    struct action *action = address.data == NULL ? NULL : actions_add(member->actions, ACTION_DIAL);
-    if (action == NULL) {
-        return 0;
-    }
-    action->port = PORT_CLUSTER;
-    action->ticket = member->next_ticket++;
-    action->timeout_ns = MEMBER_DIAL_TIMEOUT_NS;
-    action->address = address;
-    return action->ticket;
+    const struct action *action =
+        member_dial(member, by_seed || is_host_local(url) ? peer_text_span(&peer->address) : url);
+    return action == NULL ? 0 : action->ticket;
 }
 
 /* false: no memory. */

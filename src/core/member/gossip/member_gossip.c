@@ -158,7 +158,7 @@ hear_own_function(struct member *member, const struct function_endpoint *endpoin
     }
     member_count_contradiction(member);
     if (entry != NULL) {
-        member_outbid(member, endpoint->advertised_at, member->now->wall);
+        member_outbid(member, endpoint->advertised_at);
         member_tell_again(member, &endpoint->key);
     }
 }
@@ -171,7 +171,7 @@ hear_own_descriptor(struct member *member, const struct node_descriptor *descrip
     if (known && descriptor->advertised_at.ns >
                      self->descriptor.advertised_at.ns + MEMBER_ECHO_ROUNDING_NS) {
         member_count_contradiction(member);
-        member_outbid(member, descriptor->advertised_at, member->now->wall);
+        member_outbid(member, descriptor->advertised_at);
         member->describe = true;
     }
 }

@@ -80,7 +80,7 @@ compose_item(struct member *member, struct span members, uint64_t ttl_ns)
     struct catalog_item item = {
         .key.node_id = member->config.url,
         .cluster_id = member->config.cluster_id,
-        .advertised_at = member_advertising_time(member, member->now->wall),
+        .advertised_at = member_advertising_time(member),
         .ttl_ns = ttl_ns,
     };
     buf_reset(&member->out);
@@ -101,15 +101,13 @@ static enum items_result
 advertise(struct member *member, struct catalog_item *item, struct span members, uint64_t ttl_ns)
 {
     struct own_item *own = own_create(member, &item->key, members, ttl_ns);
-    if (own == NULL || !schedule_refresh(member, own, member->now->mono)) {
-        if (own != NULL) {
-            own_free(member, own);
-        }
+    if (own == NULL) {
         return ITEMS_FULL;
     }
     struct item *known = items_find(member->items, &item->key);
     struct own_item *before = known == NULL ? NULL : known->context;
-    enum items_result result = put_own(member, item);
+    bool scheduled = schedule_refresh(member, own, member->now->mono);
+    enum items_result result = scheduled ? put_own(member, item) : ITEMS_FULL;
     if (result != ITEMS_OK) {
         own_free(member, own);
         return result;
@@ -344,7 +342,7 @@ hear_own_item(struct member *member, const struct catalog_item *item)
     }
     member_count_contradiction(member);
     if (own != NULL) {
-        member_outbid(member, item->advertised_at, member->now->wall);
+        member_outbid(member, item->advertised_at);
         tell_again(member, own);
     }
 }

@@ -103,16 +103,15 @@ add_offer(struct member *member, const struct member_offer *from,
     const struct function_endpoint *endpoint)
 {
     struct offer *offer = offer_create(member, from);
-    if (offer == NULL || !schedule_refresh(member, offer, member->now->mono)) {
-        if (offer != NULL) {
-            offer_free(member, offer);
-        }
+    if (offer == NULL) {
         return CATALOG_FULL;
     }
     struct function_endpoint sharing = *endpoint;
     const struct catalog_hearing hearing = member_own_hearing(*member->now);
     sharing.key.identity = identity_view(offer->identity);
-    enum catalog_result result = catalog_put(member->catalog, &sharing, &hearing);
+    enum catalog_result result = schedule_refresh(member, offer, member->now->mono)
+                                     ? catalog_put(member->catalog, &sharing, &hearing)
+                                     : CATALOG_FULL;
     if (result != CATALOG_OK) {
         offer_free(member, offer);
         return result;
@@ -129,7 +128,7 @@ member_offer(struct member *member, const struct member_offer *from)
         .key = offer_key(member, &from->identity, &from->resources),
         .scope = from->scope.size == 0 ? SPAN("zone") : from->scope,
         .tags = from->tags,
-        .advertised_at = member_advertising_time(member, member->now->wall),
+        .advertised_at = member_advertising_time(member),
         .ttl_ns = MEMBER_TTL_NS,
         .rpc_summary = from->rpc_summary,
         .rpc_spec = from->rpc_spec,
@@ -252,7 +251,7 @@ member_refresh_due(struct member *member)
         const struct catalog_entry *entry = catalog_find(member->catalog, &key);
         CHECK(entry != NULL);
         struct function_endpoint endpoint = catalog_endpoint(entry);
-        endpoint.advertised_at = member_advertising_time(member, member->now->wall);
+        endpoint.advertised_at = member_advertising_time(member);
         endpoint.ttl_ns = MEMBER_TTL_NS + extra_ns;
         enum catalog_result result = catalog_put(member->catalog, &endpoint, &hearing);
         CHECK(result == CATALOG_REFRESHED);
@@ -309,7 +308,7 @@ own_descriptor(struct member *member, struct arena *arena)
         .capabilities = member->config.capabilities,
         .transport_endpoints = endpoints,
         .dial_url = url,
-        .advertised_at = member_advertising_time(member, member->now->wall),
+        .advertised_at = member_advertising_time(member),
         .ttl_ns = MEMBER_TTL_NS,
     };
 }

@@ -294,7 +294,7 @@ member_refuse(struct member *member, struct peer *peer, enum isolation_reason re
 }
 
 static void
-note_status(const struct member *member, struct roster_node *node, const struct status *status)
+note_status(struct member *member, struct roster_node *node, const struct status *status)
 {
     node->status = (struct roster_status){
         .known = true,
@@ -314,6 +314,7 @@ note_status(const struct member *member, struct roster_node *node, const struct 
         node->status.unavailable[i] =
             (uint32_t)hash_bytes(&member->roster.hash_key, status->unavailable.items[i]);
     }
+    member_note_clock(member, node, status);
 }
 
 /* The newest of the node's connections to us is gone; an older one may still be there. */
@@ -421,7 +422,6 @@ member_met(struct member *member, struct peer *peer, const struct status *status
     node->lost = false;
     node->clock.count = 0; /* it may be another machine by now */
     note_status(member, node, status);
-    member_note_clock(member, node, status);
     LOG_INFO(member->log, "peer.up", LOG_SPAN("peer", peer_text_span(&peer->url)),
         LOG_TEXT("direction", peer->dialed ? "dialed" : "accepted"),
         LOG_SPAN("cluster", peer_text_span(&peer->cluster_id)),
@@ -476,7 +476,6 @@ member_heartbeat(struct member *member, struct peer *peer, const struct status *
     struct roster_node *node = roster_find(&member->roster, peer_text_span(&peer->url));
     if (node != NULL) {
         note_status(member, node, status);
-        member_note_clock(member, node, status);
     }
     /* An empty instance_id may be filled in later; another one on the same connection is nonsense. */
     if (peer->instance_id.size == 0 && !peer_text_set(&peer->instance_id, status->instance_id)) {
@@ -599,23 +598,17 @@ member_dial_due(struct member *member)
         if (!roster_wants_dial(&member->roster, node, member->now->mono)) {
             continue;
         }
-        struct span address = arena_copy(member->actions->arena, peer_text_span(&node->dial_url));
-        struct action *dial =
-            address.data == NULL ? NULL : actions_add(member->actions, ACTION_DIAL);
+        struct action *dial = member_dial(member, peer_text_span(&node->dial_url));
         if (dial == NULL) {
             return;
         }
-        node->dial_ticket = member->next_ticket++;
+        node->dial_ticket = dial->ticket;
         node->doubted = false;
         if (node->seed) {
             dial->after = node->reached.size == 0
                               ? SPAN("")
                               : arena_copy(member->actions->arena, peer_text_span(&node->reached));
         }
-        dial->port = PORT_CLUSTER;
-        dial->ticket = node->dial_ticket;
-        dial->timeout_ns = MEMBER_DIAL_TIMEOUT_NS;
-        dial->address = address;
     }
 }
 

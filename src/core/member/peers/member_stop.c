@@ -34,8 +34,7 @@ member_stop_due(struct member *member)
         struct conn_id conn = tells ? member_connection(member, node) : CONN_NONE;
         if (conn.v != 0 && node->status.extended && !node->told_stop) {
             node->told_stop = true;
-            member_send_notice(
-                member, conn, SPAN(FABRIC_TOPIC_STOPPING), &notice, member->now->wall);
+            member_send_notice(member, conn, SPAN(FABRIC_TOPIC_STOPPING), &notice);
         }
         if (node->restart_grace_ns > 0 && instant_reached(node->restart_until, member->now->mono)) {
             node->restart_grace_ns = 0;
@@ -112,8 +111,8 @@ member_take_stop_notice(struct member *member, const struct peer *peer, const st
         node->restart_until = instant_after(member->now->mono, node->restart_grace_ns + DRAIN_NS);
         node->restart_instance = peer->instance_id;
         node->stops = true;
-        member_send_notice(member, member_connection(member, node), SPAN(FABRIC_TOPIC_CONFIRM),
-            &confirmation, member->now->wall);
+        member_send_notice(
+            member, member_connection(member, node), SPAN(FABRIC_TOPIC_CONFIRM), &confirmation);
         member_tell_reached(member, node);
     }
 }
@@ -177,7 +176,7 @@ shorten_offers(struct member *member)
              entry = catalog_next_of_node(self, entry)) {
             struct function_endpoint *endpoint = &batch[delta.function_count++];
             *endpoint = catalog_endpoint(entry);
-            endpoint->advertised_at = member_advertising_time(member, member->now->wall);
+            endpoint->advertised_at = member_advertising_time(member);
             endpoint->ttl_ns = member->restart_grace_ns + DRAIN_NS;
         }
         LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {

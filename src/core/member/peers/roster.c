@@ -98,18 +98,12 @@ roster_ensure(struct roster *roster, struct span url)
     return node;
 }
 
-static bool
-connected(const struct roster_node *node)
-{
-    return node->dialed.v != 0 || node->inbound.v != 0;
-}
-
 void
 roster_forget_if_idle(struct roster *roster, struct roster_node *node, struct instant now)
 {
     bool departed = roster_departed(node, SPAN_NONE, now);
     bool expected = node->seed || node->described || node->lost || departed;
-    if (expected || connected(node) || node->dial_ticket != 0) {
+    if (expected || roster_connection(node).v != 0 || node->dial_ticket != 0) {
         return;
     }
     struct span url = peer_text_span(&node->url);
@@ -132,7 +126,8 @@ static bool
 may_be_dialed(const struct roster *roster, const struct roster_node *node)
 {
     return (node->dialed.v == 0 || node->doubted) && node->dial_ticket == 0 &&
-           (node->seed || (node->described && !node->distant) || connected(node) || node->lost) &&
+           (node->seed || (node->described && !node->distant) || roster_connection(node).v != 0 ||
+               node->lost) &&
            !alias_is_up(roster, node);
 }
 
