@@ -74,18 +74,11 @@ run_echo(const struct command_call *call)
     return (struct command_result){ .success = true, .value = value };
 }
 
-/* Whether a JSON object, which it is for sure, has no members. */
-static bool
-is_empty_object(const struct command_call *call, struct span json)
-{
-    struct json_doc doc;
-    return json_scan(json, NULL, 0, call->tape, &doc, NULL) == JSON_OK && doc.count == 1;
-}
-
 static struct command_result
 run_echos(const struct command_call *call)
 {
-    if (!is_empty_object(call, call->kwargs)) {
+    struct json_doc doc;
+    if (json_scan(call->kwargs, NULL, 0, call->tape, &doc, NULL) != JSON_OK || doc.count > 1) {
         return commands_failed("TypeError", "echos() takes no keyword arguments");
     }
     return (struct command_result){ .success = true, .value = call->args };
@@ -139,14 +132,11 @@ run_summary_watch(struct command_filter *filter)
 static struct command_result
 write_shape(const struct command_call *call, const char *before, const char *behind)
 {
-    buf_reset(call->out);
-    struct json_writer writer = json_write_into(call->out);
-    buf_add_u8(call->out, '{');
+    struct json_writer writer = commands_begin_answer(call);
     buf_add_text(call->out, before);
     commands_write_generated_at(&writer, call);
     buf_add_text(call->out, behind);
-    buf_add_u8(call->out, '}');
-    return commands_written(call);
+    return commands_end_answer(&writer, call);
 }
 
 static struct command_result
@@ -166,7 +156,7 @@ run_resolver_resync(const struct command_call *call)
 
 /* By name: commands_find searches by halves. */
 static const struct command_entry commands[] = {
-    { "catalog_query", .query = commands_catalog_items, .counts_as = "catalog_query" },
+    { "catalog_query", .query = commands_catalog_query, .counts_as = "catalog_query" },
     { "catalog_watch", .query = run_catalog_watch, .counts_as = "catalog_watch" },
     { "cluster_map", .run = commands_cluster_map },
     { "cluster_map_v2", .query = commands_cluster_map_v2, .counts_as = "cluster_map_v2" },
@@ -185,7 +175,7 @@ static const struct command_entry commands[] = {
     { "namespace_status", .query = commands_namespace_status, .counts_as = "namespace_status" },
     { "resolver_cache_stats", .run = run_resolver_cache_stats },
     { "resolver_resync", .run = run_resolver_resync },
-    { "rpc_describe", .run = commands_rpc_describe },
+    { "rpc_describe", .query = commands_rpc_describe },
     { "rpc_describe_local", .query = commands_rpc_describe_local,
         .counts_as = "rpc_describe_local" },
     { "rpc_list", .query = commands_rpc_list, .counts_as = "catalog_query" },
@@ -239,7 +229,7 @@ commands_fits(const struct command_entry *entry, const struct rpc_command *comma
 bool
 commands_fetches(const struct command_entry *entry)
 {
-    return entry->run == commands_rpc_describe;
+    return entry->query == commands_rpc_describe;
 }
 
 struct command_result

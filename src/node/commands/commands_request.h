@@ -162,7 +162,6 @@ struct command_result commands_refused(uint32_t code, struct span message, struc
 
 /* The commands that have files of their own. */
 struct command_result commands_catalog_query(struct command_filter *filter);
-struct command_result commands_catalog_items(struct command_filter *filter);
 struct command_result commands_dns_list(const struct command_call *call);
 struct command_result commands_dns_register(const struct command_call *call);
 struct command_result commands_dns_unregister(const struct command_call *call);
@@ -173,7 +172,7 @@ struct command_result commands_policy_export(const struct command_call *call);
 struct command_result commands_policy_audit(const struct command_call *call);
 struct command_result commands_access_audit(const struct command_call *call);
 struct command_result commands_rpc_list(struct command_filter *filter);
-struct command_result commands_rpc_describe(const struct command_call *call);
+struct command_result commands_rpc_describe(struct command_filter *filter);
 struct command_result commands_rpc_describe_local(struct command_filter *filter);
 struct command_result commands_rpc_report(struct command_filter *filter);
 struct command_result commands_summary_query(struct command_filter *filter);
