@@ -21,9 +21,7 @@ static void
 free_spec(struct node *node, struct told_spec *told)
 {
     list_remove(&told->link);
-    if (told->spec != NULL) {
-        mem_give(&node->mem, told->spec, told->spec_size);
-    }
+    mem_give(&node->mem, told->spec, told->spec_size);
     mem_give(&node->mem, told, sizeof(*told) + told->name.size);
 }
 
@@ -78,9 +76,7 @@ free_function(struct node *node, struct told_function *told)
 {
     list_remove(&told->link);
     node->told_function_count--;
-    if (told->spec != NULL) {
-        mem_give(&node->mem, told->spec, told->spec_size);
-    }
+    mem_give(&node->mem, told->spec, told->spec_size);
     mem_give(&node->mem, told, told->size);
 }
 
@@ -371,18 +367,6 @@ worker_said(struct node *node, uint32_t worker, struct span line)
 
 /* ---- Its end ---- */
 
-static void
-forget_specs(struct node *node, uint32_t worker)
-{
-    LIST_EACH (struct told_spec, told, &node->told_spec_list, link) {
-        const struct spec_key key = { told->worker, told->name };
-        if (told->worker == worker) {
-            map_remove(&node->told_specs, hash_spec(node, &key), &key);
-            free_spec(node, told);
-        }
-    }
-}
-
 void
 worker_said_end(struct node *node, uint32_t worker, bool for_ever)
 {
@@ -391,8 +375,12 @@ worker_said_end(struct node *node, uint32_t worker, bool for_ever)
             withdraw_function(node, told);
         }
     }
-    if (for_ever) {
-        forget_specs(node, worker);
+    LIST_EACH (struct told_spec, told, &node->told_spec_list, link) {
+        const struct spec_key key = { told->worker, told->name };
+        if (for_ever && told->worker == worker) {
+            map_remove(&node->told_specs, hash_spec(node, &key), &key);
+            free_spec(node, told);
+        }
     }
 }
 

@@ -169,6 +169,7 @@ function_spec_copy(struct mem *mem, const struct function_spec *spec, size_t *si
     }
     struct function_spec *copy = mem_take(mem, *size);
     if (copy == NULL) {
+        *size = 0;
         return NULL;
     }
     struct packer packer = pack_into(copy + 1, *size - sizeof(*copy));

@@ -61,7 +61,7 @@ const char *function_spec_fault(
 /* Of all that they say. Each may be NULL. */
 bool function_spec_equal(const struct function_spec *a, const struct function_spec *b);
 
-/* A copy in one block, for mem_give(mem, copy, *size). NULL: no memory. */
+/* A copy in one block, for mem_give(mem, copy, *size). NULL: no memory, and *size is 0. */
 MUST_CHECK struct function_spec *function_spec_copy(
     struct mem *mem, const struct function_spec *spec, size_t *size);
 

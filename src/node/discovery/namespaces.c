@@ -277,30 +277,25 @@ read_rule(const struct message_reader *reader, uint32_t object, void *item)
 static enum message_result
 read_rules(const struct message_reader *reader, struct namespace_policy *policy)
 {
-    if (json_kind_of(reader->doc, 0) == JSON_KIND_OBJECT) {
-        policy->rules = arena_take(&policy->arena, sizeof(*policy->rules));
-        policy->rule_count = 1;
-        return policy->rules == NULL ? message_refuse(reader, MESSAGE_NO_MEMORY, "rules")
-                                     : read_rule(reader, 0, policy->rules);
-    }
-    if (json_kind_of(reader->doc, 0) != JSON_KIND_ARRAY) {
+    bool is_one = json_kind_of(reader->doc, 0) == JSON_KIND_OBJECT;
+    if (!is_one && json_kind_of(reader->doc, 0) != JSON_KIND_ARRAY) {
         return message_refuse(reader, MESSAGE_BAD_TYPE, "rules");
     }
-    uint32_t count = json_count_items(reader->doc, 0);
-    if (count > NAMESPACE_RULES_MAX) {
+    policy->rule_count = is_one ? 1 : json_count_items(reader->doc, 0);
+    if (policy->rule_count > NAMESPACE_RULES_MAX) {
         return message_refuse(reader, MESSAGE_TOO_LARGE, "rules");
     }
-    policy->rules = arena_take(&policy->arena, count * sizeof(*policy->rules));
+    policy->rules = arena_take(&policy->arena, policy->rule_count * sizeof(*policy->rules));
     if (policy->rules == NULL) {
         return message_refuse(reader, MESSAGE_NO_MEMORY, "rules");
     }
-    JSON_EACH_ITEM (reader->doc, 0, item) {
-        enum message_result result = read_rule(reader, item, &policy->rules[policy->rule_count++]);
-        if (result != MESSAGE_OK) {
-            return result;
-        }
+    enum message_result result = MESSAGE_OK;
+    uint32_t item = is_one ? 0 : 1;
+    for (uint32_t i = 0; i < policy->rule_count && result == MESSAGE_OK; i++) {
+        result = read_rule(reader, item, &policy->rules[i]);
+        item = reader->doc->tokens[item].after;
     }
-    return MESSAGE_OK;
+    return result;
 }
 
 /* A policy of these rules, which the caller has to judge. */

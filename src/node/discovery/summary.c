@@ -79,8 +79,6 @@ summary_write(struct json_writer *writer, const struct summary *summary,
     json_put_seconds(writer, "generated_at", context->now.ns);
     json_put_string(writer, "source_cluster", summary->cluster_id);
     json_put_nonempty(writer, "scope", context->scope);
-    if (rule != NULL && rule->policy_version.size > 0) {
-        json_put_string(writer, "policy_version", rule->policy_version);
-    }
+    json_put_nonempty(writer, "policy_version", rule == NULL ? SPAN_NONE : rule->policy_version);
     json_end_object(writer);
 }

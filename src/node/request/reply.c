@@ -34,18 +34,22 @@ reply_error(
         LOG_U64("code", (uint64_t)failure->code), LOG_SPAN("details", failure->details));
 }
 
-/* Everything but the results; cuts[i] is where the i-th of them goes. */
-static void
-compose_around(struct node *node, struct span u, const struct reply_item *items,
-    const struct reply_extras *extras, struct span *parts, uint32_t item_count)
+bool
+reply_results(struct node *node, struct conn_id conn, struct span u, const struct reply_item *items,
+    uint32_t item_count, const struct reply_extras *extras)
 {
-    struct buf *out = &node->out;
+    uint32_t part_count = 2 * item_count + 1;
+    struct span *parts = arena_take_raw(&node->arena, part_count * sizeof(*parts));
     size_t *cuts = arena_take_raw(&node->arena, (item_count + 1) * sizeof(*cuts));
-    struct json_writer writer = json_write_anew(out);
+    if (parts == NULL || cuts == NULL) {
+        return false;
+    }
+    /* Everything but the results; cuts[i] is where the i-th of them goes. */
+    struct json_writer writer = json_write_anew(&node->out);
     json_write_part(&writer, SPAN("{\"r\":{"), false);
-    for (uint32_t i = 0; cuts != NULL && i < item_count; i++) {
+    for (uint32_t i = 0; i < item_count; i++) {
         json_write_key_span(&writer, items[i].name);
-        cuts[i] = out->size;
+        cuts[i] = node->out.size;
         /* The value will stand here. */
         writer.comma = true;
     }
@@ -59,9 +63,8 @@ compose_around(struct node *node, struct span u, const struct reply_item *items,
         &writer, extras->execution_summary.size == 0 ? SPAN("null") : extras->execution_summary);
     json_end_object(&writer);
     struct span text = node_composed(node);
-    if (text.data == NULL || cuts == NULL) {
-        parts[0] = SPAN_NONE;
-        return;
+    if (text.data == NULL) {
+        return false;
     }
     size_t from = 0;
     for (uint32_t i = 0; i < item_count; i++) {
@@ -70,19 +73,7 @@ compose_around(struct node *node, struct span u, const struct reply_item *items,
         from = cuts[i];
     }
     parts[2 * item_count] = span_after(text, from);
-}
-
-bool
-reply_results(struct node *node, struct conn_id conn, struct span u, const struct reply_item *items,
-    uint32_t item_count, const struct reply_extras *extras)
-{
-    uint32_t part_count = 2 * item_count + 1;
-    struct span *parts = arena_take_raw(&node->arena, part_count * sizeof(*parts));
-    if (parts == NULL) {
-        return false;
-    }
-    compose_around(node, u, items, extras, parts, item_count);
-    if (parts[0].data == NULL || span_total(parts, part_count) > MESSAGE_SIZE_MAX) {
+    if (span_total(parts, part_count) > MESSAGE_SIZE_MAX) {
         return false;
     }
     actions_send_parts(&node->actions, conn, parts, part_count);

@@ -428,12 +428,8 @@ void
 request_client_gone(struct node *node, struct client *client)
 {
     /* The last request_end may free the client. */
-    uint32_t left = client->request_count;
-    struct list *link = client->requests.next;
-    while (left-- > 0) {
-        struct request *request = CONTAINER_OF(link, struct request, of_client);
-        link = link->next;
-        request_end(node, request);
+    for (uint32_t left = client->request_count; left > 0; left--) {
+        request_end(node, LIST_FIRST(struct request, &client->requests, of_client));
     }
 }
 
