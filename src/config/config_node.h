@@ -10,9 +10,10 @@
 
 #include "config/config_common.h"
 #include "config/config_discovery.h"
-#include "config/config_spec.h"
 #include "config/yaml/yaml.h"
 #include "config/yaml/yaml_errors.h"
+#include "config/yaml/yaml_read.h"
+#include "core/wire/function_spec.h"
 #include "host/loop/runtime.h"
 #include "node/node.h"
 
@@ -37,6 +38,31 @@ struct config_federation {
     size_t bridge_count;
     bool transit;
     uint32_t max_hops;
+};
+
+struct config_parameter {
+    const struct yaml_node *yaml;
+    const char *name;
+    enum parameter_kind kind;
+    const char *type;
+    const struct yaml_node *default_value;
+    const char *doc;
+};
+
+struct config_returns {
+    const struct yaml_node *yaml;
+    const char *type;
+    const char *doc;
+};
+
+/* `spec:` of a function: what it takes and gives back. */
+struct config_spec {
+    const struct yaml_node *yaml; /* NULL: the file does not say */
+    const char *doc;
+    struct config_parameter *parameters;
+    size_t parameter_count;
+    struct config_returns returns;
+    bool check_types;
 };
 
 struct config_function {
