@@ -229,18 +229,16 @@ check_limit(struct config_alert *rule, struct yaml_errors *errors)
     const char *name = config_condition_name(rule->when);
     const char *example = limit_example(rule->when);
     const struct yaml_node *limit = yaml_find(rule->yaml, "limit");
-    struct yaml_place place = yaml_place(limit == NULL ? rule->yaml : limit);
+
     if (example == NULL && limit != NULL) {
-        yaml_errors_add(
-            errors, YAML_ERROR, place, "%s: %s has no limit", yaml_path(rule->yaml).text, name);
+        YAML_FAIL(errors, limit, "%s: %s has no limit", yaml_path(rule->yaml).text, name);
         yaml_errors_hint(errors, "say with 'for' how long it may last");
     } else if (example != NULL && limit == NULL) {
-        yaml_errors_add(
-            errors, YAML_ERROR, place, "%s: %s needs a limit", yaml_path(rule->yaml).text, name);
+        YAML_FAIL(errors, rule->yaml, "%s: %s needs a limit", yaml_path(rule->yaml).text, name);
         yaml_errors_hint(errors, "add %s", example);
     } else if (rule->limit != NULL && !read_limit(rule)) {
-        yaml_errors_add(errors, YAML_ERROR, place, "%s: %s is no limit of %s",
-            yaml_path(rule->yaml).text, value_quote(rule->limit).text, name);
+        YAML_FAIL(errors, limit, "%s: %s is no limit of %s", yaml_path(rule->yaml).text,
+            value_quote(rule->limit).text, name);
         yaml_errors_hint(errors, "write %s", example);
     }
 }

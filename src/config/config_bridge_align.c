@@ -8,9 +8,7 @@
 static bool
 is_same_link(const struct config_link *a, const struct config_link *b)
 {
-    bool same_bridge = a->bridge == NULL || b->bridge == NULL ? a->bridge == b->bridge
-                                                              : strcmp(a->bridge, b->bridge) == 0;
-    return same_bridge && strcmp(a->name, b->name) == 0 &&
+    return config_same_text(a->bridge, b->bridge) && strcmp(a->name, b->name) == 0 &&
            strcmp(a->federation, b->federation) == 0;
 }
 

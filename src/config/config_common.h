@@ -153,6 +153,13 @@ config_both_equal(const char *a, const char *b)
     return a != NULL && b != NULL && strcmp(a, b) == 0;
 }
 
+/* The same, but NULL equals NULL: a key that is absent twice. */
+static inline bool
+config_same_text(const char *a, const char *b)
+{
+    return a == b || config_both_equal(a, b);
+}
+
 /* Whether `host` is an IP address. */
 bool config_is_numeric(const char *host);
 

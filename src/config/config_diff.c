@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/config_common.h"
 #include "config/config_write.h"
 
 /* A function's name may have 512 bytes; a longer key loses its end. */
@@ -104,12 +105,6 @@ text_of(struct diff *diff, void (*write)(FILE *out, const struct yaml_key *key, 
     return text;
 }
 
-static bool
-same_text(const char *a, const char *b)
-{
-    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
-
 /* ---- Keys ---- */
 
 struct path {
@@ -158,9 +153,9 @@ compare_value(struct diff *diff, const struct path *path, const struct yaml_key 
     char *new_text =
         text_of(diff, config_write_value, key, config_has_value(key, after) ? after : NULL);
     /* Different secrets may be written alike. */
-    bool secret_differs = key->secret && !same_text(config_pointer_at(before, key->at),
+    bool secret_differs = key->secret && !config_same_text(config_pointer_at(before, key->at),
                                              config_pointer_at(after, key->at));
-    if (!same_text(
+    if (!config_same_text(
             old_text != NULL ? old_text : fallback, new_text != NULL ? new_text : fallback) ||
         secret_differs) {
         config_changes_add(diff->changes, path->text, old_text, new_text, key->on_reload);

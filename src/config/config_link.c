@@ -347,9 +347,7 @@ check_identities(
         strcasecmp(first->identity, second->identity) != 0) {
         return;
     }
-    if (first->ca_file == NULL || second->ca_file == NULL
-            ? first->ca_file == second->ca_file
-            : strcmp(first->ca_file, second->ca_file) == 0) {
+    if (config_same_text(first->ca_file, second->ca_file)) {
         YAML_FAIL(errors, yaml_find(second->yaml, "identity"),
             "federations '%s' and '%s' have the same identity and authorities: each could act as "
             "the other",

@@ -212,28 +212,21 @@ config_has_value(const struct yaml_key *key, const void *config)
 
 /* ---- Mappings and lists ---- */
 
-static void
-write_items_inline(FILE *out, const struct yaml_key *key, const uint8_t *base)
-{
-    const uint8_t *items = config_pointer_at(base, key->at);
-    size_t count = config_count_at(key, base);
-    (void)fputc(key->type == YAML_TYPE_PAIR ? '{' : '[', out);
-    for (size_t i = 0; i < count; i++) {
-        (void)fputs(i == 0 ? "" : ", ", out);
-        write_value(out, key, &items[i * key->size]);
-    }
-    (void)fputc(key->type == YAML_TYPE_PAIR ? '}' : ']', out);
-}
-
 void
 config_write_value(FILE *out, const struct yaml_key *key, const void *config)
 {
     const uint8_t *base = config;
-    if (key->is_list) {
-        write_items_inline(out, key, base);
-    } else {
+    if (!key->is_list) {
         write_value(out, key, &base[key->at]);
+        return;
     }
+    const uint8_t *items = config_pointer_at(base, key->at);
+    (void)fputc(key->type == YAML_TYPE_PAIR ? '{' : '[', out);
+    for (size_t i = 0; i < config_count_at(key, base); i++) {
+        (void)fputs(i == 0 ? "" : ", ", out);
+        write_value(out, key, &items[i * key->size]);
+    }
+    (void)fputc(key->type == YAML_TYPE_PAIR ? '}' : ']', out);
 }
 
 void

@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "base/pack.h"
 #include "config/policy/policy_yaml_parts.h"
 #include "config/yaml/yaml_load.h"
 
@@ -91,35 +92,22 @@ policy_yaml_load_included(struct policy_yaml_loader *loader)
     }
 }
 
-/* `count` items of `size` bytes from `before`, then those of `items`. NULL: no memory, or nothing at all. */
+/* Put the items of `before` in front of the *count items of `size` bytes. Without memory the list stays as it is. */
 static void *
-joined(struct policy_yaml_loader *loader, const void *before, size_t before_size, const void *items,
-    size_t items_size)
+prepend(struct policy_yaml_loader *loader, const void *before, size_t before_count, void *items,
+    size_t *count, size_t size)
 {
-    uint8_t *both = yaml_doc_take(loader->doc, before_size + items_size);
+    size_t total = (before_count + *count) * size;
+    void *both = yaml_doc_take(loader->doc, total);
     if (both == NULL) {
         policy_yaml_report_memory(loader);
-        return NULL;
+        return items;
     }
-    if (before_size > 0) {
-        memcpy(both, before, before_size);
-    }
-    if (items_size > 0) {
-        memcpy(&both[before_size], items, items_size);
-    }
+    struct packer packer = pack_into(both, total);
+    (void)pack_text(&packer, span_from(before, before_count * size));
+    (void)pack_text(&packer, span_from(items, *count * size));
+    *count += before_count;
     return both;
-}
-
-static void
-join_rules(struct policy_yaml_loader *loader, const struct policy_yaml_side *before,
-    struct policy_yaml_side *side)
-{
-    struct policy_yaml_rule *rules = joined(loader, before->rules,
-        before->rule_count * sizeof(*rules), side->rules, side->rule_count * sizeof(*rules));
-    if (rules != NULL) {
-        side->rules = rules;
-        side->rule_count += before->rule_count;
-    }
 }
 
 void
@@ -133,22 +121,15 @@ policy_yaml_read_included(struct policy_yaml_loader *loader)
         yaml_read_mapping(root, &policy_yaml_included_shape, loader->errors, &part);
         for (int subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
             for (int direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
-                join_rules(loader, &part.sections[subject].sides[direction],
-                    &file->sections[subject].sides[direction]);
+                const struct policy_yaml_side *before = &part.sections[subject].sides[direction];
+                struct policy_yaml_side *side = &file->sections[subject].sides[direction];
+                side->rules = prepend(loader, before->rules, before->rule_count, side->rules,
+                    &side->rule_count, sizeof(*side->rules));
             }
         }
-        struct policy_yaml_test *tests = joined(loader, part.tests,
-            part.test_count * sizeof(*tests), file->tests, file->test_count * sizeof(*tests));
-        if (tests != NULL) {
-            file->tests = tests;
-            file->test_count += part.test_count;
-        }
-        struct policy_yaml_assert *asserts =
-            joined(loader, part.asserts, part.assert_count * sizeof(*asserts), file->asserts,
-                file->assert_count * sizeof(*asserts));
-        if (asserts != NULL) {
-            file->asserts = asserts;
-            file->assert_count += part.assert_count;
-        }
+        file->tests = prepend(loader, part.tests, part.test_count, file->tests, &file->test_count,
+            sizeof(*file->tests));
+        file->asserts = prepend(loader, part.asserts, part.assert_count, file->asserts,
+            &file->assert_count, sizeof(*file->asserts));
     }
 }
