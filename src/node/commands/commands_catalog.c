@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * commands_catalog.c - what the catalog lists, as clients ask for it: catalog_query, rpc_list,
+ * commands_catalog.c - what the catalog lists, as clients ask for it: catalog_query, dns_list, rpc_list,
  * rpc_describe.
  */
 #include "core/json/json_write.h"
@@ -20,10 +20,9 @@ query_functions_or_nodes(struct command_filter *filter)
     if (!of_functions && !span_is(type, "node") && !span_is(type, "nodes")) {
         return commands_failed_with(call, "ValueError", "Unsupported catalog entry_type: ", type);
     }
-    struct command_window window = commands_window(request);
-    struct order_page page = { .count = 0 };
-    bool paged = of_functions ? commands_page_functions(filter, &window, &page)
-                              : commands_page_nodes(filter, SPAN_NONE, &window, &page);
+    struct command_page page = commands_page_of(request);
+    bool paged = of_functions ? commands_page_functions(filter, &page)
+                              : commands_page_nodes(filter, SPAN_NONE, &page);
     if (!paged) {
         return commands_no_memory();
     }
@@ -31,17 +30,17 @@ query_functions_or_nodes(struct command_filter *filter)
     json_put_text(&writer, "entry_type", of_functions ? "functions" : "nodes");
     commands_write_generated_at(&writer, call);
     json_put_array(&writer, "items");
-    for (size_t i = window.offset; i < page.count; i++) {
+    for (size_t i = page.offset; i < page.sorted.count; i++) {
         if (of_functions) {
-            const struct function_endpoint endpoint = catalog_endpoint(page.items[i]);
+            const struct function_endpoint endpoint = catalog_endpoint(page.sorted.items[i]);
             function_endpoint_encode(&writer, &endpoint);
         } else {
-            const struct catalog_node *node = page.items[i];
+            const struct catalog_node *node = page.sorted.items[i];
             node_descriptor_encode(&writer, &node->descriptor);
         }
     }
     json_end_array(&writer);
-    return commands_end_page(&writer, call, &window, &page);
+    return commands_end_page(&writer, call, &page);
 }
 
 /* Topics, queues, services and caches of the cluster, as catalog_query, dns_list and dns_describe list them. */
@@ -155,29 +154,28 @@ list_items(const struct command_filter *filter, enum item_kind kind, const char 
 {
     const struct command_call *call = filter->call;
     const struct items *items = member_items(call->member);
-    struct command_window window = commands_window(filter->request);
-    struct order_page page;
-    if (!commands_begin_page(call, &window, items_count(items, kind), compare_items, &page)) {
+    struct command_page page = commands_page_of(filter->request);
+    if (!commands_begin_page(call, items_count(items, kind), compare_items, &page)) {
         return commands_no_memory();
     }
     const struct item *item = NULL;
     while ((item = items_next(items, kind, item)) != NULL) {
         if (wants_item(filter, item)) {
-            order_page_offer(&page, item);
+            order_page_offer(&page.sorted, item);
         }
     }
-    order_page_end(&page);
+    order_page_end(&page.sorted);
     struct json_writer writer = commands_begin_answer(call);
     if (entry_type != NULL) {
         json_put_text(&writer, "entry_type", entry_type);
     }
     commands_write_generated_at(&writer, call);
     json_put_array(&writer, "items");
-    for (size_t i = window.offset; i < page.count; i++) {
-        json_write_raw(&writer, ((const struct item *)page.items[i])->is.json);
+    for (size_t i = page.offset; i < page.sorted.count; i++) {
+        json_write_raw(&writer, ((const struct item *)page.sorted.items[i])->is.json);
     }
     json_end_array(&writer);
-    return commands_end_page(&writer, call, &window, &page);
+    return commands_end_page(&writer, call, &page);
 }
 
 static const struct {
@@ -257,23 +255,22 @@ static struct command_result
 list_functions(const struct command_filter *filter, enum detail detail)
 {
     const struct command_call *call = filter->call;
-    struct order_page page;
-    struct command_window window = commands_window(filter->request);
-    if (!commands_page_functions(filter, &window, &page)) {
+    struct command_page page = commands_page_of(filter->request);
+    if (!commands_page_functions(filter, &page)) {
         return commands_no_memory();
     }
     struct json_writer writer = commands_begin_answer(call);
     commands_write_generated_at(&writer, call);
     json_put_array(&writer, "items");
-    for (size_t i = window.offset; i < page.count; i++) {
-        const struct function_endpoint endpoint = catalog_endpoint(page.items[i]);
+    for (size_t i = page.offset; i < page.sorted.count; i++) {
+        const struct function_endpoint endpoint = catalog_endpoint(page.sorted.items[i]);
         function_description_encode(&writer, &endpoint, detail == DETAIL_FULL);
     }
     json_end_array(&writer);
     if (detail != DETAIL_LIST) {
         json_put_raw(&writer, "errors", has_fetched(call) ? call->fetch->errors : SPAN("[]"));
     }
-    return commands_end_page(&writer, call, &window, &page);
+    return commands_end_page(&writer, call, &page);
 }
 
 struct command_result
@@ -315,18 +312,17 @@ static bool
 find_lacking(const struct command_filter *filter, struct command_result *failure)
 {
     struct command_fetch *fetch = filter->call->fetch;
-    const struct command_window window = commands_window(filter->request);
-    struct order_page page;
+    struct command_page page = commands_page_of(filter->request);
     *failure = commands_no_memory();
     if (!commands_read(filter->call, read_fetch, fetch, failure) ||
-        !commands_page_functions(filter, &window, &page)) {
+        !commands_page_functions(filter, &page)) {
         return false;
     }
-    fetch->entries = page.items;
-    for (size_t i = window.offset; i < page.count; i++) {
-        const struct function_endpoint endpoint = catalog_endpoint(page.items[i]);
+    fetch->entries = page.sorted.items;
+    for (size_t i = page.offset; i < page.sorted.count; i++) {
+        const struct function_endpoint endpoint = catalog_endpoint(page.sorted.items[i]);
         if (lacks_spec(&endpoint)) {
-            fetch->entries[fetch->count++] = page.items[i];
+            fetch->entries[fetch->count++] = page.sorted.items[i];
         }
     }
     return true;

@@ -242,26 +242,24 @@ commands_list_peers(struct command_filter *filter)
 {
     const struct command_call *call = filter->call;
     struct met met;
-    struct order_page page;
     const struct catalog *catalog = member_catalog(call->member);
-    struct command_window everybody = { .limit = catalog_node_count(catalog) };
-    if (!gather_met(call, &met) ||
-        !commands_begin_page(call, &everybody, everybody.limit, compare_urls, &page)) {
+    struct command_page page = { .limit = catalog_node_count(catalog) };
+    if (!gather_met(call, &met) || !commands_begin_page(call, page.limit, compare_urls, &page)) {
         return commands_no_memory();
     }
     size_t cursor = 0;
     const struct catalog_node *node;
     while ((node = catalog_next_node(catalog, &cursor)) != NULL) {
         if (wants_peer(filter, node, &met)) {
-            order_page_offer(&page, node);
+            order_page_offer(&page.sorted, node);
         }
     }
-    order_page_end(&page);
+    order_page_end(&page.sorted);
     bool written = true;
     struct json_writer writer = json_write_anew(call->out);
     json_begin_array(&writer);
-    for (size_t i = 0; written && i < page.count; i++) {
-        node = page.items[i];
+    for (size_t i = 0; written && i < page.sorted.count; i++) {
+        node = page.sorted.items[i];
         written = write_peer(&writer, filter, node, find_met(&met, node->descriptor.key.node_id));
     }
     json_end_array(&writer);
@@ -291,13 +289,12 @@ write_map_node(struct json_writer *writer, struct span own_url, const struct nod
 }
 
 static struct command_result
-map_nodes(const struct command_filter *filter, const struct command_window *window)
+map_nodes(const struct command_filter *filter, struct command_page *page)
 {
     const struct command_call *call = filter->call;
     struct met met;
-    struct order_page page;
     if (!gather_met(call, &met) ||
-        !commands_page_nodes(filter, filter->request->namespace_filter, window, &page)) {
+        !commands_page_nodes(filter, filter->request->namespace_filter, page)) {
         return commands_no_memory();
     }
     struct member_node self = own_load(call, &met);
@@ -305,15 +302,15 @@ map_nodes(const struct command_filter *filter, const struct command_window *wind
     json_put_string(&writer, "cluster_id", filter->own->cluster_id);
     commands_write_generated_at(&writer, call);
     json_put_array(&writer, "nodes");
-    for (size_t i = window->offset; i < page.count; i++) {
-        const struct catalog_node *node = page.items[i];
+    for (size_t i = page->offset; i < page->sorted.count; i++) {
+        const struct catalog_node *node = page->sorted.items[i];
         struct span url = node->descriptor.key.node_id;
         bool is_self = span_equal(url, self.url);
         write_map_node(&writer, member_config_of(call->member)->url, &node->descriptor,
             is_self ? &self : find_met(&met, url));
     }
     json_end_array(&writer);
-    return commands_end_page(&writer, call, window, &page);
+    return commands_end_page(&writer, call, page);
 }
 
 /* All nodes, whatever is asked: the older command takes no request. */
@@ -323,16 +320,16 @@ commands_cluster_map(const struct command_call *call)
     struct command_request request = { .entry_type = SPAN_NONE };
     struct command_filter filter;
     struct command_result failure;
-    struct command_window everybody = { .limit = catalog_node_count(member_catalog(call->member)) };
+    struct command_page page = { .limit = catalog_node_count(member_catalog(call->member)) };
     if (!commands_make_filter(call, &request, &filter, &failure)) {
         return failure;
     }
-    return map_nodes(&filter, &everybody);
+    return map_nodes(&filter, &page);
 }
 
 struct command_result
 commands_cluster_map_v2(struct command_filter *filter)
 {
-    struct command_window window = commands_window(filter->request);
-    return map_nodes(filter, &window);
+    struct command_page page = commands_page_of(filter->request);
+    return map_nodes(filter, &page);
 }

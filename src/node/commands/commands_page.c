@@ -9,46 +9,46 @@
 #define PAGE_NUMBER_MAX (UINT32_MAX * UINT64_C(10) + 9)
 
 /* A token is "<offset>:<limit>", as the reference writes it; what is none starts over, as there. */
-struct command_window
-commands_window(const struct command_request *request)
+struct command_page
+commands_page_of(const struct command_request *request)
 {
-    struct command_window window = { .limit = COMMANDS_PAGE_DEFAULT };
+    struct command_page page = { .limit = COMMANDS_PAGE_DEFAULT };
     struct span token = request->page_token;
     uint64_t offset;
     uint64_t limit;
     if (ascii_read_decimal(span_take_until(&token, ':'), PAGE_NUMBER_MAX, &offset) &&
         ascii_read_decimal(token, PAGE_NUMBER_MAX, &limit)) {
-        window = (struct command_window){ .offset = offset, .limit = limit > 0 ? limit : 1 };
+        page = (struct command_page){ .offset = offset, .limit = limit > 0 ? limit : 1 };
     }
     if (request->has_limit) {
-        window.limit = request->limit > 0 ? (size_t)request->limit : 0;
+        page.limit = request->limit > 0 ? (size_t)request->limit : 0;
     }
-    window.limit = window.limit < COMMANDS_PAGE_MAX ? window.limit : COMMANDS_PAGE_MAX;
-    return window;
+    page.limit = page.limit < COMMANDS_PAGE_MAX ? page.limit : COMMANDS_PAGE_MAX;
+    return page;
 }
 
 bool
-commands_begin_page(const struct command_call *call, const struct command_window *window,
-    size_t most, order_compare compare, struct order_page *page)
+commands_begin_page(
+    const struct command_call *call, size_t most, order_compare compare, struct command_page *page)
 {
-    size_t room = window->offset + window->limit;
+    size_t room = page->offset + page->limit;
     room = room < most ? room : most;
-    *page = (struct order_page){
-        .items = arena_take(call->arena, room * sizeof(*page->items)),
+    page->sorted = (struct order_page){
+        .items = arena_take(call->arena, room * sizeof(*page->sorted.items)),
         .room = room,
         .compare = compare,
     };
-    return page->items != NULL;
+    return page->sorted.items != NULL;
 }
 
 struct command_result
-commands_end_page(struct json_writer *writer, const struct command_call *call,
-    const struct command_window *window, const struct order_page *page)
+commands_end_page(
+    struct json_writer *writer, const struct command_call *call, const struct command_page *page)
 {
-    size_t next = window->offset + window->limit;
-    if (next < page->total) {
+    size_t next = page->offset + page->limit;
+    if (next < page->sorted.total) {
         struct reason token;
-        reason_set(&token, "%zu:%zu", next, window->limit);
+        reason_set(&token, "%zu:%zu", next, page->limit);
         json_put_text(writer, "next_page_token", token.text);
     }
     return commands_end_answer(writer, call);
@@ -90,22 +90,20 @@ next_entry(const struct command_filter *filter, const struct catalog_entry *entr
 }
 
 bool
-commands_page_functions(const struct command_filter *filter, const struct command_window *window,
-    struct order_page *page)
+commands_page_functions(const struct command_filter *filter, struct command_page *page)
 {
     const struct catalog *catalog = member_catalog(filter->call->member);
-    if (!commands_begin_page(
-            filter->call, window, catalog_count(catalog), compare_functions, page)) {
+    if (!commands_begin_page(filter->call, catalog_count(catalog), compare_functions, page)) {
         return false;
     }
     size_t cursor = 0;
     const struct catalog_entry *entry = NULL;
     while ((entry = next_entry(filter, entry, &cursor)) != NULL) {
         if (commands_wants_function(filter, entry)) {
-            order_page_offer(page, entry);
+            order_page_offer(&page->sorted, entry);
         }
     }
-    order_page_end(page);
+    order_page_end(&page->sorted);
     return true;
 }
 
@@ -120,21 +118,20 @@ starts_as_wanted(const struct node_descriptor *node, struct span head)
 }
 
 bool
-commands_page_nodes(const struct command_filter *filter, struct span head,
-    const struct command_window *window, struct order_page *page)
+commands_page_nodes(
+    const struct command_filter *filter, struct span head, struct command_page *page)
 {
     const struct catalog *catalog = member_catalog(filter->call->member);
-    if (!commands_begin_page(
-            filter->call, window, catalog_node_count(catalog), compare_nodes, page)) {
+    if (!commands_begin_page(filter->call, catalog_node_count(catalog), compare_nodes, page)) {
         return false;
     }
     size_t cursor = 0;
     const struct catalog_node *node;
     while ((node = catalog_next_node(catalog, &cursor)) != NULL) {
         if (commands_wants_node(filter, node) && starts_as_wanted(&node->descriptor, head)) {
-            order_page_offer(page, node);
+            order_page_offer(&page->sorted, node);
         }
     }
-    order_page_end(page);
+    order_page_end(&page->sorted);
     return true;
 }

@@ -112,30 +112,31 @@ bool commands_wants_node(const struct command_filter *filter, const struct catal
 /* `namespace` filters: the text itself, or something below it. */
 bool commands_in_namespace(struct span wanted, struct span name);
 
-/* Pages: skip `offset`, show `limit`. */
-struct command_window {
+/* Skip `offset` of the sorted items, show `limit`. */
+struct command_page {
     size_t offset;
     size_t limit;
+    struct order_page sorted; /* the skipped ones too */
 };
 
-struct command_window commands_window(const struct command_request *request);
+/* The page that is asked for, without items. */
+struct command_page commands_page_of(const struct command_request *request);
 
 /* false: no memory. `most` is how many items there can be. */
-MUST_CHECK bool commands_begin_page(const struct command_call *call,
-    const struct command_window *window, size_t most, order_compare compare,
-    struct order_page *page);
+MUST_CHECK bool commands_begin_page(
+    const struct command_call *call, size_t most, order_compare compare, struct command_page *page);
 
 /* A page of what the filter wants: struct catalog_entry in the order of names, struct catalog_node in
  * that of clusters and ids. false: no memory. */
-MUST_CHECK bool commands_page_functions(const struct command_filter *filter,
-    const struct command_window *window, struct order_page *page);
+MUST_CHECK bool commands_page_functions(
+    const struct command_filter *filter, struct command_page *page);
 /* `head`: the beginning of its id, its cluster, a resource or a capability; empty: any. */
-MUST_CHECK bool commands_page_nodes(const struct command_filter *filter, struct span head,
-    const struct command_window *window, struct order_page *page);
+MUST_CHECK bool commands_page_nodes(
+    const struct command_filter *filter, struct span head, struct command_page *page);
 
 /* End an answer with next_page_token, when there is more than the page shows. */
-struct command_result commands_end_page(struct json_writer *writer, const struct command_call *call,
-    const struct command_window *window, const struct order_page *page);
+struct command_result commands_end_page(
+    struct json_writer *writer, const struct command_call *call, const struct command_page *page);
 
 /* {"generated_at":now … to which the caller adds the rest. */
 void commands_write_generated_at(struct json_writer *writer, const struct command_call *call);

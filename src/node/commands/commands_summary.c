@@ -16,14 +16,13 @@ wants(const struct command_filter *filter, const struct summary *summary)
 
 /* false: no memory. */
 static bool
-page_own(const struct command_filter *filter, const struct command_window *window,
-    struct order_page *page)
+page_own(const struct command_filter *filter, struct command_page *page)
 {
     const struct command_call *call = filter->call;
     struct summary summary;
     size_t cursor = 0;
     if (!commands_begin_page(
-            call, window, catalog_count(member_catalog(call->member)), summary_compare, page)) {
+            call, catalog_count(member_catalog(call->member)), summary_compare, page)) {
         return false;
     }
     while (summary_next(call->member, &cursor, call->now.mono, &summary)) {
@@ -33,25 +32,24 @@ page_own(const struct command_filter *filter, const struct command_window *windo
                 return false;
             }
             *kept = summary;
-            order_page_offer(page, kept);
+            order_page_offer(&page->sorted, kept);
         }
     }
     return true;
 }
 
 static bool
-page_cached(const struct command_filter *filter, const struct command_window *window,
-    struct order_page *page)
+page_cached(const struct command_filter *filter, struct command_page *page)
 {
     const struct summary_cache *cache = &filter->call->discovery->summary_cache;
     const struct summary *summary;
     size_t cursor = 0;
-    if (!commands_begin_page(filter->call, window, cache->by_key.count, summary_compare, page)) {
+    if (!commands_begin_page(filter->call, cache->by_key.count, summary_compare, page)) {
         return false;
     }
     while ((summary = summary_cache_next(cache, filter->request->scope, &cursor)) != NULL) {
         if (wants(filter, summary)) {
-            order_page_offer(page, summary);
+            order_page_offer(&page->sorted, summary);
         }
     }
     return true;
@@ -64,24 +62,23 @@ find_ingress(const struct command_filter *filter, struct span cluster_id)
     const struct command_request *request = filter->request;
     const struct command_request wanted = { .scope = request->ingress_scope,
         .capabilities = request->ingress_capabilities };
-    const struct command_window window = { .limit = COMMANDS_PAGE_MAX };
+    struct command_page page = { .limit = COMMANDS_PAGE_MAX };
     struct text_list found = { .count = 0 };
     struct command_filter nodes;
     struct command_result failure;
-    struct order_page page;
     if (!commands_make_filter(filter->call, &wanted, &nodes, &failure)) {
         return found;
     }
     /* Here a scope is the least that a node must have, not a place. */
     nodes.cluster_id = cluster_id;
     nodes.node_id = SPAN_NONE;
-    if (!commands_page_nodes(&nodes, SPAN_NONE, &window, &page)) {
+    if (!commands_page_nodes(&nodes, SPAN_NONE, &page)) {
         return found;
     }
     int64_t limit = request->has_ingress_limit ? request->ingress_limit : INT64_MAX;
-    struct span *urls = arena_take(filter->call->arena, page.count * sizeof(*urls));
-    for (size_t i = 0; urls != NULL && i < page.count && found.count < limit; i++) {
-        const struct catalog_node *node = page.items[i];
+    struct span *urls = arena_take(filter->call->arena, page.sorted.count * sizeof(*urls));
+    for (size_t i = 0; urls != NULL && i < page.sorted.count && found.count < limit; i++) {
+        const struct catalog_node *node = page.sorted.items[i];
         if (text_list_includes(&node->descriptor.tags, &request->ingress_tags) &&
             !text_list_has(&node->descriptor.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE))) {
             urls[found.count++] = node->descriptor.key.node_id;
@@ -131,25 +128,25 @@ commands_summary_query(struct command_filter *filter)
 {
     const struct command_call *call = filter->call;
     const struct command_request *request = filter->request;
-    struct order_page page;
-    const struct command_window window = commands_window(request);
+    struct command_page page = commands_page_of(request);
     bool cached =
         call->discovery->summary_cache.config->enabled && filter->scope >= COMMAND_SCOPE_REGION;
-    if (!(cached ? page_cached(filter, &window, &page) : page_own(filter, &window, &page))) {
+    if (!(cached ? page_cached(filter, &page) : page_own(filter, &page))) {
         return commands_no_memory();
     }
-    order_page_end(&page);
+    order_page_end(&page.sorted);
     const struct summary_context context = { call->namespaces, filter->own->region, request->scope,
         call->now.wall, MEMBER_TTL_NS };
     struct json_writer writer = commands_begin_answer(call);
     commands_write_generated_at(&writer, call);
     json_put_array(&writer, "items");
-    for (size_t i = window.offset; i < page.count; i++) {
-        summary_write(&writer, page.items[i], &context);
+    for (size_t i = page.offset; i < page.sorted.count; i++) {
+        summary_write(&writer, page.sorted.items[i], &context);
     }
     json_end_array(&writer);
-    if (request->include_ingress && page.count > window.offset) {
-        write_ingress(&writer, filter, &page.items[window.offset], page.count - window.offset);
+    if (request->include_ingress && page.sorted.count > page.offset) {
+        write_ingress(
+            &writer, filter, &page.sorted.items[page.offset], page.sorted.count - page.offset);
     }
-    return commands_end_page(&writer, call, &window, &page);
+    return commands_end_page(&writer, call, &page);
 }
