@@ -650,7 +650,6 @@ begin(struct policy_store *store, const struct job *begun, const struct policy_c
     }
     policy_diff_destroy(&store->diff);
     yaml_errors_destroy(&store->errors);
-    yaml_errors_init(&store->errors);
     store->status.number++;
     store->status.previous_outcome = store->status.outcome;
     store->status.outcome = POLICY_STORE_NONE;

@@ -202,7 +202,6 @@ reloader_begin(struct reloader *reloader, const struct reloader_request *request
     reloader->status.reason[0] = '\0';
     reloader->status.outcome = RELOADER_NONE;
     yaml_errors_destroy(&reloader->errors);
-    yaml_errors_init(&reloader->errors);
     config_changes_destroy(&reloader->changes);
     reloader->status.began_at = log_sink_now().mono;
     reloader->status.state = RELOADER_LOADING;

@@ -103,16 +103,6 @@ report_unknown(struct policy_yaml_loader *loader, const struct yaml_node *node, 
     hint_capture(loader, capture, sources, count);
 }
 
-static void
-report_ambiguous(
-    struct policy_yaml_loader *loader, const struct yaml_node *node, struct span capture)
-{
-    YAML_FAIL(loader->errors, node,
-        "%s: '%.*s' is a capture of match.function and of match.function_id", yaml_path(node).text,
-        SPAN_ARGS(capture));
-    yaml_errors_hint(loader->errors, "rename one of the two captures");
-}
-
 /* One capture that a template uses, of `count` sources that have patterns. */
 static void
 check_capture(struct policy_yaml_loader *loader, const struct yaml_node *node, struct span capture,
@@ -128,7 +118,10 @@ check_capture(struct policy_yaml_loader *loader, const struct yaml_node *node, s
     if (!is_known) {
         report_unknown(loader, node, capture, sources, count);
     } else if (is_everywhere) {
-        report_ambiguous(loader, node, capture);
+        YAML_FAIL(loader->errors, node,
+            "%s: '%.*s' is a capture of match.function and of match.function_id",
+            yaml_path(node).text, SPAN_ARGS(capture));
+        yaml_errors_hint(loader->errors, "rename one of the two captures");
     }
 }
 

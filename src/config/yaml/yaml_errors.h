@@ -58,7 +58,7 @@ struct yaml_errors {
 
 void yaml_errors_init(struct yaml_errors *errors);
 
-/* Releases every text. */
+/* Releases every text, and leaves the list empty. */
 void yaml_errors_destroy(struct yaml_errors *errors);
 
 /* Add one entry; `place.file` and the message are copied. */

@@ -162,20 +162,14 @@ scan_string(struct scan *scan, size_t at, bool *escaped)
     }
 }
 
-static inline size_t
-skip_digits(struct span text, size_t at)
-{
-    while (at < text.size && ascii_is_digit(text.data[at])) {
-        at++;
-    }
-    return at;
-}
-
 /* One digit or more from `at` on. */
 static inline size_t
 scan_digits(struct scan *scan, size_t at)
 {
-    size_t end = skip_digits(scan->text, at);
+    size_t end = at;
+    while (end < scan->text.size && ascii_is_digit(scan->text.data[end])) {
+        end++;
+    }
     return end > at ? end : fail(scan, JSON_SYNTAX, at);
 }
 

@@ -38,42 +38,32 @@ separate(struct json_writer *writer)
     writer->comma = false;
 }
 
-static void
-open_bracket(struct json_writer *writer, uint8_t bracket)
-{
-    separate(writer);
-    buf_add_u8(writer->buf, bracket);
-}
-
-static void
-close_bracket(struct json_writer *writer, uint8_t bracket)
-{
-    buf_add_u8(writer->buf, bracket);
-    writer->comma = true;
-}
-
 void
 json_begin_object(struct json_writer *writer)
 {
-    open_bracket(writer, '{');
+    separate(writer);
+    buf_add_u8(writer->buf, '{');
 }
 
 void
 json_end_object(struct json_writer *writer)
 {
-    close_bracket(writer, '}');
+    buf_add_u8(writer->buf, '}');
+    writer->comma = true;
 }
 
 void
 json_begin_array(struct json_writer *writer)
 {
-    open_bracket(writer, '[');
+    separate(writer);
+    buf_add_u8(writer->buf, '[');
 }
 
 void
 json_end_array(struct json_writer *writer)
 {
-    close_bracket(writer, ']');
+    buf_add_u8(writer->buf, ']');
+    writer->comma = true;
 }
 
 /* Bytes from `at` on that may stand in a string as they are. */
