@@ -9,14 +9,12 @@
 #include <stdio.h>
 
 #include "bridge/bridge.h"
-#include "bridge/rib/damping.h"
 #include "config/config_alerts.h"
 #include "config/config_common.h"
 #include "config/config_link.h"
 #include "config/policy/policy_set.h"
 #include "config/yaml/yaml.h"
 #include "config/yaml/yaml_errors.h"
-#include "config/yaml/yaml_read.h"
 #include "host/loop/runtime.h"
 #include "host/tls/tls.h"
 

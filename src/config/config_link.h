@@ -4,8 +4,6 @@
 #define CONFIG_CONFIG_LINK_H
 
 #include "bridge/link/probe.h"
-#include "config/yaml/yaml.h"
-#include "config/yaml/yaml_errors.h"
 #include "config/yaml/yaml_read.h"
 #include "host/link/link.h"
 

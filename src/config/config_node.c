@@ -8,7 +8,6 @@
 
 #include "config/config_write.h"
 #include "config/yaml/yaml_format.h"
-#include "core/json/json_write.h"
 #include "core/limits.h"
 #include "core/wire/function_type.h"
 

@@ -12,8 +12,6 @@
 #include "config/config_discovery.h"
 #include "config/yaml/yaml.h"
 #include "config/yaml/yaml_errors.h"
-#include "config/yaml/yaml_read.h"
-#include "core/wire/function_spec.h"
 #include "host/loop/runtime.h"
 #include "node/node.h"
 

@@ -6,9 +6,7 @@
 
 #include <string.h>
 
-#include "config/policy/policy_yaml_keys.h"
 #include "config/policy/policy_yaml_parts.h"
-#include "config/yaml/yaml.h"
 #include "config/yaml/yaml_format.h"
 
 /* The file has no fault. NULL: no memory for what it says. */

@@ -4,7 +4,6 @@
  */
 #include <string.h>
 
-#include "base/pack.h"
 #include "config/policy/policy_yaml_parts.h"
 #include "config/yaml/yaml_load.h"
 

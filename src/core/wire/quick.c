@@ -7,7 +7,6 @@
 
 #include "core/json/json_plain.h"
 #include "core/json/json_skip.h"
-#include "core/limits.h"
 #include "core/wire/version.h"
 
 /* Longer lists are rare, and below every cap. */

@@ -6,7 +6,6 @@
 #include "core/json/json_write.h"
 #include "core/wire/delta.h"
 #include "core/wire/message_fields.h"
-#include "core/wire/pubsub.h"
 #include "node/commands/commands_request.h"
 
 /* catalog_query for functions and nodes. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* commands_page.c - listings in pages, sorted as the reference sorts them. */
 #include "base/ascii.h"
-#include "base/reason.h"
 #include "core/json/json_put.h"
 #include "node/commands/commands_request.h"
 

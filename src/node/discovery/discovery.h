@@ -7,10 +7,8 @@
 #ifndef NODE_DISCOVERY_H
 #define NODE_DISCOVERY_H
 
-#include "core/member/member.h"
 #include "node/discovery/namespaces.h"
 #include "node/discovery/summary.h"
-#include "node/topics/backlog.h"
 
 struct node;
 

@@ -3,7 +3,6 @@
 #include "node/request/plan.h"
 
 #include "base/order.h"
-#include "base/pack.h"
 #include "core/json/json_plain.h"
 #include "core/limits.h"
 
