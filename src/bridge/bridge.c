@@ -204,7 +204,7 @@ bridge_free(struct bridge *bridge)
 /* Which link an event is for. */
 
 /*
- * The member of a group for a bridge that dials in: the one that had this bridge last, else a free one. 
+ * The member of a group for a bridge that dials in: the one that has this bridge or had it last, else a free one.
  * false: all members have other bridges.
  */
 static bool
@@ -217,10 +217,8 @@ find_member(const struct bridge *bridge, const struct link_identity *identity, u
         bool suspended = link_session_is_suspended(session);
         bool idle = session->conn.v == 0;
         bool known = span_equal(session->last_bridge, identity->bridge);
-        int rank = link_session_is_suspended_with(session, identity->bridge) ? 4
-                   : known                                                   ? 3
-                   : idle                                                    ? 2 - suspended
-                                                                             : 0;
+        bool has = (known && !idle) || link_session_is_suspended_with(session, identity->bridge);
+        int rank = has ? 4 : known ? 3 : idle ? 2 - suspended : 0;
         if (bridge->links[i].group == group && rank > best) {
             best = rank;
             *link = i;
@@ -291,14 +289,23 @@ static void
 step_link(struct bridge *bridge, const struct event *event)
 {
     uint32_t link;
-    if (find_link(bridge, event, &link)) {
+    bool found = find_link(bridge, event, &link);
+    /* While a dial was under way, its session may have given it up, or its bridge may have dialed in to another member. */
+    bool unneeded = event->kind == EVENT_OPENED &&
+                    (!found || !bridge_group_may_hold(bridge, bridge->links[link].session.name,
+                                   event->identity.bridge));
+    if (unneeded) {
+        actions_close(&bridge->actions, event->conn, CLOSE_NO_LINK, SPAN("not needed any more"));
+    }
+    if (found) {
+        /* A refusal without a reason tells the member that it found no bridge that the group lacks. */
+        const struct event spare = {
+            .kind = EVENT_REFUSED, .port = PORT_LINK, .ticket = event->ticket
+        };
         bridge_touch(bridge, link);
-        link_port_step(bridge, link, event);
+        link_port_step(bridge, link, unneeded ? &spare : event);
     } else if (event->kind == EVENT_ACCEPTED) {
         refuse_link(bridge, event);
-    } else if (event->kind == EVENT_OPENED) {
-        /* A dial that its session has given up meanwhile. */
-        actions_close(&bridge->actions, event->conn, CLOSE_NO_LINK, SPAN("not needed any more"));
     }
 }
 
