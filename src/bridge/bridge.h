@@ -129,6 +129,7 @@ struct bridge_link_stats {
     bool dials;      /* we dial; else the far side does */
     bool spare;      /* a member of a group that is down, and that nobody needs to be told of */
     bool group_down; /* this is the first link of a group, and no member has a connection */
+    bool moves;      /* the session waits for a new connection, as after a renewal */
     const struct link_session_stats *session;
     uint64_t exported;      /* announced or about to be */
     uint64_t export_denied; /* functions of our cluster that policy keeps in */

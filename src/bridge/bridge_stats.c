@@ -101,6 +101,8 @@ bridge_link_stats(const struct bridge *bridge, uint32_t link)
         link_session_is_moving(&port->session) ? stats.last_far_bridge : port->session.far.bridge;
     stats.state = link_session_shown_state(&port->session);
     stats.dials = port->session.config.address_count > 0;
+    stats.moves =
+        link_session_is_greeted(&port->session) && port->session.move_at.ns != INSTANT_NEVER.ns;
     stats.has_topics = link_session_has_topics(&port->session);
     stats.session = &port->session.stats;
     stats.exported = counts->exports;

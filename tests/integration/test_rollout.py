@@ -60,6 +60,30 @@ class Rollout(PartnersCase):
         self.assert_undisturbed(hub, "eu")
         self.assertEqual(obstacles(hub), [])
 
+    def check_alert_about_the_refusal(self, bridge, link):
+        def alerted():
+            return [alert["subject"] for alert in bridge.get_json("/v1/alerts")["alerts"]
+                    if alert["rule"] == "reconnect-failing" and alert["state"] != "resolved"]
+        bridge.await_link(link)
+        trusted, name = bridge.config["tls"], bridge.config["bridge"]["federation"]
+        bridge.config["tls"] = {"cert_file": f"{name}-foreign.pem", "key_file": f"{name}-foreign.key"}
+        self.reload(bridge)
+        await_that("the alert begins", lambda: alerted() == [link])
+        self.assert_undisturbed(bridge, link)
+        bridge.config["tls"] = trusted
+        self.reload(bridge)
+        await_that("the alert ends", lambda: not alerted())
+        self.assert_undisturbed(bridge, link)
+
+    def test_a_dialer_alerts_while_its_new_certificate_is_refused(self):
+        self.hub(self.link("eu"))
+        self.check_alert_about_the_refusal(self.partner("eu-1"), "us")
+
+    def test_a_listener_alerts_while_its_new_certificate_is_refused(self):
+        hub = self.hub(self.link("eu"))
+        self.partner("eu-1")
+        self.check_alert_about_the_refusal(hub, "eu")
+
     def test_a_partner_that_expires_meanwhile_loses_its_link(self):
         hub = self.hub(self.link("eu"), keepalive="500ms")
         self.ca["eu"].issue("eu-1", out="eu-short", end=10)

@@ -328,6 +328,26 @@ judge_clones(struct admin_bridge *admin, struct now now)
     }
 }
 
+/* A link that cannot replace its connection works only until that connection breaks. */
+static void
+judge_move(const struct round *round, const struct bridge_link_stats *link)
+{
+    struct reason message;
+    if (!link->moves) {
+        return;
+    }
+    reason_set(&message,
+        "Link %.*s cannot replace its connection; the partner may refuse a new certificate",
+        SPAN_ARGS(link->name));
+    const struct alert_fault fault = { .rule = SPAN("reconnect-failing"),
+        .subject = link->name,
+        .condition = "connection",
+        .severity = "error",
+        .for_ns = 60 * SEC_NS,
+        .message = message.text };
+    alert_book_tell(&round->admin->alerts.book, &fault, round->now);
+}
+
 static void
 judge_memory(struct admin_bridge *admin, struct now now)
 {
@@ -420,8 +440,11 @@ admin_alerts_notice(struct admin_bridge *admin, struct now now)
         judge_reloads(admin, now);
         judge_renewals(admin, now);
         judge_clones(admin, now);
-        judge_links(
-            &(struct round){ .admin = admin, .rule = &(struct config_alert){ 0 } }, keep_alerts);
+        const struct round all_links = {
+            .admin = admin, .rule = &(struct config_alert){ 0 }, .now = now
+        };
+        judge_links(&all_links, judge_move);
+        judge_links(&all_links, keep_alerts);
         if (alerts->judge_state != NULL) {
             alerts->judge_state(admin, now);
         }

@@ -86,7 +86,7 @@ admin_alerts_add_metrics(struct admin_metrics *metrics, const struct admin_alert
     static const char *const rules[] = { "function-lost", "function-failing", "reload-refused",
         "certificate-refused", "renewal-overdue", "bridge-cloned", "functions-dropped",
         "state-not-stored", "access-log-failing", "state-on-network", "publications-lost",
-        "cluster-lost" };
+        "cluster-lost", "reconnect-failing" };
     admin_metrics_family(
         metrics, "mpreg_alerts_firing", "Alerts of the bridge's own rules that fire, by severity.");
     for (size_t i = 0; i < COUNT_OF(severities); i++) {

@@ -112,7 +112,8 @@ add_cause(struct reason *message, const struct bridge *bridge, const struct usag
                json_array_size(json_object_get(facts, "path")) > 1) {
         reason_add(message, "this bridge has lost its route to it in federation %s", origin);
     } else if (event->reason == PRUNE_WITHDRAWN) {
-        reason_add(message, "withdrawn by %s", is_export ? "its node" : "the partner");
+        reason_add(message,
+            is_export ? "its provider has withdrawn it or is gone" : "withdrawn by the partner");
     } else if (event->reason == PRUNE_POLICY_REJECTED) {
         reason_add(message, "our %s policy rejects it", admin_bridge_direction(row->direction));
     } else {

@@ -139,9 +139,9 @@ look_at_alert(struct doctor *doctor, const json_t *alert)
                   strcmp(condition, "siblings") == 0 || strcmp(condition, "publications") == 0 ||
                   (strcmp(condition, "certificate") == 0 &&
                       strcmp(rule, "certificate-refused") != 0);
-    /* It is pending for a moment after each start. */
-    is_reported =
-        is_reported || (strcmp(condition, "cluster") == 0 && ctl_is(alert, "state", "pending"));
+    /* These are pending for a moment after each start or renewal. */
+    bool is_usual = strcmp(condition, "cluster") == 0 || strcmp(condition, "connection") == 0;
+    is_reported = is_reported || (is_usual && ctl_is(alert, "state", "pending"));
     struct reason help;
     reason_set(&help,
         "see docs/runbook/alerts.md; to acknowledge it: mpregctl alerts --acknowledge %s",
