@@ -236,7 +236,7 @@ void member_end_snapshot(struct peer *peer);
 /* It reads no more, or again. */
 void member_note_congestion(struct member *member, struct peer *peer, bool congested);
 void member_tell_again(struct member *member, const struct function_key *key);
-/* Our descriptor and our functions. */
+/* Our descriptor, our functions and our items. */
 void member_tell_all_again(struct member *member);
 /* A peer tells an entry of ours, which our previous process may have advertised. */
 void member_note_former(

@@ -22,7 +22,6 @@ note_step(struct member *member, int64_t step_ns)
 {
     member->stats.clock_steps++;
     member_tell_all_again(member);
-    member_tell_items_again(member);
     LOG_WARN(member->log, "clock.stepped", LOG_TEXT("direction", step_ns < 0 ? "back" : "forward"),
         LOG_MS("step_ms", size_of(step_ns)),
         LOG_TEXT("advice", "the machine's clock was set; functions and links stay. If it happens "

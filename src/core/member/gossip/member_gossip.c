@@ -105,7 +105,6 @@ apply_node_removals(struct member *member, const struct peer *peer, const struct
             /* Who believed it has dropped our functions as well. */
             member_count_contradiction(member);
             member_tell_all_again(member);
-            member_tell_items_again(member);
         } else if (knows_node(member, node_id) && may_take_back(member, peer, node_id)) {
             changed |= member_drop_node(member, node_id, PRUNE_NODE_GOODBYE);
         }

@@ -220,6 +220,7 @@ member_tell_all_again(struct member *member)
         struct offer *offer = entry->context;
         heap_move(&member->refreshes, &offer->refresh, 0);
     }
+    member_tell_items_again(member);
     member->describe = true;
 }
 
@@ -490,7 +491,6 @@ member_news_introduce(struct member *member, const struct peer *met)
         }
     }
     member_tell_all_again(member);
-    member_tell_items_again(member);
 }
 
 void

@@ -125,6 +125,19 @@ START_TEST(a_bridge_waits_for_an_offer_and_repeats_it_after_the_goodbye)
 }
 END_TEST
 
+START_TEST(subscriptions_are_repeated_after_the_goodbye)
+{
+    start(false);
+    const struct span members = SPAN("{\"subscription_id\":\"own-s\",\"patterns\":[\"x.#\"]}");
+    ck_assert_int_eq(member_advertise(rig.member, ITEM_TOPIC, members, 0), ITEMS_OK);
+    probe_in_vain();
+    rig_forget(&rig);
+    ck_assert_uint_eq(goodbyes(), 1);
+    ck_assert_uint_eq(rig_count(&rig, dialed, "own-s"), 1);
+    rig_destroy(&rig);
+}
+END_TEST
+
 START_TEST(a_second_goodbye_waits_for_a_minute)
 {
     start(false);
@@ -149,6 +162,7 @@ main(void)
     tcase_add_test(tcase, a_server_that_has_just_dialed_us_gets_no_goodbye);
     tcase_add_test(tcase, a_lost_snapshot_is_fetched_with_a_new_connection);
     tcase_add_test(tcase, a_bridge_waits_for_an_offer_and_repeats_it_after_the_goodbye);
+    tcase_add_test(tcase, subscriptions_are_repeated_after_the_goodbye);
     tcase_add_test(tcase, a_second_goodbye_waits_for_a_minute);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
