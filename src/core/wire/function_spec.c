@@ -202,9 +202,11 @@ function_spec_copy(struct mem *mem, const struct function_spec *spec, size_t *si
 static enum message_result
 tidy_type(const struct message_reader *reader, struct span *type)
 {
-    *type = type->size == 0 ? *type : function_type_tidy(*type, reader->arena);
-    return type->data == NULL && type->size > 0 ? message_refuse(reader, MESSAGE_NO_MEMORY, "type")
-                                                : MESSAGE_OK;
+    if (type->size == 0) {
+        return MESSAGE_OK;
+    }
+    *type = function_type_tidy(*type, reader->arena);
+    return type->data == NULL ? message_refuse(reader, MESSAGE_NO_MEMORY, "type") : MESSAGE_OK;
 }
 
 static enum message_result

@@ -165,6 +165,16 @@ START_TEST(a_spec_is_what_the_reference_makes_of_the_function)
 }
 END_TEST
 
+START_TEST(a_type_is_not_dropped_for_lack_of_memory)
+{
+    ck_assert_int_eq(read_spec("{\"returns\":\"\"}"), MESSAGE_OK);
+    arena_destroy(&arena);
+    arena_init(&arena, &mem);
+    mem.cap = mem.used;
+    ck_assert_int_eq(read_spec("{\"returns\":\"int\"}"), MESSAGE_NO_MEMORY);
+}
+END_TEST
+
 START_TEST(a_copy_borrows_nothing)
 {
     char text[] = ADD;
@@ -336,6 +346,7 @@ main(void)
     TCase *all = tcase_create("all");
     tcase_add_checked_fixture(all, set_up, tear_down);
     tcase_add_test(all, a_spec_is_what_the_reference_makes_of_the_function);
+    tcase_add_test(all, a_type_is_not_dropped_for_lack_of_memory);
     tcase_add_test(all, a_copy_borrows_nothing);
     tcase_add_test(all, what_is_no_signature_has_a_fault);
     tcase_add_test(all, what_is_no_spec_is_refused);
