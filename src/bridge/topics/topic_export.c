@@ -62,6 +62,9 @@ export_to(struct bridge *bridge, const struct export *export, struct crossing *c
         result = interest_wants(topics, crossing->verdict.out.identity.name) ? export->prepared
                                                                              : TOPIC_NO_INTEREST;
     }
+    if (result == TOPIC_PASSED && !instant_reached(topics->exports_from, bridge->now.mono)) {
+        return TOPIC_NOT_CARRIER;
+    }
     result = result == TOPIC_PASSED ? check_link(bridge, crossing) : result;
     result = result == TOPIC_PASSED ? topic_admit(bridge, crossing) : result;
     if (result != TOPIC_PASSED) {

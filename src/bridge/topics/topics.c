@@ -70,6 +70,7 @@ topics_notice_item(struct bridge *bridge, enum item_change change, const struct 
     if (!subscribers_is_of_bridge(item, &what)) {
         interest_notice(bridge, change, item);
     } else if (!span_equal(item->is.key.node_id, bridge->config.member.url)) {
+        bridge->topics.has_met_sibling = true;
         carriers_notice(bridge, interest_own_change(bridge, change, item), item, what);
     }
 }

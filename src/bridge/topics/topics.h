@@ -25,7 +25,7 @@ enum topic_result {
     TOPIC_DENIED,
     TOPIC_NO_INTEREST, /* export: the partner has not asked for it on this link; import: no subscriber */
     TOPIC_LINK_DOWN,
-    TOPIC_NOT_CARRIER, /* it arrived after another link or a sibling took over */
+    TOPIC_NOT_CARRIER, /* it arrived while or after another link or a sibling carried */
     /* From here on, a subscriber misses the publication. */
     TOPIC_RATE_LIMITED,
     TOPIC_TOO_LARGE,
@@ -94,7 +94,8 @@ struct link_topics {
     struct arena rule_memory;
     struct topic_side sides[2]; /* by enum policy_direction */
     struct call_limits limits;
-    struct link_interest heard; /* the last; it stays when the session ends */
+    struct link_interest heard;  /* the last; it stays when the session ends */
+    struct instant exports_from; /* nothing is exported before, since a sibling may have sent it */
     struct arena heard_memory;
     uint64_t told_digest;    /* of our last INTEREST in this session; 0: none */
     uint64_t term;           /* see link_interest.term */
@@ -111,7 +112,8 @@ struct bridge_topics {
     struct instant reviewed_at; /* by the last one that had work */
     bool knows_cluster;         /* the claims of siblings have had time to arrive */
     bool follows_subscribers;
-    uint32_t *exporting; /* the links with export rules; room for config.link_room */
+    bool has_met_sibling; /* another bridge of our cluster has had a subscription */
+    uint32_t *exporting;  /* the links with export rules; room for config.link_room */
     uint32_t exporting_count;
     struct subscribers subscribers; /* but for those of bridges */
     uint64_t subscription_digest;   /* of our own; 0: there is none */

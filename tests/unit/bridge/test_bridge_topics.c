@@ -525,6 +525,27 @@ START_TEST(claim_of_an_earlier_process_does_not_count)
 }
 END_TEST
 
+/* With a sibling, and without. */
+START_TEST(a_new_term_skips_what_a_sibling_may_have_sent)
+{
+    bool has_sibling = _i == 0;
+    open_topics();
+    if (has_sibling) {
+        claim(add_sibling(), SIBLING, false);
+    }
+    rig_far_interest(&rig, far[TO_EU],
+        (struct link_interest){ .term = 8, .exports = true, .patterns = LIST(T("a.#")) });
+    send_out((struct pubsub_publish){ .payload = SPAN("1") });
+    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_NOT_CARRIER), has_sibling);
+    rig_pass(&rig, 50 * MS_NS);
+    /* Other patterns in the same term cost nothing. */
+    rig_far_interest(&rig, far[TO_EU],
+        (struct link_interest){ .term = 8, .exports = true, .patterns = LIST(T("a.*")) });
+    send_out((struct pubsub_publish){ .payload = SPAN("2") });
+    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_PASSED), has_sibling ? 1 : 2);
+}
+END_TEST
+
 START_TEST(carrier_stays_beside_an_able_sibling)
 {
     open_topics();
@@ -856,6 +877,7 @@ main(void)
     tcase_add_test(tcase, full_link_forgets_its_own_oldest_request);
     tcase_add_test(tcase, concurrent_requests_get_replies_above_half_of_memory_max);
     tcase_add_test(tcase, claim_of_an_earlier_process_does_not_count);
+    tcase_add_loop_test(tcase, a_new_term_skips_what_a_sibling_may_have_sent, 0, 2);
     tcase_add_test(tcase, carrier_stays_beside_an_able_sibling);
     tcase_add_loop_test(tcase, stalled_carrier_delivers_nothing_that_has_waited, 0, 2);
     tcase_add_test(tcase, interrupted_link_of_a_bridge_with_siblings_needs_few_steps);
