@@ -288,7 +288,7 @@ has_far_chain(const struct admin_source *source, struct span name)
     return name.size == 0;
 }
 
-/* The certificates, table and functions of a link that is down cannot be judged, so their alerts must not resolve. */
+/* The certificates, connection, table and functions of a link that is down cannot be judged, so their alerts must not resolve. */
 static void
 keep_alerts(const struct round *round, const struct bridge_link_stats *link)
 {
@@ -308,7 +308,8 @@ keep_alerts(const struct round *round, const struct bridge_link_stats *link)
             (span_is(condition, "certificate")
                     ? link->state != LINK_UP || !has_far_chain(&round->admin->admin.source, name)
                     : link->state != LINK_UP && (span_is(condition, "divergence") ||
-                                                    span_is(condition, "function_lost")));
+                                                    span_is(condition, "function_lost") ||
+                                                    span_is(condition, "connection")));
     }
 }
 
@@ -337,10 +338,10 @@ judge_move(const struct round *round, const struct bridge_link_stats *link)
         return;
     }
     reason_set(&message,
-        "Link %.*s cannot replace its connection; the partner may refuse a new certificate",
+        "Link %.*s cannot replace its connection; one end may refuse the other's new certificate",
         SPAN_ARGS(link->name));
     const struct alert_fault fault = { .rule = SPAN("reconnect-failing"),
-        .subject = link->name,
+        .subject = link_name_of_member(link->name),
         .condition = "connection",
         .severity = "error",
         .for_ns = 60 * SEC_NS,

@@ -64,6 +64,16 @@ judge(void)
     admin_alerts_notice(&admin_us, rig->now);
 }
 
+/* So many rounds, in which the node stays alive. */
+static void
+judge_with_node(int rounds)
+{
+    for (int i = 0; i < rounds; i++) {
+        rig_peer_offer(rig, us_node, (struct rib_facts){ .name = "alive" });
+        judge();
+    }
+}
+
 static void
 cut_off_eu(void)
 {
@@ -113,6 +123,27 @@ START_TEST(a_link_that_is_down_is_told_once_and_that_it_is_back_too)
     judge();
     ck_assert_uint_eq(told_count, 2);
     ck_assert_ptr_nonnull(strstr(told, "\"status\":\"resolved\""));
+}
+END_TEST
+
+START_TEST(a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    config.rule_count = 0;
+    admin_us.bridge->ports[0].session.config.resume_window_ns = 10 * SEC_NS;
+    join_both();
+    rig->bridges[EU].unreachable = true;
+    bridge_move_link(admin_us.bridge, 0);
+    judge();
+    expect_state("pending", "Link eu cannot replace its connection");
+    judge_with_node(61);
+    expect_state("firing", "Link eu cannot replace its connection");
+    cut_off_eu();
+    judge();
+    expect_state("firing", "Link eu cannot replace its connection");
+    rig->bridges[EU].unreachable = false;
+    judge_with_node(61);
+    expect_state("resolved", "Link eu cannot replace its connection");
 }
 END_TEST
 
@@ -311,6 +342,7 @@ main(void)
     TCase *tests = tcase_create("alerts");
     tcase_add_checked_fixture(tests, set_up, close_world);
     tcase_add_test(tests, a_link_that_is_down_is_told_once_and_that_it_is_back_too);
+    tcase_add_test(tests, a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection);
     tcase_add_test(tests, a_cluster_without_its_nodes_is_told_after_a_minute);
     tcase_add_test(tests, a_link_that_was_down_for_too_long_is_not_available);
     tcase_add_test(tests, functions_that_vanish_are_counted_by_reason);
