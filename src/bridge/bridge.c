@@ -15,9 +15,7 @@
 #include "bridge/calls/probe_calls.h"
 #include "bridge/looking.h"
 #include "bridge/ports/cluster_port.h"
-#include "bridge/ports/link_command.h"
 #include "bridge/ports/link_port.h"
-#include "bridge/ports/link_report.h"
 #include "bridge/ports/siblings.h"
 #include "bridge/ports/specs.h"
 #include "bridge/reconfigure.h"
@@ -217,7 +215,9 @@ find_member(const struct bridge *bridge, const struct link_identity *identity, u
         bool suspended = link_session_is_suspended(session);
         bool idle = session->conn.v == 0;
         bool known = span_equal(session->last_bridge, identity->bridge);
-        bool has = (known && !idle) || link_session_is_suspended_with(session, identity->bridge);
+        bool awaited = !instant_reached(session->restart_until, bridge->now.mono);
+        bool has = (known && (!idle || awaited)) ||
+                   link_session_is_suspended_with(session, identity->bridge);
         int rank = has ? 4 : known ? 3 : idle ? 2 - suspended : 0;
         if (bridge->links[i].group == group && rank > best) {
             best = rank;
@@ -290,7 +290,10 @@ step_link(struct bridge *bridge, const struct event *event)
 {
     uint32_t link;
     bool found = find_link(bridge, event, &link);
-    /* While a dial was under way, its session may have given it up, or its bridge may have dialed in to another member. */
+    /*
+     * While a dial was under way, its session may have given it up, or its bridge may have dialed in to another member.
+     * Where our dial should survive such a crossing, the transport has refused the other one (link_group.c).
+     */
     bool unneeded = event->kind == EVENT_OPENED &&
                     (!found || !bridge_group_may_hold(bridge, bridge->links[link].session.name,
                                    event->identity.bridge));

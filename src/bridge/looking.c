@@ -2,10 +2,7 @@
 /* looking.c - links in the order in which they have something to do, and those that a step has touched. */
 #include "bridge/looking.h"
 
-#include "bridge/ports/link_announce.h"
-#include "bridge/ports/link_command.h"
 #include "bridge/ports/link_port.h"
-#include "bridge/ports/link_report.h"
 
 void
 looking_begin(struct bridge *bridge)

@@ -4,8 +4,6 @@
 
 #include "bridge/bridge_state.h"
 #include "bridge/calls/probe_calls.h"
-#include "bridge/ports/link_command.h"
-#include "bridge/ports/link_damping.h"
 #include "bridge/ports/link_port.h"
 #include "bridge/ports/siblings.h"
 

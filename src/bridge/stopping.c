@@ -5,7 +5,7 @@
 #include "bridge/calls/hold.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/retry.h"
-#include "bridge/ports/link_hear.h"
+#include "bridge/ports/link_port.h"
 
 /* For the cluster to confirm that it sends no more calls; part of BRIDGE_DRAIN_NS. */
 #define CONFIRM_NS SEC_NS

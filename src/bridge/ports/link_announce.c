@@ -4,7 +4,7 @@
  * withdrawals first. At the beginning of a session, and when the far side asks for it, everything is told, and then
  * END_OF_SYNC. Batches are composed only as fast as the link sends them.
  */
-#include "bridge/ports/link_announce.h"
+#include "bridge/ports/link_port.h"
 
 /* After so many routes a step begins no further batch; the rest follows with the next tick, at once. */
 #define FLUSH_ROUTES_MAX (4 * LINK_BATCH_MAX)

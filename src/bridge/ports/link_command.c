@@ -5,11 +5,9 @@
  *
  * Verbs wait for the next step, in the order in which they came.
  */
-#include "bridge/ports/link_command.h"
 #include "base/check.h"
 #include "base/minmax.h"
 
-#include "bridge/ports/link_hear.h"
 #include "bridge/ports/link_port.h"
 
 static struct span

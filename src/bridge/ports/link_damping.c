@@ -6,7 +6,7 @@
  * cluster does not go to and fro between two ways with each break. A break after which the session goes on counts
  * for nothing.
  */
-#include "bridge/ports/link_damping.h"
+#include "bridge/ports/link_port.h"
 
 void
 link_damping_flap(struct bridge *bridge, uint32_t link)

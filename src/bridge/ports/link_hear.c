@@ -10,7 +10,7 @@
  * Every PING of the far side has the sum of what it has announced. When ours is another one we ask for everything
  * again, at most once in a growing while.
  */
-#include "bridge/ports/link_hear.h"
+#include "bridge/ports/link_port.h"
 
 #include "base/minmax.h"
 

@@ -11,10 +11,6 @@
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/probe_calls.h"
 #include "bridge/calls/retry.h"
-#include "bridge/ports/link_announce.h"
-#include "bridge/ports/link_damping.h"
-#include "bridge/ports/link_hear.h"
-#include "bridge/ports/link_report.h"
 #include "bridge/topics/interest.h"
 
 /* A neighbour that announced too much is left alone for so long before it may try again. */

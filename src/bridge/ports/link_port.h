@@ -30,4 +30,64 @@ void link_port_policy_changed(struct bridge *bridge, uint32_t link);
 /* The session is over because of `error`: its calls, what it was told, and what it told us. */
 void link_port_go_down(struct bridge *bridge, uint32_t link, enum link_error_code error);
 
+/* ---- link_announce.c: what the far side of a link is told of our exports ---- */
+
+void link_announce_begin(struct bridge *bridge, uint32_t link, const struct link_hello *hello);
+/* A REFRESH came. */
+void link_announce_again(struct bridge *bridge, uint32_t link, uint64_t refresh);
+void link_announce_tick(struct bridge *bridge, uint32_t link);
+void link_announce_end(struct bridge *bridge, uint32_t link);
+/* Announce and withdraw what changed. false: no memory, and the session cannot go on. */
+MUST_CHECK bool link_announce_flush(struct bridge *bridge, uint32_t link);
+bool link_announce_has_work(const struct bridge *bridge, uint32_t link);
+struct instant link_announce_deadline(const struct bridge *bridge, uint32_t link);
+
+/* ---- link_hear.c: what the far side of a link tells us of its functions ---- */
+
+void link_hear_begin(struct bridge *bridge, uint32_t link);
+void link_hear_announce(struct bridge *bridge, uint32_t link, const struct link_announce *announce);
+void link_hear_withdraw(struct bridge *bridge, uint32_t link, const struct link_withdraw *withdraw);
+void link_hear_end_of_sync(
+    struct bridge *bridge, uint32_t link, const struct link_end_of_sync *end);
+void link_hear_table(struct bridge *bridge, uint32_t link, const struct link_table *told);
+/* The session is suspended, or over because of `error`. */
+void link_hear_down(struct bridge *bridge, uint32_t link, enum link_error_code error);
+void link_hear_resumed(struct bridge *bridge, uint32_t link);
+/* Ask for everything again. false: not before the far side's sync has ended, or the link is not wanted. */
+bool link_hear_refresh(struct bridge *bridge, uint32_t link);
+/* What came over the link goes, whatever state it is in. */
+void link_hear_forget(struct bridge *bridge, uint32_t link, enum prune_reason reason);
+/* The same, and everything is asked for again as soon as it may be. */
+void link_hear_lose(struct bridge *bridge, uint32_t link, enum prune_reason reason);
+void link_hear_tick(struct bridge *bridge, uint32_t link);
+struct instant link_hear_deadline(const struct bridge *bridge, uint32_t link);
+
+/* ---- link_report.c: what each end of a link tells the other of what became of its functions ---- */
+
+/* The session goes on over another connection: what was told last may have been lost with the old one. */
+void link_report_again(struct bridge *bridge, uint32_t link);
+void link_report_tell(struct bridge *bridge, uint32_t link);
+struct instant link_report_deadline(const struct bridge *bridge, uint32_t link);
+void link_report_hear(struct bridge *bridge, uint32_t link, const struct link_report *report);
+/* What the far side told is not true any more. */
+void link_report_forget(struct bridge *bridge, uint32_t link);
+
+/* ---- link_damping.c: links that break again and again: docs/adr/0021-damping.md ---- */
+
+/* A session ended that was to go on. */
+void link_damping_flap(struct bridge *bridge, uint32_t link);
+/* As if it had never broken. */
+void link_damping_forget(struct bridge *bridge, uint32_t link);
+void link_damping_tick(struct bridge *bridge, uint32_t link);
+struct instant link_damping_deadline(const struct bridge *bridge, uint32_t link);
+
+/* ---- link_command.c: what an operator does to a link (bridge_link_command() of bridge.h) ---- */
+
+/* Do what was asked for since, and go on with draining. */
+void link_command_step(struct bridge *bridge, uint32_t link);
+struct instant link_command_deadline(const struct bridge *bridge, uint32_t link);
+
+/* End its session, tell the far side that this was meant, and drop what came over it. */
+void link_command_take_away(struct bridge *bridge, uint32_t link, struct span reason);
+
 #endif

@@ -3,7 +3,7 @@
  * link_report.c - what each end of a link tells the other of what became of its functions, so that both operators see
  * the same: told when it has changed, at most once a keepalive, as far as the import policy allows.
  */
-#include "bridge/ports/link_report.h"
+#include "bridge/ports/link_port.h"
 
 static bool
 may_tell(const struct bridge *bridge, uint32_t link)

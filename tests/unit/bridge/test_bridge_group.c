@@ -55,7 +55,9 @@ START_TEST(crossing_dials_leave_a_bridge_in_one_place)
 }
 END_TEST
 
-START_TEST(a_bridge_that_dials_in_gets_its_present_place_and_not_a_former_one)
+/* eu-1 had the first place, and has the second one now. Returns its connection. */
+static uint32_t
+change_place(void)
 {
     start_dialing();
     uint32_t former = open_connection(0);
@@ -63,8 +65,22 @@ START_TEST(a_bridge_that_dials_in_gets_its_present_place_and_not_a_former_one)
         .kind = EVENT_CLOSED, .port = PORT_LINK, .conn = rig_conn_id(former, 0)
     };
     rig_step(&rig, US, &closed);
-    open_connection(place(1)->dial_ticket);
+    uint32_t conn = open_connection(place(1)->dial_ticket);
     ck_assert_int_eq(place(1)->state, LINK_GREETING);
+    return conn;
+}
+
+/* While it is connected, and after a restart that it has announced. */
+START_TEST(a_bridge_that_dials_in_gets_its_present_place_and_not_a_former_one)
+{
+    uint32_t conn = change_place();
+    if (_i == 1) {
+        const struct link_frame drain = { .type = LINK_FRAME_DRAIN, .restart_ns = 10 * SEC_NS };
+        rig_far_hello(&rig, conn, "eu", "eu-1");
+        rig_far_send(&rig, conn, &drain);
+        rig_disconnect(&rig, conn, SPAN("restart"));
+        rig_run(&rig);
+    }
     uint32_t accepted = open_connection(0);
     ck_assert_int_eq(place(0)->state, LINK_DOWN);
     ck_assert(conn_equal(place(1)->conn, rig_conn_id(accepted, 0)));
@@ -78,7 +94,8 @@ main(void)
     TCase *tcase = tcase_create("places");
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, crossing_dials_leave_a_bridge_in_one_place);
-    tcase_add_test(tcase, a_bridge_that_dials_in_gets_its_present_place_and_not_a_former_one);
+    tcase_add_loop_test(
+        tcase, a_bridge_that_dials_in_gets_its_present_place_and_not_a_former_one, 0, 2);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);
